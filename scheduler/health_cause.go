@@ -37,7 +37,7 @@ func (hm *healthMonitor) causeOf(state *fsm.State, job *fsm.Job, now time.Time) 
 		case works && !quiet:
 			return fsm.Cause{}
 		case works:
-			cause = hm.quietCause(state, owner, memo, cause.Nodes)
+			cause = hm.quietCause(owner, memo, cause.Nodes)
 		case cause.Code == "":
 			cause = hm.idleCause(state, owner)
 		}
@@ -188,7 +188,7 @@ func (hm *healthMonitor) outageCause(job *fsm.Job) fsm.Cause {
 }
 
 // quietCause explains why tasks make no progress, although their nodes report no trouble.
-func (hm *healthMonitor) quietCause(state *fsm.State, job *fsm.Job, memo *healthMemo, nodes []fsm.NodeName) fsm.Cause {
+func (hm *healthMonitor) quietCause(job *fsm.Job, memo *healthMemo, nodes []fsm.NodeName) fsm.Cause {
 	if outage := hm.outageCause(job); outage.Code != "" { // The working tasks may depend on those that wait.
 		return outage
 	}
@@ -204,6 +204,8 @@ func (hm *healthMonitor) quietCause(state *fsm.State, job *fsm.Job, memo *health
 		return fsm.Cause{Code: fsm.CauseRateLimit}
 	case job.Awaited() > 0 && job.Retried != 0:
 		return fsm.Cause{Code: fsm.CauseArchive}
+	case memo.hang.Code != "": // The tasks have started again, and have yet to run into the same hang.
+		return memo.hang
 	}
 	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "its tasks are running, but report no progress", Nodes: nodes}
 }

@@ -45,6 +45,7 @@ type healthMemo struct {
 	quietAt   time.Duration // the same, by the monotonic clock
 	causeAt   time.Duration // monotonic time at which wait.Cause.Code last changed
 	lasting   bool          // whether the wait has lasted for RecordAfter
+	hang      fsm.Cause     // the latest cause that named a hanging call or request
 	local     *fsm.Wait     // replaces Health.Wait below fsm.HealthLevel
 }
 
@@ -136,13 +137,17 @@ func (hm *healthMonitor) observe(state *fsm.State, job *fsm.Job, record fsm.Heal
 	memo.committed = committed
 	if hm.markTasks(state, job, memo, now) || advanced {
 		memo.wait, memo.quietFrom, memo.quietAt = fsm.Wait{Since: now.UnixNano(), At: now.UnixNano()}, now, mono
-		memo.inherited, memo.moved, memo.lasting = 0, 0, false
+		memo.inherited, memo.moved, memo.lasting, memo.hang = 0, 0, false, fsm.Cause{}
 		return nil
 	}
 
 	cause := hm.causeOf(state, job, now)
 	if cause.Code != memo.wait.Cause.Code {
 		memo.causeAt = mono
+	}
+	if cause.Code == fsm.CauseFileCall || cause.Code == fsm.CauseNoResponse {
+		memo.hang = cause
+		memo.hang.Buckets = nil // causeOf adds them.
 	}
 	memo.wait = accrue(memo.wait, now)
 	memo.wait.Cause, memo.wait.Mark = cause, memo.mark()
