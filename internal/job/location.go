@@ -7,8 +7,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -61,8 +63,25 @@ func IsLocation(arg string) bool {
 	if strings.Contains(arg, "://") || strings.HasPrefix(arg, store.ListScheme+":") {
 		return true
 	}
-	info, err := os.Stat(arg)
-	return err == nil && info.IsDir() || err != nil && isRef(arg)
+	is, responds := fsutil.WithTimeout(arg, 2*time.Second, func() bool {
+		info, err := os.Stat(arg)
+		return err == nil && info.IsDir() || err != nil && isRef(arg)
+	})
+	return is || !responds // A job file on a hung mount could not be read anyway.
+}
+
+// Responds reports whether the file system of a directory answers within timeout. It is true for
+// other stores.
+func (s *Side) Responds(timeout time.Duration) bool {
+	if s.At.Scheme != "file" {
+		return true
+	}
+	path := nativePath(s.At.Path)
+	_, ok := fsutil.WithTimeout(path, timeout, func() error {
+		_, err := os.Stat(path)
+		return err
+	})
+	return ok
 }
 
 // PlainURL returns a URL in a readable form, without its options.

@@ -186,10 +186,12 @@ func (a *app) muted(quiet, keepOut bool) *app {
 // jobsOf reads the job files in args, or builds one job if args is SRC and DST.
 func (a *app) jobsOf(args []string) (jobs []*conf.Job, err error) {
 	if len(args) == 2 && (job.IsLocation(args[0]) || job.IsLocation(args[1])) {
-		if _, err := job.ReadJobFile(args[0]); err == nil && !job.IsLocation(args[0]) {
-			return nil, exitcode.UsageError(fmt.Errorf("%s is a job file and already specifies a destination; omit "+
-				"%s, or override the destination with --set destination.url=%s",
-				args[0], args[1], args[1]))
+		if !job.IsLocation(args[0]) {
+			if _, err := job.ReadJobFile(args[0]); err == nil {
+				return nil, exitcode.UsageError(fmt.Errorf("%s is a job file and already specifies a destination; omit "+
+					"%s, or override the destination with --set destination.url=%s",
+					args[0], args[1], args[1]))
+			}
 		}
 		j := conf.New("command line")
 		j.Source.URL, j.Destination.URL = args[0], args[1]

@@ -24,6 +24,11 @@ import (
 
 // run starts the engine, runs the job and closes the engine.
 func (im *Importer) run() (err error) {
+	for _, side := range []*job.Side{im.sides.Source, im.sides.Destination} {
+		if err := awaitMount(im.stop.Soft, side, im.opts.OutageTimeout, im.ui.Notef); err != nil {
+			return exitcode.FatalError(err)
+		}
+	}
 	if err := im.start(); err != nil {
 		return err
 	}
