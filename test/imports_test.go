@@ -118,7 +118,10 @@ func mayImport() []importRule {
 		{"transfer/store/file", []string{
 			"transfer/store", "transfer/store/escape", "transfer/store/groupsync", "transfer/store/mountinfo", "transfer/store/sorting", "transfer/store/xattr",
 		}},
-		{"transfer/store", []string{"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mountinfo", "redact", "suggest", "internal/fsutil"}},
+		{"transfer/store", []string{
+			"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mountinfo",
+			"redact", "suggest", "internal/fsutil",
+		}},
 		{"transfer/limit", nil},
 		{"transfer/filter", []string{"transfer/store"}},
 		{"transfer/keyspace", []string{"transfer/store"}},

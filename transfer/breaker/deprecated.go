@@ -2,6 +2,8 @@ package breaker
 
 import "time"
 
+// Timing of writes during an outage.
+//
 // Deprecated: Breakers no longer track writes. Each job detects that its own writes are rejected.
 const (
 	WriteInterval = time.Second

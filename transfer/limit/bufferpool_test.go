@@ -27,7 +27,7 @@ func TestSoftLimitGrowsWhereItHelps(t *testing.T) {
 					for time.Now().Before(end) && m.sem.acquire(t.Context(), "", 16<<20, false) == nil {
 						time.Sleep(c.held)
 						m.Widen(c.load)
-						m.sem.release("", 16 << 20)
+						m.sem.release("", 16<<20)
 					}
 				})
 			}

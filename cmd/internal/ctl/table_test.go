@@ -44,7 +44,8 @@ func TestMachinesThatAreGone(t *testing.T) {
 	got := machineTable(&client.Machines{Nodes: []client.Machine{
 		{Name: "a", State: client.Dead, Role: "voter", Busy: 8}, {Name: "b", State: client.Left, Role: "nonvoter", Busy: 8},
 	}}, plain)
-	if want := "NODE ADDRESS STATE ROLE BUSY RATE VERSION CPU MEMORY FREE DISK SEEN JOBS a dead voter - - - - - - - b left - - - - - - - -"; strings.Join(strings.Fields(got), " ") != want {
+	want := "NODE ADDRESS STATE ROLE BUSY RATE VERSION CPU MEMORY FREE DISK SEEN JOBS a dead voter - - - - - - - b left - - - - - - - -"
+	if strings.Join(strings.Fields(got), " ") != want {
 		t.Errorf("node table = %s, want the fields %q", got, want)
 	}
 }
