@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -58,7 +59,7 @@ type writer interface {
 const extra record.Outcome = "extra"
 
 // ErrExists means that the export's target directory already exists.
-var ErrExists = errors.New("already exists; remove it or choose a different directory")
+var ErrExists = errors.New("already exists")
 
 // Write exports a job to dir, using the directory layout of the tool that format names. The export
 // is atomic: either all files appear or none do.
@@ -68,7 +69,8 @@ func Write(dir, format string, j *Job) (*Result, error) {
 		place = filepath.Join(dir, "master", "jobs", j.ID)
 	}
 	if _, err := os.Lstat(place); err == nil {
-		return nil, fmt.Errorf("%s %w", place, ErrExists)
+		return nil, fmt.Errorf("%s %w, and an export never overwrites files; to export again, choose a different "+
+			"directory, or rename this one first: %s", place, ErrExists, cmdline.Join("mv", place, unusedName(place)))
 	}
 	if err := os.MkdirAll(filepath.Dir(place), 0o755); err != nil {
 		return nil, fmt.Errorf("create directory: %w", err)
@@ -86,6 +88,16 @@ func Write(dir, format string, j *Job) (*Result, error) {
 	}
 	result.Folder = place
 	return result, nil
+}
+
+// unusedName returns the first of name.1, name.2 and so on that does not exist.
+func unusedName(name string) string {
+	for i := 1; ; i++ {
+		numbered := fmt.Sprintf("%s.%d", name, i)
+		if _, err := os.Lstat(numbered); err != nil {
+			return numbered
+		}
+	}
 }
 
 // fill writes the export's files into dir.

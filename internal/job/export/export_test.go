@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -116,8 +117,19 @@ func TestWrite(t *testing.T) {
 			if len(got) > 0 {
 				t.Errorf("files besides: %v", got)
 			}
-			if _, err := Write(dir, format, sample()); !errors.Is(err, ErrExists) {
-				t.Errorf("over files that are there: %v", err)
+			// The error names a directory to which the earlier export can be moved.
+			for _, suffix := range []string{".1", ".2"} {
+				_, err := Write(dir, format, sample())
+				remedy := cmdline.Join("mv", done.Folder, done.Folder+suffix)
+				if !errors.Is(err, ErrExists) || !strings.HasSuffix(err.Error(), remedy) {
+					t.Fatalf("Write over an export = %v, want ErrExists and %q", err, remedy)
+				}
+				if err := os.Rename(done.Folder, done.Folder+suffix); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := Write(dir, format, sample()); err != nil {
+					t.Fatalf("Write after the remedy = %v, want no error", err)
+				}
 			}
 		})
 	}
