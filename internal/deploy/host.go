@@ -56,6 +56,10 @@ type host struct {
 	standalone bool   // the existing node has never had a cluster key
 	running    bool
 	leaderless bool // no node is running, or it knows no leader
+
+	// onNoLeader is called each time that awaitReady finds the node running without a leader, and
+	// reports whether to stop waiting. It may be nil.
+	onNoLeader func(*client.Machines) bool
 }
 
 // script runs a subcommand of host.sh on the host and returns its output.

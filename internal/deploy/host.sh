@@ -74,6 +74,9 @@ keys) # PROGRAM FILE: prints the IDs of the cluster keys in a file
 status) # PROGRAM DATA: prints the cluster's nodes, or nothing if no node is running
   [ ! -s "$2/api.addr" ] || "$(asker "$@")" ctl status --machine --json --data "$2"
   ;;
+environ) # DATA: prints the environment of the running node
+  pid=$(cat "$1/lock") && trusted "$pid" && tr '\0' ' ' <"/proc/$pid/cmdline" | grep -q ' node start ' && cat "/proc/$pid/environ"
+  ;;
 jobs) # PROGRAM DATA: prints the node's jobs
   "$(asker "$@")" ctl status --json --data "$2"
   ;;

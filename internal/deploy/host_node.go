@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/sshhost"
 	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
@@ -38,7 +40,11 @@ func (h *host) deployedArgs() []string {
 
 // checkStart returns an error if the host's node could not start with the given flags.
 func (h *host) checkStart(ctx context.Context, args ...string) error {
-	if _, err := h.script(ctx, nil, "check", append([]string{h.program, h.logs}, args...)...); err != nil {
+	_, err := h.script(ctx, nil, "check", append([]string{h.program, h.logs}, args...)...)
+	if exit, ok := errors.AsType[*sshhost.ExitError](err); ok {
+		exit.Stderr = strings.TrimPrefix(exit.Stderr, "brigade: ")
+	}
+	if err != nil {
 		return fmt.Errorf("the node was left running, because it could not start again: %w", err)
 	}
 	return nil
@@ -55,7 +61,8 @@ func (h *host) awaitReady(ctx context.Context, timeout time.Duration) error {
 			return true, "", nil
 		}
 		if status != nil {
-			return false, "it cannot find a leader; make sure that ports 7461 (TCP) and 7462 (TCP and UDP) are open " +
+			done := h.onNoLeader != nil && h.onNoLeader(status)
+			return done, "it cannot find a leader; make sure that ports 7461 (TCP) and 7462 (TCP and UDP) are open " +
 				"between the machines", nil
 		}
 		text, err := h.script(ctx, nil, "ended", h.logs)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/sshhost"
 )
@@ -22,14 +24,27 @@ type Local struct {
 	DataDir string        // "" means the default
 	Timeout time.Duration // how long to wait for the node to become ready
 	Getenv  func(string) string
+
+	// RequireLeader makes Start wait the whole Timeout for a leader. Otherwise a node that is running
+	// without one counts as started after leaderGrace, so that a script can start the next machine.
+	RequireLeader bool
+	Warnings      io.Writer // receives notes for the user
+
+	environ []string // the environment of the commands; nil means that of this process
 }
 
+// leaderGrace is longer than an election takes if a quorum is running.
+const leaderGrace = 10 * time.Second
+
 // localShell runs commands on this machine.
-type localShell struct{}
+type localShell struct {
+	environ []string // nil means the environment of this process
+}
 
 // Run runs a command, with the same results as sshhost.Machine.Run.
-func (localShell) Run(ctx context.Context, stdin io.Reader, words ...string) (string, error) {
+func (s localShell) Run(ctx context.Context, stdin io.Reader, words ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
+	cmd.Env = s.environ
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, &stdout, &stderr
 	err := cmd.Run()
@@ -49,7 +64,7 @@ func (l Local) localHost(ctx context.Context) (h *host, deployed bool, err error
 	if err != nil {
 		return nil, false, err
 	}
-	h = &host{name: "this machine", shell: localShell{}}
+	h = &host{name: "this machine", shell: localShell{l.environ}, onNoLeader: l.watchNoLeader()}
 	if err := h.detectLayout(ctx); err != nil {
 		return nil, false, err
 	}
@@ -62,6 +77,38 @@ func (l Local) localHost(ctx context.Context) (h *host, deployed bool, err error
 		h.layout = layout{program: program, data: wanted, logs: wanted + ".logs"}
 	}
 	return h, deployed, h.inspect(ctx)
+}
+
+// watchNoLeader returns a host.onNoLeader that says, after leaderGrace, what the node waits for.
+func (l Local) watchNoLeader() func(*client.Machines) bool {
+	var since time.Time
+	reported := false
+	return func(status *client.Machines) bool {
+		if since.IsZero() {
+			since = time.Now()
+		}
+		if reported || time.Since(since) < leaderGrace {
+			return false
+		}
+		reported = true
+		var down []string
+		for _, m := range status.Nodes {
+			if m.State == client.Suspect || m.State == client.Dead || m.State == client.Stopped {
+				down = append(down, m.Address)
+			}
+		}
+		others := "the other nodes"
+		if len(down) > 0 {
+			others = display.Printable(strings.Join(down, ", "))
+		}
+		l.note("the node is running, but jobs wait until its cluster has a leader; start " + others +
+			", or check that ports 7461 (TCP) and 7462 (TCP and UDP) are open between the machines")
+		return !l.RequireLeader
+	}
+}
+
+func (l Local) note(text string) {
+	_, _ = fmt.Fprintln(l.Warnings, text) // The command succeeds even if nobody reads its notes.
 }
 
 // Start starts this machine's node in the background and waits until it is ready.
@@ -105,8 +152,16 @@ func (l Local) Restart(ctx context.Context) (string, error) {
 		if deployed {
 			args = h.deployedArgs()
 		}
+		var note string
+		if !h.service && !h.sudo { // Otherwise systemd or sudo sets the environment.
+			l.environ, note = h.restartEnviron(ctx, os.Environ())
+			h.shell = localShell{l.environ}
+		}
 		if err := h.checkStart(ctx, args...); err != nil {
 			return "", err
+		}
+		if note != "" {
+			l.note(note)
 		}
 		if err := h.stop(ctx); err != nil {
 			return "", err
