@@ -202,7 +202,11 @@ func (a *authenticator) reject(w http.ResponseWriter, r *http.Request, c Caller,
 	}
 	allowed, shouldLog := a.failures.Allow(ratelimit.Network(c.From).String(), a.now())
 	if shouldLog {
-		a.log.Warn("requests without a valid token", "from", c.From, "path", wire.Sanitize(r.URL.Path, wire.MaxEcho), "request", c.Request, "reason", err)
+		level := slog.LevelWarn
+		if r.URL.Path == joinPath { // A new node that was given the API's address tries this port first.
+			level = slog.LevelInfo
+		}
+		a.log.Log(r.Context(), level, "requests without a valid token", "from", c.From, "path", wire.Sanitize(r.URL.Path, wire.MaxEcho), "request", c.Request, "reason", err)
 	}
 	w.Header().Set("WWW-Authenticate", `Bearer realm="brigade"`)
 	if !allowed {

@@ -57,6 +57,19 @@ func TestWarningsAreMergedAndExpire(t *testing.T) {
 	})
 }
 
+func TestLostContactIsOnlyLogged(t *testing.T) {
+	log, w, out := newLog()
+	log.Error("failed to heartbeat to")
+	log.Error("cannot reach the leader, will retry")
+	log.Error("failed to take snapshot")
+	if got := w.Recent(); len(got) != 1 || got[0].Message != "failed to take snapshot" {
+		t.Errorf("Recent() = %+v, want only the failed snapshot", got)
+	}
+	if got := strings.Count(out.String(), "\n"); got != 3 {
+		t.Errorf("the log has %d lines, want 3", got)
+	}
+}
+
 func TestWarningsAreBounded(t *testing.T) {
 	log, w, _ := newLog()
 	for i := range 100 {

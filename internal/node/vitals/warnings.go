@@ -21,6 +21,17 @@ const (
 	maxText     = 400       // bytes of a warning's message, and of its details
 )
 
+// contactMessages are the beginnings of the warnings that a node cannot reach another. Every stop,
+// start and key rotation causes some. They are not kept, because the list of nodes already shows
+// whether a node or the leader is missing now.
+var contactMessages = []string{
+	"cannot reach the leader", "no known leader", "no other node has responded yet", "this node has not joined yet",
+	// These come from Raft, whose other warnings may concern the disk.
+	"failed to appendEntries to", "failed to heartbeat to", "failed to pipeline appendEntries",
+	"failed to start pipeline replication to", "failed to make requestVote RPC", "failed to decode incoming command",
+	"failed to flush response",
+}
+
 // Warnings holds the latest warnings and errors of a log. Records with the same message and job
 // count as one warning. The zero value is empty, and it is safe for concurrent use.
 type Warnings struct {
@@ -88,7 +99,9 @@ func (h *handler) WithGroup(name string) slog.Handler {
 // Handle implements slog.Handler.
 func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
-		h.warnings.add(h.warningOf(r))
+		if !slices.ContainsFunc(contactMessages, func(start string) bool { return strings.HasPrefix(r.Message, start) }) {
+			h.warnings.add(h.warningOf(r))
+		}
 		if !h.next.Enabled(ctx, r.Level) {
 			return nil
 		}
