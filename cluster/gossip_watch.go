@@ -164,6 +164,17 @@ func (n *network) membersPath() string { return filepath.Join(n.conf.Dir, member
 
 func (n *network) saveMembers(all []Member) error { return writeJSON(n.membersPath(), all) }
 
+// KnowsOtherNodes reports whether the members saved in a data directory include a second node.
+func KnowsOtherNodes(dir string) bool {
+	f, err := os.Open(filepath.Join(dir, membersName))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	var all []Member
+	return json.NewDecoder(io.LimitReader(f, maxMemberFile)).Decode(&all) == nil && len(all) > 1
+}
+
 // loadMembers fills the table with the members saved by the previous process. All of them start out
 // as dead.
 func (n *network) loadMembers() error {

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cluster"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 )
 
@@ -13,10 +16,11 @@ import (
 // running in its data directory has stopped. It checks the key and the addresses, and changes
 // nothing.
 func Check(cfg *Config) error {
-	var err error
+	err := cfg.checkNotFounder()
 	switch {
+	case err != nil:
 	case cfg.lacksManagedKey() && len(cfg.Join) > 0:
-		err = fmt.Errorf("the node needs an invitation, because %s does not exist", cfg.KeyFile)
+		err = cfg.explainLostKey(errors.New("the node has no key, so it needs an invitation"))
 	case cfg.lacksManagedKey(), cfg.KeyFile == "":
 		err = nodekeys.CheckNotRequired(cfg.DataDir)
 	default:
@@ -45,4 +49,21 @@ func listenAPI(cfg *Config) (net.Listener, error) {
 		return nil, fmt.Errorf("listen on the API port: %w%s; use --http to choose another address", err, describePortOwner(err, cfg.HTTP))
 	}
 	return l, nil
+}
+
+// explainRunning replaces an error from listenAPI if the data directory's node is already running.
+// Another API address would not help then.
+func explainRunning(err error, data string) error {
+	if _, missing := client.ReadAddr(data); missing != nil {
+		return err
+	}
+	dir, openErr := cluster.OpenDir(data) // The address may be left from a crash.
+	switch {
+	case errors.Is(openErr, cluster.ErrLocked):
+		return fmt.Errorf("%w; its node is already running, so stop it first: %s", openErr,
+			cmdline.New("node stop").With("--data", data))
+	case openErr == nil:
+		return errors.Join(err, dir.Close())
+	}
+	return err
 }

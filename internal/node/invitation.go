@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -26,6 +27,9 @@ const (
 	// claimFile holds client.JoinRequest.Claim from the first attempt to redeem an invitation until
 	// the key is on disk.
 	claimFile = "join.claim"
+	// founderFile exists from when a node generates the key of a new cluster until it starts with
+	// other members.
+	founderFile = "founder"
 
 	redeemTimeout  = 15 * time.Second // for one address
 	redeemEvery    = time.Second
@@ -40,6 +44,15 @@ func (c *Config) lacksManagedKey() bool {
 // obtainKey writes the managed key file if the node needs one. With join addresses it redeems an
 // invitation, and otherwise it generates the key of a new cluster.
 func (n *node) obtainKey(ctx context.Context) error {
+	if err := n.cfg.checkNotFounder(); err != nil {
+		return err
+	}
+	founder := filepath.Join(n.dir.Path, founderFile)
+	if cluster.KnowsOtherNodes(n.dir.Path) { // The node may keep its join addresses after they leave.
+		if err := os.Remove(founder); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("record that the cluster has other nodes: %w", err)
+		}
+	}
 	if !n.cfg.lacksManagedKey() {
 		return nil
 	}
@@ -67,7 +80,49 @@ func (n *node) obtainKey(ctx context.Context) error {
 	if err := os.Remove(filepath.Join(n.dir.Path, claimFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("finish joining: %w", err)
 	}
+	if len(n.cfg.Join) == 0 {
+		return fsutil.WriteFile(founder, []byte("This node created its cluster.\n"))
+	}
 	return nil
+}
+
+// checkNotFounder returns an error if a node that created a cluster, and is alone in it, is told to
+// join. It would otherwise keep running as that cluster, because clusters never merge.
+func (c *Config) checkNotFounder() error {
+	if len(c.Join) == 0 || c.KeyFile != nodekeys.ManagedFile(c.DataDir) {
+		return nil
+	}
+	if _, err := os.Lstat(filepath.Join(c.DataDir, founderFile)); err == nil && !cluster.KnowsOtherNodes(c.DataDir) {
+		return fmt.Errorf("%s belongs to a node that created its own cluster, whose jobs cannot move to another; omit --join "+
+			"to keep that cluster, or else %s", c.DataDir, freshDirAdvice(c.DataDir))
+	}
+	return nil
+}
+
+func freshDirAdvice(data string) string {
+	return "choose another directory with --data, or rename this one: " + cmdline.Join("mv", data, data+".old")
+}
+
+// explainLostKey adds the first remedy to the error of a member that needs an invitation because it
+// has lost its managed key.
+func (c *Config) explainLostKey(err error) error {
+	if !nodekeys.HasUsedKey(c.DataDir) {
+		return err
+	}
+	return fmt.Errorf("restore %s from your backup or from another node, or join again: %w", c.KeyFile, err)
+}
+
+// isOwnLoopback reports whether address is one of this node's own ports on loopback.
+func (c *Config) isOwnLoopback(address string) bool {
+	host, port, _ := net.SplitHostPort(address) // The configuration has been validated.
+	if host == "localhost" {
+		host = "127.0.0.1"
+	}
+	own := []string{c.HTTP, net.JoinHostPort(c.Bind, strconv.Itoa(c.PeerPort)), net.JoinHostPort(c.Bind, strconv.Itoa(c.GossipPort))}
+	return client.IsLoopback(host) && slices.ContainsFunc(own, func(listen string) bool {
+		ownHost, ownPort, _ := net.SplitHostPort(listen)
+		return ownPort == port && (ownHost == host || net.ParseIP(ownHost).IsUnspecified())
+	})
 }
 
 // checkBind returns an error if this machine cannot listen on a peer port.
@@ -83,12 +138,16 @@ func checkBind(ip string, port int) error {
 // rejects the invitation, or ctx ends.
 func (n *node) redeemInvitation(ctx context.Context) ([]keyring.Key, error) {
 	if n.dir.HasState() && !nodekeys.HasUsedKey(n.dir.Path) {
-		return nil, fmt.Errorf("%s belongs to a standalone node, whose jobs cannot move to another cluster; choose another "+
-			"directory with --data, or rename this one: %s", n.dir.Path, cmdline.Join("mv", n.dir.Path, n.dir.Path+".old"))
+		return nil, fmt.Errorf("%s belongs to a standalone node, whose jobs cannot move to another cluster; %s",
+			n.dir.Path, freshDirAdvice(n.dir.Path))
+	}
+	if len(n.cfg.Join) == 1 && n.cfg.isOwnLoopback(n.cfg.Join[0]) {
+		return nil, fmt.Errorf("%s is this node's own address; pass --join the address that brigade node invite prints",
+			n.cfg.Join[0])
 	}
 	invitation, err := n.process.Invitation()
 	if err != nil {
-		return nil, err
+		return nil, n.cfg.explainLostKey(err)
 	}
 	claim, err := loadClaim(filepath.Join(n.dir.Path, claimFile))
 	if err != nil {

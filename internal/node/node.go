@@ -138,7 +138,7 @@ func Run(cfg *Config, p Process) error {
 	p.Env.ListWarning = func(text string) { n.logger.Warn("a list may be parsed incorrectly", "reason", text) }
 	listener, err := listenAPI(cfg)
 	if err != nil {
-		return err
+		return explainRunning(err, cfg.DataDir)
 	}
 	protectNode(p.Env, cfg)
 	if n.dir, err = cluster.OpenDir(cfg.DataDir); err != nil {

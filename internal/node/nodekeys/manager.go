@@ -76,6 +76,9 @@ func read(file, data string, log *slog.Logger) (*Manager, error) {
 	m := &Manager{file: file, statePath: filepath.Join(data, stateFile), log: log}
 	var err error
 	if m.held, err = keyring.ReadKeys(file); errors.Is(err, fs.ErrNotExist) {
+		if HasUsedKey(data) { // A new key would not open the node's secrets.
+			return nil, fmt.Errorf("%w; restore the file from your backup or from another node", err)
+		}
 		return nil, fmt.Errorf("%w; create one with brigade keygen", err)
 	} else if err != nil {
 		return nil, err
@@ -296,9 +299,10 @@ func CheckNotRequired(data string) error {
 	if file := installedConfig(); file != "" {
 		there = " (found " + file + ")"
 	}
-	return fmt.Errorf("the node in %s uses cluster key %s but was started without it; pass --config%s or --cluster-key-file as before, "+
+	return fmt.Errorf("the node in %s uses cluster key %s but was started without it; if it had %s, restore that file "+
+		"from your backup; otherwise pass --config%s or --cluster-key-file as before, "+
 		"use brigade ctl start if the node was installed by brigade deploy, or use --join with a new invitation",
-		data, known.known.Keys.Current, there)
+		data, known.known.Keys.Current, ManagedFile(data), there)
 }
 
 // installedConfig returns the path of the configuration file installed by a package or by brigade

@@ -176,8 +176,8 @@ func TestNodeKeysBadMemory(t *testing.T) {
 	if err := os.Remove(b.file); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.open(); err == nil || !strings.Contains(err.Error(), "create one with brigade keygen") {
-		t.Errorf(`open() error = %v, want "create one with brigade keygen"`, err)
+	if _, err := b.open(); err == nil || !strings.Contains(err.Error(), "restore the file") {
+		t.Errorf(`open() error = %v, want "restore the file"`, err)
 	}
 }
 
