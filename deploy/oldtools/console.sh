@@ -6,14 +6,28 @@ brigade=${BRIGADE:-brigade}
 config=$home/conf/local_job.cfg
 [ -f "$config" ] || config=$home/conf/job.cfg
 
+# These are brigade's default directories for its state and for the node's data.
+case $XDG_STATE_HOME in
+/*) state=$XDG_STATE_HOME/brigade ;;
+*) state=$HOME/.local/state/brigade ;;
+esac
+data=$state/node
+[ "$(id -u)" != 0 ] || data=/var/lib/brigade
+data=${BRIGADE_DATA:-$data}
+
 answers() { "$brigade" ctl status --machine >/dev/null 2>&1; }
 
 # node starts or stops the local node or, if conf/workers exists, the nodes deployed to those hosts.
+# A cluster that was formed by invitation has a managed key, and may have no SSH.
 node() {
-  if [ -f "$home/conf/workers" ]; then
-    (cd "$home" && "$brigade" ctl "$1" --machine >&2)
-  else
+  if [ ! -f "$home/conf/workers" ]; then
     "$brigade" ctl "$1" >&2
+  elif [ -f "$data/managed.key" ] && [ ! -f "$home/conf/cluster.key" ]; then
+    echo "The cluster was not deployed over SSH, so this acts only on this machine; run brigade ctl $1 on the others." >&2
+    "$brigade" ctl "$1" >&2
+  elif ! (cd "$home" && "$brigade" ctl "$1" --machine >&2); then
+    echo "The hosts in conf/workers are reached over SSH. Without SSH, run brigade ctl $1 on each machine." >&2
+    return 1
   fi
 }
 
@@ -45,6 +59,82 @@ job_id() {
   printf '%s\n' "${plain:+$plain-}$(printf %s "$1" | sha256sum | cut -c 1-6)"
 }
 
+# job_name prints the jobName in a job file, or ossimport's default.
+job_name() {
+  named=$(LC_ALL=C sed -n 's/[[:space:]]*$//; s/^[^#!=[:alnum:]]*jobName[[:space:]]*[=:][[:space:]]*//p' "$1" 2>/dev/null | tail -n 1)
+  printf '%s\n' "${named:-local_test}"
+}
+
+# import.sh runs its job without a node, and keeps the state in import_dir.
+import_id=$(job_id "$(job_name "$home/conf/local_job.cfg")")
+import_dir=$state/jobs/$import_id
+
+# imported reports whether import.sh has run the job with the given ID.
+imported() { [ "$1" = "$import_id" ] && [ -f "$home/conf/local_job.cfg" ] && [ -f "$import_dir/lock" ]; }
+
+# importing reports whether import.sh is running its job. It checks the process in the lock file,
+# because the lock itself is released between the passes of --follow.
+importing() {
+  pid=$(cat "$import_dir/lock")
+  kill -0 "$pid" 2>/dev/null || return
+  words=$(ps -ww -p "$pid" -o args= 2>/dev/null) || return 0
+  case $words in
+  *" import "*) ;;
+  *) return 1 ;; # the process ID has been reused
+  esac
+}
+
+# import_stat prints the status of import.sh's job as brigade ctl status --format ossimport would.
+import_stat() {
+  totals=$("$brigade" ctl report "$import_id" --local --json 2>/dev/null | tail -n 1)
+  case $totals in
+  '{"totals":{"job":{"id":"'"$import_id"'","state":"succeeded"'*) outcome=Succeed ;;
+  '{"totals":{"job":{"id":"'"$import_id"'","state":"'*) outcome=Failed ;; # or interrupted
+  *) outcome=Failed totals= ;; # the job could not start
+  esac
+  if importing; then outcome=Running; fi
+  failed=$(tasks failed) scanned=false
+  [ "$outcome$failed" != Failed0 ] || failed=1 # scripts also check this count to detect failures
+  case $totals in *'"listing_done":true'*) scanned=true ;; esac
+  cat <<END
+---------------- job stat ------------------
+JobName:$import_id
+JobState:$outcome
+PendingTasks:$(tasks pending)
+DispatchedTasks:$(tasks running)
+RunningTasks:$(tasks running)
+SucceedTasks:$(tasks "done")
+FailedTasks:$failed
+ScanFinished:$scanned
+----------------------------------------
+END
+}
+
+# tasks prints the number of tasks in totals that have the given state.
+tasks() {
+  count=$(printf '%s\n' "$totals" | sed -n 's/.*"tasks":{[^}]*"'"$1"'":\([0-9]*\).*/\1/p')
+  echo "${count:-0}"
+}
+
+# import_retry runs import.sh's job again in the foreground, unless it has succeeded.
+import_retry() {
+  case $(import_stat) in
+  *JobState:Succeed*) echo "None failed tasks for job:$1." ;;
+  *JobState:Running*) echo "import.sh is still running this job" >&2 && return 1 ;;
+  *) "$brigade" import "$home/conf/local_job.cfg" --yes && echo "Retry has been submitted." ;;
+  esac
+}
+
+# import_clean removes the state of the job with the given ID, if import.sh has run it.
+import_clean() {
+  imported "$1" || return 0
+  if importing; then
+    echo "import.sh is still running this job; stop it first" >&2
+    return 1
+  fi
+  rm -rf "$import_dir" "$import_dir.key"
+}
+
 # add submits a job. On a terminal, brigade asks for confirmation if the destination already
 # contains objects. Scripts skip the prompt.
 add() {
@@ -60,6 +150,10 @@ verb=$(printf %s "$1" | tr '[:upper:]' '[:lower:]')
 case $verb in
 submit)
   file=${2:-$config}
+  if [ -f "$file" ] && imported "$(job_id "$(job_name "$file")")"; then
+    echo "Error: submit job:$file failed: import.sh has run the job, please clean it first" >&2
+    exit 1
+  fi
   if ! need_node; then
     echo "Error: submit job:$file failed: no node is running on this machine" >&2
     exit 1
@@ -90,14 +184,29 @@ stop)
   echo "Stop import service completed."
   ;;
 stat)
+  if imported "$import_id"; then
+    jobs=
+    if answers; then jobs=$("$brigade" ctl status --format ossimport) || exit 1; fi
+    case $jobs in
+    *JobName:*) printf '%s\n' "$jobs" ;;
+    *) echo "-------------- job stats ---------------" ;;
+    esac
+    import_stat
+    exit
+  fi
   "$brigade" ctl status --format ossimport && exit
   answers || echo "Error: the import service is not running; run console.sh start" >&2
   exit 1
   ;;
 retry)
   shift
-  need_node || { echo "Error: retry failed: no node is running on this machine" >&2; exit 1; }
   job=${1:-}
+  name=${job:-$(job_name "$config")}
+  if imported "$(job_id "$name")"; then
+    import_retry "$name" || { echo "Error: retry job:$name failed" >&2; exit 1; }
+    "$brigade" ctl status "$import_id" >/dev/null 2>&1 || exit 0 # the job may also have been submitted
+  fi
+  need_node || { echo "Error: retry failed: no node is running on this machine" >&2; exit 1; }
   case $job in
   "" | -*) ;;
   *) shift && set -- "$(job_id "$job")" "$@" ;;
@@ -107,7 +216,7 @@ retry)
   case $said in
   "no job has failures")
     echo "$said"
-    [ "$config" = "$home/conf/job.cfg" ] || echo "None failed tasks for job:local_test."
+    [ "$config" = "$home/conf/job.cfg" ] || echo "None failed tasks for job:$name."
     ;;
   *", which is succeeded"*) echo "None failed tasks for job:$job." ;;
   *)
@@ -118,8 +227,8 @@ retry)
   esac
   ;;
 clean)
-  job=${2:-local_test}
-  need_node && clean "$(job_id "$job")"
+  job=${2:-$(job_name "$config")}
+  import_clean "$(job_id "$job")" && need_node && clean "$(job_id "$job")"
   code=$?
   [ -z "$started" ] || node stop || code=1 # other jobs must not keep running
   [ $code = 0 ] || { echo "Error: clean job:$job failed" >&2; exit 1; }

@@ -3,6 +3,7 @@
 import hashlib
 import os
 import re
+import shlex
 import subprocess
 import sys
 
@@ -10,9 +11,63 @@ BRIGADE = os.environ.get("BRIGADE", "brigade")
 JOB_VERBS = ("rm", "pause", "continue", "redo", "look", "edit")
 VERBS = JOB_VERBS + ("add", "set", "status")
 
+CLUSTER_NOTE = """\
+{list} lists several machines, but this one is not in a cluster, and ts.py start does not form one.
+Form the cluster once; after that, ts.py start works on each machine.
+  With SSH:     brigade deploy --hosts {list}
+  Without SSH:  on the first machine:   brigade node start --bind ITS_ADDRESS
+                there, for each other:  brigade node invite
+                on each other machine:  brigade node start --join {list}
+To use this machine alone, remove the others from the list.
+"""
+
+
+def read(path):
+    """Returns the text of a file, or "" if it cannot be read."""
+    try:
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            return file.read()
+    except OSError:
+        return ""
+
+
+def machine_list():
+    """Returns the path of machines_ip.cfg if it lists several machines, and otherwise None."""
+    for folder in (os.path.dirname(os.path.abspath(__file__)), os.getcwd()):
+        for name in ("machines_ip.cfg", "conf/machines_ip.cfg"):
+            path = os.path.join(folder, name)
+            if len({line.split("#")[0].strip() for line in read(path).splitlines()} - {""}) > 1:
+                return path
+    return None
+
+
+def data_dir():
+    """Returns the data directory that brigade uses for this machine's node."""
+    state = os.environ.get("XDG_STATE_HOME", "")
+    if not os.path.isabs(state):
+        state = os.path.expanduser("~/.local/state")
+    return os.environ.get("BRIGADE_DATA") or ("/var/lib/brigade" if os.geteuid() == 0 else state + "/brigade/node")
+
+
+def in_cluster():
+    """Reports whether the node is a member of a cluster, or is configured to become one."""
+    if any(os.path.exists(os.path.join(data_dir(), name)) for name in ("cluster.json", "managed.key")):
+        return True
+    if any(os.environ.get("BRIGADE_" + name) for name in ("BIND", "JOIN", "CLUSTER_KEY_FILE", "CONFIG")):
+        return True
+    config = read("/etc/brigade/node.yaml") + "\n" + read(os.path.expanduser("~/brigade/node.yaml"))
+    return bool(re.search(r"^(bind|join|cluster.key.file):", config, re.MULTILINE))
+
 
 def start(verb):
     """Starts the deployed node and waits until it is ready."""
+    machines = machine_list()
+    if machines and not in_cluster():
+        sys.stderr.write(CLUSTER_NOTE.format(list=shlex.quote(machines)))
+        if not os.path.exists(os.path.join(data_dir(), "node.json")):
+            sys.stderr.write("No node was started, because a standalone node cannot join a cluster later.\n")
+            return 1
+        sys.stderr.write("This machine already has a standalone node, which runs its jobs alone.\n")
     code = subprocess.call([BRIGADE, "ctl", verb])
     return code or subprocess.call([BRIGADE, "ctl", "status", "--format", "osstransfer"])
 

@@ -124,6 +124,76 @@ func TestOssimportOneClickProcedure(t *testing.T) {
 	in.wantCopy("b.jpg", "b")
 }
 
+// TestConsoleActsOnOneClickJob uses console.sh on a job that import.sh has run. The job file has
+// its own job name and CRLF line endings.
+func TestConsoleActsOnOneClickJob(t *testing.T) {
+	busy.Parallel(t)
+	in, allow := installOssimport(t)
+	in.run(0, `sed -i 's/local_test/myjob/; s/$/\r/' conf/local_job.cfg`)
+	in.run(3, "bash import.sh")
+	in.run(0, "sh console.sh stat", "JobName:myjob\nJobState:Failed", "FailedTasks:1", "ScanFinished:true")
+	in.run(1, "sh console.sh submit", "please clean it first")
+	in.run(1, "sh console.sh retry", "1 object failed", "Error: retry job:myjob failed")
+	allow()
+	in.run(0, "sh console.sh retry myjob", "Retry has been submitted.")
+	in.wantCopy("b.jpg", "b")
+	in.run(0, "sh console.sh stat", "JobState:Succeed", "FailedTasks:0")
+	in.run(0, "sh console.sh retry", "None failed tasks for job:myjob.")
+
+	// The destination can change once the job has been cleaned.
+	in.run(0, "echo destPrefix=two/ >>conf/local_job.cfg")
+	in.run(2, "bash import.sh", "different configuration")
+	in.run(0, "sh console.sh clean", "Clean job:myjob completed.")
+	in.run(0, "bash import.sh")
+	in.wantCopy("two/a.jpg", "a")
+
+	// A job is not cleaned while it runs.
+	in.run(0, `bash import.sh --follow >follow.log 2>&1 & trap "kill $!; wait" EXIT
+		until grep -q finished follow.log; do sleep 0.1; done
+		sh console.sh stat; sh console.sh clean || echo "exit $?"`, "JobState:Running", "stop it first", "exit 1")
+
+	// A submitted job is also cleaned under the name in its file.
+	for range 2 {
+		in.run(0, "sh console.sh clean", "Clean job:myjob completed.")
+		in.run(0, "sh console.sh submit", "success!")
+	}
+}
+
+// TestConsoleUsesSSHOnlyIfDeployed checks the commands that console.sh runs if conf/workers exists.
+func TestConsoleUsesSSHOnlyIfDeployed(t *testing.T) {
+	busy.Parallel(t)
+	in := install(t, "console.sh")
+	in.write("conf/workers", "127.0.0.1\n")
+	in.run(0, "BRIGADE=echo sh console.sh start", "ctl start --machine\n")
+	in.run(1, "BRIGADE=false sh console.sh start", "Without SSH, run brigade ctl start on each machine")
+	in.write("data/managed.key", "")
+	in.run(0, "BRIGADE=echo sh console.sh start", "ctl start\n", "only on this machine")
+	in.run(0, "BRIGADE=echo sh console.sh stop", "ctl stop\n", "run brigade ctl stop on the others")
+	in.write("conf/cluster.key", "")
+	in.run(0, "BRIGADE=echo sh console.sh stop", "ctl stop --machine\n")
+}
+
+// TestOsstransferStartWithSeveralMachines checks that ts.py start does not silently make a
+// standalone node on a machine that is meant for a cluster.
+func TestOsstransferStartWithSeveralMachines(t *testing.T) {
+	needs.Tool(t, "python3", "python3")
+	busy.Parallel(t)
+	in := install(t, "ts.py")
+	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
+	in.run(1, "python3 ts.py start", "node start --bind", "node invite", "node start --join", "No node was started")
+	in.run(0, "test ! -e data")
+
+	in.write("machines_ip.cfg", "# this machine\n127.0.0.1\n\n")
+	in.run(0, "python3 ts.py start", "the node has started")
+	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
+	in.run(0, "python3 ts.py start", "node invite", "already has a standalone node", "the node is already running")
+
+	in.write("member/cluster.json", "{}")
+	if out := in.run(0, "BRIGADE=echo BRIGADE_DATA=member python3 ts.py start"); !strings.HasPrefix(out, "ctl start\n") {
+		t.Errorf("ts.py start on a member printed %q, want no note", out)
+	}
+}
+
 // TestOssimportStandaloneProcedure follows the step-by-step import on the same page, twice, and
 // then separates the log as docs/reference/logs.md describes.
 func TestOssimportStandaloneProcedure(t *testing.T) {

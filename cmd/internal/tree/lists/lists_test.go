@@ -202,9 +202,13 @@ func TestChineseJobName(t *testing.T) {
 	b.CheckCopied()
 
 	// console.sh must derive the same ID, so that scripts can keep using the name.
+	fake := writeFile(t, b.Dir, "brigade", "#!/bin/sh\nif [ $2 = status ]; then echo JobName:$ID; else echo \"$@\"; fi\n")
+	if err := os.Chmod(fake, 0o700); err != nil {
+		t.Fatal(err)
+	}
 	for _, name := range []string{"照片迁移", "2019 年照片.v2", "-照片-a-", "photos"} {
 		console := exec.Command("sh", "../../../../deploy/oldtools/console.sh", "clean", name)
-		console.Env = []string{"BRIGADE=echo", "PATH=" + os.Getenv("PATH")}
+		console.Env = []string{"BRIGADE=" + fake, "ID=" + conf.IDFromName(name), "PATH=" + os.Getenv("PATH")}
 		got, err := console.Output()
 		if want := "ctl clean " + conf.IDFromName(name) + "\n"; err != nil || !strings.HasPrefix(string(got), want) {
 			t.Errorf("console.sh clean %s ran %q (%v), want %q", name, got, err, want)
