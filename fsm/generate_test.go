@@ -76,6 +76,9 @@ func (g *generator) one(s *State) Command {
 }
 
 func (g *generator) clusterCommand(s *State) Command {
+	if s.level >= HealthLevel && g.chance(25) {
+		return g.invitationCommand()
+	}
 	if g.chance(40) {
 		return g.accessCommand()
 	}
@@ -99,6 +102,21 @@ func (g *generator) clusterCommand(s *State) Command {
 		return SetNode{Node: g.node(), Draining: g.chance(50)}
 	}
 	return SetSettings{Settings: map[string]string{name: pick(g, []string{"", "1", "two"}), "z": fmt.Sprint(g.r.IntN(3))}}
+}
+
+// invitationCommand draws from so few IDs, secrets and claims that they often match.
+func (g *generator) invitationCommand() Command {
+	digest := func(kinds int) []byte { return bytes.Repeat([]byte{byte(g.r.IntN(kinds))}, hashSize) }
+	id := fmt.Sprintf("%016x", g.r.IntN(3))
+	switch g.r.IntN(8) {
+	case 0:
+		return RevokeInvitation{ID: id}
+	case 1:
+		return LinkAuthority{Certificates: [][]byte{digest(20), digest(20)}}
+	case 2, 3:
+		return PutInvitation{ID: id, Hash: digest(1), Uses: g.r.IntN(4), Lifetime: pick(g, []int64{0, 10, 1 << 40, 1 << 40}), At: g.stamp}
+	}
+	return RedeemInvitation{ID: id, Hash: digest(pick(g, []int{1, 2})), Claim: digest(4), At: g.stamp}
 }
 
 // noticeCommand posts and acknowledges.

@@ -78,3 +78,13 @@ func TestInvitationsSurviveSnapshotsButNotRestores(t *testing.T) {
 		t.Errorf("Invitations() after a restore = %v, want none", got)
 	}
 }
+
+// checkInvitations returns an error if an invitation has admitted too many nodes.
+func checkInvitations(s *State) error {
+	for _, v := range s.Invitations() {
+		if len(v.Claims) > v.Uses {
+			return fmt.Errorf("invitation %s has %d claims for %d uses", v.ID, len(v.Claims), v.Uses)
+		}
+	}
+	return nil
+}

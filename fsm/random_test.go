@@ -112,7 +112,7 @@ func TestInvariants(t *testing.T) {
 					refused++
 				}
 				if err := errors.Join(book.check(b.m.state), checkJobs(b.m.state), checkCutSums(b.m.state), checkTiles(b.m.state), checkShares(b.m.state),
-					checkIndexes(b.m.state), checkCluster(b.m.state), checkAccess(b.m.state), checkKeys(b.m.state)); err != nil {
+					checkIndexes(b.m.state), checkCluster(b.m.state), checkAccess(b.m.state), checkKeys(b.m.state), checkInvitations(b.m.state)); err != nil {
 					t.Fatalf("step %d, after %#v: %v", step, c, err)
 				}
 			}
