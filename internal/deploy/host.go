@@ -57,9 +57,9 @@ type host struct {
 	running    bool
 	leaderless bool // no node is running, or it knows no leader
 
-	// onNoLeader is called each time that awaitReady finds the node running without a leader, and
-	// reports whether to stop waiting. It may be nil.
-	onNoLeader func(*client.Machines) bool
+	// onNoLeader is called each time that awaitReady finds the node running without a leader. It may
+	// be nil.
+	onNoLeader func(*client.Machines)
 }
 
 // script runs a subcommand of host.sh on the host and returns its output.

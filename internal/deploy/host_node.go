@@ -61,8 +61,10 @@ func (h *host) awaitReady(ctx context.Context, timeout time.Duration) error {
 			return true, "", nil
 		}
 		if status != nil {
-			done := h.onNoLeader != nil && h.onNoLeader(status)
-			return done, "it cannot find a leader; make sure that ports 7461 (TCP) and 7462 (TCP and UDP) are open " +
+			if h.onNoLeader != nil {
+				h.onNoLeader(status)
+			}
+			return false, "it cannot find a leader; make sure that ports 7461 (TCP) and 7462 (TCP and UDP) are open " +
 				"between the machines", nil
 		}
 		text, err := h.script(ctx, nil, "ended", h.logs)

@@ -21,14 +21,10 @@ import (
 
 // Local controls the node on this machine. Its methods return a description of what they did.
 type Local struct {
-	DataDir string        // "" means the default
-	Timeout time.Duration // how long to wait for the node to become ready
-	Getenv  func(string) string
-
-	// RequireLeader makes Start wait the whole Timeout for a leader. Otherwise a node that is running
-	// without one counts as started after leaderGrace, so that a script can start the next machine.
-	RequireLeader bool
-	Warnings      io.Writer // receives notes for the user
+	DataDir  string        // "" means the default
+	Timeout  time.Duration // how long to wait for the node to become ready
+	Getenv   func(string) string
+	Warnings io.Writer // receives notes for the user
 
 	environ []string // the environment of the commands; nil means that of this process
 }
@@ -80,15 +76,15 @@ func (l Local) localHost(ctx context.Context) (h *host, deployed bool, err error
 }
 
 // watchNoLeader returns a host.onNoLeader that says, after leaderGrace, what the node waits for.
-func (l Local) watchNoLeader() func(*client.Machines) bool {
+func (l Local) watchNoLeader() func(*client.Machines) {
 	var since time.Time
 	reported := false
-	return func(status *client.Machines) bool {
+	return func(status *client.Machines) {
 		if since.IsZero() {
 			since = time.Now()
 		}
 		if reported || time.Since(since) < leaderGrace {
-			return false
+			return
 		}
 		reported = true
 		var down []string
@@ -101,9 +97,8 @@ func (l Local) watchNoLeader() func(*client.Machines) bool {
 		if len(down) > 0 {
 			others = display.Printable(strings.Join(down, ", "))
 		}
-		l.note("the node is running, but jobs wait until its cluster has a leader; start " + others +
+		l.note("the node is running, and keeps running if you interrupt this command, but has no leader yet; start " + others +
 			", or check that ports 7461 (TCP) and 7462 (TCP and UDP) are open between the machines")
-		return !l.RequireLeader
 	}
 }
 

@@ -27,8 +27,7 @@ func Verbs(env *cli.Env) (all []*cobra.Command) {
 		{"start", "Start this machine's node in the background, or the nodes in a host list",
 			`Start starts this machine's node in the background and waits until it is ready. It uses the
 configuration that brigade deploy installed, or otherwise the options that the node remembers. A node
-that is already running is not restarted. If this machine's node has no leader after 10 seconds, the
-command says what it waits for and succeeds, unless --timeout is given.`, deploy.Local.Start, (*deploy.Rollout).Start},
+that is already running is not restarted.`, deploy.Local.Start, (*deploy.Rollout).Start},
 		{"stop", "Stop this machine's node, or the nodes in a host list",
 			`Stop shuts the node down gracefully. The node releases its tasks and remains a member of its cluster.
 Jobs keep running on the other nodes.`, deploy.Local.Stop, (*deploy.Rollout).Stop},
@@ -76,10 +75,7 @@ brigade deploy --help for how it logs in.`,
 		}
 		stopper := process.WatchSignals(cmd.Context(), env.Signals)
 		defer stopper.Close()
-		status, err := v.local(deploy.Local{
-			DataDir: data, Timeout: o.Timeout, Getenv: env.Getenv,
-			RequireLeader: cmd.Flags().Changed("timeout"), Warnings: env.Err,
-		}, stopper.Soft)
+		status, err := v.local(deploy.Local{DataDir: data, Timeout: o.Timeout, Getenv: env.Getenv, Warnings: env.Err}, stopper.Soft)
 		if err != nil {
 			return stopper.WrapError(exitcode.FatalError(err))
 		}
