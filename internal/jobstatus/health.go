@@ -72,8 +72,10 @@ func NewCause(c fsm.Cause) *client.Cause {
 		text = "the source is unavailable"
 	case c.Code == fsm.CauseOutage && c.Side == "destination":
 		text = "the destination is unavailable"
-	case c.Code == fsm.CauseNoResponse && c.Side != "":
-		text = "requests to the " + c.Side + " hang or fail"
+	case c.Code == fsm.CauseNoResponse && c.Side == "source":
+		text = "requests to the source hang or fail"
+	case c.Code == fsm.CauseNoResponse && c.Side == "destination":
+		text = "requests to the destination hang or fail"
 	case detail == "":
 	case c.Code == fsm.CausePlacement, c.Code == fsm.CauseNodeDown: // The detail names the nodes.
 		text, detail, nodes = detail, "", nil

@@ -461,7 +461,9 @@ func (a *app) noteMissingSource(source *job.Side) {
 	if source.At.Scheme != "file" {
 		return
 	}
-	if _, err := os.Stat(source.At.Path); errors.Is(err, fs.ErrNotExist) {
+	if !source.Responds(2 * time.Second) {
+		fmt.Fprintf(a.Err, "note: %s does not respond on this machine; check for a hung mount\n", display.Printable(source.At.Path))
+	} else if _, err := os.Stat(source.At.Path); errors.Is(err, fs.ErrNotExist) {
 		fmt.Fprintf(a.Err, "note: %s does not exist on this machine; it must exist on the nodes that run the job\n", display.Printable(source.At.Path))
 	}
 }
