@@ -180,7 +180,7 @@ func (s *scene) jobStalls(t *testing.T) {
 	late := s.another(t, "late")
 	s.nodes[0].must(t, "ctl", "add", late.telling(t, 100, "schedule: {every: 24h}"))
 	s.wants(t, notify.JobDone, "Job late succeeded")
-	s.nodes[0].must(t, "ctl", "edit", late.id, "--yes", "--set", "placement.labels={zone: none}")
+	s.nodes[0].must(t, "ctl", "edit", late.id, "--yes", "--set", "placement.labels=zone=none")
 	s.nodes[0].must(t, "ctl", "run", late.id)
 	s.wants(t, notify.JobOverdue, "Job late is overdue", "no eligible node")
 	s.nodes[0].must(t, "ctl", "edit", late.id, "--yes", "--set", "schedule.every=48h")
