@@ -20,7 +20,7 @@ const SettingTaskStall = "task_stall"
 // objects that are being restored. Its value is a Go duration string.
 const SettingArchivedEvery = "archived_every"
 
-// SettingStalled names the setting for how long a job may be in trouble before its condition says so.
+// SettingStalled names the setting for how long a job may be in trouble before its condition changes.
 const SettingStalled = "notify.stalled"
 
 // SettingMaxLevel names the setting that caps the cluster's feature level.

@@ -71,7 +71,7 @@ type timedPreflight struct {
 	protocol.Preflight
 	at          time.Duration
 	outageSince time.Time // wall-clock time at which the outage, if any, was first reported
-	// hold is how long a failure that the blamer has recorded stands. It is 0 for a node's own report.
+	// hold is how long a failure that the blamer has recorded lasts. It is 0 for a node's own report.
 	hold time.Duration
 }
 

@@ -155,7 +155,7 @@ type slowdown struct{ Text, Of, Detail string }
 // preflightPending is the reason why a node is not ready at the start of every pass.
 const preflightPending = "the node has not finished its preflight check yet"
 
-// WaitsFor returns what a healthy job waits for, unless its page says so elsewhere.
+// WaitsFor returns what a healthy job waits for, unless its page shows that elsewhere.
 func (r jobRow) WaitsFor() string {
 	h := r.Health
 	if h == nil || h.Cause == nil || h.Sick() || hasOwnProblem(r.Job, h.Cause.Code) || h.Cause.Code == fsm.CauseWindow {

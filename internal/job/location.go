@@ -70,8 +70,8 @@ func IsLocation(arg string) bool {
 	return is || !responds // A job file on a hung mount could not be read anyway.
 }
 
-// Responds reports whether the file system of a directory answers within timeout. It is true for
-// other stores.
+// Responds reports whether a file call on the directory returns within timeout. It is true for other
+// stores.
 func (s *Side) Responds(timeout time.Duration) bool {
 	if s.At.Scheme != "file" {
 		return true

@@ -78,7 +78,7 @@ func (c Client) Retry(ctx context.Context, operation func() error) error {
 		outages.Failed(tried, err)
 		verdict, hung := c.object.failed(tried, err)
 		if hung {
-			attempt++ // Five timeouts would outlast the leader's patience with the task.
+			attempt++ // Five timeouts would take longer than the leader waits for the task.
 		}
 
 		pause := c.jittered(pauses.NextBackOff(), err)

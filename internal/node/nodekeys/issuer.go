@@ -160,7 +160,7 @@ func (i *Issuer) spread(ctx context.Context) error {
 			continue
 		}
 		calls.Go(func() {
-			// The switch is rejected unless the operator has chosen to go on without this node.
+			// The switch is rejected unless the operator has chosen to continue without this node.
 			if err := i.cluster.Call(ctx, m.ID, offerPath, keyring.FormatKeys(key), nil); err != nil {
 				i.keys.log.Warn("cannot send the new cluster key", "node", m.ID, "key", key.ID(), "error", err)
 			}

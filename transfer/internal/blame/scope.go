@@ -77,7 +77,7 @@ func (s *scope) holds(name string) bool {
 }
 
 // grace returns how long the keys of a scope wait. A store that has never accepted a write may
-// never do so, unless it only asks for patience.
+// never do so, unless it only asks to retry later.
 func (t *Tracker) grace(s *scope) time.Duration {
 	if s.kind&Writes != 0 && !s.bounded && (t.written.Load() != nil || store.ClassOf(s.err) == store.Throttled) {
 		return WriteGrace
