@@ -142,7 +142,7 @@ func (n *node) redeemInvitation(ctx context.Context) ([]keyring.Key, error) {
 			n.dir.Path, freshDirAdvice(n.dir.Path))
 	}
 	if len(n.cfg.Join) == 1 && n.cfg.isOwnLoopback(n.cfg.Join[0]) {
-		return nil, fmt.Errorf("%s is this node's own address; pass --join the address that brigade node invite prints",
+		return nil, fmt.Errorf("%s is this node's own address; --join needs the address of another node, as printed by brigade node invite",
 			n.cfg.Join[0])
 	}
 	invitation, err := n.process.Invitation()
