@@ -291,7 +291,7 @@ func (s *Server) JoinHandler() http.Handler {
 // The result has none of the client's headers, and none of its secrets.
 func newRedemptionRequest(r *http.Request, c Caller) (*http.Request, error) {
 	if r.Method != http.MethodPost || r.URL.Path != joinPath {
-		return nil, notFound("without the cluster key, this port serves only POST %s", joinPath)
+		return nil, notFound("this is the node's peer port, not its API; without the cluster key, it serves only POST %s", joinPath)
 	}
 	token, ok := auth.Parse(bearerToken(r))
 	if !ok {

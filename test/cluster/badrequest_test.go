@@ -166,7 +166,7 @@ func TestWrongAddresses(t *testing.T) {
 		{"http://" + api, 1, "the port requires TLS; use https://" + api},
 		{gateway.URL, 1, "does not appear to be a Brigade node"},
 		{"https://" + strings.TrimPrefix(gateway.URL, "http://"), 1, "does not use TLS; use " + gateway.URL},
-		{fmt.Sprintf("https://127.0.0.1:%d", d.node.ports.Peer), 1, "not issued by the CA of the token's cluster"},
+		{fmt.Sprintf("https://127.0.0.1:%d", d.node.ports.Peer), 1, "this is the node's peer port, not its API"},
 		{"https://" + nobody, 1, "cannot reach a node at https://" + nobody},
 		{"http://" + ports.NoHost + ":7460", 2, "would send the token over the network unencrypted"},
 		{"ftp://" + api, 2, "expected HOST:PORT, http://HOST:PORT or https://HOST:PORT"},
