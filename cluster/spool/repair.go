@@ -26,6 +26,7 @@ func (s *Shared) MaintainReplicas(ctx context.Context, used func(context.Context
 	soon := every / 10
 	interval := min(repairTick, soon)
 	var peers []Peer
+	var failed bool // whether the previous check failed
 	due, retry, followUp := time.Now().Add(soon), interval, false
 	for range tick.Every(ctx, interval) {
 		before := peers
@@ -37,16 +38,20 @@ func (s *Shared) MaintainReplicas(ctx context.Context, used func(context.Context
 		if time.Now().Before(due) || len(peers) == 0 || s.closed() || !s.conf.Cluster.Settled(time.Now()) {
 			continue
 		}
-		switch err := s.repair(ctx, used); {
+		err := s.repair(ctx, used)
+		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			s.conf.Logger.Warn("some segments may have only one copy", "error", err)
+			if failed { // One failure is normal while a new peer is starting.
+				s.conf.Logger.Warn("some segments may have only one copy", "error", err)
+			}
 			due, retry = time.Now().Add(retry), min(2*retry, soon)
 		case followUp:
 			due, retry, followUp = time.Now().Add(soon), interval, false
 		default:
 			due, retry = time.Now().Add(every), interval
 		}
+		failed = err != nil
 	}
 }
 
