@@ -180,16 +180,15 @@ func TestPrometheus(t *testing.T) {
 	waitValue(t, prometheus, `min(brigade_members{state="alive"})`, 3)
 
 	j := newJob(t)
-	j.files(t, newRandom(t), 12) // Starting an object is progress, so a job with more would stall later.
+	j.files(t, newRandom(t), 3) // With more, a node would blame their prefix and cancel some uploads.
 	leader.must(t, "ctl", "set", "notify.stalled=10s")
 	flows := make(chan struct{})
-	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Until: flows, Reset: true}})
-	j.add(t, others[0], 4)
+	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Until: flows}})
+	j.add(t, others[0], 1)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "firing")
 	waitValue(t, prometheus, `max(brigade_job_state{job_id="move", state="running"})`, 1)
 	waitValue(t, prometheus, `sum(brigade_slots_used) > bool 0`, 1)
-	j.proxy.Clear()
-	close(flows) // The held uploads never arrive, so each object has exactly one that succeeds.
+	close(flows)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "resolved")
 	j.finish(t, others[0])
 	j.checkMetrics(t, prometheus)
