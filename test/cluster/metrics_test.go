@@ -187,7 +187,7 @@ func TestPrometheus(t *testing.T) {
 	j.add(t, others[0], 1)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "firing")
 	waitValue(t, prometheus, `max(brigade_job_state{job_id="move", state="running"})`, 1)
-	waitValue(t, prometheus, `sum(brigade_slots_used) > bool 0`, 1)
+	waitValue(t, prometheus, `sum(brigade_slots_used)`, 0) // Requests that hang hold no slots.
 	close(flows)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "resolved")
 	j.finish(t, others[0])
