@@ -145,7 +145,8 @@ func isFailing(job *fsm.Job, record fsm.Health, stalled time.Duration, now time.
 	}
 	// A long retry that has not failed yet may still succeed, unless it is stuck too.
 	stuck := record.Wait != nil && !isExcused(record.Wait.Cause.Code)
-	lasts := (job.State == fsm.Failed || stuck) && now.Sub(time.Unix(0, f.Since)) >= stalled
+	since := min(f.Since, max(record.Progressed, record.Resumed, job.Started)) // A stall may have preceded the failure.
+	lasts := (job.State == fsm.Failed || stuck) && now.Sub(time.Unix(0, since)) >= stalled
 	return Persistent(f) || lasts || record.Alert != nil
 }
 

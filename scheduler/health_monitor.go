@@ -64,6 +64,7 @@ type taskMark struct {
 	epoch       uint64
 	leasedAt    time.Duration // monotonic time at which the epoch was first seen
 	base, moved int64         // the lease's RunningTask.Moved when it reached the bound, and most recently
+	objects     int64         // the most objects
 	bytes, work int64         // the most bytes, and the most work of all kinds
 }
 
@@ -276,7 +277,10 @@ func (hm *healthMonitor) markTasks(state *fsm.State, job *fsm.Job, memo *healthM
 				transferred = min(transferred, movesPerByte*max(m.bytes, min(expected, maxReadAhead)))
 			}
 			gained := max(0, objects+m.bytes+transferred-m.work)
-			progress = progress || gained > memo.inherited && mono-m.leasedAt >= minQuiet
+			// A task whose keys hang starts further ones, which only get as far as those did.
+			probing := objects <= m.objects && s.troubles[owner.ID].Key != ""
+			m.objects = max(m.objects, objects)
+			progress = progress || gained > memo.inherited && mono-m.leasedAt >= minQuiet && !probing
 			m.work, memo.inherited = m.work+gained, max(0, memo.inherited-gained)
 		}
 	}
