@@ -78,9 +78,9 @@ type PostNotice struct {
 	Reason string `json:"reason,omitempty"`
 	At     int64  `json:"at"`
 
-	Alert   *Alert   `json:"alert,omitempty" level:"4"`
-	Follows int64    `json:"follows,omitempty" level:"4"`
-	Jobs    []string `json:"jobs,omitempty" level:"4"` // see Notice
+	Alert   *Alert    `json:"alert,omitempty" level:"4"`
+	Follows int64     `json:"follows,omitempty" level:"4"`
+	Jobs    *[]string `json:"jobs,omitempty" level:"4"` // see Notice; the pointer keeps the command comparable
 }
 
 // AckNotices records that notices were delivered to the given recipients. If Final is set, no
@@ -218,7 +218,9 @@ func (s *State) postNotice(c PostNotice) error {
 		return invalid("an alert needs a job and a kind, and no key")
 	}
 	n := &Notice{Kind: c.Kind, Node: strings.ToValidUTF8(c.Node, "\uFFFD"), Reason: truncate(c.Reason), At: c.At}
-	n.Jobs = clipNames(c.Jobs, MaxNoticeJobs)
+	if c.Jobs != nil {
+		n.Jobs = clipNames(*c.Jobs, MaxNoticeJobs)
+	}
 	if c.Job != "" {
 		j := s.jobs[c.Job]
 		if j == nil {

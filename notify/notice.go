@@ -18,9 +18,11 @@ type Notice struct {
 	Reason string // a single line that explains the cause
 	Job    *Job   // nil if no job is concerned
 
-	Problem    *Problem // set if the notification reports the job's health
-	Recovered  bool     // whether the job's problem, reported earlier, has ended
-	Dependents []string // IDs of the jobs that cannot continue without Node
+	Problem   *Problem // set if the notification reports the job's health
+	Recovered bool     // whether the job's problem, reported earlier, has ended
+	// Dependents holds the IDs of the jobs that cannot continue without Node, or is nil if there are none.
+	// The pointer keeps Notice comparable.
+	Dependents *[]string
 }
 
 // Problem explains why a job is not healthy.

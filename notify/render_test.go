@@ -324,7 +324,7 @@ func TestSubjectsSayWhatHappened(t *testing.T) {
 		"Job j succeeded: 7 matching":                  {Kind: JobDone, Job: &Job{ID: "j", Type: "verify", Counts: tally.Counts{Skipped: 7}}},
 		"Job j recovered and succeeded: no objects":    {Kind: JobDone, Job: &Job{ID: "j"}, Recovered: true},
 		"Job j is still blocked: no node accepts work": {Kind: JobStalled, Job: &Job{ID: "j"}, Problem: problem},
-		"Node n is unreachable, and is needed by a, b": {Kind: NodeDead, Node: "n", Dependents: []string{"a", "b"}},
+		"Node n is unreachable, and is needed by a, b": {Kind: NodeDead, Node: "n", Dependents: &[]string{"a", "b"}},
 	} {
 		if got := render(t, "en", n).Subject; !strings.HasSuffix(got, "] "+want) {
 			t.Errorf("subject = %q, want %q", got, want)

@@ -64,7 +64,10 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 	for i := range m.Notices {
 		n := &m.Notices[i]
 		one := jsonNotice{ID: n.ID, Kind: n.Kind, Severity: SeverityOf(n.Kind).String(), At: n.At.UTC(), Node: n.Node, Reason: n.Reason}
-		one.Recovered, one.Dependents = n.Recovered, n.Dependents
+		one.Recovered = n.Recovered
+		if n.Dependents != nil {
+			one.Dependents = *n.Dependents
+		}
 		if p := n.Problem; p != nil {
 			one.Condition, one.Cause, one.Remedy, one.Reminder = p.Condition, p.Code, p.Remedy, p.Reminder
 		}

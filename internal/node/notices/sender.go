@@ -180,7 +180,10 @@ func (s *Sender) job(n *fsm.Notice) (job *fsm.Job) {
 // notice converts an outbox entry to a notify.Notice, and adds the job's current details.
 func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	out := notify.Notice{ID: n.ID, Kind: notify.Kind(n.Kind), At: time.Unix(0, n.At), Node: n.Node, Reason: fsm.DisplayReason(n.Reason)}
-	out.Recovered, out.Dependents = len(n.Closes) > 0, n.Jobs
+	out.Recovered = len(n.Closes) > 0
+	if len(n.Jobs) > 0 {
+		out.Dependents = new(n.Jobs)
+	}
 	if n.Alert != nil && n.Alert.Cause.Code != "" {
 		out.Problem = s.problem(n.Alert)
 	}

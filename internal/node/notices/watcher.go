@@ -180,11 +180,16 @@ func (w *watcher) watchNode(ctx context.Context, n peers.Node, timeout time.Dura
 	notice := fsm.PostNotice{
 		Kind: string(kind), Key: keyNode + n.ID, Value: n.State, First: true, Node: w.nodeName(n.ID), Reason: n.Address,
 	}
+	var jobs []string
 	if kind == notify.NodeDead {
-		notice.Jobs = w.dependentJobs(n.ID, w.Nodes())
+		jobs = w.dependentJobs(n.ID, w.Nodes())
 	}
-	if len(notice.Jobs) > 0 && w.Machine.Level() < fsm.HealthLevel {
-		notice.Jobs, notice.Reason = nil, notice.Reason+"; needed by "+strings.Join(notice.Jobs, ", ")
+	switch {
+	case len(jobs) == 0:
+	case w.Machine.Level() < fsm.HealthLevel:
+		notice.Reason += "; needed by " + strings.Join(jobs, ", ")
+	default:
+		notice.Jobs = &jobs
 	}
 	return w.Post(ctx, notice)
 }
