@@ -1,13 +1,8 @@
 package api
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
 	"log/slog"
-	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
@@ -29,54 +24,36 @@ func (h *destinationHandlers) routes() []route {
 		{"DELETE /v1/destinations/{id}", atLeader, fsm.Operator, h.release,
 			openapi.New("releaseDestination", "End the protection of a destination, and forget its former writers").
 				Returns(client.Created{}).Errors(missing)},
+		{"DELETE /v1/destinations/{id}/part", atLeader, fsm.Operator, h.release,
+			openapi.New("releaseDestinationPart", "Release a path within a destination, or the objects that were moved there").
+				Param("path", "query", "string", "A key, or a prefix that ends in a slash. The default is the whole destination.").
+				Param("moved", "query", "boolean", "Give up the moved objects, instead of the protection of cutovers.").
+				Returns(client.Created{}).Errors(missing)},
 	}
-}
-
-func (h *destinationHandlers) all() (all []*fsm.Destination) {
-	h.state.Read(func(s *fsm.State) { all = s.Destinations() })
-	return all
-}
-
-func destinationID(d *fsm.Destination) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", d.At.Server, d.At.Path, d.At.Machine))
-	return hex.EncodeToString(sum[:6])
 }
 
 func (h *destinationHandlers) list(context.Context, *request) (*response, error) {
-	list := &client.DestinationList{Destinations: []client.Destination{}}
-	for _, d := range h.all() {
-		shown := client.Destination{ID: destinationID(d), Location: jobstatus.Location(&d.At)}
-		since := int64(0)
-		for i := range d.Writers {
-			w := &d.Writers[i]
-			since = min(cmp.Or(since, w.Protected), cmp.Or(w.Protected, since))
-			writer := client.Writer{
-				Job: w.Job, Source: jobstatus.Location(&w.Source), Former: w.Left != 0 && w.Found == nil, Uncounted: w.Brought,
-				Differences: w.Found != nil,
-			}
-			if !slices.Contains(shown.Writers, writer) {
-				shown.Writers = append(shown.Writers, writer)
-			}
-		}
-		shown.ProtectedSince = jobstatus.TimeOf(since)
-		list.Destinations = append(list.Destinations, shown)
-	}
+	var list *client.DestinationList
+	h.state.Read(func(s *fsm.State) { list = jobstatus.Destinations(s.Destinations(), s.Complete) })
 	return &response{document: list}, nil
 }
 
 func (h *destinationHandlers) release(ctx context.Context, in *request) (*response, error) {
-	id, all := in.PathValue("id"), h.all()
+	id, query := in.PathValue("id"), in.URL.Query()
 	released := &response{document: &client.Created{ID: id}}
 	if in.replay != nil {
 		return released, nil
 	}
-	i := slices.IndexFunc(all, func(d *fsm.Destination) bool { return destinationID(d) == id })
-	if i < 0 {
+	var records []*fsm.Destination
+	h.state.Read(func(s *fsm.State) { records = s.Destinations() })
+	scope := client.ReleaseScope{Path: query.Get("path"), Moved: query.Get("moved") == "true"}
+	command, found := jobstatus.Release(records, id, scope)
+	if !found {
 		return nil, notFound("no destination has this ID; see brigade ctl destinations")
 	}
-	if err := h.proposer.propose(ctx, in, "destination-release", id, fsm.ReleaseDestination{At: all[i].At}); err != nil {
+	if err := h.proposer.propose(ctx, in, "destination-release", id, command); err != nil {
 		return nil, err
 	}
-	h.log.Info("destination released", "destination", id, "by", in.caller)
+	h.log.Info("destination released", "destination", id, "path", scope.Path, "moved", scope.Moved, "by", in.caller)
 	return released, nil
 }

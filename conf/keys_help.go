@@ -232,6 +232,9 @@ func KeyHelps() []KeyHelp {
 		{"remove_stale_markers", "boolean", "false", "", "true",
 			"With `versions: all`, remove the destination's delete markers that the source does not have, if they " +
 				"are the only difference in a history. This can make deleted objects visible again."},
+		{"migration.keep_newer", "boolean", "false", "", "true",
+			"Keep a differing destination object that is newer than its source and that the job did not write, and report " +
+				"it as a conflict."},
 		{"unsupported", "", "fail", "", "skip",
 			"What happens if one side does not support the versions, locks or tags that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},

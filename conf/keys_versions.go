@@ -10,6 +10,8 @@ func versionKeys() []key {
 	return []key{
 		defaultedEnumKey("versions", func(j *Job) *string { return &j.Versions }, "current", fsm.VersionsAll),
 		markHarmless(fieldKey("remove_stale_markers", func(j *Job) *bool { return &j.RemoveStaleMarkers }, value.boolean)),
+		{path: "migration"},
+		fieldKey("migration.keep_newer", func(j *Job) *bool { return &j.Migration.KeepNewer }, value.boolean),
 		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),
 		// A pass that is resumed or retried must not mix two points in time.
 		markIdentity(fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime)),

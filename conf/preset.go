@@ -50,6 +50,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"preserve.tags", "true", copies},
 		{"preserve.redirects", "true", copies},
 		{"preserve.refresh", "true", copies},
+		{"migration.keep_newer", "true", copies},
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
 	} {

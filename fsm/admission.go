@@ -22,8 +22,20 @@ type Guard struct {
 	Protected Spans `json:"protected,omitempty" level:"3"`
 	// Shared holds the keys that the job does not delete, because other jobs copy to them.
 	Shared Spans `json:"shared,omitempty" level:"3"`
-	// Moved is set if another job has moved objects from the same source to the same destination.
+	// Moved is set if another job has moved objects to the destination. Below level 4, that job must
+	// also have the same source.
 	Moved bool `json:"moved,omitempty" level:"3"`
+
+	// MovedRevision changes when the moved objects do, apart from those under Shared.
+	MovedRevision uint64 `json:"moved_revision,omitempty" level:"4"`
+	// Retired is set if the job reads from a source that a cutover in Protected has replaced. It then
+	// deletes nothing there.
+	Retired bool `json:"retired,omitempty" level:"4"`
+	// Attempted is the earliest Writer.Attempted, or 0.
+	Attempted int64 `json:"attempted,omitempty" level:"4"`
+	// Selected holds the keys that the job does not delete for being excluded, because another job copies
+	// the same source there with its own filters.
+	Selected Spans `json:"selected,omitempty" level:"4"`
 }
 
 // Equal reports whether two guards, which may be nil, are the same.
@@ -32,9 +44,17 @@ func (g *Guard) Equal(h *Guard) bool { return reflect.DeepEqual(g, h) }
 // ProtectedSince returns g.Since, or 0 if g is nil.
 func (g *Guard) ProtectedSince() int64 { return cmp.Or(g, &Guard{}).Since }
 
+// ProtectsAll reports whether cutovers protect every key of the job. g may be nil.
+func (g *Guard) ProtectsAll() bool {
+	return g != nil && slices.ContainsFunc(g.Protected, func(s Span) bool { return len(s.Prefix) == 0 && s.Except == nil })
+}
+
 // KeepReason returns why the job must not delete a key that another job may have written, or "".
-func (g *Guard) KeepReason(key string) string {
-	if other := cmp.Or(g, &Guard{}).Shared.JobOf(key); other != "" {
+func (g *Guard) KeepReason(key string) string { return cmp.Or(g, &Guard{}).Shared.KeepReason(key) }
+
+// KeepReason returns why a key is not deleted if it is in the list, and otherwise "".
+func (list Spans) KeepReason(key string) string {
+	if other := list.JobOf(key); other != "" {
 		return "job " + other + " also copies to this location"
 	}
 	return ""
@@ -44,6 +64,7 @@ func (g *Guard) KeepReason(key string) string {
 type Span struct {
 	Prefix []byte `json:"prefix,omitempty" level:"3"` // relative to the restricted job's destination
 	Job    string `json:"job,omitempty" level:"3"`
+	Except Paths  `json:"except,omitempty" level:"4"` // also relative to that destination
 }
 
 // Spans is a set of keys.
@@ -52,47 +73,84 @@ type Spans []Span
 // JobOf returns the job of the first span that contains a key, or "" if none does.
 func (list Spans) JobOf(key string) string {
 	for _, s := range list {
-		if len(key) >= len(s.Prefix) && key[:len(s.Prefix)] == string(s.Prefix) {
+		if len(key) >= len(s.Prefix) && key[:len(s.Prefix)] == string(s.Prefix) && !s.Except.Contains(key) {
 			return s.Job
 		}
 	}
 	return ""
 }
 
-func (list Spans) with(prefix []byte, job string) Spans {
+func (list Spans) with(span Span) Spans {
+	covers := func(s Span) bool { return s.Except == nil && bytes.HasPrefix(span.Prefix, s.Prefix) }
 	switch {
-	case list.JobOf(string(prefix)) != "":
+	case slices.ContainsFunc(list, covers):
 		return list
-	case len(prefix) == 0 || len(list) == maxSpans:
-		return Spans{{Job: job}}
+	case len(span.Prefix) == 0 && span.Except == nil || len(list) == maxSpans:
+		return Spans{{Job: span.Job}}
 	}
-	return append(list, Span{prefix, job})
+	return append(list, span)
 }
 
-// guardOf returns the restrictions on the job with the given ID and ends, or nil if there are none.
-func (list destinations) guardOf(job string, own *Ends) *Guard {
+// spanOf returns the keys of a job with the destination own that are in the record d, and not in the given
+// parts of it. ok is false if there are none.
+func spanOf(own *Location, d *Destination, job string, except Paths) (span Span, ok bool) {
+	shared := min(len(own.Path), len(d.At.Path))
+	span = Span{Prefix: d.At.Path[shared:], Job: job}
+	within := own.Path[shared:]
+	for _, part := range except {
+		if rest, below := bytes.CutPrefix(part, within); below {
+			span.Except = append(span.Except, slices.Concat(span.Prefix, rest))
+		}
+	}
+	return span, !except.Contains(string(within))
+}
+
+// guardOf returns the restrictions on a job that has been located, or nil if there are none.
+func (list destinations) guardOf(job *Job, level int) *Guard {
 	var g Guard
+	own := job.Ends
 	for d := range list.overlapping(&own.Destination) {
-		prefix := d.At.Path[min(len(own.Destination.Path), len(d.At.Path)):]
 		for i := range d.Writers {
 			w := &d.Writers[i]
-			if w.Protected != 0 {
-				g.Since, g.Protected = min(cmp.Or(g.Since, w.Protected), w.Protected), g.Protected.with(prefix, w.Job)
+			if span, ok := spanOf(&own.Destination, d, w.Job, w.Released); ok && w.Protected != 0 {
+				g.Since, g.Protected = earliest(g.Since, w.Protected), g.Protected.with(span)
+				g.Retired = g.Retired || level >= 4 && own.Source.Overlaps(&w.Source)
 			}
-			if w.is(job) || w.Disowned {
-				continue
-			}
-			same := own.duplicates(&w.Source, &d.At)
-			if !same || w.Moves { // The source no longer shows which objects a move has put here.
-				g.Shared, g.Moved = g.Shared.with(prefix, w.Job), g.Moved || same
+			g.Attempted = earliest(g.Attempted, w.Attempted)
+			if !w.is(job.ID) {
+				g.addWriter(job, d, w, level)
 			}
 		}
 	}
-	if g.Protected == nil && g.Shared == nil {
+	if g.Equal(&Guard{}) {
 		return nil
 	}
 	return &g
 }
+
+// addWriter adds the restrictions that come from the objects of another job, whose entry in d is w.
+func (g *Guard) addWriter(job *Job, d *Destination, w *Writer, level int) {
+	all, _ := spanOf(&job.Ends.Destination, d, w.Job, nil)
+	same := job.Ends.duplicates(&w.Source, &d.At)
+	switch {
+	case w.Disowned:
+	case !same:
+		g.Shared = g.Shared.with(all)
+	case level >= 4 && string(objectOf(objectOf(job.Spec)["delete"])["excluded"]) == "true":
+		g.Selected = g.Selected.with(all)
+	}
+	moved, ok := spanOf(&job.Ends.Destination, d, w.Job, w.ReleasedMoves)
+	switch {
+	case !ok || !w.Moves:
+	case !w.Disowned || w.Moving: // Neither the source nor the records show all objects that it has put here.
+		g.Shared, g.Moved = g.Shared.with(moved), g.Moved || same || level >= 4
+	case w.Moved != nil:
+		g.Moved, g.MovedRevision = true, g.MovedRevision+w.Left+uint64(len(w.ReleasedMoves))
+	}
+}
+
+// earliest returns the earlier of two times, of which 0 means none.
+func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // duplicates reports whether another job, whose destination overlaps e's, puts the same source objects
 // there. A job that copies only a directory within e's source counts as different, because that is
@@ -122,7 +180,7 @@ func GuardAmong(job string, ends map[string]*Ends) *Guard {
 		at := &ends[id].Destination
 		list = list.with(at, append(list.writersAt(at), Writer{Job: id, Source: ends[id].Source}))
 	}
-	return list.guardOf(job, ends[job])
+	return list.guardOf(&Job{ID: job, Ends: ends[job]}, 0)
 }
 
 // admitAround updates the jobs that a change to the record of a location may affect.
@@ -138,7 +196,7 @@ func (s *State) admitAround(at *Location) {
 
 // admit brings a job's Guard up to date, and revokes the leases that were granted under the old one.
 func (s *State) admit(old *Job) {
-	guard := s.destinations.guardOf(old.ID, old.Ends)
+	guard := s.destinations.guardOf(old, s.level)
 	if guard.Equal(old.Guard) {
 		return
 	}
@@ -146,7 +204,7 @@ func (s *State) admit(old *Job) {
 	job.Guard = guard
 	s.storeJob(job)
 	s.updateWriter(job, func(w *Writer) {
-		if guard.ProtectedSince() == 0 {
+		if !job.remembersCopies() {
 			w.Filled = nil
 		} else if w.Filled == nil {
 			w.Filled = job.records()

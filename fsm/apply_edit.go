@@ -139,6 +139,9 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 	if old.Rests() && old.RetryAt == 0 {
 		return nil
 	}
+	if s.level >= 4 {
+		s.extendFilled(old)
+	}
 	job := old.after(perPass)
 	job.Pass, job.Started, job.PassClock, job.PassGeneration, job.Finished = old.Pass, old.Started, old.PassClock, old.PassGeneration, c.At
 	job.State, job.Reason, job.Abandoned, job.Unseen = Failed, "the pass was abandoned", true, true

@@ -80,6 +80,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		s.locate(old, c.Ends)
 		old = s.jobs[old.ID]
 	}
+	old = s.reopenMigration(old)
 	job := old.nextPass(c)
 	s.countPass(job)
 	job.PassClock, job.SkewNanos, job.PrevStart = c.Clock, c.SkewNanos, old.PrevStart
@@ -367,6 +368,9 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 
 // redone drops the tasks of a job and returns its next incarnation, which the caller must store.
 func (s *State) redone(old *Job, at int64) *Job {
+	if s.level >= 4 {
+		s.extendFilled(old)
+	}
 	job := old.after(perIncarnation)
 	job.State, job.Incarnation, job.Redone = Pending, old.Incarnation+1, at
 	job.Ledger, job.Buckets, job.Bucket = s.nextLedger(old), old.newBuckets(), s.nextBucket(old)

@@ -89,6 +89,7 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	if err := c.Buckets.checkStart(old); err != nil {
 		return err
 	}
+	old = s.reopenMigration(old)
 	job := old.nextPass(c)
 	s.countPass(job)
 	job.Places = nil // only children have directories

@@ -80,6 +80,7 @@ func (PutInvitation) Type() Type      { return 66 }
 func (RevokeInvitation) Type() Type   { return 67 }
 func (RedeemInvitation) Type() Type   { return 68 }
 func (LinkAuthority) Type() Type      { return 69 }
+func (LoadDestinations) Type() Type   { return 70 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -152,6 +153,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(4, (*State).revokeInvitation),
 	sinceLevel(4, (*State).redeemInvitation),
 	sinceLevel(4, (*State).linkAuthority),
+	sinceLevel(4, (*State).loadDestinations),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {

@@ -164,8 +164,16 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 		return "the pass has failures, so what it found is not certain"
 	case c.Found() == c.Filtered-(c.Conflicts-c.ExtraConflicts)+c.Vanished: // a conflict is selected, but counts as filtered
 		return "the source has no object that the job is about"
+	case j.findsOtherWriter():
+		return "applications may have written them, because other objects are in conflict"
 	}
 	return j.exceededDeleteBound(level)
+}
+
+// findsOtherWriter reports whether a pass has found conflicts at a destination that no cutover protects.
+// The objects that exist only there may then be the other writer's too.
+func (j *Job) findsOtherWriter() bool {
+	return j.Counts.Conflicts > 0 && j.Guard.ProtectedSince() == 0 && j.keepsNewer()
 }
 
 // exceededDeleteBound returns a description of the delete limit that the pass's deletions would
@@ -284,8 +292,9 @@ func (j *Job) WhyNoMoreDeleted() string {
 
 // endDeletes fails the pass if it did not delete all the objects that it should have.
 func (j *Job) endDeletes(level int) {
-	if !j.appliesDeletions() {
-		// The job does not delete, or an edit turned deletion off during the pass.
+	if !j.appliesDeletions() || j.Deleting == 0 && j.findsOtherWriter() {
+		// The job does not delete, an edit turned deletion off during the pass, or the conflicts already
+		// make the verdict negative.
 		return
 	}
 	defer func() {

@@ -3,6 +3,9 @@ package fsm
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"iter"
 	"reflect"
 	"slices"
@@ -64,6 +67,12 @@ func (l *Location) compare(m *Location) int {
 // Is reports whether l and m are the same place.
 func (l *Location) Is(m *Location) bool { return l.compare(m) == 0 }
 
+// Overlaps reports whether one location may contain the other.
+func (l *Location) Overlaps(m *Location) bool {
+	return l.Server == m.Server && (l.Machine == m.Machine || l.Machine == "" || m.Machine == "") &&
+		(bytes.HasPrefix(l.Path, m.Path) || bytes.HasPrefix(m.Path, l.Path))
+}
+
 // directory returns the path to which the keys at l are relative.
 func (l *Location) directory() []byte { return l.Path[:bytes.LastIndexByte(l.Path, '/')+1] }
 
@@ -89,8 +98,8 @@ type Writer struct {
 	Disowned bool `json:"disowned,omitempty" level:"3"`
 	// Protected is when the job's cutover became ready, or 0. No job changes newer objects.
 	Protected int64 `json:"protected,omitempty" level:"3"`
-	// Filled holds the job's records from when a cutover began to protect the destination, oldest first.
-	// No job brings back an object that they show there.
+	// Filled holds records of the job's passes, oldest first, if a cutover protects the destination or the
+	// job keeps newer objects. They show which objects are the job's, and which have been deleted since.
 	Filled []Segment `json:"filled,omitempty" level:"3"`
 	// Brought and Filter are DeleteLimits.Brought and PendingFilter as of the job's last pass.
 	Brought int64  `json:"brought,omitempty" level:"3"`
@@ -100,14 +109,70 @@ type Writer struct {
 	// Moves is set once the job has begun a pass that deletes source objects, which leaves their only
 	// copies here.
 	Moves bool `json:"moves,omitempty" level:"3"`
+
+	// ID is set in an entry that was loaded from another local job; see LoadDestinations.
+	ID string `json:"id,omitempty" level:"4"`
+	// Attempted is when the first attempt to finish the job's migration began, or 0. It is kept only
+	// while no attempt has succeeded.
+	Attempted int64 `json:"attempted,omitempty" level:"4"`
+	// Moved holds the records that name the objects that the job has moved here. Moving is set if they
+	// may lack some, because its pass has not ended. For a current entry, see State.Complete.
+	Moved  []Segment `json:"moved,omitempty" level:"4"`
+	Moving bool      `json:"moving,omitempty" level:"4"`
+	// Released and ReleasedMoves hold the parts of the destination to which Protected and Moves no
+	// longer apply.
+	Released      Paths `json:"released,omitempty" level:"4"`
+	ReleasedMoves Paths `json:"released_moves,omitempty" level:"4"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
 func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 
-// matters reports whether w can still restrict a job.
-func (w *Writer) matters() bool {
-	return !w.Disowned || w.Protected != 0 || w.Brought > 0 || w.Found != nil
+// Matters reports whether w can still restrict a job.
+func (w *Writer) Matters() bool {
+	return !w.Disowned || w.Protected != 0 || w.Attempted != 0 || w.Brought > 0 || w.Found != nil || w.HoldsMoved()
+}
+
+// HoldsMoved reports whether the destination may have the only copies of objects that the job has moved.
+// For a current entry, call State.Complete first.
+func (w *Writer) HoldsMoved() bool { return w.Moves && (w.Moved != nil || w.Moving) }
+
+// Complete returns an entry with the Moved and Moving of its job, which a current entry does not store.
+func (s *State) Complete(w Writer) Writer {
+	if job := s.jobs[w.Job]; w.Left == 0 && w.Moves && job != nil {
+		s.addMoved(&w, job)
+	}
+	return w
+}
+
+func (s *State) addMoved(w *Writer, job *Job) {
+	root := cmp.Or(s.jobs[job.Root()], job)
+	w.Moving = job.Limits.Move && job.Pass > 0 && (!job.Rests() && job.Held == nil || root.Watching())
+	if t := root.Totals; t != nil && t.ByPasses.Moved+t.ByChanges.Moved > 0 {
+		w.Moved = slices.Concat(job.Ledger.Segments(), job.records())
+	}
+}
+
+// Segments returns the segments that the entry refers to.
+func (w *Writer) Segments() []Segment {
+	return slices.Concat(w.Filled, w.Moved, cmp.Or(w.Found, &Finding{}).Failed)
+}
+
+// ID returns the name under which operators see the record.
+func (d *Destination) ID() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", d.At.Server, d.At.Path, d.At.Machine))
+	return hex.EncodeToString(sum[:6])
+}
+
+// Overlapping yields those of the ordered records that are at, above or below a location.
+func Overlapping(records []*Destination, at *Location) iter.Seq[*Destination] {
+	return destinations(records).overlapping(at)
+}
+
+// WithWriters returns the ordered records in which a location has the given writers, apart from those
+// that do not matter. It does not modify records.
+func WithWriters(records []*Destination, at *Location, writers []Writer) []*Destination {
+	return destinations(records).with(at, writers)
 }
 
 // Destinations returns all records, ordered by server and path. The caller must not modify them.
@@ -154,7 +219,7 @@ func (list destinations) writersAt(at *Location) []Writer {
 
 // with returns the list in which a location has the given writers. It omits those that do not matter.
 func (list destinations) with(at *Location, writers []Writer) destinations {
-	writers = slices.DeleteFunc(writers, func(w Writer) bool { return !w.matters() })
+	writers = slices.DeleteFunc(writers, func(w Writer) bool { return !w.Matters() })
 	i, found := list.search(at)
 	rest := list[i:]
 	if found {
@@ -183,10 +248,11 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	}
 	was := writers[i]
 	w := &writers[i]
-	w.Source, w.Inode, w.Moves = job.Ends.Source, job.Ends.Inode, w.Moves || job.Limits.Move
+	w.Source, w.Inode, w.Moves = job.Ends.Source, job.Ends.Inode, w.Moves || job.Limits.Move && s.level < 4
 	change(w)
 	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
-		was.Left != w.Left || was.Protected != w.Protected || was.Moves != w.Moves
+		was.Left != w.Left || was.Protected != w.Protected || was.Moves != w.Moves || was.Attempted != w.Attempted ||
+		len(was.Released) != len(w.Released) || len(was.ReleasedMoves) != len(w.ReleasedMoves)
 	if !reflect.DeepEqual(&was, w) {
 		s.destinations = s.destinations.with(at, writers)
 	}
@@ -213,7 +279,13 @@ func (j *Job) PendingBaseline() (brought int64, filter string) {
 // leave ends a job's part in its destination. If disown is set, other jobs may delete its objects.
 func (s *State) leave(job *Job, disown bool) {
 	s.saveBaseline(job)
-	s.updateWriter(job, func(w *Writer) { w.Left, w.Disowned = s.index, disown })
+	s.updateWriter(job, func(w *Writer) {
+		if w.Moves && s.level >= 4 {
+			s.addMoved(w, job)
+			w.Moving = w.Moving && !job.Rests()
+		}
+		w.Left, w.Disowned = s.index, disown
+	})
 }
 
 // roomToLeave reports whether the records can keep the entries of a job and its children after it has
@@ -226,8 +298,11 @@ func (s *State) roomToLeave(job *Job, disown bool) bool {
 	former, added := 0, 0
 	for _, d := range s.destinations {
 		for _, w := range d.Writers {
+			if s.level >= 4 {
+				w = s.Complete(w)
+			}
 			w.Disowned = disown
-			if leaving[w.Job] && (w.Left == 0 || w.Found != nil) && w.matters() {
+			if leaving[w.Job] && (w.Left == 0 || w.Found != nil) && w.Matters() {
 				added++
 			} else if w.Left != 0 {
 				former++
@@ -258,7 +333,14 @@ func (s *State) locate(old *Job, ends *Ends) {
 		s.inheritBaseline(job)
 	}
 	s.storeJob(job)
-	s.updateWriter(job, func(*Writer) {})
+	s.updateWriter(job, func(w *Writer) {
+		if job.Limits.Move {
+			w.Moves, w.ReleasedMoves = true, nil
+		}
+	})
+	if s.level >= 4 && job.writes() { // The guard also depends on the spec.
+		s.admit(s.jobs[job.ID])
+	}
 	if at := &ends.Destination; at.Server == "file" {
 		for _, m := range ends.Moved {
 			s.carryProtection(m.From, &Location{Server: at.Server, Path: m.To, Machine: at.Machine})
@@ -321,25 +403,5 @@ func (s *State) locateJob(old *Job, c LocateJob) error {
 		root.openGap("the cutover became ready before the upgrade", cutover.Ready)
 		s.putJob(root)
 	}
-	return nil
-}
-
-// ReleaseDestination ends the protection of a destination, and forgets the jobs that have left it
-// and the findings of verify jobs.
-type ReleaseDestination struct {
-	At Location `json:"at,omitzero" level:"3"`
-}
-
-func (s *State) releaseDestination(c ReleaseDestination) error {
-	writers := s.destinations.writersAt(&c.At)
-	if writers == nil {
-		return nil // The command was already applied.
-	}
-	writers = slices.DeleteFunc(writers, func(w Writer) bool { return w.Left != 0 })
-	for i := range writers {
-		writers[i].Protected = 0
-	}
-	s.destinations = s.destinations.with(&c.At, writers)
-	s.admitAround(&c.At)
 	return nil
 }

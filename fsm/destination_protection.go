@@ -2,37 +2,99 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 )
 
-// A cutover protects what applications do at a destination: the objects that they write, through
-// Writer.Protected, and those that they delete, through Writer.Filled.
+// A cutover gives a destination to the applications. Writer.Protected keeps jobs from changing objects
+// there, and Writer.Filled shows which objects a job wrote itself, and which the applications have deleted.
 
-// maxFilled is the length of Writer.Filled from which later passes are no longer added.
+// maxFilled is the length of Writer.Filled from which later passes are no longer added to a protecting
+// entry, and replace the oldest ones in any other.
 const maxFilled = 1024
 
-// protect sets or, if since is 0, ends the protection that a job's cutover gives its destinations.
-func (s *State) protect(root *Job, since int64) {
-	for _, job := range s.family(root) {
+// protect is called when the Cutover.Ready of a job has changed from was to since. It sets or, if since
+// is 0, ends the protection of the job's destinations. From level 4, it leaves alone the buckets that
+// the job does not select now, and those of an earlier cutover.
+func (s *State) protect(root *Job, was, since int64) {
+	for _, job := range s.members(root) {
 		s.updateWriter(job, func(w *Writer) {
-			if w.Protected = since; since != 0 {
-				w.Filled = job.records()
+			switch {
+			case s.level >= 4 && w.Protected != 0 && since != 0:
+				w.Released = nil
+			case since != 0:
+				w.Protected, w.Attempted, w.Filled = since, 0, job.records()
+			case s.level < 4 || w.Protected == was:
+				w.Protected, w.Released = 0, nil
 			}
 		})
 	}
 }
 
+// members returns a job followed by its children. From level 4, it omits those that are not selected.
+func (s *State) members(root *Job) []*Job {
+	if s.level < 4 {
+		return s.family(root)
+	}
+	return append([]*Job{root}, s.Children(root.ID)...)
+}
+
+// isProtected reports whether a job's own cutover protects all of its destination. job may be nil.
+func (s *State) isProtected(job *Job) bool {
+	return job != nil && job.writes() && slices.ContainsFunc(s.destinations.writersAt(&job.Ends.Destination), func(w Writer) bool {
+		return w.is(job.ID) && w.Protected != 0 && w.Released == nil
+	})
+}
+
+// reopenMigration forgets the cutover of a job that does not watch its source, if its next pass writes
+// where that cutover does not apply: to other buckets, or to a destination that has been released. The
+// records keep protecting the rest. It returns the job as it is stored then.
+func (s *State) reopenMigration(old *Job) *Job {
+	if s.level < 4 || old.Cutover().Ready == 0 || old.Limits.Watch.Enabled() {
+		return old
+	}
+	protected := s.isProtected(old)
+	if old.IsParent() {
+		protected = !slices.ContainsFunc(cmp.Or(old.NextBuckets, &BucketList{}).Buckets, func(pair BucketPair) bool {
+			child := s.jobs[ChildID(old.ID, pair.Source)]
+			return !s.isProtected(child) || child.Child.Bucket.Destination != pair.Destination
+		})
+	}
+	if protected {
+		return old
+	}
+	job := old.withOwnWatch()
+	job.Watch.Cutover = Cutover{}
+	s.storeJob(job)
+	return job
+}
+
 // records returns the records of a job's pass, followed by those of the changes since it began.
 func (j *Job) records() []Segment { return slices.Concat(j.Audit, j.ChangeRecords) }
 
-// extendFilled keeps the records of a pass that wrote to a protected destination, before the next pass
-// replaces them.
+// keepsNewer returns the job's MigrationSpec.KeepNewer.
+func (j *Job) keepsNewer() bool { return objectOf(objectOf(j.Spec)["migration"])["keep_newer"] != nil }
+
+// remembersCopies reports whether the job's entry needs Writer.Filled.
+func (j *Job) remembersCopies() bool { return j.Guard.ProtectedSince() != 0 || j.keepsNewer() }
+
+// extendFilled keeps the records of a job's pass if they are needed, before the next pass replaces them.
 func (s *State) extendFilled(job *Job) {
-	if job.Guard.ProtectedSince() == 0 || job.Counts.Copied+job.Counts.Deleted+job.Followed == 0 {
+	c := job.Counts
+	wrote := c.Copied+c.Deleted+job.Followed > 0
+	if !job.remembersCopies() || !wrote && (s.level < 4 || c.Skipped == 0) {
 		return
 	}
+	// Such a pass has a record of every object that is the job's, so the earlier records add nothing.
+	whole := job.passCompleted() && job.State != Failed && job.ListedAll() && c.Filtered+c.Conflicts+c.Changed == 0 &&
+		(c.Extra == 0 || job.appliesDeletions())
 	s.updateWriter(job, func(w *Writer) {
-		if len(w.Filled) < maxFilled {
+		switch renews := s.level >= 4 && w.Protected == 0; {
+		case renews && (whole || w.Filled == nil):
+			w.Filled = job.records()
+		case renews && wrote:
+			w.Filled = slices.Concat(w.Filled[max(len(w.Filled)-maxFilled, 0):], job.records())
+		case wrote && len(w.Filled) < maxFilled:
 			w.Filled = slices.Concat(w.Filled, job.records())
 		}
 	})
@@ -44,33 +106,43 @@ type Filling struct {
 	Prefix  []byte    `json:"prefix,omitempty" level:"3"`
 	Within  []byte    `json:"within,omitempty" level:"3"`
 	Records []Segment `json:"records,omitempty" level:"3"`
+	Own     bool      `json:"own,omitempty" level:"4"` // the records are those of the job that sees them
 }
 
 // FilledFor returns what is known about the objects that jobs have put at a job's destination, if it is
-// protected. The job's own records come first.
-func (s *State) FilledFor(job *Job) (all []Filling) {
+// protected or the job keeps newer objects. The job's own records come first.
+func (s *State) FilledFor(job *Job) []Filling {
 	if job.IsFollower() {
 		job = s.jobs[job.Owner]
 	}
-	if job.Guard.ProtectedSince() == 0 {
+	var recent []Segment // Only a watching job copies a key more than once in a pass.
+	if follower := s.jobs[FollowerID(job.ID)]; follower != nil && s.level >= 4 {
+		recent = slices.Concat(job.records(), follower.Audit)
+	}
+	return s.filledFor(job, recent)
+}
+
+// filledFor is like FilledFor, and adds recent to the job's own records.
+func (s *State) filledFor(job *Job, recent []Segment) []Filling {
+	if !job.writes() || !job.remembersCopies() {
 		return nil
 	}
-	own := job.Ends.Destination.Path
+	all, own := []Filling{{Records: recent, Own: s.level >= 4}}, job.Ends.Destination.Path
 	for d := range s.destinations.overlapping(&job.Ends.Destination) {
 		shared := min(len(own), len(d.At.Path))
 		f := Filling{Prefix: d.At.Path[shared:], Within: own[shared:]}
 		for i := range d.Writers {
 			switch w := &d.Writers[i]; {
-			case w.Filled == nil:
 			case w.is(job.ID):
-				all = slices.Insert(all, 0, Filling{Records: w.Filled})
+				all[0].Records = slices.Concat(w.Filled, recent)
+			case job.Guard.ProtectedSince() == 0:
 			case bytes.Equal(own, d.At.Path), isDirectory(own) && isDirectory(d.At.Path):
 				f.Records = w.Filled
 				all = append(all, f)
 			}
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(f Filling) bool { return f.Records == nil })
 }
 
 func isDirectory(path []byte) bool { return bytes.HasSuffix(path, []byte("/")) }
@@ -100,7 +172,7 @@ func (s *State) carryProtection(path []byte, to *Location) {
 			}
 			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
 			if len(d.At.Path) >= len(path) {
-				carried.Filled = w.Filled
+				carried.Filled, carried.Released = w.Filled, w.Released
 			}
 			s.destinations = s.destinations.with(&at, append(writers, carried))
 			s.admitAround(&at)
@@ -112,10 +184,7 @@ func (s *State) carryProtection(path []byte, to *Location) {
 func (list destinations) segments() (all []Segment) {
 	for _, d := range list {
 		for i := range d.Writers {
-			all = append(all, d.Writers[i].Filled...)
-			if found := d.Writers[i].Found; found != nil {
-				all = append(all, found.Failed...)
-			}
+			all = append(all, d.Writers[i].Segments()...)
 		}
 	}
 	return all

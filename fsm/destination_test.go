@@ -75,7 +75,7 @@ func TestCutoverBindsEarlierAndLaterJobs(t *testing.T) {
 	}
 	b.copyPass("later", endsAt("from/x/", "to/x/"), Counts{})
 	b.wantGuard("later", "key", "p", "")
-	b.must(ReleaseDestination{endsAt("", "to/").Destination})
+	b.must(ReleaseDestination{At: endsAt("", "to/").Destination})
 	b.wantGuard("later", "key", "", "")
 }
 
@@ -115,7 +115,7 @@ func TestNewWriterRevokesTheLeasesOfAJobThatDeletes(t *testing.T) {
 	b.wantGuard("j", "key", "", "")
 	b.must(RemoveJob{Job: "other", Nonce: testNonce, Automatic: true})
 	b.wantGuard("j", "sub/key", "", "other")
-	b.must(ReleaseDestination{endsAt("", "to/sub/").Destination})
+	b.must(ReleaseDestination{At: endsAt("", "to/sub/").Destination})
 	b.wantGuard("j", "sub/key", "", "")
 }
 

@@ -58,6 +58,8 @@ func everyCommand() []Command {
 		RemoveJob{Job: "j", Nonce: testNonce, Automatic: true},
 		LocateJob{Job: "j", Nonce: testNonce, Ends: Ends{Location{"s", []byte("a/"), "m", "v", "n", "d"}, Location{Server: "t"}, "i", []Move{{[]byte("b/"), []byte("c/")}}}},
 		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}},
+		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}, Moves: true, Nested: true},
+		LoadDestinations{Entries: []LoadedEntry{{"e", Digests{"job": 1}, &Writer{Job: "j", ID: "e", Moving: true}, Location{Server: "s"}}}},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},
 		AbandonPass{Job: "j", Nonce: testNonce, At: 1},
 		EditJob{Job: "j", Nonce: testNonce, Base: digest(1), Spec: []byte(`{}`), Kind: "copy", Limits: JobLimits{MaxFailures: 3}, Scope: EditLive, Renews: true, At: 5, Priority: 6,

@@ -45,6 +45,8 @@ type snapshotHeader struct {
 
 	Invitations    []*Invitation `json:"invitations,omitempty" level:"4"`
 	AuthorityChain [][]byte      `json:"authority_chain,omitempty" level:"4"`
+
+	SeenEntries map[string]Digests `json:"seen_entries,omitempty" level:"4"`
 }
 
 type savedCut struct {
@@ -69,7 +71,7 @@ func (s *State) snapshot() *snapshot {
 			Tokens: s.tokens, History: s.history, LastEvent: s.lastEvent, Idempotency: s.idempotency,
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, LastNotified: s.lastNotified,
 			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations,
-			Invitations: s.invitations, AuthorityChain: s.authorityChain,
+			Invitations: s.invitations, AuthorityChain: s.authorityChain, SeenEntries: s.seenEntries,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
 	}
@@ -145,6 +147,7 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
 	s.keys, s.nodeNames, s.remotes, s.destinations = h.Keys, h.NodeNames, h.Remotes, h.Destinations
+	s.seenEntries = h.SeenEntries
 	if slices.Contains(h.Invitations, nil) {
 		return nil, fmt.Errorf("read header: %w: an invitation is empty", ErrInvalid)
 	}

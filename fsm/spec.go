@@ -68,9 +68,18 @@ type Spec struct {
 	Move MoveSpec `json:"move,omitzero" level:"3"`
 	// RecordMD5 puts the MD5 of every copied or equal object in its record.
 	RecordMD5 bool `json:"record_md5,omitempty" level:"4"`
+	// Migration holds the precautions of a migration.
+	Migration MigrationSpec `json:"migration,omitzero" level:"4"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`
+}
+
+// MigrationSpec holds the precautions of a migration.
+type MigrationSpec struct {
+	// KeepNewer makes a conflict of a differing destination object that is newer than its source, unless
+	// the job wrote it.
+	KeepNewer bool `json:"keep_newer,omitempty" level:"4"`
 }
 
 // Side is a source or destination.

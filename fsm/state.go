@@ -26,6 +26,7 @@ type State struct {
 	nodeNames    []NodeName         // oldest first
 	remotes      map[string]*Remote // by name
 	destinations destinations
+	seenEntries  map[string]Digests // copied on write; see LoadDestinations
 
 	// Tokens and history. The map is copied on write, and events are never modified.
 	tokens      map[string]*Token // by ID

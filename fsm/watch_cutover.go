@@ -112,7 +112,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	}
 	s.putJob(job)
 	if ready := job.Cutover().Ready; ready != was.Ready {
-		s.protect(job, ready)
+		s.protect(job, was.Ready, ready)
 	}
 	s.markFamily(job.ID, false)
 	return nil
@@ -124,7 +124,7 @@ const (
 	// StepFinal completes a cutover at once. The caller decides whether the last pass allows that. If
 	// settings have waited for the cutover, the pass runs again until it has applied them.
 	StepFinal CutoverStep = "final"
-	// StepRelease forgets a cutover, and ends its protection.
+	// StepRelease forgets a cutover. Below level 4, it also ends the protection; see ReleaseDestination.
 	StepRelease CutoverStep = "release"
 )
 
@@ -147,8 +147,8 @@ func (s *State) stepUnwatched(old *Job, c StepCutover) error {
 		now.Stage, now.Done = CutoverDone, c.At
 	}
 	s.putJob(job)
-	if now.Ready != was.Ready {
-		s.protect(job, now.Ready)
+	if now.Ready != was.Ready && (s.level < 4 || c.Step == StepFinal) {
+		s.protect(job, was.Ready, now.Ready)
 	}
 	if c.Step == StepFinal && old.State == Succeeded && bucketsOf(old.Spec).LateSettings == LateAtCutover {
 		s.closeAgain(s.jobs[old.ID], c.At)

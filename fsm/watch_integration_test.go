@@ -35,7 +35,10 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 		case 0:
 			return LocateJob{Job: j.ID, Nonce: testNonce, Ends: *start.Ends}
 		case 1:
-			return ReleaseDestination{start.Ends.Destination}
+			return ReleaseDestination{At: start.Ends.Destination, Moves: s.level >= 4 && rnd.IntN(3) == 0, Nested: s.level >= 4 && rnd.IntN(2) == 0}
+		case 2:
+			other := &Writer{ID: bucket, Job: "other", Protected: rnd.Int64N(2), Moves: true, Moving: rnd.IntN(2) == 0}
+			return LoadDestinations{Entries: []LoadedEntry{{ID: bucket, Seen: Digests{"job": 1}, Writer: other, At: start.Ends.Destination}}}
 		}
 	}
 	all := []Command{

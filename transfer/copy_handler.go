@@ -3,6 +3,7 @@ package transfer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -142,6 +143,13 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 		}
 		if why != "" {
 			return w.fail(it.src, string(store.Permanent), "not overwritten: "+why), nil
+		}
+	}
+	if it.verdict != compare.Absent {
+		if err := w.checkForeign(ctx, it.src, it.dst, it.failedClass); errors.Is(err, errConflict) {
+			return w.settle(it.src, record.Filtered, record.ReasonConflict), nil
+		} else if err != nil {
+			return w.settleError(ctx, it.src, err)
 		}
 	}
 	if w.job.replacesOwnTarget(it.src) {
@@ -310,6 +318,9 @@ func (job *Job) lacksCtime(src *store.Object) bool { return src.Written.Equal(jo
 func (job *Job) noteVersions(r *record.Record, src, dst *store.Object) {
 	if dst == nil || src.Kind == store.KindSkipped {
 		return
+	}
+	if job.Compare == "missing" && !job.ProtectSince.IsZero() {
+		return // An application's object must not pass for one that was found equal.
 	}
 	// A link has a different size in a bucket than on a file system.
 	if src.Size != dst.Size && src.Kind == store.KindObject && dst.Kind != store.KindSymlink {

@@ -139,8 +139,12 @@ func (job *Job) checkOnlyCopy(dst *store.Object) error {
 	if job.OnlyCopy == nil || job.BackupDir != "" || dst == nil || !job.OnlyCopy(dst) {
 		return nil
 	}
+	hint := "to save and replace it, set backup_dir"
+	if job.OnlyCopyRemedy != nil {
+		hint += "; to give up the moved objects, run " + job.OnlyCopyRemedy(dst.Key)
+	}
 	return &store.Error{
-		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: "to save and replace it, set backup_dir",
+		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: hint,
 		Err: errors.New("the destination object was moved there from the source, so it may be the only copy"),
 	}
 }

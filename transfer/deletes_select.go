@@ -32,7 +32,9 @@ type Deletes struct {
 	// Others returns the reason why this job must not delete key, for example because another job
 	// copies to it, or "" if there is no such reason. It may be nil.
 	Others func(key string) string
-	// Moved is like Others, for the keys that a move has brought from the same source.
+	// Selected is like Others, but applies only to the keys that the job's filter excludes.
+	Selected func(key string) string
+	// Moved is like Others, for the keys that a move has brought there.
 	Moved func(key string) string
 	// Unversioned reports whether a source that shows a point in time keeps no versions of key. It may
 	// be nil.
@@ -122,7 +124,7 @@ func (e *taskEnv) needsStat(o *store.Object) bool {
 
 // keptByCutover reports whether the job would delete a destination-only object but for a cutover.
 func (e *taskEnv) keptByCutover(o *store.Object) bool {
-	return e.protects(o) && e.job.Deletes != nil && e.job.Deletes.Apply && e.job.scopeReason(o) == ""
+	return e.job.Deletes.applied() && e.preserves(o) && e.job.scopeReason(o) == ""
 }
 
 // keepReasonByRecordedTime returns the reason why the job's time filter protects o from deletion,
@@ -149,7 +151,7 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 	}
 	if t.keptByCutover(o) { // An object that no job put there is an application's, and no conflict.
 		err := t.checkFilled(ctx, o.Key)
-		if errors.Is(err, errConflict) {
+		if errors.Is(err, errConflict) || !t.protectsKey(o.Key) {
 			return record.ReasonConflict, nil
 		}
 		return "", err
@@ -171,7 +173,7 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 // statExtras calls statExtra concurrently for the destination-only objects among the entries, and
 // stores each result in the entry's reason field.
 func (t *taskRun) statExtras(ctx context.Context, stretch []scanEntry) error {
-	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected {
+	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected && t.job.Attempted.IsZero() {
 		return nil
 	}
 	return forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
@@ -223,11 +225,12 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	if why := e.job.scopeReason(o); why != "" {
 		return why
 	}
+	preserved := e.preserves(o)
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
-	case e.followsCutover(o):
+	case preserved && e.followsCutover(o):
 		return "it was written since the cutover"
-	case e.protects(o):
-		return "it may have been moved into place since the cutover"
+	case preserved:
+		return "the destination belongs to applications since the cutover"
 	case e.job.Follower: // an object may be created and deleted within a second
 	case !known:
 		return "the destination does not report when it was written"
@@ -261,6 +264,11 @@ func (job *Job) scopeReason(o *store.Object) string {
 	}
 	if why := job.protectingFilter().ProtectReason(o); why != "" {
 		return why
+	}
+	if job.deletesExcluded() && job.Deletes.Selected != nil && job.Filter.ProtectReason(o) != "" {
+		if why := job.Deletes.Selected(o.Key); why != "" {
+			return why
+		}
 	}
 	if job.Deletes != nil && job.Deletes.Moved != nil {
 		if why := job.Deletes.Moved(o.Key); why != "" {

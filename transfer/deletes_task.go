@@ -360,7 +360,7 @@ func (t *taskRun) destinationKeepReason(ctx context.Context, key string) (why st
 		return "", nil
 	}
 	err = t.requests.Destination().Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
-		why, err = by.Doubt(ctx, key, t.arrivalsSince(), t.job.protectingFilter().MayExclude())
+		why, err = by.Doubt(ctx, key, t.passArrivals(), t.job.protectingFilter().MayExclude())
 		return err
 	})
 	return why, err
@@ -483,7 +483,7 @@ func (t *taskRun) pruneDirectory(ctx context.Context, dir string) (gone bool, er
 		return found == nil && err == nil, err
 	}
 	// The ctime of a real directory only shows the deletion that emptied it.
-	if !t.job.hasDirectories() && t.protects(found) {
+	if !t.job.hasDirectories() && t.preserves(found) {
 		return false, nil
 	}
 	if empty, err := t.isEmptied(ctx, dir); !empty || err != nil {

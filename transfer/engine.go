@@ -501,11 +501,16 @@ func (job *Job) sourceSince() time.Time {
 // arrivalsSince returns the time, by the destination's clock, from which new objects are protected
 // from deletion. It is zero if the job does not delete.
 func (e *taskEnv) arrivalsSince() time.Time {
+	if e.job.Deletes != nil && e.policy.protected {
+		return e.job.ProtectSince.Add(e.job.Skew - protectSlack)
+	}
+	return e.passArrivals()
+}
+
+// passArrivals is like arrivalsSince, but ignores a cutover.
+func (e *taskEnv) passArrivals() time.Time {
 	if e.job.Deletes == nil {
 		return time.Time{}
-	}
-	if e.policy.protected {
-		return e.job.ProtectSince.Add(e.job.Skew - protectSlack)
 	}
 	if e.job.Follower {
 		return e.job.PassStart.AddDate(100, 0, 0) // never

@@ -91,6 +91,7 @@ func (t *taskRun) newObjectHandler() objectHandler {
 // the job or on whether it watches. They are made once, when a task starts.
 type policy struct {
 	protected     bool // the pass follows a cutover; see protect.go
+	keepsNewer    bool // see Job.KeepNewer
 	keepsExisting bool // no object may be overwritten
 	mayKeep       bool // a different destination object may be left in place
 	checksHiding  bool // a new key must not hide others; see checkNesting
@@ -120,6 +121,7 @@ func (job *Job) choosePolicy() policy {
 	updates := copies && !missing
 	return policy{
 		protected:     copies && !job.ProtectSince.IsZero(),
+		keepsNewer:    updates && job.KeepNewer && !job.Update && !job.WriteOnly,
 		keepsExisting: copies && missing,
 		mayKeep:       copies && missing || job.Update,
 		checksHiding:  copies && job.Histories == nil,

@@ -55,7 +55,9 @@ type Job struct {
 	// OnlyCopy reports whether a destination object was moved there from the source. Such an object
 	// is overwritten only with a backup. It is nil if there are none.
 	OnlyCopy func(*store.Object) bool
-	Archived string // how to handle archived objects: "skip", "restore", or "" to fail them
+	// OnlyCopyRemedy returns the command that ends the protection of such an object. It may be nil.
+	OnlyCopyRemedy func(key string) string
+	Archived       string // how to handle archived objects: "skip", "restore", or "" to fail them
 	// RestoreDays is the number of days for which a restored object stays readable. RestoreSpeed is
 	// the provider's name for the retrieval tier, or "" for its default.
 	RestoreDays  int
@@ -118,6 +120,14 @@ type Job struct {
 	// Protection refines ProtectSince. If it is nil, all keys are protected, and deleted objects are
 	// copied again.
 	Protection Protection
+	// Retired is set if a cutover has replaced the job's source. It then deletes no protected key.
+	Retired bool
+	// KeepNewer is fsm.MigrationSpec.KeepNewer. With it, the pass also keeps the destination-only objects
+	// that others have written since Attempted, which is zero or a time by the source's clock.
+	KeepNewer bool
+	Attempted time.Time
+	// Authors, if not nil, knows the job's own objects at the destination.
+	Authors Authors
 
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback

@@ -121,6 +121,10 @@ func (h *copyHandler) preview(ctx context.Context, p listing.Pair, listed compar
 	}
 	v.Effort = h.costOf(p.Src, listed, final)
 	if final == compare.Absent {
+		if errors.Is(h.checkFilled(ctx, v.Key), errConflict) {
+			v.Action, v.Reason, v.Effort = "filter", record.ReasonConflict, Cost{Reads: 1, Looks: 1}
+			return v, nil
+		}
 		err = h.previewBlocked(ctx, &v)
 	} else if final != compare.Equal {
 		h.previewReplace(ctx, p, &v)
@@ -206,7 +210,12 @@ func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview
 			err = t.checkKept(ctx, p.Src, now, "")
 		}
 	}
+	if err == nil && t.job.Histories == nil {
+		err = t.previewConflict(ctx, p)
+	}
 	switch {
+	case errors.Is(err, errConflict):
+		v.Action, v.Reason = "filter", record.ReasonConflict
 	case keptError(err) != nil:
 		v.Action, v.Reason = "filter", keptError(err).Error()
 	case errors.Is(err, errNewerEqual):
@@ -224,6 +233,18 @@ func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview
 	if v.Action != "copy" {
 		v.Effort = Cost{Reads: 1, Looks: 1}
 	}
+}
+
+// previewConflict returns errConflict if a pass would keep p.Dst although it differs from p.Src, and
+// errNewerEqual if the pass would find a protected object equal.
+func (t *taskRun) previewConflict(ctx context.Context, p listing.Pair) error {
+	if !t.protects(p.Dst) {
+		return t.checkForeign(ctx, p.Src, p.Dst, "")
+	}
+	if same, _ := t.contents().SameContent(ctx, p.Src, p.Dst); same {
+		return errNewerEqual
+	}
+	return errConflict
 }
 
 // previewer previews the keys of one job.

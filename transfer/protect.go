@@ -12,9 +12,10 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// After a cutover, applications write to the destination. A pass with Job.ProtectSince leaves their
-// objects alone, and reports those that it would have overwritten as conflicts. It needs
-// no memory of its own writes, because they equal the source.
+// After a cutover, the destination belongs to the applications. A pass with Job.ProtectSince replaces
+// only the objects that are older than the cutover or that are the job's own. It deletes only those that
+// the job has written, and none if it reads the old source. It reports the others as conflicts. Without
+// a cutover, Job.KeepNewer keeps the objects that look like an application's.
 
 // protectSlack allows for an error in the clock offsets. The destination reports both its clock and
 // the time of a write in whole seconds, so an object may be protected up to 3 s early.
@@ -29,6 +30,29 @@ type Protection interface {
 	Filled(ctx context.Context, key string) (bool, error)
 }
 
+// Author says how a destination object relates to a job. The values are ordered.
+type Author uint8
+
+// The authors of an object.
+const (
+	AuthorUnknown Author = iota // another client may have written it
+	AuthorEqual                 // an earlier pass found it equal to the source
+	AuthorJob                   // the job wrote it
+)
+
+// Authors looks up destination objects in the records of a job.
+type Authors interface {
+	// AuthorOf returns the author of the version of a key that was stored at the given time.
+	AuthorOf(key string, size int64, etag string, stored time.Time) Author
+}
+
+func (job *Job) authorOf(dst *store.Object) Author {
+	if job.Authors == nil {
+		return AuthorUnknown
+	}
+	return job.Authors.AuthorOf(dst.Key, dst.Size, dst.ETag, storedAt(dst))
+}
+
 // errConflict ends a copy whose destination object is protected and differs from the source.
 var errConflict = errors.New(record.ReasonConflict)
 
@@ -36,10 +60,63 @@ var errConflict = errors.New(record.ReasonConflict)
 var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destination denies listing, so objects " +
 	"written since the cutover cannot be protected; give the job credentials that can list and read it")}
 
-// protects reports whether dst must be neither overwritten nor deleted. dst may be nil. Every file is
-// protected, because a file keeps its times when a directory above it is moved into place.
+// protects reports whether dst must not be overwritten. dst may be nil. Times do not count on a file
+// system, because a file keeps them when a directory above it is moved into place.
 func (e *taskEnv) protects(dst *store.Object) bool {
-	return dst != nil && e.protectsKey(dst.Key) && e.job.hasDirectories() || e.followsCutover(dst)
+	return dst != nil && e.protectsKey(dst.Key) && (e.job.hasDirectories() || e.job.writtenSinceCutover(dst)) &&
+		e.job.authorOf(dst) == AuthorUnknown
+}
+
+// preserves reports whether dst must not be deleted, because it belongs to applications or may. dst may
+// be nil.
+func (e *taskEnv) preserves(dst *store.Object) bool {
+	switch {
+	case dst == nil:
+		return false
+	case e.protectsKey(dst.Key):
+		return e.job.Retired || e.job.authorOf(dst) != AuthorJob
+	case !e.policy.keepsNewer || e.job.Attempted.IsZero():
+		return false
+	}
+	written, _ := e.job.writtenSince(dst, e.job.Attempted)
+	return written && e.job.authorOf(dst) != AuthorJob
+}
+
+// mayBeForeign reports whether Job.KeepNewer applies to dst, which differs from src.
+func (e *taskEnv) mayBeForeign(src, dst *store.Object) bool {
+	if !e.policy.keepsNewer || e.protectsKey(src.Key) || src.Kind == store.KindDir {
+		return false
+	}
+	skew := e.job.Skew
+	if skew.Abs() < skewNoise {
+		skew = 0
+	}
+	return dst == nil || dst.Kind != store.KindDir && dst.ModTime.After(src.ModTime.Add(skew))
+}
+
+// checkForeign returns errConflict if Job.KeepNewer keeps the destination object from being replaced by
+// src. The argument listed is that object's listing entry, or nil if it has not been listed. In a retry,
+// failed is the class of the key's last failure.
+func (t *taskRun) checkForeign(ctx context.Context, src, listed *store.Object, failed string) error {
+	if !t.mayBeForeign(src, listed) {
+		return nil
+	}
+	dst, err := t.statDestination(ctx, src.Key)
+	if dst == nil || listed == nil && !t.mayBeForeign(src, dst) {
+		return err
+	}
+	if t.job.authorOf(dst) == AuthorJob || t.job.failedItsCheck(dst, failed) && !t.job.Carried.Differs(src.Key) {
+		return nil
+	}
+	now, err := t.statCopySource(ctx, src)
+	if err != nil {
+		return err
+	}
+	same, err := t.contents().SameContent(ctx, &now, dst) // Then only properties are replaced.
+	if same || err != nil {
+		return err
+	}
+	return errConflict
 }
 
 func (e *taskEnv) protectsKey(key string) bool {
@@ -71,7 +148,7 @@ func (e *taskEnv) mayConflict(src, dst *store.Object) bool {
 		return false
 	}
 	equal, _, _ := src.Sums.Match(dst.Sums)
-	return !equal
+	return !equal && e.job.authorOf(dst) == AuthorUnknown
 }
 
 // checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or
@@ -128,13 +205,13 @@ func (t *taskRun) reportBlockedConflict(ctx context.Context, src *store.Object, 
 	in, err := t.findObstacle(ctx, src.Key)
 	if strings.HasSuffix(in.path, "/") {
 		err = t.walkDirectory(ctx, in.path, func(o *store.Object) (bool, error) {
-			protected = t.protects(o)
+			protected = t.preserves(o)
 			return !protected, nil
 		})
 	} else if in.path != "" {
 		var file *store.Object
 		file, err = t.statDestination(ctx, in.path)
-		protected = t.protects(file)
+		protected = t.preserves(file)
 	}
 	if request.IsAborted(err) {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 )
 
@@ -21,6 +22,10 @@ type Destination struct {
 	// was written here since then. It is absent if the destination is not protected.
 	ProtectedSince *time.Time `json:"protected_since,omitempty"`
 	Writers        []Writer   `json:"writers"`
+	// Released and ReleasedMoves hold the paths below the location at which a cutover, or the objects that
+	// were moved there, have been released.
+	Released      []string `json:"released,omitempty"`
+	ReleasedMoves []string `json:"released_moves,omitempty"`
 }
 
 // Writer is a job that writes, or wrote, to a destination.
@@ -33,6 +38,10 @@ type Writer struct {
 	Uncounted int64 `json:"uncounted,omitempty"`
 	// Differences is set for a verify job whose differences no pass has replaced yet.
 	Differences bool `json:"differences,omitempty"`
+	// Moved is set if the location has the only copies of objects that the job has moved.
+	Moved bool `json:"moved,omitempty"`
+	// Attempted is set if the job has tried to finish a migration, so that applications may have switched.
+	Attempted bool `json:"attempted,omitempty"`
 }
 
 // Destinations returns the records of all destinations.
@@ -40,7 +49,25 @@ func (c *Client) Destinations(ctx context.Context) (*DestinationList, error) {
 	return get[DestinationList](ctx, c, "/v1/destinations")
 }
 
-// ReleaseDestination ends the protection of a destination, and forgets its former writers.
+// ReleaseDestination ends the protection that cutovers give a destination, and forgets its former writers.
 func (c *Client) ReleaseDestination(ctx context.Context, id string) error {
-	return c.call(ctx, http.MethodDelete, "/v1/destinations/"+url.PathEscape(id), nil, nil, nil)
+	return c.Release(ctx, id, ReleaseScope{})
+}
+
+// ReleaseScope narrows or redirects a release.
+type ReleaseScope struct {
+	// Path, if not "", is a key below the destination, or a prefix that ends in a slash. Only that is
+	// released, also from the records of other destinations that overlap it.
+	Path string
+	// Moved gives up the objects that were moved there, instead of the protection of cutovers.
+	Moved bool
+}
+
+// Release is like ReleaseDestination, for the given scope.
+func (c *Client) Release(ctx context.Context, id string, scope ReleaseScope) error {
+	path := "/v1/destinations/" + url.PathEscape(id)
+	if scope != (ReleaseScope{}) { // An older node would ignore parameters, and release everything.
+		path += "/part?" + url.Values{"path": {scope.Path}, "moved": {strconv.FormatBool(scope.Moved)}}.Encode()
+	}
+	return c.call(ctx, http.MethodDelete, path, nil, nil, nil)
 }

@@ -77,7 +77,7 @@ func Open(dir string) (*Local, error) {
 	return s, nil
 }
 
-// View returns the spool in dir without changing it or needing its lock. Only Get may be called.
+// View returns the spool in dir without changing it or needing its lock. It cannot store segments.
 func View(dir string) *Local { return &Local{dir: dir} }
 
 // Put durably stores a segment of at most MaxSegment bytes and returns its name. Storing the same
@@ -106,6 +106,22 @@ func (s *Local) Put(ctx context.Context, data []byte) ([32]byte, error) {
 		return name, fmt.Errorf("put segment: %w", err)
 	}
 	return name, nil
+}
+
+// Link durably stores a segment of another spool, as a hard link if that is possible.
+func (s *Local) Link(ctx context.Context, from *Local, name [32]byte) error {
+	path, now := s.path(name), time.Now()
+	if os.Chtimes(path, now, now) == nil {
+		return nil // It exists, and Sweep treats it as recent.
+	}
+	if fsutil.MakeDir(filepath.Dir(path)) == nil && os.Link(from.path(name), path) == nil {
+		return errors.Join(os.Chtimes(path, now, now), fsutil.SyncDir(filepath.Dir(path)))
+	}
+	data, err := from.Get(ctx, name)
+	if err == nil {
+		_, err = s.Put(ctx, data)
+	}
+	return err
 }
 
 // touch reports whether an intact copy of the segment exists. If so, it updates the modification

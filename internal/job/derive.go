@@ -21,14 +21,14 @@ func MakeCheck(spec *fsm.Spec) {
 	// A job ignores its trash directory even if it deletes nothing, so backups are not differences.
 	spec.Delete = fsm.DeleteSpec{Trash: cmp.Or(spec.Delete.Trash, spec.BackupDir)}
 	spec.Type, spec.Update, spec.BackupDir = fsm.TypeVerify, false, ""
-	spec.Move = fsm.MoveSpec{}
+	spec.Move, spec.Migration = fsm.MoveSpec{}, fsm.MigrationSpec{}
 }
 
 // MakeRepair changes a spec to copy every object that it selects, and to delete none. An ordinary
 // comparison would skip a corrupt object whose listing entry looks correct.
 func MakeRepair(spec *fsm.Spec) {
 	spec.Type, spec.Delete = fsm.TypeCopy, fsm.DeleteSpec{Trash: spec.Delete.Trash}
-	spec.Move = fsm.MoveSpec{}
+	spec.Move, spec.Migration = fsm.MoveSpec{}, fsm.MigrationSpec{}
 	if spec.Compare != "missing" { // That rule never overwrites.
 		spec.Compare = "always"
 	}

@@ -31,6 +31,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
 	job.Requested = requestedOf(&spec)
+	job.KeepNewer = spec.Migration.KeepNewer
 	job.Move = moveOf(spec.Move)
 	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"hash/maphash"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
@@ -14,85 +16,153 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
-// stampGuard puts the restrictions of a job's destination on its open job. It must follow stampPass.
-func stampGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
+// ApplyGuard puts the restrictions of a job's destination on its open job, whose SourceOffset must be
+// set. j is the job as an assignment or fsm.Preview describes it.
+func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	guard := cmp.Or(j.Guard, &fsm.Guard{})
 	if guard.Shared != nil && opened.Deletes != nil {
 		opened.Deletes.Others = guard.KeepReason
+	}
+	if guard.Selected != nil && opened.Deletes != nil {
+		opened.Deletes.Selected = guard.Selected.KeepReason
 	}
 	since, keys := guard.Since, guard.Protected
 	if j.ProtectSince != 0 { // The job's own cutover binds it even if the record has been released.
 		since, keys = min(j.ProtectSince, cmp.Or(since, j.ProtectSince)), fsm.Spans{{Job: j.ID}}
 	}
+	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
+	opened.Authors = p
+	if guard.Attempted != 0 {
+		opened.Attempted = timeOf(guard.Attempted).Add(opened.SourceOffset)
+	}
 	if since != 0 {
-		opened.ProtectSince = timeOf(since).Add(opened.SourceOffset)
-		opened.Protection = &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
+		opened.ProtectSince, opened.Protection = timeOf(since).Add(opened.SourceOffset), p
+		opened.Retired = guard.Retired || j.ProtectSince != 0
 	}
 }
 
-// maxCachedKeys limits the memory for the keys of segments that have been read, to about 25 MB.
-const maxCachedKeys = 1 << 20
+const (
+	// maxCachedKeys limits the memory for the keys of segments that have been read, to about 30 MB.
+	maxCachedKeys = 1 << 19
+	// lookupTimeout limits the time for reading the records that show the author of one object.
+	lookupTimeout = time.Minute
+)
 
-// protection implements transfer.Protection. It reads records only when an object is missing on one
-// side, which is rare.
+// protection implements transfer.Protection and transfer.Authors. It reads records only for an object
+// that a cutover or a newer time may keep the job from changing.
 type protection struct {
-	keys   fsm.Spans
-	spool  transfer.Spool
-	filled []fsm.Filling
-	seed   maphash.Seed
+	keys  fsm.Spans
+	spool transfer.Spool
+	seed  maphash.Seed
 
 	mu       sync.Mutex
-	segments []*filledSegment // newest first for each job; nil until the manifests have been expanded
-	cached   int              // total length of their maps
+	filled   []fsm.Filling
+	segments []filledSegment // newest first for each job; nil until the manifests have been expanded
+	// cache holds the last record of each key in a segment, by the segment's name and the key's hash.
+	cache  map[string]map[uint64]filledKey
+	cached int // total length of those maps
 }
 
 // filledSegment is one segment of fsm.Job.Filled.
 type filledSegment struct {
 	fsm.Segment
-	prefix, within string // see fsm.Filling
-	// present says, by the hash of a key, whether the last record of that key left an object at the
-	// destination. It is nil if the segment is not in memory.
-	present map[uint64]bool
+	of *fsm.Filling
+}
+
+// filledKey is what a record says about a destination object.
+type filledKey struct {
+	size   int64
+	stored int64           // Unix nanoseconds; 0 if unknown
+	etag   uint64          // a hash; 0 if unknown
+	author transfer.Author // AuthorUnknown if the object was deleted
+}
+
+// update replaces the records with those of a later assignment. A watching job adds to them.
+func (p *protection) update(filled []fsm.Filling) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !reflect.DeepEqual(p.filled, filled) {
+		p.filled, p.segments = filled, nil
+	}
 }
 
 // Covers implements transfer.Protection.
 func (p *protection) Covers(key string) bool { return p.keys.JobOf(key) != "" }
 
 // Filled implements transfer.Protection.
-func (p *protection) Filled(ctx context.Context, key string) (bool, error) {
+func (p *protection) Filled(ctx context.Context, key string) (present bool, err error) {
+	err = p.each(ctx, key, false, func(k filledKey) bool {
+		present = k.author != transfer.AuthorUnknown
+		return false
+	})
+	if err != nil {
+		return false, record.SpoolError(ctx, "read the records from before the cutover", record.SegmentLost, err)
+	}
+	return present, nil
+}
+
+// AuthorOf implements transfer.Authors. If the records cannot be read, the author is unknown, so the
+// object is kept.
+func (p *protection) AuthorOf(key string, size int64, etag string, stored time.Time) (author transfer.Author) {
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	_ = p.each(ctx, key, true, func(k filledKey) bool {
+		hasETags := k.etag != 0 && etag != ""
+		switch {
+		case k.size != size, hasETags && k.etag != p.hash(etag):
+		case k.stored == 0 && hasETags && k.author == transfer.AuthorJob, record.SameTime(time.Unix(0, k.stored), stored):
+			author = max(author, k.author)
+		}
+		return author != transfer.AuthorJob
+	})
+	return author
+}
+
+// each calls visit with the records of a key, newest first for each job, until it returns false. If own
+// is set, it omits the records of other jobs.
+func (p *protection) each(ctx context.Context, key string, own bool, visit func(filledKey) bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := p.expand(ctx); err != nil {
-		return false, record.SpoolError(ctx, "read the records from before the cutover", record.SegmentLost, err)
+		return err
 	}
-	for _, s := range p.segments {
-		rest, below := strings.CutPrefix(key, s.prefix)
-		recorded := s.within + rest
-		if !below || !mayHold(&s.Segment, recorded) {
+	for i := range p.segments {
+		s := &p.segments[i]
+		rest, below := strings.CutPrefix(key, string(s.of.Prefix))
+		recorded := string(s.of.Within) + rest
+		if !below || own && !s.of.Own || !mayHold(&s.Segment, recorded) {
 			continue
 		}
-		if err := p.load(ctx, s); err != nil {
-			return false, record.SpoolError(ctx, "read the records from before the cutover", record.SegmentLost, err)
+		keys, err := p.load(ctx, s.Name)
+		if err != nil {
+			return err
 		}
-		if present, known := s.present[maphash.String(p.seed, recorded)]; known {
-			return present, nil
+		if k, known := keys[p.hash(recorded)]; known && !visit(k) {
+			break
 		}
 	}
-	return false, nil
+	return nil
+}
+
+func (p *protection) hash(text string) uint64 {
+	if text == "" {
+		return 0
+	}
+	return maphash.String(p.seed, text)
 }
 
 func (p *protection) expand(ctx context.Context) error {
 	if p.segments != nil {
 		return nil
 	}
-	var segments []*filledSegment
-	for _, f := range p.filled {
-		leaves, err := manifest.Leaves(ctx, p.spool, f.Records)
+	var segments []filledSegment
+	for i := range p.filled {
+		leaves, err := manifest.Leaves(ctx, p.spool, p.filled[i].Records)
 		if err != nil {
 			return err
 		}
 		for _, s := range slices.Backward(leaves) {
-			segments = append(segments, &filledSegment{Segment: s, prefix: string(f.Prefix), within: string(f.Within)})
+			segments = append(segments, filledSegment{s, &p.filled[i]})
 		}
 	}
 	p.segments = segments
@@ -103,36 +173,47 @@ func (p *protection) expand(ctx context.Context) error {
 // only if nothing in them can have been shortened, masked or replaced.
 func mayHold(s *fsm.Segment, key string) bool {
 	exact := func(bound string) bool { return bound != "" && !strings.ContainsAny(bound, "…?*") }
-	return !(exact(s.First) && key < s.First || exact(s.Last) && key > s.Last)
+	return !(key < s.First && exact(s.First) || key > s.Last && exact(s.Last))
 }
 
-func (p *protection) load(ctx context.Context, s *filledSegment) error {
-	if s.present != nil {
-		return nil
+func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKey, error) {
+	if keys := p.cache[string(name)]; keys != nil {
+		return keys, nil
 	}
-	data, err := p.spool.Get(ctx, [32]byte(s.Name))
+	data, err := p.spool.Get(ctx, [32]byte(name))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	present := map[uint64]bool{}
+	keys := map[uint64]filledKey{}
 	for line, err := range record.Lines(data) {
 		var r *record.Record
 		if err == nil {
 			r, err = record.Decode(line)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if r.Outcome == record.Copied || r.Outcome == record.Skipped || r.Outcome == record.Deleted {
-			present[maphash.String(p.seed, r.RawKey())] = r.Outcome != record.Deleted
+			keys[p.hash(r.RawKey())] = p.describe(r)
 		}
 	}
-	if p.cached > maxCachedKeys {
-		for _, other := range p.segments {
-			other.present = nil
-		}
-		p.cached = 0
+	if p.cache == nil || p.cached > maxCachedKeys {
+		p.cache, p.cached = map[string]map[uint64]filledKey{}, 0
 	}
-	s.present, p.cached = present, p.cached+len(present)
-	return nil
+	p.cache[string(name)], p.cached = keys, p.cached+len(keys)
+	return keys, nil
+}
+
+func (p *protection) describe(r *record.Record) filledKey {
+	k := filledKey{size: r.Size, etag: p.hash(r.ETag), author: transfer.AuthorEqual}
+	if !r.StoredAt.IsZero() {
+		k.stored = r.StoredAt.UnixNano()
+	}
+	switch {
+	case r.Outcome == record.Deleted:
+		return filledKey{}
+	case r.Outcome == record.Copied && (!r.Recovered || r.Sent != ""), r.Evidence != nil:
+		k.author = transfer.AuthorJob
+	}
+	return k
 }

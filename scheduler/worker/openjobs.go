@@ -49,7 +49,7 @@ type openJob struct {
 	spec     []byte // the spec currently in effect
 	revision uint64 // revision of spec
 	guard    *fsm.Guard
-	guarded  bool // whether guard has been set
+	guarded  bool // whether a pass has fixed guard
 	users    int
 	retired  bool             // set once the entry is removed, so that its last user closes it
 	traffic  *request.Traffic // the job's byte counters; nil until the job is open
@@ -61,8 +61,11 @@ type openJob struct {
 func (e *openJob) forPass(job *fsm.Job, spool transfer.Spool) *transfer.Job {
 	e.stamp.Do(func() {
 		stampPass(e.job, job)
-		stampGuard(e.job, job, spool)
+		ApplyGuard(e.job, job, spool)
 	})
+	if p, ok := e.job.Authors.(*protection); ok {
+		p.update(job.Filled)
+	}
 	return e.job
 }
 
@@ -72,7 +75,8 @@ func (e *openJob) bindGuard(key protocol.JobKey, job *fsm.Job) bool {
 	if !key.IsRunning(job) {
 		return true
 	}
-	if !e.guarded {
+	// The moved objects were read when the job was opened.
+	if !e.guarded && (e.guard.Equal(job.Guard) || !cmp.Or(job.Guard, &fsm.Guard{}).Moved) {
 		e.guard, e.guarded = job.Guard, true
 	}
 	return e.guard.Equal(job.Guard)
@@ -102,7 +106,7 @@ func (o *openJobs) acquire(ctx context.Context, key protocol.JobKey, job *fsm.Jo
 		o.mu.Unlock()
 		return o.await(ctx, e)
 	}
-	e = &openJob{spec: job.Spec, revision: job.Revision, unordered: job.Unordered, ready: make(chan struct{}), users: 1}
+	e = &openJob{spec: job.Spec, revision: job.Revision, unordered: job.Unordered, guard: job.Guard, ready: make(chan struct{}), users: 1}
 	e.bindGuard(key, job)
 	o.entries[key] = e
 	o.version++

@@ -119,3 +119,9 @@ func (s *recordScanner) evidenceValue(e *Evidence, name []byte) (ok bool) {
 	*to = string(text)
 	return ok
 }
+
+// SameTime reports whether two times are equal. If one is a whole second, the other may have a
+// fraction, because object stores list times more precisely than they report them for one object.
+func SameTime(a, b time.Time) bool {
+	return a.Equal(b) || (a.Nanosecond() == 0 || b.Nanosecond() == 0) && a.Sub(b).Abs() < time.Second
+}

@@ -82,7 +82,7 @@ type Local struct {
 // Destinations holds the records of destinations, of a cluster or of local jobs.
 type Destinations interface {
 	Destinations(context.Context) (*client.DestinationList, error)
-	ReleaseDestination(ctx context.Context, id string) error
+	Release(ctx context.Context, id string, scope client.ReleaseScope) error
 }
 
 // Plan is a job's forecast. With --json, the value is marshaled directly.

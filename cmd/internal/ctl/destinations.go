@@ -2,8 +2,8 @@ package ctl
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,41 +35,65 @@ func newCtlDestinations(a *app, f *clientFlags) *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "destinations",
-		Short: "Show which jobs write where, and what a cutover protects",
-		Long: `List the destinations that jobs write to. After a cutover, no job overwrites or
-deletes newer objects at its destination, even if the job that was cut over has
-been removed.`,
+		Short: "Show which jobs write where, and what is protected",
+		Long: `List the destinations that jobs write to. A destination that has been switched
+belongs to the applications, and an object that has been moved is the only copy.
+Both stay protected from all jobs until you release them.`,
 		Example: "  brigade ctl destinations",
 		Args:    term.KnownCommand,
 		RunE:    run(a.listDestinations),
 	}
 	var yes bool
+	var scope client.ReleaseScope
 	release := &cobra.Command{
 		Use:   "release ID",
 		Short: "End the protection of a destination",
 		Long: `End the protection that a cutover gave a destination, and forget the jobs that
-no longer write there. Other jobs may then overwrite or delete whatever
-applications have written. Use it after a rehearsal.`,
-		Example: "  brigade ctl destinations release 3f9a1c07b2e4",
-		Args:    term.ArgCount(1, 1),
+no longer write there. Use it after a rehearsal. With --moved, give up the
+objects that were moved there instead. The command says what it gives up.`,
+		Example: `  brigade ctl destinations release 3f9a1c07b2e4
+  brigade ctl destinations release 3f9a1c07b2e4 --moved --path logs/`,
+		Args: term.ArgCount(1, 1),
 		RunE: run(func(ctx context.Context, cmd *cobra.Command, c Destinations, args []string) error {
-			const risk = "Jobs may then overwrite or delete whatever applications have written there."
-			if !yes && (!a.Interactive() || !a.Confirm(risk+" Release the destination?")) {
-				return errors.New("the destination was not released; add --yes if it has no new writes that you need")
-			}
-			if err := c.ReleaseDestination(ctx, args[0]); err != nil {
+			list, err := c.Destinations(ctx)
+			if err != nil {
 				return err
 			}
-			return a.print(cmd, client.Created{ID: args[0]}, "released destination %s", args[0])
+			risk := ""
+			if i := slices.IndexFunc(list.Destinations, func(d client.Destination) bool { return d.ID == args[0] }); i >= 0 {
+				risk = releaseRisk(&list.Destinations[i], scope)
+				if !yes && (!a.Interactive() || !a.Confirm("After a release, "+risk+". Release the destination?")) {
+					return fmt.Errorf("the destination was not released; add --yes to accept that %s", risk)
+				}
+			}
+			if err := c.Release(ctx, args[0], scope); err != nil {
+				return err
+			}
+			return a.print(cmd, client.Created{ID: args[0]}, "released destination %s: %s", args[0], risk)
 		}),
 	}
 	release.Flags().BoolVarP(&yes, "yes", "y", false, "never prompt")
+	release.Flags().BoolVar(&scope.Moved, "moved", false, "give up the objects that were moved there, instead of the protection of a cutover")
+	release.Flags().Var(term.NonEmpty(&scope.Path), "path", "release only the key `PATH` below the destination, or all keys below a PATH that ends in /")
 	cmd.AddCommand(release)
 	for _, c := range []*cobra.Command{cmd, release} {
-		c.Flags().BoolVar(&l.local, "local", false, "use the records of this machine's local jobs, which exist while deletions are pending")
+		c.Flags().BoolVar(&l.local, "local", false, "use the records of this machine's local jobs")
 		c.Flags().StringVar(&l.stateDir, "state-dir", "", "use the records of the local jobs whose state is in `DIR`")
 	}
 	return cmd
+}
+
+// releaseRisk describes what a release gives up.
+func releaseRisk(d *client.Destination, scope client.ReleaseScope) string {
+	path := display.Printable(d.Path + scope.Path)
+	moved := slices.ContainsFunc(d.Writers, func(w client.Writer) bool { return w.Moved })
+	switch {
+	case scope.Moved:
+		return "jobs may overwrite or delete the objects that were moved to " + path + ", which have no other copy"
+	case moved:
+		return "jobs may overwrite or delete what applications have written to " + path + "; the moved objects stay protected"
+	}
+	return "jobs may overwrite or delete what applications have written to " + path
 }
 
 func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destinations, _ []string) error {
@@ -86,7 +110,7 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 		d := &list.Destinations[i]
 		since, jobs := "-", make([]string, len(d.Writers))
 		if d.ProtectedSince != nil {
-			since = d.ProtectedSince.Format(time.RFC3339)
+			since = d.ProtectedSince.Format(time.RFC3339) + display.Printable(except(d.Released))
 		}
 		for k, w := range d.Writers {
 			jobs[k] = w.Job
@@ -95,6 +119,12 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 			}
 			if w.Differences {
 				jobs[k] += " (found differences)"
+			}
+			if w.Moved {
+				jobs[k] += " (moved objects here" + except(d.ReleasedMoves) + ")"
+			}
+			if w.Attempted {
+				jobs[k] += " (tried to finish a migration)"
 			}
 			if w.Former {
 				jobs[k] += " (former)"
@@ -107,4 +137,12 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 		table.Add(d.ID, display.Printable(server), display.Printable(d.Path), since, display.Printable(strings.Join(jobs, ", ")))
 	}
 	return a.print(cmd, list, "%s", table.String())
+}
+
+// except describes the released paths within a destination, and returns "" if there are none.
+func except(paths []string) string {
+	if len(paths) == 0 {
+		return ""
+	}
+	return ", except " + strings.Join(paths, " ")
 }

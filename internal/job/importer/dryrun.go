@@ -24,14 +24,13 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// Survey returns a survey of the job that ignores its stored state.
+// Survey returns a survey of the job that applies the record of destinations, but ignores the rest of
+// its stored state.
 func (im *Importer) Survey() *plan.Survey {
 	return &plan.Survey{
 		Env: im.env, Job: im.job, Sides: im.sides, Signals: im.opts.Signals, OnKey: im.opts.OnPlanned,
 		Concurrency: im.opts.Limits.Concurrency, Memory: im.opts.Limits.Memory,
-		Prepare: func(ctx context.Context, work *transfer.Job, found protocol.Preflight) error {
-			return im.accountForMoves(ctx, work, found.Ends)
-		},
+		Restrict: (&recordPreview{im: im}).restrict,
 	}
 }
 
@@ -82,9 +81,6 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 			if err := place.Check(stored, pass, found); err != nil {
 				return err
 			}
-		}
-		if err := im.accountForMoves(ctx, work, found.Ends); err != nil {
-			return err
 		}
 		return im.loadBacklog(ctx, work, stored, state.Tasks, im.want)
 	}

@@ -21,9 +21,7 @@ func (im *Importer) submit(ctx context.Context) error {
 		return exitcode.FatalError(err)
 	}
 	limits := job.LimitsOf(im.want)
-	if limits.Delete, err = im.withSharedBaseline(limits.Delete.After(im.held)); err != nil {
-		return exitcode.FatalError(err)
-	}
+	limits.Delete = limits.Delete.After(im.held)
 	return im.proposeSpec(ctx, fsm.SubmitJob{
 		ID: im.want.ID, Nonce: nonce, Kind: im.want.Type, Spec: text, Limits: limits, Doubted: im.doubted,
 	})

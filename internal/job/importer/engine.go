@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/destinations"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/replica"
@@ -40,6 +41,8 @@ type engine struct {
 	copier  *transfer.Engine
 	replica *replica.Replica
 	stores  *job.Service
+	record  *destinations.Member
+	closed  bool
 
 	// startWorker starts running tasks. Nothing is copied or deleted until it is called, so the job
 	// can be edited before any task runs with the options of an earlier run. Further calls do nothing.
@@ -54,6 +57,9 @@ type engine struct {
 // Options.Restart, a state that cannot be opened is discarded.
 func (im *Importer) startEngine() error {
 	ctx := im.stop.Hard
+	if err := openRecord(im.env, im.paths).Create(im.stop.Soft); err != nil { // before the state can be discarded
+		return exitcode.FatalError(err)
+	}
 	err := im.openEngine(ctx)
 	switch {
 	case err == nil || errors.Is(err, cluster.ErrLocked) || ctx.Err() != nil:
@@ -116,9 +122,10 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	e.copier.Active = &transfer.ActiveObjects{}
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
 	e.stores = &job.Service{Env: im.env, Host: im, Spool: e.spool, Concurrency: im.opts.Limits.Connections()}
+	e.record = &destinations.Member{Record: openRecord(im.env, im.paths), Machine: e.machine, Spool: e.spool, Propose: e.propose}
 	e.worker = worker.New(worker.Config{
-		Node: e.dir.NodeID, Runner: e.copier, Leader: e.leader, Spool: e.spool, Slots: slots, Logger: logging.Worker.Logger(e.log),
-		Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
+		Node: e.dir.NodeID, Runner: e.copier, Leader: sharingLeader{e.leader, im}, Spool: e.spool, Slots: slots,
+		Logger: logging.Worker.Logger(e.log), Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	working, cancelWorker := context.WithCancel(life)
@@ -126,7 +133,10 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		cancelWorker() // first, or the worker might warn that it has lost its leader
 		cancel()
 	}
-	e.startWorker = sync.OnceFunc(func() { e.running.Go(func() { e.fail(e.worker.Run(working)) }) })
+	e.startWorker = sync.OnceFunc(func() {
+		e.running.Go(func() { e.fail(e.worker.Run(working)) })
+		e.running.Go(func() { e.keepSharing(working) })
+	})
 	e.running.Go(func() { e.fail(e.leader.Run(life)) })
 	err = e.leader.Ready(ctx)
 	if err == nil {
@@ -187,6 +197,7 @@ func (e *engine) close() error {
 
 // stop stops the engine but leaves the state directory locked.
 func (e *engine) stop() error {
+	e.closed = true
 	if e.cancel != nil {
 		e.cancel()
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/destinations"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -64,12 +65,15 @@ func (im *Importer) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
 		work.FollowOutdated(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
 	}
-	if work.Move != nil && o.Preflight.Ends != nil {
-		if err := im.announceMove(o.Preflight.Ends); err != nil {
-			return err
-		}
+	work.KeepNewer = work.KeepNewer && !im.opts.Release
+	ends := o.Preflight.Ends
+	if err := im.share(ctx, j, ends); err != nil {
+		return err
 	}
-	if err := im.accountForMoves(ctx, work, o.Preflight.Ends); err != nil {
+	view := &destinations.View{Spool: im.engine.spool}
+	im.engine.machine.Read(func(s *fsm.State) { view.Records = s.Destinations() })
+	ends.Moved = im.env.FindMoves(ctx, view.Records, &ends.Destination)
+	if err := im.accountForMoves(ctx, work, ends, view, im.engine.machine); err != nil {
 		return err
 	}
 	return checkPendingDeletes(j, work)
@@ -82,6 +86,9 @@ func (im *Importer) subscribe(ctx context.Context, j *fsm.Job, sink change.Sink)
 
 // setUpBucket creates or configures a job's destination bucket.
 func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol.CommitBucket) error {
+	if err := im.share(ctx, j, job.LocateStored(j)); err != nil {
+		return err
+	}
 	// The state knows neither that a run repeats its passes, nor whether a migration's check has passed.
 	unchecked := im.want.Buckets.LateSettings == fsm.LateAtCutover && !im.want.Watch.Enabled() && !im.completing.Load()
 	if (im.opts.Repeats || unchecked) && j.BucketClosing() {

@@ -56,6 +56,9 @@ func (im *Importer) startOver() error {
 	}
 	im.inherit(old)
 	im.cleanUp()
+	if err := im.leave(); err != nil {
+		return exitcode.FatalError(err)
+	}
 	if err := im.engine.discard(im.paths); err != nil {
 		return exitcode.FatalError(err)
 	}

@@ -36,8 +36,7 @@ func (im *Importer) run() (err error) {
 		if im.stop.Hard.Err() != nil {
 			return // exit immediately; the state is crash-safe
 		}
-		im.shareBaseline()
-		closed := im.engine.end(im.paths, im.began || im.mayOwnBucket())
+		closed := errors.Join(im.leave(), im.engine.end(im.paths, im.began || im.mayOwnBucket()))
 		if err == nil && closed != nil {
 			err = exitcode.FatalError(fmt.Errorf("close state: %w", closed))
 		}
@@ -51,6 +50,12 @@ func (im *Importer) run() (err error) {
 			return exitcode.FatalError(err)
 		}
 	}
+	// The record keeps protecting the destination of a job that watches again.
+	if j := im.engine.job(im.want.ID); j != nil && j.Cutover().Ready != 0 && (im.opts.Release || im.want.Watch.Enabled()) {
+		if err := im.step(im.stop.Soft, fsm.StepRelease); err != nil {
+			return exitcode.FatalError(err)
+		}
+	}
 	if im.want.Watch.Enabled() {
 		return im.watch()
 	}
@@ -58,11 +63,15 @@ func (im *Importer) run() (err error) {
 		return err
 	}
 	im.ui.Started(im.engine.job(im.want.ID))
-	err = im.runPasses()
-	if im.opts.Final && im.ended != nil && im.ended.Rests() && im.ended.Cutover().Ready != 0 { // It may cover new buckets.
-		return cmp.Or(exitcode.FatalOrNil(im.shareProtection()), err)
+	return im.runPasses()
+}
+
+// leave publishes the job's entries as they are at the end of the run.
+func (im *Importer) leave() error {
+	if im.engine.closed {
+		return nil
 	}
-	return err
+	return im.engine.record.Leave(im.stop.Hard)
 }
 
 // mayOwnBucket reports whether the job has tried to create its bucket. Its state must then be kept

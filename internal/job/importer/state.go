@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/destinations"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -80,7 +81,7 @@ func absStateDir(given string) (string, error) {
 // directory. It protects each state individually, because the directory may also contain unrelated
 // files.
 func protectStates(guard *store.Guard, own jobPaths) {
-	guard.Protect(own.dir, own.key)
+	guard.Protect(own.dir, own.key, destinations.Dir(own.stateDir()))
 	jobs := filepath.Dir(own.dir)
 	entries, err := os.ReadDir(jobs)
 	if err != nil {

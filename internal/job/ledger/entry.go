@@ -68,7 +68,7 @@ func (e *entry) evidence(incarnation uint64) []byte {
 // olderThan reports whether e describes an earlier copy than other. It prefers the destination's
 // clock, because the two copies may come from different nodes.
 func (e *entry) olderThan(other *entry) bool {
-	if e.StoredAt.IsZero() || other.StoredAt.IsZero() || sameTime(e.StoredAt, other.StoredAt) {
+	if e.StoredAt.IsZero() || other.StoredAt.IsZero() || record.SameTime(e.StoredAt, other.StoredAt) {
 		return e.Evidence.At.Before(other.Evidence.At)
 	}
 	return e.StoredAt.Before(other.StoredAt)
@@ -101,7 +101,7 @@ func (e *entry) describes(now *record.Record) bool {
 // not recorded, as in release 0.5.0, cannot be told from another with the same size and mtime.
 func (e *entry) sameSource(now *record.Record) bool {
 	switch {
-	case e.Version == "" && e.ModTime.IsZero(), !sameTime(e.ModTime, now.ModTime):
+	case e.Version == "" && e.ModTime.IsZero(), !record.SameTime(e.ModTime, now.ModTime):
 		return false
 	case e.SourceCtime.IsZero() && e.Size == 0:
 		return true // There is no content, except for a link's target, whose checksum has matched.
@@ -114,15 +114,9 @@ func (e *entry) sameSource(now *record.Record) bool {
 func (e *entry) sameCopy(now *record.Record) bool {
 	switch {
 	case !e.StoredAt.IsZero():
-		return sameTime(e.StoredAt, now.StoredAt)
+		return record.SameTime(e.StoredAt, now.StoredAt)
 	case e.Evidence.ETag != "":
 		return now.StoredAt.Before(e.Evidence.At.Add(etagMargin))
 	}
 	return false
-}
-
-// sameTime reports whether two times are equal. If one is a whole second, the other may have a
-// fraction, because object stores list times more precisely than they report them for one object.
-func sameTime(a, b time.Time) bool {
-	return a.Equal(b) || (a.Nanosecond() == 0 || b.Nanosecond() == 0) && a.Sub(b).Abs() < time.Second
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -38,15 +37,14 @@ func applyMoved(e *entry, event []byte) (*entry, error) {
 	return next.withLosses(record.MergeLosses(e.losses(), next.losses()))
 }
 
-// EachMoved calls visit for the records of the objects that any pass of a job has moved, in no
-// particular order. A key may have several. EachMoved fails if a segment is lost.
-func EachMoved(ctx context.Context, spool record.Spool, job *fsm.Job, visit func(*record.Record) error) error {
+// EachMoved calls visit for the records of the objects that a job has moved, in no particular order.
+// list is its fsm.Writer.Moved. A key may have several records. EachMoved fails if a segment is lost.
+func EachMoved(ctx context.Context, spool record.Spool, list []fsm.Segment, visit func(*record.Record) error) error {
 	in := newReader(spool)
-	list := slices.Concat(job.Ledger.Segments(), job.Audit, job.ChangeRecords)
 	return in.Walk(ctx, manifest.All(list...), func(s fsm.Segment, _ int64) error {
 		text, lost, err := in.Text(ctx, s, nil)
 		if lost {
-			return fmt.Errorf("segment %x of job %s is lost; remove that job to continue without its records", s.Name, job.ID)
+			return fmt.Errorf("segment %x is lost", s.Name)
 		}
 		for line := range bytes.Lines(text) {
 			if err != nil || !bytes.Contains(line, []byte(movedMark)) {

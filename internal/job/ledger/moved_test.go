@@ -18,7 +18,7 @@ func TestMovedObjectsOutlastTheirSource(t *testing.T) {
 	b.pass(seen("c", record.Skipped, 1))
 	b.carry()
 	var keys []string
-	must(t, EachMoved(t.Context(), b.spool, &b.job, func(r *record.Record) error {
+	must(t, EachMoved(t.Context(), b.spool, append(b.job.Ledger.Segments(), b.job.Audit...), func(r *record.Record) error {
 		keys = append(keys, r.Key)
 		return nil
 	}))

@@ -1,7 +1,6 @@
 package moved
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 
@@ -19,10 +18,10 @@ func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
 	for reached := []*fsm.Ends{own}; len(reached) > 0; reached = reached[1:] {
 		for _, id := range ids {
 			for _, next := range others[id] {
-				if seen[next] || !overlap(&reached[0].Destination, &next.Source) {
+				if seen[next] || !reached[0].Destination.Overlaps(&next.Source) {
 					continue
 				}
-				if overlap(&next.Destination, &own.Source) {
+				if next.Destination.Overlaps(&own.Source) {
 					return id
 				}
 				seen[next], reached = true, append(reached, next)
@@ -30,10 +29,4 @@ func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
 		}
 	}
 	return ""
-}
-
-// overlap reports whether one location may contain the other.
-func overlap(a, b *fsm.Location) bool {
-	return a.Server == b.Server && (a.Machine == b.Machine || a.Machine == "" || b.Machine == "") &&
-		(bytes.HasPrefix(a.Path, b.Path) || bytes.HasPrefix(b.Path, a.Path))
 }

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job/ledger"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -27,25 +28,46 @@ const (
 	blockObjects = 1000
 )
 
-// Mover is a job that may have moved objects.
+// Mover is a job that has moved objects to another job's destination.
 type Mover struct {
-	Job   *fsm.Job
-	Spool record.Spool
+	fsm.Writer
+	At *fsm.Destination // the record that has the entry
 }
 
-// MoversIn returns the jobs in a state that have moved objects between the given ends.
-func MoversIn(state *fsm.State, spool record.Spool, ends *fsm.Ends) (movers []Mover) {
-	for _, j := range state.AllJobs("") {
-		totals := state.Job(j.Root()).Totals
-		if totals == nil || totals.ByPasses.Moved+totals.ByChanges.Moved == 0 || j.Ends == nil || ends == nil {
-			continue
-		}
-		if j.Ends.Source.Is(&ends.Source) && j.Ends.Destination.Is(&ends.Destination) {
-			movers = append(movers, Mover{j, spool})
+// Movers returns the jobs that have moved objects to a location, or above or below it. complete is
+// fsm.State.Complete for the state that has the records.
+func Movers(records []*fsm.Destination, at *fsm.Location, complete func(fsm.Writer) fsm.Writer) (movers []Mover) {
+	for d := range fsm.Overlapping(records, at) {
+		for _, w := range d.Writers {
+			if w = complete(w); w.Moves && w.Moved != nil {
+				movers = append(movers, Mover{w, d})
+			}
 		}
 	}
 	return movers
 }
+
+// rekey returns the key under which a job that writes to own sees a key of the mover. ok is false if the
+// object is not there, or has been released.
+func (m *Mover) rekey(own *fsm.Location, key string) (_ string, ok bool) {
+	path := directory(&m.At.At) + key
+	if !bytes.HasSuffix(m.At.At.Path, []byte("/")) { // A single object may have been given another name.
+		path = string(m.At.At.Path)
+	}
+	key, ok = strings.CutPrefix(path, directory(own))
+	return key, ok && key != "" && !m.ReleasedMoves.Contains(path[len(m.At.At.Path):])
+}
+
+// sharesSource reports whether a job with the given ends would have found the mover's objects at its
+// source, under the keys that they have at its destination.
+func (m *Mover) sharesSource(ends *fsm.Ends) bool {
+	from, to, ownFrom, ownTo := directory(&m.Source), directory(&m.At.At), directory(&ends.Source), directory(&ends.Destination)
+	shared := min(len(to), len(ownTo))
+	return m.Source.Overlaps(&ends.Source) && from+ownTo[shared:] == ownFrom+to[shared:]
+}
+
+// directory returns the path to which the keys at a location are relative.
+func directory(l *fsm.Location) string { return string(l.Path[:bytes.LastIndexByte(l.Path, '/')+1]) }
 
 // Concerns reports whether moved objects matter to a job.
 func Concerns(work *transfer.Job) bool {
@@ -55,12 +77,22 @@ func Concerns(work *transfer.Job) bool {
 	return work.Deletes != nil || work.Destination != nil && work.Histories == nil
 }
 
-// Account makes a job aware of the objects that the movers have moved.
-func Account(ctx context.Context, work *transfer.Job, movers []Mover) error {
-	set, err := load(ctx, movers)
+// Accounting makes jobs aware of moved objects.
+type Accounting struct {
+	Spool record.Spool // holds the segments of the movers
+	// Flags holds the flags with which ctl finds the records; see job.LocalFlags.
+	Flags []string
+}
+
+// Account makes a job with the given ends aware of the objects that the movers have moved.
+func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.Ends, movers []Mover) error {
+	if work.Move != nil || work.Type != transfer.TypeCopy {
+		movers = slices.DeleteFunc(slices.Clone(movers), func(m Mover) bool { return !m.sharesSource(ends) })
+	}
+	set, err := a.load(ctx, &ends.Destination, movers)
 	switch {
 	case err != nil:
-		return fmt.Errorf("read the records of moved objects: %w", err)
+		return err
 	case len(set.blocks) == 0:
 	case work.Move != nil:
 		work.Move.MovedEarlier = func(key string) bool {
@@ -69,6 +101,7 @@ func Account(ctx context.Context, work *transfer.Job, movers []Mover) error {
 		}
 	case work.Type == transfer.TypeCopy:
 		work.OnlyCopy = set.mayBe
+		work.OnlyCopyRemedy = func(key string) string { return a.release(set.moverOf(key)) }
 		if work.Deletes != nil {
 			work.Deletes.Moved = set.keepReason
 		}
@@ -78,10 +111,16 @@ func Account(ctx context.Context, work *transfer.Job, movers []Mover) error {
 	return nil
 }
 
+// release returns the command that gives up the objects of a mover.
+func (a Accounting) release(m *Mover) string {
+	return cmdline.New("ctl destinations release", m.At.ID()).With("--moved").With(a.Flags...).String()
+}
+
 // set holds the latest moved object of each key in compressed blocks, which take about 60 bytes per
 // object. It is safe for concurrent use.
 type set struct {
 	blocks []block
+	movers []Mover // the Attempts of a record is an index into this list
 
 	mu      sync.Mutex
 	current int            // the index of the block in objects
@@ -94,27 +133,32 @@ type block struct {
 	data []byte
 }
 
-func load(ctx context.Context, movers []Mover) (*set, error) {
+func (a Accounting) load(ctx context.Context, own *fsm.Location, movers []Mover) (*set, error) {
 	sorter := sorting.New(sortMemory)
 	defer sorter.Discard()
 	const suffix = 16 // the time and the position, which order the records of one key
-	for _, m := range movers {
-		err := ledger.EachMoved(ctx, m.Spool, m.Job, func(r *record.Record) error {
-			slim := record.Record{
-				Key: r.Key, KeyBase64: r.KeyBase64, Size: r.Size, ModTime: r.ModTime, Version: r.Version, Sums: r.Sums, How: r.How,
+	for i := range movers {
+		m := &movers[i]
+		err := ledger.EachMoved(ctx, a.Spool, m.Moved, func(r *record.Record) error {
+			seen, ok := m.rekey(own, r.RawKey())
+			if !ok {
+				return nil
 			}
+			slim := record.Record{Size: r.Size, ModTime: r.ModTime, Version: r.Version, Sums: r.Sums, How: r.How, Attempts: i}
+			slim.SetKey(seen)
 			line, err := record.Append(nil, &slim)
 			if err != nil {
 				return err
 			}
-			key := []byte(strings.ReplaceAll(r.RawKey(), "\x00", "\x00\xff") + "\x00\x00")
+			key := []byte(strings.ReplaceAll(seen, "\x00", "\x00\xff") + "\x00\x00")
 			for _, n := range []int64{r.At.UnixMilli(), sorter.Len()} {
 				key = binary.BigEndian.AppendUint64(key, uint64(n)) //nolint:gosec // only the order matters
 			}
 			return sorter.Add(string(key), line)
 		})
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("read the records of the objects that job %s has moved: %w; to continue without them, run %s",
+				m.Job, err, a.release(m))
 		}
 	}
 	sorted, err := sorter.Sorted(ctx)
@@ -122,7 +166,7 @@ func load(ctx context.Context, movers []Mover) (*set, error) {
 		return nil, err
 	}
 	defer sorted.Close()
-	s, previous := new(set), ""
+	s, previous := &set{movers: movers}, ""
 	var lines [][]byte
 	for {
 		at, line, ok, err := sorted.Peek()
@@ -187,6 +231,17 @@ func (s *set) find(key string) (o store.Object, found bool) {
 		return rest[0], true
 	}
 	return o, false
+}
+
+// moverOf returns the job that has moved a key, which must be in the set.
+func (s *set) moverOf(key string) *Mover {
+	i := sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].last >= key })
+	for line := range record.Lines(s.blocks[i].data) {
+		if r, err := record.Decode(line); err == nil && r.RawKey() == key {
+			return &s.movers[r.Attempts]
+		}
+	}
+	return &s.movers[0]
 }
 
 // keepReason returns the reason why a job that deletes keeps key, or "".

@@ -62,8 +62,9 @@ func TestListingShowsTheLatestObjectOfEachKey(t *testing.T) {
 		spool := memorySpool{}
 		data, _ := record.Encode(records)
 		name, _ := spool.Put(t.Context(), data)
-		job := &fsm.Job{Audit: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}
-		set, err := load(t.Context(), []Mover{{job, spool}})
+		at := &fsm.Destination{At: fsm.Location{Path: []byte("to/")}}
+		mover := Mover{fsm.Writer{Moved: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}, at}
+		set, err := Accounting{Spool: spool}.load(t.Context(), &at.At, []Mover{mover})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -124,7 +124,7 @@ func surveyBuckets[T any](
 // s.OnKey fails.
 func (s *Survey) child(pair fsm.BucketPair, output *sync.Mutex, fail func(error)) *Survey {
 	child := &Survey{
-		Env: s.Env, Job: s.Job, Sides: s.Sides.Bucket(pair), Concurrency: s.Concurrency, Memory: s.Memory, ProtectSince: s.ProtectSince,
+		Env: s.Env, Job: s.Job, Sides: s.Sides.Bucket(pair), Concurrency: s.Concurrency, Memory: s.Memory, Restrict: s.Restrict,
 		childSpec: new(job.ChildSpec(s.spec(), pair)), bucket: pair.Source, output: output, Deadline: s.Deadline,
 		Stored: s.Stored,
 	}

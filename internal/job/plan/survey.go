@@ -37,13 +37,14 @@ type Survey struct {
 	Spool       transfer.Spool   // holds the job's uploaded list; may be nil if it has none
 	// Deadline, if not zero, ends the listings early, which makes a forecast partial.
 	Deadline time.Time
-	// ProtectSince is the time of the job's cutover, or zero if it has had none.
-	ProtectSince time.Time
 
 	// OnKey, if not nil, is called with each key as it is found. An error ends the survey.
 	OnKey func(transfer.Preview) error
 	// Prepare, if not nil, is called with the opened job before it is listed.
 	Prepare func(context.Context, *transfer.Job, protocol.Preflight) error
+	// Restrict, if not nil, is called after Prepare, and also for each bucket of a parent. It applies the
+	// records of destinations.
+	Restrict func(context.Context, *transfer.Job, fsm.Spec, *fsm.Ends) error
 	// Stored, if not nil, returns the state of the job or of a child after earlier runs, or nil if it
 	// has not run. It shows which buckets the job has created.
 	Stored func(id string) *fsm.Job
@@ -183,10 +184,12 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 	if err == nil && s.Prepare != nil {
 		err = s.Prepare(stop.Soft, work, open.Preflight())
 	}
+	if err == nil && s.Restrict != nil {
+		err = s.Restrict(stop.Soft, work, spec, open.Preflight().Ends)
+	}
 	if err != nil {
 		return stop.WrapError(exitcode.FatalError(err))
 	}
-	work.ProtectSince = s.ProtectSince
 	s.readBuckets(stop.Soft, env, open, spec)
 	env.AllowSorting(work, s.Sides)
 	if err := use(stop.Soft, work); err != nil {

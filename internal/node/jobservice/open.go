@@ -103,21 +103,21 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
-	if j.Guard != nil && j.Guard.Moved && o.Work.BackupDir == "" && svc.Machine.ShowsView() {
+	if j.Guard != nil && j.Guard.Moved && o.Work.BackupDir == "" && moved.Concerns(o.Work) && svc.Machine.ShowsView() {
 		return errors.New("this node does not replicate the Raft log, so it does not know which objects at the destination " +
 			"another job has moved there; set backup_dir to let it take part")
 	}
 	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends)
 }
 
-// accountForMoves makes a job aware of the objects that the cluster has moved between its ends.
+// accountForMoves makes a job aware of the objects that the cluster has moved to its destination.
 func (svc *Service) accountForMoves(ctx context.Context, work *transfer.Job, ends *fsm.Ends) error {
-	if !moved.Concerns(work) {
+	if ends == nil || !moved.Concerns(work) {
 		return nil
 	}
 	var movers []moved.Mover
-	svc.Machine.Read(func(s *fsm.State) { movers = moved.MoversIn(s, svc.Spool, ends) })
-	return moved.Account(ctx, work, movers)
+	svc.Machine.Read(func(s *fsm.State) { movers = moved.Movers(s.Destinations(), &ends.Destination, s.Complete) })
+	return moved.Accounting{Spool: svc.Spool}.Account(ctx, work, ends, movers)
 }
 
 // opposesMove returns the reason why the job id must not move objects between ends, or "". Finished

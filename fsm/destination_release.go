@@ -1,0 +1,90 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+)
+
+// maxReleased is the maximum length of Paths.
+const maxReleased = 100
+
+// Paths holds paths relative to a destination. One that ends in a slash stands for all keys below it,
+// and any other for a single key.
+type Paths [][]byte
+
+// Contains reports whether a key, or every key below a path that ends in a slash, is in one of the parts.
+func (parts Paths) Contains(key string) bool {
+	return slices.ContainsFunc(parts, func(p []byte) bool {
+		return string(p) == key || isDirectory(p) && len(key) > len(p) && key[:len(p)] == string(p)
+	})
+}
+
+// ReleaseDestination ends the protection that cutovers give a destination, and forgets the jobs that
+// have left it and the findings of verify jobs. Moved objects stay protected.
+type ReleaseDestination struct {
+	At Location `json:"at,omitzero" level:"3"`
+	// Moves gives up the objects that were moved to At instead.
+	Moves bool `json:"moves,omitempty" level:"4"`
+	// Nested applies the release to exactly the keys at At, whichever records above or below it protect
+	// them. It forgets no jobs or findings.
+	Nested bool `json:"nested,omitempty" level:"4"`
+}
+
+// Apply returns the ordered records after the release. It does not modify them.
+func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error) {
+	list := destinations(records)
+	for d := range list.overlapping(&c.At) {
+		if !c.Nested && !d.At.Is(&c.At) {
+			continue
+		}
+		writers := slices.Clone(d.Writers)
+		for i := range writers {
+			w := &writers[i]
+			c.release(w, c.At.Path[min(len(c.At.Path), len(d.At.Path)):])
+			if max(len(w.Released), len(w.ReleasedMoves)) > maxReleased {
+				return nil, invalid("more than %d parts of a destination cannot be released one by one", maxReleased)
+			}
+		}
+		list = list.with(&d.At, writers)
+	}
+	return list, nil
+}
+
+// release applies the release to a part of w's destination, or to all of it if part is empty.
+func (c ReleaseDestination) release(w *Writer, part []byte) {
+	add := func(parts Paths, protects bool) Paths {
+		if !protects || parts.Contains(string(part)) {
+			return parts
+		}
+		return append(slices.Clip(parts), bytes.Clone(part))
+	}
+	switch {
+	case len(part) > 0 && c.Moves:
+		w.ReleasedMoves = add(w.ReleasedMoves, w.Moves)
+	case len(part) > 0:
+		w.Released = add(w.Released, w.Protected != 0)
+	case c.Moves:
+		w.Moves, w.Moved, w.Moving, w.ReleasedMoves = false, nil, false, nil
+	default:
+		w.Protected, w.Attempted, w.Released = 0, 0, nil
+		if !c.Nested && w.Left != 0 {
+			w.Disowned, w.Brought, w.Filter, w.Found = true, 0, "", nil
+		}
+	}
+}
+
+func (s *State) releaseDestination(c ReleaseDestination) error {
+	if len(c.At.Path) > 2*maxKey && s.level >= 4 {
+		return invalid("the location is too long")
+	}
+	if !c.Nested && s.destinations.writersAt(&c.At) == nil {
+		return nil // The command was already applied.
+	}
+	released, err := c.Apply(s.destinations)
+	if err != nil {
+		return err
+	}
+	s.destinations = released
+	s.admitAround(&c.At)
+	return nil
+}

@@ -1,0 +1,151 @@
+package destinations
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/bucketbrigade/brigade/cluster/spool"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+// Member connects the state of a running job to the record. It is safe for concurrent use.
+type Member struct {
+	Record  *Record
+	Machine *fsm.Machine
+	Spool   *spool.Local
+	Propose func(context.Context, fsm.Command) error
+
+	mu      sync.Mutex
+	scopes  []fsm.Location   // the state needs the entries that overlap these
+	settled map[string]entry // see exchange
+	text    []byte           // the record's file after the last exchange
+	left    bool             // Leave has been called
+	wrote   bool             // an exchange has changed the record
+}
+
+// Include makes the next Sync load the entries that concern a destination.
+func (m *Member) Include(at fsm.Location) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	contains := func(l fsm.Location) bool { return l.Overlaps(&at) && len(l.Path) <= len(at.Path) }
+	if !slices.ContainsFunc(m.scopes, contains) {
+		m.scopes, m.settled = append(m.scopes, at), nil
+	}
+}
+
+// Sync publishes the job's changes, and loads those of other jobs and operators. It returns the records
+// of all destinations.
+func (m *Member) Sync(ctx context.Context) ([]*fsm.Destination, error) { return m.sync(ctx, false) }
+
+// Leave is like Sync, for a job on which no task runs any longer.
+func (m *Member) Leave(ctx context.Context) error {
+	_, err := m.sync(ctx, true)
+	return err
+}
+
+// Release applies the commands to the record and to the job's state.
+func (m *Member) Release(ctx context.Context, commands ...fsm.ReleaseDestination) error {
+	_, err := m.Sync(ctx)
+	if err == nil {
+		m.mu.Lock()
+		err = m.Record.Release(ctx, commands...)
+		m.mu.Unlock()
+	}
+	if err == nil {
+		_, err = m.Sync(ctx)
+	}
+	return err
+}
+
+func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.left = m.left || leaves
+	x := &exchange{wants: m.wants, keep: func(w *fsm.Writer) error {
+		m.wrote = true
+		return m.Record.keepSegments(ctx, m.Spool, w)
+	}}
+	m.Machine.Read(func(s *fsm.State) { x.own, x.seen = entriesOf(s, m.left), s.SeenEntries() })
+	var loads []fsm.LoadedEntry
+	err := m.Record.update(ctx, func(c *contents) (err error) {
+		if bytes.Equal(m.text, m.Record.text) {
+			x.settled = m.settled
+		}
+		loads, err = x.run(c)
+		for _, load := range loads {
+			if load.Writer != nil && err == nil {
+				err = copySegments(ctx, m.Record.segments(), m.Spool, load.Writer.Segments())
+			}
+		}
+		return err
+	})
+	m.settled = nil
+	for i := 0; i < len(loads) && err == nil; i += entriesPerCommand {
+		err = m.Propose(ctx, fsm.LoadDestinations{Entries: loads[i:min(i+entriesPerCommand, len(loads))]})
+	}
+	if err == nil && leaves && m.wrote {
+		err = m.Record.update(ctx, func(c *contents) error { return m.Record.sweep(ctx, c) })
+	}
+	if err != nil {
+		return nil, fmt.Errorf("share the record of destinations: %w", err)
+	}
+	m.settled, m.text = x.own, m.Record.text
+	return m.Record.contents.Destinations, nil
+}
+
+// entriesPerCommand keeps a command below fsm.MaxEntry, even if its entries have the longest paths.
+const entriesPerCommand = 4
+
+// wants reports whether an entry can concern the job. A protected directory may have been moved to the
+// job's destination.
+func (m *Member) wants(e *entry) bool {
+	return slices.ContainsFunc(m.scopes, func(l fsm.Location) bool {
+		return l.Overlaps(&e.at) || e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
+	})
+}
+
+// View is the record as the next run of a job would see it.
+type View struct {
+	Records []*fsm.Destination
+	Spool   record.Spool // for reading the segments of Records
+}
+
+// View returns the record together with the entries in a job's state, without changing either. own is the
+// spool of that state.
+func (r *Record) View(ctx context.Context, state *fsm.Machine, own *spool.Local) (*View, error) {
+	if _, err := r.Read(ctx); err != nil {
+		return nil, err
+	}
+	v := &View{Spool: eitherSpool{own, r.segments()}}
+	x := &exchange{wants: func(*entry) bool { return true }, keep: func(*fsm.Writer) error { return nil }}
+	state.Read(func(s *fsm.State) {
+		x.own, x.seen = entriesOf(s, true), s.SeenEntries()
+		loads, _ := x.run(new(r.contents)) // Only keep could fail.
+		v.Records = s.Destinations()
+		for _, load := range loads {
+			if load.Writer != nil {
+				v.Records = load.Apply(v.Records, s.Index()+1)
+			}
+		}
+	})
+	return v, nil
+}
+
+// eitherSpool reads the segments that the first spool lacks from the second.
+type eitherSpool struct {
+	*spool.Local
+	second *spool.Local
+}
+
+// Get implements record.Spool.
+func (s eitherSpool) Get(ctx context.Context, name [32]byte) ([]byte, error) {
+	data, err := s.Local.Get(ctx, name)
+	if spool.IsLost(err) {
+		return s.second.Get(ctx, name)
+	}
+	return data, err
+}
