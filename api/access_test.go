@@ -62,7 +62,7 @@ func wantedRoles() map[string]fsm.Role {
 		"GET /v1/remotes": o, "GET /v1/remotes/{name}": o, "POST /v1/remotes/{name}/test": o,
 		"POST /v1/remote-test": a, "POST /v1/remotes": a, "PUT /v1/remotes/{name}": a, "DELETE /v1/remotes/{name}": a,
 		"POST /v1/jobs/{id}/changes": fsm.EventSender, eventsPattern: fsm.EventSender, "GET /v1/jobs/{id}/events": fsm.EventSender,
-		"GET /v1/destinations": v, "DELETE /v1/destinations/{id}": o,
+		"GET /v1/destinations": v, "DELETE /v1/destinations/{id}": o, "DELETE /v1/destinations/{id}/part": o,
 		"POST /v1/jobs/{id}/cutover": o, "POST /v1/jobs/{id}/losses": rolePeer,
 		"GET /v1/notices": v, "POST /v1/notices/test": a,
 		"POST /v1/history": rolePeer, "GET /v1/index": rolePeer,

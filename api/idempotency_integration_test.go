@@ -42,7 +42,8 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs/{id}/deletions", "/v1/jobs/d/deletions", "", ""},
 		{"POST /v1/jobs/{id}/run", "/v1/jobs/j/run", "", fsm.Succeeded},
 		{"POST /v1/jobs/{id}/cutover", "/v1/jobs/w/cutover", `{"step":"stopped"}`, ""},
-		{"DELETE /v1/destinations/{id}", "/v1/destinations/", "", ""},
+		{"DELETE /v1/destinations/{id}", "/v1/destinations/ID", "", ""},
+		{"DELETE /v1/destinations/{id}/part", "/v1/destinations/ID/part?path=a/", "", ""},
 		{"POST /v1/machines/{id}/drain", "/v1/machines/node-2/drain", "", ""},
 		{"POST /v1/machines/{id}/undrain", "/v1/machines/node-2/undrain", "", ""},
 		{"DELETE /v1/machines/{id}", "/v1/machines/node-2", "", ""},
@@ -79,8 +80,8 @@ func TestWritesOnce(t *testing.T) {
 					test.path += id
 				}
 			}
-			if test.path == "/v1/destinations/" {
-				test.path += b.addDestination()
+			if strings.HasPrefix(test.path, "/v1/destinations/") {
+				test.path = strings.Replace(test.path, "ID", b.addDestination(), 1)
 			}
 			if strings.HasSuffix(test.path, "/deletions") {
 				test.body = `{"review":"` + b.planDeletions() + `"}`

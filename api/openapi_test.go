@@ -324,6 +324,7 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/jobs/{id}/deletions", `{"review":"`+b.planDeletions()+`"}`, 200)
 	job = b.addDestination()
 	ask("GET /v1/destinations", "", 200)
+	ask("DELETE /v1/destinations/{id}/part", "", 200)
 	ask("DELETE /v1/destinations/{id}", "", 200)
 	job = b.invite("").ID
 	ask("POST /v1/invitations", `{"uses":2,"ttl_seconds":60}`, 201)

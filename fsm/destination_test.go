@@ -79,6 +79,37 @@ func TestCutoverBindsEarlierAndLaterJobs(t *testing.T) {
 	b.wantGuard("later", "key", "", "")
 }
 
+func TestReleaseOfAPartLeavesTheRestProtected(t *testing.T) {
+	b := newBench(t)
+	b.must(RaiseLevel{Level: 4}, submit("m"), submit("above"), submit("within"))
+	b.copyPass("m", endsAt("old/", "to/m/"), Counts{})
+	b.must(StepCutover{Job: "m", Nonce: testNonce, Step: StepFinal, At: b.now()}, RemoveJob{Job: "m", Nonce: testNonce})
+	if job := b.copyPass("above", endsAt("elsewhere/", "to/"), Counts{}); job.Guard.Retired {
+		t.Errorf("the guard of a job with another source is %+v, want it not retired", job.Guard)
+	}
+	if job := b.copyPass("within", endsAt("old/x/y/", "to/m/x/y/"), Counts{}); !job.Guard.Retired {
+		t.Errorf("the guard of a job that reads the old source is %+v, want it retired", job.Guard)
+	}
+	for _, path := range []string{"to/m/x/", "to/m/key"} {
+		b.must(ReleaseDestination{At: endsAt("", path).Destination, Nested: true})
+	}
+	for key, protector := range map[string]string{"m/x/a": "", "m/xa": "m", "m/key": "", "m/key2": "m", "key": ""} {
+		b.wantGuard("above", key, protector, "")
+	}
+	b.wantGuard("within", "a", "", "above")
+}
+
+func TestExcludedObjectsOfATwinAreKept(t *testing.T) {
+	b := newBench(t)
+	deleting := submitDeleting("j")
+	deleting.Spec = []byte(`{"delete":{"mode":"apply","excluded":true}}`)
+	b.must(RaiseLevel{Level: 4}, deleting, submit("twin"))
+	b.copyPass("twin", endsAt("from/", "to/"), Counts{})
+	if g := b.copyPass("j", endsAt("from/", "to/"), Counts{}).Guard; g == nil || g.Selected.JobOf("key") != "twin" || g.Shared != nil {
+		t.Errorf("the guard is %+v, want only the excluded keys left to the twin", g)
+	}
+}
+
 func TestAbortEndsTheProtection(t *testing.T) {
 	b := proving(t)
 	b.must(submit("j"))

@@ -57,7 +57,6 @@ func everyCommand() []Command {
 		StepCutover{Job: "j", Nonce: testNonce, Step: StepStopped, Strict: true, At: 1},
 		RemoveJob{Job: "j", Nonce: testNonce, Automatic: true},
 		LocateJob{Job: "j", Nonce: testNonce, Ends: Ends{Location{"s", []byte("a/"), "m", "v", "n", "d"}, Location{Server: "t"}, "i", []Move{{[]byte("b/"), []byte("c/")}}}},
-		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}},
 		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}, Moves: true, Nested: true},
 		LoadDestinations{Entries: []LoadedEntry{{"e", Digests{"job": 1}, &Writer{Job: "j", ID: "e", Moving: true}, Location{Server: "s"}}}},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},

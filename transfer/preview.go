@@ -189,6 +189,9 @@ func (t *taskRun) previewComparison(
 		if t.job.Carried.Failed(p.Src.Key) {
 			v.Reason = copiedAgain
 		}
+		if t.job.Carried.Differs(p.Src.Key) {
+			v.Reason = "a check found that it differs"
+		}
 	}
 	return verdict, nil
 }

@@ -98,6 +98,9 @@ func (e *taskEnv) mayBeForeign(src, dst *store.Object) bool {
 // src. The argument listed is that object's listing entry, or nil if it has not been listed. In a retry,
 // failed is the class of the key's last failure.
 func (t *taskRun) checkForeign(ctx context.Context, src, listed *store.Object, failed string) error {
+	if listed != nil && listed.Size < 0 { // A list task knows only the ETag.
+		listed = nil
+	}
 	if !t.mayBeForeign(src, listed) {
 		return nil
 	}

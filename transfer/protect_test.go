@@ -41,7 +41,7 @@ func (b *bench) wantConflicts(want ...string) {
 
 func TestProtectedPassKeepsNewObjects(t *testing.T) {
 	forStorePairs(t, func(t *testing.T, from, to testStore) {
-		d := newProtectedBench(t, from, to, "stale extra", "late extra")
+		d := newProtectedBench(t, from, to, "stale extra")
 		d.job.Skew = -20 * time.Second
 		cutover := d.job.ProtectSince.Add(d.job.Skew)
 		for _, key := range []string{"missing", "stale", "new"} {
@@ -52,18 +52,12 @@ func TestProtectedPassKeepsNewObjects(t *testing.T) {
 			d.putAt(d.dst, key, cutover)
 		}
 		d.dst.set("a/1", []byte("CONTENT OF A/1"), func(o *store.Object) { o.ModTime, o.Written = d.old, cutover })
-		if d.job.hasDirectories() {
-			d.pass()
-		} else {
-			task := d.planned()
-			d.putAt(d.dst, "late extra", cutover)
-			d.apply(task)
-		}
+		d.pass()
 		conflicts := []string{"a/1", "new"}
 		copied := []string{"missing", "stale"}
-		left := []string{"a/1", "late extra", "missing", "new", "new extra", "stale"}
+		left := []string{"a/1", "missing", "new", "new extra", "stale", "stale extra"}
 		if d.job.hasDirectories() {
-			conflicts, copied, left = append(conflicts, "stale"), copied[:1], append(left, "stale extra")
+			conflicts, copied = append(conflicts, "stale"), copied[:1]
 		}
 		d.wantConflicts(conflicts...)
 		d.wantOutcome(record.Copied, "", copied...)

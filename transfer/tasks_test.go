@@ -377,12 +377,16 @@ func TestSourceThatRefusesToBeRead(t *testing.T) {
 	for _, code := range []string{"InvalidAccessKeyId", ""} {
 		t.Run("code "+code, func(t *testing.T) {
 			src, dst := newMemStore(), newMemStore()
-			fillStore(src, 300, 9)
 			if code == "" {
 				src.ab = newMemDisk().ab
 			}
-			src.fail(memFault{op: "open", nth: 50, times: -1, err: &store.Error{Op: "get", Class: store.Auth, Code: code, Err: errors.New("no")}})
+			fillStore(src, 49, 9)
 			b := newBench(t, src, dst)
+			b.pass() // A read that succeeded among the denials would start their count again.
+			served := src.count("open")
+			fillStore(src, 349, 9)
+			src.fail(memFault{op: "open", times: -1, err: &store.Error{Op: "get", Class: store.Auth, Code: code, Err: errors.New("no")}})
+			b.again()
 			scan := Task{ID: 1000, Kind: Scan}
 			if _, err := b.one(&scan); err != nil {
 				t.Fatal(err)
@@ -395,7 +399,7 @@ func TestSourceThatRefusesToBeRead(t *testing.T) {
 			if stopped := errors.As(err, &stop); stopped != (code != "") || stopped && (stop.Class != store.Auth || !strings.HasPrefix(err.Error(), "source: ")) {
 				t.Fatal(err)
 			}
-			if tried := src.count("open"); code != "" && tried > 49+blame.DenialsInARow+64 || code == "" && tried < 300 {
+			if tried := src.count("open") - served; code != "" && tried > blame.DenialsInARow+64 || code == "" && tried < 300 {
 				t.Errorf("%d reads were tried", tried)
 			}
 		})

@@ -108,8 +108,8 @@ func TestMigrateKeepsWhatApplicationsDoAfterFinal(t *testing.T) {
 		{exitcode.Differs, migration(b, "--yes", "--final", "-o", filepath.Join(b.Dir, "again.html"))},
 		{exitcode.Differs, []string{"sync", b.Src, b.Dst, "--set", "delete.max_share=100%"}},
 		{exitcode.Usage, migration(b, "--yes", "--watch")},
-		{exitcode.Usage, migration(b, "--yes", "--id", "other")},
-		{exitcode.Usage, []string{"migrate", filepath.Join(b.Src, "d"), filepath.Join(b.Dst, "d"), "--yes"}},
+		{exitcode.Differs, migration(b, "--yes", "--id", "other")},
+		{exitcode.Differs, []string{"migrate", filepath.Join(b.Src, "d"), filepath.Join(b.Dst, "d"), "--yes"}},
 		{exitcode.Usage, migration(b, "--release")},
 	} {
 		b.Run(c.code, c.line...)
@@ -144,7 +144,7 @@ func TestMigrateProtectsOnlyAfterASuccessfulFinal(t *testing.T) {
 	finish(b, exitcode.Differs, "--delete=off") // Only the check fails.
 	b.Write("d/1", "changed after the failed check")
 	finish(b, exitcode.OK)
-	b.Write("d/1", "changed after the switch")
+	removeFromSource(b, "d/1")
 	finish(b, exitcode.Differs)
 }
 

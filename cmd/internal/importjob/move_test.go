@@ -160,12 +160,8 @@ func TestLaterJobsKeepTheOnlyCopy(t *testing.T) {
 func TestOppositeMovesDoNotRunTogether(t *testing.T) {
 	t.Parallel()
 	b := moveBench(t)
-	b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes")
-	marks, _ := filepath.Glob(filepath.Join(b.Env["XDG_STATE_HOME"], "brigade", "jobs", "*", "moves"))
-	if len(marks) != 1 {
-		t.Fatalf("found the moves %q, want one", marks)
-	}
-	lock, err := os.Open(filepath.Join(filepath.Dir(marks[0]), job.LockName))
+	b.Run(exitcode.Fatal, "move", b.Src, b.Dst, atOnce, "--yes", "--id", "first", "--set", "stop_after.objects=1")
+	lock, err := os.Open(filepath.Join(b.Env["XDG_STATE_HOME"], "brigade", "jobs", "first", job.LockName))
 	if err != nil || fsutil.LockFile(lock) != nil {
 		t.Fatalf("cannot lock the first move: %v", err)
 	}

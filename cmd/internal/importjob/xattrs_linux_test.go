@@ -70,10 +70,10 @@ func TestXattrsAreCopiedAndCorrectedBetweenDisks(t *testing.T) {
 	}
 	setXattrs(t, filepath.Join(b.Dst, "bare"), store.Xattrs{"user.stray": "1"})
 	wantCounts(t, b, 0, objectCounts{"failed": 0}, "check", b.Src, b.Dst)
-	wantCounts(t, b, 4, objectCounts{"failed": 2}, "check", b.Src, b.Dst, keepXattrs)
 	if out, _ := b.Run(0, append(args, "--dry-run")...); !strings.Contains(out, "user.stray") || strings.Contains(out, "not be preserved") {
 		t.Errorf("the dry run printed\n%s\nwant it to name user.stray and predict no loss", out)
 	}
+	wantCounts(t, b, 4, objectCounts{"failed": 2}, "check", b.Src, b.Dst, keepXattrs)
 	wantCounts(t, b, 0, objectCounts{"copied": 2, "skipped": 1}, append(args, "--backup-dir=old/")...)
 	saved, _ := filepath.Glob(filepath.Join(b.Dst, "old", "*", "small"))
 	if len(saved) != 1 {
