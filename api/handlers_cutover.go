@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 )
 
 func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, error) {
@@ -29,10 +30,13 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 	if in.replay != nil {
 		return h.describe(ctx, job.ID)
 	}
-	if err := errors.Join(checkInstance(in, job), rejectChild("cut over", job), checkCutoverStep(job, body)); err != nil {
+	var level int
+	h.state.Read(func(s *fsm.State) { level = s.Level() })
+	if err := errors.Join(checkInstance(in, job), rejectChild("cut over", job), checkCutoverStep(job, body, level)); err != nil {
 		return nil, err
 	}
 	cmd := fsm.StepCutover{Job: job.ID, Nonce: job.Nonce, Step: fsm.CutoverStep(body.Step), Strict: body.Strict}
+	cmd.Again = body.Step == client.StepStopped && migration.Next(job) == migration.Blocked
 	if err := h.proposer.propose(ctx, in, "cutover-"+body.Step, job.ID, cmd); err != nil {
 		return nil, err
 	}
@@ -41,11 +45,18 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 }
 
 // checkCutoverStep explains why a job cannot take a step, or returns nil if it can.
-func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
-	switch c := job.Cutover(); {
-	case !job.Limits.Watch.Enabled():
+func checkCutoverStep(job *fsm.Job, s client.CutoverStep, level int) error {
+	c, watches, open := job.Cutover(), job.Limits.Watch.Enabled(), job.OpenAttempt() != nil
+	switch {
+	case !watches && (level < 4 || !job.IsMigration() && !open):
 		return jobStateProblem("job %q does not follow changes; enable that with %s", job.ID,
 			cmdline.New("ctl edit", job.ID).With("--set", "watch=true"))
+	case !watches && open && s.Step == client.StepSwitched:
+		return jobStateProblem("it is not safe to switch yet: the cutover of job %q is still %s", job.ID, fsm.CutoverComparing)
+	case !watches && (open || s.Step == client.StepStopped):
+	case s.Step == client.StepStopped && job.HasRelativeMinAge():
+		return jobStateProblem("filter.min_age would leave the newest objects behind; to turn it off, run %s",
+			cmdline.New("ctl edit", job.ID).With("--set", "filter.min_age=off"))
 	case s.Step == client.StepAbort && c.Switched != 0:
 		return jobStateProblem("cannot abort the cutover of job %q, because the switch has been confirmed", job.ID)
 	case s.Step == client.StepStopped && c.Switched != 0:
@@ -57,7 +68,7 @@ func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
 		return jobStateProblem("it is not safe to switch yet: the cutover of job %q is still %s", job.ID, c.Stage)
 	case s.Step != client.StepAbort && s.Strict && c.Stage != "" && !c.Strict:
 		return jobStateProblem("the cutover of job %q is not strict; continue without strict, or abort it and begin again", job.ID)
-	case s.Step == client.StepStopped && !s.Strict && c.Stage == "" && mayBeWriteOnly(job):
+	case s.Step == client.StepStopped && !s.Strict && c.Stage == "" && !job.NeedsCheck() && mayBeWriteOnly(job):
 		return jobStateProblem("job %q has compare: always, so its destination may be write-only, and "+
 			"newer objects there could not be protected; use a strict cutover (--strict)", job.ID)
 	}

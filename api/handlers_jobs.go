@@ -106,7 +106,10 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	jobstatus.AddBuckets(&d, st.Job, buckets)
 	d.Instance = instanceOf(st.Job)
 	d.DerivedFrom, d.AwaitedRepair = h.derivedFrom(st.Job), h.awaitedRepair(st.Job)
-	h.state.Read(func(s *fsm.State) { d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job) })
+	h.state.Read(func(s *fsm.State) {
+		d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job)
+		jobstatus.AddMigration(&d, s, st.Job)
+	})
 	found, err := h.jobs.Errors(ctx, st.Job, "", defaultErrorsPage)
 	if err != nil {
 		// The rest of the document is still useful. The errors have their own endpoint, which will

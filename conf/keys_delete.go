@@ -25,6 +25,7 @@ func deleteKeys() []key {
 		markHarmless(fieldKey("delete.max", func(j *Job) *int64 { return &j.Delete.Max }, intRange[int64](1, 1<<53))),
 		markHarmless(fieldKey("delete.max_share", func(j *Job) *string { return &j.Delete.MaxShare }, value.share)),
 		markHarmless(fieldKey("delete.allowance", func(j *Job) *int64 { return &j.Delete.Allowance }, intRange[int64](0, 1<<53))),
+		markHarmless(fieldKey("delete.allow_empty", func(j *Job) *bool { return &j.Delete.AllowEmpty }, value.boolean)),
 		fieldKey("delete.trash", func(j *Job) *string { return &j.Delete.Trash }, value.folder),
 		fieldKey("delete.excluded", func(j *Job) *bool { return &j.Delete.Excluded }, value.boolean),
 		fieldKey("delete.prune_dirs", func(j *Job) *bool { return &j.Delete.PruneDirs }, value.boolean),
@@ -55,8 +56,11 @@ func ParseShare(text string) (percent float64, err error) {
 // checkDeletes validates the delete keys. Deletion requires a copy job that lists the whole source.
 func (j *Job) checkDeletes() error {
 	if !j.Written("delete.mode") {
-		for _, key := range []string{"delete.max", "delete.max_share", "delete.allowance", "delete.trash", "delete.excluded", "delete.prune_dirs"} {
-			turnedOff := key == "delete.excluded" && !j.Delete.Excluded || key == "delete.prune_dirs" && !j.Delete.PruneDirs
+		for _, key := range []string{
+			"delete.max", "delete.max_share", "delete.allowance", "delete.allow_empty", "delete.trash", "delete.excluded", "delete.prune_dirs",
+		} {
+			turnedOff := key == "delete.excluded" && !j.Delete.Excluded || key == "delete.prune_dirs" && !j.Delete.PruneDirs ||
+				key == "delete.allow_empty" && !j.Delete.AllowEmpty
 			if j.Written(key) && !turnedOff {
 				return j.Fail(key, "requires delete.mode", "this key together with delete.mode: plan or apply")
 			}

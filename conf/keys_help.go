@@ -174,6 +174,8 @@ func KeyHelps() []KeyHelp {
 			"Delete nothing, and fail the pass, if it would delete more than this share of the destination's objects."},
 		{"delete.allowance", "integer", "0", "", "100",
 			"Apply `delete.max_share` only if a pass would delete more than this many objects."},
+		{"delete.allow_empty", "boolean", "false", "", "true",
+			"Delete even if the source, or one of its buckets, has no objects. The limits still apply."},
 		{"delete.trash", "directory", "", none, ".trash/",
 			"Move deleted objects into this directory, which is relative to the destination."},
 		{"delete.excluded", "boolean", "false", "", "true",
@@ -235,6 +237,9 @@ func KeyHelps() []KeyHelp {
 		{"migration.keep_newer", "boolean", "false", "", "true",
 			"Keep a differing destination object that is newer than its source and that the job did not write, and report " +
 				"it as a conflict."},
+		{"migration.check", "boolean", "false", "", "true",
+			"Compare both sides with a verify job before a migration reports that it is safe to switch. Writes must " +
+				"stay stopped meanwhile."},
 		{"unsupported", "", "fail", "", "skip",
 			"What happens if one side does not support the versions, locks or tags that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},

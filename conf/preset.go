@@ -2,6 +2,7 @@ package conf
 
 import (
 	"regexp"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -51,6 +52,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"preserve.redirects", "true", copies},
 		{"preserve.refresh", "true", copies},
 		{"migration.keep_newer", "true", copies},
+		{"migration.check", "true", copies},
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
 	} {
@@ -66,4 +68,23 @@ func (j *Job) expandPreset(offered Fields) error {
 		}
 	}
 	return nil
+}
+
+// PresetMigration returns the keys under migration that only the preset has turned on. A cluster below
+// feature level 4 runs the job without them.
+func (j *Job) PresetMigration() (paths []string) {
+	for _, path := range []string{"migration.keep_newer", "migration.check"} {
+		if j.written[path].origin == "preset "+PresetMigrate {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// WithoutPresetMigration returns the job's migration keys without those of PresetMigration.
+func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
+	own := func(path string) bool { return !slices.Contains(j.PresetMigration(), path) }
+	return fsm.MigrationSpec{
+		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
+	}
 }

@@ -36,7 +36,7 @@ func TestPresetSelectsAllBucketsOnlyOfAServer(t *testing.T) {
 
 func TestKeysOverrideThePreset(t *testing.T) {
 	objects := []string{"unsupported=skip", "preserve.tags=true", "preserve.redirects=true", "preserve.refresh=true", "buckets.late_settings=cutover",
-		"migration.keep_newer=true"}
+		"migration.keep_newer=true", "migration.check=true"}
 	buckets := []string{"buckets.create=true", "buckets.settings=all"}
 	histories := []string{"versions=all", "preserve.object_lock=true"}
 	deletes := []string{"delete.mode=apply", "delete.prune_dirs=true"}

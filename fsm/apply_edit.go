@@ -91,7 +91,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	if job.Unseen && !old.Unseen && old.Cutover().Stage == CutoverReady {
 		return ErrSafeToSwitch
 	}
-	if job.Watching() && job.Cutover().Stage != "" && job.hasRelativeMinAge() {
+	if job.Watching() && job.Cutover().Stage != "" && job.HasRelativeMinAge() {
 		return ErrCutoverMinAge
 	}
 	s.putJob(job)

@@ -78,6 +78,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	s.extendFilled(old)
 	if c.Ends != nil {
 		s.locate(old, c.Ends)
+		s.noteAttempt(s.jobs[old.ID])
 		old = s.jobs[old.ID]
 	}
 	old = s.reopenMigration(old)
@@ -184,7 +185,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	if s.level >= 1 && job.FoundNothing() {
 		job.State, job.Reason = Failed, job.NothingReason()
 	}
-	if job.sourceEmptied() {
+	if job.SourceEmptied() {
 		job.State, job.Reason = Failed, fmt.Sprintf("the source lists nothing any more, where it listed %d objects before; nothing was changed at the destination", job.PrevListed)
 	}
 	job.endDeletes(s.level)

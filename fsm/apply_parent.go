@@ -221,7 +221,7 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 		if job.Awaited() > 0 && job.Awaiting == 0 {
 			job.Awaiting = c.At
 		}
-	case job.sourceEmptied():
+	case job.SourceEmptied():
 		job.State = Failed
 		job.Reason = fmt.Sprintf("all source buckets are empty, although an earlier pass listed %d objects", job.PrevListed)
 	}

@@ -43,7 +43,7 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 		s.recordResumption(job, old, c.At)
 	}
 	job.Tolerated = job.Counts.Failed - job.Awaited()
-	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.sourceEmptied() || old.lacksKeys() && old.Counts.Failed+old.TasksLost == 0) {
+	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.SourceEmptied() || old.lacksKeys() && old.Counts.Failed+old.TasksLost == 0) {
 		s.rescan(job)
 	}
 	for _, seg := range job.Failed {

@@ -244,7 +244,7 @@ func (s *State) beginClosing(old, ended *Job) bool {
 		b = clone(old.Bucket)
 	}
 	b.Index, b.Stage = s.index, StageClosing
-	b.Final = ended.State == Succeeded && root.inLastPass()
+	b.Final = ended.State == Succeeded && root.inLastPass(s.level)
 	if !b.needsClosing(old.Type, bucketsOf(old.Spec)) {
 		return false
 	}

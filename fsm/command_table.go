@@ -81,6 +81,7 @@ func (RevokeInvitation) Type() Type   { return 67 }
 func (RedeemInvitation) Type() Type   { return 68 }
 func (LinkAuthority) Type() Type      { return 69 }
 func (LoadDestinations) Type() Type   { return 70 }
+func (RecordCheck) Type() Type        { return 71 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -154,6 +155,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(4, (*State).redeemInvitation),
 	sinceLevel(4, (*State).linkAuthority),
 	sinceLevel(4, (*State).loadDestinations),
+	sinceLevel(4, onJob((*State).recordCheck)),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {

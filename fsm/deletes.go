@@ -10,6 +10,8 @@ type DeleteSpec struct {
 	MaxShare string `json:"max_share,omitempty" level:"1"` // maximum percentage to delete, such as 1%
 	// Allowance is the number of deletions up to which MaxShare does not apply.
 	Allowance int64 `json:"allowance,omitempty" level:"3"`
+	// AllowEmpty lets a pass delete although the source has no objects.
+	AllowEmpty bool `json:"allow_empty,omitempty" level:"4"`
 	// Trash is a directory within the destination to which deleted objects are moved.
 	Trash string `json:"trash,omitempty" level:"1"`
 	// Excluded also deletes the destination objects that the job's filters exclude.
@@ -31,6 +33,8 @@ type DeleteLimits struct {
 	Percent float64 `json:"percent,omitempty" level:"1"`
 	// Allowance is the number of deletions up to which Percent does not apply. Max still does.
 	Allowance int64 `json:"allowance,omitempty" level:"3"`
+	// AllowEmpty is DeleteSpec.AllowEmpty.
+	AllowEmpty bool `json:"allow_empty,omitempty" level:"4"`
 	// Brought is the number of objects that earlier passes copied without carrying out their
 	// deletions. It is subtracted from the baseline. Otherwise a job with the wrong source could
 	// fill the destination with its own copies in one pass, and then delete all the original
@@ -162,7 +166,8 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 		return ""
 	case c.Failed-j.blocked(level)+j.missedChanges()+j.TasksLost > 0:
 		return "the pass has failures, so what it found is not certain"
-	case c.Found() == c.Filtered-(c.Conflicts-c.ExtraConflicts)+c.Vanished: // a conflict is selected, but counts as filtered
+	case c.Found() == c.Filtered-(c.Conflicts-c.ExtraConflicts)+c.Vanished && !j.Limits.Delete.AllowEmpty:
+		// A conflict is selected, but counts as filtered.
 		return "the source has no object that the job is about"
 	case j.findsOtherWriter():
 		return "applications may have written them, because other objects are in conflict"

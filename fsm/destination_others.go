@@ -24,6 +24,7 @@ func (s *State) noteProgress(job *Job, c *AdvanceTask) {
 			root := s.jobs[s.jobs[w.Job].Root()]
 			switch {
 			case root.ID == job.Root() || !root.Watching() || root.Cutover().Switched != 0:
+			case s.level >= 4 && job.Root() == CheckID(root.ID): // The next attempt begins with a pass.
 			case wrote:
 				s.outdate(root, "job "+job.Root()+" has written to the destination", false)
 			default:

@@ -7,7 +7,7 @@ import "encoding/json"
 // so a pass that is about to be retried postpones it.
 func (s *State) beginFinishing(job *Job, c FinishPass) bool {
 	failed := job.Counts.Failed+job.Counts.Changed+job.TasksLost > 0
-	if s.level < 2 || job.Type != TypeCopy || job.Finishing || failed && c.RetryAt > 0 || job.sourceEmptied() || !needsFinishing(job.Spec) {
+	if s.level < 2 || job.Type != TypeCopy || job.Finishing || failed && c.RetryAt > 0 || job.SourceEmptied() || !needsFinishing(job.Spec) {
 		return false
 	}
 	s.addTask(job, &Task{Kind: FinishTask})

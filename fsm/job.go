@@ -247,6 +247,11 @@ type Job struct {
 	// RefreshesProperties is set if this pass began with PropertiesDue, and so updates unchanged objects.
 	RefreshesProperties bool `json:"refreshes_properties,omitempty" level:"3"`
 
+	// Attempt is the latest attempt to finish the job's migration, or nil. See OpenAttempt.
+	Attempt *Attempt `json:"attempt,omitempty" level:"4"`
+	// Check is the latest check of the job's copies, or nil. See FailedCheck.
+	Check *Check `json:"check,omitempty" level:"4"`
+
 	// Health is nil for a child, a follower and a job from before level 4. Read it through HealthRecord.
 	Health *Health `json:"health,omitempty" level:"4"`
 }

@@ -20,7 +20,7 @@ var lifetimes = [...][]string{
 		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "PropertiesDue",
 		"Health",
 	},
-	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey"},
+	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey", "Attempt", "Check"},
 	perPass: {
 		"Renewed", "State", "Reason", "Class", "Pass", "Started", "Finished", "PrevStart", "PrevEnd", "Ended", "Wrote",
 		"PrevWrote", "Unseen", "PassClock", "SkewNanos", "Listing", "Unfinished", "TasksDone", "TasksLost", "Counts",

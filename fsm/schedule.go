@@ -78,7 +78,9 @@ func (j *Job) Scheduled() bool {
 }
 
 // ScheduleEnded reports whether the job's schedule starts no more passes.
-func (j *Job) ScheduleEnded() bool { return j.Settled || j.Cutover().Stage != "" }
+func (j *Job) ScheduleEnded() bool {
+	return j.Settled || j.Cutover().Stage != "" || j.OpenAttempt() != nil
+}
 
 // PastPass summarizes a completed pass. It is used to forecast the duration of later passes.
 type PastPass struct {
@@ -120,6 +122,10 @@ func (s *State) planPass(old *Job, c PlanPass) error {
 		// Cancel any planned retry, because a successful retry would clear the failure reason.
 		job.State, job.Class, job.RetryAt = Failed, truncate(c.Class), 0
 		job.Reason = truncate(fmt.Sprintf("pass %d could not begin: %s", job.Pass+1, c.Reason))
+		if a := job.OpenAttempt(); a != nil {
+			job.Attempt = clone(a)
+			job.Attempt.Stalled = true
+		}
 	}
 	job.NextAt = c.Next
 	if c.Now {
@@ -171,16 +177,16 @@ func (j *Job) inheritPassStats(old *Job) {
 // copying or deleting anything, and does not end a failure. A watching job is expected to find changes.
 func (j *Job) isRoutinePass(endsFailure bool) bool {
 	if j.Watching() {
-		return j.State == Waiting && j.Pass > 1 && !endsFailure && !j.inLastPass()
+		return j.State == Waiting && j.Pass > 1 && !endsFailure && !j.inLastPass(MaxLevel)
 	}
 	return j.State == Waiting && j.PrevListed > 0 && !endsFailure && j.Counts.Copied+j.Counts.Deleted == 0
 }
 
-// sourceEmptied reports whether the source of a scheduled job is empty although an earlier pass
+// SourceEmptied reports whether the source of a scheduled job is empty although an earlier pass
 // found objects in it. Scheduled jobs run unattended, so a missing mount or a renamed prefix could
 // otherwise go unnoticed.
-func (j *Job) sourceEmptied() bool {
-	return j.Limits.recurs() && !j.Limits.Move && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
+func (j *Job) SourceEmptied() bool {
+	return j.Limits.recurs() && !j.Limits.Move && !j.Limits.Delete.AllowEmpty && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
 }
 
 // WindowClass is the class of the pause in which a job waits for its time window. The leader starts

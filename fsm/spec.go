@@ -80,6 +80,8 @@ type MigrationSpec struct {
 	// KeepNewer makes a conflict of a differing destination object that is newer than its source, unless
 	// the job wrote it.
 	KeepNewer bool `json:"keep_newer,omitempty" level:"4"`
+	// Check makes a verify job compare both sides after the last pass, before it is safe to switch.
+	Check bool `json:"check,omitempty" level:"4"`
 }
 
 // Side is a source or destination.

@@ -6,8 +6,8 @@ import (
 )
 
 // Active returns the jobs that need the leader's attention now or later, ordered by ID. These are
-// jobs that are running, pending, suspended or watching, have a retry or another pass coming, or have
-// segment lists to compact. Finished jobs therefore cost the leader nothing.
+// jobs that are running, pending, suspended, watching or being finished, have a retry or another pass
+// coming, or have segment lists to compact. Finished jobs therefore cost the leader nothing.
 func (s *State) Active() []*Job {
 	jobs := make([]*Job, len(s.active))
 	for i, id := range s.active {
@@ -22,7 +22,7 @@ func (s *State) CountActive() int { return len(s.active) }
 func (j *Job) active() bool {
 	pending := j.State == Pending && (j.Child == nil || j.Child.State == BucketRunning)
 	return pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
-		j.Watching() || len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
+		j.Watching() || j.OpenAttempt() != nil || len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
 }
 
 // putJob adds a job, or replaces the job with the same ID.

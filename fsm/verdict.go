@@ -12,6 +12,8 @@ type Proof struct {
 	// Changed is the number of objects that kept changing during the pass or were not moved, and
 	// that the leader has not yet added to the job's queue of changes.
 	Changed int64 `json:"changed,omitempty" level:"3"`
+	// Trial is set if another job has kept the pass from deleting objects that the source no longer has.
+	Trial *Trial `json:"trial,omitempty" level:"4"`
 }
 
 // Doubt is a reason why a job has not proven that its destination equals its source. The values
@@ -36,6 +38,11 @@ const (
 	DoubtUnmoved      Doubt = "unmoved"        // a move has not moved all copied objects
 	// DoubtKeptByPatterns means that a veto kept objects that the job's own patterns would delete.
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
+	// The next four doubts apply only to an attempt to finish a migration.
+	DoubtTooNew      Doubt = "too_new"      // filter.min_age may have left out the last writes
+	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
+	DoubtUnchecked   Doubt = "unchecked"    // the check has yet to pass
+	DoubtCheckFailed Doubt = "check_failed" // the check could not compare all objects
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
 	DoubtNoLeader Doubt = "no_leader"
 )
@@ -60,10 +67,11 @@ func (j *Job) Verdict() Verdict {
 			v.Doubts = append(v.Doubts, d)
 		}
 	}
-	watching, c := j.Watching(), j.Counts
+	watching, c, failed := j.Watching(), j.Counts, j.FailedCheck()
+	refuted := failed != nil && failed.Wrong+failed.Extra > 0
 	doubt(DoubtCanceled, j.State == Canceled)
 	doubt(DoubtPaused, j.State == Paused)
-	doubt(DoubtDifferences, j.Differences() > 0 || watching && j.Watch.Disputed)
+	doubt(DoubtDifferences, j.Differences() > 0 || watching && j.Watch.Disputed || refuted)
 	// At level 0, a pass succeeds although it found nothing or objects kept changing.
 	incomplete := j.FoundNothing() || c.Failed+j.TasksLost+j.missedChanges() > 0
 	doubt(DoubtFailed, j.State == Failed || j.Rests() && incomplete)
@@ -86,6 +94,12 @@ func (j *Job) Verdict() Verdict {
 	doubt(DoubtNotCompared, j.Type == TypeCopy && !j.Limits.Watch.Enabled() && c.Skipped > 0 && j.comparesOnlyKeys())
 	doubt(DoubtUnmoved, j.leavesObjects())
 	doubt(DoubtKeptByPatterns, vetoed)
+	if a := j.OpenAttempt(); a != nil {
+		doubt(DoubtTooNew, j.leavesNewObjects())
+		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
+		doubt(DoubtUnchecked, j.awaitsCheck(a))
+	}
+	doubt(DoubtCheckFailed, failed != nil && !refuted)
 	return v
 }
 
@@ -151,10 +165,14 @@ func (j *Job) passOutdated() bool { return j.Pass > 0 && j.PassGeneration != j.G
 
 // recordProof is called when a pass has ended. The caller must own job.
 func (s *State) recordProof(job *Job) {
+	s.noteDerivedCheck(job)
 	if s.level < 3 || job.State != Succeeded {
 		return
 	}
 	job.Proof = &Proof{Generation: job.PassGeneration, Pass: job.Pass, Began: job.Started, Ends: job.Ends}
+	if s.level >= 4 && job.Parent == "" && job.Counts.Extra > job.Counts.Deleted {
+		job.Proof.Trial = s.trialOf(job, true)
+	}
 	job.PropertiesDue = job.PropertiesDue && (!job.RefreshesProperties || job.Counts.Conflicts > 0)
 	if !job.Watching() {
 		return

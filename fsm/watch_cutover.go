@@ -34,19 +34,24 @@ type CutoverStep string
 
 // The steps. The leader takes StepDrained, and the operator the others.
 const (
-	StepStopped  CutoverStep = "stopped" // requires a job that is following changes
+	StepStopped  CutoverStep = "stopped" // below level 4, requires a job that is following changes
 	StepDrained  CutoverStep = "drained"
 	StepSwitched CutoverStep = "switched" // requires CutoverReady
 	StepAbort    CutoverStep = "abort"    // allowed until StepSwitched
 )
 
-// StepCutover advances the cutover of a watching job. Repeating an operator's step has no effect.
+// StepCutover advances the cutover of a job. Repeating an operator's step has no effect, except that
+// StepStopped begins another attempt for a job that does not watch its source, once the last one is done.
 type StepCutover struct {
 	Job    string      `json:"job,omitempty" level:"2"`
 	Nonce  []byte      `json:"nonce,omitempty" level:"2"`
 	Step   CutoverStep `json:"step,omitempty" level:"2"`
 	Strict bool        `json:"strict,omitempty" level:"2"` // only for StepStopped
 	At     int64       `json:"at,omitempty" level:"2"`
+	// Again makes StepStopped replace the open attempt with one that begins with a pass.
+	Again bool `json:"again,omitempty" level:"4"`
+	// Attempt, if not 0, is the Attempt.Began of the open attempt that StepFinal completes.
+	Attempt int64 `json:"attempt,omitempty" level:"4"`
 }
 
 // Cutover returns the job's cutover, which is zero if it has none.
@@ -79,11 +84,13 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	switch {
 	case s.level >= 3 && (c.Step == StepFinal || c.Step == StepRelease):
 		return s.stepUnwatched(old, c)
-	case c.Step == StepStopped && was.Stopped != 0, c.Step == StepSwitched && was.Switched != 0:
+	case s.level >= 4 && !old.Limits.Watch.Enabled():
+		return s.stepAttempt(old, c)
+	case c.Step == StepStopped && was.Stopped != 0 && (!c.Again || was.Ready != 0), c.Step == StepSwitched && was.Switched != 0:
 		return nil
 	case !old.Watching():
 		return ErrJobState
-	case c.Step == StepStopped && old.hasRelativeMinAge():
+	case c.Step == StepStopped && old.HasRelativeMinAge():
 		return ErrCutoverMinAge
 	case c.At <= 0:
 		return invalid("a cutover step needs a time")
@@ -91,7 +98,10 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	job := old.withOwnWatch()
 	switch {
 	case c.Step == StepStopped:
-		job.beginCutover(c)
+		if was.Stopped == 0 {
+			job.beginCutover(c)
+		}
+		s.beginWatchedAttempt(job, c)
 	case c.Step == StepDrained && old.AwaitsLastEvents():
 		job.Watch.Cutover.Stage, job.Watch.Cutover.Done = CutoverDone, c.At
 	case c.Step == StepDrained && s.Drained(old):
@@ -100,7 +110,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	case c.Step == StepSwitched && was.Stage == CutoverReady:
 		job.confirmSwitch(c.At, s.level)
 	case c.Step == StepAbort && was.Switched == 0:
-		job.Watch.Cutover = Cutover{}
+		job.Watch.Cutover, job.Attempt = Cutover{}, nil
 		if job.Watch.Feed.State != FeedLive || was.Ready != 0 { // Others may have written to the destination.
 			job.openGap("the cutover was aborted", c.At)
 		}
@@ -114,6 +124,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	if ready := job.Cutover().Ready; ready != was.Ready {
 		s.protect(job, was.Ready, ready)
 	}
+	s.markAttempt(job, c.Step)
 	s.markFamily(job.ID, false)
 	return nil
 }
@@ -126,6 +137,9 @@ const (
 	StepFinal CutoverStep = "final"
 	// StepRelease forgets a cutover. Below level 4, it also ends the protection; see ReleaseDestination.
 	StepRelease CutoverStep = "release"
+	// StepPostpone gives up the open attempt. Unlike StepAbort, it does not declare that applications have
+	// stayed at the source, so Writer.Attempted remains.
+	StepPostpone CutoverStep = "postpone"
 )
 
 func (s *State) stepUnwatched(old *Job, c StepCutover) error {
@@ -134,8 +148,16 @@ func (s *State) stepUnwatched(old *Job, c StepCutover) error {
 		return ErrJobState
 	case c.At <= 0:
 		return invalid("a cutover step needs a time")
+	case c.Attempt != 0 && cmp.Or(old.OpenAttempt(), &Attempt{}).Began != c.Attempt:
+		return ErrOutdated
 	}
 	job := clone(old)
+	if s.level >= 4 && c.Step == StepFinal {
+		job.Attempt = &Attempt{Began: cmp.Or(old.OpenAttempt(), &Attempt{}).Began, Pass: old.Pass, Done: true}
+		s.expireRepairs(job)
+	} else if job.Completed() {
+		job.Attempt = nil
+	}
 	job.Watch = clone(cmp.Or(old.Watch, &Watch{}))
 	was, now := old.Cutover(), &job.Watch.Cutover
 	switch {
@@ -166,13 +188,15 @@ func (s *State) closeAgain(old *Job, at int64) {
 	}
 }
 
-func (j *Job) hasRelativeMinAge() bool {
+// HasRelativeMinAge reports whether the job always leaves out the newest objects.
+func (j *Job) HasRelativeMinAge() bool {
 	return objectOf(objectOf(objectOf(j.Spec)["filter"])["min_age"])["nanos"] != nil
 }
 
-// beginCutover ends the job's schedule. Without events, only a pass can find the last changes.
+// beginCutover ends the job's schedule. Without events, only a pass can find the last changes. A check
+// must precede the switch, so it makes the cutover strict.
 func (j *Job) beginCutover(c StepCutover) {
-	j.Watch.Cutover, j.NextAt = Cutover{Stage: CutoverDraining, Strict: c.Strict, Stopped: c.At}, 0
+	j.Watch.Cutover, j.NextAt = Cutover{Stage: CutoverDraining, Strict: c.Strict || j.NeedsCheck(), Stopped: c.At}, 0
 	if j.Watch.Feed.State != FeedLive {
 		j.openGap("the source sends no events", c.At)
 	}
@@ -218,13 +242,13 @@ func (j *Job) AwaitsLastEvents() bool {
 }
 
 // inLastPass reports whether no automatic pass or cutover follows the current pass if it succeeds.
-func (j *Job) inLastPass() bool {
+func (j *Job) inLastPass(level int) bool {
 	if j.Limits.Watch.Enabled() {
 		stage := j.Cutover().Stage
 		return stage == CutoverComparing || stage == CutoverDone
 	}
 	if bucketsOf(j.Spec).LateSettings == LateAtCutover {
-		return j.Cutover().Ready != 0
+		return j.Cutover().Ready != 0 && (level < 4 || j.Completed())
 	}
 	return j.Limits.Schedule.IsZero() || j.Settled
 }

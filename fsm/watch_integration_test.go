@@ -27,6 +27,12 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 	if len(p.Watch.Batches) > 0 && rnd.IntN(3) == 0 {
 		return TrimChanges{Job: "p", Nonce: testNonce, Remove: []uint64{p.Watch.Batches[0].ID}}
 	}
+	if a := p.OpenAttempt(); a != nil && rnd.IntN(8) == 0 {
+		if p.FailedCheck() != nil {
+			return StepCutover{Job: "p", Nonce: testNonce, Step: StepStopped, Again: true}
+		}
+		return RecordCheck{Job: "p", Nonce: testNonce, Check: Check{Attempt: a.Began, Pass: p.Pass, Passed: rnd.IntN(2) == 0}}
+	}
 	bucket := []string{"a", "a", "b"}[rnd.IntN(3)]
 	start := StartPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass + 1, Buckets: &StartBuckets{Count: 1, Parallel: 1}}
 	if s.level >= 3 {

@@ -204,7 +204,7 @@ func mayImport() []importRule {
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
 			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext", "internal/jobstatus",
-			"internal/job/leftbehind",
+			"internal/job/leftbehind", "internal/job/migration",
 		}},
 		// These packages are in internal only to keep their names private. Lower layers import them, so
 		// they must not import the application.
@@ -213,9 +213,10 @@ func mayImport() []importRule {
 		{"internal/exitcode", nil},
 		{"internal/conformance", []string{"transfer/store"}},
 		{"internal/job/leftbehind", []string{"api/client", "fsm", "internal/cmdline"}},
+		{"internal/job/migration", []string{"api/client", "fsm", "internal/cmdline", "internal/display"}},
 		{"internal/jobstatus", []string{
 			"api/client", "fsm", "schedule", "scheduler", "internal/cmdline", "internal/display", "internal/exitcode",
-			"internal/job/leftbehind",
+			"internal/job/leftbehind", "internal/job/migration",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",

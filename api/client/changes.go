@@ -64,8 +64,9 @@ func (c *Client) SubmitEvent(ctx context.Context, id, sender string, message []b
 	return &d, c.call(ctx, http.MethodPost, path, nil, message, &d)
 }
 
-// Cutover takes one step of a watching job's cutover. It does not wait for the result, which appears
-// in Job.Watch.Cutover. Repeating a step has no effect.
+// Cutover takes one step of the cutover of a watching job or a migration. It does not wait for the result,
+// which appears in Job.Watch.Cutover or Job.Final. Repeating a step has no effect, except that StepStopped
+// begins another attempt if Final.Step is blocked or done.
 func (c *Client) Cutover(ctx context.Context, id string, step CutoverStep) (*Job, error) {
 	return c.act(ctx, id, "cutover", step)
 }

@@ -58,6 +58,10 @@ type Job struct {
 	AwaitedRepair string `json:"awaited_repair,omitempty"`
 	// Verdict is absent only in the responses of releases up to 0.6.0.
 	Verdict *Verdict `json:"verdict,omitempty"`
+	// Remedy is set if the job cannot reach its goal without help, and a way out is known. Final is set
+	// for a migration, from feature level 4. Both are set only for a single job.
+	Remedy *Remedy `json:"remedy,omitempty"`
+	Final  *Final  `json:"final,omitempty"`
 	// OtherWriters names up to 20 other jobs whose destinations overlap this job's, and AwaitedWriter
 	// one that is writing now, which a cutover has to wait for. Both are set only for a single job.
 	OtherWriters  []string `json:"other_writers,omitempty"`

@@ -25,11 +25,29 @@ type Verdict struct {
 // Doubt is one reason for a negative Verdict.
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
-	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns and no_leader.
-	// Later releases may add more.
+	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, too_new,
+	// undeleted, unchecked, check_failed and no_leader. Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
+}
+
+// Remedy is the way out of a state that waiting does not end.
+type Remedy struct {
+	// Text states the problem, and ends with the condition under which the commands are right.
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"` // The command lines to run, in order, quoted for a POSIX shell.
+}
+
+// Final is the progress of a migration toward its switch.
+type Final struct {
+	// Step is one of pass, wait, check, protect, settings, done and blocked. It is absent unless writes
+	// have been declared stopped, and after the cutover of a watching job has become ready.
+	Step string `json:"step,omitempty"`
+	// Check is the ID of the verify job that precedes the switch. It is absent without migration.check.
+	Check string `json:"check,omitempty"`
+	// Cutover is like Watch.Cutover, for a job that does not follow changes.
+	Cutover *Cutover `json:"cutover,omitempty"`
 }
 
 // Find returns the first reason that has one of the codes, or nil. v may be nil.
@@ -56,7 +74,8 @@ type Location struct {
 // Caveat returns the text of the first reason why a successful pass proves nothing, or "". Reports and
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
-	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns)
+	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
+		fsm.DoubtTooNew, fsm.DoubtUndeleted)
 	if d != nil {
 		return d.Text
 	}

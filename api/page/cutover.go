@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 )
 
 const (
@@ -39,6 +40,14 @@ type cutoverPage struct {
 
 // SettingsWait reports whether bucket settings are waiting, or may wait, for the last pass.
 func (d *cutoverPage) SettingsWait() bool { return d.Unsurveyed || leftbehind.HasPending(d.Leftovers) }
+
+// Checks reports whether the job's cutover includes a check, which makes it strict.
+func (d *cutoverPage) Checks() bool { return d.Final != nil && d.Final.Check != "" }
+
+// Blocked reports whether the cutover continues only if its first step is taken again.
+func (d *cutoverPage) Blocked() bool {
+	return d.Final != nil && d.Final.Step == string(migration.Blocked)
+}
 
 // Waiting returns the settings that only wait for the last pass.
 func (r jobRow) Waiting() []client.Leftover {
@@ -100,6 +109,12 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	}
 	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns); d != nil {
 		return x.t("Some objects differ from the source, and were kept."), d.Text + "; " + d.Remedy
+	}
+	if d := lastingDoubt(j); d != nil && j.Watch.Cutover != nil && j.Watch.Gap == nil {
+		return x.t("The cutover cannot continue. Fix the cause, then try again."), d.Text + "; " + d.Remedy
+	}
+	if j.Final != nil && j.Final.Step == string(migration.Check) {
+		return x.t("Waiting for job %s, which checks all objects.", j.Final.Check), ""
 	}
 	return watchObstacle(x, j.Watch)
 }

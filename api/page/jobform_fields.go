@@ -54,7 +54,8 @@ func (f *jobForm) keyLabels() map[string]string {
 		"delete.mode": f.t("Deletions"), "delete.max": maxDeletions,
 		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),
 		"delete.allowance": f.t("Deletions allowed regardless of the share"),
-		"move.enabled":     f.t("Delete from the source"), "preset": f.t("Preset"),
+		"migration.check":  f.t("Check before the switch"), "migration.keep_newer": f.t("Keep newer objects as conflicts"),
+		"move.enabled": f.t("Delete from the source"), "preset": f.t("Preset"),
 	}
 }
 

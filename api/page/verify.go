@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -58,22 +57,6 @@ func (p *Page) derivedJobs(r *http.Request, who *visitor, j *client.Job, kind st
 		}
 	}
 	return jobs, nil
-}
-
-// failedCheck returns the ID of the check that finished last if it found differences, and otherwise "".
-// It ignores checks that neither found differences nor passed.
-func failedCheck(checks []*client.Job) (id string) {
-	var latest time.Time
-	for _, c := range checks {
-		switch {
-		case c.FinishedAt == nil || c.FinishedAt.Before(latest):
-		case c.Verdict.Find(fsm.DoubtDifferences) != nil:
-			latest, id = *c.FinishedAt, c.ID
-		case proven(c):
-			latest, id = *c.FinishedAt, ""
-		}
-	}
-	return id
 }
 
 func showChecks(x *exchange) error {

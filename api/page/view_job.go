@@ -27,8 +27,6 @@ type jobDetail struct {
 	Lasted     time.Duration
 	Typed      map[string]string // the user's input, if the limits form was rejected
 
-	FailedCheck string // ID of the latest check, if its differences contradict a positive status
-
 	Key    string // the key being looked up, escaped for display
 	Exact  string // the key in base64, if escaping changed it
 	Why    *client.Trace
@@ -77,13 +75,6 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 		for _, name := range []string{"bandwidth", "requests", "max_failures", "priority"} {
 			d.Typed[name] = r.PostForm.Get(name)
 		}
-	}
-	if d.Status.Look == lookDone {
-		checks, err := p.derivedJobs(r, who, j, "check")
-		if err != nil {
-			return nil, err
-		}
-		d.FailedCheck = failedCheck(checks)
 	}
 	var rates client.JobRates
 	if err := p.get(r, who, jobPath(j.ID)+"/rates", &rates); err == nil { // the chart is optional

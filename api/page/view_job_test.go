@@ -7,10 +7,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 var htmlTag = regexp.MustCompile(`<[^>]*>`)
@@ -135,33 +135,12 @@ func TestBucketRowsAddUpToTheJob(t *testing.T) {
 	}
 }
 
-func TestSucceededJobLinksToItsFailedCheck(t *testing.T) {
-	passed, differs := &client.Verdict{Proven: true}, &client.Verdict{Reasons: []client.Doubt{{Code: fsm.DoubtDifferences}}}
-	check := func(id string, finished int64, v *client.Verdict) client.Job {
-		at := time.Unix(finished, 0)
-		return client.Job{ID: "j-check-" + id, Type: fsm.TypeVerify, DerivedFrom: "j", FinishedAt: &at, Verdict: v}
-	}
+func TestSucceededJobShowsItsFailedCheck(t *testing.T) {
+	job := &fsm.Job{ID: "j", Type: fsm.TypeCopy, State: fsm.Succeeded, Pass: 1, Check: &fsm.Check{Pass: 1, Wrong: 2}}
 	s := newStand(t)
 	s.addJob("j", specBetween("/a", "/b"))
-	s.respond("/v1/jobs/j", client.Job{ID: "j", State: fsm.Succeeded, Verdict: passed})
-	list := &client.JobList{}
-	s.respond("/v1/jobs", list)
-	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
-	for _, c := range []struct {
-		name  string
-		other client.Job
-		want  bool
-	}{
-		{"an earlier check passed", check("b", 1, passed), true},
-		{"a later check passed", check("b", 3, passed), false},
-		{"a later check had no result", check("b", 3, &client.Verdict{}), true},
-	} {
-		list.Jobs = []client.Job{check("a", 2, differs), c.other}
-		s.page.cache.clear()
-		page := b.get("/jobs/j").text
-		wantVisible(t, page, "Every object that the job selected")
-		if got := strings.Contains(page, `<a href="/jobs/j-check-a">See the differences`); got != c.want {
-			t.Errorf("%s: the page links to the failed check = %v, want %v", c.name, got, c.want)
-		}
-	}
+	s.respond("/v1/jobs/j", jobstatus.NewJob(job))
+	page := s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/jobs/j").text
+	wantVisible(t, page, "has not proven that both sides match")
+	wantVisible(t, page, "a check has found that 2 objects differ")
 }

@@ -87,7 +87,8 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 		// The value was validated at submission. If it were invalid, the result 0 would delete
 		// nothing.
 		percent, _ := conf.ParseShare(spec.Delete.MaxShare)
-		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent, Allowance: spec.Delete.Allowance}
+		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent}
+		limits.Delete.Allowance, limits.Delete.AllowEmpty = spec.Delete.Allowance, spec.Delete.AllowEmpty
 	}
 	// Both were validated at submission. An empty string means no limit.
 	limits.Bandwidth, _ = fsm.ParseBandwidth(spec.Limits.Bandwidth)

@@ -48,6 +48,9 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 	case fsm.DoubtPaused:
 		return "the job is paused", "fix the cause, if there is one, and resume the job"
 	case fsm.DoubtDifferences:
+		if c := j.FailedCheck(); c != nil {
+			return "a check has found that " + differ(c.Wrong+c.Extra) + " between the source and the destination", "run another pass"
+		}
 		if j.Watching() {
 			return "a verify job has found differences at the destination", "run another pass, which copies those objects again"
 		}
@@ -67,7 +70,7 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 	case fsm.DoubtPending:
 		return cmp.Or(j.Watch.Queue.Problem, "some changes have not been applied yet"), "wait, or fix the cause"
 	case fsm.DoubtConflicts:
-		return differ(conflicts) + " from the source, but may have been written or deleted since a cutover", conflictRemedy(j)
+		return differ(conflicts) + " from the source, but applications may have written or deleted them", conflictRemedy(j)
 	case fsm.DoubtKeptByOption:
 		text = differ(kept) + " from the source, but update or compare: missing does not allow overwriting"
 		remedy = "turn that option off, or make both sides equal and run another pass"
@@ -90,6 +93,14 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 		return "some of the selected objects were not moved", remedy
 	case fsm.DoubtNotCompared:
 		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
+	case fsm.DoubtTooNew:
+		return "filter.min_age may have left out the last writes", "turn that option off"
+	case fsm.DoubtUndeleted:
+		return "objects that were deleted at the source may remain, because job " + j.Proof.Trial.Job + " also covers them", "remove that job"
+	case fsm.DoubtUnchecked:
+		return "the check has yet to finish", "wait for it"
+	case fsm.DoubtCheckFailed:
+		return "the check could not compare all objects: " + fsm.DisplayReason(j.Check.Reason), "fix the cause"
 	}
 	return string(code), ""
 }
@@ -109,16 +120,15 @@ func consultsDialects(j *fsm.Job) bool {
 
 func differ(n int64) string { return display.Plural(n, "object differs", "objects differ") }
 
+// conflictRemedy describes the choice that conflicts leave. Job.Remedy has the commands.
 func conflictRemedy(j *fsm.Job) string {
 	switch c := j.Cutover(); {
 	case c.Switched != 0:
 		return "review the conflicts in the report"
-	case c.Stage == fsm.CutoverDone: // Only a migration ends without a confirmed switch.
-		return "review the conflicts in the report; if applications never switched, use brigade migrate --release"
-	case c.Ready != 0:
+	case c.Stage == fsm.CutoverReady:
 		return "if applications use the destination already, confirm the switch; otherwise abort the cutover and begin again"
 	}
-	return "if applications do not use the destination, release it with brigade ctl destinations release, and run another pass"
+	return "review the conflicts in the report; they can be overwritten only by giving up what applications have written"
 }
 
 // ExitCode returns the exit code of a command that has stopped waiting for a job, which must have a
@@ -140,10 +150,14 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 	w := cmp.Or(j.Watch, &client.Watch{})
 	kept := code == fsm.DoubtKeptByOption || code == fsm.DoubtKeptByPatterns
 	switch {
+	case code == fsm.DoubtUnchecked && !j.Watching(): // The pass has succeeded.
+		return exitcode.OK
 	case code == fsm.DoubtNotCompared, kept && !j.Watching():
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
-	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, kept:
+	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted, kept:
 		return exitcode.Differs
+	case code == fsm.DoubtCheckFailed:
+		return exitcode.Failed
 	case code == fsm.DoubtUnmoved, code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
 		return exitcode.Failed
 	case j.Watching() && j.State != fsm.Paused:

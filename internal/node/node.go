@@ -346,6 +346,7 @@ func (n *node) startLoops(ctx context.Context) {
 	n.running.Go(func() { notices.WatchForNoLeader(ctx, r, n.members, n.notices) })
 	n.running.Go(func() { n.jobs.RunURLSealing(ctx) })
 	n.running.Go(func() { n.jobs.RunRetention(ctx) })
+	n.running.Go(func() { n.jobs.RunMigrations(ctx) })
 	n.running.Go(func() { n.log.names.Record(ctx, r, n.members) })
 	if n.cluster == nil {
 		n.running.Go(func() { n.replica.SweepPeriodically(ctx, job.UsedSegments) })

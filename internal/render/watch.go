@@ -210,12 +210,13 @@ func JobStateText(j *client.Job) string {
 // lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
 // shows, and that do not end automatically.
 var lastingDoubts = []fsm.Doubt{
-	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns, fsm.DoubtNoLeader,
+	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
+	fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtCheckFailed, fsm.DoubtNoLeader,
 }
 
 // VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.
 func VerdictLines(j *client.Job) (lines []string) {
-	if d := j.Verdict.Find(fsm.DoubtDifferences); d != nil && j.Watching() { // A verify job shows its own.
+	if d := j.Verdict.Find(fsm.DoubtDifferences); d != nil && (j.Type == "" || j.Watching()) { // A verify job shows its own.
 		lines = append(lines, DoubtText(d))
 	}
 	for _, code := range lastingDoubts {
@@ -228,6 +229,18 @@ func VerdictLines(j *client.Job) (lines []string) {
 
 // DoubtText returns a reason for a negative verdict, followed by its remedy.
 func DoubtText(d *client.Doubt) string { return display.Printable(d.Text + "; " + d.Remedy) }
+
+// RemedyText returns a remedy with each command on a line of its own. It adds flags to the commands.
+func RemedyText(r *client.Remedy, flags ...string) string {
+	text, lead := display.Printable(r.Text), ", run this command:\n  "
+	for _, command := range r.Commands {
+		if len(flags) > 0 {
+			command = cmdline.AddFlags(command, flags...)
+		}
+		text, lead = text+lead+display.Printable(command), "\nthen run this command:\n  "
+	}
+	return text
+}
 
 // OtherWritersText names the other jobs that write to a job's destination. It is "" if there are none.
 func OtherWritersText(j *client.Job) string {

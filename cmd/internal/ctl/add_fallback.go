@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 )
@@ -34,15 +35,22 @@ type fallback struct {
 // keysRequired is the job key that --files-from implies.
 const keysRequired = "filter.keys_required"
 
-// prepareFallback prepares a reduced version of a job from an old tool's file or with --files-from, for
-// a cluster that is being upgraded. The user did not explicitly ask for the newer keys, so the job can start
-// without them.
+// prepareFallback prepares a reduced version of a job from an old tool's file, with --files-from or with
+// a preset, for a cluster that is being upgraded. The user did not explicitly ask for the newer keys, so the
+// job can start without them.
 func (d *preparedJob) prepareFallback(j *conf.Job) error {
 	var newest []string
 	for _, path := range j.BroughtMD5() {
 		newest = append(newest, path+"=true")
 	}
-	if err := d.addFallback(newest, j.BroughtMD5()); err != nil {
+	omitted := j.BroughtMD5()
+	if preset := j.PresetMigration(); preset != nil && j.WithoutPresetMigration() == (fsm.MigrationSpec{}) {
+		omitted = append(omitted, "migration")
+		for _, path := range preset {
+			newest = append(newest, path+"=true")
+		}
+	}
+	if err := d.addFallback(newest, omitted); err != nil {
 		return err
 	}
 	brought, paths := j.Brought()

@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -44,6 +45,9 @@ changes. The command waits until the lag is small, asks you to stop writes,
 applies the last changes, and says when it is safe to switch. It then compares
 both sides without touching newer objects at the destination, lists conflicts
 and writes a signed report. With --strict, it compares before the switch.
+
+A job with preset: migrate need not follow changes. Unless migration.check is
+off, its cutover is strict, and checks all objects before the switch.
 
 The cluster stores the progress, so you can interrupt the command and run it
 again. Scripts take one step at a time with --step:
@@ -120,6 +124,9 @@ type cutover struct {
 	job    *client.Job // the latest status
 	result CutoverResult
 	named  []string // the lines that nameLeftovers has printed
+
+	unwatched bool   // the job is a migration that does not follow changes
+	advice    string // the remedy that advise has printed last
 }
 
 func (co *cutover) run(ctx context.Context) (err error) {
@@ -142,11 +149,25 @@ func (co *cutover) run(ctx context.Context) (err error) {
 	default:
 		err = co.guide(ctx)
 	}
+	if err != nil && !co.switched() {
+		co.advise()
+	}
 	if co.json {
 		co.result.Job = *co.job
 		return cmp.Or(err, co.app.PrintJSON(co.result))
 	}
 	return err
+}
+
+// advise prints the job's remedy, unless it has none or that is the one that was printed last.
+func (co *cutover) advise() {
+	if co.job == nil || co.job.Remedy == nil {
+		return
+	}
+	if text := render.RemedyText(co.job.Remedy, co.app.node...); text != co.advice {
+		co.advice = text
+		fmt.Fprintln(co.app.Err, text)
+	}
 }
 
 // say prints a result. With --json, standard output holds only the document.
@@ -211,7 +232,18 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := co.await(ctx, func() (string, error) { return lagObstacle(co.job, co.flags.maxLag), nil }); err != nil {
+	err := co.await(ctx, func() (string, error) {
+		switch j := co.job; {
+		case !co.unwatched:
+			return lagObstacle(j, co.flags.maxLag), nil
+		case j.Watch.Cutover != nil:
+			return "", nil
+		case j.State == fsm.Failed && j.NextPassAt == nil:
+			return "", comparisonError(j)
+		}
+		return cmp.Or(jobObstacle(co.job), passObstacle(co.job)), nil
+	})
+	if err != nil {
 		return err
 	}
 	w := co.job.Watch
@@ -223,7 +255,11 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		co.say("the cutover of job %s has already begun, and is %s", co.id, display.Printable(w.Stage()))
 		return nil
 	}
-	if last := w.LastFullPass; last != nil && (co.flags.strict || w.State == client.WatchPolling) {
+	checks := co.job.Final != nil && co.job.Final.Check != ""
+	if checks {
+		co.say("writes must stay stopped for a full pass and a check of all objects; migration.check=false turns the check off")
+	}
+	if last := w.LastFullPass; last != nil && (co.flags.strict || checks || w.State == client.WatchPolling) {
 		co.say("writes must stay stopped for at least one full pass; the last one took %v", display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)))
 	}
 	co.nameOtherWriters()
@@ -235,6 +271,7 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 // drain confirms that writes have stopped, and waits until it is safe to switch.
 func (co *cutover) drain(ctx context.Context) error {
 	switch stage := co.job.Watch.Stage(); {
+	case co.unwatched, finalStep(co.job) == migration.Blocked: // The step begins with a pass.
 	case stage == client.CutoverReady: // Either side may have changed since.
 		if err := co.renewProof(ctx); err != nil {
 			return err
@@ -292,7 +329,8 @@ func (co *cutover) nameLeftovers() {
 	}
 	co.named = lines
 	co.say("what stays behind:\n  %s", strings.Join(lines, "\n  "))
-	if leftbehind.HasPending(co.job.Leftovers) && !co.flags.strict && co.job.Watch.Cutover == nil {
+	if leftbehind.HasPending(co.job.Leftovers) && !co.flags.strict && co.job.Watch.Cutover == nil &&
+		!co.unwatched && cmp.Or(co.job.Final, &client.Final{}).Check == "" {
 		co.say("the settings that wait are installed after the switch; with --strict, they are installed before it")
 	}
 }
@@ -318,6 +356,10 @@ func (co *cutover) abort(ctx context.Context) error {
 	}
 	if err := co.take(ctx, client.StepAbort); err != nil {
 		return err
+	}
+	if co.unwatched {
+		co.say("aborted the cutover of job %s; writes to the source can resume", co.id)
+		return nil
 	}
 	co.say("aborted the cutover; job %s follows changes again, and writes to the source can resume", co.id)
 	return nil

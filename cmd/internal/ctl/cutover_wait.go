@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -49,12 +50,15 @@ func (co *cutover) setStatus(j *client.Job) error {
 	switch {
 	case j.Parent != "":
 		return fmt.Errorf("job %s is one bucket of job %s; cut over that job instead", j.ID, j.Parent)
-	case j.Watch == nil:
+	case j.Watch == nil && j.Final == nil:
 		return fmt.Errorf("job %s does not follow changes; enable that with %s", j.ID, co.app.command("edit", j.ID).With("--set", "watch=true"))
 	case j.State == fsm.Canceled:
 		return fmt.Errorf("job %s has been canceled", j.ID)
 	}
-	co.job = j
+	co.job, co.unwatched = j, j.Watch == nil
+	if co.unwatched { // Its cutover has the same steps as that of a job that repeats passes.
+		j.Watch = &client.Watch{State: client.WatchPolling, Cutover: j.Final.Cutover}
+	}
 	return nil
 }
 
@@ -65,7 +69,7 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 	if err := co.take(ctx, step); err != nil {
 		return err
 	}
-	if c := co.job.Watch.Cutover; c != nil && !reached(c) && before.State == fsm.Failed {
+	if c := co.job.Watch.Cutover; c != nil && !reached(c) && before.State == fsm.Failed && !co.unwatched {
 		// The job repeats the pass automatically too, and may just have started it.
 		if _, err := co.client.Run(ctx, co.id); err != nil && !hasCode(err, client.CodeJobState) && !isTransient(err) {
 			return err
@@ -82,12 +86,40 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 			return "", nil
 		case c.Stage == client.CutoverComparing && (failedPasses(j) > failures || failedSince(j, before)):
 			return "", comparisonError(j)
+		case finalStep(j) == migration.Blocked:
+			return "", blockedError(j)
+		case finalStep(j) == migration.Check:
+			return cmp.Or(jobObstacle(j), "the check is running: see "+co.app.command("status", j.Final.Check).String()), nil
+		case co.unwatched:
+			return cmp.Or(jobObstacle(j), passObstacle(j), "the next step is about to start"), nil
 		}
 		if err := differencesError(j); err != nil {
 			return "", err
 		}
 		return cutoverObstacle(j), nil
 	})
+}
+
+func finalStep(j *client.Job) migration.Step {
+	return migration.Step(cmp.Or(j.Final, &client.Final{}).Step)
+}
+
+// blockedError returns the error for an attempt that cannot succeed without help.
+func blockedError(j *client.Job) error {
+	code, lines := exitcode.Differs, render.VerdictLines(j)
+	switch {
+	case j.State == fsm.Paused && lines == nil:
+		return errors.New("it is not safe to switch: the job " + render.StateSentence(j.State, j.Reason))
+	case j.State == fsm.Failed || lines == nil:
+		return comparisonError(j)
+	case j.Verdict.Find(fsm.DoubtCheckFailed) != nil:
+		code = exitcode.Failed
+	}
+	text, _, _ := strings.Cut(lines[0], "; ") // The job's remedy follows.
+	if j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtCheckFailed) != nil && j.Final.Check != "" {
+		text += "; see " + cmdline.New("ctl report", j.Final.Check).String()
+	}
+	return &exitcode.Error{Code: code, Err: errors.New("it is not safe to switch: " + text)}
 }
 
 // differencesError returns an error if only differences that the job may not correct prevent the switch.
@@ -122,7 +154,7 @@ func comparisonError(j *client.Job) error {
 	if j.Reason != "" {
 		text += ": " + display.Printable(j.Reason)
 	}
-	if j.Watch.Cutover.ReadyAt == nil {
+	if c := j.Watch.Cutover; c == nil || c.ReadyAt == nil {
 		text += "; do not switch yet"
 	}
 	err := fmt.Errorf("%s; see %s, fix the cause and run this command again", text, failureCommand(j))
@@ -142,6 +174,7 @@ func (co *cutover) await(ctx context.Context, obstacle func() (string, error)) e
 		}
 		if err == nil {
 			log.show(text)
+			co.advise()
 		}
 		if !sleep(ctx, min(max(time.Since(began)/50, cutoverPoll), watchEvery)) {
 			return fmt.Errorf("timed out after %v: %s; run this command again to keep waiting", co.flags.timeout, log.current)

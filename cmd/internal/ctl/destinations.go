@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/render"
@@ -46,30 +47,35 @@ Both stay protected from all jobs until you release them.`,
 	var yes bool
 	var scope client.ReleaseScope
 	release := &cobra.Command{
-		Use:   "release ID",
+		Use:   "release ID...",
 		Short: "End the protection of a destination",
 		Long: `End the protection that a cutover gave a destination, and forget the jobs that
 no longer write there. Use it after a rehearsal. With --moved, give up the
 objects that were moved there instead. The command says what it gives up.`,
 		Example: `  brigade ctl destinations release 3f9a1c07b2e4
   brigade ctl destinations release 3f9a1c07b2e4 --moved --path logs/`,
-		Args: term.ArgCount(1, 1),
+		Args: term.ArgCount(1, fsm.MaxBuckets),
 		RunE: run(func(ctx context.Context, cmd *cobra.Command, c Destinations, args []string) error {
 			list, err := c.Destinations(ctx)
 			if err != nil {
 				return err
 			}
-			risk := ""
-			if i := slices.IndexFunc(list.Destinations, func(d client.Destination) bool { return d.ID == args[0] }); i >= 0 {
-				risk = releaseRisk(&list.Destinations[i], scope)
-				if !yes && (!a.Interactive() || !a.Confirm("After a release, "+risk+". Release the destination?")) {
-					return fmt.Errorf("the destination was not released; add --yes to accept that %s", risk)
+			for _, id := range args {
+				risk := ""
+				if i := slices.IndexFunc(list.Destinations, func(d client.Destination) bool { return d.ID == id }); i >= 0 {
+					risk = releaseRisk(&list.Destinations[i], scope)
+					if !yes && (!a.Interactive() || !a.Confirm("After a release, "+risk+". Release the destination?")) {
+						return fmt.Errorf("the destination was not released; add --yes to accept that %s", risk)
+					}
+				}
+				if err := c.Release(ctx, id, scope); err != nil {
+					return err
+				}
+				if err := a.print(cmd, client.Created{ID: id}, "released destination %s: %s", id, risk); err != nil {
+					return err
 				}
 			}
-			if err := c.Release(ctx, args[0], scope); err != nil {
-				return err
-			}
-			return a.print(cmd, client.Created{ID: args[0]}, "released destination %s: %s", args[0], risk)
+			return nil
 		}),
 	}
 	release.Flags().BoolVarP(&yes, "yes", "y", false, "never prompt")

@@ -308,6 +308,9 @@ func (a *app) describeEdited(
 	if err := cmp.Or(j.ReadCustomerKeys(), j.Validate()); err != nil {
 		return nil, exitcode.UsageError(err)
 	}
+	if was.Migration == (fsm.MigrationSpec{}) { // The job may be older than those keys, or its cluster may be.
+		j.Migration = j.WithoutPresetMigration()
+	}
 	a.Warn(j.Warnings())
 	env, remotes, err := a.remotesFor(connect, j, job.RemoteNames(was)...)
 	if err != nil {

@@ -384,6 +384,9 @@ func jobText(j *client.Job, history ...string) string {
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
 	}
+	if r := j.Remedy; r != nil && (j.Final != nil || j.Verdict.Find(fsm.DoubtConflicts) != nil) {
+		row("remedy", "%s", display.Printable(r.Text+", run "+strings.Join(r.Commands, ", then run ")))
+	}
 	if text := render.OtherWritersText(j); text != "" {
 		row("shared", "%s", text)
 	}

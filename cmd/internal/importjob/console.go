@@ -96,7 +96,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		r.Span = "this pass"
 	}
 	c.flags.migration.withheld = leftbehind.HasCause(result.Leftovers, leftbehind.CauseCoversRetained)
-	c.flags.noneIncluded = r.NoneIncluded()
+	c.flags.noneIncluded, c.flags.remedy = r.NoneIncluded(), c.remedyText(result.Remedy)
 	if err := c.print(result, r); err != nil {
 		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))
 	}
@@ -189,12 +189,15 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 		p := &render.Printer{W: to, Err: r.Write(to)}
 		c.adviseRepair(p, result.Job, result.AfterMove)
 		c.printRaiseLimits(p, result)
+		if c.flags.remedy != "" && !c.flags.migration.final && result.Job.OpenAttempt() == nil {
+			p.Line("\n%s", c.flags.remedy)
+		}
 		return p.Err
 	}
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)
 	d.Lost, d.Unchanged, d.Compared = r.Summary.Lost, r.Summary.Unchanged, audit.ComparedIn(r.Verify, r.Summary.Compared)
 	d.Denied, d.ETagMismatch, d.Buckets = r.Summary.Denied, r.Summary.ETagMismatch, result.Buckets
-	d.Leftovers = r.Job.Leftovers
+	d.Leftovers, d.Remedy = r.Job.Leftovers, c.releaseRemedy(result.Remedy)
 	return c.PrintJSON(d)
 }
 

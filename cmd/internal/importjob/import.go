@@ -70,6 +70,7 @@ type importFlags struct {
 	repairPlan    *importer.Repair // nil unless --repair found something to repair
 	namesLeftOut  bool             // see warnLeftOut
 	confirmedLock fsm.LockSpec     // the lock that the user has confirmed
+	remedy        string           // the advice for the state in which the pass has left the job; "" if there is none
 	noneIncluded  bool             // no key matched the include patterns
 }
 
@@ -270,6 +271,9 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 	if j.Watch.Enabled() {
 		opts.Watch, opts.ConfirmDeletions = newWatchConsole(&console{a, f}), nil
 		opts.TimeScale = a.TimeScale
+	}
+	opts.NewCheck = func(ctx context.Context, check *conf.Job) (*importer.Importer, importer.UI, error) {
+		return a.newCheck(ctx, f, check)
 	}
 	if f.command == migrateCommand && !f.json && a.Interactive() {
 		opts.Cutover = &cutoverConsole{a, cli.LocalJobCommand("report", j.ID, f.stateDir)}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,15 +23,14 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/internal/render/plantext"
-	"github.com/bucketbrigade/brigade/transfer/history"
 )
 
 // migrateFlags holds the flags that only `brigade migrate` has.
@@ -42,6 +40,7 @@ type migrateFlags struct {
 	lang           string // the language of the report; "" means English
 	// withheld is set if the last pass left out a public policy because of retained data.
 	withheld bool
+	checked  *bytes.Buffer // the output of the check; nil if none has started
 }
 
 // NewMigrate returns the `brigade migrate` command.
@@ -105,6 +104,9 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 	if !j.Written("preset") {
 		j.Preset = conf.PresetMigrate
 	}
+	if j.Preset == "" && !j.Written("migration.check") {
+		j.Migration.Check = true
+	}
 	return nil
 }
 
@@ -134,7 +136,6 @@ type MigrationResult struct {
 	Fingerprint  string          `json:"fingerprint,omitempty"` // of the key that signed the report
 
 	signedByCheck bool   // the report and its key are those of the check
-	copiesDiffer  bool   // the check found objects that exist on both sides, but differ
 	keepSource    string // the advice to keep the source for now; "" if the report gives no reason to
 }
 
@@ -146,7 +147,6 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 			return err
 		}
 	}
-	check := importer.AsCheck(*j)
 	im, err := a.newImporter(ctx, f, j)
 	if err != nil {
 		return err
@@ -172,16 +172,22 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err := im.MakeStateDir(); err != nil {
 		return err
 	}
-	if m.final {
-		return a.finishMigration(ctx, f, im, check)
+	var result MigrationResult
+	var status bytes.Buffer
+	ui := &console{a, f}
+	if m.final && f.json { // The status is a part of the result.
+		ui.app = a.writingTo(&status)
 	}
-	f.ended, err = im.Run(ctx, &console{a, f})
-	switch {
-	case f.ended == nil || exitcode.Of(err) == exitcode.Fatal:
-	case j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone:
-		return a.reportMigration(ctx, f, &MigrationResult{}, j.ID, err)
-	case f.ended.Cutover().Ready != 0 && exitcode.Of(err) == exitcode.Differs:
-		a.announce(f, "conflicts are expected if applications have switched; if they never did, run "+a.CommandWith("--release"))
+	f.ended, err = im.Run(ctx, ui)
+	result.Job = status.Bytes()
+	switch code := exitcode.Of(err); {
+	case errors.Is(err, fsm.ErrCutoverMinAge):
+		return exitcode.FatalError(fmt.Errorf("%w; to copy the newest objects too, run %s", err, a.commandSetting("filter.min_age=off")))
+	case m.final && (f.ended == nil || !f.ended.Rests() || code == exitcode.Fatal || code == exitcode.Interrupted):
+		return a.printResult(f, &result, err)
+	case f.ended == nil || code == exitcode.Fatal:
+	case m.final, j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone, code == exitcode.Differs && f.ended.OpenAttempt() != nil:
+		return a.reportMigration(ctx, f, &result, err)
 	case err == nil && j.Watch.Enabled() && f.ended.Cutover().Ready != 0:
 		a.announce(f, "it is still safe to switch if writes to the source stay stopped; "+
 			"for the check and the signed report, repeat the command with --final instead of --watch")
@@ -310,107 +316,32 @@ func (a *app) confirmMigration(ctx context.Context, f *importFlags, irreversible
 	return nil
 }
 
-// finishMigration runs the last pass and then the verify job check. If both succeed, it completes the
-// cutover. It writes a report either way.
-func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.Importer, check *conf.Job) error {
-	var result MigrationResult
-	var err error
-	last := &lastPassConsole{console: &console{a, f}}
-	f.ended, err = im.Run(ctx, last)
-	result.Job = last.summary
-	if f.ended == nil || !f.ended.Rests() || exitcode.Of(err) == exitcode.Fatal {
-		return a.printResult(f, &result, err)
-	}
-	if err != nil {
-		return a.reportMigration(ctx, f, &result, f.ended.ID, err)
-	}
-	// Each setting is read back when it is written, and those that stay behind are listed.
-	check.Buckets.Settings, check.Buckets.Create = []string{}, false
-	sum := sha256.Sum256([]byte(f.ended.ID))
-	check.ID = fmt.Sprintf("check-%x", sum[:6])
-	err = importer.ReadState(context.WithoutCancel(ctx), a.Jobs(), f.stateDir, f.ended.ID, func(state job.ImportState) (err error) {
-		check.Verify, err = report.NextVerify(state, check.Verify)
-		return err
-	})
-	if err != nil {
-		return a.printResult(f, &result, exitcode.FatalError(err))
-	}
+// newCheck implements importer.Options.NewCheck. The output of the check follows that of the last pass.
+func (a *app) newCheck(ctx context.Context, f *importFlags, check *conf.Job) (*importer.Importer, importer.UI, error) {
 	step := *f
-	step.command, step.migration, step.restart, step.ended = importCommand, migrateFlags{}, true, nil
-	a.announce(f, "checking the destination")
-	output := a.capture(func(a *app) { err = a.runJob(ctx, &step, check) })
-	passed := err == nil
-	if saveErr := a.saveCheck(ctx, f, check, passed); saveErr != nil {
-		return a.printResult(f, &result, exitcode.FatalError(errors.Join(err, fmt.Errorf("save the result of the check: %w", saveErr))))
-	}
-	if passed {
-		f.ended, err = im.Complete(ctx, last)
-	}
-	if passed && !f.json { // The rest would repeat the summary of the pass.
-		output = output[:bytes.IndexByte(output, '\n')+1]
-	}
-	result.Job, result.Check = last.summary, output
-	switch {
-	case passed && exitcode.Of(err) != exitcode.Fatal && exitcode.Of(err) != exitcode.Interrupted:
-		return a.reportMigration(ctx, f, &result, f.ended.ID, err)
-	case passed || step.ended == nil || !step.ended.Rests():
-		return a.printResult(f, &result, err)
-	}
-	// The report of the migration would not name the differences.
-	result.signedByCheck = true
-	result.copiesDiffer = step.ended.Classes[audit.ClassDiffers] > 0
-	return a.reportMigration(ctx, f, &result, check.ID, err)
+	step.command, step.migration = importCommand, migrateFlags{}
+	(&console{a, f}).Notef("checking the destination")
+	f.migration.checked = new(bytes.Buffer)
+	a = a.writingTo(f.migration.checked)
+	im, err := a.newImporter(ctx, &step, check)
+	return im, &console{a, &step}, err
 }
 
-// lastPassConsole delays the summary of a last pass that has succeeded, because the settings that
-// are applied after the check will change it.
-type lastPassConsole struct {
-	*console
-	summary []byte
+// writingTo returns an environment whose standard output is out.
+func (a *app) writingTo(out *bytes.Buffer) *app {
+	return &app{a.With(func(t *term.App) { t.Out = out })}
 }
 
-// Finished implements importer.UI.
-func (c *lastPassConsole) Finished(result *importer.Result) (retry bool, err error) {
-	c.summary = nil
-	if !c.flags.json && result.Job.State != fsm.Succeeded {
-		return c.console.Finished(result) // It may ask whether to retry.
+// reportMigration writes the signed report of a migration whose last pass has ended, and prints the
+// outcome. verdict carries the exit code of that pass.
+func (a *app) reportMigration(ctx context.Context, f *importFlags, result *MigrationResult, verdict error) error {
+	if verdict == nil && f.migration.final && migration.Next(f.ended) != migration.Done {
+		verdict = exitcode.Reported(exitcode.Differs) // The job's options have kept objects, and no check followed.
 	}
-	c.summary = c.capture(func(a *app) { retry, err = (&console{a, c.flags}).Finished(result) })
-	return retry, err
-}
-
-// Stopped implements importer.UI.
-func (c *lastPassConsole) Stopped(j *fsm.Job) (err error) {
-	c.summary = c.capture(func(a *app) { err = (&console{a, c.flags}).Stopped(j) })
-	return err
-}
-
-// capture calls run, and returns what it writes to standard output instead of printing it.
-func (a *app) capture(run func(*app)) []byte {
-	var out bytes.Buffer
-	run(&app{a.With(func(t *term.App) { t.Out = &out })})
-	return out.Bytes()
-}
-
-// saveCheck saves the result of a verify job for the reports of the migration.
-func (a *app) saveCheck(ctx context.Context, f *importFlags, verifier *conf.Job, passed bool) error {
-	ctx = context.WithoutCancel(ctx) // An interrupted check counts as one that failed.
-	check := &report.Check{At: time.Now().UTC(), Verify: verifier.Verify}
-	if passed {
-		err := importer.ReadState(ctx, a.Jobs(), f.stateDir, verifier.ID, func(state job.ImportState) (err error) {
-			check, err = report.CheckOf(ctx, state)
-			return err
-		})
-		if err != nil {
-			return err
-		}
+	id := f.ended.ID
+	if check := f.ended.FailedCheck(); check != nil { // The report of the migration would not name the differences.
+		id, result.signedByCheck = check.Job, true
 	}
-	return importer.ReadState(ctx, a.Jobs(), f.stateDir, f.ended.ID, check.Save)
-}
-
-// reportMigration writes the signed report of the job id, and prints the outcome of the migration.
-// verdict carries the exit code of that job.
-func (a *app) reportMigration(ctx context.Context, f *importFlags, result *MigrationResult, id string, verdict error) error {
 	file, err := filepath.Abs(cmp.Or(f.migration.report, time.Now().Format("migration-20060102-150405.html")))
 	if err != nil {
 		return exitcode.FatalError(err)
@@ -451,10 +382,19 @@ func keepSourceAdvice(m *report.Migration) string {
 // printResult prints the outcome of a migration, and returns verdict.
 func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) error {
 	r.SafeToSwitch = verdict == nil
+	if f.migration.checked != nil {
+		r.Check = f.migration.checked.Bytes()
+	}
 	if f.json {
+		if f.remedy != "" && verdict != nil {
+			_, _ = fmt.Fprintln(a.Err, f.remedy)
+		}
 		return cmp.Or(verdict, exitcode.FatalOrNil(a.PrintJSON(r)))
 	}
-	_, _ = a.Out.Write(slices.Concat(r.Job, r.Check)) // The lines below return any write error.
+	if f.ended != nil && f.ended.FailedCheck() == nil { // The rest would repeat the summary of the pass.
+		r.Check = r.Check[:bytes.IndexByte(r.Check, '\n')+1]
+	}
+	_, _ = a.Out.Write(r.Check) // The lines below return any write error.
 	p := &render.Printer{W: cmp.Or(f.unmuted, a).Out}
 	p.Line("")
 	switch code := exitcode.Of(verdict); {
@@ -466,19 +406,14 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		if f.migration.withheld {
 			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")
 		}
-	case code == exitcode.Differs && f.ended.Counts.Conflicts == 0 && hasStricterLocks(f.ended):
-		p.Line("the check cannot pass, because some copies have stricter locks than their sources, and Brigade never weakens one;")
-		p.Line("before you switch, give those versions the same lock on both sides yourself, and run the command again;")
-		p.Line("to accept the stricter locks and stop comparing locks, add --set preserve.object_lock=false")
 	case code == exitcode.Differs && f.ended.ProtectSince != 0:
-		p.Line("the destination differs from the source, which is expected if applications have switched;")
-		p.Line("if they never did, run %s", a.CommandWith("--release"))
-	default:
-		p.Line("the migration is NOT complete, so do not switch; fix the cause and run the command again")
-		if r.copiesDiffer {
-			p.Line("if a copy is damaged, first delete it at the destination, because a pass skips objects that look unchanged;")
-			p.Line("in a bucket with versioning, delete the damaged version and all newer ones by version ID")
+		p.Line("the destination differs from the source, which is expected if applications have switched")
+		if f.remedy != "" {
+			p.Line("%s", f.remedy)
 		}
+	default:
+		p.Line("the migration is NOT complete, so do not switch")
+		p.Line("%s", cmp.Or(f.remedy, "when the cause has been fixed, run "+a.commandSetting()))
 	}
 	if r.Report != "" {
 		p.Line("signed report: %s", display.Printable(r.Report))
@@ -490,10 +425,56 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	return cmp.Or(verdict, exitcode.FatalOrNil(p.Err))
 }
 
-// hasStricterLocks reports whether a job compares locks, and has found copies with stricter ones.
-func hasStricterLocks(j *fsm.Job) bool {
-	spec, err := job.DecodeSpec(j)
-	return err == nil && spec.Preserve.ObjectLock && j.Lost[history.StricterLock] > 0
+// remedyText returns the advice for a remedy, which may be nil. A migration applies it with one command.
+func (c *console) remedyText(r *migration.Remedy) string {
+	if release := c.releaseRemedy(r); release != nil {
+		return render.RemedyText(release) + "\nthen run " + c.commandSetting()
+	}
+	if r == nil || c.flags.command != migrateCommand {
+		return ""
+	}
+	changes := r.Set
+	if r.Release && !c.flags.migration.release {
+		changes = append([]string{"--release"}, changes...)
+	}
+	return display.Printable(r.Text) + ", run " + c.commandSetting(changes...)
+}
+
+// releaseRemedy returns the releases that let a command other than migrate overwrite its conflicts, or nil.
+func (c *console) releaseRemedy(r *migration.Remedy) *client.Remedy {
+	if r == nil || !r.Release || r.Commands == nil || c.flags.command == migrateCommand {
+		return nil
+	}
+	d := &client.Remedy{Text: r.Text}
+	for _, command := range r.Commands {
+		d.Commands = append(d.Commands, command.With(job.LocalFlags(c.flags.stateDir)...).String())
+	}
+	return d
+}
+
+// commandSetting is CommandWith for flags and KEY=VALUE assignments. It drops the flags that would
+// override an assignment.
+func (a *app) commandSetting(changes ...string) string {
+	env := *a.Env
+	var extra []string
+	for _, change := range changes {
+		key, _, isSet := strings.Cut(change, "=")
+		if isSet {
+			extra = append(extra, "--set")
+		}
+		extra = append(extra, change)
+		flag := map[string]string{"filter.min_age": "--min-age", "delete.mode": "--delete", "update": "--update"}[key]
+		if i := slices.Index(env.Args, flag); i >= 0 && key == "filter.min_age" { // Its value is the next argument.
+			env.Args = slices.Concat(env.Args[:i], env.Args[min(i+2, len(env.Args)):])
+		}
+		env.Args = slices.DeleteFunc(slices.Clone(env.Args), func(arg string) bool {
+			return flag != "" && strings.HasPrefix(arg+"=", flag+"=")
+		})
+	}
+	if text := env.CommandWith(extra...); extra != nil || strings.Contains(text, "\n") {
+		return text
+	}
+	return "the same command again"
 }
 
 // cutoverConsole implements importer.CutoverUI on the terminal.

@@ -42,10 +42,11 @@ func TestWeakerCheckDoesNotReplaceAFailedOne(t *testing.T) {
 	damaged := filepath.Join(b.Dst, "damaged")
 	mustSucceed(t, os.WriteFile(damaged, []byte("evil"), 0o600), os.Chtimes(damaged, source.ModTime(), source.ModTime()))
 	out, _ := b.Run(exitcode.Differs, migration(b, "--final", "--yes", "-o", filepath.Join(b.Dir, "report.csv"))...)
-	output.Contains(t, "the output of a failed check", out, "if a copy is damaged, first delete it at the destination")
-	for range 2 {
-		finish(b, exitcode.Differs, "--verify", "size", "--set", "preserve.object_lock=false")
+	output.Contains(t, "the output of a failed check", out, "to copy the missing and different objects again, run this command")
+	weak := []string{"--verify", "size", "--set", "preserve.object_lock=false"}
+	finish(b, exitcode.Differs, append(weak, "--set", "compare=missing")...) // The pass keeps the damaged copy.
+	finish(b, exitcode.OK, weak...)
+	if text, err := os.ReadFile(damaged); string(text) != "good" {
+		t.Errorf("the damaged copy has the content %q (%v), want it to be replaced", text, err)
 	}
-	mustSucceed(t, os.Remove(damaged))
-	finish(b, exitcode.OK, "--verify", "size", "--set", "preserve.object_lock=false")
 }

@@ -158,7 +158,7 @@ func (a *app) ask(ctx context.Context, in io.Reader, question string) (bool, err
 // printRaiseLimits prints the command that carries out deletions that exceeded the limits. That
 // command still cannot delete more objects than this pass selected.
 func (c *console) printRaiseLimits(p *render.Printer, result *importer.Result) {
-	if c.flags.command != syncCommand && c.flags.command != migrateCommand || result.NeededDeleteMax() == 0 {
+	if c.flags.command != syncCommand || result.NeededDeleteMax() == 0 {
 		return
 	}
 	p.Line("")

@@ -3,14 +3,13 @@ package importer
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -66,7 +65,7 @@ func (im *Importer) approveExcess(ctx context.Context, j *fsm.Job) (bool, error)
 		return false, nil
 	}
 	for _, part := range audit.PartsOf(j, im.engine.buckets(j)) {
-		approvable := exceedsDeleteLimits(*part.Job)
+		approvable := migration.ExceedsDeleteLimits(*part.Job)
 		if approvable {
 			im.engine.machine.Read(func(s *fsm.State) { approvable = s.WhyNotApprovable(part.Job) == "" })
 		}
@@ -97,20 +96,8 @@ func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
 		im.gate.confirmed.Store(new(j.DeletionReview()))
 		return nil
 	}
-	spec, err := job.DecodeSpec(j)
-	if err != nil {
-		return err
-	}
-	spec.Delete.Mode = conf.DeletePlan
-	text, err := job.EncodeSpec(spec)
-	if err != nil {
-		return err
-	}
-	base := j.SpecHash()
-	return im.engine.propose(ctx, fsm.EditJob{
-		Job: j.ID, Nonce: j.Nonce, Base: base[:], Spec: text, Kind: j.Type, Limits: job.LimitsOf(spec), Scope: fsm.EditLive,
-		Harmless: true, // The pass has deleted nothing, and has planned the same deletions.
-	})
+	// The pass has deleted nothing, and has planned the same deletions.
+	return im.editLive(ctx, j, func(spec *fsm.Spec) { spec.Delete.Mode = conf.DeletePlan })
 }
 
 // waitConfirming is like wait, but asks the user whenever the pass is about to delete objects.
@@ -139,27 +126,9 @@ func (im *Importer) waitConfirming() (*fsm.Job, error) {
 // NeededDeleteMax returns the delete.max that permits the deletions which only their limits prevented,
 // or 0 if there are none. For a parent, that is the largest number in any bucket.
 func (r *Result) NeededDeleteMax() int64 {
-	return neededDeleteMax(audit.PartsOf(r.Job, r.im.engine.buckets(r.Job)))
-}
-
-func neededDeleteMax(parts []audit.Part) (needed int64) {
-	if !slices.ContainsFunc(parts, func(p audit.Part) bool { return exceedsDeleteLimits(*p.Job) }) {
-		return 0
+	var jobs []*fsm.Job
+	for _, part := range audit.PartsOf(r.Job, r.im.engine.buckets(r.Job)) {
+		jobs = append(jobs, part.Job)
 	}
-	for _, part := range parts {
-		if part.Job.State == fsm.Failed { // The limit also applies to buckets that failed for another reason.
-			needed = max(needed, part.Job.Counts.ToDelete+part.Job.RecentDeletions)
-		}
-	}
-	return needed
-}
-
-// exceedsDeleteLimits reports whether delete.max or delete.max_share is the only reason why a pass
-// has not deleted the objects that it selected.
-func exceedsDeleteLimits(j fsm.Job) bool {
-	if j.State != fsm.Failed || !j.Limits.Delete.Apply || j.SparesAll() == "" {
-		return false
-	}
-	j.Limits.Delete.Max, j.Limits.Delete.Percent = j.Counts.ToDelete+j.RecentDeletions, 100
-	return j.SparesAll() == ""
+	return migration.NeededDeleteMax(jobs)
 }

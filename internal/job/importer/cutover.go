@@ -10,14 +10,17 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
-	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 )
 
-// A local job is cut over after a last pass (Importer.Complete), or step by step while it watches
-// (Options.Cutover). Either way the record then protects what applications write to the destination.
+// A local job is cut over after a last pass (Options.Final), or step by step while it watches
+// (Options.Cutover). Either way package migration decides the steps, as it does for a node, and the record
+// then protects what applications write to the destination.
 
 // CutoverUI guides the user through the cutover of a watching run. Its method is not called
 // concurrently with those of WatchUI.
@@ -62,55 +65,86 @@ func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
 // step commits a step of the job's cutover, and shares its effect with other jobs.
 func (im *Importer) step(ctx context.Context, step fsm.CutoverStep) error {
 	j := im.engine.job(im.want.ID)
-	err := im.engine.propose(ctx, fsm.StepCutover{Job: j.ID, Nonce: j.Nonce, Step: step, Strict: step == fsm.StepStopped})
+	begins := step == fsm.StepStopped
+	err := im.engine.propose(ctx, fsm.StepCutover{Job: j.ID, Nonce: j.Nonce, Step: step, Strict: begins, Again: begins && im.opts.Final})
 	return cmp.Or(err, im.share(ctx, j, nil))
 }
 
-// Complete protects the destination after Run has ended the last pass, applies the settings that have
-// waited for that, and reports the pass to ui. Call it only if it is safe to switch: a protected pass
-// cannot update tags and holds, because an application may have set them.
-func (im *Importer) Complete(ctx context.Context, ui UI) (ended *fsm.Job, err error) {
-	im.ui, im.stop = ui, process.WatchSignals(ctx, im.opts.Signals)
-	defer im.stop.Close()
-	if err := im.openEngine(im.stop.Hard); err != nil {
-		return im.ended, exitcode.FatalError(fmt.Errorf("protect the destination: %w", err))
+// addMigrationKeys gives a migration that release 0.7.0 began the keys under migration, without
+// abandoning its pass.
+func (im *Importer) addMigrationKeys(ctx context.Context) error {
+	j := im.engine.job(im.want.ID)
+	if j == nil || !j.IsMigration() {
+		return nil
 	}
-	err = im.complete()
-	return im.ended, cmp.Or(err, exitcode.FatalOrNil(errors.Join(im.leave(), im.engine.close())))
+	stored, err := job.DecodeSpec(j)
+	if none := (fsm.MigrationSpec{}); err != nil || stored.Migration != none || im.want.Migration == none {
+		return err
+	}
+	return im.editLive(ctx, j, func(spec *fsm.Spec) { spec.Migration = im.want.Migration })
 }
 
-func (im *Importer) complete() error {
-	j := im.engine.job(im.want.ID)
-	if j == nil || !j.Rests() || j.Finished != im.ended.Finished {
-		return exitcode.FatalError(errors.New("another run has changed the job since its last pass; run the command again"))
+// declareAttempt begins an attempt to finish before the pass of a final run. Any other run gives up the
+// attempt of an earlier one.
+func (im *Importer) declareAttempt(ctx context.Context) error {
+	switch j := im.engine.job(im.want.ID); {
+	case im.opts.Final:
+		return im.step(ctx, fsm.StepStopped)
+	case j.OpenAttempt() != nil && !j.Watching():
+		return im.step(ctx, fsm.StepPostpone)
 	}
-	im.completing.Store(true)
-	if err := im.protectAfter(j); err != nil {
-		return exitcode.FatalError(err)
+	return nil
+}
+
+// finish takes the steps that follow j's pass, and returns the job to report. If it has had to start
+// another pass, it returns nil.
+func (im *Importer) finish(j *fsm.Job) (_ *fsm.Job, err error) {
+	for ; im.opts.Final; j = im.engine.job(j.ID) {
+		switch migration.Next(j) {
+		case migration.Pass:
+			return nil, exitcode.FatalOrNil(im.startPass(im.stop.Soft))
+		case migration.Check:
+			if err = im.runCheck(j); err != nil {
+				return nil, cmp.Or(exitcode.FatalOrNil(im.ui.Stopped(j)), err)
+			}
+		case migration.Protect:
+			if j.Cutover().Ready == 0 && j.Counts.Copied+j.Counts.Failed > 0 { // Its writes must not look like an application's.
+				awaitQuiet(im.stop.Soft, j)
+			}
+			if err = im.step(im.stop.Hard, fsm.StepFinal); err != nil {
+				return nil, exitcode.FatalError(fmt.Errorf("protect the destination: %w", err))
+			}
+		case migration.Settings:
+			if _, err = im.wait(); err != nil {
+				return nil, err
+			}
+		default:
+			return j, nil
+		}
 	}
-	im.engine.startWorker()
-	j, err := im.wait()
+	return j, nil
+}
+
+// runCheck runs the check of j's attempt as a job with a state of its own, and stores its result. It
+// returns an error only if the check did not finish.
+func (im *Importer) runCheck(j *fsm.Job) error {
+	check := *im.check
+	migration.MakeCheck(&check.Spec, j)
+	checker, ui, err := im.opts.NewCheck(im.stop.Soft, &check)
 	if err != nil {
 		return err
 	}
-	im.ended = j
-	result, err := im.collect(j, im.stats)
-	if err != nil {
-		return exitcode.FatalError(err)
+	checker.opts.Restart = true
+	if err := checker.MakeStateDir(); err != nil {
+		return err
 	}
-	_, err = im.ui.Finished(result)
-	return err
-}
-
-// protectAfter completes the cutover of a job whose last pass has ended.
-func (im *Importer) protectAfter(j *fsm.Job) error {
-	if j.Cutover().Ready == 0 && j.Counts.Copied+j.Counts.Failed > 0 { // Its writes must not look like an application's.
-		awaitQuiet(im.stop.Soft, j)
+	ended, err := checker.runUntil(im.stop, ui)
+	if code := exitcode.Of(err); ended == nil || code == exitcode.Fatal || code == exitcode.Interrupted {
+		return err
 	}
-	if err := im.step(im.stop.Hard, fsm.StepFinal); err != nil {
-		return fmt.Errorf("protect the destination: %w", err)
-	}
-	return nil
+	result := migration.Result(j, ended, audit.ComparedIn(check.Verify, checker.summary.Compared))
+	result.Check.Passed = result.Check.Passed && err == nil
+	return exitcode.FatalOrNil(im.engine.propose(im.stop.Hard, result))
 }
 
 // awaitQuiet waits until stores, which report whole seconds, show all of a job's writes as past.
@@ -134,6 +168,9 @@ func (e *engine) children(j *fsm.Job) (children []*fsm.Job) {
 // guide asks for the next step of the cutover once that step is due. The cutover is strict, so that
 // every bucket has its settings before applications use it.
 func (w *watchRun) guide(j *fsm.Job) error {
+	if migration.Next(j) == migration.Check {
+		return w.runCheck(j)
+	}
 	c := j.Cutover()
 	var due fsm.CutoverStep
 	switch polling := j.Watch.Feed.State == fsm.FeedPolling; {
@@ -147,19 +184,21 @@ func (w *watchRun) guide(j *fsm.Job) error {
 	}
 	if due == fsm.StepSwitched {
 		if err := w.share(w.stop.Hard, j, nil); err != nil {
-			return err
+			return exitcode.FatalError(err)
 		}
 	}
 	w.asked, w.confirmed = due, w.opts.Cutover.Ask(due, leftbehind.Shorten(leftbehind.Of(j, w.engine.children(j))))
 	return nil
 }
 
-// isCutOver reports whether this run has completed a cutover.
-func (w *watchRun) isCutOver() bool {
-	return w.asked == fsm.StepSwitched && w.current().Cutover().Stage == fsm.CutoverDone
+// cutoverEnded reports whether this run has completed a cutover, or has found it blocked. A pass that
+// fails is repeated instead.
+func (w *watchRun) cutoverEnded() bool {
+	j := w.engine.job(w.want.ID)
+	return w.asked == fsm.StepSwitched && j.Cutover().Stage == fsm.CutoverDone || j.State != fsm.Failed && migration.Next(j) == migration.Blocked
 }
 
-// finishCutover reports the final comparison of a completed cutover.
+// finishCutover reports the final comparison of a cutover that has ended.
 func (w *watchRun) finishCutover() error {
 	w.ended = w.engine.job(w.want.ID)
 	result, err := w.collect(w.ended, w.lastStats)

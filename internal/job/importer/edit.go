@@ -64,6 +64,23 @@ func (im *Importer) edit(ctx context.Context, j *fsm.Job) error {
 	return exitcode.FatalOrNil(im.engine.propose(ctx, fsm.ContinueJob{Job: j.ID, Nonce: j.Nonce}))
 }
 
+// editLive makes a change to the stored spec that leaves the job's pass and its results valid.
+func (im *Importer) editLive(ctx context.Context, j *fsm.Job, change func(*fsm.Spec)) error {
+	spec, err := job.DecodeSpec(j)
+	if err != nil {
+		return err
+	}
+	change(&spec)
+	text, err := job.EncodeSpec(spec)
+	if err != nil {
+		return err
+	}
+	base := j.SpecHash()
+	return im.engine.propose(ctx, fsm.EditJob{
+		Job: j.ID, Nonce: j.Nonce, Base: base[:], Spec: text, Kind: j.Type, Limits: job.LimitsOf(spec), Scope: fsm.EditLive, Harmless: true,
+	})
+}
+
 // spoiledError returns the error for a run that would spoil the histories of a job's earlier runs.
 func spoiledError(id string) error {
 	return exitcode.UsageError(fmt.Errorf("job %s has copied histories, which a pass with only current versions would spoil; "+

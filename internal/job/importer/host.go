@@ -89,9 +89,7 @@ func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol
 	if err := im.share(ctx, j, job.LocateStored(j)); err != nil {
 		return err
 	}
-	// The state knows neither that a run repeats its passes, nor whether a migration's check has passed.
-	unchecked := im.want.Buckets.LateSettings == fsm.LateAtCutover && !im.want.Watch.Enabled() && !im.completing.Load()
-	if (im.opts.Repeats || unchecked) && j.BucketClosing() {
+	if im.opts.Repeats && j.BucketClosing() { // The state does not know that a run repeats its passes.
 		j = new(*j)
 		j.Bucket = new(*j.Bucket)
 		j.Bucket.Final = false

@@ -34,8 +34,11 @@ type Options struct {
 	Repeats bool
 	// Repairs is set if the caller will repair the differences that a verify job finds.
 	Repairs bool
-	// Final is set if writes to the source have stopped. See also Importer.Complete.
+	// Final is set if writes to the source have stopped. The run then finishes the migration.
 	Final bool
+	// NewCheck returns the importer and the UI for the check of a migration. It is required with Final or
+	// Cutover.
+	NewCheck func(context.Context, *conf.Job) (*Importer, UI, error)
 	// Release ends the protection of the destination before the pass.
 	Release bool
 
@@ -105,6 +108,7 @@ type Importer struct {
 	job   *conf.Job
 	sides job.Sides
 	want  fsm.Spec
+	check *conf.Job      // the verify job for job, from before that was resolved
 	list  *job.LocalList // nil unless the job uses a local list file
 	paths jobPaths
 	// pathsErr is the reason why paths is empty. It is not always fatal, because dry runs and list
@@ -119,7 +123,7 @@ type Importer struct {
 	began   bool             // a pass has started, so the state is worth keeping
 	resumed uint64           // the pass being resumed from an earlier run; 0 if there is none
 	ended   *fsm.Job         // the job's state after its last pass; nil if no pass has ended
-	stats   audit.RunStats   // the work of this run on that pass
+	summary *audit.Summary   // of that pass
 	doubted int64            // see fsm.SubmitJob
 	held    fsm.DeleteLimits // deletion limits inherited from a discarded job
 
@@ -131,10 +135,9 @@ type Importer struct {
 
 	caughtUp chan change.Sink // see observedSink
 
-	filter     atomic.Pointer[filter.Filter] // the filter of the current pass
-	gate       deleteGate
-	completing atomic.Bool // Complete has protected the destination, or is about to
-	single     atomic.Bool // the source is a single object
+	filter atomic.Pointer[filter.Filter] // the filter of the current pass
+	gate   deleteGate
+	single atomic.Bool // the source is a single object
 	// afterMove is set if a move has deleted objects from the source of the job.
 	afterMove atomic.Bool
 	hashed    atomic.Bool // the destination hashes objects before it writes them
@@ -146,6 +149,7 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 	if err := checkParent(j, opts); err != nil {
 		return nil, err
 	}
+	check := AsCheck(*j)
 	env.ProtectOwn()
 	ends, err := env.ResolveSides(ctx, j)
 	if err != nil {
@@ -164,7 +168,7 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 	if err != nil {
 		return nil, err
 	}
-	im := &Importer{env: env, opts: opts, job: j, sides: ends, want: job.SpecOf(j, ends), list: list}
+	im := &Importer{env: env, opts: opts, job: j, check: check, sides: ends, want: job.SpecOf(j, ends), list: list}
 	im.caughtUp = make(chan change.Sink)
 	im.gate.enabled = opts.ConfirmDeletions != nil
 	im.paths, im.pathsErr = pathsOf(env, opts.StateDir, j.ID)
@@ -178,6 +182,12 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 // arrives. MakeStateDir must have succeeded first. ended is the job's state after the pass, or nil
 // if the pass has not ended; it may be set even if err is not nil.
 func (im *Importer) Run(ctx context.Context, ui UI) (ended *fsm.Job, err error) {
+	stop := process.WatchSignals(ctx, im.opts.Signals)
+	defer stop.Close()
+	return im.runUntil(stop, ui)
+}
+
+func (im *Importer) runUntil(stop *process.Stopper, ui UI) (ended *fsm.Job, err error) {
 	im.started = time.Now()
 	im.env.OnFilter, im.env.OnListVersion = im.useFilter, im.checkListVersion
 	var warned sync.Map // A run may open its list several times.
@@ -186,8 +196,7 @@ func (im *Importer) Run(ctx context.Context, ui UI) (ended *fsm.Job, err error) 
 			im.env.Warnf("%s", text)
 		}
 	}
-	im.ui, im.stop = ui, process.WatchSignals(ctx, im.opts.Signals)
-	defer im.stop.Close()
+	im.ui, im.stop = ui, stop
 	err = im.stop.WrapError(im.run())
 	return im.ended, err
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -35,6 +36,8 @@ type Result struct {
 	LossesFile   string // path of the file that lists metadata that was not preserved
 
 	Leftovers []client.Leftover // the complete list of what the job leaves behind
+	// Remedy is the way out if the job cannot reach its goal as it is. It is nil if none is known.
+	Remedy *migration.Remedy
 
 	im *Importer
 }
@@ -47,6 +50,7 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	}
 	ctx, spool := im.stop.Hard, im.engine.spool
 	buckets := im.engine.buckets(j)
+	im.engine.machine.Read(func(s *fsm.State) { r.Remedy = migration.RemedyFor(s, j) })
 	for _, part := range audit.PartsOf(j, buckets) {
 		im.warnUnordered(part.Job)
 	}

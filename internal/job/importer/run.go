@@ -101,6 +101,9 @@ func (im *Importer) start() error {
 
 // begin submits, edits or resumes the job as needed, so that a pass is running when it returns.
 func (im *Importer) begin(ctx context.Context) error {
+	if err := im.addMigrationKeys(ctx); err != nil {
+		return exitcode.FatalError(err)
+	}
 	j, before, err := im.storedJob()
 	if err != nil {
 		return err
@@ -117,9 +120,7 @@ func (im *Importer) begin(ctx context.Context) error {
 		return err
 	}
 	switch act {
-	case resume, unpause:
-		return exitcode.FatalOrNil(im.resume(ctx, j))
-	case startPass:
+	case resume, unpause, startPass:
 		err = exitcode.FatalOrNil(im.updateLimits(ctx, j))
 	case edit:
 		im.noteAbandoning(j, diffs)
@@ -129,6 +130,12 @@ func (im *Importer) begin(ctx context.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	if err := im.declareAttempt(ctx); err != nil {
+		return exitcode.FatalError(err)
+	}
+	if act == resume || act == unpause {
+		return exitcode.FatalOrNil(im.resume(ctx, j))
 	}
 	return exitcode.FatalOrNil(im.startPass(ctx))
 }
@@ -156,9 +163,6 @@ func (im *Importer) storedJob() (*fsm.Job, fsm.Spec, error) {
 
 // resume continues the job's unfinished pass.
 func (im *Importer) resume(ctx context.Context, j *fsm.Job) error {
-	if err := im.updateLimits(ctx, j); err != nil {
-		return err
-	}
 	im.noteResuming(j)
 	im.resumed = j.Pass
 	if err := im.continueJob(ctx, j); err != nil {
@@ -283,18 +287,21 @@ func (im *Importer) runPasses() error {
 		stats := im.statsSince(meter, j)
 		firstPass = cmp.Or(firstPass, j.Pass)
 		j, err = im.concludePass(j)
+		if err == nil && j != nil && j.State != fsm.Paused {
+			j, err = im.finish(j)
+		}
 		if err != nil {
 			return err
 		}
 		if j == nil {
 			continue
 		}
-		im.ended, im.stats = j, stats
+		im.ended = j
 		result, err := im.collect(j, stats)
 		if err != nil {
 			return exitcode.FatalError(err)
 		}
-		result.LaterPass = j.Pass > firstPass
+		im.summary, result.LaterPass = result.Summary, j.Pass > firstPass
 		retry, err := im.ui.Finished(result)
 		if err != nil || !retry {
 			return err

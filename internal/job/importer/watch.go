@@ -119,8 +119,8 @@ func (im *Importer) watch() error {
 		im.engine.drain(im.stop.Hard)
 		return err
 	}
-	if w.isCutOver() {
-		im.engine.drain(im.stop.Hard)
+	if w.cutoverEnded() {
+		defer im.engine.drain(im.stop.Hard) // That opens a gap, which must not be reported.
 		return w.finishCutover()
 	}
 	last := w.finishChanges() // Stopping the worker ends the subscription, which opens a gap.
@@ -143,7 +143,7 @@ func inBackground(ctx context.Context, run func(context.Context)) (stop func()) 
 }
 
 // follow reports the job's passes and status. It returns nil when a signal arrives or the
-// cutover is complete.
+// cutover has ended.
 func (w *watchRun) follow() error {
 	ticker := time.NewTicker(statusEvery)
 	defer ticker.Stop()
@@ -156,11 +156,11 @@ func (w *watchRun) follow() error {
 		if err := w.display.Update(WatchStatus{Job: w.current(), Outages: outages}); err != nil {
 			return exitcode.FatalError(fmt.Errorf("print: %w", err))
 		}
-		if w.isCutOver() {
+		if w.cutoverEnded() {
 			return nil
 		}
-		if err := w.guide(w.current()); err != nil {
-			return exitcode.FatalError(err)
+		if err := w.guide(w.engine.job(w.want.ID)); err != nil {
+			return err
 		}
 		select {
 		case <-changed:

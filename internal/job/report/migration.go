@@ -177,6 +177,10 @@ func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
 				continue
 			}
 			next.Detail = doubt.Text
+		case fsm.DoubtCheckFailed, fsm.DoubtDifferences:
+			if check := s.Migration.Check; check != nil && !check.Passed {
+				continue // It is added below.
+			}
 		case fsm.DoubtGap, fsm.DoubtStuck:
 			next.Detail = doubt.Text
 		default:

@@ -211,7 +211,7 @@ func WriteImport(ctx context.Context, state job.ImportState, spec fsm.Spec, file
 
 // WriteImportIn is like WriteImport for one of the Languages.
 func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format, lang string) (*Seal, error) {
-	check, err := loadCheck(state)
+	check, err := localCheck(state)
 	if err != nil {
 		return nil, err
 	}

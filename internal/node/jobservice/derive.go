@@ -22,6 +22,19 @@ const maxRepairKeys = 100_000
 // Derive returns the command that submits a job that verifies base or, if check is not nil, repairs
 // the differences that check found. The new job runs once and never deletes.
 func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted client.DerivedJob, nonce []byte) (fsm.SubmitJob, error) {
+	return svc.derive(ctx, base, nonce, func(spec *fsm.Spec) error {
+		spec.ID = wanted.ID
+		if check != nil {
+			return svc.selectDifferences(ctx, spec, base, check)
+		}
+		job.MakeCheck(spec)
+		spec.Verify = wanted.Verify
+		return nil
+	})
+}
+
+// derive returns the command that submits a job that runs once, with the spec of base as change leaves it.
+func (svc *Service) derive(ctx context.Context, base *fsm.Job, nonce []byte, change func(*fsm.Spec) error) (fsm.SubmitJob, error) {
 	if base.Type != fsm.TypeCopy {
 		return fsm.SubmitJob{}, api.InvalidJob(fmt.Errorf("job %s is not a copy job", base.ID))
 	}
@@ -33,11 +46,8 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 	if err != nil {
 		return fsm.SubmitJob{}, err
 	}
-	spec.ID, spec.Schedule, spec.Watch, spec.StopAfter = wanted.ID, fsm.Schedule{}, fsm.WatchSpec{}, fsm.StopAfter{}
-	if check == nil {
-		job.MakeCheck(&spec)
-		spec.Verify = wanted.Verify
-	} else if err := svc.selectDifferences(ctx, &spec, base, check); err != nil {
+	spec.Schedule, spec.Watch, spec.StopAfter = fsm.Schedule{}, fsm.WatchSpec{}, fsm.StopAfter{}
+	if err := change(&spec); err != nil {
 		return fsm.SubmitJob{}, err
 	}
 	described, err := job.DescribeUnsealed(base, &spec, svc.Sealer)
@@ -76,7 +86,7 @@ func checkRepairable(spec *fsm.Spec, base, check *fsm.Job) error {
 	switch {
 	case err != nil:
 		return err
-	case base.Cutover().Stage != "":
+	case base.Cutover().Stage != "" || base.OpenAttempt() != nil:
 		return errors.New("a job cannot be repaired once its cutover has begun, because the destination may have newer data")
 	case spec.Buckets.All || spec.Versions == fsm.VersionsAll || strings.HasPrefix(spec.Source.URL, store.ListScheme+":"):
 		return errors.New("a job with all buckets, all versions or a URL list cannot be repaired by key; run it again")

@@ -109,7 +109,7 @@ func (rd *Reader) withMigration(j *fsm.Job, cached *report.Seal) (*report.Seal, 
 			return nil, err
 		}
 	}
-	s.AddMigration(j, spec, buckets, nil)
+	s.AddMigration(j, spec, buckets, report.CheckOf(j))
 	return report.Sign(s, rd.Sealer)
 }
 

@@ -64,6 +64,7 @@ func newMove(t *testing.T, seed uint64, dst *servers.S3Server) *move {
 		driver.Credentials(src.AccessKey, src.SecretKey, "SRC"), driver.Credentials(dst.AccessKey, dst.SecretKey, "DST"))}
 	// The usual limit would reject any deletion in such small buckets.
 	m.args = []string{"migrate", "s3://?endpoint=" + src.URL, "s3://?endpoint=" + dst.URL, "--yes", "--json", "--set", "delete.max_share=100%"}
+	m.args = append(m.args, "--set", fmt.Sprint("delete.allow_empty=", seed%2 == 0), "--set", fmt.Sprint("migration.keep_newer=", seed%3 != 2))
 	return m
 }
 

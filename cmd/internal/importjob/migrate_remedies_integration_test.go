@@ -1,0 +1,172 @@
+//go:build integration
+
+package importjob_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+var advisedCommand = regexp.MustCompile(`run this command:\n  brigade (.*)`)
+
+// followAdvice runs the commands that a text advises. Each must succeed, and there must be at most limit.
+func followAdvice(b *treetest.Bench, text string, limit int) {
+	b.T.Helper()
+	commands := advisedCommand.FindAllStringSubmatch(text, -1)
+	if len(commands) == 0 || len(commands) > limit {
+		b.T.Fatalf("the output advises %d commands, want 1 to %d:\n%s", len(commands), limit, text)
+	}
+	for _, command := range commands {
+		b.Run(exitcode.OK, strings.Fields(strings.ReplaceAll(command[1], "'", ""))...)
+	}
+}
+
+func damageCopy(b *treetest.Bench) {
+	source, err := os.Stat(filepath.Join(b.Src, "d", "1"))
+	mustSucceed(b.T, err)
+	damaged := filepath.Join(b.Dst, "d", "1")
+	mustSucceed(b.T, os.WriteFile(damaged, []byte("CONTENT 1"), 0o600), os.Chtimes(damaged, source.ModTime(), source.ModTime()))
+}
+
+// obstacle is a state in which a migration cannot be finished. arrange is called after the first pass.
+type obstacle struct {
+	set     []string // the job's keys
+	arrange func(*treetest.Bench)
+	code    int
+	want    string // a part of the output
+}
+
+var obstacles = map[string]obstacle{
+	"a damaged copy":   {nil, damageCopy, exitcode.Differs, "to copy the missing and different objects again"},
+	"too many deletes": {nil, func(b *treetest.Bench) { removeFromSource(b, "d/1") }, exitcode.Failed, "if the source is complete"},
+	"an emptied source": {nil, func(b *treetest.Bench) {
+		mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d")))
+	}, exitcode.Failed, "is empty; if that is right"},
+	"an age filter": {[]string{"versions=current", "filter.min_age=1h"}, func(b *treetest.Bench) {
+		b.Write("last", "x")
+	}, exitcode.Differs, "to copy the newest objects too"},
+	"no deletions": {[]string{"delete.mode=off"}, func(b *treetest.Bench) {
+		removeFromSource(b, "d/1")
+	}, exitcode.Differs, "1 object exists only at the destination"},
+	"a newer object": {nil, func(b *treetest.Bench) {
+		mustSucceed(b.T, os.WriteFile(filepath.Join(b.Dst, "d", "1"), []byte("an application's"), 0o600))
+	}, exitcode.Differs, "applications may have written"},
+}
+
+func (o obstacle) flags() (flags []string) {
+	for _, assignment := range o.set {
+		flags = append(flags, "--set", assignment)
+	}
+	return flags
+}
+
+func TestAdviceFinishesALocalMigration(t *testing.T) {
+	t.Parallel()
+	for name, o := range obstacles {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := treetest.NewBench(t)
+			line := slices.Concat([]string{"migrate", b.Src, b.Dst, "--yes"}, o.flags())
+			b.Run(exitcode.OK, line...)
+			o.arrange(b)
+			out, _ := b.Run(o.code, append(line, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
+			output.Contains(t, "migrate --final", out, "NOT complete", o.want)
+			records, _ := b.Run(exitcode.OK, "ctl", "destinations", "--local")
+			output.Contains(t, "the record", records, "tried to finish")
+			followAdvice(b, out, 1)
+			b.Run(exitcode.OK, "check", b.Src, b.Dst)
+		})
+	}
+}
+
+func TestAdviceFinishesAMigrationOnANode(t *testing.T) {
+	t.Parallel()
+	for name, o := range obstacles {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := treetest.StartNode(t)
+			n.Run(exitcode.OK, slices.Concat([]string{"ctl", "add", n.JobFile("m", "preset: migrate"), "--yes"}, o.flags())...)
+			n.Reaches("m", fsm.Succeeded)
+			o.arrange(n.Bench)
+			_, log := n.Run(o.code, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
+			output.Contains(t, "ctl cutover", log, o.want)
+			n.Run(exitcode.Fatal, "ctl", "cutover", "m", "--step", "switched")
+			followAdvice(n.Bench, log, 2)
+			n.Run(exitcode.OK, "check", n.Src, n.Dst)
+			report := filepath.Join(n.Dir, "report.csv")
+			n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "switched", "-o", report)
+			n.Run(exitcode.OK, "verify-report", report)
+			if j := n.Status("m"); !j.Protected {
+				t.Errorf("after the cutover, the job is %+v, want it to be protected", j)
+			}
+		})
+	}
+}
+
+func TestWatchingMigrationChecksBeforeTheSwitch(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("m", "preset: migrate", "watch: {source: webhook}"), "--yes")
+	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "wait")
+	damageCopy(n.Bench)
+	_, log := n.Run(exitcode.Differs, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
+	followAdvice(n.Bench, log, 1)
+	n.CheckCopied()
+}
+
+func TestFinishedTrialJobMustNotKeepDeletedObjects(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(exitcode.OK, "ctl", "add", filepath.Join(n.Src, "d")+"/", filepath.Join(n.Dst, "d")+"/", "--id", "trial", "--yes")
+	n.Reaches("trial", fsm.Succeeded)
+	removeFromSource(n.Bench, "d/1")
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("m", "preset: migrate", "migration: {check: false}"), "--yes")
+	n.Reaches("m", fsm.Succeeded)
+	aged(t)
+	_, log := n.Run(exitcode.Differs, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
+	followAdvice(n.Bench, log, 3)
+	n.Run(exitcode.OK, "check", n.Src, n.Dst)
+}
+
+func TestAdviceAtAProtectedDestination(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.Write("rest", "x")
+	report := filepath.Join(b.Dir, "report.html")
+	b.Run(exitcode.OK, "migrate", filepath.Join(b.Src, "d"), filepath.Join(b.Dst, "d"), "--final", "--yes", "-o", report)
+	intact := useDestination(b)
+	mustSucceed(t, os.Remove(filepath.Join(b.Dst, "added")))
+	out, _ := b.Run(exitcode.Differs, migration(b, "--final", "--yes", "-o", report)...)
+	followAdvice(b, out, 1)
+	mustSucceed(t, os.WriteFile(filepath.Join(b.Dst, "added"), nil, 0o600))
+	if !intact() {
+		t.Fatalf("the second wave has undone a change in the first, after this advice:\n%s", out)
+	}
+	out, _ = b.Run(exitcode.Differs, "copy", b.Src, b.Dst, "--id", "plain")
+	output.Contains(t, "the copy", out, "applications may have written", "may be overwritten or deleted")
+	followAdvice(b, out, 2)
+	b.Run(exitcode.OK, "check", b.Src, b.Dst, "--one-way")
+}
+
+func TestMigrationGoesBackAndForwardAgain(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	finish(b, exitcode.OK)
+	useDestination(b)
+	final := []string{"--final", "--yes", "--set", "delete.max_share=100%", "-o", filepath.Join(b.Dir, "report.html")}
+	b.Run(exitcode.OK, append([]string{"migrate", b.Dst, b.Src}, final...)...)
+	b.Write("d/1", "changed after going back")
+	removeFromSource(b, "added")
+	out, _ := b.Run(exitcode.Differs, append([]string{"migrate", b.Src, b.Dst}, final...)...)
+	followAdvice(b, out, 1)
+	b.Run(exitcode.OK, "check", b.Src, b.Dst)
+}

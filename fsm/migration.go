@@ -1,0 +1,270 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
+)
+
+// An attempt to finish a migration begins when an operator declares that writes to the source have
+// stopped. This file stores its facts. Package internal/job/migration derives the next step from them.
+
+// Attempt is a job's latest attempt to finish. It is immutable.
+type Attempt struct {
+	Began int64 `json:"began,omitempty" level:"4"` // by the leader's clock
+	// Pass is the first pass that can be the last one. Once Done is set, it is the last one.
+	Pass uint64 `json:"pass,omitempty" level:"4"`
+	// Watched is set if the attempt is the cutover of a watching job, which ends it by becoming ready.
+	Watched bool `json:"watched,omitempty" level:"4"`
+	Stalled bool `json:"stalled,omitempty" level:"4"` // the last pass could not start
+	Done    bool `json:"done,omitempty" level:"4"`    // StepFinal has been taken
+}
+
+// Check is the result of a verify job that compared both sides of a copy job. It is immutable.
+type Check struct {
+	Job string `json:"job,omitempty" level:"4"` // the verify job; "" if it could not be submitted
+	At  int64  `json:"at,omitempty" level:"4"`  // when the verify job started
+	// Attempt is the Attempt.Began of the attempt that ran the check, or 0 if a user ran it.
+	Attempt int64  `json:"attempt,omitempty" level:"4"`
+	Pass    uint64 `json:"pass,omitempty" level:"4"`   // the copy job's pass that the check followed
+	Verify  string `json:"verify,omitempty" level:"4"` // see Spec.Verify
+	Passed  bool   `json:"passed,omitempty" level:"4"`
+	Reason  string `json:"reason,omitempty" level:"4"` // why the verify job failed or did not finish
+	// Wrong counts the objects that are missing or different, and Extra those only at the destination.
+	Wrong int64 `json:"wrong,omitempty" level:"4"`
+	Extra int64 `json:"extra,omitempty" level:"4"`
+	// Repeated is set if the check before this one failed too.
+	Repeated bool     `json:"repeated,omitempty" level:"4"`
+	Compared Compared `json:"compared,omitzero" level:"4"`
+}
+
+// Compared counts the objects of a check by how they were compared. The API has the same fields.
+type Compared struct {
+	Content   int64 `json:"content,omitempty" level:"4"`
+	Checksums int64 `json:"checksums,omitempty" level:"4"`
+	Size      int64 `json:"size,omitempty" level:"4"`
+	Headers   int64 `json:"headers,omitempty" level:"4"`
+	Presence  int64 `json:"presence,omitempty" level:"4"`
+	Empty     int64 `json:"empty,omitempty" level:"4"`
+}
+
+// Trial is a job that has ended after it copied a part of another job's source to the same place. The
+// other job deletes nothing there.
+type Trial struct {
+	Job string `json:"job,omitempty" level:"4"`
+	// Record is the ID of the destination's record if the job has expired, and otherwise "".
+	Record string `json:"record,omitempty" level:"4"`
+}
+
+// CheckID returns the ID of the verify job that checks a migration.
+func CheckID(job string) string {
+	sum := sha256.Sum256([]byte(job))
+	return fmt.Sprintf("check-%x", sum[:6])
+}
+
+// IsMigration reports whether the job has settings or precautions that wait for a cutover.
+func (j *Job) IsMigration() bool {
+	return j.Type == TypeCopy && (objectOf(j.Spec)["migration"] != nil || bucketsOf(j.Spec).LateSettings == LateAtCutover)
+}
+
+// NeedsCheck returns the job's MigrationSpec.Check.
+func (j *Job) NeedsCheck() bool { return objectOf(objectOf(j.Spec)["migration"])["check"] != nil }
+
+// OpenAttempt returns the attempt that has been neither completed nor given up, or nil.
+func (j *Job) OpenAttempt() *Attempt {
+	a, c := j.Attempt, j.Cutover()
+	if a == nil || a.Done || j.State == Canceled || a.Watched != j.Limits.Watch.Enabled() || a.Watched && (c.Stopped == 0 || c.Ready != 0) {
+		return nil
+	}
+	return a
+}
+
+// Completed reports whether the job's current pass is the last one of an attempt that took StepFinal.
+func (j *Job) Completed() bool { return j.Attempt != nil && j.Attempt.Done && j.Attempt.Pass == j.Pass }
+
+// FailedCheck returns the check that has failed in the open attempt or, for a job that does not watch,
+// since its pass ended. Otherwise it returns nil.
+func (j *Job) FailedCheck() *Check {
+	c, a := j.Check, j.OpenAttempt()
+	if c != nil && !c.Passed && (a != nil && c.Attempt == a.Began || a == nil && !j.Watching() && c.Pass == j.Pass) {
+		return c
+	}
+	return nil
+}
+
+// awaitsCheck reports whether the open attempt a still needs a check of the current pass.
+func (j *Job) awaitsCheck(a *Attempt) bool {
+	c := j.Check
+	return j.NeedsCheck() && (c == nil || c.Attempt != a.Began || c.Passed && c.Pass != j.Pass)
+}
+
+// leavesNewObjects reports whether filter.min_age may have left out the last writes.
+func (j *Job) leavesNewObjects() bool {
+	filtered := j.Counts.Filtered > j.Counts.Conflicts-j.Counts.ExtraConflicts || j.Watching() && j.Watch.Counts.Filtered > 0
+	return filtered && objectOf(objectOf(j.Spec)["filter"])["min_age"] != nil
+}
+
+// stepAttempt begins, postpones or aborts the attempt of a job that does not watch its source, or
+// records the switch.
+func (s *State) stepAttempt(old *Job, c StepCutover) error {
+	was, open := old.Cutover(), old.OpenAttempt() != nil
+	switch {
+	case old.Type != TypeCopy || old.State == Canceled:
+		return ErrJobState
+	case c.At <= 0:
+		return invalid("a cutover step needs a time")
+	case c.Step == StepStopped && open && !c.Again, c.Step == StepPostpone && !open:
+		return nil
+	}
+	job, releases := clone(old), c.Step == StepAbort && !open && was.Ready != 0
+	switch {
+	case c.Step == StepStopped:
+		job.Attempt, job.NextAt = &Attempt{Began: c.At, Pass: old.Pass + 1}, 0
+		job.updateRestState()
+	case releases && was.Switched == 0:
+		job = old.withOwnWatch()
+		job.Attempt, job.Watch.Cutover = nil, Cutover{}
+	case c.Step == StepPostpone, c.Step == StepAbort && !releases:
+		job.Attempt = nil
+	case c.Step == StepSwitched && !open && was.Ready != 0:
+		job = old.withOwnWatch()
+		job.Watch.Cutover.Switched = earliest(was.Switched, c.At)
+	default:
+		return ErrJobState
+	}
+	s.putJob(job)
+	if releases {
+		s.protect(job, was.Ready, 0)
+	}
+	s.markAttempt(job, c.Step)
+	return nil
+}
+
+// beginWatchedAttempt is called when the cutover of a watching job begins, or is tried again. It
+// requires another pass if the last one has left an obstacle. The caller must own job and job.Watch.
+func (s *State) beginWatchedAttempt(job *Job, c StepCutover) {
+	if s.level < 4 {
+		return
+	}
+	if c.Again || job.Proof != nil && job.Proof.Trial != nil || job.Watch.Counts.Extra > 0 && s.trialOf(job, false) != nil {
+		job.openGap("the final comparison has not finished", c.At)
+	}
+	job.Attempt = &Attempt{Began: c.At, Watched: true}
+	if gap := job.Watch.Gap; gap != nil {
+		job.Attempt.Pass = gap.Pass
+	}
+}
+
+// markAttempt updates Writer.Attempted for the selected buckets of a stored job that has taken a step.
+func (s *State) markAttempt(root *Job, step CutoverStep) {
+	if s.level < 4 {
+		return
+	}
+	selection := bucketsOf(root.Spec)
+	for _, job := range s.family(root) {
+		switch {
+		case job.Child != nil && !selection.Selects(job.Child.Bucket.Source):
+		case step == StepStopped:
+			s.noteAttempt(job)
+		case step == StepAbort:
+			s.updateWriter(job, func(w *Writer) { w.Attempted = 0 })
+		}
+	}
+}
+
+// noteAttempt adds the open attempt of a job or its parent, if there is one, to the job's entry.
+func (s *State) noteAttempt(job *Job) {
+	if a := s.jobs[job.Root()].OpenAttempt(); a != nil {
+		s.updateWriter(job, func(w *Writer) {
+			if w.Protected == 0 {
+				w.Attempted = earliest(w.Attempted, a.Began)
+			}
+		})
+	}
+}
+
+// trialOf returns a job that keeps root from deleting, or nil. If extras is set, it considers only the
+// buckets in which the pass has left objects that the source does not have.
+func (s *State) trialOf(root *Job, extras bool) *Trial {
+	for _, job := range s.members(root) {
+		if !job.writes() || !job.Limits.Delete.Apply || job.Guard == nil || extras && job.Counts.Extra <= job.Counts.Deleted {
+			continue
+		}
+		own := job.Ends
+		for d := range s.destinations.overlapping(&own.Destination) {
+			for _, w := range d.Writers {
+				part := Ends{Source: w.Source, Destination: d.At}
+				if w.Disowned || w.Moves || own.duplicates(&w.Source, &d.At) || !part.duplicates(&own.Source, &own.Destination) {
+					continue
+				}
+				id, _, _ := strings.Cut(w.Job, ChildSeparator)
+				if w.Left != 0 {
+					return &Trial{Job: id, Record: d.ID()}
+				}
+				if other := s.jobs[id]; id != root.ID && other.State.Ended(other.RetryAt != 0) && !other.Scheduled() {
+					return &Trial{Job: id}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// RecordCheck stores the result of the check of a job's open attempt.
+type RecordCheck struct {
+	Job   string `json:"job,omitempty" level:"4"`
+	Nonce []byte `json:"nonce,omitempty" level:"4"`
+	Check Check  `json:"check,omitzero" level:"4"`
+}
+
+func (c RecordCheck) target() (string, []byte) { return c.Job, c.Nonce }
+
+func (s *State) recordCheck(old *Job, c RecordCheck) error {
+	if a := old.OpenAttempt(); a == nil || a.Began != c.Check.Attempt || old.FailedCheck() != nil {
+		return ErrOutdated
+	}
+	check := c.Check
+	check.Job, check.Verify, check.Reason = truncate(check.Job), truncate(check.Verify), truncate(check.Reason)
+	check.Repeated = old.Check != nil && !old.Check.Passed
+	job := clone(old)
+	job.Check = &check
+	s.putJob(job)
+	return nil
+}
+
+// CheckOf returns what a verify job has found, without Passed and the fields about the copy job.
+func CheckOf(verifier *Job) Check {
+	extra := verifier.Counts.Extra
+	return Check{
+		Job: verifier.ID, At: verifier.Started, Verify: strings.Trim(string(objectOf(verifier.Spec)["verify"]), `"`),
+		Reason: verifier.Reason, Wrong: verifier.Differences() - extra, Extra: extra,
+	}
+}
+
+// StricterThan reports whether the check, which may be nil, has failed, and one with the given value of
+// Spec.Verify could miss the same differences.
+func (c *Check) StricterThan(verify string) bool {
+	strictness := map[string]int{"size": 1, "": 2, "checksum": 2, "reread": 3}
+	return c != nil && !c.Passed && strictness[c.Verify] > strictness[verify]
+}
+
+// noteDerivedCheck is called when a pass has ended. If it is that of a verify job that a user has derived
+// from a finished copy job, missing and different objects count against the copy job's verdict.
+func (s *State) noteDerivedCheck(verifier *Job) {
+	if s.level < 4 || verifier.Type != TypeVerify || verifier.Derived == nil {
+		return
+	}
+	base, check := s.jobs[verifier.Derived.Job], CheckOf(verifier)
+	if !verifier.Derived.Current(base) || !base.Rests() || base.Finished > verifier.Started ||
+		base.Watching() || base.OpenAttempt() != nil || base.Cutover().Ready != 0 {
+		return
+	}
+	base = clone(base)
+	switch {
+	case check.Wrong > 0:
+		check.Pass, base.Check = base.Pass, &check
+	case verifier.State == Succeeded && base.FailedCheck() != nil && base.Check.Attempt == 0 && !base.Check.StricterThan(check.Verify):
+		base.Check = nil
+	}
+	s.storeJob(base)
+}

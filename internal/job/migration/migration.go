@@ -1,0 +1,107 @@
+// Package migration decides how a migration is finished: by a last pass, a check, the protection of the
+// destination, and the bucket settings that have waited for it. Next derives the step that is due from the
+// stored job, and RemedyFor finds the way out of a state that blocks it. The importer and the node carry
+// the steps out. Commands and pages only ask and display.
+package migration
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// Step is the next step of an attempt to finish. The values appear in the API.
+type Step string
+
+// The steps. The leader's supervisor takes Pass and Protect for a watching job.
+const (
+	None     Step = ""         // no attempt is in progress
+	Pass     Step = "pass"     // start the last pass
+	Wait     Step = "wait"     // wait for a pass, or for the last changes
+	Check    Step = "check"    // run the verify job of MakeCheck, and propose Result
+	Protect  Step = "protect"  // take fsm.StepFinal
+	Settings Step = "settings" // wait until the pass has installed the late settings
+	Done     Step = "done"     // it is safe to switch
+	Blocked  Step = "blocked"  // an operator must act, and then begin another attempt
+)
+
+// Next returns the step that is due for a job.
+func Next(j *fsm.Job) Step {
+	a := j.OpenAttempt()
+	switch {
+	case a == nil && (!j.Completed() || j.PassGeneration != j.Generation):
+		return None
+	case j.FailedCheck() != nil, j.ShownState() == fsm.Paused && !j.Watching():
+		return Blocked
+	case a == nil && !j.Rests():
+		return Settings
+	case a == nil && len(obstacles(j)) > 0:
+		return Blocked
+	case a == nil:
+		return Done
+	case !j.Rests() || j.NextAt != 0:
+		return Wait
+	case a.Watched:
+		return nextWatched(j, a)
+	case j.Pass < a.Pass && !a.Stalled:
+		return Pass
+	case j.Pass < a.Pass || len(obstacles(j)) > 0:
+		return Blocked
+	case slices.Contains(j.Verdict().Doubts, fsm.DoubtUnchecked):
+		return Check
+	}
+	return Protect
+}
+
+// obstacles returns the doubts that keep a job that does not watch from being finished. If a check
+// compares all objects, it decides about those that the job's options have kept or skipped.
+func obstacles(j *fsm.Job) []fsm.Doubt {
+	return slices.DeleteFunc(j.Verdict().Doubts, func(d fsm.Doubt) bool {
+		byOption := d == fsm.DoubtNotCompared || d == fsm.DoubtKeptByOption || d == fsm.DoubtKeptByPatterns
+		return d == fsm.DoubtUnchecked || byOption && j.NeedsCheck()
+	})
+}
+
+// nextWatched is Next for a watching job that is between passes.
+func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
+	c, doubts := j.Cutover(), j.Verdict().Doubts
+	lasts := func(d fsm.Doubt) bool {
+		return slices.Contains([]fsm.Doubt{
+			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted,
+		}, d)
+	}
+	switch {
+	case j.Pass < a.Pass:
+	case j.State == fsm.Failed && j.IsMigration():
+		return Blocked
+	case j.Watch.Gap != nil, c.Strict && (c.Stage == fsm.CutoverDraining || j.Watch.LastChange > c.Drained):
+	case slices.ContainsFunc(doubts, lasts):
+		return Blocked
+	case slices.Equal(doubts, []fsm.Doubt{fsm.DoubtUnchecked}):
+		return Check
+	}
+	return Wait
+}
+
+// MakeCheck completes the spec of a verify job that has been derived from j, so that it is j's check.
+func MakeCheck(spec *fsm.Spec, j *fsm.Job) {
+	spec.ID, spec.Watch, spec.Schedule = fsm.CheckID(j.ID), fsm.WatchSpec{}, fsm.Schedule{}
+	// Each setting is read back when it is written, and those that stay behind are listed.
+	spec.Buckets.Settings, spec.Buckets.Create = []string{}, false
+	if j.Check.StricterThan(spec.Verify) {
+		spec.Verify = j.Check.Verify
+	}
+}
+
+// Result returns the command that stores the result of j's check, which the verify job has run. j must
+// have an open attempt.
+func Result(j, verifier *fsm.Job, compared client.Compared) fsm.RecordCheck {
+	c := fsm.CheckOf(verifier)
+	c.Attempt, c.Pass, c.Passed, c.Compared = j.Attempt.Began, j.Pass, verifier.Verdict().Proven(), fsm.Compared(compared)
+	if !c.Passed {
+		c.Reason = cmp.Or(c.Reason, "the verify job is "+string(verifier.State))
+	}
+	return fsm.RecordCheck{Job: j.ID, Nonce: j.Nonce, Check: c}
+}

@@ -1,0 +1,314 @@
+package migration
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/display"
+)
+
+// Remedy is the way out of a state that waiting does not end. The job is run again afterward.
+type Remedy struct {
+	// Text states the problems, and ends with the condition under which the remedy is right.
+	Text string
+	Set  []string // the job keys to change, as KEY=VALUE
+	// Release is set if the remedy gives up objects that applications may have written. That takes the
+	// releases in Commands, and a pass without migration.keep_newer.
+	Release  bool
+	Commands []cmdline.Command // the ctl commands that precede the change of keys
+}
+
+// advisor builds the remedy for one job.
+type advisor struct {
+	Remedy
+	state     *fsm.State
+	job       *fsm.Job
+	spec      fsm.Spec
+	parts     []*fsm.Job // the job or, for a parent, its children
+	doubts    []fsm.Doubt
+	problems  []string
+	deletions int64 // the delete.max that the next pass needs; 0 if the limits allow its deletions
+}
+
+// RemedyFor returns the remedy for a copy job, or nil if it needs none or none is known. An attempt that
+// is blocked always has one. It covers all known obstacles at once, because writes may be stopped.
+func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
+	step := Next(j)
+	if j.Type != fsm.TypeCopy || j.Parent != "" || step != Blocked && (!j.Rests() || step != None && !j.Watching()) {
+		return nil
+	}
+	a := &advisor{state: s, job: j, parts: []*fsm.Job{j}, doubts: j.Verdict().Doubts}
+	_ = json.Unmarshal(j.Spec, &a.spec) // The state holds only valid specs.
+	if j.IsParent() {
+		a.parts = s.Children(j.ID)
+	}
+	switch {
+	case j.State == fsm.Paused:
+		a.Commands = append(a.Commands, cmdline.New("ctl continue", j.ID))
+	case a.has(fsm.DoubtConflicts):
+		a.conflicts()
+	case j.FailedCheck() != nil && step == Blocked:
+		a.failedCheck(j.FailedCheck())
+	case step == Blocked:
+		a.keptByOption()
+	}
+	if j.IsMigration() || j.Watching() {
+		a.leftOut()
+		a.heldDeletions()
+	}
+	if a.problems == nil && step != Blocked {
+		return nil
+	}
+	a.Text = cmp.Or(strings.Join(a.problems, "; "), "when the cause has been fixed")
+	return &a.Remedy
+}
+
+func (a *advisor) has(d fsm.Doubt) bool { return slices.Contains(a.doubts, d) }
+
+// add adds a problem, with the assignments that solve it.
+func (a *advisor) add(text string, set ...string) {
+	a.problems, a.Set = append(a.problems, text), append(a.Set, set...)
+}
+
+// extras returns the number of objects that a pass has left although the source does not have them.
+func extras(j *fsm.Job) int64 { return j.Counts.Extra - j.Counts.Deleted }
+
+// conflicts advises about objects that applications may have written.
+func (a *advisor) conflicts() {
+	if a.excludeFinished() {
+		return
+	}
+	const loss = "applications may have written or deleted the objects that differ; if they use the destination, leave it as it is; " +
+		"if it has nothing that you need, and those changes may be overwritten or deleted"
+	switch c := a.job.Cutover(); {
+	case !a.job.Limits.Watch.Enabled() || c.Ready == 0:
+		a.releaseRecords()
+	case c.Switched == 0: // The job's own cutover binds it even after a release.
+		a.Commands = append(a.Commands, cmdline.New("ctl cutover", a.job.ID).With("--step", "abort", "--yes"))
+	default:
+		return
+	}
+	a.add(loss)
+	a.Release = true
+	if a.job.IsMigration() {
+		a.expectDeletions()
+	}
+}
+
+// releaseRecords adds the command that ends the protection of the parts that differ.
+func (a *advisor) releaseRecords() {
+	var ids []string
+	for _, part := range a.parts {
+		if part.Ends == nil || part.Counts.Conflicts+extras(part) == 0 && len(a.parts) > 1 && a.job.Counts.Conflicts > 0 {
+			continue
+		}
+		own := &part.Ends.Destination
+		for d := range fsm.Overlapping(a.state.Destinations(), own) {
+			below, inside := bytes.CutPrefix(own.Path, d.At.Path)
+			switch {
+			case !slices.ContainsFunc(d.Writers, func(w fsm.Writer) bool { return w.Protected != 0 && !w.Released.Contains(string(below)) }):
+			case inside && len(below) > 0:
+				a.Commands = append(a.Commands, cmdline.New("ctl destinations release", d.ID()).With("--path", string(below), "--yes"))
+			default:
+				ids = append(ids, d.ID())
+			}
+		}
+	}
+	if ids != nil {
+		a.Commands = append(a.Commands, cmdline.New("ctl destinations release", ids...).With("--yes"))
+	}
+}
+
+// plainDirectory matches the directories that need no escapes in a pattern.
+var plainDirectory = regexp.MustCompile(`^[\pL\pN_][\pL\pN_./=-]*/$`)
+
+// excludeFinished reports whether a migration covers both an earlier wave and other objects. It then
+// advises to leave that wave out, which gives nothing up.
+func (a *advisor) excludeFinished() bool {
+	const text = "an earlier cutover has given %s to the applications, which may have changed objects there; " +
+		"to finish the rest, and leave that part as it is"
+	if !a.job.IsMigration() {
+		return false
+	}
+	var names []string
+	if a.job.IsParent() {
+		differs := false
+		for _, part := range a.parts {
+			if part.Guard.ProtectsAll() {
+				names, differs = append(names, part.Child.Bucket.Source), differs || part.Counts.Conflicts+extras(part) > 0
+			}
+		}
+		if !differs || len(names) == len(a.parts) {
+			return false
+		}
+		a.add(fmt.Sprintf(text, display.Plural(int64(len(names)), "bucket", "buckets")),
+			"buckets.exclude="+strings.Join(slices.Concat(a.spec.Buckets.Exclude, names), ","))
+		return true
+	}
+	for _, span := range cmp.Or(a.job.Guard, &fsm.Guard{}).Protected {
+		if !plainDirectory.Match(span.Prefix) {
+			return false
+		}
+		names = append(names, string(span.Prefix))
+	}
+	if names == nil || a.spec.Selection() != "" {
+		return false
+	}
+	pattern := names[0] + "**"
+	if len(names) > 1 {
+		pattern = "{" + strings.Join(names, "**,") + "**}"
+	}
+	a.add(fmt.Sprintf(text, strings.Join(names, " and ")), "filter.exclude="+pattern)
+	return true
+}
+
+// stricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
+const stricterLock = "lock"
+
+// failedCheck advises about the differences that a check has found.
+func (a *advisor) failedCheck(c *fsm.Check) {
+	protected := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard.ProtectedSince() != 0 })
+	shared := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Shared != nil })
+	extra := display.Plural(c.Extra, "object exists", "objects exist") + " only at the destination"
+	switch {
+	case c.Wrong > 0 && a.spec.Preserve.ObjectLock && a.job.Lost[stricterLock] > 0:
+		a.add("some copies have stricter locks than their sources, and Brigade never weakens one; to accept them, and stop comparing locks",
+			"preserve.object_lock=false")
+	case c.Wrong+c.Extra == 0:
+	case protected && (c.Extra > 0 || c.Repeated):
+		a.conflicts()
+		return
+	case c.Wrong > 0 && !a.keptByOption():
+		a.add("to copy the missing and different objects again")
+	}
+	switch {
+	case c.Extra == 0:
+	case !a.job.Limits.Delete.Apply:
+		a.add(extra+"; to keep such objects, set migration.check=false; if they were deleted at the source, and should be deleted",
+			"delete.mode=apply")
+		a.deletions = c.Extra
+	case a.keptByOption():
+	case c.Wrong == 0 && (c.Repeated || shared) && extras(a.job) > 0:
+		a.add(extra+", and the job may not delete such objects, for the reasons in its report; the check found nothing else; "+
+			"if applications may see them", "migration.check=false")
+	default:
+		a.add(extra + "; to delete what the source no longer has")
+	}
+}
+
+// keptByOption advises about options that keep a pass from making both sides equal, and reports whether
+// the job has any.
+func (a *advisor) keptByOption() bool {
+	var set []string
+	if a.has(fsm.DoubtKeptByOption) && a.spec.Update {
+		set = append(set, "update=false")
+	}
+	if (a.has(fsm.DoubtKeptByOption) || a.has(fsm.DoubtNotCompared)) && a.spec.Compare == "missing" {
+		set = append(set, "compare=default")
+	}
+	if a.has(fsm.DoubtKeptByPatterns) {
+		set = append(set, "filter.patterns=brigade")
+	}
+	if set != nil && !slices.Contains(a.Set, set[0]) {
+		a.add("the job's options keep objects that differ from the source; if those may be overwritten or deleted", set...)
+	}
+	return set != nil
+}
+
+// leftOut advises about the last changes at the source that the pass has not applied.
+func (a *advisor) leftOut() {
+	if a.has(fsm.DoubtTooNew) {
+		a.add("to copy the newest objects too", "filter.min_age=off")
+	}
+	if !a.has(fsm.DoubtUndeleted) {
+		return
+	}
+	trial := a.job.Proof.Trial
+	command := cmdline.New("ctl rm", trial.Job)
+	if trial.Record != "" {
+		command = cmdline.New("ctl destinations release", trial.Record).With("--yes")
+	}
+	a.Commands = append(a.Commands, command)
+	a.add("to forget job " + trial.Job + " and its report, so that the objects that the source no longer has are deleted")
+	a.expectDeletions()
+}
+
+// expectDeletions raises the limits if they would hold the deletion of the objects that were left.
+func (a *advisor) expectDeletions() {
+	for _, part := range a.parts {
+		l, n := part.Limits.Delete, extras(part)
+		if l.Apply && n > 0 && (n > l.Max || n > l.Allowance && float64(n)*100 > l.Percent*float64(part.Counts.Held)) {
+			a.deletions = max(a.deletions, n+recentDeletions(part))
+		}
+	}
+}
+
+func recentDeletions(j *fsm.Job) (n int64) {
+	for _, hour := range j.Deletions {
+		n += hour.Objects
+	}
+	return n
+}
+
+// heldDeletions advises about deletions that only the limits or an empty source have prevented.
+func (a *advisor) heldDeletions() {
+	j := a.job
+	var parts []*fsm.Job
+	var held int64
+	emptied := j.SourceEmptied() && j.Limits.Delete.Apply
+	for _, part := range a.parts {
+		allowed := *part
+		allowed.Limits.Delete.AllowEmpty = true
+		if part.State == fsm.Failed && part.Limits.Delete.Apply && allowed.SparesAll() != part.SparesAll() {
+			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
+		}
+		if j.Watching() && j.Watch.Queue.Held > 0 {
+			held = max(held, j.Watch.Queue.Held+recentDeletions(part))
+		}
+		parts = append(parts, &allowed)
+	}
+	held = max(held, NeededDeleteMax(parts))
+	switch {
+	case emptied:
+		a.add("the source, or one of its buckets, is empty; if that is right, and the copies should be deleted too", "delete.allow_empty=true")
+	case held > 0 && !a.Release:
+		a.add("if the source is complete and these objects should be deleted")
+	}
+	if n := max(held, a.deletions); n > 0 {
+		if n > j.Limits.Delete.Max || !j.Watching() { // The limit of a watching job also applies to later changes.
+			a.Set = append(a.Set, fmt.Sprintf("delete.max=%d", n))
+		}
+		a.Set = append(a.Set, "delete.max_share=100%")
+	}
+}
+
+// NeededDeleteMax returns the delete.max that permits the deletions which only their limits prevented in
+// the passes of the given jobs, or 0 if there are none.
+func NeededDeleteMax(jobs []*fsm.Job) (needed int64) {
+	if !slices.ContainsFunc(jobs, func(j *fsm.Job) bool { return ExceedsDeleteLimits(*j) }) {
+		return 0
+	}
+	for _, j := range jobs {
+		if j.State == fsm.Failed { // The limit also applies to buckets that failed for another reason.
+			needed = max(needed, j.Counts.ToDelete+j.RecentDeletions)
+		}
+	}
+	return needed
+}
+
+// ExceedsDeleteLimits reports whether delete.max or delete.max_share is the only reason why a pass has not
+// deleted the objects that it selected.
+func ExceedsDeleteLimits(j fsm.Job) bool {
+	if j.State != fsm.Failed || !j.Limits.Delete.Apply || j.SparesAll() == "" {
+		return false
+	}
+	j.Limits.Delete.Max, j.Limits.Delete.Percent = j.Counts.ToDelete+j.RecentDeletions, 100
+	return j.SparesAll() == ""
+}

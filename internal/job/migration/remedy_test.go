@@ -1,0 +1,31 @@
+package migration
+
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/history"
+)
+
+func TestNeededDeleteMaxCoversEveryFailedBucket(t *testing.T) {
+	bucket := func(toDelete, tasksLost int64) *fsm.Job {
+		j := &fsm.Job{State: fsm.Failed, TasksLost: tasksLost, Counts: fsm.Counts{Listed: 50, Skipped: 50, Held: 50, ToDelete: toDelete}}
+		j.Limits.Delete.Apply, j.Limits.Delete.Max, j.Limits.Delete.Percent = true, 1000, 1
+		return j
+	}
+	overLimit, incomplete := bucket(1, 0), bucket(10, 1)
+	for want, jobs := range map[int64][]*fsm.Job{0: {incomplete}, 1: {overLimit}, 10: {overLimit, incomplete}} {
+		if got := NeededDeleteMax(jobs); got != want {
+			t.Errorf("NeededDeleteMax() = %d, want %d", got, want)
+		}
+	}
+}
+
+func TestStricterLocksCanBeAccepted(t *testing.T) {
+	j := afterLastPass()
+	j.Spec, j.Lost = []byte(`{"migration":{"check":true},"preserve":{"object_lock":true}}`), map[string]int64{history.StricterLock: 1}
+	j.Check = &fsm.Check{Attempt: began, Pass: j.Pass, Wrong: 1}
+	if r := RemedyFor(nil, j); r == nil || len(r.Set) != 1 || r.Set[0] != "preserve.object_lock=false" || r.Release {
+		t.Errorf("RemedyFor() = %+v, want only preserve.object_lock=false", r)
+	}
+}

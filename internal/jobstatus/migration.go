@@ -1,0 +1,67 @@
+package jobstatus
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
+)
+
+// AddMigration sets the fields Final and Remedy of the document of a cluster's job.
+func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
+	if r := migration.RemedyFor(s, j); r != nil {
+		d.Remedy = &client.Remedy{Text: r.Text}
+		for _, command := range clusterCommands(r, j) {
+			d.Remedy.Commands = append(d.Remedy.Commands, command.String())
+		}
+	}
+	if s.Level() < 4 || j.Parent != "" || !j.IsMigration() && j.OpenAttempt() == nil {
+		return
+	}
+	step := migration.Next(j)
+	d.Final = &client.Final{Step: string(step)}
+	if j.NeedsCheck() {
+		d.Final.Check = fsm.CheckID(j.ID)
+	}
+	if j.Limits.Watch.Enabled() {
+		return
+	}
+	c := j.Cutover()
+	switch a := j.OpenAttempt(); {
+	case a != nil:
+		c = fsm.Cutover{Stage: fsm.CutoverComparing, Strict: true, Stopped: a.Began}
+	case c.Ready == 0 || slices.Contains(j.Verdict().Doubts, fsm.DoubtOutdated): // An edit may select the next wave.
+		return
+	case c.Switched == 0 || step == migration.Settings:
+		c.Stage, c.Switched, c.Done = fsm.CutoverReady, 0, 0
+	}
+	d.Final.Cutover = cutoverOf(c)
+	d.Final.Cutover.Withdrawn = c.Stage == fsm.CutoverReady && step != migration.Done && !d.Verdict.Proven
+}
+
+// clusterCommands returns the commands that apply a remedy to a cluster's job, and run the job again.
+func clusterCommands(r *migration.Remedy, j *fsm.Job) []cmdline.Command {
+	var spec fsm.Spec
+	_ = json.Unmarshal(j.Spec, &spec) // The state holds only valid specs.
+	commands, set := r.Commands, r.Set
+	if r.Release && spec.Migration.KeepNewer {
+		set = append(slices.Clip(set), "migration.keep_newer=false")
+	}
+	if set != nil {
+		edit := cmdline.New("ctl edit", j.ID)
+		for _, assignment := range set {
+			edit = edit.With("--set", assignment)
+		}
+		commands = append(commands, edit)
+	}
+	switch {
+	case j.OpenAttempt() != nil || j.Completed():
+		return append(commands, cmdline.New("ctl cutover", j.ID).With("--step", client.StepStopped))
+	case j.Watching() && (set != nil || j.Cutover().Ready != 0): // An edit or an abort starts a pass.
+		return commands
+	}
+	return append(commands, cmdline.New("ctl run", j.ID))
+}
