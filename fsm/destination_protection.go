@@ -87,7 +87,7 @@ func (s *State) extendFilled(job *Job) {
 	}
 	// Such a pass has a record of every object that is the job's, so the earlier records add nothing.
 	whole := job.passCompleted() && job.State != Failed && job.ListedAll() && c.Filtered+c.Conflicts+c.Changed == 0 &&
-		(c.Extra == 0 || job.appliesDeletions())
+		c.Extra == c.Deleted
 	s.updateWriter(job, func(w *Writer) {
 		switch renews := s.level >= 4 && w.Protected == 0; {
 		case renews && (whole || w.Filled == nil):

@@ -29,6 +29,8 @@ type Deletes struct {
 	Excluded bool
 	// PruneDirs removes the destination directories that deleting has emptied.
 	PruneDirs bool
+	// AllowEmpty lets the job delete although the source has no objects.
+	AllowEmpty bool
 	// Others returns the reason why this job must not delete key, for example because another job
 	// copies to it, or "" if there is no such reason. It may be nil.
 	Others func(key string) string

@@ -130,6 +130,9 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 		o, err = p.Peek(ctx)
 	}
 	if err == nil && o == nil {
+		if t.job.Deletes != nil && t.job.Deletes.AllowEmpty {
+			return nil
+		}
 		err = &store.Error{Op: "delete", Class: store.Misconfigured, Err: errors.New("the listing is now empty, so nothing will be deleted from the destination")}
 	}
 	if err != nil {

@@ -143,7 +143,9 @@ func deletesOf(d fsm.DeleteSpec) *transfer.Deletes {
 	if d.Mode == "" {
 		return nil
 	}
-	return &transfer.Deletes{Apply: d.Mode == conf.DeleteApply, Trash: d.Trash, Excluded: d.Excluded, PruneDirs: d.PruneDirs}
+	return &transfer.Deletes{
+		Apply: d.Mode == conf.DeleteApply, Trash: d.Trash, Excluded: d.Excluded, PruneDirs: d.PruneDirs, AllowEmpty: d.AllowEmpty,
+	}
 }
 
 // ageOf converts an age limit to the engine's representation.

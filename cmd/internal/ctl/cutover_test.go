@@ -230,6 +230,9 @@ func TestCutoverGuide(t *testing.T) {
 				if args[1] == "cutover" {
 					args = append(args, "-o", report, "--timeout", treetest.Patience.String())
 				}
+				if slices.Contains(args, "--final") {
+					args = append(args, "-o", report)
+				}
 				n.Run(exitcode.OK, args...)
 			}
 			n.CheckCopied()

@@ -170,3 +170,23 @@ func TestMigrationGoesBackAndForwardAgain(t *testing.T) {
 	followAdvice(b, out, 1)
 	b.Run(exitcode.OK, "check", b.Src, b.Dst)
 }
+
+func TestCutoverAdvisesAboutASourceThatWasDrained(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("m", "preset: migrate", "watch: {source: webhook}"), "--yes")
+	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "wait")
+	mustSucceed(t, os.RemoveAll(filepath.Join(n.Src, "d")))
+	n.App.In = strings.NewReader("d/0\nd/1\nd/2\nd/3\nd/4\nd/5\nd/6\nd/7\nd/8\nd/9\n")
+	n.Run(exitcode.OK, "ctl", "changes", "m", "-")
+	var edit string
+	n.Eventually("the job has a remedy", func() bool {
+		if r := n.Status("m").Remedy; r != nil {
+			edit = r.Commands[0]
+		}
+		return edit != ""
+	})
+	n.Run(exitcode.OK, strings.Fields(edit)[1:]...)
+	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "stopped", "--timeout", "40s")
+	n.Run(exitcode.OK, "check", n.Src, n.Dst)
+}

@@ -43,7 +43,7 @@ func TestWeakerCheckDoesNotReplaceAFailedOne(t *testing.T) {
 	mustSucceed(t, os.WriteFile(damaged, []byte("evil"), 0o600), os.Chtimes(damaged, source.ModTime(), source.ModTime()))
 	out, _ := b.Run(exitcode.Differs, migration(b, "--final", "--yes", "-o", filepath.Join(b.Dir, "report.csv"))...)
 	output.Contains(t, "the output of a failed check", out, "to copy the missing and different objects again, run this command")
-	weak := []string{"--verify", "size", "--set", "preserve.object_lock=false"}
+	weak := []string{"--verify", "size", "--versions", "current"}
 	finish(b, exitcode.Differs, append(weak, "--set", "compare=missing")...) // The pass keeps the damaged copy.
 	finish(b, exitcode.OK, weak...)
 	if text, err := os.ReadFile(damaged); string(text) != "good" {

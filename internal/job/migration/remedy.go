@@ -257,20 +257,31 @@ func recentDeletions(j *fsm.Job) (n int64) {
 	return n
 }
 
+// emptyListing is a part of the error of a change whose deletion has found the source empty.
+const emptyListing = "the listing is now empty"
+
 // heldDeletions advises about deletions that only the limits or an empty source have prevented.
 func (a *advisor) heldDeletions() {
 	j := a.job
 	var parts []*fsm.Job
 	var held int64
 	emptied := j.SourceEmptied() && j.Limits.Delete.Apply
+	var queued int64 // the deletions that the queue of a watching job holds back
+	if j.Watching() {
+		q := j.Watch.Queue
+		queued = q.Held
+		if strings.Contains(q.Problem, emptyListing) {
+			emptied, queued = true, q.Keys
+		}
+	}
 	for _, part := range a.parts {
 		allowed := *part
 		allowed.Limits.Delete.AllowEmpty = true
 		if part.State == fsm.Failed && part.Limits.Delete.Apply && allowed.SparesAll() != part.SparesAll() {
 			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
 		}
-		if j.Watching() && j.Watch.Queue.Held > 0 {
-			held = max(held, j.Watch.Queue.Held+recentDeletions(part))
+		if queued > 0 {
+			held = max(held, queued+recentDeletions(part))
 		}
 		parts = append(parts, &allowed)
 	}
