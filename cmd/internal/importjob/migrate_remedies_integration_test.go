@@ -187,6 +187,6 @@ func TestCutoverAdvisesAboutASourceThatWasDrained(t *testing.T) {
 		return edit != ""
 	})
 	n.Run(exitcode.OK, strings.Fields(edit)[1:]...)
-	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "stopped", "--timeout", "40s")
+	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
 	n.Run(exitcode.OK, "check", n.Src, n.Dst)
 }

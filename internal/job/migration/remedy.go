@@ -281,7 +281,10 @@ func (a *advisor) heldDeletions() {
 			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
 		}
 		if queued > 0 {
-			held = max(held, queued+recentDeletions(part))
+			n := queued + recentDeletions(part)
+			concerned := part == j || strings.HasPrefix(j.Watch.Queue.Problem, "bucket "+part.Child.Bucket.Source+":")
+			all := n >= part.Counts.Copied+part.Counts.Skipped+part.Followed
+			held, emptied = max(held, n), emptied || concerned && all && !j.Limits.Delete.AllowEmpty
 		}
 		parts = append(parts, &allowed)
 	}
