@@ -55,3 +55,11 @@ func TestKeysOverrideThePreset(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderClustersKeepOnlyWrittenMigrationKeys(t *testing.T) {
+	for assignment, want := range map[string]fsm.MigrationSpec{"priority=0": {}, "migration.check=true": {Check: true}} {
+		if got := presetJob(t, "old:", "preset=migrate", assignment).WithoutPresetMigration(); got != want {
+			t.Errorf("with %s, WithoutPresetMigration() = %+v, want %+v", assignment, got, want)
+		}
+	}
+}

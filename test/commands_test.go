@@ -18,7 +18,7 @@ func commandImports() map[string][]string {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
-			"internal/job/leftbehind",
+			"internal/job/leftbehind", "internal/job/migration",
 		},
 	}
 }
@@ -31,7 +31,7 @@ func applicationLayers() [][]string {
 
 		{"internal/atomicfile", "internal/buildinfo", "internal/cmdline", "internal/display", "internal/exitcode", "internal/logging"},
 
-		{"internal/job/leftbehind"},
+		{"internal/job/leftbehind", "internal/job/migration"},
 
 		{"internal/jobstatus", "internal/parquetfooter"},
 

@@ -186,7 +186,7 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	case m.final && (f.ended == nil || !f.ended.Rests() || code == exitcode.Fatal || code == exitcode.Interrupted):
 		return a.printResult(f, &result, err)
 	case f.ended == nil || code == exitcode.Fatal:
-	case m.final, j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone, code == exitcode.Differs && f.ended.OpenAttempt() != nil:
+	case m.final, j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone, err != nil && migration.Next(f.ended) == migration.Blocked:
 		return a.reportMigration(ctx, f, &result, err)
 	case err == nil && j.Watch.Enabled() && f.ended.Cutover().Ready != 0:
 		a.announce(f, "it is still safe to switch if writes to the source stay stopped; "+

@@ -190,3 +190,21 @@ func TestCutoverAdvisesAboutASourceThatWasDrained(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
 	n.Run(exitcode.OK, "check", n.Src, n.Dst)
 }
+
+func TestMigrationWithoutItsKeysResumes(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.Run(exitcode.Fatal, migration(b, "--set", "migration.check=false", "--set", "migration.keep_newer=false", "--stop-after", "objects=4")...)
+	_, log := b.Run(exitcode.OK, migration(b)...)
+	output.Contains(t, "the next run", log, "resuming pass 1")
+}
+
+func TestGuidedCutoverEndsAtADamagedCopy(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.Run(exitcode.OK, migration(b)...)
+	damageCopy(b)
+	onTerminal(b, strings.NewReader("yes\n"))
+	out, _ := b.Run(exitcode.Differs, migration(b, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
+	output.Contains(t, "migrate --watch", out, "NOT complete", "to copy the missing and different objects again")
+}

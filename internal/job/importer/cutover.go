@@ -191,11 +191,12 @@ func (w *watchRun) guide(j *fsm.Job) error {
 	return nil
 }
 
-// cutoverEnded reports whether this run has completed a cutover, or has found it blocked. A pass that
-// fails is repeated instead.
+// cutoverEnded reports whether this run has completed a cutover, or has found it blocked. A pass with
+// failed objects is repeated instead.
 func (w *watchRun) cutoverEnded() bool {
 	j := w.engine.job(w.want.ID)
-	return w.asked == fsm.StepSwitched && j.Cutover().Stage == fsm.CutoverDone || j.State != fsm.Failed && migration.Next(j) == migration.Blocked
+	blocked := migration.Next(j) == migration.Blocked && j.Counts.Failed+j.Counts.Changed+j.TasksLost == 0 && j.Class == ""
+	return blocked || w.asked == fsm.StepSwitched && j.Cutover().Stage == fsm.CutoverDone
 }
 
 // finishCutover reports the final comparison of a cutover that has ended.
