@@ -129,7 +129,8 @@ func (s *State) goneBuckets(parent *Job) (gone, ruled []string) {
 		if child.Child.State == BucketUnselected && selection.Selects(name) {
 			gone = append(gone, name)
 		}
-		if child.Child.State != BucketQueued && child.Bucket.hasRules() && parent.Cutover().Ready == 0 {
+		finished := parent.Cutover().Ready != 0 || s.level >= 4 && s.isProtected(child) // It may belong to an earlier wave.
+		if child.Child.State != BucketQueued && child.Bucket.hasRules() && !finished {
 			ruled = append(ruled, name)
 		}
 	}

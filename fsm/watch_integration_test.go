@@ -27,7 +27,7 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 	if len(p.Watch.Batches) > 0 && rnd.IntN(3) == 0 {
 		return TrimChanges{Job: "p", Nonce: testNonce, Remove: []uint64{p.Watch.Batches[0].ID}}
 	}
-	if a := p.OpenAttempt(); a != nil && rnd.IntN(8) == 0 {
+	if a := p.OpenAttempt(); a != nil && rnd.IntN(6) == 0 {
 		if p.FailedCheck() != nil {
 			return StepCutover{Job: "p", Nonce: testNonce, Step: StepStopped, Again: true}
 		}
@@ -43,6 +43,9 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 		case 1:
 			return ReleaseDestination{At: start.Ends.Destination, Moves: s.level >= 4 && rnd.IntN(3) == 0, Nested: s.level >= 4 && rnd.IntN(2) == 0}
 		case 2:
+			if s.level < 4 {
+				break
+			}
 			other := &Writer{ID: bucket, Job: "other", Protected: rnd.Int64N(2), Moves: true, Moving: rnd.IntN(2) == 0}
 			return LoadDestinations{Entries: []LoadedEntry{{ID: bucket, Seen: Digests{"job": 1}, Writer: other, At: start.Ends.Destination}}}
 		}
@@ -64,7 +67,7 @@ func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
 		rnd, b := rand.New(rand.NewPCG(seed, 0)), watching(t, seed%2 == 0)
 		for step := range 400 {
 			if step == 100*int(seed%5) { // never for a fifth of the seeds
-				b.must(RaiseLevel{Level: 3})
+				b.must(RaiseLevel{Level: 3 + int(seed%4/2)})
 			}
 			c, before := Stamp(b.randomWatchCommand(rnd), b.now()), b.encoded()
 			if b.apply(c).Err == nil {

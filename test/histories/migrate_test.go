@@ -104,7 +104,7 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	want, err := m.new.Read(ctx, "")
 	must(t, err)
 	m.run(4, "migrate", "old:", "new:", "--yes", "--set", "delete.max_share=100%")
-	m.run(2, "migrate", "old:plain", "new:plain", "--yes")
+	m.run(4, "migrate", "old:plain", "new:plain", "--yes")
 	got, err := m.new.Read(ctx, "")
 	must(t, err)
 	if differences := account.Diff(want, got, account.Options{}); len(differences) > 0 {
@@ -200,10 +200,11 @@ func TestMigrateInstallsRulesOnlyOnceItHasSucceeded(t *testing.T) {
 
 		var job client.Job
 		must(t, json.Unmarshal(s.migrate(0, "--release", "--json", "--set", "buckets.exclude=site"), &job))
-		if !slices.ContainsFunc(job.Leftovers, func(l client.Leftover) bool { return l.Code == "bucket.rules" && l.Bucket == "site" }) {
-			t.Errorf("%+v stays behind, want the rules of the excluded bucket among it", job.Leftovers)
+		if slices.ContainsFunc(job.Leftovers, func(l client.Leftover) bool { return l.Code == "bucket.rules" && l.Bucket == "site" }) {
+			t.Errorf("%+v stays behind, want no rules of a bucket that is still protected among it", job.Leftovers)
 		}
-		s.migrate(0)
+		s.wantRule(true, "after another bucket was released")
+		s.migrate(0, "--release")
 		s.wantRule(false, "after a rehearsal")
 	})
 }
