@@ -47,6 +47,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.late_settings", fsm.LateAtCutover, copies},
 		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
+		{"hide_newer_versions", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
 		{"preserve.tags", "true", copies},
 		{"preserve.redirects", "true", copies},
 		{"preserve.refresh", "true", copies},

@@ -38,7 +38,7 @@ func TestKeysOverrideThePreset(t *testing.T) {
 	objects := []string{"unsupported=skip", "preserve.tags=true", "preserve.redirects=true", "preserve.refresh=true", "buckets.late_settings=cutover",
 		"migration.keep_newer=true"}
 	buckets := []string{"buckets.create=true", "buckets.settings=all"}
-	histories := []string{"versions=all", "preserve.object_lock=true"}
+	histories := []string{"versions=all", "preserve.object_lock=true", "hide_newer_versions=true"}
 	deletes := []string{"delete.mode=apply", "delete.prune_dirs=true"}
 	for override, equivalent := range map[string][]string{
 		"priority=0":             slices.Concat(objects, buckets, histories, deletes),
@@ -47,7 +47,7 @@ func TestKeysOverrideThePreset(t *testing.T) {
 		"versions=current":       slices.Concat(objects, buckets, deletes),
 		"delete.mode=off":        slices.Concat(objects, buckets, histories),
 		"buckets.create=false":   slices.Concat(objects, histories, deletes),
-		"type=" + fsm.TypeVerify: append(slices.Clone(histories), "unsupported=skip"),
+		"type=" + fsm.TypeVerify: append(slices.Clone(histories[:2]), "unsupported=skip"),
 	} {
 		got := presetJob(t, "old:photos", override, "preset=migrate").Spec
 		if want := presetJob(t, "old:photos", append(equivalent, override)...).Spec; !reflect.DeepEqual(got, want) {

@@ -139,9 +139,12 @@ func (job *Job) checkOnlyCopy(dst *store.Object) error {
 	if job.OnlyCopy == nil || job.BackupDir != "" || dst == nil || !job.OnlyCopy(dst) {
 		return nil
 	}
-	hint := "to save and replace it, set backup_dir"
+	var hint string
+	if job.Histories == nil {
+		hint = "to save and replace it, set backup_dir"
+	}
 	if job.OnlyCopyRemedy != nil {
-		hint += "; to give up the moved objects, run " + job.OnlyCopyRemedy(dst.Key)
+		hint = record.JoinReasons(hint, "to give up the moved objects, run "+job.OnlyCopyRemedy(dst.Key))
 	}
 	return &store.Error{
 		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: hint,

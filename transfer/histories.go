@@ -38,11 +38,20 @@ func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
 	return limit.UntilStopping(ctx, e.lease, func(ctx context.Context) error { return e.engine.Sleep(ctx, delay) })
 }
 
-func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {
-	return &history.Replay{
-		Stores: e.job.Histories, Engine: engine, Requests: e.requests, Verify: e.job.Type == TypeVerify, Skew: e.job.Skew,
-		Protects: e.timeProtector(),
+// newReplay returns the replay of a key, and its engine.
+func (t *taskRun) newReplay(key string) (*history.Replay, *versionEngine) {
+	job := t.job
+	engine := &versionEngine{taskRun: t, distrusts: job.Carried.Differs(key)}
+	replay := &history.Replay{
+		Stores: job.Histories, Engine: engine, Requests: t.requests, Verify: job.Type == TypeVerify, Skew: job.Skew,
 	}
+	if t.protectsKey(key) {
+		replay.Protects = t.timeProtector()
+	}
+	if job.Type == TypeCopy && !job.Carried.Failed(key) && !engine.distrusts {
+		replay.Offered, replay.Seen = job.Carried.Window(key, job.PrevStart, job.PrevEnd)
+	}
+	return replay, engine
 }
 
 // historyHandler copies or compares all versions of each key. It embeds the handler that the job
@@ -72,21 +81,21 @@ func (historyHandler) compareListed(_, _ *store.Object, _ string) compare.Result
 // Handle implements handler.Handler.
 func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
 	it, w := itemOf(k)
-	engine := &versionEngine{taskRun: w.with(w.requests.WithReservation(it.reservation)), progress: it.progress}
-	replay := w.newReplay(engine)
+	replay, engine := w.newReplay(it.key())
 	defer replay.Close()
-	engine.guard = replay.CheckUnwritten
+	engine.taskRun = w.with(w.requests.WithReservation(it.reservation))
+	engine.progress, engine.guard = it.progress, replay.CheckUnwritten
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	if w.policy.refreshesTags || w.inspectsCopies() {
 		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
 	}
-	if !w.job.Carried.Failed(it.key()) && !w.job.Carried.Differs(it.key()) {
-		replay.Offered, _ = w.job.Carried.Window(it.key(), w.job.PrevStart, w.job.PrevEnd)
-	}
 	pending, err := replay.Align(ctx, it.src, it.dst)
 	removed := 0
-	if w.removesMarkers(err) {
+	if err == nil && w.removesMarkers(it.key(), pending) {
 		pending, removed, err = replay.RemoveStale(ctx)
+	}
+	if err == nil {
+		err = w.checkAppend(ctx, replay, pending)
 	}
 	if err == nil && pending.Any() {
 		if err := w.admitHistory(ctx, it, pending); err != nil {
@@ -96,6 +105,9 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	}
 	it.turn.Pass()
 	conflict := replay.IsConflict(err)
+	if replay.Verify && engine.unreadable != nil && errors.As(err, new(*history.Difference)) {
+		err = engine.unreadable
+	}
 	var res *history.Result
 	if err == nil {
 		res, err = replay.Finish(ctx)
@@ -109,6 +121,8 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		return nil, err
 	case conflict, errors.Is(err, errConflict), errors.Is(err, history.ErrHoldProtected):
 		done = w.settle(it.src, record.Filtered, record.ReasonConflict)
+	case errors.Is(err, errMoved):
+		done = w.settle(it.src, record.Filtered, err.Error())
 	case err != nil:
 		done = w.failHistory(it.src, err)
 	default:
@@ -124,10 +138,10 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	return done, stopIfUnwritable(err)
 }
 
-// removesMarkers reports whether the job resolves an error from Replay.Align by removing delete markers.
-// After a cutover, a marker may be an application's deletion.
-func (e *taskEnv) removesMarkers(err error) bool {
-	return e.job.RemoveStaleMarkers && e.job.Type == TypeCopy && !e.policy.protected && history.StaleMarkers(err) != nil
+// removesMarkers reports whether the job removes the stale delete markers of a key. After a cutover, a
+// marker may be an application's deletion.
+func (e *taskEnv) removesMarkers(key string, pending history.Pending) bool {
+	return pending.Stale && e.job.RemoveStaleMarkers && e.job.Type == TypeCopy && !e.protectsKey(key)
 }
 
 // admitHistory charges the pending entries of a history to the job's quota and bandwidth limit.
@@ -196,6 +210,8 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	if t.policy.refreshesTags {
 		r.Refreshed = append(slices.Clip(r.Refreshed), tagLoss)
 	}
+	// An entry that expires at the source ends the evidence of the copy, which shows its author.
+	res.Own = res.Surplus > 0 && t.protectsKey(src.Key) && !t.job.Retired && t.job.authorOf(&res.Destination) == AuthorJob
 	r.Size, r.ModTime = res.Source.Size, record.ValidTime(res.Source.ModTime)
 	r.Version, r.ETag, r.History = res.Source.ETag, res.Destination.ETag, &res.History
 	c.Versions, c.Markers, c.Locked = res.Versions, res.Markers, res.Locked
@@ -209,9 +225,9 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 func replayNote(res *history.Result) string {
 	switch {
 	case res.Surplus > 0:
-		return "the destination also has entries that have expired or been replaced at the source"
+		return "the destination also has entries that are not part of the source's history"
 	case res.Omitted > 0:
-		return "the destination does not store delete markers that hide no version"
+		return "the destination does not store delete markers that hide no version, or versions of folder markers"
 	case len(res.Lost) > 0:
 		return "some properties differ at the destination"
 	}
@@ -255,24 +271,32 @@ func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
 // preview implements objectHandler. It does not compare locks.
 func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.Result, v Preview) (Preview, error) {
 	t := h.run
-	replay := t.newReplay(&versionEngine{taskRun: t})
+	replay, _ := t.newReplay(p.Src.Key)
 	defer replay.Close()
 	pending, err := replay.Preview(ctx, p.Src, p.Dst)
+	removes := err == nil && t.removesMarkers(p.Src.Key, pending)
+	if err == nil && !removes {
+		err = t.checkAppend(ctx, replay, pending)
+	}
 	switch {
 	case request.IsAborted(err):
 		return v, err
-	case t.removesMarkers(err):
+	case removes:
 		v.Existing, v.Size, v.Reason = v.Size, 0, "stale delete markers at the destination"
+	case errors.Is(err, errConflict), errors.Is(err, errMoved):
+		v.Action, v.Reason = "filter", err.Error()
 	case errors.As(err, new(*history.Difference)):
 		v.Reason, v.Refused = "rejected: the history differs at the destination", true
 	case err != nil:
-		v.Reason, v.Refused = "rejected: comparison failed: "+err.Error(), true
+		v.Reason, v.Refused = "rejected: "+err.Error(), true
 	case !pending.Any() || pending.Optional:
 		v.Action = "skip"
 	default:
 		const looks = 3 // a listing before and after the writes, and a Stat
 		v.Existing, v.Size, v.Reason = max(v.Size-pending.Bytes, 0), pending.Bytes, "not at the destination"
-		if p.Dst != nil {
+		if current, paired := replay.Current(); current != nil && !paired {
+			v.Reason = "the history differs at the destination"
+		} else if p.Dst != nil {
 			v.Reason = "newer versions or delete markers at the source"
 		}
 		v.Markers = pending.Markers
@@ -302,7 +326,8 @@ func (e *Engine) PreviewLocks(ctx context.Context, job *Job) (history.Survey, er
 			return total, cmp.Or(readErr, err)
 		}
 		if p.Src != nil && t.classify(p).reason == "" {
-			locks.Add(ctx, t.newReplay(&versionEngine{taskRun: t}), p.Src, p.Dst)
+			replay, _ := t.newReplay(p.Src.Key)
+			locks.Add(ctx, replay, p.Src, p.Dst)
 		}
 	}
 }
@@ -315,6 +340,10 @@ type versionEngine struct {
 	moved    int64           // bytes sent, including failed attempts
 	resumed  bool            // see Result.resumed
 	retagged bool            // the tags of a version were updated
+	// distrusts is set if a verify job has found a difference in the key, so that only content counts.
+	distrusts bool
+	// unreadable is the error of a destination version that Compare has reported as different, or nil.
+	unreadable error
 
 	guard func(context.Context) error // see copyState.guard
 }
@@ -366,6 +395,13 @@ func (e *versionEngine) Compare(ctx context.Context, src, dst *store.Version, st
 		by, difference, err = e.compareOnce(ctx, src, dst, strict)
 		return err
 	})
+	// A damaged version may be unreadable. It must not hide the good copy that follows it.
+	damaged := slices.Contains([]store.Class{store.Transient, store.Mismatch, store.Permanent}, store.ClassOf(err))
+	if err != nil && damaged && !strict && (e.distrusts || e.job.Type == TypeVerify) && !isSourceErr(err) &&
+		!request.IsAborted(err) && ctx.Err() == nil {
+		e.unreadable = err
+		return "", err.Error(), nil
+	}
 	return by, difference, err
 }
 
@@ -383,7 +419,7 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 			by = record.CheckSize.Text()
 		}
 		return by, "", nil
-	case !verifies && equal:
+	case !verifies && equal && !e.distrusts:
 		return by, "", nil
 	}
 	t, from, to, err := e.statVersions(ctx, src, dst)
@@ -401,6 +437,7 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 	switch {
 	case from.Size != to.Size:
 		return "", verify.DifferenceReason(&from, &to), nil
+	case e.distrusts:
 	case equal:
 		return by, "", nil
 	case !known && !strict && !e.task.Takeover && recordsTime(&to, src.ModTime):

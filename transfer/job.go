@@ -76,6 +76,8 @@ type Job struct {
 	Histories *history.Stores
 	// RemoveStaleMarkers allows the job to remove the delete markers that only the destination has.
 	RemoveStaleMarkers bool
+	// HideNewerVersions allows the job to append to a history whose current entry may be another client's.
+	HideNewerVersions bool
 	// SourceBucket reports the features of the source's bucket. If it is nil, Source is asked.
 	SourceBucket store.BucketInspector
 	// DestinationBucket is asked before a probe object is written. It may be nil.
@@ -128,6 +130,7 @@ type Job struct {
 	Attempted time.Time
 	// Authors, if not nil, knows the job's own objects at the destination.
 	Authors Authors
+	Entries EntryRecords // like Authors, for the entries of histories
 
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback

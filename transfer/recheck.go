@@ -318,7 +318,7 @@ func noteSkipped(r *record.Record, src, dst *store.Object) {
 // checkHistory checks the record of a history or of one of its entries. Each version gets a finding.
 // The history gets one only if it has changed, which also covers its delete markers.
 func (c *Recheck) checkHistory(ctx context.Context, r *record.Record) error {
-	if e := r.Entry; e != nil && (e.Marker || e.SourceID == "") {
+	if e := r.Entry; e != nil && (e.Marker || e.SourceID == "" || e.DestinationID == "") {
 		return nil
 	}
 	found, by, err := c.compareHistory(ctx, r)

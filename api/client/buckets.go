@@ -178,6 +178,6 @@ type Versions struct {
 	VersionsCopied int64 `json:"versions_copied"`   // Versions that this pass wrote.
 	MarkersCopied  int64 `json:"markers_copied"`    // Delete markers that this pass wrote.
 	Locked         int64 `json:"locked"`            // Versions with a retention period or a legal hold.
-	Surplus        int64 `json:"surplus,omitempty"` // Versions and markers that have expired or been replaced at the source.
-	Omitted        int64 `json:"omitted,omitempty"` // Delete markers that hide no version and that the destination ignores.
+	Surplus        int64 `json:"surplus,omitempty"` // Versions and markers at the destination that are not part of the source's history.
+	Omitted        int64 `json:"omitted,omitempty"` // Redundant delete markers and versions of folder markers that the destination ignores.
 }

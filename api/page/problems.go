@@ -135,7 +135,7 @@ func watchProblems(j *client.Job) (all []problem) {
 			Keys:  w.Errors[:min(len(w.Errors), keysPerGroup)], Link: "edit",
 			Remedy: say("Fix the cause, or exclude such keys from the job. The job retries automatically."),
 		}
-		if g := (failureGroup{Keys: p.Keys}); g.allContain(strayEntryAdvice) {
+		if g := (failureGroup{Keys: p.Keys}); g.allContain(hideNewerAdvice) {
 			p.Remedy = phrase{text: g.Fix()}
 		}
 		all = append(all, p)

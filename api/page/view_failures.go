@@ -112,8 +112,8 @@ func (f failureGroup) Omitted() int64 { return max(0, f.Count-int64(len(f.Keys))
 
 // A version history that differs has the class mismatch. These parts of its error identify it.
 const (
-	historyDiffers   = "the history differs at the destination"
-	strayEntryAdvice = "save and delete that entry"
+	historyDiffers  = "the history differs at the destination"
+	hideNewerAdvice = "hide_newer_versions=true"
 )
 
 // allContain reports whether the group has examples, and all of their errors contain text.
@@ -124,9 +124,9 @@ func (f failureGroup) allContain(text string) bool {
 // Fix returns the usual remedy for the group's errors.
 func (f failureGroup) Fix() string {
 	switch {
-	case f.allContain(strayEntryAdvice):
-		return "Stop other programs from writing to the destination. There, save and delete the version that the error names " +
-			"and all newer ones, or exclude the key from the job. Then retry."
+	case f.allContain(hideNewerAdvice):
+		return "Stop other programs from writing to the destination. If the source is correct, set the job key " +
+			"hide_newer_versions, which deletes no data. Then retry."
 	case f.allContain(historyDiffers):
 		f.Class = "" // The advice for mismatches does not apply.
 	}

@@ -170,7 +170,7 @@ func VersionsText(v *client.Versions, jobType string) string {
 		text += "; " + display.Plural(v.Surplus, "older entry exists", "older entries exist") + " only at the destination"
 	}
 	if v.Omitted > 0 {
-		text += "; the destination does not store " + display.Plural(v.Omitted, "marker that hides", "markers that hide") + " no version"
+		text += "; the destination does not store " + display.Plural(v.Omitted, "entry", "entries") + " without data"
 	}
 	return text
 }

@@ -31,7 +31,7 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 		since, keys = min(j.ProtectSince, cmp.Or(since, j.ProtectSince)), fsm.Spans{{Job: j.ID}}
 	}
 	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
-	opened.Authors = p
+	opened.Authors, opened.Entries = p, p
 	if guard.Attempted != 0 {
 		opened.Attempted = timeOf(guard.Attempted).Add(opened.SourceOffset)
 	}
@@ -71,10 +71,11 @@ type filledSegment struct {
 
 // filledKey is what a record says about a destination object.
 type filledKey struct {
-	size   int64
+	size   int64           // -1 for a history, whose ETag is a digest that covers the sizes
 	stored int64           // Unix nanoseconds; 0 if unknown
 	etag   uint64          // a hash; 0 if unknown
 	author transfer.Author // AuthorUnknown if the object was deleted
+	copyID string          // for an entry of a history, its ID at the destination
 }
 
 // update replaces the records with those of a later assignment. A watching job adds to them.
@@ -91,7 +92,7 @@ func (p *protection) Covers(key string) bool { return p.keys.JobOf(key) != "" }
 
 // Filled implements transfer.Protection.
 func (p *protection) Filled(ctx context.Context, key string) (present bool, err error) {
-	err = p.each(ctx, key, false, func(k filledKey) bool {
+	err = p.each(ctx, key, "", false, func(k filledKey) bool {
 		present = k.author != transfer.AuthorUnknown
 		return false
 	})
@@ -106,10 +107,10 @@ func (p *protection) Filled(ctx context.Context, key string) (present bool, err 
 func (p *protection) AuthorOf(key string, size int64, etag string, stored time.Time) (author transfer.Author) {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	_ = p.each(ctx, key, true, func(k filledKey) bool {
+	_ = p.each(ctx, key, "", true, func(k filledKey) bool {
 		hasETags := k.etag != 0 && etag != ""
 		switch {
-		case k.size != size, hasETags && k.etag != p.hash(etag):
+		case k.size != size && k.size >= 0, hasETags && k.etag != p.hash(etag):
 		case k.stored == 0 && hasETags && k.author == transfer.AuthorJob, record.SameTime(time.Unix(0, k.stored), stored):
 			author = max(author, k.author)
 		}
@@ -119,8 +120,8 @@ func (p *protection) AuthorOf(key string, size int64, etag string, stored time.T
 }
 
 // each calls visit with the records of a key, newest first for each job, until it returns false. If own
-// is set, it omits the records of other jobs.
-func (p *protection) each(ctx context.Context, key string, own bool, visit func(filledKey) bool) error {
+// is set, it omits the records of other jobs. entry is "" or an entryName, which selects those records instead.
+func (p *protection) each(ctx context.Context, key, entry string, own bool, visit func(filledKey) bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := p.expand(ctx); err != nil {
@@ -137,7 +138,7 @@ func (p *protection) each(ctx context.Context, key string, own bool, visit func(
 		if err != nil {
 			return err
 		}
-		if k, known := keys[p.hash(recorded)]; known && !visit(k) {
+		if k, known := keys[p.hash(recorded+entry)]; known && !visit(k) {
 			break
 		}
 	}
@@ -196,6 +197,7 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 		if r.Outcome == record.Copied || r.Outcome == record.Skipped || r.Outcome == record.Deleted {
 			keys[p.hash(r.RawKey())] = p.describe(r)
 		}
+		p.addEntry(keys, r)
 	}
 	if p.cache == nil || p.cached > maxCachedKeys {
 		p.cache, p.cached = map[string]map[uint64]filledKey{}, 0
@@ -209,10 +211,16 @@ func (p *protection) describe(r *record.Record) filledKey {
 	if !r.StoredAt.IsZero() {
 		k.stored = r.StoredAt.UnixNano()
 	}
+	h := r.History
+	if h != nil {
+		k.size = -1
+	}
 	switch {
 	case r.Outcome == record.Deleted:
 		return filledKey{}
-	case r.Outcome == record.Copied && (!r.Recovered || r.Sent != ""), r.Evidence != nil:
+	case h != nil && h.Deleted:
+		return filledKey{size: -1}
+	case r.Outcome == record.Copied && (!r.Recovered || r.Sent != ""), r.Evidence != nil, h != nil && h.Own:
 		k.author = transfer.AuthorJob
 	}
 	return k

@@ -27,7 +27,7 @@ const (
 )
 
 // historyJob copies the histories and locks of several buckets into buckets that it creates. Each
-// round has new buckets, because a late write makes a history differ for good.
+// round has new buckets, because the duplicate from a late write stays.
 type historyJob struct {
 	*job
 	account *account.Client
@@ -124,10 +124,11 @@ func (j *historyJob) faultyRound(ctx context.Context, t *testing.T) error {
 	return errors.Join(fmt.Errorf("%d passes without faults all changed the destination or lacked records", maxSettling), unreadable)
 }
 
-// judgeSettled checks all writes of a round. It accepts an additional entry only if the report fails
-// its key or, during faults, if the pass did not reach that key.
+// judgeSettled checks all writes of a round. It accepts an additional entry only if the report calls
+// it surplus or fails its key or, during faults, if the pass did not reach that key.
 func (j *historyJob) judgeSettled(healed bool) error {
 	report := j.state.Report
+	j.state.LateWrites = true
 	breaches := slices.DeleteFunc(migration.Judge(j.state), func(b migration.Breach) bool {
 		outcome := report.Outcome(b.Bucket, b.Key)
 		return b.Promise == migration.AddsOnce && report.Bucket(b.Bucket).State != "succeeded" &&

@@ -34,6 +34,10 @@ func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 		"late write":                lateWrite,
 		"differing history":         differingHistory,
 		"expired versions":          expiredVersions,
+		"changed histories":         changedHistories,
+		"protected histories":       protectedHistories,
+		"moved object":              movedObjectStaysCurrent,
+		"rollback":                  rollback,
 		"equal content":             equalContent,
 		"write in flight at a kill": func(w *world) { writeInFlight(w) },
 		"restart after a kill":      func(w *world) { writeInFlight(w, "--restart") },
@@ -159,28 +163,26 @@ func lateWrite(w *world) {
 		w.Errorf("the copy exited with %d after a duplicate arrived, want 3", res.Code)
 	}
 	w.wantText(res.Stdout+res.Stderr, "a delayed request or another client")
-	w.runReadOnly(3, "copy")
-	w.runReadOnly(4, "check")
+	w.run(0, "copy")
+	w.runReadOnly(0, "check")
 }
 
 func differingHistory(w *world) {
 	w.create(account.Enabled, account.Enabled)
-	histories := map[string]string{"foreign": "x", "duplicate": "aa-b", "no marker": "ab", "longer": "a-bc", "deleted": "a-b-"}
+	histories := map[string]string{"foreign": "x", "longer": "a-bc", "deleted": "a-b-"}
 	for key, entries := range histories {
 		w.src.write(key, "a-b")
 		w.dst.write(key, entries)
 	}
-	w.wantText(w.runReadOnly(0, "copy", "--dry-run"), "5 objects would be rejected")
-	w.wantText(w.runReadOnly(3, "copy"), "the history differs")
+	w.wantText(w.runReadOnly(0, "copy", "--dry-run"), "3 objects would be rejected")
+	w.wantText(w.runReadOnly(3, "copy"), "--versions all --set hide_newer_versions=true")
 	output := w.runReadOnly(4, "check", "-v")
 	for key := range histories {
 		w.wantText(output, key)
 	}
-	w.dst.remove("foreign", 0)
-	w.run(3, "copy")
-	if got := w.dst.read().Keys["foreign"]; len(got) != 3 {
-		w.Errorf("after the foreign version was deleted, the key has the history %v, want 3 entries", got)
-	}
+	w.run(0, "copy", set("hide_newer_versions")...)
+	w.wantContents(map[string]string{"foreign": "xa-b", "longer": "a-bcb", "deleted": "a-b-b"})
+	w.runReadOnly(0, "check")
 }
 
 func expiredVersions(w *world) {

@@ -178,13 +178,12 @@ func staleMarkers(w *world) {
 	w.src.remove("restored", 1)
 	w.src.remove("middle", 1)
 	w.src.write("middle", "c")
-	w.wantText(w.runReadOnly(3, "copy"), "remove_stale_markers")
 	w.runReadOnly(0, "copy", append(set("remove_stale_markers"), "--dry-run")...)
 	w.run(0, "copy", set("remove_stale_markers")...)
 	w.wantEqual()
 
 	w.dst.write("restored", "-x") // Removing the marker would not help, and the version holds data.
-	w.wantText(w.runReadOnly(3, "copy", set("remove_stale_markers")...), "save and delete that entry")
+	w.wantText(w.runReadOnly(3, "copy", set("remove_stale_markers")...), "hide_newer_versions")
 }
 
 func TestRedirects(t *testing.T) {

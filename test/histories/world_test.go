@@ -53,7 +53,7 @@ type world struct {
 
 func newWorld(t *testing.T, src, dst *servers.S3Server) *world {
 	n, dir := worlds.Add(1), t.TempDir()
-	env := slices.Concat(driver.Credentials(src.AccessKey, src.SecretKey, "SRC"), driver.Credentials(dst.AccessKey, dst.SecretKey, "DST"))
+	env := credentials(src, dst)
 	return &world{
 		T:       t,
 		src:     bucket{account.New(src), t, src, fmt.Sprint("source-", n)},
@@ -61,6 +61,10 @@ func newWorld(t *testing.T, src, dst *servers.S3Server) *world {
 		proxy:   faults.Start(t, faults.Target{URL: dst.URL, Region: dst.Region, AccessKey: dst.AccessKey, SecretKey: dst.SecretKey}),
 		program: driver.Program{Path: program, Dir: dir, Env: append(env, "XDG_STATE_HOME="+dir, "XDG_CONFIG_HOME="+dir)},
 	}
+}
+
+func credentials(src, dst *servers.S3Server) []string {
+	return slices.Concat(driver.Credentials(src.AccessKey, src.SecretKey, "SRC"), driver.Credentials(dst.AccessKey, dst.SecretKey, "DST"))
 }
 
 func must(t *testing.T, err error) {

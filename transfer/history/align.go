@@ -2,15 +2,13 @@ package history
 
 import (
 	"context"
+	"fmt"
 	"iter"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
-
-// maxReplaced is the maximum number of replaced null versions that a destination may hold for a key.
-const maxReplaced = 10000
 
 // cursor reads a history from its oldest entry.
 type cursor struct {
@@ -35,33 +33,29 @@ func (c *cursor) next() {
 	}
 }
 
-// aligner pairs the entries of two histories. The destination's must be the start of the source's,
-// with three exceptions:
-//
-//   - It may begin with entries that have since expired at the source.
-//   - It may have null versions that the source has since replaced.
-//   - It may lack delete markers that hide no version.
+// aligner pairs the entries of two histories. The destination must have the source's entries in their
+// order, and must end with the source's current one. Any other entry there is surplus. The first source
+// entry for which that does not hold is pending, together with all newer ones.
 type aligner struct {
 	*Replay
 	first   *store.Version // the source's oldest version; nil if it has only markers
 	leading int64          // the number of markers before first
-	null    *store.Version // the source's null entry; nil if it has none, or once it is paired
+	visible bool           // the source entry before the cursor is a version
 
-	replaced map[string]bool // the IDs of the entries that are taken to be replaced null versions
-	// unexplained is the difference to report if it turns out that no null version was replaced.
-	unexplained error
+	// superseded is a copy of the source's current entry that is not current at the destination, or nil.
+	superseded *store.Version
 	// equal holds the IDs of the latest pair of equal versions, and equalBy the check that showed it.
 	equal   [2]string
 	equalBy string
-	// stale is the difference that the destination's stale markers make, or nil if it has none.
-	stale *Difference
+	// hasStrays is set if a surplus entry after the first copy is not a marker that could be removed.
+	hasStrays bool
 }
 
 // align starts a new log with the entries that need no write, and returns the rest.
 func (r *Replay) align(ctx context.Context) (Pending, error) {
 	r.log.Discard()
-	r.log, r.tail = newLog(), tail{}
-	a := &aligner{Replay: r, replaced: map[string]bool{}}
+	r.log, r.tail, r.stale, r.mismatch = newLog(), tail{}, nil, ""
+	a := &aligner{Replay: r}
 	expired, err := a.countExpired(ctx)
 	if err != nil {
 		return Pending{}, err
@@ -75,7 +69,7 @@ func (r *Replay) align(ctx context.Context) (Pending, error) {
 		}
 		dst.next()
 	}
-	for dst.entry != nil && src.err == nil {
+	for dst.entry != nil && src.entry != nil {
 		if err := a.pair(ctx, src, dst); err != nil {
 			return Pending{}, err
 		}
@@ -83,16 +77,14 @@ func (r *Replay) align(ctx context.Context) (Pending, error) {
 	if dst.err != nil {
 		return Pending{}, dst.err
 	}
-	pending, err := a.countPending(src)
-	if err == nil && a.stale != nil {
-		return Pending{}, a.stale
+	if r.tail.diverged && r.mismatch == "" {
+		r.mismatch = fmt.Sprintf("its current %s does not continue the source's history", describe(&r.dst.Latest))
 	}
-	return pending, err
+	return a.countPending(ctx, src)
 }
 
 // countExpired returns the number of destination entries that precede the copy of the source's
-// oldest entry. Without a common ID, the oldest equal version counts as that copy, so a duplicate is
-// never mistaken for an expired version.
+// oldest entry. Without a common ID, the oldest equal version counts as that copy.
 func (a *aligner) countExpired(ctx context.Context) (int64, error) {
 	if a.dst.Len == 0 {
 		return 0, nil
@@ -101,36 +93,31 @@ func (a *aligner) countExpired(ctx context.Context) (int64, error) {
 		return 0, a.Engine.SourceError(err)
 	}
 	at, markers, err := a.findFirst(ctx)
-	markers = min(markers, a.leading)
-	if at == a.dst.Len && markers == 0 {
-		return 0, err // the histories have nothing in common
-	}
-	return at - markers, err
+	return at - min(markers, a.leading), err
 }
 
 // findFirst calls find with the strongest test that any version passes.
 func (a *aligner) findFirst(ctx context.Context) (at, markers int64, err error) {
 	candidates := 0
-	sameID := func(d *store.Version) (bool, error) {
+	hasID := func(d *store.Version) (bool, error) {
 		if d.ETag == a.first.ETag {
 			candidates++
 		}
-		return d.ID == a.first.ID && d.ID != store.NullVersion, nil
+		return sameID(a.first, d), nil
 	}
-	sameContent := func(d *store.Version) (bool, error) {
-		difference, err := a.compare(ctx, a.first, d)
-		return difference == "", err
-	}
-	sameMetadata := func(d *store.Version) (bool, error) {
-		if same, err := sameContent(d); !same || err != nil {
-			return false, err
+	sameContent := func(d *store.Version) (bool, error) { return a.matches(ctx, a.first, d) }
+	sameETag := func(d *store.Version) (same bool, err error) {
+		if d.ETag == a.first.ETag {
+			same, err = sameContent(d)
 		}
-		difference, err := a.Engine.CompareMetadata(ctx, a.first, d)
-		return difference == "", err
+		if same && candidates > 1 {
+			return a.sameMetadata(ctx, a.first, d)
+		}
+		return same, err
 	}
-	at, markers, err = a.find(ctx, sameID)
-	if err == nil && at == a.dst.Len && candidates > 1 {
-		at, markers, err = a.find(ctx, sameMetadata)
+	at, markers, err = a.find(ctx, hasID)
+	if err == nil && at == a.dst.Len && candidates > 0 {
+		at, markers, err = a.find(ctx, sameETag)
 	}
 	if err == nil && at == a.dst.Len {
 		return a.find(ctx, sameContent)
@@ -143,14 +130,11 @@ func (a *aligner) inspectSource(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if v.ID == store.NullVersion {
-			a.null = &v
-		}
-		if a.first == nil && v.Marker {
-			a.leading++
-		} else if a.first == nil {
+		if !v.Marker {
 			a.first = &v
+			break
 		}
+		a.leading++
 	}
 	return nil
 }
@@ -178,69 +162,51 @@ func (a *aligner) find(ctx context.Context, isCopy func(*store.Version) (bool, e
 // pair logs the next entry, and advances one or both cursors.
 func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	s, d := src.entry, dst.entry
-	if s == nil && a.skipStale(dst) {
-		return nil
+	same, err := a.matches(ctx, s, d)
+	if same && s.Latest && d.Latest {
+		same, err = a.mayBeCurrent(ctx, s, d)
 	}
-	if s == nil {
-		return differs("its %s is not at the source; it is a duplicate, was written by another client, "+
-			"or was deleted at the source", describe(d))
-	}
-	difference, err := a.compare(ctx, s, d)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
-	}
-	if difference == "" {
+	case same && (d.Latest || !s.Latest):
 		entry := newEntry(record.EntryPresent, s, d)
 		if !s.Marker {
 			entry.Sent = a.equalBy
 		}
-		if s.ID == store.NullVersion {
-			a.null = nil
-		}
+		a.visible = !s.Marker
 		src.next()
 		dst.next()
 		return a.add(entry)
-	}
-	// A marker that is the source's last entry, or newer than d, comes after d instead of being omitted.
-	follows := a.wasReplaced(d) && (s.Latest || a.lead(d, s) > 0)
-	if s.Marker && a.tail.mayOmitMarker() && !follows {
+	case s.Marker && !s.Latest && !a.visible && !a.tail.sameIDs: // see tail.mayOmitMarker
 		src.next()
 		return a.add(newEntry(record.EntryOmitted, s, nil))
+	case same && a.superseded == nil:
+		a.superseded = d
+	default:
+		a.noteStray(d)
 	}
-	if !a.wasReplaced(d) && a.skipStale(dst) {
-		return nil
-	}
-	if a.unexplained == nil || a.null == nil {
-		a.unexplained = differs("it has %s where the source has %s (%s)", describe(d), describe(s), difference)
-	}
-	if !a.wasReplaced(d) || len(a.replaced) == maxReplaced {
-		return a.unexplained
-	}
-	a.replaced[d.ID] = true
 	dst.next()
 	return a.add(newEntry(record.EntrySurplus, nil, d))
 }
 
 // countPending counts the source's remaining entries.
-func (a *aligner) countPending(src *cursor) (p Pending, err error) {
-	// A null version can be replaced only while versioning is off. Otherwise an entry counts as
-	// replaced only if it is itself a null version, or if its successor has been copied too.
-	onlyNull := len(a.replaced) == 1 && a.replaced[store.NullVersion] && a.tail.paired > 0
-	if a.unexplained != nil && a.null != nil && !a.Stores.replacesNull(a.key) && !onlyNull {
-		return p, a.unexplained
-	}
+func (a *aligner) countPending(ctx context.Context, src *cursor) (p Pending, err error) {
 	for ; src.entry != nil; src.next() {
-		s := src.entry
-		if s.ID != store.NullVersion && a.replaced[s.ID] {
-			return p, a.unexplained
-		}
-		p.Bytes += s.Size
-		if s.Marker {
+		p.Bytes += src.entry.Size
+		if src.entry.Marker {
 			p.Markers++
 		} else {
 			p.Versions++
 		}
 	}
+	if src.err != nil {
+		return p, a.Engine.SourceError(src.err)
+	}
+	p.Stale = len(a.stale) > 0 && !a.hasStrays
 	p.Optional = p.Versions == 0 && a.tail.mayOmitMarker()
-	return p, a.Engine.SourceError(src.err)
+	if p.Any() && !p.Optional && a.isFlatFolder() {
+		p.Optional, err = a.hasFolderState(ctx)
+	}
+	return p, err
 }

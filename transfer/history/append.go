@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -30,12 +29,15 @@ func (e unwrittenError) Unwrap() error { return e.error }
 // Append writes the pending entries in order, and confirms the whole history in a new listing. A
 // verify job gets a *Difference instead, unless the entries are optional.
 func (r *Replay) Append(ctx context.Context, pending Pending) error {
-	if r.Verify && !pending.Optional {
+	switch {
+	case r.Verify && !pending.Optional && r.mismatch != "":
+		return differs("%s", r.mismatch)
+	case r.Verify && !pending.Optional:
 		return &Difference{Missing: true, Reason: pending.String()}
 	}
 	ignored := versions.Written(&r.src.Latest).Before(r.Offered)
-	if r.Verify || pending.Optional && (ignored || !r.Stores.DestinationState.Enabled) {
-		return r.eachPending(ctx, func(v *store.Version) error { return r.add(newEntry(record.EntryOmitted, v, nil)) })
+	if r.Verify || pending.Optional && (ignored || r.Protects != nil || !r.Stores.DestinationState.Enabled) {
+		return r.omitPending(ctx)
 	}
 	if err := r.checkWritable(ctx); err != nil {
 		return err
@@ -44,7 +46,7 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 	if err != nil {
 		return err
 	}
-	err = r.eachPending(ctx, func(v *store.Version) error {
+	err = r.EachPending(ctx, func(v *store.Version) error {
 		var stamp store.VersionStamp
 		if stamper != nil {
 			stamp = r.tail.stamp(v, stamper)
@@ -57,7 +59,12 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 	return r.confirm(ctx)
 }
 
-func (r *Replay) eachPending(ctx context.Context, visit func(*store.Version) error) error {
+func (r *Replay) omitPending(ctx context.Context) error {
+	return r.EachPending(ctx, func(v *store.Version) error { return r.add(newEntry(record.EntryOmitted, v, nil)) })
+}
+
+// EachPending calls visit for each pending entry, oldest first.
+func (r *Replay) EachPending(ctx context.Context, visit func(*store.Version) error) error {
 	skip := r.tail.paired
 	for v, err := range r.src.Oldest(ctx) {
 		if err != nil {
@@ -84,7 +91,7 @@ func (r *Replay) checkWritable(ctx context.Context) error {
 		return misconfigured("the destination's versioning excludes this key, so each version would overwrite the previous one",
 			"remove the excluded prefix from the bucket's versioning")
 	}
-	if r.dst.Len > 0 {
+	if r.dst.Len > 0 || isDirectory(r.key) { // Some servers find any directory that holds a key.
 		return nil
 	}
 	current := r.Requests.Destination()
@@ -133,10 +140,13 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 		entry := newEntry(record.EntryCopied, v, nil)
 		entry.Entry.DestinationTime = stamp.Time
 		err := writeOnce(ctx, v, stamp, entry)
-		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(r.key) {
+		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !r.mayOverwrite() {
 			return errUnversioned() // versioning was suspended during the pass
 		}
 		if err == nil {
+			if isPaired(entry.Entry) {
+				r.written = entry
+			}
 			return r.add(entry)
 		}
 		if !errors.As(err, new(unwrittenError)) || !r.Requests.MayRepeat(attempt) {
@@ -145,9 +155,6 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 		r.Requests.CountRetry(err)
 	}
 }
-
-// isDirectory reports whether key names a directory marker, which some servers never version.
-func isDirectory(key string) bool { return key == "" || strings.HasSuffix(key, "/") }
 
 func (r *Replay) writeVersion(ctx context.Context, v *store.Version, stamp store.VersionStamp, entry *record.Record) error {
 	writer := r.Stores.Destination.NewVersion(r.key, stamp)
@@ -203,7 +210,7 @@ func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.
 		return err
 	case uncertain != nil:
 		return r.findWrite(ctx, v, entry, uncertain)
-	case id != "" && !r.tail.mayOmitMarker():
+	case id != "" && !r.tail.mayOmitMarker(), r.tail.visible && r.isFlatFolder():
 		entry.Entry.DestinationID = id
 		return nil
 	}
@@ -279,6 +286,9 @@ func (r *Replay) wrongLength(want int64) error {
 // lease cannot stop a request that a previous owner has already sent, so this is also how a late
 // write is found.
 func (r *Replay) confirm(ctx context.Context) error {
+	if r.mayOverwrite() && (r.tail.hasNull || r.isFlatFolder()) {
+		return r.realign(ctx)
+	}
 	if err := r.awaitLength(ctx, r.tail.stored); err != nil {
 		return err
 	}

@@ -77,3 +77,8 @@ func unsupported(s store.Source, feature, stores string) error {
 	return misconfigured(fmt.Sprintf("%s cannot be copied from or to %s locations", feature, s.Abilities().Scheme),
 		"both the source and the destination must be "+stores)
 }
+
+// StaleMarkers returns nil, because stale markers are no longer an error.
+//
+// Deprecated: Use Pending.Stale.
+func StaleMarkers(error) []string { return nil }

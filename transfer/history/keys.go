@@ -58,7 +58,7 @@ func errNoVersions(key string) error {
 
 // object caches h and returns its object, whose Err is set if the listing cannot be trusted.
 func (k *Keys) object(ctx context.Context, h *versions.History) (store.Object, error) {
-	o, err := objectOf(ctx, h)
+	o, err := ObjectOf(ctx, h)
 	if errors.Is(err, versions.ErrUntrusted) {
 		return store.Object{Key: h.Key, Kind: store.KindSkipped, Reason: "unknown history", Err: err}, nil
 	}
@@ -68,10 +68,10 @@ func (k *Keys) object(ctx context.Context, h *versions.History) (store.Object, e
 	return o, err
 }
 
-// objectOf returns the object that represents h. Signed reports contain its ETag, so the digest must
+// ObjectOf returns the object that represents h. Signed reports contain its ETag, so the digest must
 // not change. It omits times, because some servers change the time of a version that stops being
 // current.
-func objectOf(ctx context.Context, h *versions.History) (store.Object, error) {
+func ObjectOf(ctx context.Context, h *versions.History) (store.Object, error) {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%x\n", h.Key)
 	for v, err := range h.Newest(ctx) {

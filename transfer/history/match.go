@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -11,37 +12,58 @@ import (
 // clockNoise is the possible error of Replay.Skew, which comes from two Date headers.
 const clockNoise = 2 * time.Second
 
-// compare returns the reason why d is not a copy of s, or "" if it is one. Equal content is not
-// enough, because a key may have several such versions with different metadata and locks.
-func (a *aligner) compare(ctx context.Context, s, d *store.Version) (difference string, err error) {
-	var lead time.Duration
-	if s.ID != d.ID || s.ID == store.NullVersion {
-		lead = a.lead(d, s)
-	}
+// matches reports whether d may stand for s. Usually d is a copy of s. If it is the older one, it may be
+// the original, from which an earlier migration has copied s. Equal content is not enough then, because a
+// key may have several such versions with different metadata.
+func (a *aligner) matches(ctx context.Context, s, d *store.Version) (bool, error) {
+	// The time of a directory marker may be that of a real directory, which changes with its files.
+	older := !sameID(s, d) && !isDirectory(a.key) && a.lead(d, s) > 0
 	switch {
-	case s.Marker != d.Marker:
-		return "only one is a delete marker", nil
-	case d.ID == store.NullVersion && s.ID != d.ID && a.wasReplaced(d):
-		return "only one is a null version", nil
-	case isDirectory(a.key): // its time may be that of a real directory, which changes with its files
-		lead = 0
-	case lead > clockNoise, lead > 0 && s.ID == store.NullVersion && !d.Latest:
-		return "it was written before the source's entry", nil
-	}
-	if s.Marker || a.equal == [2]string{s.ID, d.ID} {
-		return "", nil
+	case s.Marker != d.Marker, s.Size != d.Size:
+		return false, nil
+	case older && a.tail.sameIDs && s.ID != store.NullVersion: // an original would have the same ID too
+		return false, nil
+	case s.Marker, a.equal == [2]string{s.ID, d.ID}:
+		return true, nil
+	case older && versions.Written(s).After(a.Seen) && !a.writtenAfter(d, a.Seen): // s is a new write
+		return false, nil
 	}
 	if err := a.step(ctx); err != nil {
-		return "", err
+		return false, err
 	}
 	by, difference, err := a.Engine.Compare(ctx, s, d, false)
-	if err == nil && difference == "" && lead > 0 {
-		difference, err = a.Engine.CompareMetadata(ctx, s, d)
+	if _, known, _ := s.Sums.Match(d.Sums); difference != "" && (sameID(s, d) || s.ETag == d.ETag || !known) {
+		a.mismatch = fmt.Sprintf("it has %s where the source has %s (%s)", describe(d), describe(s), difference)
 	}
-	if err == nil && difference == "" {
+	same := err == nil && difference == ""
+	if same && older {
+		same, err = a.sameMetadata(ctx, s, d)
+	}
+	if same {
 		a.equal, a.equalBy = [2]string{s.ID, d.ID}, by
 	}
-	return difference, err
+	return same, err
+}
+
+// mayBeCurrent reports whether the destination's current entry d, which matches the source's current entry
+// s, may stay current. It may not if an older copy shows that a new one would have the right metadata.
+func (a *aligner) mayBeCurrent(ctx context.Context, s, d *store.Version) (bool, error) {
+	if a.superseded == nil || s.Marker || sameID(s, d) {
+		return true, nil
+	}
+	same, err := a.sameMetadata(ctx, s, d)
+	if same || err != nil {
+		return same, err
+	}
+	better, err := a.sameMetadata(ctx, s, a.superseded)
+	return !better, err
+}
+
+func sameID(s, d *store.Version) bool { return s.ID == d.ID && s.ID != store.NullVersion }
+
+func (r *Replay) sameMetadata(ctx context.Context, s, d *store.Version) (bool, error) {
+	difference, err := r.Engine.CompareMetadata(ctx, s, d)
+	return difference == "" && err == nil, err
 }
 
 // lead returns how long before the source entry s the destination entry d was written. The result
@@ -65,18 +87,10 @@ func (a *aligner) lead(d, s *store.Version) time.Duration {
 	return lead
 }
 
-// wasReplaced reports whether d may be the copy of a null version that the source has replaced. The
-// source's present null entry must then be the newer one.
-func (a *aligner) wasReplaced(d *store.Version) bool {
-	if a.null == nil {
-		return false
+// writtenAfter reports whether the destination entry d was written after a time by the source's clock.
+func (r *Replay) writtenAfter(d *store.Version, at time.Time) bool {
+	if r.Skew.Abs() > clockNoise {
+		at = at.Add(r.Skew)
 	}
-	latest := versions.Written(a.null)
-	if latest.Nanosecond() == 0 { // the time may have been truncated
-		latest = latest.Add(time.Second)
-	}
-	if a.Skew > clockNoise {
-		latest = latest.Add(a.Skew)
-	}
-	return versions.Written(d).Before(latest)
+	return versions.Written(d).After(at)
 }

@@ -97,9 +97,11 @@ func (w *modelWriter) Delete(context.Context, string) error {
 
 // model is a source, a destination and the Engine between them.
 type model struct {
-	src, dst  modelStore
-	suspended bool // the source's versioning is suspended
-	corrupt   int  // the number of copies that will be stored with the wrong content
+	src, dst modelStore
+	verify   bool      // the job only compares
+	hides    bool      // the job may hide newer entries
+	seen     time.Time // see Replay.Seen
+	corrupt  int       // the number of copies that will be stored with the wrong content
 }
 
 // newModel returns a model whose destination was written after its source.
@@ -145,13 +147,15 @@ func (m *model) replay(ctx context.Context, visit func(*record.Entry)) error {
 	r := &Replay{
 		Stores: &Stores{
 			Source: &m.src, Destination: &m.dst, DestinationState: store.VersionState{Enabled: true},
-			SourceState: store.VersionState{Enabled: !m.suspended, Suspended: m.suspended},
 		},
-		Engine:   m,
+		Engine: m, Verify: m.verify, Seen: m.seen,
 		Requests: request.NewClient(cfg, request.Job{}, request.NoLease{}).WithStores(NewKeys(&m.src), NewKeys(&m.dst)),
 	}
 	defer r.Close()
 	pending, err := r.Align(ctx, &store.Object{Key: "key"}, nil)
+	if err == nil && pending.Any() && !m.hides && !m.verify {
+		err = r.CheckNewer(ctx, time.Time{})
+	}
 	if err == nil && pending.Any() {
 		err = r.Append(ctx, pending)
 	}

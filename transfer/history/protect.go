@@ -3,8 +3,9 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
+	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
@@ -13,26 +14,55 @@ import (
 // application may have set it during the protected period.
 var ErrHoldProtected = errors.New("the copy has a legal hold that its source lacks")
 
-// IsConflict reports whether an error from Align or Append is a difference in a history that was
-// written to during the protected period.
+// IsConflict reports whether an error from Append is a difference in a history that was written to during
+// the protected period.
 func (r *Replay) IsConflict(err error) bool {
-	return errors.As(err, new(*Difference)) && r.dst != nil && r.dst.Len > 0 && r.protects(&r.dst.Latest)
+	current, _ := r.Current()
+	return errors.As(err, new(*Difference)) && current != nil && r.Protects != nil && r.Protects(versions.Written(current))
 }
 
-func (r *Replay) protects(v *store.Version) bool {
-	return r.Protects != nil && r.Protects(versions.Written(v))
+// Histories returns the histories that Align or Preview has read. After Preview, dst may be nil.
+func (r *Replay) Histories() (src, dst *versions.History) { return r.src, r.dst }
+
+// Current returns the destination's current entry, or nil if it has none. It also reports whether Align
+// has paired that entry with one of the source's.
+func (r *Replay) Current() (entry *store.Version, paired bool) {
+	if r.dst == nil || r.dst.Len == 0 {
+		return nil, false
+	}
+	return &r.dst.Latest, !r.tail.diverged
 }
 
-// checkSurplus keeps a protected entry from being accepted as one that the source once had.
-func (r *Replay) checkSurplus(e *record.Entry) error {
-	if e.State != record.EntrySurplus {
+// HideNewerRemedy is the Difference.Remedy of an error from CheckNewer.
+const HideNewerRemedy = "to make the source's entry current, run the job with hide_newer_versions=true, which deletes no data"
+
+// CheckNewer returns a *Difference if Append would hide an entry that may be another client's: the
+// destination's current entry is surplus, differs from the source's, and is newer than both that entry and
+// the time since, by the source's clock.
+func (r *Replay) CheckNewer(ctx context.Context, since time.Time) (err error) {
+	s := &r.src.Latest
+	written := versions.Written(s)
+	if written.Nanosecond() == 0 { // the time may have been truncated
+		written = written.Add(time.Second - 1)
+	}
+	d, paired := r.Current()
+	if d == nil || paired || !r.writtenAfter(d, written) || !r.writtenAfter(d, since) || s.Marker && d.Marker || sameID(s, d) {
 		return nil
 	}
-	v := &store.Version{Object: store.Object{ModTime: e.DestinationTime}, ID: e.DestinationID, Marker: e.Marker}
-	if r.protects(v) {
-		return differs("its %s was written by another client", describe(v))
+	same := !s.Marker && !d.Marker
+	if same && s.ETag != d.ETag { // A damaged copy keeps its ETag.
+		var difference string
+		_, difference, err = r.Engine.Compare(ctx, s, d, false)
+		same = difference == "" && err == nil
 	}
-	return nil
+	if same {
+		same, err = r.sameMetadata(ctx, s, d)
+	}
+	if same || err != nil {
+		return err
+	}
+	reason := fmt.Sprintf("its current %s is newer than the source's, and another client may have written it", describe(d))
+	return &Difference{Reason: differsPrefix + reason, remedy: HideNewerRemedy}
 }
 
 // CheckUnwritten returns an error that wraps a *Difference if Protects is set, and another client

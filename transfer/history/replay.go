@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -31,22 +30,11 @@ type Engine interface {
 type Difference struct {
 	Missing bool // the destination only lacks the newest entries, which a copy would add
 	Reason  string
-	// stale points to the IDs of the delete markers that only the destination has, if removing them would
-	// resolve the difference; see Replay.RemoveStale.
-	stale *[]string // a pointer, so that Difference stays comparable
+	remedy  string
 }
 
-// Remedy returns the way to resolve a difference between the entries of two histories, or "" for any
-// other difference.
-func (d *Difference) Remedy() string {
-	switch {
-	case d.stale != nil:
-		return "to remove it, run the job with remove_stale_markers=true, which deletes no data"
-	case strings.HasPrefix(d.Reason, differsPrefix):
-		return "save and delete that entry and all newer ones at the destination, or exclude the key"
-	}
-	return ""
-}
+// Remedy returns the way to resolve the difference, or "" if there is none other than another pass.
+func (d *Difference) Remedy() string { return d.remedy }
 
 // Error returns the reason.
 func (d *Difference) Error() string { return d.Reason }
@@ -69,6 +57,8 @@ type Replay struct {
 	// Offered is the time, by the source's clock, up to which an earlier pass has offered the key's
 	// entries to the destination. It is zero if no pass has.
 	Offered time.Time
+	// Seen is when that pass ended, by the source's clock, or zero.
+	Seen time.Time
 	// Protects, if not nil, reports whether another client's entry from the given time, by the
 	// destination's clock, must stay current.
 	Protects func(time.Time) bool
@@ -83,15 +73,22 @@ type Replay struct {
 	src, dst *versions.History
 	log      *Log // the entries so far
 	tail     tail
+	stale    []string // the IDs of the surplus markers after the first copy; see RemoveStale
+	// mismatch describes a destination entry that is in the way of the pending ones, or may be a damaged
+	// copy. It is "" if there is none.
+	mismatch string
+	written  *record.Record // the entry of the latest write; nil if there was none
 }
 
-// Pending describes the newest entries of the source, which the destination lacks.
+// Pending describes the newest entries of the source, which must be appended at the destination.
 type Pending struct {
 	Versions, Markers int64
 	Bytes             int64
-	// Optional is set if the entries are only delete markers that hide no version, which some
-	// servers do not store.
+	// Optional is set if some servers do not store the entries: they are delete markers that hide no
+	// version, or belong to a folder marker that the destination has in its current state.
 	Optional bool
+	// Stale is set if the destination has delete markers that RemoveStale would remove.
+	Stale bool
 }
 
 // Any reports whether there is an entry to write.
@@ -102,8 +99,7 @@ func (p Pending) String() string {
 	return fmt.Sprintf("not at the destination: %d of the versions and %d of the delete markers", p.Versions, p.Markers)
 }
 
-// Align compares the histories that the objects src and dst represent; dst may be nil. The error is a
-// *Difference unless appending entries would make them equal.
+// Align compares the histories that the objects src and dst represent; dst may be nil.
 func (r *Replay) Align(ctx context.Context, src, dst *store.Object) (Pending, error) {
 	r.key = src.Key
 	if err := r.loadSource(ctx, src); err != nil {
@@ -227,11 +223,14 @@ func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	res.Source, err = objectOf(ctx, r.src)
+	if r.written != nil { // The destination may list no entry for it; see realign.
+		res.Written = max(res.Written, 1)
+	}
+	res.Source, err = ObjectOf(ctx, r.src)
 	if err != nil {
 		return nil, r.Engine.SourceError(err)
 	}
-	res.Destination, err = objectOf(ctx, r.dst)
+	res.Destination, err = ObjectOf(ctx, r.dst)
 	if err != nil {
 		return nil, err
 	}

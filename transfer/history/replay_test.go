@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -15,48 +16,96 @@ import (
 
 func ignore(*record.Entry) {}
 
-func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
+func TestReplayAppendsWhatIsMissing(t *testing.T) {
 	for _, c := range []struct {
 		name, src, dst string
-		suspended      bool
 		old            [2]int // how many entries of each side were written before all others
-		want           string // the first letter of each entry's state; "" for a difference
+		seen           bool   // a pass ended between the old entries and the others
+		want           string // the first letter of each entry's state
+		newer          bool   // that result hides a newer entry, and so needs permission
 	}{
 		{name: "empty destination", src: "a-b", want: "ccc"},
 		{name: "equal contents", src: "aaa", dst: "aa", want: "ppc"},
 		{name: "expired versions", src: "bc", dst: "a-b", want: "sspc"},
 		{name: "expired up to a marker", src: "-c", dst: "a-b-c", want: "ssspp"},
 		{name: "only the marker remains", src: "-", dst: "ab-", want: "ssp"},
+		{name: "only a new marker remains", src: "-", dst: "a", old: [2]int{0, 1}, want: "sc"},
+		{name: "all copied versions expired", src: "c", dst: "ab", old: [2]int{0, 2}, want: "ssc"},
+		{name: "version deleted in the middle", src: "ac", dst: "abc", want: "psp"},
 		{name: "omitted markers", src: "-a--b", dst: "a-b", want: "oppop"},
-		{name: "replaced null version", src: "aM", dst: "an", suspended: true, old: [2]int{1, 2}, want: "psc"},
+		{name: "replaced null version", src: "aM", dst: "an", old: [2]int{1, 2}, want: "psc"},
+		{name: "replaced only version", src: "M", dst: "N", old: [2]int{0, 1}, want: "sc"},
 		{name: "replaced null version that kept its ID", src: "aM", dst: "Na", old: [2]int{1, 2}, want: "spc"},
 		{name: "replacement already copied", src: "aM", dst: "anm", old: [2]int{1, 2}, want: "psp"},
-		{name: "null version with its earlier content", src: "A", dst: "ab", suspended: true, old: [2]int{0, 2}, want: "ssc"},
-		{name: "the same after versioning was enabled", src: "Az", dst: "aba", old: [2]int{0, 2}, want: "sspc"},
+		{name: "null version with its earlier content", src: "A", dst: "ab", old: [2]int{0, 2}, want: "ssc"},
 		{name: "expired version with equal content", src: "a", dst: "aba", old: [2]int{0, 2}, want: "ssp"},
+		{name: "rollback", src: "a-bx", dst: "a-b", old: [2]int{0, 3}, want: "pppc"},
+		{name: "rewritten since the last pass", src: "a", dst: "a", old: [2]int{0, 1}, seen: true, want: "sc"},
+		{name: "ordinary copy", src: "abc", dst: "c", want: "sccc"},
+		{name: "duplicate version", src: "ab", dst: "aab", want: "psp"},
+		{name: "duplicate marker", src: "a-b", dst: "a--b", want: "ppsp"},
+		{name: "missing marker", src: "a-b", dst: "ab", want: "pscc"},
+		{name: "missing version", src: "abc", dst: "ac", want: "pscc"},
 
-		{name: "copy older than its source", src: "aa", dst: "aa", old: [2]int{1, 2}},
-		{name: "foreign version", src: "ab", dst: "x"},
-		{name: "older foreign version", src: "Ab", dst: "X", old: [2]int{0, 1}},
-		{name: "newer foreign version", src: "aM", dst: "ax", suspended: true},
-		{name: "duplicate first version", src: "ab", dst: "aab"},
-		{name: "duplicate before a null version", src: "aM", dst: "aam", suspended: true},
-		{name: "late duplicate", src: "ab", dst: "aba"},
-		{name: "duplicate marker", src: "a-b", dst: "a--b"},
-		{name: "missing marker", src: "a-b", dst: "ab"},
-		{name: "missing version", src: "abc", dst: "ac"},
-		{name: "marker removed at the source", src: "a", dst: "a-"},
+		{name: "foreign version", src: "ab", dst: "x", want: "scc", newer: true},
+		{name: "current version deleted at the source", src: "a", dst: "ab", want: "ssc", newer: true},
+		{name: "late duplicate", src: "ab", dst: "aba", want: "pssc", newer: true},
+		{name: "marker removed at the source", src: "a", dst: "a-", want: "ssc", newer: true},
 	} {
 		m := newModel(c.src, c.dst)
-		m.suspended = c.suspended
 		m.src.old, m.dst.old = c.old[0], c.old[1]
+		if c.seen {
+			m.seen = m.src.start.Add(-time.Hour)
+		}
+		if c.newer {
+			if err := m.replay(t.Context(), ignore); !errors.As(err, new(*Difference)) || string(m.dst.entries) != c.dst {
+				t.Errorf("%s: replay without permission left %q and returned %v, want %q and a difference", c.name, m.dst.entries, err, c.dst)
+			}
+			m.hides = true
+		}
 		got := ""
 		err := m.replay(t.Context(), func(e *record.Entry) { got += string(e.State[0]) })
-		if got != c.want || errors.As(err, new(*Difference)) != (c.want == "") {
+		if got != c.want || err != nil {
 			t.Errorf("%s: replay of %q onto %q = %q, %v; want %q", c.name, c.src, c.dst, got, err, c.want)
 		}
-		if c.want == "" && string(m.dst.entries) != c.dst {
-			t.Errorf("%s: the destination changed from %q to %q, want no write", c.name, c.dst, m.dst.entries)
+	}
+}
+
+// allHistories returns every history of two contents and markers with at most n entries.
+func allHistories(n int) []string {
+	all := []string{""}
+	for i := 0; len(all[i]) < n; i++ {
+		all = append(all, all[i]+"a", all[i]+"b", all[i]+"-")
+	}
+	return all
+}
+
+func TestOneReplayFinishesAnyHistory(t *testing.T) {
+	// current returns the content that a history serves.
+	current := func(h string) string { return strings.Trim(h[max(len(h)-1, 0):], "-") }
+	for _, src := range allHistories(3)[1:] {
+		for _, dst := range allHistories(4) {
+			m := newModel(src, dst)
+			m.hides, m.dst.old = true, len(dst)/2
+			run := func(verify bool) (string, error) {
+				m.verify = verify
+				err := m.replay(t.Context(), ignore)
+				return string(m.dst.entries), err
+			}
+			_, found := run(true)
+			got, err := run(false)
+			inOrder := regexp.MustCompile(strings.Join(strings.Split(strings.ReplaceAll(src, "-", ""), ""), ".*"))
+			if err != nil || !strings.HasPrefix(got, dst) || current(got) != current(src) || !inOrder.MatchString(got) {
+				t.Fatalf("replay of %q onto %q left %q and returned %v", src, dst, got, err)
+			}
+			if needed := current(dst) != current(src) || strings.Trim(got[len(dst):], "-") != ""; needed && found == nil || got == dst && found != nil {
+				t.Fatalf("check of %q against %q = %v, but the replay left %q", src, dst, found, got)
+			}
+			for _, verify := range []bool{true, false} {
+				if again, err := run(verify); again != got || err != nil {
+					t.Fatalf("after %q onto %q gave %q, a replay with verify=%t left %q and returned %v", src, dst, got, verify, again, err)
+				}
+			}
 		}
 	}
 }
@@ -104,6 +153,7 @@ func (anyID) ValidVersionID(string) bool { return true }
 
 func TestStampsKeepTheOrderAndNeverReuseAnID(t *testing.T) {
 	var end tail
+	end.take("c")
 	var previous time.Time
 	for _, c := range []struct {
 		id, stored, wantID string

@@ -62,12 +62,6 @@ func (s *Stores) Unversioned(key string) bool {
 	return matches(s.DestinationExcludes, key) && !matches(s.SourceExcludes, key) && !isDirectory(key)
 }
 
-// replacesNull reports whether the source replaces a key's null version with each write. If the
-// destination did so too, it could not keep the earlier copies.
-func (s *Stores) replacesNull(key string) bool {
-	return !s.SourceState.Enabled || matches(s.SourceExcludes, key) && !matches(s.DestinationExcludes, key)
-}
-
 func matches(m KeyMatcher, key string) bool { return m != nil && m.Matches(key) }
 
 // Features returns the features of the source that the job copies. s may be nil.

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"hash/maphash"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -14,8 +15,12 @@ type tail struct {
 	stored  int64 // the destination entries that are logged
 	visible bool  // the destination's newest entry is a version
 	hasNull bool  // the destination has a null entry
-	// sameIDs and otherIDs are set if a copy has, or does not have, the ID of its source entry.
-	sameIDs, otherIDs bool
+	// hasVersions is set if the destination has a version other than the null version.
+	hasVersions bool
+	diverged    bool // the destination's newest entry is surplus
+	sameIDs     bool // a copy has the ID of its source entry
+	// taken holds the hashes of the destination's IDs that a pending entry may have too.
+	taken map[uint64]bool
 
 	newest time.Time // the time of the destination's newest entry, to the millisecond
 	ties   int       // the number of entries with that time
@@ -23,11 +28,22 @@ type tail struct {
 
 // add logs an entry.
 func (r *Replay) add(entry *record.Record) error {
-	if err := r.checkSurplus(entry.Entry); err != nil {
-		return err
+	e := entry.Entry
+	stamper, ok := r.Stores.Destination.(store.VersionStamper)
+	if ok && e.State != record.EntryCopied && e.DestinationID != e.SourceID && stamper.ValidVersionID(e.DestinationID) {
+		r.tail.take(e.DestinationID)
 	}
-	r.tail.add(entry.Entry)
+	r.tail.add(e)
 	return r.log.add(entry)
+}
+
+var idSeed = maphash.MakeSeed()
+
+func (t *tail) take(id string) {
+	if t.taken == nil {
+		t.taken = map[uint64]bool{}
+	}
+	t.taken[maphash.String(idSeed, id)] = true
 }
 
 func (t *tail) add(e *record.Entry) {
@@ -38,12 +54,10 @@ func (t *tail) add(e *record.Entry) {
 		return
 	}
 	t.stored++
-	t.visible = !e.Marker
+	t.visible, t.diverged = !e.Marker, e.State == record.EntrySurplus
 	t.hasNull = t.hasNull || e.DestinationID == store.NullVersion
-	if isPaired(e) && e.SourceID != store.NullVersion {
-		t.sameIDs = t.sameIDs || e.SourceID == e.DestinationID
-		t.otherIDs = t.otherIDs || e.SourceID != e.DestinationID
-	}
+	t.hasVersions = t.hasVersions || !e.Marker && e.DestinationID != store.NullVersion
+	t.sameIDs = t.sameIDs || e.SourceID == e.DestinationID && e.SourceID != store.NullVersion
 	if at := e.DestinationTime.Truncate(time.Millisecond); !at.Equal(t.newest) {
 		t.newest, t.ties = at, 0
 	}
@@ -65,8 +79,8 @@ func (t *tail) stamp(v *store.Version, server store.VersionStamper) store.Versio
 	case stamp.Time.Before(t.newest):
 		stamp.Time = t.newest.Add(time.Millisecond)
 	}
-	// A write with an existing ID would replace that entry. Once IDs differ, any of them may be in use.
-	taken := t.otherIDs || v.ID == store.NullVersion && t.hasNull
+	// A write with an existing ID would replace that entry.
+	taken := t.taken[maphash.String(idSeed, v.ID)] || v.ID == store.NullVersion && t.hasNull
 	switch {
 	case !taken && server.ValidVersionID(v.ID):
 		stamp.ID = v.ID

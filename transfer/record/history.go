@@ -16,6 +16,8 @@ type History struct {
 	Omitted  int64 `json:"omitted,omitempty"` // entries in the state EntryOmitted
 	Locked   int64 `json:"locked,omitempty"`  // versions whose retention or legal hold was confirmed
 	Deleted  bool  `json:"deleted,omitempty"` // the newest entry is a delete marker
+	// Own is set if an earlier pass wrote the destination's history, and the record may get no evidence.
+	Own bool `json:"own,omitempty"`
 }
 
 // EntryState describes where an entry of a history exists.
@@ -25,10 +27,11 @@ type EntryState string
 const (
 	EntryCopied  EntryState = "copied"  // written by this task
 	EntryPresent EntryState = "present" // found at the destination
-	// EntrySurplus is an entry that only the destination has, because it has expired at the source
-	// or is a null version that the source has replaced.
+	// EntrySurplus is an entry of the destination that is not paired with one of the source, such as a
+	// version that has expired there, a damaged copy, or another client's write.
 	EntrySurplus EntryState = "surplus"
-	// EntryOmitted is a delete marker that hides no version and that the destination does not store.
+	// EntryOmitted is an entry without data that the destination does not store: a delete marker that
+	// hides no version, or an entry of a folder marker.
 	EntryOmitted EntryState = "omitted"
 )
 

@@ -12,7 +12,8 @@
 //     never used as a marker.
 //   - If a response may have grouped the delete markers, short listings reveal their position.
 //   - A history must begin with the entry that the server reports as the latest.
-//   - A key that the ordinary listing has, but the version listing omits, is listed by itself.
+//   - A key that the ordinary listing has, but the version listing omits, is listed by itself. If
+//     it is a folder marker and still has no entry, it counts as a null version.
 //
 // No client can detect that a server omits the same older entry, or the same deleted key, from
 // every response.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -210,12 +211,27 @@ func (c *client) read(ctx context.Context, key string) (*History, error) {
 	for attempt := 1; ; attempt++ {
 		h, err := c.readOnce(ctx, key)
 		switch {
+		case err == nil && h.Len == 0 && strings.HasSuffix(key, "/"):
+			return h, c.addUnlistedFolder(ctx, h)
 		case !errors.Is(err, ErrUntrusted):
 			return h, err
 		case attempt == maxReads || store.ClassOf(err) != store.Changed:
 			return &History{Key: key, Err: err}, nil
 		}
 	}
+}
+
+// addUnlistedFolder gives an empty history a null version if the ordinary listing has its key as a folder
+// marker. SeaweedFS keeps no versions of such markers, and lists none.
+func (c *client) addUnlistedFolder(ctx context.Context, h *History) error {
+	current := currentKeys{client: c, opts: store.ListOptions{From: h.Key, To: store.Next(h.Key), Page: 1}}
+	defer current.close()
+	_, listed, err := current.peek(ctx, h.Key)
+	if listed && current.page[0].Size == 0 {
+		h.head = []store.Version{{Object: current.page[0], ID: store.NullVersion, Latest: true}}
+		h.count(h.head)
+	}
+	return err
 }
 
 // keyReader holds the state between the pages of one key.

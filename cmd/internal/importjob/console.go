@@ -189,6 +189,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 		p := &render.Printer{W: to, Err: r.Write(to)}
 		c.adviseRepair(p, result.Job, result.AfterMove)
 		c.printRaiseLimits(p, result)
+		c.adviseHideNewer(p, result.Failures.Errors)
 		return p.Err
 	}
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)

@@ -28,7 +28,7 @@ type Facts struct {
 	Created  bool                // the job has created the destination bucket, or would
 	Survey   *fsm.Survey         // nil if there is none
 	Retained Retained
-	Omitted  int64 // delete markers that hide no version, and that the destination does not store
+	Omitted  int64 // entries without data that the destination does not store
 	Vanished bool  // the source no longer has the bucket, which an earlier pass copied
 	Ruled    bool  // see fsm.Buckets.Ruled
 }

@@ -90,7 +90,7 @@ var properties = map[string]struct {
 	"object.hard_link_not_restored": {name: text{"links to other names", "与其他名称的链接"}},
 	"object.xattr":                  {name: text{"single extended attributes", "个别扩展属性"}},
 	codeStricterLock:                {name: text{"object locks", "对象锁"}},
-	codeMarkers:                     {name: text{"delete markers that hide no version", "未遮盖任何版本的删除标记"}},
+	codeMarkers:                     {name: text{"redundant delete markers and folder versions", "多余的删除标记和目录标记的版本"}},
 	"object.header":                 {name: text{"HTTP metadata, such as Content-Type", "HTTP 元数据（如 Content-Type）"}},
 	"object.metadata":               {name: text{"user metadata", "用户元数据"}},
 	"object.mtime":                  {name: text{"modification times", "修改时间"}},

@@ -74,7 +74,7 @@ func Concerns(work *transfer.Job) bool {
 	if work.Move != nil {
 		return work.List != nil
 	}
-	return work.Deletes != nil || work.Destination != nil && work.Histories == nil
+	return work.Deletes != nil || work.Destination != nil
 }
 
 // Accounting makes jobs aware of moved objects.
@@ -99,7 +99,7 @@ func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.E
 			_, found := set.find(key)
 			return found
 		}
-	case work.Type == transfer.TypeCopy:
+	case work.Type == transfer.TypeCopy, work.Histories != nil:
 		work.OnlyCopy = set.mayBe
 		work.OnlyCopyRemedy = func(key string) string { return a.release(set.moverOf(key)) }
 		if work.Deletes != nil {

@@ -206,6 +206,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"preserve.metadata", "preserve.tags", "preserve.acl", "preserve.storage_class", "preserve.encryption", "preserve.mtime", "preserve.md5",
 		"preserve.content_type", "preserve.media_types", "preserve.md5_hex", "record_md5",
 		"preserve.owner", "preserve.hard_links", "preserve.xattrs", "preserve.dir_times", "preserve.redirects", "preserve.refresh", "remove_stale_markers",
+		"hide_newer_versions",
 		"migration", "migration.keep_newer",
 		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.allowance", "delete.trash",
 		"update", "backup_dir", "multipart.threshold", "multipart.part_size", "server_side_copy",

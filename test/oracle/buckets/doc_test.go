@@ -10,13 +10,15 @@
 //     versioned, suspended or locked.
 //   - options: --versions all with or without deletions, --at, preserve.object_lock, preserve.tags, a filter,
 //     buckets.settings.
-//   - between passes: new versions, delete markers and buckets; the oldest versions expire.
+//   - between passes: new versions, delete markers and buckets; the oldest versions expire; current
+//     versions are replaced or deleted by ID.
 //   - during a pass: responses to writes are lost; the process is killed after a write has taken
 //     effect.
 //
 // oracle/migration checks the destination after each pass and each kill. No write arrives late, so
 // every pass must succeed without a duplicate. One more pass must write nothing. Finally, another
-// client adds a version at the destination, and the next pass must fail that key.
+// client adds a version at the destination, and the next pass must fail that key or, with
+// hide_newer_versions, make the source's entry current again.
 //
 // make test-integration runs six seeds on versitygw. make test-all also runs them from MinIO, to MinIO
 // and between two of them. Only a MinIO source has null versions inside histories, because versitygw

@@ -20,6 +20,7 @@ type sequence struct {
 	at     bool // the job has --at; an import moves the time forward before each pass
 	create bool // the job creates the destination buckets; otherwise they exist beforehand
 	onNode bool
+	hides  bool // the job has hide_newer_versions, and the source also loses current versions
 	passes []events
 }
 
@@ -82,6 +83,7 @@ func draw(seed uint64, ordersNull bool) sequence {
 		s.passes = append(s.passes, e)
 	}
 	s.job.Deletes = s.job.Versions && oneIn(2)
+	s.hides = s.job.Versions && seed%2 == 1
 	return s
 }
 
@@ -109,6 +111,7 @@ func (s *sequence) flags() (flags []string) {
 	add(j.Tags && s.plan.Seed%2 == 0, "--set", "preserve.refresh=true")
 	add(s.plan.Seed%3 == 0, "--set", "preserve.redirects=true")
 	add(j.Versions && s.plan.Seed%3 == 1, "--set", "remove_stale_markers=true")
+	add(s.hides, "--set", "hide_newer_versions=true")
 	add(j.ExcludeDir != "", "--exclude", j.ExcludeDir+"**")
 	add(s.plan.Multipart > 0, "--set", "multipart.threshold=5MiB", "--set", "multipart.part_size=5MiB")
 	return flags
@@ -127,6 +130,7 @@ func TestUsualSeedsDrawEveryFeature(t *testing.T) {
 				"at": s.at, "locks": s.job.Locks, "one bucket": s.job.Bucket != "", "existing buckets": !s.create,
 				"bucket patterns": len(s.job.Include)+len(s.job.Exclude) > 0, "rename": s.job.Rename != nil,
 				"filter": s.job.ExcludeDir != "", "node": s.onNode, "deletions": s.job.Deletes,
+				"hiding": s.hides, "no hiding": s.job.Versions && !s.hides,
 				"killed replay": s.job.Versions && e.kill > 0, "lost response in a replay": s.job.Versions && e.lose != nil,
 			} {
 				drawn[name] = drawn[name] || has

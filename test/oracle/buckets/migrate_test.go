@@ -145,6 +145,8 @@ func (m *move) changeSource() {
 				must(m.t, m.src.SetTags(ctx, name, key, account.RuleTag, pick(r, account.RuleValue, "closed")))
 			case choice == 2 && kind == account.Locked:
 				must(m.t, m.src.SetLock(ctx, name, key, latest.ID, account.Lock{LegalHold: true}))
+			case choice == 2 && kind == account.Enabled && key != "same":
+				must(m.t, m.src.Delete(ctx, name, key, latest.ID))
 			}
 		}
 		w := m.src.NewWriter(name, r)

@@ -107,6 +107,8 @@ func countKeys(state account.State) (n int) {
 func (w *world) changeSource(i int, e events) {
 	if e.expires {
 		w.expire()
+	} else if w.job.Versions {
+		w.replace()
 	}
 	if e.newBucket {
 		must(w.t, w.src.Fill(w.t.Context(), account.Plan{Seed: w.plan.Seed, Prefix: fmt.Sprint("new-", i), Buckets: 1, Versions: 5}))
@@ -143,8 +145,30 @@ func (w *world) expire() {
 	}
 }
 
+// replace deletes the current version of some keys by its ID. If that is the only version, it first writes
+// another. Otherwise an older one becomes current, which only a job that hides newer versions must follow.
+func (w *world) replace() {
+	for name, b := range w.state.Source {
+		for key, history := range b.Keys {
+			last, rest := history[len(history)-1], history[:len(history)-1]
+			unsuitable := func(v account.Version) bool { return v.ID == account.NullID || v.SHA256 == last.SHA256 }
+			if b.Settings[account.Versioning] != "Enabled" || last.Size < 100 || last.Size%2 == 1 || last.ID == account.NullID ||
+				last.Lock != (account.Lock{}) || slices.ContainsFunc(rest, unsuitable) {
+				continue
+			}
+			if len(rest) == 0 {
+				_, err := w.src.Put(w.t.Context(), name, key, account.Object{Data: []byte("replaces " + last.ID), ContentType: "text/plain"})
+				must(w.t, err)
+			} else if !w.hides || rest[len(rest)-1].Marker {
+				continue
+			}
+			must(w.t, w.src.Delete(w.t.Context(), name, key, last.ID))
+		}
+	}
+}
+
 // conflict adds a version of its own to one history at the destination. The next pass must fail that
-// key and leave it unchanged.
+// key and leave it unchanged, unless the job may hide the version.
 func (w *world) conflict() {
 	const key = "k0"
 	for _, name := range slices.Sorted(maps.Keys(w.state.Source)) {
@@ -155,6 +179,13 @@ func (w *world) conflict() {
 		_, err := w.dst.Put(w.t.Context(), target, key, account.Object{Data: []byte("from another client")})
 		must(w.t, err)
 		w.state.After = w.read(w.dst)
+		if w.hides {
+			at, history := [2]string{name, key}, w.state.After[target].Keys[key]
+			w.state.Past[at] = append(w.state.Past[at], history[len(history)-1])
+			w.state.Past.Add(w.state.Source)
+			w.pass("the pass after a foreign write", events{}, "succeeded")
+			return
+		}
 		w.pass("the pass after a foreign write", events{}, "failed")
 		if got := w.state.Report.Outcome(name, key); got != "failed" {
 			w.t.Fatalf("%s after a foreign write, the outcome of %s/%s is %q, want failed", finding, name, key, got)

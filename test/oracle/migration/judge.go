@@ -65,6 +65,8 @@ type Pass struct {
 	Foreign   map[string]bool
 	KeepsIDs  bool // the destination can keep the source's version IDs and times
 	Succeeded bool
+	// LateWrites is set if delayed requests may have added duplicates, which the report must call surplus.
+	LateWrites bool
 	// Report is nil if the pass has none. No difference is then excused by being named.
 	Report *Report
 }
@@ -77,7 +79,8 @@ const (
 	// Preserves: no pass, even a failed or killed one, changes a bucket that the job does not select,
 	// the settings of a bucket that the job did not create, or an existing version.
 	Preserves Promise = "preserves"
-	// AddsOnce: no pass writes an entry that the source never had, or writes one twice or out of order.
+	// AddsOnce: no pass writes an entry that the source never had, or writes one twice or out of order,
+	// except to make it current again.
 	AddsOnce Promise = "adds once"
 	// Restrains: a key, a setting or a lock is copied only on request.
 	Restrains Promise = "restrains"
@@ -232,7 +235,9 @@ func (b *bucketJudge) judgeWrites() {
 		if !b.copiesHistories() {
 			written = got[len(got)-1:]
 		}
-		if past := b.Past[[2]string{b.name, key}]; !isSubsequence(written, past) {
+		named := b.LateWrites && b.Report != nil && b.claim.Keys[key] != nil &&
+			slices.ContainsFunc(b.claim.Keys[key].Entries, func(e Entry) bool { return e.State == "surplus" })
+		if past := b.Past[[2]string{b.name, key}]; !named && !isSubsequence(written, past) {
 			b.breach(AddsOnce, key, "the destination has %v, but the source has only had %v", got, past)
 		}
 		locked := slices.ContainsFunc(got, func(v account.Version) bool { return v.Lock != account.Lock{} })

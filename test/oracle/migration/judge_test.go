@@ -61,6 +61,10 @@ func TestJudgeFindsEachBreach(t *testing.T) {
 			k := withReport(p)
 			p.After, k.Entries = server("a-bb"), append(k.Entries, Entry{State: "surplus", DestinationID: "3"})
 		}, []Promise{AddsOnce, Reports}},
+		"surplus that is current": {func(p *Pass) {
+			k := withReport(p)
+			p.LateWrites, p.After, k.Entries = true, server("a-ba"), append(k.Entries, Entry{State: "surplus", DestinationID: "3"})
+		}, []Promise{Completes}},
 		"marker named as omitted": {func(p *Pass) {
 			k := withReport(p)
 			p.After, k.Entries[1].State, k.Entries[2].DestinationID = server("ab"), "omitted", "1"

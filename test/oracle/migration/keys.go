@@ -49,6 +49,9 @@ func (b *bucketJudge) keyClaim(key string) *KeyClaim {
 
 func (b *bucketJudge) judgeHistory(key string, source, destination []account.Version) {
 	claim := b.keyClaim(key)
+	if !slices.EqualFunc(current(source), current(destination), sameContent) {
+		b.breach(Completes, key, "the history is %v, want it to end like %v", destination, source)
+	}
 	intact := len(b.Past[[2]string{b.name, key}]) == len(source)
 	if b.Report != nil {
 		var ok bool
@@ -78,9 +81,9 @@ func (b *bucketJudge) pairEntries(key string, entries []Entry, source, destinati
 		switch e.State {
 		case "surplus":
 			expired--
-			valid = expired >= 0 && take(&restTo, nil, e.DestinationID, e.DestinationTime, e.Marker)
+			valid = (expired >= 0 || b.LateWrites) && take(&restTo, nil, e.DestinationID, e.DestinationTime, e.Marker)
 		case "omitted":
-			valid = e.Marker && !hidesVersion && take(&restFrom, nil, e.SourceID, e.SourceTime, true)
+			valid = (e.Marker && !hidesVersion || strings.HasSuffix(key, "/")) && take(&restFrom, nil, e.SourceID, e.SourceTime, e.Marker)
 		default:
 			valid = take(&restFrom, &from, e.SourceID, e.SourceTime, e.Marker) &&
 				take(&restTo, &to, e.DestinationID, e.DestinationTime, e.Marker)

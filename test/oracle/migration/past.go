@@ -10,7 +10,8 @@ import (
 // includes the entries that have since expired or been replaced.
 type Past map[[2]string][]account.Version
 
-// Add appends the entries of a state that are new. Call it before each pass.
+// Add appends the entries of a state that are new, and an older entry that has become current again.
+// Call it before each pass.
 func (p Past) Add(source account.State) {
 	for name, b := range source {
 		for key, history := range b.Keys {
@@ -19,6 +20,9 @@ func (p Past) Add(source account.State) {
 				if !slices.ContainsFunc(p[at], func(old account.Version) bool { return sameEntry(old, v) }) {
 					p[at] = append(p[at], v)
 				}
+			}
+			if n := len(history); n > 0 && !sameEntry(p[at][len(p[at])-1], history[n-1]) {
+				p[at] = append(p[at], history[n-1])
 			}
 		}
 	}

@@ -1,0 +1,127 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
+)
+
+// Appending to a history deletes nothing, but hides the destination's current entry. The rules of
+// protect.go therefore apply to that entry.
+
+// errMoved ends the replay of a history whose delete marker would hide a moved object.
+var errMoved = errors.New("it was moved to the destination, so its delete marker is not copied")
+
+// checkAppend returns an error if the job must not append the pending entries of a replay. It returns
+// errConflict or errMoved if that is no failure.
+func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending history.Pending) error {
+	if !pending.Any() || pending.Optional {
+		return nil
+	}
+	job := t.job
+	src, _ := r.Histories()
+	current, paired := r.Current()
+	moved := current != nil && !current.Marker && job.OnlyCopy != nil && job.OnlyCopy(&current.Object)
+	switch {
+	case moved && src.Latest.Marker:
+		return errMoved
+	case job.Type != TypeCopy:
+		return nil
+	case moved:
+		return job.checkOnlyCopy(&current.Object)
+	}
+	protected := t.protectsKey(src.Key)
+	if protected {
+		if err := t.checkProtectedHistory(ctx, r, pending); err != nil {
+			return err
+		}
+	}
+	keeps := t.policy.keepsNewer && !protected
+	if current == nil || paired || !keeps && job.HideNewerVersions || job.hasRecorded(current, true) {
+		return nil
+	}
+	if !keeps { // Without records, an entry is known only if the previous pass has accepted it.
+		return r.CheckNewer(ctx, r.Offered)
+	}
+	err := r.CheckNewer(ctx, time.Time{})
+	if errors.As(err, new(*history.Difference)) {
+		return errConflict
+	}
+	return err
+}
+
+// checkProtectedHistory returns errConflict if the pending entries would undo an application's write or
+// deletion, or carry a deletion that is not the job's to make.
+func (t *taskRun) checkProtectedHistory(ctx context.Context, r *history.Replay, pending history.Pending) error {
+	job := t.job
+	if job.Retired && pending.Markers > 0 {
+		return errConflict
+	}
+	if err := t.checkCopiedBefore(ctx, r); err != nil {
+		return err
+	}
+	src, dst := r.Histories()
+	current, paired := r.Current()
+	if current == nil {
+		return t.checkFilled(ctx, src.Key)
+	}
+	isNew := r.Protects(versions.Written(current))
+	switch resumes := t.task.Takeover || t.task.Retry || job.Carried.Failed(src.Key); {
+	case isNew && current.Marker && job.Retired:
+		return errConflict
+	case resumes && paired && !job.hasRecorded(current, false): // An interrupted replay leaves no record.
+		return nil
+	case isNew && !job.hasRecorded(current, true):
+		return errConflict
+	case current.Marker || !src.Latest.Marker:
+		return nil
+	}
+	whole, err := history.ObjectOf(ctx, dst)
+	if err == nil && t.preserves(&whole) {
+		return errConflict
+	}
+	return err
+}
+
+// checkCopiedBefore returns errConflict if a pending entry has had a copy that an application has deleted
+// by its ID. The old source must not make a superseded copy current again either.
+func (t *taskRun) checkCopiedBefore(ctx context.Context, r *history.Replay) error {
+	if t.job.Entries == nil {
+		return nil
+	}
+	_, dst := r.Histories()
+	current, _ := r.Current()
+	return r.EachPending(ctx, func(v *store.Version) error {
+		id, err := t.job.Entries.CopyOf(ctx, v)
+		switch {
+		case err != nil || id == "":
+			return err
+		case current == nil, t.job.Retired && id != current.ID:
+			return errConflict
+		}
+		for d, err := range dst.Newest(ctx) {
+			if err != nil || d.ID == id {
+				return err
+			}
+		}
+		return errConflict
+	})
+}
+
+// EntryRecords looks up the entries of histories in the records of earlier passes.
+type EntryRecords interface {
+	// CopyOf returns the ID of the destination entry that any job has last paired with a source entry, or
+	// "" if none has.
+	CopyOf(ctx context.Context, src *store.Version) (id string, err error)
+	// Recorded reports whether a job has written a destination entry, or found it equal to its source. If
+	// own is set, other jobs do not count.
+	Recorded(dst *store.Version, own bool) bool
+}
+
+func (job *Job) hasRecorded(dst *store.Version, own bool) bool {
+	return job.Entries != nil && job.Entries.Recorded(dst, own)
+}
