@@ -121,7 +121,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		return nil, err
 	case conflict, errors.Is(err, errConflict), errors.Is(err, history.ErrHoldProtected):
 		done = w.settle(it.src, record.Filtered, record.ReasonConflict)
-	case errors.Is(err, errMoved):
+	case errors.Is(err, errHidesMoved):
 		done = w.settle(it.src, record.Filtered, err.Error())
 	case err != nil:
 		done = w.failHistory(it.src, err)
@@ -283,7 +283,7 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 		return v, err
 	case removes:
 		v.Existing, v.Size, v.Reason = v.Size, 0, "stale delete markers at the destination"
-	case errors.Is(err, errConflict), errors.Is(err, errMoved):
+	case errors.Is(err, errConflict), errors.Is(err, errHidesMoved):
 		v.Action, v.Reason = "filter", err.Error()
 	case errors.As(err, new(*history.Difference)):
 		v.Reason, v.Refused = "rejected: the history differs at the destination", true

@@ -13,11 +13,11 @@ import (
 // Appending to a history deletes nothing, but hides the destination's current entry. The rules of
 // protect.go therefore apply to that entry.
 
-// errMoved ends the replay of a history whose delete marker would hide a moved object.
-var errMoved = errors.New("it was moved to the destination, so its delete marker is not copied")
+// errHidesMoved ends the replay of a history whose delete marker would hide a moved object.
+var errHidesMoved = errors.New("it was moved to the destination, so its delete marker is not copied")
 
 // checkAppend returns an error if the job must not append the pending entries of a replay. It returns
-// errConflict or errMoved if that is no failure.
+// errConflict or errHidesMoved if that is no failure.
 func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending history.Pending) error {
 	if !pending.Any() || pending.Optional {
 		return nil
@@ -28,7 +28,7 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	moved := current != nil && !current.Marker && job.OnlyCopy != nil && job.OnlyCopy(&current.Object)
 	switch {
 	case moved && src.Latest.Marker:
-		return errMoved
+		return errHidesMoved
 	case job.Type != TypeCopy:
 		return nil
 	case moved:

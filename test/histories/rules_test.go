@@ -85,8 +85,8 @@ func protectedHistories(w *world) {
 	}
 	w.wantContents(want)
 
-	// Nor may a job with another name undo the deletion of a late version.
 	w.dst.remove("late", 1)
+	w.run(4, "migrate", unlimited...)
 	w.run(4, "copy", "--id", "other")
 	want["late"] = "a"
 	w.wantContents(want)

@@ -91,7 +91,7 @@ func (r *Replay) checkWritable(ctx context.Context) error {
 		return misconfigured("the destination's versioning excludes this key, so each version would overwrite the previous one",
 			"remove the excluded prefix from the bucket's versioning")
 	}
-	if r.dst.Len > 0 || isDirectory(r.key) { // Some servers find any directory that holds a key.
+	if r.dst.Len > 0 || isDirectory(r.key) { // versions.Read has looked for a folder marker.
 		return nil
 	}
 	current := r.Requests.Destination()

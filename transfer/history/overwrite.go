@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // Even a bucket with versioning keeps only the latest write of some keys: MinIO and SeaweedFS keep no
@@ -31,9 +31,7 @@ func (r *Replay) hasFolderState(ctx context.Context) (bool, error) {
 		return r.tail.visible != r.src.Latest.Marker, nil
 	}
 	// SeaweedFS keeps listing a delete marker as current after the folder has been created again.
-	current := r.Requests.Destination()
-	current.Raw = r.Stores.Destination
-	return listing.Contains(ctx, current, r.key)
+	return versions.HasFolder(ctx, r.Stores.Destination, r.key, versions.Options{Call: versions.Through(r.Requests.Destination())})
 }
 
 // realign takes the place of confirm if the writes may have replaced entries. It builds a new log from

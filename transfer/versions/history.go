@@ -221,17 +221,37 @@ func (c *client) read(ctx context.Context, key string) (*History, error) {
 	}
 }
 
-// addUnlistedFolder gives an empty history a null version if the ordinary listing has its key as a folder
-// marker. SeaweedFS keeps no versions of such markers, and lists none.
+// addUnlistedFolder gives an empty history a null version if its key exists as a folder marker. SeaweedFS
+// keeps no versions of such markers, and lists none.
 func (c *client) addUnlistedFolder(ctx context.Context, h *History) error {
-	current := currentKeys{client: c, opts: store.ListOptions{From: h.Key, To: store.Next(h.Key), Page: 1}}
-	defer current.close()
-	_, listed, err := current.peek(ctx, h.Key)
-	if listed && current.page[0].Size == 0 {
-		h.head = []store.Version{{Object: current.page[0], ID: store.NullVersion, Latest: true}}
+	folder, err := c.statFolder(ctx, h.Key)
+	if folder != nil {
+		h.head = []store.Version{{Object: *folder, ID: store.NullVersion, Latest: true}}
 		h.count(h.head)
 	}
 	return err
+}
+
+// HasFolder reports whether a store serves an empty folder marker with the given key.
+func HasFolder(ctx context.Context, source store.VersionSource, key string, opts Options) (bool, error) {
+	folder, err := newClient(source, opts).statFolder(ctx, key)
+	return folder != nil, err
+}
+
+func (c *client) statFolder(ctx context.Context, key string) (*store.Object, error) {
+	var o store.Object
+	err := c.call(ctx, func(ctx context.Context) (err error) {
+		o, err = c.source.Stat(ctx, key)
+		return err
+	})
+	if store.ClassOf(err) == store.NotFound {
+		return nil, nil
+	}
+	// SeaweedFS also finds a directory that only holds other keys, with the ETag of an upload without parts.
+	if err != nil || o.Size != 0 || strings.Contains(o.ETag, "-0") {
+		return nil, err
+	}
+	return &o, nil
 }
 
 // keyReader holds the state between the pages of one key.
