@@ -139,16 +139,17 @@ func TestDamagedVersionIsCopiedAgain(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(server.Dir, w.dst.name, key), []byte("z"), 0o600))
 	}
 	w.src.write("older", "b")
-	flags := append([]string{"--verify", "reread"}, final...)
-	w.run(4, "migrate", flags...)
+	w.run(0, "migrate", unlimited...)
+	w.runReadOnly(4, "check", "--verify", "reread")
 	for range 2 {
-		w.run(0, "migrate", flags...)
+		w.run(0, "migrate", final...)
 		versions, err := w.dst.List(t.Context(), w.dst.name)
 		must(t, err)
 		if len(versions["current"]) != 3 || len(versions["older"]) != 4 {
 			t.Fatalf("after the repair, the destination has %v, want 3 versions of current and 4 of older", versions)
 		}
 	}
+	w.runReadOnly(0, "check", "--verify", "reread")
 }
 
 // MinIO keeps only the latest write of a folder marker, and of a key under an excluded prefix.

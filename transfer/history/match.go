@@ -25,7 +25,7 @@ func (a *aligner) matches(ctx context.Context, s, d *store.Version) (bool, error
 		return false, nil
 	case s.Marker, a.equal == [2]string{s.ID, d.ID}:
 		return true, nil
-	case older && versions.Written(s).After(a.Seen) && !a.writtenAfter(d, a.Seen): // s is a new write
+	case older && versions.Written(s).After(a.Seen.Add(clockNoise)) && !a.writtenAfter(d, a.Seen): // s is a new write
 		return false, nil
 	}
 	if err := a.step(ctx); err != nil {
