@@ -163,7 +163,7 @@ func lateWrite(w *world) {
 		w.Errorf("the copy exited with %d after a duplicate arrived, want 3", res.Code)
 	}
 	w.wantText(res.Stdout+res.Stderr, "a delayed request or another client")
-	w.run(0, "copy")
+	w.run(0, "copy", set("hide_newer_versions")...) // MinIO orders by time, so the duplicate is current there.
 	w.runReadOnly(0, "check")
 }
 

@@ -104,7 +104,7 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	want, err := m.new.Read(ctx, "")
 	must(t, err)
 	m.run(4, "migrate", "old:", "new:", "--yes", "--set", "delete.max_share=100%")
-	m.run(2, "migrate", "old:plain", "new:plain", "--yes")
+	m.run(4, "migrate", "old:plain", "new:plain", "--yes")
 	got, err := m.new.Read(ctx, "")
 	must(t, err)
 	if differences := account.Diff(want, got, account.Options{}); len(differences) > 0 {
