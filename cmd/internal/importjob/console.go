@@ -192,6 +192,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 		if c.flags.remedy != "" && !c.flags.migration.final && result.Job.OpenAttempt() == nil {
 			p.Line("\n%s", c.flags.remedy)
 		}
+		c.adviseHideNewer(p, result.Failures.Errors)
 		return p.Err
 	}
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)
