@@ -190,6 +190,8 @@ func KeyHelps() []KeyHelp {
 			"Replace different destination objects without saving them. Otherwise `backup_dir` defaults to `.brigade-replaced/`."},
 		{"move.prune_dirs", "boolean", "false", "", "true",
 			"Remove the source directories that moving has emptied."},
+		{"rename_to", "string", "", none, "latest.sql.gz",
+			"Give the copy this name in the destination. The source must be a single object."},
 		{"update", "boolean", "false", "", "true",
 			"Do not overwrite objects that are newer at the destination."},
 		{"backup_dir", "directory", "", none, ".old/",

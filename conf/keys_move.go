@@ -2,6 +2,7 @@ package conf
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -27,7 +28,18 @@ func moveKeys() []key {
 		fieldKey("move.accept_loss", func(j *Job) *[]string { return &j.Move.AcceptLoss }, value.lossKinds),
 		fieldKey("move.overwrite", func(j *Job) *bool { return &j.Move.Overwrite }, value.boolean),
 		fieldKey("move.prune_dirs", func(j *Job) *bool { return &j.Move.PruneDirs }, value.boolean),
+		markIdentity(fieldKey("rename_to", func(j *Job) *string { return &j.RenameTo }, value.objectName)),
 	}
+}
+
+// objectName validates rename_to.
+func (v value) objectName() (string, *problem) {
+	return parseScalar(v, "a name without a slash; put the directory in destination.url", func(text string) (string, error) {
+		if strings.ContainsAny(text, "/\x00"+string(filepath.Separator)) || text == "." || text == ".." {
+			return "", fmt.Errorf("%.100q is not the name of an object", text)
+		}
+		return text, nil
+	})
 }
 
 // moveAge validates move.min_age. It returns "" for the default.

@@ -68,6 +68,8 @@ type Spec struct {
 	Move MoveSpec `json:"move,omitzero" level:"3"`
 	// RecordMD5 puts the MD5 of every copied or equal object in its record.
 	RecordMD5 bool `json:"record_md5,omitempty" level:"4"`
+	// RenameTo is the name that the copy of a single source object gets; "" keeps its name.
+	RenameTo string `json:"rename_to,omitempty" level:"4"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`

@@ -87,7 +87,8 @@ func (c serverCopier) copyOnce(ctx context.Context, opts store.PutOptions) error
 	}
 	c.attempts.Add(1)
 	opts.Condition = c.cond
-	dst, err := c.requests.Destination().Copy(intent.Watch(ctx), c.job.Source, c.src, c.key, opts)
+	source, from := c.job.original(c.src)
+	dst, err := c.requests.Destination().Copy(intent.Watch(ctx), source, from, c.key, opts)
 	intent.End(ctx, dst.ETag, err, true)
 	if class := store.ClassOf(err); class == store.Precondition || class == store.NotFound {
 		// The error could refer to either store, so check the source.

@@ -148,7 +148,18 @@ func (job *Job) RangeCuts() bool {
 // copiesServerSide reports whether the job should try a server-side copy for the next object.
 func (job *Job) copiesServerSide() bool {
 	by, ok := job.Destination.(store.Copier)
-	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
+	source, _ := job.original(store.Object{})
+	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(source)
+}
+
+// original returns the source and its object src as the server knows them. They differ from
+// job.Source and src if the job renames the object.
+func (job *Job) original(src store.Object) (store.Source, store.Object) {
+	if renamed, ok := job.Source.(interface{ Original() store.Source }); ok {
+		src.Key = job.OriginalName
+		return renamed.Original(), src
+	}
+	return job.Source, src
 }
 
 // checksBeforeOverwrite reports whether the job examines a destination object before overwriting

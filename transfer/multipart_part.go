@@ -301,8 +301,9 @@ func (s partSender) checkResponse(part store.Part, sums store.Checksums) error {
 // copyOnce makes one attempt to copy the part server-side.
 func (s partSender) copyOnce(ctx context.Context) error {
 	off, length := s.plan.span(s.index)
+	source, from := s.job.original(s.src)
 	part, err := s.requests.Destination().CopyPart(ctx, store.PartCopy{
-		Source: s.job.Source, From: s.src, Offset: off, Length: length, Key: s.key, Upload: s.id, Number: s.index + 1,
+		Source: source, From: from, Offset: off, Length: length, Key: s.key, Upload: s.id, Number: s.index + 1,
 	})
 	if store.ClassOf(err) == store.Precondition {
 		return s.changedError(err)

@@ -1,9 +1,11 @@
 package job
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -77,8 +79,11 @@ func LocateStored(j *fsm.Job) *fsm.Ends {
 	if err != nil || sourceErr != nil || destinationErr != nil {
 		return nil
 	}
-	key := spec.Source.SingleKey
-	ends := &fsm.Ends{Source: locate(source, dirs.Source, key), Destination: locate(destination, dirs.Destination, key)}
+	key, name := spec.Source.SingleKey, spec.Destination.SingleKey
+	if name != nil { // The source is then known to be an object.
+		key = new(path.Base(source.Path))
+	}
+	ends := &fsm.Ends{Source: locate(source, dirs.Source, key), Destination: locate(destination, dirs.Destination, cmp.Or(name, key))}
 	ends.Inode = inodeOf(dirs.Destination)
 	if dirs.Source != nil {
 		ends.Source.Node = dirs.Node

@@ -52,7 +52,7 @@ func SetDefaultID(job *conf.Job, ends Sides) {
 	}
 	destination := ""
 	if ends.Destination != nil {
-		destination = ends.Destination.At.String()
+		destination = ends.Destination.Target().String()
 	}
 	job.ID = defaultID(job.Type, ends.Source.At.String(), destination)
 }

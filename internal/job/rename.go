@@ -15,12 +15,23 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// splitName turns a destination that names an object into its directory and its Name.
-func splitName(job *conf.Job, d *Side) error {
+// setName sets the Name of a destination. If its URL names an object, that leaves the directory in At.
+func setName(job *conf.Job, d *Side) error {
+	d.Name = job.RenameTo
+	switch {
+	case d.Name != "" && (job.Renames || job.Buckets.All):
+		return exitcode.UsageError(job.Fail("rename_to", "requires one object as the source, and a directory as the destination", ""))
+	case !job.Renames:
+		return nil
+	}
 	typed, _, _ := strings.Cut(job.Destination.URL, "?")
 	dir, name := path.Split(d.At.Path)
 	if name == "" || strings.HasSuffix(typed, "/") || path.Base(typed) == "." || path.Base(typed) == ".." {
-		return exitcode.UsageError(job.Fail("destination.url", "is a directory; add the name of the copy, or use brigade copy", ""))
+		command := "brigade copy"
+		if job.Move.Enabled {
+			command = "brigade move"
+		}
+		return exitcode.UsageError(job.Fail("destination.url", "is a directory; add the new name, or use "+command, ""))
 	}
 	d.At.Path, d.Name = dir, name
 	d.At = Canonical(d.At)
@@ -40,8 +51,9 @@ func (s *Side) Target() store.Location {
 	return at
 }
 
-// rename makes a job copy its single source object under the destination's Name, if there is one.
-func rename(job *transfer.Job, ends Sides, spec *fsm.Spec) error {
+// rename makes a job copy or move its single source object under the destination's Name, if there is
+// one. The engine sees only the new key, and so do the records.
+func rename(ctx context.Context, job *transfer.Job, ends Sides, spec *fsm.Spec) error {
 	if ends.Destination == nil || ends.Destination.Name == "" {
 		return nil
 	}
@@ -50,51 +62,67 @@ func rename(job *transfer.Job, ends Sides, spec *fsm.Spec) error {
 	}
 	name, p := ends.Destination.Name, spec.Preserve
 	switch {
+	case job.SingleKey == nil && spec.Move.Enabled:
+		return fail("no object has this name; if it is a directory, use brigade move, or add --recursive to mv")
 	case job.SingleKey == nil:
-		return fail("no object has this name; if it is a directory, use brigade copy, or add --recursive to cp or mv")
+		return fail("no object has this name; if it is a directory, use brigade copy, or add --recursive to cp")
 	case *job.SingleKey == name:
 		return nil
-	case spec.Move.Enabled: // A move needs the store's own interfaces to prove that it may delete.
-		return fail("a move cannot change the name of an object; use brigade copyto, and then brigade rm")
-	case spec.Versions == fsm.VersionsAll || spec.Archived == "restore" || p.Owner || p.Xattrs || p.HardLinks || p.DirTimes:
-		return fail("a copy under a new name cannot restore the object, or keep its versions, owner, links or extended attributes; " +
-			"use brigade copy")
+	case spec.Versions == fsm.VersionsAll || p.HardLinks || p.DirTimes:
+		return fail("a copy under a new name cannot keep versions, hard links or the times of directories; use brigade copy")
 	}
-	job.OriginalName = *job.SingleKey
-	job.Source, job.SingleKey = renameIn(job.Source, *job.SingleKey, name), &name
+	job.OriginalName, job.SingleKey = *job.SingleKey, &name
+	if files, ok := job.Source.(store.Renamer); ok {
+		files.ShowAs(name)
+		return nil
+	}
+	if spec.Move.Enabled && strings.EqualFold(job.OriginalName, name) {
+		if aliased, err := isAlias(ctx, job.Source, name); err != nil {
+			return ends.Source.WrapError(err)
+		} else if aliased { // The object could pass for its own copy.
+			return fail("the server ignores the case of names; move the object to a different name first")
+		}
+	}
+	r := renamed{job.Source, job.OriginalName, name}
+	job.Source = r
+	if conditional, ok := r.Source.(store.ConditionalDeleter); ok {
+		job.Source = renamedConditional{r, conditional}
+	}
 	return nil
 }
 
-// renamed is a source that has one object, which it shows under another key. It hides the optional
-// interfaces of the store, because they would be called with the new key. The content therefore
-// always passes through this process.
+// isAlias reports whether a store finds an object at key, but does not list that key.
+func isAlias(ctx context.Context, s store.Source, key string) (bool, error) {
+	if _, err := s.Stat(ctx, key); err != nil {
+		if store.ClassOf(err) == store.NotFound {
+			return false, nil
+		}
+		return false, err
+	}
+	l := s.List(store.ListOptions{From: key, To: store.Next(key)})
+	for {
+		page, err := l.Next(ctx)
+		if len(page) > 0 || err != nil {
+			return len(page) == 0, errors.Join(ignoreEOF(err), l.Close())
+		}
+	}
+}
+
+// renamed is a bucket that has one object, which it shows under another key. It hides the optional
+// interfaces of the store that it does not translate, because they would be called with the new key.
 type renamed struct {
 	store.Source
 	from, to string
 }
 
-// renamedFile is a renamed object on a file system.
-type renamedFile struct {
+// renamedConditional is a renamed object in a store that can delete on a condition.
+type renamedConditional struct {
 	renamed
-	permissions store.PermissionSource
+	deleter store.ConditionalDeleter
 }
 
-// renamedObject is a renamed object in a store that has tags or ACLs.
-type renamedObject struct {
-	renamed
-	details store.TagACLReader
-}
-
-func renameIn(s store.Source, from, to string) store.Source {
-	r := renamed{s, from, to}
-	if permissions, ok := s.(store.PermissionSource); ok {
-		return renamedFile{r, permissions}
-	}
-	if details, ok := s.(store.TagACLReader); ok {
-		return renamedObject{r, details}
-	}
-	return r
-}
+// Original returns the store, for a server-side copy.
+func (r renamed) Original() store.Source { return r.Source }
 
 func (r renamed) check(op, key string) error {
 	if key != r.to {
@@ -150,18 +178,57 @@ func (l *renamedLister) Next(ctx context.Context) ([]store.Object, error) {
 
 func (l *renamedLister) Close() error { return nil }
 
-// Permissions implements store.PermissionSource.
-func (r renamedFile) Permissions(key string) (fs.FileMode, bool) {
-	if key == r.to {
-		key = r.from
+// Put implements store.Destination, which a move needs for Delete.
+func (r renamed) Put(_ context.Context, key string, _ store.Body, _ store.PutOptions) (store.Object, error) {
+	return store.Object{}, unsupported("put", key)
+}
+
+// Delete implements store.Destination.
+func (r renamed) Delete(ctx context.Context, key string) error {
+	to, ok := r.Source.(store.Destination)
+	if !ok || key != r.to {
+		return unsupported("delete", key)
 	}
-	return r.permissions.Permissions(key)
+	return to.Delete(ctx, r.from)
+}
+
+// DeleteIf implements store.ConditionalDeleter.
+func (r renamedConditional) DeleteIf(ctx context.Context, key, etag string) error {
+	if key != r.to {
+		return unsupported("delete", key)
+	}
+	return r.deleter.DeleteIf(ctx, r.from, etag)
+}
+
+// Restore implements store.Restorer.
+func (r renamed) Restore(ctx context.Context, key string, days int, speed string) error {
+	restorer, ok := r.Source.(store.Restorer)
+	if !ok || key != r.to {
+		return unsupported("restore", key)
+	}
+	return restorer.Restore(ctx, r.from, days, speed)
 }
 
 // Detail implements store.TagACLReader.
-func (r renamedObject) Detail(ctx context.Context, key string, want store.Details, m *store.Metadata) ([]store.Loss, error) {
-	if err := r.check("get tags", key); err != nil {
+func (r renamed) Detail(ctx context.Context, key string, want store.Details, m *store.Metadata) ([]store.Loss, error) {
+	details, ok := r.Source.(store.TagACLReader)
+	if err := r.check("get tags", key); err != nil || !ok {
 		return nil, err
 	}
-	return r.details.Detail(ctx, r.from, want, m)
+	return details.Detail(ctx, r.from, want, m)
+}
+
+// MayIgnoreHeaders implements store.Compatible.
+func (r renamed) MayIgnoreHeaders() bool { return store.MayIgnoreHeaders(r.Source) }
+
+// Workarounds implements store.Compatible.
+func (r renamed) Workarounds() []string {
+	if c, ok := r.Source.(store.Compatible); ok {
+		return c.Workarounds()
+	}
+	return nil
+}
+
+func unsupported(op, key string) error {
+	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: errors.ErrUnsupported}
 }

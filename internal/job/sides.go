@@ -113,10 +113,8 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource, unchanged 
 	if err := a.addDestinationOptions(job, s.Destination); err != nil {
 		return Sides{}, err
 	}
-	if job.Renames {
-		if err := splitName(job, s.Destination); err != nil {
-			return Sides{}, err
-		}
+	if err := setName(job, s.Destination); err != nil {
+		return Sides{}, err
 	}
 	if job.Buckets.All {
 		return s, checkServers(job, s)
@@ -510,6 +508,9 @@ func StoredSide(job *fsm.Job, role store.Role, kept *fsm.Side) (*Side, error) {
 		return nil, fmt.Errorf("%s of job %s: %w", role, job.ID, err)
 	}
 	side := &Side{Role: role, At: Canonical(at), Remote: kept.Remote}
+	if role == store.RoleDestination && kept.SingleKey != nil {
+		side.Name = *kept.SingleKey
+	}
 	if c := job.Child; c != nil && role == store.RoleSource {
 		side.Region = c.Bucket.Region
 	} else if c != nil {

@@ -69,7 +69,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return nil, errWatchesObject
 	}
 	job := newTransferJob(open, spec, selection)
-	if err := rename(job, ends, &spec); err != nil {
+	if err := rename(ctx, job, ends, &spec); err != nil {
 		return nil, err
 	}
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {

@@ -105,6 +105,7 @@ var leftOut = map[string]string{
 	"filter.ignore_case":        noDialects,
 	"filter.typed_rules":        noDialects,
 	"filter.exclude_if_present": "the trees have no marker files",
+	"rename_to":                 "the sources are directories",
 	"record_md5":                "it replaces damaged copies that the model expects the comparison to skip",
 	"filter.dir_markers":        "the trees have no directory markers",
 	"preserve.mtime=upload":     "the model expects files to get the recorded time",

@@ -194,6 +194,12 @@ type SingleObjectSource interface {
 	Single(ctx context.Context) (key string, ok bool, err error)
 }
 
+// Renamer is a SingleObjectSource that can show its object under another key.
+type Renamer interface {
+	// ShowAs changes the key of the object, but not the object. Single must have returned true.
+	ShowAs(key string)
+}
+
 // TaskGeneration separates the task IDs of a cluster that was restored from a snapshot from those
 // of the former cluster. A task's generation is its ID divided by TaskGeneration, and no task of an
 // earlier generation runs again.

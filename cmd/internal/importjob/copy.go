@@ -165,6 +165,10 @@ func (f *importFlags) renameNotes(j *conf.Job, args []string) []conf.Note {
 			return nil
 		}
 	}
+	command := "brigade copyto"
+	if j.Move.Enabled {
+		command = "brigade moveto"
+	}
 	return []conf.Note{{Text: fmt.Sprintf("DST is always a directory, so a single object is copied to %s/%s; "+
-		"end DST with a slash if that is what you want, or use brigade copyto", path.Base(dst), path.Base(src))}}
+		"end DST with a slash if that is what you want, or use %s", path.Base(dst), path.Base(src), command)}}
 }

@@ -51,18 +51,21 @@ Exit codes:
 	return cmd
 }
 
-// NewMoveTo returns the hidden command that moves exactly one object, as rclone's moveto and aws s3 mv
-// without --recursive do.
+// NewMoveTo returns the `brigade moveto` command.
 func NewMoveTo(env *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "moveto SRC DST", Hidden: true,
-		Short:   "Move one object, and reject a directory",
-		Long:    `Like "brigade move", but SRC must be one object, and DST must end in its name.`,
-		Example: "  brigade moveto dump.sql.gz s3://archive/db/dump.sql.gz",
+		Use:   "moveto SRC DST",
+		Short: "Move one object to a new name",
+		Long: `Move the object SRC to the name DST, in the same directory or anywhere else. The
+checks, locations and exit codes are those of "brigade move".`,
+		Example: `  brigade moveto dump.sql.gz s3://archive/db/2026-01-31.sql.gz
+  brigade moveto s3://archive/db/new.sql.gz s3://archive/db/latest.sql.gz`,
 	}
 	f := &importFlags{command: moveCommand}
 	(&app{env}).runsRename(cmd, f, "at")
 	f.RegisterMove(cmd)
+	cmd.Flag("dry-run").Usage = "show what would be moved, without changing anything"
+	cmd.Flag("verify").Hidden = true
 	return cmd
 }
 

@@ -245,5 +245,5 @@ func (d *disk) descendInfo(parent *os.Root, name string) (*os.Root, fs.FileInfo,
 // native returns the file system path of a key or prefix, for calls that follow links. The root
 // must already be open.
 func (d *disk) native(key string) string {
-	return filepath.Join(d.base, filepath.FromSlash(key))
+	return filepath.Join(d.base, filepath.FromSlash(d.nameOf(key)))
 }

@@ -86,8 +86,11 @@ type disk struct {
 }
 
 // singleFile describes a location that is one regular file. key is the object's key, and name is
-// the file's name in the root directory. They differ if the location is a symbolic link.
-type singleFile struct{ key, name string }
+// the file's name in the root directory.
+type singleFile struct {
+	key, name string
+	linked    bool // the location is a symbolic link to the file
+}
 
 var (
 	_ store.Destination        = (*disk)(nil)
@@ -95,6 +98,7 @@ var (
 	_ store.RangeWriter        = (*disk)(nil)
 	_ store.TempCleaner        = (*disk)(nil)
 	_ store.SingleObjectSource = (*disk)(nil)
+	_ store.Renamer            = (*disk)(nil)
 	_ store.Identifier         = (*disk)(nil)
 )
 
@@ -169,7 +173,8 @@ func (d *disk) locate(path string) error {
 		return nil // Check reports any problem later
 	}
 	d.path = filepath.Dir(resolved)
-	d.single = &singleFile{key: filepath.Base(path), name: filepath.Base(resolved)}
+	given, err := os.Lstat(path)
+	d.single = &singleFile{key: filepath.Base(path), name: filepath.Base(resolved), linked: err != nil || !isFile(given)}
 	return nil
 }
 
@@ -212,6 +217,17 @@ func (d *disk) Single(context.Context) (key string, ok bool, err error) {
 		return "", false, nil
 	}
 	return d.single.key, true, nil
+}
+
+// ShowAs implements store.Renamer.
+func (d *disk) ShowAs(key string) { d.single.key = key }
+
+// nameOf returns the path of key within the root, which is key itself except for a single file.
+func (d *disk) nameOf(key string) string {
+	if d.single != nil && key == d.single.key {
+		return d.single.name
+	}
+	return key
 }
 
 // Check verifies that a source can be listed, and that a destination is a directory or can be

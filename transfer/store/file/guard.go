@@ -45,7 +45,7 @@ func (d *disk) guardKey(op, key string) error {
 // absolute returns the path of a valid key, which needs no cleaning.
 func (d *disk) absolute(key string) string {
 	const separator = string(filepath.Separator)
-	return strings.TrimSuffix(d.path, separator) + separator + filepath.FromSlash(key)
+	return strings.TrimSuffix(d.path, separator) + separator + filepath.FromSlash(d.nameOf(key))
 }
 
 // guardLinked returns an error if jobs may not access the target of the symbolic link at key.

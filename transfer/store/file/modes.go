@@ -159,9 +159,6 @@ var (
 
 // Owner returns the owner of a file, link or directory.
 func (d *disk) Owner(key string) (owner store.Owner, ok bool) {
-	if d.single != nil {
-		key = d.single.name
-	}
 	if _, err := d.handle(); err != nil {
 		return owner, false
 	}

@@ -65,7 +65,7 @@ func isClaim(key, name string) bool {
 // store.
 func (d *disk) findRemovable(ctx context.Context, key string) (folder, string, error) {
 	const op = "delete"
-	if d.options.links == linksFollow || d.single != nil && d.single.key != d.single.name {
+	if d.options.links == linksFollow || d.single != nil && d.single.linked {
 		return folder{}, "", newError(store.Permanent, op, key, "a file is never deleted through a symbolic link")
 	}
 	if d.guard.LeadsThrough(d.absolute(key)) {

@@ -16,9 +16,6 @@ var zeros [holeSize]byte
 
 // HasHoles reports whether a file occupies less disk space than its size.
 func (d *disk) HasHoles(key string) bool {
-	if d.single != nil {
-		key = d.single.name
-	}
 	if _, err := d.handle(); err != nil {
 		return false
 	}

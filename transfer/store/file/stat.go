@@ -194,7 +194,7 @@ func (d *disk) provedEmpty(op, key string, dir folder) error {
 // find opens the directory that contains key and returns it with the file's name. key must not be a
 // directory marker.
 func (d *disk) find(op, key string) (folder, string, error) {
-	if err := d.checkKey(op, key, false); err != nil {
+	if err := d.checkKey(op, d.nameOf(key), false); err != nil {
 		return folder{}, "", err
 	}
 	prefix, name := splitKey(key)

@@ -36,9 +36,6 @@ func linkHops(path string) iter.Seq2[string, fs.FileInfo] {
 
 // LinkTargets implements store.LinkResolver.
 func (d *disk) LinkTargets(key string) (ids []store.FileID) {
-	if d.single != nil {
-		key = d.single.name
-	}
 	for _, info := range linkHops(d.absolute(key)) {
 		ids = append(ids, statusOf(info).ID)
 	}
