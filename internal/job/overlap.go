@@ -1,19 +1,24 @@
 package job
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -22,20 +27,71 @@ import (
 
 var errSourceInside = errors.New("is inside the destination")
 
-// overlap returns an error if the source and destination are the same or one contains the other,
-// because the job could then read its own output.
+// overlap returns an error if a job could read its own output, or write to the objects that it reads.
+// One location may be inside the other if the selected keys rule that out. dst includes any new name.
 func overlap(src, dst store.Location, spec *fsm.Spec) error {
+	var sourceInside error
+	for _, o := range overlapsOf(src, dst) {
+		if isHarmless(o, src, spec) {
+			continue
+		}
+		err := describeOverlap(o, src, dst, spec)
+		if !errors.Is(err, errSourceInside) {
+			return err
+		}
+		sourceInside = err // allowed for a restore, unless there is another overlap
+	}
+	return sourceInside
+}
+
+// overlapsOf returns the places that belong to both locations.
+func overlapsOf(src, dst store.Location) []file.Overlap {
 	a, b := s3.Place(src), s3.Place(dst)
-	if a.Scheme != b.Scheme {
+	below := func(inner, outer string) string {
+		return strings.TrimSuffix(asDirectory("/" + inner)[len(asDirectory("/"+outer)):], "/")
+	}
+	switch {
+	case a.Scheme != b.Scheme:
+	case a.Scheme == "file":
+		return file.Overlaps(nativePath(src.Path), nativePath(dst.Path))
+	case !Providers().SameBucket(a, b):
+	case within(dst.Path, src.Path):
+		return []file.Overlap{{Source: below(dst.Path, src.Path)}}
+	case within(src.Path, dst.Path):
+		return []file.Overlap{{Destination: below(src.Path, dst.Path)}}
+	}
+	return nil
+}
+
+// checkOverlap is the check of a job that is being submitted. It looks at the source only if the result
+// depends on whether that is an object.
+func (a *Env) checkOverlap(ctx context.Context, s Sides, spec fsm.Spec, unchanged bool) error {
+	src, dst := s.Source.At, s.Destination.Target()
+	err := overlapInTime(src, dst, &spec, unchanged)
+	if errors.Is(err, errSourceInside) && isRestore(&spec, s) {
+		s.Source.At = withKeepLinks(src)
 		return nil
 	}
-	if a.Scheme == "file" {
-		return overlapFiles(nativePath(src.Path), nativePath(dst.Path), spec)
+	if err == nil || src.Scheme == "file" || strings.HasSuffix(src.Path, "/") {
+		return err
 	}
-	if !Providers().SameBucket(a, b) {
-		return nil
+	spec.Source.SingleKey = new(path.Base(src.Path))
+	if overlap(src, dst, &spec) != nil || !unchanged && !a.isObject(ctx, s.Source) {
+		return err
 	}
-	return overlapError(src.Plain(), dst.Plain(), within(src.Path, dst.Path), within(dst.Path, src.Path))
+	return nil
+}
+
+// isObject reports whether a source is known to be a single object.
+func (a *Env) isObject(ctx context.Context, source *Side) bool {
+	ctx, cancel := context.WithTimeout(ctx, oddNameTimeout)
+	defer cancel()
+	o, err := a.OpenSide(ctx, source, "", 1)
+	if err != nil {
+		return false
+	}
+	_ = o.Store.Close() // Nothing was written.
+	return o.single != nil
 }
 
 // overlapInTime is like overlap, but does not wait for a hung mount. An edit may be the way to move a job
@@ -97,38 +153,29 @@ func within(inner, outer string) bool {
 	return outer == "/" || strings.HasPrefix(inner, outer)
 }
 
-// overlapFiles returns an error if a job between two local paths could change its own source.
-func overlapFiles(src, dst string, spec *fsm.Spec) error {
-	var sourceInside error
-	for _, o := range file.Overlaps(src, dst) {
-		if o.Mounted && isHarmless(o, src, spec) {
-			continue
-		}
-		err := describeOverlap(o, src, dst, spec)
-		if !errors.Is(err, errSourceInside) {
-			return err
-		}
-		sourceInside = err // allowed for a restore, unless there is another overlap
-	}
-	return sourceInside
-}
-
-// isHarmless reports whether a job never touches an overlap that is caused by mounts.
-func isHarmless(o file.Overlap, src string, spec *fsm.Spec) bool {
-	if spec.Type != fsm.TypeCopy {
+// isHarmless reports whether a job never touches an overlap.
+func isHarmless(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
+	restores := o.Source == "" && record.IsSaved(o.Destination+"/") && !record.IsSaved(spec.BackupDir)
+	switch key := spec.Source.SingleKey; {
+	case o.Mounted && (spec.Type != fsm.TypeCopy || restores):
+		// A restore cannot write into the backup directory, because no saved key contains its name.
 		return true
-	}
-	if o.Source == "" && record.IsSaved(o.Destination+"/") && !record.IsSaved(spec.BackupDir) {
-		// The job restores a backup. It cannot write into the backup directory, because no saved
-		// key contains that directory's name.
-		return true
+	case o.Mounted:
+	case spec.Delete.Mode != "" || restores || o.Source+o.Destination == "":
+		return false
+	case key != nil && src.Scheme != "file": // file.Overlaps knows single files.
+		renames := spec.Destination != nil && spec.Destination.SingleKey != nil
+		return renames || o.Destination != *key && !savesInto(o.Destination, spec)
+	case o.Destination == "" && spec.Filter.KeysFrom != "":
+		return true // See keepApart.
 	}
 	filter, err := filterOf(spec)
 	if err != nil {
 		return false
 	}
 	skips := filter.SkipsDirectory
-	if info, err := os.Stat(filepath.Join(src, o.Source)); err == nil && !info.IsDir() {
+	root := nativePath(src.Path)
+	if o.Mounted && isNonDirectory(filepath.Join(root, o.Source)) {
 		skips = filter.SkipsKey
 	}
 	unread := o.Source != "" && skips(o.Source)
@@ -139,10 +186,16 @@ func isHarmless(o file.Overlap, src string, spec *fsm.Spec) bool {
 		// The directory appears under one path in the source and another in the destination.
 		// Objects are written under their source keys, so excluding the first path does not prevent
 		// writes to the second.
-		_, err := os.Lstat(filepath.Join(src, o.Destination))
+		_, err := os.Lstat(filepath.Join(root, o.Destination))
 		return skips(o.Destination) || errors.Is(err, fs.ErrNotExist)
 	}
 	return skips(o.Destination) && !savesInto(o.Destination, spec)
+}
+
+// isNonDirectory reports whether a path leads to anything but a directory.
+func isNonDirectory(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && !info.IsDir()
 }
 
 // savesInto reports whether a job may back up overwritten or deleted objects in the given directory
@@ -153,10 +206,20 @@ func savesInto(dir string, spec *fsm.Spec) bool {
 	})
 }
 
-func describeOverlap(o file.Overlap, src, dst string, spec *fsm.Spec) error {
+func describeOverlap(o file.Overlap, from, to store.Location, spec *fsm.Spec) error {
+	src, dst := from.Plain(), to.Plain()
+	if from.Scheme == "file" {
+		src, dst = nativePath(from.Path), nativePath(to.Path)
+	}
 	err := overlapError(src, dst, o.Source == "", o.Destination == "")
-	if !o.Mounted {
+	switch dir := o.Source + o.Destination; {
+	case o.Mounted:
+	case dir == "" || from.Scheme == "file" && isNonDirectory(src):
 		return err
+	case spec.Delete.Mode != "" || o.Source == "" && (savesInto(dir, spec) || record.IsSaved(dir+"/")):
+		return fmt.Errorf("%w; choose two separate locations", err)
+	default:
+		return fmt.Errorf("%w; %s", err, exclusionAdvice(dir, &spec.Filter))
 	}
 	if err == nil {
 		err = fmt.Errorf("the source %s and the destination %s overlap", src, dst)
@@ -174,16 +237,51 @@ func describeOverlap(o file.Overlap, src, dst string, spec *fsm.Spec) error {
 		err, filepath.Join(src, o.Source), filepath.Join(dst, o.Destination), remedy)
 }
 
+// exclusionAdvice tells the user how to exclude a directory, in the dialect of the job's patterns.
+func exclusionAdvice(dir string, f *fsm.FilterSpec) string {
+	pattern := strings.Map(func(r rune) rune {
+		if strings.ContainsRune(`*?[]{},\`, r) { // The dialects have no escape in common.
+			return '?'
+		}
+		return r
+	}, dir)
+	includes := len(f.Include) > 0 || slices.ContainsFunc(f.Rules, func(rule string) bool { return strings.HasPrefix(rule, "include ") })
+	switch {
+	case f.Patterns == conf.DialectAWS || f.Patterns == conf.DialectMC:
+		return "leave out the keys in " + dir + "/ with a final " + cmdline.Join("--exclude", pattern+"/*")
+	case f.Patterns == conf.DialectRclone && includes: // rclone reads includes before excludes.
+		return "write the patterns as --filter rules, and start with " + cmdline.Join("--filter", "- /"+pattern+"/**")
+	}
+	return "leave out the keys in " + dir + "/ with " + cmdline.Join("--exclude", "/"+pattern+"/**")
+}
+
 // checkOverlapHere repeats the overlap check on the machine that opens a copy job. Its mounts and
 // symbolic links may differ from those of the machine that submitted the job, and may have changed
-// since then.
-func checkOverlapHere(ends Sides, spec *fsm.Spec) error {
-	if spec.Type != fsm.TypeCopy || ends.Source.At.Scheme != "file" || ends.Destination.At.Scheme != "file" {
+// since then. single is the source's only key, or nil if it is a directory.
+func checkOverlapHere(ends Sides, spec fsm.Spec, single *string) error {
+	if spec.Type != fsm.TypeCopy || spec.Buckets.All {
 		return nil
 	}
-	err := overlap(ends.Source.At, ends.Destination.Target(), spec)
-	if err == nil || errors.Is(err, errSourceInside) && isRestore(spec, ends) {
+	spec.Source.SingleKey = single
+	err := overlap(ends.Source.At, ends.Destination.Target(), &spec)
+	if err == nil || errors.Is(err, errSourceInside) && isRestore(&spec, ends) {
 		return nil
 	}
 	return &sideError{ends.Destination, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
+}
+
+// keepApart prepares a job that has passed checkOverlapHere, although one of its locations is inside
+// the other. A key list may name any key, so the filter also excludes the destination.
+func keepApart(job *transfer.Job, ends Sides, spec *fsm.Spec) {
+	if ends.Destination == nil || job.SingleKey != nil {
+		return
+	}
+	for _, o := range overlapsOf(ends.Source.At, ends.Destination.At) {
+		if !o.Mounted && isHarmless(o, ends.Source.At, spec) {
+			job.Nested = true
+			if o.Destination == "" {
+				job.Filter.Output = o.Source + "/"
+			}
+		}
+	}
 }

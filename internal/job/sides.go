@@ -80,10 +80,9 @@ type Sides struct {
 // environment variables that apply to it.
 type CredentialSource func(job *conf.Job, side string, s conf.Side, prefix string) (store.Credentials, error)
 
-// ParseSides parses the source and destination URLs, and performs the checks that need no requests
-// to the stores.
+// ParseSides parses the source and destination URLs, and checks that they can be used together.
 // The argument unchanged is true for an edit that keeps both locations.
-func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource, unchanged bool) (Sides, error) {
+func (a *Env) ParseSides(ctx context.Context, job *conf.Job, credentials CredentialSource, unchanged bool) (Sides, error) {
 	s := Sides{keys: job.Filter.Keys}
 	var err error
 	if s.Source, err = a.sideOf(job, store.RoleSource, job.Source, "BRIGADE_SRC_", credentials); err != nil {
@@ -119,11 +118,7 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource, unchanged 
 	if job.Buckets.All {
 		return s, checkServers(job, s)
 	}
-	spec := SpecOf(job, s)
-	switch err := overlapInTime(s.Source.At, s.Destination.Target(), &spec, unchanged); {
-	case errors.Is(err, errSourceInside) && isRestore(&spec, s):
-		s.Source.At = withKeepLinks(s.Source.At)
-	case err != nil:
+	if err := a.checkOverlap(ctx, s, SpecOf(job, s), unchanged); err != nil {
 		return Sides{}, exitcode.UsageError(err)
 	}
 	return s, nil

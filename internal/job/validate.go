@@ -45,7 +45,7 @@ func (a *Env) ResolveSubmittedSides(ctx context.Context, job *conf.Job, credenti
 func (a *Env) resolveSides(ctx context.Context, job *conf.Job, credentials CredentialSource, warn bool, accepted []string) (Sides, error) {
 	unchanged := slices.Contains(accepted, job.Source.URL) && slices.Contains(accepted, job.Destination.URL)
 	job = withLiteralURLs(*job, accepted)
-	ends, err := a.ParseSides(job, credentials, unchanged)
+	ends, err := a.ParseSides(ctx, job, credentials, unchanged)
 	source, destination := urlOf(ends.Source, job.Source.URL), urlOf(ends.Destination, job.Destination.URL)
 	for _, s := range []struct {
 		key, url string

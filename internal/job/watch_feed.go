@@ -48,7 +48,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 		return subscribe(ctx, sink)
 	}
 	// A link may have changed since the job was submitted, and nothing may be created in the source.
-	if err := checkOverlapHere(sides, &spec); err != nil {
+	if err := checkOverlapHere(sides, spec, nil); err != nil {
 		return err
 	}
 	if err := a.createDestination(ctx, sides, j); err != nil {

@@ -43,6 +43,8 @@ type Filter struct {
 
 	// the job's trash and backup directories, which source keys may not map to; "" is ignored
 	Reserved []string
+	// Output is the directory of the source that is the job's destination, with a final "/", or "".
+	Output string
 
 	// Protect holds patterns for keys that are never deleted. It does not affect what is copied.
 	Protect []string
@@ -111,6 +113,9 @@ func (f *Filter) KeyReason(key string) string {
 	reason := f.PatternReason(key)
 	if reason == "" && f.Reserves(key) {
 		return ReservedKey
+	}
+	if reason == "" && f.Output != "" && strings.HasPrefix(key, f.Output) {
+		return "inside the destination"
 	}
 	return reason
 }

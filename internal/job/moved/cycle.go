@@ -15,6 +15,7 @@ func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
 	if own == nil {
 		return ""
 	}
+	found, rises := "", !descends(own)
 	ids, seen := slices.Sorted(maps.Keys(others)), map[*fsm.Ends]bool{nil: true}
 	for reached := []*fsm.Ends{own}; len(reached) > 0; reached = reached[1:] {
 		for _, id := range ids {
@@ -22,14 +23,24 @@ func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
 				if seen[next] || !overlap(&reached[0].Destination, &next.Source) {
 					continue
 				}
-				if overlap(&next.Destination, &own.Source) {
-					return id
+				if found == "" && overlap(&next.Destination, &own.Source) {
+					found = id
+				}
+				rises = rises || !descends(next)
+				if rises && found != "" {
+					return found
 				}
 				seen[next], reached = true, append(reached, next)
 			}
 		}
 	}
 	return ""
+}
+
+// descends reports whether a move goes into a subdirectory of its source. Such moves only make keys
+// longer, so they cannot form a cycle among themselves.
+func descends(e *fsm.Ends) bool {
+	return overlap(&e.Source, &e.Destination) && len(e.Destination.Path) > len(e.Source.Path)
 }
 
 // overlap reports whether one location may contain the other.
