@@ -151,6 +151,9 @@ func (e moveEnv) SharesDirectory(ctx context.Context, dir string) (bool, error) 
 
 // Nested implements move.Env.
 func (e moveEnv) Nested(ctx context.Context, key string) (bool, error) {
+	if e.job.Nested || e.job.SingleKey != nil { // SharesDirectory covers the keys that the job selects.
+		return false, nil
+	}
 	const anywhere = "\x00" // not the prefix of a directory
 	return e.checkOverlap(ctx, anywhere, func() (bool, error) {
 		within, err := e.withinSource(ctx)

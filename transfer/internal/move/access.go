@@ -6,9 +6,33 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// lossText returns the reason for keeping an object whose copy lacks the given kinds of properties. It
+// suggests preserving only the kinds that another run could add.
+func (o *Options) lossText(kinds []string) string {
+	var preserve, rest []string
+	for _, kind := range kinds {
+		switch setting := o.Remedies[kind]; {
+		case setting == "":
+			rest = append(rest, kind)
+		case !slices.Contains(preserve, setting):
+			preserve = append(preserve, "--set", setting)
+		}
+	}
+	text := "the copy lacks: " + strings.Join(kinds, ", ") + "; "
+	if len(preserve) > 0 {
+		if len(rest) > 0 {
+			preserve = append(preserve, "--accept-loss", strings.Join(rest, ","))
+		}
+		text += "run again with " + cmdline.Join(preserve...) + ", or "
+	}
+	return text + "accept the loss with " + cmdline.Join("--accept-loss", strings.Join(kinds, ",")) + " (move.accept_loss)"
+}
 
 // The user's own ordinary files lose nothing by a move, even though a bucket has no owners or modes,
 // and a file system may apply a umask or show the same mode for all files.

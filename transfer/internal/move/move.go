@@ -32,6 +32,8 @@ type Options struct {
 	MinAge     time.Duration // how long an object must be unchanged before it is deleted
 	AcceptLoss []string      // the values of record.LossKind that do not keep an object
 	PruneDirs  bool          // remove the directories that moving has emptied
+	// Remedies holds the setting, as KEY=VALUE, with which another run would preserve a kind of loss.
+	Remedies map[string]string
 	// Forbids returns the reason why key must not be deleted now, or "". It may be nil.
 	Forbids func(key string) string
 	// MovedEarlier reports whether an earlier pass has moved key. It may be nil.

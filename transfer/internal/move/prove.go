@@ -81,13 +81,7 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 			return err
 		}
 	}
-	text := fmt.Sprintf("the copy lacks: %s; preserve that, or accept the loss with --accept-loss (move.accept_loss)",
-		strings.Join(kinds, ", "))
-	if slices.ContainsFunc(kinds, func(kind string) bool { return kind == "tag" || kind == "metadata" || kind == "header" }) &&
-		m.destination.Raw.Abilities().Metadata {
-		text += "; if preserved properties have changed since the copy, preserve.refresh can update them"
-	}
-	return &refusal{text: text}
+	return &refusal{text: m.Options.lossText(kinds)}
 }
 
 // isTypeLoss reports whether a line of Record.Lost refers to the Content-Type.
