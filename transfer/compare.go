@@ -237,7 +237,7 @@ func (e *taskEnv) comparesXattrs(src *store.Object) bool {
 
 // comparesHeaders reports whether the headers of two objects with equal content must be compared.
 func (e *taskEnv) comparesHeaders(src, dst *store.Object) bool {
-	return e.checksExisting(src) || e.mayHaveNewHeaders(src, dst)
+	return e.checksExisting(src) || e.mayHaveNewHeaders(src, dst) || e.completesCopy(src)
 }
 
 // mayHaveNewHeaders reports whether the job refreshes headers, and those of src may have changed.
@@ -276,6 +276,9 @@ func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (co
 	}
 	if err == nil && v == compare.Equal && t.mayHaveNewHeaders(src, now) {
 		v, err = t.compareHeaders(ctx, src, now, &check)
+	}
+	if err == nil && v == compare.Equal && t.completesCopy(src) {
+		v, err = t.compareComplete(ctx, src, now, &check)
 	}
 	return v, check, now, err
 }

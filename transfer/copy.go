@@ -55,6 +55,8 @@ type copyState struct {
 	attempts   atomic.Int64
 	res        Result
 
+	oneVersion bool // a later version of the source must not be copied instead, because no backup was made
+
 	mayDefer bool           // the write may be left to a bundle
 	deferred *deferredWrite // set once the write has been left to a bundle
 
@@ -115,7 +117,7 @@ func (c *copier) run(ctx context.Context) error {
 	}
 	for round := 1; ; round++ {
 		failure := c.copyRound(ctx)
-		if store.ClassOf(failure) != store.Changed || round == maxRounds {
+		if store.ClassOf(failure) != store.Changed || round == maxRounds || c.oneVersion {
 			return failure
 		}
 		if err := c.source.nextVersion(ctx, failure, round); err != nil {

@@ -123,7 +123,9 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	if err := r.job.checkOnlyCopy(now); err != nil {
 		return err
 	}
-	if r.job.BackupDir != "" && now.Kind != store.KindDir {
+	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
+	r.copier.oneVersion = saves && t.isSuperseded(ctx, &r.copier.src, now)
+	if saves && !r.copier.oneVersion {
 		folder, err := t.backUp(ctx, r.job.BackupDir, now)
 		if err != nil {
 			return err

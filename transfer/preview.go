@@ -217,13 +217,22 @@ func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview
 		v.Fails, v.Reason = true, reasonOwnTarget
 	case t.job.checkOnlyCopy(p.Dst) != nil:
 		v.Fails, v.Reason = true, t.job.checkOnlyCopy(p.Dst).Error()
-	case t.job.BackupDir != "":
+	case t.job.BackupDir != "" && !t.previewSuperseded(ctx, p):
 		v.SavedIn = t.job.BackupDir
 		t.addBackupCost(&v.Effort, p.Dst)
 	}
 	if v.Action != "copy" {
 		v.Effort = Cost{Reads: 1, Looks: 1}
 	}
+}
+
+// previewSuperseded is isSuperseded for two listing entries.
+func (t *taskRun) previewSuperseded(ctx context.Context, p listing.Pair) bool {
+	if !t.completesCopy(p.Src) && (t.job.Move == nil || !t.job.Keep.Xattrs) {
+		return false
+	}
+	now, _ := t.statDestination(ctx, p.Src.Key)
+	return now != nil && t.isSuperseded(ctx, p.Src, now)
 }
 
 // previewer previews the keys of one job.

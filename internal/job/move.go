@@ -18,6 +18,32 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 	return &transfer.Move{MoveOptions: options}
 }
 
+// lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings that
+// are on already, and those that cannot work with these stores.
+func lossRemedies(job *transfer.Job) map[string]string {
+	from, to, keep := job.Source.Abilities(), job.Destination.Abilities(), job.Keep
+	owners, hasOwners := job.Destination.(store.OwnerKeeper)
+	buckets := from.Metadata && to.Metadata
+	remedies := map[string]string{}
+	offer := func(key string, on, works bool, kinds ...string) {
+		for _, kind := range kinds {
+			if !on && works && remedies[kind] == "" {
+				remedies[kind] = "preserve." + key + "=true"
+			}
+		}
+	}
+	offer("owner", keep.Owner, to.Metadata || hasOwners && owners.GivesAway(), "owner")
+	offer("tags", keep.Tags, to.Tags, "tag")
+	offer("encryption", keep.Encryption, buckets, "encryption")
+	offer("redirects", keep.Redirects, buckets, "website redirect")
+	offer("xattrs", keep.Xattrs, !job.Move.PruneDirs, "xattr", "xattrs")
+	offer("refresh", keep.Refresh, to.Metadata, "header", "metadata")
+	if job.Compare == "missing" { // It never changes an existing object.
+		return nil
+	}
+	return remedies
+}
+
 // checkMovedSource rejects a move whose source would show files from elsewhere.
 func checkMovedSource(job *conf.Job, source *Side) error {
 	if job.Move.Enabled && source.At.Options.Get("links") == "follow" {

@@ -48,6 +48,9 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 		// replace a newer object, whose source a move has deleted by then.
 		job.NoServerSideCopy = job.NoServerSideCopy || spec.Move.Enabled && store.MayIgnoreHeaders(job.Destination)
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()
+		if job.Move != nil {
+			job.Move.Remedies = lossRemedies(job)
+		}
 	}
 	return job
 }

@@ -1,0 +1,132 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
+)
+
+// A move keeps a source object whose copy lacks a property. If the next run preserves that property, it
+// writes the copy again, although its content is equal. The incomplete copy is not worth a backup.
+
+// completesCopy reports whether an existing copy of src must have the properties that the job preserves.
+// With the default options, a move spends no requests on that before it deletes.
+func (e *taskEnv) completesCopy(src *store.Object) bool {
+	k := &e.job.Keep
+	return e.job.Move != nil && e.policy.comparesProperties && src.Kind == store.KindObject &&
+		(k.Owner || k.Tags || k.Access || k.Encryption || k.Redirects || k.Refresh)
+}
+
+// propertyChange describes what a new copy would do to the properties of an existing one.
+type propertyChange struct {
+	adds  bool // the new copy would have a property that the existing one lacks
+	drops bool // the existing copy has a property that the new one would lack
+}
+
+// compareComplete completes the comparison of two objects with equal content for a move.
+func (t *taskRun) compareComplete(ctx context.Context, src, dst *store.Object, check *contentCheck) (compare.Result, error) {
+	full, err := t.statSource(ctx, src)
+	if err != nil {
+		return compare.Undecided, sourceErr(err)
+	}
+	change, err := t.changeByCopy(ctx, &full, dst)
+	if change.adds {
+		check.note = "the existing copy lacks a preserved property"
+	}
+	return compare.EqualIf(!change.adds), err
+}
+
+// changeByCopy compares the properties of dst with those of a new copy of src. Both come from a Stat.
+func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (change propertyChange, err error) {
+	if src.Kind != store.KindObject || dst.Kind != store.KindObject || dst.Meta == nil {
+		return propertyChange{drops: true}, nil
+	}
+	c := newCopier(*t.taskEnv, *src, dst, nil)
+	c.serverSide, c.res.Destination = false, *dst
+	if err := c.meta.readDetails(ctx); err != nil {
+		return change, err
+	}
+	opts := c.meta.putOptions(true, nil)
+	if files, ok := t.job.Destination.(store.Owned); ok {
+		have, known := files.Owner(dst.Key)
+		change.adds = known && opts.Owner != nil && have != *opts.Owner
+		change.drops = known && have.UID != os.Geteuid() && (opts.Owner == nil || change.adds)
+		return change, nil
+	}
+	have, want := c.meta.readStored(ctx), map[store.Loss]string{}
+	if have == nil {
+		return change, &store.Error{Op: "stat", Key: dst.Key, Class: store.Changed, Err: errors.New("cannot read the properties of the copy")}
+	}
+	eachProperty(&opts.Meta, func(what, name, value string) { want[store.Loss{What: what, Name: name}] = value })
+	ignored := func(p store.Loss, _ string) bool {
+		return p.What == encryptionLoss || p.Name == store.MD5Key || t.job.Keep.addsMD5(p.Name) || p.What == tagLoss && t.policy.refreshesTags
+	}
+	maps.DeleteFunc(have, ignored)
+	maps.DeleteFunc(want, ignored)
+	otherType := len(compare.UnmetHeaders(&store.Metadata{ContentType: opts.Meta.ContentType}, dst.Meta)) > 0
+	change.adds = !containsAll(have, want) || otherType && hasOwnType(src.Meta) && t.job.Metadata ||
+		t.job.Keep.Encryption && t.job.lacksEncryption(src, dst) && store.WritePolicyOf(t.job.Destination).Options.SSE == ""
+	change.drops = !containsAll(want, have) || otherType && hasOwnType(dst.Meta) ||
+		dst.Features&store.FeatureTags != 0 && len(opts.Meta.Tags) == 0
+	return change, nil
+}
+
+func containsAll(all, some map[store.Loss]string) bool {
+	for name, value := range some {
+		if have, ok := all[name]; !ok || have != value {
+			return false
+		}
+	}
+	return true
+}
+
+// hasOwnType reports whether m, which may be nil, has a Content-Type other than the stores' defaults.
+func hasOwnType(m *store.Metadata) bool {
+	return m != nil && len(fileSystemLosses(&store.Metadata{ContentType: m.ContentType})) > 0
+}
+
+// isSuperseded reports whether a move loses nothing if its copy replaces dst, which comes from a Stat.
+// With Keep.Refresh, the user has asked to replace the properties of equal content. If in doubt, it
+// returns false.
+func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) bool {
+	if t.job.Move == nil || listed.Size != dst.Size || listed.Kind != store.KindObject || dst.Kind != store.KindObject {
+		return false
+	}
+	if equal, known, _ := listed.Sums.Match(dst.Sums); known && !equal {
+		return false
+	}
+	src, err := t.statSource(ctx, listed)
+	if err != nil {
+		return false
+	}
+	if !t.job.Keep.Refresh {
+		_, timed := compare.RecordedTime(dst.Meta)
+		want, unit := t.job.contentTime(&src)
+		if (timed || t.job.Destination.Abilities().KeepsModTime()) && !t.job.copiedTime(dst, want, unit) || t.hasOwnXattrs(dst) {
+			return false
+		}
+		if change, err := t.changeByCopy(ctx, &src, dst); change.drops || err != nil {
+			return false
+		}
+	}
+	same, err := t.contents().SameContent(ctx, &src, dst)
+	return same && err == nil
+}
+
+// hasOwnXattrs reports whether dst is a file with extended attributes that were not added by its system.
+func (t *taskRun) hasOwnXattrs(dst *store.Object) bool {
+	if files, ok := t.job.Destination.(store.XattrStore); ok {
+		attrs, _, _ := files.Xattrs(dst.Key) // Not every file system has attributes.
+		for name := range attrs {
+			if !xattr.IsLocal(name) {
+				return true
+			}
+		}
+	}
+	return false
+}
