@@ -29,7 +29,7 @@ func (im *Importer) run() (err error) {
 			return exitcode.FatalError(err)
 		}
 	}
-	if err := im.start(); err != nil {
+	if err := im.startInTurn(); err != nil {
 		return err
 	}
 	defer func() {
@@ -53,6 +53,9 @@ func (im *Importer) run() (err error) {
 	}
 	if im.want.Watch.Enabled() {
 		return im.watch()
+	}
+	if j := im.movedMeanwhile(); j != nil {
+		return im.reportOtherRun(j)
 	}
 	if err := im.begin(im.stop.Soft); err != nil {
 		return err

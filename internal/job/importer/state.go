@@ -11,13 +11,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -111,6 +114,54 @@ func (im *Importer) MakeStateDir() error {
 		return exitcode.FatalError(fmt.Errorf("cannot save state in %s: %w; use --state-dir to choose a writable directory", dir, err))
 	}
 	return nil
+}
+
+// startInTurn calls start. A move whose state is in use waits for it, because runs from cron may
+// overlap, and the later one may have objects that the earlier one did not see.
+func (im *Importer) startInTurn() error {
+	restart := im.opts.Restart
+	err := im.start()
+	if !errors.Is(err, cluster.ErrLocked) || !im.want.Move.Enabled || im.want.Watch.Enabled() || im.isWatched() {
+		return err
+	}
+	im.ui.Notef("waiting for another run of job %s to end", im.want.ID)
+	for range tick.Every(im.stop.Soft, 200*time.Millisecond) {
+		im.opts.Restart = restart // start may have mistaken the other run's restart for an interrupted one.
+		if err := im.start(); !errors.Is(err, cluster.ErrLocked) {
+			return err
+		}
+	}
+	return context.Cause(im.stop.Soft)
+}
+
+// isWatched reports whether the stored job watches its source, so that its run does not end by itself.
+func (im *Importer) isWatched() (watched bool) {
+	if s, err := Peek(im.env, im.opts.StateDir, im.want.ID); err == nil {
+		s.Machine.Read(func(state *fsm.State) { watched = state.Job(im.want.ID).Limits.Watch.Enabled() })
+	}
+	return watched
+}
+
+// movedMeanwhile returns the job if another run has moved its single object since this run started, and
+// nil otherwise. A further pass would fail for lack of a source.
+func (im *Importer) movedMeanwhile() *fsm.Job {
+	j := im.engine.job(im.want.ID)
+	if j == nil || j.Ends == nil || bytes.HasSuffix(j.Ends.Source.Path, []byte("/")) || j.State != fsm.Succeeded ||
+		j.Counts.Moved == 0 || j.Finished < im.started.UnixNano() || nextAction(j, im.want) != startPass {
+		return nil
+	}
+	return j
+}
+
+// reportOtherRun reports a pass that another run has made as the result of this one.
+func (im *Importer) reportOtherRun(j *fsm.Job) error {
+	im.ended = j
+	result, err := im.collect(j, audit.RunStats{})
+	if err != nil {
+		return exitcode.FatalError(err)
+	}
+	_, err = im.ui.Finished(result)
+	return err
 }
 
 // ReadState opens the state of an import that is not running, and calls read with it. It does not
