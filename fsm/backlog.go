@@ -100,6 +100,9 @@ func (j *Job) NextDoubts(tasks []*Task, spec []byte) []BacklogEntry {
 	return next.Carried
 }
 
+// NextWindow returns the values of PrevStart, PrevEnd and PrevWrote that the job's next pass would get.
+func (j *Job) NextWindow() (start, end, wrote int64) { return j.passWindow() }
+
 // passWindow returns the values of PrevStart, PrevEnd and PrevWrote for the job's next pass: the
 // start and end of the current pass by the source's clock, and the time of the latest write by the
 // destination's clock. All are 0 if the next pass cannot rely on this one.

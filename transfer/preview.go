@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
@@ -241,10 +242,12 @@ type previewer struct {
 	// allKept returns why a deletion task would keep every object, or "". The result is computed
 	// once.
 	allKept func() (string, error)
+	batches *deleteBatcher // nil if a pass would delete objects individually
+	batched atomic.Int64   // the number of objects that a pass would delete in batches
 }
 
 func (t *taskRun) newPreviewer(ctx context.Context) *previewer {
-	return &previewer{taskRun: t, allKept: sync.OnceValues(func() (string, error) {
+	return &previewer{taskRun: t, batches: t.newDeleteBatcher(), allKept: sync.OnceValues(func() (string, error) {
 		if how, err := t.sharesWithSource(); how != "" || err != nil {
 			return how, err
 		}

@@ -2,9 +2,9 @@ package transfer
 
 import (
 	"math"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -120,14 +120,35 @@ func (t *taskRun) addRefreshCost(e *Cost, n int64) {
 	}
 }
 
-// deleteCost estimates the cost of keyWorker.remove.
-func (t *taskRun) deleteCost(o *store.Object) Cost {
-	// belongsToSource makes one request per directory in the key
-	e := Cost{Reads: 1 + int64(strings.Count(o.Key, "/")), Looks: 2, Writes: 1}
-	if t.job.trash() != "" {
-		// the checks run before the backup and again before the delete
-		e.Reads, e.Looks = 2*e.Reads, 2*e.Looks
-		t.addBackupCost(&e, o)
+// typicalBatch is the number of objects in a batch of deletions. Those at either end of a task are
+// not full.
+const typicalBatch = maxDeleteBatch * 3 / 4
+
+// deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
+func (p *previewer) deleteCost(o *store.Object) Cost {
+	checks := Cost{Reads: 1, Looks: 2}
+	for dir := parent(o.Key); dir != ""; dir = parent(dir[:len(dir)-1]) {
+		p.prefixes.update(dir, func(c *prefixCheck) {
+			// belongsToSource makes a request per directory, until knownApart spares the keys not yet in flight.
+			if c.deleted < probeAfter+concurrency.Initial {
+				checks.Reads++
+			}
+		})
+	}
+	e := checks
+	e.Writes = 1
+	if p.batches != nil {
+		p.prefixes.countDeleted(o.Key)
+	}
+	if p.batches.accepts(o) {
+		e.Looks, e.Writes = 0, 0
+		if p.batched.Add(1)%typicalBatch == 1 {
+			e.Looks, e.Writes = 1, 1
+		}
+	}
+	if p.job.trash() != "" { // The checks also run before the backup.
+		e.Reads, e.Looks = e.Reads+checks.Reads, e.Looks+checks.Looks
+		p.addBackupCost(&e, o)
 	}
 	return e
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/render"
@@ -24,7 +25,7 @@ import (
 // NewPlan returns the `brigade plan` command.
 func NewPlan(env *cli.Env) *cobra.Command {
 	f := &importFlags{}
-	var planner Planner
+	planner := Planner{local: true}
 	cmd := &cobra.Command{
 		Use:   "plan JOBFILE | SRC DST",
 		Short: "Estimate a job's size, duration and cost without copying anything",
@@ -110,6 +111,7 @@ func (a *app) plan(ctx context.Context, f *importFlags, planner Planner, args []
 type Planner struct {
 	prices, rate string
 	concurrency  int
+	local        bool                         // the job would run on this machine, with its saved state
 	changed      func(flag string) bool       // see importFlags.changed
 	onKey        func(transfer.Preview) error // prints the lines of -v; may be nil
 }
@@ -155,6 +157,9 @@ func (p *Planner) Plan(ctx context.Context, env *cli.Env, j *conf.Job) (*plantex
 	}
 	if _, err := s.Env.ReadList(ctx, j, s.Sides); err != nil {
 		return nil, err
+	}
+	if p.local {
+		importer.FollowSaved(s)
 	}
 	forecast, err := s.Forecast(ctx, opts)
 	return &plantext.Forecast{Forecast: forecast}, err

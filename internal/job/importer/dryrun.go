@@ -82,6 +82,9 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 			if err := place.Check(stored, pass, found); err != nil {
 				return err
 			}
+			if nextAction(stored, im.want) == startPass {
+				plan.FollowPass(work, stored)
+			}
 		}
 		if err := im.accountForMoves(ctx, work, found.Ends); err != nil {
 			return err
@@ -89,6 +92,23 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 		return im.loadBacklog(ctx, work, stored, state.Tasks, im.want)
 	}
 	return s.DryRun(ctx, stored)
+}
+
+// FollowSaved makes a survey rely on the last pass of the same job in the user's state directory, if
+// there is one.
+func FollowSaved(s *plan.Survey) {
+	saved, err := Peek(s.Env, "", s.Job.ID)
+	if err != nil {
+		return
+	}
+	var stored *fsm.Job
+	saved.Machine.Read(func(state *fsm.State) { stored = state.Job(s.Job.ID) })
+	if !stored.IsParent() && nextAction(stored, job.SpecOf(s.Job, s.Sides)) == startPass {
+		s.Prepare = func(_ context.Context, work *transfer.Job, _ protocol.Preflight) error {
+			plan.FollowPass(work, stored)
+			return nil
+		}
+	}
 }
 
 // dryRunBuckets implements DryRun for a parent. Each bucket is surveyed with the state of its child.
