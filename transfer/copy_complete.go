@@ -63,8 +63,10 @@ func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (cha
 		return change, &store.Error{Op: "stat", Key: dst.Key, Class: store.Changed, Err: errors.New("cannot read the properties of the copy")}
 	}
 	eachProperty(&opts.Meta, func(what, name, value string) { want[store.Loss{What: what, Name: name}] = value })
+	_, retags := t.job.Destination.(store.TagWriter)
 	ignored := func(p store.Loss, _ string) bool {
-		return p.What == encryptionLoss || p.Name == store.MD5Key || t.job.Keep.addsMD5(p.Name) || p.What == tagLoss && t.policy.refreshesTags
+		return p.What == encryptionLoss || p.Name == store.MD5Key || t.job.Keep.addsMD5(p.Name) ||
+			p.What == tagLoss && retags && t.policy.refreshesTags
 	}
 	maps.DeleteFunc(have, ignored)
 	maps.DeleteFunc(want, ignored)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -65,7 +66,7 @@ func (job *Job) sampleVersions(ctx context.Context) store.Features {
 // A task that is killed takes with it the losses that it has not committed. Its next owner does not read
 // the objects that were already copied, so it stats them to find the features that their copies lack.
 
-const reasonMissingInCopy = "the copy does not have it"
+const reasonMissingInCopy = move.ReasonMissing
 
 // inspectsCopies reports whether the task checks for the losses of a previous owner's copies.
 func (e *taskEnv) inspectsCopies() bool {

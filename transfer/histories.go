@@ -277,6 +277,7 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 		}
 		v.Markers = pending.Markers
 		v.Effort = Cost{Reads: pending.Versions, Looks: looks, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
+		v.Effort.Reads += pending.Versions * t.job.detailRequests()
 	}
 	if err == nil {
 		t.addRefreshCost(&v.Effort, replay.Versions()-pending.Versions)

@@ -211,8 +211,7 @@ func TestMoveKeepsWhatWouldBeLost(t *testing.T) {
 		m.src.fail(memFault{op: "delete", err: memErr("delete", moveKey, store.Transient, "timeout")})
 		m.wantKept("has changed since it was copied")
 		m.copy()
-		m.wantKept("the copy lacks: tag; preserve that, or accept the loss with --accept-loss (move.accept_loss); " +
-			"if preserved properties have changed since the copy, preserve.refresh can update them")
+		m.wantKept("the copy lacks: tag; accept the loss with --accept-loss tag (move.accept_loss)")
 	})
 	runMoveTest(t, "tags added during the last checks", func(m *moveBench) {
 		m.src.ab.Tags = true

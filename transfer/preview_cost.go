@@ -5,6 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -33,14 +34,20 @@ func (c *copier) cost() Cost {
 		return Cost{Writes: 1}
 	}
 	e := c.sendCost()
-	if _, ok := c.job.Source.(store.TagACLReader); ok {
-		for _, kept := range []bool{c.job.Keep.Tags, c.job.Keep.Access} {
+	e.Reads += c.job.detailRequests()
+	return e
+}
+
+// detailRequests returns the number of requests that read the tags and the ACL of a source object.
+func (job *Job) detailRequests() (n int64) {
+	if _, ok := job.Source.(store.TagACLReader); ok {
+		for _, kept := range []bool{job.Keep.Tags, job.Keep.Access} {
 			if kept {
-				e.Reads++
+				n++
 			}
 		}
 	}
-	return e
+	return n
 }
 
 func (c *copier) sendCost() Cost {
@@ -161,7 +168,9 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 		n := int64(ranges)
 		return Cost{Reads: 1 + n, Looks: 1 + n, Beside: n, Bytes: src.Size, Parts: n}
 	case how == verify.Checksum && !t.job.verifyRules().Sampling():
-		return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
+		if !proof.HasWholeSum(src.Sums) || !t.job.Destination.Abilities().HasCheapReads() { // Otherwise only the file is read.
+			return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
+		}
 	}
 	return Cost{Reads: 1, Looks: 1}
 }

@@ -22,9 +22,8 @@ func TestMessagesAreTranslated(t *testing.T) {
 		"the job was edited; grants public access":                                                        "任务被修改过；允许公开访问",
 		`bucket b: "k" failed: source: the file is still being written`:                                   `存储桶 b："k" 失败：源端：该文件仍在写入`,
 		"403 (AccessDenied); check the bucket name and the endpoint":                                      "403 (AccessDenied)；请检查存储桶名称和端点",
-		"the copy lacks: tag; preserve that, or accept the loss with X; if preserved properties have changed since the copy, " +
-			"preserve.refresh can update them": "副本缺少：tag；请保留该项，或用 X 接受这一损失；如果已保留的属性在复制后有变化，可用 preserve.refresh 更新副本",
-		"an error; from a store": "an error; from a store",
+		"the copy lacks: tag; run again with Y, or accept the loss with X":                                "副本缺少：tag；请加上 Y 重新运行，或用 X 接受这一损失",
+		"an error; from a store":                                                                          "an error; from a store",
 	} {
 		if got := m.translate(chinese, english); got != want {
 			t.Errorf("translate(%q) = %q, want %q", english, got, want)

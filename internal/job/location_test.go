@@ -93,6 +93,44 @@ func TestOverlapOfFiles(t *testing.T) {
 	}
 }
 
+func TestOverlapBySelectedKeys(t *testing.T) {
+	type spec = fsm.Spec
+	patterns := func(dialect string, include, exclude []string) spec {
+		return spec{Filter: fsm.FilterSpec{Patterns: dialect, Include: include, Exclude: exclude}}
+	}
+	tars, top, done := []string{"*.tar"}, []string{"/*.tar"}, []string{"/done/**"}
+	syncs := patterns("", nil, done)
+	syncs.Delete.Mode = "apply"
+	saves := patterns("", nil, done)
+	saves.BackupDir = "done/old/"
+	list, object := spec{Filter: fsm.FilterSpec{KeysFrom: "keys"}}, spec{Source: fsm.Side{SingleKey: new("a")}}
+	for _, tc := range []struct {
+		src, dst string
+		spec     spec
+		want     string
+	}{
+		{"in/", "in/done", patterns("", nil, done), ""},
+		{"in/", "in/done/deep/", patterns("", nil, done), ""},
+		{"in/", "in/done/", patterns("", top, nil), ""},
+		{"in/done/", "in/", patterns("", top, nil), ""},
+		{"in/", "in/done/", list, ""},
+		{"in/done/a", "in/", object, ""},
+		{"in/a", "in/", object, "is inside the destination"},
+		{"in/", "in/", patterns("", top, nil), "the same location"},
+		{"in/done/", "in/", list, "--exclude '/done/**'"},
+		{"in/", "in/other/", patterns("", nil, done), "--exclude '/other/**'"},
+		{"in/", "in/a,b/", spec{}, "--exclude '/a?b/**'"},
+		{"in/", "in/done/", patterns("aws", tars, []string{"*"}), "--exclude 'done/*'"},
+		{"in/", "in/done/", patterns("rclone", tars, done), "--filter '- /done/**'"},
+		{"in/", "in/done/", syncs, "two separate locations"},
+		{"in/done/", "in/", saves, "two separate locations"},
+	} {
+		tc.spec.Type = fsm.TypeCopy
+		err := overlap(parse(t, "s3://b/"+tc.src), parse(t, "s3://b/"+tc.dst), &tc.spec)
+		checkError(t, tc.src+" to "+tc.dst, err, tc.want)
+	}
+}
+
 func checkError(t *testing.T, name string, err error, want string) {
 	t.Helper()
 	if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {

@@ -37,7 +37,7 @@ func lossRemedies(job *transfer.Job) map[string]string {
 	offer("encryption", keep.Encryption, buckets, "encryption")
 	offer("redirects", keep.Redirects, buckets, "website redirect")
 	offer("xattrs", keep.Xattrs, !job.Move.PruneDirs, "xattr", "xattrs")
-	offer("refresh", keep.Refresh, to.Metadata, "header", "metadata")
+	offer("refresh", keep.Refresh, to.Metadata, "header", "metadata", "tag", "storage class")
 	if job.Compare == "missing" { // It never changes an existing object.
 		return nil
 	}

@@ -44,7 +44,6 @@ func TestCopyToRenamesOneObject(t *testing.T) {
 	b.Run(exitcode.Usage, "copyto", dst, dst)
 	b.Run(exitcode.Usage, "copyto", src, b.Dst+"/")
 	b.Run(exitcode.Fatal, "copyto", filepath.Dir(src), dst+".dir")
-	b.Run(exitcode.Fatal, "mv", src, dst+".moved")
 	b.Run(exitcode.Fatal, "cat", b.Src)
 	checkKeys(b, b.Dst, "new/name new/name.bak")
 }

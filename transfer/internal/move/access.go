@@ -9,16 +9,25 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// lossText returns the reason for keeping an object whose copy lacks the given kinds of properties. It
-// suggests preserving only the kinds that another run could add.
-func (o *Options) lossText(kinds []string) string {
+// ReasonMissing is the reason for the loss of a property that a new copy would have.
+const ReasonMissing = "the copy does not have it"
+
+// refresh is the remedy for the losses with ReasonMissing.
+const refresh = "preserve.refresh=true"
+
+// lossText returns the reason for keeping an object whose copy has the losses in lines. It suggests
+// preserving only the kinds that another run could add.
+func (o *Options) lossText(lines []string) string {
 	var preserve, rest []string
+	kinds := record.LossKinds(lines)
 	for _, kind := range kinds {
+		unstorable := func(line string) bool { return record.LossKind(line) == kind && !strings.HasSuffix(line, ReasonMissing) }
 		switch setting := o.Remedies[kind]; {
-		case setting == "":
+		case setting == "", setting == refresh && slices.ContainsFunc(lines, unstorable):
 			rest = append(rest, kind)
 		case !slices.Contains(preserve, setting):
 			preserve = append(preserve, "--set", setting)

@@ -81,7 +81,7 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 			return err
 		}
 	}
-	return &refusal{text: m.Options.lossText(kinds)}
+	return &refusal{text: m.Options.lossText(rejected)}
 }
 
 // isTypeLoss reports whether a line of Record.Lost refers to the Content-Type.
