@@ -3,9 +3,9 @@ package transfer
 import (
 	"math"
 
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
-	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -127,9 +127,9 @@ func (t *taskRun) addRefreshCost(e *Cost, n int64) {
 	}
 }
 
-// typicalBatch is the number of objects in a batch of deletions. Those at either end of a task are
-// not full.
-const typicalBatch = maxDeleteBatch * 3 / 4
+// typicalBatch is the number of objects in a batch of deletions. Many batches start before they are
+// full.
+const typicalBatch = maxDeleteBatch / 2
 
 // deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
 func (p *previewer) deleteCost(o *store.Object) Cost {
@@ -168,7 +168,7 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 		n := int64(ranges)
 		return Cost{Reads: 1 + n, Looks: 1 + n, Beside: n, Bytes: src.Size, Parts: n}
 	case how == verify.Checksum && !t.job.verifyRules().Sampling():
-		if !proof.HasWholeSum(src.Sums) || !t.job.Destination.Abilities().HasCheapReads() { // Otherwise only the file is read.
+		if checksum.SetOf(src.Sums).IsEmpty() || !t.job.Destination.Abilities().HasCheapReads() { // Otherwise only the file is read.
 			return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
 		}
 	}

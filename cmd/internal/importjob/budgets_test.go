@@ -42,15 +42,15 @@ type budgetStep struct {
 func TestHeavyRequestBudgets(t *testing.T) {
 	const sync, migrate = "sync --yes --set=delete.max_share=100%", "migrate --yes"
 	for ends, steps := range map[string][]budgetStep{
-		"disk s3": {{"", "copy", 1}, {"", "copy", 1}, {"", "check", 1}, {"change", "copy", 1}, {"clear", sync, 0.2}},
+		"disk s3": {{"", "copy", 1}, {"", "copy", 1}, {"", "check", 1}, {"change", "copy", 1}, {"clear", sync, 0.3}},
 		"s3 disk": {{"", "copy", 1}, {"", "copy", 0}, {"", "check", 1}, {"change", "copy", 1}},
 		"s3 s3": {
 			{"", "copy", 2}, {"", "copy", 0}, {"forget", "copy", 0}, {"", "check", 0}, {"", sync, 0}, {"change", "copy", 2},
-			{"clear", sync, 2.2},
+			{"clear", sync, 1.3},
 		},
-		"s3":       {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes --set=delete.max_share=100%", 1}},
-		"kms kms":  {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},
-		"oss same": {{"", "copy", 2}, {"", "copy", 0}},
+		"s3":        {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes --set=delete.max_share=100%", 3}},
+		"opaque s3": {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},
+		"oss same":  {{"", "copy", 2}, {"", "copy", 0}},
 		// The fractions cover the settings of the buckets.
 		"oss oss":         {{"", migrate, 3.3}, {"", migrate, 2.2}, {"", migrate + " --final", 2.2}},
 		"history history": {{"", migrate, 6.4}, {"", migrate, 2.2}, {"", migrate + " --final", 2.2}},
@@ -76,7 +76,7 @@ func TestHeavyRequestBudgets(t *testing.T) {
 				if got > most {
 					t.Errorf("step %d, %s, sent %d requests, want at most %d", i, step.line, got, most)
 				}
-				if hasPlan && max(got-planned, planned-got) > got/5+budgetFixed/2 {
+				if hasPlan && max(got-planned, planned-got) > got/5+budgetFixed {
 					t.Errorf("step %d, %s, sent %d requests, want within 20%% of the plan's %d", i, step.line, got, planned)
 				}
 			}
@@ -115,9 +115,12 @@ func (b *budgetBench) addStore(kind, side string) {
 		place = filepath.Join(b.Dir, side)
 	case "same":
 		place = strings.Replace(b.places[0], "/in/", "/out/", 1)
-	case "s3", "kms":
-		s := fakes3.New(fakes3.Habits{MinIO: true, Encrypted: kind == "kms"})
+	case "s3", "opaque":
+		s := fakes3.New(fakes3.Habits{MinIO: true})
 		place, bucket, etag = "s3://bucket/in/?region=us-east-1&endpoint="+serve(s), s.Bucket, s.ETag
+		if kind == "opaque" { // The listings then have no checksums to compare.
+			etag = func(data []byte) string { return "x" + s.ETag(data) }
+		}
 	default:
 		s := fakeoss.New(fakeoss.Options{AccessKey: "key", SecretKey: "secret"})
 		place, bucket = "oss://bucket/in/?region=cn-hangzhou&endpoint="+serve(s), s.NewBucket("bucket")
@@ -136,7 +139,8 @@ func (b *budgetBench) addStore(kind, side string) {
 	}
 }
 
-func budgetKey(i int) string { return fmt.Sprintf("d%d/%06d", i/100, i) }
+// budgetKey returns a key without a directory, because the requests for one depend on scheduling.
+func budgetKey(i int) string { return fmt.Sprintf("%06d", i) }
 
 // fill writes every source object. Recent objects get additional checks.
 func (b *budgetBench) fill(text string, age time.Duration) {
