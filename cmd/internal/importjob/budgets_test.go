@@ -56,6 +56,7 @@ func TestHeavyRequestBudgets(t *testing.T) {
 		"history history": {{"", migrate, 6.4}, {"", migrate, 2.2}, {"", migrate + " --final", 2.2}},
 	} {
 		t.Run(ends, func(t *testing.T) {
+			t.Chdir(t.TempDir()) // migrate writes its report there.
 			b := &budgetBench{Bench: treetest.NewBench(t)}
 			b.App.Stores = job.Providers()
 			for i, kind := range strings.Fields(ends) {

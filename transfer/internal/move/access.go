@@ -33,14 +33,14 @@ func (o *Options) lossText(lines []string) string {
 			preserve = append(preserve, "--set", setting)
 		}
 	}
-	text := "the copy lacks: " + strings.Join(kinds, ", ") + "; "
-	if len(preserve) > 0 {
-		if len(rest) > 0 {
-			preserve = append(preserve, "--accept-loss", strings.Join(rest, ","))
-		}
-		text += "run again with " + cmdline.Join(preserve...) + ", or "
+	lacks, accept := strings.Join(kinds, ", "), cmdline.Join("--accept-loss", strings.Join(kinds, ","))+" (move.accept_loss)"
+	if len(preserve) == 0 {
+		return fmt.Sprintf("the copy lacks: %s; accept the loss with %s", lacks, accept)
 	}
-	return text + "accept the loss with " + cmdline.Join("--accept-loss", strings.Join(kinds, ",")) + " (move.accept_loss)"
+	if len(rest) > 0 {
+		preserve = append(preserve, "--accept-loss", strings.Join(rest, ","))
+	}
+	return fmt.Sprintf("the copy lacks: %s; run again with %s, or accept the loss with %s", lacks, cmdline.Join(preserve...), accept)
 }
 
 // The user's own ordinary files lose nothing by a move, even though a bucket has no owners or modes,
