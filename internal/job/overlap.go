@@ -163,7 +163,9 @@ func isHarmless(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
 	case o.Mounted:
 	case spec.Delete.Mode != "" || restores || o.Source+o.Destination == "":
 		return false
-	case key != nil && src.Scheme != "file": // file.Overlaps knows single files.
+	case src.Scheme == "file" && isNonDirectory(nativePath(src.Path)): // file.Overlaps has judged by its name.
+		return false
+	case key != nil:
 		renames := spec.Destination != nil && spec.Destination.SingleKey != nil
 		return renames || o.Destination != *key && !savesInto(o.Destination, spec)
 	case o.Destination == "" && spec.Filter.KeysFrom != "":

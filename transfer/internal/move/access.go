@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -33,14 +32,23 @@ func (o *Options) lossText(lines []string) string {
 			preserve = append(preserve, "--set", setting)
 		}
 	}
-	lacks, accept := strings.Join(kinds, ", "), cmdline.Join("--accept-loss", strings.Join(kinds, ","))+" (move.accept_loss)"
+	lacks, accept := strings.Join(kinds, ", "), acceptFlag(kinds)+" (move.accept_loss)"
 	if len(preserve) == 0 {
 		return fmt.Sprintf("the copy lacks: %s; accept the loss with %s", lacks, accept)
 	}
 	if len(rest) > 0 {
-		preserve = append(preserve, "--accept-loss", strings.Join(rest, ","))
+		preserve = append(preserve, acceptFlag(rest))
 	}
-	return fmt.Sprintf("the copy lacks: %s; run again with %s, or accept the loss with %s", lacks, cmdline.Join(preserve...), accept)
+	return fmt.Sprintf("the copy lacks: %s; run again with %s, or accept the loss with %s", lacks, strings.Join(preserve, " "), accept)
+}
+
+// acceptFlag returns the flag that accepts the given kinds of losses, as it is typed in a shell.
+func acceptFlag(kinds []string) string {
+	list := strings.Join(kinds, ",")
+	if strings.Contains(list, " ") {
+		list = "'" + list + "'"
+	}
+	return "--accept-loss " + list
 }
 
 // The user's own ordinary files lose nothing by a move, even though a bucket has no owners or modes,
