@@ -100,7 +100,8 @@ func (j *Job) NextDoubts(tasks []*Task, spec []byte) []BacklogEntry {
 	return next.Carried
 }
 
-// NextWindow returns the values of PrevStart, PrevEnd and PrevWrote that the job's next pass would get.
+// NextWindow returns the values of PrevStart, PrevEnd and PrevWrote that the job's next pass would
+// get.
 func (j *Job) NextWindow() (start, end, wrote int64) { return j.passWindow() }
 
 // passWindow returns the values of PrevStart, PrevEnd and PrevWrote for the job's next pass: the

@@ -11,11 +11,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
-// A move keeps a source object whose copy lacks a property. If the next run preserves that property, it
-// writes the copy again, although its content is equal. The incomplete copy is not worth a backup.
+// A move keeps a source object whose copy lacks a property. If the next run preserves that
+// property, it writes the copy again, although its content is equal. The incomplete copy is not
+// worth a backup.
 
-// completesCopy reports whether an existing copy of src must have the properties that the job preserves.
-// With the default options, a move spends no requests on that before it deletes.
+// completesCopy reports whether an existing copy of src must have the properties that the job
+// preserves. With the default options, a move spends no requests on that before it deletes.
 func (e *taskEnv) completesCopy(src *store.Object) bool {
 	k := &e.job.Keep
 	return e.job.Move != nil && e.policy.comparesProperties && src.Kind == store.KindObject &&
@@ -41,7 +42,8 @@ func (t *taskRun) compareComplete(ctx context.Context, src, dst *store.Object, c
 	return compare.EqualIf(!change.adds), err
 }
 
-// changeByCopy compares the properties of dst with those of a new copy of src. Both come from a Stat.
+// changeByCopy compares the properties of dst with those of a new copy of src. Both come from a
+// Stat.
 func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (change propertyChange, err error) {
 	if src.Kind != store.KindObject || dst.Kind != store.KindObject || dst.Meta == nil {
 		return propertyChange{drops: true}, nil
@@ -87,14 +89,15 @@ func containsAll(all, some map[store.Loss]string) bool {
 	return true
 }
 
-// hasOwnType reports whether m, which may be nil, has a Content-Type other than the stores' defaults.
+// hasOwnType reports whether m, which may be nil, has a Content-Type other than the stores'
+// defaults.
 func hasOwnType(m *store.Metadata) bool {
 	return m != nil && len(fileSystemLosses(&store.Metadata{ContentType: m.ContentType})) > 0
 }
 
-// isSuperseded reports whether a move loses nothing if its copy replaces dst, which comes from a Stat.
-// With Keep.Refresh, the user has asked to replace the properties of equal content. If in doubt, it
-// returns false.
+// isSuperseded reports whether a move loses nothing if its copy replaces dst, which comes from a
+// Stat. With Keep.Refresh, the user has asked to replace the properties of equal content. If in
+// doubt, it returns false.
 func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) bool {
 	if t.job.Move == nil || listed.Size != dst.Size || listed.Kind != store.KindObject || dst.Kind != store.KindObject {
 		return false
@@ -120,7 +123,8 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	return same && err == nil
 }
 
-// hasOwnXattrs reports whether dst is a file with extended attributes that were not added by its system.
+// hasOwnXattrs reports whether dst is a file with extended attributes that were not added by its
+// system.
 func (t *taskRun) hasOwnXattrs(dst *store.Object) bool {
 	if files, ok := t.job.Destination.(store.XattrStore); ok {
 		attrs, _, _ := files.Xattrs(dst.Key) // Not every file system has attributes.

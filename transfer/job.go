@@ -79,7 +79,8 @@ type Job struct {
 	// DestinationBucket is asked before a probe object is written. It may be nil.
 	DestinationBucket store.BucketInspector
 
-	// Nested is set if the locations show that one is inside the other, and Filter keeps them apart.
+	// Nested is set if the locations show that one is inside the other, and Filter keeps them
+	// apart.
 	Nested bool
 	// WriteOnly is set if the destination denies listing, so that nothing is looked up there. It
 	// requires Compare "always", and excludes Deletes, Update and BackupDir.

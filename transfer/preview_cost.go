@@ -136,7 +136,8 @@ func (p *previewer) deleteCost(o *store.Object) Cost {
 	checks := Cost{Reads: 1, Looks: 2}
 	for dir := parent(o.Key); dir != ""; dir = parent(dir[:len(dir)-1]) {
 		p.prefixes.update(dir, func(c *prefixCheck) {
-			// belongsToSource makes a request per directory, until knownApart spares the keys not yet in flight.
+			// belongsToSource makes a request per directory, until knownApart spares the keys not
+			// yet in flight.
 			if c.deleted < probeAfter+concurrency.Initial {
 				checks.Reads++
 			}

@@ -18,8 +18,8 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 	return &transfer.Move{MoveOptions: options}
 }
 
-// lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings that
-// are on already, and those that cannot work with these stores.
+// lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings
+// that are on already, and those that cannot work with these stores.
 func lossRemedies(job *transfer.Job) map[string]string {
 	from, to, keep := job.Source.Abilities(), job.Destination.Abilities(), job.Keep
 	owners, hasOwners := job.Destination.(store.OwnerKeeper)

@@ -27,8 +27,9 @@ import (
 
 var errSourceInside = errors.New("is inside the destination")
 
-// overlap returns an error if a job could read its own output, or write to the objects that it reads.
-// One location may be inside the other if the selected keys rule that out. dst includes any new name.
+// overlap returns an error if a job could read its own output, or write to the objects that it
+// reads. One location may be inside the other if the selected keys rule that out. dst includes any
+// new name.
 func overlap(src, dst store.Location, spec *fsm.Spec) error {
 	var sourceInside error
 	for _, o := range overlapsOf(src, dst) {
@@ -63,8 +64,8 @@ func overlapsOf(src, dst store.Location) []file.Overlap {
 	return nil
 }
 
-// checkOverlap is the check of a job that is being submitted. It looks at the source only if the result
-// depends on whether that is an object.
+// checkOverlap is the check of a job that is being submitted. It looks at the source only if the
+// result depends on whether that is an object.
 func (a *Env) checkOverlap(ctx context.Context, s Sides, spec fsm.Spec, unchanged bool) error {
 	src, dst := s.Source.At, s.Destination.Target()
 	err := overlapInTime(src, dst, &spec, unchanged)
@@ -272,8 +273,8 @@ func checkOverlapHere(ends Sides, spec fsm.Spec, single *string) error {
 	return &sideError{ends.Destination, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
 }
 
-// keepApart prepares a job that has passed checkOverlapHere, although one of its locations is inside
-// the other. A key list may name any key, so the filter also excludes the destination.
+// keepApart prepares a job that has passed checkOverlapHere, although one of its locations is
+// inside the other. A key list may name any key, so the filter also excludes the destination.
 func keepApart(job *transfer.Job, ends Sides, spec *fsm.Spec) {
 	if ends.Destination == nil || job.SingleKey != nil {
 		return

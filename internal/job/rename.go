@@ -15,7 +15,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// setName sets the Name of a destination. If its URL names an object, that leaves the directory in At.
+// setName sets the Name of a destination. If its URL names an object, that leaves the directory in
+// At.
 func setName(job *conf.Job, d *Side) error {
 	d.Name = job.RenameTo
 	switch {
@@ -51,8 +52,8 @@ func (s *Side) Target() store.Location {
 	return at
 }
 
-// rename makes a job copy or move its single source object under the destination's Name, if there is
-// one. The engine sees only the new key, and so do the records.
+// rename makes a job copy or move its single source object under the destination's Name, if there
+// is one. The engine sees only the new key, and so do the records.
 func rename(ctx context.Context, job *transfer.Job, ends Sides, spec *fsm.Spec) error {
 	if ends.Destination == nil || ends.Destination.Name == "" {
 		return nil
@@ -109,7 +110,8 @@ func isAlias(ctx context.Context, s store.Source, key string) (bool, error) {
 }
 
 // renamed is a bucket that has one object, which it shows under another key. It hides the optional
-// interfaces of the store that it does not translate, because they would be called with the new key.
+// interfaces of the store that it does not translate, because they would be called with the new
+// key.
 type renamed struct {
 	store.Source
 	from, to string

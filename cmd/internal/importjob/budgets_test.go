@@ -30,15 +30,16 @@ const (
 	budgetFixed   = 30 // the requests of a run that do not depend on the number of objects
 )
 
-// budgetStep is one command. It runs on the stores and the state that the steps before it have left.
+// budgetStep is one command. It runs on the stores and the state that the steps before it have
+// left.
 type budgetStep struct {
 	before    string  // the argument of budgetBench.prepare
 	line      string  // the command without its locations
 	perObject float64 // the maximum number of requests per object
 }
 
-// TestHeavyRequestBudgets checks the number of requests that each command sends, and that its plan is
-// within 20% of that. The cases run one at a time, because a starved task may repeat requests.
+// TestHeavyRequestBudgets checks the number of requests that each command sends, and that its plan
+// is within 20% of that. The cases run one at a time, because a starved task may repeat requests.
 func TestHeavyRequestBudgets(t *testing.T) {
 	const sync, migrate = "sync --yes --set=delete.max_share=100%", "migrate --yes"
 	for ends, steps := range map[string][]budgetStep{
@@ -160,8 +161,8 @@ func (b *budgetBench) fill(text string, age time.Duration) {
 	}
 }
 
-// prepare can "forget" the state, "change" every source object, "age" the copies, or "clear" the source
-// of all but one object.
+// prepare can "forget" the state, "change" every source object, "age" the copies, or "clear" the
+// source of all but one object.
 func (b *budgetBench) prepare(change string) {
 	switch change {
 	case "age":

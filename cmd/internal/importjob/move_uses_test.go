@@ -242,8 +242,8 @@ func TestMoveRemedies(t *testing.T) {
 	}
 }
 
-// TestMoveSavesEqualContentWithOtherProperties checks that completing a copy loses nothing of an object
-// that was moved earlier.
+// TestMoveSavesEqualContentWithOtherProperties checks that completing a copy loses nothing of an
+// object that was moved earlier.
 func TestMoveSavesEqualContentWithOtherProperties(t *testing.T) {
 	t.Parallel()
 	p := newMovePlaces(moveBench(t))

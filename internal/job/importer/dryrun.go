@@ -94,8 +94,8 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 	return s.DryRun(ctx, stored)
 }
 
-// FollowSaved makes a survey rely on the last pass of the same job in the user's state directory, if
-// there is one.
+// FollowSaved makes a survey rely on the last pass of the same job in the user's state directory,
+// if there is one.
 func FollowSaved(s *plan.Survey) {
 	saved, err := Peek(s.Env, "", s.Job.ID)
 	if err != nil {

@@ -134,7 +134,8 @@ func (im *Importer) startInTurn() error {
 	return context.Cause(im.stop.Soft)
 }
 
-// isWatched reports whether the stored job watches its source, so that its run does not end by itself.
+// isWatched reports whether the stored job watches its source, so that its run does not end by
+// itself.
 func (im *Importer) isWatched() (watched bool) {
 	if s, err := Peek(im.env, im.opts.StateDir, im.want.ID); err == nil {
 		s.Machine.Read(func(state *fsm.State) { watched = state.Job(im.want.ID).Limits.Watch.Enabled() })
@@ -142,8 +143,8 @@ func (im *Importer) isWatched() (watched bool) {
 	return watched
 }
 
-// movedMeanwhile returns the job if another run has moved its single object since this run started, and
-// nil otherwise. A further pass would fail for lack of a source.
+// movedMeanwhile returns the job if another run has moved its single object since this run started,
+// and nil otherwise. A further pass would fail for lack of a source.
 func (im *Importer) movedMeanwhile() *fsm.Job {
 	j := im.engine.job(im.want.ID)
 	if j == nil || j.Ends == nil || bytes.HasSuffix(j.Ends.Source.Path, []byte("/")) || j.State != fsm.Succeeded ||

@@ -7,8 +7,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// FollowPass makes the preview of an opened job rely on the stored job's last pass, as its next pass
-// would. Objects that have not changed since then cost no requests.
+// FollowPass makes the preview of an opened job rely on the stored job's last pass, as its next
+// pass would. Objects that have not changed since then cost no requests.
 func FollowPass(work *transfer.Job, stored *fsm.Job) {
 	if stored.State != fsm.Succeeded || len(stored.Carried) > 0 {
 		return

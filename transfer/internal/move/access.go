@@ -24,7 +24,9 @@ func (o *Options) lossText(lines []string) string {
 	var preserve, rest []string
 	kinds := record.LossKinds(lines)
 	for _, kind := range kinds {
-		unstorable := func(line string) bool { return record.LossKind(line) == kind && !strings.HasSuffix(line, ReasonMissing) }
+		unstorable := func(line string) bool {
+			return record.LossKind(line) == kind && !strings.HasSuffix(line, ReasonMissing)
+		}
 		switch setting := o.Remedies[kind]; {
 		case setting == "", setting == refresh && slices.ContainsFunc(lines, unstorable):
 			rest = append(rest, kind)
