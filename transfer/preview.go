@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
@@ -229,7 +230,7 @@ func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview
 		v.Fails, v.Reason = true, reasonOwnTarget
 	case t.job.checkOnlyCopy(p.Dst) != nil:
 		v.Fails, v.Reason = true, t.job.checkOnlyCopy(p.Dst).Error()
-	case t.job.BackupDir != "":
+	case t.job.BackupDir != "" && !t.previewSuperseded(ctx, p):
 		v.SavedIn = t.job.BackupDir
 		t.addBackupCost(&v.Effort, p.Dst)
 	}
@@ -250,16 +251,27 @@ func (t *taskRun) previewConflict(ctx context.Context, p listing.Pair) error {
 	return errConflict
 }
 
+// previewSuperseded is isSuperseded for two listing entries.
+func (t *taskRun) previewSuperseded(ctx context.Context, p listing.Pair) bool {
+	if !t.completesCopy(p.Src) && (t.job.Move == nil || !t.job.Keep.Xattrs) {
+		return false
+	}
+	now, _ := t.statDestination(ctx, p.Src.Key)
+	return now != nil && t.isSuperseded(ctx, p.Src, now)
+}
+
 // previewer previews the keys of one job.
 type previewer struct {
 	*taskRun
 	// allKept returns why a deletion task would keep every object, or "". The result is computed
 	// once.
 	allKept func() (string, error)
+	batches *deleteBatcher // nil if a pass would delete objects individually
+	batched atomic.Int64   // the number of objects that a pass would delete in batches
 }
 
 func (t *taskRun) newPreviewer(ctx context.Context) *previewer {
-	return &previewer{taskRun: t, allKept: sync.OnceValues(func() (string, error) {
+	return &previewer{taskRun: t, batches: t.newDeleteBatcher(), allKept: sync.OnceValues(func() (string, error) {
 		if how, err := t.sharesWithSource(); how != "" || err != nil {
 			return how, err
 		}

@@ -50,6 +50,9 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 		// replace a newer object, whose source a move has deleted by then.
 		job.NoServerSideCopy = job.NoServerSideCopy || spec.Move.Enabled && store.MayIgnoreHeaders(job.Destination)
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()
+		if job.Move != nil {
+			job.Move.Remedies = lossRemedies(job)
+		}
 	}
 	return job
 }
@@ -61,7 +64,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if err != nil {
 		return nil, &sideError{ends.Source, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
 	}
-	if err := checkOverlapHere(ends, &spec); err != nil {
+	if err := checkOverlapHere(ends, spec, open.source.single); err != nil {
 		return nil, err
 	}
 	if spec.At != 0 && open.source.snapshot == nil {
@@ -71,7 +74,8 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return nil, errWatchesObject
 	}
 	job := newTransferJob(open, spec, selection)
-	if err := rename(job, ends, &spec); err != nil {
+	keepApart(job, ends, &spec)
+	if err := rename(ctx, job, ends, &spec); err != nil {
 		return nil, err
 	}
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {

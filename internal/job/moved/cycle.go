@@ -14,6 +14,7 @@ func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
 	if own == nil {
 		return ""
 	}
+	found, rises := "", !descends(own)
 	ids, seen := slices.Sorted(maps.Keys(others)), map[*fsm.Ends]bool{nil: true}
 	for reached := []*fsm.Ends{own}; len(reached) > 0; reached = reached[1:] {
 		for _, id := range ids {
@@ -21,12 +22,22 @@ func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
 				if seen[next] || !reached[0].Destination.Overlaps(&next.Source) {
 					continue
 				}
-				if next.Destination.Overlaps(&own.Source) {
-					return id
+				if found == "" && next.Destination.Overlaps(&own.Source) {
+					found = id
+				}
+				rises = rises || !descends(next)
+				if rises && found != "" {
+					return found
 				}
 				seen[next], reached = true, append(reached, next)
 			}
 		}
 	}
 	return ""
+}
+
+// descends reports whether a move goes into a subdirectory of its source. Such moves only make keys
+// longer, so they cannot form a cycle among themselves.
+func descends(e *fsm.Ends) bool {
+	return e.Source.Overlaps(&e.Destination) && len(e.Destination.Path) > len(e.Source.Path)
 }

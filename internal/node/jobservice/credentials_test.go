@@ -209,7 +209,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"migration", "migration.keep_newer", "migration.check", "delete.allow_empty",
 		"hide_newer_versions",
 		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.allowance", "delete.trash",
-		"update", "backup_dir", "multipart.threshold", "multipart.part_size", "server_side_copy",
+		"rename_to", "update", "backup_dir", "multipart.threshold", "multipart.part_size", "server_side_copy",
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
 		"window", "stop_after.bytes", "stop_after.objects", "stop_after.duration",

@@ -6,9 +6,52 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// ReasonMissing is the reason for the loss of a property that a new copy would have.
+const ReasonMissing = "the copy does not have it"
+
+// refresh is the remedy for the losses with ReasonMissing.
+const refresh = "preserve.refresh=true"
+
+// lossText returns the reason for keeping an object whose copy has the losses in lines. It suggests
+// preserving only the kinds that another run could add.
+func (o *Options) lossText(lines []string) string {
+	var preserve, rest []string
+	kinds := record.LossKinds(lines)
+	for _, kind := range kinds {
+		unstorable := func(line string) bool {
+			return record.LossKind(line) == kind && !strings.HasSuffix(line, ReasonMissing)
+		}
+		switch setting := o.Remedies[kind]; {
+		case setting == "", setting == refresh && slices.ContainsFunc(lines, unstorable):
+			rest = append(rest, kind)
+		case !slices.Contains(preserve, setting):
+			preserve = append(preserve, "--set", setting)
+		}
+	}
+	lacks, accept := strings.Join(kinds, ", "), acceptFlag(kinds)+" (move.accept_loss)"
+	if len(preserve) == 0 {
+		return fmt.Sprintf("the copy lacks: %s; accept the loss with %s", lacks, accept)
+	}
+	if len(rest) > 0 {
+		preserve = append(preserve, acceptFlag(rest))
+	}
+	return fmt.Sprintf("the copy lacks: %s; run again with %s, or accept the loss with %s", lacks, strings.Join(preserve, " "), accept)
+}
+
+// acceptFlag returns the flag that accepts the given kinds of losses, as it is typed in a shell.
+func acceptFlag(kinds []string) string {
+	list := strings.Join(kinds, ",")
+	if strings.Contains(list, " ") {
+		list = "'" + list + "'"
+	}
+	return "--accept-loss " + list
+}
 
 // The user's own ordinary files lose nothing by a move, even though a bucket has no owners or modes,
 // and a file system may apply a umask or show the same mode for all files.
