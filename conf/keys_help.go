@@ -236,7 +236,7 @@ func KeyHelps() []KeyHelp {
 		{"remove_stale_markers", "boolean", "false", "", "true",
 			"With `versions: all`, remove the destination's delete markers that the source does not have, if they " +
 				"are the only difference in a history. This can make deleted objects visible again."},
-		{"hide_newer_versions", "boolean", "false", "", "true",
+		{"migration.hide_newer", "boolean", "false", "", "true",
 			"With `versions: all`, append the source's entries even if the destination's current entry is newer and may " +
 				"be another client's. No version is deleted. `migration.keep_newer` takes precedence."},
 		{"migration.keep_newer", "boolean", "false", "", "true",

@@ -10,8 +10,8 @@ func versionKeys() []key {
 	return []key{
 		defaultedEnumKey("versions", func(j *Job) *string { return &j.Versions }, "current", fsm.VersionsAll),
 		markHarmless(fieldKey("remove_stale_markers", func(j *Job) *bool { return &j.RemoveStaleMarkers }, value.boolean)),
-		markHarmless(fieldKey("hide_newer_versions", func(j *Job) *bool { return &j.HideNewerVersions }, value.boolean)),
 		{path: "migration"},
+		markHarmless(fieldKey("migration.hide_newer", func(j *Job) *bool { return &j.Migration.HideNewer }, value.boolean)),
 		fieldKey("migration.keep_newer", func(j *Job) *bool { return &j.Migration.KeepNewer }, value.boolean),
 		markHarmless(fieldKey("migration.check", func(j *Job) *bool { return &j.Migration.Check }, value.boolean)),
 		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),

@@ -48,7 +48,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.late_settings", fsm.LateAtCutover, copies},
 		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
-		{"hide_newer_versions", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
+		{"migration.hide_newer", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
 		{"preserve.tags", "true", copies},
 		{"preserve.redirects", "true", copies},
 		{"preserve.refresh", "true", copies},
@@ -74,7 +74,7 @@ func (j *Job) expandPreset(offered Fields) error {
 // PresetMigration returns the keys under migration that only the preset has turned on. A cluster below
 // feature level 4 runs the job without them.
 func (j *Job) PresetMigration() (paths []string) {
-	for _, path := range []string{"migration.keep_newer", "migration.check"} {
+	for _, path := range []string{"migration.hide_newer", "migration.keep_newer", "migration.check"} {
 		if j.written[path].origin == "preset "+PresetMigrate {
 			paths = append(paths, path)
 		}
@@ -87,5 +87,6 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 	own := func(path string) bool { return !slices.Contains(j.PresetMigration(), path) }
 	return fsm.MigrationSpec{
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
+		HideNewer: j.Migration.HideNewer && own("migration.hide_newer"),
 	}
 }

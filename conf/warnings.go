@@ -87,7 +87,7 @@ func (j *Job) noEffect() string { return "has no effect on a job of type " + j.T
 func (j *Job) isIneffective(path string) bool {
 	in := func(parent string) bool { return path == parent || strings.HasPrefix(path, parent+".") }
 	switch {
-	case in("multipart"), in("migration"), path == "remove_stale_markers", path == "hide_newer_versions":
+	case in("multipart"), in("migration"), path == "remove_stale_markers":
 		return j.Type != fsm.TypeCopy
 	case path == "verify_until":
 		return j.Type != fsm.TypeVerify

@@ -56,8 +56,6 @@ type Spec struct {
 	Unsupported string `json:"unsupported,omitempty" level:"3"`
 	// RemoveStaleMarkers allows a job with histories to remove the delete markers that the source lacks.
 	RemoveStaleMarkers bool `json:"remove_stale_markers,omitempty" level:"3"`
-	// HideNewerVersions allows such a job to hide a newer entry that another client may have written.
-	HideNewerVersions bool `json:"hide_newer_versions,omitempty" level:"4"`
 	// At is the time, in Unix nanoseconds, at which a versioned source is read. 0 means now.
 	At int64 `json:"at,omitempty" level:"2"`
 	// Set holds the values that every copy gets, whatever its source has.
@@ -84,6 +82,8 @@ type MigrationSpec struct {
 	// KeepNewer makes a conflict of a differing destination object that is newer than its source, unless
 	// the job wrote it.
 	KeepNewer bool `json:"keep_newer,omitempty" level:"4"`
+	// HideNewer allows a job with histories to hide a newer entry that another client may have written.
+	HideNewer bool `json:"hide_newer,omitempty" level:"4"`
 	// Check makes a verify job compare both sides after the last pass, before it is safe to switch.
 	Check bool `json:"check,omitempty" level:"4"`
 }

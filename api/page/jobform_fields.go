@@ -21,7 +21,7 @@ func (f *jobForm) keyGroups() []keyGroup {
 	return []keyGroup{
 		{f.t("Filters"), "filter.* at"},
 		{f.t("Buckets"), "buckets.*"},
-		{f.t("Metadata and versions"), "versions preserve.* remove_stale_markers hide_newer_versions migration.* unsupported"},
+		{f.t("Metadata and versions"), "versions preserve.* remove_stale_markers migration.* unsupported"},
 		{f.t("Headers, tags and locks to add"), "set.* object_lock.*"},
 		{f.t("Speed and placement"), "limits.* priority placement.*"},
 		{f.t("Schedule and watching"), "schedule.* watch.* window stop_after.*"},

@@ -13,7 +13,7 @@ import (
 const (
 	strayVersion = `the history differs at the destination: its current version "v1" is newer than the source's, ` +
 		"and another client may have written it; nothing was deleted; " +
-		"to make the source's entry current, run the job with hide_newer_versions=true, which deletes no data"
+		"to make the source's entry current, run the job with migration.hide_newer=true, which deletes no data"
 	deletionsOnHold = "bucket photos: deletions are on hold: deleting 11 of 174 objects in 24 hours would exceed delete.max_share: 1%"
 )
 

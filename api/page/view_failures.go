@@ -113,7 +113,7 @@ func (f failureGroup) Omitted() int64 { return max(0, f.Count-int64(len(f.Keys))
 // A version history that differs has the class mismatch. These parts of its error identify it.
 const (
 	historyDiffers  = "the history differs at the destination"
-	hideNewerAdvice = "hide_newer_versions=true"
+	hideNewerAdvice = "migration.hide_newer=true"
 )
 
 // allContain reports whether the group has examples, and all of their errors contain text.
@@ -126,7 +126,7 @@ func (f failureGroup) Fix() string {
 	switch {
 	case f.allContain(hideNewerAdvice):
 		return "Stop other programs from writing to the destination. If the source is correct, set the job key " +
-			"hide_newer_versions, which deletes no data. Then retry."
+			"migration.hide_newer, which deletes no data. Then retry."
 	case f.allContain(historyDiffers):
 		f.Class = "" // The advice for mismatches does not apply.
 	}

@@ -32,7 +32,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 	}
 	job.Requested = requestedOf(&spec)
 	job.KeepNewer = spec.Migration.KeepNewer
-	job.HideNewerVersions = spec.HideNewerVersions
+	job.HideNewerVersions = spec.Migration.HideNewer
 	job.Move = moveOf(spec.Move)
 	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.

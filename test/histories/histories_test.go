@@ -163,7 +163,7 @@ func lateWrite(w *world) {
 		w.Errorf("the copy exited with %d after a duplicate arrived, want 3", res.Code)
 	}
 	w.wantText(res.Stdout+res.Stderr, "a delayed request or another client")
-	w.run(0, "copy", set("hide_newer_versions")...) // MinIO orders by time, so the duplicate is current there.
+	w.run(0, "copy", set("migration.hide_newer")...) // MinIO orders by time, so the duplicate is current there.
 	w.runReadOnly(0, "check")
 }
 
@@ -175,12 +175,12 @@ func differingHistory(w *world) {
 		w.dst.write(key, entries)
 	}
 	w.wantText(w.runReadOnly(0, "copy", "--dry-run"), "3 objects would be rejected")
-	w.wantText(w.runReadOnly(3, "copy"), "--versions all --set hide_newer_versions=true")
+	w.wantText(w.runReadOnly(3, "copy"), "--versions all --set migration.hide_newer=true")
 	output := w.runReadOnly(4, "check", "-v")
 	for key := range histories {
 		w.wantText(output, key)
 	}
-	w.run(0, "copy", set("hide_newer_versions")...)
+	w.run(0, "copy", set("migration.hide_newer")...)
 	w.wantContents(map[string]string{"foreign": "xa-b", "longer": "a-bcb", "deleted": "a-b-b"})
 	w.runReadOnly(0, "check")
 }

@@ -183,7 +183,7 @@ func staleMarkers(w *world) {
 	w.wantEqual()
 
 	w.dst.write("restored", "-x") // Removing the marker would not help, and the version holds data.
-	w.wantText(w.runReadOnly(3, "copy", set("remove_stale_markers")...), "hide_newer_versions")
+	w.wantText(w.runReadOnly(3, "copy", set("remove_stale_markers")...), "migration.hide_newer")
 }
 
 func TestRedirects(t *testing.T) {

@@ -131,7 +131,7 @@ var leftOut = map[string]string{
 	"preserve.object_lock":      noVersions,
 	"versions":                  noVersions,
 	"remove_stale_markers":      noVersions,
-	"hide_newer_versions":       noVersions,
+	"migration.hide_newer":      noVersions,
 	"at":                        noVersions,
 	"restore.days":              noArchive,
 	"restore.speed":             noArchive,

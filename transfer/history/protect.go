@@ -34,7 +34,7 @@ func (r *Replay) Current() (entry *store.Version, paired bool) {
 }
 
 // HideNewerRemedy is the Difference.Remedy of an error from CheckNewer.
-const HideNewerRemedy = "to make the source's entry current, run the job with hide_newer_versions=true, which deletes no data"
+const HideNewerRemedy = "to make the source's entry current, run the job with migration.hide_newer=true, which deletes no data"
 
 // CheckNewer returns a *Difference if Append would hide an entry that may be another client's: the
 // destination's current entry is surplus, differs from the source's, and is newer than both that entry and

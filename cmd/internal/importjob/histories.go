@@ -13,6 +13,6 @@ import (
 func (c *console) adviseHideNewer(p *render.Printer, failures []client.KeyError) {
 	if slices.ContainsFunc(failures, func(e client.KeyError) bool { return strings.Contains(e.Reason, history.HideNewerRemedy) }) {
 		p.Line("")
-		p.Line("if the source is correct and should hide the newer entries, run %s", c.CommandWith("--set", "hide_newer_versions=true"))
+		p.Line("if the source is correct and should hide the newer entries, run %s", c.CommandWith("--set", "migration.hide_newer=true"))
 	}
 }

@@ -18,7 +18,7 @@
 // oracle/migration checks the destination after each pass and each kill. No write arrives late, so
 // every pass must succeed without a duplicate. One more pass must write nothing. Finally, another
 // client adds a version at the destination, and the next pass must fail that key or, with
-// hide_newer_versions, make the source's entry current again.
+// migration.hide_newer, make the source's entry current again.
 //
 // make test-integration runs six seeds on versitygw. make test-all also runs them from MinIO, to MinIO
 // and between two of them. Only a MinIO source has null versions inside histories, because versitygw

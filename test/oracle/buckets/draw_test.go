@@ -20,7 +20,7 @@ type sequence struct {
 	at     bool // the job has --at; an import moves the time forward before each pass
 	create bool // the job creates the destination buckets; otherwise they exist beforehand
 	onNode bool
-	hides  bool // the job has hide_newer_versions, and the source also loses current versions
+	hides  bool // the job has migration.hide_newer, and the source also loses current versions
 	passes []events
 }
 
@@ -113,7 +113,7 @@ func (s *sequence) flags() (flags []string) {
 	add(j.Versions && s.plan.Seed%3 == 1, "--set", "remove_stale_markers=true")
 	add(s.plan.Seed%5 == 2, "--set", "migration.check=true")
 	add(s.plan.Seed%5 == 3, "--set", "migration.keep_newer=false")
-	add(s.hides, "--set", "hide_newer_versions=true")
+	add(s.hides, "--set", "migration.hide_newer=true")
 	add(j.ExcludeDir != "", "--exclude", j.ExcludeDir+"**")
 	add(s.plan.Multipart > 0, "--set", "multipart.threshold=5MiB", "--set", "multipart.part_size=5MiB")
 	return flags
