@@ -233,6 +233,8 @@ func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (
 		}
 		src = &full
 	}
-	how := xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: e.policy.repairsProperties}
+	// The check of a migration accepts what its copy has listed as unsupported.
+	lenient := e.policy.repairsProperties || e.job.Keep.OptionalTags
+	how := xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: lenient}
 	return how.Difference(src, dst)
 }

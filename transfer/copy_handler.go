@@ -49,7 +49,7 @@ func (h *copyHandler) Traits() handler.Traits {
 
 // NeedsWork implements handler.Handler.
 func (h *copyHandler) NeedsWork(v compare.Result) bool {
-	return v != compare.Equal || h.policy.refreshesTags
+	return v != compare.Equal || h.policy.refreshesTags || h.policy.refreshesAccess
 }
 
 // SettleListed implements handler.Handler.
@@ -204,6 +204,12 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 	done := w.settleCopy(it.src, res)
 	if done.Record.Outcome == record.Skipped && w.policy.protected { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it.src, done)
+	}
+	if done.Record.Outcome == record.Copied {
+		if err := w.refreshAccess(ctx, it.src, res, &done.Record); err != nil {
+			return w.settleError(ctx, it.src, err)
+		}
+		done.Counts.Lossy = int64(min(len(done.Record.Lost), 1))
 	}
 	// Keep the reason of a filtered object unchanged, because reports group these objects by
 	// reason.

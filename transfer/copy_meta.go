@@ -474,7 +474,7 @@ func (c *rejectedClasses) add(name string) bool {
 // withOwner sets opts to preserve the source object's owner, either as the owner of the file or in
 // metadata.
 func (b *metadataBuilder) withOwner(opts *store.PutOptions) {
-	if !b.job.Keep.Owner {
+	if !b.job.Keep.Owner || b.job.refreshesAccess() {
 		return
 	}
 	owner, ok := b.owner()

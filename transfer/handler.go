@@ -108,6 +108,7 @@ type policy struct {
 	repairsProperties  bool // missing attributes and requested values are set, not only reported
 	refreshesTags      bool // the tags of objects with equal content are kept up to date
 	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
+	refreshesAccess    bool // the owners and modes of files are kept up to date
 	recoversLosses     bool // after a takeover, the previous owner's copies are examined for losses
 
 	expectsChanges bool // a source object that changes is seen again later, so it has not failed
@@ -139,7 +140,8 @@ func (job *Job) choosePolicy() policy {
 			job.Source.Abilities().Tags,
 		refreshesHeaders: updates && job.Keep.Refresh && job.Histories == nil &&
 			job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata,
-		recoversLosses: copies,
+		refreshesAccess: job.refreshesAccess(),
+		recoversLosses:  copies,
 
 		expectsChanges: job.Watched,
 		timesFromStat:  job.Watched,

@@ -30,6 +30,9 @@ func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyRes
 		r.Refreshed = append(r.Refreshed, tagLoss)
 		_, err = tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}.refresh(ctx, r)
 	}
+	if err == nil {
+		err = w.refreshAccess(ctx, src, nil, r)
+	}
 	if errors.Is(err, errConflict) {
 		return w.settle(src, record.Filtered, record.ReasonConflict), nil
 	}

@@ -82,10 +82,13 @@ func (t *Task) setOwner(key string, dir *os.File, want, have fs.FileInfo) {
 	if now, _ := t.to.DirOwner(have); !known || now == owner {
 		return
 	}
-	if !t.isRoot() {
-		t.lose(key, store.Loss{What: "owner", Reason: "only root can change the owner of a directory"})
-	} else if err := dir.Chown(owner.UID, owner.GID); err != nil {
+	switch err := dir.Chown(owner.UID, owner.GID); {
+	case err == nil:
+	case t.isRoot():
 		t.lose(key, store.Loss{What: "owner", Reason: causeOf(err)})
+	default:
+		_ = dir.Chown(-1, owner.GID) // A member of the group may set it. The owner is lost either way.
+		t.lose(key, store.Loss{What: "owner", Reason: "only root can change the owner of a directory"})
 	}
 }
 

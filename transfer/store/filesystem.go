@@ -31,6 +31,14 @@ type FileSystem interface {
 	UnlockDirs()
 }
 
+// AccessWriter is a FileSystem that can change the owner and the mode of a file in place.
+type AccessWriter interface {
+	FileSystem
+	// SetAccess gives the file or link at key the owner and the mode, as far as the process and the file
+	// system allow. If key is no longer the version in have, the error has class Changed.
+	SetAccess(key string, have FileStatus, owner Owner, mode fs.FileMode) error
+}
+
 // FileID identifies a file on one machine. Clients of the same network file system have different
 // device numbers, so a FileID must never be stored or sent to another node.
 type FileID struct{ Device, Inode uint64 }

@@ -192,5 +192,5 @@ func (d *disk) giveFolder(parent *os.Root, name, prefix string) error {
 	if !ok {
 		return nil
 	}
-	return parent.Lchown(name, owner.UID, owner.GID)
+	return unlessRefused(parent.Lchown(name, owner.UID, owner.GID)) // The files in it report that too.
 }

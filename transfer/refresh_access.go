@@ -1,0 +1,113 @@
+package transfer
+
+import (
+	"context"
+	"io/fs"
+	"runtime"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A chown or chmod changes neither the size nor the time of a file. With Keep.Refresh, a job between file
+// systems compares the owner and the mode of each file, and updates the copy in place. Whatever the
+// destination refuses is a loss, and not a failure.
+
+const (
+	ownerLoss, modeLoss = "owner", "permissions"
+	setIDBits           = fs.ModeSetuid | fs.ModeSetgid
+)
+
+// refreshesAccess reports whether the job keeps the owners and modes of existing copies up to date.
+func (job *Job) refreshesAccess() bool {
+	_, from := job.Source.(store.FileSystem)
+	_, to := job.Destination.(store.AccessWriter)
+	return from && to && job.Keep.Refresh && job.Type == TypeCopy && job.Compare != "missing" && job.Move == nil &&
+		runtime.GOOS != "windows"
+}
+
+// refreshAccess gives the copy of src the owner and the mode of its source, and adds the result to r.
+// copied is the result of the copy if the task has just made it, and otherwise nil.
+func (t *taskRun) refreshAccess(ctx context.Context, src *store.Object, copied *Result, r *record.Record) error {
+	if !t.policy.refreshesAccess || src.Kind == store.KindDir {
+		return nil
+	}
+	err := t.requests.Retry(ctx, func() error { return t.updateAccess(ctx, src, copied, r) })
+	if class := store.ClassOf(err); class == store.NotFound || class == store.Changed {
+		return nil // The next pass sees the change.
+	}
+	return err
+}
+
+func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *Result, r *record.Record) error {
+	files := t.job.Destination.(store.AccessWriter)
+	want, err := t.job.Source.(store.FileSystem).Status(src.Name())
+	if err != nil {
+		return sourceErr(err)
+	}
+	have, err := files.Status(src.Key)
+	if err != nil || have.Mode.Type() != want.Mode.Type() {
+		return err
+	}
+	if !t.job.Keep.Owner {
+		want.Owner, want.Mode = have.Owner, want.Mode&^setIDBits|have.Mode&setIDBits
+	}
+	if from, ok := t.job.Source.(store.PermissionSource); ok && want.Mode.Perm() != have.Mode.Perm() {
+		perm, _ := from.Permissions(src.Name()) // The copy may lack an ACL that restricts the source's mode.
+		want.Mode = want.Mode&^fs.ModePerm | perm
+	}
+	if want.Mode&fs.ModeSymlink != 0 {
+		want.Mode = have.Mode
+	}
+	if copied == nil {
+		r.Refreshed = append(slices.Clip(r.Refreshed), ownerLoss, modeLoss)
+	}
+	if want.Owner == have.Owner && want.Mode == have.Mode {
+		return nil
+	}
+	dst, err := t.statDestination(ctx, src.Key)
+	if dst == nil {
+		return err
+	}
+	reason := "it may have been changed at the destination since the cutover"
+	if copied != nil || !t.protects(dst) {
+		reason = "the destination does not allow this user to set it"
+		if err := t.requests.CheckLease(ctx); err != nil {
+			return err
+		}
+		if err := files.SetAccess(src.Key, have, want.Owner, safeMode(want, have, copied)); err != nil {
+			return err
+		}
+		if have, err = files.Status(src.Key); err != nil {
+			return err
+		}
+		if !r.StoredAt.IsZero() {
+			r.StoredAt = storedAt(&store.Object{Written: have.Changed})
+		}
+	}
+	var lost []store.Loss
+	if have.Owner != want.Owner {
+		lost = append(lost, store.Loss{What: ownerLoss, Reason: reason})
+	}
+	if want.Mode&^setIDBits == have.Mode&^setIDBits && want.Mode&^have.Mode != 0 {
+		reason = "the setuid and setgid bits are set only on a new copy that has the source's owner"
+	}
+	if have.Mode != want.Mode {
+		lost = append(lost, store.Loss{What: modeLoss, Reason: reason})
+	}
+	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
+	return nil
+}
+
+// safeMode returns the mode to set. It adds the setuid and setgid bits only to a file that is known to have
+// the content of the source, because anyone who can write to the destination could gain privileges otherwise.
+func safeMode(want, have store.FileStatus, copied *Result) fs.FileMode {
+	switch {
+	case copied != nil && copied.sourceCtime.Equal(want.Changed) && copied.Destination.Written.Equal(have.Changed):
+		return want.Mode
+	case want.Owner == have.Owner:
+		return want.Mode &^ (setIDBits &^ have.Mode)
+	}
+	return want.Mode &^ setIDBits
+}
