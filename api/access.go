@@ -246,3 +246,6 @@ func (a *authenticator) recheck(in *request) error {
 // ReceivedBy returns the ID of the node that received ctx's request from the client. For a
 // forwarded request, this differs from the node that handles it.
 func ReceivedBy(ctx context.Context) string { return callerOf(ctx).Node }
+
+// IsAdmin reports whether the caller of ctx's request has the role admin.
+func IsAdmin(ctx context.Context) bool { return callerOf(ctx).Role == fsm.Admin }

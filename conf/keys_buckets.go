@@ -42,6 +42,10 @@ func bucketKeys() []key {
 		fieldKey("buckets.create", func(j *Job) *bool { return &j.Buckets.Create }, value.boolean),
 		fieldKey("buckets.settings", func(j *Job) *[]string { return &j.Buckets.Settings }, value.bucketSettings),
 		defaultedEnumKey("buckets.late_settings", func(j *Job) *string { return &j.Buckets.LateSettings }, LateAtLastPass, fsm.LateAtCutover),
+		markLive(defaultedEnumKey("buckets.existing", func(j *Job) *string { return &j.Buckets.Existing },
+			"keep", fsm.Ask, fsm.ExistingConfigure)),
+		markLive(defaultedEnumKey("buckets.changed_rules", func(j *Job) *string { return &j.Buckets.ChangedRules },
+			"copy", fsm.Ask, fsm.RulesRevert, fsm.RulesIgnore)),
 	}
 }
 
@@ -185,7 +189,7 @@ func (j *Job) BucketsWithDefaults() fsm.BucketsSpec {
 func (j *Job) checkBuckets() error {
 	b := j.BucketsWithDefaults()
 	if j.Type == fsm.TypeCopy && !b.Create && len(b.Settings) > 0 {
-		return j.Fail("buckets.settings", "requires buckets.create, because the settings of an existing bucket are never changed", "")
+		return j.Fail("buckets.settings", "requires buckets.create, without which no bucket is configured", "")
 	}
 	if b.All {
 		const uncounted = "the limit cannot be shared among buckets"

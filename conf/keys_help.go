@@ -127,6 +127,7 @@ func KeyHelps() []KeyHelp {
 			"Compare the preserved tags of unchanged objects in every pass, and update them without " +
 				"copying the content. This costs two more requests per object. " +
 				"Also copy an object again if only its headers have changed, and release legal holds that the source has released. " +
+				"Between file systems, also update permissions and preserved owners. " +
 				"Preserved locks are compared even without this key."},
 		{"preserve.content_type", "boolean", "true", "", "false",
 			"Detect the Content-Type from the extension or the content if the source has none."},
@@ -227,6 +228,14 @@ func KeyHelps() []KeyHelp {
 		{"buckets.late_settings", "", "last_pass", "", "cutover",
 			"When `lifecycle`, `retention`, `policy` and `website` are applied. With `cutover`, they wait for a " +
 				"cutover or for `brigade migrate --final` to succeed, and are removed again if that is aborted or released."},
+		{"buckets.existing", "", "keep", "", "configure",
+			"What happens to a destination bucket that Brigade did not create. `configure` installs the settings that " +
+				"it lacks; in a cluster, only an admin may set that. With `ask`, the last pass does not end while the " +
+				"bucket lacks its policy."},
+		{"buckets.changed_rules", "", "copy", "", "revert",
+			"What happens if the source's policy is changed to stop writes. `revert` installs the earlier policy, and " +
+				"`ask` keeps the last pass from ending. `ignore` installs none, and also copies objects under outdated " +
+				"rules at the destination."},
 		{"versions", "", "current", "", "all",
 			"With `all`, copy or compare the whole history of each key, including delete markers."},
 		{"remove_stale_markers", "boolean", "false", "", "true",

@@ -1,7 +1,9 @@
 package conf
 
 import (
+	"maps"
 	"regexp"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -14,6 +16,25 @@ const PresetMigrate = "migrate"
 var wholeServer = regexp.MustCompile(`^[\pL\pN_.-]{2,}:(/?|///?(\?.*)?)$`)
 
 var fileScheme = regexp.MustCompile(`(?i)^file:`)
+
+// scheme matches the start of a URL or of a reference to a remote.
+var scheme = regexp.MustCompile(`^[\pL\pN_.+-]{2,}:`)
+
+// isPath reports whether a source or destination is on a file system.
+func isPath(location string) bool {
+	return location != "" && (fileScheme.MatchString(location) || !scheme.MatchString(location))
+}
+
+// defaultSourceOption sets an option of the source's URL, unless the URL or a flag has it.
+func (j *Job) defaultSourceOption(name, value string) {
+	_, query, _ := strings.Cut(j.Source.URL, "?")
+	if strings.Contains("&"+query, "&"+name+"=") || j.SourceOptions[name] != "" {
+		return
+	}
+	options := map[string]string{name: value}
+	maps.Copy(options, j.SourceOptions)
+	j.SourceOptions = options
+}
 
 // applyPreset gives the keys that were not set explicitly the values of the job's preset. Only those
 // values are stored, so a stored job does not change if a later release changes the preset.
@@ -35,6 +56,13 @@ func (j *Job) expandPreset(offered Fields) error {
 	}
 	always := func() bool { return true }
 	copies := func() bool { return j.Type == fsm.TypeCopy }
+	files := isPath(j.Source.URL) && isPath(j.Destination.URL)
+	copiesFiles := func() bool { return copies() && files }
+	configures := func() bool { return copies() && j.Buckets.Create && !files }
+	if files {
+		j.defaultSourceOption("links", "keep")
+		j.defaultSourceOption("empty_dirs", "true")
+	}
 	at := position{origin: "preset " + j.Preset}
 	for _, d := range []struct {
 		key, value string
@@ -45,11 +73,17 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.create", "true", copies},
 		{"buckets.settings", settingsAll, func() bool { return copies() && j.Buckets.Create }},
 		{"buckets.late_settings", fsm.LateAtCutover, copies},
+		{"buckets.existing", fsm.Ask, configures},
+		{"buckets.changed_rules", fsm.Ask, configures},
 		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
 		{"preserve.tags", "true", copies},
 		{"preserve.redirects", "true", copies},
 		{"preserve.refresh", "true", copies},
+		{"preserve.owner", "true", copiesFiles},
+		{"preserve.hard_links", "true", copiesFiles},
+		{"preserve.xattrs", "true", copiesFiles},
+		{"preserve.dir_times", "true", copiesFiles},
 		{"migration.keep_newer", "true", copies},
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},

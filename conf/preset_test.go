@@ -37,7 +37,7 @@ func TestPresetSelectsAllBucketsOnlyOfAServer(t *testing.T) {
 func TestKeysOverrideThePreset(t *testing.T) {
 	objects := []string{"unsupported=skip", "preserve.tags=true", "preserve.redirects=true", "preserve.refresh=true", "buckets.late_settings=cutover",
 		"migration.keep_newer=true"}
-	buckets := []string{"buckets.create=true", "buckets.settings=all"}
+	buckets := []string{"buckets.create=true", "buckets.settings=all", "buckets.existing=ask", "buckets.changed_rules=ask"}
 	histories := []string{"versions=all", "preserve.object_lock=true"}
 	deletes := []string{"delete.mode=apply", "delete.prune_dirs=true"}
 	for override, equivalent := range map[string][]string{
@@ -52,6 +52,23 @@ func TestKeysOverrideThePreset(t *testing.T) {
 		got := presetJob(t, "old:photos", override, "preset=migrate").Spec
 		if want := presetJob(t, "old:photos", append(equivalent, override)...).Spec; !reflect.DeepEqual(got, want) {
 			t.Errorf("the preset with %s gives\n%+v, want\n%+v", override, got, want)
+		}
+	}
+}
+
+func TestPresetKeepsLinksAndOwnersOnlyBetweenDirectories(t *testing.T) {
+	for _, test := range []struct {
+		source, destination, links string
+		owner                      bool
+	}{
+		{"/old", "new", "keep", true},
+		{"file:///old?links=follow", `C:\new`, "", true},
+		{"/old", "new:photos", "", false},
+		{"s3://photos", "/new", "", false},
+	} {
+		j := presetJob(t, test.source, "preset=migrate", "destination.url="+test.destination)
+		if j.SourceOptions["links"] != test.links || j.Preserve.Owner != test.owner {
+			t.Errorf("the preset gives links=%q and preserve.owner=%t, want %+v", j.SourceOptions["links"], j.Preserve.Owner, test)
 		}
 	}
 }

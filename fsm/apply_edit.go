@@ -41,7 +41,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	if !validType(c.Kind) || c.Kind != old.Type && c.Scope != EditPlaces {
 		return invalid("cannot change the job type to %q", truncate(c.Kind))
 	}
-	text, err := s.attachRemotes(spec.Bytes())
+	text, err := s.attachRemotes(spec.Bytes(), old.Spec)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func (s *State) submitJob(c SubmitJob) error {
 	if err := cmp.Or(s.checkSeals(spec.Bytes()), s.checkDerived(&c)); err != nil {
 		return err
 	}
-	text, err := s.attachRemotes(spec.Bytes())
+	text, err := s.attachRemotes(spec.Bytes(), nil)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	}
 	s.adoptFindings(job)
 	if s.level >= 2 && job.Limits.Delete.Apply {
-		job.PrevHeld = old.knownHeld(job.Limits.Delete.Brought)
+		job.PrevHeld = old.knownHeld(job.Limits.Delete.Brought) + old.Grown
 	}
 	if s.level >= 3 && job.Limits.Delete.Apply && job.Limits.Watch.Enabled() {
 		job.PrevDeleted = old.RecentDeletions + old.Counts.Deleted

@@ -243,7 +243,7 @@ func (s *State) queueClosing(job *Job) bool {
 	}
 	queued := false
 	for _, child := range s.Children(job.ID) {
-		if child.Child.State == BucketSucceeded && child.Bucket != nil && child.Bucket.Created {
+		if child.Child.State == BucketSucceeded && child.Bucket.Closes() {
 			s.storeJob(child.withChild(BucketQueued, true))
 			queued = true
 		}

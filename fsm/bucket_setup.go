@@ -56,8 +56,11 @@ const maxBucketSettings = 32
 // maxSaveDirs is the maximum length of Bucket.SaveDirs.
 const maxSaveDirs = 64
 
-// Bucket is the state of a job's destination bucket. It survives passes and RedoJob, because it is
-// the only proof that the job created the bucket. A Bucket is immutable.
+// MaxPolicy is the maximum length of Bucket.Policy in bytes, which is the limit of Amazon S3.
+const MaxPolicy = 20 << 10
+
+// Bucket is the state of a job's destination bucket. It survives passes and RedoJob, and other jobs
+// learn of it through Writer.Bucket. A Bucket is immutable.
 type Bucket struct {
 	// Index is the Raft index of the last change.
 	Index uint64      `json:"index,omitempty" level:"2"`
@@ -67,7 +70,7 @@ type Bucket struct {
 	Revision uint64 `json:"revision,omitempty" level:"2"`
 	// Intent is when the job decided to create the bucket, by the clock of the node that did so.
 	Intent int64 `json:"intent,omitempty" level:"2"`
-	// Created is set if the job created the bucket. Only then does it write any setting.
+	// Created is set if the job created the bucket or, if Intent is 0, another job did.
 	Created bool `json:"created,omitempty" level:"2"`
 	// CreatedBy is the latest creation time, by the destination's clock, that the job's bucket can
 	// have. A bucket with a later time has replaced it. 0 means unknown.
@@ -81,7 +84,21 @@ type Bucket struct {
 	Final bool `json:"final,omitempty" level:"2"`
 	// Settings omits the settings that neither bucket has.
 	Settings []BucketSetting `json:"settings,omitempty" level:"2"`
+
+	// Adopted is set if a job has run with ExistingConfigure, and Brigade did not create the bucket.
+	// Without it or Created, the job writes no setting.
+	Adopted bool `json:"adopted,omitempty" level:"4"`
+	// Undecided is set if the policy waits for a key that is Ask.
+	Undecided bool `json:"undecided,omitempty" level:"4"`
+	// Policy is the source's latest policy that took no write access away: "{}" for none, "" if unknown.
+	Policy string `json:"policy,omitempty" level:"4"`
 }
+
+// Managed reports whether Brigade has created or adopted the bucket. b may be nil.
+func (b *Bucket) Managed() bool { return b != nil && (b.Created || b.Adopted) }
+
+// Closes reports whether the end of a copy job's pass has work to do on the bucket. b may be nil.
+func (b *Bucket) Closes() bool { return b.Managed() || b != nil && b.Undecided }
 
 // hasRules reports whether the job has written a late setting that is still in force. b may be nil.
 func (b *Bucket) hasRules() bool {
@@ -122,6 +139,8 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 		return invalid("invalid bucket stage %q or number of settings %d", truncate(string(b.Stage)), len(b.Settings))
 	}
 	switch {
+	case len(b.Policy) > MaxPolicy:
+		return invalid("the bucket's policy is too large (%d bytes)", len(b.Policy))
 	case old.IsParent(), b.Stage == StageClosed && !old.BucketClosing():
 		return ErrJobState
 	case old.Bucket != nil && old.Bucket.Index != b.Index:
@@ -260,7 +279,7 @@ func (b *Bucket) needsClosing(jobType string, spec BucketsSpec) bool {
 	if jobType == TypeVerify {
 		return len(spec.Settings) > 0
 	}
-	return jobType == TypeCopy && b.Created
+	return jobType == TypeCopy && b.Closes()
 }
 
 // endClosing fails a verify job whose bucket settings differ. It also resets the stage, so that a

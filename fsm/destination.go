@@ -123,13 +123,18 @@ type Writer struct {
 	// longer apply.
 	Released      Paths `json:"released,omitempty" level:"4"`
 	ReleasedMoves Paths `json:"released_moves,omitempty" level:"4"`
+	// Bucket describes a bucket that Brigade manages, or is nil. For a current entry, see State.Complete.
+	Bucket *Bucket `json:"bucket,omitempty" level:"4"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
 func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 
-// Matters reports whether w can still restrict a job.
-func (w *Writer) Matters() bool {
+// Matters reports whether other jobs need w.
+func (w *Writer) Matters() bool { return w.Restricts() || w.Bucket != nil }
+
+// Restricts reports whether w can still restrict a job.
+func (w *Writer) Restricts() bool {
 	return !w.Disowned || w.Protected != 0 || w.Attempted != 0 || w.Brought > 0 || w.Found != nil || w.HoldsMoved()
 }
 
@@ -137,11 +142,16 @@ func (w *Writer) Matters() bool {
 // For a current entry, call State.Complete first.
 func (w *Writer) HoldsMoved() bool { return w.Moves && (w.Moved != nil || w.Moving) }
 
-// Complete returns an entry with the Moved and Moving of its job, which a current entry does not store.
+// Complete returns an entry with the Moved, Moving and Bucket of its job, which a current entry does not store.
 func (s *State) Complete(w Writer) Writer {
-	if job := s.jobs[w.Job]; w.Left == 0 && w.Moves && job != nil {
+	job := s.jobs[w.Job]
+	if w.Left != 0 || job == nil {
+		return w
+	}
+	if w.Moves {
 		s.addMoved(&w, job)
 	}
+	w.Bucket = job.Bucket.shared()
 	return w
 }
 
@@ -220,6 +230,11 @@ func (list destinations) writersAt(at *Location) []Writer {
 // with returns the list in which a location has the given writers. It omits those that do not matter.
 func (list destinations) with(at *Location, writers []Writer) destinations {
 	writers = slices.DeleteFunc(writers, func(w Writer) bool { return !w.Matters() })
+	for i := range writers {
+		if !writers[i].Restricts() {
+			writers[i].Filled = nil
+		}
+	}
 	i, found := list.search(at)
 	rest := list[i:]
 	if found {
@@ -279,6 +294,7 @@ func (j *Job) PendingBaseline() (brought int64, filter string) {
 // leave ends a job's part in its destination. If disown is set, other jobs may delete its objects.
 func (s *State) leave(job *Job, disown bool) {
 	s.saveBaseline(job)
+	s.keepBucket(job)
 	s.updateWriter(job, func(w *Writer) {
 		if w.Moves && s.level >= 4 {
 			s.addMoved(w, job)
@@ -301,10 +317,11 @@ func (s *State) roomToLeave(job *Job, disown bool) bool {
 			if s.level >= 4 {
 				w = s.Complete(w)
 			}
+			counts := w.Left != 0 && w.Restricts()
 			w.Disowned = disown
-			if leaving[w.Job] && (w.Left == 0 || w.Found != nil) && w.Matters() {
+			if leaving[w.Job] && (w.Left == 0 || w.Found != nil) && w.Restricts() {
 				added++
-			} else if w.Left != 0 {
+			} else if counts {
 				former++
 			}
 		}

@@ -230,10 +230,14 @@ type Job struct {
 	Adopted uint64 `json:"adopted,omitempty" level:"3"`
 	// Filled is set only in an assignment; see State.FilledFor.
 	Filled []Filling `json:"filled,omitempty" level:"3"`
+	// BucketRecords is set only in a request to set up the job's bucket; see State.WithBucketRecords.
+	BucketRecords []Destination `json:"bucket_records,omitempty" level:"4"`
 	// Directory identifies the destination directory, if this pass created it.
 	Directory string `json:"directory,omitempty" level:"3"`
 	// Followed is the number of objects that the job's follower has copied since this pass began.
 	Followed int64 `json:"followed,omitempty" level:"3"`
+	// Grown is the number of objects that the follower has added to the baseline of delete.max_share.
+	Grown int64 `json:"grown,omitempty" level:"4"`
 
 	// Lost maps each kind of property, such as "tag", to the number of objects whose copy lacks it,
 	// whichever pass made the copy. A parent has the sums of its children. The numbers are exact at the

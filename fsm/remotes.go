@@ -111,13 +111,14 @@ func remotesOfSpec(spec []byte) map[string]remoteUse {
 }
 
 // attachRemotes returns a proposed spec with the current definitions of its remotes. It rejects the
-// spec if a remote was removed or pointed at another store after the proposer looked it up.
-func (s *State) attachRemotes(spec []byte) ([]byte, error) {
+// spec if a remote was removed or pointed at another store after the proposer looked it up, unless
+// the stored spec, which may be nil, uses the same store.
+func (s *State) attachRemotes(spec, stored []byte) ([]byte, error) {
 	if s.level < 2 {
 		return spec, nil
 	}
-	for _, use := range remotesOfSpec(spec) { // The error does not depend on the order.
-		if !use.is(s.remotes[use.Name]) {
+	for side, use := range remotesOfSpec(spec) { // The error does not depend on the order.
+		if !use.is(s.remotes[use.Name]) && (s.level < 4 || use != remotesOfSpec(stored)[side]) {
 			return nil, ErrRemoteChanged
 		}
 	}

@@ -56,7 +56,24 @@ type BucketsSpec struct {
 	// LateSettings is LateAtCutover, or "" if the job's last pass applies the late settings and they stay
 	// in force during later ones.
 	LateSettings string `json:"late_settings,omitempty" level:"3"`
+	// Existing is ExistingConfigure or Ask, or "" if a bucket that Brigade did not create stays as it is.
+	Existing string `json:"existing,omitempty" level:"4"`
+	// ChangedRules is RulesRevert, RulesIgnore or Ask, or "" if the job installs the source's present rules.
+	ChangedRules string `json:"changed_rules,omitempty" level:"4"`
 }
+
+// The values of BucketsSpec.Existing and ChangedRules.
+const (
+	// Ask keeps the last pass from ending while a bucket's policy depends on the key.
+	Ask = "ask"
+	// ExistingConfigure installs the settings that an existing bucket lacks.
+	ExistingConfigure = "configure"
+	// RulesRevert installs the policy that the source had before it was changed to stop writes.
+	RulesRevert = "revert"
+	// RulesIgnore installs no policy that was changed to stop writes, and copies objects even if a rule at
+	// the destination is out of date.
+	RulesIgnore = "ignore"
+)
 
 // Selects reports whether Include and Exclude select the named source bucket.
 func (b BucketsSpec) Selects(name string) bool {

@@ -29,10 +29,24 @@ func (j *Job) countDeletions(n, at int64) {
 			now.Objects += c.Objects
 		case c.Hour >= now.Hour-deleteWindowHours:
 			kept = append(kept, c)
+		default:
+			j.Grown = max(j.Grown-c.Objects, 0)
 		}
 	}
 	kept = append(kept, now)
 	j.Deletions = kept
+}
+
+// countGrowth adds the new objects in a follower's counts to the baseline of its owner, which the caller
+// must own. They do not count while deletions are pending, so that they cannot dilute those, or while a
+// pass runs, which may count them too. The counts of histories do not show which keys are new.
+func (s *State) countGrowth(owner *Job, c Counts) {
+	pending := owner.Counts.ToDelete > 0 && owner.Deleting == 0 || owner.heldUntilNow(s.level).Brought > 0 ||
+		s.jobs[owner.Root()].Watch.Queue.Held > 0
+	counts := owner.Limits.Delete.Apply && owner.passCompleted() && owner.Survey.PassMode() != ModeHistories
+	if s.level >= 4 && counts && !pending {
+		owner.Grown += max(c.Copied+c.Skipped-c.Held, 0)
+	}
 }
 
 // recentDeletions returns the number of objects that a watching job has deleted within the window,
@@ -65,13 +79,13 @@ type DeleteBudget struct {
 }
 
 // DeleteBudget returns the budget of the owner of a follower. The baseline comes from the last pass
-// that has counted the destination's objects.
+// that has counted the destination's objects, and from the objects that the follower has added since.
 func (s *State) DeleteBudget(owner *Job, at int64) DeleteBudget {
 	limits, held, deleted := owner.Limits.Delete, owner.PrevHeld, owner.PrevDeleted
 	// A pass keeps its counts while it deletes, and when an approval or a retry reopens it.
 	if owner.passCompleted() || s.level >= 3 && !owner.Abandoned && (owner.Deleting != 0 || owner.Ended != 0) {
 		limits = owner.heldUntilNow(s.heldLevel())
-		held, deleted = owner.knownHeld(limits.Brought), owner.RecentDeletions+owner.Counts.Deleted
+		held, deleted = owner.knownHeld(limits.Brought)+owner.Grown, owner.RecentDeletions+owner.Counts.Deleted
 	}
 	b := DeleteBudget{limits: s.jobs[owner.Root()].Limits.Delete, recent: s.recentDeletions(owner, at)}
 	// The objects that were deleted within the window existed when it began.
@@ -93,7 +107,7 @@ func (b DeleteBudget) Exceeded(n int64) string {
 		return fmt.Sprintf("%d deletions in 24 hours would exceed delete.max: %d", total, b.limits.Max)
 	case total <= b.limits.Allowance || b.limits.Percent >= 100:
 	case total > b.baseline:
-		// The follower has copied objects that no pass has counted. Apply never stores this text,
+		// The follower has copied objects that do not count yet. Apply never stores this text,
 		// because the baseline of a pass includes all of its deletions.
 		return fmt.Sprintf("%d deletions in 24 hours would exceed delete.max_share: %g%%", total, b.limits.Percent)
 	case float64(total)*100 > b.limits.Percent*float64(b.baseline):

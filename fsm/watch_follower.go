@@ -262,6 +262,7 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 	records = slices.Concat(records, old.Audit[:c.Count])
 	owner.ChangeRecords = records[max(0, len(records)-MaxChangeRecords):]
 	owner.countDeletions(old.Counts.Deleted, c.At)
+	s.countGrowth(owner, old.Counts)
 	if s.level >= 3 {
 		owner.Followed += old.Counts.Copied
 	}

@@ -57,7 +57,7 @@ func (pt *preflightTracker) requestsFor(state *fsm.State, s *session) (out []pro
 		}
 		if awaitsBucket(job) {
 			if pt.claimBucket(s, key) {
-				out = append(out, protocol.PreflightTask{Job: jobInfo(job), Key: key, Bucket: true})
+				out = append(out, protocol.PreflightTask{Job: jobInfo(state.WithBucketRecords(job)), Key: key, Bucket: true})
 			}
 			continue
 		}

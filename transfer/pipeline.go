@@ -831,7 +831,7 @@ func (job *Job) countHeld(dst *store.Object, v compare.Result, done *keyResult) 
 		// An entry of a list cut has no dst, but Equal or Differs still shows that the object
 		// existed.
 		return 0
-	case dst != nil && job.writtenThisPass(dst):
+	case dst != nil && !job.Follower && job.writtenThisPass(dst): // A follower counts its additions that way.
 		return 0
 	}
 	return 1

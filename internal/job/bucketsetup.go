@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -40,6 +42,7 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 	defer func() { _ = dst.Close() }() // no object was written
 	return bucketsetup.Run(ctx, bucketsetup.Config{
 		Job: j, Spec: spec, Retry: a.retry, Commit: commit, Warn: func(text string) { a.Warnf("%s", text) },
+		Ends: s.locate(), Advise: func(assignments ...string) string { return a.advise(j, assignments) },
 		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
 		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) {
@@ -53,6 +56,29 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 			return status.State == BucketExists, to.WrapError(err)
 		},
 	})
+}
+
+// locate returns the locations of the sides that are buckets.
+func (s Sides) locate() (ends fsm.Ends) {
+	if s.Source.At.Bucket != "" {
+		ends.Source = locate(s.Source.At, nil, nil)
+	}
+	if s.Destination.At.Bucket != "" {
+		ends.Destination = locate(s.Destination.At, nil, nil)
+	}
+	return ends
+}
+
+// advise returns the words that follow "run" in the advice to give j the assignments.
+func (a *Env) advise(j *fsm.Job, assignments []string) string {
+	var flags []string
+	for _, assignment := range assignments {
+		flags = append(flags, "--set", assignment)
+	}
+	if a.CommandWith == nil {
+		return cmdline.New("ctl edit", j.Root()).With(flags...).String()
+	}
+	return strings.Replace(a.CommandWith(flags...), "\n ", "", 1) // A job's reason has one line.
 }
 
 // BucketListCache is the type of Env.BucketLists.
@@ -96,7 +122,7 @@ func (a *Env) PreviewSettings(
 		return nil, nil
 	}
 	return bucketsetup.Preview(ctx, bucketsetup.Config{
-		Job: stored, Spec: spec, Retry: a.retry,
+		Job: stored, Spec: spec, Retry: a.retry, Ends: *open.ends(),
 		Source:      bucketsetup.Side{Store: open.source.Store, Bucket: open.source.Bucket, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: open.Destination.Store, Bucket: open.Destination.Bucket, At: s.Destination.At, WrapError: s.Destination.WrapError},
 	}, creates)

@@ -17,6 +17,9 @@ func Destinations(records []*fsm.Destination, complete func(fsm.Writer) fsm.Writ
 		since := int64(0)
 		for _, w := range d.Writers {
 			w = complete(w)
+			if !w.Restricts() {
+				continue
+			}
 			since = min(cmp.Or(since, w.Protected), cmp.Or(w.Protected, since))
 			writer := client.Writer{
 				Job: w.Job, Source: Location(&w.Source), Former: w.Left != 0 && w.Found == nil, Uncounted: w.Brought,
@@ -28,7 +31,9 @@ func Destinations(records []*fsm.Destination, complete func(fsm.Writer) fsm.Writ
 			shown.Released, shown.ReleasedMoves = appendPaths(shown.Released, w.Released), appendPaths(shown.ReleasedMoves, w.ReleasedMoves)
 		}
 		shown.ProtectedSince = TimeOf(since)
-		list.Destinations = append(list.Destinations, shown)
+		if shown.Writers != nil {
+			list.Destinations = append(list.Destinations, shown)
+		}
 	}
 	return list
 }

@@ -97,7 +97,7 @@ func bucketStateOf(state fsm.JobState) fsm.BucketState {
 // addBucketSetup adds the creation and the settings of a bucket. setup may be nil.
 func addBucketSetup(b *client.Bucket, setup *fsm.Bucket) {
 	if setup != nil {
-		b.Created, b.Settings = setup.Created, NewBucketSettings(setup.Settings)
+		b.Created, b.Settings = setup.Created && setup.Intent != 0, NewBucketSettings(setup.Settings)
 	}
 }
 

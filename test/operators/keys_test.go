@@ -140,6 +140,8 @@ var leftOut = map[string]string{
 	"buckets.create":            noBuckets,
 	"buckets.settings":          noBuckets,
 	"buckets.late_settings":     noBuckets,
+	"buckets.existing":          noBuckets,
+	"buckets.changed_rules":     noBuckets,
 	"unsupported":               noVersions,
 	"preset":                    "it only stands for other keys",
 	"watch.queue":               "the test runs no queue",

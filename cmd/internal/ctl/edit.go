@@ -259,13 +259,13 @@ func checkKeepsCredentials(file string, before, now []byte) error {
 type editedJob struct {
 	text []byte
 	list *job.LocalList
-	// redirects is set if the job would write to a destination that it has not written to.
+	// redirects is set if the edit may move the job to other storage.
 	redirects bool
 	// locking is the job if the edit changes its lock or the objects that get it, and nil otherwise.
 	locking *conf.Job
 }
 
-// sendEdit applies an edit. A new destination gets the same check as in `ctl add`.
+// sendEdit applies an edit. One that moves the job to other storage gets the same check as in `ctl add`.
 func (a *app) sendEdit(
 	ctx context.Context, cmd *cobra.Command, c *client.Client, e *editedJob, id, revision string,
 ) (*client.Edited, error) {
@@ -320,10 +320,6 @@ func (a *app) describeEdited(
 	if err != nil {
 		return nil, err
 	}
-	if !j.Placement.Equal(was.Placement) && ends.Destination != nil && ends.Destination.At.Scheme == "file" {
-		fmt.Fprintln(a.Err, "warning: the destination is a path, and edit does not check it on other nodes; "+
-			"if the job moves to another machine, it may overwrite or delete files there")
-	}
 	list, err := a.Jobs().ReadList(ctx, j, ends)
 	if err != nil {
 		return nil, err
@@ -339,7 +335,9 @@ func (a *app) describeEdited(
 	redirects := slices.ContainsFunc(job.Diff(before, text), func(d job.Difference) bool {
 		return d.Key == "type" || d.Key == "destination.url" && d.ChangesIdentity()
 	})
-	edited := &editedJob{text: text, list: list, redirects: redirects && j.Type == fsm.TypeCopy}
+	hasPath := ends.Source.At.Scheme == "file" || ends.Destination != nil && ends.Destination.At.Scheme == "file"
+	relocates := j.Source.URL != was.Source.URL || hasPath && !j.Placement.Equal(was.Placement)
+	edited := &editedJob{text: text, list: list, redirects: (redirects || relocates) && j.Type == fsm.TypeCopy}
 	if redirects || j.ObjectLock != was.ObjectLock {
 		edited.locking = j
 	}

@@ -8,13 +8,15 @@ import (
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
-func TestEditOfPlacementWarnsAboutAPathDestination(t *testing.T) {
+func TestEditOfPlacementChecksAPathDestination(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)
-	n.Run(exitcode.OK, "ctl", "add", t.TempDir(), t.TempDir(), "--id", "j", "--set", "placement.nodes=absent", "--yes")
+	n.Run(exitcode.OK, "ctl", "add", t.TempDir(), n.Src, "--id", "j", "--set", "placement.nodes=absent", "--yes")
 	_, stderr := n.Run(exitcode.OK, "ctl", "edit", "j", "--set", "placement.nodes=other")
 	output.Contains(t, "edit of the placement", stderr, "may overwrite")
 	if _, stderr = n.Run(exitcode.OK, "ctl", "edit", "j", "--set", "limits.bandwidth=1M"); stderr != "" {
 		t.Errorf("an edit of the bandwidth printed %q, want no warning", stderr)
 	}
+	_, stderr = n.Run(exitcode.Fatal, "ctl", "edit", "j", "--set", "placement.nodes=")
+	output.Contains(t, "edit that selects a node with files", stderr, "already contains")
 }

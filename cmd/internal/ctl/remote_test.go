@@ -228,7 +228,9 @@ func TestJobNeverFollowsItsRemoteToAnotherStore(t *testing.T) {
 		output.Contains(t, flag+" without the secrets", errs, "specify the remote's secrets again")
 	}
 	b.withKey(exitcode.OK, secondKey, "ctl", "remote", "edit", "nas", "--endpoint", elsewhere.url)
-	_, errs = b.Run(exitcode.Fatal, "ctl", "edit", "in", "--set", "priority=4")
+	out, _ = b.Run(exitcode.OK, "ctl", "edit", "in", "--set", "priority=4")
+	output.Contains(t, "ctl edit after the move", out, "in updated: priority\n")
+	_, errs = b.Run(exitcode.Fatal, "ctl", "edit", "in", "--set", "destination.url=nas:bucket/in/", "--yes")
 	output.Contains(t, "ctl edit after the move", errs, "destination.url cannot be changed")
 	b.Run(exitcode.OK, "ctl", "run", "in")
 	b.Eventually("the node refuses the next pass", func() bool {

@@ -257,6 +257,7 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 	env := a.Jobs()
 	env.RejectLookalikes = f.isFrontEnd()                       // import has always accepted such paths
 	env.ThrottleTimeout = max(f.outageTimeout, time.Nanosecond) // 0 would select the default
+	env.CommandWith = a.CommandWith
 	opts := f.withTrail(j.Type, importer.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,

@@ -29,12 +29,12 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 	names := append(fsm.EarlySettings(), fsm.SettingLifecycle, fsm.SettingRetention, fsm.SettingWebsite, fsm.SettingPolicy)
 	for _, name := range names {
 		c := &settingCopy{setup: s, name: name, due: !s.planned && (final || !isLate(name)), last: s.lastOutcome(name)}
-		if err := c.adopt(ctx); err != nil {
+		if err := c.recognize(ctx); err != nil {
 			return nil, err
 		}
 		outcome := c.last
 		switch {
-		case final && !(s.wants(name) && (isLate(name) || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
+		case final && !(s.wants(name) && (isLate(name) || s.justAdopted || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
 		case s.wants(name), c.written() != "":
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":
@@ -69,6 +69,7 @@ type settingCopy struct {
 	last   fsm.BucketSetting // the previous outcome; zero if there is none
 	want   setting.Value     // the value that the destination should have
 	change string            // how want differs from the source's value; "" if it does not
+	frozen bool              // the source's policy has been changed to take write access away
 }
 
 // outcome returns an outcome that leaves the destination as it was.
@@ -115,12 +116,15 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 	switch {
 	case !c.want.IsSet() && c.change == "":
 		return fsm.BucketSetting{}
-	case !c.state.Created:
+	case !c.isOwn():
 		v.Outcome, v.Digest = fsm.OutcomeSame, ""
 	case c.change != "":
 		v.Outcome = fsm.OutcomeAdapted
 	}
-	if c.state.Created && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
+	if c.isOwn() && c.name == fsm.SettingPolicy && c.awaitsCutover() && c.deniesWrites(c.want) {
+		v.Reason = strings.TrimPrefix(v.Reason+"; "+leftbehind.Reason(leftbehind.CauseDeniesWrites), "; ")
+	}
+	if c.isOwn() && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
 		v.Reason = strings.TrimPrefix(v.Reason+"; "+fsm.ReasonPublic, "; ")
 	}
 	return v
@@ -146,7 +150,7 @@ func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
 	case !source.IsSet():
 		reason = "it differs: it was removed at the source, but still applies at the destination"
 	}
-	if got.Digest == c.last.Digest && c.state.Created {
+	if got.Digest == c.last.Digest && c.isOwn() {
 		reason += "; add " + c.name + " to buckets.settings to update it"
 	}
 	v := c.outcome(fsm.OutcomeNotCopied, reason)
@@ -162,7 +166,8 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.unreadable(sourceUnreadable, err)
 	}
-	if !source.IsSet() && c.last.Digest == "" && c.last.Due == "" {
+	source, isEarlier := c.thaw(source)
+	if !source.IsSet() && c.last.Digest == "" && c.last.Due == "" && !c.frozen && !isEarlier {
 		return c.examine(ctx), nil
 	}
 	if !c.Destination.handles(c.name) {
@@ -172,6 +177,9 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.outcome(fsm.OutcomeNotCopied, err.Error()), nil
 	}
+	if isEarlier {
+		c.change = strings.TrimSuffix(reverted+"; "+c.change, "; ")
+	}
 	got, err := c.readDestination(ctx, c.name)
 	if err != nil {
 		return c.unreadable(destinationUnreadable, err)
@@ -180,19 +188,27 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}
+	if c.frozen && c.wants(c.name) && !got.IsSet() && c.mayWrite(got) {
+		return c.outcome(fsm.OutcomeNotCopied, leftbehind.Reason(leftbehind.CauseStopsWrites)), nil
+	}
 	if c.matches(got) {
 		return c.matched(), nil
 	}
-	foreign := !c.state.Created && got.IsSet() && isLate(c.name) && len(c.Spec.Buckets.Settings) > 0
+	foreign := !c.isOwn() && got.IsSet() && isLate(c.name) && len(c.Spec.Buckets.Settings) > 0
 	if foreign || !c.wants(c.name) && c.last.Digest == "" {
 		return c.examine(ctx), nil
 	}
 	return c.update(ctx, got)
 }
 
-// adopt recognizes a value that the job wrote without being able to record that.
-func (c *settingCopy) adopt(ctx context.Context) error {
-	if c.last.Due == "" || !c.state.Created {
+// recognize takes over a value that another job wrote, or that the job wrote without being able to record
+// that.
+func (c *settingCopy) recognize(ctx context.Context) error {
+	digests := slices.DeleteFunc(c.recorded(), func(d string) bool { return d == "" || d == c.last.Digest })
+	if c.last.Due != "" {
+		digests = append(digests, c.last.Due)
+	}
+	if len(digests) == 0 || !c.state.Managed() {
 		return nil
 	}
 	got, err := c.readDestination(ctx, c.name)
@@ -200,7 +216,10 @@ func (c *settingCopy) adopt(ctx context.Context) error {
 	case interrupts(err):
 		return err
 	case err != nil: // The next request reports it.
-	case got.Digest == c.last.Due:
+		if c.awaitsCutover() && isLate(c.name) {
+			c.last.Due = cmp.Or(c.last.Due, digests[0])
+		}
+	case slices.Contains(digests, got.Digest):
 		c.last = fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeCopied, Digest: got.Digest}
 	default:
 		c.last.Due = ""
@@ -221,33 +240,54 @@ func (c *settingCopy) written() string {
 // the destination may have a rule from the job that is no longer known to be the source's.
 func (c *settingCopy) unreadable(summary string, err error) (fsm.BucketSetting, error) {
 	doubtful := c.written() != "" && (c.written() != c.want.Digest || c.last.Digest != "" && !c.inUse())
-	if !doubtful || c.planned || c.due || interrupts(err) {
+	if !doubtful || c.planned || c.due || interrupts(err) || c.ignoresOutdated() {
 		return c.failed(summary, err)
 	}
 	return fsm.BucketSetting{}, c.refuse(reasonOf("the "+c.name+" from an earlier pass may be out of date; "+summary, err),
-		"allow the job to read it")
+		"allow the job to read it"+c.orIgnore())
+}
+
+// ignoresOutdated reports whether a pass may run under a rule that is no longer the source's.
+func (s *setup) ignoresOutdated() bool { return s.Spec.Buckets.ChangedRules == fsm.RulesIgnore }
+
+// orIgnore returns the end of the remedy for such a rule.
+func (s *setup) orIgnore() string {
+	return ", or, to copy objects under it, run " + s.Advise("buckets.changed_rules="+fsm.RulesIgnore)
+}
+
+// deniesWrites reports whether a policy denies some principal all writes to the job's objects.
+func (s *setup) deniesWrites(policy setting.Value) bool {
+	return setting.DeniesWrites(policy, keyPrefix(s.Destination.At, ""))
 }
 
 // withdraw removes a rule of the job before a pass, if it does more than the source's or belongs to a
 // cutover that was called off. It fails if the pass must not start under the rule. got is the
 // destination's value, and the result is its new value.
 func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.Value, error) {
-	own := isLate(c.name) && c.state.Created && got.IsSet() && got.Digest == c.last.Digest
+	installed := c.last.Outcome == fsm.OutcomeCopied || c.last.Outcome == fsm.OutcomeAdapted
+	if installed && !got.IsSet() && c.written() != "" && !c.inUse() && !c.due { // Another job has withdrawn it.
+		c.last = fsm.BucketSetting{}
+	}
+	own := isLate(c.name) && c.isOwn() && got.IsSet() && got.Digest == c.last.Digest
 	if !own || c.planned || c.due {
 		return got, nil
 	}
 	harmful := !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, ""))
 	switch {
-	case c.inUse() && harmful && c.awaitsCutover():
+	case c.inUse() && harmful && c.awaitsCutover() && !c.ignoresOutdated():
 		return got, c.refuse("the source's "+c.name+" has changed since the cutover, and the destination's "+
 			"could publish, expire or lock objects that the source's does not",
-			"make both the same, or only compare the two sides with brigade check")
+			"make both the same"+c.orIgnore())
 	case c.inUse(), !harmful && !c.awaitsCutover():
 		return got, nil
 	}
 	err := c.write(ctx, setting.Value{})
-	if err != nil && !interrupts(err) {
-		err = c.refuse(reasonOf("cannot remove the "+c.name+" of an earlier pass", err), "remove it from the destination")
+	switch {
+	case err == nil, interrupts(err):
+	case c.ignoresOutdated():
+		return got, nil
+	default:
+		err = c.refuse(reasonOf("cannot remove the "+c.name+" of an earlier pass", err), "remove it from the destination"+c.orIgnore())
 	}
 	c.last = fsm.BucketSetting{}
 	return setting.Value{}, err
@@ -259,7 +299,11 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	if sent && c.last.Outcome == fsm.OutcomeNotCopied {
 		return c.last, nil
 	}
-	if c.awaitsCutover() && isLate(c.name) && c.state.Created {
+	reason, err := c.whyForeign(ctx, got)
+	if err != nil {
+		return fsm.BucketSetting{}, err
+	}
+	if reason == "" && (c.awaitsCutover() && isLate(c.name) || !c.state.Created) {
 		c.last.Due = c.want.Digest
 	}
 	_, removable := setting.Removal(c.name)
@@ -267,10 +311,8 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}
-	var reason string
 	switch {
-	case !c.state.Created:
-		reason = c.foreignReason()
+	case reason != "":
 	case sent || got.IsSet() && got.Digest != c.last.Digest:
 		reason = "it was changed at the destination"
 	case c.inUse() && got.IsSet() && c.name != fsm.SettingVersioning: // The last pass may have to suspend versioning.
@@ -294,7 +336,13 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 // replace writes the wanted value over old, and reads it back.
 func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.BucketSetting, error) {
 	const rejected = "the destination rejected it"
-	if err := c.write(ctx, c.want); err != nil {
+	err := c.write(ctx, c.want)
+	if c.name == fsm.SettingPolicy && store.StatusOf(err) == http.StatusBadRequest {
+		if plain, differs := setting.WithPlainAnyone(c.want); differs {
+			err = c.write(ctx, plain)
+		}
+	}
+	if err != nil {
 		if store.IsDenied(err) && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
 			// Amazon's response does not always name this cause, and may be too long for a reason.
 			return c.failed("the destination denied this public policy; if Block Public Access is on, as it is for "+

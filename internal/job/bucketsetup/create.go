@@ -1,6 +1,7 @@
 package bucketsetup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -135,35 +136,36 @@ func (s *setup) adopt(ctx context.Context) error {
 	return s.checkOwner(ctx)
 }
 
-// checkOwner clears state.Created if the bucket is newer than the one that the job created. The state
-// is trusted if the destination does not reveal creation times, or if the job has applied changes
+// checkOwner clears state.Created and Adopted if the bucket is newer than the one that they describe. They
+// are trusted if the destination does not reveal creation times, or if the job has applied changes
 // since it recorded the limit, because its own writes can change that time.
 func (s *setup) checkOwner(ctx context.Context) error {
 	followed := s.Job.Followed > 0 || s.Spec.Watch.Enabled() && len(s.Job.Deletions) > 0
-	if s.ownerChecked || !s.state.Created || followed && s.state.CreatedBy != 0 {
+	if s.ownerChecked || !s.state.Managed() || followed && s.state.CreatedBy != 0 {
 		return nil
 	}
 	buckets, err := s.ListBuckets(ctx)
 	if interrupts(err) {
 		return s.Destination.WrapError(err)
 	}
-	limit := time.Unix(0, s.state.CreatedBy)
-	if s.state.CreatedBy == 0 {
-		limit = time.Unix(0, s.state.Intent).Add(creationWindow)
-	}
 	s.ownerChecked = true
-	s.state.Created = !slices.ContainsFunc(buckets, func(b store.Bucket) bool {
-		return b.Name == s.Destination.At.Bucket && b.Created.After(limit)
-	})
+	if slices.ContainsFunc(buckets, func(b store.Bucket) bool {
+		return b.Name == s.Destination.At.Bucket && b.Created.UnixNano() > creationLimit(&s.state) && !b.Created.IsZero()
+	}) {
+		s.state.Created, s.state.Adopted = false, false
+	}
 	return nil
 }
+
+// creationLimit returns the latest creation time that the bucket which b describes can have.
+func creationLimit(b *fsm.Bucket) int64 { return cmp.Or(b.CreatedBy, b.Intent+int64(creationWindow)) }
 
 // recordCreationLimit sets state.CreatedBy to the destination's current time, if that is known. It
 // follows all of the job's writes, because the listed creation time changes with the objects at
 // versitygw, and with the settings at Amazon S3
 // (https://docs.aws.amazon.com/goto/WebAPI/s3-2006-03-01/Bucket).
 func (s *setup) recordCreationLimit(ctx context.Context) error {
-	if !s.state.Created {
+	if !s.state.Managed() {
 		return nil
 	}
 	var now time.Time

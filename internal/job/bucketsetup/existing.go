@@ -2,6 +2,7 @@ package bucketsetup
 
 import (
 	"context"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
@@ -42,7 +43,7 @@ func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
 		return c.outcome(fsm.OutcomeOnlyDestination, own)
 	case !c.state.Created && got.IsSet() && isLate(c.name):
 		return c.outcome(fsm.OutcomeNotCopied, c.foreignReason()+"; "+own)
-	case !c.state.Created:
+	case !c.mayWrite(got):
 		return c.outcome(fsm.OutcomeNotCopied, c.foreignReason())
 	}
 	return c.outcome(fsm.OutcomeNotCopied, fsm.ReasonNotRequested+"; add "+c.name+" to buckets.settings")
@@ -58,4 +59,51 @@ func (c *settingCopy) foreignReason() string {
 		return fsm.ReasonNotRequested + ", and " + reason
 	}
 	return reason
+}
+
+// isOwn reports whether Brigade is responsible for the setting. In an adopted bucket, that is the case only
+// for the settings that it has added.
+func (c *settingCopy) isOwn() bool {
+	return c.state.Created || c.state.Adopted && (c.last.Digest != "" || c.last.Due != "")
+}
+
+// mayWrite reports whether the job may write the setting, whose value at the destination is got.
+func (c *settingCopy) mayWrite(got setting.Value) bool {
+	return c.isOwn() || c.state.Adopted && c.Spec.Buckets.Existing != "" && !got.IsSet()
+}
+
+// whyForeign returns why the job does not write a setting to a bucket that Brigade did not create, or ""
+// if it may. Objects that were copied without versioning would never get their histories.
+func (c *settingCopy) whyForeign(ctx context.Context, got setting.Value) (reason string, err error) {
+	addable := !c.isOwn() && c.Spec.Buckets.Existing != "" && !got.IsSet() && !got.Unsupported
+	if addable && (c.name == fsm.SettingVersioning || c.name == fsm.SettingObjectLock) {
+		if addable, err = c.isEmpty(ctx, ""); interrupts(err) {
+			return "", c.Destination.WrapError(err)
+		}
+	}
+	switch {
+	case c.isOwn(), addable && c.mayWrite(got):
+		return "", nil
+	case addable:
+		return leftbehind.ReasonMissing, nil
+	}
+	return c.foreignReason(), nil
+}
+
+// checkDecided returns an error if applications could fail at the destination, because its policy waits
+// for the user's decision.
+func (s *setup) checkDecided(outcomes []fsm.BucketSetting) error {
+	has := func(reason string) bool {
+		return slices.ContainsFunc(outcomes, func(v fsm.BucketSetting) bool { return v.Name == fsm.SettingPolicy && v.Reason == reason })
+	}
+	var q leftbehind.Question
+	switch b := s.Spec.Buckets; {
+	case b.Existing == fsm.Ask && has(leftbehind.ReasonMissing):
+		q = leftbehind.MissingQuestion()
+	case b.ChangedRules == fsm.Ask && has(leftbehind.Reason(leftbehind.CauseStopsWrites)):
+		q = leftbehind.FreezeQuestion()
+	default:
+		return nil
+	}
+	return s.refuse(q.Problem, q.Remedy(s.Advise(q.Yes)))
 }

@@ -12,7 +12,7 @@ import (
 
 // Preview predicts the outcomes of the settings that a job would not install, and describes those
 // that would expose, lock or delete copied objects. It writes nothing, and uses only the job, the
-// spec, the sides and Retry of cfg. The job is nil if its state is unknown. creates is set if the job
+// spec, the sides, Ends and Retry of cfg. The job is nil if its state is unknown. creates is set if the job
 // would create the bucket.
 func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.BucketSetting, notes []string) {
 	s := &setup{Config: cfg, planned: true}
@@ -26,6 +26,9 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 	case s.Job.Bucket != nil:
 		s.state = *s.Job.Bucket
 	}
+	s.ownerChecked = creates
+	s.inherit()
+	s.adoptExisting()
 	outcomes, _ = s.copySettings(ctx, false) // The listing that follows reports a store that fails.
 	for i, v := range outcomes {
 		condition := ""
@@ -36,6 +39,12 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 			continue
 		}
 		rule, err := s.readSource(ctx, v.Name)
+		if v.Name == fsm.SettingPolicy && err == nil {
+			rule, _ = (&settingCopy{setup: s, name: v.Name}).thaw(rule)
+			if adapted, _, _ := s.adapt(v.Name, rule); s.awaitsCutover() && s.deniesWrites(adapted) {
+				notes = append(notes, "would get a policy that denies writes"+condition)
+			}
+		}
 		switch {
 		case err != nil || !rule.IsSet() || !s.wants(v.Name):
 		case v.Name == fsm.SettingPolicy && setting.IsPublic(rule):

@@ -81,9 +81,6 @@ func exceeds(name string, rule, source setting.Value, scope string) bool {
 	return name == fsm.SettingRetention
 }
 
-// inUse reports whether a cutover has declared it safe to switch to the destination.
-func (s *setup) inUse() bool { return s.Job.Guard.ProtectedSince() != 0 || s.Job.Cutover().Ready != 0 }
-
 // awaitsCutover reports whether the job's late settings belong to its cutover.
 func (s *setup) awaitsCutover() bool { return s.Spec.Buckets.LateSettings == fsm.LateAtCutover }
 
@@ -204,13 +201,14 @@ func (s *setup) checkInstalledRules(ctx context.Context) error {
 		case err != nil:
 			return err
 		case cause == leftbehind.CauseNeedsTags && name == fsm.SettingPolicy && !s.Spec.Preserve.Tags:
-			return s.refuse("the bucket's policy depends on object tags, which this pass would not copy", "set preserve.tags=true")
+			return s.refuse("the bucket's policy depends on object tags, which this pass would not copy",
+				"run "+s.Advise("preserve.tags=true"))
 		case cause == leftbehind.CauseNeedsTags:
 			s.Warn(fmt.Sprintf("%s: the bucket's %s depends on object tags, and this pass may miss changed tags; set preserve.refresh=true",
 				s.Destination.At.Bucket, name))
 		case cause == leftbehind.CauseNeedsLocks && !s.Spec.Preserve.ObjectLock:
 			return s.refuse("the bucket's lifecycle rules could expire versions whose locks this pass would not copy",
-				"set versions=all and preserve.object_lock=true, or remove the rules from the destination")
+				"remove the rules from the destination, or run "+s.Advise("versions=all", "preserve.object_lock=true"))
 		}
 	}
 	return nil

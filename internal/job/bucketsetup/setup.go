@@ -2,10 +2,11 @@
 //
 // The work happens before a pass and, if the state machine asks for it, at the end of one. It can be
 // interrupted at any point and repeated on another node. Settings are written only to a bucket that
-// the job created, and only over values that the job wrote. See "Bucket setup" in fsm/DESIGN.md.
+// Brigade has created or adopted, and only over values that it wrote. See "Bucket setup" in fsm/DESIGN.md.
 package bucketsetup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Config struct {
 	Job                 *fsm.Job
 	Spec                fsm.Spec
 	Source, Destination Side
+	// Ends holds the locations of the sides, which select among Job.BucketRecords.
+	Ends fsm.Ends
 	// Exists reports whether the destination bucket exists. It fails if the name cannot be used.
 	Exists func(context.Context) (bool, error)
 	// ListBuckets lists the buckets of the destination's account.
@@ -41,6 +44,8 @@ type Config struct {
 	Retry func(ctx context.Context, operation func() error) error
 	// Warn shows a warning before the pass begins.
 	Warn func(string)
+	// Advise returns the command that sets job keys, which are given as KEY=VALUE.
+	Advise func(assignments ...string) string
 	// Commit stores the bucket's state and returns its new index.
 	Commit func(context.Context, fsm.Bucket) (uint64, error)
 }
@@ -51,6 +56,7 @@ type setup struct {
 	state fsm.Bucket
 	// ownerChecked is set once state.Created is known to describe the bucket that exists now.
 	ownerChecked bool
+	justAdopted  bool      // state.Adopted was set by this call
 	planned      bool      // the outcomes are only predicted, so no setting is due
 	bucketIsNew  bool      // the destination bucket was missing at the start, and may not be visible yet
 	deadline     time.Time // when the waits for the bucket and its settings end
@@ -87,9 +93,11 @@ func (s *setup) prepare(ctx context.Context) error {
 	if err := s.ensureBucket(ctx); err != nil {
 		return err
 	}
+	s.inherit()
 	if err := s.checkOwner(ctx); err != nil {
 		return err
 	}
+	s.adoptExisting()
 	if err := s.checkInstalledRules(ctx); err != nil {
 		return err
 	}
@@ -108,6 +116,7 @@ func (s *setup) prepare(ctx context.Context) error {
 		return err
 	}
 	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
+	s.state.Undecided = s.checkDecided(outcomes) != nil
 	return nil
 }
 
@@ -118,8 +127,12 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 		fixable := s.state.Created && (v.Retry || s.state.Stage == fsm.StageCreating)
 		rejected := !v.Retry && !strings.HasPrefix(v.Reason, fsm.ReasonNotVisible)
 		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied && !(rejected && s.skipsUnsupported()) {
-			err := fmt.Errorf("the job needs the bucket setting %s: %s", v.Name, v.Reason)
-			return s.Destination.WrapError(&store.Error{Op: "configure bucket", Class: store.Misconfigured, Err: err})
+			without := []string{"preserve.object_lock=false"}
+			if v.Name == fsm.SettingVersioning {
+				without = append(without, "versions=current")
+			}
+			return s.refuse(fmt.Sprintf("the job needs the bucket setting %s: %s", v.Name, v.Reason),
+				"to do without it, run "+s.Advise(without...))
 		}
 	}
 	return nil
@@ -128,8 +141,9 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 // close ends a pass of a copy job. After the last pass, it applies the remaining settings.
 func (s *setup) close(ctx context.Context) (err error) {
 	if s.state.Final {
+		s.adoptExisting() // The job may have been edited since the pass began.
 		s.state.Settings, err = s.copySettings(ctx, true)
-		if err != nil {
+		if err = cmp.Or(err, s.checkDecided(s.state.Settings)); err != nil {
 			return err
 		}
 	}

@@ -111,6 +111,7 @@ func (s *simulation) run() error {
 		ListBuckets: func(context.Context) ([]store.Bucket, error) { return nil, nil },
 		Retry:       func(_ context.Context, operation func() error) error { return operation() },
 		Warn:        func(string) {},
+		Advise:      func(assignments ...string) string { return strings.Join(assignments, " ") },
 		Commit: func(_ context.Context, b fsm.Bucket) (uint64, error) {
 			s.job.Bucket = &b
 			return 0, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -25,6 +26,9 @@ type Member struct {
 	text    []byte           // the record's file after the last exchange
 	left    bool             // Leave has been called
 	wrote   bool             // an exchange has changed the record
+
+	buckets   map[string]*fsm.Bucket // the Writer.Bucket that each of the job's entries is published with
+	bucketsAt time.Time              // when buckets was last updated
 }
 
 // Include makes the next Sync load the entries that concern a destination.
@@ -70,6 +74,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 		return m.Record.keepSegments(ctx, m.Spool, w)
 	}}
 	m.Machine.Read(func(s *fsm.State) { x.own, x.seen = entriesOf(s, m.left), s.SeenEntries() })
+	m.throttleBuckets(x.own)
 	var loads []fsm.LoadedEntry
 	err := m.Record.update(ctx, func(c *contents) (err error) {
 		if bytes.Equal(m.text, m.Record.text) {
@@ -84,8 +89,13 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 		return err
 	})
 	m.settled = nil
-	for i := 0; i < len(loads) && err == nil; i += entriesPerCommand {
-		err = m.Propose(ctx, fsm.LoadDestinations{Entries: loads[i:min(i+entriesPerCommand, len(loads))]})
+	for len(loads) > 0 && err == nil {
+		n := min(entriesPerCommand, len(loads))
+		if slices.ContainsFunc(loads[:n], hasLargePolicy) {
+			n = 1
+		}
+		err = m.Propose(ctx, fsm.LoadDestinations{Entries: loads[:n]})
+		loads = loads[n:]
 	}
 	if err == nil && leaves && m.wrote {
 		err = m.Record.update(ctx, func(c *contents) error { return m.Record.sweep(ctx, c) })
@@ -100,11 +110,33 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 // entriesPerCommand keeps a command below fsm.MaxEntry, even if its entries have the longest paths.
 const entriesPerCommand = 4
 
+func hasLargePolicy(e fsm.LoadedEntry) bool {
+	return e.Writer != nil && e.Writer.Bucket != nil && len(e.Writer.Bucket.Policy) > 1<<10
+}
+
+// throttleBuckets lets the Writer.Bucket of the job's current entries change only once a second, and when
+// the job leaves. A job with many buckets would otherwise rewrite the record several times for each.
+func (m *Member) throttleBuckets(own map[string]entry) {
+	due := m.left || time.Since(m.bucketsAt) >= time.Second
+	if due {
+		m.buckets, m.bucketsAt = map[string]*fsm.Bucket{}, time.Now()
+	}
+	for id, e := range own {
+		if due {
+			m.buckets[id] = e.Bucket
+		} else if e.stored.Left == 0 {
+			e.Bucket = m.buckets[id]
+			own[id] = e
+		}
+	}
+}
+
 // wants reports whether an entry can concern the job. A protected directory may have been moved to the
 // job's destination.
 func (m *Member) wants(e *entry) bool {
 	return slices.ContainsFunc(m.scopes, func(l fsm.Location) bool {
-		return l.Overlaps(&e.at) || e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
+		return l.Overlaps(&e.at) || l.SameBucket(&e.at) && (e.Bucket != nil || e.Protected != 0) ||
+			e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
 	})
 }
 

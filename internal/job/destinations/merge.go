@@ -60,6 +60,9 @@ func entriesOf(s *fsm.State, ended bool) map[string]entry {
 				w.Brought, w.Filter = j.Limits.Delete.Brought, j.Limits.Delete.PendingFilter
 			}
 			w.Left, w.Disowned = 1, true
+			if !w.Restricts() {
+				w.Filled = nil
+			}
 			all[w.ID] = entry{w, d.At, stored}
 		}
 	}

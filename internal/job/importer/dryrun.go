@@ -27,10 +27,11 @@ import (
 // Survey returns a survey of the job that applies the record of destinations, but ignores the rest of
 // its stored state.
 func (im *Importer) Survey() *plan.Survey {
+	record := &recordPreview{im: im}
 	return &plan.Survey{
 		Env: im.env, Job: im.job, Sides: im.sides, Signals: im.opts.Signals, OnKey: im.opts.OnPlanned,
 		Concurrency: im.opts.Limits.Concurrency, Memory: im.opts.Limits.Memory,
-		Restrict: (&recordPreview{im: im}).restrict,
+		Restrict: record.restrict, BucketRecords: record.bucketRecords,
 	}
 }
 

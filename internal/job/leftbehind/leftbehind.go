@@ -215,6 +215,9 @@ func (b *builder) addSettings() {
 	}
 	for _, s := range b.Settings {
 		e := client.Leftover{Code: "bucket." + s.Name}
+		if strings.Contains(s.Reason, Reason(CauseDeniesWrites)) {
+			b.add(client.Leftover{Code: e.Code, Cause: CauseDeniesWrites})
+		}
 		switch s.Outcome {
 		case fsm.OutcomeNotCopied:
 			e.Cause, e.Detail = causeOf(s.Reason)

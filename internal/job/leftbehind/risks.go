@@ -57,7 +57,9 @@ func (b *builder) risks() map[string]bool {
 	}
 	// The survey precedes the pass, so it may show a rule that the job has since replaced or removed.
 	unlike := func(name string) bool {
-		return slices.ContainsFunc(b.entries, func(e client.Leftover) bool { return e.Code == "bucket."+name && e.Cause != CauseAdapted })
+		return slices.ContainsFunc(b.entries, func(e client.Leftover) bool {
+			return e.Code == "bucket."+name && e.Cause != CauseAdapted && e.Cause != CauseDeniesWrites
+		})
 	}
 	for _, s := range b.Settings {
 		if cause, _ := causeOf(s.Reason); s.Name == fsm.SettingPolicy && s.Digest == "" && cause == CauseCoversRetained {

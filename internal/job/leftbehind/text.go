@@ -44,7 +44,7 @@ const (
 	CauseUnsupported     = "unsupported"       // the destination cannot hold it at all
 	CauseManual          = "manual"            // Brigade never copies it
 	CauseUnknown         = "unknown"           // it could not be read
-	CauseBucketExisted   = "bucket_existed"    // the job did not create the bucket
+	CauseBucketExisted   = "bucket_existed"    // Brigade did not create the bucket
 	CausePending         = "pending"           // it is installed after the last pass
 	CauseAdapted         = "adapted"           // it was installed with a change
 	CauseDiffers         = "differs"           // the buckets have different values
@@ -53,6 +53,8 @@ const (
 	CauseOnlyDestination = "only_destination"  // the destination has a rule that the source lacks
 	CauseRetained        = "retained"          // the destination holds data that the source no longer has
 	CauseLeftInForce     = "left_in_force"     // the job wrote a rule, and no longer keeps it up to date
+	CauseStopsWrites     = "stops_writes"      // the source's policy has been changed to take write access away
+	CauseDeniesWrites    = "denies_writes"     // the installed policy denies someone all writes
 
 	// The following causes withhold a rule that would do more than it does at the source.
 	CauseNeedsTags       = "needs_tags"
@@ -160,7 +162,24 @@ var causes = map[string]struct{ reason, remedy text }{
 		text{"unknown, because it was not read or compared", "未能读取或比较，情况未知"},
 		text{"compare both sides yourself", "请手动比较两端"},
 	},
-	CauseBucketExisted: {text{"the bucket already existed", "存储桶此前已存在"}, setByHand},
+	CauseBucketExisted: {
+		text{"the bucket already existed", "存储桶此前已存在"},
+		text{
+			"install what it lacks with --set buckets.existing=configure, or set it at the destination yourself",
+			"请使用 --set buckets.existing=configure 写入缺少的设置，或在目标端手动设置",
+		},
+	},
+	CauseStopsWrites: {
+		text{"it was changed during the migration, and would stop writes at the destination too", "在迁移期间被修改，也会阻止对目标端的写入"},
+		text{
+			"install the earlier policy with --set buckets.changed_rules=revert, or the present one with --set buckets.changed_rules=copy",
+			"请使用 --set buckets.changed_rules=revert 写入修改前的策略，或使用 --set buckets.changed_rules=copy 写入现有策略",
+		},
+	},
+	CauseDeniesWrites: {
+		text{"it denies writes, at the destination too", "它拒绝写入，在目标端也是如此"},
+		text{"if that was only meant to stop the source's writers, remove the statement there", "如果只是为了停止源端的写入，请在目标端删除该语句"},
+	},
 	CausePending: {
 		text{"waits for the last pass", "等待最后一轮"},
 		text{"the last pass, or the final comparison of a cutover, installs it", "将由最后一轮或割接的最终比较写入"},
@@ -289,6 +308,7 @@ var storedReasons = []struct {
 	{"it could expire versions", CauseNeedsLocks, false},
 	{"it would give access to the backup", CauseCoversBackups, false},
 	{"it would publish objects or versions", CauseCoversRetained, false},
+	{"it was changed during the migration", CauseStopsWrites, false},
 	{"servers differ on whether", CauseServersDiffer, false},
 	{"the job copies to another prefix", CauseOtherPrefix, false},
 	{"not supported for", CauseUnsupported, true},
@@ -303,6 +323,9 @@ var storedReasons = []struct {
 func causeOf(reason string) (cause, detail string) {
 	if strings.HasSuffix(reason, Reason(CauseOnlyDestination)) {
 		return CauseOnlyDestination, "the source has another value"
+	}
+	if reason == ReasonMissing {
+		return CauseBucketExisted, detailMissing
 	}
 	for _, r := range storedReasons {
 		switch {

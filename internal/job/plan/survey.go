@@ -48,6 +48,8 @@ type Survey struct {
 	// Stored, if not nil, returns the state of the job or of a child after earlier runs, or nil if it
 	// has not run. It shows which buckets the job has created.
 	Stored func(id string) *fsm.Job
+	// BucketRecords, if not nil, returns the records of the destination buckets with a name.
+	BucketRecords func(name string) []fsm.Destination
 	// Resumes reports that the real run would resume the stored job's pass. Prepare may set it.
 	Resumes bool
 
@@ -205,6 +207,10 @@ func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.Opened
 	s.facts.Created = s.creates != "" || stored != nil && stored.Bucket != nil && stored.Bucket.Created
 	if stored != nil {
 		s.facts.Lost = lastingLosses(stored, spec.Preserve, s.facts.Survey.PassMode())
+	}
+	if s.BucketRecords != nil && s.Sides.Destination != nil {
+		stored = new(*cmp.Or(stored, &fsm.Job{}))
+		stored.BucketRecords = s.BucketRecords(s.Sides.Destination.At.Bucket)
 	}
 	s.facts.Settings, s.notes = env.PreviewSettings(ctx, open, s.Sides, spec, stored, s.creates != "")
 	if spec.Type == fsm.TypeCopy {

@@ -42,6 +42,8 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 	spec := svc.specOf(given, sides)
 	spec.ID, spec.Source.SingleKey = j.ID, before.Source.SingleKey
 	job.KeepPatterns(&before.Filter, &spec.Filter)
+	keepLostRemote(&before.Source, &spec.Source, sides.Source)
+	keepLostRemote(before.Destination, spec.Destination, sides.Destination)
 	if j.Pass > 0 {
 		keepRemoteURLs(&before, &spec)
 	}
@@ -55,6 +57,11 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 	}
 	svc.sealURLs(j.ID, j.Nonce, sides.Source, &spec, &stored)
 	fields = slices.Compact(slices.Sorted(slices.Values(append(fields, renewed...))))
+	if slices.ContainsFunc(fields, selectsSettings) {
+		if err := checkMayConfigure(ctx, given); err != nil {
+			return api.Change{}, api.InvalidJob(err)
+		}
+	}
 	encoded, err := job.EncodeSpec(spec)
 	if err != nil {
 		return api.Change{}, err

@@ -100,6 +100,10 @@ func (svc *Service) newSurvey(j *conf.Job, sides job.Sides) *plan.Survey {
 	return &plan.Survey{
 		Env: svc.Env, Job: j, Sides: sides, Concurrency: max(1, svc.Concurrency), Memory: planMemory,
 		Spool: svc.Spool,
+		BucketRecords: func(name string) (records []fsm.Destination) {
+			svc.Machine.Read(func(s *fsm.State) { records = s.BucketRecords(name) })
+			return records
+		},
 		Prepare: func(ctx context.Context, work *transfer.Job, found protocol.Preflight) error {
 			origin, err := place.NewOrigin(svc.Self.ID, found.Source, found.Destination, nil)
 			if err != nil {

@@ -71,8 +71,12 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 	if err != nil || spec.Type != fsm.TypeCopy {
 		return p, err
 	}
-	if was, is := job.LocateStored(known), job.LocateStored(&edited); was != nil && is != nil && was.Destination.Is(&is.Destination) {
-		return p, nil // Only the spelling changes.
+	if svc.leavesNode(ctx, known, &spec) {
+		svc.previewOtherMachine(ctx, p, known, sides, spec)
+		return p, nil
+	}
+	if known.Type == fsm.TypeCopy && !changesStorage(known, &edited) {
+		return p, nil
 	}
 	// The job's paths mean the directories of its origin, whichever node has the request.
 	if o := edited.Origin; o != nil && sides.Destination.At.Scheme == "file" && len(o.Destination) > 0 {
@@ -81,6 +85,44 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 	}
 	svc.previewDestination(ctx, p, sides, spec)
 	return p, nil
+}
+
+// changesStorage reports whether an edit gives a copy job another destination, or a source on another server.
+func changesStorage(known, edited *fsm.Job) bool {
+	var ends [2]*fsm.Ends
+	for i, j := range []*fsm.Job{known, edited} {
+		if spec, err := job.DecodeSpec(j); err == nil && j.IsParent() { // Any bucket shows the servers.
+			text, _ := job.EncodeSpec(job.ChildSpec(spec, fsm.BucketPair{Source: "bucket", Destination: "bucket"}))
+			j = &fsm.Job{Spec: text}
+		}
+		if ends[i] = job.LocateStored(j); ends[i] == nil {
+			return true
+		}
+	}
+	return !ends[0].Destination.Is(&ends[1].Destination) || ends[0].Source.Server != ends[1].Source.Server
+}
+
+// leavesNode reports whether a new placement may give a job's paths to another machine: it or the present
+// one excludes the node on which they were resolved.
+func (svc *Service) leavesNode(ctx context.Context, known *fsm.Job, spec *fsm.Spec) bool {
+	paths, origin := job.LocalPathsOf(spec), cmp.Or(place.ChosenOrigin(known), known.Origin)
+	if origin == nil || paths.Source+paths.Destination == "" || known.Limits.Placement.Equal(spec.Placement) {
+		return false
+	}
+	node := cmp.Or(origin.Chosen, origin.Node)
+	return svc.excludes(ctx, spec.Placement, node) || svc.excludes(ctx, known.Limits.Placement, node)
+}
+
+// previewOtherMachine is previewDestination for a job that any eligible node may take over. A node that sees
+// the job's present directories has nothing to report.
+func (svc *Service) previewOtherMachine(ctx context.Context, p *client.Preview, known *fsm.Job, sides job.Sides, spec fsm.Spec) {
+	before, err := job.DecodeSpec(known)
+	samePlaces := err == nil && before.Destination != nil && before.Source.URL == spec.Source.URL && before.Destination.URL == spec.Destination.URL
+	resolved := known.Places != nil || len(known.Origin.Source)+len(known.Origin.Destination) > 0
+	if !samePlaces || !resolved || !p.Eligible(svc.Self) || svc.otherOwner(ctx, known, &spec) != "" {
+		svc.previewDestination(ctx, p, sides, spec)
+	}
+	p.Local, p.Decisive, p.Candidate = true, false, nil // All other nodes are asked too.
 }
 
 // previewDestination adds the objects at a copy job's destination to p, if p.Eligible allows this node.

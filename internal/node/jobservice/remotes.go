@@ -102,6 +102,18 @@ func keepRemoteURLs(before, now *fsm.Spec) {
 	keep(before.Destination, now.Destination)
 }
 
+// lostRemote reports whether a stored side, which may be nil, has a remote that was removed or now points at
+// another store. Description then shows its URL instead of the remote's name.
+func lostRemote(s *fsm.Side) bool { return s != nil && s.RemoteStore != "" && s.RemoteSealed == nil }
+
+// keepLostRemote makes an edited side keep such a remote, if the edit has left the shown URL as it is and
+// has added no credentials.
+func keepLostRemote(before, now *fsm.Side, given *job.Side) {
+	if lostRemote(before) && now != nil && now.Remote == "" && now.URL == before.URL && given.Credentials == (store.Credentials{}) {
+		now.Remote, now.RemoteStore = before.Remote, before.RemoteStore
+	}
+}
+
 // changedRemotes returns "source.remote" and "destination.remote" for the sides that take their
 // credentials from another remote than before, or that start or cease to use one.
 func changedRemotes(before, now *fsm.Spec) (keys []string) {

@@ -56,7 +56,7 @@ func (svc *Service) Connect(c *peers.Cluster) {
 func (svc *Service) Submission(ctx context.Context, text, nonce []byte) (fsm.SubmitJob, error) {
 	j, sides, err := svc.parse(ctx, text, nil)
 	if err == nil {
-		err = rejectMasks(j, sides)
+		err = cmp.Or(rejectMasks(j, sides), checkMayConfigure(ctx, j))
 	}
 	if err != nil {
 		return fsm.SubmitJob{}, api.InvalidJob(err)
@@ -101,7 +101,7 @@ func (svc *Service) parse(ctx context.Context, text []byte, before *fsm.Spec) (*
 			return nil, job.Sides{}, err
 		}
 	}
-	if !svc.eligible(j.Placement) {
+	if !svc.eligible(j.Placement) || before != nil && (lostRemote(&before.Source) || lostRemote(before.Destination)) {
 		ctx = job.WithoutStores(ctx)
 	}
 	sides, err := env.ResolveSubmittedSides(ctx, j, literalCredentials, urlsOf(before)...)
@@ -207,6 +207,11 @@ func (svc *Service) Description(j *fsm.Job) (any, error) {
 	spec, err := job.DecodeSpec(j)
 	if err != nil {
 		return nil, err
+	}
+	for _, side := range []*fsm.Side{&spec.Source, spec.Destination} {
+		if j.Parent == "" && lostRemote(side) { // The name would mean another store.
+			side.Remote = ""
+		}
 	}
 	shown := job.Describe(spec)
 	shown.Source.URL, shown.Filter.KeysFrom = job.RedactedURL(shown.Source.URL), store.RedactURLs(shown.Filter.KeysFrom)

@@ -59,7 +59,10 @@ func ExtendsPublicReads(old, next Value, prefix string) bool {
 	has := func(statements []map[string]any, s map[string]any) bool {
 		return slices.ContainsFunc(statements, func(other map[string]any) bool { return canonicalJSON(other) == canonicalJSON(s) })
 	}
-	if slices.ContainsFunc(before, func(s map[string]any) bool { return s["Effect"] != "Allow" && !has(after, s) }) {
+	lifted := func(s map[string]any) bool {
+		return s["Effect"] != "Allow" && (concerns(s, getObject) || concerns(s, getObjectVersion)) && !has(after, s)
+	}
+	if slices.ContainsFunc(before, lifted) {
 		before = nil // The missing statement may have limited any of the others.
 	}
 	for _, action := range []string{getObject, getObjectVersion} {

@@ -1,0 +1,75 @@
+//go:build integration
+
+package importjob_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
+)
+
+func TestMigrateKeepsOwnersModesAndLinks(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers()
+	src := func(name string) string { return filepath.Join(b.Src, name) }
+	must := func(errs ...error) {
+		t.Helper()
+		for _, err := range errs {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	giveAway := func(name string) error {
+		if os.Geteuid() != 0 {
+			return nil
+		}
+		return os.Lchown(src(name), 4321, 4322)
+	}
+	must(os.WriteFile(src("tool"), []byte("x"), 0o600), giveAway("tool"), os.Chmod(src("tool"), 0o750|fs.ModeSetuid),
+		os.Link(src("d/1"), src("twin")), os.Symlink("d/1", src("link")), giveAway("link"), os.Mkdir(src("empty"), 0o710))
+	b.Run(exitcode.OK, migration(b)...)
+	must(os.Chmod(src("d/2"), 0o604), giveAway("d/3"), giveAway("d"))
+	if result := finish(b, exitcode.OK); strings.Contains(string(result.Job), `"leftovers"`) {
+		t.Errorf("the migration left something behind: %s", result.Job)
+	}
+	for _, name := range []string{"tool", "twin", "link", "empty", "d", "d/2", "d/3"} {
+		want, wantErr := os.Lstat(src(name))
+		got, gotErr := os.Lstat(filepath.Join(b.Dst, name))
+		must(wantErr, gotErr)
+		w, g := want.Sys().(*syscall.Stat_t), got.Sys().(*syscall.Stat_t)
+		if g.Mode != w.Mode || g.Uid != w.Uid || g.Gid != w.Gid || g.Nlink != w.Nlink || !got.ModTime().Equal(want.ModTime()) {
+			t.Errorf("the copy of %s is %+v, want the mode, owner, links and time of %+v", name, g, w)
+		}
+	}
+
+	changed := filepath.Join(b.Dst, "d", "2")
+	must(os.Chmod(changed, 0o640))
+	b.Run(exitcode.OK, migration(b)...)
+	if info, err := os.Stat(changed); err != nil || info.Mode() != 0o640 {
+		t.Errorf("a pass after the switch left %v (%v), want the application's mode 0640", info, err)
+	}
+}
+
+func TestMigrateGivesNoPrivilegesToAFileThatItDidNotWrite(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers()
+	b.Run(exitcode.OK, migration(b)...)
+	if err := os.Chmod(filepath.Join(b.Src, "d", "1"), 0o755|fs.ModeSetuid); err != nil {
+		t.Fatal(err)
+	}
+	out, _ := b.Run(exitcode.OK, migration(b)...)
+	info, err := os.Stat(filepath.Join(b.Dst, "d", "1"))
+	if err != nil || info.Mode() != 0o755 || !strings.Contains(out, "permissions") {
+		t.Errorf("the copy is %v (%v) after the output %q, want the mode 0755 and a listed loss", info, err, out)
+	}
+}

@@ -1,0 +1,80 @@
+package bucketsetup
+
+import (
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// entries yields the entries of all jobs that have written to the destination bucket.
+func (s *setup) entries() iter.Seq[*fsm.Writer] {
+	return func(yield func(*fsm.Writer) bool) {
+		for _, d := range s.Job.BucketRecords {
+			for i := range d.Writers {
+				if d.At.SameBucket(&s.Ends.Destination) && !yield(&d.Writers[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// inUse reports whether a cutover has declared it safe to switch to any part of the destination bucket.
+func (s *setup) inUse() bool {
+	for w := range s.entries() {
+		if w.Protected != 0 {
+			return true
+		}
+	}
+	return s.Job.Guard.ProtectedSince() != 0 || s.Job.Cutover().Ready != 0
+}
+
+// inherit takes over the latest knowledge that other jobs have of the bucket. A job that fills only a
+// prefix must have the same source bucket, because its settings would also apply to the other objects.
+func (s *setup) inherit() {
+	if s.ownerChecked { // The job has just created the bucket.
+		return
+	}
+	whole := strings.Trim(s.Destination.At.Path, "/") == ""
+	for w := range s.entries() {
+		b, sameSource := w.Bucket, w.Source.SameBucket(&s.Ends.Source)
+		if b == nil || !whole && !sameSource || s.state.Managed() && creationLimit(b) <= creationLimit(&s.state) {
+			continue
+		}
+		s.state.Created, s.state.Adopted, s.state.CreatedBy = b.Created, b.Adopted, creationLimit(b)
+		if sameSource && b.Policy != "" {
+			s.state.Policy = b.Policy
+		}
+	}
+}
+
+// adoptExisting lets the job complete a bucket that Brigade did not create, if the user has asked for that.
+func (s *setup) adoptExisting() {
+	if s.state.Managed() || s.Spec.Buckets.Existing != fsm.ExistingConfigure || s.Destination.At.Bucket == "" {
+		return
+	}
+	// Earlier outcomes may describe a bucket that has been replaced.
+	s.state.Settings = slices.DeleteFunc(slices.Clone(s.state.Settings), func(v fsm.BucketSetting) bool { return v.Digest != "" })
+	s.state.Adopted, s.justAdopted = true, true
+	s.state.CreatedBy = time.Now().Add(creationWindow).UnixNano()
+}
+
+// recorded returns the digests of the other values that the job may treat as its own. Those are the rules
+// of any rehearsal, and the settings that other jobs have copied from the same bucket.
+func (c *settingCopy) recorded() (digests []string) {
+	for w := range c.entries() {
+		rule := c.awaitsCutover() && isLate(c.name)
+		if w.Bucket == nil || !rule && !(c.wants(c.name) && w.Source.SameBucket(&c.Ends.Source)) {
+			continue
+		}
+		for _, v := range w.Bucket.Settings {
+			if v.Name == c.name {
+				digests = append(digests, v.Digest, v.Due)
+			}
+		}
+	}
+	return digests
+}

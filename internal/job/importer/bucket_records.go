@@ -1,0 +1,20 @@
+package importer
+
+import "github.com/bucketbrigade/brigade/fsm"
+
+// withBucketRecords returns a copy of j with the entries that the state has now. The leader's request to
+// set up the bucket precedes the exchange with the record.
+func (im *Importer) withBucketRecords(j *fsm.Job) *fsm.Job {
+	im.engine.machine.Read(func(s *fsm.State) { j = s.WithBucketRecords(j) })
+	return j
+}
+
+// bucketRecords implements plan.Survey.BucketRecords.
+func (p *recordPreview) bucketRecords(name string) []fsm.Destination {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.view == nil { // Only restrict loads it.
+		return nil
+	}
+	return fsm.BucketRecords(p.view.Records, name)
+}

@@ -1,0 +1,50 @@
+package leftbehind
+
+import (
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+const (
+	// ReasonMissing is the stored reason of a setting that fsm.ExistingConfigure would install.
+	ReasonMissing = "the bucket already existed, and " + detailMissing
+	detailMissing = "only the source has it"
+)
+
+// Question is a decision about a bucket's policy without which a migration does not finish.
+type Question struct {
+	Problem string
+	// Yes and No are the assignments of a job key that answer the question. Accepted and Declined
+	// describe their effects.
+	Yes, No            string
+	Accepted, Declined string
+	// Concerns reports whether the answer affects an entry.
+	Concerns func(client.Leftover) bool
+}
+
+// MissingQuestion returns the question for a bucket that Brigade did not create.
+func MissingQuestion() Question {
+	return Question{
+		Problem: "the destination bucket already existed, and lacks the source's policy",
+		Yes:     "buckets.existing=" + fsm.ExistingConfigure, Accepted: "install the missing settings",
+		No: "buckets.existing=keep", Declined: "leave the bucket as it is",
+		Concerns: func(e client.Leftover) bool { return e.Cause == CauseBucketExisted && e.Detail == detailMissing },
+	}
+}
+
+// FreezeQuestion returns the question for a policy that has been changed to take write access away.
+func FreezeQuestion() Question {
+	return Question{
+		Problem: "the source's policy was changed during the migration, and would stop writes at the destination too",
+		Yes:     "buckets.changed_rules=" + fsm.RulesRevert, Accepted: "install the earlier policy",
+		No: "buckets.changed_rules=copy", Declined: "install the present policy",
+		Concerns: func(e client.Leftover) bool { return e.Cause == CauseStopsWrites },
+	}
+}
+
+// Remedy names both answers, and ends with command, which must set q.Yes.
+func (q *Question) Remedy(command string) string {
+	return fmt.Sprintf("set %s to %s; to %s, run %s", q.No, q.Declined, q.Accepted, command)
+}
