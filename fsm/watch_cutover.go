@@ -161,7 +161,7 @@ func (s *State) closeAgain(old *Job, at int64) {
 	switch job := s.retried(old, RetryJob{At: at}); {
 	case job.IsParent() && s.queueClosing(job):
 		s.putParent(job)
-	case job.Bucket != nil && job.Bucket.Created:
+	case job.Bucket.Closes():
 		s.putJob(job)
 	}
 }

@@ -155,6 +155,11 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err != nil {
 		return err
 	}
+	if answered, err := a.decideSettings(ctx, f, j, p.Leftovers); err != nil {
+		return err
+	} else if answered {
+		return a.migrate(ctx, f, j)
+	}
 	steps := irreversibleSteps(p, j, m)
 	if err := a.printMigrationPlan(f, j, p, steps); err != nil {
 		return exitcode.FatalError(err)

@@ -44,7 +44,7 @@ func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
 		return nil, exitcode.FatalError(err)
 	}
 	m, s, record := &Migration{First: state.Job == nil}, im.Survey(), &recordPreview{im: im}
-	s.Stored, s.Restrict = state.Find, record.restrict
+	s.Stored, s.Restrict, s.BucketRecords = state.Find, record.restrict, record.bucketRecords
 	if im.opts.Final && state.Job != nil { // A pass deletes no object that has only just been written.
 		awaitQuiet(ctx, state.Job)
 	}

@@ -96,5 +96,5 @@ func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol
 		j.Bucket = new(*j.Bucket)
 		j.Bucket.Final = false
 	}
-	return im.engine.stores.SetUpBucket(ctx, j, commit)
+	return im.engine.stores.SetUpBucket(ctx, im.withBucketRecords(j), commit)
 }
