@@ -42,9 +42,9 @@ func bucketKeys() []key {
 		fieldKey("buckets.create", func(j *Job) *bool { return &j.Buckets.Create }, value.boolean),
 		fieldKey("buckets.settings", func(j *Job) *[]string { return &j.Buckets.Settings }, value.bucketSettings),
 		defaultedEnumKey("buckets.late_settings", func(j *Job) *string { return &j.Buckets.LateSettings }, LateAtLastPass, fsm.LateAtCutover),
-		markLive(defaultedEnumKey("buckets.existing", func(j *Job) *string { return &j.Buckets.Existing },
+		markHarmless(defaultedEnumKey("buckets.existing", func(j *Job) *string { return &j.Buckets.Existing },
 			"keep", fsm.Ask, fsm.ExistingConfigure)),
-		markLive(defaultedEnumKey("buckets.changed_rules", func(j *Job) *string { return &j.Buckets.ChangedRules },
+		markHarmless(defaultedEnumKey("buckets.changed_rules", func(j *Job) *string { return &j.Buckets.ChangedRules },
 			"copy", fsm.Ask, fsm.RulesRevert, fsm.RulesIgnore)),
 	}
 }

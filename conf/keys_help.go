@@ -232,11 +232,11 @@ func KeyHelps() []KeyHelp {
 				"cutover or for `brigade migrate --final` to succeed, and are removed again if that is aborted or released."},
 		{"buckets.existing", "", "keep", "", "configure",
 			"What happens to a destination bucket that Brigade did not create. `configure` installs the settings that " +
-				"it lacks; in a cluster, only an admin may set that. With `ask`, the last pass does not end while the " +
+				"it lacks; in a cluster, only an admin may set that. With `ask`, a migration does not finish while the " +
 				"bucket lacks its policy."},
 		{"buckets.changed_rules", "", "copy", "", "revert",
 			"What happens if the source's policy is changed to stop writes. `revert` installs the earlier policy, and " +
-				"`ask` keeps the last pass from ending. `ignore` installs none, and also copies objects under outdated " +
+				"`ask` keeps a migration from finishing. `ignore` installs none, and also copies objects under outdated " +
 				"rules at the destination."},
 		{"versions", "", "current", "", "all",
 			"With `all`, copy or compare the whole history of each key, including delete markers."},

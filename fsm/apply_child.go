@@ -32,6 +32,9 @@ func (j *Job) addChild(child *Job, sign int) {
 	if !c.Began {
 		return
 	}
+	if child.Bucket != nil && child.Bucket.Undecided {
+		j.Buckets.Undecided += sign
+	}
 	n := int64(sign)
 	j.TasksDone += n * child.TasksDone
 	j.TasksLost += n * child.TasksLost

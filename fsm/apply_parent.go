@@ -243,7 +243,7 @@ func (s *State) queueClosing(job *Job) bool {
 	}
 	queued := false
 	for _, child := range s.Children(job.ID) {
-		if child.Child.State == BucketSucceeded && child.Bucket.Closes() {
+		if child.Child.State == BucketSucceeded && child.Bucket.Managed() {
 			s.storeJob(child.withChild(BucketQueued, true))
 			queued = true
 		}

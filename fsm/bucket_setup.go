@@ -97,9 +97,6 @@ type Bucket struct {
 // Managed reports whether Brigade has created or adopted the bucket. b may be nil.
 func (b *Bucket) Managed() bool { return b != nil && (b.Created || b.Adopted) }
 
-// Closes reports whether the end of a copy job's pass has work to do on the bucket. b may be nil.
-func (b *Bucket) Closes() bool { return b.Managed() || b != nil && b.Undecided }
-
 // hasRules reports whether the job has written a late setting that is still in force. b may be nil.
 func (b *Bucket) hasRules() bool {
 	return b != nil && slices.ContainsFunc(b.Settings, func(v BucketSetting) bool {
@@ -279,7 +276,7 @@ func (b *Bucket) needsClosing(jobType string, spec BucketsSpec) bool {
 	if jobType == TypeVerify {
 		return len(spec.Settings) > 0
 	}
-	return jobType == TypeCopy && b.Closes()
+	return jobType == TypeCopy && b.Managed()
 }
 
 // endClosing fails a verify job whose bucket settings differ. It also resets the stage, so that a

@@ -76,6 +76,8 @@ type Buckets struct {
 	// Ruled names the source buckets that are not in the pass, but whose copies keep late settings from
 	// an earlier one. It is empty once the job has been cut over.
 	Ruled []string `json:"ruled,omitempty" level:"3"`
+	// Undecided is the number of children in the pass that have Bucket.Undecided.
+	Undecided int `json:"undecided,omitempty" level:"4"`
 }
 
 // Total returns the number of buckets in the pass, which excludes those that have vanished.

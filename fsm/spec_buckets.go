@@ -64,7 +64,7 @@ type BucketsSpec struct {
 
 // The values of BucketsSpec.Existing and ChangedRules.
 const (
-	// Ask keeps the last pass from ending while a bucket's policy depends on the key.
+	// Ask keeps a migration from finishing while a bucket's policy depends on the key.
 	Ask = "ask"
 	// ExistingConfigure installs the settings that an existing bucket lacks.
 	ExistingConfigure = "configure"

@@ -38,9 +38,10 @@ const (
 	DoubtUnmoved      Doubt = "unmoved"        // a move has not moved all copied objects
 	// DoubtKeptByPatterns means that a veto kept objects that the job's own patterns would delete.
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
-	// The next four doubts apply only to an attempt to finish a migration.
+	// The next five doubts apply only to an attempt to finish a migration.
 	DoubtTooNew      Doubt = "too_new"      // filter.min_age may have left out the last writes
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
+	DoubtUndecided   Doubt = "undecided"    // see Bucket.Undecided
 	DoubtUnchecked   Doubt = "unchecked"    // the check has yet to pass
 	DoubtCheckFailed Doubt = "check_failed" // the check could not compare all objects
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
@@ -99,6 +100,8 @@ func (j *Job) Verdict() Verdict {
 		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
 		doubt(DoubtUnchecked, j.awaitsCheck(a))
 	}
+	undecided := j.Bucket != nil && j.Bucket.Undecided || j.Buckets != nil && j.Buckets.Undecided > 0
+	doubt(DoubtUndecided, undecided && (j.OpenAttempt() != nil || j.Completed()))
 	doubt(DoubtCheckFailed, failed != nil && !refuted)
 	return v
 }

@@ -183,7 +183,7 @@ func (s *State) closeAgain(old *Job, at int64) {
 	switch job := s.retried(old, RetryJob{At: at}); {
 	case job.IsParent() && s.queueClosing(job):
 		s.putParent(job)
-	case job.Bucket.Closes():
+	case job.Bucket.Managed():
 		s.putJob(job)
 	}
 }

@@ -26,7 +26,7 @@ type Verdict struct {
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
 	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, too_new,
-	// undeleted, unchecked, check_failed and no_leader. Later releases may add more.
+	// undeleted, undecided, unchecked, check_failed and no_leader. Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
@@ -75,7 +75,7 @@ type Location struct {
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
 	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-		fsm.DoubtTooNew, fsm.DoubtUndeleted)
+		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided)
 	if d != nil {
 		return d.Text
 	}

@@ -55,7 +55,11 @@ func clusterCommands(r *migration.Remedy, j *fsm.Job) []cmdline.Command {
 		for _, assignment := range set {
 			edit = edit.With("--set", assignment)
 		}
-		commands = append(commands, edit)
+		if j.State == fsm.Paused { // Otherwise the job would pause again for the same reason.
+			commands = append([]cmdline.Command{edit}, commands...)
+		} else {
+			commands = append(commands, edit)
+		}
 	}
 	switch {
 	case j.OpenAttempt() != nil || j.Completed():

@@ -95,6 +95,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
 	case fsm.DoubtTooNew:
 		return "filter.min_age may have left out the last writes", "turn that option off"
+	case fsm.DoubtUndecided:
+		return "a destination bucket lacks its policy", "decide which policy it should get"
 	case fsm.DoubtUndeleted:
 		return "objects that were deleted at the source may remain, because job " + j.Proof.Trial.Job + " also covers them", "remove that job"
 	case fsm.DoubtUnchecked:
@@ -154,7 +156,8 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 		return exitcode.OK
 	case code == fsm.DoubtNotCompared, kept && !j.Watching():
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
-	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted, kept:
+	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted,
+		code == fsm.DoubtUndecided, kept:
 		return exitcode.Differs
 	case code == fsm.DoubtCheckFailed:
 		return exitcode.Failed

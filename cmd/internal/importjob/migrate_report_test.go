@@ -9,12 +9,14 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
 func TestReportOfMigrationIncludesItsCheck(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers() // The bench's destination has no owners.
 	file, extra := filepath.Join(b.Dir, "report.html"), filepath.Join(b.Dst, "extra")
 	page := func() string {
 		text, err := os.ReadFile(file)

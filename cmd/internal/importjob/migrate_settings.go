@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/process"
@@ -32,8 +33,9 @@ func (a *app) decideSettings(ctx context.Context, f *importFlags, j *conf.Job, l
 		case a.Interactive() && !f.yes:
 			return true, a.askAboutSettings(ctx, j, &open.Question, concerned)
 		case f.migration.final && policy >= 0:
-			return false, exitcode.UsageError(fmt.Errorf("nothing was written; %s: %s; %s",
-				concerned[policy].Bucket, open.Problem, open.Remedy(a.CommandWith("--set", open.Yes))))
+			fmt.Fprintf(a.Err, "nothing was written, so do not switch yet\n%s, run %s\n",
+				display.Printable(open.Text(concerned[policy].Bucket)), a.CommandWith("--set", open.Yes))
+			return false, exitcode.Reported(exitcode.Usage)
 		}
 	}
 	return false, nil

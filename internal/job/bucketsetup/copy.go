@@ -34,7 +34,7 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 		}
 		outcome := c.last
 		switch {
-		case final && !(s.wants(name) && (isLate(name) || s.justAdopted || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
+		case final && !(s.wants(name) && (isLate(name) || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
 		case s.wants(name), c.written() != "":
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":

@@ -2,7 +2,6 @@ package bucketsetup
 
 import (
 	"context"
-	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
@@ -88,22 +87,4 @@ func (c *settingCopy) whyForeign(ctx context.Context, got setting.Value) (reason
 		return leftbehind.ReasonMissing, nil
 	}
 	return c.foreignReason(), nil
-}
-
-// checkDecided returns an error if applications could fail at the destination, because its policy waits
-// for the user's decision.
-func (s *setup) checkDecided(outcomes []fsm.BucketSetting) error {
-	has := func(reason string) bool {
-		return slices.ContainsFunc(outcomes, func(v fsm.BucketSetting) bool { return v.Name == fsm.SettingPolicy && v.Reason == reason })
-	}
-	var q leftbehind.Question
-	switch b := s.Spec.Buckets; {
-	case b.Existing == fsm.Ask && has(leftbehind.ReasonMissing):
-		q = leftbehind.MissingQuestion()
-	case b.ChangedRules == fsm.Ask && has(leftbehind.Reason(leftbehind.CauseStopsWrites)):
-		q = leftbehind.FreezeQuestion()
-	default:
-		return nil
-	}
-	return s.refuse(q.Problem, q.Remedy(s.Advise(q.Yes)))
 }

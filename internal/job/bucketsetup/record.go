@@ -58,8 +58,7 @@ func (s *setup) adoptExisting() {
 	}
 	// Earlier outcomes may describe a bucket that has been replaced.
 	s.state.Settings = slices.DeleteFunc(slices.Clone(s.state.Settings), func(v fsm.BucketSetting) bool { return v.Digest != "" })
-	s.state.Adopted, s.justAdopted = true, true
-	s.state.CreatedBy = time.Now().Add(creationWindow).UnixNano()
+	s.state.Adopted, s.state.CreatedBy = true, time.Now().Add(creationWindow).UnixNano()
 }
 
 // recorded returns the digests of the other values that the job may treat as its own. Those are the rules

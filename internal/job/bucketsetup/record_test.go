@@ -33,6 +33,13 @@ func (r *rig) replaceJob() *fsm.Writer {
 	return &record.Writers[0]
 }
 
+func (r *rig) expectUndecided(want bool) {
+	r.t.Helper()
+	if got := r.job.Bucket.Undecided; got != want {
+		r.t.Errorf("Undecided = %t with the settings %+v, want %t", got, r.job.Bucket.Settings, want)
+	}
+}
+
 func TestLaterJobWithdrawsRulesUnlessTheyAreInUse(t *testing.T) {
 	r := migrating(t, account.Unversioned, "policy")
 	r.expect("PUT", "policy:pending")
@@ -63,11 +70,13 @@ func TestExistingBucketGetsOnlyItsMissingSettings(t *testing.T) {
 	_, err := r.S3.PutObject(t.Context(), &s3.PutObjectInput{Bucket: aws.String("new"), Key: aws.String("unversioned")})
 	r.must(err)
 	r.expect("", "versioning:not copied, cors:not copied, tags:not copied, policy:not copied")
-	r.endPass(true)
-	r.expectError("", "run brigade ctl edit j --set buckets.existing=configure")
+	r.expectUndecided(true)
 
 	r.spec.Buckets.Existing = fsm.ExistingConfigure
-	r.expect("PUT cors, PUT policy", "versioning:not copied, cors:copied, tags:not copied, policy:adapted")
+	r.expect("PUT cors", "versioning:not copied, cors:copied, tags:not copied, policy:pending")
+	r.expectUndecided(false)
+	r.endPass(true)
+	r.expect("PUT policy", "versioning:not copied, cors:copied, tags:not copied, policy:adapted")
 	r.spec.Buckets.Existing = fsm.Ask
 	r.replaceJob()
 	r.expect("DELETE policy", "versioning:not copied, cors:copied, tags:not copied, policy:pending")
@@ -84,13 +93,28 @@ func TestWriteFreezeIsNotInstalledUnasked(t *testing.T) {
 	r.replaceJob()
 	r.expect("", "policy:not copied")
 	r.endPass(true)
-	r.expectError("", "run brigade ctl edit j --set buckets.changed_rules=revert")
+	r.expect("", "policy:not copied")
+	r.expectUndecided(true)
 
 	r.spec.Buckets.ChangedRules = fsm.RulesRevert
+	r.endPass(true)
 	r.expect("PUT policy", "policy:adapted")
 	if got := r.job.Bucket.Settings[0].Digest; got != earlier {
 		t.Errorf("the installed policy has the digest %s, want %s of the earlier one", got, earlier)
 	}
 	r.spec.Buckets.ChangedRules, r.job.Guard = fsm.Ask, &fsm.Guard{Since: 1}
 	r.expect("", "policy:adapted")
+	r.expectUndecided(false)
+}
+
+func TestOutdatedRuleHasARemedy(t *testing.T) {
+	r := migrating(t, account.Locked, "object_lock", "retention")
+	r.expect("PUT", "object_lock:copied, retention:pending")
+	r.endPass(true)
+	r.expect("PUT object-lock", "object_lock:copied, retention:copied")
+	r.job.Guard = &fsm.Guard{Since: 1}
+	r.must(r.SetSetting(t.Context(), "old", "retention", 2))
+	r.expectError("", "run brigade ctl edit j --set buckets.changed_rules=ignore")
+	r.spec.Buckets.ChangedRules = fsm.RulesIgnore
+	r.expect("", "object_lock:copied, retention:not copied")
 }

@@ -6,7 +6,6 @@
 package bucketsetup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -56,7 +56,6 @@ type setup struct {
 	state fsm.Bucket
 	// ownerChecked is set once state.Created is known to describe the bucket that exists now.
 	ownerChecked bool
-	justAdopted  bool      // state.Adopted was set by this call
 	planned      bool      // the outcomes are only predicted, so no setting is due
 	bucketIsNew  bool      // the destination bucket was missing at the start, and may not be visible yet
 	deadline     time.Time // when the waits for the bucket and its settings end
@@ -80,6 +79,7 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	s.state.Stage = next
+	s.state.Undecided = leftbehind.OpenQuestion(s.Spec.Buckets, s.state.Settings) != nil
 	return s.commit(ctx)
 }
 
@@ -116,7 +116,6 @@ func (s *setup) prepare(ctx context.Context) error {
 		return err
 	}
 	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
-	s.state.Undecided = s.checkDecided(outcomes) != nil
 	return nil
 }
 
@@ -141,9 +140,8 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 // close ends a pass of a copy job. After the last pass, it applies the remaining settings.
 func (s *setup) close(ctx context.Context) (err error) {
 	if s.state.Final {
-		s.adoptExisting() // The job may have been edited since the pass began.
 		s.state.Settings, err = s.copySettings(ctx, true)
-		if err = cmp.Or(err, s.checkDecided(s.state.Settings)); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -16,5 +16,13 @@ func (p *recordPreview) bucketRecords(name string) []fsm.Destination {
 	if p.view == nil { // Only restrict loads it.
 		return nil
 	}
-	return fsm.BucketRecords(p.view.Records, name)
+	records := fsm.BucketRecords(p.view.Records, name)
+	for _, d := range records {
+		for i := range d.Writers {
+			if p.im.opts.Release { // The run may release less than the whole bucket, and then keeps its rules.
+				d.Writers[i].Protected = 0
+			}
+		}
+	}
+	return records
 }

@@ -44,7 +44,21 @@ func FreezeQuestion() Question {
 	}
 }
 
-// Remedy names both answers, and ends with command, which must set q.Yes.
-func (q *Question) Remedy(command string) string {
-	return fmt.Sprintf("set %s to %s; to %s, run %s", q.No, q.Declined, q.Accepted, command)
+// OpenQuestion returns the question that the outcomes of a bucket's settings raise for a job, or nil.
+func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question {
+	for _, v := range outcomes {
+		switch {
+		case v.Name != fsm.SettingPolicy:
+		case spec.Existing == fsm.Ask && v.Reason == ReasonMissing:
+			return new(MissingQuestion())
+		case spec.ChangedRules == fsm.Ask && v.Reason == Reason(CauseStopsWrites):
+			return new(FreezeQuestion())
+		}
+	}
+	return nil
+}
+
+// Text states the problem of a bucket and names the answer No. It ends with the purpose of Yes.
+func (q *Question) Text(bucket string) string {
+	return fmt.Sprintf("%s: %s; to %s, set %s; to %s", bucket, q.Problem, q.Declined, q.No, q.Accepted)
 }

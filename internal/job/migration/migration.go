@@ -69,7 +69,7 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	c, doubts := j.Cutover(), j.Verdict().Doubts
 	lasts := func(d fsm.Doubt) bool {
 		return slices.Contains([]fsm.Doubt{
-			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted,
+			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
 		}, d)
 	}
 	switch {

@@ -59,6 +59,7 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 	case step == Blocked:
 		a.keptByOption()
 	}
+	a.bucketSettings()
 	if j.IsMigration() || j.Watching() {
 		a.leftOut()
 		a.heldDeletions()

@@ -1,0 +1,38 @@
+package migration
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+)
+
+// advisedKey matches an assignment in the remedies of package bucketsetup.
+var advisedKey = regexp.MustCompile(`--set ((?:buckets\.(?:existing|changed_rules)|preserve\.(?:tags|object_lock)|versions)=\w+)`)
+
+// bucketSettings advises about policies that wait for a decision, and repeats the advice of the buckets
+// whose setup has failed.
+func (a *advisor) bucketSettings() {
+	values := map[string]string{} // The last value of a key counts, as on a command line.
+	for _, part := range a.parts {
+		_, reason, _ := strings.Cut(part.Reason, "configure bucket: ")
+		for _, match := range advisedKey.FindAllStringSubmatch(reason, -1) {
+			key, _, _ := strings.Cut(match[1], "=")
+			values[key] = match[1]
+		}
+	}
+	if len(values) > 0 {
+		a.add("a bucket cannot be configured, as the job's reason explains; to follow its advice", slices.Sorted(maps.Values(values))...)
+	}
+	for _, part := range a.parts {
+		if part.Bucket == nil || part.Ends == nil || !a.has(fsm.DoubtUndecided) {
+			continue
+		}
+		if q := leftbehind.OpenQuestion(a.spec.Buckets, part.Bucket.Settings); q != nil && !slices.Contains(a.Set, q.Yes) {
+			a.add(q.Text(part.Ends.Destination.BucketName()), q.Yes)
+		}
+	}
+}
