@@ -75,9 +75,13 @@ func TestOnlyDeniedSettingsAreSentAgain(t *testing.T) {
 func TestRejectedPolicyIsSentAgain(t *testing.T) {
 	r := newRig(t, account.Unversioned, "policy")
 	r.expect("PUT", "policy:pending")
-	r.once("PUT policy", refuse(http.StatusBadRequest, "MalformedPolicy")) // A principal does not exist yet.
+	malformed := refuse(http.StatusBadRequest, "MalformedPolicy") // A principal does not exist yet.
+	r.once("PUT policy", func(w http.ResponseWriter, req *http.Request) {
+		r.once("PUT policy", malformed) // The second request has the other spelling of "*".
+		malformed(w, req)
+	})
 	r.endPass(true)
-	r.expect("PUT policy", "policy:not copied")
+	r.expect("PUT policy, PUT policy", "policy:not copied")
 	r.expect("", "policy:pending")
 	r.endPass(true)
 	r.expect("PUT policy", "policy:adapted")

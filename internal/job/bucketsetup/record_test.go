@@ -24,6 +24,7 @@ func migrating(t *testing.T, kind account.Kind, settings ...string) *rig {
 // replaceJob starts a new job, and returns the entry that the record has of the old one.
 func (r *rig) replaceJob() *fsm.Writer {
 	spec := r.spec
+	spec.Version = fsm.SpecVersion
 	spec.Source, spec.Destination = fsm.Side{URL: r.sides.Source.At.String()}, &fsm.Side{URL: r.sides.Destination.At.String()}
 	text, err := job.EncodeSpec(spec)
 	r.must(err)

@@ -65,6 +65,8 @@ func newMove(t *testing.T, seed uint64, dst *servers.S3Server) *move {
 	// The usual limit would reject any deletion in such small buckets.
 	m.args = []string{"migrate", "s3://?endpoint=" + src.URL, "s3://?endpoint=" + dst.URL, "--yes", "--json", "--set", "delete.max_share=100%"}
 	m.args = append(m.args, "--set", fmt.Sprint("delete.allow_empty=", seed%2 == 0), "--set", fmt.Sprint("migration.keep_newer=", seed%3 != 2))
+	m.args = append(m.args, "--set", "buckets.existing="+[]string{"keep", "configure"}[seed%2],
+		"--set", "buckets.changed_rules="+[]string{"copy", "revert", "ignore"}[seed%3])
 	return m
 }
 
@@ -82,6 +84,7 @@ func (m *move) play() {
 		m.t.Fatalf("%s migrate --final printed %s, want safe_to_switch", finding, out)
 	}
 	done := migration.Migration{Source: m.inspect(m.src), Before: before, After: m.inspect(m.dst), Leftovers: result.Job.Leftovers}
+	done.Configures = slices.Contains(m.args, "buckets.existing=configure")
 	m.t.Logf("existing buckets: %v, list: %v", slices.Sorted(maps.Keys(before)), done.Leftovers)
 	if breaches := migration.Audit(done); len(breaches) > 0 {
 		m.t.Errorf("%s the migration has %s", finding, migration.Summary(breaches))

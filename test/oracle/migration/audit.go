@@ -36,12 +36,14 @@ type Migration struct {
 	Source        account.State
 	Before, After account.State // the destination
 	Leftovers     []Leftover
+	Configures    bool // existing buckets may get the settings that they lacked
 }
 
 // Audit returns the promises that a migration has broken.
 func Audit(m Migration) (breaches []Breach) {
 	for _, name := range slices.Sorted(maps.Keys(m.Source)) {
 		a := &auditor{name: name, source: m.Source[name], before: m.Before[name], after: m.After[name], leftovers: m.Leftovers}
+		a.configures = m.Configures
 		a.audit()
 		breaches = append(breaches, a.breaches...)
 	}
@@ -53,6 +55,7 @@ type auditor struct {
 	name                  string
 	source, before, after *account.Bucket // before and after are nil if the bucket did not exist
 	leftovers             []Leftover
+	configures            bool
 	breaches              []Breach
 }
 
@@ -88,7 +91,7 @@ func (a *auditor) audit() {
 		if got != want && !(name == account.Encryption && want == "" && strings.Contains(got, "AES256")) {
 			a.announce("bucket."+name, "", got, want)
 		}
-		if a.before != nil && got != a.before.Settings[name] {
+		if a.before != nil && got != a.before.Settings[name] && (!a.configures || a.before.Settings[name] != "") {
 			a.breach(Preserves, "", "%s of an existing bucket changed from %q to %q", name, a.before.Settings[name], got)
 		}
 	}
