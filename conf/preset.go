@@ -122,3 +122,19 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
 	}
 }
+
+// PresetQuestions returns the keys under buckets that only the preset has set to ask. Like those of
+// PresetMigration, they need feature level 4.
+func (j *Job) PresetQuestions() []string {
+	return slices.DeleteFunc([]string{"buckets.existing", "buckets.changed_rules"}, func(path string) bool {
+		return j.written[path].origin != "preset "+PresetMigrate
+	})
+}
+
+// DropPresetQuestions resets the keys of PresetQuestions in b.
+func (j *Job) DropPresetQuestions(b *fsm.BucketsSpec) {
+	fields := map[string]*string{"buckets.existing": &b.Existing, "buckets.changed_rules": &b.ChangedRules}
+	for _, path := range j.PresetQuestions() {
+		*fields[path] = ""
+	}
+}

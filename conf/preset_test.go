@@ -80,3 +80,10 @@ func TestOlderClustersKeepOnlyWrittenMigrationKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderClustersKeepOnlyWrittenBucketKeys(t *testing.T) {
+	j := presetJob(t, "old:", "preset=migrate", "buckets.changed_rules=ask")
+	if j.DropPresetQuestions(&j.Buckets); j.Buckets.Existing != "" || j.Buckets.ChangedRules != fsm.Ask {
+		t.Errorf("DropPresetQuestions() left %+v, want only buckets.changed_rules", j.Buckets)
+	}
+}

@@ -50,6 +50,9 @@ func (d *preparedJob) prepareFallback(j *conf.Job) error {
 			newest = append(newest, path+"=true")
 		}
 	}
+	for _, path := range j.PresetQuestions() {
+		newest, omitted = append(newest, path+"="+fsm.Ask), append(omitted, path)
+	}
 	if err := d.addFallback(newest, omitted); err != nil {
 		return err
 	}

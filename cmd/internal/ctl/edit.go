@@ -310,6 +310,7 @@ func (a *app) describeEdited(
 	}
 	if was.Migration == (fsm.MigrationSpec{}) { // The job may be older than those keys, or its cluster may be.
 		j.Migration = j.WithoutPresetMigration()
+		j.DropPresetQuestions(&j.Buckets)
 	}
 	a.Warn(j.Warnings())
 	env, remotes, err := a.remotesFor(connect, j, job.RemoteNames(was)...)

@@ -117,7 +117,8 @@ func (svc *Service) leavesNode(ctx context.Context, known *fsm.Job, spec *fsm.Sp
 // the job's present directories has nothing to report.
 func (svc *Service) previewOtherMachine(ctx context.Context, p *client.Preview, known *fsm.Job, sides job.Sides, spec fsm.Spec) {
 	before, err := job.DecodeSpec(known)
-	samePlaces := err == nil && before.Destination != nil && before.Source.URL == spec.Source.URL && before.Destination.URL == spec.Destination.URL
+	samePlaces := err == nil && before.Destination != nil &&
+		before.Source.URL == spec.Source.URL && before.Destination.URL == spec.Destination.URL
 	resolved := known.Places != nil || len(known.Origin.Source)+len(known.Origin.Destination) > 0
 	if !samePlaces || !resolved || !p.Eligible(svc.Self) || svc.otherOwner(ctx, known, &spec) != "" {
 		svc.previewDestination(ctx, p, sides, spec)

@@ -34,8 +34,9 @@ func (svc *Service) envWithRemotes(ctx context.Context) *job.Env {
 // machine then adds their definitions.
 func (svc *Service) specOf(j *conf.Job, sides job.Sides) fsm.Spec {
 	spec := job.SpecOf(j, sides)
-	if spec.Migration != (fsm.MigrationSpec{}) && svc.Machine.Level() < 4 {
+	if j.Preset != "" && svc.Machine.Level() < 4 {
 		spec.Migration = j.WithoutPresetMigration()
+		j.DropPresetQuestions(&spec.Buckets)
 	}
 	if spec.Source.Remote != "" {
 		spec.Source.RemoteStore = remoteservice.StoreOf(svc.Env.Stores, sides.Source.At)
