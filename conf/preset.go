@@ -1,8 +1,10 @@
 package conf
 
 import (
+	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -15,6 +17,25 @@ const PresetMigrate = "migrate"
 var wholeServer = regexp.MustCompile(`^[\pL\pN_.-]{2,}:(/?|///?(\?.*)?)$`)
 
 var fileScheme = regexp.MustCompile(`(?i)^file:`)
+
+// scheme matches the start of a URL or of a reference to a remote.
+var scheme = regexp.MustCompile(`^[\pL\pN_.+-]{2,}:`)
+
+// isPath reports whether a source or destination is on a file system.
+func isPath(location string) bool {
+	return location != "" && (fileScheme.MatchString(location) || !scheme.MatchString(location))
+}
+
+// defaultSourceOption sets an option of the source's URL, unless the URL or a flag has it.
+func (j *Job) defaultSourceOption(name, value string) {
+	_, query, _ := strings.Cut(j.Source.URL, "?")
+	if strings.Contains("&"+query, "&"+name+"=") || j.SourceOptions[name] != "" {
+		return
+	}
+	options := map[string]string{name: value}
+	maps.Copy(options, j.SourceOptions)
+	j.SourceOptions = options
+}
 
 // applyPreset gives the keys that were not set explicitly the values of the job's preset. Only those
 // values are stored, so a stored job does not change if a later release changes the preset.
@@ -36,6 +57,13 @@ func (j *Job) expandPreset(offered Fields) error {
 	}
 	always := func() bool { return true }
 	copies := func() bool { return j.Type == fsm.TypeCopy }
+	files := isPath(j.Source.URL) && isPath(j.Destination.URL)
+	copiesFiles := func() bool { return copies() && files }
+	configures := func() bool { return copies() && j.Buckets.Create && !files }
+	if files {
+		j.defaultSourceOption("links", "keep")
+		j.defaultSourceOption("empty_dirs", "true")
+	}
 	at := position{origin: "preset " + j.Preset}
 	for _, d := range []struct {
 		key, value string
@@ -46,12 +74,18 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.create", "true", copies},
 		{"buckets.settings", settingsAll, func() bool { return copies() && j.Buckets.Create }},
 		{"buckets.late_settings", fsm.LateAtCutover, copies},
+		{"buckets.existing", fsm.Ask, configures},
+		{"buckets.changed_rules", fsm.Ask, configures},
 		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
 		{"migration.hide_newer", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
 		{"preserve.tags", "true", copies},
 		{"preserve.redirects", "true", copies},
 		{"preserve.refresh", "true", copies},
+		{"preserve.owner", "true", copiesFiles},
+		{"preserve.hard_links", "true", copiesFiles},
+		{"preserve.xattrs", "true", copiesFiles},
+		{"preserve.dir_times", "true", copiesFiles},
 		{"migration.keep_newer", "true", copies},
 		{"migration.check", "true", copies},
 		{"delete.mode", DeleteApply, copies},
@@ -88,5 +122,21 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 	return fsm.MigrationSpec{
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
 		HideNewer: j.Migration.HideNewer && own("migration.hide_newer"),
+	}
+}
+
+// PresetQuestions returns the keys under buckets that only the preset has set to ask. Like those of
+// PresetMigration, they need feature level 4.
+func (j *Job) PresetQuestions() []string {
+	return slices.DeleteFunc([]string{"buckets.existing", "buckets.changed_rules"}, func(path string) bool {
+		return j.written[path].origin != "preset "+PresetMigrate
+	})
+}
+
+// DropPresetQuestions resets the keys of PresetQuestions in b.
+func (j *Job) DropPresetQuestions(b *fsm.BucketsSpec) {
+	fields := map[string]*string{"buckets.existing": &b.Existing, "buckets.changed_rules": &b.ChangedRules}
+	for _, path := range j.PresetQuestions() {
+		*fields[path] = ""
 	}
 }

@@ -37,8 +37,8 @@ func TestPresetSelectsAllBucketsOnlyOfAServer(t *testing.T) {
 func TestKeysOverrideThePreset(t *testing.T) {
 	objects := []string{"unsupported=skip", "preserve.tags=true", "preserve.redirects=true", "preserve.refresh=true", "buckets.late_settings=cutover",
 		"migration.keep_newer=true", "migration.check=true"}
-	buckets := []string{"buckets.create=true", "buckets.settings=all"}
 	histories := []string{"versions=all", "preserve.object_lock=true", "migration.hide_newer=true"}
+	buckets := []string{"buckets.create=true", "buckets.settings=all", "buckets.existing=ask", "buckets.changed_rules=ask"}
 	deletes := []string{"delete.mode=apply", "delete.prune_dirs=true"}
 	for override, equivalent := range map[string][]string{
 		"priority=0":             slices.Concat(objects, buckets, histories, deletes),
@@ -56,10 +56,34 @@ func TestKeysOverrideThePreset(t *testing.T) {
 	}
 }
 
+func TestPresetKeepsLinksAndOwnersOnlyBetweenDirectories(t *testing.T) {
+	for _, test := range []struct {
+		source, destination, links string
+		owner                      bool
+	}{
+		{"/old", "new", "keep", true},
+		{"file:///old?links=follow", `C:\new`, "", true},
+		{"/old", "new:photos", "", false},
+		{"s3://photos", "/new", "", false},
+	} {
+		j := presetJob(t, test.source, "preset=migrate", "destination.url="+test.destination)
+		if j.SourceOptions["links"] != test.links || j.Preserve.Owner != test.owner {
+			t.Errorf("the preset gives links=%q and preserve.owner=%t, want %+v", j.SourceOptions["links"], j.Preserve.Owner, test)
+		}
+	}
+}
+
 func TestOlderClustersKeepOnlyWrittenMigrationKeys(t *testing.T) {
 	for assignment, want := range map[string]fsm.MigrationSpec{"priority=0": {}, "migration.check=true": {Check: true}} {
 		if got := presetJob(t, "old:", "preset=migrate", assignment).WithoutPresetMigration(); got != want {
 			t.Errorf("with %s, WithoutPresetMigration() = %+v, want %+v", assignment, got, want)
 		}
+	}
+}
+
+func TestOlderClustersKeepOnlyWrittenBucketKeys(t *testing.T) {
+	j := presetJob(t, "old:", "preset=migrate", "buckets.changed_rules=ask")
+	if j.DropPresetQuestions(&j.Buckets); j.Buckets.Existing != "" || j.Buckets.ChangedRules != fsm.Ask {
+		t.Errorf("DropPresetQuestions() left %+v, want only buckets.changed_rules", j.Buckets)
 	}
 }

@@ -2,7 +2,7 @@
 //
 // The work happens before a pass and, if the state machine asks for it, at the end of one. It can be
 // interrupted at any point and repeated on another node. Settings are written only to a bucket that
-// the job created, and only over values that the job wrote. See "Bucket setup" in fsm/DESIGN.md.
+// Brigade has created or adopted, and only over values that it wrote. See "Bucket setup" in fsm/DESIGN.md.
 package bucketsetup
 
 import (
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -33,6 +34,8 @@ type Config struct {
 	Job                 *fsm.Job
 	Spec                fsm.Spec
 	Source, Destination Side
+	// Ends holds the locations of the sides, which select among Job.BucketRecords.
+	Ends fsm.Ends
 	// Exists reports whether the destination bucket exists. It fails if the name cannot be used.
 	Exists func(context.Context) (bool, error)
 	// ListBuckets lists the buckets of the destination's account.
@@ -41,6 +44,8 @@ type Config struct {
 	Retry func(ctx context.Context, operation func() error) error
 	// Warn shows a warning before the pass begins.
 	Warn func(string)
+	// Advise returns the command that sets job keys, which are given as KEY=VALUE.
+	Advise func(assignments ...string) string
 	// Commit stores the bucket's state and returns its new index.
 	Commit func(context.Context, fsm.Bucket) (uint64, error)
 }
@@ -74,6 +79,7 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	s.state.Stage = next
+	s.state.Undecided = leftbehind.OpenQuestion(s.Spec.Buckets, s.state.Settings) != nil
 	return s.commit(ctx)
 }
 
@@ -87,9 +93,11 @@ func (s *setup) prepare(ctx context.Context) error {
 	if err := s.ensureBucket(ctx); err != nil {
 		return err
 	}
+	s.inherit()
 	if err := s.checkOwner(ctx); err != nil {
 		return err
 	}
+	s.adoptExisting()
 	if err := s.checkInstalledRules(ctx); err != nil {
 		return err
 	}
@@ -118,8 +126,12 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 		fixable := s.state.Created && (v.Retry || s.state.Stage == fsm.StageCreating)
 		rejected := !v.Retry && !strings.HasPrefix(v.Reason, fsm.ReasonNotVisible)
 		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied && !(rejected && s.skipsUnsupported()) {
-			err := fmt.Errorf("the job needs the bucket setting %s: %s", v.Name, v.Reason)
-			return s.Destination.WrapError(&store.Error{Op: "configure bucket", Class: store.Misconfigured, Err: err})
+			without := []string{"preserve.object_lock=false"}
+			if v.Name == fsm.SettingVersioning {
+				without = append(without, "versions=current")
+			}
+			return s.refuse(fmt.Sprintf("the job needs the bucket setting %s: %s", v.Name, v.Reason),
+				"to do without it, run "+s.Advise(without...))
 		}
 	}
 	return nil

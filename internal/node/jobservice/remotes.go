@@ -34,8 +34,9 @@ func (svc *Service) envWithRemotes(ctx context.Context) *job.Env {
 // machine then adds their definitions.
 func (svc *Service) specOf(j *conf.Job, sides job.Sides) fsm.Spec {
 	spec := job.SpecOf(j, sides)
-	if spec.Migration != (fsm.MigrationSpec{}) && svc.Machine.Level() < 4 {
+	if j.Preset != "" && svc.Machine.Level() < 4 {
 		spec.Migration = j.WithoutPresetMigration()
+		j.DropPresetQuestions(&spec.Buckets)
 	}
 	if spec.Source.Remote != "" {
 		spec.Source.RemoteStore = remoteservice.StoreOf(svc.Env.Stores, sides.Source.At)
@@ -103,6 +104,18 @@ func keepRemoteURLs(before, now *fsm.Spec) {
 	}
 	keep(&before.Source, &now.Source)
 	keep(before.Destination, now.Destination)
+}
+
+// lostRemote reports whether a stored side, which may be nil, has a remote that was removed or now points at
+// another store. Description then shows its URL instead of the remote's name.
+func lostRemote(s *fsm.Side) bool { return s != nil && s.RemoteStore != "" && s.RemoteSealed == nil }
+
+// keepLostRemote makes an edited side keep such a remote, if the edit has left the shown URL as it is and
+// has added no credentials.
+func keepLostRemote(before, now *fsm.Side, given *job.Side) {
+	if lostRemote(before) && now != nil && now.Remote == "" && now.URL == before.URL && given.Credentials == (store.Credentials{}) {
+		now.Remote, now.RemoteStore = before.Remote, before.RemoteStore
+	}
 }
 
 // changedRemotes returns "source.remote" and "destination.remote" for the sides that take their
