@@ -142,7 +142,8 @@ func (w *Writer) Restricts() bool {
 // For a current entry, call State.Complete first.
 func (w *Writer) HoldsMoved() bool { return w.Moves && (w.Moved != nil || w.Moving) }
 
-// Complete returns an entry with the Moved, Moving and Bucket of its job, which a current entry does not store.
+// Complete returns an entry with what a current one leaves to its job: Moved, Moving, Bucket, and the
+// part of Filled that the present pass adds.
 func (s *State) Complete(w Writer) Writer {
 	job := s.jobs[w.Job]
 	if w.Left != 0 || job == nil {
@@ -150,6 +151,9 @@ func (s *State) Complete(w Writer) Writer {
 	}
 	if w.Moves {
 		s.addMoved(&w, job)
+	}
+	if s.level >= 4 && w.Protected != 0 && job.Started > w.Protected && job.Counts.Copied > 0 {
+		w.Filled = slices.Concat(w.Filled, job.records())
 	}
 	w.Bucket = job.Bucket.shared()
 	return w
@@ -295,6 +299,9 @@ func (j *Job) PendingBaseline() (brought int64, filter string) {
 func (s *State) leave(job *Job, disown bool) {
 	s.saveBaseline(job)
 	s.keepBucket(job)
+	if s.level >= 4 {
+		s.extendFilled(job)
+	}
 	s.updateWriter(job, func(w *Writer) {
 		if w.Moves && s.level >= 4 {
 			s.addMoved(w, job)

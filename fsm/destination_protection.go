@@ -137,7 +137,7 @@ func (s *State) filledFor(job *Job, recent []Segment) []Filling {
 				all[0].Records = slices.Concat(w.Filled, recent)
 			case job.Guard.ProtectedSince() == 0:
 			case bytes.Equal(own, d.At.Path), isDirectory(own) && isDirectory(d.At.Path):
-				f.Records = w.Filled
+				f.Records = s.Complete(*w).Filled
 				all = append(all, f)
 			}
 		}
