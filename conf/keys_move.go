@@ -28,6 +28,8 @@ func moveKeys() []key {
 		fieldKey("move.accept_loss", func(j *Job) *[]string { return &j.Move.AcceptLoss }, value.lossKinds),
 		fieldKey("move.overwrite", func(j *Job) *bool { return &j.Move.Overwrite }, value.boolean),
 		fieldKey("move.prune_dirs", func(j *Job) *bool { return &j.Move.PruneDirs }, value.boolean),
+		fieldKey("move.empty_dirs", func(j *Job) *string { return &j.Move.EmptyDirs }, value.emptyDirs),
+		fieldKey("move.handoff", func(j *Job) *bool { return &j.Move.Handoff }, value.boolean),
 		markIdentity(fieldKey("rename_to", func(j *Job) *string { return &j.RenameTo }, value.objectName)),
 	}
 }
@@ -40,6 +42,12 @@ func (v value) objectName() (string, *problem) {
 		}
 		return text, nil
 	})
+}
+
+// emptyDirs validates move.empty_dirs. It returns "" for the default.
+func (v value) emptyDirs() (string, *problem) {
+	word, bad := v.oneOf([]string{"default", "keep", "delete"})
+	return strings.TrimPrefix(word, "default"), bad
 }
 
 // moveAge validates move.min_age. It returns "" for the default.
@@ -104,7 +112,8 @@ func (j *Job) checkMove() error {
 		const alone = "it requires move.enabled"
 		return j.reject("a job that does not move",
 			conflict{"move.min_age", m.MinAge != "", alone}, conflict{"move.accept_loss", m.AcceptLoss != nil, alone},
-			conflict{"move.overwrite", m.Overwrite, alone}, conflict{"move.prune_dirs", m.PruneDirs, alone})
+			conflict{"move.overwrite", m.Overwrite, alone}, conflict{"move.prune_dirs", m.PruneDirs, alone},
+			conflict{"move.empty_dirs", m.EmptyDirs != "", alone}, conflict{"move.handoff", m.Handoff, alone})
 	}
 	const late = "it is applied at the end of a pass, when the source objects are gone; copy instead"
 	err := j.reject("move",
@@ -118,7 +127,8 @@ func (j *Job) checkMove() error {
 		conflict{"preserve.hard_links", j.Preserve.HardLinks, late},
 		conflict{"preserve.dir_times", j.Preserve.DirTimes, late},
 		conflict{"move.prune_dirs", m.PruneDirs && j.Preserve.Xattrs,
-			"preserve.xattrs reads the source's directories at the end of a pass"})
+			"preserve.xattrs reads the source's directories at the end of a pass"},
+		conflict{"move.empty_dirs", m.EmptyDirs == "keep" && m.PruneDirs, "move.prune_dirs removes directories"})
 	if err == nil && !m.Overwrite && j.BackupDir == "" {
 		j.BackupDir = ReplacedDir
 	}

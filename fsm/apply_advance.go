@@ -38,6 +38,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 		}
 		s.endTask(job, old)
 		s.finishTask(job, t)
+		s.addFolderTasks(job)
 	} else {
 		s.putTask(t)
 	}
@@ -110,7 +111,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 			return invalid("invalid failure count %d for error class %q", n, class)
 		}
 	}
-	for _, seg := range []*Segment{c.Failed, c.Audit, c.ToDelete} {
+	for _, seg := range []*Segment{c.Failed, c.Audit, c.ToDelete, c.Folders, c.Unanswered} {
 		if seg == nil {
 			continue
 		}

@@ -319,6 +319,10 @@ type AdvanceTask struct {
 	// ToDelete lists the objects in [From, To) that exist only at the destination and should be
 	// deleted.
 	ToDelete *Segment `json:"y,omitempty" level:"1"`
+	// Folders holds the records in Audit of the folder markers that a move has found in a bucket.
+	Folders *Segment `json:"fo,omitempty" level:"4"`
+	// Unanswered lists the keys for which a write of a move may still take effect.
+	Unanswered *Segment `json:"un,omitempty" level:"4"`
 	// Unordered is set if the writes were confirmed one by one, because the destination lists out of
 	// order.
 	Unordered bool `json:"uo,omitempty" level:"2"`

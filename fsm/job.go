@@ -125,6 +125,11 @@ type Job struct {
 	// survives RedoJob, and has at most MaxBacklog entries.
 	Carried []BacklogEntry `json:"carried,omitempty" level:"1"`
 
+	// Folders holds the records of the folder markers that a move deletes at the end of the pass.
+	Folders []Segment `json:"folders,omitempty" level:"4"`
+	// Unanswered holds the recent writes of a move, and of its follower, that may still take effect.
+	Unanswered []Unanswered `json:"unanswered,omitempty" level:"4"`
+
 	// Ledger holds the evidence of the copies that earlier passes made. It is nil if there is none.
 	Ledger *Ledger `json:"ledger,omitempty" level:"2"`
 

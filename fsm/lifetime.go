@@ -18,7 +18,7 @@ var lifetimes = [...][]string{
 	perJob: {
 		"ID", "Nonce", "Spec", "Limits", "Type", "Priority", "Revision", "Submitted", "Origin", "Parent", "Child",
 		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "PropertiesDue",
-		"Health",
+		"Health", "Unanswered",
 	},
 	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey"},
 	perPass: {
@@ -29,7 +29,7 @@ var lifetimes = [...][]string{
 		"Retries", "RetryAt", "NextAt", "Held", "PrevListed", "PrevFailed", "Past", "Settled", "Idle", "IdleSince",
 		"TimedFrom", "Reserved", "Awaiting", "LeftBehind", "Workers", "Buckets", "NextBuckets", "Bucket",
 		"ChangeRecords", "RecentDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
-		"FollowedLost", "RefreshesProperties", "PrevDeleted",
+		"FollowedLost", "RefreshesProperties", "PrevDeleted", "Folders",
 	},
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // A move is a copy job with one more kind of task. Each advance that commits copied or skipped
@@ -23,14 +24,98 @@ type MoveSpec struct {
 	Overwrite bool `json:"overwrite,omitempty" level:"3"`
 	// PruneDirs removes the source directories that moving has emptied.
 	PruneDirs bool `json:"prune_dirs,omitempty" level:"3"`
+	// EmptyDirs is "keep" to remove no directory from a file system, and "delete" to remove those that
+	// were already empty too. With "", an empty directory is removed if it was copied.
+	EmptyDirs string `json:"empty_dirs,omitempty" level:"4"`
+	// Handoff counts a verified and durable write as delivery, even if the copy is gone afterward.
+	Handoff bool `json:"handoff,omitempty" level:"4"`
+}
+
+// unansweredLifetime exceeds the 15 minutes within which a request takes effect, if it ever does.
+const unansweredLifetime = 20 * time.Minute
+
+// Unanswered holds the keys of a move for which a write got no response, and may still take effect.
+type Unanswered struct {
+	Keys  Segment `json:"keys"`
+	Until int64   `json:"until"` // when the entry can be dropped, in Unix nanoseconds
+	// Pass is the Job.Started of a pass whose other tasks do not have these keys, or 0 if any task may.
+	Pass int64 `json:"pass,omitempty"`
 }
 
 // addMoveTask creates the task that deletes the source objects of an advance of t. The caller must
 // own job.
 func (s *State) addMoveTask(job *Job, t *Task, c *AdvanceTask) {
-	if job.Limits.Move && job.Type == TypeCopy && c.Audit != nil && c.Counts.Copied+c.Counts.Skipped > 0 {
-		s.addTask(job, &Task{Kind: ListTask, Segment: c.Audit, EndLine: c.Audit.Lines, Move: true, AfterCut: t.Cut})
+	if !job.Limits.Move || job.Type != TypeCopy {
+		return
 	}
+	unanswered := s.rememberUnanswered(job, t, c)
+	if c.Audit == nil || c.Counts.Copied+c.Counts.Skipped <= 0 {
+		return
+	}
+	defers := c.Folders != nil && !job.IsFollower()
+	if defers {
+		job.Folders = append(slices.Clip(job.Folders), *c.Folders)
+	}
+	s.addTask(job, &Task{
+		Kind: ListTask, Segment: c.Audit, EndLine: c.Audit.Lines, Move: true, AfterCut: t.Cut,
+		Unanswered: unanswered, SkipsFolders: defers,
+	})
+}
+
+// rememberUnanswered adds the unanswered writes of an advance to the job, or to its owner if it is a
+// follower. It returns those that may concern the keys of the advance. The caller must own job.
+func (s *State) rememberUnanswered(job *Job, t *Task, c *AdvanceTask) (concern []Segment) {
+	holder := cmp.Or(s.jobs[job.Owner], job)
+	if len(holder.Unanswered) == 0 && c.Unanswered == nil {
+		return nil
+	}
+	var pass int64 // Only the first copy tasks of a pass have keys that none of the others has.
+	if t.Kind == ListTask && !t.Retry && !job.IsFollower() {
+		pass = job.Started
+	}
+	var live []Unanswered
+	for _, u := range holder.Unanswered {
+		if u.Until <= c.At {
+			continue
+		}
+		live = append(live, u)
+		if pass == 0 || u.Pass != pass {
+			concern = append(concern, u.Keys)
+		}
+	}
+	if c.Unanswered != nil {
+		live = append(live, Unanswered{*c.Unanswered, c.At + int64(unansweredLifetime), pass})
+		concern = append(concern, *c.Unanswered)
+	}
+	if holder == job {
+		job.Unanswered = live
+		return concern
+	}
+	holder = clone(holder)
+	holder.Unanswered = live
+	s.putJob(holder)
+	return concern
+}
+
+// addFolderTasks creates the Move tasks for folder markers once a pass has no other task, because a
+// marker is deleted only if no object is left below it. The caller must own job.
+func (s *State) addFolderTasks(job *Job) {
+	if len(job.Folders) == 0 || s.TaskCounts(job.ID) != (TaskCounts{}) {
+		return
+	}
+	for _, seg := range job.Folders {
+		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Move: true})
+	}
+	job.Folders = nil
+}
+
+// moveSegments returns the segments that only a move has.
+func (j *Job) moveSegments() []Segment {
+	all := slices.Clip(j.Folders)
+	for _, u := range j.Unanswered {
+		all = append(all, u.Keys)
+	}
+	return all
 }
 
 // distrustCopies makes the next pass copy the keys in a segment, whose copies a Move task has found
@@ -56,7 +141,7 @@ func (s *State) MustWait(t *Task) bool {
 }
 
 // hasOlderRival reports whether a Move task of a watching job's pass has to wait for one of its follower,
-// or the other way around. Two that contend for the claim on one key can both lose until it expires.
+// or the other way around. Both may have the same key, and would each count its deletion.
 func (s *State) hasOlderRival(t *Task) bool {
 	for other := range s.TasksOf(cmp.Or(s.jobs[t.Job].Owner, FollowerID(t.Job))) {
 		if other.Move && other.ID < t.ID {
@@ -90,5 +175,5 @@ func (j *Job) leavesObjects() bool {
 	if j.Live || j.IsParent() && j.State != Failed { // The queue of changes has the Unmoved objects.
 		c.Moved += c.Unmoved
 	}
-	return j.Limits.Move && j.Rests() && c.Moved < c.Copied+c.Skipped+c.Kept
+	return j.Limits.Move && j.Rests() && c.Moved+c.Stayed < c.Copied+c.Skipped+c.Kept
 }

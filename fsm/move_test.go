@@ -93,3 +93,45 @@ func TestMovesOfAPassAndItsFollowerTakeTurns(t *testing.T) {
 		b.endTask(id, Counts{Moved: 1})
 	}
 }
+
+func TestMoveTurnsToFolderMarkersLast(t *testing.T) {
+	b := moving(t)
+	b.must(RaiseLevel{Level: 4})
+	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 3, Skipped: 3}, Audit: segment('a', 3), Folders: segment('f', 2)})
+	if task := b.soleTask(ListTask); !task.SkipsFolders {
+		t.Fatalf("task = %+v, want one that skips the markers", task)
+	}
+	b.completeSoleTask(ListTask, AdvanceTask{Counts: Counts{Moved: 1}}, 0)
+	if task := b.soleTask(ListTask); !task.Move || task.SkipsFolders || task.EndLine != 2 {
+		t.Fatalf("task = %+v, want a move task over both markers", task)
+	}
+	b.completeSoleTask(ListTask, AdvanceTask{Counts: Counts{Moved: 1, Stayed: 1}}, 0)
+	b.wantEnd(Succeeded)
+	if v := b.job("j").Verdict(); !v.Proven() {
+		t.Errorf("Verdict() = %+v, want a proof although a marker stays", v)
+	}
+}
+
+func TestMoveRemembersUnansweredWrites(t *testing.T) {
+	b := moving(t)
+	b.must(RaiseLevel{Level: 4})
+	for i, pass := range []struct {
+		at         int64
+		unanswered *Segment
+		want       int
+	}{{300, segment('u', 1), 1}, {400, nil, 1}, {300 + int64(unansweredLifetime), nil, 0}} {
+		if i > 0 {
+			b.must(StartPass{Job: "j", Nonce: testNonce, Pass: uint64(i + 1), At: pass.at, Clock: pass.at})
+		}
+		scan := b.m.state.LastTask()
+		b.must(AdvanceTask{
+			Task: scan, Epoch: b.lease(scan), Done: true, Counts: Counts{Listed: 1, Skipped: 1}, Audit: segment('a', 1),
+			Unanswered: pass.unanswered, At: pass.at,
+		})
+		if got, kept := b.soleTask(ListTask).Unanswered, b.job("j").Unanswered; len(got) != pass.want || len(kept) != pass.want {
+			t.Errorf("pass %d gives its task %+v and keeps %+v, want %d segments", i+1, got, kept, pass.want)
+		}
+		b.completeSoleTask(ListTask, AdvanceTask{Counts: Counts{Moved: 1}}, 0)
+		b.wantEnd(Succeeded)
+	}
+}

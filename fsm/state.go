@@ -219,7 +219,7 @@ func (s *State) Segments() iter.Seq[Segment] {
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 			j := s.jobs[id]
-			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments()) {
+			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments(), j.moveSegments()) {
 				if !yield(seg) {
 					return
 				}
@@ -246,6 +246,11 @@ func (s *State) Segments() iter.Seq[Segment] {
 func (t *Task) yieldSegments(yield func(Segment) bool) bool {
 	for _, c := range t.Checkpoints() {
 		if !yield(c.Segment) {
+			return false
+		}
+	}
+	for _, seg := range t.Unanswered {
+		if !yield(seg) {
 			return false
 		}
 	}

@@ -42,6 +42,10 @@ type Task struct {
 	Move bool `json:"move,omitempty" level:"3"`
 	// AfterCut is the ID of the Cut whose tasks must end before a Move task begins, or 0.
 	AfterCut uint64 `json:"after_cut,omitempty" level:"3"`
+	// Unanswered lists the writes that could still replace the copies of a Move task.
+	Unanswered []Segment `json:"unanswered,omitempty" level:"4"`
+	// SkipsFolders is set for a Move task that leaves its folder markers to Job.Folders.
+	SkipsFolders bool `json:"skips_folders,omitempty" level:"4"`
 
 	Objects int64  `json:"objects,omitempty"` // objects that this task has listed and settled so far
 	Bytes   int64  `json:"bytes,omitempty"`

@@ -72,6 +72,9 @@ type Counts struct {
 	Moved      int64 `json:"mv,omitempty" level:"3"`
 	Unmoved    int64 `json:"um,omitempty" level:"3"`
 	BytesFreed int64 `json:"bv,omitempty" level:"3"`
+	// Stayed counts the Copied and Skipped directories that a move rightly left at the source, for example
+	// because they hold excluded objects.
+	Stayed int64 `json:"sy,omitempty" level:"4"`
 
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
@@ -126,6 +129,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Omitted += sign * d.Omitted
 	c.Moved += sign * d.Moved
 	c.Unmoved += sign * d.Unmoved
+	c.Stayed += sign * d.Stayed
 	c.BytesFreed += sign * d.BytesFreed
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
@@ -173,6 +177,7 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Omitted = rest(c.Omitted, d.Omitted)
 	c.Moved = rest(c.Moved, d.Moved)
 	c.Unmoved = rest(c.Unmoved, d.Unmoved)
+	c.Stayed = rest(c.Stayed, d.Stayed)
 	c.BytesFreed = rest(c.BytesFreed, d.BytesFreed)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
@@ -195,7 +200,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
-		c.Moved, c.Unmoved, c.BytesFreed,
+		c.Moved, c.Unmoved, c.Stayed, c.BytesFreed,
 	} {
 		if n < low || n > high {
 			return false

@@ -92,9 +92,6 @@ func (t *taskRun) saveAs(ctx context.Context, o *store.Object, key string) error
 	if err != nil {
 		return err
 	}
-	if threatened, err := t.announcer.isThreatened(ctx, c); threatened || err != nil {
-		return cmp.Or(err, errBackupExists) // The next directory is safe.
-	}
 	return t.requests.Destination().Flush(ctx, []string{key})
 }
 
@@ -135,7 +132,8 @@ func (t *taskRun) newBackupCopier(o *store.Object, key string) *copier {
 			Tags: keepsTags, Access: t.job.Keep.Access, Xattrs: t.job.Keep.Xattrs, SourceClass: true, Encryption: true,
 			Redirects: t.job.Keep.Redirects, Owner: ok && owners.GivesAway(),
 		},
-		NoServerSideCopy: t.job.NoServerSideCopy,
+		// A late server-side copy whose conditions are ignored would replace the backup with its successor.
+		NoServerSideCopy: t.job.NoServerSideCopy || t.job.Move != nil && store.MayIgnoreHeaders(to),
 	}
 	// This turns off the copier's read-back, because saveNew verifies the copy itself.
 	job.learned.noteNoSums()

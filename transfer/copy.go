@@ -10,7 +10,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
-	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -179,6 +178,7 @@ const (
 	byMarker     method = 1 << iota // an empty directory marker, or a directory
 	bySymlink                       // a symbolic link, or the object that represents one
 	byHardLink                      // a link to this node's copy of another name of the file
+	bySourceLink                    // a hard link to the source file, for a move
 	byServerCopy                    // the destination copies the object itself
 	byBuffer                        // one request from memory, which can include the checksum
 	byClone                         // a reflink
@@ -200,6 +200,8 @@ func (c *copier) chooseMethod(declined method) method {
 		return bySymlink
 	case declined&byHardLink == 0 && c.link.CanLink(&c.src):
 		return byHardLink
+	case declined&bySourceLink == 0 && c.job.linksToSource():
+		return bySourceLink
 	case c.serverSide:
 		return byServerCopy
 	case size <= min(c.engine.Tuning.BufferedMax, inParts-1) && c.requests.MaxBurst() >= size:
@@ -268,6 +270,8 @@ func (c *copier) putBy(ctx context.Context, m, declined method) (done bool, err 
 		return true, c.putLink(ctx)
 	case byHardLink:
 		return c.putHardLink(ctx)
+	case bySourceLink:
+		return c.putSourceLink(ctx)
 	case byBuffer:
 		return true, c.putBuffered(ctx)
 	case byClone:
@@ -314,7 +318,7 @@ type Result struct {
 	// if there was no such comparison.
 	SourceChecked string
 	SentChecked   string
-	How           string // put, stream, multipart, ranged, reflink or server-side
+	How           string // put, stream, multipart, ranged, reflink, linked or server-side
 	Parts         int
 	Attempts      int
 	// Found is true if a conditional write failed because the destination already had an equal
@@ -524,16 +528,14 @@ func (e *taskEnv) releaseContent(content []byte) {
 func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checksums, opts store.PutOptions) error {
 	c.res.How, c.res.Sums = "put", sums
 	return c.requests.Retry(ctx, c.requests.PayOnRetry(ctx, len(content), func() error {
-		intent, err := c.beginWrite(ctx, false)
-		if err != nil {
+		if err := c.checkGuard(ctx); err != nil {
 			return err
 		}
 		c.attempts.Add(1)
 		c.progress.restart()
 		opts.Condition, opts.Waiter = c.cond, c.waiter
 		size := int64(len(content))
-		dst, err := c.requests.Destination().Put(intent.Watch(ctx), c.key, store.Body{Bytes: content, Size: size, Sums: sums}, opts)
-		intent.End(ctx, dst.ETag, err, true)
+		dst, err := c.requests.Destination().Put(ctx, c.key, store.Body{Bytes: content, Size: size, Sums: sums}, opts)
 		c.countSent(len(content))
 		if err != nil {
 			return err
@@ -574,11 +576,8 @@ func (c *copier) streamOnce(ctx context.Context) error {
 		return err
 	}
 	defer b.cancel()
-	var intent *move.Intent
 	if guardsFirst {
-		intent, err = c.beginWrite(ctx, false)
-	} else {
-		intent, err = c.announcer.announce(ctx, c, false)
+		err = c.checkGuard(ctx)
 	}
 	if err != nil {
 		_ = b.Finish() // Nothing has been read.
@@ -586,8 +585,7 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	}
 	opts := c.meta.putOptions(c.meta.listingsComparable(), nil)
 	opts.Condition = c.cond
-	dst, err := c.requests.Destination().Put(intent.Watch(b.ctx), c.key, store.Body{Reader: b, Size: c.src.Size}, opts)
-	intent.End(ctx, dst.ETag, err, b.delivered == c.src.Size)
+	dst, err := c.requests.Destination().Put(b.ctx, c.key, store.Body{Reader: b, Size: c.src.Size}, opts)
 	if b.complete {
 		c.res.Sums = b.sums
 	}

@@ -194,6 +194,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 		noteLink(c.link, res)
 	}
 	done := w.settleCopy(it.src, res)
+	c.noteForMove(ctx, &done.Record)
 	if done.Record.Outcome == record.Skipped && w.policy.protected { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it.src, done)
 	}

@@ -22,6 +22,7 @@ type replacer struct {
 	failedClass string        // in a retry, the class of the key's last failure
 	seen        *store.Object // the destination object that was approved for overwriting
 	saved       string        // the directory that holds its backup
+	copying     bool          // the source object may have been read
 }
 
 // replaceObject runs the copy of an item for a job that checks before overwriting, or that never
@@ -43,6 +44,7 @@ func (t *taskRun) replaceObject(ctx context.Context, c *copier, it *item) Result
 		err = r.begin(ctx)
 	}
 	if err == nil {
+		r.copying = true
 		err = c.copy(ctx)
 	}
 	res := c.result(err)
@@ -78,6 +80,8 @@ func (e *taskEnv) needsLookup(src *store.Object, listed compare.Result) bool {
 		return true
 	case e.job.Destination.Abilities().WritesByRename():
 		return e.job.readsBeforeOverwrite()
+	case e.job.Move != nil: // A small server-side copy follows its guard at once.
+		return src.Size >= e.job.multipartThreshold(&e.engine.Tuning)
 	}
 	return !e.isSingleWrite(src)
 }
@@ -121,6 +125,9 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 		return err
 	}
 	if err := r.job.checkOnlyCopy(now); err != nil {
+		return err
+	}
+	if err := t.checkMoveReplaces(ctx, r.copier, now, r.copying); err != nil {
 		return err
 	}
 	saves := r.job.BackupDir != "" && now.Kind != store.KindDir

@@ -62,10 +62,10 @@ func (c serverCopier) partUploader() store.MultipartUploader {
 
 // statsBeforeCopy reports whether the source must be statted before a server-side copy. Metadata
 // can be replaced only if it is known, and the copy gets a storage class only if the request names
-// one.
+// one. A move needs to know which properties the copy got.
 func (c *copier) statsBeforeCopy() bool {
 	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Requested != nil ||
-		c.job.Keep.needsStat(&c.src) || c.job.keepsRedirect(&c.src)
+		c.job.Keep.needsStat(&c.src) || c.job.keepsRedirect(&c.src) || c.job.Move != nil
 }
 
 // needsStat reports whether the listing entry src lacks a property that has to be preserved.
@@ -81,15 +81,13 @@ func (c *copier) copiesInParts(to store.MultipartUploader) bool {
 }
 
 func (c serverCopier) copyOnce(ctx context.Context, opts store.PutOptions) error {
-	intent, err := c.beginWrite(ctx, false)
-	if err != nil {
+	if err := c.checkGuard(ctx); err != nil {
 		return err
 	}
 	c.attempts.Add(1)
 	opts.Condition = c.cond
 	source, from := c.job.original(c.src)
-	dst, err := c.requests.Destination().Copy(intent.Watch(ctx), source, from, c.key, opts)
-	intent.End(ctx, dst.ETag, err, true)
+	dst, err := c.requests.Destination().Copy(ctx, source, from, c.key, opts)
 	if class := store.ClassOf(err); class == store.Precondition || class == store.NotFound {
 		// The error could refer to either store, so check the source.
 		if gone := c.source.loadMetadata(ctx); gone != nil {

@@ -348,7 +348,7 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 	case v.isPrevious(&now):
 		return failure // the destination acknowledged a write that it did not make
 	}
-	err = v.changeKey(ctx, v.key, func(ctx context.Context) error {
+	err = v.requests.Retry(ctx, func() error {
 		return v.requests.Destination().DeleteOnce(ctx, v.key, now.ETag)
 	})
 	if err != nil {

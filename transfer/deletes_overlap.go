@@ -194,20 +194,31 @@ func (t *taskRun) removeProbe(ctx context.Context, key string, versioned bool) e
 	return to.Delete(ctx, key)
 }
 
+// putTemp writes a small temporary object to the destination, with retries. It asks for the standard
+// storage class, because a bucket's default may be an archive that bills each object for months.
+func (t *taskRun) putTemp(ctx context.Context, key string, condition store.Condition) error {
+	to, name := t.requests.Destination(), key[len(parent(key)):]
+	opts := store.PutOptions{ModTime: t.engine.Now(), Task: t.task.ID, Condition: condition}
+	classes := store.StorageClasses(t.job.Destination.Abilities().Classes)
+	opts.Meta.Class, _ = classes.For(store.StorageClass{Tier: store.TierStandard})
+	put := func() error {
+		_, err := t.job.Destination.Put(t.requests.WithHooks(ctx), key, store.Body{Bytes: []byte(name), Size: int64(len(name))}, opts)
+		// The write bypassed the request layers, so report its result to them now.
+		return to.Call(ctx, request.OpPut, func(context.Context) error { return err })
+	}
+	err := t.requests.Retry(ctx, put)
+	if class := store.ClassOf(err); opts.Meta.Class.Name != "" && (class == store.Permanent || class == store.Auth) {
+		opts.Meta.Class = store.StorageClass{}
+		err = t.requests.Retry(ctx, put)
+	}
+	return err
+}
+
 // probe writes a probe object under a destination prefix, and reports whether that object is visible
 // at the source under any of the given source prefixes.
 func (t *taskRun) probe(ctx context.Context, prefix string, at []string, versioned bool) (seen bool, err error) {
-	to, name := t.requests.Destination(), t.probeName(prefix)
-	if err := t.lease.Check(); err != nil {
-		return false, err
-	}
-	err = t.requests.Retry(ctx, func() error {
-		body := store.Body{Bytes: []byte(name), Size: int64(len(name))}
-		opts := store.PutOptions{ModTime: t.engine.Now(), Task: t.task.ID}
-		_, err := t.job.Destination.Put(t.requests.WithHooks(ctx), prefix+name, body, opts)
-		// The write bypassed the request layers, so report its result to them now.
-		return to.Call(ctx, request.OpPut, func(context.Context) error { return err })
-	})
+	name := t.probeName(prefix)
+	err = t.putTemp(ctx, prefix+name, store.Condition{})
 	if err != nil {
 		return false, fmt.Errorf("check whether the source and destination overlap: %w", err)
 	}

@@ -99,6 +99,10 @@ type Task struct {
 	// Move is set for a List task whose lines are committed records. It deletes the copied and skipped
 	// objects among them from the source.
 	Move bool
+	// Unanswered lists the writes that could still replace the copies of a Move task.
+	Unanswered []Segment
+	// SkipsFolders is set for a Move task whose folder markers belong to a later one.
+	SkipsFolders bool
 	// Approved lets a deletion task delete although its job only plans deletions.
 	Approved bool
 	// Spares applies to a deletion task. It is the reason to keep all remaining objects, or "" if
@@ -182,6 +186,8 @@ type Advance struct {
 	Failed, Audit    *Segment
 	Overflow         []Segment // further audit records: the entries of a history that did not fit in Audit
 	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished
+	Folders          *Segment  // for a move, the records in Audit of a bucket's folder markers
+	Unanswered       *Segment  // for a move, the keys whose writes may still take effect
 	Cuts             []Cut
 	Newest           time.Time    // the latest listed time of a confirmed write; zero if none
 	Parts            *PartsResult // set by a Parts task, whose Counts contain only BytesMoved
@@ -313,13 +319,11 @@ type taskEnv struct {
 	lease     Lease
 	committer Committer
 	requests  request.Client // all requests to the job's stores go through this client
-	announcer announcer
 }
 
 // newEnv returns the environment of a task. requests must be a client for the job's stores.
 func (e *Engine) newEnv(job *Job, task *Task, lease Lease, committer Committer, requests request.Client) *taskEnv {
 	env := &taskEnv{engine: e, task: task, lease: lease, committer: committer, requests: job.withHistories(requests)}
-	env.announcer = noAnnouncer{}
 	env.setJob(job)
 	return env
 }

@@ -141,10 +141,11 @@ func (job *Job) hasDirectories() bool {
 
 // RangeCuts reports whether the job's work can be divided into key ranges, which requires that a
 // range can be listed again at one request per page. Jobs with a backup directory are excluded,
-// because a range task cannot record the upload of a backup, whose key is outside its range.
+// because a range task cannot record the upload of a backup, whose key is outside its range. So
+// are moves, whose tasks must know the versions that an earlier owner may have uploaded.
 func (job *Job) RangeCuts() bool {
 	a := job.Source.Abilities()
-	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == ""
+	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == "" && job.Move == nil
 }
 
 // copiesServerSide reports whether the job should try a server-side copy for the next object.
@@ -172,7 +173,7 @@ func (e *taskEnv) checksBeforeOverwrite() bool {
 
 // readsBeforeOverwrite reports whether that examination needs more than a listing entry.
 func (job *Job) readsBeforeOverwrite() bool {
-	return job.Update || job.BackupDir != "" || job.OnlyCopy != nil
+	return job.Update || job.BackupDir != "" || job.OnlyCopy != nil || job.Move != nil
 }
 
 // KeepsHardLinks reports whether the job preserves hard links and its destination can have them.

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,19 +9,19 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
-	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // This file connects package move to the engine.
@@ -30,10 +29,99 @@ import (
 // MoveOptions configures how a job deletes the source objects whose copies are proven.
 type MoveOptions = move.Options
 
-// Move holds the options of a job that moves objects, and the results of its probes.
+// Move holds the options of a job that moves objects, and its state on this node.
 type Move struct {
 	MoveOptions
-	overlaps overlaps
+	probes overlaps
+	marker move.Marker
+
+	mu        sync.Mutex
+	emptyDirs []string // the directories that listings have found, and that a scan has yet to remove
+}
+
+// Close removes the job's marker from the destination. It must be called after the last task of a pass,
+// while the stores are open. The receiver may be nil.
+func (m *Move) Close() {
+	if m != nil {
+		m.marker.Remove()
+	}
+}
+
+// takeEmptyDir reports whether the move will remove an empty directory that a listing has omitted. The
+// receiver may be nil.
+func (m *Move) takeEmptyDir(key string) bool {
+	if m == nil || m.EmptyDirs != move.DeleteEmptyDirs {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.emptyDirs = append(m.emptyDirs, key)
+	return true
+}
+
+// removeEmptyDirs removes the directories of takeEmptyDir. They have no copy, and so get no record.
+func (t *taskRun) removeEmptyDirs(ctx context.Context) error {
+	m := t.job.Move
+	if m == nil {
+		return nil
+	}
+	m.mu.Lock()
+	dirs := m.emptyDirs
+	m.emptyDirs = nil
+	m.mu.Unlock()
+	for _, dir := range dirs {
+		if err := t.moveRules().PruneDir(ctx, moveEnv{t}, dir); request.IsAborted(err) {
+			return err
+		} else if err != nil {
+			t.engine.Log.Warn("failed to remove an empty directory", "job", t.job.ID, "key", dir, "error", err)
+		}
+	}
+	return nil
+}
+
+// handsOff reports whether an application may take the job's copies at any time.
+func (job *Job) handsOff() bool { return job.Move != nil && job.Move.Handoff }
+
+// withHandoffHint adds advice to the reason why a copy of a move is missing.
+func (job *Job) withHandoffHint(reason string) string {
+	if job.Move == nil || job.Move.Handoff {
+		return reason
+	}
+	return reason + move.HandoffHint
+}
+
+// flushUntaken flushes the keys whose directories still exist.
+func (t *taskRun) flushUntaken(ctx context.Context, keys []string) error {
+	for _, key := range slices.CompactFunc(keys, func(a, b string) bool { return parent(a) == parent(b) }) {
+		if err := t.requests.Destination().Flush(ctx, []string{key}); err != nil && store.ClassOf(err) != store.NotFound {
+			return err
+		}
+	}
+	return nil
+}
+
+// meetTemporary passes the temporary objects that a scan finds to package move.
+func (s *scanRun) meetTemporary(ctx context.Context, p listing.Pair) {
+	if !store.IsTemporary(p.Key()) {
+		return
+	}
+	if r := s.moveRules().MeetTemporary(ctx, moveEnv{s.taskRun}, p.Src, p.Dst); r != nil {
+		s.batch.note(s.batch.unanswered.Add(r))
+	}
+}
+
+// spoolForMove adds the segments that only the advances of a move have.
+func (t *taskRun) spoolForMove(ctx context.Context, b *batch, a *Advance) (err error) {
+	if t.job.Move == nil || t.task.Move {
+		return nil
+	}
+	if !t.job.Source.Abilities().HasDirectories() && !t.job.Follower {
+		a.Folders, err = b.records.Spool(ctx, t.engine.Spool, record.FolderLine)
+	}
+	if err == nil {
+		a.Unanswered, err = b.unanswered.Spool(ctx, t.engine.Spool, record.AnyLine)
+	}
+	return err
 }
 
 // recoverMoves makes the listings of a move undo the deletions that a crash has interrupted.
@@ -53,7 +141,23 @@ func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
 		if (v.Action == "copy" || v.Action == "skip") && !v.Refused && !v.Fails {
 			v.ToMove, v.Kept = true, job.Filter.KeepReason(v.Key)
 		}
+		if v.ToMove && v.Kept == "" {
+			job.addMoveCost(&v.Effort, v.Present)
+		}
 		return visit(v)
+	}
+}
+
+// addMoveCost adds the requests of move.Handler to e. present is set if the key exists at the
+// destination, so that the move has to prove its copy.
+func (job *Job) addMoveCost(e *Cost, present bool) {
+	check := int64(1)
+	if mustReadTags(job.Source, false) {
+		check++
+	}
+	e.Reads += check + 1
+	if present {
+		e.Reads, e.Looks = e.Reads+2*check-1, e.Looks+2
 	}
 }
 
@@ -64,6 +168,12 @@ func (t *taskRun) moveList(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var task *move.Task
+	if t.job.Move != nil {
+		if task, err = t.newMoveTask(ctx); err != nil {
+			return err
+		}
+	}
 	began := t.engine.Now()
 	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
 		for {
@@ -71,11 +181,31 @@ func (t *taskRun) moveList(ctx context.Context) error {
 			if err != nil || !ok {
 				return item{}, false, err
 			}
-			if m := t.job.Move; m != nil && move.Nominates(it.nominee) {
-				return it, true, t.wait(ctx, m.Due(it.nominee, began, t.job.SourceOffset).Sub(t.engine.Now()))
+			r := it.nominee.Record
+			if task == nil || !move.Nominates(r) || t.task.SkipsFolders && r.IsFolder() {
+				continue
 			}
+			if err := t.wait(ctx, t.job.Move.Due(r, began, t.job.SourceOffset).Sub(t.engine.Now())); err != nil {
+				return item{}, false, err
+			}
+			return it, true, task.Prepare(ctx, it.nominee, len(lines.sizes))
 		}
 	})
+}
+
+// newMoveTask reads the unanswered writes of a move task.
+func (t *taskRun) newMoveTask(ctx context.Context) (*move.Task, error) {
+	task := t.moveRules().NewTask(moveEnv{t})
+	for _, seg := range t.task.Unanswered {
+		data, err := t.engine.Spool.Get(ctx, seg.Name)
+		if err != nil {
+			return nil, record.SpoolError(ctx, "read the unanswered writes", record.SegmentLost, err)
+		}
+		if err := task.AddUnanswered(data); err != nil {
+			return nil, fmt.Errorf("read the unanswered writes: %w", err)
+		}
+	}
+	return task, nil
 }
 
 // nominatedItem parses a line of a move task.
@@ -85,7 +215,7 @@ func nominatedItem(line string) (item, error) {
 		return item{}, fmt.Errorf("decode record: %w", err)
 	}
 	src := &store.Object{Key: r.RawKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version}
-	return item{src: src, verdict: compare.Undecided, nominee: r}, nil
+	return item{src: src, verdict: compare.Undecided, nominee: &move.Nominee{Record: r}}, nil
 }
 
 // wait waits for the given time, without letting the task appear stalled.
@@ -102,249 +232,115 @@ func (t *taskRun) wait(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// beforeMove wraps the handler that copies the objects of a move, and has its writes announced.
-func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
-	t.announcer = moveAnnouncer{moveEnv{&keyWorker{taskRun: t}}}
-	return move.Copies{
-		Handler: copies, Options: &t.job.Move.MoveOptions, Filter: t.job.Filter, Wait: t.wait,
-		Now: t.sourceTime, Listed: t.job.List != nil,
-		Unpack: func(k handler.Key) (env move.Env, begun, absent bool) {
-			it, w := itemOf(k)
-			return moveEnv{w}, it.deferred != nil, it.verdict == compare.Absent
-		},
+// moveRules returns what package move needs to know about the job and the task.
+func (t *taskRun) moveRules() move.Rules {
+	rules := move.Rules{
+		Filter: t.job.Filter, Now: t.engine.Now, SourceOffset: t.job.SourceOffset, Skew: t.job.Skew, Started: t.startTime(),
+		Takeover: t.task.Takeover, Listed: t.job.List != nil, Single: t.job.SingleKey != nil, Follower: t.job.Follower,
 	}
+	if m := t.job.Move; m != nil {
+		rules.Options, rules.Marker = &m.MoveOptions, &m.marker
+	}
+	return rules
 }
 
-// sourceTime returns the present time by the source's clock.
-func (t *taskRun) sourceTime() time.Time { return t.engine.Now().Add(t.job.SourceOffset) }
+// beforeMove wraps the handler that copies the objects of a move.
+func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
+	return move.Copies{Handler: copies, Rules: t.moveRules(), Wait: t.wait, Env: moveEnv{t}, Unpack: func(k handler.Key) (move.Env, bool) {
+		it, w := itemOf(k)
+		return moveEnv{w.taskRun}, it.deferred != nil
+	}}
+}
 
 func (t *taskRun) newMoveHandler() handler.Handler {
-	h := move.Handler{
-		Filter: t.job.Filter, Now: t.sourceTime, Began: t.sourceTime(), Takeover: t.task.Takeover, Intents: new(move.Intents),
-	}
-	if t.job.Move != nil {
-		h.Options = &t.job.Move.MoveOptions
-	}
-	h.Unpack = func(k handler.Key) (move.Env, *record.Record) {
+	return move.Handler{Rules: t.moveRules(), Unpack: func(k handler.Key) (move.Env, *move.Nominee) {
 		it, w := itemOf(k)
-		return moveEnv{w}, it.nominee
-	}
-	return h
+		return moveEnv{w.taskRun}, it.nominee
+	}}
 }
 
 // moveEnv implements move.Env.
-type moveEnv struct{ *keyWorker }
+type moveEnv struct{ *taskRun }
 
 // Find implements move.Env.
 func (e moveEnv) Find(ctx context.Context, s request.Store, key string) (*store.Object, error) {
 	return e.findChanged(ctx, s, key)
 }
 
-// SharesDirectory implements move.Env. It probes each directory once per pass, because a mount or a
-// link behind a gateway can join the two sides at any depth.
-func (e moveEnv) SharesDirectory(ctx context.Context, dir string) (bool, error) {
-	return e.checkOverlap(ctx, dir, func() (bool, error) {
-		// If the source is inside the destination, it shows the directory without its first elements.
-		return e.appearsAtSource(ctx, dir, slices.Compact(append(pathSuffixes(dir), dir, "")))
-	})
+// Once implements move.Env.
+func (e moveEnv) Once(ctx context.Context, name string, test func() (bool, error)) (bool, error) {
+	return e.job.Move.probes.check(ctx, e.job.Pass, name, test)
 }
 
-// Nested implements move.Env.
-func (e moveEnv) Nested(ctx context.Context, key string) (bool, error) {
-	if e.job.Nested || e.job.SingleKey != nil { // SharesDirectory covers the keys that the job selects.
-		return false, nil
-	}
-	const anywhere = "\x00" // not the prefix of a directory
-	return e.checkOverlap(ctx, anywhere, func() (bool, error) {
-		within, err := e.withinSource(ctx)
-		source, ok := e.job.Source.(store.PathBacked)
-		if within || err != nil || !ok {
-			return within, err
-		}
-		// The path of the source within the destination would be a suffix of its own path. A probe
-		// creates directories, so it is written only where the destination has the source's object.
-		for _, dir := range pathSuffixes(strings.Trim(source.Place(), "/")) {
-			if _, err := e.requests.Destination().Stat(ctx, dir+key); request.IsAborted(err) {
-				return false, err
-			} else if err != nil {
-				continue
-			}
-			if seen, err := e.appearsAtSource(ctx, dir, []string{""}); seen || err != nil {
-				return seen, err
-			}
-		}
-		return false, nil
-	})
-}
-
-// checkOverlap returns the result of probe, which it caches under name for the pass.
-func (e moveEnv) checkOverlap(ctx context.Context, name string, probe func() (bool, error)) (bool, error) {
-	if e.MayLock(ctx) {
-		// A probe could be locked for years. A bucket with locks keeps all versions, so a write or a
-		// deletion through another name would lose nothing.
-		return false, nil
-	}
-	return e.job.Move.overlaps.check(ctx, e.job.Pass, name, probe)
-}
-
-// MayLock implements move.Env.
-func (e moveEnv) MayLock(ctx context.Context) bool {
-	_, locks := e.job.destinationKeeps(ctx)
-	return locks
-}
-
-// TakesClaims implements move.Env.
-func (e moveEnv) TakesClaims(ctx context.Context, dst *store.Object) (bool, error) {
-	if e.job.hasDirectories() {
-		return true, nil
-	}
-	if e.MayLock(ctx) || dst.Features&store.FeatureRetention != 0 {
-		// A claim could be locked for years. Locks also keep the versioning from being turned off.
-		if dst.Features&(store.FeatureRetention|store.FeatureVersions) == 0 {
-			return false, move.ErrUnprotected
-		}
-		return false, nil
-	}
-	return true, e.CheckTempRemovable(ctx)
-}
-
-// CheckTempRemovable implements move.Env. It tries one temporary object per pass, so that credentials
-// that may not delete do not leave one behind for every object.
-func (e moveEnv) CheckTempRemovable(ctx context.Context) error {
-	const trial = "\x00claim" // not the prefix of a directory
-	removable, err := e.job.Move.overlaps.check(ctx, e.job.Pass, trial, func() (bool, error) {
-		key := e.probeName(trial)
-		if err := e.requests.Retry(ctx, func() error { return e.PutTemp(ctx, key, e.ClaimToken(), store.Condition{}) }); err != nil {
-			return false, fmt.Errorf("write a temporary object to the destination: %w", err)
-		}
-		err := e.RemoveTemp(ctx, key)
-		if class := store.ClassOf(err); class == store.Auth || class == store.Permanent {
-			return false, nil // An error would not be cached.
-		}
-		return err == nil, err
-	})
-	if err == nil && !removable {
-		err = move.ErrTempStays
-	}
-	return err
+// OverlapIsVisible implements move.Env.
+func (e moveEnv) OverlapIsVisible() bool {
+	job := e.job
+	return job.Nested || job.SourceBucketName != "" && job.SourceBucketName == job.DestinationBucketName &&
+		job.SourceEndpoint == job.DestinationEndpoint
 }
 
 // Probe implements move.Env.
-func (e moveEnv) Probe(ctx context.Context, name string, probe func(key string) (bool, error)) (bool, error) {
-	name = "\x00" + name // not the prefix of a directory
-	return e.checkOverlap(ctx, name, func() (found bool, err error) {
-		key := e.probeName(name)
-		err = e.requests.Retry(ctx, func() (err error) {
-			found, err = probe(key)
-			return err
-		})
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
-		defer cancel()
-		_ = e.RemoveTemp(last, key) // It logs a failure.
-		if err != nil {
-			return false, fmt.Errorf("test how the destination handles late uploads: %w", err)
+func (e moveEnv) Probe(ctx context.Context, dir string, at []string) (bool, error) {
+	return e.probe(ctx, dir, at, false)
+}
+
+// CanRemoveTemp implements move.Env. Deleting a key that does not exist shows whether that is allowed.
+func (e moveEnv) CanRemoveTemp(ctx context.Context, sample string) (bool, error) {
+	to := e.requests.Destination()
+	if e.job.hasDirectories() {
+		return true, nil
+	}
+	if bucket := e.job.DestinationBucket; bucket != nil {
+		found, hidden := bucket.BucketFeatures(ctx)
+		const keeps = store.FeatureVersions | store.FeatureRetention
+		if found&keeps != 0 {
+			return false, nil
 		}
-		return found, nil
+		if hidden { // A recent object shows what the bucket does with new ones.
+			o, err := to.Stat(ctx, sample)
+			if err != nil || o.Features&keeps != 0 || e.engine.Now().Sub(storedAt(&o)) > 24*time.Hour {
+				return false, abortedOnly(ctx, err)
+			}
+		}
+	}
+	return e.Once(ctx, "removable", func() (bool, error) {
+		err := to.Delete(ctx, e.probeName("removable"))
+		if class := store.ClassOf(err); class == store.Auth || class == store.Permanent {
+			return false, nil
+		}
+		return err == nil, err
 	})
 }
 
-// ClaimToken implements move.Env.
-func (e moveEnv) ClaimToken() string { return e.job.claimToken() }
-
-func (job *Job) claimToken() string { return job.ID + " " + store.ProbePrefix(job.Nonce, "owner") }
-
 // PutTemp implements move.Env.
-func (e moveEnv) PutTemp(ctx context.Context, key, token string, condition store.Condition) error {
-	if err := e.lease.Check(); err != nil {
-		return err
-	}
-	opts := store.PutOptions{ModTime: e.engine.Now(), Task: e.task.ID, Condition: condition}
-	// The store thus learns from a probe which checksums its server accepts. An upload that was rejected for
-	// one might leave an intent.
-	body := store.Body{Bytes: []byte(token), Size: int64(len(token))}
-	body.Sums = checksum.Sum(checksum.Set{MD5: true, CRC64NVME: true}, body.Bytes)
-	return e.requests.Destination().Call(ctx, request.OpPut, func(ctx context.Context) error {
-		_, err := e.job.Destination.Put(ctx, key, body, opts)
-		return err
-	})
+func (e moveEnv) PutTemp(ctx context.Context, key string, condition store.Condition) error {
+	return e.putTemp(ctx, key, condition)
 }
 
 // RemoveTemp implements move.Env.
-func (e moveEnv) RemoveTemp(ctx context.Context, key string) error {
-	gone, err := e.removeTempVersions(ctx, key)
-	if !gone { // An object that cannot be removed for good must at least not stop other moves.
-		err = cmp.Or(e.deleteTemp(ctx, key), err)
-	}
-	if err != nil && !request.IsAborted(err) {
-		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "task", e.task.ID, "key", key, "error", err)
-	}
-	return err
+func (e moveEnv) RemoveTemp(ctx context.Context, key string) {
+	versioned, _ := e.job.destinationKeeps(ctx)
+	e.warnOfTemp(key, e.removeProbe(ctx, key, versioned))
 }
 
-// deleteTemp deletes a temporary object. It first tries a request that cannot arrive late and remove the
-// next one of that name.
-func (e moveEnv) deleteTemp(ctx context.Context, key string) error {
-	to := e.requests.Destination()
-	expires, _ := e.deletesExpire(ctx, "destination", request.Client.Destination) // An error counts as no.
-	if deleter, ok := to.Raw.(store.ExpiringDeleter); ok && expires {
-		err := to.Call(ctx, request.OpDelete, func(ctx context.Context) error { return deleter.DeleteExpiring(ctx, key, "") })
-		if err == nil {
-			return nil
-		}
+// TempRemover implements move.Env.
+func (e moveEnv) TempRemover(key string) func() {
+	return func() {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		e.warnOfTemp(key, Retry(ctx, func() error { return e.job.Destination.Delete(ctx, key) }))
 	}
-	return to.Delete(ctx, key)
 }
 
-// removeTempVersions removes a temporary object by its version IDs. It returns false and no error if the
-// destination has no versioning, or no way to remove a version.
-func (e moveEnv) removeTempVersions(ctx context.Context, key string) (gone bool, err error) {
-	to := e.requests.Destination()
-	_, removes := to.Raw.(store.VersionRemover)
-	if mayKeep, _ := e.job.destinationKeeps(ctx); !mayKeep || !removes {
-		return false, nil
+func (e moveEnv) warnOfTemp(key string, err error) {
+	if err != nil {
+		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "key", key, "error", err)
 	}
-	known := bucketFeatures(ctx, e.job.DestinationBucket)
-	err = e.requests.Retry(ctx, func() error {
-		temp, err := to.StatOnce(ctx, key)
-		if store.ClassOf(err) == store.NotFound { // A deletion would add a marker.
-			gone = true
-			return nil
-		}
-		if err != nil || (known|temp.Features)&store.FeatureVersions == 0 {
-			return err
-		}
-		err = to.Call(ctx, request.OpDelete, func(ctx context.Context) error {
-			return versions.RemoveTemporary(ctx, to.Raw, key)
-		})
-		gone = err == nil
-		return err
-	})
-	return gone, err
 }
 
-// DeletesExpire implements move.Env.
-func (e moveEnv) DeletesExpire(ctx context.Context) (bool, error) {
-	return e.deletesExpire(ctx, "source", request.Client.Source)
-}
-
-// deletesExpire reports whether one side lets delete requests expire. The result holds for a whole pass.
-func (e moveEnv) deletesExpire(ctx context.Context, name string, side func(request.Client) request.Store) (bool, error) {
-	deleter, ok := side(e.requests).Raw.(store.ExpiringDeleter)
-	if !ok {
-		return false, nil
-	}
-	return e.job.Move.overlaps.check(ctx, e.job.Pass, "\x00expiry at the "+name, func() (expires bool, err error) {
-		err = e.requests.RetryRead(ctx, func() (err error) {
-			e.requests.Burst(ctx, func(burst request.Client) { // The probe must not expire while it waits for its turn.
-				err = side(burst).Call(ctx, request.OpGet, func(ctx context.Context) (err error) {
-					expires, err = deleter.DeletesExpire(ctx)
-					return err
-				})
-			})
-			return err
-		})
-		return expires, err
-	})
+// Fingerprint implements move.Env.
+func (e moveEnv) Fingerprint(src *store.Object, details *store.Metadata) string {
+	return e.job.fingerprint(src, src.Features, details)
 }
 
 // SourceKeepsVersions implements move.Env.
@@ -361,11 +357,10 @@ func bucketFeatures(ctx context.Context, bucket store.BucketInspector) store.Fea
 	return found
 }
 
-// Losses implements move.Env. It reports the properties that a new copy of src would lose, and
-// those that a new copy would have but dst lacks. The record of a skipped object lists neither.
+// Losses implements move.Env. The record of a skipped object lists none of them.
 func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, error) {
 	c := newCopier(*e.taskEnv, *src, dst, nil)
-	c.serverSide, c.res.Destination = false, *dst
+	c.serverSide = false
 	b := c.meta
 	if err := b.readDetails(ctx); err != nil {
 		return nil, err
@@ -373,38 +368,44 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	b.putOptions(true, nil)
 	// The job adds this entry, so the source loses nothing without it.
 	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return e.job.Keep.addsMD5(l.Name) })
-	lost = slices.Concat(lost, b.lostOwner(), b.lostTime(dst), b.lostEncryption(), b.lostAccess())
-	missing, err := b.missingProperties(ctx, dst)
-	if err != nil {
-		return nil, err
-	}
+	lost = slices.Concat(lost, b.lostOwner(), b.lostEncryption(), b.lostAccess())
 	features, err := e.missingFeatures(ctx, src, dst)
 	if err != nil {
 		return nil, err
 	}
-	reason, err := e.xattrDifference(ctx, src, dst)
-	if reason != "" {
-		features = append(features, store.Loss{What: "xattr", Reason: reason})
+	if dst != nil {
+		c.res.Destination = *dst
+		missing, err := b.missingProperties(ctx, dst)
+		if err != nil {
+			return nil, err
+		}
+		lost = slices.Concat(lost, b.lostTime(dst), missing)
+		reason, err := e.xattrDifference(ctx, src, dst)
+		if err != nil {
+			return nil, err
+		}
+		if reason != "" {
+			features = append(features, store.Loss{What: "xattr", Reason: reason})
+		}
 	}
 	// Keep one line of every kind, however many there are.
 	var lines []string
-	for _, l := range slices.Concat(features, lost, missing) {
+	for _, l := range slices.Concat(features, lost) {
 		lines = record.MergeLosses(lines, record.LossLines([]store.Loss{l}))
 	}
-	return lines, err
+	return lines, nil
 }
 
-// Version implements move.Env.
-func (e moveEnv) Version(ctx context.Context, src *store.Object) (string, error) {
-	c := newCopier(*e.taskEnv, *src, nil, nil)
-	c.source.recordCtime(src)
-	err := c.meta.readDetails(ctx)
-	return c.describeVersion(), err
+// mustReadTags reports whether it takes a request to learn the tags of an object. tagged is set if a
+// Stat has shown that it has some.
+func mustReadTags(s store.Source, tagged bool) bool {
+	counter, ok := s.(store.TagCounter)
+	return s.Abilities().Tags && (tagged || !ok || !counter.StatCountsTags())
 }
 
 // ReadDetails implements move.Env.
-func (e moveEnv) ReadDetails(ctx context.Context, source request.Store, key string) (details store.Metadata, err error) {
-	want := store.Details{Tags: source.Raw.Abilities().Tags, Access: e.job.Keep.Access}
+func (e moveEnv) ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (details store.Metadata, err error) {
+	want := store.Details{Tags: mustReadTags(source.Raw, tagged), Access: e.job.Keep.Access}
 	reader, ok := source.Raw.(store.TagACLReader)
 	if !ok || want == (store.Details{}) {
 		return details, nil
@@ -450,8 +451,10 @@ func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
 	}
 	var copied *store.FileStatus // nil in a bucket
 	if files, ok := b.job.Destination.(store.FileSystem); ok {
-		status, _ := files.Status(b.key) // The last check before the deletion notices a missing file.
-		copied = &status
+		// The last check before the deletion notices a missing file, unless an application may take it.
+		if status, err := files.Status(b.key); err == nil || !b.job.handsOff() {
+			copied = &status
+		}
 	}
 	_, isFile := b.job.Source.(store.Owned)
 	if owner, known := b.owner(); known && (isFile || b.job.Keep.Owner) {
@@ -468,11 +471,8 @@ func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
 
 // missingProperties returns the properties in the latest putOptions that dst does not have.
 func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Object) (lost []store.Loss, err error) {
-	if b.src.Meta != nil && b.src.Meta.ContentType != "" && b.job.Metadata && dst.Meta != nil {
-		want := store.Metadata{ContentType: b.written.ContentType}
-		if len(fileSystemLosses(&want)) > 0 && len(compare.UnmetHeaders(&want, dst.Meta)) > 0 { // not a default type
-			lost = append(lost, store.Loss{What: "header", Name: "Content-Type", Reason: reasonMissingInCopy})
-		}
+	if b.hasChosenType() && b.lacksType(dst) {
+		lost = append(lost, store.Loss{What: "header", Name: "Content-Type", Reason: reasonMissingInCopy})
 	}
 	wanted := map[store.Loss]string{}
 	eachProperty(&b.written, func(what, name, value string) {
@@ -497,23 +497,37 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 	return lost, nil
 }
 
+// hasChosenType reports whether the latest putOptions has the source's Content-Type, and that is not a default.
+func (b *metadataBuilder) hasChosenType() bool {
+	return b.src.Meta != nil && b.src.Meta.ContentType != "" && b.job.Metadata && hasOwnType(&b.written)
+}
+
+// lacksType reports whether dst has another Content-Type than the latest putOptions.
+func (b *metadataBuilder) lacksType(dst *store.Object) bool {
+	return dst.Meta != nil && len(compare.UnmetHeaders(&store.Metadata{ContentType: b.written.ContentType}, dst.Meta)) > 0
+}
+
 var errUnreadProperties = errors.New("the copy has changed, or its properties cannot be read")
 
 // missingFeatures returns the features of src that the job does not preserve and dst does not have.
 func (e moveEnv) missingFeatures(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
-	// The other names of a copy are not those of its source.
-	features := src.Features &^ (dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect))
+	features := src.Features
+	if dst != nil { // The other names of a copy are not those of its source.
+		features &^= dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect)
+	}
 	if files, ok := e.job.Source.(store.XattrStore); ok && src.Kind == store.KindObject && !e.job.Keep.Xattrs {
 		attrs, _, _ := files.Xattrs(src.Key) // Not every file system has attributes.
 		for name := range attrs {
 			features |= store.FeatureXattrs.If(!xattr.IsLocal(name))
 		}
 	}
-	if e.job.Source.Abilities().Tags && !e.job.Keep.Tags { // Not every server counts the tags in a Stat.
+	if mustReadTags(e.job.Source, features&store.FeatureTags != 0) && !e.job.Keep.Tags {
 		tags, _, err := readTags(ctx, e.requests.Source(), e.job.Source, src.Key)
 		var have map[string]string
 		if len(tags) > 0 { // A server-side copy keeps them.
-			have, _, err = readTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
+			if dst != nil {
+				have, _, err = readTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
+			}
 			features = features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
 		}
 		// If the request is denied or unsupported, the Stat is all that is known.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,7 +13,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
-	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -51,13 +51,19 @@ func (m *moveBench) copy() {
 	if n := m.src.count("delete") - before; n != 0 {
 		m.t.Fatalf("the pass deleted %d source objects before their records were committed", n)
 	}
-	data, err := record.Encode(m.records)
+	m.task = m.taskOver(m.records)
+	m.task.Unanswered = m.unanswered
+}
+
+// taskOver returns a move task for the given records.
+func (m *moveBench) taskOver(records []record.Record) Task {
+	data, err := record.Encode(records)
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	name, _ := m.n.Spool.Put(m.t.Context(), data)
-	lines := int64(len(m.records))
-	m.task = Task{ID: 900, Kind: List, Move: true, Segment: Segment{Name: name, Lines: lines}, EndLine: lines}
+	lines := int64(len(records))
+	return Task{ID: 900, Kind: List, Move: true, Segment: Segment{Name: name, Lines: lines}, EndLine: lines}
 }
 
 // move runs the move task, and returns the last record of moveKey.
@@ -66,6 +72,7 @@ func (m *moveBench) move() record.Record {
 	if done, err := m.one(&m.task); err != nil || !done {
 		m.t.Fatalf("Run() = done %v, error %v, want a finished task", done, err)
 	}
+	m.job.Move.Close()
 	slices.Reverse(m.records)
 	return m.record(moveKey)
 }
@@ -90,6 +97,22 @@ func (m *moveBench) wantKept(reason string) {
 	}
 	if m.src.data(moveKey) == nil {
 		m.t.Error("the source object is gone, want it kept")
+	}
+}
+
+// findCopy runs a pass that finds an older copy of moveKey, which the move task then has to prove.
+func (m *moveBench) findCopy() {
+	m.t.Helper()
+	m.dst.set(moveKey, m.src.data(moveKey), func(o *store.Object) { o.ModTime = o.ModTime.Add(time.Hour) })
+	m.copy()
+}
+
+// wantTemporary checks the number of temporary objects at the destination.
+func (m *moveBench) wantTemporary(want int) {
+	m.t.Helper()
+	got := slices.DeleteFunc(slices.Collect(maps.Keys(m.dst.objects)), func(key string) bool { return !store.IsTemporary(key) })
+	if len(got) != want {
+		m.t.Errorf("the destination has the temporary objects %q, want %d", got, want)
 	}
 }
 
@@ -137,12 +160,26 @@ func TestMoveNeedsProofOfContent(t *testing.T) {
 	runMoveTest(t, "copy deleted", func(m *moveBench) {
 		m.copy()
 		m.dst.remove(moveKey)
-		m.wantKept("no longer at the destination")
+		m.wantKept("no longer at the destination; if an application takes the copies, use --handoff")
 	})
 	runMoveTest(t, "copy replaced after the proof", func(m *moveBench) {
-		m.copy()
+		m.findCopy()
 		onStat(m.dst, 2, func() { m.dst.set(moveKey, []byte("CONTENT")) })
-		m.wantKept("changed after it was compared")
+		m.wantKept("different content")
+	})
+	runMoveTest(t, "a copy that the destination did not verify", func(m *moveBench) {
+		m.dst.reports = false
+		m.job.learned.noteNoSums()
+		m.dst.fail(memFault{op: "put", key: moveKey, flip: true})
+		m.copy()
+		m.wantKept("different content")
+	})
+	runMoveTest(t, "a read that the source did not verify", func(m *moveBench) {
+		m.src.reports = false
+		m.src.set(moveKey, []byte(moveContent))
+		m.src.fail(memFault{op: "open", key: moveKey, flip: true})
+		m.copy()
+		m.wantKept("different content")
 	})
 }
 
@@ -209,21 +246,18 @@ func TestMoveKeepsWhatWouldBeLost(t *testing.T) {
 		m.copy()
 		before(m.src, "delete", func() { source.added.Store(true) })
 		m.src.fail(memFault{op: "delete", err: memErr("delete", moveKey, store.Transient, "timeout")})
-		m.wantKept("has changed since it was copied")
-		m.copy()
-		m.wantKept("the copy lacks: tag; preserve that, or accept the loss with --accept-loss (move.accept_loss); " +
-			"if preserved properties have changed since the copy, preserve.refresh can update them")
+		m.wantKept("the copy lacks: tag")
 	})
 	runMoveTest(t, "tags added during the last checks", func(m *moveBench) {
 		m.src.ab.Tags = true
 		source := &lateTags{memStore: m.src}
 		m.job.Source = source
-		m.copy()
+		m.findCopy()
 		onStat(m.dst, 2, func() { source.added.Store(true) })
 		m.wantKept("has changed since it was copied")
 	})
 	runMoveTest(t, "metadata added within the same version", func(m *moveBench) {
-		m.copy()
+		m.findCopy()
 		at := m.src.listed(moveKey).ModTime
 		onStat(m.src, 2, func() { m.src.set(moveKey, []byte(moveContent), withOwner, func(o *store.Object) { o.ModTime = at }) })
 		m.wantKept("has changed since it was copied")
@@ -238,15 +272,20 @@ func TestMoveKeepsWhatWouldBeLost(t *testing.T) {
 func TestMoveKeepsAChangedSource(t *testing.T) {
 	for nth, name := range []string{"before the proof", "after the proof"} {
 		runMoveTest(t, name, func(m *moveBench) {
-			m.copy()
+			m.findCopy()
 			onStat(m.src, nth+1, func() { m.src.set(moveKey, []byte("CONTENT")) })
 			m.wantKept("has changed since it was copied")
 		})
 	}
+	runMoveTest(t, "after a new copy", func(m *moveBench) {
+		m.copy()
+		m.src.set(moveKey, []byte("CONTENT"))
+		m.wantKept("has changed since it was copied")
+	})
 	runMoveTest(t, "before a retry of the deletion", func(m *moveBench) {
 		m.copy()
 		m.src.fail(memFault{op: "delete", late: true, err: memErr("delete", moveKey, store.Transient, "timeout")})
-		onStat(m.src, 3, func() { m.src.set(moveKey, []byte("CONTENT")) })
+		onStat(m.src, 2, func() { m.src.set(moveKey, []byte("CONTENT")) })
 		m.wantKept("has changed since it was copied")
 	})
 }
@@ -293,9 +332,22 @@ func TestMoveDoesNotCopyAnUnfinishedFile(t *testing.T) {
 
 func TestMoveNeedsTwoObjects(t *testing.T) {
 	runMoveTest(t, "two names of one server", func(m *moveBench) {
-		m.job.Destination = struct{ *memStore }{m.src}
+		m.job.Destination, m.job.Move.Handoff = struct{ *memStore }{m.src}, true // so that it has no marker
 		m.copy()
-		m.wantKept("under another name")
+		m.wantKept("overlap under another name")
+	})
+	runMoveTest(t, "no probe that would stay", func(m *moveBench) {
+		m.dst.set(moveKey, []byte(moveContent))
+		m.dst.fail(memFault{op: "delete", times: -1, err: memErr("delete", "", store.Auth, "access denied")})
+		m.copy()
+		m.wantKept("may be the source object under another name")
+		m.wantTemporary(0)
+	})
+	runMoveTest(t, "no probe for a new copy", func(m *moveBench) {
+		m.dst.fail(memFault{op: "delete", times: -1, err: memErr("delete", "", store.Auth, "access denied")})
+		m.copy()
+		m.wantMoved()
+		m.wantTemporary(0)
 	})
 }
 
@@ -308,7 +360,7 @@ type subtree struct {
 
 // Stat also finds the objects that were written to the whole store.
 func (s subtree) Stat(ctx context.Context, key string) (store.Object, error) {
-	if store.IsTemporary(key) {
+	if store.IsTemporary(key) || key != moveKey {
 		return s.whole.Stat(ctx, s.prefix+key)
 	}
 	return s.memStore.Stat(ctx, key)
@@ -348,7 +400,7 @@ func TestMoveSurvivesInterruptions(t *testing.T) {
 	})
 	runMoveTest(t, "lease lost", func(m *moveBench) {
 		m.copy()
-		onStat(m.src, 2, func() {
+		onStat(m.src, 1, func() {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.fence = ErrFenced
@@ -382,256 +434,146 @@ func before(s *memStore, op string, do func()) {
 	}
 }
 
-func TestMovesInACycleKeepAnObject(t *testing.T) {
-	runMoveTest(t, "opposite", func(m *moveBench) {
+func TestOppositeMovesKeepAnObject(t *testing.T) {
+	opposite := func(m *moveBench) *moveBench {
+		m.src.place, m.dst.place = "a/", "b/"
 		back := m.another(m.dst, m.src)
 		m.copy()
 		back.copy()
-		before(m.src, "delete", func() { back.wantKept("another move") })
+		return back
+	}
+	runMoveTest(t, "at the same time", func(m *moveBench) {
+		back := opposite(m)
+		before(m.src, "delete", func() { back.wantKept("opposite direction") })
 		m.wantMoved()
-		if m.src.data(move.ClaimKey(moveKey)) != nil || m.dst.data(move.ClaimKey(moveKey)) != nil {
-			m.t.Error("a claim is left, want none")
-		}
+		m.wantTemporary(0)
+		back.wantTemporary(0)
 	})
-	// The second move has the same destination, and must not remove the claim of the first.
-	runMoveTest(t, "opposite to two", func(m *moveBench) {
-		c := newMemStore()
-		c.now = time.Now
-		back, second := m.another(m.dst, m.src), m.another(c, m.dst)
-		m.copy()
-		c.set(moveKey, m.src.data(moveKey))
-		second.copy()
+	runMoveTest(t, "after a kill", func(m *moveBench) {
+		back := opposite(m)
+		if _, err := m.one(&m.task); err != nil { // The job is not closed.
+			m.t.Fatal(err)
+		}
 		back.copy()
-		before(m.src, "delete", func() {
-			second.wantKept("another move to the same key")
-			back.wantKept("another move")
-		})
-		m.wantMoved()
-	})
-	// The second move finds no claim, and its own arrives late and replaces that of the first.
-	runMoveTest(t, "opposite to two without conditions", func(m *moveBench) {
-		c := newMemStore()
-		c.now, m.dst.ab.Conditional = time.Now, false
-		back, second := m.another(m.dst, m.src), m.another(c, m.dst)
-		m.copy()
-		c.set(moveKey, m.src.data(moveKey))
-		second.copy()
-		back.copy()
-		var delayed atomic.Bool
-		sent, arrives, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
-		m.dst.line = func(_ context.Context, op, key string) error {
-			if op == "put" && key == move.ClaimKey(moveKey) && !delayed.Swap(true) {
-				close(sent)
-				<-arrives
-			}
-			return nil
-		}
-		go func() {
-			defer close(ended)
-			second.wantKept("another move to the same key")
-		}()
-		<-sent
-		before(m.src, "delete", func() {
-			close(arrives)
-			<-ended
-			back.wantKept("another move")
-		})
-		m.wantMoved()
-	})
-	// The second move has looked for claims before the first writes one, and ends before the third
-	// begins. Only the claim that it holds for the first move stops the third.
-	runMoveTest(t, "three", func(m *moveBench) {
-		c := newMemStore()
-		c.now = time.Now
-		second, third := m.another(m.dst, c), m.another(c, m.src)
-		m.copy()
-		second.copy()
-		third.copy()
-		checked, resume, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
-		before(m.dst, "delete", func() { close(checked); <-resume })
-		go func() {
-			defer close(ended)
-			_, _ = second.one(&second.task)
-		}()
-		<-checked
-		before(m.src, "delete", func() {
-			close(resume)
-			<-ended
-			third.wantKept("another move")
-		})
-		if r := m.move(); r.Outcome != record.Unmoved || !strings.Contains(r.Reason, "copy disappeared") || c.data(moveKey) == nil {
-			m.t.Errorf("outcome %s (%s) and %q in the third store, want a failure and the object", r.Outcome, r.Reason, c.data(moveKey))
-		}
-	})
-}
-
-func TestMoveClaims(t *testing.T) {
-	claim := move.ClaimKey(moveKey)
-	runMoveTest(t, "of a killed move expire", func(m *moveBench) {
-		m.src.set(claim, []byte("job"))
-		m.copy()
-		m.wantKept("another move")
+		back.wantKept("opposite direction")
 		time.Sleep(20 * time.Minute)
+		back.copy()
+		back.wantMoved()
+	})
+	runMoveTest(t, "a chain is no opposite", func(m *moveBench) {
+		m.src.place, m.dst.place = "a/", "b/"
+		next := m.another(m.dst, newMemStore())
 		m.copy()
+		if _, err := m.one(&m.task); err != nil {
+			m.t.Fatal(err)
+		}
+		next.copy()
+		next.wantMoved()
+	})
+}
+
+func TestTwoRunsOfAMoveFinish(t *testing.T) {
+	runMoveTest(t, "both delete", func(m *moveBench) {
+		other := m.another(m.src, m.dst)
+		m.copy()
+		other.copy()
+		before(m.src, "delete", func() { other.wantMoved() })
 		m.wantMoved()
+		m.wantTemporary(0)
 	})
-	runMoveTest(t, "delay a pipeline", func(m *moveBench) {
-		m.src.set(claim, []byte("job"))
+	runMoveTest(t, "a slow upload meets a later version", func(m *moveBench) {
+		other := m.another(m.src, m.dst)
+		m.src.set(moveKey, []byte("an older version"))
+		before(m.dst, "put", func() {
+			m.src.set(moveKey, []byte(moveContent))
+			other.copy()
+			other.wantMoved()
+		})
+		m.pass()
+		if got := string(m.dst.data(moveKey)); got != moveContent || m.totals.Failed != 0 {
+			m.t.Errorf("the destination has %q after the counts %+v, want %q and no failure", got, m.totals, moveContent)
+		}
+	})
+}
+
+func TestMoveSharesItsRequests(t *testing.T) {
+	runMoveTest(t, "new copies", func(m *moveBench) {
+		const n = 200
+		for i := 1; i < n; i++ {
+			m.src.set(fmt.Sprintf("dir%03d/key", i), []byte(moveContent))
+		}
 		m.copy()
-		time.AfterFunc(time.Second, func() { m.src.remove(claim) })
+		clear(m.src.calls)
+		clear(m.dst.calls)
 		m.wantMoved()
-	})
-	runMoveTest(t, "whose turn is gone are removed after a takeover", func(m *moveBench) {
-		m.dst.ab.Conditional = false
-		m.copy()
-		m.dst.set(claim, []byte(m.job.claimToken()+" expiring=false"))
-		m.src.remove(moveKey)
-		m.task.Takeover = true
-		if m.wantMoved(); m.dst.data(claim) != nil {
-			m.t.Error("the claim is left, want it removed")
+		total := 0
+		for _, calls := range m.dst.calls {
+			total += calls
+		}
+		if m.src.count("stat") > n+1 || m.src.count("open") > 0 || m.totals.Moved != n || total > 5 || m.dst.count("put") != 1 {
+			m.t.Errorf("moving %d objects took the calls %v and %v, want a Stat and a deletion for each, a listing and one marker",
+				m.totals.Moved, m.src.calls, m.dst.calls)
 		}
 	})
-	runMoveTest(t, "of another job survive a takeover", func(m *moveBench) {
-		m.copy()
-		m.dst.set(claim, []byte("another job"))
-		m.src.remove(moveKey)
-		m.task.Takeover = true
-		if m.wantMoved(); m.dst.data(claim) == nil {
-			m.t.Error("another job's claim is gone, want it kept")
+	runMoveTest(t, "an old listing confirms nothing", func(m *moveBench) {
+		for i := range 50 {
+			m.src.set(fmt.Sprintf("dir/later%02d", i), []byte(moveContent))
 		}
-	})
-	runMoveTest(t, "on the copy expire too", func(m *moveBench) {
-		m.dst.set(claim, []byte("another job"))
 		m.copy()
-		m.wantKept("another move to the same key")
-		time.Sleep(20 * time.Minute)
-		m.copy()
-		if m.wantMoved(); m.dst.data(claim) != nil {
-			m.t.Error("the claim is left, want it removed")
-		}
-	})
-	runMoveTest(t, "are written only if there is none", func(m *moveBench) {
-		m.copy()
-		m.dst.line = func(_ context.Context, op, key string) error {
-			if op == "put" && key == claim {
-				m.dst.set(claim, []byte("another job"))
-			}
-			return nil
-		}
-		if m.wantKept("another move to the same key"); string(m.dst.data(claim)) != "another job" {
-			m.t.Errorf("the claim is %q, want that of the other job", m.dst.data(claim))
-		}
-	})
-	runMoveTest(t, "are not acted on for long", func(m *moveBench) {
-		m.copy()
-		onStat(m.src, 2, func() { time.Sleep(3 * time.Minute) })
-		m.wantKept("took too long")
-	})
-	runMoveTest(t, "need the permission to delete", func(m *moveBench) {
-		m.copy()
-		m.dst.fail(memFault{op: "delete", times: -1, err: memErr("delete", "", store.Auth, "access denied")})
-		if m.wantKept("temporary objects"); m.dst.data(claim) != nil {
-			m.t.Error("a claim is left, want none")
+		m.src.fail(memFault{op: "delete", key: moveKey, err: &store.Error{Op: "delete", Class: store.Throttled, RetryAfter: 15 * time.Second}})
+		before(m.src, "delete", func() { m.dst.remove(moveKey) })
+		if r := m.move(); r.Outcome != record.Unmoved || m.src.data(moveKey) == nil {
+			m.t.Errorf("outcome %s (%s), want the object kept", r.Outcome, r.Reason)
 		}
 	})
 }
 
-// uniqueETags is a store that never repeats an ETag.
-type uniqueETags struct{ *memStore }
-
-func (s uniqueETags) DeleteIf(ctx context.Context, key, _ string) error { return s.Delete(ctx, key) }
-
-// expiring is a store whose delete requests expire if works is set.
-type expiring struct {
-	uniqueETags
-	works bool
-}
-
-func (s expiring) DeletesExpire(context.Context) (bool, error) { return s.works, nil }
-func (s expiring) DeleteExpiring(ctx context.Context, key, _ string) error {
-	err := s.Delete(ctx, key)
-	if store.ClassOf(err) == store.Transient {
-		time.Sleep(store.DeleteLifetime)
-	}
-	return err
-}
-
-func TestMoveKeepsItsClaimWhileADeletionMayArrive(t *testing.T) {
-	const forever = -1
-	claim := move.ClaimKey(moveKey)
-	leave := func(m *moveBench, expires bool) {
-		m.dst.set(claim, fmt.Appendf(nil, "%s expiring=%t", m.job.claimToken(), expires))
-	}
-	inherit := func(m *moveBench) {
-		s, ok := m.job.Source.(expiring)
-		leave(m, ok && s.works)
-	}
-	doubts := map[string]func(*moveBench){
-		"timeout": func(m *moveBench) {
-			m.src.fail(memFault{op: "delete", err: memErr("delete", moveKey, store.Transient, "timeout")})
-		},
-		"takeover":     func(m *moveBench) { inherit(m); m.src.remove(moveKey); m.task.Takeover = true },
-		"earlier pass": inherit,
-	}
-	for name, c := range map[string]struct {
-		source func(*memStore) store.Source
-		holds  time.Duration
-	}{
-		"expiring":       {func(s *memStore) store.Source { return expiring{uniqueETags{s}, true} }, store.DeleteLifetime},
-		"ignores expiry": {func(s *memStore) store.Source { return expiring{uniqueETags{s}, false} }, forever},
-		"unique ETags":   {func(s *memStore) store.Source { return uniqueETags{s} }, 0},
-		"no conditions":  {func(s *memStore) store.Source { return s }, forever},
-	} {
-		for doubt, cause := range doubts {
-			runMoveTest(t, name+", "+doubt, func(m *moveBench) {
-				m.job.Source = c.source(m.src)
-				m.copy()
-				cause(m)
-				began, held := time.Now(), time.Duration(forever)
-				m.dst.line = func(_ context.Context, op, key string) error {
-					if op == "delete" && key == claim {
-						held = time.Since(began)
-					}
-					return nil
-				}
-				r := m.wantMoved()
-				if held < c.holds || held > c.holds+5*time.Second || (held == forever) != (c.holds == forever) {
-					m.t.Errorf("the claim was held for %v, want %v (-1ns means that it stays)", held, c.holds)
-				}
-				if strings.Contains(r.Reason, "temporary object stays") != (c.holds == forever) {
-					m.t.Errorf("the reason is %q, want it to mention the claim only if that stays", r.Reason)
-				}
-			})
-		}
-		runMoveTest(t, name+", throttled", func(m *moveBench) {
-			m.job.Source = c.source(m.src)
-			m.copy()
-			m.src.fail(memFault{op: "delete", err: &store.Error{Op: "delete", Class: store.Throttled, Code: "SlowDown"}})
-			began := time.Now()
-			if m.wantMoved(); m.dst.data(claim) != nil || time.Since(began) >= store.DeleteLifetime {
-				m.t.Errorf("the claim is %q after %v, want it removed at once", m.dst.data(claim), time.Since(began))
-			}
+func TestHandoff(t *testing.T) {
+	run := func(name string, test func(*moveBench)) {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.job.Move.Handoff = true
+			m.dst.fail(memFault{op: "put", key: moveKey, lose: true})
+			test(m)
 		})
 	}
-	runMoveTest(t, "the earlier request had no expiry", func(m *moveBench) {
-		m.job.Source = expiring{uniqueETags{m.src}, true}
+	wantDelivered := func(m *moveBench) {
+		m.t.Helper()
+		if r := m.move(); r.Outcome != record.Moved || r.Sums["md5"] == "" || m.src.data(moveKey) != nil || m.dst.count("put") != 1 {
+			m.t.Errorf("record %+v after %d writes, want the object moved with one", r, m.dst.count("put"))
+		}
+	}
+	run("taken at once", func(m *moveBench) {
 		m.copy()
-		leave(m, false)
-		m.src.remove(moveKey)
-		m.task.Takeover = true
-		if m.wantMoved(); m.dst.data(claim) == nil {
-			m.t.Error("the claim is gone, want it kept")
+		wantDelivered(m)
+	})
+	run("with an accepted loss of tags", func(m *moveBench) {
+		source := &lateTags{memStore: m.src}
+		source.added.Store(true)
+		m.src.ab.Tags, m.job.Source, m.job.Move.AcceptLoss = true, source, []string{"tag"}
+		m.copy()
+		wantDelivered(m)
+	})
+	run("with another loss", func(m *moveBench) {
+		m.src.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Features = store.FeatureLegalHold })
+		m.copy()
+		m.wantKept("the copy lacks: legal hold")
+	})
+	run("metadata added since", func(m *moveBench) {
+		m.copy()
+		m.src.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Meta.User["owner"] = "ann" })
+		m.wantKept("has changed since it was copied")
+	})
+	run("an unverified write", func(m *moveBench) {
+		m.dst.reports = false
+		if m.copy(); m.totals.Failed != 1 {
+			m.t.Errorf("counts %+v, want a failure", m.totals)
 		}
 	})
-	runMoveTest(t, "unique ETags, object kept", func(m *moveBench) {
-		m.job.Source = uniqueETags{m.src}
-		back := m.another(m.dst, m.src)
-		m.copy()
-		m.src.fail(memFault{op: "delete", err: memErr("delete", moveKey, store.Transient, "timeout")})
-		m.src.fail(memFault{op: "delete", err: memErr("delete", moveKey, store.Auth, "access denied")})
-		m.wantKept("access denied")
-		back.copy()
-		back.wantKept("another move")
+	run("suggested", func(m *moveBench) {
+		m.job.Move.Handoff = false
+		if m.copy(); !strings.Contains(m.record(moveKey).Reason, "--handoff") {
+			m.t.Errorf("record %+v, want a failure that suggests --handoff", m.record(moveKey))
+		}
 	})
 }
 
@@ -642,49 +584,17 @@ func (b bucketWith) BucketFeatures(context.Context) (store.Features, bool) {
 	return store.Features(b), false
 }
 
-// undeletableVersions is a destination whose credentials may not list or delete versions.
-type undeletableVersions struct {
-	*memStore
-	store.VersionRemover
-}
-
-func (undeletableVersions) AtVersion(string, string) store.Source { return nil }
-func (undeletableVersions) VersionState(context.Context) (store.VersionState, error) {
-	return store.VersionState{Enabled: true}, nil
-}
-
-func (undeletableVersions) ListVersions(context.Context, store.VersionQuery) (store.VersionPage, error) {
-	return store.VersionPage{}, memErr("list", "", store.Auth, "access denied")
-}
-
-func TestMoveToABucketWithVersions(t *testing.T) {
-	withCopy := func(m *moveBench, bucket, copied store.Features) {
-		m.job.DestinationBucket = bucketWith(bucket)
-		m.dst.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Features = copied })
-		m.copy()
+func TestMoveLeavesNothingInABucketWithVersions(t *testing.T) {
+	for name, bucket := range map[string]store.Features{"versions": store.FeatureVersions, "locks": store.FeatureRetention} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.job.DestinationBucket = bucketWith(bucket)
+			m.dst.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Features = store.FeatureVersions })
+			m.copy()
+			if m.wantMoved(); m.dst.count("put")+m.dst.count("delete") != 0 {
+				m.t.Errorf("the move made the calls %v, want no write", m.dst.calls)
+			}
+		})
 	}
-	runMoveTest(t, "opposite move", func(m *moveBench) {
-		back := m.another(m.dst, m.src)
-		withCopy(m, store.FeatureVersions, store.FeatureVersions)
-		back.copy()
-		before(m.src, "delete", func() { back.wantKept("another move") })
-		m.wantMoved()
-	})
-	runMoveTest(t, "versions cannot be deleted", func(m *moveBench) {
-		m.job.Destination = undeletableVersions{memStore: m.dst}
-		withCopy(m, store.FeatureVersions, store.FeatureVersions)
-		m.wantKept("delete their versions")
-	})
-	runMoveTest(t, "locked copy", func(m *moveBench) {
-		withCopy(m, store.FeatureRetention, store.FeatureRetention)
-		if m.wantMoved(); m.dst.count("put") != 0 {
-			m.t.Errorf("the move wrote %d objects that might be locked, want none", m.dst.count("put"))
-		}
-	})
-	runMoveTest(t, "unprotected copy", func(m *moveBench) {
-		withCopy(m, store.FeatureRetention, 0)
-		m.wantKept("no lock")
-	})
 }
 
 func TestMoveToAFileKeepsOnlyUnusualTypes(t *testing.T) {
@@ -747,17 +657,26 @@ func TestMoveObeysEdits(t *testing.T) {
 }
 
 func TestMoveRemovesOnlyEmptyMarkers(t *testing.T) {
-	for name, other := range map[string]bool{"emptied": false, "has an excluded key": true} {
+	markers := []string{"", "dir/", "dir/empty/", "dir/empty/too/"}
+	for name, want := range map[string]Counts{"emptied": {Moved: 5}, "has an excluded key": {Moved: 3, Stayed: 2}} {
 		runMoveTest(t, name, func(m *moveBench) {
-			m.src.set("dir/", nil)
-			if other {
+			for _, key := range markers {
+				m.src.set(key, nil, func(o *store.Object) { o.Kind = store.KindDir })
+			}
+			m.dst.set("", nil, func(o *store.Object) { o.Kind = store.KindDir })
+			if want.Stayed > 0 {
 				m.src.set("dir/other", nil)
 			}
-			m.job.Move.PruneDirs, m.job.Filter.Exclude = true, []string{"dir/other"}
+			m.job.Filter.Exclude = []string{"dir/other"}
 			m.copy()
+			folders := m.taskOver(slices.DeleteFunc(slices.Clone(m.records), func(r record.Record) bool { return !r.IsFolder() }))
+			m.task.SkipsFolders = true
 			m.wantMoved()
-			if kept := m.src.data("dir/") != nil; kept != other {
-				m.t.Errorf("the marker exists = %v, want %v", kept, other)
+			m.task = folders
+			m.move()
+			if got := m.totals; got.Moved != want.Moved || got.Stayed != want.Stayed || got.Unmoved != 0 ||
+				int64(len(m.src.objects)) != want.Stayed*3/2 {
+				m.t.Errorf("counts %+v leave the keys %q, want %+v", got, slices.Collect(maps.Keys(m.src.objects)), want)
 			}
 		})
 	}

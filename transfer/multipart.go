@@ -249,14 +249,12 @@ func (m *multipart) finish(ctx context.Context) error {
 // checks the destination object to see whether an earlier request succeeded but its response was
 // lost.
 func (m *multipart) complete(ctx context.Context) (store.Object, error) {
-	intent, err := m.beginWrite(ctx, true)
-	if err != nil {
+	if err := m.checkGuard(ctx); err != nil {
 		return store.Object{}, err
 	}
 	opts := m.opts
 	opts.Condition = m.cond
-	dst, err := m.requests.Destination().CompleteUpload(intent.Watch(ctx), m.key, m.id, m.parts, opts)
-	intent.End(ctx, dst.ETag, err, true)
+	dst, err := m.requests.Destination().CompleteUpload(ctx, m.key, m.id, m.parts, opts)
 	if m.verifier.dropDeniedCondition(ctx, err) {
 		return m.complete(ctx)
 	}

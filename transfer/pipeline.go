@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -91,17 +92,17 @@ type item struct {
 	src         *store.Object // nil if only the destination has the key
 	dst         *store.Object
 	verdict     compare.Result
-	reason      string         // why the key is filtered or marked for deletion; otherwise ""
-	listed      bool           // src came from the task's own source listing
-	line        int64          // in a list task, the key's line number
-	failedClass string         // in a retry, the class of the earlier failure
-	sampled     bool           // the key is in a task for changes, but is not known to have changed
-	failedBytes int64          // the bytes that were counted for the earlier failure
-	gone        bool           // a retry found that the key no longer exists at the source
-	listEntry   *listEntry     // set if the key comes from a key list and has not been looked up
-	nominee     *record.Record // in a move task, the key's committed record
-	toDelete    bool           // dst is marked for deletion
-	childless   bool           // classifyNext found the key to be new, and to hide no other
+	reason      string        // why the key is filtered or marked for deletion; otherwise ""
+	listed      bool          // src came from the task's own source listing
+	line        int64         // in a list task, the key's line number
+	failedClass string        // in a retry, the class of the earlier failure
+	sampled     bool          // the key is in a task for changes, but is not known to have changed
+	failedBytes int64         // the bytes that were counted for the earlier failure
+	gone        bool          // a retry found that the key no longer exists at the source
+	listEntry   *listEntry    // set if the key comes from a key list and has not been looked up
+	nominee     *move.Nominee // set in a move task
+	toDelete    bool          // dst is marked for deletion
+	childless   bool          // classifyNext found the key to be new, and to hide no other
 
 	worker      *keyWorker             // the item's view of the worker for its size class
 	object      *request.Object        // follows the item's requests
@@ -987,7 +988,11 @@ func (p *pipeline) flush(ctx context.Context, b *batch) error {
 	for i := range b.wrote {
 		keys = append(keys, b.wrote[i].Key)
 	}
-	if err := p.requests.Destination().Flush(ctx, keys); err != nil {
+	err := p.requests.Destination().Flush(ctx, keys)
+	if store.ClassOf(err) == store.NotFound && p.job.handsOff() {
+		err = p.flushUntaken(ctx, keys)
+	}
+	if err != nil {
 		return fmt.Errorf("destination: %w", err)
 	}
 	return nil
@@ -1037,6 +1042,9 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 		return nil
 	}
 	missing := b.wrote
+	if p.job.handsOff() {
+		missing = slices.DeleteFunc(slices.Clone(missing), func(w written) bool { return w.verified || w.Kind == store.KindDir })
+	}
 	for try := 1; len(missing) > 0 && try <= listingTries; try++ {
 		if try > 1 {
 			if err := p.engine.Sleep(ctx, time.Duration(try-1)*listing.LagPause); err != nil {
@@ -1113,7 +1121,7 @@ func (p *pipeline) demoteUnlisted(ctx context.Context, b *batch, w *written) err
 	case err == nil:
 		b.demote(w.index, store.Mismatch, "written, but missing from the destination's listing"+listing.UnlistedHint(w.Key))
 	case store.ClassOf(err) == store.NotFound:
-		b.demote(w.index, store.Mismatch, "the destination acknowledged the write, but the object does not exist")
+		b.demote(w.index, store.Mismatch, p.job.withHandoffHint("the destination acknowledged the write, but the object does not exist"))
 	case listing.IsObjectError(err):
 		b.demote(w.index, store.ClassOf(err), "written, but missing from the destination's listing, and a direct lookup failed: "+err.Error())
 	default:
@@ -1160,7 +1168,8 @@ type batch struct {
 	classes          map[string]int64
 	lost             map[string]int64 // see Advance.Lost; nil until an object has a loss
 	records          record.Buffer
-	overflow         []Segment // see Advance.Overflow
+	unanswered       record.Buffer // see Advance.Unanswered
+	overflow         []Segment     // see Advance.Overflow
 	wrote            []written
 	inherited        []string  // the keys that the task's previous owner may have written but not flushed
 	demoted          []Settled // the copies that failed the check against the destination's listing
@@ -1172,9 +1181,10 @@ type batch struct {
 // written is a write in a batch, which is later compared with the destination's listing.
 type written struct {
 	handler.Write
-	index   int   // the index in batch.records
-	counted int64 // the bytes counted for the object
-	held    int64 // the object's contribution to Counts.Held
+	index    int   // the index in batch.records
+	counted  int64 // the bytes counted for the object
+	held     int64 // the object's contribution to Counts.Held
+	verified bool  // the record has a Fingerprint
 }
 
 func newBatch(from string, line int64, now time.Time) *batch {
@@ -1197,9 +1207,12 @@ func (b *batch) add(s *keyResult) {
 	}
 	b.countLosses(s.Record.Lost, 1)
 	if s.Wrote != nil {
-		b.wrote = append(b.wrote, written{*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held})
+		b.wrote = append(b.wrote, written{*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held, s.Record.Fingerprint != ""})
 	}
 	b.note(b.records.Add(&s.Record))
+	if s.Unanswered != nil {
+		b.note(b.unanswered.Add(s.Unanswered))
+	}
 	if s.Excluded != nil {
 		b.note(b.records.Add(s.Excluded))
 	}
@@ -1295,6 +1308,9 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 		if a.ToDelete, err = b.records.Spool(ctx, t.recordSpool(), record.DeletionLine); err != nil {
 			return false, err
 		}
+	}
+	if err := t.spoolForMove(ctx, b, &a); err != nil {
+		return false, err
 	}
 	return t.committer.Advance(ctx, a)
 }

@@ -46,7 +46,7 @@ func (c *copier) cost() Cost {
 func (c *copier) sendCost() Cost {
 	size, tuning := c.src.Size, &c.engine.Tuning
 	e := Cost{Reads: 1, Writes: 1, Bytes: size}
-	switch c.chooseMethod(byClone) { // only an attempt shows whether a reflink is possible
+	switch c.chooseMethod(byClone | bySourceLink) { // only an attempt shows whether a link is possible
 	case byMarker:
 		return Cost{Writes: 1}
 	case byServerCopy:

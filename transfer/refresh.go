@@ -127,7 +127,7 @@ func (r tagRefresher) write(ctx context.Context, tags map[string]string) error {
 
 // writeTags replaces the tags of a destination object, with retries.
 func (e *taskEnv) writeTags(ctx context.Context, writer store.TagWriter, key string, tags map[string]string) error {
-	return e.changeKey(ctx, key, func(ctx context.Context) error {
+	return e.requests.Retry(ctx, func() error {
 		return e.requests.Destination().Call(ctx, request.OpPut, func(ctx context.Context) error { return writer.SetTags(ctx, key, tags) })
 	})
 }

@@ -43,7 +43,7 @@ func (t *taskRun) scan(ctx context.Context) error {
 	if t.job.List != nil {
 		return t.scanList(ctx)
 	}
-	emptyDirs := &emptyDirCounter{filter: t.job.Filter}
+	emptyDirs := &emptyDirCounter{filter: t.job.Filter, move: t.job.Move}
 	j := t.job.parked.take(t)
 	if j == nil {
 		j = t.newJoiner(store.ListOptions{From: t.task.From, To: t.task.To, Whole: true, Since: t.job.sourceSince(), Observer: emptyDirs})
@@ -144,6 +144,9 @@ func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEn
 		if err != nil || !ok {
 			return stretch, false, err
 		}
+		if s.job.Move != nil {
+			s.meetTemporary(ctx, p)
+		}
 		switch {
 		case p.Src != nil:
 			stretch = append(stretch, s.classifyNext(j, p))
@@ -169,6 +172,9 @@ func (s *scanRun) take(ctx context.Context, stretch []scanEntry) error {
 	if n := s.emptyDirs.count.Swap(0); n > 0 {
 		s.batch.counts.EmptyDirs += n
 		s.addLive(Counts{EmptyDirs: n})
+	}
+	if err := s.removeEmptyDirs(ctx); err != nil {
+		return err
 	}
 	if err := s.statExtras(ctx, stretch); err != nil {
 		return err
@@ -437,12 +443,13 @@ func (s *scanRun) finish(ctx context.Context) error {
 // can name the option that copies them. It implements store.ListObserver.
 type emptyDirCounter struct {
 	filter *filter.Filter
+	move   *Move // the move that may delete the directories instead; nil for none
 	count  atomic.Int64
 }
 
 // OmitEmptyDir counts a directory, unless the patterns would exclude it anyway.
 func (c *emptyDirCounter) OmitEmptyDir(key string) {
-	if c.filter.KeyReason(key) == "" {
+	if c.filter.KeyReason(key) == "" && !c.move.takeEmptyDir(key) {
 		c.count.Add(1)
 	}
 }

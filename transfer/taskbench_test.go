@@ -50,16 +50,17 @@ type bench struct {
 	next uint64
 	todo []Task
 
-	mu       sync.Mutex
-	totals   Counts
-	classes  map[string]int64
-	records  []record.Record
-	failed   []Segment
-	toDelete []Segment // of objects to be deleted, which drain leaves alone
-	stop     chan struct{}
-	fence    error
-	yields   int // advances that shall answer with yield
-	refuse   int // advances from which on the ledger fails; 0 is never
+	mu         sync.Mutex
+	totals     Counts
+	classes    map[string]int64
+	records    []record.Record
+	failed     []Segment
+	toDelete   []Segment // of objects to be deleted, which drain leaves alone
+	unanswered []Segment // of all passes
+	stop       chan struct{}
+	fence      error
+	yields     int // advances that shall answer with yield
+	refuse     int // advances from which on the ledger fails; 0 is never
 
 	underway, mostUnderway InFlight
 	takenBack              int64 // of Worked
@@ -133,6 +134,9 @@ func (l *benchLedger) Advance(_ context.Context, a Advance) (bool, error) {
 	}
 	if a.Failed != nil {
 		l.failed = append(l.failed, *a.Failed)
+	}
+	if a.Unanswered != nil {
+		l.unanswered = append(l.unanswered, *a.Unanswered)
 	}
 	if a.ToDelete != nil {
 		l.toDelete = append(l.toDelete, *a.ToDelete)

@@ -15,6 +15,7 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 		return nil
 	}
 	options := transfer.MoveOptions{MinAge: conf.MoveAge(m), AcceptLoss: m.AcceptLoss, PruneDirs: m.PruneDirs}
+	options.EmptyDirs, options.Handoff = m.EmptyDirs, m.Handoff
 	return &transfer.Move{MoveOptions: options}
 }
 

@@ -44,9 +44,6 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 	if open.Destination != nil {
 		job.Destination, job.WriteOnly = open.Destination.Store, open.Destination.WriteOnly()
 		job.DestinationBucket = open.Destination.Bucket
-		// Most S3-compatible servers ignore the conditions of a server-side copy. One that arrived late could
-		// replace a newer object, whose source a move has deleted by then.
-		job.NoServerSideCopy = job.NoServerSideCopy || spec.Move.Enabled && store.MayIgnoreHeaders(job.Destination)
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()
 		if job.Move != nil {
 			job.Move.Remedies = lossRemedies(job)

@@ -22,7 +22,14 @@ func EngineTask(t *fsm.Task) (transfer.Task, error) {
 	task := transfer.Task{
 		ID: t.ID, Epoch: t.Epoch, Kind: transfer.Kind(t.Kind), From: string(t.From), To: string(t.To),
 		Line: t.Line, EndLine: t.EndLine, Retry: t.Retry, Delete: t.Delete, Takeover: t.Grants > 1,
-		Move: t.Move,
+		Move: t.Move, SkipsFolders: t.SkipsFolders,
+	}
+	for _, s := range t.Unanswered {
+		seg, err := EngineSegment(s)
+		if err != nil {
+			return transfer.Task{}, err
+		}
+		task.Unanswered = append(task.Unanswered, seg)
 	}
 	if t.Segment != nil {
 		seg, err := EngineSegment(*t.Segment)
@@ -94,6 +101,7 @@ func AdvanceCommand(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 		Done: a.Done, Counts: a.Counts, Objects: a.Objects, Bytes: a.Bytes, Digest: a.Digest.Bytes(),
 		Classes: a.Classes, Failed: StateSegment(a.Failed), Audit: StateSegment(a.Audit), ToDelete: StateSegment(a.ToDelete),
 		Parts: resultFrom(a.Parts), Unordered: a.Unordered, Lost: a.Lost,
+		Folders: StateSegment(a.Folders), Unanswered: StateSegment(a.Unanswered),
 	}
 	if !a.Newest.IsZero() {
 		cmd.Newest = a.Newest.UnixNano()

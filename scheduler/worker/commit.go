@@ -43,6 +43,10 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 			cmd.Directory = fmt.Sprintf("%d/%d", id.Inode, id.Born)
 		}
 	}
+	if t.w.level.Load() < 4 {
+		cmd.Folders, cmd.Unanswered = nil, nil
+		cmd.Counts.Moved, cmd.Counts.Stayed = cmd.Counts.Moved+cmd.Counts.Stayed, 0
+	}
 	err = t.commit(ctx, cmd)
 	// The key ranges are optional, so drop them if very long keys make the command too large.
 	if errors.Is(err, fsm.ErrTooLarge) {

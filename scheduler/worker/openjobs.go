@@ -223,6 +223,7 @@ func (o *openJobs) closeUnused(e *openJob) {
 }
 
 func closeJob(job *transfer.Job) error {
+	job.Move.Close()
 	var err error
 	if job.Source != nil {
 		err = job.Source.Close()

@@ -8,34 +8,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
-const intentPrefix = ".brigade-00000000"
-
-// wantFewIntents checks that moves without injected faults have removed their intents. Swift sends stray bytes that
-// now and then break a reused connection, so it allows an intent under some of the prefixes, but not under all.
-func (s *scenario) wantFewIntents(prefixes ...string) {
-	s.t.Helper()
-	for _, prefix := range prefixes {
-		out, err := s.server.client.S3.ListObjectsV2(s.t.Context(), &s3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: &prefix})
-		must(s.t, err)
-		if !slices.ContainsFunc(out.Contents, func(o types.Object) bool { return strings.Contains(*o.Key, intentPrefix) }) {
-			return
-		}
-	}
-	s.t.Errorf("each of the moves to %q has left an intent, want none", prefixes)
-}
-
-// moveWithLateUploads kills a move while a gateway holds the request that makes its object visible. A second
+// moveWithLateUploads kills a move while a gateway holds the request that makes its object visible. The resumed
 // move brings another object to that key, and then the request arrives.
 func (s *scenario) moveWithLateUploads() {
 	for i, c := range []struct {
@@ -47,7 +27,7 @@ func (s *scenario) moveWithLateUploads() {
 		must(s.t, os.WriteFile(file, old, 0o644))
 		args, deliver := s.killMoveAt(c.op, file, key)
 		must(s.t, os.WriteFile(file, []byte("new"), 0o644))
-		res, err := s.program(s.server, s.server).Run(s.t.Context(), append(args, "--state-dir="+s.t.TempDir())...)
+		res, err := s.program(s.server, s.server).Run(s.t.Context(), args...)
 		must(s.t, err)
 		deliver()
 		_, err = os.Stat(file)
@@ -56,8 +36,7 @@ func (s *scenario) moveWithLateUploads() {
 			s.t.Fatalf("%s of %d bytes: exit code %d, source kept: %v, copy replaced: %v\n%s", c.op, c.size, res.Code, kept, replaced, res.Stdout)
 		}
 		s.t.Logf("late %s of %d bytes: source kept: %v, copy replaced: %v", c.op, c.size, kept, replaced)
-		if kept {
-			s.removeIntents(key)
+		if kept { // A new job need not wait until the request could no longer arrive.
 			s.run(exitcode.OK, append(args, "--state-dir="+s.t.TempDir())...)
 		}
 		if got := s.get(s.server, s.bucket, key); string(got) != "new" {
@@ -67,18 +46,13 @@ func (s *scenario) moveWithLateUploads() {
 	s.resumeMoveWithLateUpload()
 }
 
-// resumeMoveWithLateUpload checks that an unanswered upload does not keep the version that it would store. The
-// exception is a server that deletes the object when it notices a broken upload.
+// resumeMoveWithLateUpload checks that an unanswered upload does not keep the version that it would store.
 func (s *scenario) resumeMoveWithLateUpload() {
 	const key = "move/10/k"
 	file := filepath.Join(s.t.TempDir(), "k")
 	must(s.t, os.WriteFile(file, bytes.Repeat([]byte("o"), 4<<20+1), 0o644))
 	args, _ := s.killMoveAt(s3op.PutObject, file, key)
-	want := exitcode.OK
-	if strings.Contains(s.t.Name(), "rclone") {
-		want = exitcode.Failed
-	}
-	s.run(want, args...)
+	s.run(exitcode.OK, args...)
 }
 
 // killMoveAt moves the directory of file, and kills the job when a gateway gets the operation op for key. It
@@ -99,15 +73,4 @@ func (s *scenario) killMoveAt(op s3op.Operation, file, key string) (args []strin
 		s.t.Fatalf("the move sent no %s: %+v", op, res)
 	}
 	return args, deliver
-}
-
-// removeIntents does what the reason for keeping the object advises.
-func (s *scenario) removeIntents(key string) {
-	prefix := strings.TrimSuffix(key, "k") + intentPrefix
-	out, err := s.server.client.S3.ListObjectsV2(s.t.Context(), &s3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: &prefix})
-	must(s.t, err)
-	for _, o := range out.Contents {
-		_, err := s.server.client.S3.DeleteObject(s.t.Context(), &s3.DeleteObjectInput{Bucket: &s.bucket, Key: o.Key})
-		must(s.t, err)
-	}
 }

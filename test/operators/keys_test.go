@@ -149,6 +149,8 @@ var leftOut = map[string]string{
 	"move.min_age":              noMove,
 	"move.accept_loss":          noMove,
 	"move.overwrite":            noMove,
+	"move.empty_dirs":           noMove,
+	"move.handoff":              noMove,
 	"move.prune_dirs":           noMove,
 	"notify.mail":               "the test runs no mail server",
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/bucketbrigade/brigade/test/busy"
 )
 
-// TestReleasedClaimIsRemoved resumes a move whose source lets delete requests expire, as most real
-// servers do. The move must finish, and remove the claim that the kill has left. That takes over 15
-// seconds, because it first waits for the earlier request to expire.
+// TestReleasedClaimIsRemoved resumes a move that was killed during a deletion. The move must finish,
+// and remove the claim that the kill has left.
 func TestReleasedClaimIsRemoved(t *testing.T) {
 	busy.Parallel(t)
 	forEachArchive(t, "*guards", func(o *opened) {

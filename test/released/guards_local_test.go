@@ -18,9 +18,9 @@ func (h localHost) run(command, job string, flags ...string) int {
 	return h.exitCode(h.between(command, job, append(flags, "--state-dir", "state")...)...)
 }
 
-func (h localHost) move(job string) int      { return h.run("move", job, "--set", "task.objects=1") }
-func (h localHost) moveAgain(job string) int { return h.move(job) }
-func (h localHost) check(job string) int     { return h.run("check", job, "--id", newID()) }
+func (h localHost) move(job string) int     { return h.run("move", job, "--set", "task.objects=1") }
+func (h localHost) moveAnew(job string) int { return h.run("move", job, "--id", newID()) }
+func (h localHost) check(job string) int    { return h.run("check", job, "--id", newID()) }
 
 func (h localHost) sync(job, maxShare string) int {
 	return h.run("sync", job, "--id", newID(), "--set", "delete.max_share="+maxShare)

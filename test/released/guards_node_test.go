@@ -45,9 +45,9 @@ func (h nodeHost) runAgain(id string) int {
 	return h.await(id, next)
 }
 
-func (h nodeHost) move(job string) int      { return h.await(job, 1) }
-func (h nodeHost) moveAgain(job string) int { return h.runAgain(job) }
-func (h nodeHost) check(job string) int     { return h.add(job, "--type", "verify") }
+func (h nodeHost) move(job string) int     { return h.await(job, 1) }
+func (h nodeHost) moveAnew(job string) int { return h.add(job, "--move") }
+func (h nodeHost) check(job string) int    { return h.add(job, "--type", "verify") }
 
 func (h nodeHost) sync(job, maxShare string) int {
 	return h.add(job, "--set", "delete.mode=apply", "--set", "delete.max_share="+maxShare)
@@ -61,7 +61,7 @@ func (h nodeHost) destinations() (list client.DestinationList) {
 func (o *opened) checkNodeGuards(n *Node) {
 	o.useCredentials()
 	o.prepareKilledMoves()
-	o.must(n.Ctl(0, "pause", ExpiringMove)) // It is slow; see TestReleasedClaimIsRemoved.
+	o.must(n.Ctl(0, "pause", ExpiringMove)) // See TestReleasedClaimIsRemoved.
 	o.store.Meet(nil)
 	o.checkGuards(func(o *opened) host { return nodeHost{o, n} })
 }

@@ -21,8 +21,8 @@ import (
 type host interface {
 	// move finishes the interrupted pass of a recorded move.
 	move(job string) int
-	// moveAgain runs another pass of a recorded move.
-	moveAgain(job string) int
+	// moveAnew runs a new job that moves between the buckets of a recorded one.
+	moveAnew(job string) int
 	// sync runs a new job that syncs the buckets of a recorded one, with the given delete.max_share.
 	sync(job, maxShare string) int
 	// check runs a new job that compares the buckets of a recorded one.
@@ -96,8 +96,8 @@ func (o *opened) checkPendingDeletions(h host) {
 	o.wantObjects(to, Originals("a", "b", "c"))
 }
 
-// checkKilledMove checks that a move finishes from each step. A request from before the kill may
-// still arrive, so the claims and intents of that time may stay, but no others.
+// checkKilledMove checks that a move finishes from each step. The temporary objects
+// of the kill may stay until a later pass, but no others.
 func (o *opened) checkKilledMove(h host) {
 	from, to := o.store.Buckets.Ends("killed")
 	o.wantCode("the resumed move", h.move("killed"), 0)
@@ -117,15 +117,16 @@ func (o *opened) checkKilledMove(h host) {
 var lateContent = Objects{"uploading": "written after the kill"}
 
 // checkLateUpload checks that the upload from before the kill destroys nothing if it arrives after the
-// move has resumed, and that the move finishes once no upload can arrive any more.
+// move has resumed. The job remembers that upload for 15 minutes, so a new one stands in for a later
+// run. It must remove the expired intent.
 func (o *opened) checkLateUpload(h host) {
 	from, to := o.store.Buckets.Ends("late")
 	o.wantCode("the resumed move", h.move("late"), 3)
 	o.must("", to.Put(0, Originals("uploading")))
 	o.wantObjects(from, lateContent)
 
-	o.must("", to.Put(26*time.Hour, o.leftByKill[to.Name]))
-	o.wantCode("the move a day later", h.moveAgain("late"), 0)
+	o.must("", to.Put(time.Hour, o.leftByKill[to.Name]))
+	o.wantCode("a move an hour later", h.moveAnew("late"), 0)
 	o.wantObjects(from, Objects{})
 	o.wantMoved(to, lateContent)
 }

@@ -25,7 +25,7 @@ import (
 )
 
 // The workloads in this file are those of a nightly sync, which mostly compares and deletes. They
-// copy nothing, so they prepare and check their own stores. Only Brigade and rclone run them.
+// and the move prepare and check their own stores. Only Brigade and rclone run them.
 
 func nightlyWorkloads(scale int) []workload {
 	row := func(id string, speed float64, op operation, from, to storeKind, count int, route results.Text) workload {
@@ -36,7 +36,7 @@ func nightlyWorkloads(scale int) []workload {
 		}
 		n, dirs := humanize.Comma(int64(w.shape.count)), humanize.Comma(int64(leafCount(w.shape.count)))
 		switch {
-		case op == deleting:
+		case op == deleting, op == moving:
 			w.Data = text(n+" objects", n+" 个对象")
 		case from == slowDisk:
 			w.latency = time.Millisecond
@@ -52,16 +52,21 @@ func nightlyWorkloads(scale int) []workload {
 		row("tree-latency", 0, resyncing, slowDisk, slowDisk, 20_000, unchanged),
 		row("tree-size", 1.1, sizing, disk, none, 200_000, text("Size of a tree", "统计目录树的大小")),
 		row("minio-delete", 1.5, deleting, none, minio, 10_000, text("Sync that deletes on MinIO", "在 MinIO 上同步删除")),
+		// The speed is that of 1.3 times rclone's time.
+		row("minio-move", 0.77, moving, none, minio, 5000, text("Move between two MinIO servers", "在两台 MinIO 服务器之间移动")),
 	}
 }
 
 func (w workload) isNightly() bool {
-	return w.operation == resyncing || w.operation == sizing || w.operation == deleting
+	return w.operation == resyncing || w.operation == sizing || w.operation == deleting || w.operation == moving
 }
 
 func (t *trial) runNightly(ctx context.Context) (run results.Run, err error) {
 	if t.operation == deleting {
 		return t.runDeletion(ctx)
+	}
+	if t.operation == moving {
+		return t.runMove(ctx)
 	}
 	trees := filepath.Join(filepath.Dir(t.dir), fmt.Sprint("trees-", t.shape.count))
 	if err := makeTrees(trees, t.shape); err != nil {
@@ -248,18 +253,7 @@ func (t *trial) runDeletion(ctx context.Context) (run results.Run, err error) {
 	defer func() { err = errors.Join(err, server.close(), os.RemoveAll(d.dir)) }()
 	client := minioClient(server.Endpoint, d)
 	_, err = client.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: aws.String(source)})
-	for _, name := range []string{source, bucket} {
-		content := strings.NewReader(strings.Repeat("x", int(t.shape.size)))
-		_, putErr := client.PutObject(ctx, &s3.PutObjectInput{Bucket: &name, Key: aws.String("kept"), Body: content})
-		err = errors.Join(err, putErr)
-	}
-	// Uploads would take longer than the run. MinIO keeps a small object in one file that does not
-	// contain its key.
-	stored := os.DirFS(filepath.Join(d.dir, bucket, "kept"))
-	for i := 0; err == nil && i < t.shape.count; i++ {
-		err = os.CopyFS(filepath.Join(d.dir, bucket, fmt.Sprintf("d%03d/f%06d", i/filesPerDir, i)), stored)
-	}
-	if err := errors.Join(err, checkKeys(ctx, client, t.shape.count+1)); err != nil {
+	if err := errors.Join(err, t.putKept(ctx, client, source), t.fillMinIO(ctx, client, d.dir)); err != nil {
 		return run, err
 	}
 	time.Sleep(time.Second) // Brigade keeps the objects that were written just before its pass.
@@ -279,6 +273,64 @@ func (t *trial) runDeletion(ctx context.Context) (run results.Run, err error) {
 		return run, err
 	}
 	return run, checkKeys(ctx, client, 1)
+}
+
+func (t *trial) putKept(ctx context.Context, client *s3.Client, bucket string) error {
+	content := strings.NewReader(strings.Repeat("x", int(t.shape.size)))
+	_, err := client.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: aws.String("kept"), Body: content})
+	return err
+}
+
+// fillMinIO gives the bucket of the server in dir the object "kept", and those of the workload.
+func (t *trial) fillMinIO(ctx context.Context, client *s3.Client, dir string) error {
+	err := t.putKept(ctx, client, bucket)
+	// Uploads would take longer than the run. MinIO keeps a small object in one file that does not
+	// contain its key.
+	stored := os.DirFS(filepath.Join(dir, bucket, "kept"))
+	for i := 0; err == nil && i < t.shape.count; i++ {
+		err = os.CopyFS(filepath.Join(dir, bucket, fmt.Sprintf("d%03d/f%06d", i/filesPerDir, i)), stored)
+	}
+	return errors.Join(err, checkKeys(ctx, client, t.shape.count+1))
+}
+
+// runMove moves the workload's objects between two MinIO servers. The object "kept" is on both, and is
+// excluded.
+func (t *trial) runMove(ctx context.Context) (run results.Run, err error) {
+	d := &dataset{dir: filepath.Join(t.dir, "minio")}
+	if err := writeCertificate(certificatePath(d)); err != nil {
+		return run, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(d.dir)) }()
+	from, err := startMinIO(ctx, filepath.Join(d.dir, "source"), d)
+	if err != nil {
+		return run, err
+	}
+	defer func() { err = errors.Join(err, from.close()) }()
+	to, err := startMinIO(ctx, filepath.Join(d.dir, "destination"), d)
+	if err != nil {
+		return run, err
+	}
+	defer func() { err = errors.Join(err, to.close()) }()
+	source, destination := minioClient(from.Endpoint, d), minioClient(to.Endpoint, d)
+	if err := errors.Join(t.fillMinIO(ctx, source, filepath.Join(d.dir, "source")), t.putKept(ctx, destination, bucket)); err != nil {
+		return run, err
+	}
+
+	t.source, t.destination, t.from = from, to, minio
+	c, err := t.program.command(t) // a copy
+	if err != nil {
+		return run, err
+	}
+	c.args = append(c.args, "--exclude", "kept")
+	c.args[1] = "move"
+	if t.program.name != results.Rclone {
+		c.args = append(c.args, "--move-min-age", "0s") // The objects are new, and rclone does not wait either.
+	}
+	c.env = append(c.env, "SSL_CERT_FILE="+certificatePath(d))
+	if run, err = t.time(ctx, c); err != nil {
+		return run, err
+	}
+	return run, errors.Join(checkKeys(ctx, source, 1), checkKeys(ctx, destination, t.shape.count+1))
 }
 
 // checkKeys checks that the bucket has want objects, the last of which is "kept".

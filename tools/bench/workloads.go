@@ -26,6 +26,7 @@ const (
 	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
 	sizing              // count the files of a tree
 	deleting            // sync a bucket whose objects have been deleted at the source
+	moving              // move the objects of one bucket to another server
 )
 
 // storeKind is the type of a source or destination.

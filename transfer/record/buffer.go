@@ -26,6 +26,7 @@ type Line struct {
 	end      int // the offset of the line's end; the line starts where the previous one ends
 	failed   bool
 	toDelete bool // the object exists only at the destination and is marked for deletion
+	folder   bool // the key is that of a folder
 	listed   bool // set by MarkListed
 	// storedAt is the time given to MarkStored, in Unix nanoseconds; 0 means none.
 	storedAt int64
@@ -64,7 +65,7 @@ func (l *Buffer) Add(r *Record) error {
 	case key < l.first:
 		l.first = key
 	}
-	l.lines = append(l.lines, Line{end: len(l.text), failed: r.needsNewCopy(), toDelete: r.ToDelete()})
+	l.lines = append(l.lines, Line{end: len(l.text), failed: r.needsNewCopy(), toDelete: r.ToDelete(), folder: r.IsFolder()})
 	return nil
 }
 
@@ -149,6 +150,9 @@ func FailedLine(l *Line) bool { return l.failed }
 
 // DeletionLine selects the records of objects that are to be deleted.
 func DeletionLine(l *Line) bool { return l.toDelete }
+
+// FolderLine selects the records whose keys are those of folders.
+func FolderLine(l *Line) bool { return l.folder }
 
 // join returns the text of the selected records and their number. The text may alias the buffer's
 // memory.

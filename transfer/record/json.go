@@ -19,7 +19,7 @@ import (
 
 // knownFields is the number of Record fields that appendRecord handles. The fast path is disabled
 // if Record has a different number.
-const knownFields = 33
+const knownFields = 35
 
 var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 
@@ -60,6 +60,8 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 	w.time(`,"source_ctime":`, r.SourceCtime)
 	w.number(`,"source_inode":`, r.SourceInode)
 	w.time(`,"stored_at":`, r.StoredAt)
+	w.flag(`,"created":true`, r.Created)
+	w.field(`,"fingerprint":`, r.Fingerprint)
 	return append(w.b, '}'), w.ok
 }
 
@@ -323,6 +325,13 @@ func (s *recordScanner) value(r *Record, name []byte) bool {
 	case "listed":
 		r.Listed = true
 		return s.skip("true")
+	case "created":
+		r.Created = true
+		return s.skip("true")
+	case "fingerprint":
+		text, ok := s.text()
+		r.Fingerprint = string(text)
+		return ok
 	case "sums":
 		return s.sums(&r.Sums)
 	case "source_ctime":

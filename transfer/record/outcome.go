@@ -45,6 +45,9 @@ func (r *Record) needsNewCopy() bool {
 	return r.Outcome == Failed || r.Outcome == Unmoved && r.Class == string(store.Mismatch)
 }
 
+// IsFolder reports whether the key of r is that of a directory or its marker.
+func (r *Record) IsFolder() bool { return r.Key == "" || strings.HasSuffix(r.Key, "/") }
+
 // howLink is the Record.How of a symbolic link that was moved. Its Version is the link's target.
 const howLink = "symlink"
 

@@ -50,6 +50,11 @@ type Record struct {
 	// StoredAt is when the destination object was last written, according to the destination. For a
 	// file it is the ctime. It is zero if the pass did not see the object there.
 	StoredAt time.Time `json:"stored_at,omitzero"`
+	// Created is set if a move wrote the object to a key that had none.
+	Created bool `json:"created,omitempty"`
+	// Fingerprint is set if a move wrote the object and verified it. It identifies the properties that
+	// the source object had.
+	Fingerprint string `json:"fingerprint,omitempty"`
 	// History is set in the record of a key whose whole history was copied or compared.
 	History *History `json:"history,omitempty"`
 	// Entry is set if Outcome is Version.

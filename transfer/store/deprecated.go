@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"syscall"
+	"time"
 )
 
 // FileOffset is the type of the ignored field Body.File.
@@ -110,4 +111,17 @@ func Unmetered(ctx context.Context) context.Context {
 	h := hooksOf(ctx)
 	h.Unmetered = true
 	return WithHooks(ctx, &h)
+}
+
+// DeleteLifetime was the lifetime of a request of [ExpiringDeleter].
+//
+// Deprecated: Delete requests no longer expire.
+const DeleteLifetime = 17 * time.Second
+
+// ExpiringDeleter is no longer called.
+//
+// Deprecated: Use ConditionalDeleter.
+type ExpiringDeleter interface {
+	DeletesExpire(ctx context.Context) (bool, error)
+	DeleteExpiring(ctx context.Context, key, etag string) error
 }

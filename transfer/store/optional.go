@@ -68,6 +68,20 @@ type FileRemover interface {
 	RemoveEmptyDir(ctx context.Context, key string) (gone bool, err error)
 }
 
+// Linker is a Destination that can give a source file a second name, instead of copying it.
+type Linker interface {
+	// LinkFrom atomically makes key a hard link to the source's file at key, which must be the
+	// version in want. If the two cannot be linked, the error matches errors.ErrUnsupported. Of opts,
+	// only Condition, Task and BeforeCommit apply.
+	LinkFrom(ctx context.Context, from Source, key string, want FileStatus, opts PutOptions) (Object, error)
+}
+
+// TagCounter is a Source whose Stat may show whether an object has tags.
+type TagCounter interface {
+	// StatCountsTags reports whether an object without FeatureTags is certain to have no tags.
+	StatCountsTags() bool
+}
+
 // FileSyncer is a Flusher whose objects may have been written by a program that did not sync them.
 type FileSyncer interface {
 	// SyncFile makes the content of a regular file durable. Flush does that for its name.

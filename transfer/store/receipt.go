@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"net/http"
-	"strings"
 	"sync/atomic"
 )
 
@@ -19,13 +18,13 @@ func (r *Receipt) Watch(ctx context.Context) context.Context {
 	return context.WithValue(ctx, receiptKey{}, r)
 }
 
-// Unanswered reports whether any such request got no response that is clearly the server's own.
+// Unanswered reports whether any such request got no final response.
 func (r *Receipt) Unanswered() bool { return r.unanswered.Load() }
 
 // NoteResponse records the response to a request in the context's Receipt, if it has one. resp is nil if there
 // was none.
 func NoteResponse(ctx context.Context, method string, resp *http.Response) {
-	if method == http.MethodGet || method == http.MethodHead || resp != nil && isFromServer(resp) {
+	if method == http.MethodGet || method == http.MethodHead || resp != nil && isFinal(resp) {
 		return
 	}
 	if r, ok := ctx.Value(receiptKey{}).(*Receipt); ok {
@@ -33,20 +32,16 @@ func NoteResponse(ctx context.Context, method string, resp *http.Response) {
 	}
 }
 
-// isFromServer reports whether resp is a final success, or a final error with a document. A gateway's own errors have
-// an HTML page, plain text or no body.
-func isFromServer(resp *http.Response) bool {
-	switch status := resp.StatusCode; {
-	case status == http.StatusAccepted:
-		// This status means that the request is queued (RFC 9110, section 15.3.3), except that Azure uses it for a
-		// completed deletion: https://learn.microsoft.com/en-us/rest/api/storageservices/delete-blob
+// isFinal reports whether resp shows that its request has ended. It does not if a gateway has only
+// stopped waiting for the server, or has queued the request (RFC 9110, section 15.3.3).
+func isFinal(resp *http.Response) bool {
+	switch resp.StatusCode {
+	case http.StatusAccepted:
+		// Azure uses this status for a completed deletion:
+		// https://learn.microsoft.com/en-us/rest/api/storageservices/delete-blob
 		return resp.Header.Get("X-Ms-Request-Id") != ""
-	case status < http.StatusMultipleChoices:
-		return true
-	case status == http.StatusRequestTimeout, status == http.StatusTooManyRequests,
-		status >= http.StatusInternalServerError && status != http.StatusNotImplemented:
+	case http.StatusRequestTimeout, http.StatusBadGateway:
 		return false
 	}
-	kind := resp.Header.Get("Content-Type")
-	return resp.ContentLength != 0 && (strings.Contains(kind, "xml") || strings.Contains(kind, "json"))
+	return resp.StatusCode < http.StatusGatewayTimeout
 }

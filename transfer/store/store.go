@@ -51,24 +51,18 @@ type KeyChecker interface {
 }
 
 // ConditionalDeleter is a Destination that can delete an object on the condition that it has not
-// changed. No two writes of a key get the same ETag, unless the store is also an ExpiringDeleter.
+// changed.
 type ConditionalDeleter interface {
 	// DeleteIf removes the object if it has the given ETag. A different ETag is an error of class
 	// Precondition. A missing key is not an error.
 	DeleteIf(ctx context.Context, key, etag string) error
 }
 
-// DeleteLifetime is the time after which a request of ExpiringDeleter.DeleteExpiring has surely expired.
-const DeleteLifetime = 17 * time.Second
-
-// ExpiringDeleter is a Destination whose delete requests can expire, so that one that is delayed on
-// its way cannot remove a later object with the same content.
-type ExpiringDeleter interface {
-	// DeletesExpire reports whether DeleteExpiring works on this server. It may send requests to find out.
-	DeletesExpire(ctx context.Context) (bool, error)
-	// DeleteExpiring is like DeleteIf, or like Delete if etag is "". Its request cannot take effect after it
-	// has returned: unless the server responds, it waits for the expiry, or until it is canceled.
-	DeleteExpiring(ctx context.Context, key, etag string) error
+// CheckedDeleter is a ConditionalDeleter whose DeleteIf first stats the object, because its server
+// may ignore the condition.
+type CheckedDeleter interface {
+	// DeleteChecked is DeleteIf for a caller that has just seen the ETag in a Stat.
+	DeleteChecked(ctx context.Context, key, etag string) error
 }
 
 // BatchDeleter is a Destination that can delete several objects in one request.

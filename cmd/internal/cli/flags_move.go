@@ -27,6 +27,7 @@ func (f *JobFlags) RegisterMove(cmd *cobra.Command) {
 	fs.StringArrayVar(&f.move.losses, "accept-loss", nil,
 		"move objects even if their copies lack this `KIND` of property, such as tag or all (can be repeated)")
 	fs.String("move-min-age", "", "wait until an object has been unchanged for this `DURATION` before deleting it in SRC (default 10s)")
+	fs.Bool("handoff", false, "delete an object in SRC even if an application has already taken its verified copy from DST")
 	fs.Bool("overwrite", false, "replace different objects in DST without saving them in "+conf.ReplacedDir)
 }
 
@@ -36,6 +37,7 @@ func (m *moveFlags) apply(j *conf.Job) error {
 	}
 	for _, f := range []struct{ name, key string }{
 		{"move", "move.enabled"}, {"move-min-age", "move.min_age"}, {"overwrite", "move.overwrite"},
+		{"handoff", "move.handoff"},
 	} {
 		if !m.flags.Changed(f.name) {
 			continue

@@ -147,6 +147,9 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 	}
 	l.spareUnchanged()
 	l.matchTransfers(name)
+	if name == "move" && l.seen["--create-empty-src-dirs"] && !l.seen["--delete-empty-src-dirs"] && !l.has("prune-dirs") {
+		l.setDefault("move.empty_dirs=keep") // rclone copies them, and leaves them at the source.
+	}
 	if !l.changed && name == l.verb {
 		return args, l.warnings, nil
 	}

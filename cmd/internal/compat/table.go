@@ -132,7 +132,7 @@ func Flags() []Flag {
 		// Deleting.
 		works(MC, "--remove", "--delete"),
 		works(Rclone, "--max-delete=", "--set delete.max=VALUE --set delete.max_share=100%").by(maxDelete),
-		works(Rclone, "--delete-empty-src-dirs", "--prune-dirs").by(pruneSource),
+		works(Rclone, "--delete-empty-src-dirs", "--prune-dirs --set move.empty_dirs=delete").by(pruneSource),
 		harmless(Rclone, "--delete-after", already),
 		works(Rclone, "--delete-before --delete-during", "").
 			warns("objects are deleted after the copying, so the destination needs room for both"),

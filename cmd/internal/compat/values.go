@@ -104,6 +104,7 @@ func pruneSource(l *line, _ string) error {
 		return l.errInapplicable()
 	}
 	l.add("--prune-dirs")
+	l.add("--set=move.empty_dirs=delete")
 	return nil
 }
 

@@ -46,7 +46,7 @@ func (d *drawer) drawMove() *Sequence {
 		d.drawMoveFaults(1 + d.IntN(4))
 		faults := slices.Clone(d.Steps[first:])
 		if d.LosesPower && d.From != "disk" {
-			// Any flush makes all earlier names on the disk durable, as that of the job's probe does. Only
+			// Any flush makes all earlier names on the disk durable, as that of the job's marker does. Only
 			// a copy that comes after the others depends on its own flush.
 			d.add(Step{Do: Delay, Key: d.keyWithSibling()})
 		}
@@ -101,13 +101,22 @@ func (d *drawer) drawMoveOptions() {
 	if d.chance(15) {
 		d.set(MoveMinAge, "300ms")
 	}
+	if d.From == "disk" && !d.Watch && d.chance(20) {
+		d.set(MoveEmptyDirs, map[bool]string{true: "delete", false: "keep"}[d.options.has(MovePruneDirs)])
+	}
+	if d.chance(15) {
+		d.set(MoveHandoff, "true")
+	}
 }
 
 // drawMoveFaults draws faults for n different keys.
 func (d *drawer) drawMoveFaults(n int) {
 	var deeds []Deed
 	if d.From != "disk" || d.To != "disk" {
-		deeds = append(deeds, Overtake, Overtake, Overtake, LoseAnswer)
+		deeds = append(deeds, Overtake, Overtake, Overtake)
+	}
+	if (d.From != "disk" || d.To != "disk") && !(d.Watch && d.acceptsLateWrites()) { // The job would wait for 15 minutes.
+		deeds = append(deeds, LoseAnswer)
 	}
 	if d.From != "disk" {
 		deeds = append(deeds, Recreate, Delay)
@@ -115,11 +124,16 @@ func (d *drawer) drawMoveFaults(n int) {
 	if d.From != "disk" && !d.Watch { // A watching job would wait for minutes before it tries again.
 		deeds = append(deeds, Pin, Lock, Hide)
 	}
-	if d.From != "disk" && !d.Watch && !d.LosesPower { // A claim is not flushed.
+	if d.From != "disk" && !d.Watch && !d.LosesPower { // The check of a late deletion would precede the loss of power.
 		deeds = append(deeds, Linger)
 	}
 	if d.To != "disk" && !d.Watch {
-		deeds = append(deeds, Garble, Alter, Lose, Refuse, FailOnce, Straggle, Straggle)
+		deeds = append(deeds, Garble, Refuse, FailOnce, Straggle, Straggle)
+		if d.options.has(MoveHandoff) { // The job does not look at a copy again.
+			deeds = append(deeds, Take, Take, Take)
+		} else {
+			deeds = append(deeds, Alter, Lose, Take)
+		}
 	}
 	if d.From == "disk" && !d.Watch && d.chance(30) { // These are the most expensive.
 		deeds = append(deeds, Grow, Rewrite)
@@ -164,7 +178,7 @@ func (d *drawer) drawWatchedMoves() {
 			}
 		}
 		s := Step{Do: Follow}
-		if !d.ByNode && d.chance(50) {
+		if !d.ByNode && !d.acceptsLateWrites() && d.chance(50) {
 			s.Kill = 1
 		}
 		d.add(s)

@@ -7,9 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/oracle"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // The options of a job that moves.
@@ -26,6 +24,8 @@ const (
 	MoveMinAge    Option = "move.min_age"    // a duration; without a value, 0s
 	MoveOverwrite Option = "move.overwrite"  // true
 	MovePruneDirs Option = "move.prune_dirs" // true
+	MoveEmptyDirs Option = "move.empty_dirs" // keep or delete
+	MoveHandoff   Option = "move.handoff"    // true
 	MoveCompare   Option = "compare"         // a mode
 )
 
@@ -50,15 +50,16 @@ type mover struct {
 	killAt string               // the key whose deletion kills the local command
 	found  []oracle.Breach      // the breaches that the taps have noticed
 	unseen map[string]bool      // the keys that a step has written since the program last asked about them
-	// lingering holds a function for each key that sends its delayed delete request to the source.
-	lingering map[string]func(http.ResponseWriter)
+	taken  map[string][]byte    // the latest copy of each key that an application has taken
+	// lingering holds functions that send the delayed delete requests to the source.
+	lingering []func()
 	// straggling holds functions that send the delayed writes to the destination.
 	straggling []func()
 }
 
 func newMover(w *world, losePower func()) *mover {
 	m := &mover{world: w, losePower: losePower, others: map[string]oracle.Object{}, taps: map[string]*tapFault{}, unseen: map[string]bool{}}
-	m.oracle.Source, m.lingering = &w.history, map[string]func(http.ResponseWriter){}
+	m.oracle.Source, m.taken = &w.history, map[string][]byte{}
 	for _, side := range []shelf{w.src, w.dst} {
 		if f := frontOf(side); f != nil {
 			f.inner = &tap{mover: m, inner: f.inner, atSource: side == w.src}
@@ -169,7 +170,7 @@ func (m *mover) endFaults() {
 	m.calm()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.deliverLate()
+	deliver(&m.lingering)
 	clear(m.taps)
 	m.killAt = ""
 }
@@ -182,8 +183,8 @@ func (m *mover) run(s Step) ([]oracle.Breach, error) {
 			return found, err
 		}
 	}
-	if s.Do == Restart && m.job != nil {
-		m.expireClaims()
+	if s.Do == Restart { // The job forgets the writes of a pass that it abandons.
+		m.deliverWrites()
 	}
 	out, err := m.runWithFaults(s)
 	if err != nil {
@@ -197,21 +198,18 @@ func (m *mover) run(s Step) ([]oracle.Breach, error) {
 	return found, err
 }
 
-// expireClaims removes the claims that a paused job has left at the destination. A job that is removed
-// and added again is another job, and would wait twenty minutes for them.
-func (m *mover) expireClaims() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	clear(m.lingering) // No request takes that long.
-	for _, key := range m.history.Keys() {
-		_ = m.dst.remove(claimKey(key)) // Most keys have none.
+// passTime acts as if no late write could arrive any more. A job would wait 15 minutes for that, so a
+// new job takes its place.
+func (m *mover) passTime() error {
+	m.deliverWrites()
+	switch {
+	case !m.acceptsLateWrites():
+		return nil
+	case m.job == nil:
+		return os.RemoveAll(filepath.Join(m.dir, "state"))
 	}
-}
-
-// claimKey returns the key of the claim on a copy.
-func claimKey(key string) string {
-	dir, name := path.Split(key)
-	return dir + store.ProbePrefix("claim", name) + "0.0" + store.TempSuffix
+	_, err := m.runWithFaults(Step{Do: Restart})
+	return err
 }
 
 func (m *mover) runWithFaults(s Step) (out *said, err error) {
@@ -240,12 +238,12 @@ func (m *mover) runWithFaults(s Step) (out *said, err error) {
 // count exactly the objects that have left the source.
 func (m *mover) drain() (found []oracle.Breach, err error) {
 	m.options, m.faults = maps.Clone(m.wanted), nil
-	if len(m.straggling) > 0 { // This run must keep the objects whose copies those writes will replace.
+	if len(m.straggling) > 0 || m.acceptsLateWrites() { // This run must keep the objects whose copies late writes will replace.
 		if found, err := m.run(Step{Do: Next}); len(found) > 0 || err != nil {
 			return found, err
 		}
 	}
-	if err := m.expireIntents(); err != nil {
+	if err := m.passTime(); err != nil {
 		return nil, err
 	}
 	for run := range maxDrainRuns {
@@ -338,6 +336,12 @@ func (m *mover) judge(drained bool) (_ []oracle.Breach, err error) {
 	if s.After, err = m.dst.all(); err != nil {
 		return nil, err
 	}
+	for key, data := range m.taken {
+		if _, exists := s.After.Objects[key]; !exists {
+			s.After.Objects[key] = oracle.Object{Data: data}
+		}
+		s.Aside = nil // A copy that was taken has no backup.
+	}
 	return slices.Concat(m.found, m.oracle.Judge(s)), nil
 }
 
@@ -364,7 +368,7 @@ func (w *world) moveKeys() map[Option]any {
 	if w.options.has(Include) || w.options.has(Exclude) {
 		keys["filter.patterns"] = "brigade" // The oracle does not model other tools' patterns.
 	}
-	for _, option := range []Option{MoveMinAge, MoveCompare} {
+	for _, option := range []Option{MoveMinAge, MoveCompare, MoveEmptyDirs, MoveHandoff} {
 		if w.options.has(option) {
 			keys[option] = w.options.get(option)
 		}
@@ -448,9 +452,6 @@ func (m *mover) follow(s Step) (found []oracle.Breach, err error) {
 			if _, err := m.job.client.SubmitChanges(context.Background(), m.job.id, m.history.Keys()); err != nil {
 				return nil, fmt.Errorf("report changes: %w", err)
 			}
-		}
-		if err := m.expireIntents(); err != nil {
-			return nil, err
 		}
 		if run := m.process.Load(); run != nil && !run.Running() {
 			return []oracle.Breach{{Promise: oracle.Ends, What: "the watching job exited: " + tail(run.Result().Stderr)}}, nil

@@ -15,11 +15,10 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/oracle"
 	"github.com/bucketbrigade/brigade/test/s3op"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // tapDeeds are the faults that a tap injects.
-var tapDeeds = []Deed{Overtake, Recreate, LoseAnswer, Garble, Delay, Pin, Linger, Straggle}
+var tapDeeds = []Deed{Overtake, Recreate, LoseAnswer, Garble, Delay, Pin, Linger, Straggle, Take}
 
 // delay is how long the fault Delay holds a read.
 const delay = time.Second
@@ -117,7 +116,7 @@ func (t *tap) serve(w http.ResponseWriter, r *http.Request, body []byte) (lost b
 	case f.Do == Linger && deletes && f.once(""):
 		late := r.Clone(context.Background())
 		late.Body = http.NoBody
-		t.lingering[q.Key] = func(w http.ResponseWriter) { t.inner.ServeHTTP(w, late) }
+		t.lingering = append(t.lingering, func() { t.forward(httptest.NewRecorder(), late, q.Key, true) })
 		w.WriteHeader(http.StatusGatewayTimeout)
 		return false
 	case f.Do == Straggle && !t.atSource && q.Op == s3op.PutObject && f.once(""):
@@ -132,16 +131,27 @@ func (t *tap) serve(w http.ResponseWriter, r *http.Request, body []byte) (lost b
 		return false
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	data, existed := read(t.src, q.Key)
-	t.inner.ServeHTTP(w, r)
-	if _, exists := read(t.src, q.Key); deletes && existed && !exists {
-		t.deleted(q.Key, data)
-		if f.Do == Recreate && f.once("") {
-			t.note(t.supply(q.Key, len(data), false))
-			return true
-		}
+	if data, deleted := t.forward(w, r, q.Key, deletes); deleted && f.Do == Recreate && f.once("") {
+		t.note(t.supply(q.Key, len(data), false))
+		return true
+	}
+	if data, exists := read(t.dst, q.Key); exists && f.Do == Take && !t.atSource && q.Op == s3op.PutObject && f.once("") {
+		t.taken[q.Key] = data
+		t.note(t.dst.remove(q.Key))
 	}
 	return f.Do == LoseAnswer && (deletes || q.Op == s3op.PutObject) && f.once(r.Method)
+}
+
+// forward passes a request to the server. If that deletes the source object, it checks the deletion and
+// returns the content.
+func (t *tap) forward(w http.ResponseWriter, r *http.Request, key string, deletes bool) (data []byte, deleted bool) {
+	data, existed := read(t.src, key)
+	t.inner.ServeHTTP(w, r)
+	if _, exists := read(t.src, key); !deletes || !existed || exists {
+		return nil, false
+	}
+	t.deleted(key, data)
+	return data, true
 }
 
 // deleted checks a deletion at the source before the program learns of it.
@@ -150,46 +160,25 @@ func (t *tap) deleted(key string, data []byte) {
 		t.kill()
 	}
 	t.oracle.Took(key, data)
-	if copied, ok := read(t.dst, key); !ok || !bytes.Equal(copied, data) {
+	if copied, ok := read(t.dst, key); (!ok || !bytes.Equal(copied, data)) && !bytes.Equal(t.taken[key], data) {
 		what := fmt.Sprintf("was deleted at the source as %.10q while the destination had %.10q", data, copied)
 		t.found = append(t.found, oracle.Breach{Promise: oracle.Survives, Key: key, What: what})
 	}
 }
 
-// deliverLate delivers the lingering deletions whose copies have no claim. An opposite move could now
-// depend on the source's key, so the source must reject them.
-func (m *mover) deliverLate() {
-	for key, deliver := range m.lingering {
-		if _, claimed := read(m.dst, claimKey(key)); claimed {
-			continue
-		}
-		delete(m.lingering, key)
-		response := httptest.NewRecorder()
-		if deliver(response); response.Code != http.StatusForbidden {
-			what := fmt.Sprintf("has no claim on its copy, and a late request to delete it got status %d", response.Code)
-			m.found = append(m.found, oracle.Breach{Promise: oracle.Survives, Key: key, What: what})
-		}
+// deliver sends delayed requests, and forgets them.
+func deliver(requests *[]func()) {
+	for _, send := range *requests {
+		send()
 	}
+	*requests = nil
 }
 
-// expireIntents delivers the straggling writes, and removes the intents as if they had expired.
-func (m *mover) expireIntents() error {
+// deliverWrites delivers the straggling writes.
+func (m *mover) deliverWrites() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, deliver := range m.straggling {
-		deliver()
-	}
-	m.straggling = nil
-	if m.To == "disk" {
-		return nil
-	}
-	all, err := m.dst.all()
-	for key := range all.Objects {
-		if strings.Contains(key, store.TempPrefix+"00000000") {
-			_ = m.dst.remove(key) // A running job may have removed it.
-		}
-	}
-	return err
+	deliver(&m.straggling)
 }
 
 // note records the failure of a fault's write.

@@ -46,8 +46,9 @@ const (
 	Garble     Deed = "garble"      // the destination stores corrupt data, and ignores the checksums sent
 	Delay      Deed = "delay"       // the object is read slowly, so that others are moved first
 	Pin        Deed = "pin"         // the source refuses to delete the object
-	Linger     Deed = "linger"      // the first deletion times out, and arrives once the copy has no claim
+	Linger     Deed = "linger"      // the first deletion times out, and arrives after the run
 	Straggle   Deed = "straggle"    // the first write times out, and arrives after a run of the final Drain
+	Take       Deed = "take"        // an application takes the copy as soon as it is written
 	Drain      Deed = "drain"       // the job runs without faults until the source is empty
 
 	Set Deed = "set" // an option changes, from the next pass on
@@ -158,6 +159,7 @@ var phrases = map[Deed]string{
 	Delay:      "next run: %q is read slowly",
 	Linger:     "next run: the first request to delete %q times out, and arrives late",
 	Straggle:   "next run: the first request to write %q times out, and arrives late",
+	Take:       "next run: an application takes %q from the destination",
 	Pin:        "next run: the source refuses to delete %q",
 }
 
@@ -179,6 +181,11 @@ type Sequence struct {
 	IgnoresIfMatch bool // the source deletes without a condition, as MinIO and OSS do
 	Unconditional  bool // the destination ignores the conditions of writes, as Garage does
 	LosesPower     bool // the destination is a disk that loses power after each run
+}
+
+// acceptsLateWrites reports whether a move has to wait after an unanswered write to the destination.
+func (s *Sequence) acceptsLateWrites() bool {
+	return s.Unconditional || s.To == "oss" || s.To == "s3 without conditions"
 }
 
 // String returns the sequence as a numbered list of steps.

@@ -105,6 +105,8 @@ type Result struct {
 	Wrote *Write
 	// Excluded is the record of the key's copy, if the key is filtered and the copy is to be deleted.
 	Excluded *record.Record
+	// Unanswered describes a write of a move that may still take effect, or is nil if there is none.
+	Unanswered *record.Record
 	// Entries holds the records of the key's versions and delete markers, if the job has histories.
 	Entries *history.Log
 }

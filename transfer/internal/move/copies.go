@@ -1,53 +1,58 @@
 package move
 
 import (
-	"cmp"
 	"context"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
-	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Copies wraps the handler that copies the objects of a move. It postpones the copies that could
-// overwrite a source object. It also postpones the files that are still being written, because each
-// partial copy would end up as a backup.
+// Copies wraps the handler that copies the objects of a move. It postpones the files that are still being
+// written, because each partial copy would end up as a backup, and it records unanswered writes.
 type Copies struct {
 	handler.Handler
-	Options *Options
-	Filter  *filter.Filter
-	Now     func() time.Time // by the source's clock
-	Wait    func(context.Context, time.Duration) error
-	Listed  bool // the keys come from a list, so no listing recovers the files of a crashed move
-	// Unpack returns the environment of a key, whether Handle has already been called for it, and
-	// whether the destination's listing lacked it.
-	Unpack func(handler.Key) (env Env, begun, absent bool)
+	Rules
+	Env  Env // the task's own environment
+	Wait func(context.Context, time.Duration) error
+	// Unpack returns the environment of a key, and whether Handle has already been called for it.
+	Unpack func(handler.Key) (env Env, begun bool)
+}
+
+// writesLate reports whether a write can take effect after its call has returned.
+func (c Copies) writesLate() bool {
+	return !c.Env.Requests().Destination().Raw.Abilities().WritesByRename()
+}
+
+// SettleListed implements handler.Handler.
+func (c Copies) SettleListed(src, dst *store.Object, v compare.Result) *handler.Result {
+	result := c.Handler.SettleListed(src, dst, v)
+	if c.writesLate() {
+		c.noteUnanswered(result, src, false)
+	}
+	return result
 }
 
 // Handle implements handler.Handler.
 func (c Copies) Handle(ctx context.Context, k handler.Key) (*handler.Result, error) {
-	src := k.Source()
-	if src == nil {
+	if k.Source() == nil {
 		return c.Handler.Handle(ctx, k)
 	}
-	if env, begun, absent := c.Unpack(k); !begun && c.Filter.KeyReason(src.Key) == "" {
-		why, err := c.prepare(ctx, env, src, absent)
-		switch {
-		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
-		case request.IsAborted(err):
-			return nil, err
-		case err != nil:
-			return env.Fail(src, string(store.ClassOf(err)), err.Error()), nil
-		case why != nil:
-			return env.Fail(src, string(cmp.Or(why.class, store.Permanent)), why.text), nil
-		}
+	src := *k.Source()
+	var result *handler.Result
+	var err error
+	if env, begun := c.Unpack(k); !begun && c.Filter.KeyReason(src.Key) == "" {
+		result, err = c.prepare(ctx, env, &src)
 	}
-	result, err := c.Handler.Handle(ctx, k)
+	var receipt store.Receipt
+	if result == nil && err == nil {
+		result, err = c.Handler.Handle(receipt.Watch(ctx), k)
+	}
+	if c.writesLate() {
+		c.noteUnanswered(result, &src, receipt.Unanswered())
+	}
 	if moved := c.Options.MovedEarlier; err == nil && result.Record.Outcome == record.Vanished && moved != nil && moved(src.Key) {
 		result.Record.Outcome, result.Record.Reason = record.Filtered, "already moved"
 		result.Counts.Vanished, result.Counts.Filtered = 0, 1
@@ -55,64 +60,24 @@ func (c Copies) Handle(ctx context.Context, k handler.Key) (*handler.Result, err
 	return result, err
 }
 
-// prepare returns the reason why src must not be copied now, or nil.
-func (c Copies) prepare(ctx context.Context, env Env, src *store.Object, absent bool) (*refusal, error) {
-	if nested, err := env.Nested(ctx, src.Key); nested || err != nil {
-		return errSameObject, err
-	}
-	var dst *store.Object
-	if !absent {
-		var err error
-		if dst, err = existing(env.Requests().Destination().Stat(ctx, src.Key)); err != nil {
-			return nil, err
-		}
-	}
-	if dst != nil { // The key's own directory is probed only if there is an object to overwrite.
-		if shared, err := env.SharesDirectory(ctx, parent(src.Key)); shared || err != nil {
-			return errSameObject, err
-		}
+// prepare returns the result for src if it must not be copied now, and otherwise nil.
+func (c Copies) prepare(ctx context.Context, env Env, src *store.Object) (*handler.Result, error) {
+	nested, err := env.Once(ctx, "nested", func() (bool, error) { return c.isNested(ctx, env, src.Key) })
+	if nested {
+		return env.Fail(src, string(store.Permanent), errSameObject.text), nil
 	}
 	files, fromDisk := env.Requests().Source().Raw.(store.FileRemover)
-	if fromDisk && c.Listed && env.CheckLease() == nil {
+	if !fromDisk || err != nil {
+		return env.SettleError(ctx, src, err)
+	}
+	if c.Listed && env.CheckLease() == nil { // No listing recovers the files of a crashed move.
 		_ = files.RecoverFile(ctx, src.Key) // If this fails, the key counts as vanished.
-	}
-	if replaces, err := linkReplacesFile(ctx, env, src, dst); replaces || err != nil {
-		return errLinkOverFile, err
-	}
-	if !fromDisk {
-		return nil, nil
 	}
 	why, err := c.awaitIdle(ctx, env, files, src)
 	if why != "" {
-		return &refusal{store.Changed, why}, nil
+		return env.Fail(src, string(store.Changed), why), nil
 	}
-	return nil, err
-}
-
-// existing converts the results of a Stat. It returns nil if the object does not exist, or if the key is
-// invalid, which the copy reports.
-func existing(o store.Object, err error) (*store.Object, error) {
-	switch store.ClassOf(err) {
-	case "":
-		return &o, nil
-	case store.NotFound, store.Permanent:
-		return nil, nil
-	}
-	return nil, err
-}
-
-var errLinkOverFile = &refusal{text: "not overwritten: a move does not replace a file or an object with a symbolic link; " +
-	"remove one of them, or exclude the link"}
-
-// linkReplacesFile reports whether src is a symbolic link and dst, which may be nil, has content of its own. The link
-// may lead to that content in a way that cannot be seen: through another link that has been moved since, or because
-// a server keeps its objects in files.
-func linkReplacesFile(ctx context.Context, env Env, src, dst *store.Object) (bool, error) {
-	if dst == nil || dst.Kind != store.KindObject || proof.RepresentsLink(dst) || src.Size > proof.MaxLinkTarget {
-		return false, nil
-	}
-	now, err := existing(env.StatSource(ctx, src)) // A listing of a bucket does not show links.
-	return now != nil && (now.Kind == store.KindSymlink || proof.RepresentsLink(now)), err
+	return env.SettleError(ctx, src, err)
 }
 
 // awaitIdle waits until a file has the minimum age. It returns the reason why the file is
@@ -126,7 +91,7 @@ func (c Copies) awaitIdle(ctx context.Context, env handler.Env, files store.File
 	case files.HasWriter(src.Key):
 		return open, nil
 	}
-	left := c.Options.MinAge - max(0, c.Now().Sub(storedAt(&was)))
+	left := max(c.Options.MinAge, timestampStep) - max(0, c.Now().Add(c.SourceOffset).Sub(storedAt(&was)))
 	if left <= 0 {
 		return "", nil
 	}
@@ -135,7 +100,7 @@ func (c Copies) awaitIdle(ctx context.Context, env handler.Env, files store.File
 	}
 	now, statErr := env.StatSource(ctx, src)
 	switch {
-	case statErr == nil && (now.Size != was.Size || !now.ModTime.Equal(was.ModTime)):
+	case statErr == nil && c.Options.MinAge > 0 && (now.Size != was.Size || !now.ModTime.Equal(was.ModTime)):
 		return "the file is still being written", nil
 	case files.HasWriter(src.Key):
 		return open, nil

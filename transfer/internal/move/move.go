@@ -1,9 +1,9 @@
 // Package move deletes the source objects whose copies are proven.
 //
 // A move copies exactly as any other job does. The state machine then creates a task over each
-// batch of committed records, and that task uses the [Handler] in this package. A record only
-// nominates an object. The handler proves everything again from the present state of both stores,
-// so it does not matter how the copy got there, or how often the task is repeated after a crash.
+// batch of committed records, and that task uses the [Handler] in this package. If the record shows a
+// new and verified copy, the handler only checks that neither object has changed since. Any other copy
+// is proven from the present state of both stores. Either can be repeated after a crash.
 package move
 
 import (
@@ -11,9 +11,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -27,11 +27,22 @@ import (
 // AllLosses is the entry of Options.AcceptLoss that accepts every kind of loss.
 const AllLosses = "all"
 
+// The values of Options.EmptyDirs.
+const (
+	KeepEmptyDirs   = "keep"
+	DeleteEmptyDirs = "delete"
+)
+
+// HandoffHint is the advice for a copy that has disappeared.
+const HandoffHint = "; if an application takes the copies, use --handoff (move.handoff)"
+
 // Options configures the deletion of source objects.
 type Options struct {
 	MinAge     time.Duration // how long an object must be unchanged before it is deleted
 	AcceptLoss []string      // the values of record.LossKind that do not keep an object
 	PruneDirs  bool          // remove the directories that moving has emptied
+	EmptyDirs  string        // see fsm.MoveSpec
+	Handoff    bool          // a verified write counts as delivery, even if the copy is gone
 	// Remedies holds the setting, as KEY=VALUE, with which another run would preserve a kind of loss.
 	Remedies map[string]string
 	// Forbids returns the reason why key must not be deleted now, or "". It may be nil.
@@ -81,54 +92,59 @@ type Env interface {
 	handler.Env
 	// Find returns the object that a listing of s would show for key, or nil if there is none.
 	Find(ctx context.Context, s request.Store, key string) (*store.Object, error)
-	// Losses returns the properties of src that dst lacks, as lines for Record.Lost.
+	// Losses returns the properties of src that dst lacks, as lines for Record.Lost. If dst is nil, it
+	// returns those that a new copy would lack.
 	Losses(ctx context.Context, src, dst *store.Object) ([]string, error)
-	// Version returns the Write.Version that a new copy of src would have.
-	Version(ctx context.Context, src *store.Object) (string, error)
-	// ReadDetails returns the source object's properties that a Stat omits: its tags, and its ACL if the job
-	// preserves that. It makes one attempt, and omits what the credentials may not read.
-	ReadDetails(ctx context.Context, source request.Store, key string) (store.Metadata, error)
+	// ReadDetails returns the source object's properties that a Stat omits: its ACL if the job preserves
+	// that, and its tags, unless tagged is false and a Stat would show any. It makes one attempt, and
+	// omits what the credentials may not read.
+	ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (store.Metadata, error)
+	// Fingerprint returns the Record.Fingerprint that a copy of src would get.
+	Fingerprint(src *store.Object, details *store.Metadata) string
 	// InfersType reports whether dst is a file whose upload would get the Content-Type of src.
 	InfersType(ctx context.Context, src, dst *store.Object) bool
-	// SharesDirectory reports whether a directory of the destination, which is "" or ends in "/",
-	// is part of the source under another name.
-	SharesDirectory(ctx context.Context, dir string) (bool, error)
-	// Nested reports whether the root of either side is inside the other under another name. key
-	// is that of any source object.
-	Nested(ctx context.Context, key string) (bool, error)
-	// TakesClaims reports whether the copy dst gets a claim. It gets none if the claim might be locked
-	// and no deletion can destroy dst. An error means that the source object must stay.
-	TakesClaims(ctx context.Context, dst *store.Object) (bool, error)
-	// CheckTempRemovable returns an error if the destination's temporary objects cannot be removed.
-	CheckTempRemovable(ctx context.Context) error
-	// MayLock reports whether the destination could lock a new object. Such a bucket keeps every version.
-	MayLock(ctx context.Context) bool
-	// Probe runs probe once per pass and name, with retries, on the key of a temporary object that it then
-	// removes. An earlier attempt may have left that object.
-	Probe(ctx context.Context, name string, probe func(key string) (bool, error)) (bool, error)
-	// ClaimToken returns a text that no other job has, on any machine.
-	ClaimToken() string
-	// PutTemp writes a token to a temporary object at the destination, without retries.
-	PutTemp(ctx context.Context, key, token string, condition store.Condition) error
-	// RemoveTemp deletes that object with its versions, and logs a failure.
-	RemoveTemp(ctx context.Context, key string) error
-	// DeletesExpire reports whether the source is a store.ExpiringDeleter whose server lets requests expire.
-	DeletesExpire(ctx context.Context) (bool, error)
 	// SourceKeepsVersions reports whether the source is known to have versioning.
 	SourceKeepsVersions(ctx context.Context) bool
+
+	// Once returns the result of test, which it calls once per pass and name unless that fails.
+	Once(ctx context.Context, name string, test func() (bool, error)) (bool, error)
+	// OverlapIsVisible reports whether the locations name the same storage, so that the job's keys have
+	// already been kept apart.
+	OverlapIsVisible() bool
+	// Probe reports whether an object that it writes to a directory of the destination appears in one
+	// of the source's directories at. Each is "" or ends in "/".
+	Probe(ctx context.Context, dir string, at []string) (bool, error)
+	// CanRemoveTemp reports whether a temporary object at the destination could be removed without a
+	// trace. sample is the key of any object there.
+	CanRemoveTemp(ctx context.Context, sample string) (bool, error)
+	// PutTemp writes a temporary object to the destination, with retries.
+	PutTemp(ctx context.Context, key string, condition store.Condition) error
+	// RemoveTemp deletes a temporary object with its versions, and logs a failure.
+	RemoveTemp(ctx context.Context, key string)
+	// TempRemover returns a function that deletes an object of PutTemp, even after the task has ended.
+	TempRemover(key string) func()
+}
+
+// Rules describes a move and one of its tasks.
+type Rules struct {
+	Options      *Options
+	Marker       *Marker
+	Filter       *filter.Filter
+	Now          func() time.Time
+	SourceOffset time.Duration // the source's clock minus Now
+	Skew         time.Duration // the destination's clock minus the source's
+	Started      time.Time     // when the pass or the task for changed keys began, by the source's clock
+	Takeover     bool          // the task had an earlier owner
+	Listed       bool          // the job's keys come from a list
+	Single       bool          // the source is one object
+	Follower     bool          // the task's keys are changed keys
 }
 
 // Handler is the handler of a move task. Each of its keys gets the outcome Moved or Unmoved.
 type Handler struct {
-	Options *Options
-	Filter  *filter.Filter
-	Now     func() time.Time // by the source's clock
-	Began   time.Time        // when this run of the task began, by the same clock
-	// Takeover is set if an earlier owner of the task may have begun to delete its objects.
-	Takeover bool
-	Intents  *Intents // shared by the keys of this run of the task
-	// Unpack returns the environment of a key, and the committed record that nominated it.
-	Unpack func(handler.Key) (Env, *record.Record)
+	Rules
+	// Unpack returns the environment of a key, and the nominee that Task.Prepare has completed.
+	Unpack func(handler.Key) (Env, *Nominee)
 }
 
 // Traits implements handler.Handler.
@@ -142,27 +158,23 @@ func (Handler) SettleListed(_, _ *store.Object, _ compare.Result) *handler.Resul
 
 // Handle implements handler.Handler.
 func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, error) {
-	env, copied := h.Unpack(k)
+	env, nominee := h.Unpack(k)
 	result := &handler.Result{Record: env.Settle(k.Source(), record.Moved, "").Record}
-	m := &mover{
-		Handler: h, env: env, source: env.Requests().Source(), destination: env.Requests().Destination(),
-		key: copied.RawKey(), copied: copied, result: &result.Record,
-	}
+	r, m := &result.Record, h.newMover(env, nominee.Record.RawKey())
+	m.nominee, m.copied, m.result = nominee, nominee.Record, r
 	err := m.run(ctx)
-	claimStays := m.releaseClaim(ctx)
-	if err == nil && h.Options.PruneDirs {
+	if err == nil && !m.stays {
 		err = m.pruneParents(ctx)
 	}
-	r := &result.Record
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case request.IsAborted(err):
 		return nil, err
+	case err == nil && m.stays:
+		result.Counts.Stayed, r.Reason = 1, "the directory itself stays at the source"
+		return result, nil
 	case err == nil:
-		if claimStays {
-			r.Reason = record.JoinReasons(r.Reason, reasonClaimStays)
-		}
 		result.Counts.Moved, result.Counts.BytesFreed = 1, r.Size
 		return result, nil
 	}
@@ -186,36 +198,61 @@ func (r *refusal) Error() string { return r.text }
 var (
 	errSourceChanged = &refusal{store.Changed, "the source object has changed since it was copied"}
 	errCopyChanged   = &refusal{store.Changed, "the destination object changed after it was compared"}
-	errNoCopy        = &refusal{store.Changed, "the copy is no longer at the destination"}
+	errNoCopy        = &refusal{store.Changed, "the copy is no longer at the destination" + HandoffHint}
 	errBothGone      = &refusal{store.Changed, "neither side has the object now; look for an older version or another move"}
-	errSameObject    = &refusal{"", "the source and the destination overlap under another name"}
-	errSameFile      = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
 	errDiffers       = &refusal{store.Mismatch, "the destination object has different content; a job that overwrites objects copies it in its next pass"}
 )
 
 // mover moves one object.
 type mover struct {
-	Handler
+	Rules
 	env                 Env
 	source, destination request.Store
 	key                 string
+	nominee             *Nominee
 	copied              *record.Record // the record that nominated the object
 	result              *record.Record
-	details             store.Metadata // the result of Env.ReadDetails before the proof
-	claim               claimState
-	mayBeDeleted        bool // the source object is gone, or a request to delete it has been sent
-	expiring            bool // the requests to delete it expire
-	unanswered          bool // such a request may still take effect
+	linked              bool // the copy is another hard link to the source file
+	mayOverlap          bool // the copy could be the source object under another name
+	sent                bool // a request to delete the object has been sent
+	stays               bool // the object is a directory that is rightly left at the source
 }
 
-// run returns nil if the source object is gone and its copy exists.
+func (r Rules) newMover(env Env, key string) *mover {
+	return &mover{Rules: r, env: env, source: env.Requests().Source(), destination: env.Requests().Destination(), key: key}
+}
+
+// maxProofs is how often an object is proven if one of the two changes meanwhile, as it does while
+// another run of the move is at work.
+const maxProofs = 3
+
+// run returns nil if the source object is gone and its copy exists, or if it sets m.stays.
 func (m *mover) run(ctx context.Context) error {
-	if err := m.checkAllowed(); err != nil {
+	if err := cmp.Or(m.checkAllowed(m.key), m.nominee.objection); err != nil {
 		return err
 	}
-	if err := m.resume(ctx); err != nil {
-		return err
+	if files, ok := m.source.Raw.(store.FileRemover); ok && m.Takeover && !m.copied.IsFolder() {
+		if err := m.callSource(ctx, func(ctx context.Context) error { return files.RecoverFile(ctx, m.key) }); err != nil {
+			return fmt.Errorf("source: %w", err)
+		}
 	}
+	if m.Options.trusts(m.copied) {
+		if err := m.removeRecorded(ctx); !errors.Is(err, errNotAsRecorded) {
+			return err
+		}
+	}
+	for proofs := 1; ; proofs++ {
+		err := m.proveAndRemove(ctx)
+		changed := errors.Is(err, errCopyChanged) || errors.Is(err, errNoCopy) && m.isDelivered() ||
+			slices.Contains([]store.Class{store.NotFound, store.Precondition, store.Changed}, store.ClassOf(err))
+		if !changed || proofs == maxProofs {
+			return err
+		}
+	}
+}
+
+// proveAndRemove examines both objects, and deletes the source object if the other is its copy.
+func (m *mover) proveAndRemove(ctx context.Context) error {
 	src, err := m.env.Find(ctx, m.source, m.key)
 	if err != nil {
 		return fmt.Errorf("source: %w", err)
@@ -224,54 +261,76 @@ func (m *mover) run(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("destination: %w", err)
+	case dst == nil && m.isDelivered():
 	case dst == nil && src == nil:
 		return errBothGone
 	case dst == nil:
 		return errNoCopy
-	case src == nil:
-		m.noteGone(dst)
-		if !m.mayBeDeleted {
-			return nil
-		}
-		return m.checkDeletion(ctx, &store.Object{Key: m.key, ETag: m.copied.Version, ModTime: m.copied.ModTime})
+	}
+	if src == nil {
+		return m.noteGone(ctx, dst)
 	}
 	// This check comes first, because copying an object onto itself looks like a change of the source.
-	if err := m.checkSeparate(ctx); err != nil {
+	if err := m.checkSeparate(ctx, src, dst); err != nil {
 		return err
 	}
+	if err := m.dropRejectedWrites(ctx, src); err != nil {
+		return err
+	}
+	if err := m.checkSelected(src); err != nil {
+		return err
+	}
+	tagged := src.Features&store.FeatureTags != 0
+	var details store.Metadata
+	err = m.env.Requests().RetryRead(ctx, func() (err error) {
+		details, err = m.env.ReadDetails(ctx, m.source, m.key, tagged)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("compare the properties: %w", err)
+	}
+	if err := m.prove(ctx, src, dst, &details); err != nil {
+		return err
+	}
+	if m.copied.IsFolder() {
+		if err := m.removeFolder(ctx, src); err != nil || src.Kind == store.KindDir {
+			return err
+		}
+	}
+	return m.remove(ctx, expectation{
+		file: src, tagged: tagged,
+		isCopy: func(now *store.Object) bool { return dst == nil || m.isSameCopy(dst, now) },
+		checkSource: func(now *store.Object, nowDetails *store.Metadata) error {
+			if !isUnchanged(src, now) || !reflect.DeepEqual(*nowDetails, details) {
+				return errSourceChanged
+			}
+			return nil
+		},
+	})
+}
+
+// checkAllowed returns an error if the job's filter or the cluster does not allow the deletion of key.
+func (r Rules) checkAllowed(key string) error {
+	why := cmp.Or(r.Filter.KeyReason(key), r.Filter.KeepReason(key))
+	if why == "" && r.Options.Forbids != nil {
+		why = r.Options.Forbids(key)
+	}
+	if why != "" {
+		return &refusal{text: why}
+	}
+	return nil
+}
+
+// checkSelected returns an error unless src is the version that was copied, the job still selects it,
+// and no late write can replace its copy.
+func (m *mover) checkSelected(src *store.Object) error {
 	if !m.isCopiedVersion(src) {
 		return errSourceChanged
 	}
 	if why := m.excludeReason(*src); why != "" {
 		return &refusal{text: why}
 	}
-	if err := m.prove(ctx, src, dst); err != nil {
-		return err
-	}
-	if src.Kind == store.KindDir {
-		gone, err := m.removeDirectory(ctx, src)
-		if err == nil && !gone {
-			m.result.Reason = "the directory itself stays at the source, because it is not empty"
-		}
-		return err
-	}
-	version := sync.OnceValues(func() (string, error) { return m.env.Version(ctx, src) })
-	if threatened, err := m.Intents.Threaten(ctx, m.env, dst, version); threatened || err != nil {
-		return cmp.Or[error](err, errUploadPending)
-	}
-	return m.remove(ctx, src, dst)
-}
-
-// checkAllowed returns an error if the job's filter or the cluster does not allow the deletion.
-func (m *mover) checkAllowed() error {
-	why := cmp.Or(m.Filter.KeyReason(m.key), m.Filter.KeepReason(m.key))
-	if why == "" && m.Options.Forbids != nil {
-		why = m.Options.Forbids(m.key)
-	}
-	if why != "" {
-		return &refusal{text: why}
-	}
-	return nil
+	return m.checkUnanswered(src)
 }
 
 // excludeReason returns why the filter does not select src, or "". The object may have changed
@@ -292,38 +351,18 @@ func (m *mover) excludeReason(src store.Object) string {
 	return why
 }
 
-// resume finds out how the source deletes, and picks up what an earlier owner of the task has left: a file
-// that was set aside, or a claim.
-func (m *mover) resume(ctx context.Context) (err error) {
-	m.expiring, err = m.env.DeletesExpire(ctx)
-	files, isFile := m.source.Raw.(store.FileRemover)
-	switch {
-	case err != nil, !m.Takeover, isFile && strings.HasSuffix(m.key, "/"):
-	case isFile:
-		err = m.callSource(ctx, func(ctx context.Context) error { return files.RecoverFile(ctx, m.key) })
-	default:
-		// The earlier owner may have deleted the object without a claim; see Env.TakesClaims.
-		m.mayBeDeleted = true
-		return m.adoptClaim(ctx)
-	}
-	if err != nil {
-		return fmt.Errorf("source: %w", err)
-	}
-	return nil
-}
-
 // noteGone completes the record of an object that was deleted before this attempt. Only the
-// evidence of its copy is left.
-func (m *mover) noteGone(dst *store.Object) {
-	r := m.result
-	r.Sums, r.Source, r.Sent = m.copied.Sums, m.copied.Source, m.copied.Sent
-	r.ETag, r.StoredAt = m.copied.ETag, m.copied.StoredAt
-	if dst.Kind == store.KindSymlink && r.Size == 0 {
-		r.SetLinkTarget(dst.Target)
+// evidence of its copy is left. dst is nil if an application has taken that.
+func (m *mover) noteGone(ctx context.Context, dst *store.Object) error {
+	m.noteRecorded()
+	if dst != nil && dst.Kind == store.KindSymlink && m.result.Size == 0 {
+		m.result.SetLinkTarget(dst.Target)
 	}
-	if !m.Takeover {
-		r.Reason = "it was already deleted from the source by another client"
+	if !m.Takeover && !m.sent {
+		m.result.Reason = "it was already deleted from the source by another client"
+		return nil
 	}
+	return m.checkDeletion(ctx, &store.Object{Key: m.key, ETag: m.copied.Version, ModTime: m.copied.ModTime})
 }
 
 // isCopiedVersion reports whether src is the version in the committed record.

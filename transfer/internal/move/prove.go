@@ -1,6 +1,7 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,15 +13,11 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// prove returns nil if dst is a complete and durable copy of src. It adds the evidence to
-// the record. The checks that read no content come first.
-func (m *mover) prove(ctx context.Context, src, dst *store.Object) error {
-	err := m.env.Requests().RetryRead(ctx, func() (err error) {
-		m.details, err = m.env.ReadDetails(ctx, m.source, m.key)
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("compare the properties: %w", err)
+// prove returns nil if dst is a complete and durable copy of src. dst is nil if the copy was delivered,
+// and is gone. prove adds the evidence to the record. The checks that read no content come first.
+func (m *mover) prove(ctx context.Context, src, dst *store.Object, details *store.Metadata) error {
+	if dst == nil && src.Kind == store.KindObject && m.env.Fingerprint(src, details) != m.copied.Fingerprint {
+		return errSourceChanged
 	}
 	if err := m.checkProperties(ctx, src, dst); err != nil {
 		return err
@@ -28,33 +25,15 @@ func (m *mover) prove(ctx context.Context, src, dst *store.Object) error {
 	if err := m.checkContent(ctx, src, dst); err != nil {
 		return err
 	}
-	m.result.ETag, m.result.StoredAt = dst.ETag, storedAt(dst)
 	if src.Kind == store.KindSymlink {
 		m.result.SetLinkTarget(src.Target)
 		m.result.Sums = m.copied.Sums
 	}
+	if dst == nil {
+		return nil
+	}
+	m.result.ETag, m.result.StoredAt = dst.ETag, storedAt(dst)
 	return m.makeDurable(ctx, dst)
-}
-
-// checkSeparate returns an error if deleting the key at the source might also delete its copy.
-func (m *mover) checkSeparate(ctx context.Context) error {
-	from, fromDisk := m.source.Raw.(store.FileSystem)
-	to, toDisk := m.destination.Raw.(store.FileSystem)
-	if fromDisk && toDisk {
-		a, errA := from.Status(m.key)
-		b, errB := to.Status(m.key)
-		if errA == nil && errB == nil && a.ID == b.ID && a.ID != (store.FileID{}) {
-			return errSameFile
-		}
-	}
-	shared, err := m.env.Nested(ctx, m.key)
-	if !shared && err == nil {
-		shared, err = m.env.SharesDirectory(ctx, parent(m.key))
-	}
-	if shared {
-		return errSameObject
-	}
-	return err
 }
 
 // checkProperties returns an error if the copy lacks a property whose loss the job does not accept.
@@ -63,8 +42,14 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if err != nil {
 		return fmt.Errorf("compare the properties: %w", err)
 	}
-	all := slices.Concat(lost, m.copied.Lost)
-	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src, dst) {
+	if m.linked { // Only the directories above the file differ.
+		lost = slices.DeleteFunc(lost, func(line string) bool { return record.LossKind(line) != "permissions" })
+	}
+	all := lost
+	if !m.linked {
+		all = slices.Concat(lost, m.copied.Lost)
+	}
+	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src, cmp.Or(dst, m.recordedCopy())) {
 		all, lost = slices.DeleteFunc(all, isTypeLoss), slices.DeleteFunc(lost, isTypeLoss)
 	}
 	if len(m.copied.Lost) == 0 { // Otherwise the object already counts as lossy.
@@ -100,23 +85,34 @@ func SameType(a, b string) bool {
 // checkContent returns an error unless a checksum or the content itself shows that the objects are
 // equal.
 func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error {
-	if src.Kind == store.KindDir && dst.Kind == store.KindDir {
+	if dst == nil && src.Kind != store.KindObject || src.Kind == store.KindDir && dst.Kind == store.KindDir {
+		return nil // A symbolic link cannot change within one version.
+	}
+	r, wasRead := m.copied, m.wasRead(src)
+	written := dst == nil || r.Fingerprint != "" && m.isRecordedCopy(dst)
+	if written && wasRead && src.Kind == store.KindObject || m.linked && r.How == HowLinked {
+		m.noteRecorded()
+		m.result.Sums = src.Sums.Merge(store.SumsOfHex(r.Sums)).Hex()
 		return nil
 	}
-	from, to := *src, *dst
-	if r := m.copied; r.Source != "" && src.ETag != "" && src.ETag == r.Version && m.source.Raw.Abilities().Pinned {
-		// The copy has read this version and checked it against the source, which saves a second
-		// download.
+	// What the copy has verified on one side saves reading that side again.
+	from, to := *src, *cmp.Or(dst, m.recordedCopy())
+	if wasRead {
 		from.Sums = from.Sums.Merge(store.SumsOfHex(r.Sums))
 	}
+	if written {
+		to.Sums = to.Sums.Merge(store.SumsOfHex(r.Sums))
+	}
 	found, err := m.env.CompareContent(ctx, &from, &to)
-	if err == nil && !found.Equal && (from.Sums != store.Checksums{} || to.Sums != store.Checksums{}) {
+	if err == nil && !found.Equal && dst != nil && (from.Sums != store.Checksums{} || to.Sums != store.Checksums{}) {
 		from.Sums, to.Sums = store.Checksums{}, store.Checksums{} // Some ETags only look like checksums.
 		found, err = m.env.CompareContent(ctx, &from, &to)
 	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("compare the content: %w", err)
+	case !found.Equal && dst == nil:
+		return errSourceChanged
 	case !found.Equal:
 		return errDiffers
 	}
@@ -127,9 +123,10 @@ func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error 
 	return nil
 }
 
-// makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record.
+// makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record. The
+// content of a linked file was written by another program.
 func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
-	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && r.StoredAt.Equal(storedAt(dst)) {
+	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && !m.linked && r.StoredAt.Equal(storedAt(dst)) {
 		return nil
 	}
 	var err error

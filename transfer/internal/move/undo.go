@@ -14,13 +14,16 @@ import (
 const maxNewerEntries = 20
 
 // checkDeletion returns an error if the deletion of src from a bucket turns out to have been wrong,
-// because its copy is gone, or because it hit a newer version. It undoes the deletion if it can.
+// because it hit a newer version, or the copy under another name. It undoes the deletion if it can.
 func (m *mover) checkDeletion(ctx context.Context, src *store.Object) error {
-	_, err := m.destination.Stat(ctx, m.key)
-	if request.IsAborted(err) {
-		return err
+	copyGone := false
+	if m.mayOverlap {
+		_, err := m.destination.Stat(ctx, m.key)
+		if request.IsAborted(err) {
+			return err
+		}
+		copyGone = store.ClassOf(err) == store.NotFound
 	}
-	copyGone := store.ClassOf(err) == store.NotFound
 	if !copyGone && !store.MayIgnoreHeaders(m.source.Raw) {
 		return nil
 	}

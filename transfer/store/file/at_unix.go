@@ -117,3 +117,10 @@ const syncFlags = os.O_RDONLY | unix.O_NONBLOCK
 func (f folder) removeDir(name string) error {
 	return f.withFD(func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
 }
+
+// linkInto makes newname in the directory to a hard link to the entry name. It follows no link.
+func (f folder) linkInto(name string, to folder, newname string) error {
+	return f.withFD(func(oldfd int) error {
+		return to.withFD(func(newfd int) error { return unix.Linkat(oldfd, name, newfd, newname, 0) })
+	})
+}

@@ -26,6 +26,15 @@ func (e escaped) Link(ctx context.Context, from string, want store.FileStatus, k
 	return keyObject(e.disk.Link(ctx, e.PathOf(from), want, path, opts))
 }
 
+// LinkFrom implements store.Linker.
+func (e escaped) LinkFrom(ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
+	path, err := e.resolve("link", key)
+	if err != nil {
+		return store.Object{}, err
+	}
+	return keyObject(e.linkFrom(ctx, from, key, path, want, opts))
+}
+
 // OpenDir implements store.FileSystem.
 func (e escaped) OpenDir(key string) (*os.File, error) {
 	dir, err := e.disk.OpenDir(e.PathOf(key))

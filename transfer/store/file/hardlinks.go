@@ -8,7 +8,10 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-var _ store.FileSystem = (*disk)(nil)
+var (
+	_ store.FileSystem = (*disk)(nil)
+	_ store.Linker     = (*disk)(nil)
+)
 
 // Status implements store.FileSystem.
 func (d *disk) Status(key string) (store.FileStatus, error) {
@@ -38,16 +41,14 @@ func statusOf(info fs.FileInfo) store.FileStatus {
 	return s
 }
 
-// Link implements store.FileSystem. The link gets a temporary name first, and is renamed only if it
-// turns out to be the file that the caller wants.
+// Link implements store.FileSystem.
 func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key string, opts store.PutOptions) (store.Object, error) {
 	const op = "link"
 	if err := d.writable(ctx, op, key, false); err != nil {
 		return store.Object{}, err
 	}
-	changed := newError(store.Changed, op, key, "the file to link to has changed")
 	if now, err := d.Status(from); err != nil || !now.SameVersion(want) {
-		return store.Object{}, changed
+		return store.Object{}, linkedFileChanged(key)
 	}
 	root, err := d.handle()
 	if err != nil {
@@ -60,14 +61,56 @@ func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key
 	if err != nil {
 		return store.Object{}, err
 	}
+	return t.publishLink(ctx, want, opts)
+}
+
+// LinkFrom implements store.Linker.
+func (d *disk) LinkFrom(ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
+	return d.linkFrom(ctx, from, key, key, want, opts)
+}
+
+// linkFrom makes path a hard link to the source's file at key.
+func (d *disk) linkFrom(ctx context.Context, from store.Source, key, path string, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
+	const op = "link"
+	source, ok := asDisk(from)
+	if !ok {
+		return store.Object{}, errors.ErrUnsupported
+	}
+	if e, ok := from.(escaped); ok {
+		key = e.PathOf(key)
+	}
+	dir, name, err := source.findRemovable(ctx, key)
+	if err != nil {
+		return store.Object{}, errors.ErrUnsupported
+	}
+	defer dir.close()
+	if err := d.writable(ctx, op, path, false); err != nil {
+		return store.Object{}, err
+	}
+	t, err := d.newTemp(op, path, opts.Task, func(to folder, temp string) (*rawFile, error) {
+		return nil, dir.linkInto(name, to, temp)
+	})
+	if err != nil { // Most errors mean another mount, or no hard links. Any other will recur in the copy.
+		return store.Object{}, errors.ErrUnsupported
+	}
+	return t.publishLink(ctx, want, opts)
+}
+
+func linkedFileChanged(key string) error {
+	return newError(store.Changed, "link", key, "the file to link to has changed")
+}
+
+// publishLink renames a temporary hard link to its target if it turns out to be the file that the
+// caller wants, and otherwise discards it.
+func (t *tempFile) publishLink(ctx context.Context, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
 	defer t.discard()
-	temp := t.name
+	op, key, temp := t.op, t.key, t.name
 	info, err := t.dir.Lstat(temp)
 	if err != nil {
 		return store.Object{}, classify(op, key, err)
 	}
 	if !statusOf(info).SameVersion(want) {
-		return store.Object{}, changed
+		return store.Object{}, linkedFileChanged(key)
 	}
 	if err := t.publish(ctx, opts); err != nil {
 		return store.Object{}, err

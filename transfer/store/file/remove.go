@@ -55,12 +55,6 @@ func (d *disk) isBeingRemoved(name string, info fs.FileInfo) bool {
 	return time.Since(changeTime(info)) < asideGrace
 }
 
-// isClaim reports whether key is the claim that another move puts beside the file name. Even the move
-// of a single file has to see it.
-func isClaim(key, name string) bool {
-	return store.IsTemporary(key) && strings.HasPrefix(key, store.ProbePrefix("claim", name))
-}
-
 // findRemovable is like find, but rejects a key whose deletion could affect a file outside the
 // store.
 func (d *disk) findRemovable(ctx context.Context, key string) (folder, string, error) {

@@ -198,7 +198,8 @@ func (d *disk) find(op, key string) (folder, string, error) {
 		return folder{}, "", err
 	}
 	prefix, name := splitKey(key)
-	if d.single != nil && !isClaim(key, d.single.key) {
+	// Even the move of a single file has to see the probes and markers beside it.
+	if d.single != nil && (key == d.single.key || prefix != "" || !store.IsTemporary(key)) {
 		if key != d.single.key {
 			return folder{}, "", notFound(op, key)
 		}

@@ -18,20 +18,26 @@ func (s *Store) Delete(ctx context.Context, key string) error {
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-deletes.html). Most other
 // servers ignore the condition or reject it, so a HEAD request checks it just before the deletion.
 func (s *Store) DeleteIf(ctx context.Context, key, etag string) error {
-	return s.deleteIf(ctx, key, etag, func(header http.Header) error {
-		if s.MayIgnoreHeaders() || header == nil {
+	return s.deleteIf(ctx, key, etag, s.MayIgnoreHeaders())
+}
+
+// DeleteChecked implements store.CheckedDeleter.
+func (s *Store) DeleteChecked(ctx context.Context, key, etag string) error {
+	return s.deleteIf(ctx, key, etag, false)
+}
+
+// deleteIf sends a deletion with a condition, and again without one if the server cannot evaluate
+// it. If checkFirst is set, a HEAD request precedes both, and otherwise only the second.
+func (s *Store) deleteIf(ctx context.Context, key, etag string, checkFirst bool) error {
+	remove := func(header http.Header) error {
+		if checkFirst || header == nil {
 			err := s.checkETag(ctx, key, etag)
 			if err != nil && store.ClassOf(err) != store.Auth { // The credentials may still allow the deletion.
 				return wire.IgnoreNotFound(err)
 			}
 		}
 		return ignoreMissingKey(s.sendDelete(ctx, request{key: key, header: header}))
-	})
-}
-
-// deleteIf calls remove with the header of a condition, and again with nil if the server cannot
-// evaluate it.
-func (s *Store) deleteIf(ctx context.Context, key, etag string, remove func(http.Header) error) error {
+	}
 	err := remove(http.Header{"If-Match": {wire.Quote(etag)}})
 	broken := store.ClassOf(err) == store.Precondition && !s.aws &&
 		s.conditionHolds(ctx, "delete", key, store.Condition{ETag: etag}) == nil

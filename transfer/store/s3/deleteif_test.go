@@ -1,10 +1,8 @@
 package s3
 
 import (
-	"errors"
 	"net/http"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -55,49 +53,14 @@ func TestDeleteIf(t *testing.T) {
 	}
 }
 
-// expiryOf returns the expiry of a presigned request.
-func expiryOf(t *testing.T, r *http.Request) time.Time {
-	q := r.URL.Query()
-	signed, errDate := time.Parse(signingTime, q.Get("X-Amz-Date"))
-	lifetime, errExpires := time.ParseDuration(q.Get("X-Amz-Expires") + "s")
-	if err := errors.Join(errDate, errExpires); err != nil || r.Header.Get("Authorization") != "" {
-		t.Errorf("%s %s is not just presigned (error: %v)", r.Method, r.URL, err)
-	}
-	return signed.Add(lifetime)
-}
-
-// serverTime is far from this machine's time, which must not matter.
-var serverTime = time.Date(2020, 1, 2, 3, 4, 5, 0, time.UTC)
-
-func TestDeletesExpire(t *testing.T) {
-	for name, c := range map[string]struct {
-		behind        time.Duration // how far the clock that checks signatures is behind the Date header
-		valid, late   int
-		want, wantErr bool
-	}{
-		"checks the expiry":         {0, 404, 403, true, false},
-		"ignores the expiry":        {0, 404, 404, false, false},
-		"forbids presigning":        {0, 403, 403, false, false},
-		"has no presigning":         {0, 501, 501, false, false},
-		"is behind its proxy":       {time.Minute, 404, 403, false, false},
-		"is ahead of its proxy":     {-time.Minute, 404, 403, false, false},
-		"is unavailable at the end": {0, 404, 502, false, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
-				w.Header().Set("Date", serverTime.Format(http.TimeFormat))
-				switch {
-				case r.URL.RawQuery == "":
-					w.WriteHeader(http.StatusNotFound)
-				case expiryOf(t, r).After(serverTime.Add(-c.behind)):
-					w.WriteHeader(c.valid)
-				default:
-					w.WriteHeader(c.late)
-				}
-			})
-			if got, err := s.DeletesExpire(t.Context()); got != c.want || (err != nil) != c.wantErr {
-				t.Errorf("DeletesExpire() = %v, %v, want %v and an error: %v", got, err, c.want, c.wantErr)
-			}
-		})
+func TestDeleteCheckedSendsOneRequest(t *testing.T) {
+	var got []string
+	s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
+		got = append(got, r.Method+" "+r.Header.Get("If-Match"))
+		w.WriteHeader(http.StatusNoContent)
+	})
+	s.routeChecked.Store(true)
+	if err := s.DeleteChecked(t.Context(), "k", "e1"); err != nil || len(got) != 1 || got[0] != `DELETE "e1"` {
+		t.Errorf("DeleteChecked() = %v after the requests %q, want one conditional deletion", err, got)
 	}
 }

@@ -63,7 +63,6 @@ type Store struct {
 	reads  readState
 	// conditions tracks whether the endpoint supports conditional writes.
 	conditions conditions
-	expiry     expiryClock
 	noted      notedWorkarounds
 	maxParts   int         // the maximum number of parts per upload
 	noParts    atomic.Bool // set once the endpoint has rejected multipart uploads

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -32,8 +31,6 @@ type request struct {
 	document []byte   // a body that is used instead of body, and leaves the response to the caller
 	url      *url.URL // replaces key, bucket and query if not nil; the host is ignored
 	slow     bool     // use the long timeout, for a server-side copy or assembly
-	// expires makes the request a presigned one, which is valid until that time by the server's clock.
-	expires time.Time
 }
 
 // do sends a request. It returns either a classified error or a response with a status below 300,
@@ -175,11 +172,7 @@ func (s *Store) sign(ctx context.Context, r request, u *url.URL, via *route) (*h
 		if err != nil {
 			return nil, err
 		}
-		if r.expires.IsZero() {
-			via.signer.sign(req, creds, s.now())
-		} else if err := via.signer.presign(ctx, req, creds, r.expires); err != nil {
-			return nil, err
-		}
+		via.signer.sign(req, creds, s.now())
 	}
 	if r.accept != "" {
 		req.Header["Accept-Encoding"] = []string{r.accept}

@@ -2,11 +2,9 @@ package s3
 
 import (
 	"cmp"
-	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"hash"
 	"net/http"
 	"slices"
@@ -17,7 +15,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -87,26 +84,6 @@ func (s *signer) sign(req *http.Request, creds aws.Credentials, now time.Time) {
 	work.text = hex.AppendEncode(text, signature)
 	values[2] = string(work.text[start:])
 	h["Authorization"] = values[2:]
-}
-
-// presignedAge is how long before its expiry a presigned request is dated. It exceeds the lifetime,
-// because a server may reject a date in its future.
-const presignedAge = time.Minute
-
-// presign is like sign, but puts the signature in the query, together with an expiry
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/sigv4-query-string-auth.html).
-func (s *signer) presign(ctx context.Context, req *http.Request, creds aws.Credentials, expires time.Time) error {
-	query := req.URL.Query()
-	query.Del("X-Amz-Signature") // A redirected request has been signed before.
-	query.Set("X-Amz-Expires", strconv.Itoa(int(presignedAge.Seconds())))
-	req.URL.RawQuery = query.Encode()
-	sdk := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping, o.DisableHeaderHoisting = true, true })
-	signed, _, err := sdk.PresignHTTP(ctx, creds, req, unsignedPayload, "s3", s.region, expires.Add(-presignedAge))
-	if err != nil {
-		return fmt.Errorf("presign the request: %w", err)
-	}
-	_, req.URL.RawQuery, _ = strings.Cut(signed, "?")
-	return nil
 }
 
 func appendAll(text []byte, pieces ...string) []byte {

@@ -16,6 +16,10 @@ import (
 
 const opSetTags = "set tags"
 
+// StatCountsTags implements store.TagCounter. Amazon omits the count if the caller may not read tags,
+// and many other servers always do.
+func (s *Store) StatCountsTags() bool { return s.ServerName() == "MinIO" }
+
 // SetTags implements store.TagWriter
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectTagging.html).
 func (s *Store) SetTags(ctx context.Context, key string, tags map[string]string) error {

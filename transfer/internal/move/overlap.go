@@ -1,0 +1,187 @@
+package move
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// The two sides may be the same storage under different names: a second host name, a mount, or a server
+// that exposes a directory. Only a probe object that is written on one side and found on the other proves
+// that. A move writes one only if it has seen objects that suggest it, and only if it can remove it.
+
+var (
+	errSameObject = &refusal{"", "the source and the destination overlap under another name"}
+	errSameFile   = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
+	errMayOverlap = &refusal{"", "the copy may be the source object under another name, and a test object could not be " +
+		"removed from the destination; check that the two differ, and use brigade rm"}
+)
+
+// mayBeSame reports whether two objects could be one. A mount or gateway shows either the time of the
+// upload or the time in the metadata.
+func mayBeSame(a, b *store.Object) bool {
+	near := func(x, y time.Time) bool { return x.Sub(y).Abs() <= compare.CoarsestTime }
+	recordedA, _ := compare.RecordedTime(a.Meta)
+	recordedB, _ := compare.RecordedTime(b.Meta)
+	return a.Kind != store.KindObject || b.Kind != store.KindObject ||
+		a.Size == b.Size && (near(a.ModTime, b.ModTime) || near(a.ModTime, recordedB) || near(recordedA, b.ModTime))
+}
+
+// probe reports whether the destination's directory dir is one of the source's directories at. known is
+// false if no probe can be written. sample is the key of an object at the destination.
+func probe(ctx context.Context, env Env, dir string, at []string, sample string) (shared, known bool, err error) {
+	if known, err = env.CanRemoveTemp(ctx, sample); !known {
+		return false, false, err
+	}
+	name := strings.Join(append([]string{"probe", dir}, at...), "\x00")
+	shared, err = env.Once(ctx, name, func() (bool, error) { return env.Probe(ctx, dir, at) })
+	return shared, err == nil, err
+}
+
+// sameDevice returns the status of the source's file at from and the destination's at to. ok is true if
+// both are on one mounted file system, whose inode numbers then show whether they are one file.
+func sameDevice(c request.Client, from, to string) (a, b store.FileStatus, ok bool) {
+	source, fromDisk := c.Source().Raw.(store.FileSystem)
+	destination, toDisk := c.Destination().Raw.(store.FileSystem)
+	if !fromDisk || !toDisk {
+		return a, b, false
+	}
+	a, errA := source.Status(from)
+	b, errB := destination.Status(to)
+	return a, b, errA == nil && errB == nil && a.ID != store.FileID{} && a.ID.Device == b.ID.Device
+}
+
+// checkSeparate returns an error if deleting src might also delete its copy dst, which may be nil.
+func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error {
+	a, b, local := sameDevice(m.env.Requests(), m.key, m.key)
+	// A file with several names may still be reached twice through the same one. removeFile notices that.
+	m.linked = local && a.ID == b.ID && a.Links > 1
+	switch {
+	case local && a.ID == b.ID && !m.linked:
+		return errSameFile
+	case local, dst == nil, m.copied.Created && m.isUntouched(src), !mayBeSame(src, dst):
+		return nil
+	case m.env.OverlapIsVisible() && !m.source.Raw.Abilities().HasDirectories():
+		return nil
+	}
+	dir := parent(m.key)
+	shared, known, err := probe(ctx, m.env, dir, []string{dir}, m.key)
+	_, isFile := m.source.Raw.(store.FileRemover)
+	m.mayOverlap = !known
+	switch {
+	case shared:
+		return errSameObject
+	case err != nil, known, isFile, src.Kind == store.KindDir:
+		return err
+	case dst.Features&store.FeatureVersions != 0: // A deletion would only hide it, which checkDeletion undoes.
+		return nil
+	}
+	return errMayOverlap
+}
+
+// CheckReplace returns an error if a move must not overwrite dst with src. Both come from a Stat.
+func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
+	fail := func(text string) error {
+		return &store.Error{Op: "move", Key: dst.Key, Class: store.Permanent, Err: errors.New(text)}
+	}
+	// The link may lead to that content in a way that cannot be seen: through another link that has been
+	// moved since, or because a server keeps its objects in files.
+	if (src.Kind == store.KindSymlink || proof.RepresentsLink(src)) && dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
+		return fail("not overwritten: a move does not replace a file or an object with a symbolic link; " +
+			"remove one of them, or exclude the link")
+	}
+	if env.OverlapIsVisible() {
+		return nil
+	}
+	// If the source is inside the destination, it shows the directory without its first elements.
+	dir := parent(dst.Key)
+	shared, err := env.Once(ctx, "replace "+dir, func() (bool, error) {
+		var at []string
+		for _, above := range append(suffixes(dir), "") {
+			twin, err := env.Requests().Source().Stat(ctx, above+dst.Key[len(dir):])
+			if request.IsAborted(err) {
+				return false, err
+			}
+			a, b, local := sameDevice(env.Requests(), above+dst.Key[len(dir):], dst.Key)
+			if store.ClassOf(err).MayPass() || err == nil && mayBeSame(&twin, dst) && (!local || a.ID == b.ID) {
+				at = append(at, above)
+			}
+		}
+		if len(at) == 0 {
+			return false, nil
+		}
+		shared, _, err := probe(ctx, env, dir, at, dst.Key)
+		return shared, err
+	})
+	if shared {
+		return fail(errSameObject.text)
+	}
+	return err
+}
+
+// If the root of one side is inside the other under another name, each pass would move the objects one
+// level further. The path of that root within the other side is a suffix of its own path.
+
+// writesIntoSource reports whether the destination is known to be inside the source. key is that of any
+// source object.
+func (r Rules) writesIntoSource(ctx context.Context, env Env, key string) (shared bool, err error) {
+	if r.Single || env.OverlapIsVisible() {
+		return false, nil
+	}
+	lacks := func(dir string) bool { return !hasDirectory(ctx, env.Requests().Source(), dir) }
+	if at := slices.DeleteFunc(suffixesOf(env.Requests().Destination()), lacks); len(at) > 0 {
+		shared, _, err = probe(ctx, env, "", at, key)
+	}
+	return shared, err
+}
+
+// isNested is like writesIntoSource, but also detects a source that is inside the destination.
+func (r Rules) isNested(ctx context.Context, env Env, key string) (bool, error) {
+	if shared, err := r.writesIntoSource(ctx, env, key); shared || err != nil || r.Single || env.OverlapIsVisible() {
+		return shared, err
+	}
+	source, destination := env.Requests().Source(), env.Requests().Destination()
+	for _, dir := range suffixesOf(source) {
+		if _, err := destination.Stat(ctx, dir+key); request.IsAborted(err) {
+			return false, err
+		} else if err != nil {
+			continue
+		}
+		if shared, _, err := probe(ctx, env, dir, []string{""}, dir+key); shared || err != nil {
+			return shared, err
+		}
+	}
+	return false, nil
+}
+
+// hasDirectory reports whether s is known to have a directory, or a key below it.
+func hasDirectory(ctx context.Context, s request.Store, dir string) bool {
+	if a := s.Raw.Abilities(); a.HasDirectories() || !a.CanSeek() {
+		return dirStatus(s.Raw, dir) != nil
+	}
+	page, _ := listing.PageAt(ctx, s, dir, 2)
+	return slices.ContainsFunc(page, func(o store.Object) bool { return strings.HasPrefix(o.Key, dir) })
+}
+
+func suffixesOf(s request.Store) []string {
+	if at, ok := s.Raw.(store.PathBacked); ok {
+		return suffixes(at.Place())
+	}
+	return nil
+}
+
+// suffixes returns "a/b/" and "b/" for the path "a/b".
+func suffixes(path string) (dirs []string) {
+	for path = strings.Trim(path, "/"); path != ""; _, path, _ = strings.Cut(path, "/") {
+		dirs = append(dirs, path+"/")
+	}
+	return dirs
+}

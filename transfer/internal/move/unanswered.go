@@ -1,0 +1,76 @@
+package move
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// An upload that got no response may still take effect, after a later version has been moved to its key.
+// The job's state therefore keeps a record of each such write, and of each key of a task that was taken
+// over, whose earlier owner may have been killed during one. The record has these fields:
+//
+//	Version, ModTime  the source object that the write would store; a later one is threatened
+//	Class             Mismatch if the write's condition does not make it harmless on any server
+//	At                when the threat ends
+//
+// A threatened source object stays until then, unless the destination would reject the write.
+
+// lateLimit is the time within which an unanswered request takes effect, if it ever does.
+const lateLimit = 15 * time.Minute
+
+// noteUnanswered adds the record of an unanswered write to a result. listed is the source object as the
+// task knew it before it read anything.
+func (r Rules) noteUnanswered(result *handler.Result, listed *store.Object, unanswered bool) {
+	if result == nil || !unanswered && !r.Takeover {
+		return
+	}
+	late := &record.Record{ModTime: r.Started, At: r.Now().Add(lateLimit)}
+	late.SetKey(listed.Key)
+	switch {
+	case unanswered && result.Class == string(store.Mismatch): // The request may delete a corrupt copy.
+		late.ModTime, late.Class = time.Time{}, result.Class
+	case listed.ETag != "" && !listed.ModTime.IsZero():
+		late.Version, late.ModTime = listed.ETag, record.ValidTime(listed.ModTime)
+	}
+	result.Unanswered = late
+}
+
+// threatens reports whether the write that late describes could still destroy a copy of src.
+func (r Rules) threatens(late *record.Record, src *store.Object) bool {
+	isOther := late.Version != "" && late.Version != src.ETag || storedAt(src).Truncate(time.Millisecond).After(late.ModTime)
+	return isOther && src.Kind != store.KindDir && r.Now().Before(late.At)
+}
+
+// checkUnanswered returns an error if a late write could still destroy the copy of src.
+func (m *mover) checkUnanswered(src *store.Object) error {
+	var until time.Time
+	for _, late := range m.nominee.unanswered {
+		if m.threatens(late, src) && late.At.After(until) {
+			until = late.At
+		}
+	}
+	if until.IsZero() {
+		return nil
+	}
+	return &refusal{store.Changed, fmt.Sprintf("an earlier request got no response, and could still destroy the copy; run again after %s",
+		until.Add(time.Minute).UTC().Format("15:04 MST"))}
+}
+
+// dropRejectedWrites forgets the writes that threaten src if the destination would reject them.
+func (m *mover) dropRejectedWrites(ctx context.Context, src *store.Object) error {
+	conditional := func(late *record.Record) bool { return late.Class == "" && m.threatens(late, src) }
+	if !slices.ContainsFunc(m.nominee.unanswered, conditional) {
+		return nil
+	}
+	honored, err := m.env.Once(ctx, "conditions", func() (bool, error) { return m.Marker.testConditions(ctx, m.env, m.key, m.Now()) })
+	if honored {
+		m.nominee.unanswered = slices.DeleteFunc(m.nominee.unanswered, conditional)
+	}
+	return err
+}

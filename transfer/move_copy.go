@@ -1,0 +1,133 @@
+package transfer
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// This file has the steps that only the copies of a move take.
+
+// checkMoveReplaces returns an error if a move must not overwrite dst with the copy c. read is set if c
+// may have read its source already.
+func (t *taskRun) checkMoveReplaces(ctx context.Context, c *copier, dst *store.Object, read bool) error {
+	if t.job.Move == nil {
+		return nil
+	}
+	// Another run of the move may have brought a later version here, and deleted that at the source.
+	src, err := t.statCopySource(ctx, &c.src)
+	if err != nil {
+		return err
+	}
+	if read && !c.source.sameVersion(&src) {
+		return c.changedError(errVersionChanged)
+	}
+	return move.CheckReplace(ctx, moveEnv{t}, &src, dst)
+}
+
+// linksToSource reports whether the job tries to link its files instead of copying them. An application
+// that takes a link could change the source file through it.
+func (job *Job) linksToSource() bool {
+	_, links := job.Destination.(store.Linker)
+	_, fromDisk := job.Source.(store.FileSystem)
+	return job.Move != nil && !job.Move.Handoff && links && fromDisk
+}
+
+// putSourceLink gives the source file a second name at the destination, and reads it once for the
+// checksum in its record. It sets done unless the file has to be copied instead.
+func (c *copier) putSourceLink(ctx context.Context) (done bool, err error) {
+	file, err := c.job.Source.(store.FileSystem).Status(c.key)
+	if err != nil || !file.Mode.IsRegular() || file.Size != c.src.Size || !file.ModTime.Equal(c.src.ModTime) {
+		return false, nil //nolint:nilerr // The copy reports what has happened to the file.
+	}
+	var sums store.Checksums
+	opts := store.PutOptions{Task: c.task.ID, Condition: c.cond, BeforeCommit: func() (err error) {
+		if sums, err = c.source.rehash(ctx, 0, c.src.Size, c.job.addRecordedSum(checksum.Set{CRC64NVME: true})); err != nil {
+			return err
+		}
+		if err := c.source.recheck(ctx); err != nil {
+			return err
+		}
+		return c.meta.beforeCommit()
+	}}
+	dst, err := c.job.Destination.(store.Linker).LinkFrom(ctx, c.job.Source, c.key, file, opts)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
+	}
+	c.attempts.Add(1)
+	c.res.Sums = sums
+	if err != nil {
+		return true, err
+	}
+	c.meta.xattrs, c.meta.unsetOwner = nil, nil // The file keeps all of its properties.
+	c.source.features.bits.Store(0)
+	c.source.ctime, c.source.identity = file.Changed, int64(file.ID.Inode) //nolint:gosec // as in store.Object
+	c.res = Result{How: move.HowLinked, Source: c.src, Destination: dst, Sums: sums}
+	return true, nil
+}
+
+// noteForMove adds to the record of a finished copy what spares its deletion a second proof.
+func (c *copier) noteForMove(ctx context.Context, r *record.Record) {
+	if c.job.Move == nil || r.Outcome != record.Copied || c.res.Found || c.res.Grew || r.How == move.HowLinked {
+		return
+	}
+	r.Created = c.cond.Absent
+	verified := r.Sent != "" || c.job.Destination.Abilities().HashedBeforeWrite
+	if d, ok := c.job.Source.(store.MD5Declarer); ok && d.DeclaresMD5() && r.How == move.HowServerSide {
+		verified = false // The copy has only inherited the checksum.
+	}
+	switch {
+	case !verified:
+	case c.job.Move.Handoff || c.keepsProperties(ctx):
+		r.Fingerprint = c.job.fingerprint(&c.src, store.Features(c.source.features.bits.Load()), &c.meta.details)
+	default:
+		r.Fingerprint = move.UnknownProperties
+	}
+}
+
+// keepsProperties reports whether the destination is known to keep the kinds of properties that the
+// copy was written with. checkStoredMetadata has tested all but the Content-Type.
+func (c *copier) keepsProperties(ctx context.Context) bool {
+	if !store.MayIgnoreHeaders(c.job.Destination) {
+		return true
+	}
+	learned, all := &c.job.learned.storedProperties, true
+	eachProperty(&c.meta.written, func(what, name, value string) {
+		kept, _ := learned.get(property{c.res.How, what, name, isUnusual(value)})
+		all = all && kept
+	})
+	if !all || !c.meta.hasChosenType() {
+		return all
+	}
+	p := property{how: c.res.How, what: "Content-Type", name: c.meta.written.ContentType}
+	kept, known := learned.get(p)
+	if !known {
+		if dst, err := c.requests.Destination().Stat(ctx, c.key); err == nil {
+			kept = !c.meta.lacksType(&dst)
+			learned.set(p, kept)
+		}
+	}
+	return kept
+}
+
+// fingerprint returns the Record.Fingerprint of a source object with the given tags and ACL.
+func (job *Job) fingerprint(src *store.Object, features store.Features, details *store.Metadata) string {
+	var tags map[string]string
+	var suffix string
+	if job.Keep.Tags && len(details.Tags) > 0 {
+		tags, suffix = details.Tags, move.WithTags
+	}
+	var m store.Metadata
+	if src.Meta != nil {
+		m = *src.Meta
+	}
+	// A bucket's listing and its Stat agree only on whole seconds.
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %#v %q %q", src.ModTime.Unix(), features, m, tags, details.Access))
+	return fmt.Sprintf("%x%s", sum[:8], suffix)
+}
