@@ -146,8 +146,7 @@ func (s *scenario) write(name string, size int) {
 	s.files[name] = content
 }
 
-// wantObjects checks with the independent client that a prefix has exactly the given content. It ignores
-// the intents of a move, which any broken connection can leave; see wantFewIntents.
+// wantObjects checks with the independent client that a prefix has exactly the given content.
 func (s *scenario) wantObjects(at site, bucket, prefix string, want map[string][]byte) {
 	s.t.Helper()
 	out, err := at.client.S3.ListObjectsV2(s.t.Context(), &s3.ListObjectsV2Input{Bucket: &bucket, Prefix: &prefix})
@@ -155,7 +154,7 @@ func (s *scenario) wantObjects(at site, bucket, prefix string, want map[string][
 	got := map[string][]byte{}
 	for _, o := range out.Contents {
 		name := strings.TrimPrefix(*o.Key, prefix)
-		if !strings.HasSuffix(name, "/") && !strings.HasPrefix(name, ".trash/") && !strings.Contains(name, intentPrefix) {
+		if !strings.HasSuffix(name, "/") && !strings.HasPrefix(name, ".trash/") {
 			got[name] = s.get(at, bucket, *o.Key)
 		}
 	}
