@@ -101,7 +101,7 @@ func TestMoveTurnsToFolderMarkersLast(t *testing.T) {
 	if task := b.soleTask(ListTask); !task.SkipsFolders {
 		t.Fatalf("task = %+v, want one that skips the markers", task)
 	}
-	b.completeSoleTask(ListTask, AdvanceTask{Counts: Counts{Moved: 1}}, 0)
+	b.endTask(b.soleTask(ListTask).ID, Counts{Moved: 1})
 	if task := b.soleTask(ListTask); !task.Move || task.SkipsFolders || task.EndLine != 2 {
 		t.Fatalf("task = %+v, want a move task over both markers", task)
 	}
@@ -131,7 +131,8 @@ func TestMoveRemembersUnansweredWrites(t *testing.T) {
 		if got, kept := b.soleTask(ListTask).Unanswered, b.job("j").Unanswered; len(got) != pass.want || len(kept) != pass.want {
 			t.Errorf("pass %d gives its task %+v and keeps %+v, want %d segments", i+1, got, kept, pass.want)
 		}
-		b.completeSoleTask(ListTask, AdvanceTask{Counts: Counts{Moved: 1}}, 0)
+		b.endTask(b.soleTask(ListTask).ID, Counts{Moved: 1})
+		b.must(FinishPass{Job: "j", Nonce: testNonce, Pass: uint64(i + 1), At: pass.at})
 		b.wantEnd(Succeeded)
 	}
 }

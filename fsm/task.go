@@ -30,6 +30,11 @@ type Task struct {
 	EndLine int64  `json:"end_line,omitempty"` // exclusive upper bound of a ListTask or PartsTask
 	Cut     uint64 `json:"cut,omitempty"`      // ID of the task's Cut; 0 for scans and list tasks
 	Retry   bool   `json:"retry,omitempty"`    // whether its keys were previously counted as failed
+	// Move is set for a ListTask whose lines are committed audit records. It deletes the copied and
+	// skipped objects among them from the source.
+	Move bool `json:"move,omitempty" level:"3"`
+	// SkipsFolders is set for a Move task that leaves its folder markers to Job.Folders.
+	SkipsFolders bool `json:"skips_folders,omitempty" level:"4"`
 	// Delete is set for a ListTask whose lines are records of objects to delete from the
 	// destination.
 	Delete  bool      `json:"delete,omitempty" level:"1"`
@@ -37,15 +42,10 @@ type Task struct {
 	Parts   *Parts    `json:"parts,omitempty"`   // set only for a PartsTask
 	// Changes is set for the list tasks of a follower.
 	Changes *Changes `json:"changes,omitempty" level:"2"`
-	// Move is set for a ListTask whose lines are committed audit records. It deletes the copied and
-	// skipped objects among them from the source.
-	Move bool `json:"move,omitempty" level:"3"`
 	// AfterCut is the ID of the Cut whose tasks must end before a Move task begins, or 0.
 	AfterCut uint64 `json:"after_cut,omitempty" level:"3"`
 	// Unanswered lists the writes that could still replace the copies of a Move task.
 	Unanswered []Segment `json:"unanswered,omitempty" level:"4"`
-	// SkipsFolders is set for a Move task that leaves its folder markers to Job.Folders.
-	SkipsFolders bool `json:"skips_folders,omitempty" level:"4"`
 
 	Objects int64  `json:"objects,omitempty"` // objects that this task has listed and settled so far
 	Bytes   int64  `json:"bytes,omitempty"`

@@ -34,7 +34,7 @@ func runMoveTest(t *testing.T, name string, test func(*moveBench)) {
 			m := &moveBench{src: newMemStore(), dst: newMemStore()}
 			m.src.now, m.dst.now = time.Now, time.Now
 			m.bench = newBench(t, m.src, m.dst)
-			m.job.Move = &Move{}
+			m.job.Move = moveBetween(m.src, m.dst)
 			m.n.Sleep = func(_ context.Context, d time.Duration) error { time.Sleep(d); return nil }
 			m.src.set(moveKey, []byte(moveContent))
 			test(m)
@@ -416,10 +416,14 @@ func TestMoveSurvivesInterruptions(t *testing.T) {
 	})
 }
 
+func moveBetween(from, to *memStore) *Move {
+	return &Move{MoveOptions: MoveOptions{From: fmt.Sprintf("%p", from), To: fmt.Sprintf("%p", to)}}
+}
+
 // another returns a move from the store from to the store to, in the same simulated time.
 func (m *moveBench) another(from, to *memStore) *moveBench {
 	other := &moveBench{src: from, dst: to, bench: newBench(m.t, from, to)}
-	other.job.Move, other.job.Nonce, other.n.Sleep = &Move{}, m.job.Nonce+"01", m.n.Sleep
+	other.job.Move, other.job.Nonce, other.n.Sleep = moveBetween(from, to), m.job.Nonce+"01", m.n.Sleep
 	return other
 }
 
@@ -436,7 +440,6 @@ func before(s *memStore, op string, do func()) {
 
 func TestOppositeMovesKeepAnObject(t *testing.T) {
 	opposite := func(m *moveBench) *moveBench {
-		m.src.place, m.dst.place = "a/", "b/"
 		back := m.another(m.dst, m.src)
 		m.copy()
 		back.copy()
@@ -461,7 +464,6 @@ func TestOppositeMovesKeepAnObject(t *testing.T) {
 		back.wantMoved()
 	})
 	runMoveTest(t, "a chain is no opposite", func(m *moveBench) {
-		m.src.place, m.dst.place = "a/", "b/"
 		next := m.another(m.dst, newMemStore())
 		m.copy()
 		if _, err := m.one(&m.task); err != nil {

@@ -100,6 +100,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	job.SourceBucketName = ends.Source.At.Bucket
 	if ends.Destination != nil {
 		job.DestinationBucketName = ends.Destination.At.Bucket
+		if m := job.Move; m != nil {
+			m.From, m.To = job.SourceBucketName+"/"+ends.Source.At.Path, job.DestinationBucketName+"/"+ends.Destination.At.Path
+		}
 	}
 	list := listOfSpec(spec, ends)
 	if list == nil {

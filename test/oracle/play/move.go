@@ -262,6 +262,9 @@ func (m *mover) drain() (found []oracle.Breach, err error) {
 		// objects in its list, as it may after a restart.
 		if out.exit != 0 && (out.exit != 3 || !m.options.has(Exclude) && !m.options.has(List) && !m.blocked) {
 			what := fmt.Sprintf("a run without faults exited with code %d: %s%s", out.exit, tail(out.stdout), tail(out.stderr))
+			if i := slices.IndexFunc(out.records, func(r oracle.Record) bool { return r.Outcome == "unmoved" }); i >= 0 {
+				what = out.records[i].Reason + "; " + what
+			}
 			found = append(found, oracle.Breach{Promise: oracle.Ends, What: what})
 		}
 		if len(found) == 0 && run > 0 {

@@ -54,7 +54,7 @@ func (r Rules) MeetTemporary(ctx context.Context, env Env, src, dst *store.Objec
 	late.ModTime, late.At = written, written.Add(markerLifetime-r.SourceOffset)
 	expired, isIntent := r.Now().After(late.At), strings.HasPrefix(dst.Key[len(parent(dst.Key)):], intentPrefix)
 	switch {
-	case dst.Key == markerOf(env.Requests().Source().Raw):
+	case dst.Key == markerOf(r.Options.From):
 		r.Marker.adopt(env, dst.Key)
 	case isIntent && !expired:
 		late.SetKey(dst.Key[:strings.LastIndexByte(dst.Key, '-')])

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,13 +27,10 @@ const (
 	markerRefresh  = markerLifetime / 4
 )
 
-// markerOf returns the key of the marker of a move from s, or "" if s has no path. It omits the server,
-// which other machines may know by another name. All releases must agree on it.
-func markerOf(s store.Source) string {
-	if at, ok := s.(store.PathBacked); ok {
-		return store.ProbePrefix("move", at.Place()) + "1.0" + store.TempSuffix
-	}
-	return ""
+// markerOf returns the key of the marker of a move from a path, such as Options.From. The path omits the
+// server, which other machines may know by another name. All releases must agree on the key.
+func markerOf(from string) string {
+	return store.ProbePrefix("move", strings.Trim(from, "/")) + "1.0" + store.TempSuffix
 }
 
 // Marker is the marker of one pass on one node. The zero value has not been written.
@@ -42,13 +40,13 @@ type Marker struct {
 	remove  func()    // nil if the destination has no marker
 }
 
-// hold writes the marker if that is due, and if it can be removed again. It reports whether the
+// holdMarker writes the marker if that is due, and if it can be removed again. It reports whether the
 // destination has it. sample is the key of any object there.
-func (k *Marker) hold(ctx context.Context, env Env, sample string, now time.Time) (held bool, err error) {
+func (r Rules) holdMarker(ctx context.Context, env Env, sample string) (held bool, err error) {
+	k, key, now := r.Marker, markerOf(r.Options.From), r.Now()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	key := markerOf(env.Requests().Source().Raw)
-	if key == "" || now.Sub(k.written) < markerRefresh {
+	if now.Sub(k.written) < markerRefresh {
 		return k.remove != nil, nil
 	}
 	removable, err := env.CanRemoveTemp(ctx, sample)
@@ -84,15 +82,15 @@ func (k *Marker) Remove() {
 
 // testConditions reports whether the destination is known to reject a write whose condition is false. A
 // server that ignores conditions responds as if they were true, so it is asked to create the marker twice.
-func (k *Marker) testConditions(ctx context.Context, env Env, sample string, now time.Time) (bool, error) {
+func (r Rules) testConditions(ctx context.Context, env Env, sample string) (bool, error) {
 	to := env.Requests().Destination().Raw
 	if !to.Abilities().Conditional || !store.MayIgnoreHeaders(to) {
 		return to.Abilities().Conditional, nil
 	}
-	if held, err := k.hold(ctx, env, sample, now); !held {
+	if held, err := r.holdMarker(ctx, env, sample); !held {
 		return false, err
 	}
-	err := env.PutTemp(ctx, markerOf(env.Requests().Source().Raw), store.Condition{Absent: true})
+	err := env.PutTemp(ctx, markerOf(r.Options.From), store.Condition{Absent: true})
 	if request.IsAborted(err) {
 		return false, err
 	}
@@ -109,7 +107,7 @@ func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error)
 	}
 	t.checked = now
 	if !t.Options.Handoff && !t.Single {
-		if _, err := t.Marker.hold(ctx, t.env, key, now); err != nil {
+		if _, err := t.holdMarker(ctx, t.env, key); err != nil {
 			return err
 		}
 	}
@@ -122,11 +120,10 @@ func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error)
 
 // checkOpposite returns a refusal if the source has the marker of an opposite move. It makes one attempt.
 func (r Rules) checkOpposite(ctx context.Context, c request.Client) (kept, err error) {
-	to := c.Destination().Raw
-	key := markerOf(to)
-	if key == "" || to.Abilities().HasDirectories() {
+	if c.Destination().Raw.Abilities().HasDirectories() {
 		return nil, nil
 	}
+	key := markerOf(r.Options.To)
 	marker, err := c.Source().StatOnce(ctx, key)
 	switch class := store.ClassOf(err); {
 	case err == nil && r.Now().Add(r.SourceOffset).Sub(storedAt(&marker)) < markerLifetime:

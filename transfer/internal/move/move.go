@@ -43,6 +43,7 @@ type Options struct {
 	PruneDirs  bool          // remove the directories that moving has emptied
 	EmptyDirs  string        // see fsm.MoveSpec
 	Handoff    bool          // a verified write counts as delivery, even if the copy is gone
+	From, To   string        // the two locations as BUCKET/PATH, which name the markers
 	// Remedies holds the setting, as KEY=VALUE, with which another run would preserve a kind of loss.
 	Remedies map[string]string
 	// Forbids returns the reason why key must not be deleted now, or "". It may be nil.

@@ -68,7 +68,7 @@ func (m *mover) dropRejectedWrites(ctx context.Context, src *store.Object) error
 	if !slices.ContainsFunc(m.nominee.unanswered, conditional) {
 		return nil
 	}
-	honored, err := m.env.Once(ctx, "conditions", func() (bool, error) { return m.Marker.testConditions(ctx, m.env, m.key, m.Now()) })
+	honored, err := m.env.Once(ctx, "conditions", func() (bool, error) { return m.testConditions(ctx, m.env, m.key) })
 	if honored {
 		m.nominee.unanswered = slices.DeleteFunc(m.nominee.unanswered, conditional)
 	}

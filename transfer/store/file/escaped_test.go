@@ -190,7 +190,7 @@ func TestEscapedTranslatesEveryKey(t *testing.T) {
 	handled := map[string]bool{}
 	for _, keyless := range []string{
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
-		"Single", "SweepTemp", "DirChanged", "DirOwner", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing",
+		"Single", "SweepTemp", "DirChanged", "DirOwner", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
 	} {
 		handled[keyless] = true
 	}
