@@ -246,7 +246,7 @@ func TestMoveKeepsWhatWouldBeLost(t *testing.T) {
 		m.copy()
 		before(m.src, "delete", func() { source.added.Store(true) })
 		m.src.fail(memFault{op: "delete", err: memErr("delete", moveKey, store.Transient, "timeout")})
-		m.wantKept("the copy lacks: tag")
+		m.wantKept("the copy lacks: tag; accept the loss with --accept-loss tag (move.accept_loss)")
 	})
 	runMoveTest(t, "tags added during the last checks", func(m *moveBench) {
 		m.src.ab.Tags = true

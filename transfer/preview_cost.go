@@ -2,9 +2,10 @@ package transfer
 
 import (
 	"math"
-	"strings"
 
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -33,14 +34,20 @@ func (c *copier) cost() Cost {
 		return Cost{Writes: 1}
 	}
 	e := c.sendCost()
-	if _, ok := c.job.Source.(store.TagACLReader); ok {
-		for _, kept := range []bool{c.job.Keep.Tags, c.job.Keep.Access} {
+	e.Reads += c.job.detailRequests()
+	return e
+}
+
+// detailRequests returns the number of requests that read the tags and the ACL of a source object.
+func (job *Job) detailRequests() (n int64) {
+	if _, ok := job.Source.(store.TagACLReader); ok {
+		for _, kept := range []bool{job.Keep.Tags, job.Keep.Access} {
 			if kept {
-				e.Reads++
+				n++
 			}
 		}
 	}
-	return e
+	return n
 }
 
 func (c *copier) sendCost() Cost {
@@ -120,14 +127,36 @@ func (t *taskRun) addRefreshCost(e *Cost, n int64) {
 	}
 }
 
-// deleteCost estimates the cost of keyWorker.remove.
-func (t *taskRun) deleteCost(o *store.Object) Cost {
-	// belongsToSource makes one request per directory in the key
-	e := Cost{Reads: 1 + int64(strings.Count(o.Key, "/")), Looks: 2, Writes: 1}
-	if t.job.trash() != "" {
-		// the checks run before the backup and again before the delete
-		e.Reads, e.Looks = 2*e.Reads, 2*e.Looks
-		t.addBackupCost(&e, o)
+// typicalBatch is the number of objects in a batch of deletions. Many batches start before they are
+// full.
+const typicalBatch = maxDeleteBatch / 2
+
+// deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
+func (p *previewer) deleteCost(o *store.Object) Cost {
+	checks := Cost{Reads: 1, Looks: 2}
+	for dir := parent(o.Key); dir != ""; dir = parent(dir[:len(dir)-1]) {
+		p.prefixes.update(dir, func(c *prefixCheck) {
+			// belongsToSource makes a request per directory, until knownApart spares the keys not
+			// yet in flight.
+			if c.deleted < probeAfter+concurrency.Initial {
+				checks.Reads++
+			}
+		})
+	}
+	e := checks
+	e.Writes = 1
+	if p.batches != nil {
+		p.prefixes.countDeleted(o.Key)
+	}
+	if p.batches.accepts(o) {
+		e.Looks, e.Writes = 0, 0
+		if p.batched.Add(1)%typicalBatch == 1 {
+			e.Looks, e.Writes = 1, 1
+		}
+	}
+	if p.job.trash() != "" { // The checks also run before the backup.
+		e.Reads, e.Looks = e.Reads+checks.Reads, e.Looks+checks.Looks
+		p.addBackupCost(&e, o)
 	}
 	return e
 }
@@ -140,7 +169,9 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 		n := int64(ranges)
 		return Cost{Reads: 1 + n, Looks: 1 + n, Beside: n, Bytes: src.Size, Parts: n}
 	case how == verify.Checksum && !t.job.verifyRules().Sampling():
-		return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
+		if checksum.SetOf(src.Sums).IsEmpty() || !t.job.Destination.Abilities().HasCheapReads() { // Otherwise only the file is read.
+			return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
+		}
 	}
 	return Cost{Reads: 1, Looks: 1}
 }

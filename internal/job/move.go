@@ -19,8 +19,8 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 	return &transfer.Move{MoveOptions: options}
 }
 
-// lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings that
-// are on already, and those that cannot work with these stores.
+// lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings
+// that are on already, and those that cannot work with these stores.
 func lossRemedies(job *transfer.Job) map[string]string {
 	from, to, keep := job.Source.Abilities(), job.Destination.Abilities(), job.Keep
 	owners, hasOwners := job.Destination.(store.OwnerKeeper)
@@ -38,7 +38,7 @@ func lossRemedies(job *transfer.Job) map[string]string {
 	offer("encryption", keep.Encryption, buckets, "encryption")
 	offer("redirects", keep.Redirects, buckets, "website redirect")
 	offer("xattrs", keep.Xattrs, !job.Move.PruneDirs, "xattr", "xattrs")
-	offer("refresh", keep.Refresh, to.Metadata, "header", "metadata")
+	offer("refresh", keep.Refresh, to.Metadata, "header", "metadata", "tag", "storage class")
 	if job.Compare == "missing" { // It never changes an existing object.
 		return nil
 	}

@@ -8,30 +8,49 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// lossText returns the reason for keeping an object whose copy lacks the given kinds of properties. It
-// suggests preserving only the kinds that another run could add.
-func (o *Options) lossText(kinds []string) string {
+// ReasonMissing is the reason for the loss of a property that a new copy would have.
+const ReasonMissing = "the copy does not have it"
+
+// refresh is the remedy for the losses with ReasonMissing.
+const refresh = "preserve.refresh=true"
+
+// lossText returns the reason for keeping an object whose copy has the losses in lines. It suggests
+// preserving only the kinds that another run could add.
+func (o *Options) lossText(lines []string) string {
 	var preserve, rest []string
+	kinds := record.LossKinds(lines)
 	for _, kind := range kinds {
+		unstorable := func(line string) bool {
+			return record.LossKind(line) == kind && !strings.HasSuffix(line, ReasonMissing)
+		}
 		switch setting := o.Remedies[kind]; {
-		case setting == "":
+		case setting == "", setting == refresh && slices.ContainsFunc(lines, unstorable):
 			rest = append(rest, kind)
 		case !slices.Contains(preserve, setting):
 			preserve = append(preserve, "--set", setting)
 		}
 	}
-	text := "the copy lacks: " + strings.Join(kinds, ", ") + "; "
-	if len(preserve) > 0 {
-		if len(rest) > 0 {
-			preserve = append(preserve, "--accept-loss", strings.Join(rest, ","))
-		}
-		text += "run again with " + cmdline.Join(preserve...) + ", or "
+	lacks, accept := strings.Join(kinds, ", "), acceptFlag(kinds)+" (move.accept_loss)"
+	if len(preserve) == 0 {
+		return fmt.Sprintf("the copy lacks: %s; accept the loss with %s", lacks, accept)
 	}
-	return text + "accept the loss with " + cmdline.Join("--accept-loss", strings.Join(kinds, ",")) + " (move.accept_loss)"
+	if len(rest) > 0 {
+		preserve = append(preserve, acceptFlag(rest))
+	}
+	return fmt.Sprintf("the copy lacks: %s; run again with %s, or accept the loss with %s", lacks, strings.Join(preserve, " "), accept)
+}
+
+// acceptFlag returns the flag that accepts the given kinds of losses, as it is typed in a shell.
+func acceptFlag(kinds []string) string {
+	list := strings.Join(kinds, ",")
+	if strings.Contains(list, " ") {
+		list = "'" + list + "'"
+	}
+	return "--accept-loss " + list
 }
 
 // The user's own ordinary files lose nothing by a move, even though a bucket has no owners or modes,
