@@ -67,8 +67,12 @@ func TestRequestsOfAMove(t *testing.T) {
 			planned += n
 		}
 		requests.Store(0)
-		moved := b.Document(exitcode.OK, "move", from, route.to, atOnce, "--yes").Objects.Moved
-		sent := requests.Load()
+		var job struct{ Objects struct{ Moved int } }
+		stdout, _ = b.Run(exitcode.OK, "move", from, route.to, atOnce, "--yes", "--json")
+		if err := json.Unmarshal([]byte(stdout), &job); err != nil {
+			t.Fatal(err)
+		}
+		moved, sent := job.Objects.Moved, requests.Load()
 		if moved != objects || sent > route.budget*objects+fixed {
 			t.Errorf("%s: moving %d of %d objects took %d requests, want at most %d each", route.name, moved, objects, sent, route.budget)
 		}

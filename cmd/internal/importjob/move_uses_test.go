@@ -199,17 +199,18 @@ func TestMoveRemedies(t *testing.T) {
 		o.Header = http.Header{"Cache-Control": {"no-cache"}, "X-Oss-Meta-K": {"v"}, "Content-Type": {"x/y"}}
 	}
 	const streamed = " --set server_side_copy=false"
+	const unlinked = " --handoff" // A linked file would keep all its properties.
 	for name, c := range map[string]struct {
 		setUp              func(*movePlaces)
 		line, remedy, want string
 	}{
-		"owner":             {owned, "move disk:in disk:out", preserve, "disk:out/a"},
+		"owner":             {owned, "move disk:in disk:out" + unlinked, preserve, "disk:out/a"},
 		"owner to a bucket": {owned, "move disk:in oss:out", preserve, "oss:out/a"},
 		"owner, renamed":    {owned, "moveto disk:in/a oss:b", preserve, "oss:b"},
 		"owner, accepted":   {owned, "move disk:in oss:out", accept, "oss:out/a"},
 		"permissions":       {file(func(path string) error { return os.Chmod(path, os.ModeSetuid|0o700) }), "move disk:in oss:out", accept, "oss:out/a"},
 		"hard link":         {file(func(path string) error { return os.Link(path, path+"2") }), "move disk:in oss:out", accept, "oss:out/a oss:out/a2"},
-		"xattr":             {file(setUserXattr), "move disk:in disk:out", preserve, "disk:out/a"},
+		"xattr":             {file(setUserXattr), "move disk:in disk:out" + unlinked, preserve, "disk:out/a"},
 		"xattr to a bucket": {file(setUserXattr), "move disk:in oss:out", preserve, "oss:out/a"},
 		"tags":              {object(tags), "move oss:in oss:out" + streamed, preserve, "oss:out/a"},
 		"tags, new state":   {stale(tags, ""), "move oss:in oss:out --restart" + streamed, preserve, "oss:out/a"},
