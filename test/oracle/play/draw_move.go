@@ -146,6 +146,11 @@ func (d *drawer) drawMoveFaults(n int) {
 		if s.Do == Overtake {
 			s.Size, s.Old = 1+d.IntN(8), d.chance(50)
 		}
+		// Only a copy that replaces another causes a request between the file's proof and its removal.
+		if s.Do == Overtake && s.Size > 5 && d.From == "disk" && !d.Watch {
+			d.add(Step{Do: Copied, Key: s.Key})
+			d.add(Step{Do: Write, Key: s.Key, Size: 100})
+		}
 		d.add(s)
 	}
 }

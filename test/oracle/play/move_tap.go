@@ -27,6 +27,7 @@ const delay = time.Second
 type tapFault struct {
 	Step
 	requests int             // the number of requests for the key so far, to both stores
+	written  bool            // whether the destination has been sent a copy
 	done     map[string]bool // the methods for which a fault that happens once has happened
 }
 
@@ -104,9 +105,12 @@ func (t *tap) serve(w http.ResponseWriter, r *http.Request, body []byte) (lost b
 	if t.atSource && q.Op == s3op.HeadObject {
 		delete(t.unseen, q.Key)
 	}
+	// No later request is certain to precede the deletion.
+	last := deletes || t.From == "disk" && f.written && q.Op == s3op.HeadObject
+	f.written = f.written || q.Op == s3op.PutObject
 	switch f.requests++; {
 	// No client can protect a write that comes just before a deletion without a condition.
-	case f.Do == Overtake && (f.requests >= f.Size || deletes) && !(deletes && t.IgnoresIfMatch) && f.once(""):
+	case f.Do == Overtake && (f.requests >= f.Size || last) && !(deletes && t.IgnoresIfMatch) && f.once(""):
 		t.note(t.overtake(f.Step))
 	case f.Do == Garble && !t.atSource && q.Op == s3op.PutObject:
 		body = altered(body)
