@@ -38,7 +38,8 @@ const unansweredLifetime = 20 * time.Minute
 type Unanswered struct {
 	Keys  Segment `json:"keys"`
 	Until int64   `json:"until"` // when the entry can be dropped, in Unix nanoseconds
-	// Pass is the Job.Started of a pass whose other tasks do not have these keys, or 0 if any task may.
+	// Pass is the Job.Started of a pass whose other tasks do not have these keys, or 0 if any task
+	// may.
 	Pass int64 `json:"pass,omitempty"`
 }
 
@@ -62,8 +63,8 @@ func (s *State) addMoveTask(job *Job, t *Task, c *AdvanceTask) {
 	})
 }
 
-// rememberUnanswered adds the unanswered writes of an advance to the job, or to its owner if it is a
-// follower. It returns those that may concern the keys of the advance. The caller must own job.
+// rememberUnanswered adds the unanswered writes of an advance to the job, or to its owner if it is
+// a follower. It returns those that may concern the keys of the advance. The caller must own job.
 func (s *State) rememberUnanswered(job *Job, t *Task, c *AdvanceTask) (concern []Segment) {
 	holder := cmp.Or(s.jobs[job.Owner], job)
 	if len(holder.Unanswered) == 0 && c.Unanswered == nil {

@@ -72,8 +72,8 @@ type Counts struct {
 	Moved      int64 `json:"mv,omitempty" level:"3"`
 	Unmoved    int64 `json:"um,omitempty" level:"3"`
 	BytesFreed int64 `json:"bv,omitempty" level:"3"`
-	// Stayed counts the Copied and Skipped directories that a move rightly left at the source, for example
-	// because they hold excluded objects.
+	// Stayed counts the Copied and Skipped directories that a move rightly left at the source, for
+	// example because they hold excluded objects.
 	Stayed int64 `json:"sy,omitempty" level:"4"`
 
 	BytesListed  int64 `json:"bl,omitempty"`

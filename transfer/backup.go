@@ -132,7 +132,8 @@ func (t *taskRun) newBackupCopier(o *store.Object, key string) *copier {
 			Tags: keepsTags, Access: t.job.Keep.Access, Xattrs: t.job.Keep.Xattrs, SourceClass: true, Encryption: true,
 			Redirects: t.job.Keep.Redirects, Owner: ok && owners.GivesAway(),
 		},
-		// A late server-side copy whose conditions are ignored would replace the backup with its successor.
+		// A late server-side copy whose conditions are ignored would replace the backup with its
+		// successor.
 		NoServerSideCopy: t.job.NoServerSideCopy || t.job.Move != nil && store.MayIgnoreHeaders(to),
 	}
 	// This turns off the copier's read-back, because saveNew verifies the copy itself.

@@ -402,8 +402,8 @@ func (s sourceReader) statSameVersion(ctx context.Context) (store.Object, error)
 }
 
 // addConfirmSum adds the checksum that confirm needs for a file that is known to be changing,
-// regardless of the job's verify option. A move needs it for the record of a multipart upload, because
-// the MD5s of parts cannot be combined.
+// regardless of the job's verify option. A move needs it for the record of a multipart upload,
+// because the MD5s of parts cannot be combined.
 func (s sourceReader) addConfirmSum(w checksum.Set) checksum.Set {
 	w.CRC64NVME = w.CRC64NVME || s.changes.needsHash() ||
 		s.job.Move != nil && s.src.Size >= s.job.multipartThreshold(&s.engine.Tuning)

@@ -194,15 +194,17 @@ func (t *taskRun) removeProbe(ctx context.Context, key string, versioned bool) e
 	return to.Delete(ctx, key)
 }
 
-// putTemp writes a small temporary object to the destination, with retries. It asks for the standard
-// storage class, because a bucket's default may be an archive that bills each object for months.
+// putTemp writes a small temporary object to the destination, with retries. It asks for the
+// standard storage class, because a bucket's default may be an archive that bills each object for
+// months.
 func (t *taskRun) putTemp(ctx context.Context, key string, condition store.Condition) error {
 	to, name := t.requests.Destination(), key[len(parent(key)):]
 	opts := store.PutOptions{ModTime: t.engine.Now(), Task: t.task.ID, Condition: condition}
 	classes := store.StorageClasses(t.job.Destination.Abilities().Classes)
 	opts.Meta.Class, _ = classes.For(store.StorageClass{Tier: store.TierStandard})
+	body := store.Body{Bytes: []byte(name), Size: int64(len(name))}
 	put := func() error {
-		_, err := t.job.Destination.Put(t.requests.WithHooks(ctx), key, store.Body{Bytes: []byte(name), Size: int64(len(name))}, opts)
+		_, err := t.job.Destination.Put(t.requests.WithHooks(ctx), key, body, opts)
 		// The write bypassed the request layers, so report its result to them now.
 		return to.Call(ctx, request.OpPut, func(context.Context) error { return err })
 	}

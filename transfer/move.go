@@ -39,16 +39,16 @@ type Move struct {
 	emptyDirs []string // the directories that listings have found, and that a scan has yet to remove
 }
 
-// Close removes the job's marker from the destination. It must be called after the last task of a pass,
-// while the stores are open. The receiver may be nil.
+// Close removes the job's marker from the destination. It must be called after the last task of a
+// pass, while the stores are open. The receiver may be nil.
 func (m *Move) Close() {
 	if m != nil {
 		m.marker.Remove()
 	}
 }
 
-// takeEmptyDir reports whether the move will remove an empty directory that a listing has omitted. The
-// receiver may be nil.
+// takeEmptyDir reports whether the move will remove an empty directory that a listing has omitted.
+// The receiver may be nil.
 func (m *Move) takeEmptyDir(key string) bool {
 	if m == nil || m.EmptyDirs != move.DeleteEmptyDirs {
 		return false
@@ -246,10 +246,11 @@ func (t *taskRun) moveRules() move.Rules {
 
 // beforeMove wraps the handler that copies the objects of a move.
 func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
-	return move.Copies{Handler: copies, Rules: t.moveRules(), Wait: t.wait, Env: moveEnv{t}, Unpack: func(k handler.Key) (move.Env, bool) {
+	unpack := func(k handler.Key) (move.Env, bool) {
 		it, w := itemOf(k)
 		return moveEnv{w.taskRun}, it.deferred != nil
-	}}
+	}
+	return move.Copies{Handler: copies, Rules: t.moveRules(), Wait: t.wait, Env: moveEnv{t}, Unpack: unpack}
 }
 
 func (t *taskRun) newMoveHandler() handler.Handler {
@@ -284,7 +285,8 @@ func (e moveEnv) Probe(ctx context.Context, dir string, at []string) (bool, erro
 	return e.probe(ctx, dir, at, false)
 }
 
-// CanRemoveTemp implements move.Env. Deleting a key that does not exist shows whether that is allowed.
+// CanRemoveTemp implements move.Env. Deleting a key that does not exist shows whether that is
+// allowed.
 func (e moveEnv) CanRemoveTemp(ctx context.Context, sample string) (bool, error) {
 	to := e.requests.Destination()
 	if e.job.hasDirectories() {
@@ -396,15 +398,17 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	return lines, nil
 }
 
-// mustReadTags reports whether it takes a request to learn the tags of an object. tagged is set if a
-// Stat has shown that it has some.
+// mustReadTags reports whether it takes a request to learn the tags of an object. tagged is set if
+// a Stat has shown that it has some.
 func mustReadTags(s store.Source, tagged bool) bool {
 	counter, ok := s.(store.TagCounter)
 	return s.Abilities().Tags && (tagged || !ok || !counter.StatCountsTags())
 }
 
 // ReadDetails implements move.Env.
-func (e moveEnv) ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (details store.Metadata, err error) {
+func (e moveEnv) ReadDetails(
+	ctx context.Context, source request.Store, key string, tagged bool,
+) (details store.Metadata, err error) {
 	want := store.Details{Tags: mustReadTags(source.Raw, tagged), Access: e.job.Keep.Access}
 	reader, ok := source.Raw.(store.TagACLReader)
 	if !ok || want == (store.Details{}) {
@@ -497,7 +501,8 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 	return lost, nil
 }
 
-// hasChosenType reports whether the latest putOptions has the source's Content-Type, and that is not a default.
+// hasChosenType reports whether the latest putOptions has the source's Content-Type, and that is
+// not a default.
 func (b *metadataBuilder) hasChosenType() bool {
 	return b.src.Meta != nil && b.src.Meta.ContentType != "" && b.job.Metadata && hasOwnType(&b.written)
 }

@@ -14,8 +14,8 @@ import (
 
 // This file has the steps that only the copies of a move take.
 
-// checkMoveReplaces returns an error if a move must not overwrite dst with the copy c. read is set if c
-// may have read its source already.
+// checkMoveReplaces returns an error if a move must not overwrite dst with the copy c. read is set
+// if c may have read its source already.
 func (t *taskRun) checkMoveReplaces(ctx context.Context, c *copier, dst *store.Object, read bool) error {
 	if t.job.Move == nil {
 		return nil
@@ -31,8 +31,8 @@ func (t *taskRun) checkMoveReplaces(ctx context.Context, c *copier, dst *store.O
 	return move.CheckReplace(ctx, moveEnv{t}, &src, dst)
 }
 
-// linksToSource reports whether the job tries to link its files instead of copying them. An application
-// that takes a link could change the source file through it.
+// linksToSource reports whether the job tries to link its files instead of copying them. An
+// application that takes a link could change the source file through it.
 func (job *Job) linksToSource() bool {
 	_, links := job.Destination.(store.Linker)
 	_, fromDisk := job.Source.(store.FileSystem)

@@ -15,8 +15,8 @@ import (
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
-// moveWithLateUploads kills a move while a gateway holds the request that makes its object visible. The resumed
-// move brings another object to that key, and then the request arrives.
+// moveWithLateUploads kills a move while a gateway holds the request that makes its object visible.
+// The resumed move brings another object to that key, and then the request arrives.
 func (s *scenario) moveWithLateUploads() {
 	for i, c := range []struct {
 		op   s3op.Operation
@@ -46,7 +46,8 @@ func (s *scenario) moveWithLateUploads() {
 	s.resumeMoveWithLateUpload()
 }
 
-// resumeMoveWithLateUpload checks that an unanswered upload does not keep the version that it would store.
+// resumeMoveWithLateUpload checks that an unanswered upload does not keep the version that it would
+// store.
 func (s *scenario) resumeMoveWithLateUpload() {
 	const key = "move/10/k"
 	file := filepath.Join(s.t.TempDir(), "k")

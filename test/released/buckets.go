@@ -17,7 +17,8 @@ const (
 	oldHost = "old-buckets.example.test"
 	// expiringHost rejects such a request, as most real servers do.
 	expiringHost = "expiring-buckets.example.test"
-	// newHost ignores the conditions of uploads, as Garage does, so a move of 0.7.0 announces each with an intent.
+	// newHost ignores the conditions of uploads, as Garage does, so a move of 0.7.0 announces each
+	// with an intent.
 	newHost = "new-buckets.example.test"
 )
 

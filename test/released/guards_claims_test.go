@@ -8,8 +8,8 @@ import (
 	"github.com/bucketbrigade/brigade/test/busy"
 )
 
-// TestReleasedClaimIsRemoved resumes a move that was killed during a deletion. The move must finish,
-// and remove the claim that the kill has left.
+// TestReleasedClaimIsRemoved resumes a move that was killed during a deletion. The move must
+// finish, and remove the claim that the kill has left.
 func TestReleasedClaimIsRemoved(t *testing.T) {
 	busy.Parallel(t)
 	forEachArchive(t, "*guards", func(o *opened) {

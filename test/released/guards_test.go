@@ -116,9 +116,9 @@ func (o *opened) checkKilledMove(h host) {
 // lateContent replaces the source object of the job late while the program is being upgraded.
 var lateContent = Objects{"uploading": "written after the kill"}
 
-// checkLateUpload checks that the upload from before the kill destroys nothing if it arrives after the
-// move has resumed. The job remembers that upload for 15 minutes, so a new one stands in for a later
-// run. It must remove the expired intent.
+// checkLateUpload checks that the upload from before the kill destroys nothing if it arrives after
+// the move has resumed. The job remembers that upload for 15 minutes, so a new one stands in for a
+// later run. It must remove the expired intent.
 func (o *opened) checkLateUpload(h host) {
 	from, to := o.store.Buckets.Ends("late")
 	o.wantCode("the resumed move", h.move("late"), 3)

@@ -293,8 +293,8 @@ func (t *trial) fillMinIO(ctx context.Context, client *s3.Client, dir string) er
 	return errors.Join(err, checkKeys(ctx, client, t.shape.count+1))
 }
 
-// runMove moves the workload's objects between two MinIO servers. The object "kept" is on both, and is
-// excluded.
+// runMove moves the workload's objects between two MinIO servers. The object "kept" is on both, and
+// is excluded.
 func (t *trial) runMove(ctx context.Context) (run results.Run, err error) {
 	d := &dataset{dir: filepath.Join(t.dir, "minio")}
 	if err := writeCertificate(certificatePath(d)); err != nil {
@@ -312,7 +312,8 @@ func (t *trial) runMove(ctx context.Context) (run results.Run, err error) {
 	}
 	defer func() { err = errors.Join(err, to.close()) }()
 	source, destination := minioClient(from.Endpoint, d), minioClient(to.Endpoint, d)
-	if err := errors.Join(t.fillMinIO(ctx, source, filepath.Join(d.dir, "source")), t.putKept(ctx, destination, bucket)); err != nil {
+	err = errors.Join(t.fillMinIO(ctx, source, filepath.Join(d.dir, "source")), t.putKept(ctx, destination, bucket))
+	if err != nil {
 		return run, err
 	}
 

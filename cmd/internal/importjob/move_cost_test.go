@@ -16,8 +16,8 @@ import (
 	fakes3 "github.com/bucketbrigade/brigade/test/fakes/s3"
 )
 
-// countedMinIO starts a server that behaves like MinIO and adds its requests to the counter. It returns the
-// location of a prefix.
+// countedMinIO starts a server that behaves like MinIO and adds its requests to the counter. It
+// returns the location of a prefix.
 func countedMinIO(t *testing.T, requests *atomic.Int64) func(prefix string) string {
 	server := fakes3.New(fakes3.Habits{MinIO: true})
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -40,7 +40,8 @@ func countedMinIO(t *testing.T, requests *atomic.Int64) func(prefix string) stri
 	}
 }
 
-// TestRequestsOfAMove moves the same objects along each route in turn. Each has a directory of its own.
+// TestRequestsOfAMove moves the same objects along each route in turn. Each has a directory of its
+// own.
 func TestRequestsOfAMove(t *testing.T) {
 	t.Parallel()
 	const objects, fixed = 250, 60

@@ -198,8 +198,8 @@ func (m *mover) run(s Step) ([]oracle.Breach, error) {
 	return found, err
 }
 
-// passTime acts as if no late write could arrive any more. A job would wait 15 minutes for that, so a
-// new job takes its place.
+// passTime acts as if no late write could arrive any more. A job would wait 15 minutes for that, so
+// a new job takes its place.
 func (m *mover) passTime() error {
 	m.deliverWrites()
 	switch {
@@ -238,7 +238,8 @@ func (m *mover) runWithFaults(s Step) (out *said, err error) {
 // count exactly the objects that have left the source.
 func (m *mover) drain() (found []oracle.Breach, err error) {
 	m.options, m.faults = maps.Clone(m.wanted), nil
-	if len(m.straggling) > 0 || m.acceptsLateWrites() { // This run must keep the objects whose copies late writes will replace.
+	// This run must keep the objects whose copies late writes will replace.
+	if len(m.straggling) > 0 || m.acceptsLateWrites() {
 		if found, err := m.run(Step{Do: Next}); len(found) > 0 || err != nil {
 			return found, err
 		}

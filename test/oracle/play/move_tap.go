@@ -146,8 +146,8 @@ func (t *tap) serve(w http.ResponseWriter, r *http.Request, body []byte) (lost b
 	return f.Do == LoseAnswer && (deletes || q.Op == s3op.PutObject) && f.once(r.Method)
 }
 
-// forward passes a request to the server. If that deletes the source object, it checks the deletion and
-// returns the content.
+// forward passes a request to the server. If that deletes the source object, it checks the deletion
+// and returns the content.
 func (t *tap) forward(w http.ResponseWriter, r *http.Request, key string, deletes bool) (data []byte, deleted bool) {
 	data, existed := read(t.src, key)
 	t.inner.ServeHTTP(w, r)

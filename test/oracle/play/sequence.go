@@ -183,7 +183,8 @@ type Sequence struct {
 	LosesPower     bool // the destination is a disk that loses power after each run
 }
 
-// acceptsLateWrites reports whether a move has to wait after an unanswered write to the destination.
+// acceptsLateWrites reports whether a move has to wait after an unanswered write to the
+// destination.
 func (s *Sequence) acceptsLateWrites() bool {
 	return s.Unconditional || s.To == "oss" || s.To == "s3 without conditions"
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Copies wraps the handler that copies the objects of a move. It postpones the files that are still being
-// written, because each partial copy would end up as a backup, and it records unanswered writes.
+// Copies wraps the handler that copies the objects of a move. It postpones the files that are still
+// being written, because each partial copy would end up as a backup, and it records unanswered
+// writes.
 type Copies struct {
 	handler.Handler
 	Rules

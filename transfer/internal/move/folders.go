@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// A folder marker is deleted only if no key is left below it, because some servers would delete those
-// keys too. A pass therefore turns to the markers of a bucket last.
+// A folder marker is deleted only if no key is left below it, because some servers would delete
+// those keys too. A pass therefore turns to the markers of a bucket last.
 
 // removeFolder removes a directory or a marker without content if it is empty, and otherwise sets
 // m.stays. For a marker with content, it only checks that.
@@ -35,8 +35,9 @@ func (m *mover) removeFolder(ctx context.Context, src *store.Object) (err error)
 	return err
 }
 
-// clearBelow reports whether the source lists no key below dir. If prune is set, it first removes the
-// markers there that hold no other key, from the innermost outward, whichever task they belong to.
+// clearBelow reports whether the source lists no key below dir. If prune is set, it first removes
+// the markers there that hold no other key, from the innermost outward, whichever task they belong
+// to.
 func (m *mover) clearBelow(ctx context.Context, dir string, prune bool) (empty bool, err error) {
 	if a := m.source.Raw.Abilities(); a.Order != store.OrderBytes || !a.ListsByKeys {
 		return false, nil
@@ -105,7 +106,8 @@ func (m *mover) pruneMarker(ctx context.Context, dir string) (gone bool, err err
 	return m.removeMarker(ctx, src)
 }
 
-// removeDirectory removes a directory of a file system if it is empty, and reports whether it is gone.
+// removeDirectory removes a directory of a file system if it is empty, and reports whether it is
+// gone.
 func (m *mover) removeDirectory(ctx context.Context, files store.FileRemover, dir string) (gone bool, err error) {
 	err = m.callSource(ctx, func(ctx context.Context) (err error) {
 		gone, err = files.RemoveEmptyDir(ctx, dir)
@@ -114,8 +116,9 @@ func (m *mover) removeDirectory(ctx context.Context, files store.FileRemover, di
 	return gone, err
 }
 
-// pruneParents removes the empty directories above the key, if the job asks for that. Whichever task
-// deletes a directory's last object finds it empty. It returns an error only if the task must end.
+// pruneParents removes the empty directories above the key, if the job asks for that. Whichever
+// task deletes a directory's last object finds it empty. It returns an error only if the task must
+// end.
 func (m *mover) pruneParents(ctx context.Context) error {
 	if !m.Options.PruneDirs || !m.Follower && !m.source.Raw.Abilities().HasDirectories() {
 		return nil
@@ -128,7 +131,8 @@ func (m *mover) pruneParents(ctx context.Context) error {
 	return err
 }
 
-// PruneDir removes an empty directory of the source that was not copied, and those that this empties.
+// PruneDir removes an empty directory of the source that was not copied, and those that this
+// empties.
 func (r Rules) PruneDir(ctx context.Context, env Env, dir string) error {
 	if r.checkAllowed(dir) != nil {
 		return nil //nolint:nilerr // The directory is not the job's.
@@ -151,8 +155,8 @@ func (m *mover) pruneUpward(ctx context.Context, dir string) (err error) {
 	return err
 }
 
-// directoryLosses returns the owner and the permissions of a source directory, if the destination is a
-// file system whose directory lacks them.
+// directoryLosses returns the owner and the permissions of a source directory, if the destination
+// is a file system whose directory lacks them.
 func (m *mover) directoryLosses(dir string) []string {
 	source, copied := dirStatus(m.source.Raw, dir), dirStatus(m.destination.Raw, dir)
 	if source == nil || copied == nil {

@@ -11,8 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// A move that is killed may leave its marker or a probe behind. Release 0.7.0 also left temporary objects
-// beside the copies: claims while it deleted their sources, and intents while it uploaded them.
+// A move that is killed may leave its marker or a probe behind. Release 0.7.0 also left temporary
+// objects beside the copies: claims while it deleted their sources, and intents while it uploaded
+// them.
 
 const (
 	intentPrefix = store.TempPrefix + "00000000"
@@ -37,9 +38,9 @@ func isClaim(key string) bool {
 	return store.IsTemporary(key) && (strings.HasSuffix(key, claimSuffix) || strings.HasSuffix(key, turnSuffix))
 }
 
-// MeetTemporary handles a temporary key that a scan has found. src and dst may be nil. It removes what
-// earlier moves have left at the destination. If the object shows that a request of another move may still
-// be on its way, it returns a record for Task.AddUnanswered.
+// MeetTemporary handles a temporary key that a scan has found. src and dst may be nil. It removes
+// what earlier moves have left at the destination. If the object shows that a request of another
+// move may still be on its way, it returns a record for Task.AddUnanswered.
 func (r Rules) MeetTemporary(ctx context.Context, env Env, src, dst *store.Object) *record.Record {
 	late := new(record.Record)
 	if src != nil { // A move to this source may rely on the claimed object.

@@ -12,14 +12,14 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Opposite moves could each take the other's source object for their copy, and both delete. The state
-// rejects those that it knows. To notice one on another machine, a move from a bucket keeps a marker in
-// the root of its destination, named after its source. Before it deletes, a move looks for the marker
-// that the opposite move would have. Each writes before it reads, so at least one of the two sees the
-// other.
+// Opposite moves could each take the other's source object for their copy, and both delete. The
+// state rejects those that it knows. To notice one on another machine, a move from a bucket keeps a
+// marker in the root of its destination, named after its source. Before it deletes, a move looks
+// for the marker that the opposite move would have. Each writes before it reads, so at least one of
+// the two sees the other.
 //
-// A move from a file system needs no marker. It looks for one while a file lacks its name, when no other
-// move can begin to rely on that file.
+// A move from a file system needs no marker. It looks for one while a file lacks its name, when no
+// other move can begin to rely on that file.
 
 const (
 	// markerLifetime is how long a temporary object counts, unless its job writes it again.
@@ -27,8 +27,9 @@ const (
 	markerRefresh  = markerLifetime / 4
 )
 
-// markerOf returns the key of the marker of a move from a path, such as Options.From. The path omits the
-// server, which other machines may know by another name. All releases must agree on the key.
+// markerOf returns the key of the marker of a move from a path, such as Options.From. The path
+// omits the server, which other machines may know by another name. All releases must agree on the
+// key.
 func markerOf(from string) string {
 	return store.ProbePrefix("move", strings.Trim(from, "/")) + "1.0" + store.TempSuffix
 }
@@ -40,8 +41,8 @@ type Marker struct {
 	remove  func()    // nil if the destination has no marker
 }
 
-// holdMarker writes the marker if that is due, and if it can be removed again. It reports whether the
-// destination has it. sample is the key of any object there.
+// holdMarker writes the marker if that is due, and if it can be removed again. It reports whether
+// the destination has it. sample is the key of any object there.
 func (r Rules) holdMarker(ctx context.Context, env Env, sample string) (held bool, err error) {
 	k, key, now := r.Marker, markerOf(r.Options.From), r.Now()
 	k.mu.Lock()
@@ -80,8 +81,9 @@ func (k *Marker) Remove() {
 	k.written, k.remove = time.Time{}, nil
 }
 
-// testConditions reports whether the destination is known to reject a write whose condition is false. A
-// server that ignores conditions responds as if they were true, so it is asked to create the marker twice.
+// testConditions reports whether the destination is known to reject a write whose condition is
+// false. A server that ignores conditions responds as if they were true, so it is asked to create
+// the marker twice.
 func (r Rules) testConditions(ctx context.Context, env Env, sample string) (bool, error) {
 	to := env.Requests().Destination().Raw
 	if !to.Abilities().Conditional || !store.MayIgnoreHeaders(to) {
@@ -98,8 +100,8 @@ func (r Rules) testConditions(ctx context.Context, env Env, sample string) (bool
 	return ok && e.Class == store.Precondition && e.Status != 0, nil // Without a status, the check was the client's own.
 }
 
-// guardAgainstOpposite writes the marker and then sets t.objection, when that is due. An application that
-// takes the copies would take the marker too, and one object is not worth it.
+// guardAgainstOpposite writes the marker and then sets t.objection, when that is due. An
+// application that takes the copies would take the marker too, and one object is not worth it.
 func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error) {
 	now := t.Now()
 	if now.Sub(t.checked) < time.Minute {
@@ -118,7 +120,8 @@ func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error)
 	})
 }
 
-// checkOpposite returns a refusal if the source has the marker of an opposite move. It makes one attempt.
+// checkOpposite returns a refusal if the source has the marker of an opposite move. It makes one
+// attempt.
 func (r Rules) checkOpposite(ctx context.Context, c request.Client) (kept, err error) {
 	if c.Destination().Raw.Abilities().HasDirectories() {
 		return nil, nil

@@ -1,9 +1,9 @@
 // Package move deletes the source objects whose copies are proven.
 //
 // A move copies exactly as any other job does. The state machine then creates a task over each
-// batch of committed records, and that task uses the [Handler] in this package. If the record shows a
-// new and verified copy, the handler only checks that neither object has changed since. Any other copy
-// is proven from the present state of both stores. Either can be repeated after a crash.
+// batch of committed records, and that task uses the [Handler] in this package. If the record shows
+// a new and verified copy, the handler only checks that neither object has changed since. Any other
+// copy is proven from the present state of both stores. Either can be repeated after a crash.
 package move
 
 import (
@@ -96,9 +96,9 @@ type Env interface {
 	// Losses returns the properties of src that dst lacks, as lines for Record.Lost. If dst is nil, it
 	// returns those that a new copy would lack.
 	Losses(ctx context.Context, src, dst *store.Object) ([]string, error)
-	// ReadDetails returns the source object's properties that a Stat omits: its ACL if the job preserves
-	// that, and its tags, unless tagged is false and a Stat would show any. It makes one attempt, and
-	// omits what the credentials may not read.
+	// ReadDetails returns the source object's properties that a Stat omits: its ACL if the job
+	// preserves that, and its tags, unless tagged is false and a Stat would show any. It makes one
+	// attempt, and omits what the credentials may not read.
 	ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (store.Metadata, error)
 	// Fingerprint returns the Record.Fingerprint that a copy of src would get.
 	Fingerprint(src *store.Object, details *store.Metadata) string
@@ -109,8 +109,8 @@ type Env interface {
 
 	// Once returns the result of test, which it calls once per pass and name unless that fails.
 	Once(ctx context.Context, name string, test func() (bool, error)) (bool, error)
-	// OverlapIsVisible reports whether the locations name the same storage, so that the job's keys have
-	// already been kept apart.
+	// OverlapIsVisible reports whether the locations name the same storage, so that the job's keys
+	// have already been kept apart.
 	OverlapIsVisible() bool
 	// Probe reports whether an object that it writes to a directory of the destination appears in one
 	// of the source's directories at. Each is "" or ends in "/".
@@ -310,7 +310,8 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	})
 }
 
-// checkAllowed returns an error if the job's filter or the cluster does not allow the deletion of key.
+// checkAllowed returns an error if the job's filter or the cluster does not allow the deletion of
+// key.
 func (r Rules) checkAllowed(key string) error {
 	why := cmp.Or(r.Filter.KeyReason(key), r.Filter.KeepReason(key))
 	if why == "" && r.Options.Forbids != nil {
@@ -322,8 +323,8 @@ func (r Rules) checkAllowed(key string) error {
 	return nil
 }
 
-// checkSelected returns an error unless src is the version that was copied, the job still selects it,
-// and no late write can replace its copy.
+// checkSelected returns an error unless src is the version that was copied, the job still selects
+// it, and no late write can replace its copy.
 func (m *mover) checkSelected(src *store.Object) error {
 	if !m.isCopiedVersion(src) {
 		return errSourceChanged

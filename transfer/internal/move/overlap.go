@@ -14,9 +14,10 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// The two sides may be the same storage under different names: a second host name, a mount, or a server
-// that exposes a directory. Only a probe object that is written on one side and found on the other proves
-// that. A move writes one only if it has seen objects that suggest it, and only if it can remove it.
+// The two sides may be the same storage under different names: a second host name, a mount, or a
+// server that exposes a directory. Only a probe object that is written on one side and found on the
+// other proves that. A move writes one only if it has seen objects that suggest it, and only if it
+// can remove it.
 
 var (
 	errSameObject = &refusal{"", "the source and the destination overlap under another name"}
@@ -25,8 +26,8 @@ var (
 		"removed from the destination; check that the two differ, and use brigade rm"}
 )
 
-// mayBeSame reports whether two objects could be one. A mount or gateway shows either the time of the
-// upload or the time in the metadata.
+// mayBeSame reports whether two objects could be one. A mount or gateway shows either the time of
+// the upload or the time in the metadata.
 func mayBeSame(a, b *store.Object) bool {
 	near := func(x, y time.Time) bool { return x.Sub(y).Abs() <= compare.CoarsestTime }
 	recordedA, _ := compare.RecordedTime(a.Meta)
@@ -35,8 +36,8 @@ func mayBeSame(a, b *store.Object) bool {
 		a.Size == b.Size && (near(a.ModTime, b.ModTime) || near(a.ModTime, recordedB) || near(recordedA, b.ModTime))
 }
 
-// probe reports whether the destination's directory dir is one of the source's directories at. known is
-// false if no probe can be written. sample is the key of an object at the destination.
+// probe reports whether the destination's directory dir is one of the source's directories at.
+// known is false if no probe can be written. sample is the key of an object at the destination.
 func probe(ctx context.Context, env Env, dir string, at []string, sample string) (shared, known bool, err error) {
 	if known, err = env.CanRemoveTemp(ctx, sample); !known {
 		return false, false, err
@@ -46,8 +47,9 @@ func probe(ctx context.Context, env Env, dir string, at []string, sample string)
 	return shared, err == nil, err
 }
 
-// sameDevice returns the status of the source's file at from and the destination's at to. ok is true if
-// both are on one mounted file system, whose inode numbers then show whether they are one file.
+// sameDevice returns the status of the source's file at from and the destination's at to. ok is
+// true if both are on one mounted file system, whose inode numbers then show whether they are one
+// file.
 func sameDevice(c request.Client, from, to string) (a, b store.FileStatus, ok bool) {
 	source, fromDisk := c.Source().Raw.(store.FileSystem)
 	destination, toDisk := c.Destination().Raw.(store.FileSystem)
@@ -62,7 +64,8 @@ func sameDevice(c request.Client, from, to string) (a, b store.FileStatus, ok bo
 // checkSeparate returns an error if deleting src might also delete its copy dst, which may be nil.
 func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error {
 	a, b, local := sameDevice(m.env.Requests(), m.key, m.key)
-	// A file with several names may still be reached twice through the same one. removeFile notices that.
+	// A file with several names may still be reached twice through the same one. removeFile notices
+	// that.
 	m.linked = local && a.ID == b.ID && a.Links > 1
 	switch {
 	case local && a.ID == b.ID && !m.linked:
@@ -92,9 +95,10 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 	fail := func(text string) error {
 		return &store.Error{Op: "move", Key: dst.Key, Class: store.Permanent, Err: errors.New(text)}
 	}
-	// The link may lead to that content in a way that cannot be seen: through another link that has been
-	// moved since, or because a server keeps its objects in files.
-	if (src.Kind == store.KindSymlink || proof.RepresentsLink(src)) && dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
+	// The link may lead to that content in a way that cannot be seen: through another link that has
+	// been moved since, or because a server keeps its objects in files.
+	if (src.Kind == store.KindSymlink || proof.RepresentsLink(src)) &&
+		dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
 		return fail("not overwritten: a move does not replace a file or an object with a symbolic link; " +
 			"remove one of them, or exclude the link")
 	}
@@ -127,11 +131,11 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 	return err
 }
 
-// If the root of one side is inside the other under another name, each pass would move the objects one
-// level further. The path of that root within the other side is a suffix of its own path.
+// If the root of one side is inside the other under another name, each pass would move the objects
+// one level further. The path of that root within the other side is a suffix of its own path.
 
-// writesIntoSource reports whether the destination is known to be inside the source. key is that of any
-// source object.
+// writesIntoSource reports whether the destination is known to be inside the source. key is that of
+// any source object.
 func (r Rules) writesIntoSource(ctx context.Context, env Env, key string) (shared bool, err error) {
 	if r.Single || env.OverlapIsVisible() {
 		return false, nil

@@ -13,8 +13,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// prove returns nil if dst is a complete and durable copy of src. dst is nil if the copy was delivered,
-// and is gone. prove adds the evidence to the record. The checks that read no content come first.
+// prove returns nil if dst is a complete and durable copy of src. dst is nil if the copy was
+// delivered, and is gone. prove adds the evidence to the record. The checks that read no content
+// come first.
 func (m *mover) prove(ctx context.Context, src, dst *store.Object, details *store.Metadata) error {
 	if dst == nil && src.Kind == store.KindObject && m.env.Fingerprint(src, details) != m.copied.Fingerprint {
 		return errSourceChanged
@@ -123,8 +124,8 @@ func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error 
 	return nil
 }
 
-// makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record. The
-// content of a linked file was written by another program.
+// makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record.
+// The content of a linked file was written by another program.
 func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
 	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && !m.linked && r.StoredAt.Equal(storedAt(dst)) {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Most copies were created and verified by the move itself, moments ago. Their records are the proof,
-// and the source object is deleted if both objects still match them.
+// Most copies were created and verified by the move itself, moments ago. Their records are the
+// proof, and the source object is deleted if both objects still match them.
 
 // These are values of Record.How.
 const (
@@ -46,8 +46,8 @@ func (m *mover) isDelivered() bool {
 	return m.Options.Handoff && (r.Fingerprint != "" || r.Outcome == record.Copied && r.IsFolder() && r.Size == 0)
 }
 
-// removeRecorded deletes the source object if both objects are as the record describes them. Otherwise
-// it returns errNotAsRecorded.
+// removeRecorded deletes the source object if both objects are as the record describes them.
+// Otherwise it returns errNotAsRecorded.
 func (m *mover) removeRecorded(ctx context.Context) error {
 	r := m.copied
 	want := expectation{tagged: strings.HasSuffix(r.Fingerprint, WithTags), isCopy: m.isRecordedCopy, recorded: true}
@@ -63,7 +63,8 @@ func (m *mover) removeRecorded(ctx context.Context) error {
 	}
 	if _, isFile := m.source.Raw.(store.FileRemover); isFile {
 		file, err := m.env.Find(ctx, m.source, m.key)
-		if err != nil || file == nil || want.checkSource(file, &store.Metadata{}) != nil || m.checkProperties(ctx, file, nil) != nil {
+		if err != nil || file == nil || want.checkSource(file, &store.Metadata{}) != nil ||
+			m.checkProperties(ctx, file, nil) != nil {
 			return errNotAsRecorded
 		}
 		want.file = file

@@ -16,12 +16,13 @@ type expectation struct {
 	tagged   bool          // the source object is known to have tags
 	recorded bool          // the proof is the record of the copy
 	isCopy   func(now *store.Object) bool
-	// checkSource returns a refusal unless an object in a bucket is the expected one. It sends no request.
+	// checkSource returns a refusal unless an object in a bucket is the expected one. It sends no
+	// request.
 	checkSource func(now *store.Object, details *store.Metadata) error
 }
 
-// remove deletes the source object, provided that it and its copy are as expected. Each attempt checks
-// both again. An error of class NotFound means that the source object is already gone.
+// remove deletes the source object, provided that it and its copy are as expected. Each attempt
+// checks both again. An error of class NotFound means that the source object is already gone.
 func (m *mover) remove(ctx context.Context, want expectation) error {
 	files, isFile := m.source.Raw.(store.FileRemover)
 	var deleted store.Object
@@ -57,8 +58,8 @@ func (m *mover) remove(ctx context.Context, want expectation) error {
 
 var errStillThere = &refusal{store.Transient, "the source acknowledged the deletion, but still has the object"}
 
-// removeObject makes one attempt to delete the source object from a bucket, and sets now to the version
-// that it has seen. kept is the reason why a last check failed.
+// removeObject makes one attempt to delete the source object from a bucket, and sets now to the
+// version that it has seen. kept is the reason why a last check failed.
 func (m *mover) removeObject(ctx context.Context, c request.Client, want expectation, now *store.Object) (kept, err error) {
 	if kept, err := m.confirmCopy(ctx, c, want); kept != nil || err != nil {
 		return kept, err
@@ -79,7 +80,9 @@ func (m *mover) removeObject(ctx context.Context, c request.Client, want expecta
 	}
 	m.sent = true
 	if s, ok := source.Raw.(store.CheckedDeleter); ok && now.ETag != "" {
-		return nil, source.Call(ctx, request.OpDelete, func(ctx context.Context) error { return s.DeleteChecked(ctx, m.key, now.ETag) })
+		return nil, source.Call(ctx, request.OpDelete, func(ctx context.Context) error {
+			return s.DeleteChecked(ctx, m.key, now.ETag)
+		})
 	}
 	return nil, source.DeleteOnce(ctx, m.key, now.ETag)
 }
@@ -116,7 +119,8 @@ func (m *mover) removeFile(ctx context.Context, files store.FileRemover, want ex
 	return kept, err
 }
 
-// confirmCopy checks that the copy is still at the destination, and that the task still has its lease.
+// confirmCopy checks that the copy is still at the destination, and that the task still has its
+// lease.
 func (m *mover) confirmCopy(ctx context.Context, c request.Client, want expectation) (kept, err error) {
 	n := m.nominee
 	isListed := n.listed != nil && m.Now().Sub(n.listedAt) <= maxListingAge && want.isCopy(n.listed)
@@ -138,7 +142,8 @@ func (m *mover) confirmCopy(ctx context.Context, c request.Client, want expectat
 	return nil, m.env.CheckLease()
 }
 
-// isSameCopy reports whether now is still the copy dst. Setting a linked file aside changes its ctime.
+// isSameCopy reports whether now is still the copy dst. Setting a linked file aside changes its
+// ctime.
 func (m *mover) isSameCopy(dst, now *store.Object) bool {
 	if m.linked {
 		return dst.Identity == now.Identity

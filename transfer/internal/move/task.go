@@ -82,8 +82,8 @@ func (t *Task) Prepare(ctx context.Context, n *Nominee, left int) error {
 	return nil
 }
 
-// findCopy returns the entry for key in a recent listing of the destination. It returns nil if a Stat
-// has to decide, which also reports any error.
+// findCopy returns the entry for key in a recent listing of the destination. It returns nil if a
+// Stat has to decide, which also reports any error.
 func (t *Task) findCopy(ctx context.Context, key string, left int) *store.Object {
 	to := t.env.Requests().Destination()
 	if a := to.Raw.Abilities(); !a.ListsByKeys || a.Order != store.OrderBytes || t.Follower {
@@ -101,7 +101,9 @@ func (t *Task) findCopy(ctx context.Context, key string, left int) *store.Object
 		t.read = t.Now()
 		t.page, _ = listing.PageAt(ctx, to, key, min(2*left, listingPage))
 	}
-	i, found := slices.BinarySearchFunc(t.page, key, func(o store.Object, key string) int { return strings.Compare(o.Key, key) })
+	i, found := slices.BinarySearchFunc(t.page, key, func(o store.Object, key string) int {
+		return strings.Compare(o.Key, key)
+	})
 	if !found {
 		return nil
 	}

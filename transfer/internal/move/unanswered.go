@@ -11,9 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// An upload that got no response may still take effect, after a later version has been moved to its key.
-// The job's state therefore keeps a record of each such write, and of each key of a task that was taken
-// over, whose earlier owner may have been killed during one. The record has these fields:
+// An upload that got no response may still take effect, after a later version has been moved to its
+// key. The job's state therefore keeps a record of each such write, and of each key of a task that
+// was taken over, whose earlier owner may have been killed during one. The record has these fields:
 //
 //	Version, ModTime  the source object that the write would store; a later one is threatened
 //	Class             Mismatch if the write's condition does not make it harmless on any server
@@ -24,8 +24,8 @@ import (
 // lateLimit is the time within which an unanswered request takes effect, if it ever does.
 const lateLimit = 15 * time.Minute
 
-// noteUnanswered adds the record of an unanswered write to a result. listed is the source object as the
-// task knew it before it read anything.
+// noteUnanswered adds the record of an unanswered write to a result. listed is the source object as
+// the task knew it before it read anything.
 func (r Rules) noteUnanswered(result *handler.Result, listed *store.Object, unanswered bool) {
 	if result == nil || !unanswered && !r.Takeover {
 		return
@@ -58,8 +58,8 @@ func (m *mover) checkUnanswered(src *store.Object) error {
 	if until.IsZero() {
 		return nil
 	}
-	return &refusal{store.Changed, fmt.Sprintf("an earlier request got no response, and could still destroy the copy; run again after %s",
-		until.Add(time.Minute).UTC().Format("15:04 MST"))}
+	return &refusal{store.Changed, fmt.Sprintf("an earlier request got no response, and could still destroy the copy; "+
+		"run again after %s", until.Add(time.Minute).UTC().Format("15:04 MST"))}
 }
 
 // dropRejectedWrites forgets the writes that threaten src if the destination would reject them.

@@ -27,7 +27,9 @@ func (e escaped) Link(ctx context.Context, from string, want store.FileStatus, k
 }
 
 // LinkFrom implements store.Linker.
-func (e escaped) LinkFrom(ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
+func (e escaped) LinkFrom(
+	ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions,
+) (store.Object, error) {
 	path, err := e.resolve("link", key)
 	if err != nil {
 		return store.Object{}, err

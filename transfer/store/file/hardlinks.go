@@ -65,12 +65,16 @@ func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key
 }
 
 // LinkFrom implements store.Linker.
-func (d *disk) LinkFrom(ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
+func (d *disk) LinkFrom(
+	ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions,
+) (store.Object, error) {
 	return d.linkFrom(ctx, from, key, key, want, opts)
 }
 
 // linkFrom makes path a hard link to the source's file at key.
-func (d *disk) linkFrom(ctx context.Context, from store.Source, key, path string, want store.FileStatus, opts store.PutOptions) (store.Object, error) {
+func (d *disk) linkFrom(
+	ctx context.Context, from store.Source, key, path string, want store.FileStatus, opts store.PutOptions,
+) (store.Object, error) {
 	const op = "link"
 	source, ok := asDisk(from)
 	if !ok {

@@ -16,8 +16,8 @@ import (
 
 const opSetTags = "set tags"
 
-// StatCountsTags implements store.TagCounter. Amazon omits the count if the caller may not read tags,
-// and many other servers always do.
+// StatCountsTags implements store.TagCounter. Amazon omits the count if the caller may not read
+// tags, and many other servers always do.
 func (s *Store) StatCountsTags() bool { return s.ServerName() == "MinIO" }
 
 // SetTags implements store.TagWriter
