@@ -2,7 +2,6 @@ package move
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -58,8 +57,8 @@ func (m *mover) checkUnanswered(src *store.Object) error {
 	if until.IsZero() {
 		return nil
 	}
-	return &refusal{store.Changed, fmt.Sprintf("an earlier request got no response, and could still destroy the copy; "+
-		"run again after %s", until.Add(time.Minute).UTC().Format("15:04 MST"))}
+	return &refusal{store.Changed, "an earlier request got no response, and could still destroy the copy; run again after " +
+		until.Add(time.Minute).UTC().Format("15:04 MST")}
 }
 
 // dropRejectedWrites forgets the writes that threaten src if the destination would reject them.
