@@ -217,16 +217,19 @@ func (s Store) CreateUpload(ctx context.Context, key string, opts store.PutOptio
 // UploadPart writes part n of an upload. body.Reader must be nil or a Stream.
 func (s Store) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
 	return send(ctx, s, OpUploadPart, body, func(ctx context.Context, body store.Body) (store.Part, error) {
-		return s.uploader().UploadPart(ctx, key, id, n, body)
+		return s.uploader().UploadPart(unwatched(ctx), key, id, n, body)
 	})
 }
 
 // CopyPart makes a server-side copy of a part.
 func (s Store) CopyPart(ctx context.Context, part store.PartCopy) (store.Part, error) {
 	return once(ctx, s, OpCopyPart, func(ctx context.Context) (store.Part, error) {
-		return s.Raw.(store.Copier).CopyPart(ctx, part)
+		return s.Raw.(store.Copier).CopyPart(unwatched(ctx), part)
 	})
 }
+
+// unwatched hides the context's store.Receipt from a request that cannot change an object.
+func unwatched(ctx context.Context) context.Context { return new(store.Receipt).Watch(ctx) }
 
 // ListUploads returns the open uploads of a key, with retries.
 func (s Store) ListUploads(ctx context.Context, key string) ([]store.Upload, error) {

@@ -35,7 +35,10 @@ func (r Rules) noteUnanswered(result *handler.Result, listed *store.Object, unan
 	case unanswered && result.Class == string(store.Mismatch): // The request may delete a corrupt copy.
 		late.ModTime, late.Class = time.Time{}, result.Class
 	case listed.ETag != "" && !listed.ModTime.IsZero():
-		late.Version, late.ModTime = listed.ETag, record.ValidTime(listed.ModTime)
+		late.Version = listed.ETag
+		if listed.ModTime.After(r.Started) { // Some servers list an earlier time than a Stat shows.
+			late.ModTime = record.ValidTime(listed.ModTime)
+		}
 	}
 	result.Unanswered = late
 }
