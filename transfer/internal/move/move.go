@@ -215,6 +215,7 @@ type mover struct {
 	result              *record.Record
 	linked              bool // the copy is another hard link to the source file
 	mayOverlap          bool // the copy could be the source object under another name
+	unthreatened        bool // no late write threatens the content that the record describes
 	sent                bool // a request to delete the object has been sent
 	stays               bool // the object is a directory that is rightly left at the source
 }
@@ -274,6 +275,9 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	// This check comes first, because copying an object onto itself looks like a change of the source.
 	if err := m.checkSeparate(ctx, src, dst); err != nil {
 		return err
+	}
+	if m.unthreatened && dst != nil && dst.ETag != "" && dst.ETag == m.copied.ETag {
+		m.nominee.unanswered = nil // The move itself has changed the file's ctime, by setting it aside.
 	}
 	if err := m.dropRejectedWrites(ctx, src); err != nil {
 		return err

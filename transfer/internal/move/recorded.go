@@ -67,7 +67,7 @@ func (m *mover) removeRecorded(ctx context.Context) error {
 			m.checkProperties(ctx, file, nil) != nil {
 			return errNotAsRecorded
 		}
-		want.file = file
+		want.file, m.unthreatened = file, true
 	}
 	err := m.remove(ctx, want)
 	if errors.Is(err, errSourceChanged) || errors.Is(err, errCopyChanged) || errors.Is(err, errNoCopy) ||
