@@ -46,9 +46,6 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 	if open.Destination != nil {
 		job.Destination, job.WriteOnly = open.Destination.Store, open.Destination.WriteOnly()
 		job.DestinationBucket = open.Destination.Bucket
-		// Most S3-compatible servers ignore the conditions of a server-side copy. One that arrived late could
-		// replace a newer object, whose source a move has deleted by then.
-		job.NoServerSideCopy = job.NoServerSideCopy || spec.Move.Enabled && store.MayIgnoreHeaders(job.Destination)
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()
 		if job.Move != nil {
 			job.Move.Remedies = lossRemedies(job)
@@ -105,6 +102,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	job.SourceBucketName = ends.Source.At.Bucket
 	if ends.Destination != nil {
 		job.DestinationBucketName = ends.Destination.At.Bucket
+		if m := job.Move; m != nil {
+			m.From, m.To = job.SourceBucketName+"/"+ends.Source.At.Path, job.DestinationBucketName+"/"+ends.Destination.At.Path
+		}
 	}
 	list := listOfSpec(spec, ends)
 	if list == nil {
