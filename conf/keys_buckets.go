@@ -46,6 +46,8 @@ func bucketKeys() []key {
 			"keep", fsm.Ask, fsm.ExistingConfigure)),
 		markHarmless(defaultedEnumKey("buckets.changed_rules", func(j *Job) *string { return &j.Buckets.ChangedRules },
 			"copy", fsm.Ask, fsm.RulesRevert, fsm.RulesIgnore)),
+		markHarmless(defaultedEnumKey("buckets.retained", func(j *Job) *string { return &j.Buckets.Retained },
+			"withhold", fsm.Ask, fsm.RetainedPublish)),
 	}
 }
 

@@ -244,6 +244,9 @@ func KeyHelps() []KeyHelp {
 			"What happens if the source's policy is changed to stop writes. `revert` installs the earlier policy, and " +
 				"`ask` keeps a migration from finishing. `ignore` installs none, and also copies objects under outdated " +
 				"rules at the destination."},
+		{"buckets.retained", "", "withhold", "", "publish",
+			"What happens to a public policy that would publish data which only the destination has. `publish` installs " +
+				"it, and `ask` keeps a migration from finishing."},
 		{"versions", "", "current", "", "all",
 			"With `all`, copy or compare the whole history of each key, including delete markers."},
 		{"remove_stale_markers", "boolean", "false", "", "true",

@@ -76,6 +76,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.late_settings", fsm.LateAtCutover, copies},
 		{"buckets.existing", fsm.Ask, configures},
 		{"buckets.changed_rules", fsm.Ask, configures},
+		{"buckets.retained", fsm.Ask, configures},
 		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
 		{"migration.hide_newer", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
@@ -128,14 +129,16 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 // PresetQuestions returns the keys under buckets that only the preset has set to ask. Like those of
 // PresetMigration, they need feature level 4.
 func (j *Job) PresetQuestions() []string {
-	return slices.DeleteFunc([]string{"buckets.existing", "buckets.changed_rules"}, func(path string) bool {
+	return slices.DeleteFunc([]string{"buckets.existing", "buckets.changed_rules", "buckets.retained"}, func(path string) bool {
 		return j.written[path].origin != "preset "+PresetMigrate
 	})
 }
 
 // DropPresetQuestions resets the keys of PresetQuestions in b.
 func (j *Job) DropPresetQuestions(b *fsm.BucketsSpec) {
-	fields := map[string]*string{"buckets.existing": &b.Existing, "buckets.changed_rules": &b.ChangedRules}
+	fields := map[string]*string{
+		"buckets.existing": &b.Existing, "buckets.changed_rules": &b.ChangedRules, "buckets.retained": &b.Retained,
+	}
 	for _, path := range j.PresetQuestions() {
 		*fields[path] = ""
 	}

@@ -38,7 +38,7 @@ func TestKeysOverrideThePreset(t *testing.T) {
 	objects := []string{"unsupported=skip", "preserve.tags=true", "preserve.redirects=true", "preserve.refresh=true", "buckets.late_settings=cutover",
 		"migration.keep_newer=true", "migration.check=true"}
 	histories := []string{"versions=all", "preserve.object_lock=true", "migration.hide_newer=true"}
-	buckets := []string{"buckets.create=true", "buckets.settings=all", "buckets.existing=ask", "buckets.changed_rules=ask"}
+	buckets := []string{"buckets.create=true", "buckets.settings=all", "buckets.existing=ask", "buckets.changed_rules=ask", "buckets.retained=ask"}
 	deletes := []string{"delete.mode=apply", "delete.prune_dirs=true"}
 	for override, equivalent := range map[string][]string{
 		"priority=0":             slices.Concat(objects, buckets, histories, deletes),

@@ -60,9 +60,12 @@ type BucketsSpec struct {
 	Existing string `json:"existing,omitempty" level:"4"`
 	// ChangedRules is RulesRevert, RulesIgnore or Ask, or "" if the job installs the source's present rules.
 	ChangedRules string `json:"changed_rules,omitempty" level:"4"`
+	// Retained is RetainedPublish or Ask, or "" if the job withholds a policy that would publish data which
+	// only the destination has.
+	Retained string `json:"retained,omitempty" level:"4"`
 }
 
-// The values of BucketsSpec.Existing and ChangedRules.
+// The values of BucketsSpec.Existing, ChangedRules and Retained.
 const (
 	// Ask keeps a migration from finishing while a bucket's policy depends on the key.
 	Ask = "ask"
@@ -73,6 +76,8 @@ const (
 	// RulesIgnore installs no policy that was changed to stop writes, and copies objects even if a rule at
 	// the destination is out of date.
 	RulesIgnore = "ignore"
+	// RetainedPublish installs a public policy whatever the destination holds.
+	RetainedPublish = "publish"
 )
 
 // Selects reports whether Include and Exclude select the named source bucket.

@@ -80,7 +80,7 @@ type bucketsDescription struct {
 }
 
 func describeBuckets(b fsm.BucketsSpec) *bucketsDescription {
-	if !b.All && !b.Create && len(b.Settings) == 0 && b.LateSettings+b.Existing+b.ChangedRules == "" {
+	if !b.All && !b.Create && len(b.Settings) == 0 && b.LateSettings+b.Existing+b.ChangedRules+b.Retained == "" {
 		return nil
 	}
 	if b.Create && slices.Equal(b.Settings, fsm.EarlySettings()) || !b.Create && len(b.Settings) == 0 {

@@ -258,7 +258,7 @@ func TestMigrateReportsProtectedTagsAndHoldsAsConflicts(t *testing.T) {
 	m.run(0, "migrate", "old:", "new:", "--final", "--yes", "--release")
 }
 
-func TestMigrateDoesNotPublishWhatTheSourceHasDeleted(t *testing.T) {
+func TestMigrateAsksBeforeItPublishesAPurgedKey(t *testing.T) {
 	t.Parallel()
 	m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
 	for _, bucket := range []string{"older", "purged"} {
@@ -271,21 +271,12 @@ func TestMigrateDoesNotPublishWhatTheSourceHasDeleted(t *testing.T) {
 		_, err := m.old.Put(ctx, o[0], o[1], account.Object{Data: []byte(o[2]), ContentType: "text/plain"})
 		must(t, err)
 	}
-	purge := func(c *account.Client) {
-		for _, bucket := range []string{"older", "purged"} {
-			keys, err := c.List(ctx, bucket)
-			must(t, err)
-			for _, v := range keys["k"] {
-				if v.Size == int64(len("secret")) {
-					must(t, c.Delete(ctx, bucket, "k", v.ID))
-				}
-			}
-		}
-	}
-	finish := func(wantPolicy bool, wants ...string) {
+	finish := func(code int, retained string, public []string, wants ...string) {
 		t.Helper()
-		m.run(0, "migrate", "old:", "new:", "--final", "--yes", "--set", "delete.max_share=100%", "-o", "report.html")
+		m.run(code, "migrate", "old:", "new:", "--final", "--yes", "--set", "delete.max_share=100%", "-o", "report.html",
+			"--set", "buckets.retained="+retained)
 		for _, bucket := range []string{"older", "purged"} {
+			wantPolicy := slices.Contains(public, bucket)
 			settings, err := m.new.ReadSettings(ctx, bucket)
 			must(t, err)
 			if got := settings[account.Policy]; (got != "") != wantPolicy {
@@ -297,13 +288,21 @@ func TestMigrateDoesNotPublishWhatTheSourceHasDeleted(t *testing.T) {
 		output.Contains(t, "the report", string(page), append(wants, "1 bucket no longer exists at the source")...)
 	}
 	m.run(0, "migrate", "old:", "new:")
-	purge(m.old)
+	for _, bucket := range []string{"older", "purged"} {
+		keys, err := m.old.List(ctx, bucket)
+		must(t, err)
+		for _, v := range keys["k"] {
+			if v.Size == int64(len("secret")) {
+				must(t, m.old.Delete(ctx, bucket, "k", v.ID))
+			}
+		}
+	}
 	_, err := m.old.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: new("empty")})
 	must(t, err)
-	finish(false, "The public policy of 2 buckets was not installed", "2 destination buckets keep versions")
-	finish(false, "The public policy of 2 buckets was not installed") // The purged key now has a delete marker.
-	purge(m.new)
-	finish(true)
+	finish(4, "ask", nil, "2 destination buckets keep versions")
+	// The older version was public at the source. The purged key now has a delete marker.
+	finish(0, "withhold", []string{"older"}, "The public policy of 1 bucket was not installed")
+	finish(0, "publish", []string{"older", "purged"})
 }
 
 func TestMigrateLeavesBehindWhatAnExistingBucketLacks(t *testing.T) {

@@ -144,6 +144,7 @@ var leftOut = map[string]string{
 	"buckets.late_settings":     noBuckets,
 	"buckets.existing":          noBuckets,
 	"buckets.changed_rules":     noBuckets,
+	"buckets.retained":          noBuckets,
 	"unsupported":               noVersions,
 	"preset":                    "it only stands for other keys",
 	"migration.keep_newer":      "it comes with the preset",

@@ -411,7 +411,7 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		if f.migration.withheld {
 			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")
 		}
-	case code == exitcode.Differs && f.ended.ProtectSince != 0:
+	case code == exitcode.Differs && f.ended.ProtectSince != 0 && !slices.Contains(f.ended.Verdict().Doubts, fsm.DoubtUndecided):
 		p.Line("the destination differs from the source, which is expected if applications have switched")
 		if f.remedy != "" {
 			p.Line("%s", f.remedy)

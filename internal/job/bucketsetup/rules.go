@@ -62,11 +62,25 @@ func (s *setup) withheld(ctx context.Context, name string, rule, installed setti
 	case name == fsm.SettingLifecycle:
 		c.locksLost, c.versionsLost, err = s.lostProtection(ctx)
 	case name == fsm.SettingPolicy:
-		c.retains = s.Job.BucketClosing() && leftbehind.RetainedBy(s.Job, &s.Spec).Any()
+		c.retains = s.unpublished().Any()
 		c.otherServer = serverOf(s.Source) == "" || serverOf(s.Source) != serverOf(s.Destination)
 		c.saveDirs, err = s.saveDirs(ctx)
 	}
 	return withhold(name, rule, c), err
+}
+
+// unpublished returns the data that only the destination has, and that holds back a public policy. That
+// is known only at the end of a pass. Copies of versions that the same policy has published at the source
+// do not count.
+func (s *setup) unpublished() leftbehind.Retained {
+	if !s.Job.BucketClosing() || s.Spec.Buckets.Retained == fsm.RetainedPublish {
+		return leftbehind.Retained{}
+	}
+	r := leftbehind.RetainedBy(s.Job, &s.Spec)
+	if s.state.Steady && s.Spec.Buckets.ChangedRules != "" { // Otherwise thaw does not follow the policy.
+		r.Versions -= s.Job.Counts.Former
+	}
+	return r
 }
 
 // exceeds reports whether a rule may publish, expire or lock objects under scope that the source's rule,

@@ -140,6 +140,41 @@ func TestPolicyIsWithheldIfItWouldPublishRetainedData(t *testing.T) {
 	}
 }
 
+func TestMigrationAsksAboutVersionsThatWereNeverPublic(t *testing.T) {
+	public := policyOf("Allow GetObject b/*")
+	for name, c := range map[string]struct {
+		first  string // the policy during the first pass
+		counts fsm.Counts
+		asks   bool
+	}{
+		"expired":            {public, fsm.Counts{Surplus: 2, Former: 2}, false},
+		"another client's":   {public, fsm.Counts{Surplus: 2, Former: 1}, true},
+		"private until then": {policyOf("Allow GetObject b/www/*"), fsm.Counts{Surplus: 1, Former: 1}, true},
+	} {
+		simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
+			b := &s.spec.Buckets
+			b.LateSettings, b.ChangedRules, b.Retained = fsm.LateAtCutover, fsm.Ask, fsm.Ask
+			s.src.documents[store.ConfigPolicy] = c.first
+			s.expect("")
+			s.job.Pass, s.src.documents[store.ConfigPolicy] = 1, public
+			s.expect("")
+			s.job.Counts, s.job.Bucket.Stage = c.counts, fsm.StageClosing
+			s.expect("")
+			if got := s.job.Bucket.Undecided; got != c.asks {
+				t.Errorf("%s: Undecided = %t, want %t", name, got, c.asks)
+			}
+			if c.asks {
+				b.Retained = fsm.RetainedPublish
+			}
+			s.endLastPass()
+			s.expect("")
+			if s.job.Bucket.Undecided || s.dst.documents[store.ConfigPolicy] == "" {
+				t.Errorf("%s: the last pass left %+v, want the policy installed", name, s.job.Bucket)
+			}
+		})
+	}
+}
+
 func TestPassDoesNotWriteUnderAPolicyThatTheSourceHasNarrowed(t *testing.T) {
 	simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
 		for _, policy := range []string{policyOf("Allow GetObject b/*"), policyOf("Allow GetObject b/www/*")} {

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -139,11 +140,21 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 
 // close ends a pass of a copy job. After the last pass, it applies the remaining settings.
 func (s *setup) close(ctx context.Context) (err error) {
-	if s.state.Final {
+	waiting := slices.IndexFunc(s.state.Settings, func(v fsm.BucketSetting) bool {
+		return v.Name == fsm.SettingPolicy && v.Outcome == fsm.OutcomePending
+	})
+	switch {
+	case s.state.Final:
 		s.state.Settings, err = s.copySettings(ctx, true)
-		if err != nil {
-			return err
-		}
+	case waiting >= 0 && s.Spec.Buckets.Retained == fsm.Ask && s.unpublished().Versions > 0:
+		// No pass deletes versions, so the question need not wait until the destination is protected.
+		c := &settingCopy{setup: s, name: fsm.SettingPolicy, last: s.state.Settings[waiting]}
+		s.state.Settings = slices.Clone(s.state.Settings)
+		s.state.Settings[waiting], err = c.run(ctx)
+		s.state.Settings = slices.DeleteFunc(s.state.Settings, func(v fsm.BucketSetting) bool { return v.Outcome == "" })
+	}
+	if err != nil {
+		return err
 	}
 	return s.recordCreationLimit(ctx)
 }

@@ -44,6 +44,16 @@ func FreezeQuestion() Question {
 	}
 }
 
+// retainedQuestion returns the question for a public policy that is withheld.
+func retainedQuestion() Question {
+	return Question{
+		Problem: "the source's public policy would also publish objects or versions that only the destination has",
+		Yes:     "buckets.retained=" + fsm.RetainedPublish, Accepted: "install the policy, and let anyone read them",
+		No: "buckets.retained=withhold", Declined: "finish without the policy",
+		Concerns: func(e client.Leftover) bool { return e.Cause == CauseCoversRetained },
+	}
+}
+
 // OpenQuestion returns the question that the outcomes of a bucket's settings raise for a job, or nil.
 func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question {
 	for _, v := range outcomes {
@@ -53,6 +63,8 @@ func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question 
 			return new(MissingQuestion())
 		case spec.ChangedRules == fsm.Ask && v.Reason == Reason(CauseStopsWrites):
 			return new(FreezeQuestion())
+		case spec.Retained == fsm.Ask && v.Reason == Reason(CauseCoversRetained):
+			return new(retainedQuestion())
 		}
 	}
 	return nil

@@ -141,7 +141,7 @@ var causes = map[string]struct{ reason, remedy text }{
 	},
 	CauseRetained: {
 		text{"not at the source, but kept at the destination", "源端没有，但仍保留在目标端"},
-		text{"unless you need this data, delete it there, by version ID if it has one", "如不需要，请在目标端删除；有版本 ID 的须按版本 ID 删除"},
+		text{"it can stay; Brigade never deletes a version or a bucket", "可以保留；Brigade 从不删除版本或存储桶"},
 	},
 	CauseFixedInVersions: {
 		text{"missing in copied versions, which cannot be changed later", "所复制的版本中没有，且版本写入后无法修改"},
@@ -224,8 +224,8 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseCoversRetained: {
 		text{"it would publish objects or versions that the source no longer has", "会公开源端已不存在的对象或版本"},
 		text{
-			"follow the remedies for the leftover copies and versions and repeat the last pass, or set the policy yourself",
-			"请按相应的建议处理残留的副本和版本后重新运行最后一轮，或手动设置策略",
+			"if anyone may read them, repeat the last pass with --set buckets.retained=publish",
+			"如果允许任何人读取它们，请使用 --set buckets.retained=publish 重新运行最后一轮",
 		},
 	},
 	CauseServersDiffer: {

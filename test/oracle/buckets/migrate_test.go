@@ -66,7 +66,8 @@ func newMove(t *testing.T, seed uint64, dst *servers.S3Server) *move {
 	m.args = []string{"migrate", "s3://?endpoint=" + src.URL, "s3://?endpoint=" + dst.URL, "--yes", "--json", "--set", "delete.max_share=100%"}
 	m.args = append(m.args, "--set", fmt.Sprint("delete.allow_empty=", seed%2 == 0), "--set", fmt.Sprint("migration.keep_newer=", seed%3 != 2))
 	m.args = append(m.args, "--set", "buckets.existing="+[]string{"keep", "configure"}[seed%2],
-		"--set", "buckets.changed_rules="+[]string{"copy", "revert", "ignore"}[seed%3])
+		"--set", "buckets.changed_rules="+[]string{"copy", "revert", "ignore"}[seed%3],
+		"--set", "buckets.retained="+[]string{"withhold", "publish"}[seed/2%2])
 	return m
 }
 
