@@ -73,7 +73,7 @@ var sources = map[string]map[string]string{
 	"s3": {
 		"https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html": "400 BadDigest, 400 IncompleteBody, 400 InvalidArgument, 400 InvalidPart, 400 InvalidRequest, " +
 			"400 MalformedXML, 403 AccessDenied, 403 SignatureDoesNotMatch, 404 NoSuchKey, 404 NoSuchUpload, 412 PreconditionFailed, 501 NotImplemented, " +
-			"any InvalidRange, any PreconditionFailed",
+			"404 NoSuchVersion, 405 MethodNotAllowed, any InvalidRange, any PreconditionFailed",
 		"https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html": "403 InvalidObjectState",
 		own: "500 InternalError",
 	},

@@ -33,12 +33,34 @@ func TestMain(m *testing.M) {
 }
 
 func TestSequences(t *testing.T) {
+	// A node allows 64 long polls per token.
+	runSequences(t, 30, 40, func(t *testing.T, n *node, total *totals) func(*testing.T, uint64) {
+		servers := [2]*s3Server{startS3(t), startS3(t)}
+		return func(t *testing.T, seed uint64) { newSequence(t, seed, n, servers, total).play() }
+	})
+}
+
+func TestMigrations(t *testing.T) {
+	runSequences(t, 24, 100, func(t *testing.T, n *node, total *totals) func(*testing.T, uint64) {
+		_, err := n.api.Set(t.Context(), map[string]string{"allow_move": "on"})
+		must(t, err)
+		return func(t *testing.T, seed uint64) { newWorld(t, seed, n, total).play() }
+	})
+}
+
+// setUp prepares a new node, and returns the function that plays a sequence on it.
+type setUp func(*testing.T, *node, *totals) (play func(t *testing.T, seed uint64))
+
+// runSequences runs sequences with consecutive seeds. The environment overrides count and parallel.
+func runSequences(t *testing.T, count, parallel uint64, prepare setUp) {
+	t.Parallel()
 	first := envNumber(t, "OPERATORS_SEED", seeds.For(t)%1e9)
-	count := envNumber(t, "OPERATORS_N", 30)
+	count, parallel = envNumber(t, "OPERATORS_N", count), envNumber(t, "OPERATORS_PARALLEL", parallel)
 	var total totals
 	for done := uint64(0); done < count; done += sequencesPerNode {
 		t.Run("node", func(t *testing.T) {
-			runSequences(t, first+done, min(count-done, sequencesPerNode), &total)
+			play := prepare(t, startNode(t, scratchDir(t)), &total)
+			playAll(t, first+done, min(count-done, sequencesPerNode), parallel, play)
 		})
 	}
 	for _, name := range slices.Sorted(maps.Keys(total.counts)) {
@@ -52,21 +74,15 @@ func TestSequences(t *testing.T) {
 	}
 }
 
-// runSequences runs the sequences with count consecutive seeds on a new node.
-func runSequences(t *testing.T, first, count uint64, total *totals) {
-	dir := scratchDir(t)
-	servers := [2]*s3Server{startS3(t), startS3(t)}
-	n := startNode(t, dir)
-	// A node allows 64 long polls per token.
-	running := make(chan struct{}, envNumber(t, "OPERATORS_PARALLEL", 40))
+// playAll plays count consecutive seeds, each in a subtest.
+func playAll(t *testing.T, first, count, parallel uint64, play func(*testing.T, uint64)) {
+	running := make(chan struct{}, parallel)
 	var wg sync.WaitGroup
 	for seed := first; seed < first+count; seed++ {
 		running <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-running }()
-			t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-				newSequence(t, seed, n, servers, total).play()
-			})
+			t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { play(t, seed) })
 		})
 	}
 	wg.Wait()

@@ -21,8 +21,8 @@ import (
 // patience limits the waits that may fail, such as for a job that cannot finish.
 const patience = 12 * time.Second
 
-// sequence is one run of random steps, together with the model of everything that they affect.
-type sequence struct {
+// player holds the seed and the trace of a sequence of either kind.
+type player struct {
 	t     *testing.T
 	seed  uint64
 	name  string // the name of its remote and its buckets, and the prefix of its job IDs
@@ -33,6 +33,19 @@ type sequence struct {
 
 	began time.Time
 	trace []string
+}
+
+func newPlayer(t *testing.T, seed uint64, n *node, total *totals) player {
+	name := fmt.Sprintf("seq%d", seed)
+	return player{
+		t: t, seed: seed, name: name, dir: filepath.Join(n.dir, name), node: n, total: total,
+		rand: rand.New(rand.NewPCG(seed, 0)), began: time.Now(),
+	}
+}
+
+// sequence is one run of random steps, together with the model of everything that they affect.
+type sequence struct {
+	player
 	// lost is set when the outcome of a request is unknown. The model is then useless.
 	lost bool
 
@@ -49,11 +62,7 @@ type sequence struct {
 }
 
 func newSequence(t *testing.T, seed uint64, n *node, servers [2]*s3Server, total *totals) *sequence {
-	name := fmt.Sprintf("seq%d", seed)
-	s := &sequence{
-		t: t, seed: seed, name: name, dir: filepath.Join(n.dir, name), node: n, total: total,
-		rand: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), versions: map[string]*version{},
-	}
+	s := &sequence{player: newPlayer(t, seed, n, total), versions: map[string]*version{}}
 	buckets := s.chance(50)
 	s.watching = s.chance(65)
 	for i := range 2 {
@@ -130,23 +139,29 @@ func (s *sequence) removeJobs() {
 	}
 }
 
-func (s *sequence) chance(percent int) bool { return s.rand.IntN(100) < percent }
+func (s *player) draw(n int) int { return s.rand.IntN(n) }
 
-func pick[T any](s *sequence, from []T) T { return from[s.rand.IntN(len(from))] }
+func (s *player) chance(percent int) bool { return s.draw(100) < percent }
+
+func pick[T any](s interface{ draw(int) int }, from []T) T { return from[s.draw(len(from))] }
 
 // clock formats a time as the seconds since the sequence began.
-func (s *sequence) clock(t time.Time) string { return fmt.Sprintf("%.3f", t.Sub(s.began).Seconds()) }
+func (s *player) clock(t time.Time) string { return fmt.Sprintf("%.3f", t.Sub(s.began).Seconds()) }
 
-func (s *sequence) log(format string, args ...any) {
+func (s *player) log(format string, args ...any) {
 	text := strings.NewReplacer(s.dir+"/", "", s.name+"-", "").Replace(fmt.Sprintf(format, args...))
 	s.trace = append(s.trace, fmt.Sprintf("%7s %s", s.clock(time.Now()), text))
 }
 
-// fail ends the sequence with a violation of the given kind, unless the model is out of date.
+// fail is like player.fail, unless the model is out of date.
 func (s *sequence) fail(fault, format string, args ...any) {
-	if s.lost {
-		return
+	if !s.lost {
+		s.player.fail(fault, format, args...)
 	}
+}
+
+// fail ends the sequence with a violation of the given kind.
+func (s *player) fail(fault, format string, args ...any) {
 	s.log("VIOLATION, "+fault+": "+format, args...)
 	s.total.addFault(fault, s.seed)
 	s.t.Fatalf("%s; run make operators SEED=%d N=1\n%s", fault, s.seed, strings.Join(s.trace, "\n"))

@@ -79,7 +79,7 @@ func (c *call) put() *fault {
 		return bad
 	}
 	o := &memory.Object{Key: c.key, Data: data, ETag: c.s.ETag(data), Header: c.kept(), Modified: time.Now()}
-	if bad := fakehttp.As[*fault](c.s.Put(o, c.allow)); bad != nil {
+	if bad := c.versioned().Store(o, c.allow); bad != nil {
 		return bad
 	}
 	c.acknowledge(o.ETag, data)
@@ -103,10 +103,15 @@ func (c *call) encryption() {
 }
 
 func (c *call) get() *fault {
-	o := c.s.Get(c.key)
+	v := c.versioned()
+	if bad := v.CheckVersion(); bad != nil {
+		return bad
+	}
+	o := v.Object()
 	if o == nil {
 		return &fault{404, "NoSuchKey", "The specified key does not exist."}
 	}
+	v.ReportVersion(o)
 	if status := fakehttp.ReadStatus(c.r.Header, o); status != http.StatusOK {
 		return &fault{status, "PreconditionFailed", "At least one of the pre-conditions you specified did not hold"}
 	}

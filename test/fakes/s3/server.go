@@ -230,6 +230,8 @@ func hasSum(h http.Header) bool {
 
 func (c *call) serve() *fault {
 	switch method := c.r.Method; {
+	case c.isAboutVersions():
+		return c.describeVersions()
 	case c.key == "" && method == http.MethodGet && c.q.Has("uploads"):
 		return c.listUploads()
 	case c.key == "" && method == http.MethodGet:
@@ -278,8 +280,7 @@ func (c *call) delete() *fault {
 			return &fault{412, "PreconditionFailed", "At least one of the pre-conditions you specified did not hold"}
 		}
 	}
-	c.s.Delete(c.key)
-	c.w.WriteHeader(http.StatusNoContent)
+	c.versioned().DeleteObject()
 	return nil
 }
 

@@ -1,0 +1,250 @@
+//go:build integration
+
+package operators
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+)
+
+// This file has the rules of docs/reference/protection.md, and the meaning of each verdict.
+
+// clearlyNewer is a difference between two modification times that no estimate of a clock's offset can hide.
+const clearlyNewer = 10 * time.Minute
+
+// run runs one pass of a job.
+func (m *world) run(k *task) {
+	pass := func() outcome { return m.host.run(k) }
+	due := m.dueDeletions(k)
+	o := m.observe(k, false, pass)
+	// A response that is slow on a busy machine makes a pass keep recent objects, so it gets more tries.
+	for try := 1; o.code == exitcode.OK && len(due) > 0; try++ {
+		m.total.count("checked: sync deletes")
+		due = slices.DeleteFunc(due, func(path string) bool { return k.to.cells[path].content == "" })
+		if len(due) > 0 && try == 3 {
+			m.failAfter(o, "sync keeps an object that no rule protects", "%v", due)
+		} else if len(due) > 0 {
+			time.Sleep(time.Duration(try) * patience)
+			o = m.observe(k, false, pass)
+		}
+	}
+}
+
+// dueDeletions returns the paths that a successful sync must delete.
+func (m *world) dueDeletions(k *task) []string {
+	return slices.DeleteFunc(k.scope(), func(path string) bool {
+		c := k.to.cells[path]
+		return k.verb != "sync" || c.content == "" || k.from.cells[path].content != "" ||
+			c.retired != nil || c.moved || time.Since(c.changed) < quietPeriod || m.isShared(k, path)
+	})
+}
+
+func (m *world) isShared(k *task, path string) bool {
+	for _, other := range m.tasks {
+		same := other.from == k.from && strings.HasPrefix(k.prefix, other.prefix) && other.verb != "move"
+		if other.to == k.to && other.verb != "check" && !same && strings.HasPrefix(path, other.prefix) {
+			return m.host.traits().jobsShare
+		}
+	}
+	return false
+}
+
+// observe calls a function that runs a job, and checks the changes at all sites and the verdict. final is
+// set if exit code 0 means that it is safe to switch.
+func (m *world) observe(k *task, final bool, run func() outcome) outcome {
+	newer, mayConflict := m.newerObjects(k), m.mayConflict(k)
+	versions := map[*cell][]string{}
+	for _, s := range []*site{k.from, k.to} {
+		for path, c := range s.cells {
+			versions[c] = m.versions(s, path)
+		}
+	}
+	o := run()
+	for _, s := range []*site{k.to, k.from, m.other, m.old} { // The source of a move follows its destination.
+		for _, path := range paths {
+			c, now := s.cells[path], m.read(s, path)
+			if !isSubsequence(versions[c], m.versions(s, path)) {
+				m.failAfter(o, "version deleted", "%s/%s had the versions %q", s.name, path, versions[c])
+			}
+			if now == c.content {
+				continue
+			}
+			m.log("  %s/%s changed from %s to %s", s.name, path, label(c.content), label(now))
+			if rule := m.brokenRule(k, s, path, now, newer); rule != "" {
+				m.failAfter(o, rule, "%s/%s was %+v", s.name, path, *c)
+			}
+			m.noteChange(k, s, path, now)
+		}
+	}
+	for _, path := range k.scope() {
+		switch c := k.to.cells[path]; {
+		case k.verb == "check":
+			c.found = c.found || c.damaged && o.code == exitcode.Differs && k.from.cells[path].content != ""
+		case c.content != "" && c.content == k.from.cells[path].content:
+			c.written, c.claimed, c.late, c.damaged = false, false, false, false
+		}
+	}
+	switch {
+	case o.safe && !m.host.traits().resumesAttempt:
+		m.failAfter(o, "pass finishes a migration", "%v", k)
+	case o.safe || final && o.code == exitcode.OK:
+		m.checkSafe(k, o)
+	case o.code == exitcode.OK:
+		m.checkSuccess(k, o)
+	case !mayConflict && k.verb != "check" && (!final && o.code == exitcode.Differs && k.verb != "migrate" || advisesRelease(o)):
+		m.failAfter(o, "conflict without a cause", "%v", k)
+	case final && (o.code == exitcode.Failed || o.code == exitcode.Differs):
+		for _, path := range k.scope() {
+			k.to.cells[path].attempted = k.to.cells[path].retired == nil
+		}
+	}
+	return o
+}
+
+func (k *task) keepsNewer() bool {
+	return k.verb == "migrate" && k.advised["migration.keep_newer"] != "false"
+}
+
+// newerObjects returns the paths that the fourth rule certainly makes conflicts.
+func (m *world) newerObjects(k *task) []string {
+	return slices.DeleteFunc(k.scope(), func(path string) bool {
+		c, source := k.to.cells[path], k.from.cells[path].content
+		return !k.keepsNewer() || !c.written || c.retired != nil || c.moved || source == "" || source == c.content ||
+			m.modified(k.to, path).Sub(m.modified(k.from, path)) < clearlyNewer
+	})
+}
+
+// mayConflict reports whether any rule can apply to a job. By the third, none does if the job has no
+// switched path and finds only its own copies.
+func (m *world) mayConflict(k *task) bool {
+	return slices.ContainsFunc(k.scope(), func(path string) bool {
+		c := k.to.cells[path]
+		foreign := c.writer != k && (c.content != k.from.cells[path].content || m.versioned && m.history(k.to, path) != nil)
+		return c.retired != nil || k.keepsNewer() && foreign && !c.changed.IsZero()
+	})
+}
+
+// brokenRule returns the violation that a job has committed by changing an object, or "". newer holds the
+// result of newerObjects from before the job ran.
+func (m *world) brokenRule(k *task, s *site, path, now string, newer []string) string {
+	c := s.cells[path]
+	sameBucket := func(other string) bool { return m.layout != allBuckets || areaOf(other) == areaOf(path) }
+	switch {
+	case !slices.Contains(k.scope(), path) || k.verb == "check":
+		return "change outside the job's scope"
+	case s == k.from && k.verb == "move" && now == "":
+		if k.to.cells[path].content != c.content {
+			return "move loses an object"
+		}
+	case s != k.to:
+		return "change outside the destination"
+	case now != k.from.cells[path].content || now == "" && k.verb != "sync" && k.verb != "migrate" && k.typed["versions"] == "":
+		return "change that the source does not call for"
+	case c.claimed && c.content != "":
+		return "rule 1: an application's write is undone"
+	case c.claimed && c.filled:
+		return "rule 1: an application's deletion is undone"
+	case c.retired != nil && now == "" && (c.retired == k.from || c.origin != k.from):
+		return "rule 1: a deletion is carried to a switched location"
+	case c.moved:
+		return "rule 2: a moved object is deleted or replaced"
+	case slices.Contains(newer, path):
+		return "rule 4: a newer object is replaced"
+	case now == "" && c.written && slices.ContainsFunc(newer, sameBucket):
+		return "rule 4: a pass with a conflict deletes"
+	case now == "" && c.late && k.keepsNewer():
+		return "rule 4: an object from after an attempt is deleted"
+	}
+	return ""
+}
+
+// noteChange updates the model after a job has changed a path.
+func (m *world) noteChange(k *task, s *site, path, now string) {
+	was := *s.cells[path]
+	c := &cell{content: now, changed: time.Now(), origin: k.from}
+	c.known = known{writer: k, retired: was.retired, filled: was.retired != nil && now != "", attempted: was.attempted}
+	s.cells[path] = c
+	if s == k.from {
+		k.to.cells[path].moved = true
+		m.total.count("checked: moved object")
+	} else if was.retired != nil {
+		m.total.count("checked: change at a switched location")
+	}
+}
+
+// noteRelease ends the protection of the paths that a release for a job gives up.
+func (m *world) noteRelease(k *task) {
+	m.total.count("releases")
+	for _, path := range k.reach() {
+		c := k.to.cells[path]
+		c.known = known{writer: c.writer, moved: c.moved}
+	}
+	for _, c := range k.to.cells { // A record forgets its findings and attempts as a whole.
+		c.found, c.attempted, c.late = false, false, false
+	}
+}
+
+// checkSuccess checks exit code 0 of a pass. Only a check must notice damage that no check has found.
+func (m *world) checkSuccess(k *task, o outcome) {
+	m.total.countVerdict("exit code 0 of " + k.verb)
+	for _, path := range k.scope() {
+		c, want := k.to.cells[path], k.from.cells[path].content
+		if want != "" && (k.verb == "move" || c.content != want && (!c.damaged || c.found || k.verb == "check")) {
+			m.failAfter(o, "false verdict: exit code 0 of "+k.verb, "%s is %s at the source, and %s at the destination",
+				path, label(want), label(c.content))
+		}
+	}
+}
+
+// checkSafe checks that it is safe to switch, and notes that the job's paths are switched.
+func (m *world) checkSafe(k *task, o outcome) {
+	m.total.countVerdict("safe to switch, " + m.host.traits().name)
+	checks := k.advised["migration.check"] != "false"
+	for _, path := range k.scope() {
+		c, want := k.to.cells[path], k.from.cells[path].content
+		problem := ""
+		switch {
+		case want != "" && c.content != want && (checks || !c.damaged || c.found):
+			problem = "is " + label(c.content) + ", want " + label(want)
+		case want == "" && c.content != "" && c.origin == k.from && !c.moved && checks:
+			problem = "was deleted at the source, but remains"
+		case checks && !c.moved && !isSubsequence(m.versions(k.from, path), m.versions(k.to, path)):
+			problem = fmt.Sprintf("has the versions %q, want %q among them", m.versions(k.to, path), m.versions(k.from, path))
+		case m.lacksPolicy(k, path):
+			problem = "is in a bucket without its policy"
+		}
+		if problem != "" {
+			m.failAfter(o, "false verdict: safe to switch", "%s %s", path, problem)
+		}
+		c.retired, c.filled, c.attempted, c.late = k.from, want != "", false, false
+		c.claimed = c.claimed && c.content != ""
+		m.safe[path] = k.to
+	}
+}
+
+func (m *world) lacksPolicy(k *task, path string) bool {
+	if m.layout == directories {
+		return false
+	}
+	_, wanted := k.from.server.policies.Load(k.from.buckets[areaOf(path)])
+	_, installed := k.to.server.policies.Load(k.to.buckets[areaOf(path)])
+	return wanted && !installed
+}
+
+func isSubsequence(part, whole []string) bool {
+	for _, s := range whole {
+		if len(part) > 0 && part[0] == s {
+			part = part[1:]
+		}
+	}
+	return len(part) == 0
+}
+
+// failAfter is like fail, and adds the output of a command.
+func (m *world) failAfter(o outcome, fault, format string, args ...any) {
+	m.fail(fault, "%s; the output was:\n%s", fmt.Sprintf(format, args...), m.abridge(o.text))
+}
