@@ -175,10 +175,10 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 	return j.exceededDeleteBound(level)
 }
 
-// findsOtherWriter reports whether a pass has found conflicts at a destination that no cutover protects.
-// The objects that exist only there may then be the other writer's too.
+// findsOtherWriter reports whether a pass has found conflicts at a destination that cutovers protect at
+// most in part. The objects that exist only there may then be the other writer's too.
 func (j *Job) findsOtherWriter() bool {
-	return j.Counts.Conflicts > 0 && j.Guard.ProtectedSince() == 0 && j.keepsNewer()
+	return j.Counts.Conflicts > 0 && !j.Guard.ProtectsAll() && j.keepsNewer()
 }
 
 // exceededDeleteBound returns a description of the delete limit that the pass's deletions would

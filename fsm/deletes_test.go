@@ -324,6 +324,17 @@ func TestConflictShowsThatTheSourceIsNotEmpty(t *testing.T) {
 	}
 }
 
+func TestConflictPreventsDeletionsBesideAnEarlierWave(t *testing.T) {
+	job := Job{Spec: []byte(`{"migration":{"keep_newer":true}}`), Counts: Counts{Filtered: 1, Conflicts: 1, Extra: 1, ToDelete: 1}}
+	job.Limits.Delete = DeleteLimits{Apply: true, Max: 10, Percent: 100, Allowance: 10}
+	for prefix, want := range map[string]bool{"wave/": true, "": false} {
+		job.Guard = &Guard{Since: 1, Protected: Spans{{Prefix: []byte(prefix), Job: "first"}}}
+		if got := job.SparesAll(); (got != "") != want {
+			t.Errorf("SparesAll() with %q protected = %q, want a reason: %t", prefix, got, want)
+		}
+	}
+}
+
 func TestAllowanceExemptsFromTheShareOnly(t *testing.T) {
 	limits := DeleteLimits{Apply: true, Max: 30, Percent: 50, Allowance: 10}
 	for _, c := range []struct {
