@@ -183,9 +183,17 @@ func (s *State) noteAttempt(job *Job) {
 	}
 }
 
-// trialOf returns a job that keeps root from deleting, or nil. If extras is set, it considers only the
-// buckets in which the pass has left objects that the source does not have.
+// trialOf returns the first of Trials, or nil.
 func (s *State) trialOf(root *Job, extras bool) *Trial {
+	if trials := s.Trials(root, extras); trials != nil {
+		return &trials[0]
+	}
+	return nil
+}
+
+// Trials returns the jobs that keep root from deleting. If extras is set, it considers only the buckets in
+// which the pass has left objects that the source does not have.
+func (s *State) Trials(root *Job, extras bool) (trials []Trial) {
 	for _, job := range s.members(root) {
 		if !job.writes() || !job.Limits.Delete.Apply || job.Guard == nil || extras && job.Counts.Extra <= job.Counts.Deleted {
 			continue
@@ -199,15 +207,14 @@ func (s *State) trialOf(root *Job, extras bool) *Trial {
 				}
 				id, _, _ := strings.Cut(w.Job, ChildSeparator)
 				if w.Left != 0 {
-					return &Trial{Job: id, Record: d.ID()}
-				}
-				if other := s.jobs[id]; id != root.ID && other.State.Ended(other.RetryAt != 0) && !other.Scheduled() {
-					return &Trial{Job: id}
+					trials = append(trials, Trial{Job: id, Record: d.ID()})
+				} else if other := s.jobs[id]; id != root.ID && other.State.Ended(other.RetryAt != 0) && !other.Scheduled() {
+					trials = append(trials, Trial{Job: id})
 				}
 			}
 		}
 	}
-	return nil
+	return trials
 }
 
 // RecordCheck stores the result of the check of a job's open attempt.

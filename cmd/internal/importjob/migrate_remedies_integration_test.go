@@ -128,6 +128,8 @@ func TestFinishedTrialJobMustNotKeepDeletedObjects(t *testing.T) {
 	n := treetest.StartNode(t)
 	n.Run(exitcode.OK, "ctl", "add", filepath.Join(n.Src, "d")+"/", filepath.Join(n.Dst, "d")+"/", "--id", "trial", "--yes")
 	n.Reaches("trial", fsm.Succeeded)
+	n.Run(exitcode.OK, "ctl", "add", filepath.Join(n.Src, "d")+"/", filepath.Join(n.Dst, "d")+"/", "--id", "second", "--yes")
+	n.Reaches("second", fsm.Succeeded)
 	removeFromSource(n.Bench, "d/1")
 	n.Run(exitcode.OK, "ctl", "add", n.JobFile("m", "preset: migrate", "migration: {check: false}"), "--yes")
 	n.Reaches("m", fsm.Succeeded)

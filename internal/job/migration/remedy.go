@@ -81,13 +81,14 @@ func (a *advisor) add(text string, set ...string) {
 // extras returns the number of objects that a pass has left although the source does not have them.
 func extras(j *fsm.Job) int64 { return j.Counts.Extra - j.Counts.Deleted }
 
+const lossText = "applications may have written or deleted the objects that differ; if they use the destination, leave it as it is; " +
+	"if it has nothing that you need, and those changes may be overwritten or deleted"
+
 // conflicts advises about objects that applications may have written.
 func (a *advisor) conflicts() {
-	if a.excludeFinished() {
+	if j := a.job; j.IsMigration() && (j.IsParent() && a.excludeBuckets() || !j.IsParent() && a.excludePrefixes()) {
 		return
 	}
-	const loss = "applications may have written or deleted the objects that differ; if they use the destination, leave it as it is; " +
-		"if it has nothing that you need, and those changes may be overwritten or deleted"
 	switch c := a.job.Cutover(); {
 	case !a.job.Limits.Watch.Enabled() || c.Ready == 0:
 		a.releaseRecords()
@@ -96,7 +97,7 @@ func (a *advisor) conflicts() {
 	default:
 		return
 	}
-	a.add(loss)
+	a.add(lossText)
 	a.Release = true
 	if a.job.IsMigration() {
 		a.expectDeletions()
@@ -130,43 +131,59 @@ func (a *advisor) releaseRecords() {
 // plainDirectory matches the directories that need no escapes in a pattern.
 var plainDirectory = regexp.MustCompile(`^[\pL\pN_][\pL\pN_./=-]*/$`)
 
-// excludeFinished reports whether a migration covers both an earlier wave and other objects. It then
-// advises to leave that wave out, which gives nothing up.
-func (a *advisor) excludeFinished() bool {
-	const text = "an earlier cutover has given %s to the applications, which may have changed objects there; " +
-		"to finish the rest, and leave that part as it is"
-	if !a.job.IsMigration() {
+const finishedText = "an earlier cutover has given %s to the applications, which may have changed objects there; " +
+	"to finish the rest, and leave that part as it is"
+
+// excludeBuckets advises a migration to leave out the buckets of earlier waves, so that no release covers
+// them. It reports whether only they have conflicts.
+func (a *advisor) excludeBuckets() (differs bool) {
+	var names []string
+	var rest []*fsm.Job
+	for _, part := range a.parts {
+		if !part.Guard.ProtectsAll() {
+			rest = append(rest, part)
+			continue
+		}
+		names, differs = append(names, part.Child.Bucket.Source), differs || part.Counts.Conflicts+extras(part) > 0
+	}
+	if names == nil || rest == nil {
 		return false
 	}
+	a.add(fmt.Sprintf(finishedText, display.Plural(int64(len(names)), "bucket", "buckets")),
+		"buckets.exclude="+strings.Join(slices.Concat(a.spec.Buckets.Exclude, names), ","))
+	a.parts = rest
+	return differs && !slices.ContainsFunc(rest, func(part *fsm.Job) bool { return part.Counts.Conflicts > 0 })
+}
+
+// excludePrefixes reports whether a migration covers both the prefixes of earlier waves and other objects,
+// and has a remedy that gives up nothing in those waves.
+func (a *advisor) excludePrefixes() bool {
 	var names []string
-	if a.job.IsParent() {
-		differs := false
-		for _, part := range a.parts {
-			if part.Guard.ProtectsAll() {
-				names, differs = append(names, part.Child.Bucket.Source), differs || part.Counts.Conflicts+extras(part) > 0
-			}
-		}
-		if !differs || len(names) == len(a.parts) {
-			return false
-		}
-		a.add(fmt.Sprintf(text, display.Plural(int64(len(names)), "bucket", "buckets")),
-			"buckets.exclude="+strings.Join(slices.Concat(a.spec.Buckets.Exclude, names), ","))
-		return true
-	}
 	for _, span := range cmp.Or(a.job.Guard, &fsm.Guard{}).Protected {
 		if !plainDirectory.Match(span.Prefix) {
 			return false
 		}
 		names = append(names, string(span.Prefix))
 	}
-	if names == nil || a.spec.Selection() != "" {
+	pattern := strings.Join(names, "**,") + "**"
+	if len(names) > 1 {
+		pattern = "{" + pattern + "}"
+	}
+	switch {
+	case names == nil:
+		return false
+	case a.spec.Selection() == "":
+		a.add(fmt.Sprintf(finishedText, strings.Join(names, " and ")), "filter.exclude="+pattern)
+		if a.job.Counts.ToDelete == 0 {
+			return true
+		}
+		a.add("if the source is complete, and the objects that it lacks should be deleted from the rest")
+	case a.spec.Migration.KeepNewer && slices.Contains(a.spec.Filter.Exclude, pattern): // A release would ignore the filter.
+		a.add(lossText, "migration.keep_newer=false")
+	default:
 		return false
 	}
-	pattern := names[0] + "**"
-	if len(names) > 1 {
-		pattern = "{" + strings.Join(names, "**,") + "**}"
-	}
-	a.add(fmt.Sprintf(text, strings.Join(names, " and ")), "filter.exclude="+pattern)
+	a.expectDeletions()
 	return true
 }
 
@@ -177,6 +194,7 @@ const stricterLock = "lock"
 func (a *advisor) failedCheck(c *fsm.Check) {
 	protected := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard.ProtectedSince() != 0 })
 	shared := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Shared != nil })
+	moved := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Moved })
 	extra := display.Plural(c.Extra, "object exists", "objects exist") + " only at the destination"
 	switch {
 	case c.Wrong > 0 && a.spec.Preserve.ObjectLock && a.job.Lost[stricterLock] > 0:
@@ -185,6 +203,10 @@ func (a *advisor) failedCheck(c *fsm.Check) {
 	case c.Wrong+c.Extra == 0:
 	case protected && (c.Extra > 0 || c.Repeated):
 		a.conflicts()
+		return
+	case c.Wrong > 0 && c.Repeated && moved && !a.keptByOption():
+		a.add("objects that were moved to the destination may have been changed or deleted there, and no pass can restore them; "+
+			"to accept what the check's report lists", "migration.check=false")
 		return
 	case c.Wrong > 0 && !a.keptByOption():
 		a.add("to copy the missing and different objects again")
@@ -231,13 +253,28 @@ func (a *advisor) leftOut() {
 	if !a.has(fsm.DoubtUndeleted) {
 		return
 	}
-	trial := a.job.Proof.Trial
-	command := cmdline.New("ctl rm", trial.Job)
-	if trial.Record != "" {
-		command = cmdline.New("ctl destinations release", trial.Record).With("--yes")
+	var names, jobs, records []string
+	for _, trial := range a.state.Trials(a.job, true) {
+		if !slices.Contains(names, trial.Job) {
+			names = append(names, trial.Job)
+		}
+		if trial.Record == "" && !slices.Contains(jobs, trial.Job) {
+			jobs = append(jobs, trial.Job)
+		} else if trial.Record != "" && !slices.Contains(records, trial.Record) {
+			records = append(records, trial.Record)
+		}
 	}
-	a.Commands = append(a.Commands, command)
-	a.add("to forget job " + trial.Job + " and its report, so that the objects that the source no longer has are deleted")
+	if jobs != nil {
+		a.Commands = append(a.Commands, cmdline.New("ctl rm", jobs...))
+	}
+	if records != nil {
+		a.Commands = append(a.Commands, cmdline.New("ctl destinations release", records...).With("--yes"))
+	}
+	text := "to delete the objects that the source no longer has"
+	if names != nil { // Otherwise they have been removed since the pass.
+		text += ", and forget the jobs that also cover them, with their reports (" + strings.Join(names, ", ") + ")"
+	}
+	a.add(text)
 	a.expectDeletions()
 }
 

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -18,6 +19,23 @@ func TestNeededDeleteMaxCoversEveryFailedBucket(t *testing.T) {
 		if got := NeededDeleteMax(jobs); got != want {
 			t.Errorf("NeededDeleteMax() = %d, want %d", got, want)
 		}
+	}
+}
+
+func TestChangedMovedObjectCanBeAccepted(t *testing.T) {
+	j := afterLastPass()
+	j.Guard, j.Check = &fsm.Guard{Moved: true}, &fsm.Check{Attempt: began, Pass: j.Pass, Wrong: 1, Repeated: true}
+	if r := RemedyFor(nil, j); r == nil || !slices.Equal(r.Set, []string{"migration.check=false"}) {
+		t.Errorf("RemedyFor() = %+v, want only migration.check=false", r)
+	}
+}
+
+func TestRemedyForTheRestDoesNotReleaseAnExcludedWave(t *testing.T) {
+	j := afterLastPass()
+	j.Spec, j.Counts.Conflicts = []byte(`{"migration":{"keep_newer":true},"filter":{"exclude":["wave/**"]}}`), 1
+	j.Guard = &fsm.Guard{Since: 1, Protected: fsm.Spans{{Prefix: []byte("wave/"), Job: "first"}}}
+	if r := RemedyFor(nil, j); r == nil || !slices.Equal(r.Set, []string{"migration.keep_newer=false"}) || r.Release {
+		t.Errorf("RemedyFor() = %+v, want only migration.keep_newer=false", r)
 	}
 }
 
