@@ -111,7 +111,7 @@ limits: build ## measure how three nodes enforce rate limits and respond to a th
 oracle: go-check $(TOOLS)/versitygw ## run N random fault sequences (default 100), starting at SEED (default: the time)
 	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -tags $(ALL_TAGS) -count 1 -timeout 2h -v -p 1 -run Sequences ./test/oracle/play ./test/oracle/buckets
 
-operators: go-check ## run N random sequences of operators' actions (default 200), starting at SEED (default: the time)
+operators: go-check ## run N random sequences of operators' actions of each kind (default 200), starting at SEED (default: the time)
 	OPERATORS_SEED=$(or $(SEED),$$(date +%s)) OPERATORS_N=$(or $(N),200) go test -tags $(ALL_TAGS) -count 1 -timeout 0 -v ./test/operators
 
 balance: go-check ## simulate N (500) random jobs on clusters of uneven nodes, from SEED (1), and count those that end late

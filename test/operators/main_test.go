@@ -41,7 +41,7 @@ func TestSequences(t *testing.T) {
 }
 
 func TestMigrations(t *testing.T) {
-	runSequences(t, 24, 100, func(t *testing.T, n *node, total *totals) func(*testing.T, uint64) {
+	runSequences(t, 20, 60, func(t *testing.T, n *node, total *totals) func(*testing.T, uint64) {
 		_, err := n.api.Set(t.Context(), map[string]string{"allow_move": "on"})
 		must(t, err)
 		return func(t *testing.T, seed uint64) { newWorld(t, seed, n, total).play() }

@@ -55,13 +55,13 @@ var migrationSteps = map[string]func(m *world, prefix string){
 // with ":above" takes a prefix that encloses the part, and one with ":below" a prefix within it.
 var migrationStories = []string{
 	// Moves.
-	"move age sync:above forget write sync:above",
+	"move scribble age sync:above forget write sync:above",
 	"copy:above move forget delete:above age sync:above",
 	"gather forget age sync:above import:below",
 	"move:below forget write write copy migrate",
 	"migrate gather:below age finish switch sync",
 	// Later jobs at a switched location.
-	"finish switch write write delete delete sync:below sync:above",
+	"finish switch write write delete delete:above age sync:below sync:above",
 	"finish switch write delete scribble erase migrate sync:above",
 	"finish switch empty force sync:above",
 	"finish switch import feed feed write age import",
@@ -87,9 +87,9 @@ var migrationStories = []string{
 	"migrate write migrate replace replace expire migrate",
 	"migrate:above drain final",
 	"migrate damage check copy",
-	"copy damage delete check sync",
+	"copy:above damage delete age check sync",
 	"migrate damage damage delete write",
-	"import copy:below delete delete",
+	"import copy:below delete delete age sync",
 }
 
 // clientSteps holds the steps that are inserted at random. They run no command, so they cost nothing.
@@ -115,7 +115,7 @@ func (m *world) play() {
 
 // plan draws the name and the prefix of each step.
 func (m *world) plan() (plan [][2]string) {
-	for range pick(m, []int{1, 1, 2}) {
+	for range pick(m, []int{1, 1, 1, 2}) {
 		part := pick(m, parts)
 		for step := range strings.FieldsSeq(pick(m, migrationStories)) {
 			name, where, _ := strings.Cut(step, ":")
@@ -185,7 +185,10 @@ func label(content string) string {
 
 func (m *world) writeAny(prefix string, at func(string) *site) {
 	path := pick(m, pathsUnder(prefix))
-	m.put(at(path), path, time.Now())
+	// Another object with the key of a moved one ends a sequence early, so that is rare.
+	if at(path) == m.next || !m.next.cells[path].moved || m.chance(10) {
+		m.put(at(path), path, time.Now())
+	}
 }
 
 func (m *world) deleteAny(prefix string, at func(string) *site) {

@@ -111,7 +111,7 @@ func newWorld(t *testing.T, seed uint64, n *node, total *totals) *world {
 			m.put(m.old, path, m.began.Add(-2*time.Hour))
 			m.put(m.old, path, m.began.Add(-time.Hour))
 		}
-		if strings.HasSuffix(path, "own") || m.chance(15) {
+		if strings.HasSuffix(path, "own") || m.chance(8) {
 			m.put(m.other, path, m.began.Add(-time.Hour))
 		}
 	}
