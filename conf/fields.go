@@ -102,8 +102,8 @@ func (f Fields) add(path string, at position, v value) error {
 	for key, entries := range map[string][]string{
 		"filter.include": parsed.Filter.Include, "filter.exclude": parsed.Filter.Exclude, "filter.rules": parsed.Filter.Rules,
 		"filter.rclone_rules": parsed.Filter.RcloneRules, "filter.typed_rules": parsed.Filter.TypedRules,
-		"filter.exclude_if_present": parsed.Filter.ExcludeIfPresent,
-		"notify.mail":               parsed.Notify.Mail, labelsKey: parsed.Placement.Labels, renameKey: parsed.Buckets.Rename,
+		"filter.exclude_if_present": parsed.Filter.ExcludeIfPresent, "filter.exclude_paths": parsed.Filter.ExcludePaths,
+		"notify.mail": parsed.Notify.Mail, labelsKey: parsed.Placement.Labels, renameKey: parsed.Buckets.Rename,
 		setMetadataKey: parsed.Set.Metadata, setTagsKey: parsed.Set.Tags,
 	} {
 		if parsed.Written(key) {

@@ -78,6 +78,7 @@ type Filter struct {
 	Patterns                                  string
 	RcloneRules, TypedRules, ExcludeIfPresent []string
 	IgnoreCase                                bool
+	ExcludePaths                              []string
 
 	// Keys is the text of the key list if a flag has already read it. KeysFrom then only describes
 	// where it came from.

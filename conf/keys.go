@@ -37,7 +37,7 @@ func keyTable() []key {
 		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns("filter.exclude", &j.Filter.Exclude, v) }},
 		{path: "filter.rules", set: setRules},
 	}, dialectKeys(), []key{
-		fieldKey("filter.since", func(j *Job) *time.Time { return &j.Filter.Since }, value.time),
+		fieldKey("filter.since", func(j *Job) *time.Time { return &j.Filter.Since }, orOff(value.time)),
 		fieldKey("filter.min_size", func(j *Job) *int64 { return &j.Filter.MinSize }, sizeFrom(0)),
 		fieldKey("filter.max_size", func(j *Job) **int64 { return &j.Filter.MaxSize }, orOff(value.maxSize)),
 		fieldKey("filter.min_age", func(j *Job) *fsm.Age { return &j.Filter.MinAge }, value.age),

@@ -62,6 +62,8 @@ func KeyHelps() []KeyHelp {
 			"Keep an object that a user of rclone, aws-cli or mc could mean these flags to keep. `sync`, `move` and `rm` set it unless a dialect is chosen."},
 		{"filter.exclude_if_present", "list of names", "", none, `[".nosync"]`,
 			"Exclude directories that contain a file with one of these names."},
+		{"filter.exclude_paths", "list of names", "", none, `["logs/"]`,
+			"Exclude these literal keys, or prefixes that end in /. With all buckets, each begins with its bucket."},
 		{"filter.since", "time", "", none, "2026-01-31",
 			"Select only objects modified after this time."},
 		{"filter.min_size", "size", "0", "", "1MiB",

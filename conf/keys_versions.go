@@ -53,7 +53,11 @@ func (j *Job) checkVersions() error {
 	}
 	const whole = "a history is copied whole or not at all"
 	f := &j.Filter
-	return j.reject("versions: all",
+	with := "versions: all"
+	if j.written["versions"].origin == "preset "+PresetMigrate {
+		with += ", which a migration has unless you set versions: current"
+	}
+	return j.reject(with,
 		conflict{"type", j.Type == fsm.TypeList, "a list job lists only current versions"},
 		conflict{"at", j.At != 0, whole},
 		conflict{"verify_until", !j.VerifyUntil.IsZero() && j.Type == fsm.TypeVerify, "a history is compared whole"},

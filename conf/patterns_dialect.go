@@ -3,6 +3,8 @@ package conf
 import (
 	"cmp"
 	"fmt"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -39,6 +41,9 @@ func dialectKeys() []key {
 		fieldKey("filter.ignore_case", func(j *Job) *bool { return &j.Filter.IgnoreCase }, value.boolean),
 		fieldKey("filter.typed_rules", func(j *Job) *[]string { return &j.Filter.TypedRules }, value.verbatimRules),
 		fieldKey("filter.exclude_if_present", func(j *Job) *[]string { return &j.Filter.ExcludeIfPresent }, value.markerNames),
+		fieldKey("filter.exclude_paths", func(j *Job) *[]string { return &j.Filter.ExcludePaths }, func(v value) ([]string, *problem) {
+			return v.verbatim("keys and prefixes, such as logs/")
+		}),
 	}
 }
 
@@ -237,6 +242,7 @@ func CompilePatterns(job *fsm.Spec) (*filter.Filter, error) {
 		f.Include, f.Exclude, f.Rules = spec.Include, spec.Exclude, filter.ParseRules(spec.Rules, WithFolders)
 		f.Protect = slices.Concat(ProtectedPatterns(spec.Include, spec.Exclude), ProtectedPatterns(RulePatterns(spec.Rules)))
 	}
+	f.Exclude = slices.Concat(f.Exclude, pathPatterns(job))
 	root, _ := locate(ends.source)
 	if f.List, err = compileDialect(spec, root.directory()); err != nil {
 		return nil, err
@@ -246,4 +252,20 @@ func CompilePatterns(job *fsm.Spec) (*filter.Filter, error) {
 	}
 	f.Vetoes = append(f.Vetoes, ends.vetoes(spec)...)
 	return f, nil
+}
+
+var globSyntax = regexp.MustCompile(`[*?[\]{}\\]`)
+
+// pathPatterns returns the patterns for those of a job's filter.exclude_paths that are in its source.
+func pathPatterns(job *fsm.Spec) (patterns []string) {
+	var bucket string
+	if u, err := url.Parse(job.Source.URL); err == nil && (job.Buckets.All || strings.Contains(job.ID, fsm.ChildSeparator)) {
+		bucket = u.Host + "/"
+	}
+	for _, path := range job.Filter.ExcludePaths {
+		if path, ok := strings.CutPrefix(strings.TrimPrefix(path, "/"), bucket); ok {
+			patterns = append(patterns, "/"+globSyntax.ReplaceAllString(path, `\$0`))
+		}
+	}
+	return WithFolders(patterns)
 }

@@ -43,3 +43,19 @@ func TestMisplacedPatterns(t *testing.T) {
 		t.Errorf("BucketPatternWarnings() = %q, want one warning", got)
 	}
 }
+
+func TestExcludedPathsApplyToTheirBucket(t *testing.T) {
+	for _, c := range []struct {
+		id, bucket, key string
+		want            bool
+	}{
+		{"j~a", "a", "x*/1", true}, {"j~a", "a", "xy/1", false}, {"j~b", "b", "x*/1", false}, {"j~b", "b", "a/x*/1", false},
+		{"j", "a", "a/x*/1", true}, {"j", "a", "x*/1", false},
+	} {
+		spec := fsm.Spec{ID: c.id, Source: fsm.Side{URL: "s3://" + c.bucket + "/"}}
+		spec.Filter = fsm.FilterSpec{ExcludePaths: []string{"a/x*/"}, Patterns: DialectAWS}
+		if f, err := CompilePatterns(&spec); err != nil || f.SkipsKey(c.key) != c.want {
+			t.Errorf("job %s of bucket %s: SkipsKey(%q) is not %t (%v)", c.id, c.bucket, c.key, c.want, err)
+		}
+	}
+}

@@ -64,6 +64,8 @@ func (j *Job) expandPreset(offered Fields) error {
 		j.defaultSourceOption("links", "keep")
 		j.defaultSourceOption("empty_dirs", "true")
 	}
+	f := &j.Filter // These keys exclude histories, which a directory does not have anyway.
+	bounded := !f.Since.IsZero() || f.MinSize > 0 || f.MaxSize != nil || f.MinAge != fsm.Age{} || f.MaxAge != fsm.Age{}
 	at := position{origin: "preset " + j.Preset}
 	for _, d := range []struct {
 		key, value string
@@ -77,7 +79,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.existing", fsm.Ask, configures},
 		{"buckets.changed_rules", fsm.Ask, configures},
 		{"buckets.retained", fsm.Ask, configures},
-		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
+		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 && !(isPath(j.Source.URL) && bounded) }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
 		{"migration.hide_newer", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
 		{"preserve.tags", "true", copies},

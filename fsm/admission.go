@@ -33,6 +33,8 @@ type Guard struct {
 	Retired bool `json:"retired,omitempty" level:"4"`
 	// Attempted is the earliest Writer.Attempted, or 0.
 	Attempted int64 `json:"attempted,omitempty" level:"4"`
+	// Accounted is the job's own Writer.Accounted.
+	Accounted int64 `json:"accounted,omitempty" level:"4"`
 	// Selected holds the keys that the job does not delete for being excluded, because another job copies
 	// the same source there with its own filters.
 	Selected Spans `json:"selected,omitempty" level:"4"`
@@ -44,9 +46,12 @@ func (g *Guard) Equal(h *Guard) bool { return reflect.DeepEqual(g, h) }
 // ProtectedSince returns g.Since, or 0 if g is nil.
 func (g *Guard) ProtectedSince() int64 { return cmp.Or(g, &Guard{}).Since }
 
-// ProtectsAll reports whether cutovers protect every key of the job. g may be nil.
-func (g *Guard) ProtectsAll() bool {
-	return g != nil && slices.ContainsFunc(g.Protected, func(s Span) bool { return len(s.Prefix) == 0 && s.Except == nil })
+// ProtectsAll reports whether cutovers protect every key of the job or, if prefixes are given, every key
+// below them. g may be nil.
+func (g *Guard) ProtectsAll(prefixes ...[]byte) bool {
+	return g != nil && !slices.ContainsFunc(Paths(prefixes).OrAll(), func(p []byte) bool {
+		return !slices.ContainsFunc(g.Protected, func(s Span) bool { return bytes.HasPrefix(p, s.Prefix) && s.Except == nil })
+	})
 }
 
 // KeepReason returns why the job must not delete a key that another job may have written, or "".
@@ -112,12 +117,16 @@ func (list destinations) guardOf(job *Job, level int) *Guard {
 	for d := range list.overlapping(&own.Destination) {
 		for i := range d.Writers {
 			w := &d.Writers[i]
-			if span, ok := spanOf(&own.Destination, d, w.Job, w.Released); ok && w.Protected != 0 {
+			span, _ := spanOf(&own.Destination, d, w.Job, w.Released)
+			for _, path := range w.ProtectedPaths(&d.At, &own.Destination) {
+				span.Prefix = path[len(own.Destination.Path):]
 				g.Since, g.Protected = earliest(g.Since, w.Protected), g.Protected.with(span)
 				g.Retired = g.Retired || level >= 4 && own.Source.Overlaps(&w.Source)
 			}
 			g.Attempted = earliest(g.Attempted, w.Attempted)
-			if !w.is(job.ID) {
+			if w.is(job.ID) {
+				g.Accounted = w.Accounted
+			} else {
 				g.addWriter(job, d, w, level)
 			}
 		}

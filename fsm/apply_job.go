@@ -92,7 +92,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	}
 	job.RefreshesProperties = job.PropertiesDue
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
-	job.ProtectSince = s.jobs[old.Root()].Cutover().Ready
+	job.ProtectSince, job.AfterAttempt = s.jobs[old.Root()].Cutover().Ready, old.followsAttempt()
 	if old.Parent != "" {
 		job.Child = &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
 	}
@@ -155,6 +155,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	if old.passOutdated() && old.Counts.Failed-old.blocked(s.level)+old.TasksLost == 0 {
 		return s.replacePass(old, c.At)
 	}
+	old = s.account(old)
 	job := clone(old)
 	job.Live = s.sourceIsLive(job)
 	if s.beginDeletes(job, c.At) || s.beginFinishing(job, c) {

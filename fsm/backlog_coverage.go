@@ -21,11 +21,14 @@ func (s *Spec) Selection() string {
 		values = append(values, f.Rules, f.MaxSize, f.MinAge, f.MaxAge, f.Patterns, f.RcloneRules, f.IgnoreCase, f.ExcludeIfPresent, f.Packed)
 	case len(f.Rules) > 0 || f.MaxSize != nil || f.MinAge != Age{} || f.MaxAge != Age{}:
 		values = append(values, f.Rules, f.MaxSize, f.MinAge, f.MaxAge)
-	case len(f.Include)+len(f.Exclude)+len(s.List) == 0 && f.MinSize == 0 && f.KeysFrom == "" && !f.NoDirMarkers:
+	case len(f.Include)+len(f.Exclude)+len(f.ExcludePaths)+len(s.List) == 0 && f.MinSize == 0 && f.KeysFrom == "" && !f.NoDirMarkers:
 		return ""
 	}
 	if f.NoDirMarkers {
 		values = append(values, "no_dir_markers")
+	}
+	if f.ExcludePaths != nil {
+		values = append(values, f.ExcludePaths)
 	}
 	text, _ := json.Marshal(values) // Encoding these types cannot fail.
 	sum := sha256.Sum256(text)

@@ -316,6 +316,9 @@ type AdvanceTask struct {
 	// Newest is the latest modification time, as listed by the destination, of the objects that
 	// were written and verified in [From, To).
 	Newest int64 `json:"w,omitempty" level:"1"`
+	// NewestFound is the latest time at which the destination stored an object in [From, To) that was
+	// skipped. It is 0 unless the job has MigrationSpec.KeepNewer.
+	NewestFound int64 `json:"nf,omitempty" level:"4"`
 	// ToDelete lists the objects in [From, To) that exist only at the destination and should be
 	// deleted.
 	ToDelete *Segment `json:"y,omitempty" level:"1"`

@@ -123,6 +123,13 @@ type Writer struct {
 	// longer apply.
 	Released      Paths `json:"released,omitempty" level:"4"`
 	ReleasedMoves Paths `json:"released_moves,omitempty" level:"4"`
+	// Only, if not nil, holds the prefixes to which Protected is limited.
+	Only Paths `json:"only,omitempty" level:"4"`
+	// Selection is the Spec.Selection with which the job set Protected.
+	Selection string `json:"selection,omitempty" level:"4"`
+	// Accounted is a time by the destination's clock, or 0. Filled has all of the job's objects that were
+	// stored since then. It is set when the first pass with MigrationSpec.KeepNewer has compared all keys.
+	Accounted int64 `json:"accounted,omitempty" level:"4"`
 	// Bucket describes a bucket that Brigade manages, or is nil. For a current entry, see State.Complete.
 	Bucket *Bucket `json:"bucket,omitempty" level:"4"`
 }
@@ -271,7 +278,7 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	change(w)
 	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
 		was.Left != w.Left || was.Protected != w.Protected || was.Moves != w.Moves || was.Attempted != w.Attempted ||
-		len(was.Released) != len(w.Released) || len(was.ReleasedMoves) != len(w.ReleasedMoves)
+		len(was.Released) != len(w.Released) || len(was.ReleasedMoves) != len(w.ReleasedMoves) || len(was.Only) != len(w.Only)
 	if !reflect.DeepEqual(&was, w) {
 		s.destinations = s.destinations.with(at, writers)
 	}

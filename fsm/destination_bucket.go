@@ -37,8 +37,8 @@ func (l *Location) SameBucket(m *Location) bool {
 	return l.Server == m.Server && l.BucketName() == m.BucketName() && l.BucketName() != ""
 }
 
-// BucketRecords returns those of the records that are in a bucket with the given name, on any server.
-// Their entries have only Source, Protected and Bucket.
+// BucketRecords returns those of the records that are in a bucket with the given name, on any server,
+// or that describe a copy of such a bucket. Their entries have only Source, Protected and Bucket.
 func BucketRecords(records []*Destination, name string) []Destination {
 	return bucketRecords(records, name, func(w Writer) Writer { return w })
 }
@@ -51,7 +51,8 @@ func (s *State) BucketRecords(name string) []Destination {
 func bucketRecords(records []*Destination, name string, complete func(Writer) Writer) (found []Destination) {
 	prefix := []byte(name + "/")
 	for _, d := range records {
-		if name == "" || !bytes.HasPrefix(d.At.Path, prefix) {
+		copied := slices.ContainsFunc(d.Writers, func(w Writer) bool { return bytes.HasPrefix(w.Source.Path, prefix) })
+		if name == "" || !copied && !bytes.HasPrefix(d.At.Path, prefix) {
 			continue
 		}
 		record := Destination{At: d.At}

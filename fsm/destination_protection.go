@@ -3,6 +3,8 @@ package fsm
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
+	"regexp"
 	"slices"
 )
 
@@ -18,17 +20,95 @@ const maxFilled = 1024
 // the job does not select now, and those of an earlier cutover.
 func (s *State) protect(root *Job, was, since int64) {
 	for _, job := range s.members(root) {
+		only, selection := s.scopeOf(job)
 		s.updateWriter(job, func(w *Writer) {
 			switch {
 			case s.level >= 4 && w.Protected != 0 && since != 0:
-				w.Released = nil
+				w.extendProtection(only, job.records())
 			case since != 0:
-				w.Protected, w.Attempted, w.Filled = since, 0, job.records()
+				if only == nil { // Otherwise the next wave needs the records of the other keys.
+					w.Filled = nil
+				}
+				w.Protected, w.Attempted, w.Only, w.Selection = since, 0, only, selection
+				w.Filled = slices.Concat(w.Filled, job.records())
 			case s.level < 4 || w.Protected == was:
-				w.Protected, w.Released = 0, nil
+				w.Protected, w.Released, w.Only, w.Selection = 0, nil, nil, ""
 			}
 		})
 	}
+}
+
+// extendProtection adds the prefixes of a later cutover, or all keys if only is nil, and the records of its pass.
+func (w *Writer) extendProtection(only Paths, records []Segment) {
+	if w.Only != nil || w.Released != nil {
+		w.Attempted, w.Filled = 0, slices.Concat(w.Filled, records)
+	}
+	released, all := w.Released, only == nil
+	w.Released = nil
+	for _, p := range released {
+		if !all && !only.Contains(string(p)) && !slices.ContainsFunc(only, func(o []byte) bool { return bytes.HasPrefix(o, p) }) {
+			w.Released = append(w.Released, p)
+		}
+	}
+	if all || len(w.Only) > maxReleased {
+		w.Only = nil
+	} else if w.Only != nil {
+		w.Only = slices.Concat(w.Only, slices.DeleteFunc(only, w.protects))
+	}
+}
+
+// protects reports whether w's cutover applies to a path within its destination.
+func (w *Writer) protects(path []byte) bool {
+	return w.Protected != 0 && (w.Only == nil || w.Only.Contains(string(path))) && !w.Released.Contains(string(path))
+}
+
+// ProtectedPaths returns the paths at and below the location own that w's cutover protects, at least in
+// part. at is the location of w's record, which must overlap own.
+func (w *Writer) ProtectedPaths(at, own *Location) (paths Paths) {
+	for _, part := range w.Only.OrAll() {
+		path := slices.Concat(at.Path, part)
+		if bytes.HasPrefix(own.Path, path) {
+			path = own.Path
+		}
+		if bytes.HasPrefix(path, own.Path) && w.protects(path[len(at.Path):]) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// literalDirectory matches the directory to which a pattern of Brigade's dialect is confined.
+var literalDirectory = regexp.MustCompile(`^/?([^*?[{\\/][^*?[{\\]*/)`)
+
+// LiteralPrefix returns the prefix that all keys have which match a stored pattern, or nil.
+func LiteralPrefix(pattern string) []byte {
+	if match := literalDirectory.FindStringSubmatch(pattern); match != nil {
+		return []byte(match[1])
+	}
+	return nil
+}
+
+// Prefixes returns the prefixes to which the include patterns evidently limit a job, or nil if they do not.
+func (f *FilterSpec) Prefixes() (prefixes Paths) {
+	for _, pattern := range f.Include {
+		prefix := LiteralPrefix(pattern)
+		if prefix == nil || f.Patterns != "" || len(prefixes) == maxReleased {
+			return nil
+		}
+		if !prefixes.Contains(string(prefix)) {
+			prefixes = append(prefixes, prefix)
+		}
+	}
+	return prefixes
+}
+
+// scopeOf returns the FilterSpec.Prefixes and the Spec.Selection of a job. Both are zero below level 4.
+func (s *State) scopeOf(job *Job) (Paths, string) {
+	var spec Spec
+	if s.level < 4 || json.Unmarshal(job.Spec, &spec) != nil {
+		return nil, ""
+	}
+	return spec.Filter.Prefixes(), spec.Selection()
 }
 
 // members returns a job followed by its children. From level 4, it omits those that are not selected.
@@ -39,10 +119,11 @@ func (s *State) members(root *Job) []*Job {
 	return append([]*Job{root}, s.Children(root.ID)...)
 }
 
-// isProtected reports whether a job's own cutover protects all of its destination. job may be nil.
+// isProtected reports whether a job's own cutover protects all that it selects. job may be nil.
 func (s *State) isProtected(job *Job) bool {
 	return job != nil && job.writes() && slices.ContainsFunc(s.destinations.writersAt(&job.Ends.Destination), func(w Writer) bool {
-		return w.is(job.ID) && w.Protected != 0 && w.Released == nil
+		only, _ := s.scopeOf(job)
+		return w.is(job.ID) && w.Released == nil && !slices.ContainsFunc(only.OrAll(), func(p []byte) bool { return !w.protects(p) })
 	})
 }
 
@@ -77,6 +158,28 @@ func (j *Job) keepsNewer() bool { return objectOf(objectOf(j.Spec)["migration"])
 
 // remembersCopies reports whether the job's entry needs Writer.Filled.
 func (j *Job) remembersCopies() bool { return j.Guard.ProtectedSince() != 0 || j.keepsNewer() }
+
+// accountSlack is added to Writer.Accounted, in nanoseconds, because stores report whole seconds.
+const accountSlack = 1e9
+
+// account sets Writer.Accounted, once a pass has compared all keys: to the start of the pass, or to the
+// time of the newest copy that it found. It returns the job as it is stored then.
+func (s *State) account(job *Job) *Job {
+	if s.level < 4 || !job.writes() || !job.keepsNewer() || job.TasksLost > 0 {
+		return job
+	}
+	since := earliest(cmp.Or(job.PassClock, job.Started)+job.SkewNanos, job.NewestFound) + accountSlack
+	s.updateWriter(job, func(w *Writer) { w.Accounted = cmp.Or(w.Accounted, since) })
+	if job.Counts.ToDelete > 0 { // Otherwise the next pass does that, and nodes need not reopen the job.
+		s.admit(job)
+	}
+	return s.jobs[job.ID]
+}
+
+// followsAttempt reports whether an attempt to finish a migration had begun when the job's pass did.
+func (j *Job) followsAttempt() bool {
+	return j.Guard != nil && j.Guard.Attempted != 0 && j.Started >= j.Guard.Attempted
+}
 
 // extendFilled keeps the records of a job's pass if they are needed, before the next pass replaces them.
 func (s *State) extendFilled(job *Job) {
@@ -172,7 +275,7 @@ func (s *State) carryProtection(path []byte, to *Location) {
 			}
 			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
 			if len(d.At.Path) >= len(path) {
-				carried.Filled, carried.Released = w.Filled, w.Released
+				carried.Filled, carried.Released, carried.Only = w.Filled, w.Released, w.Only
 			}
 			s.destinations = s.destinations.with(&at, append(writers, carried))
 			s.admitAround(&at)

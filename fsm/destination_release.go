@@ -19,6 +19,14 @@ func (parts Paths) Contains(key string) bool {
 	})
 }
 
+// OrAll returns the parts or, if there are none, the empty prefix.
+func (parts Paths) OrAll() Paths {
+	if len(parts) == 0 {
+		return Paths{nil}
+	}
+	return parts
+}
+
 // ReleaseDestination ends the protection that cutovers give a destination, and forgets the jobs that
 // have left it and the findings of verify jobs. Moved objects stay protected.
 type ReleaseDestination struct {
@@ -28,19 +36,24 @@ type ReleaseDestination struct {
 	// Nested applies the release to exactly the keys at At, whichever records above or below it protect
 	// them. It forgets no jobs or findings.
 	Nested bool `json:"nested,omitempty" level:"4"`
+	// Except holds paths below At, in the form of Location.Path, that stay protected. A record above At
+	// ignores it, unless it has Writer.Only.
+	Except Paths `json:"except,omitempty" level:"4"`
+	// Selection is the Spec.Selection that Except comes from. A cutover with the same one left those paths out.
+	Selection string `json:"selection,omitempty" level:"4"`
 }
 
 // Apply returns the ordered records after the release. It does not modify them.
 func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error) {
 	list := destinations(records)
 	for d := range list.overlapping(&c.At) {
-		if !c.Nested && !d.At.Is(&c.At) {
+		if !c.Nested && !d.At.Is(&c.At) || c.Except.Contains(string(d.At.Path)) {
 			continue
 		}
 		writers := slices.Clone(d.Writers)
 		for i := range writers {
 			w := &writers[i]
-			c.release(w, c.At.Path[min(len(c.At.Path), len(d.At.Path)):])
+			c.release(w, d.At.Path, c.At.Path[min(len(c.At.Path), len(d.At.Path)):])
 			if max(len(w.Released), len(w.ReleasedMoves)) > maxReleased {
 				return nil, invalid("more than %d parts of a destination cannot be released one by one", maxReleased)
 			}
@@ -50,23 +63,32 @@ func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error
 	return list, nil
 }
 
-// release applies the release to a part of w's destination, or to all of it if part is empty.
-func (c ReleaseDestination) release(w *Writer, part []byte) {
+// release applies the release to a part of w's destination, which is at the given path, or to all of it if
+// part is empty.
+func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 	add := func(parts Paths, protects bool) Paths {
 		if !protects || parts.Contains(string(part)) {
 			return parts
 		}
 		return append(slices.Clip(parts), bytes.Clone(part))
 	}
+	kept := slices.DeleteFunc(slices.Clone(w.Only), func(p []byte) bool { return len(part) == 0 || Paths{part}.Contains(string(p)) })
+	for _, path := range c.Except {
+		p, below := bytes.CutPrefix(path, at)
+		if below && (len(part) == 0 && w.Selection != c.Selection || w.Only != nil) && w.protects(p) && !kept.Contains(string(p)) {
+			kept = append(kept, p)
+		}
+	}
 	switch {
 	case len(part) > 0 && c.Moves:
 		w.ReleasedMoves = add(w.ReleasedMoves, w.Moves)
-	case len(part) > 0:
-		w.Released = add(w.Released, w.Protected != 0)
 	case c.Moves:
 		w.Moves, w.Moved, w.Moving, w.ReleasedMoves = false, nil, false, nil
+	case len(kept) > 0, len(part) > 0 && w.Only == nil:
+		w.Only = kept
+		w.Released = add(w.Released, len(part) > 0 && w.protects(part))
 	default:
-		w.Protected, w.Attempted, w.Released = 0, 0, nil
+		w.Protected, w.Attempted, w.Released, w.Only, w.Selection = 0, 0, nil, nil, ""
 		if !c.Nested && w.Left != 0 {
 			w.Disowned, w.Brought, w.Filter, w.Found = true, 0, "", nil
 		}

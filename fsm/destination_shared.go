@@ -94,7 +94,7 @@ func Preview(records []*Destination, job *Job, ends *Ends) *Job {
 	s.level, s.destinations = MaxLevel, records
 	s.jobs[job.ID] = job
 	job.Guard = s.destinations.guardOf(job, s.level)
-	job.Filled = s.filledFor(job, job.records())
+	job.Filled, job.AfterAttempt = s.filledFor(job, job.records()), job.followsAttempt()
 	s.adoptFindings(job)
 	return job
 }

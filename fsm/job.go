@@ -258,6 +258,10 @@ type Job struct {
 
 	// Attempt is the latest attempt to finish the job's migration, or nil. See OpenAttempt.
 	Attempt *Attempt `json:"attempt,omitempty" level:"4"`
+	// AfterAttempt is set if an earlier pass has run since Guard.Attempted.
+	AfterAttempt bool `json:"after_attempt,omitempty" level:"4"`
+	// NewestFound is the latest AdvanceTask.NewestFound of this pass.
+	NewestFound int64 `json:"newest_found,omitempty" level:"4"`
 	// Check is the latest check of the job's copies, or nil. See FailedCheck.
 	Check *Check `json:"check,omitempty" level:"4"`
 

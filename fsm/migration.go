@@ -3,6 +3,7 @@ package fsm
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -98,10 +99,13 @@ func (j *Job) awaitsCheck(a *Attempt) bool {
 	return j.NeedsCheck() && (c == nil || c.Attempt != a.Began || c.Passed && c.Pass != j.Pass)
 }
 
-// leavesNewObjects reports whether filter.min_age may have left out the last writes.
-func (j *Job) leavesNewObjects() bool {
-	filtered := j.Counts.Filtered > j.Counts.Conflicts-j.Counts.ExtraConflicts || j.Watching() && j.Watch.Counts.Filtered > 0
-	return filtered && objectOf(objectOf(j.Spec)["filter"])["min_age"] != nil
+// AgeLimits returns the keys under filter that may have kept the pass from applying the last changes.
+func (j *Job) AgeLimits() []string {
+	c, filter := j.Counts, objectOf(objectOf(j.Spec)["filter"])
+	if c.Filtered <= c.Conflicts-c.ExtraConflicts && c.Extra <= c.Deleted && (!j.Watching() || j.Watch.Counts.Filtered == 0) {
+		return nil
+	}
+	return slices.DeleteFunc([]string{"min_age", "max_age", "since"}, func(key string) bool { return filter[key] == nil })
 }
 
 // stepAttempt begins, postpones or aborts the attempt of a job that does not watch its source, or
@@ -176,7 +180,7 @@ func (s *State) markAttempt(root *Job, step CutoverStep) {
 func (s *State) noteAttempt(job *Job) {
 	if a := s.jobs[job.Root()].OpenAttempt(); a != nil {
 		s.updateWriter(job, func(w *Writer) {
-			if w.Protected == 0 {
+			if w.Protected == 0 || w.Only != nil {
 				w.Attempted = earliest(w.Attempted, a.Began)
 			}
 		})

@@ -146,6 +146,9 @@ type FilterSpec struct {
 	TypedRules []string `json:"typed_rules,omitempty" level:"3"`
 	// ExcludeIfPresent holds the names of files that exclude the directory that they are in.
 	ExcludeIfPresent []string `json:"exclude_if_present,omitempty" level:"3"`
+	// ExcludePaths holds literal keys, and prefixes that end in a slash, whatever Patterns is. In a parent and
+	// its children, each begins with the name of a source bucket.
+	ExcludePaths []string `json:"exclude_paths,omitempty" level:"4"`
 	// Packed replaces the lists of patterns if they are long. It is their compressed JSON.
 	Packed []byte `json:"packed,omitempty" level:"3"`
 }

@@ -39,7 +39,7 @@ const (
 	// DoubtKeptByPatterns means that a veto kept objects that the job's own patterns would delete.
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
 	// The next five doubts apply only to an attempt to finish a migration.
-	DoubtTooNew      Doubt = "too_new"      // filter.min_age may have left out the last writes
+	DoubtTooNew      Doubt = "too_new"      // see Job.AgeLimits
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
 	DoubtUndecided   Doubt = "undecided"    // see Bucket.Undecided
 	DoubtUnchecked   Doubt = "unchecked"    // the check has yet to pass
@@ -96,7 +96,7 @@ func (j *Job) Verdict() Verdict {
 	doubt(DoubtUnmoved, j.leavesObjects())
 	doubt(DoubtKeptByPatterns, vetoed)
 	if a := j.OpenAttempt(); a != nil {
-		doubt(DoubtTooNew, j.leavesNewObjects())
+		doubt(DoubtTooNew, len(j.AgeLimits()) > 0)
 		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
 		doubt(DoubtUnchecked, j.awaitsCheck(a))
 	}

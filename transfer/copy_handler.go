@@ -106,7 +106,13 @@ func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, err
 	}
 	it.verdict, it.dst, it.rewrite = verdict, now, check.rewrite
 	if verdict == compare.Equal {
-		return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
+		done, err := w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
+		if err != nil || !w.needsNewCopy(&done.Record) {
+			return done, err
+		}
+		it.verdict = compare.Differs
+		it.dst, err = w.statDestination(ctx, it.key()) // The refresh may have changed its ctime.
+		return w.settleError(ctx, it.src, err)
 	}
 	if check.staleHeaders && w.protectsKey(it.key()) { // A copy would also replace the tags.
 		done, err := w.refresh(ctx, it.src, w.settle(it.src, record.Skipped, ""))
@@ -145,12 +151,16 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 			return w.fail(it.src, string(store.Permanent), "not overwritten: "+why), nil
 		}
 	}
+	var err error
 	if it.verdict != compare.Absent {
-		if err := w.checkForeign(ctx, it.src, it.dst, it.failedClass); errors.Is(err, errConflict) {
-			return w.settle(it.src, record.Filtered, record.ReasonConflict), nil
-		} else if err != nil {
-			return w.settleError(ctx, it.src, err)
-		}
+		err = w.checkForeign(ctx, it.src, it.dst, it.failedClass)
+	} else if !w.policy.protected { // Otherwise the replacer does that.
+		err = w.checkFilled(ctx, it.key())
+	}
+	if errors.Is(err, errConflict) {
+		return w.settle(it.src, record.Filtered, record.ReasonConflict), nil
+	} else if err != nil {
+		return w.settleError(ctx, it.src, err)
 	}
 	if w.job.replacesOwnTarget(it.src) {
 		return w.fail(it.src, string(store.Permanent), reasonOwnTarget), nil
@@ -165,7 +175,6 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 	if it.src.Size <= maxEarlyRelease {
 		c.waiter = it
 	}
-	var err error
 	if h.links != nil {
 		if c.link, err = w.enterLinks(ctx, it, h.links); err != nil {
 			return nil, err

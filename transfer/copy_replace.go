@@ -153,7 +153,7 @@ func (job *Job) checkOnlyCopy(dst *store.Object) error {
 		hint = "to save and replace it, set backup_dir"
 	}
 	if job.OnlyCopyRemedy != nil {
-		hint = record.JoinReasons(hint, "to give up the moved objects, run "+job.OnlyCopyRemedy(dst.Key))
+		hint = record.JoinReasons(hint, "to give it up, run "+job.OnlyCopyRemedy(dst.Key))
 	}
 	return &store.Error{
 		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: hint,

@@ -67,11 +67,12 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	if !t.job.selectsDeletions() {
 		return s
 	}
-	if found == record.ReasonConflict {
-		s.Record.Reason, s.Counts.Conflicts, s.Counts.ExtraConflicts = found, 1, 1
+	why := cmp.Or(found, t.keepReason(o))
+	if why == record.ReasonConflict && t.job.Deletes.Apply {
+		s.Record.Reason, s.Counts.Conflicts, s.Counts.ExtraConflicts = why, 1, 1
 		return s
 	}
-	if why := cmp.Or(found, t.keepReason(o)); why != "" {
+	if why != "" {
 		s.Record.Reason = staysFor + why
 		if t.job.Deletes.Apply && filter.IsGuess(why) {
 			s.Counts.Kept = 1
@@ -103,7 +104,7 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	}
 	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
 	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
-	if p.Dst.Deleted && job.Histories.IgnoresDeleted && !reported {
+	if p.Dst.Deleted && job.Histories.IgnoresDeleted && !reported || job.MovedHere != nil && job.MovedHere(p.Dst) {
 		return false
 	}
 	f := job.Filter
@@ -124,9 +125,9 @@ func (e *taskEnv) needsStat(o *store.Object) bool {
 	return e.job.selectsDeletions() && e.job.filtersByRecordedTime() && e.keepReason(o) == "" || e.keptByCutover(o)
 }
 
-// keptByCutover reports whether the job would delete a destination-only object but for a cutover.
+// keptByCutover reports whether the job would carry a deletion from the old source but for a cutover.
 func (e *taskEnv) keptByCutover(o *store.Object) bool {
-	return e.job.Deletes.applied() && e.preserves(o) && e.job.scopeReason(o) == ""
+	return e.job.Deletes.applied() && e.job.Retired && e.protectsKey(o.Key) && e.job.scopeReason(o) == ""
 }
 
 // keepReasonByRecordedTime returns the reason why the job's time filter protects o from deletion,
@@ -152,11 +153,10 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 		return "", nil
 	}
 	if t.keptByCutover(o) { // An object that no job put there is an application's, and no conflict.
-		err := t.checkFilled(ctx, o.Key)
-		if errors.Is(err, errConflict) || !t.protectsKey(o.Key) {
-			return record.ReasonConflict, nil
+		if err := t.checkFilled(ctx, o.Key); !errors.Is(err, errConflict) {
+			return "", err
 		}
-		return "", err
+		return record.ReasonConflict, nil
 	}
 	now, err := t.statDestination(ctx, o.Key)
 	switch {
@@ -175,7 +175,7 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 // statExtras calls statExtra concurrently for the destination-only objects among the entries, and
 // stores each result in the entry's reason field.
 func (t *taskRun) statExtras(ctx context.Context, stretch []scanEntry) error {
-	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected && t.job.Attempted.IsZero() {
+	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected {
 		return nil
 	}
 	return forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
@@ -229,6 +229,8 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	}
 	preserved := e.preserves(o)
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
+	case preserved && !e.protectsKey(o.Key):
+		return record.ReasonConflict
 	case preserved && e.followsCutover(o):
 		return "it was written since the cutover"
 	case preserved:

@@ -223,6 +223,8 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 		r.Outcome, r.Reason = record.Kept, m.why
 		if w.task.Spares != "" {
 			s.Counts.Undeleted = 1
+		} else if m.why == record.ReasonConflict { // The scan of a first pass lacks Job.Accounted.
+			s.Counts.Conflicts, s.Counts.ExtraConflicts = 1, 1
 		}
 	default:
 		r.Outcome, r.Reason = record.Deleted, record.WithSaved(m.cause, m.saved)

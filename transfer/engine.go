@@ -190,6 +190,7 @@ type Advance struct {
 	Unanswered       *Segment  // for a move, the keys whose writes may still take effect
 	Cuts             []Cut
 	Newest           time.Time    // the latest listed time of a confirmed write; zero if none
+	NewestFound      int64        // see fsm.AdvanceTask
 	Parts            *PartsResult // set by a Parts task, whose Counts contain only BytesMoved
 	Unordered        bool         // the destination lists out of order, so writes are confirmed with Stat
 }

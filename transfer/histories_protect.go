@@ -41,8 +41,13 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 		}
 	}
 	keeps := t.policy.keepsNewer && !protected
-	if current == nil || paired || !keeps && job.HideNewerVersions || job.hasRecorded(current, true) {
+	switch {
+	case current == nil && keeps:
+		return t.checkFilled(ctx, src.Key)
+	case current == nil, paired, !keeps && job.HideNewerVersions, job.hasRecorded(current, true):
 		return nil
+	case keeps && job.writtenSinceAttempt(&current.Object) && !t.task.Takeover && !t.task.Retry && !job.Carried.Failed(src.Key):
+		return errConflict // An interrupted replay would have left no record either.
 	}
 	if !keeps { // Without records, an entry is known only if the previous pass has accepted it.
 		return r.CheckNewer(ctx, r.Offered)

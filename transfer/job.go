@@ -55,6 +55,8 @@ type Job struct {
 	// OnlyCopy reports whether a destination object was moved there from the source. Such an object
 	// is overwritten only with a backup. It is nil if there are none.
 	OnlyCopy func(*store.Object) bool
+	// MovedHere is like OnlyCopy, for a verify job and the objects of any source. They are not extra.
+	MovedHere func(*store.Object) bool
 	// OnlyCopyRemedy returns the command that ends the protection of such an object. It may be nil.
 	OnlyCopyRemedy func(key string) string
 	Archived       string // how to handle archived objects: "skip", "restore", or "" to fail them
@@ -127,10 +129,14 @@ type Job struct {
 	Protection Protection
 	// Retired is set if a cutover has replaced the job's source. It then deletes no protected key.
 	Retired bool
-	// KeepNewer is fsm.MigrationSpec.KeepNewer. With it, the pass also keeps the destination-only objects
-	// that others have written since Attempted, which is zero or a time by the source's clock.
-	KeepNewer bool
-	Attempted time.Time
+	// KeepNewer is fsm.MigrationSpec.KeepNewer. With it, the pass also keeps the objects that others
+	// have written since Attempted, which is zero or a time by the source's clock. It also deletes none that
+	// they have written since Accounted, which is zero or a time by the destination's clock.
+	KeepNewer            bool
+	Attempted, Accounted time.Time
+	// AfterAttempt is set if an earlier pass has run since Attempted. With KeepNewer, a copy that has gone
+	// missing then counts as an application's deletion.
+	AfterAttempt bool
 	// Authors, if not nil, knows the job's own objects at the destination.
 	Authors Authors
 	Entries EntryRecords // like Authors, for the entries of histories

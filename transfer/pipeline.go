@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -1174,6 +1175,7 @@ type batch struct {
 	inherited        []string  // the keys that the task's previous owner may have written but not flushed
 	demoted          []Settled // the copies that failed the check against the destination's listing
 	newest           time.Time // the latest listed time of an object that the batch wrote
+	newestFound      int64     // see Advance.NewestFound
 	err              error     // the first error from records; if set, the batch cannot advance
 	started          time.Time
 }
@@ -1208,6 +1210,9 @@ func (b *batch) add(s *keyResult) {
 	b.countLosses(s.Record.Lost, 1)
 	if s.Wrote != nil {
 		b.wrote = append(b.wrote, written{*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held, s.Record.Fingerprint != ""})
+	}
+	if r := &s.Record; r.Outcome == record.Skipped && !r.StoredAt.IsZero() && !strings.HasSuffix(r.Key, "/") {
+		b.newestFound = max(b.newestFound, r.StoredAt.UnixNano())
 	}
 	b.note(b.records.Add(&s.Record))
 	if s.Unanswered != nil {
@@ -1286,6 +1291,9 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 		From: b.from, To: b.to, FromLine: b.fromLine, ToLine: b.toLine, Done: done, Counts: b.counts,
 		Objects: b.objects, Bytes: b.bytes, Digest: b.digest, Cuts: cuts, Newest: b.newest,
 		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow, Lost: b.lost,
+	}
+	if t.policy.keepsNewer {
+		a.NewestFound = b.newestFound
 	}
 	for class, n := range b.classes {
 		if n != 0 {

@@ -36,21 +36,22 @@ type Author uint8
 // The authors of an object.
 const (
 	AuthorUnknown Author = iota // another client may have written it
+	AuthorAlike                 // it has a recorded ETag or mtime, but was stored or linked at another time
 	AuthorEqual                 // an earlier pass found it equal to the source
 	AuthorJob                   // the job wrote it
 )
 
 // Authors looks up destination objects in the records of a job.
 type Authors interface {
-	// AuthorOf returns the author of the version of a key that was stored at the given time.
-	AuthorOf(key string, size int64, etag string, stored time.Time) Author
+	// AuthorOf returns the author of an object that was stored at the given time.
+	AuthorOf(dst *store.Object, stored time.Time) Author
 }
 
 func (job *Job) authorOf(dst *store.Object) Author {
 	if job.Authors == nil {
 		return AuthorUnknown
 	}
-	return job.Authors.AuthorOf(dst.Key, dst.Size, dst.ETag, storedAt(dst))
+	return job.Authors.AuthorOf(dst, storedAt(dst))
 }
 
 // errConflict ends a copy whose destination object is protected and differs from the source.
@@ -64,7 +65,7 @@ var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destina
 // system, because a file keeps them when a directory above it is moved into place.
 func (e *taskEnv) protects(dst *store.Object) bool {
 	return dst != nil && e.protectsKey(dst.Key) && (e.job.hasDirectories() || e.job.writtenSinceCutover(dst)) &&
-		e.job.authorOf(dst) == AuthorUnknown
+		e.job.authorOf(dst) < AuthorEqual
 }
 
 // preserves reports whether dst must not be deleted, because it belongs to applications or may. dst may
@@ -75,11 +76,17 @@ func (e *taskEnv) preserves(dst *store.Object) bool {
 		return false
 	case e.protectsKey(dst.Key):
 		return e.job.Retired || e.job.authorOf(dst) != AuthorJob
-	case !e.policy.keepsNewer || e.job.Attempted.IsZero():
+	case !e.policy.keepsNewer:
 		return false
 	}
-	written, _ := e.job.writtenSince(dst, e.job.Attempted)
-	return written && e.job.authorOf(dst) != AuthorJob
+	// A follower has an event for the key, and the records of old changes may have been dropped.
+	accounted := !e.job.Accounted.IsZero() && !e.job.Follower && dst.Kind != store.KindDir && storedAt(dst).After(e.job.Accounted)
+	return (accounted || e.job.writtenSinceAttempt(dst)) && e.job.authorOf(dst) == AuthorUnknown
+}
+
+func (job *Job) writtenSinceAttempt(dst *store.Object) bool {
+	written, _ := job.writtenSince(dst, job.Attempted)
+	return written && !job.Attempted.IsZero()
 }
 
 // mayBeForeign reports whether Job.KeepNewer applies to dst, which differs from src.
@@ -91,7 +98,8 @@ func (e *taskEnv) mayBeForeign(src, dst *store.Object) bool {
 	if skew.Abs() < skewNoise {
 		skew = 0
 	}
-	return dst == nil || dst.Kind != store.KindDir && dst.ModTime.After(src.ModTime.Add(skew))
+	return dst == nil || dst.Kind != store.KindDir &&
+		(dst.ModTime.After(src.ModTime.Add(skew)) || e.job.writtenSinceAttempt(dst) && e.job.authorOf(dst) == AuthorUnknown)
 }
 
 // checkForeign returns errConflict if Job.KeepNewer keeps the destination object from being replaced by
@@ -151,7 +159,7 @@ func (e *taskEnv) mayConflict(src, dst *store.Object) bool {
 		return false
 	}
 	equal, _, _ := src.Sums.Match(dst.Sums)
-	return !equal && e.job.authorOf(dst) == AuthorUnknown
+	return !equal && e.job.authorOf(dst) < AuthorEqual
 }
 
 // checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or
@@ -186,9 +194,10 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 }
 
 // checkFilled is called for an object that only one side has. It returns errConflict if both sides had
-// it at the cutover, because it has then been deleted on the other side.
+// it at the cutover or at an attempt to finish, because it has then been deleted on the other side.
 func (e *taskEnv) checkFilled(ctx context.Context, key string) error {
-	if e.job.Protection == nil || !e.protectsKey(key) {
+	attempted := e.policy.keepsNewer && e.job.AfterAttempt && !e.job.Attempted.IsZero() && !strings.HasSuffix(key, "/")
+	if e.job.Protection == nil || !e.protectsKey(key) && !attempted {
 		return nil
 	}
 	filled, err := e.job.Protection.Filled(ctx, key)

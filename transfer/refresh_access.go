@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -17,7 +18,13 @@ import (
 const (
 	ownerLoss, modeLoss = "owner", "permissions"
 	setIDBits           = fs.ModeSetuid | fs.ModeSetgid
+	setIDReason         = "the setuid and setgid bits are set only on a new copy that has the source's owner"
 )
+
+// needsNewCopy reports whether the record of an equal file lacks only what a new copy would get.
+func (t *taskRun) needsNewCopy(r *record.Record) bool {
+	return t.policy.refreshesAccess && len(r.Lost) == 1 && strings.HasSuffix(r.Lost[0], setIDReason) && !t.protectsKey(r.RawKey())
+}
 
 // refreshesAccess reports whether the job keeps the owners and modes of existing copies up to date.
 func (job *Job) refreshesAccess() bool {
@@ -91,7 +98,7 @@ func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *R
 		lost = append(lost, store.Loss{What: ownerLoss, Reason: reason})
 	}
 	if want.Mode&^setIDBits == have.Mode&^setIDBits && want.Mode&^have.Mode != 0 {
-		reason = "the setuid and setgid bits are set only on a new copy that has the source's owner"
+		reason = setIDReason
 	}
 	if have.Mode != want.Mode {
 		lost = append(lost, store.Loss{What: modeLoss, Reason: reason})

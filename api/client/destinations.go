@@ -42,6 +42,8 @@ type Writer struct {
 	Moved bool `json:"moved,omitempty"`
 	// Attempted is set if the job has tried to finish a migration, so that applications may have switched.
 	Attempted bool `json:"attempted,omitempty"`
+	// Only names the prefixes to which the job's cutover is limited, for display. It is absent if there is no limit.
+	Only string `json:"only,omitempty"`
 }
 
 // Destinations returns the records of all destinations.

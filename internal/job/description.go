@@ -69,6 +69,7 @@ type filterDescription struct {
 	IgnoreCase       bool     `json:"ignore_case,omitempty"`
 	TypedRules       []string `json:"typed_rules,omitempty"`
 	ExcludeIfPresent []string `json:"exclude_if_present,omitempty"`
+	ExcludePaths     []string `json:"exclude_paths,omitempty"`
 }
 
 // bucketsDescription always has create, whose default depends on other keys. It omits settings
@@ -116,8 +117,8 @@ func Describe(spec fsm.Spec) Description {
 		Filter: filterDescription{
 			Include: patterns.Include, Exclude: patterns.Exclude, Rules: patterns.Rules, Patterns: patterns.Patterns,
 			RcloneRules: patterns.RcloneRules, IgnoreCase: patterns.IgnoreCase, TypedRules: patterns.TypedRules,
-			ExcludeIfPresent: patterns.ExcludeIfPresent,
-			MinSize:          spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, KeysRequired: spec.Filter.KeysRequired,
+			ExcludeIfPresent: patterns.ExcludeIfPresent, ExcludePaths: spec.Filter.ExcludePaths,
+			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, KeysRequired: spec.Filter.KeysRequired,
 			MaxSize: spec.Filter.MaxSize, MinAge: conf.AgeText(spec.Filter.MinAge), MaxAge: conf.AgeText(spec.Filter.MaxAge),
 		},
 		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),

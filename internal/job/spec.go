@@ -21,7 +21,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	f := &spec.Filter
 	f.MinSize, f.MaxSize, f.MinAge, f.MaxAge = job.Filter.MinSize, job.Filter.MaxSize, job.Filter.MinAge, job.Filter.MaxAge
 	f.KeysFrom, f.KeysRequired = keysFromURL(job.Filter.KeysFrom, s.Source), job.Filter.KeysRequired
-	f.ExcludeIfPresent, f.NoDirMarkers = job.Filter.ExcludeIfPresent, job.Filter.NoDirMarkers
+	f.ExcludeIfPresent, f.ExcludePaths, f.NoDirMarkers = job.Filter.ExcludeIfPresent, job.Filter.ExcludePaths, job.Filter.NoDirMarkers
 	// Defaults that have no effect are not stored, so that the spec equals one stored by an older
 	// version.
 	if spec.Archived != "restore" {

@@ -23,7 +23,7 @@ func Destinations(records []*fsm.Destination, complete func(fsm.Writer) fsm.Writ
 			since = min(cmp.Or(since, w.Protected), cmp.Or(w.Protected, since))
 			writer := client.Writer{
 				Job: w.Job, Source: Location(&w.Source), Former: w.Left != 0 && w.Found == nil, Uncounted: w.Brought,
-				Differences: w.Found != nil, Moved: w.HoldsMoved(), Attempted: w.Attempted != 0,
+				Differences: w.Found != nil, Moved: w.HoldsMoved(), Attempted: w.Attempted != 0, Only: strings.Join(appendPaths(nil, w.Only), " "),
 			}
 			if !slices.Contains(shown.Writers, writer) {
 				shown.Writers = append(shown.Writers, writer)

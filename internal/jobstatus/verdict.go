@@ -94,7 +94,7 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 	case fsm.DoubtNotCompared:
 		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
 	case fsm.DoubtTooNew:
-		return "filter.min_age may have left out the last writes", "turn that option off"
+		return "an age filter may have left out the last changes", "turn that option off"
 	case fsm.DoubtUndecided:
 		return "a destination bucket lacks its policy", "decide which policy it should get"
 	case fsm.DoubtUndeleted:

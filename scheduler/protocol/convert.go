@@ -101,7 +101,7 @@ func AdvanceCommand(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 		Done: a.Done, Counts: a.Counts, Objects: a.Objects, Bytes: a.Bytes, Digest: a.Digest.Bytes(),
 		Classes: a.Classes, Failed: StateSegment(a.Failed), Audit: StateSegment(a.Audit), ToDelete: StateSegment(a.ToDelete),
 		Parts: resultFrom(a.Parts), Unordered: a.Unordered, Lost: a.Lost,
-		Folders: StateSegment(a.Folders), Unanswered: StateSegment(a.Unanswered),
+		Folders: StateSegment(a.Folders), Unanswered: StateSegment(a.Unanswered), NewestFound: a.NewestFound,
 	}
 	if !a.Newest.IsZero() {
 		cmd.Newest = a.Newest.UnixNano()

@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // ApplyGuard puts the restrictions of a job's destination on its open job, whose SourceOffset must be
@@ -31,12 +32,13 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 		since, keys = min(j.ProtectSince, cmp.Or(since, j.ProtectSince)), fsm.Spans{{Job: j.ID}}
 	}
 	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
-	opened.Authors, opened.Entries = p, p
+	opened.Authors, opened.Entries, opened.Protection = p, p, p
+	opened.Accounted, opened.AfterAttempt = timeOf(guard.Accounted), j.AfterAttempt
 	if guard.Attempted != 0 {
 		opened.Attempted = timeOf(guard.Attempted).Add(opened.SourceOffset)
 	}
 	if since != 0 {
-		opened.ProtectSince, opened.Protection = timeOf(since).Add(opened.SourceOffset), p
+		opened.ProtectSince = timeOf(since).Add(opened.SourceOffset)
 		opened.Retired = guard.Retired || j.ProtectSince != 0
 	}
 }
@@ -71,11 +73,12 @@ type filledSegment struct {
 
 // filledKey is what a record says about a destination object.
 type filledKey struct {
-	size   int64           // -1 for a history, whose ETag is a digest that covers the sizes
-	stored int64           // Unix nanoseconds; 0 if unknown
-	etag   uint64          // a hash; 0 if unknown
-	author transfer.Author // AuthorUnknown if the object was deleted
-	copyID string          // for an entry of a history, its ID at the destination
+	size     int64           // -1 for a history, whose ETag is a digest that covers the sizes
+	stored   int64           // Unix nanoseconds; 0 if unknown
+	modified int64           // of the source, in Unix nanoseconds
+	etag     uint64          // a hash; 0 if unknown
+	author   transfer.Author // AuthorUnknown if the object was deleted
+	copyID   string          // for an entry of a history, its ID at the destination
 }
 
 // update replaces the records with those of a later assignment. A watching job adds to them.
@@ -104,15 +107,17 @@ func (p *protection) Filled(ctx context.Context, key string) (present bool, err 
 
 // AuthorOf implements transfer.Authors. If the records cannot be read, the author is unknown, so the
 // object is kept.
-func (p *protection) AuthorOf(key string, size int64, etag string, stored time.Time) (author transfer.Author) {
+func (p *protection) AuthorOf(dst *store.Object, stored time.Time) (author transfer.Author) {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	_ = p.each(ctx, key, "", true, func(k filledKey) bool {
-		hasETags := k.etag != 0 && etag != ""
+	_ = p.each(ctx, dst.Key, "", true, func(k filledKey) bool {
+		hasETags := k.etag != 0 && dst.ETag != ""
 		switch {
-		case k.size != size && k.size >= 0, hasETags && k.etag != p.hash(etag):
+		case k.size != dst.Size && k.size >= 0, hasETags && k.etag != p.hash(dst.ETag):
 		case k.stored == 0 && hasETags && k.author == transfer.AuthorJob, record.SameTime(time.Unix(0, k.stored), stored):
 			author = max(author, k.author)
+		case hasETags, dst.ETag == "" && record.SameTime(time.Unix(0, k.modified), dst.ModTime):
+			author = max(author, min(k.author, transfer.AuthorAlike))
 		}
 		return author != transfer.AuthorJob
 	})
@@ -207,7 +212,7 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 }
 
 func (p *protection) describe(r *record.Record) filledKey {
-	k := filledKey{size: r.Size, etag: p.hash(r.ETag), author: transfer.AuthorEqual}
+	k := filledKey{size: r.Size, modified: r.ModTime.UnixNano(), etag: p.hash(r.ETag), author: transfer.AuthorEqual}
 	if !r.StoredAt.IsZero() {
 		k.stored = r.StoredAt.UnixNano()
 	}

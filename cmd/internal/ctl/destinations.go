@@ -129,6 +129,9 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 			if w.Moved {
 				jobs[k] += " (moved objects here" + except(d.ReleasedMoves) + ")"
 			}
+			if w.Only != "" {
+				jobs[k] += " (protects only " + w.Only + ")"
+			}
 			if w.Attempted {
 				jobs[k] += " (tried to finish a migration)"
 			}

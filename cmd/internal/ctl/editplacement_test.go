@@ -20,3 +20,13 @@ func TestEditOfPlacementChecksAPathDestination(t *testing.T) {
 	_, stderr = n.Run(exitcode.Fatal, "ctl", "edit", "j", "--set", "placement.nodes=")
 	output.Contains(t, "edit that selects a node with files", stderr, "already contains")
 }
+
+func TestEditOfTheSourceIsConfirmed(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(exitcode.OK, "ctl", "add", n.Src, n.Dst, "--id", "j", "--yes")
+	n.Run(exitcode.OK, "ctl", "status", "j", "--watch")
+	n.Run(exitcode.OK, "ctl", "redo", "j", "--paused")
+	_, stderr := n.Run(exitcode.Fatal, "ctl", "edit", "j", "--set", "source.url="+t.TempDir())
+	output.Contains(t, "edit of the source", stderr, "already contains")
+}

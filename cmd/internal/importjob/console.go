@@ -97,6 +97,10 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	}
 	c.flags.migration.withheld = leftbehind.HasCause(result.Leftovers, leftbehind.CauseCoversRetained)
 	c.flags.noneIncluded, c.flags.remedy = r.NoneIncluded(), c.remedyText(result.Remedy)
+	if commands := result.MovedReleases(); commands != nil && j.Counts.Failed > 0 && c.flags.migration.final {
+		const text = "objects that were moved to the destination are in the way; if those only copies may be replaced"
+		c.flags.remedy = render.RemedyText(&client.Remedy{Text: text, Commands: commands}) + "\nthen run " + c.commandSetting()
+	}
 	if err := c.print(result, r); err != nil {
 		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))
 	}

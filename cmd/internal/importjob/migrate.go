@@ -221,7 +221,7 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 	if m.release && !p.Protected.IsZero() {
 		add("objects written to the destination since %s may be overwritten or deleted", p.Protected.UTC().Format(time.RFC3339))
 	} else if m.release {
-		add("objects written to the destination since another migration may be overwritten or deleted")
+		add("objects that others have written to the destination may be overwritten or deleted")
 	}
 	if h := p.Histories; h != nil && h.Compliance.Versions > 0 {
 		add("%s under a compliance lock: nobody can delete the copies, some until %s",
@@ -468,8 +468,8 @@ func (a *app) commandSetting(changes ...string) string {
 			extra = append(extra, "--set")
 		}
 		extra = append(extra, change)
-		flag := map[string]string{"filter.min_age": "--min-age", "delete.mode": "--delete", "update": "--update"}[key]
-		if i := slices.Index(env.Args, flag); i >= 0 && key == "filter.min_age" { // Its value is the next argument.
+		flag := map[string]string{"filter.min_age": "--min-age", "filter.max_age": "--max-age", "delete.mode": "--delete", "update": "--update"}[key]
+		if i := slices.Index(env.Args, flag); i >= 0 && strings.HasSuffix(key, "_age") { // Its value is the next argument.
 			env.Args = slices.Concat(env.Args[:i], env.Args[min(i+2, len(env.Args)):])
 		}
 		env.Args = slices.DeleteFunc(slices.Clone(env.Args), func(arg string) bool {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -53,7 +54,11 @@ var obstacles = map[string]obstacle{
 	}, exitcode.Failed, "is empty; if that is right"},
 	"an age filter": {[]string{"versions=current", "filter.min_age=1h"}, func(b *treetest.Bench) {
 		b.Write("last", "x")
-	}, exitcode.Differs, "to copy the newest objects too"},
+	}, exitcode.Differs, "an age filter may have left out"},
+	"a maximum age": {[]string{"filter.max_age=1h", "filter.since=2020-01-01"}, func(b *treetest.Bench) {
+		b.Write("restored", "x")
+		mustSucceed(b.T, os.Chtimes(filepath.Join(b.Src, "restored"), time.Time{}, time.Now().Add(-48*time.Hour)))
+	}, exitcode.Differs, "an age filter may have left out"},
 	"no deletions": {[]string{"delete.mode=off"}, func(b *treetest.Bench) {
 		removeFromSource(b, "d/1")
 	}, exitcode.Differs, "1 object exists only at the destination"},

@@ -83,11 +83,11 @@ func TestMovedObjectsAreProtectedFromEveryPath(t *testing.T) {
 	replace := []string{"copy", other, filepath.Join(b.Dst, "2019", "c"), "--retries=0"}
 	out, log := b.Run(exitcode.Failed, replace...)
 	wantFile(b, "2019/c/1", "only")
-	advice := regexp.MustCompile(`brigade (ctl destinations release \w+ --moved --local)`).FindStringSubmatch(out + log)
+	advice := regexp.MustCompile(`brigade (ctl destinations release \w+ --moved --path c/1 --yes --local)`).FindStringSubmatch(out + log)
 	if advice == nil {
 		t.Fatalf("the copy printed %s, want it to advise a release", out+log)
 	}
-	b.Run(exitcode.OK, append(strings.Fields(advice[1]), "--yes")...)
+	b.Run(exitcode.OK, strings.Fields(advice[1])...)
 	b.Run(exitcode.OK, replace...)
 	wantFile(b, "2019/c/1", "else")
 }
@@ -123,6 +123,11 @@ func TestSwitchedDestinationBelongsToApplications(t *testing.T) {
 	writeFile(b, filepath.Join(from, "taken"), "tuesday")
 	syncWithoutLimits(b, exitcode.Differs, from, to)
 	wantFile(b, "reports/taken", "friday")
+
+	// Such a job keeps the migrated files that its source lacks, without a conflict.
+	writeFile(b, filepath.Join(b.Dir, "logs", "2"), "new")
+	syncWithoutLimits(b, exitcode.OK, filepath.Join(b.Dir, "logs"), filepath.Join(b.Dst, "logs"))
+	wantFile(b, "logs/1", "old")
 
 	// A release is as narrow as its command.
 	writeFile(b, filepath.Join(b.Dst, "logs", "1"), "application")

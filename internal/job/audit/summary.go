@@ -45,6 +45,7 @@ type Summary struct {
 // match no key.
 func NewSummary(spec fsm.FilterSpec) *Summary {
 	e := &Summary{Evidence: client.Evidence{Filtered: map[string]int64{}}}
+	spec.ExcludePaths = nil // They may name buckets.
 	if f, err := conf.CompilePatterns(&fsm.Spec{Filter: spec}); err == nil && f.MayExclude() {
 		e.patterns = f
 	}

@@ -31,6 +31,19 @@ func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
 	}
 	c.want, c.change, _ = c.adapt(c.name, source) // A rule that cannot be adapted matches none.
 	own := leftbehind.Reason(leftbehind.CauseOnlyDestination)
+	if c.name == fsm.SettingPolicy && c.awaitsCutover() && err == nil && !c.inUse() {
+		switch earlier, frozen := c.beforeFreeze(got); {
+		case frozen && c.Spec.Buckets.ChangedRules == fsm.Ask:
+			return c.outcome(fsm.OutcomeNotCopied, leftbehind.Reason(leftbehind.CauseStopsWrites))
+		case frozen && c.Spec.Buckets.ChangedRules == fsm.RulesRevert:
+			if !c.planned && c.write(ctx, earlier) != nil {
+				return c.outcome(fsm.OutcomeNotCopied, leftbehind.Reason(leftbehind.CauseDeniesWrites))
+			}
+			got = earlier
+		case c.deniesWrites(got):
+			own = leftbehind.Reason(leftbehind.CauseDeniesWrites) + "; " + own
+		}
+	}
 	switch {
 	case err != nil && !source.IsSet():
 		return c.outcome(fsm.OutcomeNotCompared, reasonOf(destinationUnreadable, err))

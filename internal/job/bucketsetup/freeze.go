@@ -41,3 +41,19 @@ func (c *settingCopy) thaw(source setting.Value) (_ setting.Value, isEarlier boo
 	}
 	return source, false
 }
+
+// beforeFreeze returns the policy that the destination had as the source of an earlier migration, if its
+// present policy got takes write access away. That happens when users go back to the old server.
+func (c *settingCopy) beforeFreeze(got setting.Value) (earlier setting.Value, frozen bool) {
+	for _, d := range c.Job.BucketRecords {
+		for _, w := range d.Writers {
+			if w.Bucket == nil || w.Bucket.Policy == "" || !w.Source.SameBucket(&c.Ends.Destination) || !d.At.SameBucket(&c.Ends.Source) {
+				continue
+			}
+			if earlier, err := setting.Parse(c.name, []byte(w.Bucket.Policy)); err == nil && setting.RestrictsWrites(earlier, got) {
+				return earlier, true
+			}
+		}
+	}
+	return earlier, false
+}

@@ -51,14 +51,11 @@ func (m *Member) Leave(ctx context.Context) error {
 	return err
 }
 
-// Release applies the commands to the record and to the job's state.
+// Release applies the commands to the record and to the job's state. It must follow a Sync.
 func (m *Member) Release(ctx context.Context, commands ...fsm.ReleaseDestination) error {
-	_, err := m.Sync(ctx)
-	if err == nil {
-		m.mu.Lock()
-		err = m.Record.Release(ctx, commands...)
-		m.mu.Unlock()
-	}
+	m.mu.Lock()
+	err := m.Record.Release(ctx, commands...)
+	m.mu.Unlock()
 	if err == nil {
 		_, err = m.Sync(ctx)
 	}
@@ -136,6 +133,7 @@ func (m *Member) throttleBuckets(own map[string]entry) {
 func (m *Member) wants(e *entry) bool {
 	return slices.ContainsFunc(m.scopes, func(l fsm.Location) bool {
 		return l.Overlaps(&e.at) || l.SameBucket(&e.at) && (e.Bucket != nil || e.Protected != 0) ||
+			e.Bucket != nil && (l.Overlaps(&e.Source) || l.SameBucket(&e.Source)) ||
 			e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
 	})
 }

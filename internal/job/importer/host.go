@@ -76,6 +76,12 @@ func (im *Importer) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if err := im.accountForMoves(ctx, work, ends, view, im.engine.machine); err != nil {
 		return err
 	}
+	if remedy := work.OnlyCopyRemedy; remedy != nil {
+		work.OnlyCopyRemedy = func(key string) string {
+			im.releases.Store(remedy(key), nil)
+			return remedy(key)
+		}
+	}
 	return checkPendingDeletes(j, work)
 }
 

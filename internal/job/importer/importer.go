@@ -140,7 +140,9 @@ type Importer struct {
 	single atomic.Bool // the source is a single object
 	// afterMove is set if a move has deleted objects from the source of the job.
 	afterMove atomic.Bool
-	hashed    atomic.Bool // the destination hashes objects before it writes them
+	// releases holds, as keys, the commands that give up the moved objects which copies would replace.
+	releases sync.Map
+	hashed   atomic.Bool // the destination hashes objects before it writes them
 }
 
 // New resolves and validates a job, and assigns it the default ID if it has none. The Importer

@@ -23,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/destinations"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/moved"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/tick"
@@ -165,6 +166,10 @@ func (im *Importer) release(ctx context.Context) error {
 			specs = append(specs, job.ChildSpec(im.want, pair))
 		}
 	}
+	records, err := im.engine.record.Sync(ctx)
+	if err != nil {
+		return err
+	}
 	var commands []fsm.ReleaseDestination
 	for _, spec := range specs {
 		text, err := job.EncodeSpec(spec)
@@ -172,7 +177,7 @@ func (im *Importer) release(ctx context.Context) error {
 			return err
 		}
 		if ends := job.LocateStored(&fsm.Job{ID: spec.ID, Spec: text}); ends != nil {
-			commands = append(commands, fsm.ReleaseDestination{At: ends.Destination, Nested: true})
+			commands = append(commands, migration.Releases(records, &spec, ends.Destination)...)
 		}
 	}
 	return im.engine.record.Release(ctx, commands...)
@@ -231,10 +236,12 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 	if since := next.Guard.ProtectedSince(); since != 0 {
 		p.since = min(since, cmp.Or(p.since, since))
 	}
-	p.open = p.open || !next.Guard.ProtectsAll()
+	p.open = p.open || !next.Guard.ProtectsAll(spec.Filter.Prefixes()...)
 	if p.im.opts.Release {
-		if view.Records, err = (fsm.ReleaseDestination{At: ends.Destination, Nested: true}).Apply(view.Records); err != nil {
-			return err
+		for _, release := range migration.Releases(view.Records, &spec, ends.Destination) {
+			if view.Records, err = release.Apply(view.Records); err != nil {
+				return err
+			}
 		}
 		next, work.KeepNewer = fsm.Preview(view.Records, &j, ends), false
 	}

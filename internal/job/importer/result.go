@@ -2,6 +2,7 @@ package importer
 
 import (
 	"path/filepath"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -65,8 +66,9 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	sawAllKeys := audit.SawAllKeys(&status)
 	// If the pass took a single run, this process's filter has seen every key and already knows the
 	// unmatched patterns, so there is no need to match them against each record.
-	// Each child of a parent has a filter of its own, and so have the changes of a watching job.
-	inOneRun := run.Objects == j.Counts.Found() && !j.IsParent() && !j.Watching()
+	// Each child of a parent has a filter of its own, and so have the changes of a watching job. A new
+	// guard replaces the filter.
+	inOneRun := run.Objects == j.Counts.Found() && !j.IsParent() && !j.Watching() && j.Guard == nil
 	var patterns fsm.FilterSpec
 	if !inOneRun && sawAllKeys {
 		patterns = im.want.Filter
@@ -91,6 +93,16 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 func (r *Result) NonObjects() int64 {
 	filtered := r.Summary.Filtered
 	return r.Job.Counts.Vanished + filtered["socket"] + filtered["pipe"] + filtered["device"]
+}
+
+// MovedReleases returns the commands that give up the moved objects for which copies have failed.
+func (r *Result) MovedReleases() (commands []string) {
+	for command := range r.im.releases.Range {
+		commands = append(commands, command.(string))
+	}
+	slices.Sort(commands)
+	const limit = 20 // The next run names the others.
+	return commands[:min(len(commands), limit)]
 }
 
 // Stopping reports whether a signal has asked the run to stop.

@@ -37,9 +37,9 @@ func MissingQuestion() Question {
 // FreezeQuestion returns the question for a policy that has been changed to take write access away.
 func FreezeQuestion() Question {
 	return Question{
-		Problem: "the source's policy was changed during the migration, and would stop writes at the destination too",
+		Problem: "the policy was changed during a migration, and would stop writes at the destination",
 		Yes:     "buckets.changed_rules=" + fsm.RulesRevert, Accepted: "install the earlier policy",
-		No: "buckets.changed_rules=copy", Declined: "install the present policy",
+		No: "buckets.changed_rules=copy", Declined: "use the present policy",
 		Concerns: func(e client.Leftover) bool { return e.Cause == CauseStopsWrites },
 	}
 }

@@ -1,11 +1,8 @@
 package migration
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -44,8 +41,7 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 	if j.Type != fsm.TypeCopy || j.Parent != "" || step != Blocked && (!j.Rests() || step != None && !j.Watching()) {
 		return nil
 	}
-	a := &advisor{state: s, job: j, parts: []*fsm.Job{j}, doubts: j.Verdict().Doubts}
-	_ = json.Unmarshal(j.Spec, &a.spec) // The state holds only valid specs.
+	a := &advisor{state: s, job: j, spec: specOf(j), parts: []*fsm.Job{j}, doubts: j.Verdict().Doubts}
 	if j.IsParent() {
 		a.parts = s.Children(j.ID)
 	}
@@ -58,6 +54,9 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 		a.failedCheck(j.FailedCheck())
 	case step == Blocked:
 		a.keptByOption()
+	}
+	if step == Blocked && j.Classes["permanent"] > 0 && slices.ContainsFunc(a.parts, hasMoved) {
+		a.add("if moved objects are in the way, first run the releases that the job's errors name; when the cause has been fixed")
 	}
 	a.bucketSettings()
 	if j.IsMigration() || j.Watching() {
@@ -78,15 +77,14 @@ func (a *advisor) add(text string, set ...string) {
 	a.problems, a.Set = append(a.problems, text), append(a.Set, set...)
 }
 
+func hasMoved(j *fsm.Job) bool { return j.Guard != nil && j.Guard.Moved }
+
 // extras returns the number of objects that a pass has left although the source does not have them.
 func extras(j *fsm.Job) int64 { return j.Counts.Extra - j.Counts.Deleted }
 
-const lossText = "applications may have written or deleted the objects that differ; if they use the destination, leave it as it is; " +
-	"if it has nothing that you need, and those changes may be overwritten or deleted"
-
 // conflicts advises about objects that applications may have written.
 func (a *advisor) conflicts() {
-	if j := a.job; j.IsMigration() && (j.IsParent() && a.excludeBuckets() || !j.IsParent() && a.excludePrefixes()) {
+	if a.job.IsMigration() && a.excludeFinished() {
 		return
 	}
 	switch c := a.job.Cutover(); {
@@ -97,7 +95,11 @@ func (a *advisor) conflicts() {
 	default:
 		return
 	}
-	a.add(lossText)
+	text := "applications may have written or deleted the objects that differ; if they use the destination, leave it as it is; "
+	if a.Commands != nil {
+		text += "a release also gives up what earlier waves protect there; "
+	}
+	a.add(text + "if it has nothing that you need, and those changes may be overwritten or deleted")
 	a.Release = true
 	if a.job.IsMigration() {
 		a.expectDeletions()
@@ -111,80 +113,27 @@ func (a *advisor) releaseRecords() {
 		if part.Ends == nil || part.Counts.Conflicts+extras(part) == 0 && len(a.parts) > 1 && a.job.Counts.Conflicts > 0 {
 			continue
 		}
-		own := &part.Ends.Destination
-		for d := range fsm.Overlapping(a.state.Destinations(), own) {
-			below, inside := bytes.CutPrefix(own.Path, d.At.Path)
-			switch {
-			case !slices.ContainsFunc(d.Writers, func(w fsm.Writer) bool { return w.Protected != 0 && !w.Released.Contains(string(below)) }):
-			case inside && len(below) > 0:
-				a.Commands = append(a.Commands, cmdline.New("ctl destinations release", d.ID()).With("--path", string(below), "--yes"))
-			default:
-				ids = append(ids, d.ID())
+		for _, c := range Releases(a.state.Destinations(), new(specOf(part)), part.Ends.Destination) {
+			for d := range fsm.Overlapping(a.state.Destinations(), &c.At) {
+				var paths fsm.Paths
+				for i := range d.Writers {
+					paths = append(paths, d.Writers[i].ProtectedPaths(&d.At, &c.At)...)
+				}
+				for i, path := range paths {
+					switch below := string(path[len(d.At.Path):]); {
+					case c.Except.Contains(string(path)), paths[:i].Contains(string(path)):
+					case below != "":
+						a.Commands = append(a.Commands, cmdline.New("ctl destinations release", d.ID()).With("--path", below, "--yes"))
+					default:
+						ids = append(ids, d.ID())
+					}
+				}
 			}
 		}
 	}
 	if ids != nil {
 		a.Commands = append(a.Commands, cmdline.New("ctl destinations release", ids...).With("--yes"))
 	}
-}
-
-// plainDirectory matches the directories that need no escapes in a pattern.
-var plainDirectory = regexp.MustCompile(`^[\pL\pN_][\pL\pN_./=-]*/$`)
-
-const finishedText = "an earlier cutover has given %s to the applications, which may have changed objects there; " +
-	"to finish the rest, and leave that part as it is"
-
-// excludeBuckets advises a migration to leave out the buckets of earlier waves, so that no release covers
-// them. It reports whether only they have conflicts.
-func (a *advisor) excludeBuckets() (differs bool) {
-	var names []string
-	var rest []*fsm.Job
-	for _, part := range a.parts {
-		if !part.Guard.ProtectsAll() {
-			rest = append(rest, part)
-			continue
-		}
-		names, differs = append(names, part.Child.Bucket.Source), differs || part.Counts.Conflicts+extras(part) > 0
-	}
-	if names == nil || rest == nil {
-		return false
-	}
-	a.add(fmt.Sprintf(finishedText, display.Plural(int64(len(names)), "bucket", "buckets")),
-		"buckets.exclude="+strings.Join(slices.Concat(a.spec.Buckets.Exclude, names), ","))
-	a.parts = rest
-	return differs && !slices.ContainsFunc(rest, func(part *fsm.Job) bool { return part.Counts.Conflicts > 0 })
-}
-
-// excludePrefixes reports whether a migration covers both the prefixes of earlier waves and other objects,
-// and has a remedy that gives up nothing in those waves.
-func (a *advisor) excludePrefixes() bool {
-	var names []string
-	for _, span := range cmp.Or(a.job.Guard, &fsm.Guard{}).Protected {
-		if !plainDirectory.Match(span.Prefix) {
-			return false
-		}
-		names = append(names, string(span.Prefix))
-	}
-	pattern := strings.Join(names, "**,") + "**"
-	if len(names) > 1 {
-		pattern = "{" + pattern + "}"
-	}
-	switch {
-	case names == nil:
-		return false
-	case a.spec.Selection() == "":
-		a.add(fmt.Sprintf(finishedText, strings.Join(names, " and ")), "filter.exclude="+pattern)
-		if a.job.Counts.ToDelete == 0 {
-			return true
-		}
-		a.add("if the source is complete, and the objects that it lacks should be deleted from the rest")
-	case a.spec.Migration.KeepNewer && slices.Contains(a.spec.Filter.Exclude, pattern): // A release would ignore the filter.
-		a.add(lossText, "migration.keep_newer=false")
-	default:
-		return false
-	}
-	a.expectDeletions()
-	return true
 }
 
 // stricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
@@ -194,7 +143,7 @@ const stricterLock = "lock"
 func (a *advisor) failedCheck(c *fsm.Check) {
 	protected := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard.ProtectedSince() != 0 })
 	shared := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Shared != nil })
-	moved := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Moved })
+	moved := slices.ContainsFunc(a.parts, hasMoved)
 	extra := display.Plural(c.Extra, "object exists", "objects exist") + " only at the destination"
 	switch {
 	case c.Wrong > 0 && a.spec.Preserve.ObjectLock && a.job.Lost[stricterLock] > 0:
@@ -248,7 +197,11 @@ func (a *advisor) keptByOption() bool {
 // leftOut advises about the last changes at the source that the pass has not applied.
 func (a *advisor) leftOut() {
 	if a.has(fsm.DoubtTooNew) {
-		a.add("to copy the newest objects too", "filter.min_age=off")
+		a.add("to apply the changes that an age filter may have left out")
+		for _, key := range a.job.AgeLimits() {
+			a.Set = append(a.Set, "filter."+key+"=off")
+		}
+		a.expectDeletions()
 	}
 	if !a.has(fsm.DoubtUndeleted) {
 		return
@@ -303,6 +256,7 @@ func (a *advisor) heldDeletions() {
 	j := a.job
 	var parts []*fsm.Job
 	var held int64
+	foreign := false // the job has never seen an object at an empty source
 	emptied := j.SourceEmptied() && j.Limits.Delete.Apply
 	var queued int64 // the deletions that the queue of a watching job holds back
 	if j.Watching() {
@@ -317,6 +271,7 @@ func (a *advisor) heldDeletions() {
 		allowed.Limits.Delete.AllowEmpty = true
 		if part.State == fsm.Failed && part.Limits.Delete.Apply && allowed.SparesAll() != part.SparesAll() {
 			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
+			foreign = foreign || part.PrevListed == 0
 		}
 		if queued > 0 {
 			n := queued + recentDeletions(part)
@@ -328,6 +283,9 @@ func (a *advisor) heldDeletions() {
 	}
 	held = max(held, NeededDeleteMax(parts))
 	switch {
+	case foreign:
+		a.add("the source, or one of its buckets, is empty, and this job did not write the objects at the destination; if applications "+
+			"already use the destination, the remedy DELETES THEIR DATA; if all those objects should be deleted", "delete.allow_empty=true")
 	case emptied:
 		a.add("the source, or one of its buckets, is empty; if that is right, and the copies should be deleted too", "delete.allow_empty=true")
 	case held > 0 && !a.Release:

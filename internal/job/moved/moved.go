@@ -86,8 +86,16 @@ type Accounting struct {
 
 // Account makes a job with the given ends aware of the objects that the movers have moved.
 func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.Ends, movers []Mover) error {
+	foreign := func(m Mover) bool { return !m.sharesSource(ends) }
+	if work.Type == transfer.TypeVerify && slices.ContainsFunc(movers, foreign) {
+		all, err := a.load(ctx, &ends.Destination, movers)
+		if err != nil {
+			return err
+		}
+		work.MovedHere = all.mayBe
+	}
 	if work.Move != nil || work.Type != transfer.TypeCopy {
-		movers = slices.DeleteFunc(slices.Clone(movers), func(m Mover) bool { return !m.sharesSource(ends) })
+		movers = slices.DeleteFunc(slices.Clone(movers), foreign)
 	}
 	set, err := a.load(ctx, &ends.Destination, movers)
 	switch {
@@ -101,7 +109,7 @@ func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.E
 		}
 	case work.Type == transfer.TypeCopy, work.Histories != nil:
 		work.OnlyCopy = set.mayBe
-		work.OnlyCopyRemedy = func(key string) string { return a.release(set.moverOf(key)) }
+		work.OnlyCopyRemedy = func(key string) string { return a.release(set.moverOf(key), directory(&ends.Destination)+key) }
 		if work.Deletes != nil {
 			work.Deletes.Moved = set.keepReason
 		}
@@ -111,9 +119,13 @@ func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.E
 	return nil
 }
 
-// release returns the command that gives up the objects of a mover.
-func (a Accounting) release(m *Mover) string {
-	return cmdline.New("ctl destinations release", m.At.ID()).With("--moved").With(a.Flags...).String()
+// release returns the command that gives up a mover's object with the given path, or all of them for "".
+func (a Accounting) release(m *Mover, path string) string {
+	command := cmdline.New("ctl destinations release", m.At.ID()).With("--moved")
+	if key := strings.TrimPrefix(path, string(m.At.At.Path)); key != "" {
+		command = command.With("--path", key)
+	}
+	return command.With("--yes").With(a.Flags...).String()
 }
 
 // set holds the latest moved object of each key in compressed blocks, which take about 60 bytes per
@@ -158,7 +170,7 @@ func (a Accounting) load(ctx context.Context, own *fsm.Location, movers []Mover)
 		})
 		if err != nil {
 			return nil, fmt.Errorf("read the records of the objects that job %s has moved: %w; to continue without them, run %s",
-				m.Job, err, a.release(m))
+				m.Job, err, a.release(m, ""))
 		}
 	}
 	sorted, err := sorter.Sorted(ctx)

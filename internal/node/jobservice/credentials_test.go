@@ -218,7 +218,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"buckets.all", "buckets.create", "buckets.settings", "versions", "at", "preserve.object_lock",
 		"filter.patterns", "filter.rclone_rules", "filter.ignore_case", "filter.typed_rules", "filter.exclude_if_present",
 		"filter.rules", "filter.max_size", "filter.min_age", "filter.max_age", "delete.excluded", "delete.prune_dirs",
-		"filter.keys_required", "filter.dir_markers", "preset", "unsupported", "buckets.late_settings",
+		"filter.exclude_paths", "filter.keys_required", "filter.dir_markers", "preset", "unsupported", "buckets.late_settings",
 		"buckets.existing", "buckets.changed_rules", "buckets.retained",
 		"move.enabled", "move.min_age", "move.accept_loss", "move.overwrite", "move.prune_dirs", "move.empty_dirs", "move.handoff",
 		"set.cache_control", "set.content_type", "set.content_disposition", "set.content_encoding", "set.content_language",

@@ -87,7 +87,7 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 	return p, nil
 }
 
-// changesStorage reports whether an edit gives a copy job another destination, or a source on another server.
+// changesStorage reports whether an edit gives a copy job another source or destination.
 func changesStorage(known, edited *fsm.Job) bool {
 	var ends [2]*fsm.Ends
 	for i, j := range []*fsm.Job{known, edited} {
@@ -99,7 +99,7 @@ func changesStorage(known, edited *fsm.Job) bool {
 			return true
 		}
 	}
-	return !ends[0].Destination.Is(&ends[1].Destination) || ends[0].Source.Server != ends[1].Source.Server
+	return !ends[0].Destination.Is(&ends[1].Destination) || !ends[0].Source.Is(&ends[1].Source)
 }
 
 // leavesNode reports whether a new placement may give a job's paths to another machine: it or the present
