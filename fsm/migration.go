@@ -206,7 +206,7 @@ func (s *State) Trials(root *Job, extras bool) (trials []Trial) {
 		for d := range s.destinations.overlapping(&own.Destination) {
 			for _, w := range d.Writers {
 				part := Ends{Source: w.Source, Destination: d.At}
-				if w.Disowned || w.Moves || own.duplicates(&w.Source, &d.At) || !part.duplicates(&own.Source, &own.Destination) {
+				if w.Disowned || w.Moves || w.protects(nil) || own.duplicates(&w.Source, &d.At) || !part.duplicates(&own.Source, &own.Destination) {
 					continue
 				}
 				id, _, _ := strings.Cut(w.Job, ChildSeparator)

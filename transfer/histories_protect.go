@@ -46,8 +46,8 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 		return t.checkFilled(ctx, src.Key)
 	case current == nil, paired, !keeps && job.HideNewerVersions, job.hasRecorded(current, true):
 		return nil
-	case keeps && job.writtenSinceAttempt(&current.Object) && !t.task.Takeover && !t.task.Retry && !job.Carried.Failed(src.Key):
-		return errConflict // An interrupted replay would have left no record either.
+	case keeps && job.AfterAttempt && job.writtenSinceAttempt(&current.Object) && !t.resumesHistory(src.Key):
+		return errConflict
 	}
 	if !keeps { // Without records, an entry is known only if the previous pass has accepted it.
 		return r.CheckNewer(ctx, r.Offered)
@@ -75,10 +75,10 @@ func (t *taskRun) checkProtectedHistory(ctx context.Context, r *history.Replay, 
 		return t.checkFilled(ctx, src.Key)
 	}
 	isNew := r.Protects(versions.Written(current))
-	switch resumes := t.task.Takeover || t.task.Retry || job.Carried.Failed(src.Key); {
+	switch {
 	case isNew && current.Marker && job.Retired:
 		return errConflict
-	case resumes && paired && !job.hasRecorded(current, false): // An interrupted replay leaves no record.
+	case t.resumesHistory(src.Key) && paired && !job.hasRecorded(current, false):
 		return nil
 	case isNew && !job.hasRecorded(current, true):
 		return errConflict
@@ -90,6 +90,11 @@ func (t *taskRun) checkProtectedHistory(ctx context.Context, r *history.Replay, 
 		return errConflict
 	}
 	return err
+}
+
+// resumesHistory reports whether a replay of the key may have been interrupted, which leaves no record.
+func (t *taskRun) resumesHistory(key string) bool {
+	return t.task.Takeover || t.task.Retry || t.job.Carried.Failed(key)
 }
 
 // checkCopiedBefore returns errConflict if a pending entry has had a copy that an application has deleted

@@ -129,13 +129,12 @@ type Job struct {
 	Protection Protection
 	// Retired is set if a cutover has replaced the job's source. It then deletes no protected key.
 	Retired bool
-	// KeepNewer is fsm.MigrationSpec.KeepNewer. With it, the pass also keeps the objects that others
-	// have written since Attempted, which is zero or a time by the source's clock. It also deletes none that
-	// they have written since Accounted, which is zero or a time by the destination's clock.
+	// KeepNewer is fsm.MigrationSpec.KeepNewer. With it, the pass also deletes no object that others have
+	// written since Attempted, by the source's clock, or Accounted, by the destination's. Both may be zero.
 	KeepNewer            bool
 	Attempted, Accounted time.Time
-	// AfterAttempt is set if an earlier pass has run since Attempted. With KeepNewer, a copy that has gone
-	// missing then counts as an application's deletion.
+	// AfterAttempt is set if an earlier pass has run since Attempted. With KeepNewer, a copy that has been
+	// replaced since then, or that is missing, is a conflict.
 	AfterAttempt bool
 	// Authors, if not nil, knows the job's own objects at the destination.
 	Authors Authors

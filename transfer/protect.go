@@ -98,8 +98,8 @@ func (e *taskEnv) mayBeForeign(src, dst *store.Object) bool {
 	if skew.Abs() < skewNoise {
 		skew = 0
 	}
-	return dst == nil || dst.Kind != store.KindDir &&
-		(dst.ModTime.After(src.ModTime.Add(skew)) || e.job.writtenSinceAttempt(dst) && e.job.authorOf(dst) == AuthorUnknown)
+	return dst == nil || dst.Kind != store.KindDir && (dst.ModTime.After(src.ModTime.Add(skew)) ||
+		e.job.AfterAttempt && e.job.writtenSinceAttempt(dst) && e.job.authorOf(dst) == AuthorUnknown)
 }
 
 // checkForeign returns errConflict if Job.KeepNewer keeps the destination object from being replaced by
