@@ -62,13 +62,13 @@ func TestMovedObjectsAreProtectedFromEveryPath(t *testing.T) {
 	}
 	b.Run(exitcode.OK, "move", filepath.Join(b.Src, "2019"), filepath.Join(b.Dst, "2019"), "--yes", atOnce, "--id", "m")
 	b.Run(exitcode.OK, "copy", filepath.Join(b.Src, "d"), filepath.Join(b.Dir, "elsewhere"), "--id", "m", "--restart")
-	writeFile(b, filepath.Join(b.Dst, "2019", "a", "stray"), "x")
+	writeFile(b, filepath.Join(b.Dst, "2019", "stray"), "x")
 	if out := syncWithoutLimits(b, exitcode.OK, b.Src, b.Dst, "--dry-run"); strings.Contains(out, "2019/b/1") {
 		t.Errorf("the dry run printed %s, want it to keep the moved files", out)
 	}
 	syncWithoutLimits(b, exitcode.OK, b.Src, b.Dst)
 	wantFile(b, "2019/a/1", "only")
-	wantFile(b, "2019/a/stray", "")
+	wantFile(b, "2019/stray", "")
 	b.Run(exitcode.OK, "check", b.Src, b.Dst)
 
 	b.Run(exitcode.OK, "ctl", "destinations", "release", onlyDestination(b).ID, "--local", "--yes")
@@ -131,7 +131,8 @@ func TestSwitchedDestinationBelongsToApplications(t *testing.T) {
 
 	// A release is as narrow as its command.
 	writeFile(b, filepath.Join(b.Dst, "logs", "1"), "application")
-	b.Run(exitcode.OK, "migrate", filepath.Join(b.Src, "logs"), filepath.Join(b.Dst, "logs"), "--yes", "--release")
+	b.Run(exitcode.OK, "migrate", filepath.Join(b.Src, "logs"), filepath.Join(b.Dst, "logs"), "--yes", "--release",
+		"--set", "delete.max_share=100%")
 	wantFile(b, "logs/1", "old")
 	b.Run(exitcode.Differs, migration(b, "--yes")...)
 	if d := onlyDestination(b); !intact() || d.ProtectedSince == nil || len(d.Released) != 1 {

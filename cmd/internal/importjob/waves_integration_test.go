@@ -85,7 +85,7 @@ func TestReleaseEndsACutoverWithTheSameFilter(t *testing.T) {
 
 func TestMigrationWithAnotherStateKeepsNewObjects(t *testing.T) {
 	t.Parallel()
-	b := treetest.NewBench(t)
+	b := moveBench(t)
 	mustSucceed(t, os.Link(filepath.Join(b.Src, "d", "1"), filepath.Join(b.Src, "link")))
 	writeFile(b, filepath.Join(b.Dst, "junk"), "x")
 	time.Sleep(300 * time.Millisecond) // Only then may a pass delete a file.
@@ -102,9 +102,9 @@ func TestMigrationWithAnotherStateKeepsNewObjects(t *testing.T) {
 	wantFile(b, "late", "")
 
 	writeFile(b, filepath.Join(b.Dst, "order"), "application")
-	time.Sleep(300 * time.Millisecond)
 	fresh := []string{"--yes", "--state-dir", filepath.Join(b.Dir, "fresh")}
 	for _, flags := range [][]string{{"--yes"}, fresh, fresh} {
+		time.Sleep(300 * time.Millisecond)
 		out, _ := b.Run(exitcode.Differs, migration(b, flags...)...)
 		output.Contains(t, "migrate", out, "1 in conflict")
 		wantFile(b, "order", "application")
@@ -138,19 +138,4 @@ func TestAdviceAboutMovedObjects(t *testing.T) {
 	followAdvice(b, out, 2)
 	wantFile(b, "cold/kept", "only")
 	wantFile(b, "cold/replaced", "else")
-}
-
-func TestMigrationAppliesANewSetuidBit(t *testing.T) {
-	t.Parallel()
-	b := treetest.NewBench(t)
-	b.Run(exitcode.OK, migration(b)...)
-	const mode = 0o755 | os.ModeSetuid
-	mustSucceed(t, os.Chmod(filepath.Join(b.Src, "d", "1"), mode))
-	if info, err := os.Stat(filepath.Join(b.Src, "d", "1")); err != nil || info.Mode() != mode {
-		t.Skip("the file system has no setuid bit")
-	}
-	b.Run(exitcode.OK, migration(b)...)
-	if info, err := os.Stat(filepath.Join(b.Dst, "d", "1")); err != nil || info.Mode() != mode {
-		t.Errorf("Stat() of the copy = %v, %v, want the mode %v", info, err, mode)
-	}
 }

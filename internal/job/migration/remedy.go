@@ -256,7 +256,7 @@ func (a *advisor) heldDeletions() {
 	j := a.job
 	var parts []*fsm.Job
 	var held int64
-	foreign := false // the job has never seen an object at an empty source
+	foreign := false // the job has never copied an object from a source that is empty
 	emptied := j.SourceEmptied() && j.Limits.Delete.Apply
 	var queued int64 // the deletions that the queue of a watching job holds back
 	if j.Watching() {
@@ -271,7 +271,7 @@ func (a *advisor) heldDeletions() {
 		allowed.Limits.Delete.AllowEmpty = true
 		if part.State == fsm.Failed && part.Limits.Delete.Apply && allowed.SparesAll() != part.SparesAll() {
 			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
-			foreign = foreign || part.PrevListed == 0
+			foreign = foreign || part.Ledger == nil
 		}
 		if queued > 0 {
 			n := queued + recentDeletions(part)

@@ -30,12 +30,16 @@ func TestChangedMovedObjectCanBeAccepted(t *testing.T) {
 	}
 }
 
-func TestRemedyForTheRestDoesNotReleaseAnExcludedWave(t *testing.T) {
-	j := afterLastPass()
-	j.Spec, j.Counts.Conflicts = []byte(`{"migration":{"keep_newer":true},"filter":{"exclude":["wave/**"]}}`), 1
-	j.Guard = &fsm.Guard{Since: 1, Protected: fsm.Spans{{Prefix: []byte("wave/"), Job: "first"}}}
-	if r := RemedyFor(nil, j); r == nil || !slices.Equal(r.Set, []string{"migration.keep_newer=false"}) || r.Release {
-		t.Errorf("RemedyFor() = %+v, want only migration.keep_newer=false", r)
+func TestReleaseSparesAnExcludedWave(t *testing.T) {
+	at := func(path string) fsm.Location { return fsm.Location{Server: "s3", Path: []byte(path)} }
+	records := []*fsm.Destination{
+		{At: at("b/"), Writers: []fsm.Writer{{Job: "m", Left: 1, Disowned: true, Protected: 1, Only: fsm.Paths{[]byte("x/"), []byte("y/")}}}},
+		{At: at("b/wave/"), Writers: []fsm.Writer{{Job: "first", Left: 1, Disowned: true, Protected: 1}}},
+	}
+	spec := fsm.Spec{Filter: fsm.FilterSpec{Exclude: []string{"wave/**"}, ExcludePaths: []string{"x/"}}}
+	left, err := Releases(records, &spec, at("b/"))[0].Apply(records)
+	if err != nil || len(left) != 2 || len(left[0].Writers[0].Only) != 1 || !left[0].Writers[0].Only.Contains("x/") {
+		t.Errorf("the release left %+v (%v), want x/ and wave/ protected", left, err)
 	}
 }
 
