@@ -11,7 +11,7 @@ import (
 func (b *bench) addDestination() string {
 	b.t.Helper()
 	nonce := []byte("writer's nonce..")
-	b.must(fsm.RaiseLevel{Level: 3},
+	b.must(fsm.RaiseLevel{Level: fsm.MaxLevel},
 		fsm.SubmitJob{ID: "writer", Nonce: nonce, Kind: fsm.TypeCopy, Spec: []byte(`{}`), At: 1},
 		fsm.LocateJob{Job: "writer", Nonce: nonce, Ends: fsm.Ends{
 			Source:      fsm.Location{Server: "s3 here", Path: []byte("old/")},

@@ -1,8 +1,10 @@
 package fsm
 
 import (
+	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -52,7 +54,9 @@ func TestSegmentsCoversEveryField(t *testing.T) {
 	if len(missed) == 0 {
 		t.Fatal("no field holds a segment")
 	}
-	delete(missed, "Job.Filled.Records") // It is set only in assignments.
+	maps.DeleteFunc(missed, func(path string, _ bool) bool { // These are set only in requests to workers.
+		return path == "Job.Filled.Records" || strings.HasPrefix(path, "Job.BucketRecords.")
+	})
 	s := newState()
 	s.destinations = destinations{&destination}
 	s.jobs[job.ID], s.cuts[job.ID] = &job, map[uint64]*Cut{0: &cut}

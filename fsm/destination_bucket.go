@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"net/url"
 	"slices"
 )
 
@@ -68,10 +67,8 @@ func bucketRecords(records []*Destination, name string, complete func(Writer) Wr
 func (s *State) WithBucketRecords(job *Job) *Job {
 	job = clone(job)
 	text := objectOf(objectOf(job.Spec)["destination"])["url"]
-	location, _, _ := bytes.Cut(bytes.Trim(text, `"`), []byte("?"))
-	if u, err := url.Parse(string(location)); err == nil {
-		job.BucketRecords = s.BucketRecords(u.Host)
-	}
+	_, rest, _ := bytes.Cut(text, []byte("://"))
+	job.BucketRecords = s.BucketRecords(string(rest[:max(bytes.IndexAny(rest, `/?"`), 0)]))
 	return job
 }
 

@@ -31,7 +31,9 @@ func applicationLayers() [][]string {
 
 		{"internal/atomicfile", "internal/buildinfo", "internal/cmdline", "internal/display", "internal/exitcode", "internal/logging"},
 
-		{"internal/job/leftbehind", "internal/job/migration"},
+		{"internal/job/leftbehind"},
+
+		{"internal/job/migration"},
 
 		{"internal/jobstatus", "internal/parquetfooter"},
 

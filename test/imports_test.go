@@ -213,7 +213,7 @@ func mayImport() []importRule {
 		{"internal/exitcode", nil},
 		{"internal/conformance", []string{"transfer/store"}},
 		{"internal/job/leftbehind", []string{"api/client", "fsm", "internal/cmdline"}},
-		{"internal/job/migration", []string{"api/client", "fsm", "internal/cmdline", "internal/display"}},
+		{"internal/job/migration", []string{"api/client", "fsm", "internal/cmdline", "internal/display", "internal/job/leftbehind"}},
 		{"internal/jobstatus", []string{
 			"api/client", "fsm", "schedule", "scheduler", "internal/cmdline", "internal/display", "internal/exitcode",
 			"internal/job/leftbehind", "internal/job/migration",

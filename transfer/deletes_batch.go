@@ -66,9 +66,11 @@ type batchedKey struct {
 // newDeleteBatcher returns nil if the task must delete its objects individually.
 func (t *taskRun) newDeleteBatcher() *deleteBatcher {
 	s, ok := t.job.Destination.(store.BatchDeleter)
-	a := t.job.Destination.Abilities()
-	switch {
-	case !ok, !a.ListsByKeys, a.Order != store.OrderBytes, t.task.Spares != "":
+	if !ok {
+		return nil
+	}
+	switch a := t.job.Destination.Abilities(); {
+	case !a.ListsByKeys, a.Order != store.OrderBytes, t.task.Spares != "":
 	case t.job.Histories != nil, t.job.filtersByRecordedTime(): // a listing does not show enough
 	case t.policy.protected: // applications are known to be writing
 	default:

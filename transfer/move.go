@@ -73,7 +73,7 @@ func (t *taskRun) removeEmptyDirs(ctx context.Context) error {
 		if err := t.moveRules().PruneDir(ctx, moveEnv{t}, dir); request.IsAborted(err) {
 			return err
 		} else if err != nil {
-			t.engine.Log.Warn("failed to remove an empty directory", "job", t.job.ID, "key", dir, "error", err)
+			t.engine.Log.Warn("failed to remove an empty directory", "job", t.job.ID, "task", t.task.ID, "key", dir, "error", err)
 		}
 	}
 	return nil
@@ -336,7 +336,7 @@ func (e moveEnv) TempRemover(key string) func() {
 
 func (e moveEnv) warnOfTemp(key string, err error) {
 	if err != nil {
-		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "key", key, "error", err)
+		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "task", e.task.ID, "key", key, "error", err)
 	}
 }
 

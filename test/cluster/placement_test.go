@@ -121,7 +121,7 @@ func TestPathMeansTheSubmittersDirectory(t *testing.T) {
 	first.stop(t)
 	leader.must(t, "ctl", "redo", id)
 	leader.awaitPlacementWait(t, id, "directories on "+first.name)
-	leader.must(t, "ctl", "edit", id, "--set", "placement.nodes="+second.name)
+	leader.must(t, "ctl", "edit", id, "--set", "placement.nodes="+second.name, "--yes")
 	leader.awaitWorkers(t, id, second.name)
 }
 
@@ -234,7 +234,7 @@ func TestChosenDirectoryIsPreviewedAndKept(t *testing.T) {
 		t.Helper()
 		leader.must(t, "ctl", "redo", "single", "--paused")
 		for _, edit := range edits {
-			leader.must(t, "ctl", "edit", "single", "--set", edit)
+			leader.must(t, "ctl", "edit", "single", "--set", edit, "--yes")
 		}
 		leader.must(t, "ctl", "continue", "single")
 		leader.awaitWorkers(t, "single", want.name)

@@ -111,7 +111,7 @@ func (s *sequence) flags() (flags []string) {
 	add(j.Tags && s.plan.Seed%2 == 0, "--set", "preserve.refresh=true")
 	add(s.plan.Seed%3 == 0, "--set", "preserve.redirects=true")
 	add(j.Versions && s.plan.Seed%3 == 1, "--set", "remove_stale_markers=true")
-	add(s.plan.Seed%5 == 2, "--set", "migration.check=true")
+	add(j.Deletes && s.plan.Seed%5 == 2, "--set", "migration.check=true")
 	add(s.plan.Seed%5 == 3, "--set", "migration.keep_newer=false")
 	add(s.hides, "--set", "migration.hide_newer=true")
 	add(j.ExcludeDir != "", "--exclude", j.ExcludeDir+"**")
