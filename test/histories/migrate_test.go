@@ -179,7 +179,8 @@ func (s site) wantRule(want bool, when string) {
 
 func (s site) migrate(want int, args ...string) []byte {
 	s.t.Helper()
-	return s.run(want, append([]string{"migrate", "old:", "new:", "--yes", "--set", "buckets.include=[site,plain]"}, args...)...)
+	return s.run(want, append([]string{"migrate", "old:", "new:", "--yes", "--set", "buckets.include=[site,plain]",
+		"--set", "buckets.existing=keep"}, args...)...)
 }
 
 func TestMigrateInstallsRulesOnlyOnceItHasSucceeded(t *testing.T) {

@@ -68,9 +68,8 @@ func (h localHost) checkFinishedMigration() {
 		h.wantCode(command+" after the cutover", h.run(command, "finished", "--set", "delete.max_share=100%"), 4)
 		h.checkProtected()
 	}
-	other, _ := h.store.Buckets.Ends("damaged")
-	code := h.exitCode("migrate", other.URL(""), to.URL("sub/"), "--yes", "--state-dir", "state")
-	h.wantCode("another migration into the protected bucket", code, 2)
+	code := h.exitCode("migrate", from.URL(""), to.URL(""), "--yes", "--state-dir", "state", "--id", newID(), "--set", "delete.max_share=100%")
+	h.wantCode("another migration into the protected bucket", code, 4)
 	h.checkProtected()
 
 	h.wantCode("migrate --release", h.run("migrate", "finished", "--release", "--set", "delete.max_share=100%"), 0)

@@ -37,11 +37,12 @@ type Entry struct {
 // Rekey translates the keys of another job: Strip is replaced by Add. Keys without Strip do not count.
 type Rekey struct{ Strip, Add string }
 
-// differingKey returns the translated key in a record of a verify job, unless the object is missing.
+// differingKey returns the translated key in a record of a verify job, unless the object is missing, or
+// only lacks a requested value, which a pass checks itself and may set in place.
 func (r *Rekey) differingKey(line string) (key string, counts bool, err error) {
 	key, counts, err = Options{Distrusts: func(class string) bool { return class != "missing" }}.distrustedKey(line)
 	key, found := strings.CutPrefix(key, r.Strip)
-	return r.Add + key, counts && found, err
+	return r.Add + key, counts && found && !strings.Contains(line, record.Unrequested), err
 }
 
 // Backlog is an index, by key, of the work that earlier passes left undone. A nil Backlog is empty.

@@ -15,6 +15,8 @@ const (
 	// ReasonConflict is for a filtered object that a pass did not copy, because a different object
 	// was written at the destination since the cutover.
 	ReasonConflict = "conflict: possibly written at the destination since the cutover, and kept"
+	// Unrequested is part of the reason for an object that lacks a value of the job keys set or object_lock.
+	Unrequested = ", but the job requests "
 	// ReasonKeptNewer is for a filtered object that a job with update did not overwrite.
 	ReasonKeptNewer = "newer at the destination, and different: kept"
 	// ReasonListed is for every object of a list job.

@@ -40,11 +40,6 @@ func (d *disk) SetAccess(key string, have store.FileStatus, owner store.Owner, m
 	return classify(op, key, setAccess(f, have.Owner, owner, mode))
 }
 
-// SetAccess implements store.AccessWriter.
-func (e escaped) SetAccess(key string, have store.FileStatus, owner store.Owner, mode fs.FileMode) error {
-	return keyError(e.disk.SetAccess(e.PathOf(key), have, owner, mode))
-}
-
 func setAccess(f *os.File, was, owner store.Owner, mode fs.FileMode) error {
 	if owner != was {
 		attrs, _ := xattr.Of(f).Read() // Not every file system has attributes.

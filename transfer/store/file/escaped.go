@@ -357,3 +357,8 @@ func (e escaped) SyncFile(ctx context.Context, key string) error {
 
 // HasWriter implements store.FileRemover.
 func (e escaped) HasWriter(key string) bool { return e.disk.HasWriter(e.PathOf(key)) }
+
+// SetAccess implements store.AccessWriter.
+func (e escaped) SetAccess(key string, have store.FileStatus, owner store.Owner, mode fs.FileMode) error {
+	return keyError(e.disk.SetAccess(e.PathOf(key), have, owner, mode))
+}
