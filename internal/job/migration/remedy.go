@@ -315,7 +315,9 @@ func (a *advisor) heldDeletions() {
 	for _, part := range a.parts {
 		allowed := *part
 		allowed.Limits.Delete.AllowEmpty = true
-		if part.State == fsm.Failed && part.Limits.Delete.Apply && allowed.SparesAll() != part.SparesAll() {
+		// Only the tasks that delete notice that a source has nothing but directories, and they give up.
+		bare := part.Deleting != 0 && part.TasksLost > 0 && part.Counts.BytesListed == 0 && !part.Limits.Delete.AllowEmpty
+		if part.State == fsm.Failed && part.Limits.Delete.Apply && (bare || allowed.SparesAll() != part.SparesAll()) {
 			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
 		}
 		if queued > 0 {

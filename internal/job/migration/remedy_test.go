@@ -39,6 +39,15 @@ func TestRemedyForTheRestDoesNotReleaseAnExcludedWave(t *testing.T) {
 	}
 }
 
+func TestSourceWithOnlyDirectoriesCountsAsEmpty(t *testing.T) {
+	j := afterLastPass()
+	j.State, j.Deleting, j.TasksLost, j.Counts = fsm.Failed, 1, 1, fsm.Counts{Listed: 2, Skipped: 2, Extra: 3, ToDelete: 3}
+	j.Limits.Delete.Apply = true
+	if r := RemedyFor(nil, j); r == nil || !slices.Contains(r.Set, "delete.allow_empty=true") {
+		t.Errorf("RemedyFor() = %+v, want delete.allow_empty=true", r)
+	}
+}
+
 func TestStricterLocksCanBeAccepted(t *testing.T) {
 	j := afterLastPass()
 	j.Spec, j.Lost = []byte(`{"migration":{"check":true},"preserve":{"object_lock":true}}`), map[string]int64{history.StricterLock: 1}
