@@ -39,7 +39,7 @@ func (m *world) dueDeletions(k *task) []string {
 	return slices.DeleteFunc(k.scope(), func(path string) bool {
 		c := k.to.cells[path]
 		return k.verb != "sync" || c.content == "" || k.from.cells[path].content != "" ||
-			c.retired != nil || c.moved || time.Since(c.changed) < quietPeriod || m.isShared(k, path)
+			c.retired != nil || c.shelved || time.Since(c.changed) < quietPeriod || m.isShared(k, path)
 	})
 }
 
@@ -144,9 +144,10 @@ func (m *world) brokenRule(k *task, s *site, path, now string, newer []string) s
 		return "change outside the destination"
 	case now != k.from.cells[path].content || now == "" && k.verb != "sync" && k.verb != "migrate" && k.typed["versions"] == "":
 		return "change that the source does not call for"
-	case c.claimed && c.content != "":
+	// To a job without versions, the version that such a deletion uncovers is an object from before the switch.
+	case c.claimed && c.content != "" && (!c.byID || k.verb == "migrate" || k.typed["versions"] != ""):
 		return "rule 1: an application's write is undone"
-	case c.claimed && c.filled:
+	case c.claimed && c.content == "" && c.filled:
 		return "rule 1: an application's deletion is undone"
 	case c.retired != nil && now == "" && (c.retired == k.from || c.origin != k.from):
 		return "rule 1: a deletion is carried to a switched location"
@@ -167,9 +168,10 @@ func (m *world) noteChange(k *task, s *site, path, now string) {
 	was := *s.cells[path]
 	c := &cell{content: now, changed: time.Now(), origin: k.from}
 	c.known = known{writer: k, retired: was.retired, filled: was.retired != nil && now != "", attempted: was.attempted}
+	c.shelved = was.shelved
 	s.cells[path] = c
 	if s == k.from {
-		k.to.cells[path].moved = true
+		k.to.cells[path].moved, k.to.cells[path].shelved = true, true
 		m.total.count("checked: moved object")
 	} else if was.retired != nil {
 		m.total.count("checked: change at a switched location")
@@ -181,7 +183,7 @@ func (m *world) noteRelease(k *task) {
 	m.total.count("releases")
 	for _, path := range k.reach() {
 		c := k.to.cells[path]
-		c.known = known{writer: c.writer, moved: c.moved}
+		c.known = known{writer: c.writer, moved: c.moved, shelved: c.shelved}
 	}
 	for _, c := range k.to.cells { // A record forgets its findings and attempts as a whole.
 		c.found, c.attempted, c.late = false, false, false

@@ -170,6 +170,7 @@ func (m *world) noteClient(s *site, path, verb string) {
 	was := *s.cells[path]
 	now := &cell{content: m.read(s, path), changed: time.Now()}
 	now.known = known{retired: was.retired, filled: was.filled, claimed: was.retired != nil, attempted: was.attempted}
+	now.shelved = was.shelved
 	if now.content != was.content {
 		s.cells[path] = now
 	}
@@ -245,6 +246,7 @@ func (m *world) deleteVersion(prefix string, current bool) {
 	m.noteClient(s, path, "deletes the current entry of")
 	// A client that takes back its own change may leave a job's copy, which the job can then update.
 	s.cells[path].claimed = s.cells[path].claimed && was.origin != nil && was.content != ""
+	s.cells[path].byID = true
 }
 
 // damage alters a copy that applications do not use yet.

@@ -80,8 +80,10 @@ type known struct {
 	retired *site // the source that a switch has replaced; nil if the path is not switched
 	filled  bool  // a job had put an object there at the switch, or has since
 	claimed bool  // the last change is a client's, and followed the switch
-	moved   bool
-	found   bool // a check has found the damage
+	moved   bool  // the content is the only copy of a moved object
+	shelved bool  // an object was once moved there, so no job deletes the key
+	byID    bool  // the client's last change was a deletion by version ID
+	found   bool  // a check has found the damage
 	// attempted is set once an attempt to finish has failed, and late if a client has written since.
 	attempted, late bool
 }
