@@ -34,22 +34,24 @@ func TestMain(m *testing.M) {
 
 func TestSequences(t *testing.T) {
 	// A node allows 64 long polls per token.
-	runSequences(t, 30, 40, func(t *testing.T, n *node, total *totals) func(*testing.T, uint64) {
+	runSequences(t, 30, 40, func(t *testing.T, total *totals) func(*testing.T, uint64) {
 		servers := [2]*s3Server{startS3(t), startS3(t)}
+		n := startNode(t, scratchDir(t), binary.ShortLeases)
 		return func(t *testing.T, seed uint64) { newSequence(t, seed, n, servers, total).play() }
 	})
 }
 
 func TestMigrations(t *testing.T) {
-	runSequences(t, 20, 60, func(t *testing.T, n *node, total *totals) func(*testing.T, uint64) {
+	runSequences(t, 20, 60, func(t *testing.T, total *totals) func(*testing.T, uint64) {
+		n := startNode(t, scratchDir(t)) // It is never killed, so short leases would only make it fragile.
 		_, err := n.api.Set(t.Context(), map[string]string{"allow_move": "on"})
 		must(t, err)
 		return func(t *testing.T, seed uint64) { newWorld(t, seed, n, total).play() }
 	})
 }
 
-// setUp prepares a new node, and returns the function that plays a sequence on it.
-type setUp func(*testing.T, *node, *totals) (play func(t *testing.T, seed uint64))
+// setUp starts a node, and returns the function that plays a sequence on it.
+type setUp func(*testing.T, *totals) (play func(t *testing.T, seed uint64))
 
 // runSequences runs sequences with consecutive seeds. The environment overrides count and parallel.
 func runSequences(t *testing.T, count, parallel uint64, prepare setUp) {
@@ -59,8 +61,7 @@ func runSequences(t *testing.T, count, parallel uint64, prepare setUp) {
 	var total totals
 	for done := uint64(0); done < count; done += sequencesPerNode {
 		t.Run("node", func(t *testing.T) {
-			play := prepare(t, startNode(t, scratchDir(t)), &total)
-			playAll(t, first+done, min(count-done, sequencesPerNode), parallel, play)
+			playAll(t, first+done, min(count-done, sequencesPerNode), parallel, prepare(t, &total))
 		})
 	}
 	for _, name := range slices.Sorted(maps.Keys(total.counts)) {

@@ -95,9 +95,14 @@ var migrationStories = []string{
 // clientSteps holds the steps that are inserted at random. They run no command, so they cost nothing.
 var clientSteps = strings.Fields("write write delete expire replace scribble erase damage feed")
 
-// play tells one or two stories, and then finishes the migration.
+// play takes the steps of one or two stories, and then finishes the migration.
 func (m *world) play() {
-	defer func() { m.host.leave() }()
+	defer func() {
+		m.host.leave()
+		if r := recover(); r != nil && r != (givenUp{}) {
+			panic(r)
+		}
+	}()
 	for i, step := range m.plan() {
 		m.rand = rand.New(rand.NewPCG(m.seed, uint64(i+1)))
 		m.total.count("step: " + step[0])

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -41,15 +40,16 @@ type node struct {
 	lastKill time.Time
 }
 
-func startNode(t *testing.T, dir string) *node {
+// startNode starts a node with some more variables in its environment.
+func startNode(t *testing.T, dir string, more ...string) *node {
 	ports, err := driver.ReservePorts()
 	must(t, err)
 	env := []string{
-		binary.ShortLeases, "HOME=" + dir, "XDG_STATE_HOME=" + dir, "XDG_CONFIG_HOME=" + dir,
+		"HOME=" + dir, "XDG_STATE_HOME=" + dir, "XDG_CONFIG_HOME=" + dir,
 		"AWS_CA_BUNDLE=", "GOGC=400", // Both save CPU time.
 	}
 	n := &node{
-		dir: dir, ports: ports, program: driver.Program{Path: programPath, Dir: dir, Env: env},
+		dir: dir, ports: ports, program: driver.Program{Path: programPath, Dir: dir, Env: append(env, more...)},
 		polls: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}, Timeout: timeout},
 	}
 	t.Cleanup(func() {

@@ -182,12 +182,18 @@ func (s *sequence) request(what string, send func(context.Context) error) bool {
 		return true
 	}
 	s.log("%s: rejected: %v", what, err)
-	if p, ok := errors.AsType[*client.Problem](err); !ok || p.Status >= http.StatusInternalServerError {
+	if mayTakeEffect(err) {
 		s.t.Logf("giving up after %s: %v", what, err)
 		s.total.count("sequences given up")
 		s.lost = true
 	}
 	return false
+}
+
+// mayTakeEffect reports whether the outcome of a failed request is unknown.
+func mayTakeEffect(err error) bool {
+	p, ok := errors.AsType[*client.Problem](err)
+	return err != nil && (!ok || p.Status >= http.StatusInternalServerError)
 }
 
 // command is like request for a request that may make j work.
