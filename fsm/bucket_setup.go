@@ -92,8 +92,6 @@ type Bucket struct {
 	Undecided bool `json:"undecided,omitempty" level:"4"`
 	// Policy is the source's latest policy that took no write access away: "{}" for none, "" if unknown.
 	Policy string `json:"policy,omitempty" level:"4"`
-	// Steady is set if the source's policy has not made more objects public since before the first pass.
-	Steady bool `json:"steady,omitempty" level:"4"`
 }
 
 // Managed reports whether Brigade has created or adopted the bucket. b may be nil.

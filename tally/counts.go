@@ -66,8 +66,6 @@ type Counts struct {
 	// markers that it does not store.
 	Surplus int64 `json:"vs,omitempty" level:"2"`
 	Omitted int64 `json:"mo,omitempty" level:"2"`
-	// Former counts the Surplus entries that are delete markers, or copies from the job's earlier passes.
-	Former int64 `json:"vf,omitempty" level:"4"`
 
 	// Moved counts the Copied and Skipped objects that a move has deleted from the source, and Unmoved
 	// those that it had to leave there. BytesFreed is the size of the Moved objects.
@@ -129,7 +127,6 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Locked += sign * d.Locked
 	c.Surplus += sign * d.Surplus
 	c.Omitted += sign * d.Omitted
-	c.Former += sign * d.Former
 	c.Moved += sign * d.Moved
 	c.Unmoved += sign * d.Unmoved
 	c.Stayed += sign * d.Stayed
@@ -178,7 +175,6 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Locked = rest(c.Locked, d.Locked)
 	c.Surplus = rest(c.Surplus, d.Surplus)
 	c.Omitted = rest(c.Omitted, d.Omitted)
-	c.Former = rest(c.Former, d.Former)
 	c.Moved = rest(c.Moved, d.Moved)
 	c.Unmoved = rest(c.Unmoved, d.Unmoved)
 	c.Stayed = rest(c.Stayed, d.Stayed)
@@ -204,7 +200,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
-		c.Moved, c.Unmoved, c.Stayed, c.BytesFreed, c.Former,
+		c.Moved, c.Unmoved, c.Stayed, c.BytesFreed,
 	} {
 		if n < low || n > high {
 			return false

@@ -44,7 +44,6 @@ func (t *taskRun) newReplay(key string) (*history.Replay, *versionEngine) {
 	engine := &versionEngine{taskRun: t, distrusts: job.Carried.Differs(key)}
 	replay := &history.Replay{
 		Stores: job.Histories, Engine: engine, Requests: t.requests, Verify: job.Type == TypeVerify, Skew: job.Skew,
-		WasCopy: func(v *store.Version) bool { return job.hasRecorded(v, true) },
 	}
 	if t.protectsKey(key) {
 		replay.Protects = t.timeProtector()
@@ -217,7 +216,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	r.Version, r.ETag, r.History = res.Source.ETag, res.Destination.ETag, &res.History
 	c.Versions, c.Markers, c.Locked = res.Versions, res.Markers, res.Locked
 	c.VersionsCopied, c.MarkersCopied = res.VersionsCopied, res.MarkersCopied
-	c.Surplus, c.Former, c.Omitted = res.Surplus, res.Former, res.Omitted
+	c.Surplus, c.Omitted = res.Surplus, res.Omitted
 	done.Entries = res.Entries
 	return done
 }

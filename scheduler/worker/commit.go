@@ -44,7 +44,7 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		}
 	}
 	if t.w.level.Load() < 4 {
-		cmd.Folders, cmd.Unanswered, cmd.Counts.Former = nil, nil, 0
+		cmd.Folders, cmd.Unanswered = nil, nil
 		cmd.Counts.Moved, cmd.Counts.Stayed = cmd.Counts.Moved+cmd.Counts.Stayed, 0
 	}
 	err = t.commit(ctx, cmd)

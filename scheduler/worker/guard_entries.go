@@ -17,17 +17,12 @@ func entryName(side, id, etag string) string {
 	return "\x00" + side + "\x00" + id + "\x00" + etag
 }
 
-// addEntry adds r to keys under both of its names, if it pairs two entries of a history. A former copy has
-// only its name at the destination.
+// addEntry adds r to keys under both of its names, if it pairs two entries of a history.
 func (p *protection) addEntry(keys map[uint64]filledKey, r *record.Record) {
-	e := r.Entry
-	if e == nil || e.DestinationID == "" || e.SourceID == "" && !e.Former {
-		return
-	}
-	k := filledKey{copyID: e.DestinationID}
-	keys[p.hash(r.RawKey()+entryName("destination", e.DestinationID, r.ETag))] = k
-	if !e.Former {
+	if e := r.Entry; e != nil && e.SourceID != "" && e.DestinationID != "" {
+		k := filledKey{copyID: e.DestinationID}
 		keys[p.hash(r.RawKey()+entryName("source", e.SourceID, r.Version))] = k
+		keys[p.hash(r.RawKey()+entryName("destination", e.DestinationID, r.ETag))] = k
 	}
 }
 

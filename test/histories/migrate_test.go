@@ -259,7 +259,7 @@ func TestMigrateReportsProtectedTagsAndHoldsAsConflicts(t *testing.T) {
 	m.run(0, "migrate", "old:", "new:", "--final", "--yes", "--release")
 }
 
-func TestMigrateAsksBeforeItPublishesAPurgedKey(t *testing.T) {
+func TestMigrateAsksBeforeItPublishesWhatTheSourceHasDeleted(t *testing.T) {
 	t.Parallel()
 	m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
 	for _, bucket := range []string{"older", "purged"} {
@@ -301,8 +301,7 @@ func TestMigrateAsksBeforeItPublishesAPurgedKey(t *testing.T) {
 	_, err := m.old.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: new("empty")})
 	must(t, err)
 	finish(4, "ask", nil, "2 destination buckets keep versions")
-	// The older version was public at the source. The purged key now has a delete marker.
-	finish(0, "withhold", []string{"older"}, "The public policy of 1 bucket was not installed")
+	finish(0, "withhold", nil, "The public policy of 2 buckets was not installed") // The purged key now has a delete marker.
 	finish(0, "publish", []string{"older", "purged"})
 }
 

@@ -64,7 +64,7 @@ func (r *Replay) align(ctx context.Context) (Pending, error) {
 	defer src.close()
 	defer dst.close()
 	for ; expired > 0 && dst.entry != nil; expired-- {
-		if err := r.addSurplus(dst.entry); err != nil {
+		if err := r.add(newEntry(record.EntrySurplus, nil, dst.entry)); err != nil {
 			return Pending{}, err
 		}
 		dst.next()
@@ -187,13 +187,7 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 		a.noteStray(d)
 	}
 	dst.next()
-	return a.addSurplus(d)
-}
-
-func (r *Replay) addSurplus(d *store.Version) error {
-	entry := newEntry(record.EntrySurplus, nil, d)
-	entry.Entry.Former = !d.Marker && r.WasCopy != nil && r.WasCopy(d)
-	return r.add(entry)
+	return a.add(newEntry(record.EntrySurplus, nil, d))
 }
 
 // countPending counts the source's remaining entries.

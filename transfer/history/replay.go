@@ -62,8 +62,6 @@ type Replay struct {
 	// Protects, if not nil, reports whether another client's entry from the given time, by the
 	// destination's clock, must stay current.
 	Protects func(time.Time) bool
-	// WasCopy, if not nil, reports whether an earlier pass has paired a destination entry.
-	WasCopy func(*store.Version) bool
 	// Refresh, if not nil, is called by Finish for each version that the destination already had, and
 	// before its lock is set.
 	Refresh func(ctx context.Context, entry *record.Record) error
@@ -185,8 +183,6 @@ func (r *Replay) step(ctx context.Context) error {
 // Result describes a history that the destination has completely.
 type Result struct {
 	record.History
-	Former int64 // the surplus entries that are delete markers, or have Entry.Former
-
 	VersionsCopied, MarkersCopied, BytesCopied int64
 	LocksSet                                   int64 // versions whose lock was changed
 
@@ -261,9 +257,6 @@ func (res *Result) count(r *record.Record) {
 	switch {
 	case e.State == record.EntrySurplus:
 		res.Surplus++
-		if e.Marker || e.Former {
-			res.Former++
-		}
 	case e.State == record.EntryOmitted:
 		res.Omitted++
 	case e.Marker:

@@ -40,8 +40,6 @@ type Entry struct {
 	Index  int64      `json:"index"` // the position among the key's entries, from 0 for the oldest
 	State  EntryState `json:"state"`
 	Marker bool       `json:"marker,omitempty"` // the entry is a delete marker
-	// Former is set for a surplus entry that an earlier pass of the job has paired with one of the source.
-	Former bool `json:"former,omitempty"`
 
 	SourceID        string    `json:"source_id,omitempty"` // "" for a surplus entry
 	SourceTime      time.Time `json:"source_time,omitzero"`

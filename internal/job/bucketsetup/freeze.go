@@ -23,8 +23,6 @@ func (c *settingCopy) thaw(source setting.Value) (_ setting.Value, isEarlier boo
 		return source, false
 	}
 	earlier, err := setting.Parse(c.name, []byte(c.state.Policy))
-	widened := c.state.Policy == "" || setting.ExtendsPublicReads(earlier, source, keyPrefix(c.Source.At, ""))
-	c.state.Steady = c.Job.Pass == 0 && c.state.Policy == "" || c.state.Steady && !widened
 	if c.state.Policy != "" && err == nil && setting.RestrictsWrites(earlier, source) {
 		if choice == fsm.RulesRevert || strings.HasPrefix(c.last.Reason, reverted) {
 			return earlier, true

@@ -70,17 +70,12 @@ func (s *setup) withheld(ctx context.Context, name string, rule, installed setti
 }
 
 // unpublished returns the data that only the destination has, and that holds back a public policy. That
-// is known only at the end of a pass. Copies of versions that the same policy has published at the source
-// do not count.
+// is known only at the end of a pass.
 func (s *setup) unpublished() leftbehind.Retained {
 	if !s.Job.BucketClosing() || s.Spec.Buckets.Retained == fsm.RetainedPublish {
 		return leftbehind.Retained{}
 	}
-	r := leftbehind.RetainedBy(s.Job, &s.Spec)
-	if s.state.Steady && s.Spec.Buckets.ChangedRules != "" { // Otherwise thaw does not follow the policy.
-		r.Versions -= s.Job.Counts.Former
-	}
-	return r
+	return leftbehind.RetainedBy(s.Job, &s.Spec)
 }
 
 // exceeds reports whether a rule may publish, expire or lock objects under scope that the source's rule,

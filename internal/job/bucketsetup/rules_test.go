@@ -140,23 +140,21 @@ func TestPolicyIsWithheldIfItWouldPublishRetainedData(t *testing.T) {
 	}
 }
 
-func TestMigrationAsksAboutVersionsThatWereNeverPublic(t *testing.T) {
+func TestMigrationAsksAboutRetainedVersions(t *testing.T) {
 	public := policyOf("Allow GetObject b/*")
 	for name, c := range map[string]struct {
-		first  string // the policy during the first pass
 		counts fsm.Counts
 		asks   bool
 	}{
-		"expired":            {public, fsm.Counts{Surplus: 2, Former: 2}, false},
-		"another client's":   {public, fsm.Counts{Surplus: 2, Former: 1}, true},
-		"private until then": {policyOf("Allow GetObject b/www/*"), fsm.Counts{Surplus: 1, Former: 1}, true},
+		"none":                  {fsm.Counts{}, false},
+		"deleted at the source": {fsm.Counts{Surplus: 1}, true},
 	} {
 		simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
 			b := &s.spec.Buckets
 			b.LateSettings, b.ChangedRules, b.Retained = fsm.LateAtCutover, fsm.Ask, fsm.Ask
-			s.src.documents[store.ConfigPolicy] = c.first
+			s.src.documents[store.ConfigPolicy] = public
 			s.expect("")
-			s.job.Pass, s.src.documents[store.ConfigPolicy] = 1, public
+			s.job.Pass = 1
 			s.expect("")
 			s.job.Counts, s.job.Bucket.Stage = c.counts, fsm.StageClosing
 			s.expect("")
