@@ -95,9 +95,14 @@ var migrationStories = []string{
 // clientSteps holds the steps that are inserted at random. They run no command, so they cost nothing.
 var clientSteps = strings.Fields("write write delete expire replace scribble erase damage feed")
 
-// play tells one or two stories, and then finishes the migration.
+// play takes the steps of one or two stories, and then finishes the migration.
 func (m *world) play() {
-	defer func() { m.host.leave() }()
+	defer func() {
+		m.host.leave()
+		if r := recover(); r != nil && r != (givenUp{}) {
+			panic(r)
+		}
+	}()
 	for i, step := range m.plan() {
 		m.rand = rand.New(rand.NewPCG(m.seed, uint64(i+1)))
 		m.total.count("step: " + step[0])
@@ -170,6 +175,7 @@ func (m *world) noteClient(s *site, path, verb string) {
 	was := *s.cells[path]
 	now := &cell{content: m.read(s, path), changed: time.Now()}
 	now.known = known{retired: was.retired, filled: was.filled, claimed: was.retired != nil, attempted: was.attempted}
+	now.shelved = was.shelved
 	if now.content != was.content {
 		s.cells[path] = now
 	}
@@ -245,6 +251,7 @@ func (m *world) deleteVersion(prefix string, current bool) {
 	m.noteClient(s, path, "deletes the current entry of")
 	// A client that takes back its own change may leave a job's copy, which the job can then update.
 	s.cells[path].claimed = s.cells[path].claimed && was.origin != nil && was.content != ""
+	s.cells[path].byID = true
 }
 
 // damage alters a copy that applications do not use yet.
