@@ -146,6 +146,7 @@ var leftOut = map[string]string{
 	"buckets.changed_rules":     noBuckets,
 	"buckets.retained":          noBuckets,
 	"unsupported":               noVersions,
+	"filter.exclude_paths":      "it comes with the advice for migrations in waves",
 	"preset":                    "it only stands for other keys",
 	"migration.keep_newer":      "it comes with the preset",
 	"migration.check":           "it comes with the preset",

@@ -265,17 +265,16 @@ func (m *world) describe(k *task) (from, to string, keys conf.Fields) {
 // reach returns the paths that a release for the job gives up: those of its prefix and its buckets.
 func (k *task) reach() []string {
 	excluded := strings.Split(k.advised["buckets.exclude"], ",")
+	prefixes := strings.FieldsFunc(k.advised["filter.exclude_paths"], func(r rune) bool { return strings.ContainsRune(`[]",`, r) })
 	return slices.DeleteFunc(pathsUnder(k.prefix), func(path string) bool {
-		return k.from.server != nil && slices.Contains(excluded, k.from.buckets[areaOf(path)])
+		bucket := k.from.buckets[areaOf(path)]
+		inBucket := bucket + "/" + strings.TrimPrefix(path, areaOf(path))
+		leftOut := func(prefix string) bool {
+			return strings.HasPrefix(path, k.prefix+prefix) || strings.HasPrefix(inBucket, prefix)
+		}
+		return k.from.server != nil && slices.Contains(excluded, bucket) || slices.ContainsFunc(prefixes, leftOut)
 	})
 }
 
 // scope returns the paths that the job selects.
-func (k *task) scope() []string {
-	patterns := strings.Split(strings.Trim(k.advised["filter.exclude"], "{}"), ",")
-	return slices.DeleteFunc(k.reach(), func(path string) bool {
-		return slices.ContainsFunc(patterns, func(pattern string) bool {
-			return pattern != "" && strings.HasPrefix(path, k.prefix+strings.TrimSuffix(pattern, "**"))
-		})
-	})
-}
+func (k *task) scope() []string { return k.reach() }
