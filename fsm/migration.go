@@ -99,13 +99,18 @@ func (j *Job) awaitsCheck(a *Attempt) bool {
 	return j.NeedsCheck() && (c == nil || c.Attempt != a.Began || c.Passed && c.Pass != j.Pass)
 }
 
-// AgeLimits returns the keys under filter that may have kept the pass from applying the last changes.
+// AgeLimits returns the keys under filter that may have kept the pass from applying the last changes. Those
+// that leave out old objects can only have kept it from deleting.
 func (j *Job) AgeLimits() []string {
 	c, filter := j.Counts, objectOf(objectOf(j.Spec)["filter"])
-	if c.Filtered <= c.Conflicts-c.ExtraConflicts && c.Extra <= c.Deleted && (!j.Watching() || j.Watch.Counts.Filtered == 0) {
-		return nil
+	var keys []string
+	switch {
+	case c.Extra > c.Deleted:
+		keys = []string{"min_age", "max_age", "since"}
+	case c.Filtered > c.Conflicts-c.ExtraConflicts, j.Watching() && j.Watch.Counts.Filtered > 0:
+		keys = []string{"min_age"}
 	}
-	return slices.DeleteFunc([]string{"min_age", "max_age", "since"}, func(key string) bool { return filter[key] == nil })
+	return slices.DeleteFunc(keys, func(key string) bool { return filter[key] == nil })
 }
 
 // stepAttempt begins, postpones or aborts the attempt of a job that does not watch its source, or

@@ -112,6 +112,7 @@ type policy struct {
 	recoversLosses     bool // after a takeover, the previous owner's copies are examined for losses
 
 	expectsChanges bool // a source object that changes is seen again later, so it has not failed
+	heldIfRecent   bool // an object that was written since the pass began still counts as held
 	timesFromStat  bool // a copy may have got its time from a Stat, which is less precise than a listing
 }
 
@@ -140,10 +141,11 @@ func (job *Job) choosePolicy() policy {
 			job.Source.Abilities().Tags,
 		refreshesHeaders: updates && job.Keep.Refresh && job.Histories == nil &&
 			job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata,
-		refreshesAccess: job.refreshesAccess(),
+		refreshesAccess: updates && job.refreshesAccess(),
 		recoversLosses:  copies,
 
 		expectsChanges: job.Watched,
+		heldIfRecent:   job.Follower, // It counts its additions that way.
 		timesFromStat:  job.Watched,
 	}
 }

@@ -773,7 +773,7 @@ func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 // key. It then adds the key to the live counts in the same way that its batch will count it.
 func (p *pipeline) account(s *queuedKey, it *item, done *keyResult) {
 	s.failedClass, s.failedBytes = it.failedClass, it.failedBytes
-	done.Counts.Held = p.job.countHeld(it.dst, it.verdict, done)
+	done.Counts.Held = p.countHeld(it.dst, it.verdict, done)
 	if it.listEntry != nil {
 		it.listEntry.note(&done.Record, it.src)
 	}
@@ -822,9 +822,9 @@ func (t *taskRun) subtractLive(c Counts) {
 // otherwise. The limit delete.max_share is a fraction of the objects that existed before the pass.
 // If newly copied objects counted too, a job with the wrong source could copy enough objects to be
 // allowed to delete all the original ones.
-func (job *Job) countHeld(dst *store.Object, v compare.Result, done *keyResult) int64 {
+func (e *taskEnv) countHeld(dst *store.Object, v compare.Result, done *keyResult) int64 {
 	switch {
-	case job.Deletes == nil || done.Counts.Copied+done.Counts.Skipped == 0:
+	case e.job.Deletes == nil || done.Counts.Copied+done.Counts.Skipped == 0:
 		return 0
 	case done.Record.Recovered && done.Record.SavedIn() != "":
 		// There is a backup, so the task's previous owner overwrote an existing object.
@@ -833,7 +833,7 @@ func (job *Job) countHeld(dst *store.Object, v compare.Result, done *keyResult) 
 		// An entry of a list cut has no dst, but Equal or Differs still shows that the object
 		// existed.
 		return 0
-	case dst != nil && !job.Follower && job.writtenThisPass(dst): // A follower counts its additions that way.
+	case dst != nil && !e.policy.heldIfRecent && e.job.writtenThisPass(dst):
 		return 0
 	}
 	return 1

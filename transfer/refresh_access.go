@@ -26,11 +26,11 @@ func (t *taskRun) needsNewCopy(r *record.Record) bool {
 	return t.policy.refreshesAccess && len(r.Lost) == 1 && strings.HasSuffix(r.Lost[0], setIDReason) && !t.protectsKey(r.RawKey())
 }
 
-// refreshesAccess reports whether the job keeps the owners and modes of existing copies up to date.
+// refreshesAccess reports whether a job that updates its copies keeps their owners and modes up to date.
 func (job *Job) refreshesAccess() bool {
 	_, from := job.Source.(store.FileSystem)
 	_, to := job.Destination.(store.AccessWriter)
-	return from && to && job.Keep.Refresh && job.Type == TypeCopy && job.Compare != "missing" && job.Move == nil &&
+	return from && to && job.Keep.Refresh && job.Move == nil &&
 		runtime.GOOS != "windows"
 }
 
@@ -54,7 +54,7 @@ func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *R
 		return sourceErr(err)
 	}
 	have, err := files.Status(src.Key)
-	if err != nil || have.Mode.Type() != want.Mode.Type() {
+	if err != nil || (have.Mode^want.Mode)&fs.ModeType != 0 {
 		return err
 	}
 	if !t.job.Keep.Owner {

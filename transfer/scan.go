@@ -280,7 +280,7 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 		noteSkipped(&done.Record, l.src, l.dst)
 		s.job.noteKnownMD5(&done.Record, l.src, l.dst)
 		s.job.noteVersions(&done.Record, l.src, l.dst)
-		done.Counts.Held = s.job.countHeld(l.dst, l.verdict, done)
+		done.Counts.Held = s.countHeld(l.dst, l.verdict, done)
 	}
 	s.batch.add(done)
 	s.unreported = s.unreported.Add(done.Counts)

@@ -56,8 +56,8 @@ var obstacles = map[string]obstacle{
 		b.Write("last", "x")
 	}, exitcode.Differs, "an age filter may have left out"},
 	"a maximum age": {[]string{"filter.max_age=1h", "filter.since=2020-01-01"}, func(b *treetest.Bench) {
-		b.Write("restored", "x")
-		mustSucceed(b.T, os.Chtimes(filepath.Join(b.Src, "restored"), time.Time{}, time.Now().Add(-48*time.Hour)))
+		removeFromSource(b, "d/1")
+		mustSucceed(b.T, os.Chtimes(filepath.Join(b.Dst, "d", "1"), time.Time{}, time.Now().Add(-48*time.Hour)))
 	}, exitcode.Differs, "an age filter may have left out"},
 	"no deletions": {[]string{"delete.mode=off"}, func(b *treetest.Bench) {
 		removeFromSource(b, "d/1")
