@@ -3,7 +3,6 @@ package scheduler
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"time"
 
@@ -252,13 +251,9 @@ func (pt *preflightTracker) firstReady(job *fsm.Job, key protocol.JobKey) *proto
 	return nil
 }
 
-// requestID matches the request ID in an error message, which differs between otherwise identical
-// errors.
-var requestID = regexp.MustCompile(` ?\[request [^\]]*\]`)
-
 // SameReason reports whether two reasons are equal apart from any request IDs in them.
 func SameReason(a, b string) bool {
-	return a == b || requestID.ReplaceAllString(a, "") == requestID.ReplaceAllString(b, "")
+	return a == b || store.WithoutRequestIDs(a) == store.WithoutRequestIDs(b)
 }
 
 // joinReasons combines the reasons of several nodes into one message. If all nodes have the same

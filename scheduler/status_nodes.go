@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // maxUnreachable is the maximum number of stores in a NodeStatus.
@@ -100,7 +101,7 @@ func mergeStores(stores []UnreachableStore) (merged []UnreachableStore) {
 	})
 	index := map[[3]string]int{}
 	for _, u := range stores {
-		key := [3]string{u.Side, u.Endpoint, requestID.ReplaceAllString(u.Reason, "")}
+		key := [3]string{u.Side, u.Endpoint, store.WithoutRequestIDs(u.Reason)}
 		i, known := index[key]
 		switch {
 		case known:

@@ -178,7 +178,7 @@ const (
 	byMarker     method = 1 << iota // an empty directory marker, or a directory
 	bySymlink                       // a symbolic link, or the object that represents one
 	byHardLink                      // a link to this node's copy of another name of the file
-	bySourceLink                    // a hard link to the source file, for a move
+	byRename                        // no write, because a move will rename the file
 	byServerCopy                    // the destination copies the object itself
 	byBuffer                        // one request from memory, which can include the checksum
 	byClone                         // a reflink
@@ -200,8 +200,8 @@ func (c *copier) chooseMethod(declined method) method {
 		return bySymlink
 	case declined&byHardLink == 0 && c.link.CanLink(&c.src):
 		return byHardLink
-	case declined&bySourceLink == 0 && c.job.linksToSource():
-		return bySourceLink
+	case declined&byRename == 0 && c.job.Move != nil && !c.job.Move.Handoff && !c.task.Move && !c.replaces() && c.job.hasDirectories():
+		return byRename
 	case c.serverSide:
 		return byServerCopy
 	case size <= min(c.engine.Tuning.BufferedMax, inParts-1) && c.requests.MaxBurst() >= size:
@@ -270,8 +270,8 @@ func (c *copier) putBy(ctx context.Context, m, declined method) (done bool, err 
 		return true, c.putLink(ctx)
 	case byHardLink:
 		return c.putHardLink(ctx)
-	case bySourceLink:
-		return c.putSourceLink(ctx)
+	case byRename:
+		return c.planRename(ctx)
 	case byBuffer:
 		return true, c.putBuffered(ctx)
 	case byClone:
@@ -318,7 +318,7 @@ type Result struct {
 	// if there was no such comparison.
 	SourceChecked string
 	SentChecked   string
-	How           string // put, stream, multipart, ranged, reflink, linked or server-side
+	How           string // put, stream, multipart, ranged, reflink, renamed or server-side
 	Parts         int
 	Attempts      int
 	// Found is true if a conditional write failed because the destination already had an equal

@@ -112,7 +112,7 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	if !t.job.Keep.Refresh {
 		_, timed := compare.RecordedTime(dst.Meta)
 		want, unit := t.job.contentTime(&src)
-		if (timed || t.job.Destination.Abilities().KeepsModTime()) && !t.job.copiedTime(dst, want, unit) || t.hasOwnXattrs(dst) {
+		if (timed || t.job.Destination.Abilities().KeepsModTime()) && !t.job.copiedTime(dst, want, unit) || hasOwnXattrs(t.job.Destination, dst.Key) {
 			return false
 		}
 		if change, err := t.changeByCopy(ctx, &src, dst); change.drops || err != nil {
@@ -123,11 +123,11 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	return same && err == nil
 }
 
-// hasOwnXattrs reports whether dst is a file with extended attributes that were not added by its
+// hasOwnXattrs reports whether key is a file with extended attributes that were not added by its
 // system.
-func (t *taskRun) hasOwnXattrs(dst *store.Object) bool {
-	if files, ok := t.job.Destination.(store.XattrStore); ok {
-		attrs, _, _ := files.Xattrs(dst.Key) // Not every file system has attributes.
+func hasOwnXattrs(s store.Source, key string) bool {
+	if files, ok := s.(store.XattrStore); ok {
+		attrs, _, _ := files.Xattrs(key) // Not every file system has attributes.
 		for name := range attrs {
 			if !xattr.IsLocal(name) {
 				return true

@@ -184,7 +184,8 @@ func (r *replacer) checkSeen(ctx context.Context) error {
 
 // current returns the object that is at the destination key now, or nil if there is none.
 func (r *replacer) current(ctx context.Context) (*store.Object, error) {
-	if r.job.readsBeforeOverwrite() {
+	// A drop box may deny reading.
+	if dropsOff := r.job.handsOff() && r.job.BackupDir == "" && !r.job.Update; r.job.readsBeforeOverwrite() && !dropsOff {
 		return r.statDestination(ctx, r.copier.key)
 	}
 	now, err := r.lookUp(ctx, r.copier.key, true)

@@ -16,12 +16,11 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/limit"
-	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/xattr"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // This file connects package move to the engine.
@@ -100,12 +99,12 @@ func (t *taskRun) flushUntaken(ctx context.Context, keys []string) error {
 	return nil
 }
 
-// meetTemporary passes the temporary objects that a scan finds to package move.
-func (s *scanRun) meetTemporary(ctx context.Context, p listing.Pair) {
-	if !store.IsTemporary(p.Key()) {
+// meetTemporary passes the temporary objects that a scan finds to package move. dst may be nil.
+func (s *scanRun) meetTemporary(dst *store.Object) {
+	if s.job.Move == nil || dst == nil || !store.IsTemporary(dst.Key) {
 		return
 	}
-	if r := s.moveRules().MeetTemporary(ctx, moveEnv{s.taskRun}, p.Src, p.Dst); r != nil {
+	if r := s.moveRules().MeetTemporary(moveEnv{s.taskRun}, dst); r != nil {
 		s.batch.note(s.batch.unanswered.Add(r))
 	}
 }
@@ -132,32 +131,23 @@ func (job *Job) recoverMoves() {
 }
 
 // previewMoves returns a function that marks the objects that the job would delete from the source,
-// and calls visit.
+// adds the requests of move.Handler for them, and calls visit.
 func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
-	if job.Move == nil {
-		return visit
-	}
 	return func(v Preview) error {
-		if (v.Action == "copy" || v.Action == "skip") && !v.Refused && !v.Fails {
+		if job.Move != nil && (v.Action == "copy" || v.Action == "skip") && !v.Refused && !v.Fails {
 			v.ToMove, v.Kept = true, job.Filter.KeepReason(v.Key)
 		}
-		if v.ToMove && v.Kept == "" {
-			job.addMoveCost(&v.Effort, v.Present)
+		if e := &v.Effort; v.ToMove && v.Kept == "" {
+			check := int64(1)
+			if mustReadTags(job.Source, false) {
+				check++
+			}
+			e.Reads += check + 1
+			if v.Present { // The move has to prove the copy.
+				e.Reads, e.Looks = e.Reads+2*check-1, e.Looks+2
+			}
 		}
 		return visit(v)
-	}
-}
-
-// addMoveCost adds the requests of move.Handler to e. present is set if the key exists at the
-// destination, so that the move has to prove its copy.
-func (job *Job) addMoveCost(e *Cost, present bool) {
-	check := int64(1)
-	if mustReadTags(job.Source, false) {
-		check++
-	}
-	e.Reads += check + 1
-	if present {
-		e.Reads, e.Looks = e.Reads+2*check-1, e.Looks+2
 	}
 }
 
@@ -168,11 +158,15 @@ func (t *taskRun) moveList(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var task *move.Task
-	if t.job.Move != nil {
-		if task, err = t.newMoveTask(ctx); err != nil {
-			return err
+	unanswered := make([][]byte, len(t.task.Unanswered))
+	for i, seg := range t.task.Unanswered {
+		if unanswered[i], err = t.engine.Spool.Get(ctx, seg.Name); err != nil {
+			return record.SpoolError(ctx, "read the unanswered writes", record.SegmentLost, err)
 		}
+	}
+	task, err := t.moveRules().NewTask(moveEnv{t}, unanswered)
+	if err != nil {
+		return err
 	}
 	began := t.engine.Now()
 	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
@@ -182,7 +176,7 @@ func (t *taskRun) moveList(ctx context.Context) error {
 				return item{}, false, err
 			}
 			r := it.nominee.Record
-			if task == nil || !move.Nominates(r) || t.task.SkipsFolders && r.IsFolder() {
+			if t.job.Move == nil || r.Outcome != record.Copied && r.Outcome != record.Skipped || t.task.SkipsFolders && r.IsFolder() {
 				continue
 			}
 			if err := t.wait(ctx, t.job.Move.Due(r, began, t.job.SourceOffset).Sub(t.engine.Now())); err != nil {
@@ -191,21 +185,6 @@ func (t *taskRun) moveList(ctx context.Context) error {
 			return it, true, task.Prepare(ctx, it.nominee, len(lines.sizes))
 		}
 	})
-}
-
-// newMoveTask reads the unanswered writes of a move task.
-func (t *taskRun) newMoveTask(ctx context.Context) (*move.Task, error) {
-	task := t.moveRules().NewTask(moveEnv{t})
-	for _, seg := range t.task.Unanswered {
-		data, err := t.engine.Spool.Get(ctx, seg.Name)
-		if err != nil {
-			return nil, record.SpoolError(ctx, "read the unanswered writes", record.SegmentLost, err)
-		}
-		if err := task.AddUnanswered(data); err != nil {
-			return nil, fmt.Errorf("read the unanswered writes: %w", err)
-		}
-	}
-	return task, nil
 }
 
 // nominatedItem parses a line of a move task.
@@ -250,7 +229,8 @@ func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
 		it, w := itemOf(k)
 		return moveEnv{w.taskRun}, it.deferred != nil
 	}
-	return move.Copies{Handler: copies, Rules: t.moveRules(), Wait: t.wait, Env: moveEnv{t}, Unpack: unpack}
+	late := !t.job.Destination.Abilities().WritesByRename()
+	return move.Copies{Handler: copies, Rules: t.moveRules(), WritesLate: late, Wait: t.wait, Unpack: unpack}
 }
 
 func (t *taskRun) newMoveHandler() handler.Handler {
@@ -320,24 +300,21 @@ func (e moveEnv) PutTemp(ctx context.Context, key string, condition store.Condit
 }
 
 // RemoveTemp implements move.Env.
-func (e moveEnv) RemoveTemp(ctx context.Context, key string) {
-	versioned, _ := e.job.destinationKeeps(ctx)
-	e.warnOfTemp(key, e.removeProbe(ctx, key, versioned))
-}
-
-// TempRemover implements move.Env.
-func (e moveEnv) TempRemover(key string) func() {
-	return func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		e.warnOfTemp(key, Retry(ctx, func() error { return e.job.Destination.Delete(ctx, key) }))
+func (e moveEnv) RemoveTemp(key string) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	to := e.job.Destination
+	if versioned, _ := e.job.destinationKeeps(ctx); versioned && versions.RemoveTemporary(ctx, to, key) == nil {
+		return
 	}
-}
-
-func (e moveEnv) warnOfTemp(key string, err error) {
-	if err != nil {
+	if err := Retry(ctx, func() error { return to.Delete(ctx, key) }); err != nil {
 		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "key", key, "error", err)
 	}
+}
+
+// Copy implements move.Env.
+func (e moveEnv) Copy(ctx context.Context, src *store.Object) error {
+	return e.replaceObject(ctx, newCopier(*e.taskEnv, *src, nil, nil), &item{verdict: compare.Absent}).Err
 }
 
 // Fingerprint implements move.Env.
@@ -347,16 +324,11 @@ func (e moveEnv) Fingerprint(src *store.Object, details *store.Metadata) string 
 
 // SourceKeepsVersions implements move.Env.
 func (e moveEnv) SourceKeepsVersions(ctx context.Context) bool {
-	return bucketFeatures(ctx, e.job.SourceBucket)&store.FeatureVersions != 0
-}
-
-// bucketFeatures returns the features that a bucket is known to have. The bucket may be nil.
-func bucketFeatures(ctx context.Context, bucket store.BucketInspector) store.Features {
-	if bucket == nil {
-		return 0
+	if e.job.SourceBucket == nil {
+		return false
 	}
-	found, _ := bucket.BucketFeatures(ctx)
-	return found
+	found, _ := e.job.SourceBucket.BucketFeatures(ctx)
+	return found&store.FeatureVersions != 0
 }
 
 // Losses implements move.Env. The record of a skipped object lists none of them.
@@ -425,16 +397,16 @@ func (e moveEnv) ReadDetails(
 }
 
 // InfersType implements move.Env.
-func (e moveEnv) InfersType(ctx context.Context, src, dst *store.Object) bool {
+func (e moveEnv) InfersType(ctx context.Context, src *store.Object) bool {
 	to := e.requests.Destination()
-	if src.Meta == nil || dst.Kind != store.KindObject || to.Raw.Abilities().Metadata {
+	if src.Meta == nil || src.Kind != store.KindObject || to.Raw.Abilities().Metadata {
 		return false
 	}
-	inferred, final := newCopier(*e.taskEnv, *src, dst, nil).meta.typeByName()
+	inferred, final := newCopier(*e.taskEnv, *src, nil, nil).meta.typeByName()
 	if !final {
 		// If the file cannot be read, its type counts as lost.
 		_ = to.Call(ctx, request.OpGet, func(ctx context.Context) error {
-			file, _, err := to.Raw.Open(ctx, dst.Key, store.OpenOptions{Length: -1})
+			file, _, err := to.Raw.Open(ctx, src.Key, store.OpenOptions{Length: -1})
 			if err != nil {
 				return err
 			}
@@ -444,7 +416,8 @@ func (e moveEnv) InfersType(ctx context.Context, src, dst *store.Object) bool {
 			return err
 		})
 	}
-	return move.SameType(src.Meta.ContentType, inferred)
+	plain := strings.NewReplacer(" ", "", "; charset=utf-8", "", ";charset=utf-8", "")
+	return plain.Replace(strings.ToLower(src.Meta.ContentType)) == plain.Replace(strings.ToLower(inferred))
 }
 
 // lostAccess returns the owner and the permissions of a file as losses if its copy lacks them. A copy
@@ -489,7 +462,8 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 	}
 	stored := b.readStored(ctx)
 	if stored == nil {
-		return nil, &store.Error{Op: "stat", Key: b.key, Class: store.Changed, Err: errUnreadProperties}
+		err := errors.New("the copy has changed, or its properties cannot be read")
+		return nil, &store.Error{Op: "stat", Key: b.key, Class: store.Changed, Err: err}
 	}
 	for loss, value := range wanted {
 		if have, exists := stored[loss]; !exists || have != value {
@@ -512,20 +486,13 @@ func (b *metadataBuilder) lacksType(dst *store.Object) bool {
 	return dst.Meta != nil && len(compare.UnmetHeaders(&store.Metadata{ContentType: b.written.ContentType}, dst.Meta)) > 0
 }
 
-var errUnreadProperties = errors.New("the copy has changed, or its properties cannot be read")
-
 // missingFeatures returns the features of src that the job does not preserve and dst does not have.
 func (e moveEnv) missingFeatures(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
 	features := src.Features
 	if dst != nil { // The other names of a copy are not those of its source.
 		features &^= dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect)
 	}
-	if files, ok := e.job.Source.(store.XattrStore); ok && src.Kind == store.KindObject && !e.job.Keep.Xattrs {
-		attrs, _, _ := files.Xattrs(src.Key) // Not every file system has attributes.
-		for name := range attrs {
-			features |= store.FeatureXattrs.If(!xattr.IsLocal(name))
-		}
-	}
+	features |= store.FeatureXattrs.If(src.Kind == store.KindObject && !e.job.Keep.Xattrs && hasOwnXattrs(e.job.Source, src.Key))
 	if mustReadTags(e.job.Source, features&store.FeatureTags != 0) && !e.job.Keep.Tags {
 		tags, _, err := readTags(ctx, e.requests.Source(), e.job.Source, src.Key)
 		var have map[string]string

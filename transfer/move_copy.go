@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
@@ -31,50 +30,29 @@ func (t *taskRun) checkMoveReplaces(ctx context.Context, c *copier, dst *store.O
 	return move.CheckReplace(ctx, moveEnv{t}, &src, dst)
 }
 
-// linksToSource reports whether the job tries to link its files instead of copying them. An
-// application that takes a link could change the source file through it.
-func (job *Job) linksToSource() bool {
-	_, links := job.Destination.(store.Linker)
-	_, fromDisk := job.Source.(store.FileSystem)
-	return job.Move != nil && !job.Move.Handoff && links && fromDisk
-}
-
-// putSourceLink gives the source file a second name at the destination, and reads it once for the
-// checksum in its record. It sets done unless the file has to be copied instead.
-func (c *copier) putSourceLink(ctx context.Context) (done bool, err error) {
-	file, err := c.job.Source.(store.FileSystem).Status(c.key)
-	if err != nil || !file.Mode.IsRegular() || file.Size != c.src.Size || !file.ModTime.Equal(c.src.ModTime) {
-		return false, nil //nolint:nilerr // The copy reports what has happened to the file.
-	}
-	var sums store.Checksums
-	opts := store.PutOptions{Task: c.task.ID, Condition: c.cond, BeforeCommit: func() (err error) {
-		if sums, err = c.source.rehash(ctx, 0, c.src.Size, c.job.addRecordedSum(checksum.Set{CRC64NVME: true})); err != nil {
-			return err
-		}
-		if err := c.source.recheck(ctx); err != nil {
-			return err
-		}
-		return c.meta.beforeCommit()
-	}}
-	dst, err := c.job.Destination.(store.Linker).LinkFrom(ctx, c.job.Source, c.key, file, opts)
-	if errors.Is(err, errors.ErrUnsupported) {
+// planRename leaves a file that can be renamed to its move task, and only reads it for the checksum in
+// its record. It sets done unless the file has to be copied instead.
+func (c *copier) planRename(ctx context.Context) (done bool, err error) {
+	to, ok := c.job.Destination.(store.FileMover)
+	if !ok || c.job.Filter.KeepReason(c.key) != "" || !to.PrepareRename(ctx, c.job.Source, c.key) {
 		return false, nil
 	}
 	c.attempts.Add(1)
-	c.res.Sums = sums
+	sums, err := c.source.rehash(ctx, 0, c.src.Size, c.job.addRecordedSum(checksum.Set{CRC64NVME: true}))
 	if err != nil {
 		return true, err
 	}
+	c.res = Result{How: move.HowRenamed, Source: c.src, Sums: sums}
+	c.res.Destination = store.Object{Key: c.key, Size: c.src.Size, ModTime: c.src.ModTime}
+	err = c.source.recheck(ctx)
 	c.meta.xattrs, c.meta.unsetOwner = nil, nil // The file keeps all of its properties.
 	c.source.features.bits.Store(0)
-	c.source.ctime, c.source.identity = file.Changed, int64(file.ID.Inode) //nolint:gosec // as in store.Object
-	c.res = Result{How: move.HowLinked, Source: c.src, Destination: dst, Sums: sums}
-	return true, nil
+	return true, err
 }
 
 // noteForMove adds to the record of a finished copy what spares its deletion a second proof.
 func (c *copier) noteForMove(ctx context.Context, r *record.Record) {
-	if c.job.Move == nil || r.Outcome != record.Copied || c.res.Found || c.res.Grew || r.How == move.HowLinked {
+	if c.job.Move == nil || r.Outcome != record.Copied || c.res.Found || c.res.Grew || r.How == move.HowRenamed {
 		return
 	}
 	r.Created = c.cond.Absent

@@ -336,6 +336,34 @@ func TestMoveNeedsTwoObjects(t *testing.T) {
 		m.copy()
 		m.wantKept("overlap under another name")
 	})
+	runMoveTest(t, "not mistaken for an opposite move", func(m *moveBench) {
+		m.job.Destination, m.job.Move = struct{ *memStore }{m.src}, moveBetween(m.src, m.src)
+		m.copy()
+		m.wantKept("overlap under another name")
+	})
+	versioned := func(o *store.Object) { o.Features = store.FeatureVersions }
+	for _, rule := range []string{"default", "always"} {
+		runMoveTest(t, "two names of a bucket with versions, compare "+rule, func(m *moveBench) {
+			m.src.set(moveKey, []byte(moveContent), versioned)
+			m.job.Destination, m.job.Move = struct{ *memStore }{m.src}, moveBetween(m.src, m.src)
+			m.job.DestinationBucket, m.job.Compare = bucketWith(store.FeatureVersions), rule
+			m.copy()
+			if m.wantKept("may be the source object under another name"); m.src.count("delete") != 0 {
+				m.t.Errorf("the move made the calls %v, want no deletion", m.src.calls)
+			}
+		})
+	}
+	runMoveTest(t, "a replica, and the remedy", func(m *moveBench) {
+		m.src.set(moveKey, []byte(moveContent), versioned)
+		m.dst.set(moveKey, []byte(moveContent), versioned)
+		m.job.DestinationBucket, m.job.Move = bucketWith(store.FeatureVersions), moveBetween(m.src, m.src)
+		time.Sleep(time.Minute)
+		m.copy()
+		m.wantKept("--compare always")
+		m.job.Compare = "always"
+		m.copy()
+		m.wantMoved()
+	})
 	runMoveTest(t, "no probe that would stay", func(m *moveBench) {
 		m.dst.set(moveKey, []byte(moveContent))
 		m.dst.fail(memFault{op: "delete", times: -1, err: memErr("delete", "", store.Auth, "access denied")})
@@ -571,6 +599,20 @@ func TestHandoff(t *testing.T) {
 			m.t.Errorf("counts %+v, want a failure", m.totals)
 		}
 	})
+	for name, taken := range map[string]bool{"a drop box": false, "a name that is taken in a drop box": true} {
+		runMoveTest(t, name, func(m *moveBench) {
+			if taken {
+				m.dst.set(moveKey, []byte("an earlier delivery"))
+				time.Sleep(time.Minute)
+			}
+			m.job.Move.Handoff, m.job.Destination = true, &compatible{memStore: m.dst}
+			for _, op := range []string{"stat", "open"} {
+				m.dst.fail(memFault{op: op, times: -1, err: &store.Error{Op: op, Class: store.Auth, Status: 403, Err: errors.New("denied")}})
+			}
+			m.copy()
+			m.wantMoved()
+		})
+	}
 	run("suggested", func(m *moveBench) {
 		m.job.Move.Handoff = false
 		if m.copy(); !strings.Contains(m.record(moveKey).Reason, "--handoff") {

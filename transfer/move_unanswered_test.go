@@ -121,11 +121,6 @@ func TestMoveCleansUpAfterRelease7(t *testing.T) {
 		m.wantMoved()
 		m.wantTemporary(0)
 	})
-	runMoveTest(t, "a claim on the source object", func(m *moveBench) {
-		m.src.set(claim, []byte("job"))
-		m.copy()
-		m.wantKept("run again after")
-	})
 	runMoveTest(t, "an intent", func(m *moveBench) {
 		m.job.Destination = &compatible{memStore: m.dst, ignores: true}
 		m.dst.set(intent, []byte("job"))
@@ -136,6 +131,17 @@ func TestMoveCleansUpAfterRelease7(t *testing.T) {
 		time.Sleep(20 * time.Minute)
 		m.copy()
 		m.wantMoved()
+		m.wantTemporary(0)
+	})
+}
+
+func TestMoveRemovesAbandonedFiles(t *testing.T) {
+	runMoveTest(t, "of another job", func(m *moveBench) {
+		m.dst.set("dir/"+store.ProbePrefix("another", "job")+"2.77.tmp", []byte("part"))
+		m.copy()
+		m.wantTemporary(1)
+		time.Sleep(21 * time.Minute)
+		m.copy()
 		m.wantTemporary(0)
 	})
 }

@@ -1042,8 +1042,10 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 		return nil
 	}
 	missing := b.wrote
-	if p.job.handsOff() {
-		missing = slices.DeleteFunc(slices.Clone(missing), func(w written) bool { return w.verified || w.Kind == store.KindDir })
+	if p.job.Move != nil {
+		missing = slices.DeleteFunc(slices.Clone(missing), func(w written) bool {
+			return w.renames || p.job.Move.Handoff && (w.verified || w.Kind == store.KindDir)
+		})
 	}
 	for try := 1; len(missing) > 0 && try <= listingTries; try++ {
 		if try > 1 {
@@ -1185,6 +1187,7 @@ type written struct {
 	counted  int64 // the bytes counted for the object
 	held     int64 // the object's contribution to Counts.Held
 	verified bool  // the record has a Fingerprint
+	renames  bool  // only the directory exists yet; see copier.planRename
 }
 
 func newBatch(from string, line int64, now time.Time) *batch {
@@ -1207,7 +1210,9 @@ func (b *batch) add(s *keyResult) {
 	}
 	b.countLosses(s.Record.Lost, 1)
 	if s.Wrote != nil {
-		b.wrote = append(b.wrote, written{*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held, s.Record.Fingerprint != ""})
+		b.wrote = append(b.wrote, written{
+			*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held, s.Record.Fingerprint != "", s.Record.How == move.HowRenamed,
+		})
 	}
 	b.note(b.records.Add(&s.Record))
 	if s.Unanswered != nil {

@@ -53,7 +53,7 @@ func (job *Job) detailRequests() (n int64) {
 func (c *copier) sendCost() Cost {
 	size, tuning := c.src.Size, &c.engine.Tuning
 	e := Cost{Reads: 1, Writes: 1, Bytes: size}
-	switch c.chooseMethod(byClone | bySourceLink) { // only an attempt shows whether a link is possible
+	switch c.chooseMethod(byClone | byRename) { // only an attempt shows whether they are possible
 	case byMarker:
 		return Cost{Writes: 1}
 	case byServerCopy:

@@ -144,9 +144,7 @@ func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEn
 		if err != nil || !ok {
 			return stretch, false, err
 		}
-		if s.job.Move != nil {
-			s.meetTemporary(ctx, p)
-		}
+		s.meetTemporary(p.Dst)
 		switch {
 		case p.Src != nil:
 			stretch = append(stretch, s.classifyNext(j, p))

@@ -1,6 +1,8 @@
 package job
 
 import (
+	"bytes"
+
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -17,6 +19,17 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 	options := transfer.MoveOptions{MinAge: conf.MoveAge(m), AcceptLoss: m.AcceptLoss, PruneDirs: m.PruneDirs}
 	options.EmptyDirs, options.Handoff = m.EmptyDirs, m.Handoff
 	return &transfer.Move{MoveOptions: options}
+}
+
+// MovesObject reports whether j is a move whose source has turned out to be a single object.
+func MovesObject(j *fsm.Job) bool {
+	return j.Limits.Move && j.Ends != nil && !bytes.HasSuffix(j.Ends.Source.Path, []byte("/"))
+}
+
+// IsMovingObject reports whether an unfinished pass of j may have deleted its single source object.
+func IsMovingObject(j *fsm.Job) bool {
+	unfinished := j.State == fsm.Running || j.State == fsm.Paused
+	return MovesObject(j) && unfinished && j.Counts.Copied+j.Counts.Skipped > 0
 }
 
 // lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings

@@ -18,6 +18,7 @@ type sideNeeds struct {
 	advice    string // how to do without listing; "" if there is no way
 	at        int64  // the time at which the job reads the store, in Unix nanoseconds; 0 means now
 	deleted   bool   // the location may name a deleted object, whose history the job reads
+	moved     bool   // the location names one object, which the job may have moved already
 	mayCreate bool   // buckets.create is off, and would create the bucket
 }
 

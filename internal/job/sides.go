@@ -300,7 +300,9 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 			return err
 		}
 	}
-	if s, ok := o.Reader().(store.SingleObjectSource); ok && role == store.RoleSource {
+	if s, ok := o.Store.(store.SingleAssumer); ok && needs.moved {
+		o.single = new(s.AssumeSingle())
+	} else if s, ok := o.Reader().(store.SingleObjectSource); ok && role == store.RoleSource {
 		var key string
 		var single bool
 		err := o.retry(ctx, func() (err error) {

@@ -54,13 +54,14 @@ type Report struct {
 	// routine parts of a small copy that succeeded.
 	Details       string
 	deleteBlocker string // why the selected objects will not be deleted; "" if nothing prevents it
+	moves         bool   // the job is a move, so objects that are only at the destination are expected
 	deletesLater  bool   // the pass failed, and a later one deletes the objects that it has only selected
 }
 
 // NewReport returns a report based on a job's committed state.
 func NewReport(j *fsm.Job) *Report {
 	spec, _ := job.DecodeSpec(j) // an unreadable spec leaves the defaults in effect
-	r := &Report{Job: jobstatus.NewJob(j), Type: j.Type, Verify: spec.Verify, Classes: j.Classes}
+	r := &Report{Job: jobstatus.NewJob(j), Type: j.Type, Verify: spec.Verify, Classes: j.Classes, moves: j.Limits.Move}
 	r.deletesLater = spec.Delete.Mode == conf.DeleteApply && j.State == fsm.Failed
 	if spec.Delete.Mode != "" && !j.IsParent() { // The limits apply to each bucket, not to the totals.
 		spec.Delete.Mode = conf.DeleteApply // delete.mode plan is checked against the same limits
@@ -430,7 +431,7 @@ func (r *Report) printKeys(p *Printer) {
 		{r.Summary.Kept, "selected for deletion, but kept"},
 		{r.Summary.Unmoved, "not moved"},
 	} {
-		if g.group.Count == 0 {
+		if g.group.Count == 0 || r.moves && g.what == extra {
 			continue
 		}
 		p.Line("")

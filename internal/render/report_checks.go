@@ -53,6 +53,8 @@ func (r *Report) printChecks(p *Printer) {
 	whyUnlisted := "the objects were copied with verify: none"
 	if e.Denied.Unlisted > 0 {
 		whyUnlisted = "the destination denied listing"
+	} else if r.Job.Objects.Moved+r.Job.Objects.Unmoved > 0 {
+		whyUnlisted = "a move does not look for the objects that it renames or hands off"
 	}
 	row("listed", e.Listed, "found in the destination's listing after the copy", whyUnlisted)
 }

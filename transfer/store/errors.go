@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"regexp"
 	"runtime/debug"
 	"strings"
 	"time"
@@ -155,6 +156,11 @@ var displayHint = strings.NewReplacer(
 	"other keys of this machine are got",
 	"this machine's temporary credentials will be refreshed",
 )
+
+var requestID = regexp.MustCompile(` ?\[request [^\]]*\]`)
+
+// WithoutRequestIDs removes the request IDs from a message, so that equal errors have equal texts.
+func WithoutRequestIDs(text string) string { return requestID.ReplaceAllString(text, "") }
 
 // Plain returns the error message without the operation and key: the cause, the provider's error
 // code, the request ID and the hint, in that order. Secrets are redacted.

@@ -68,12 +68,14 @@ type FileRemover interface {
 	RemoveEmptyDir(ctx context.Context, key string) (gone bool, err error)
 }
 
-// Linker is a Destination that can give a source file a second name, instead of copying it.
-type Linker interface {
-	// LinkFrom atomically makes key a hard link to the source's file at key, which must be the
-	// version in want. If the two cannot be linked, the error matches errors.ErrUnsupported. Of opts,
-	// only Condition, Task and BeforeCommit apply.
-	LinkFrom(ctx context.Context, from Source, key string, want FileStatus, opts PutOptions) (Object, error)
+// FileMover is a Destination that can take over a file from a source on the same file system.
+type FileMover interface {
+	// PrepareRename creates the directory for key, and reports whether it is on the same mount as the
+	// source's file.
+	PrepareRename(ctx context.Context, from Source, key string) bool
+	// RenameFrom atomically moves the source's file that was describes to the same key here. It replaces
+	// nothing. The file stays for the same reasons as in FileRemover.RemoveFile.
+	RenameFrom(ctx context.Context, from Source, was *Object) (Object, error)
 }
 
 // TagCounter is a Source whose Stat may show whether an object has tags.

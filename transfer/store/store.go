@@ -188,6 +188,13 @@ type SingleObjectSource interface {
 	Single(ctx context.Context) (key string, ok bool, err error)
 }
 
+// SingleAssumer is a SingleObjectSource whose object may have been moved away.
+type SingleAssumer interface {
+	// AssumeSingle is called instead of Single, and takes the location for one object without looking for
+	// it. The location must not end in "/".
+	AssumeSingle() (key string)
+}
+
 // Renamer is a SingleObjectSource that can show its object under another key.
 type Renamer interface {
 	// ShowAs changes the key of the object, but not the object. Single must have returned true.

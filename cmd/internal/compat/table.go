@@ -116,7 +116,7 @@ func Flags() []Flag {
 		works(Rclone, "--create-empty-src-dirs", "--empty-dirs"),
 		works(MC, "-w", "--watch"),
 		rejected(AWS, "--recursive", "omit it, because subdirectories are always included; aws s3 sync rejects it too"),
-		rejected(Rclone, "--max-depth=", "there is no depth limit; for the top level only, use --exclude '/*/**'"),
+		rejected(Rclone, "--max-depth=", "there is no depth limit; for the top level only, use --patterns rclone --exclude '/*/**'"),
 		rejected(Rclone, "--one-file-system -x", "mount points are not treated specially; name them with --exclude"),
 		rejected(Rclone, "--files-from-raw=", "use --files-from, which ignores comments and surrounding spaces"),
 		rejected(Rclone, "--metadata-include= --metadata-exclude= --metadata-filter= --metadata-include-from= --metadata-exclude-from= "+

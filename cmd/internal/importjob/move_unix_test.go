@@ -14,12 +14,12 @@ func TestMoveWithinAFileSystemKeepsTheFile(t *testing.T) {
 	t.Parallel()
 	b := moveBench(t)
 	files := map[string]os.FileInfo{}
-	for _, name := range []string{"new", "linked before a crash", "replacing"} {
-		b.Write(name, name)
+	b.Write("new", "new")
+	b.Write("dir/linked", "linked")
+	mustSucceed(t, os.Link(filepath.Join(b.Src, "dir/linked"), filepath.Join(b.Src, "second name")))
+	for _, name := range []string{"new", "dir/linked", "second name"} {
 		files[name], _ = os.Stat(filepath.Join(b.Src, name))
 	}
-	mustSucceed(t, os.MkdirAll(b.Dst, 0o755), os.WriteFile(filepath.Join(b.Dst, "replacing"), []byte("old"), 0o644),
-		os.Link(filepath.Join(b.Src, "linked before a crash"), filepath.Join(b.Dst, "linked before a crash")))
 	b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes")
 	wantAtSource(b, "the move", 0)
 	for name, was := range files {
@@ -30,6 +30,28 @@ func TestMoveWithinAFileSystemKeepsTheFile(t *testing.T) {
 	b.Run(exitcode.OK, "check", b.Src, b.Dst)
 	mustSucceed(t, os.WriteFile(filepath.Join(b.Dst, "new"), []byte("NEW"), 0o644))
 	b.Run(exitcode.Differs, "check", b.Src, b.Dst)
+}
+
+// TestKeptFileSharesNothingWithItsCopy has a file that turns out not to be movable after it was hashed.
+func TestKeptFileSharesNothingWithItsCopy(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	b.Write("private/f", "text")
+	// The copy's directory is open, so the file would lose its privacy.
+	open, err := os.MkdirTemp("", "open")
+	mustSucceed(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(open) })
+	source, copied := filepath.Join(b.Src, "private", "f"), filepath.Join(open, "private", "f")
+	mustSucceed(t, os.Chmod(filepath.Dir(source), 0o700), os.Chmod(source, 0o644), os.Mkdir(filepath.Dir(copied), 0o755),
+		os.Chmod(filepath.Dir(copied), 0o755), os.Chmod(open, 0o755))
+	if info, err := os.Stat(os.TempDir()); err != nil || info.Mode()&0o001 == 0 {
+		t.Skip("the temporary directory is private")
+	}
+	b.Run(exitcode.Failed, "move", b.Src, open, atOnce, "--yes")
+	mustSucceed(t, os.WriteFile(source, []byte("rewritten"), 0o644))
+	if got, err := os.ReadFile(copied); string(got) != "text" {
+		t.Errorf("after a write to the source, the copy holds %q (error: %v), want its own content", got, err)
+	}
 }
 
 func TestMoveHonorsRcloneFlagsForEmptyDirectories(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"crypto/md5"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -138,6 +139,37 @@ func TestMoveRenamesOneObject(t *testing.T) {
 	p.must(os.Symlink("other", filepath.Join(p.Src, "link")))
 	p.run(exitcode.Failed, "moveto disk:link disk:f")
 	p.wantObjects("disk:f disk:link disk:new/e disk:other")
+}
+
+// TestInterruptedMoveOfOneObjectFinishes stops a move when the server has carried out one of its requests.
+func TestInterruptedMoveOfOneObjectFinishes(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ method, again string }{
+		{http.MethodPut, ""}, {http.MethodDelete, ""}, {http.MethodDelete, " --restart"},
+	} {
+		t.Run(c.method+c.again, func(t *testing.T) {
+			t.Parallel()
+			p := newMovePlaces(moveBench(t))
+			p.put("oss:a", nil)
+			var arrived, stopped atomic.Bool
+			p.server.OnRequest(func(w http.ResponseWriter, r *http.Request) bool {
+				if r.Method == c.method && !arrived.Swap(true) {
+					r.Header.Set("Replayed", "true")
+					p.server.ServeHTTP(httptest.NewRecorder(), r)
+					p.Signals <- os.Interrupt
+				} else if !arrived.Load() || stopped.Load() || r.Header.Get("Replayed") != "" {
+					return false
+				}
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return true
+			})
+			const line = "moveto oss:a oss:d/b"
+			p.run(exitcode.Interrupted, line)
+			stopped.Store(true)
+			output.Contains(t, "summary", p.run(exitcode.OK, line+c.again), "1 object (5 B) deleted from the source")
+			p.wantObjects("oss:d/b")
+		})
+	}
 }
 
 func TestClusterRenamesAndSortsIntoSubfolders(t *testing.T) {

@@ -354,7 +354,7 @@ func (e *Summary) addUnmoved(reason string, n int64) {
 	if e.UnmovedFor == nil {
 		e.UnmovedFor = map[string]int64{}
 	}
-	countReason(e.UnmovedFor, reason, n)
+	countReason(e.UnmovedFor, store.WithoutRequestIDs(reason), n)
 }
 
 // ConflictsText explains a number of conflicts.

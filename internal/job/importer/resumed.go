@@ -125,6 +125,10 @@ func (im *Importer) findNewBucket(ctx context.Context, j *fsm.Job, parts []audit
 
 // findOutdated opens j, which is not a parent, and returns a key that needs work.
 func (im *Importer) findOutdated(ctx context.Context, j *fsm.Job) (key string, found bool, err error) {
+	if job.MovesObject(j) { // As in a running pass, the object may be gone.
+		j = new(*j)
+		j.State = fsm.Running
+	}
 	work, _, err := im.engine.stores.Open(ctx, j)
 	if err != nil {
 		return "", false, err

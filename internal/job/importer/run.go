@@ -98,6 +98,10 @@ func (im *Importer) start() error {
 		return nil
 	case halfRemoved || !im.canRedo(j):
 		return im.startOver()
+	case job.IsMovingObject(j): // A new pass might find no source, and the only copy would have no record.
+		im.ui.Notef("ignoring --restart, because pass %d may have deleted the source object already", j.Pass)
+		im.opts.Restart = false
+		return nil
 	}
 	return exitcode.FatalOrNil(im.redo(im.stop.Soft, j))
 }

@@ -148,7 +148,7 @@ func (im *Importer) isWatched() (watched bool) {
 // and nil otherwise. A further pass would fail for lack of a source.
 func (im *Importer) movedMeanwhile() *fsm.Job {
 	j := im.engine.job(im.want.ID)
-	if j == nil || j.Ends == nil || bytes.HasSuffix(j.Ends.Source.Path, []byte("/")) || j.State != fsm.Succeeded ||
+	if j == nil || !job.MovesObject(j) || j.State != fsm.Succeeded ||
 		j.Counts.Moved == 0 || j.Finished < im.started.UnixNano() || nextAction(j, im.want) != startPass {
 		return nil
 	}

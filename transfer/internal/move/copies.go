@@ -16,23 +16,16 @@ import (
 type Copies struct {
 	handler.Handler
 	Rules
-	Env  Env // the task's own environment
-	Wait func(context.Context, time.Duration) error
+	WritesLate bool // a write can take effect after its call has returned
+	Wait       func(context.Context, time.Duration) error
 	// Unpack returns the environment of a key, and whether Handle has already been called for it.
 	Unpack func(handler.Key) (env Env, begun bool)
-}
-
-// writesLate reports whether a write can take effect after its call has returned.
-func (c Copies) writesLate() bool {
-	return !c.Env.Requests().Destination().Raw.Abilities().WritesByRename()
 }
 
 // SettleListed implements handler.Handler.
 func (c Copies) SettleListed(src, dst *store.Object, v compare.Result) *handler.Result {
 	result := c.Handler.SettleListed(src, dst, v)
-	if c.writesLate() {
-		c.noteUnanswered(result, src, false)
-	}
+	c.noteUnanswered(result, src, false)
 	return result
 }
 
@@ -51,9 +44,7 @@ func (c Copies) Handle(ctx context.Context, k handler.Key) (*handler.Result, err
 	if result == nil && err == nil {
 		result, err = c.Handler.Handle(receipt.Watch(ctx), k)
 	}
-	if c.writesLate() {
-		c.noteUnanswered(result, &src, receipt.Unanswered())
-	}
+	c.noteUnanswered(result, &src, receipt.Unanswered())
 	if moved := c.Options.MovedEarlier; err == nil && result.Record.Outcome == record.Vanished && moved != nil && moved(src.Key) {
 		result.Record.Outcome, result.Record.Reason = record.Filtered, "already moved"
 		result.Counts.Vanished, result.Counts.Filtered = 0, 1
@@ -84,27 +75,22 @@ func (c Copies) prepare(ctx context.Context, env Env, src *store.Object) (*handl
 // awaitIdle waits until a file has the minimum age. It returns the reason why the file is
 // unfinished, or "". It leaves any problem with the file to the copy.
 func (c Copies) awaitIdle(ctx context.Context, env handler.Env, files store.FileRemover, src *store.Object) (why string, err error) {
-	const open = "a program has the file open for writing"
 	was, statErr := env.StatSource(ctx, src)
-	switch {
-	case statErr != nil || was.Kind != store.KindObject:
+	if statErr != nil || was.Kind != store.KindObject {
 		return "", nil //nolint:nilerr // see above
-	case files.HasWriter(src.Key):
-		return open, nil
 	}
 	left := max(c.Options.MinAge, timestampStep) - max(0, c.Now().Add(c.SourceOffset).Sub(storedAt(&was)))
-	if left <= 0 {
-		return "", nil
+	if left > 0 && !files.HasWriter(src.Key) {
+		if err := c.Wait(ctx, left); err != nil {
+			return "", err
+		}
+		now, statErr := env.StatSource(ctx, src)
+		if statErr == nil && c.Options.MinAge > 0 && (now.Size != was.Size || !now.ModTime.Equal(was.ModTime)) {
+			return "the file is still being written", nil
+		}
 	}
-	if err := c.Wait(ctx, left); err != nil {
-		return "", err
+	if files.HasWriter(src.Key) {
+		why = "a program has the file open for writing"
 	}
-	now, statErr := env.StatSource(ctx, src)
-	switch {
-	case statErr == nil && c.Options.MinAge > 0 && (now.Size != was.Size || !now.ModTime.Equal(was.ModTime)):
-		return "the file is still being written", nil
-	case files.HasWriter(src.Key):
-		return open, nil
-	}
-	return "", nil
+	return why, nil
 }

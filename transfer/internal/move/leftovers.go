@@ -11,9 +11,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// A move that is killed may leave its marker or a probe behind. Release 0.7.0 also left temporary
-// objects beside the copies: claims while it deleted their sources, and intents while it uploaded
-// them.
+// A move that is killed may leave its marker, a probe or partial files behind. Release 0.7.0 also
+// left claims beside the copies while it deleted their sources, and intents while it uploaded them.
 
 const (
 	intentPrefix = store.TempPrefix + "00000000"
@@ -28,40 +27,23 @@ func intentsOf(key string) string {
 	return fmt.Sprintf("%s%s%x", dir, intentPrefix, sum[:12])
 }
 
-// claimOn returns the key of the claim on an object.
-func claimOn(key string) string {
-	dir := parent(key)
-	return dir + store.ProbePrefix("claim", key[len(dir):]) + claimSuffix[1:]
-}
-
 func isClaim(key string) bool {
 	return store.IsTemporary(key) && (strings.HasSuffix(key, claimSuffix) || strings.HasSuffix(key, turnSuffix))
 }
 
-// MeetTemporary handles a temporary key that a scan has found. src and dst may be nil. It removes
-// what earlier moves have left at the destination. If the object shows that a request of another
-// move may still be on its way, it returns a record for Task.AddUnanswered.
-func (r Rules) MeetTemporary(ctx context.Context, env Env, src, dst *store.Object) *record.Record {
-	late := new(record.Record)
-	if src != nil { // A move to this source may rely on the claimed object.
-		late.SetKey(src.Key)
-		late.Class, late.At = string(store.Mismatch), storedAt(src).Add(markerLifetime-r.SourceOffset)
-		if !isClaim(src.Key) || r.Now().After(late.At) {
-			return nil
-		}
-		return late
-	}
-	written := storedAt(dst).Add(-r.Skew) // by the source's clock
-	late.ModTime, late.At = written, written.Add(markerLifetime-r.SourceOffset)
-	expired, isIntent := r.Now().After(late.At), strings.HasPrefix(dst.Key[len(parent(dst.Key)):], intentPrefix)
+// MeetTemporary removes a temporary object that a scan has found at the destination, unless a job may
+// still be using it. For an upload that may be on its way, it returns a record for NewTask.
+func (r Rules) MeetTemporary(env Env, dst *store.Object) *record.Record {
+	key, written := dst.Key, storedAt(dst).Add(-r.Skew) // by the source's clock
+	late := &record.Record{ModTime: written, At: written.Add(markerLifetime - r.SourceOffset)}
 	switch {
-	case dst.Key == markerOf(r.Options.From):
-		r.Marker.adopt(env, dst.Key)
-	case isIntent && !expired:
-		late.SetKey(dst.Key[:strings.LastIndexByte(dst.Key, '-')])
+	case key == markerOf(r.Options.From): // It may be in use, so it stays until the end of the pass.
+		r.Marker.remove.Store(new(func() { env.RemoveTemp(key) }))
+	case isClaim(key), r.Now().After(late.At):
+		env.RemoveTemp(key)
+	case strings.HasPrefix(key[len(parent(key)):], intentPrefix):
+		late.SetKey(key[:strings.LastIndexByte(key, '-')])
 		return late
-	case isClaim(dst.Key), expired && (isIntent || strings.HasSuffix(dst.Key, ".0"+store.TempSuffix)):
-		env.RemoveTemp(ctx, dst.Key)
 	}
 	return nil
 }
@@ -77,7 +59,7 @@ func (t *Task) removeClaims(ctx context.Context, dir string) {
 	defer p.Close()
 	for o, _ := p.Peek(ctx); o != nil; o, _ = p.Peek(ctx) { // After an error, the next pass removes them.
 		if isClaim(o.Key) {
-			t.env.RemoveTemp(ctx, o.Key)
+			t.env.RemoveTemp(o.Key)
 		}
 		p.Take()
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -37,8 +38,11 @@ func markerOf(from string) string {
 // Marker is the marker of one pass on one node. The zero value has not been written.
 type Marker struct {
 	mu      sync.Mutex
-	written time.Time // when it was last written, or found to be impossible
-	remove  func()    // nil if the destination has no marker
+	written time.Time              // when it was last written, or found to be impossible
+	remove  atomic.Pointer[func()] // nil if the destination has no marker
+	// overlap is set once the two sides seem to be the same storage. The pass then deletes only the objects
+	// whose copies it has created.
+	overlap atomic.Pointer[refusal]
 }
 
 // holdMarker writes the marker if that is due, and if it can be removed again. It reports whether
@@ -48,13 +52,13 @@ func (r Rules) holdMarker(ctx context.Context, env Env, sample string) (held boo
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if now.Sub(k.written) < markerRefresh {
-		return k.remove != nil, nil
+		return k.remove.Load() != nil, nil
 	}
 	removable, err := env.CanRemoveTemp(ctx, sample)
 	if removable {
 		err = env.PutTemp(ctx, key, store.Condition{})
 		if !store.IsDenied(err) { // Even a write that has failed may have arrived.
-			k.remove = env.TempRemover(key)
+			k.remove.Store(new(func() { env.RemoveTemp(key) }))
 		}
 	}
 	if request.IsAborted(err) {
@@ -64,21 +68,15 @@ func (r Rules) holdMarker(ctx context.Context, env Env, sample string) (held boo
 	return removable && err == nil, nil
 }
 
-// adopt makes Remove delete the marker that a killed run has left.
-func (k *Marker) adopt(env Env, key string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.remove = env.TempRemover(key)
-}
-
 // Remove deletes the marker, if there is one.
 func (k *Marker) Remove() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.remove != nil {
-		k.remove()
+	if remove := k.remove.Swap(nil); remove != nil {
+		(*remove)()
 	}
-	k.written, k.remove = time.Time{}, nil
+	k.written = time.Time{}
+	k.overlap.Store(nil)
 }
 
 // testConditions reports whether the destination is known to reject a write whose condition is
@@ -114,10 +112,16 @@ func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error)
 		}
 	}
 	requests := t.env.Requests()
-	return requests.RetryRead(ctx, func() (err error) {
+	err = requests.RetryRead(ctx, func() (err error) {
 		t.objection, err = t.checkOpposite(ctx, requests)
 		return err
 	})
+	if t.objection != nil && t.Options.From == t.Options.To { // The marker may be the move's own.
+		if shared, _, _ := probe(ctx, t.env, "", []string{""}, key); shared {
+			t.objection = errSameObject
+		}
+	}
+	return err
 }
 
 // checkOpposite returns a refusal if the source has the marker of an opposite move. It makes one
@@ -130,8 +134,8 @@ func (r Rules) checkOpposite(ctx context.Context, c request.Client) (kept, err e
 	marker, err := c.Source().StatOnce(ctx, key)
 	switch class := store.ClassOf(err); {
 	case err == nil && r.Now().Add(r.SourceOffset).Sub(storedAt(&marker)) < markerLifetime:
-		return &refusal{store.Changed, fmt.Sprintf("a move in the opposite direction is running, or the source is the destination "+
-			"under another name; if that move was killed, delete %s at the source, or wait 20 minutes", key)}, nil
+		return &refusal{store.Changed, fmt.Sprintf("a move in the opposite direction is running; "+
+			"if that move was killed, delete %s at the source, or wait 20 minutes", key)}, nil
 	case class.MayPass(), request.IsAborted(err):
 		return nil, fmt.Errorf("check for an opposite move: %w", err)
 	}

@@ -83,11 +83,6 @@ func (o *Options) Rejected(lost []string) []string {
 	})
 }
 
-// Nominates reports whether r describes a source object that may have a copy.
-func Nominates(r *record.Record) bool {
-	return r.Outcome == record.Copied || r.Outcome == record.Skipped
-}
-
 // Env is the part of the engine that a move needs.
 type Env interface {
 	handler.Env
@@ -102,10 +97,12 @@ type Env interface {
 	ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (store.Metadata, error)
 	// Fingerprint returns the Record.Fingerprint that a copy of src would get.
 	Fingerprint(src *store.Object, details *store.Metadata) string
-	// InfersType reports whether dst is a file whose upload would get the Content-Type of src.
-	InfersType(ctx context.Context, src, dst *store.Object) bool
+	// InfersType reports whether the copy is a file whose upload would get the Content-Type of src.
+	InfersType(ctx context.Context, src *store.Object) bool
 	// SourceKeepsVersions reports whether the source is known to have versioning.
 	SourceKeepsVersions(ctx context.Context) bool
+	// Copy copies a file whose key was free at the destination.
+	Copy(ctx context.Context, src *store.Object) error
 
 	// Once returns the result of test, which it calls once per pass and name unless that fails.
 	Once(ctx context.Context, name string, test func() (bool, error)) (bool, error)
@@ -120,10 +117,9 @@ type Env interface {
 	CanRemoveTemp(ctx context.Context, sample string) (bool, error)
 	// PutTemp writes a temporary object to the destination, with retries.
 	PutTemp(ctx context.Context, key string, condition store.Condition) error
-	// RemoveTemp deletes a temporary object with its versions, and logs a failure.
-	RemoveTemp(ctx context.Context, key string)
-	// TempRemover returns a function that deletes an object of PutTemp, even after the task has ended.
-	TempRemover(key string) func()
+	// RemoveTemp deletes a temporary object with its versions, even after the task has ended. It logs a
+	// failure.
+	RemoveTemp(key string)
 }
 
 // Rules describes a move and one of its tasks.
@@ -162,7 +158,7 @@ func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, er
 	env, nominee := h.Unpack(k)
 	result := &handler.Result{Record: env.Settle(k.Source(), record.Moved, "").Record}
 	r, m := &result.Record, h.newMover(env, nominee.Record.RawKey())
-	m.nominee, m.copied, m.result = nominee, nominee.Record, r
+	m.nominee, m.copied, m.result, m.renames = nominee, nominee.Record, r, nominee.Record.How == HowRenamed
 	err := m.run(ctx)
 	if err == nil && !m.stays {
 		err = m.pruneParents(ctx)
@@ -183,6 +179,9 @@ func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, er
 	r.Lost = nil // The reason names them, and the object has not lost them yet.
 	if why, ok := errors.AsType[*refusal](err); ok {
 		r.Class = string(why.class)
+	}
+	if m.renames {
+		r.Reason += "; the file was to be renamed, so the destination has no copy of it"
 	}
 	return result, nil
 }
@@ -213,8 +212,8 @@ type mover struct {
 	nominee             *Nominee
 	copied              *record.Record // the record that nominated the object
 	result              *record.Record
-	linked              bool // the copy is another hard link to the source file
-	mayOverlap          bool // the copy could be the source object under another name
+	renames             bool // the file has no copy, because it is to be renamed
+	mayOverlap          bool // the copy could be the source file under another name
 	unthreatened        bool // no late write threatens the content that the record describes
 	sent                bool // a request to delete the object has been sent
 	stays               bool // the object is a directory that is rightly left at the source
@@ -239,18 +238,22 @@ func (m *mover) run(ctx context.Context) error {
 		}
 	}
 	if m.Options.trusts(m.copied) {
-		if err := m.removeRecorded(ctx); !errors.Is(err, errNotAsRecorded) {
+		err := m.removeRecorded(ctx)
+		if !isOutdated(err) && !errors.Is(err, errSourceChanged) && !errors.Is(err, errNoCopy) {
 			return err
 		}
 	}
 	for proofs := 1; ; proofs++ {
-		err := m.proveAndRemove(ctx)
-		changed := errors.Is(err, errCopyChanged) || errors.Is(err, errNoCopy) && m.isDelivered() ||
-			slices.Contains([]store.Class{store.NotFound, store.Precondition, store.Changed}, store.ClassOf(err))
-		if !changed || proofs == maxProofs {
+		if err := m.proveAndRemove(ctx); !isOutdated(err) || proofs == maxProofs {
 			return err
 		}
 	}
+}
+
+// isOutdated reports whether a new proof may get past err.
+func isOutdated(err error) bool {
+	class := store.ClassOf(err)
+	return errors.Is(err, errCopyChanged) || class == store.NotFound || class == store.Precondition || class == store.Changed
 }
 
 // proveAndRemove examines both objects, and deletes the source object if the other is its copy.
@@ -260,17 +263,18 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 		return fmt.Errorf("source: %w", err)
 	}
 	dst, err := m.env.Find(ctx, m.destination, m.key)
+	m.renames = m.renames && src != nil && dst == nil
 	switch {
 	case err != nil:
 		return fmt.Errorf("destination: %w", err)
-	case dst == nil && m.isDelivered():
-	case dst == nil && src == nil:
-		return errBothGone
-	case dst == nil:
-		return errNoCopy
-	}
-	if src == nil {
+	case m.renames:
+		return m.rename(ctx, src)
+	case src == nil && (dst != nil || m.isDelivered()):
 		return m.noteGone(ctx, dst)
+	case src == nil:
+		return errBothGone
+	case dst == nil && !m.isDelivered():
+		return errNoCopy
 	}
 	// This check comes first, because copying an object onto itself looks like a change of the source.
 	if err := m.checkSeparate(ctx, src, dst); err != nil {
@@ -284,6 +288,9 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	}
 	if err := m.checkSelected(src); err != nil {
 		return err
+	}
+	if m.isDelivered() { // The copy may be taken at any time, or be unreadable.
+		dst = nil
 	}
 	tagged := src.Features&store.FeatureTags != 0
 	var details store.Metadata
@@ -304,9 +311,10 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	}
 	return m.remove(ctx, expectation{
 		file: src, tagged: tagged,
-		isCopy: func(now *store.Object) bool { return dst == nil || m.isSameCopy(dst, now) },
+		isCopy: func(now *store.Object) bool { return dst == nil || sameVersion(dst, now) },
 		checkSource: func(now *store.Object, nowDetails *store.Metadata) error {
-			if !isUnchanged(src, now) || !reflect.DeepEqual(*nowDetails, details) {
+			if !sameVersion(src, now) || src.Features != now.Features || !reflect.DeepEqual(src.Meta, now.Meta) ||
+				!reflect.DeepEqual(*nowDetails, details) {
 				return errSourceChanged
 			}
 			return nil
@@ -333,28 +341,16 @@ func (m *mover) checkSelected(src *store.Object) error {
 	if !m.isCopiedVersion(src) {
 		return errSourceChanged
 	}
-	if why := m.excludeReason(*src); why != "" {
+	// The object may have changed between the scan that selected it and its copy. A bucket's Stat omits
+	// the fraction of a second that its listing may have.
+	latest := *src
+	if src.ModTime.Nanosecond() == 0 && !m.source.Raw.Abilities().KeepsModTime() {
+		latest.ModTime = src.ModTime.Add(time.Second - 1)
+	}
+	if why := m.Filter.SourceReason(src); why != "" && src.Kind == store.KindObject && m.Filter.SourceReason(&latest) != "" {
 		return &refusal{text: why}
 	}
 	return m.checkUnanswered(src)
-}
-
-// excludeReason returns why the filter does not select src, or "". The object may have changed
-// between the scan that selected it and its copy.
-func (m *mover) excludeReason(src store.Object) string {
-	if src.Kind != store.KindObject {
-		return ""
-	}
-	why := m.Filter.SourceReason(&src)
-	if why == "" || src.ModTime.Nanosecond() != 0 || m.source.Raw.Abilities().KeepsModTime() {
-		return why
-	}
-	// A bucket's Stat omits the fraction of a second that its listing may have.
-	src.ModTime = src.ModTime.Add(time.Second - 1)
-	if m.Filter.SourceReason(&src) == "" {
-		return ""
-	}
-	return why
 }
 
 // noteGone completes the record of an object that was deleted before this attempt. Only the

@@ -23,7 +23,7 @@ var (
 	errSameObject = &refusal{"", "the source and the destination overlap under another name"}
 	errSameFile   = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
 	errMayOverlap = &refusal{"", "the copy may be the source object under another name, and a test object could not be " +
-		"removed from the destination; check that the two differ, and use brigade rm"}
+		"removed from the destination; if the two are separate, as replicas are, run again with --compare always"}
 )
 
 // mayBeSame reports whether two objects could be one. A mount or gateway shows either the time of
@@ -47,47 +47,66 @@ func probe(ctx context.Context, env Env, dir string, at []string, sample string)
 	return shared, err == nil, err
 }
 
-// sameDevice returns the status of the source's file at from and the destination's at to. ok is
-// true if both are on one mounted file system, whose inode numbers then show whether they are one
-// file.
-func sameDevice(c request.Client, from, to string) (a, b store.FileStatus, ok bool) {
+// compareFiles compares the source's file at from with the destination's at to. local is true if
+// both are on one mounted file system, whose inode numbers then show whether they are the same.
+func compareFiles(c request.Client, from, to string) (same, local bool) {
 	source, fromDisk := c.Source().Raw.(store.FileSystem)
 	destination, toDisk := c.Destination().Raw.(store.FileSystem)
 	if !fromDisk || !toDisk {
-		return a, b, false
+		return false, false
 	}
 	a, errA := source.Status(from)
 	b, errB := destination.Status(to)
-	return a, b, errA == nil && errB == nil && a.ID != store.FileID{} && a.ID.Device == b.ID.Device
+	local = errA == nil && errB == nil && a.ID != store.FileID{} && a.ID.Device == b.ID.Device
+	return local && a.ID == b.ID, local
 }
 
 // checkSeparate returns an error if deleting src might also delete its copy dst, which may be nil.
 func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error {
-	a, b, local := sameDevice(m.env.Requests(), m.key, m.key)
-	// A file with several names may still be reached twice through the same one. removeFile notices
-	// that.
-	m.linked = local && a.ID == b.ID && a.Links > 1
-	switch {
-	case local && a.ID == b.ID && !m.linked:
+	hasFiles := m.source.Raw.Abilities().HasDirectories()
+	switch same, local := compareFiles(m.env.Requests(), m.key, m.key); {
+	case same:
 		return errSameFile
-	case local, dst == nil, m.copied.Created && m.isUntouched(src), !mayBeSame(src, dst):
+	case local, dst == nil, m.copied.Created && m.isUntouched(src), m.env.OverlapIsVisible() && !hasFiles:
 		return nil
-	case m.env.OverlapIsVisible() && !m.source.Raw.Abilities().HasDirectories():
-		return nil
-	}
-	dir := parent(m.key)
-	shared, known, err := probe(ctx, m.env, dir, []string{dir}, m.key)
-	_, isFile := m.source.Raw.(store.FileRemover)
-	m.mayOverlap = !known
-	switch {
-	case shared:
-		return errSameObject
-	case err != nil, known, isFile, src.Kind == store.KindDir:
-		return err
-	case dst.Features&store.FeatureVersions != 0: // A deletion would only hide it, which checkDeletion undoes.
+	case m.Marker.overlap.Load() != nil:
+		return m.Marker.overlap.Load()
+	case !mayBeSame(src, dst):
 		return nil
 	}
-	return errMayOverlap
+	shared, known, err := probe(ctx, m.env, parent(m.key), []string{parent(m.key)}, m.key)
+	m.mayOverlap = !known && hasFiles // removeFile finds out, without deleting anything.
+	why := errSameObject
+	if !shared {
+		if err != nil || known || hasFiles || m.looksSeparate(ctx, src, dst) {
+			return err
+		}
+		why = errMayOverlap
+	}
+	if (shared || m.Options.From == m.Options.To) && !m.Follower {
+		m.Marker.overlap.Store(why)
+	}
+	return why
+}
+
+// looksSeparate reports whether two objects in buckets differ in a way that one object cannot.
+func (m *mover) looksSeparate(ctx context.Context, src, dst *store.Object) bool {
+	// Writing the source object itself would have changed its time, unless that was in the same second.
+	written := m.copied.Fingerprint != "" && m.isUntouched(src)
+	if src.ModTime.Unix() != dst.ModTime.Unix() { // A gateway, which has no versions, may show a recorded time.
+		return written || dst.Features&store.FeatureVersions != 0 || src.Kind == store.KindDir
+	}
+	if written && m.Options.From != m.Options.To || (src.Features^dst.Features)&store.FeatureVersions != 0 {
+		return true
+	}
+	listedFraction := func(s request.Store) int {
+		if page, _ := listing.PageAt(ctx, s, m.key, 1); len(page) > 0 && page[0].Key == m.key {
+			return page[0].ModTime.Nanosecond() / int(time.Millisecond)
+		}
+		return 0
+	}
+	a, b := listedFraction(m.source), listedFraction(m.destination)
+	return a != 0 && b != 0 && a != b
 }
 
 // CheckReplace returns an error if a move must not overwrite dst with src. Both come from a Stat.
@@ -114,8 +133,8 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 			if request.IsAborted(err) {
 				return false, err
 			}
-			a, b, local := sameDevice(env.Requests(), above+dst.Key[len(dir):], dst.Key)
-			if store.ClassOf(err).MayPass() || err == nil && mayBeSame(&twin, dst) && (!local || a.ID == b.ID) {
+			same, local := compareFiles(env.Requests(), above+dst.Key[len(dir):], dst.Key)
+			if store.ClassOf(err).MayPass() || err == nil && mayBeSame(&twin, dst) && (!local || same) {
 				at = append(at, above)
 			}
 		}

@@ -43,14 +43,8 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if err != nil {
 		return fmt.Errorf("compare the properties: %w", err)
 	}
-	if m.linked { // Only the directories above the file differ.
-		lost = slices.DeleteFunc(lost, func(line string) bool { return record.LossKind(line) != "permissions" })
-	}
-	all := lost
-	if !m.linked {
-		all = slices.Concat(lost, m.copied.Lost)
-	}
-	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src, cmp.Or(dst, m.recordedCopy())) {
+	all := slices.Concat(lost, m.copied.Lost)
+	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src) {
 		all, lost = slices.DeleteFunc(all, isTypeLoss), slices.DeleteFunc(lost, isTypeLoss)
 	}
 	if len(m.copied.Lost) == 0 { // Otherwise the object already counts as lossy.
@@ -60,9 +54,8 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if len(rejected) == 0 {
 		return nil
 	}
-	kinds := record.LossKinds(rejected)
 	// A skipped object with another time may be no copy at all, and then has to be replaced.
-	if m.copied.Outcome == record.Skipped && slices.Contains(kinds, "mtime") {
+	if m.copied.Outcome == record.Skipped && slices.Contains(record.LossKinds(rejected), "mtime") {
 		if err := m.checkContent(ctx, src, dst); err != nil {
 			return err
 		}
@@ -75,14 +68,6 @@ func isTypeLoss(line string) bool {
 	return strings.HasPrefix(line, store.Loss{What: "header", Name: "Content-Type"}.String())
 }
 
-// SameType reports whether two values of Content-Type differ at most in charset=utf-8.
-func SameType(a, b string) bool {
-	plain := func(text string) string {
-		return strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(text, " ", "")), ";charset=utf-8")
-	}
-	return plain(a) == plain(b)
-}
-
 // checkContent returns an error unless a checksum or the content itself shows that the objects are
 // equal.
 func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error {
@@ -91,13 +76,13 @@ func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error 
 	}
 	r, wasRead := m.copied, m.wasRead(src)
 	written := dst == nil || r.Fingerprint != "" && m.isRecordedCopy(dst)
-	if written && wasRead && src.Kind == store.KindObject || m.linked && r.How == HowLinked {
+	if written && wasRead && src.Kind == store.KindObject {
 		m.noteRecorded()
 		m.result.Sums = src.Sums.Merge(store.SumsOfHex(r.Sums)).Hex()
 		return nil
 	}
 	// What the copy has verified on one side saves reading that side again.
-	from, to := *src, *cmp.Or(dst, m.recordedCopy())
+	from, to := *src, *cmp.Or(dst, &store.Object{Key: m.key, Size: r.Size, ETag: r.ETag})
 	if wasRead {
 		from.Sums = from.Sums.Merge(store.SumsOfHex(r.Sums))
 	}
@@ -125,9 +110,8 @@ func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error 
 }
 
 // makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record.
-// The content of a linked file was written by another program.
 func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
-	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && !m.linked && r.StoredAt.Equal(storedAt(dst)) {
+	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && r.How != HowRenamed && r.StoredAt.Equal(storedAt(dst)) {
 		return nil
 	}
 	var err error

@@ -2,7 +2,6 @@ package move
 
 import (
 	"context"
-	"errors"
 	"io/fs"
 	"strings"
 	"time"
@@ -16,7 +15,7 @@ import (
 
 // These are values of Record.How.
 const (
-	HowLinked     = "linked" // the copy is a hard link to the source file
+	HowRenamed    = "renamed" // the file was only hashed, and its move task renames it
 	HowServerSide = "server-side"
 )
 
@@ -27,18 +26,13 @@ const (
 	UnknownProperties = "unknown"
 )
 
-// errNotAsRecorded means that an object needs a new proof.
-var errNotAsRecorded = errors.New("the objects do not match the record")
-
 // trusts reports whether r may suffice as the proof of its copy. A copy that was created while its
-// source existed cannot be that object under another name.
+// source existed cannot be that object under another name. The key must be that of no folder, and
+// have no form that a server might normalize.
 func (o *Options) trusts(r *record.Record) bool {
 	return r.Created && r.Fingerprint != "" && r.Fingerprint != UnknownProperties && len(o.Rejected(r.Lost)) == 0 &&
-		isPlain(r.RawKey())
+		r.RawKey() != "." && fs.ValidPath(r.RawKey())
 }
-
-// isPlain reports whether key is that of no folder, and has no form that a server might normalize.
-func isPlain(key string) bool { return key != "." && fs.ValidPath(key) }
 
 // isDelivered reports whether the copy counts as delivered, whatever has happened to it since.
 func (m *mover) isDelivered() bool {
@@ -47,7 +41,6 @@ func (m *mover) isDelivered() bool {
 }
 
 // removeRecorded deletes the source object if both objects are as the record describes them.
-// Otherwise it returns errNotAsRecorded.
 func (m *mover) removeRecorded(ctx context.Context) error {
 	r := m.copied
 	want := expectation{tagged: strings.HasSuffix(r.Fingerprint, WithTags), isCopy: m.isRecordedCopy, recorded: true}
@@ -65,16 +58,11 @@ func (m *mover) removeRecorded(ctx context.Context) error {
 		file, err := m.env.Find(ctx, m.source, m.key)
 		if err != nil || file == nil || want.checkSource(file, &store.Metadata{}) != nil ||
 			m.checkProperties(ctx, file, nil) != nil {
-			return errNotAsRecorded
+			return errSourceChanged
 		}
 		want.file, m.unthreatened = file, true
 	}
-	err := m.remove(ctx, want)
-	if errors.Is(err, errSourceChanged) || errors.Is(err, errCopyChanged) || errors.Is(err, errNoCopy) ||
-		store.ClassOf(err) == store.NotFound {
-		return errNotAsRecorded
-	}
-	return err
+	return m.remove(ctx, want)
 }
 
 // wasRead reports whether the copy has certainly read the content of src, without corruption.
@@ -110,11 +98,6 @@ func (m *mover) isRecordedCopy(dst *store.Object) bool {
 		return storedAt(dst).Equal(r.StoredAt)
 	}
 	return storedAt(dst).Unix() == r.StoredAt.Unix() // A listing and a Stat agree only on whole seconds.
-}
-
-// recordedCopy returns the copy as its record describes it.
-func (m *mover) recordedCopy() *store.Object {
-	return &store.Object{Key: m.key, Size: m.copied.Size, ETag: m.copied.ETag}
 }
 
 // noteRecorded takes over the evidence of the copy's record.

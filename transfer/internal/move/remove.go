@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"reflect"
 
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -48,15 +48,8 @@ func (m *mover) remove(ctx context.Context, want expectation) error {
 	case isFile:
 		return nil
 	}
-	if !isPlain(m.key) { // The server may have applied the deletion to another spelling of the key.
-		if now, err := m.source.Stat(ctx, m.key); err == nil && sameVersion(&deleted, &now) {
-			return errStillThere
-		}
-	}
 	return m.checkDeletion(ctx, &deleted)
 }
-
-var errStillThere = &refusal{store.Transient, "the source acknowledged the deletion, but still has the object"}
 
 // removeObject makes one attempt to delete the source object from a bucket, and sets now to the
 // version that it has seen. kept is the reason why a last check failed.
@@ -102,21 +95,18 @@ func (m *mover) removeFile(ctx context.Context, files store.FileRemover, want ex
 			}
 			return cmp.Or(kept, failed)
 		})
-		if cmp.Or(kept, failed) != nil && store.ClassOf(err) != store.Changed {
+		if cmp.Or(kept, failed) != nil {
 			return nil
 		}
 		return err
 	})
 	switch {
-	case store.ClassOf(err) == store.Changed:
-		return &refusal{store.Changed, err.Error()}, nil
-	case failed != nil: // The file has a new ctime, so it needs a new proof. Stat has the retries for that.
-		if _, err := m.destination.Stat(ctx, m.key); err != nil && store.ClassOf(err) != store.NotFound {
-			return fmt.Errorf("destination: %w", err), nil
-		}
-		return errCopyChanged, nil
+	case failed == nil:
+		return kept, err
+	case store.ClassOf(failed).MayPass() && !request.IsAborted(failed):
+		return errCopyChanged, nil // The file has a new ctime, so it needs a new proof, which has retries.
 	}
-	return kept, err
+	return fmt.Errorf("destination: %w", failed), nil
 }
 
 // confirmCopy checks that the copy is still at the destination, and that the task still has its
@@ -128,8 +118,8 @@ func (m *mover) confirmCopy(ctx context.Context, c request.Client, want expectat
 		return nil, m.env.CheckLease()
 	}
 	now, err := c.Destination().StatOnce(ctx, m.key)
-	switch missing := store.ClassOf(err) == store.NotFound; {
-	case missing && (m.linked || m.mayOverlap && m.source.Raw.Abilities().HasDirectories()):
+	switch missing := store.ClassOf(err) == store.NotFound || store.IsDenied(err) && m.isDelivered(); {
+	case missing && m.mayOverlap:
 		return errSameFile, nil
 	case missing && m.isDelivered():
 	case missing:
@@ -142,22 +132,41 @@ func (m *mover) confirmCopy(ctx context.Context, c request.Client, want expectat
 	return nil, m.env.CheckLease()
 }
 
-// isSameCopy reports whether now is still the copy dst. Setting a linked file aside changes its
-// ctime.
-func (m *mover) isSameCopy(dst, now *store.Object) bool {
-	if m.linked {
-		return dst.Identity == now.Identity
+// rename moves a file within its file system, which needs no proof and never gives it two names. If
+// that is not possible, it copies the file, and returns errCopyChanged so that the copy is proven.
+func (m *mover) rename(ctx context.Context, src *store.Object) error {
+	if err := m.checkSelected(src); err != nil {
+		return err
 	}
-	return sameVersion(dst, now)
+	to, canRename := m.destination.Raw.(store.FileMover)
+	file, err := m.source.Raw.(store.FileSystem).Status(m.key)
+	lost := record.LossLines(LostPrivacy(m.source.Raw, m.destination.Raw, m.key, &file, &file))
+	// Moving another name of the file changes its ctime too.
+	isHashed := m.isUntouched(src) || file.Links > 1 && file.ID.Inode == m.copied.SourceInode
+	if canRename && err == nil && isHashed && len(m.Options.Rejected(lost)) == 0 {
+		var dst store.Object
+		err := m.callSource(ctx, func(ctx context.Context) (err error) {
+			dst, err = to.RenameFrom(ctx, m.source.Raw, src)
+			return err
+		})
+		if err == nil {
+			m.renames, m.result.Sums, m.result.Lost, m.result.StoredAt = false, m.copied.Sums, lost, storedAt(&dst)
+			if err := m.makeDurable(ctx, &dst); store.ClassOf(err) != store.NotFound { // It may have been taken.
+				return err
+			}
+			return nil
+		}
+		if request.IsAborted(err) || isOutdated(err) {
+			return err
+		}
+	}
+	err = m.env.Copy(ctx, src)
+	m.renames = err != nil
+	return cmp.Or(err, error(errCopyChanged))
 }
 
 // sameVersion reports whether two results of Stat describe the same version of an object.
 func sameVersion(was, now *store.Object) bool {
 	return was.Kind == now.Kind && was.Size == now.Size && was.ETag == now.ETag && was.Target == now.Target &&
 		was.ModTime.Equal(now.ModTime) && was.Written.Equal(now.Written) && was.Identity == now.Identity
-}
-
-// isUnchanged is like sameVersion, but also compares the properties that can change within one version.
-func isUnchanged(was, now *store.Object) bool {
-	return sameVersion(was, now) && was.Features == now.Features && reflect.DeepEqual(was.Meta, now.Meta)
 }

@@ -3,6 +3,7 @@ package move
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -19,8 +20,6 @@ const (
 	listingPage   = 500
 	// minPageUses is the number of keys that a page must serve to cost less than a Stat for each.
 	minPageUses = 12
-	// listingPause is the number of keys that get a Stat after a page that served fewer.
-	listingPause = 20 * minPageUses
 )
 
 // Nominee is an object that a move task is about to delete.
@@ -45,13 +44,23 @@ type Task struct {
 
 	page   []store.Object
 	read   time.Time // when the request for page began
-	uses   int       // the number of keys that page has served
-	paused int       // the number of further keys that get no listing entry
+	credit int       // the keys that pages have served, minus minPageUses for each page
 }
 
-// NewTask returns the Task for one run of a move task.
-func (r Rules) NewTask(env Env) *Task {
-	return &Task{Rules: r, env: env, unanswered: map[string][]*record.Record{}}
+// NewTask returns the Task for one run of a move task. segments hold the records of unanswered writes
+// that Copies and MeetTemporary have made.
+func (r Rules) NewTask(env Env, segments [][]byte) (*Task, error) {
+	t := &Task{Rules: r, env: env, unanswered: map[string][]*record.Record{}}
+	for _, segment := range segments {
+		for line, damage := range record.Lines(segment) {
+			late, err := record.Decode(line)
+			if err := cmp.Or(damage, err); err != nil {
+				return nil, fmt.Errorf("read the unanswered writes: %w", err)
+			}
+			t.unanswered[late.RawKey()] = append(t.unanswered[late.RawKey()], late)
+		}
+	}
+	return t, nil
 }
 
 // Prepare completes n, just before it is dispatched. left is the number of keys that follow it.
@@ -73,7 +82,7 @@ func (t *Task) Prepare(ctx context.Context, n *Nominee, left int) error {
 		n.objection = errSameObject
 	}
 	if len(t.unanswered) > 0 {
-		n.unanswered = slices.Concat(t.unanswered[key], t.unanswered[intentsOf(key)], t.unanswered[claimOn(key)])
+		n.unanswered = slices.Concat(t.unanswered[key], t.unanswered[intentsOf(key)])
 	}
 	if t.Options.trusts(n.Record) && !t.Options.Handoff {
 		n.listed = t.findCopy(ctx, key, left)
@@ -90,15 +99,10 @@ func (t *Task) findCopy(ctx context.Context, key string, left int) *store.Object
 		return nil
 	}
 	if len(t.page) == 0 || key > t.page[len(t.page)-1].Key || t.Now().Sub(t.read) > maxListingAge/2 {
-		if !t.read.IsZero() && t.uses < minPageUses {
-			t.paused = listingPause
-		}
-		t.page, t.read, t.uses = nil, time.Time{}, 0
-		if t.paused > 0 || left < minPageUses {
-			t.paused--
+		if t.credit < 0 || left < minPageUses {
 			return nil
 		}
-		t.read = t.Now()
+		t.read, t.credit = t.Now(), t.credit-minPageUses
 		t.page, _ = listing.PageAt(ctx, to, key, min(2*left, listingPage))
 	}
 	i, found := slices.BinarySearchFunc(t.page, key, func(o store.Object, key string) int {
@@ -107,18 +111,6 @@ func (t *Task) findCopy(ctx context.Context, key string, left int) *store.Object
 	if !found {
 		return nil
 	}
-	t.uses++
+	t.credit++
 	return &t.page[i]
-}
-
-// AddUnanswered adds a segment of the records that Copies and MeetTemporary have made.
-func (t *Task) AddUnanswered(segment []byte) error {
-	for line, damage := range record.Lines(segment) {
-		r, err := record.Decode(line)
-		if err := cmp.Or(damage, err); err != nil {
-			return err
-		}
-		t.unanswered[r.RawKey()] = append(t.unanswered[r.RawKey()], r)
-	}
-	return nil
 }

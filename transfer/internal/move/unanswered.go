@@ -25,18 +25,18 @@ const lateLimit = 15 * time.Minute
 
 // noteUnanswered adds the record of an unanswered write to a result. listed is the source object as
 // the task knew it before it read anything.
-func (r Rules) noteUnanswered(result *handler.Result, listed *store.Object, unanswered bool) {
-	if result == nil || !unanswered && !r.Takeover {
+func (c Copies) noteUnanswered(result *handler.Result, listed *store.Object, unanswered bool) {
+	if result == nil || !c.WritesLate || !unanswered && !c.Takeover {
 		return
 	}
-	late := &record.Record{ModTime: r.Started, At: r.Now().Add(lateLimit)}
+	late := &record.Record{ModTime: c.Started, At: c.Now().Add(lateLimit)}
 	late.SetKey(listed.Key)
 	switch {
 	case unanswered && result.Class == string(store.Mismatch): // The request may delete a corrupt copy.
 		late.ModTime, late.Class = time.Time{}, result.Class
 	case listed.ETag != "" && !listed.ModTime.IsZero():
 		late.Version = listed.ETag
-		if listed.ModTime.After(r.Started) { // Some servers list an earlier time than a Stat shows.
+		if listed.ModTime.After(c.Started) { // Some servers list an earlier time than a Stat shows.
 			late.ModTime = record.ValidTime(listed.ModTime)
 		}
 	}

@@ -3,6 +3,7 @@
 package file
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -62,7 +63,7 @@ func (f folder) create(name string, perm fs.FileMode) (*rawFile, error) {
 // renameNew atomically renames oldname to newname, and fails with EEXIST if newname exists.
 // supported is false if the file system does not offer this operation.
 func (f folder) renameNew(oldname, newname string) (supported bool, err error) {
-	err = f.withFD(func(fd int) error { return renameNoReplace(fd, oldname, newname) })
+	err = f.withFD(func(fd int) error { return renameNoReplace(fd, oldname, fd, newname) })
 	if errnoIn(err, unix.EINVAL, unix.ENOSYS, unix.ENOTSUP) {
 		return false, nil
 	}
@@ -118,9 +119,18 @@ func (f folder) removeDir(name string) error {
 	return f.withFD(func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
 }
 
-// linkInto makes newname in the directory to a hard link to the entry name. It follows no link.
-func (f folder) linkInto(name string, to folder, newname string) error {
+// renameInto renames the entry name to newname in the directory to, and fails with EEXIST if that exists.
+func (f folder) renameInto(name string, to folder, newname string) error {
 	return f.withFD(func(oldfd int) error {
-		return to.withFD(func(newfd int) error { return unix.Linkat(oldfd, name, newfd, newname, 0) })
+		return to.withFD(func(newfd int) error {
+			err := renameNoReplace(oldfd, name, newfd, newname)
+			if !errnoIn(err, unix.EINVAL, unix.ENOSYS, unix.ENOTSUP) {
+				return err
+			}
+			if _, err := to.Lstat(newname); !isMissing(err) {
+				return cmp.Or(err, error(unix.EEXIST))
+			}
+			return unix.Renameat(oldfd, name, newfd, newname)
+		})
 	})
 }

@@ -124,5 +124,5 @@ func (f folder) removeDir(name string) error {
 	return f.Remove(name)
 }
 
-// linkInto is not implemented, so a move copies the file.
-func (folder) linkInto(string, folder, string) error { return errors.ErrUnsupported }
+// renameInto is not implemented, so a move copies the file.
+func (folder) renameInto(string, folder, string) error { return errors.ErrUnsupported }

@@ -26,15 +26,19 @@ func (e escaped) Link(ctx context.Context, from string, want store.FileStatus, k
 	return keyObject(e.disk.Link(ctx, e.PathOf(from), want, path, opts))
 }
 
-// LinkFrom implements store.Linker.
-func (e escaped) LinkFrom(
-	ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions,
-) (store.Object, error) {
-	path, err := e.resolve("link", key)
+// PrepareRename implements store.FileMover.
+func (e escaped) PrepareRename(ctx context.Context, from store.Source, key string) bool {
+	path, err := e.resolve("rename", key)
+	return err == nil && e.prepareRename(ctx, from, key, path)
+}
+
+// RenameFrom implements store.FileMover.
+func (e escaped) RenameFrom(ctx context.Context, from store.Source, was *store.Object) (store.Object, error) {
+	path, err := e.resolve("rename", was.Key)
 	if err != nil {
 		return store.Object{}, err
 	}
-	return keyObject(e.linkFrom(ctx, from, key, path, want, opts))
+	return keyObject(e.renameFrom(ctx, from, was, path))
 }
 
 // OpenDir implements store.FileSystem.

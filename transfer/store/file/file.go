@@ -90,6 +90,7 @@ type disk struct {
 type singleFile struct {
 	key, name string
 	linked    bool // the location is a symbolic link to the file
+	missing   bool // the file did not exist when the store was opened
 }
 
 var (
@@ -98,6 +99,7 @@ var (
 	_ store.RangeWriter        = (*disk)(nil)
 	_ store.TempCleaner        = (*disk)(nil)
 	_ store.SingleObjectSource = (*disk)(nil)
+	_ store.SingleAssumer      = (*disk)(nil)
 	_ store.Renamer            = (*disk)(nil)
 	_ store.Identifier         = (*disk)(nil)
 )
@@ -219,6 +221,15 @@ func (d *disk) Single(context.Context) (key string, ok bool, err error) {
 	return d.single.key, true, nil
 }
 
+// AssumeSingle implements store.SingleAssumer.
+func (d *disk) AssumeSingle() (key string) {
+	if d.single == nil {
+		name := filepath.Base(d.path)
+		d.path, d.single = filepath.Dir(d.path), &singleFile{key: name, name: name, missing: true}
+	}
+	return d.single.key
+}
+
 // ShowAs implements store.Renamer.
 func (d *disk) ShowAs(key string) { d.single.key = key }
 
@@ -236,7 +247,7 @@ func (d *disk) Check(ctx context.Context) (time.Time, error) {
 	if err := ctx.Err(); err != nil {
 		return time.Time{}, classify("check", "", context.Cause(ctx))
 	}
-	if d.single != nil {
+	if d.single != nil && !d.single.missing {
 		body, _, err := d.Open(ctx, d.single.key, store.OpenOptions{Length: 0})
 		if err != nil {
 			return time.Time{}, err

@@ -8,10 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-var (
-	_ store.FileSystem = (*disk)(nil)
-	_ store.Linker     = (*disk)(nil)
-)
+var _ store.FileSystem = (*disk)(nil)
 
 // Status implements store.FileSystem.
 func (d *disk) Status(key string) (store.FileStatus, error) {
@@ -60,42 +57,6 @@ func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key
 	})
 	if err != nil {
 		return store.Object{}, err
-	}
-	return t.publishLink(ctx, want, opts)
-}
-
-// LinkFrom implements store.Linker.
-func (d *disk) LinkFrom(
-	ctx context.Context, from store.Source, key string, want store.FileStatus, opts store.PutOptions,
-) (store.Object, error) {
-	return d.linkFrom(ctx, from, key, key, want, opts)
-}
-
-// linkFrom makes path a hard link to the source's file at key.
-func (d *disk) linkFrom(
-	ctx context.Context, from store.Source, key, path string, want store.FileStatus, opts store.PutOptions,
-) (store.Object, error) {
-	const op = "link"
-	source, ok := asDisk(from)
-	if !ok {
-		return store.Object{}, errors.ErrUnsupported
-	}
-	if e, ok := from.(escaped); ok {
-		key = e.PathOf(key)
-	}
-	dir, name, err := source.findRemovable(ctx, key)
-	if err != nil {
-		return store.Object{}, errors.ErrUnsupported
-	}
-	defer dir.close()
-	if err := d.writable(ctx, op, path, false); err != nil {
-		return store.Object{}, err
-	}
-	t, err := d.newTemp(op, path, opts.Task, func(to folder, temp string) (*rawFile, error) {
-		return nil, dir.linkInto(name, to, temp)
-	})
-	if err != nil { // Most errors mean another mount, or no hard links. Any other will recur in the copy.
-		return store.Object{}, errors.ErrUnsupported
 	}
 	return t.publishLink(ctx, want, opts)
 }

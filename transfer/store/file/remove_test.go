@@ -133,3 +133,44 @@ func TestRemoveEmptyDirKeepsFiles(t *testing.T) {
 	_, _ = d.RemoveEmptyDir(t.Context(), "f/")
 	wantContents(t, filepath.Dir(path), "f=first")
 }
+
+func TestRenameFrom(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("a move copies files on Windows")
+	}
+	from, path, was := removable(t, "f")
+	dir := t.TempDir()
+	to, taken := open(t, dir, store.RoleDestination), filepath.Join(dir, "f")
+	if !to.PrepareRename(t.Context(), from, "f") {
+		t.Fatal("PrepareRename() = false, want true within one file system")
+	}
+	wantContents(t, dir)
+
+	must(t, os.WriteFile(taken, []byte("other"), 0o600))
+	if _, err := to.RenameFrom(t.Context(), from, was); store.ClassOf(err) != store.Precondition {
+		t.Errorf("RenameFrom() = %v for a name that is taken, want class %s", err, store.Precondition)
+	}
+	wantContents(t, dir, "f=other")
+	must(t, os.Remove(taken))
+
+	must(t, os.WriteFile(path, []byte("second"), 0o600))
+	if _, err := to.RenameFrom(t.Context(), from, was); store.ClassOf(err) != store.Changed {
+		t.Errorf("RenameFrom() = %v for a changed file, want class %s", err, store.Changed)
+	}
+	now, err := from.Stat(t.Context(), "f")
+	must(t, err)
+	_, err = to.RenameFrom(t.Context(), from, &now)
+	must(t, err)
+	wantContents(t, dir, "f=second")
+	wantContents(t, filepath.Dir(path))
+}
+
+func TestAssumeSingleRecoversItsFile(t *testing.T) {
+	d, path, was := removable(t, "f")
+	crashWhileRemoving(t, d, was)
+	single := open(t, path, store.RoleSource)
+	key := single.AssumeSingle()
+	_, err := single.Check(t.Context())
+	must(t, errors.Join(err, single.RecoverFile(t.Context(), key)))
+	wantContents(t, filepath.Dir(path), "f=first")
+}

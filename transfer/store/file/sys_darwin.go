@@ -34,9 +34,9 @@ func allocate(f *os.File, size int64) error {
 	return f.Truncate(size)
 }
 
-// renameNoReplace renames within the directory fd and fails with EEXIST if newname exists.
-func renameNoReplace(fd int, oldname, newname string) error {
-	return unix.RenameatxNp(fd, oldname, fd, newname, unix.RENAME_EXCL)
+// renameNoReplace is like renameat, but fails with EEXIST if newname exists.
+func renameNoReplace(oldfd int, oldname string, newfd int, newname string) error {
+	return unix.RenameatxNp(oldfd, oldname, newfd, newname, unix.RENAME_EXCL)
 }
 
 // setTime sets the file's modification time.

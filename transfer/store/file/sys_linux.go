@@ -50,9 +50,9 @@ func allocate(f *os.File, size int64) error {
 	return err
 }
 
-// renameNoReplace renames within the directory fd and fails with EEXIST if newname exists.
-func renameNoReplace(fd int, oldname, newname string) error {
-	return unix.Renameat2(fd, oldname, fd, newname, unix.RENAME_NOREPLACE)
+// renameNoReplace is like renameat, but fails with EEXIST if newname exists.
+func renameNoReplace(oldfd int, oldname string, newfd int, newname string) error {
+	return unix.Renameat2(oldfd, oldname, newfd, newname, unix.RENAME_NOREPLACE)
 }
 
 // setTime sets the file's modification time through its descriptor, which saves a lookup of its

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -342,6 +343,12 @@ func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 		_, err := s.Stat(ctx, key)
 		return wire.Explained(ctx, err, s.Check)
 	})
+}
+
+// AssumeSingle implements store.SingleAssumer.
+func (s *Store) AssumeSingle() (key string) {
+	s.prefix, key = path.Split(s.path)
+	return key
 }
 
 // ServerName returns the Server header of the first response, or "".

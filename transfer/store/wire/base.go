@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -103,6 +104,12 @@ func (b *Base) Single(ctx context.Context) (key string, ok bool, err error) {
 		_, err := b.Stat(ctx, key)
 		return err
 	})
+}
+
+// AssumeSingle implements store.SingleAssumer.
+func (b *Base) AssumeSingle() (key string) {
+	b.Prefix, key = path.Split(b.Path)
+	return key
 }
 
 // List implements store.Source.
