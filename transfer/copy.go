@@ -200,7 +200,7 @@ func (c *copier) chooseMethod(declined method) method {
 		return bySymlink
 	case declined&byHardLink == 0 && c.link.CanLink(&c.src):
 		return byHardLink
-	case declined&byRename == 0 && c.job.Move != nil && !c.job.Move.Handoff && !c.task.Move && !c.replaces() && c.job.hasDirectories():
+	case declined&byRename == 0 && c.job.Move != nil && !c.job.Move.Handoff && !c.task.Move && !c.replaces():
 		return byRename
 	case c.serverSide:
 		return byServerCopy

@@ -112,7 +112,8 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	if !t.job.Keep.Refresh {
 		_, timed := compare.RecordedTime(dst.Meta)
 		want, unit := t.job.contentTime(&src)
-		if (timed || t.job.Destination.Abilities().KeepsModTime()) && !t.job.copiedTime(dst, want, unit) || hasOwnXattrs(t.job.Destination, dst.Key) {
+		if (timed || t.job.Destination.Abilities().KeepsModTime()) && !t.job.copiedTime(dst, want, unit) ||
+			hasOwnXattrs(t.job.Destination, dst.Key) {
 			return false
 		}
 		if change, err := t.changeByCopy(ctx, &src, dst); change.drops || err != nil {

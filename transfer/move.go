@@ -2,14 +2,13 @@ package transfer
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -33,6 +32,7 @@ type Move struct {
 	MoveOptions
 	probes overlaps
 	marker move.Marker
+	warned atomic.Bool // the job has warned of the temporary files of another
 
 	mu        sync.Mutex
 	emptyDirs []string // the directories that listings have found, and that a scan has yet to remove
@@ -104,8 +104,13 @@ func (s *scanRun) meetTemporary(dst *store.Object) {
 	if s.job.Move == nil || dst == nil || !store.IsTemporary(dst.Key) {
 		return
 	}
-	if r := s.moveRules().MeetTemporary(moveEnv{s.taskRun}, dst); r != nil {
-		s.batch.note(s.batch.unanswered.Add(r))
+	late, suspect := s.moveRules().MeetTemporary(moveEnv{s.taskRun}, dst)
+	if late != nil {
+		s.batch.note(s.batch.unanswered.Add(late))
+	}
+	if suspect && !strings.Contains(dst.Key, s.job.Nonce) && !s.job.Move.warned.Swap(true) {
+		s.engine.Log.Warn("another job has temporary files at the destination; if it was killed, delete them, "+
+			"or run the move again in 20 minutes", "job", s.job.ID, "example", dst.Key)
 	}
 }
 
@@ -176,7 +181,8 @@ func (t *taskRun) moveList(ctx context.Context) error {
 				return item{}, false, err
 			}
 			r := it.nominee.Record
-			if t.job.Move == nil || r.Outcome != record.Copied && r.Outcome != record.Skipped || t.task.SkipsFolders && r.IsFolder() {
+			hasCopy := r.Outcome == record.Copied || r.Outcome == record.Skipped
+			if t.job.Move == nil || !hasCopy || t.task.SkipsFolders && r.IsFolder() {
 				continue
 			}
 			if err := t.wait(ctx, t.job.Move.Due(r, began, t.job.SourceOffset).Sub(t.engine.Now())); err != nil {
@@ -189,9 +195,9 @@ func (t *taskRun) moveList(ctx context.Context) error {
 
 // nominatedItem parses a line of a move task.
 func nominatedItem(line string) (item, error) {
-	r := new(record.Record)
-	if err := json.Unmarshal([]byte(line), r); err != nil {
-		return item{}, fmt.Errorf("decode record: %w", err)
+	r, err := record.Decode([]byte(line))
+	if err != nil {
+		return item{}, err
 	}
 	src := &store.Object{Key: r.RawKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version}
 	return item{src: src, verdict: compare.Undecided, nominee: &move.Nominee{Record: r}}, nil

@@ -607,7 +607,7 @@ func TestHandoff(t *testing.T) {
 			}
 			m.job.Move.Handoff, m.job.Destination = true, &compatible{memStore: m.dst}
 			for _, op := range []string{"stat", "open"} {
-				m.dst.fail(memFault{op: op, times: -1, err: &store.Error{Op: op, Class: store.Auth, Status: 403, Err: errors.New("denied")}})
+				m.dst.fail(memFault{op: op, times: -1, err: denied(m.t.Context(), op)})
 			}
 			m.copy()
 			m.wantMoved()

@@ -1211,7 +1211,8 @@ func (b *batch) add(s *keyResult) {
 	b.countLosses(s.Record.Lost, 1)
 	if s.Wrote != nil {
 		b.wrote = append(b.wrote, written{
-			*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held, s.Record.Fingerprint != "", s.Record.How == move.HowRenamed,
+			*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held,
+			s.Record.Fingerprint != "", s.Record.How == move.HowRenamed,
 		})
 	}
 	b.note(b.records.Add(&s.Record))

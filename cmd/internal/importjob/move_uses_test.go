@@ -141,7 +141,7 @@ func TestMoveRenamesOneObject(t *testing.T) {
 	p.wantObjects("disk:f disk:link disk:new/e disk:other")
 }
 
-// TestInterruptedMoveOfOneObjectFinishes stops a move when the server has carried out one of its requests.
+// TestInterruptedMoveOfOneObjectFinishes stops a move just after one of its requests took effect.
 func TestInterruptedMoveOfOneObjectFinishes(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ method, again string }{

@@ -33,7 +33,8 @@ func isClaim(key string) bool {
 
 // MeetTemporary removes a temporary object that a scan has found at the destination, unless a job may
 // still be using it. For an upload that may be on its way, it returns a record for NewTask.
-func (r Rules) MeetTemporary(env Env, dst *store.Object) *record.Record {
+// suspect is set for a partial file that is older than the pass, but too recent to be removed.
+func (r Rules) MeetTemporary(env Env, dst *store.Object) (_ *record.Record, suspect bool) {
 	key, written := dst.Key, storedAt(dst).Add(-r.Skew) // by the source's clock
 	late := &record.Record{ModTime: written, At: written.Add(markerLifetime - r.SourceOffset)}
 	switch {
@@ -43,9 +44,11 @@ func (r Rules) MeetTemporary(env Env, dst *store.Object) *record.Record {
 		env.RemoveTemp(key)
 	case strings.HasPrefix(key[len(parent(key)):], intentPrefix):
 		late.SetKey(key[:strings.LastIndexByte(key, '-')])
-		return late
+		return late, false
+	default: // Markers and probes have the counter 0.
+		suspect = written.Before(r.Started) && !strings.HasSuffix(key, ".0"+store.TempSuffix)
 	}
-	return nil
+	return nil, suspect
 }
 
 // removeClaims removes the claims that an earlier owner of the task may have left in a directory.

@@ -40,8 +40,8 @@ type Marker struct {
 	mu      sync.Mutex
 	written time.Time              // when it was last written, or found to be impossible
 	remove  atomic.Pointer[func()] // nil if the destination has no marker
-	// overlap is set once the two sides seem to be the same storage. The pass then deletes only the objects
-	// whose copies it has created.
+	// overlap is set once the two sides seem to be the same storage. The pass then deletes only
+	// the objects whose copies it has created.
 	overlap atomic.Pointer[refusal]
 }
 

@@ -18,17 +18,20 @@ const maxNewerEntries = 20
 // hidden a newer version. It undoes that if it can.
 func (m *mover) checkDeletion(ctx context.Context, src *store.Object) error {
 	source, ok := m.source.Raw.(store.VersionSource)
-	if !ok || !store.MayIgnoreHeaders(m.source.Raw) || src.Features&store.FeatureVersions == 0 && !m.env.SourceKeepsVersions(ctx) {
+	if !ok || !store.MayIgnoreHeaders(m.source.Raw) ||
+		src.Features&store.FeatureVersions == 0 && !m.env.SourceKeepsVersions(ctx) {
 		return nil
 	}
 	marker, err := m.findMarker(ctx, source, src)
-	if marker == "" && !request.IsAborted(err) {
+	if request.IsAborted(err) {
+		return err
+	}
+	if marker == "" {
 		return nil // If the versions cannot be listed, the bucket still has them.
 	}
 	const problem = "the source object was overwritten just as it was deleted"
-	if remover, ok := source.(store.VersionRemover); !ok {
-		err = errors.ErrUnsupported
-	} else if err == nil {
+	err = errors.ErrUnsupported
+	if remover, ok := source.(store.VersionRemover); ok {
 		err = m.callSource(ctx, func(ctx context.Context) error { return remover.RemoveVersion(ctx, m.key, marker) })
 	}
 	if err != nil {

@@ -119,7 +119,7 @@ func (f folder) removeDir(name string) error {
 	return f.withFD(func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
 }
 
-// renameInto renames the entry name to newname in the directory to, and fails with EEXIST if that exists.
+// renameInto renames an entry to newname in the directory to, and fails with EEXIST if that exists.
 func (f folder) renameInto(name string, to folder, newname string) error {
 	return f.withFD(func(oldfd int) error {
 		return to.withFD(func(newfd int) error {

@@ -54,7 +54,8 @@ func (d *disk) renameFrom(ctx context.Context, from store.Source, was *store.Obj
 // withBothFolders calls use with the directory and name of the source's file at key, and with the
 // directory for path, which it creates.
 func (d *disk) withBothFolders(
-	ctx context.Context, from store.Source, key, path string, use func(source *disk, dir folder, name string, to folder) error,
+	ctx context.Context, from store.Source, key, path string,
+	use func(source *disk, dir folder, name string, to folder) error,
 ) error {
 	const op = "rename"
 	source, ok := asDisk(from)
