@@ -105,7 +105,7 @@ func (job *Job) fingerprint(src *store.Object, features store.Features, details 
 	if src.Meta != nil {
 		m = *src.Meta
 	}
-	// A bucket's listing and its Stat agree only on whole seconds.
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %#v %q %q", src.ModTime.Unix(), features, m, tags, details.Access))
-	return fmt.Sprintf("%x%s", sum[:8], suffix)
+	// A bucket's listing and its Stat agree only on whole seconds, and only an open file shows xattrs.
+	text := fmt.Appendf(nil, "%d %d %#v %q %q", src.ModTime.Unix(), features&^store.FeatureXattrs, m, tags, details.Access)
+	return fmt.Sprintf("%.8x%s", sha256.Sum256(text), suffix)
 }

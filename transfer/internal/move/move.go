@@ -289,8 +289,8 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	if err := m.checkSelected(src); err != nil {
 		return err
 	}
-	if m.isDelivered() { // The copy may be taken at any time, or be unreadable.
-		dst = nil
+	if m.isDelivered() && dst != nil && dst.Meta == nil && m.destination.Raw.Abilities().Metadata {
+		dst = nil // A drop box has only listed it.
 	}
 	tagged := src.Features&store.FeatureTags != 0
 	var details store.Metadata
