@@ -127,11 +127,12 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	if err := r.job.checkOnlyCopy(now); err != nil {
 		return err
 	}
+	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
+	r.copier.oneVersion = saves && t.isSuperseded(ctx, &r.copier.src, now)
+	// This check comes last, so that no backup is made if another run has just moved the source object.
 	if err := t.checkMoveReplaces(ctx, r.copier, now, r.copying); err != nil {
 		return err
 	}
-	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
-	r.copier.oneVersion = saves && t.isSuperseded(ctx, &r.copier.src, now)
 	if saves && !r.copier.oneVersion {
 		folder, err := t.backUp(ctx, r.job.BackupDir, now)
 		if err != nil {

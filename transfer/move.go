@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -30,9 +29,11 @@ type MoveOptions = move.Options
 // Move holds the options of a job that moves objects, and its state on this node.
 type Move struct {
 	MoveOptions
+	// OnLeftover, if not nil, gets each recent temporary file of another job at the destination.
+	OnLeftover func(key string)
+
 	probes overlaps
 	marker move.Marker
-	warned atomic.Bool // the job has warned of the temporary files of another
 
 	mu        sync.Mutex
 	emptyDirs []string // the directories that listings have found, and that a scan has yet to remove
@@ -108,9 +109,8 @@ func (s *scanRun) meetTemporary(dst *store.Object) {
 	if late != nil {
 		s.batch.note(s.batch.unanswered.Add(late))
 	}
-	if suspect && !strings.Contains(dst.Key, s.job.Nonce) && !s.job.Move.warned.Swap(true) {
-		s.engine.Log.Warn("another job has temporary files at the destination; if it was killed, delete them, "+
-			"or run the move again in 20 minutes", "job", s.job.ID, "example", dst.Key)
+	if suspect && !strings.Contains(dst.Key, s.job.Nonce) && s.job.Move.OnLeftover != nil {
+		s.job.Move.OnLeftover(dst.Key)
 	}
 }
 

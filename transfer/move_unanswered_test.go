@@ -138,7 +138,13 @@ func TestMoveCleansUpAfterRelease7(t *testing.T) {
 func TestMoveRemovesAbandonedFiles(t *testing.T) {
 	runMoveTest(t, "of another job", func(m *moveBench) {
 		m.dst.set("dir/"+store.ProbePrefix("another", "job")+"2.77.tmp", []byte("part"))
-		m.copy()
+		time.Sleep(time.Minute)
+		named := 0
+		m.job.PassStart = time.Now()
+		m.job.Move.OnLeftover = func(string) { named++ }
+		if m.copy(); named != 1 {
+			m.t.Errorf("OnLeftover was called %d times, want 1", named)
+		}
 		m.wantTemporary(1)
 		time.Sleep(21 * time.Minute)
 		m.copy()

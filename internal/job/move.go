@@ -2,6 +2,7 @@ package job
 
 import (
 	"bytes"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -19,6 +20,21 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 	options := transfer.MoveOptions{MinAge: conf.MoveAge(m), AcceptLoss: m.AcceptLoss, PruneDirs: m.PruneDirs}
 	options.EmptyDirs, options.Handoff = m.EmptyDirs, m.Handoff
 	return &transfer.Move{MoveOptions: options}
+}
+
+// warnOfLeftovers returns a value for transfer.Move.OnLeftover that warns once.
+func (a *Env) warnOfLeftovers() func(key string) {
+	var once sync.Once
+	return func(key string) {
+		once.Do(func() {
+			text := "the destination has temporary files of another run, such as " + key +
+				"; if that run was killed, delete them, or run the move again in 20 minutes"
+			a.Warnf("%s", text)
+			if a.Warnings == nil && a.Log != nil { // on a node
+				a.Log.Warn(text)
+			}
+		})
+	}
 }
 
 // MovesObject reports whether j is a move whose source has turned out to be a single object.

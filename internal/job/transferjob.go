@@ -104,6 +104,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		job.DestinationBucketName = ends.Destination.At.Bucket
 		if m := job.Move; m != nil {
 			m.From, m.To = job.SourceBucketName+"/"+ends.Source.At.Path, job.DestinationBucketName+"/"+ends.Destination.At.Path
+			m.OnLeftover = a.warnOfLeftovers()
 		}
 	}
 	list := listOfSpec(spec, ends)
