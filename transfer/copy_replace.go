@@ -127,11 +127,12 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	if err := r.job.checkOnlyCopy(now); err != nil {
 		return err
 	}
+	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
+	r.copier.oneVersion = saves && t.isSuperseded(ctx, &r.copier.src, now)
+	// This check comes last, so that no backup is made if another run has just moved the source object.
 	if err := t.checkMoveReplaces(ctx, r.copier, now, r.copying); err != nil {
 		return err
 	}
-	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
-	r.copier.oneVersion = saves && t.isSuperseded(ctx, &r.copier.src, now)
 	if saves && !r.copier.oneVersion {
 		folder, err := t.backUp(ctx, r.job.BackupDir, now)
 		if err != nil {
@@ -184,7 +185,8 @@ func (r *replacer) checkSeen(ctx context.Context) error {
 
 // current returns the object that is at the destination key now, or nil if there is none.
 func (r *replacer) current(ctx context.Context) (*store.Object, error) {
-	if r.job.readsBeforeOverwrite() {
+	// A drop box may deny reading.
+	if dropsOff := r.job.handsOff() && r.job.BackupDir == "" && !r.job.Update; r.job.readsBeforeOverwrite() && !dropsOff {
 		return r.statDestination(ctx, r.copier.key)
 	}
 	now, err := r.lookUp(ctx, r.copier.key, true)

@@ -1,6 +1,9 @@
 package job
 
 import (
+	"bytes"
+	"sync"
+
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -17,6 +20,32 @@ func moveOf(m fsm.MoveSpec) *transfer.Move {
 	options := transfer.MoveOptions{MinAge: conf.MoveAge(m), AcceptLoss: m.AcceptLoss, PruneDirs: m.PruneDirs}
 	options.EmptyDirs, options.Handoff = m.EmptyDirs, m.Handoff
 	return &transfer.Move{MoveOptions: options}
+}
+
+// warnOfLeftovers returns a value for transfer.Move.OnLeftover that warns once.
+func (a *Env) warnOfLeftovers() func(key string) {
+	var once sync.Once
+	return func(key string) {
+		once.Do(func() {
+			text := "the destination has temporary files of another run, such as " + key +
+				"; if that run was killed, delete them, or run the move again in 20 minutes"
+			a.Warnf("%s", text)
+			if a.Warnings == nil && a.Log != nil { // on a node
+				a.Log.Warn(text)
+			}
+		})
+	}
+}
+
+// MovesObject reports whether j is a move whose source has turned out to be a single object.
+func MovesObject(j *fsm.Job) bool {
+	return j.Limits.Move && j.Ends != nil && !bytes.HasSuffix(j.Ends.Source.Path, []byte("/"))
+}
+
+// IsMovingObject reports whether an unfinished pass of j may have deleted its single source object.
+func IsMovingObject(j *fsm.Job) bool {
+	unfinished := j.State == fsm.Running || j.State == fsm.Paused
+	return MovesObject(j) && unfinished && j.Counts.Copied+j.Counts.Skipped > 0
 }
 
 // lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings
