@@ -33,7 +33,7 @@ type Guard struct {
 	Retired bool `json:"retired,omitempty" level:"4"`
 	// Attempted is the earliest Writer.Attempted, or 0.
 	Attempted int64 `json:"attempted,omitempty" level:"4"`
-	// Accounted is the job's own Writer.Accounted.
+	// Accounted is the job's own Writer.Accounted, or a later Writer.Wrote of a job with the same source.
 	Accounted int64 `json:"accounted,omitempty" level:"4"`
 	// Selected holds the keys that the job does not delete for being excluded, because another job copies
 	// the same source there with its own filters.
@@ -113,6 +113,7 @@ func spanOf(own *Location, d *Destination, job string, except Paths) (span Span,
 // guardOf returns the restrictions on a job that has been located, or nil if there are none.
 func (list destinations) guardOf(job *Job, level int) *Guard {
 	var g Guard
+	var wrote int64
 	own := job.Ends
 	for d := range list.overlapping(&own.Destination) {
 		for i := range d.Writers {
@@ -126,10 +127,16 @@ func (list destinations) guardOf(job *Job, level int) *Guard {
 			g.Attempted = earliest(g.Attempted, w.Attempted)
 			if w.is(job.ID) {
 				g.Accounted = w.Accounted
-			} else {
-				g.addWriter(job, d, w, level)
+				continue
+			}
+			g.addWriter(job, d, w, level)
+			if own.Source.Overlaps(&w.Source) {
+				wrote = max(wrote, w.Wrote)
 			}
 		}
+	}
+	if g.Accounted != 0 {
+		g.Accounted = max(g.Accounted, wrote)
 	}
 	if g.Equal(&Guard{}) {
 		return nil

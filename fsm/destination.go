@@ -130,6 +130,9 @@ type Writer struct {
 	// Accounted is a time by the destination's clock, or 0. Filled has all of the job's objects that were
 	// stored since then. It is set when the first pass with MigrationSpec.KeepNewer has compared all keys.
 	Accounted int64 `json:"accounted,omitempty" level:"4"`
+	// Wrote is when the last pass of such a job that copied anything ended, by the destination's clock, or 0.
+	// Other migrations from the same source do not take earlier objects for an application's.
+	Wrote int64 `json:"wrote,omitempty" level:"4"`
 	// Bucket describes a bucket that Brigade manages, or is nil. For a current entry, see State.Complete.
 	Bucket *Bucket `json:"bucket,omitempty" level:"4"`
 }
@@ -138,7 +141,7 @@ type Writer struct {
 func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 
 // Matters reports whether other jobs need w.
-func (w *Writer) Matters() bool { return w.Restricts() || w.Bucket != nil }
+func (w *Writer) Matters() bool { return w.Restricts() || w.Bucket != nil || w.Wrote != 0 }
 
 // Restricts reports whether w can still restrict a job.
 func (w *Writer) Restricts() bool {
@@ -314,7 +317,7 @@ func (s *State) leave(job *Job, disown bool) {
 			s.addMoved(w, job)
 			w.Moving = w.Moving && !job.Rests()
 		}
-		w.Left, w.Disowned = s.index, disown
+		w.Left, w.Disowned, w.Wrote = s.index, disown, 0
 	})
 }
 

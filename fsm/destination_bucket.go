@@ -82,7 +82,7 @@ func (s *State) keepBucket(job *Job) {
 	kept, at := job.Bucket.shared(), &job.Ends.Destination
 	var writers []Writer
 	for _, w := range s.destinations.writersAt(at) {
-		if w.Restricts() || !w.Source.Is(&job.Ends.Source) {
+		if w.Restricts() || w.Bucket == nil || !w.Source.Is(&job.Ends.Source) {
 			writers = append(writers, w)
 			continue
 		}

@@ -163,13 +163,19 @@ func (j *Job) remembersCopies() bool { return j.Guard.ProtectedSince() != 0 || j
 const accountSlack = 1e9
 
 // account sets Writer.Accounted, once a pass has compared all keys: to the start of the pass, or to the
-// time of the newest copy that it found. It returns the job as it is stored then.
-func (s *State) account(job *Job) *Job {
+// time of the newest copy that it found. It also sets Writer.Wrote, and returns the job
+// as it is stored then.
+func (s *State) account(job *Job, at int64) *Job {
 	if s.level < 4 || !job.writes() || !job.keepsNewer() || job.TasksLost > 0 {
 		return job
 	}
-	since := earliest(cmp.Or(job.PassClock, job.Started)+job.SkewNanos, job.NewestFound) + accountSlack
-	s.updateWriter(job, func(w *Writer) { w.Accounted = cmp.Or(w.Accounted, since) })
+	began := cmp.Or(job.PassClock, job.Started) + job.SkewNanos
+	s.updateWriter(job, func(w *Writer) {
+		w.Accounted = cmp.Or(w.Accounted, earliest(began, job.NewestFound)+accountSlack)
+		if job.Counts.Copied > 0 {
+			w.Wrote = began + at - job.Started + accountSlack
+		}
+	})
 	if job.Counts.ToDelete > 0 { // Otherwise the next pass does that, and nodes need not reopen the job.
 		s.admit(job)
 	}

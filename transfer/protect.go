@@ -196,7 +196,8 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 // checkFilled is called for an object that only one side has. It returns errConflict if both sides had
 // it at the cutover or at an attempt to finish, because it has then been deleted on the other side.
 func (e *taskEnv) checkFilled(ctx context.Context, key string) error {
-	attempted := e.policy.keepsNewer && e.job.AfterAttempt && !e.job.Attempted.IsZero() && !strings.HasSuffix(key, "/")
+	attempted := e.policy.keepsNewer && e.job.AfterAttempt && !e.job.Attempted.IsZero() && !strings.HasSuffix(key, "/") &&
+		!e.job.Carried.Differs(key) // Deleting a copy that a check has rejected is a way to have it replaced.
 	if e.job.Protection == nil || !e.protectsKey(key) && !attempted {
 		return nil
 	}

@@ -159,9 +159,22 @@ func TestMigrationWithoutARecordKeepsNewerObjects(t *testing.T) {
 	}
 	b.Run(exitcode.Differs, migration(b, "--yes")...)
 	wantFile(b, "d/3", "restored")
-	b.Run(exitcode.OK, migration(b, "--yes", "--release")...)
+	finish(b, exitcode.OK, "--release")
 	wantFile(b, "added", "")
 	b.Run(exitcode.OK, "check", b.Src, b.Dst)
+}
+
+func TestMigrationKnowsTheCopiesOfAnotherOneFromItsSource(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	b.Run(exitcode.OK, migration(b, "--id", "other")...)
+	time.Sleep(1500 * time.Millisecond) // The next copy is then later than the others, even in whole seconds.
+	b.Write("d/last", "x")
+	b.Run(exitcode.OK, migration(b, "--id", "other")...)
+	removeFromSource(b, "d/last")
+	time.Sleep(300 * time.Millisecond) // Only then may a pass delete it.
+	finish(b, exitcode.OK, "--id", "final")
+	wantFile(b, "d/last", "")
 }
 
 func TestRemovedMoveJobStillProtectsItsObjects(t *testing.T) {
