@@ -163,8 +163,7 @@ func (j *Job) remembersCopies() bool { return j.Guard.ProtectedSince() != 0 || j
 const accountSlack = 1e9
 
 // account sets Writer.Accounted, once a pass has compared all keys: to the start of the pass, or to the
-// time of the newest copy that it found. It also sets Writer.Wrote, and returns the job
-// as it is stored then.
+// time of the newest copy that it found. It also sets Writer.Wrote, and returns the job as it is stored then.
 func (s *State) account(job *Job, at int64) *Job {
 	if s.level < 4 || !job.writes() || !job.keepsNewer() || job.TasksLost > 0 {
 		return job

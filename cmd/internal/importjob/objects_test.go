@@ -34,7 +34,7 @@ func TestCopyToRenamesOneObject(t *testing.T) {
 		t.Errorf("the copy is %v, %v, want the source's mode 0600", info, err)
 	}
 	b.Run(exitcode.OK, "copyto", dst, dst+".bak") // within one directory
-	b.Write("d/2", "another size") // The two files may have the same time.
+	b.Write("d/2", "another size")                // The two files may have the same time.
 	b.Run(exitcode.OK, "copyto", filepath.Join(b.Src, "d", "2"), dst)
 	for file, want := range map[string]string{dst: "another size", dst + ".bak": "content 1"} {
 		if stdout, _ := b.Run(exitcode.OK, "cat", file); stdout != want {
