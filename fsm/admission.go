@@ -160,7 +160,7 @@ func (g *Guard) addWriter(job *Job, d *Destination, w *Writer, level int) {
 	case !ok || !w.Moves:
 	case !w.Disowned || w.Moving: // Neither the source nor the records show all objects that it has put here.
 		g.Shared, g.Moved = g.Shared.with(moved), g.Moved || same || level >= 4
-	case w.Moved != nil:
+	case w.NamesMoved():
 		g.Moved, g.MovedRevision = true, g.MovedRevision+w.Left+uint64(len(w.ReleasedMoves))
 	}
 }

@@ -387,6 +387,7 @@ func (s *State) redone(old *Job, at int64) *Job {
 
 // dropTasks removes all tasks and cuts of a job.
 func (s *State) dropTasks(job string) {
+	s.keepUnsettled(job, s.unsettled(job)...)
 	for _, t := range slices.Collect(s.TasksOf(job)) {
 		s.dropTask(t)
 	}

@@ -78,6 +78,9 @@ func (s *State) failTask(c FailTask) error {
 // can no longer be verified.
 func (s *State) loseRange(job *Job, t *Task, class, reason string) {
 	job.TasksLost++
+	if t.mayHaveDeleted() {
+		s.keepUnsettled(job.ID, *t.Segment)
+	}
 	if len(job.LostRanges) < MaxLostRanges {
 		lost := LostRange{Task: *t, Class: truncate(class), Reason: truncate(reason)}
 		job.LostRanges = append(slices.Clip(job.LostRanges), lost)

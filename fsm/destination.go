@@ -119,6 +119,9 @@ type Writer struct {
 	// may lack some, because its pass has not ended. For a current entry, see State.Complete.
 	Moved  []Segment `json:"moved,omitempty" level:"4"`
 	Moving bool      `json:"moving,omitempty" level:"4"`
+	// Unsettled holds the records of objects that may have left the source although Moved lacks them,
+	// because their tasks were interrupted. For a current entry, State.Complete adds the running tasks.
+	Unsettled []Segment `json:"unsettled,omitempty" level:"4"`
 	// Released and ReleasedMoves hold the parts of the destination to which Protected and Moves no
 	// longer apply.
 	Released      Paths `json:"released,omitempty" level:"4"`
@@ -150,7 +153,10 @@ func (w *Writer) Restricts() bool {
 
 // HoldsMoved reports whether the destination may have the only copies of objects that the job has moved.
 // For a current entry, call State.Complete first.
-func (w *Writer) HoldsMoved() bool { return w.Moves && (w.Moved != nil || w.Moving) }
+func (w *Writer) HoldsMoved() bool { return w.NamesMoved() || w.Moves && w.Moving }
+
+// NamesMoved reports whether w has records of objects that the job has, or may have, moved.
+func (w *Writer) NamesMoved() bool { return w.Moves && (w.Moved != nil || w.Unsettled != nil) }
 
 // Complete returns an entry with what a current one leaves to its job: Moved, Moving, Bucket, and the
 // part of Filled that the present pass adds.
@@ -175,11 +181,12 @@ func (s *State) addMoved(w *Writer, job *Job) {
 	if t := root.Totals; t != nil && t.ByPasses.Moved+t.ByChanges.Moved > 0 {
 		w.Moved = slices.Concat(job.Ledger.Segments(), job.records())
 	}
+	w.addUnsettled(slices.Concat(s.unsettled(job.ID), s.unsettled(FollowerID(job.ID))))
 }
 
 // Segments returns the segments that the entry refers to.
 func (w *Writer) Segments() []Segment {
-	return slices.Concat(w.Filled, w.Moved, cmp.Or(w.Found, &Finding{}).Failed)
+	return slices.Concat(w.Filled, w.Moved, w.Unsettled, cmp.Or(w.Found, &Finding{}).Failed)
 }
 
 // ID returns the name under which operators see the record.

@@ -83,7 +83,7 @@ func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 	case len(part) > 0 && c.Moves:
 		w.ReleasedMoves = add(w.ReleasedMoves, w.Moves)
 	case c.Moves:
-		w.Moves, w.Moved, w.Moving, w.ReleasedMoves = false, nil, false, nil
+		w.Moves, w.Moved, w.Unsettled, w.Moving, w.ReleasedMoves = false, nil, nil, false, nil
 	case len(kept) > 0, len(part) > 0 && w.Only == nil:
 		w.Only = kept
 		w.Released = add(w.Released, len(part) > 0 && w.protects(part))

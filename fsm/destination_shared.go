@@ -73,7 +73,7 @@ func (e *LoadedEntry) Apply(records []*Destination, index uint64) []*Destination
 	} else if i >= 0 {
 		w.Filled = writers[i].Filled
 		if w.Moves {
-			w.Moved = writers[i].Moved
+			w.Moved, w.Unsettled = writers[i].Moved, writers[i].Unsettled
 		}
 	}
 	switch {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -46,6 +47,9 @@ type Unanswered struct {
 // addMoveTask creates the task that deletes the source objects of an advance of t. The caller must
 // own job.
 func (s *State) addMoveTask(job *Job, t *Task, c *AdvanceTask) {
+	if t.Move && t.Grants > 1 && c.Counts.Unmoved > 0 && c.Audit != nil {
+		s.keepUnsettled(job.ID, *c.Audit) // An earlier owner may have deleted a former version of those objects.
+	}
 	if !job.Limits.Move || job.Type != TypeCopy {
 		return
 	}
@@ -61,6 +65,53 @@ func (s *State) addMoveTask(job *Job, t *Task, c *AdvanceTask) {
 		Kind: ListTask, Segment: c.Audit, EndLine: c.Audit.Lines, Move: true, AfterCut: t.Cut,
 		Unanswered: unanswered, SkipsFolders: defers,
 	})
+}
+
+// mayHaveDeleted reports whether t may have deleted source objects without committing their records.
+func (t *Task) mayHaveDeleted() bool { return t.Move && t.Grants > 0 && t.Segment != nil }
+
+// unsettled returns the records that a job's entry would need if the job lost its tasks now: those of
+// the Move tasks that have begun, and those that a follower has not passed to its owner.
+func (s *State) unsettled(id string) (list []Segment) {
+	job := s.jobs[id]
+	if job == nil || s.level < 4 {
+		return nil
+	}
+	for t := range s.TasksOf(id) {
+		if t.mayHaveDeleted() {
+			list = append(list, *t.Segment)
+		}
+	}
+	if job.IsFollower() && job.Limits.Move {
+		list = append(list, job.Audit...)
+	}
+	return list
+}
+
+// keepUnsettled adds records to the current entry of a job, or of its owner if it is a follower.
+func (s *State) keepUnsettled(id string, list ...Segment) {
+	if len(list) == 0 || s.level < 4 {
+		return
+	}
+	job := cmp.Or(s.jobs[s.jobs[id].Owner], s.jobs[id])
+	if !job.writes() {
+		return
+	}
+	writers := s.destinations.writersAt(&job.Ends.Destination)
+	if i := slices.IndexFunc(writers, func(w Writer) bool { return w.is(job.ID) && w.Moves }); i >= 0 {
+		writers[i].addUnsettled(list)
+		s.destinations = s.destinations.with(&job.Ends.Destination, writers)
+	}
+}
+
+// addUnsettled adds the segments that w.Unsettled lacks, without modifying its array.
+func (w *Writer) addUnsettled(list []Segment) {
+	w.Unsettled = slices.Clip(w.Unsettled)
+	for _, seg := range list {
+		if !slices.ContainsFunc(w.Unsettled, func(has Segment) bool { return bytes.Equal(has.Name, seg.Name) }) {
+			w.Unsettled = append(w.Unsettled, seg)
+		}
+	}
 }
 
 // rememberUnanswered adds the unanswered writes of an advance to the job, or to its owner if it is

@@ -136,3 +136,67 @@ func TestMoveRemembersUnansweredWrites(t *testing.T) {
 		b.wantEnd(Succeeded)
 	}
 }
+
+// wantUnsettled checks that the only entry protects the given segments.
+func (b *bench) wantUnsettled(want ...*Segment) {
+	b.tb.Helper()
+	var got []Segment
+	for _, d := range b.m.state.Destinations() {
+		if w := b.m.state.Complete(d.Writers[0]); w.NamesMoved() {
+			got = w.Unsettled
+		}
+	}
+	if !slices.EqualFunc(got, want, func(a Segment, b *Segment) bool { return slices.Equal(a.Name, b.Name) }) {
+		b.tb.Errorf("Unsettled = %+v, want %d segments: %+v", got, len(want), want)
+	}
+}
+
+func TestInterruptedMoveTasksProtectTheirObjects(t *testing.T) {
+	pause, cancel := PauseJob{Job: "j", Nonce: testNonce}, CancelJob{Job: "j", Nonce: testNonce}
+	remove := RemoveJob{Job: "j", Nonce: testNonce}
+	begin := func() (*bench, uint64) {
+		b, c := newBench(t), submit("j")
+		c.Limits.Move = true
+		b.must(RaiseLevel{Level: 4}, c, StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 200, Clock: 200, Ends: endsAt("src/", "dst/")})
+		b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 1, Skipped: 1}, Audit: segment('a', 1)})
+		return b, b.soleTask(ListTask).ID
+	}
+	for _, commands := range [][]Command{
+		{pause}, {cancel}, {cancel, remove}, {pause, remove},
+		{pause, RedoJob{Job: "j", Nonce: testNonce, At: 300}}, {AbandonPass{Job: "j", Nonce: testNonce}},
+	} {
+		b, _ := begin()
+		b.must(commands...)
+		b.wantUnsettled() // The task has not begun.
+		b, id := begin()
+		b.lease(id)
+		b.must(commands...)
+		b.wantUnsettled(segment('a', 1))
+	}
+	for _, takeover := range []bool{false, true} {
+		b, id := begin()
+		var want []*Segment
+		if takeover {
+			b.lease(id)
+			b.must(pause, ContinueJob{Job: "j", Nonce: testNonce})
+			want = append(want, segment('b', 1))
+		}
+		b.must(AdvanceTask{Task: id, Epoch: b.lease(id), ToLine: 1, Done: true, Counts: Counts{Unmoved: 1}, Audit: segment('b', 1)})
+		b.wantUnsettled(want...)
+	}
+}
+
+func TestDroppedFollowerProtectsItsObjects(t *testing.T) {
+	b, limits := newBench(t), watchLimits
+	limits.Move = true
+	spec := parentSpec(func(s *Spec) { s.Buckets = BucketsSpec{} })
+	b.must(RaiseLevel{Level: 4}, SubmitJob{ID: "p", Nonce: testNonce, Kind: TypeCopy, Spec: spec, Limits: limits, At: 1})
+	b.must(b.feed(FeedLive), StartPass{Job: "p", Nonce: testNonce, Pass: 1, At: b.now(), Clock: b.now(), Ends: endsAt("src/", "dst/")})
+	b.must(b.dispatch("p", "a", "b", 0))
+	id := b.m.state.LastTask()
+	b.must(AdvanceTask{Task: id, Epoch: b.lease(id), ToLine: 1, Done: true, Counts: Counts{Copied: 1}, Audit: segment('a', 1)})
+	b.lease(b.m.state.LastTask())
+	b.must(CollectChanges{Job: FollowerID("p"), Nonce: testNonce, Count: 1, First: segment('a', 1).Name})
+	b.must(PauseJob{Job: "p", Nonce: testNonce}, RemoveJob{Job: "p", Nonce: testNonce})
+	b.wantUnsettled(segment('a', 1))
+}

@@ -353,6 +353,14 @@ func TestMoveNeedsTwoObjects(t *testing.T) {
 			}
 		})
 	}
+	runMoveTest(t, "two names of one object with versions", func(m *moveBench) {
+		m.src.set(moveKey, []byte(moveContent), versioned)
+		m.job.Destination, m.job.SingleKey = struct{ *memStore }{m.src}, new(moveKey)
+		m.job.Move.From, m.job.Move.To = "bucket/"+moveKey, "bucket/dir/"
+		m.job.DestinationBucket, m.job.Compare = bucketWith(store.FeatureVersions), "always"
+		m.copy()
+		m.wantKept("may be the source object under another name")
+	})
 	runMoveTest(t, "a replica, and the remedy", func(m *moveBench) {
 		m.src.set(moveKey, []byte(moveContent), versioned)
 		m.dst.set(moveKey, []byte(moveContent), versioned)
@@ -426,6 +434,21 @@ func TestMoveSurvivesInterruptions(t *testing.T) {
 			m.t.Errorf("counts %+v and record %+v, want one moved object with its checksum", m.totals, r)
 		}
 	})
+	for name, killed := range map[string]bool{"name reused after a kill": true, "takeover of an object that stays": false} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.copy()
+			if killed {
+				m.src.set(moveKey, []byte("a new object"))
+			} else {
+				m.src.fail(memFault{op: "delete", times: -1, err: memErr("delete", moveKey, store.Auth, "access denied")})
+			}
+			m.task.Takeover = true
+			m.wantKept("")
+			if r := m.record(moveKey); (r.How == record.HowOnlyCopy) != killed || r.Size != int64(len(moveContent)) {
+				m.t.Errorf("record = %+v, want the size of the copy, and only copy = %v", r, killed)
+			}
+		})
+	}
 	runMoveTest(t, "lease lost", func(m *moveBench) {
 		m.copy()
 		onStat(m.src, 1, func() {

@@ -48,6 +48,10 @@ func (r *Record) needsNewCopy() bool {
 // IsFolder reports whether the key of r is that of a directory or its marker.
 func (r *Record) IsFolder() bool { return r.Key == "" || strings.HasSuffix(r.Key, "/") }
 
+// HowOnlyCopy is the Record.How of an Unmoved record if an interrupted attempt may have deleted the
+// version that was copied, so that the destination has its only copy.
+const HowOnlyCopy = "only copy"
+
 // howLink is the Record.How of a symbolic link that was moved. Its Version is the link's target.
 const howLink = "symlink"
 

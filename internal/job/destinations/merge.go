@@ -118,9 +118,9 @@ func bare(w *fsm.Writer) fsm.Writer {
 
 // withLists returns theirs with the segments of ours, which the record has in other manifests.
 func withLists(theirs fsm.Writer, ours *fsm.Writer) fsm.Writer {
-	theirs.Filled, theirs.Moved = ours.Filled, nil
+	theirs.Filled, theirs.Moved, theirs.Unsettled = ours.Filled, nil, nil
 	if theirs.Moves {
-		theirs.Moved = ours.Moved
+		theirs.Moved, theirs.Unsettled = ours.Moved, ours.Unsettled
 	}
 	if theirs.Found != nil {
 		theirs.Found = ours.Found
@@ -201,7 +201,7 @@ func (x *exchange) load(ours, theirs *entry, has bool) (load fsm.LoadedEntry) {
 	}
 	if own {
 		w.ID, w.Left, w.Disowned = "", ours.stored.Left, ours.stored.Disowned
-		w.Filled, w.Moved, w.Moving = nil, nil, w.Moving && w.Left != 0 // See fsm.LoadedEntry.
+		w.Filled, w.Moved, w.Unsettled, w.Moving = nil, nil, nil, w.Moving && w.Left != 0 // See fsm.LoadedEntry.
 	}
 	load.Writer, load.At = &w, theirs.at
 	return load

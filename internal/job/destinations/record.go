@@ -165,7 +165,7 @@ func (r *Record) keepSegments(ctx context.Context, from *spool.Local, w *fsm.Wri
 	if err != nil {
 		return err
 	}
-	lists := []*[]fsm.Segment{&w.Filled, &w.Moved}
+	lists := []*[]fsm.Segment{&w.Filled, &w.Moved, &w.Unsettled}
 	if w.Found != nil {
 		w.Found = new(*w.Found)
 		lists = append(lists, &w.Found.Failed)

@@ -40,6 +40,22 @@ func applyMoved(e *entry, event []byte) (*entry, error) {
 // EachMoved calls visit for the records of the objects that a job has moved, in no particular order.
 // list is its fsm.Writer.Moved. A key may have several records. EachMoved fails if a segment is lost.
 func EachMoved(ctx context.Context, spool record.Spool, list []fsm.Segment, visit func(*record.Record) error) error {
+	return eachRecord(ctx, spool, list, movedMark, visit)
+}
+
+// EachUnsettled is like EachMoved for the objects that a job may have moved. list is its
+// fsm.Writer.Unsettled.
+func EachUnsettled(ctx context.Context, spool record.Spool, list []fsm.Segment, visit func(*record.Record) error) error {
+	return eachRecord(ctx, spool, list, "", func(r *record.Record) error {
+		if r.Outcome == record.Copied || r.Outcome == record.Skipped || r.Outcome == record.Moved || r.How == record.HowOnlyCopy {
+			return visit(r)
+		}
+		return nil
+	})
+}
+
+// eachRecord calls visit for the records and entries whose text contains mark.
+func eachRecord(ctx context.Context, spool record.Spool, list []fsm.Segment, mark string, visit func(*record.Record) error) error {
 	in := newReader(spool)
 	return in.Walk(ctx, manifest.All(list...), func(s fsm.Segment, _ int64) error {
 		text, lost, err := in.Text(ctx, s, nil)
@@ -47,7 +63,7 @@ func EachMoved(ctx context.Context, spool record.Spool, list []fsm.Segment, visi
 			return fmt.Errorf("segment %x is lost", s.Name)
 		}
 		for line := range bytes.Lines(text) {
-			if err != nil || !bytes.Contains(line, []byte(movedMark)) {
+			if err != nil || !bytes.Contains(line, []byte(mark)) {
 				continue
 			}
 			var r *record.Record

@@ -39,7 +39,7 @@ type Mover struct {
 func Movers(records []*fsm.Destination, at *fsm.Location, complete func(fsm.Writer) fsm.Writer) (movers []Mover) {
 	for d := range fsm.Overlapping(records, at) {
 		for _, w := range d.Writers {
-			if w = complete(w); w.Moves && w.Moved != nil {
+			if w = complete(w); w.NamesMoved() {
 				movers = append(movers, Mover{w, d})
 			}
 		}
@@ -88,7 +88,7 @@ type Accounting struct {
 func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.Ends, movers []Mover) error {
 	foreign := func(m Mover) bool { return !m.sharesSource(ends) }
 	if work.Type == transfer.TypeVerify && slices.ContainsFunc(movers, foreign) {
-		all, err := a.load(ctx, &ends.Destination, movers)
+		all, err := a.load(ctx, &ends.Destination, movers, true)
 		if err != nil {
 			return err
 		}
@@ -97,7 +97,8 @@ func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.E
 	if work.Move != nil || work.Type != transfer.TypeCopy {
 		movers = slices.DeleteFunc(slices.Clone(movers), foreign)
 	}
-	set, err := a.load(ctx, &ends.Destination, movers)
+	protects := work.Move == nil && (work.Type == transfer.TypeCopy || work.Histories != nil)
+	set, err := a.load(ctx, &ends.Destination, movers, protects)
 	switch {
 	case err != nil:
 		return err
@@ -107,7 +108,7 @@ func (a Accounting) Account(ctx context.Context, work *transfer.Job, ends *fsm.E
 			_, found := set.find(key)
 			return found
 		}
-	case work.Type == transfer.TypeCopy, work.Histories != nil:
+	case protects:
 		work.OnlyCopy = set.mayBe
 		work.OnlyCopyRemedy = func(key string) string { return a.release(set.moverOf(key), directory(&ends.Destination)+key) }
 		if work.Deletes != nil {
@@ -145,13 +146,15 @@ type block struct {
 	data []byte
 }
 
-func (a Accounting) load(ctx context.Context, own *fsm.Location, movers []Mover) (*set, error) {
+// load returns the objects that the movers have moved to own. If unsettled is set, it includes those that
+// they may have moved, which need protection but prove nothing.
+func (a Accounting) load(ctx context.Context, own *fsm.Location, movers []Mover, unsettled bool) (*set, error) {
 	sorter := sorting.New(sortMemory)
 	defer sorter.Discard()
 	const suffix = 16 // the time and the position, which order the records of one key
 	for i := range movers {
 		m := &movers[i]
-		err := ledger.EachMoved(ctx, a.Spool, m.Moved, func(r *record.Record) error {
+		add := func(r *record.Record) error {
 			seen, ok := m.rekey(own, r.RawKey())
 			if !ok {
 				return nil
@@ -167,7 +170,11 @@ func (a Accounting) load(ctx context.Context, own *fsm.Location, movers []Mover)
 				key = binary.BigEndian.AppendUint64(key, uint64(n)) //nolint:gosec // only the order matters
 			}
 			return sorter.Add(string(key), line)
-		})
+		}
+		err := ledger.EachMoved(ctx, a.Spool, m.Moved, add)
+		if err == nil && unsettled {
+			err = ledger.EachUnsettled(ctx, a.Spool, m.Unsettled, add)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("read the records of the objects that job %s has moved: %w; to continue without them, run %s",
 				m.Job, err, a.release(m, ""))

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -64,7 +65,7 @@ func TestListingShowsTheLatestObjectOfEachKey(t *testing.T) {
 		name, _ := spool.Put(t.Context(), data)
 		at := &fsm.Destination{At: fsm.Location{Path: []byte("to/")}}
 		mover := Mover{fsm.Writer{Moved: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}, at}
-		set, err := Accounting{Spool: spool}.load(t.Context(), &at.At, []Mover{mover})
+		set, err := Accounting{Spool: spool}.load(t.Context(), &at.At, []Mover{mover}, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,6 +84,30 @@ func TestListingShowsTheLatestObjectOfEachKey(t *testing.T) {
 		}
 		if len(keys) > 0 {
 			t.Errorf("seed %d: the listing ended before %s", seed, keys[0])
+		}
+	}
+}
+
+func TestUnsettledObjectsAreProtected(t *testing.T) {
+	records := []record.Record{
+		{Key: "copied", Outcome: record.Copied}, {Key: "skipped", Outcome: record.Skipped}, {Key: "moved", Outcome: record.Moved},
+		{Key: "reused", Outcome: record.Unmoved, How: record.HowOnlyCopy},
+		{Key: "unmoved", Outcome: record.Unmoved}, {Key: "failed", Outcome: record.Failed},
+	}
+	spool := memorySpool{}
+	data, _ := record.Encode(records)
+	name, _ := spool.Put(t.Context(), data)
+	ends := &fsm.Ends{Destination: fsm.Location{Path: []byte("to/")}}
+	w := fsm.Writer{Moves: true, Unsettled: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}
+	all := []*fsm.Destination{{At: ends.Destination, Writers: []fsm.Writer{w}}}
+	movers := Movers(all, &ends.Destination, func(w fsm.Writer) fsm.Writer { return w })
+	work := &transfer.Job{Type: transfer.TypeCopy}
+	if err := (Accounting{Spool: spool}).Account(t.Context(), work, ends, movers); err != nil || work.OnlyCopy == nil {
+		t.Fatalf("Account() = %v, want it to set OnlyCopy", err)
+	}
+	for i, r := range records {
+		if got, want := work.OnlyCopy(&store.Object{Key: r.Key}), i < 4; got != want {
+			t.Errorf("OnlyCopy(%s) = %v, want %v", r.Key, got, want)
 		}
 	}
 }

@@ -180,10 +180,30 @@ func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, er
 	if why, ok := errors.AsType[*refusal](err); ok {
 		r.Class = string(why.class)
 	}
-	if m.renames {
+	switch {
+	case m.Takeover && m.mayBeOnlyCopy(ctx):
+		r.How = record.HowOnlyCopy
+		r.Reason += "; the destination may have the only copy of the earlier version, which stays protected"
+	case m.renames:
 		r.Reason += "; the file was to be renamed, so the destination has no copy of it"
 	}
 	return result, nil
+}
+
+// mayBeOnlyCopy reports whether an earlier owner of the task may have finished moving the recorded
+// version. Only the absence of its copy, or its presence at the source, rules that out.
+func (m *mover) mayBeOnlyCopy(ctx context.Context) bool {
+	was := m.copied
+	if was.IsFolder() {
+		return false
+	}
+	src, err := m.env.Find(ctx, m.source, m.key)
+	if err == nil && src != nil && m.isCopiedVersion(src) &&
+		(was.SourceInode == 0 || uint64(src.Identity) == was.SourceInode) { //nolint:gosec // as in the record
+		return false
+	}
+	dst, err := m.env.Find(ctx, m.destination, m.key)
+	return err != nil || dst != nil && (dst.Size == was.Size || dst.Kind == store.KindSymlink)
 }
 
 // refusal is a reason to keep a source object.

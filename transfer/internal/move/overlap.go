@@ -96,7 +96,8 @@ func (m *mover) looksSeparate(ctx context.Context, src, dst *store.Object) bool 
 	if src.ModTime.Unix() != dst.ModTime.Unix() { // A gateway, which has no versions, may show a recorded time.
 		return written || dst.Features&store.FeatureVersions != 0 || src.Kind == store.KindDir
 	}
-	if written && m.Options.From != m.Options.To || (src.Features^dst.Features)&store.FeatureVersions != 0 {
+	elsewhere := written && !m.mayHaveOneName()
+	if elsewhere && src.Features&store.FeatureVersions == 0 || (src.Features^dst.Features)&store.FeatureVersions != 0 {
 		return true
 	}
 	listedFraction := func(s request.Store) int {
@@ -106,7 +107,18 @@ func (m *mover) looksSeparate(ctx context.Context, src, dst *store.Object) bool 
 		return 0
 	}
 	a, b := listedFraction(m.source), listedFraction(m.destination)
-	return a != 0 && b != 0 && a != b
+	if a == 0 || b == 0 {
+		return elsewhere
+	}
+	return a != b
+}
+
+// mayHaveOneName reports whether the object and its copy may have the same bucket name and key. The
+// locations of a single object do not show the key of its copy.
+func (m *mover) mayHaveOneName() bool {
+	from, _, _ := strings.Cut(m.Options.From, "/")
+	to, _, _ := strings.Cut(m.Options.To, "/")
+	return m.Options.From == m.Options.To || m.Single && from == to
 }
 
 // CheckReplace returns an error if a move must not overwrite dst with src. Both come from a Stat.

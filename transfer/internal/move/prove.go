@@ -54,8 +54,9 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if len(rejected) == 0 {
 		return nil
 	}
-	// A skipped object with another time may be no copy at all, and then has to be replaced.
-	if m.copied.Outcome == record.Skipped && slices.Contains(record.LossKinds(rejected), "mtime") {
+	// An object that the job has not written may be no copy at all, and then has to be replaced.
+	isForeign := m.copied.Outcome == record.Skipped || m.copied.How == HowRenamed
+	if isForeign && slices.Contains(record.LossKinds(rejected), "mtime") {
 		if err := m.checkContent(ctx, src, dst); err != nil {
 			return err
 		}
