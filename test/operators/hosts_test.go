@@ -74,7 +74,7 @@ func (m *world) useHost(onNode bool) {
 	local := &machine{world: m, state: state, program: driver.Program{Path: programPath, Dir: m.dir, Env: env}}
 	m.host = local
 	if onNode {
-		local.program.Env = append(env, "BRIGADE_DATA="+m.node.data())
+		local.program.Env = append(local.program.Env, "BRIGADE_DATA="+m.node.data())
 		m.host = &cluster{m, local}
 	}
 	m.log("the host is %s, without records", m.host.traits().name)

@@ -255,8 +255,8 @@ func (s *set) find(key string) (o store.Object, found bool) {
 // moverOf returns the job that has moved a key, which must be in the set.
 func (s *set) moverOf(key string) *Mover {
 	i := sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].last >= key })
-	for line := range record.Lines(s.blocks[i].data) {
-		if r, err := record.Decode(line); err == nil && r.RawKey() == key {
+	for line, damage := range record.Lines(s.blocks[i].data) {
+		if r, err := record.Decode(line); cmp.Or(damage, err) == nil && r.RawKey() == key {
 			return &s.movers[r.Attempts]
 		}
 	}

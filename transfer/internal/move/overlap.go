@@ -23,7 +23,7 @@ var (
 	errSameObject = &refusal{"", "the source and the destination overlap under another name"}
 	errSameFile   = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
 	errMayOverlap = &refusal{"", "the copy may be the source object under another name, and a test object could not be " +
-		"removed from the destination; if the two are separate, as replicas are, run again with --compare always"}
+		"removed from the destination; if the two are separate, as replicas are, run again with --compare always (compare: always)"}
 )
 
 // mayBeSame reports whether two objects could be one. A mount or gateway shows either the time of
