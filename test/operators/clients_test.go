@@ -5,6 +5,7 @@ package operators
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -102,7 +103,8 @@ func (v *volume) record(path string, now *version) {
 // protectionsAt returns the protections that cover an object.
 func (s *sequence) protectionsAt(v *volume, path string) (found []*protection) {
 	for _, p := range s.protections {
-		if _, under := p.at.keyOf(v, path); under && !p.aborted {
+		key, under := p.at.keyOf(v, path)
+		if under && !p.aborted && (!p.selection.has("filter.include") || strings.HasPrefix(key, "sub/")) {
 			found = append(found, p)
 		}
 	}

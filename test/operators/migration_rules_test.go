@@ -151,7 +151,7 @@ func (m *world) brokenRule(k *task, s *site, path, now string, newer []string) s
 		return "rule 1: an application's deletion is undone"
 	case c.retired != nil && now == "" && (c.retired == k.from || c.origin != k.from):
 		return "rule 1: a deletion is carried to a switched location"
-	case c.moved:
+	case c.moved && (k.verb != "move" || now == ""): // A move saves the object that it replaces.
 		return "rule 2: a moved object is deleted or replaced"
 	case slices.Contains(newer, path):
 		return "rule 4: a newer object is replaced"

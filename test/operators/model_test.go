@@ -128,7 +128,9 @@ type protection struct {
 	at      location
 	ready   time.Time
 	aborted bool
-	copied  map[string]*version // by path, the job's copies when it first said that it was safe to switch
+	// selection is the job's config at the cutover, which protects only the directory that it includes.
+	selection *config
+	copied    map[string]*version // by path, the job's copies when it first said that it was safe to switch
 }
 
 // job is the model of a job.

@@ -230,7 +230,8 @@ func (s *sequence) learn(j *job, status *client.Job, asked time.Time) {
 	ready := w != nil && w.Cutover != nil && w.Cutover.ReadyAt != nil
 	if ready && w.Cutover.ReadyAt.After(j.moved) && s.protectionOf(j) == nil {
 		s.log("the cutover of %s is ready", j.id)
-		s.protections = append(s.protections, &protection{job: j, at: j.config.destination, ready: *w.Cutover.ReadyAt})
+		s.protections = append(s.protections, &protection{job: j, at: j.config.destination, ready: *w.Cutover.ReadyAt,
+			selection: j.config.clone()})
 	}
 	switch idle := rests(status) && w == nil && status.NextPassAt == nil && status.NextRetryAt == nil; {
 	case !idle:

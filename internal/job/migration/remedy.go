@@ -141,7 +141,7 @@ const stricterLock = "lock"
 
 // failedCheck advises about the differences that a check has found.
 func (a *advisor) failedCheck(c *fsm.Check) {
-	protected := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard.ProtectedSince() != 0 })
+	protected := slices.ContainsFunc(a.parts, selectsProtected)
 	shared := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Shared != nil })
 	moved := slices.ContainsFunc(a.parts, hasMoved)
 	extra := display.Plural(c.Extra, "object exists", "objects exist") + " only at the destination"

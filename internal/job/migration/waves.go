@@ -30,6 +30,12 @@ func excludes(f *filter.Filter, path []byte) bool {
 	return isDir && f.SkipsDirectory(dir) || !isDir && dir != "" && f.SkipsKey(dir)
 }
 
+// selectsProtected reports whether a cutover protects keys that a job's filter does not leave out.
+func selectsProtected(j *fsm.Job) bool {
+	f := patternsOf(new(specOf(j)))
+	return j.Guard != nil && slices.ContainsFunc(j.Guard.Protected, func(s fsm.Span) bool { return !excludes(f, s.Prefix) })
+}
+
 // Releases returns the commands that end the protection of a job's destination, apart from the prefixes
 // that its filter evidently leaves out.
 func Releases(records []*fsm.Destination, spec *fsm.Spec, at fsm.Location) (commands []fsm.ReleaseDestination) {
