@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Writer.Bucket tells later jobs that Brigade has created a bucket, and which settings it has installed
+// Writer.Bucket shows later jobs that Brigade has created a bucket, and which settings it has installed
 // there. A setting is Brigade's if its value has any recorded digest, so the entries need no order.
 
 // shared returns the part of b that other jobs need, or nil if there is none. b may be nil.

@@ -39,6 +39,8 @@ func (c Copies) noteUnanswered(result *handler.Result, listed *store.Object, una
 		if listed.ModTime.After(c.Started) { // Some servers list an earlier time than a Stat shows.
 			late.ModTime = record.ValidTime(listed.ModTime)
 		}
+	default: // A key list has no versions.
+		late.Version = result.Record.Version
 	}
 	result.Unanswered = late
 }
