@@ -138,7 +138,8 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 	t.Bytes += c.Bytes
 	t.Digest = addDigests(t.Digest, c.Digest)
 
-	job.Counts, job.NewestFound = job.Counts.Add(c.Counts), max(job.NewestFound, c.NewestFound)
+	job.Counts = job.Counts.Add(c.Counts)
+	job.NewestFound = max(job.NewestFound, c.NewestFound)
 	job.Classes, job.Lost = addClasses(job.Classes, c.Classes), addClasses(job.Lost, c.Lost)
 	if job.Ended == 0 {
 		job.Wrote = max(job.Wrote, c.Newest)
