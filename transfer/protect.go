@@ -79,8 +79,7 @@ func (e *taskEnv) preserves(dst *store.Object) bool {
 	case !e.policy.keepsNewer:
 		return false
 	}
-	// A follower has an event for the key, and the records of old changes may have been dropped.
-	accounted := !e.job.Accounted.IsZero() && !e.job.Follower && dst.Kind != store.KindDir && storedAt(dst).After(e.job.Accounted)
+	accounted := !e.job.Accounted.IsZero() && dst.Kind != store.KindDir && storedAt(dst).After(e.job.Accounted)
 	return (accounted || e.job.writtenSinceAttempt(dst)) && e.job.authorOf(dst) == AuthorUnknown
 }
 

@@ -33,7 +33,10 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	}
 	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
 	opened.Authors, opened.Entries, opened.Protection = p, p, p
-	opened.Accounted, opened.AfterAttempt = timeOf(guard.Accounted), j.AfterAttempt
+	opened.AfterAttempt = j.AfterAttempt
+	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.
+		opened.Accounted = timeOf(guard.Accounted)
+	}
 	if guard.Attempted != 0 {
 		opened.Attempted = timeOf(guard.Attempted).Add(opened.SourceOffset)
 	}
