@@ -261,6 +261,8 @@ type editedJob struct {
 	list *job.LocalList
 	// redirects is set if the edit may move the job to other storage.
 	redirects bool
+	// newSource is set if the edit needs a job that has not begun a pass, because it replaces the source.
+	newSource bool
 	// locking is the job if the edit changes its lock or the objects that get it, and nil otherwise.
 	locking *conf.Job
 }
@@ -277,6 +279,15 @@ func (a *app) sendEdit(
 	}
 	if err := e.list.Upload(ctx, c.PutSegment); err != nil {
 		return nil, err
+	}
+	if e.newSource && !yes {
+		status, err := c.Job(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if status.Pass > 0 { // The node rejects the edit, so there is nothing to confirm.
+			return c.Edit(ctx, id, revision, e.text)
+		}
 	}
 	if e.redirects && !yes {
 		p, err := c.PreviewEdit(ctx, id, e.text)
@@ -342,6 +353,9 @@ func (a *app) describeEdited(
 	hasPath := ends.Source.At.Scheme == "file" || ends.Destination != nil && ends.Destination.At.Scheme == "file"
 	relocates := j.Source.URL != was.Source.URL || hasPath && !j.Placement.Equal(was.Placement)
 	edited := &editedJob{text: text, list: list, redirects: (redirects || relocates) && j.Type == fsm.TypeCopy}
+	edited.newSource = slices.ContainsFunc(job.Diff(before, text), func(d job.Difference) bool {
+		return d.Key == "source.url" && d.ChangesIdentity()
+	})
 	if redirects || j.ObjectLock != was.ObjectLock {
 		edited.locking = j
 	}
