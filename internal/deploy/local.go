@@ -103,7 +103,7 @@ func (l Local) watchNoLeader() func(*client.Machines) {
 }
 
 func (l Local) note(text string) {
-	_, _ = fmt.Fprintln(l.Warnings, text) // The command succeeds even if nobody reads its notes.
+	_, _ = fmt.Fprintln(l.Warnings, text) // The command succeeds even if the note cannot be written.
 }
 
 // Start starts this machine's node in the background and waits until it is ready.

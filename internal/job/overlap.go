@@ -64,7 +64,7 @@ func overlapsOf(src, dst store.Location) []file.Overlap {
 	return nil
 }
 
-// checkOverlap is the check of a job that is being submitted. It looks at the source only if the
+// checkOverlap is the check of a job that is being submitted. It queries the source only if the
 // result depends on whether that is an object.
 func (a *Env) checkOverlap(ctx context.Context, s Sides, spec fsm.Spec, unchanged bool) error {
 	src, dst := s.Source.At, s.Destination.Target()
@@ -240,7 +240,7 @@ func describeOverlap(o file.Overlap, from, to store.Location, spec *fsm.Spec) er
 		err, filepath.Join(src, o.Source), filepath.Join(dst, o.Destination), remedy)
 }
 
-// exclusionAdvice tells the user how to exclude a directory, in the dialect of the job's patterns.
+// exclusionAdvice explains how to exclude a directory, in the dialect of the job's patterns.
 func exclusionAdvice(dir string, f *fsm.FilterSpec) string {
 	pattern := strings.Map(func(r rune) rune {
 		if strings.ContainsRune(`*?[]{},\`, r) { // The dialects have no escape in common.

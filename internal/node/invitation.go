@@ -86,7 +86,7 @@ func (n *node) obtainKey(ctx context.Context) error {
 	return nil
 }
 
-// checkNotFounder returns an error if a node that created a cluster, and is alone in it, is told to
+// checkNotFounder returns an error if a node that created a cluster, and is alone in it, is asked to
 // join. It would otherwise keep running as that cluster, because clusters never merge.
 func (c *Config) checkNotFounder() error {
 	if len(c.Join) == 0 || c.KeyFile != nodekeys.ManagedFile(c.DataDir) {

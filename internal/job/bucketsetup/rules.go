@@ -69,7 +69,7 @@ func (s *setup) withheld(ctx context.Context, name string, rule, installed setti
 	return withhold(name, rule, c), err
 }
 
-// unpublished returns the data that only the destination has, and that holds back a public policy. That
+// unpublished returns the data that only the destination has, and that blocks a public policy. That
 // is known only at the end of a pass.
 func (s *setup) unpublished() leftbehind.Retained {
 	if !s.Job.BucketClosing() || s.Spec.Buckets.Retained == fsm.RetainedPublish {

@@ -258,7 +258,7 @@ func (a *advisor) heldDeletions() {
 	var held int64
 	foreign := false // the job has never copied an object from a source that is empty
 	emptied := j.SourceEmptied() && j.Limits.Delete.Apply
-	var queued int64 // the deletions that the queue of a watching job holds back
+	var queued int64 // the deletions that wait in the queue of a watching job
 	if j.Watching() {
 		q := j.Watch.Queue
 		queued = q.Held

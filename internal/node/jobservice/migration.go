@@ -15,7 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
-// migrationsEvery is how often the leader looks for steps that are due. Writes are stopped meanwhile.
+// migrationsEvery is how often the leader checks for steps that are due. Writes are stopped meanwhile.
 const migrationsEvery = 250 * time.Millisecond
 
 // RunMigrations takes the steps that finish migrations, while this node is the leader. It runs until ctx

@@ -129,7 +129,7 @@ func (d *drawer) drawMoveFaults(n int) {
 	}
 	if d.To != "disk" && !d.Watch {
 		deeds = append(deeds, Garble, Refuse, FailOnce, Straggle, Straggle)
-		if d.options.has(MoveHandoff) { // The job does not look at a copy again.
+		if d.options.has(MoveHandoff) { // The job does not check a copy again.
 			deeds = append(deeds, Take, Take, Take)
 		} else {
 			deeds = append(deeds, Alter, Lose, Take)
