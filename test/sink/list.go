@@ -118,7 +118,7 @@ func (s *Server) listObjects(w http.ResponseWriter, r *request) *apiError {
 	} else {
 		s.pageBucket(&p, r.bucket)
 	}
-	s.answer(w, renderPage(r, &p))
+	s.answer(w, renderPage(r, &p, s.opts.MinIO && r.query.Get("metadata") == "true" && r.query.Get("list-type") == "2"))
 	return nil
 }
 
@@ -188,7 +188,7 @@ func (s *Server) pageBucket(p *page, name string) {
 
 // renderPage formats a page as a response to ListObjectsV2 or ListObjects, depending on the
 // request.
-func renderPage(r *request, p *page) string {
+func renderPage(r *request, p *page, withMetadata bool) string {
 	encode := escapeXML
 	if r.query.Get("encoding-type") == "url" {
 		encode = func(k string) string { return strings.ReplaceAll(url.QueryEscape(k), "+", "%20") }
@@ -215,7 +215,8 @@ func renderPage(r *request, p *page) string {
 	// Formatting times is most of the cost of a page, so reuse the result for consecutive objects
 	// with the same time.
 	var at time.Time
-	var formatted string
+	var formatted, metadata string
+	var described *object // the object that metadata describes
 	for _, e := range p.entries {
 		if e.prefix {
 			b.WriteString("<CommonPrefixes><Prefix>" + encode(e.key) + "</Prefix></CommonPrefixes>")
@@ -234,7 +235,12 @@ func renderPage(r *request, p *page) string {
 		b.WriteString(e.o.sums.listing())
 		b.WriteString("<Size>")
 		b.WriteString(strconv.FormatInt(e.o.size, 10))
-		b.WriteString("</Size><StorageClass>STANDARD</StorageClass></Contents>")
+		b.WriteString("</Size><StorageClass>STANDARD</StorageClass>")
+		if withMetadata && e.o != described {
+			described, metadata = e.o, listedMetadata(e.o)
+		}
+		b.WriteString(metadata)
+		b.WriteString("</Contents>")
 	}
 	b.WriteString("</ListBucketResult>")
 	return b.String()

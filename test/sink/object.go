@@ -14,6 +14,7 @@ type object struct {
 	etag  string // without quotes
 	at    time.Time
 	meta  http.Header
+	tags  string // as a URL query
 	sums  checksums
 	data  []byte // nil if the content was discarded
 	parts []Part // nil for a single upload
@@ -77,6 +78,9 @@ func (s *Server) putObject(w http.ResponseWriter, r *request) *apiError {
 		return err
 	}
 	o.meta, o.at = metadataOf(r.Header), s.opts.Now()
+	if s.opts.MinIO {
+		o.tags = r.Header.Get("X-Amz-Tagging")
+	}
 	if err := s.store(r, o); err != nil {
 		return err
 	}
@@ -176,6 +180,7 @@ func (s *Server) getObject(w http.ResponseWriter, r *request) *apiError {
 	h.Set("ETag", quote(o.etag))
 	h.Set("Last-Modified", o.at.UTC().Format(http.TimeFormat))
 	h.Set("Accept-Ranges", "bytes")
+	setTagCount(h, o)
 	h.Set("Content-Length", strconv.FormatInt(n, 10))
 	if o.parts != nil && r.query.Has("partNumber") {
 		h.Set("X-Amz-Mp-Parts-Count", strconv.Itoa(len(o.parts)))

@@ -37,6 +37,9 @@ type Options struct {
 	Order   Order            // order of listings; nil means byte order
 	// MD5Only makes the server ignore all checksums other than MD5, as many S3 dialects do.
 	MD5Only bool
+	// MinIO makes the server call itself MinIO, keep the tags of single uploads, and add tags and
+	// metadata to the listings that ask for them.
+	MinIO bool
 	// Content, if set, serves reads of objects whose content was discarded. It writes n bytes of the
 	// object, starting at offset from, and returns the number of bytes written.
 	Content func(w io.Writer, key string, from, n int64) int64
@@ -139,6 +142,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	if s.opts.Latency > 0 {
 		time.Sleep(s.opts.Latency)
 	}
+	if s.opts.MinIO {
+		w.Header().Set("Server", "MinIO")
+	}
 	q := s3op.Parse(hr)
 	r := &request{Request: hr, op: q.Op, bucket: q.Bucket, key: q.Key, query: q.Query}
 	s.count.requests[r.op].Add(1)
@@ -190,6 +196,8 @@ func (s *Server) other(w http.ResponseWriter, r *request) *apiError {
 		s.answer(w, "<LocationConstraint></LocationConstraint>")
 	case r.Method == http.MethodGet && r.key == "" && r.query.Has("versioning"):
 		s.answer(w, "<VersioningConfiguration></VersioningConfiguration>")
+	case r.Method == http.MethodGet && r.key != "" && r.query.Has("tagging") && s.opts.MinIO:
+		return s.getTags(w, r)
 	case r.Method == http.MethodPut && r.key == "":
 		return nil
 	default:

@@ -23,8 +23,9 @@ func main() {
 	keep := flag.Int64("keep", 0, "maximum bytes of content to keep for reads")
 	order := flag.String("order", "bytes", "order of listings: bytes, utf16, nocase or shuffled")
 	md5Only := flag.Bool("md5-only", false, "ignore all checksums other than MD5")
+	minio := flag.Bool("minio", false, "list tags and metadata as MinIO does")
 	flag.Parse()
-	opts := sink.Options{Latency: *latency, Keep: *keep, Order: sink.OrderNamed(*order), MD5Only: *md5Only}
+	opts := sink.Options{Latency: *latency, Keep: *keep, Order: sink.OrderNamed(*order), MD5Only: *md5Only, MinIO: *minio}
 	if err := run(*addr, opts); err != nil {
 		fmt.Fprintln(os.Stderr, "sink:", err)
 		os.Exit(1)
