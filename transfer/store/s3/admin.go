@@ -1,0 +1,82 @@
+package s3
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
+)
+
+var _ store.AdminCaller = (*Store)(nil)
+
+// CallAdmin implements store.AdminCaller. The API takes S3's signature for any region (see
+// cmd/admin-router.go and validateAdminSignature in https://github.com/minio/minio). Public clouds are
+// not asked.
+func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, error) {
+	unsupported := wire.Permanent(r.Path, "", errors.ErrUnsupported)
+	if v, _ := vendorOf(s.identity.endpoint); v != nil || s.aws || s.cfg.Location.Scheme != "s3" {
+		return nil, unsupported
+	}
+	req, err := s.newAdminRequest(ctx, r)
+	if err != nil {
+		return nil, s.wrap(ctx, r.Path, "", err)
+	}
+	// The request bypasses exchange, so that its response cannot change the bucket's route or make
+	// the store renew its keys.
+	resp, err := s.client.Send(ctx, req, s.client.Limit(len(r.Body) > 0))
+	if err != nil {
+		return nil, s.wrap(ctx, r.Path, "", err)
+	}
+	if resp.StatusCode < http.StatusMultipleChoices {
+		body, err := wire.ReadDocument(resp)
+		if resp.Header.Get("Etag") != "" { // The response is an object.
+			return nil, unsupported
+		}
+		return body, s.wrap(ctx, r.Path, "", err)
+	}
+	refused := parseResponseError(wire.ReadResponseError(resp))
+	var doc struct{ Code, Message string }
+	// A denied export is followed by a second document, which a Decoder ignores.
+	if json.NewDecoder(bytes.NewReader(refused.body)).Decode(&doc) == nil && doc.Code != "" {
+		refused.code, refused.message = doc.Code, doc.Message
+	}
+	e := s.classify(r.Path, "", refused)
+	isMinIO := doc.Code != "" || strings.HasPrefix(cmp.Or(s.ServerName(), resp.Header.Get("Server")), "MinIO")
+	switch {
+	case refused.status == http.StatusUpgradeRequired, refused.status == http.StatusNotImplemented,
+		!isMinIO && refused.status < http.StatusInternalServerError && !e.Class.MayPass():
+		return nil, unsupported
+	case store.IsDenied(e):
+		return nil, store.Block(e, "the key lacks an admin permission", "allow "+cmp.Or(r.Action, r.Path))
+	}
+	return nil, e
+}
+
+func (s *Store) newAdminRequest(ctx context.Context, r store.AdminRequest) (*http.Request, error) {
+	u, err := url.Parse(s.identity.endpoint)
+	if err != nil {
+		return nil, err
+	}
+	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "/")+"/minio/admin/v3/"+r.Path, ""
+	u.RawQuery = strings.ReplaceAll(r.Query.Encode(), "+", "%20")
+	method, via := cmp.Or(r.Method, http.MethodGet), &route{host: u.Host, signer: signer{region: s.currentRegion()}}
+	if r.As == (store.Credentials{}) {
+		return s.sign(ctx, request{method: method, document: r.Body}, u, via)
+	}
+	req := wire.NewRequest(method, u, http.Header{})
+	if len(r.Body) > 0 {
+		wire.AttachDocument(req, r.Body)
+	}
+	via.signer.sign(req, aws.Credentials{AccessKeyID: r.As.AccessKey, SecretAccessKey: r.As.SecretKey}, s.now())
+	wire.SetUserAgent(req)
+	return req, nil
+}
