@@ -124,6 +124,12 @@ type provingJobs interface {
 	Proof(ctx context.Context, job *fsm.Job) (*client.Proof, error)
 }
 
+// summarizingJobs is an optional extension of provingJobs.
+type summarizingJobs interface {
+	// SummaryProof is like Proof, but may omit the root hash, which requires reading every record.
+	SummaryProof(ctx context.Context, job *fsm.Job) (*client.Proof, error)
+}
+
 func (h *reportHandlers) showProof(ctx context.Context, in *request) (*response, error) {
 	job, err := h.state.job(in.PathValue("id"))
 	if err != nil {
@@ -136,6 +142,9 @@ func (h *reportHandlers) showProof(ctx context.Context, in *request) (*response,
 	if job.State == fsm.Running || job.State == fsm.Pending {
 		return nil, problemf(http.StatusConflict, client.CodeConflict, "the job has not finished",
 			"%s is %s, so its records are incomplete; its report can be signed once it has finished or is paused", job.ID, job.State)
+	}
+	if brief, ok := jobs.(summarizingJobs); ok && in.URL.Query().Get("summary") == "true" {
+		return responseWith(brief.SummaryProof(ctx, job))
 	}
 	return responseWith(jobs.Proof(ctx, job))
 }

@@ -86,6 +86,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 		{"GET /v1/jobs/{id}/proof", atCurrentNode, fsm.Viewer, h.reports.showProof,
 			op("showProof", "Get the signed statement for a finished job; poll until all records have been read and "+
 				"the statement is present").
+				Param("summary", "query", "boolean", "Whether a large pass may be summarized from stored totals, without a root hash.").
 				Returns(client.Proof{}).Errors(missing, conflict, unavailable)},
 		{"GET /v1/jobs/{id}/why", atCurrentNode, fsm.Viewer, h.reports.traceKey, op("traceKey", "Look up the status and records of one object").
 			Param("key", "query", "string", "The object key, relative to the source.").

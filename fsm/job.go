@@ -359,10 +359,13 @@ type Segment struct {
 	Keys []byte `json:"k,omitempty" level:"2"`
 
 	// First and Last are the lowest and highest key in a segment of records, so that a report can
-	// show which range a lost segment covered. They are for display only: long keys are truncated
-	// and secrets are masked. Empty means unknown.
+	// show which range a lost segment covered, and a search can skip the segment. Long keys are
+	// truncated and secrets are masked. Empty means unknown.
 	First string `json:"a,omitempty" level:"2"`
 	Last  string `json:"z,omitempty" level:"2"`
+	// Totals counts the records of the segment by kind, as package transfer/record defines, so that a
+	// summary need not read them. Empty means unknown.
+	Totals string `json:"s,omitempty" level:"4"`
 }
 
 // LostRange is the unfinished part of a task that was abandoned, for example after repeated

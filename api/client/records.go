@@ -323,9 +323,19 @@ const proofPoll = 500 * time.Millisecond // interval between polls for a proof
 // Proof returns the signed statement about a job's records. It polls until the node has read all
 // records, and calls progress with the number read so far.
 func (c *Client) Proof(ctx context.Context, id string, progress func(read int64)) (*Proof, error) {
+	return c.pollProof(ctx, jobPath(id)+"/proof", progress)
+}
+
+// SummaryProof is like Proof for a report without records. It is much faster for a large pass, whose
+// statement then has no root hash.
+func (c *Client) SummaryProof(ctx context.Context, id string, progress func(read int64)) (*Proof, error) {
+	return c.pollProof(ctx, jobPath(id)+"/proof?summary=true", progress)
+}
+
+func (c *Client) pollProof(ctx context.Context, path string, progress func(read int64)) (*Proof, error) {
 	for {
 		var p Proof
-		if err := c.call(ctx, http.MethodGet, jobPath(id)+"/proof", nil, nil, &p); err != nil {
+		if err := c.call(ctx, http.MethodGet, path, nil, nil, &p); err != nil {
 			return nil, err
 		}
 		if p.Statement != "" {

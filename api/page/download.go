@@ -102,7 +102,7 @@ func (p *Page) signedReportWriter(r *http.Request, who *visitor) (func(*http.Req
 	if !slices.Contains(languages(), lang) {
 		return nil, &client.Problem{Title: "unknown language; allowed: en, zh", Status: http.StatusBadRequest}
 	}
-	path := jobPath(r.PathValue("id")) + "/proof"
+	path := jobPath(r.PathValue("id")) + "/proof?summary=true"
 	proof := &client.Proof{}
 	if err := p.get(r, who, path, proof); err != nil {
 		return nil, err

@@ -1,11 +1,8 @@
 package job
 
 import (
-	"bytes"
-	"context"
 	"errors"
 
-	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/cmdline"
@@ -59,68 +56,7 @@ func (s ImportState) Find(id string) *fsm.Job {
 	return s.Children[id]
 }
 
-// Lines calls the function take with the latest record of each object, unmodified except that a
-// parent's keys start with their bucket. It returns the records that could not be read.
-func (s ImportState) Lines(ctx context.Context, take func(line []byte) error) (missing client.Missing, err error) {
-	for i := range s.Buckets {
-		line, err := audit.EncodeBucket(&s.Buckets[i].Bucket)
-		if err == nil {
-			err = take(line)
-		}
-		if err != nil {
-			return missing, err
-		}
-	}
-	for _, part := range audit.PartsOf(s.Job, s.Buckets) {
-		err := s.linesOf(ctx, part.Job, audit.LostInBucket(part.Bucket, missing.Add), func(line []byte) error {
-			line, err := audit.InBucket(part.Bucket, line)
-			if err != nil {
-				return err
-			}
-			return take(line)
-		})
-		if err != nil {
-			return missing, err
-		}
-	}
-	return missing, nil
-}
-
-// linesOf implements Lines for one job.
-func (s ImportState) linesOf(ctx context.Context, j *fsm.Job, lost func(*client.Missing), take func(line []byte) error) error {
-	r := audit.Reader{Get: s.Spool.Get, Lost: lost}
-	err := r.Lines(ctx, audit.LinesFrom(j.Audit, 0), func(line []byte) error {
-		if bytes.Contains(line, []byte(audit.MarkFailed)) {
-			// Skip failures here. If the failure is the object's latest outcome, it is read from
-			// the lists of failed keys below.
-			return nil
-		}
-		return take(line)
-	})
-	for _, list := range s.failed(j) {
-		if err == nil {
-			err = r.Lines(ctx, list, take)
-		}
-	}
-	return err
-}
-
-// failed returns the ranges of records that hold the job's failed keys, including those assigned to
-// running or abandoned retry tasks.
-func (s ImportState) failed(j *fsm.Job) []audit.LineRange {
-	lists := []audit.LineRange{audit.LinesFrom(j.Failed, 0)}
-	of := func(t *fsm.Task) {
-		if t.Retry && t.Kind == fsm.ListTask {
-			lists = append(lists, audit.LineRange{List: []fsm.Segment{*t.Segment}, From: t.Line, To: t.EndLine})
-		}
-	}
-	for _, t := range s.Tasks {
-		if t.Job == j.ID {
-			of(t)
-		}
-	}
-	for i := range j.LostRanges {
-		of(&j.LostRanges[i].Task)
-	}
-	return lists
+// Pass returns the reader for the records of the job's current pass.
+func (s ImportState) Pass() audit.Pass {
+	return audit.Pass{Job: s.Job, Buckets: s.Buckets, Tasks: s.Tasks, Get: s.Spool.Get}
 }

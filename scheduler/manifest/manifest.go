@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -37,7 +38,7 @@ const encodeWindow = 256 << 10
 // Encode returns the compressed content of a manifest that lists the given segments, one "hex TAB
 // lines" entry per line. An entry for another manifest continues with "TAB m", which versions
 // without nested manifests reject. At level 2 and above, the segment's first and last keys follow,
-// each quoted and preceded by a TAB.
+// each quoted and preceded by a TAB. At level 4, another TAB and the segment's totals may follow.
 func Encode(segments []fsm.Segment) ([]byte, error) {
 	var text bytes.Buffer
 	for _, s := range segments {
@@ -45,8 +46,11 @@ func Encode(segments []fsm.Segment) ([]byte, error) {
 		if s.Manifest {
 			mark = manifestMark
 		}
-		if s.Last != "" {
+		if s.Last != "" || s.Totals != "" {
 			mark += fmt.Sprintf("\t%q\t%q", s.First, s.Last)
+		}
+		if s.Totals != "" {
+			mark += "\t" + s.Totals
 		}
 		fmt.Fprintf(&text, "%x\t%d%s\n", s.Name, s.Lines, mark)
 	}
@@ -107,9 +111,14 @@ func parseLine(line string) (fsm.Segment, error) {
 		return fsm.Segment{}, fmt.Errorf("missing tab separator")
 	}
 	count, keys, hasKeys := strings.Cut(count, "\t\"")
-	var first, last string
+	var first, last, totals string
 	if hasKeys {
-		if _, err := fmt.Sscanf(`"`+keys, "%q\t%q", &first, &last); err != nil {
+		first, last, _ = strings.Cut(`"`+keys, "\t") // A quoted key has no TAB.
+		last, totals, _ = strings.Cut(last, "\t")
+		var errs [2]error
+		first, errs[0] = strconv.Unquote(first)
+		last, errs[1] = strconv.Unquote(last)
+		if err := errors.Join(errs[:]...); err != nil {
 			return fsm.Segment{}, fmt.Errorf("invalid key range: %w", err)
 		}
 	}
@@ -122,7 +131,7 @@ func parseLine(line string) (fsm.Segment, error) {
 	if err != nil || n < 0 {
 		return fsm.Segment{}, fmt.Errorf("invalid line count %q", count)
 	}
-	return fsm.Segment{Name: raw, Lines: n, Manifest: manifest, First: first, Last: last}, nil
+	return fsm.Segment{Name: raw, Lines: n, Manifest: manifest, First: first, Last: last, Totals: totals}, nil
 }
 
 // leafSegments is the maximum number of segments in a leaf manifest. Each Append rewrites the last

@@ -22,7 +22,7 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		}
 	}
 	cmd := protocol.AdvanceCommand(t.lease, a)
-	if len(a.Overflow) > 0 {
+	if a.Audit != nil {
 		cmd.Audit, err = t.joinAudit(ctx, a)
 		if err != nil {
 			return false, err
@@ -67,11 +67,19 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	return t.yield.Load(), nil
 }
 
-// joinAudit returns a manifest of all audit segments of an advance, whose command has room for one.
+// joinAudit returns the audit segment of an advance, or a manifest if it has several, because its
+// command has room for one.
 func (t *leasedTask) joinAudit(ctx context.Context, a transfer.Advance) (*fsm.Segment, error) {
-	segments := []fsm.Segment{*protocol.StateSegment(a.Audit)}
-	for i := range a.Overflow {
-		segments = append(segments, *protocol.StateSegment(&a.Overflow[i]))
+	var segments []fsm.Segment
+	for _, s := range append([]transfer.Segment{*a.Audit}, a.Overflow...) {
+		stored := protocol.StateSegment(&s)
+		if t.w.level.Load() >= 4 {
+			stored.Totals = s.Totals
+		}
+		segments = append(segments, *stored)
+	}
+	if len(segments) == 1 {
+		return &segments[0], nil
 	}
 	joined, err := manifest.Append(ctx, t.w.cfg.Spool, segments)
 	return &joined, err

@@ -17,6 +17,7 @@ type Buffer struct {
 	lines   []Line
 	changed map[int][]byte // replacements for the lines modified by Change, by index
 	stamp   stampCache
+	kinds   []kind // the kinds of the lines; a kind may occur more than once
 
 	first, last string // the lowest and the highest key
 }
@@ -30,6 +31,9 @@ type Line struct {
 	listed   bool // set by MarkListed
 	// storedAt is the time given to MarkStored, in Unix nanoseconds; 0 means none.
 	storedAt int64
+
+	kind           int // an index of Buffer.kinds
+	size, versions int64
 }
 
 // Len returns the number of records.
@@ -66,7 +70,32 @@ func (l *Buffer) Add(r *Record) error {
 		l.first = key
 	}
 	l.lines = append(l.lines, Line{end: len(l.text), failed: r.needsNewCopy(), toDelete: r.ToDelete(), folder: r.IsFolder()})
+	l.classify(&l.lines[len(l.lines)-1], r)
 	return nil
+}
+
+// classify keeps the properties of r that the totals need.
+func (l *Buffer) classify(line *Line, r *Record) {
+	k := kindOf(r)
+	line.size, line.versions = r.Size, r.versions()
+	for line.kind = len(l.kinds) - 1; line.kind >= max(0, len(l.kinds)-maxKinds); line.kind-- {
+		if l.kinds[line.kind] == k {
+			return
+		}
+	}
+	line.kind, l.kinds = len(l.kinds), append(l.kinds, k)
+}
+
+// totals returns the Segment.Totals of all records.
+func (l *Buffer) totals() string {
+	var t Tally
+	for i := range l.lines {
+		line := &l.lines[i]
+		k := l.kinds[line.kind]
+		k.set(flagListed, line.listed)
+		t.add(k, line.size, line.versions)
+	}
+	return t.Encode()
 }
 
 // Append appends the JSON encoding of r to b, without a newline.
@@ -115,6 +144,7 @@ func (l *Buffer) Change(i int, edit func(*Record)) error {
 	}
 	l.changed[i] = append(line, '\n')
 	l.lines[i].failed = r.needsNewCopy()
+	l.classify(&l.lines[i], r)
 	return nil
 }
 
@@ -195,5 +225,9 @@ func (l *Buffer) Spool(ctx context.Context, spool Spool, wanted func(*Line) bool
 	if err != nil {
 		return nil, err
 	}
-	return &Segment{Name: name, Lines: lines, First: displayKey(l.first), Last: displayKey(l.last)}, nil
+	s := &Segment{Name: name, Lines: lines, First: displayKey(l.first), Last: displayKey(l.last)}
+	if int(lines) == l.Len() {
+		s.Totals = l.totals()
+	}
+	return s, nil
 }

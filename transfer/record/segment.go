@@ -27,9 +27,11 @@ type Segment struct {
 	// From and To are the bounds of the range from which a scan made a list cut, and Keys is the
 	// digest of its keys. Keys is empty if the segment cannot be rebuilt.
 	From, To, Keys string
-	// First and Last are the lowest and highest keys in a segment of records. They are for display
-	// only.
+	// First and Last are the lowest and highest keys in a segment of records. They are shortened and
+	// redacted; see MayHold.
 	First, Last string
+	// Totals is the result of Tally.Encode for a segment of records, or "".
+	Totals string
 }
 
 // MaxSegment is the maximum compressed size of a segment, in bytes.
@@ -101,4 +103,17 @@ func displayKey(key string) string {
 		key = key[:maxDisplayKey] + "…"
 	}
 	return strings.ToValidUTF8(key, "?")
+}
+
+// MayHold reports whether a segment with the given First and Last can have a record of key. It relies
+// only on the part of each bound that displayKey cannot have changed.
+func MayHold(first, last, key string) bool {
+	exact := func(bound string) string {
+		if i := strings.IndexAny(bound, "?…"); i >= 0 {
+			return bound[:i]
+		}
+		return bound
+	}
+	last = exact(last)
+	return key >= exact(first) && key[:min(len(key), len(last))] <= last
 }

@@ -78,7 +78,7 @@ Exit codes:
 				return a.export(cmd, args[1], format, &export.Job{
 					Job: jobstatus.NewJob(s.Job), Type: s.Job.Type, Source: spec.Source.URL, Hosts: map[string]string{s.Node: "localhost"},
 					Records: func(visit func(*record.Record) error) (client.Missing, error) {
-						return s.Lines(ctx, audit.Decoding(visit))
+						return s.Pass().Lines(ctx, audit.Decoding(visit))
 					},
 				})
 			}))

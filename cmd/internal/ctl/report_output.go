@@ -83,7 +83,8 @@ type WrittenReport struct {
 	File        string   `json:"file"`
 	Format      string   `json:"format"`
 	Records     int64    `json:"records"`
-	Root        string   `json:"root"`
+	Root        string   `json:"root"` // "" for the HTML report of a large pass
+	Segments    string   `json:"segments,omitempty"`
 	Fingerprint string   `json:"fingerprint"` // fingerprint of the signing key
 	Lacks       []string `json:"lacks,omitempty"`
 }
@@ -106,7 +107,11 @@ func (a *app) writeReport(cmd *cobra.Command, f *clientFlags, id string, to repo
 
 // writeClusterReport writes the signed report of a cluster job.
 func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id string, to reportOutput) (*report.Seal, error) {
-	proof, err := c.Proof(ctx, id, func(int64) {})
+	prove := c.Proof
+	if to.format == report.HTML {
+		prove = c.SummaryProof
+	}
+	proof, err := prove(ctx, id, func(int64) {})
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +140,11 @@ func (a *app) printWritten(cmd *cobra.Command, to reportOutput, seal *report.Sea
 	} else {
 		p := &render.Printer{W: a.Out}
 		p.Line("wrote %s with %s for job %s", to.file, display.Plural(done.Records, "record", "records"), id)
-		p.Line("root hash    %s", done.Root)
+		if done.Root != "" {
+			p.Line("root hash    %s", done.Root)
+		} else {
+			p.Line("segments     %s", done.Segments)
+		}
 		p.Line("signed by    %s", done.Fingerprint)
 		p.Line("recipients can check the file with brigade verify-report; send them the key's fingerprint through a " +
 			"separate channel")
@@ -154,7 +163,7 @@ func describeWritten(to reportOutput, seal *report.Seal) (WrittenReport, string,
 	if err != nil {
 		file = to.file
 	}
-	return WrittenReport{file, to.format, s.Records, s.Root, seal.Fingerprint(), s.Lacks()}, s.Job, nil
+	return WrittenReport{file, to.format, s.Records, s.Root, s.Segments, seal.Fingerprint(), s.Lacks()}, s.Job, nil
 }
 
 func (r *WrittenReport) checkComplete() error {

@@ -83,7 +83,7 @@ func InBucket(bucket string, line []byte) ([]byte, error) {
 	}
 	needsEscape := func(c rune) bool { return c < ' ' || c > '~' || c == '"' || c == '\\' }
 	rest, ok := bytes.CutPrefix(line, []byte(start))
-	if ok && countMark(line, `"key_base64":`) == 0 && !strings.ContainsFunc(bucket, needsEscape) {
+	if ok && !bytes.Contains(line, []byte(`_base64":`)) && !strings.ContainsFunc(bucket, needsEscape) {
 		return append([]byte(start+bucket+"/"), rest...), nil
 	}
 	r, err := record.Decode(line)

@@ -5,28 +5,15 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
-const markReason = `"reason":"`
-
-// addDenied counts the JSON record of an object that was checked less thoroughly for lack of a
-// permission. It ignores all other records. The text before the reason may be omitted from line.
-func (e *Summary) addDenied(line []byte) {
-	if countMark(line, markReason+record.DeniedMark) == 0 {
-		return
-	}
-	e.Denied.ListedTime += countMark(line, markReason+record.ReasonListedTime)
-	e.Denied.ListedChecksum += countMark(line, markReason+record.ReasonListedChecksum)
-	e.Denied.Unlisted += countMark(line, markReason+record.ReasonUnlisted)
-}
-
-// CountDenied adds r to d if its object was checked less thoroughly for lack of a permission.
-func CountDenied(r *record.Record, d *client.Denied) {
+// CountDenied adds r to d if its objects were checked less thoroughly for lack of a permission.
+func CountDenied(r record.Group, d *client.Denied) {
 	switch {
 	case r.Has(record.CodeListedTime):
-		d.ListedTime++
+		d.ListedTime += r.Count
 	case r.Has(record.CodeListedChecksum):
-		d.ListedChecksum++
+		d.ListedChecksum += r.Count
 	case r.Has(record.CodeUnlisted):
-		d.Unlisted++
+		d.Unlisted += r.Count
 	}
 }
 

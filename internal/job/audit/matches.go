@@ -1,37 +1,38 @@
 package audit
 
 import (
-	"bytes"
+	"context"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
-// CountMatch counts the record of an object that a pass left as it was: in u for a copy job, and in
+// CountMatch counts the records of objects that a pass left as they were: in u for a copy job, and in
 // c for a verify job. It ignores all other records.
-func CountMatch(r *record.Record, u *client.Unchanged, c *client.Compared) {
+func CountMatch(r record.Group, u *client.Unchanged, c *client.Compared) {
 	check, _ := record.ParseCheck(r.Sent)
 	switch {
 	case r.Unverified():
-		u.Unverified++
+		u.Unverified += r.Count
 	case r.Outcome == record.Filtered && r.Evidence != nil:
-		u.FilteredWithEvidence++
+		u.FilteredWithEvidence += r.Count
 	case r.Outcome != record.Skipped || r.Has(record.CodeListed): // a list job compares nothing
 	case r.Evidence != nil:
-		u.WithEvidence++
+		u.WithEvidence += r.Count
 	case !r.Listed: // only a verify job sets Listed for a skipped object
-		u.WithoutEvidence++
+		u.WithoutEvidence += r.Count
 	case check == record.CheckHeaders:
-		c.Headers++
+		c.Headers += r.Count
 	case r.Size == 0 || check == record.CheckLinkTarget:
-		c.Empty++
+		c.Empty += r.Count
 	case check == record.CheckNone || check == record.CheckSize:
-		c.Size++
+		c.Size += r.Count
 	case check == record.CheckReadBack || check == record.CheckReadBoth:
-		c.Content++
+		c.Content += r.Count
 	default:
-		c.Checksums++
+		c.Checksums += r.Count
 	}
 }
 
@@ -44,27 +45,15 @@ func ComparedIn(mode string, c client.Compared) client.Compared {
 	return c
 }
 
-// addMatch counts the JSON record of a skipped object. For speed, it decodes only the records of
-// verify jobs and those whose evidence has no checksums.
-func (e *Summary) addMatch(line []byte) error {
-	var evidence []byte
-	carried := false
-	if bytes.IndexByte(line[1:], '{') >= 0 { // evidence is a nested object
-		_, evidence, carried = bytes.Cut(line, []byte(record.EvidenceMark))
+// CountCompared returns the counts of CountMatch for the records of verify jobs. Objects whose records
+// cannot be read do not count as compared.
+func CountCompared(ctx context.Context, spool record.Spool, jobs []*fsm.Job) client.Compared {
+	e := NewSummary(fsm.FilterSpec{})
+	r := Reader{Get: spool.Get, Skip: e.AddTotals, ReuseLines: true}
+	for _, j := range jobs {
+		_ = r.Lines(ctx, LinesFrom(j.Audit, 0), e.AddLine)
 	}
-	switch {
-	case bytes.Contains(evidence, []byte(`"sums":{`)):
-		e.Unchanged.WithEvidence++
-	case !carried && countMark(line, `"listed"`) == 0:
-		e.Unchanged.WithoutEvidence++
-	default:
-		r, err := record.Decode(bytes.TrimSuffix(line, []byte("\n")))
-		if err != nil {
-			return err
-		}
-		CountMatch(r, &e.Unchanged, &e.Compared)
-	}
-	return nil
+	return e.Compared
 }
 
 // mergeMatches adds the counts of CountMatch from another page of records.

@@ -36,6 +36,9 @@ type Reader struct {
 	// Rest, if not nil, is called before each segment except the first. Reading stops if it returns
 	// true.
 	Rest func() bool
+	// Skip, if not nil, is called for each segment, which is not read if it returns true. The segment
+	// has Totals only if all of its records are in the range.
+	Skip func(fsm.Segment) bool
 	Next int64 // position of the next record; updated by Lines
 	Any  bool  // whether any segment has been read
 	// ReuseLines lets Lines overwrite a line once its visitor has returned, which saves allocating
@@ -85,6 +88,13 @@ func (r *Reader) Lines(ctx context.Context, in LineRange, visit func(line []byte
 				return ErrStopReading
 			}
 			r.Any = true
+		}
+		if at < in.From || at+s.Lines > in.To {
+			s.Totals = ""
+		}
+		if r.Skip != nil && r.Skip(s) {
+			r.Next = min(at+s.Lines, in.To)
+			return nil
 		}
 		text, lost, err := segments.Text(ctx, s, buf)
 		if lost {

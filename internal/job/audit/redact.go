@@ -17,7 +17,7 @@ const markOrigin = `"origin":`
 // key.
 func mayHoldSecret(text []byte) bool {
 	// The end of the mark is ruled out faster, because "g" is much rarer in records than "o".
-	return bytes.Contains(text, []byte(`gin":`)) && countMark(text, markOrigin) == 1 || bytes.IndexByte(text, '?') >= 0
+	return bytes.Contains(text, []byte(`gin":`)) && bytes.Contains(text, []byte(markOrigin)) || bytes.IndexByte(text, '?') >= 0
 }
 
 // RedactRecord returns a copy of a record with the passwords and signatures in its URLs redacted.

@@ -8,11 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
@@ -27,9 +24,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// maxSegmentText is the maximum decompressed size of a segment, in bytes.
-const maxSegmentText = 64 << 20
-
 // Summary aggregates the audit records of a pass.
 type Summary struct {
 	client.Evidence
@@ -38,6 +32,7 @@ type Summary struct {
 	Bucket    string         // the bucket to put before the keys of the next records; "" for none
 	losses    io.Writer      // receives one line per piece of lost metadata; may be nil
 	patterns  *filter.Filter // tracks which patterns have matched a key; may be nil
+	counted   bool           // the current segment has been counted by its totals
 	paged     bool           // whether Merge has been called
 }
 
@@ -58,11 +53,11 @@ func (e *Summary) Sum() client.Evidence {
 	return e.Evidence
 }
 
-// addKey counts a key in g, and retains it if it is among the first MaxExamples.
-func (e *Summary) addKey(g *client.KeyGroup, key string) {
-	g.Count++
-	if len(g.First) < MaxExamples {
-		g.First = append(g.First, client.NewKey(KeyInBucket(e.Bucket, key)))
+// addKeys counts the records of g in to, and retains the key of one of the first MaxExamples.
+func (e *Summary) addKeys(to *client.KeyGroup, g record.Group) {
+	to.Count += g.Count
+	if len(to.First) < MaxExamples {
+		to.First = append(to.First, client.NewKey(KeyInBucket(e.Bucket, g.RawKey())))
 	}
 }
 
@@ -73,15 +68,10 @@ func CollectSummary(
 ) (*Summary, string, error) {
 	name := filepath.Join(dir, "report.jsonl.zst")
 	e := NewSummary(filter)
-	dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxSegmentText))
-	if err != nil {
-		return nil, "", fmt.Errorf("start zstd: %w", err)
-	}
-	defer dec.Close()
-	err = withLossesFile(dir, e, func() error {
+	err := withLossesFile(dir, e, func() error {
 		return atomicfile.Write(name, func(w io.Writer) error {
 			for _, part := range PartsOf(job, buckets) {
-				if err := e.collect(ctx, spool, dec, part, w); err != nil {
+				if err := e.collect(ctx, spool, part, w); err != nil {
 					return err
 				}
 			}
@@ -95,7 +85,7 @@ func CollectSummary(
 }
 
 // collect adds the records of one job to e, and writes them to w as compressed segments.
-func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.Decoder, part Part, w io.Writer) error {
+func (e *Summary) collect(ctx context.Context, spool transfer.Spool, part Part, w io.Writer) error {
 	var text []byte
 	e.Bucket = part.Bucket
 	r, all := Reader{Get: spool.Get, Lost: LostInBucket(part.Bucket, e.Missing.Add)}, LinesFrom(part.Job.Audit, 0)
@@ -108,8 +98,14 @@ func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.D
 		if lost || err != nil {
 			return err
 		}
-		if text, err = dec.DecodeAll(data, text[:0]); err != nil {
-			return fmt.Errorf("decompress segment: %w", err)
+		hasURL := func(g record.Group) bool { return g.HasURL }
+		skip := e.AddTotals(s)
+		if skip && part.Bucket == "" && !slices.ContainsFunc(GroupsOf(s), hasURL) {
+			_, err = w.Write(data)
+			return err
+		}
+		if text, err = record.DecompressInto(text, data); err != nil {
+			return err
 		}
 		for line := range bytes.Lines(text) {
 			if err := e.AddLine(line); err != nil {
@@ -151,117 +147,146 @@ func withLossesFile(dir string, e *Summary, read func() error) error {
 // These substrings identify fields of a record without parsing it. They cannot occur inside a key,
 // because quotes in JSON strings are escaped.
 const (
-	markCopied  = `"outcome":"copied"`
-	markSkipped = `"outcome":"skipped"`
-	MarkFailed  = `"outcome":"failed"`
-	MarkLost    = `"lost":["`
-	markListJob = markReason + record.ReasonListed + `"`
-	markGrew    = `"grew":true`
-	markReread  = `"how":"` + transfer.Reread + `"`
+	MarkFailed = `"outcome":"failed"`
+	MarkLost   = `"lost":["`
 )
 
-// AddLine adds one record to the summary. For speed, the common cases of copied and skipped objects
-// are recognized without parsing the JSON.
+// GroupsOf returns the totals of a segment, or nil if its records must be read instead.
+func GroupsOf(s fsm.Segment) []record.Group {
+	if s.Totals == "" {
+		return nil
+	}
+	groups, _ := record.DecodeTotals(s.Totals, s.Lines) // The records are the authority.
+	return groups
+}
+
+// maxReadInFull is the number of objects up to which a summary reads all records. That takes a
+// fraction of a second, notices lost segments, and yields a root hash.
+const maxReadInFull = 20_000
+
+// IsLarge reports whether summaries of the job's pass use the totals of its segments.
+func IsLarge(j *fsm.Job) bool { return j.Counts.Found()+j.Counts.Extra > maxReadInFull }
+
+// AddTotals counts a segment by its totals, unless it has none or the summary still needs some of its
+// keys. If it returns false, the caller must pass the segment's records to AddLine.
+func (e *Summary) AddTotals(s fsm.Segment) bool {
+	groups, alone := GroupsOf(s), NewSummary(fsm.FilterSpec{})
+	for _, g := range groups {
+		alone.add(g)
+	}
+	e.counted = groups != nil && (e.losses == nil || alone.Lossy.Count == 0)
+	mine := keyGroups(&e.Evidence)
+	for i, g := range keyGroups(&alone.Evidence) {
+		e.counted = e.counted && (g.Count == 0 || len(mine[i].First) >= MaxExamples)
+	}
+	if !e.counted {
+		return false
+	}
+	for _, g := range groups {
+		e.add(g)
+	}
+	return len(UnmatchedPatterns(e.patterns)) == 0
+}
+
+// AddLine adds one record to the summary.
 func (e *Summary) AddLine(line []byte) error {
-	if err := e.tryPatterns(line); err != nil {
+	if err := e.tryPatterns(line); err != nil || e.counted {
 		return err
 	}
-	reason := fromMark(line, markReason) // most records have none, which saves the next searches
-	if bytes.HasPrefix(reason, []byte(markListJob)) {
-		return nil // a list job copies and compares nothing
-	}
-	if bytes.Contains(reason, []byte(record.SavedMark)) {
-		r, err := record.Decode(line)
-		if err != nil {
-			return err
-		}
-		// Do not count the backup of a failed object, because a retry would record it again.
-		if folder := r.SavedIn(); folder != "" && r.Outcome != record.Failed {
-			e.addSaved(folder, 1)
-		}
-	}
-	e.addDenied(reason)
-	e.Ambiguous += countMark(reason, filter.Ambiguous)
-	if err := e.addETagMismatch(line, reason); err != nil {
-		return err
-	}
-	skipped := countMark(line, markSkipped) == 1
-	if !skipped && countMark(line, markCopied) == 1 {
-		e.Copied++
-		e.SourceChecked += countMark(line, `"source_checked":"`)
-		e.Sent += countMark(line, `"sent_checked":"`)
-		e.Hashed += countMark(line, `"sums":{`)
-		e.Listed += countMark(line, `"listed":true`)
-		lossy, grew := countMark(line, MarkLost) == 1, countMark(line, markGrew) == 1
-		if !lossy && !grew {
-			return nil
-		}
-		r, err := record.Decode(line)
-		if err != nil {
-			return err
-		}
-		if grew {
-			e.addKey(&e.Grew, r.RawKey())
-		}
-		if !lossy {
-			return nil
-		}
-		return e.addLossy(r)
-	}
-	e.Reread += countMark(line, markReread)
-	if skipped && countMark(line, MarkLost) == 0 {
-		return e.addMatch(line)
-	}
-	r, err := record.Decode(line)
+	r, err := record.Decode(bytes.TrimSuffix(line, []byte("\n")))
 	if err != nil {
 		return err
 	}
-	if r.IsConflict() {
-		e.addKey(&e.Conflicts, r.RawKey())
-	}
-	switch r.Outcome {
-	case record.Vanished:
-		e.addKey(&e.Vanished, r.RawKey())
-	case record.Changed:
-		e.addKey(&e.Changed, r.RawKey())
-	case record.Filtered:
-		e.addFiltered(r.Reason, 1)
-		CountMatch(r, &e.Unchanged, &e.Compared)
-		if r.Has(record.CodeKeptNewer) {
-			e.addKey(&e.Newer, r.RawKey())
-		}
-	case record.Deleted:
-		e.addKey(&e.Deleted, r.RawKey())
-	case record.Kept:
-		e.addKey(&e.Kept, r.RawKey())
-		// remove the key, so that identical errors are grouped
-		e.addKept(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
-	case record.Unmoved:
-		e.addKey(&e.Unmoved, r.RawKey())
-		e.addUnmoved(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
-	case record.Skipped:
-		CountMatch(r, &e.Unchanged, &e.Compared)
-	case "extra":
-		e.addExtra(r)
-	}
-	if len(r.Lost) == 0 || r.Outcome == record.Version { // The record of a version's key has its losses.
+	e.add(record.GroupOf(r))
+	if e.losses == nil || r.Outcome == record.Version {
 		return nil
 	}
-	return e.addLossy(r)
+	return WriteLosses(e.losses, r, func(key string) string { return keylist.EncodeKey(KeyInBucket(e.Bucket, key)) })
 }
 
-// addExtra counts an object that exists only at the destination.
-func (e *Summary) addExtra(r *record.Record) {
-	if r.Has(record.CodeExcludedToDelete) {
-		e.Excluded++
+// add counts a group of records.
+func (e *Summary) add(g record.Group) {
+	if g.Has(record.CodeListed) {
+		return // a list job copies and compares nothing
 	}
-	if r.ToDelete() {
-		e.addKey(&e.ToDelete, r.RawKey())
+	// Do not count the backup of a failed object, because a retry would record it again.
+	if g.Reason != "" && g.Outcome != record.Failed {
+		if folder := g.SavedIn(); folder != "" {
+			e.addSaved(folder, g.Count)
+		}
+		CountDenied(g, &e.Denied)
+		e.Ambiguous += countIf(strings.Contains(g.Reason, filter.Ambiguous), g)
+	}
+	if g.HasETagMismatch() {
+		e.addKeys(&e.ETagMismatch, g)
+	}
+	e.Reread += countIf(g.How == transfer.Reread && g.Outcome != record.Copied, g)
+	if g.IsConflict() {
+		e.addKeys(&e.Conflicts, g)
+	}
+	e.addOutcome(g)
+	if len(g.Lost) > 0 && g.Outcome != record.Version { // The record of a version's key has its losses.
+		e.addKeys(&e.Lossy, g)
+		for _, line := range g.Lost {
+			e.addLost(record.LossKind(line), g.Count)
+		}
+	}
+}
+
+// countIf returns the number of records in g if applies is set, and otherwise 0.
+func countIf(applies bool, g record.Group) int64 {
+	if applies {
+		return g.Count
+	}
+	return 0
+}
+
+func (e *Summary) addOutcome(g record.Group) {
+	switch g.Outcome {
+	case record.Copied:
+		e.Copied += g.Count
+		e.SourceChecked += countIf(g.Source != "", g)
+		e.Sent += countIf(g.Sent != "", g)
+		e.Hashed += countIf(len(g.Sums) > 0, g)
+		e.Listed += countIf(g.Listed, g)
+		if g.Grew {
+			e.addKeys(&e.Grew, g)
+		}
+	case record.Vanished:
+		e.addKeys(&e.Vanished, g)
+	case record.Changed:
+		e.addKeys(&e.Changed, g)
+	case record.Filtered:
+		e.addFiltered(g.Reason, g.Count)
+		CountMatch(g, &e.Unchanged, &e.Compared)
+		if g.Has(record.CodeKeptNewer) {
+			e.addKeys(&e.Newer, g)
+		}
+	case record.Deleted:
+		e.addKeys(&e.Deleted, g)
+	case record.Kept:
+		e.addKeys(&e.Kept, g)
+		e.addKept(g.CountedReason(), g.Count)
+	case record.Unmoved:
+		e.addKeys(&e.Unmoved, g)
+		e.addUnmoved(g.CountedReason(), g.Count)
+	case record.Skipped:
+		CountMatch(g, &e.Unchanged, &e.Compared)
+	case record.Extra:
+		e.addExtra(g)
+	}
+}
+
+// addExtra counts objects that exist only at the destination.
+func (e *Summary) addExtra(g record.Group) {
+	e.Excluded += countIf(g.Has(record.CodeExcludedToDelete), g)
+	if g.ToDelete() {
+		e.addKeys(&e.ToDelete, g)
 		return
 	}
-	e.addKey(&e.Extra, r.RawKey())
-	if why, ok := record.CodeNotSelected.Cut(r.Reason); ok {
-		e.addExtraReason(strings.ReplaceAll(why, " "+strconv.Quote(r.RawKey()), ""), 1)
+	e.addKeys(&e.Extra, g)
+	if why, ok := record.CodeNotSelected.Cut(g.CountedReason()); ok {
+		e.addExtraReason(why, g.Count)
 	}
 }
 
@@ -271,43 +296,6 @@ func (e *Summary) addExtraReason(reason string, n int64) {
 		e.ExtraFor = map[string]int64{}
 	}
 	countReason(e.ExtraFor, reason, n)
-}
-
-// countMark returns 1 if text contains mark, and 0 otherwise.
-func countMark(text []byte, mark string) int64 {
-	if fromMark(text, mark) == nil {
-		return 0
-	}
-	return 1
-}
-
-// fromMark returns the part of text that begins with the first mark, or nil if there is none. It
-// searches for the mark without its leading quote, which is faster because quotes are so common in
-// JSON.
-func fromMark(text []byte, mark string) []byte {
-	for len(text) > 0 {
-		i := bytes.Index(text[1:], []byte(mark[1:]))
-		if i < 0 {
-			break
-		}
-		if text[i] == mark[0] {
-			return text[i:]
-		}
-		text = text[i+1:]
-	}
-	return nil
-}
-
-// addLossy counts a copied object whose metadata was not fully preserved, and each kind of loss.
-func (e *Summary) addLossy(r *record.Record) error {
-	e.addKey(&e.Lossy, r.RawKey())
-	for _, line := range r.Lost {
-		e.addLost(record.LossKind(line), 1)
-	}
-	if e.losses == nil {
-		return nil
-	}
-	return WriteLosses(e.losses, r, func(key string) string { return keylist.EncodeKey(KeyInBucket(e.Bucket, key)) })
 }
 
 // WriteLosses writes one line for each metadata loss in r: the key as encoded by the function
@@ -405,13 +393,17 @@ func (e *Summary) Merge(more *client.Evidence) {
 	for kind, n := range more.Lost {
 		e.addLost(kind, n)
 	}
-	for _, g := range []struct{ sum, more *client.KeyGroup }{
-		{&e.Lossy, &more.Lossy}, {&e.Extra, &more.Extra}, {&e.Vanished, &more.Vanished}, {&e.Changed, &more.Changed},
-		{&e.Grew, &more.Grew}, {&e.ToDelete, &more.ToDelete}, {&e.Deleted, &more.Deleted}, {&e.Kept, &more.Kept}, {&e.Newer, &more.Newer},
-		{&e.Conflicts, &more.Conflicts}, {&e.ETagMismatch, &more.ETagMismatch}, {&e.Unmoved, &more.Unmoved},
-	} {
-		g.sum.Count += g.more.Count
-		g.sum.First = append(g.sum.First, g.more.First[:min(len(g.more.First), max(0, MaxExamples-len(g.sum.First)))]...)
+	added := keyGroups(more)
+	for i, sum := range keyGroups(&e.Evidence) {
+		sum.Count += added[i].Count
+		sum.First = append(sum.First, added[i].First[:min(len(added[i].First), max(0, MaxExamples-len(sum.First)))]...)
+	}
+}
+
+func keyGroups(e *client.Evidence) []*client.KeyGroup {
+	return []*client.KeyGroup{
+		&e.Lossy, &e.Extra, &e.Vanished, &e.Changed, &e.Grew, &e.ToDelete, &e.Deleted, &e.Kept, &e.Newer, &e.Conflicts,
+		&e.ETagMismatch, &e.Unmoved,
 	}
 }
 

@@ -143,7 +143,7 @@ func TestSumsInAnyOrder(t *testing.T) {
 	sum := func() *Sums {
 		s := newAggregator(time.Time{}, time.Time{})
 		for i := range records {
-			s.add(&records[i])
+			s.addRecord(&records[i])
 		}
 		return &s.Sums
 	}

@@ -124,13 +124,17 @@ func (t *bucketTally) add(r *record.Record, text []byte) error {
 		}
 		return err
 	}
-	if slices.Contains(foundOutcomes, r.Outcome) {
-		name, _, _ := strings.Cut(r.Key, "/")
-		objects := t.objectsOf(name)
-		objects.found++
-		objects.proof.add(r)
-	}
+	name, _, _ := strings.Cut(r.Key, "/")
+	t.addObjects(name, record.GroupOf(r))
 	return nil
+}
+
+func (t *bucketTally) addObjects(bucket string, g record.Group) {
+	if slices.Contains(foundOutcomes, g.Outcome) {
+		objects := t.objectsOf(bucket)
+		objects.found += g.Count
+		objects.proof.add(g)
+	}
 }
 
 // sum returns the buckets' part of a statement.

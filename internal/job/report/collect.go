@@ -16,10 +16,11 @@ const sortMemory = 16 << 20
 
 // Collector sorts records by key, using a bounded amount of memory.
 type Collector struct {
-	sorter  *sorting.Sorter
-	sums    *aggregator  // nil if totals are not needed
-	buckets *bucketTally // nil unless the totals of a parent are needed
-	texts   bool         // keep the records, not just their hashes
+	records int64
+	sorter  *sorting.Sorter // nil if no root hash is needed
+	sums    *aggregator     // nil if totals are not needed
+	buckets *bucketTally    // nil unless the totals of a parent are needed
+	texts   bool            // keep the records, not just their hashes
 }
 
 // NewCollector returns a Collector that keeps the records, for writing a report whose statement is
@@ -43,12 +44,16 @@ func (c *Collector) Add(text []byte) error {
 		return err
 	}
 	if c.sums != nil {
-		c.sums.add(r)
+		c.sums.addRecord(r)
 	}
 	if c.buckets != nil {
 		if err := c.buckets.add(r, text); err != nil {
 			return err
 		}
+	}
+	c.records++
+	if c.sorter == nil {
+		return nil
 	}
 	leaf := leafHash(text)
 	if !c.texts {
@@ -58,10 +63,14 @@ func (c *Collector) Add(text []byte) error {
 }
 
 // Len returns the number of records added so far.
-func (c *Collector) Len() int64 { return c.sorter.Len() }
+func (c *Collector) Len() int64 { return c.records }
 
 // Close releases the collector's memory and temporary files.
-func (c *Collector) Close() { c.sorter.Discard() }
+func (c *Collector) Close() {
+	if c.sorter != nil {
+		c.sorter.Discard()
+	}
+}
 
 // sortKey returns a string that orders records bytewise by key, and records with the same key by
 // hash. The record of a history comes first, and is followed by those of its entries, oldest first.
@@ -101,21 +110,27 @@ func (c *Collector) each(ctx context.Context, visit func(leaf hash, text []byte)
 }
 
 // State fills in the totals, record count and Merkle hashes of s.
-func (c *Collector) State(ctx context.Context, s *Statement) error {
-	t := NewTree()
-	err := c.each(ctx, func(leaf hash, _ []byte) error {
-		t.Add(leaf)
-		return nil
-	})
-	s.complete(t, c.sums)
-	if err == nil && c.buckets != nil {
+func (c *Collector) State(ctx context.Context, s *Statement) (err error) {
+	if c.sorter != nil {
+		t := NewTree()
+		err := c.each(ctx, func(leaf hash, _ []byte) error {
+			t.Add(leaf)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		s.Root, s.Blocks = t.Root(), t.Blocks()
+	}
+	s.complete(c.records, c.sums)
+	if c.buckets != nil {
 		s.Buckets, err = c.buckets.sum()
 	}
 	return err
 }
 
-func (s *Statement) complete(t *Tree, sums *aggregator) {
-	s.Records, s.Root, s.Blocks, s.Sums = t.leaves, t.Root(), t.Blocks(), sums.Sums
+func (s *Statement) complete(records int64, sums *aggregator) {
+	s.Records, s.Sums = records, sums.Sums
 	s.Unchanged, s.Compared, s.Denied = sums.unchanged, audit.ComparedIn(s.Verify, sums.compared), sums.denied
 	s.ETagMismatches = sums.etagMismatches
 	s.Conflicts = sums.conflicts

@@ -63,16 +63,19 @@ func (c Conflicts) equal(d Conflicts) bool {
 }
 
 // addConflict counts r if it is a conflict.
-func (s *aggregator) addConflict(r *record.Record) {
+func (s *aggregator) addConflict(r record.Group) {
 	if !r.IsConflict() {
 		return
 	}
-	s.conflicts.Objects++
+	s.conflicts.Objects += r.Count
 	s.conflicts.First = withFirstKey(s.conflicts.First, r, maxExamples)
 }
 
 // withFirstKey inserts the key of r, encoded as in a key list, into a sorted list of at most n keys.
-func withFirstKey(first []string, r *record.Record, n int) []string {
+func withFirstKey(first []string, r record.Group, n int) []string {
+	if r.Key == "" && len(first) == n {
+		return first // The group may come from totals, which have no keys.
+	}
 	key := clip.Runes(keylist.EncodeKey(r.RawKey()), maxText)
 	at, _ := slices.BinarySearch(first, key)
 	first = slices.Insert(first, at, key)

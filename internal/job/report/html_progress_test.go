@@ -14,7 +14,7 @@ func TestTimeChartInventsNoPeak(t *testing.T) {
 	end := start.Add(24 * time.Second)
 	sums := newAggregator(start, end)
 	for _, at := range []time.Time{start.Add(12 * time.Second), end, end} {
-		sums.add(&record.Record{Outcome: record.Copied, Size: 80e6, At: at})
+		sums.addRecord(&record.Record{Outcome: record.Copied, Size: 80e6, At: at})
 	}
 	p := &pageData{Statement: &Statement{Started: start, Finished: end, Sums: sums.Sums}}
 	p.draw()

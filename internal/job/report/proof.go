@@ -43,46 +43,44 @@ func (p *Proof) merge(q Proof) {
 	}
 }
 
-// add counts r if it is the record of a source object. Verification repeats the count, so a change of
+// add counts r if it has records of source objects. Verification repeats the count, so a change of
 // the rules needs a new field in Statement.
-func (p *Proof) add(r *record.Record) {
+func (p *Proof) add(r record.Group) {
 	switch r.Outcome {
 	case record.Copied, record.Skipped:
 	case record.Failed, record.Changed:
-		p.Missing++
+		p.Missing += r.Count
 		return
 	case record.Filtered:
 		if r.IsConflict() {
-			p.Missing++
+			p.Missing += r.Count
 			return
 		}
 		if r.Evidence == nil {
-			p.LeftOut++
+			p.LeftOut += r.Count
 			return
 		}
 	default:
 		return
 	}
-	p.Bytes += r.Size
-	if r.History != nil {
-		p.Versions += r.History.Versions
-	}
+	p.Bytes += r.Bytes
+	p.Versions += r.Versions
 	e := cmp.Or(r.Evidence, &record.Evidence{Sums: r.Sums, Sent: r.Sent})
 	if len(r.Lost)+len(e.Lost) > 0 {
-		p.Lossy++
+		p.Lossy += r.Count
 	}
 	switch check, _ := record.ParseCheck(e.Sent); {
 	case r.Size == 0 || check == record.CheckLinkTarget:
-		p.Empty++
+		p.Empty += r.Count
 	case check == record.CheckReadBack || check == record.CheckReadBoth:
-		p.ReadBack++
+		p.ReadBack += r.Count
 	case check == record.CheckStoredSum || check == record.CheckContent:
-		p.Checksum++
+		p.Checksum += r.Count
 	case r.Outcome != record.Copied && r.Evidence == nil:
-		p.Existing++
+		p.Existing += r.Count
 	case len(e.Sums) > 0:
-		p.Hashed++
+		p.Hashed += r.Count
 	default:
-		p.Unchecked++
+		p.Unchecked += r.Count
 	}
 }

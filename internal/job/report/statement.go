@@ -62,8 +62,12 @@ type Statement struct {
 	// UnreadKeys holds the key ranges of the unread records, if they are known.
 	UnreadKeys []client.MissingRange `json:"unread_keys,omitempty"`
 
+	// Segments is the SHA-256 of the names of the segments that hold the records, which are their own
+	// SHA-256. It is the same in all statements about the same records.
+	Segments string `json:"segments,omitempty"`
+
 	Records int64  `json:"records"`
-	Root    string `json:"root"`
+	Root    string `json:"root"` // "" in the summary of a large pass, which also lacks Blocks and Sums.Over
 	Blocks  Blocks `json:"blocks"`
 	Sums    Sums   `json:"sums"`
 

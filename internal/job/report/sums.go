@@ -46,7 +46,7 @@ type Amount struct {
 	Bytes   int64 `json:"bytes"`
 }
 
-func (a *Amount) add(size int64) { a.Objects++; a.Bytes += size }
+func (a *Amount) add(g record.Group) { a.Objects += g.Count; a.Bytes += g.Bytes }
 
 // Checked counts the copied objects that passed each kind of verification.
 type Checked struct {
@@ -99,19 +99,21 @@ func newAggregator(start, end time.Time) *aggregator {
 	return s
 }
 
-func (s *aggregator) add(r *record.Record) {
+func (s *aggregator) addRecord(r *record.Record) { s.add(record.GroupOf(r)) }
+
+func (s *aggregator) add(r record.Group) {
 	if r.Outcome == audit.OutcomeBucket {
 		return
 	}
 	outcome := nameOf(s.Outcomes, clip.Runes(string(r.Outcome), maxText), func(a, b Amount) Amount { return Amount{a.Objects + b.Objects, a.Bytes + b.Bytes} })
 	a := s.Outcomes[outcome]
-	a.add(r.Size)
+	a.add(r)
 	s.Outcomes[outcome] = a
 	if r.Outcome == record.Version || r.Outcome.IsMove() {
 		return // The record of its key counts as the object.
 	}
 	at := slices.IndexFunc(s.Sizes, func(c SizeClass) bool { return r.Size < c.Below || c.Below == 0 })
-	s.Sizes[at].add(r.Size)
+	s.Sizes[at].add(r)
 	audit.CountMatch(r, &s.unchanged, &s.compared)
 	audit.CountDenied(r, &s.denied)
 	s.addConflict(r)
@@ -121,17 +123,24 @@ func (s *aggregator) add(r *record.Record) {
 		s.firstUnproven = withFirstKey(s.firstUnproven, r, maxUnproven)
 	}
 	if r.HasETagMismatch() {
-		s.etagMismatches++
+		s.etagMismatches += r.Count
 	}
 	switch r.Outcome {
 	case record.Copied:
 		s.copied(r)
 	case record.Failed:
-		s.failed(r)
+		s.failed(r.Record)
 	}
 }
 
-func (s *aggregator) copied(r *record.Record) {
+// needsKey reports whether the statement would name a record of g as an example.
+func (s *aggregator) needsKey(g record.Group) bool {
+	var p Proof
+	p.add(g)
+	return p.unproven() > 0 && len(s.firstUnproven) < maxUnproven || g.IsConflict() && len(s.conflicts.First) < maxExamples
+}
+
+func (s *aggregator) copied(r record.Group) {
 	for _, c := range []struct {
 		n  *int64
 		is bool
@@ -140,12 +149,12 @@ func (s *aggregator) copied(r *record.Record) {
 		{&s.Checked.Lossy, len(r.Lost) > 0},
 	} {
 		if c.is {
-			*c.n++
+			*c.n += r.Count
 		}
 	}
 	if len(s.Over) > 0 {
 		span := int64(r.At.Sub(s.start)) / max(1, int64(s.end.Sub(s.start))/spans)
-		s.Over[max(0, min(span, spans-1))].add(r.Size)
+		s.Over[max(0, min(span, spans-1))].add(r)
 	}
 }
 

@@ -254,7 +254,7 @@ func (c *checker) check(r *row) {
 	if r.disagrees != "" {
 		c.verdict.problem("record %d (%s): the column %s was modified and does not match the record", r.n, key, r.disagrees)
 	}
-	c.sums.add(record)
+	c.sums.addRecord(record)
 	c.number, c.key, c.text = r.n, key, append(c.text[:0], r.text...)
 }
 

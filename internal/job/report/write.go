@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
 	"github.com/bucketbrigade/brigade/internal/display"
@@ -219,20 +218,12 @@ func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, fi
 	if err != nil {
 		return nil, err
 	}
-	read := func(records *Collector) (client.Missing, error) {
-		return state.Lines(ctx, func(line []byte) error { return records.Add(audit.RedactRecord(line)) })
-	}
-	about := About(state.Job, spec)
-	summary := NewSummary(&about)
-	defer summary.Close()
-	missing, err := read(summary)
+	about, pass := About(state.Job, spec), state.Pass()
+	missing, err := Summarize(ctx, &about, pass, format == HTML && audit.IsLarge(state.Job), func(int64) {})
 	if err != nil {
 		return nil, err
 	}
 	about.AddMissing(&missing)
-	if err := summary.State(ctx, &about); err != nil {
-		return nil, err
-	}
 	about.AddMigration(state.Job, spec, state.Buckets, check, job.LocalFlags(state.StateDir)...)
 	seal, err := Sign(&about, sealer)
 	if err != nil {
@@ -243,7 +234,7 @@ func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, fi
 	}
 	records := NewCollector()
 	defer records.Close()
-	if _, err := read(records); err != nil {
+	if _, err := records.read(ctx, &about, pass, func(int64) {}); err != nil {
 		return nil, err
 	}
 	return seal, records.Write(ctx, file, format, seal)

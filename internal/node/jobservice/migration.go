@@ -6,13 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
-	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // migrationsEvery is how often the leader checks for steps that are due. Writes are stopped meanwhile.
@@ -92,14 +90,7 @@ func (svc *Service) check(ctx context.Context, j *fsm.Job) error {
 	if state := verifier.ShownState(); state == fsm.Pending || state == fsm.Running {
 		return nil
 	}
-	var compared client.Compared
-	for _, part := range parts {
-		// Objects whose records are missing do not count as compared.
-		_ = audit.EachRecord(ctx, svc.Spool, part.Audit, func(r *record.Record) error {
-			audit.CountMatch(r, &client.Unchanged{}, &compared)
-			return nil
-		})
-	}
+	compared := audit.CountCompared(ctx, svc.Spool, parts)
 	return svc.Replica.Propose(ctx, migration.Result(j, verifier, audit.ComparedIn(fsm.CheckOf(verifier).Verify, compared)))
 }
 

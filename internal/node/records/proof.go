@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
@@ -45,7 +47,7 @@ type proof struct {
 }
 
 // proofKey returns a cache key that changes whenever the records of the job or its children do.
-func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
+func (rd *Reader) proofKey(j *fsm.Job, brief bool) (key [32]byte, err error) {
 	var buckets []jobstatus.BucketJob
 	if j.IsParent() {
 		if _, buckets, err = rd.buckets(j); err != nil {
@@ -57,7 +59,7 @@ func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
 	add := func(j *fsm.Job) error {
 		return enc.Encode([]any{
 			listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges, jobstatus.NewBucket(j),
-			j.Cutover(),
+			j.Cutover(), brief,
 		})
 	}
 	err = add(j)
@@ -73,7 +75,16 @@ func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
 // Proof returns the signed proof of a job for the API. While the proof is being computed, the
 // result contains only the number of records read so far.
 func (rd *Reader) Proof(_ context.Context, j *fsm.Job) (*client.Proof, error) {
-	p, err := rd.proofs.get(rd, j)
+	return rd.proof(j, false)
+}
+
+// SummaryProof is like Proof for a report without records, so the proof of a large pass has no root hash.
+func (rd *Reader) SummaryProof(_ context.Context, j *fsm.Job) (*client.Proof, error) {
+	return rd.proof(j, audit.IsLarge(j))
+}
+
+func (rd *Reader) proof(j *fsm.Job, brief bool) (*client.Proof, error) {
+	p, err := rd.proofs.get(rd, j, brief)
 	if err != nil {
 		return nil, err
 	}
@@ -114,8 +125,8 @@ func (rd *Reader) withMigration(j *fsm.Job, cached *report.Seal) (*report.Seal, 
 }
 
 // get returns the proof for the job's current state, and starts computing it if it is not cached.
-func (c *proofCache) get(rd *Reader, j *fsm.Job) (*proof, error) {
-	key, err := rd.proofKey(j)
+func (c *proofCache) get(rd *Reader, j *fsm.Job, brief bool) (*proof, error) {
+	key, err := rd.proofKey(j, brief)
 	if err != nil {
 		return nil, fmt.Errorf("create proof for job %s: %w", j.ID, err)
 	}
@@ -139,9 +150,11 @@ func (c *proofCache) get(rd *Reader, j *fsm.Job) (*proof, error) {
 	c.all[key] = p
 	go func() {
 		defer close(p.done)
-		c.reading.Lock()
-		defer c.reading.Unlock()
-		p.seal, p.complete, p.err = rd.prove(ctx, j, &p.read)
+		if !brief {
+			c.reading.Lock()
+			defer c.reading.Unlock()
+		}
+		p.seal, p.complete, p.err = rd.prove(ctx, j, brief, &p.read)
 	}()
 	return p, nil
 }
@@ -156,55 +169,53 @@ func (c *proofCache) forget(key [32]byte, p *proof) {
 	}
 }
 
-// prove reads all of a job's records and signs their summary.
-func (rd *Reader) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (seal *report.Seal, complete bool, err error) {
+// prove signs the summary of a job's records. For brief, see report.Summarize.
+func (rd *Reader) prove(ctx context.Context, j *fsm.Job, brief bool, read *atomic.Int64) (seal *report.Seal, complete bool, err error) {
 	spec, err := job.DecodeSpec(j)
 	if err != nil {
 		return nil, false, err
 	}
-	before, err := rd.proofKey(j)
+	before, err := rd.proofKey(j, brief)
 	if err != nil {
 		return nil, false, err
 	}
 	about := report.About(j, spec)
 	about.WorkedBy = (&client.Job{WorkedBy: rd.workersOf(j)}).WorkerNames()
-	records := report.NewSummary(&about)
-	defer records.Close()
-	for from := ""; ; {
-		batch, err := rd.Records(ctx, j, from, 1<<20)
-		if err != nil {
-			return nil, false, err
-		}
-		for _, line := range batch.Records {
-			if err := records.Add(line); err != nil {
-				return nil, false, err
-			}
-		}
-		read.Store(records.Len())
-		about.AddMissing(batch.Missing)
-		if from = batch.Continue; from == "" {
-			break
-		}
+	missing, err := report.Summarize(ctx, &about, rd.passOf(j), brief, read.Store)
+	if err != nil {
+		return nil, false, fmt.Errorf("read records of job %s: %w", j.ID, err)
 	}
+	about.AddMissing(rd.describeMissing(ctx, missing))
 	if w, err := rd.jobView(j); err != nil || listingID(w.job, true) != listingID(j, true) {
 		// The records that were read belong to a later pass.
 		return nil, false, cmp.Or[error](err, api.StaleToken())
 	}
-	if after, err := rd.proofKey(j); err != nil || after != before {
+	if after, err := rd.proofKey(j, brief); err != nil || after != before {
 		// A child changed, so its bucket's record may not describe the records that were read.
 		return nil, false, cmp.Or[error](err, api.StaleToken())
-	}
-	if err := records.State(ctx, &about); err != nil {
-		return nil, false, err
 	}
 	seal, err = report.Sign(&about, rd.Sealer)
 	return seal, about.Unread == 0, err
 }
 
-// RootHash returns the root hash of a job's records, the key that signs it, and the number of
-// records that are missing. It returns zero values if the proof is not ready in time.
+// passOf returns a consistent view of the records of a job's current pass.
+func (rd *Reader) passOf(j *fsm.Job) audit.Pass {
+	pass := audit.Pass{Job: j, Get: rd.Peek}
+	rd.Machine.Read(func(s *fsm.State) {
+		pass.Job = cmp.Or(s.Job(j.ID), j)
+		pass.Buckets = jobstatus.BucketsOf(s, pass.Job)
+		for _, part := range audit.PartsOf(pass.Job, pass.Buckets) {
+			pass.Tasks = slices.AppendSeq(pass.Tasks, s.TasksOf(part.Job.ID))
+		}
+	})
+	slices.SortFunc(pass.Tasks, func(a, b *fsm.Task) int { return cmp.Compare(a.ID, b.ID) })
+	return pass
+}
+
+// RootHash returns the hash that a job's HTML report shows for its records, the key that signs it, and
+// the number of records that are missing. It returns zero values if the proof is not ready in time.
 func (rd *Reader) RootHash(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64) {
-	p, err := rd.proofs.get(rd, j)
+	p, err := rd.proofs.get(rd, j, audit.IsLarge(j))
 	if err != nil {
 		return "", "", 0
 	}
@@ -222,7 +233,7 @@ func (rd *Reader) RootHash(ctx context.Context, j *fsm.Job) (root, signedBy stri
 	if err != nil {
 		return "", "", 0
 	}
-	return s.Root, p.seal.Fingerprint(), s.Unread
+	return cmp.Or(s.Root, s.Segments), p.seal.Fingerprint(), s.Unread
 }
 
 // SignedPage renders the signed HTML report that the web UI offers for download. It is the same as

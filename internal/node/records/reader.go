@@ -171,6 +171,9 @@ func (rd *Reader) Totals(ctx context.Context, j *fsm.Job, from string) (*client.
 		spec.Filter = fsm.FilterSpec{}
 	}
 	e, p := audit.NewSummary(spec.Filter), rd.newPage(0)
+	if audit.IsLarge(j) {
+		p.Skip = e.AddTotals
+	}
 	var rest string
 	if j.IsParent() {
 		rest, err = rd.summarizeParent(ctx, p, j, from, e)

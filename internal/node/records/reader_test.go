@@ -500,7 +500,7 @@ func TestProofIsOfOnePass(t *testing.T) {
 			b.reader.Machine.Read(func(s *fsm.State) { before = *s.Job("j") })
 		}
 	}
-	if _, _, err := b.reader.prove(t.Context(), &before, new(atomic.Int64)); err == nil {
+	if _, _, err := b.reader.prove(t.Context(), &before, false, new(atomic.Int64)); err == nil {
 		t.Error("the records of one pass were signed as those of another")
 	}
 }

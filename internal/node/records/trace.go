@@ -97,6 +97,8 @@ func (rd *Reader) newSearch(w jobView, key, from string) (*search, error) {
 	s := &search{key: key, mark: keyMarker(key), page: rd.newPage(0), names: rd.Names, local: rd.Local}
 	s.trace = newTrace(w.job, key)
 	s.page.Lost = func(m *client.Missing) { s.lost += m.Records }
+	s.page.Skip = func(seg fsm.Segment) bool { return !seg.Manifest && !record.MayHold(seg.First, seg.Last, key) }
+	s.page.ReuseLines = true
 	s.watched = w.job.Limits.Watch.Enabled()
 	if from == "" {
 		return s, nil
@@ -247,7 +249,7 @@ func (s *search) inList(ctx context.Context, t *fsm.Task) (line int64, err error
 // inRecords searches a range of records for the key, and returns its line number or -1.
 func (s *search) inRecords(ctx context.Context, in audit.LineRange) (line int64, err error) {
 	line = -1
-	p := &audit.Reader{Get: s.page.Get, Lost: s.page.Lost}
+	p := &audit.Reader{Get: s.page.Get, Lost: s.page.Lost, Skip: s.page.Skip}
 	err = p.Lines(ctx, in, func(text []byte) error {
 		if !bytes.Contains(text, s.mark) {
 			return nil

@@ -1,0 +1,62 @@
+package report
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+// Summarize fills in the totals and hashes of s, and returns the records that could not be read. If
+// brief is set, it counts segments by their totals where it can, and computes no root hash. It calls
+// progress with the number of records so far.
+func Summarize(ctx context.Context, s *Statement, pass audit.Pass, brief bool, progress func(int64)) (client.Missing, error) {
+	c := NewSummary(s)
+	defer c.Close()
+	if brief {
+		c.sorter, c.sums.Over = nil, []Amount{}
+	}
+	missing, err := c.read(ctx, s, pass, progress)
+	if err != nil {
+		return missing, err
+	}
+	return missing, c.State(ctx, s)
+}
+
+// read adds the records of a pass, and sets s.Segments.
+func (c *Collector) read(ctx context.Context, s *Statement, pass audit.Pass, progress func(int64)) (client.Missing, error) {
+	names := sha256.New()
+	pass.Redact = true
+	pass.Skip = func(bucket string, segment fsm.Segment) bool {
+		progress(c.records)
+		names.Write(segment.Name)
+		return c.sorter == nil && c.addTotals(bucket, audit.GroupsOf(segment))
+	}
+	missing, err := pass.Lines(ctx, c.Add)
+	progress(c.records)
+	s.Segments = hex.EncodeToString(names.Sum(nil))
+	return missing, err
+}
+
+// addTotals counts a segment by its totals. It returns false if the records must be read instead.
+func (c *Collector) addTotals(bucket string, groups []record.Group) bool {
+	if groups == nil || slices.ContainsFunc(groups, c.sums.needsKey) {
+		return false
+	}
+	for _, g := range groups {
+		if g.Outcome == record.Failed {
+			continue // Failures are read from the lists of failed keys, which have no totals.
+		}
+		c.records += g.Count
+		c.sums.add(g)
+		if c.buckets != nil {
+			c.buckets.addObjects(bucket, g)
+		}
+	}
+	return true
+}
