@@ -263,6 +263,9 @@ func KeyHelps() []KeyHelp {
 		{"migration.check", "boolean", "false", "", "true",
 			"Compare both sides with a verify job before a migration reports that it is safe to switch. Writes must " +
 				"stay stopped meanwhile."},
+		{"migration.same_objects", "boolean", "false", "", "true",
+			"Between buckets, keep the parts of each object, and so its ETag. On MinIO, also keep its Last-Modified " +
+				"time. List the values that change."},
 		{"unsupported", "", "fail", "", "skip",
 			"What happens if one side does not support the versions, locks or tags that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},

@@ -14,6 +14,7 @@ func versionKeys() []key {
 		markHarmless(fieldKey("migration.hide_newer", func(j *Job) *bool { return &j.Migration.HideNewer }, value.boolean)),
 		fieldKey("migration.keep_newer", func(j *Job) *bool { return &j.Migration.KeepNewer }, value.boolean),
 		markHarmless(fieldKey("migration.check", func(j *Job) *bool { return &j.Migration.Check }, value.boolean)),
+		markHarmless(fieldKey("migration.same_objects", func(j *Job) *bool { return &j.Migration.SameObjects }, value.boolean)),
 		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),
 		// A pass that is resumed or retried must not mix two points in time.
 		markIdentity(fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime)),

@@ -91,6 +91,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"preserve.dir_times", "true", copiesFiles},
 		{"migration.keep_newer", "true", copies},
 		{"migration.check", "true", copies},
+		{"migration.same_objects", "true", copies},
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
 	} {
@@ -111,7 +112,7 @@ func (j *Job) expandPreset(offered Fields) error {
 // PresetMigration returns the keys under migration that only the preset has turned on. A cluster below
 // feature level 4 runs the job without them.
 func (j *Job) PresetMigration() (paths []string) {
-	for _, path := range []string{"migration.hide_newer", "migration.keep_newer", "migration.check"} {
+	for _, path := range []string{"migration.hide_newer", "migration.keep_newer", "migration.check", "migration.same_objects"} {
 		if j.written[path].origin == "preset "+PresetMigrate {
 			paths = append(paths, path)
 		}
@@ -124,7 +125,8 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 	own := func(path string) bool { return !slices.Contains(j.PresetMigration(), path) }
 	return fsm.MigrationSpec{
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
-		HideNewer: j.Migration.HideNewer && own("migration.hide_newer"),
+		HideNewer:   j.Migration.HideNewer && own("migration.hide_newer"),
+		SameObjects: j.Migration.SameObjects && own("migration.same_objects"),
 	}
 }
 

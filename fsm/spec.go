@@ -86,6 +86,8 @@ type MigrationSpec struct {
 	HideNewer bool `json:"hide_newer,omitempty" level:"4"`
 	// Check makes a verify job compare both sides after the last pass, before it is safe to switch.
 	Check bool `json:"check,omitempty" level:"4"`
+	// SameObjects makes copies between buckets keep their ETags and upload times where that is possible.
+	SameObjects bool `json:"same_objects,omitempty" level:"4"`
 }
 
 // Side is a source or destination.

@@ -96,9 +96,10 @@ func (h *copyHandler) compareListed(src, dst *store.Object, failedClass string) 
 	}
 	failed := (h.task.Retry || failedClass != "") && h.job.distrusts(failedClass)
 	switch {
-	case failed && (v != compare.Equal || failedClass == string(store.Mismatch) || !hasEqualSums(src, dst)):
+	case h.policy.renewsStamps && h.job.hasOldStamp(src, dst),
+		failed && (v != compare.Equal || failedClass == string(store.Mismatch) || !hasEqualSums(src, dst)):
 		return compare.Differs
-	case v == compare.Equal && h.mayBeUnverified(src.Key, dst) && !hasEqualSums(src, dst):
+	case v == compare.Equal && !hasEqualSums(src, dst) && h.mayBeUnverified(src, dst):
 		return compare.Undecided
 	}
 	return v
@@ -200,7 +201,7 @@ func (job *Job) untouched(src, dst *store.Object) bool {
 	if job.isDoubted(dst) {
 		return false
 	}
-	if !src.ModTime.Before(start.Add(-sourceWindow)) || dst.ModTime.Before(src.ModTime.Add(job.Skew)) {
+	if !src.ModTime.Before(start.Add(-sourceWindow)) || dst.ModTime.Before(src.ModTime.Add(job.Skew)) && !job.isOfUpload(src, dst) {
 		return false
 	}
 	if !src.Written.Before(start.Add(-sourceWindow)) && !job.arrivedBefore(start, src, dst) {
@@ -247,7 +248,11 @@ func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
 	}
 	// A write during the copy is older than the copy, but not older than the pass that made it.
 	sinceLastPass := !e.job.PrevStart.IsZero() && !src.ModTime.Before(e.job.PrevStart.Add(-clockSlack))
-	return e.job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew-clockSlack))
+	sinceCopy := !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew - clockSlack))
+	if e.job.Same.Stamps && hasStamp(src, dst) {
+		sinceCopy = e.job.PrevStart.IsZero() && !e.job.isOfUpload(src, dst)
+	}
+	return e.job.PropertiesDue || sinceLastPass || sinceCopy
 }
 
 // checksExisting reports whether an existing copy of src must have the requested values. With
@@ -304,20 +309,23 @@ func (t *taskRun) compareContentByStat(
 	if err != nil {
 		return compare.Undecided, check, dst, err
 	}
+	if t.policy.renewsStamps && t.job.hasOldStamp(src, &found) {
+		return compare.Differs, check, &found, nil
+	}
 	if t.comparesXattrs(src) {
 		if reason, err := t.xattrDifference(ctx, src, &found); reason != "" || err != nil {
 			return compare.Differs, contentCheck{note: reason}, &found, err
 		}
 	}
 	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found) || t.job.RecordMD5
-	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
+	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !t.mayBeUnverified(src, &found) {
 		return compare.Equal, check, &found, nil
 	}
 	if t.policy.hashesFiles && t.job.stores().HoldsOtherType(src, &found) {
 		return compare.Differs, check, &found, nil
 	}
 	hashes := t.policy.hashesFiles && found.Kind == store.KindObject
-	if src.Kind == store.KindObject && (hashes || t.mayBeUnverified(src.Key, &found)) {
+	if src.Kind == store.KindObject && (hashes || t.mayBeUnverified(src, &found)) {
 		v, check, err = t.compareUnverified(ctx, src, &found)
 		return v, check, &found, err
 	}
@@ -458,7 +466,7 @@ func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration
 func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	from := job.Source.Abilities()
 	trustsTimes := job.Compare == "mtime" || job.Compare == "rclone"
-	if trustsTimes || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme {
+	if trustsTimes || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme || job.isOfUpload(src, dst) {
 		return false
 	}
 	unit := max(compare.StepOf(src.ModTime), time.Millisecond)
@@ -527,14 +535,14 @@ func (job *Job) distrusts(class string) bool {
 
 // mayBeUnverified reports whether this job may have written a destination object without verifying
 // it afterward.
-func (t *taskRun) mayBeUnverified(key string, dst *store.Object) bool {
+func (t *taskRun) mayBeUnverified(src, dst *store.Object) bool {
 	if !t.task.Takeover && t.job.Carried == nil {
 		return false // the common case
 	}
 	if !t.policy.doubtsWrites || dst.Kind != store.KindObject {
 		return false
 	}
-	since, doubted := t.job.Carried.Since(key)
+	since, doubted := t.job.Carried.Since(src.Key)
 	if t.task.Takeover && !doubted {
 		since, doubted = t.startTime(), true
 	}
@@ -542,7 +550,7 @@ func (t *taskRun) mayBeUnverified(key string, dst *store.Object) bool {
 		return false
 	}
 	written, known := t.job.writtenSince(dst, since.Add(-clockSlack))
-	return written || !known
+	return written || !known || t.job.mayHaveStamped(src, dst)
 }
 
 // clockSlack is the allowed error in the clock offset between the source and the destination, which
@@ -631,7 +639,7 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 	if err != nil {
 		return compare.Undecided, contentCheck{}, dst, sourceErr(err)
 	}
-	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: t.mayBeUnverified(src.Key, dst), Hash: t.contents().ReadSource}
+	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: t.mayBeUnverified(src, dst), Hash: t.contents().ReadSource}
 	v, err := how.Compare(ctx, &full, dst)
 	if ctx.Err() == nil && !request.IsAborted(err) {
 		err = nil // the copy reports a source that cannot be read

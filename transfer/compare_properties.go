@@ -64,7 +64,7 @@ func (job *Job) timeDiffs(src, dst *store.Object) []string {
 		return nil
 	case recorded || job.Source.Abilities().KeepsModTime():
 		return []string{"the destination object has no recorded modification time"}
-	case dst.ModTime.Before(src.ModTime.Add(job.Skew - clockSlack)):
+	case dst.ModTime.Before(src.ModTime.Add(job.Skew-clockSlack)) && !hasStamp(src, dst):
 		return []string{fmt.Sprintf("the source was modified at %s, after the destination object was written", timeText(src.ModTime))}
 	}
 	return nil

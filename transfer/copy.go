@@ -192,7 +192,7 @@ const (
 // chooseMethod returns the best method for the version being copied. The argument declined holds the
 // methods that turned out not to work for it. chooseMethod sends no requests.
 func (c *copier) chooseMethod(declined method) method {
-	size, inParts := c.src.Size, c.job.multipartThreshold(&c.engine.Tuning)
+	size, inParts := c.src.Size, c.partsThreshold()
 	switch {
 	case c.src.Kind == store.KindDir || c.job.isFilledMarker(&c.src):
 		return byMarker
@@ -356,6 +356,7 @@ func (c *copier) result(err error) Result {
 		r.Outcome = record.Copied
 		r.Lost = append(r.Lost, c.meta.lostOwner()...)
 		r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
+		r.Lost = append(r.Lost, c.meta.lostETag(&r.Destination)...)
 		r.Lost = append(r.Lost, c.meta.lostEncryption()...)
 		r.Lost = append(r.Lost, c.meta.lostXattrs()...)
 		// Put these losses first, because a record holds at most MaxLosses.

@@ -435,7 +435,7 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 // settlePresent settles a key that already exists at the destination. An object that a previous
 // owner of the task wrote during this pass counts as copied.
 func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
-	if !t.task.Takeover || !t.mayHaveWritten(dst) {
+	if !t.task.Takeover || !t.mayHaveWritten(src, dst) {
 		done := t.settle(src, record.Skipped, "")
 		noteSkipped(&done.Record, src, dst)
 		t.job.noteVersions(&done.Record, src, dst)
@@ -452,9 +452,9 @@ func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
 }
 
 // mayHaveWritten reports whether dst is recent enough to come from a previous owner of the task.
-func (t *taskRun) mayHaveWritten(dst *store.Object) bool {
+func (t *taskRun) mayHaveWritten(src, dst *store.Object) bool {
 	written, _ := t.job.writtenSince(dst, t.startTime())
-	return written
+	return written || t.job.mayHaveStamped(src, dst)
 }
 
 // writtenThisPass reports whether dst was stored after this pass began, by the destination's clock.

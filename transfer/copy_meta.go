@@ -56,6 +56,9 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 	if b.beforeCommit != nil {
 		opts.BeforeCommit = b.beforeCommit
 	}
+	if b.job.Same.Stamps && b.src.ModTime.Unix() > 0 { // MinIO takes an earlier time for a missing one.
+		opts.UploadTime = b.src.ModTime
+	}
 	dst := b.job.Destination.Abilities()
 	b.res.Lost = nil
 	if b.job.Keep.MD5 && b.src.Kind == store.KindObject {

@@ -438,7 +438,7 @@ func (t *taskRun) mayBeCorruptCopy(ctx context.Context, src, dst *store.Object, 
 	switch {
 	case failed == string(store.Mismatch), t.job.failedItsCheck(dst, failed):
 		return true, nil
-	case !t.mayBeUnverified(dst.Key, dst):
+	case !t.mayBeUnverified(src, dst):
 		return false, nil
 	case t.job.hasContentTime(dst):
 		want, unit := t.job.contentTime(src)

@@ -26,8 +26,9 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	if job.SourceBucket != nil {
 		bucket = job.SourceBucket
 	}
+	times := store.FeatureUploadTime.If(job.resetsUploadTimes())
 	if !ok || job.Type != TypeCopy {
-		return 0
+		return times
 	}
 	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
@@ -35,7 +36,7 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	if versioningHidden {
 		found |= job.sampleVersions(ctx)
 	}
-	return found &^ job.keptFeatures()
+	return found&^job.keptFeatures() | times
 }
 
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent

@@ -108,6 +108,7 @@ type policy struct {
 	repairsProperties  bool // missing attributes and requested values are set, not only reported
 	refreshesTags      bool // the tags of objects with equal content are kept up to date
 	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
+	renewsStamps       bool // the upload times of objects with equal content are kept up to date
 	refreshesAccess    bool // the owners and modes of files are kept up to date
 	recoversLosses     bool // after a takeover, the previous owner's copies are examined for losses
 
@@ -137,6 +138,7 @@ func (job *Job) choosePolicy() policy {
 
 		comparesProperties: !missing || job.Type == TypeVerify,
 		repairsProperties:  copies,
+		renewsStamps:       updates && job.Same.Stamps,
 		refreshesTags: updates && job.Keep.Tags && (job.Keep.Refresh || job.PropertiesDue) &&
 			job.Source.Abilities().Tags,
 		refreshesHeaders: updates && job.Keep.Refresh && job.Histories == nil &&

@@ -360,12 +360,8 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	env.setJob(&Job{
 		ID: job.ID, Nonce: job.Nonce, Type: TypeCopy, Source: from, Destination: to, Histories: job.Histories,
 		Verify: job.Verify, Metadata: job.Metadata, Keep: job.Keep, PartsFrom: job.PartsFrom, PartSize: job.PartSize,
-		Traffic: job.Traffic,
+		Same: job.Same, Traffic: job.Traffic,
 	})
-	if v.Sums.PartsMD5 != "" && job.PartsFrom == 0 {
-		// The same parts give the same ETag, so that later passes can compare the listings.
-		env.job.PartsFrom = 1
-	}
 	progress := e.trackObject(v.Key, v.Size)
 	c := newCopier(env, v.Object, nil, progress)
 	c.resumed, c.guard = e.resumed, e.guard

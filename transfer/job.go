@@ -47,6 +47,7 @@ type Job struct {
 	Verify       string // none, size or checksum; verify jobs have more modes (package verify)
 	Metadata     bool   // copy content headers and user metadata
 	Keep         Preserve
+	Same         Sameness
 	Deletes      *Deletes // nil means that destination-only objects are kept
 	Move         *Move    // nil means that the source is never changed
 	Update       bool     // do not overwrite newer destination objects

@@ -28,7 +28,7 @@ func MakeCheck(spec *fsm.Spec) {
 // comparison would skip a corrupt object whose listing entry looks correct.
 func MakeRepair(spec *fsm.Spec) {
 	spec.Type, spec.Delete = fsm.TypeCopy, fsm.DeleteSpec{Trash: spec.Delete.Trash}
-	spec.Move, spec.Migration = fsm.MoveSpec{}, fsm.MigrationSpec{HideNewer: spec.Migration.HideNewer}
+	spec.Move, spec.Migration = fsm.MoveSpec{}, fsm.MigrationSpec{HideNewer: spec.Migration.HideNewer, SameObjects: spec.Migration.SameObjects}
 	if spec.Compare != "missing" { // That rule never overwrites.
 		spec.Compare = "always"
 	}

@@ -91,6 +91,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if err := chooseMode(ctx, job, open, ends, spec); err != nil {
 		return nil, err
 	}
+	if err := chooseSameness(ctx, job, open, &spec); err != nil {
+		return nil, ends.Destination.WrapError(err)
+	}
 	a.protectUnversioned(job, open.source)
 	if err := a.excludeMarked(ctx, job, spec.Filter.ExcludeIfPresent); err != nil {
 		return nil, err

@@ -115,6 +115,7 @@ func (o *openJobs) acquire(ctx context.Context, key protocol.JobKey, job *fsm.Jo
 	e.job, e.preflight, e.err = o.open(ctx, job)
 	if e.err == nil {
 		e.job.Traffic = cmp.Or(e.job.Traffic, &request.Traffic{})
+		e.job.ConfirmStamps(ctx)
 		e.preflight.LeftBehind = e.job.SourceFeatures(ctx)
 	}
 	close(e.ready)

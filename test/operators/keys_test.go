@@ -150,6 +150,7 @@ var leftOut = map[string]string{
 	"preset":                    "it only stands for other keys",
 	"migration.keep_newer":      "it comes with the preset",
 	"migration.check":           "it comes with the preset",
+	"migration.same_objects":    "it comes with the preset",
 	"delete.allow_empty":        "the model expects an empty source to delete nothing",
 	"watch.queue":               "the test runs no queue",
 	"watch.source=webhook":      "the test sends no events, so the job could not know of changes",

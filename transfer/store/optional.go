@@ -196,17 +196,18 @@ type Features uint8
 
 // The individual features. For a bucket, each means that its objects may have that property.
 const (
-	FeatureVersions  Features = 1 << iota // the store keeps older versions
-	FeatureRetention                      // the object is locked until a future date
-	FeatureLegalHold                      // the object is locked until the hold is released
-	FeatureRedirect                       // a website endpoint redirects requests for the object
-	FeatureHardLink                       // the file has more than one name
-	FeatureXattrs                         // the file has extended attributes
-	FeatureTags                           // the object has tags
+	FeatureVersions   Features = 1 << iota // the store keeps older versions
+	FeatureRetention                       // the object is locked until a future date
+	FeatureLegalHold                       // the object is locked until the hold is released
+	FeatureRedirect                        // a website endpoint redirects requests for the object
+	FeatureHardLink                        // the file has more than one name
+	FeatureXattrs                          // the file has extended attributes
+	FeatureTags                            // the object has tags
+	FeatureUploadTime                      // the objects have upload times that matter; set only for a whole job
 )
 
 // featureNames holds the names that reports use, in the order of the bits.
-var featureNames = [...]string{"older versions", "retention", "legal hold", "website redirect", "hard link", "xattrs", "tag"}
+var featureNames = [...]string{"older versions", "retention", "legal hold", "website redirect", "hard link", "xattrs", "tag", "upload time"}
 
 // All yields each feature in the set with its name.
 func (f Features) All() iter.Seq2[Features, string] {

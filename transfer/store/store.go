@@ -303,13 +303,15 @@ type FlushWaiter interface {
 
 // PutOptions holds the options for a write.
 type PutOptions struct {
-	Meta      Metadata
-	ModTime   time.Time    // the content's modification time, which a file system sets on the file
-	Owner     *Owner       // used by an OwnerKeeper; nil means the current user
-	Xattrs    *XattrUpdate // used by an XattrStore; nil leaves the attributes to the file system
-	Source    FileAttrs    // the source file's attributes, if known; used by a PermissionKeeper
-	Condition Condition
-	Task      uint64 // the ID of the writing task, used in temporary names
+	Meta    Metadata
+	ModTime time.Time // the content's modification time, which a file system sets on the file
+	// UploadTime is the time that a VersionStamper reports for the object. Zero means that of the write.
+	UploadTime time.Time
+	Owner      *Owner       // used by an OwnerKeeper; nil means the current user
+	Xattrs     *XattrUpdate // used by an XattrStore; nil leaves the attributes to the file system
+	Source     FileAttrs    // the source file's attributes, if known; used by a PermissionKeeper
+	Condition  Condition
+	Task       uint64 // the ID of the writing task, used in temporary names
 	// BeforeCommit, if not nil, is called just before the final step of a write that has one, such
 	// as a rename. An error aborts the write.
 	BeforeCommit func() error

@@ -194,6 +194,8 @@ func (b *builder) objectCause(code string) string {
 	switch {
 	case code == codeStricterLock:
 		return CauseStricter
+	case code == codeUploadTime:
+		return CauseUnsupported
 	case (code == CodeEncryption || code == CodeRedirects) && b.Survey.PassMode() == fsm.ModeHistories:
 		return CauseFixedInVersions
 	case b.spec.Move.Enabled && (lock || code == CodeVersions || code == "object.hard_link"):

@@ -27,6 +27,7 @@ const (
 	codeRules        = "bucket.rules"
 	codeStricterLock = "object.lock"
 	codeMarkers      = "object.markers"
+	codeUploadTime   = "object.upload_time"
 
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
@@ -96,6 +97,8 @@ var properties = map[string]struct {
 	"object.header":                 {name: text{"HTTP metadata, such as Content-Type", "HTTP 元数据（如 Content-Type）"}},
 	"object.metadata":               {name: text{"user metadata", "用户元数据"}},
 	"object.mtime":                  {name: text{"modification times", "修改时间"}},
+	"object.etag":                   {name: text{"ETags", "ETag"}},
+	codeUploadTime:                  {name: text{"Last-Modified times", "Last-Modified 时间"}},
 	"object.storage_class":          {name: text{"storage classes", "存储类型"}},
 	"object.access":                 {name: text{"object ACLs", "对象 ACL"}},
 	"object.owner":                  {name: text{"owners", "属主"}},

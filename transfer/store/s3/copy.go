@@ -54,6 +54,7 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 		header = make(http.Header)
 	}
 	s.setDetails(header, &opts.Meta)
+	stampRequest(header, s.stampOf(ctx, &opts))
 	if len(opts.Meta.Tags) > 0 {
 		in.TaggingDirective = types.TaggingDirectiveReplace
 	}

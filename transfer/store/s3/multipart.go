@@ -48,7 +48,9 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/checking-object-integrity-upload.html),
 	// and sending that checksum with each part is optional.
 	in := &s3.CreateMultipartUploadInput{Bucket: &s.bucket, Key: aws.String(s.prefix + key)}
-	query := stampRequest(header, s.client.StampOf(ctx))
+	// The time follows with the completion. MinIO would take it for the start of the upload, and remove
+	// the upload as stale.
+	query := stampRequest(header, store.VersionStamp{ID: s.client.StampOf(ctx).ID})
 	out, err := s.api.CreateMultipartUpload(ctx, in, withHeader(header), withQuery(query))
 	if err = s.wrap(ctx, op, key, err); lacksMultipart(err) {
 		s.noParts.Store(true)
@@ -223,7 +225,7 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 	err := s.onCondition(ctx, op, key, opts.Condition, true, func(c sentCondition) (err error) {
 		header := s.withCustomerKey(http.Header{})
 		c.set(header)
-		stampRequest(header, s.client.StampOf(ctx)) // the upload already has the ID
+		stampRequest(header, s.stampOf(ctx, &opts)) // the upload already has the ID
 		out, err = s.api.CompleteMultipartUpload(ctx, in, withHeader(header))
 		return s.wrap(ctx, op, key, err)
 	})

@@ -26,7 +26,7 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	if err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
-	query := stampRequest(header, s.client.StampOf(ctx))
+	query := stampRequest(header, s.stampOf(ctx, &opts))
 	var resp *http.Response
 	repeats := body.Bytes != nil || body.Size == 0
 	err = s.onCondition(ctx, op, key, opts.Condition, repeats, func(c sentCondition) (err error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,6 +38,13 @@ const (
 
 // stampProbeKey is the key of the upload that CanStamp tries to start.
 const stampProbeKey = ".brigade-version-probe"
+
+// MayStamp reports whether the server is MinIO, or a proxy that hides the name of the server behind
+// it. It sends no requests.
+func (s *Store) MayStamp() bool {
+	name, _, _ := strings.Cut(s.ServerName(), "/")
+	return slices.Contains([]string{"MinIO", "nginx", "openresty", "envoy"}, name)
+}
 
 // CanStamp implements store.VersionStamper. It starts a multipart upload with an invalid time. A
 // server that honors stamps rejects the request and names the header. Any other server starts the
@@ -114,6 +122,14 @@ func (s *Store) checkStamp(ctx context.Context, stamp store.VersionStamp) error 
 		return wire.Permanent("put", "", wire.ErrNoStamps)
 	}
 	return err
+}
+
+// stampOf returns the stamp of a write.
+func (s *Store) stampOf(ctx context.Context, opts *store.PutOptions) store.VersionStamp {
+	if !opts.UploadTime.IsZero() {
+		return store.VersionStamp{Time: opts.UploadTime}
+	}
+	return s.client.StampOf(ctx)
 }
 
 // stampRequest adds the time of a stamp to h, and returns the query with its ID, or "".

@@ -1,0 +1,87 @@
+package transfer
+
+import (
+	"context"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A migration makes copies that applications cannot tell from their sources. A copy gets its ETag by
+// having the same parts, and never from a header, so that equal ETags still prove equal content. It
+// gets its upload time from a stamp, as a version does.
+//
+// Other clients' writes still have their real times, so the rules that protect them are unaffected.
+// Only the job's own writes look older than they are; see mayHaveStamped.
+
+// Sameness selects the values that a store normally assigns itself, and that a copy keeps.
+type Sameness struct {
+	// Wanted is set if copies keep their ETags where possible, and any change is reported.
+	Wanted bool
+	// Stamps is set if copies are written with the upload times of their sources. The destination must
+	// have no versions, because MinIO takes the one with the latest time for the current one.
+	Stamps bool
+}
+
+// ConfirmStamps asks the destination whether it honors stamps, and turns them off if it does not.
+// It must be called before the first task. The request counts as a write, so a preview omits it.
+func (job *Job) ConfirmStamps(ctx context.Context) {
+	if to, ok := job.Destination.(store.VersionStamper); ok && job.Same.Stamps {
+		ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+		defer cancel()
+		honored, err := to.CanStamp(ctx)
+		job.Same.Stamps = honored || err != nil // A needless stamp is ignored.
+	}
+}
+
+// resetsUploadTimes reports whether the job should keep upload times, but cannot.
+func (job *Job) resetsUploadTimes() bool {
+	return job.Same.Wanted && !job.Same.Stamps && job.Histories == nil
+}
+
+// hasStamp reports whether dst has the upload time of src. A Stat reports only whole seconds.
+func hasStamp(src, dst *store.Object) bool {
+	return !src.ModTime.IsZero() && src.ModTime.Unix() == dst.ModTime.Unix()
+}
+
+// hasOldStamp reports whether src was written again after the time of its copy dst. The copy is then
+// replaced even if its content is equal, because a lifecycle rule would delete it too early.
+func (job *Job) hasOldStamp(src, dst *store.Object) bool {
+	return job.Same.Stamps && !dst.ModTime.IsZero() && dst.ModTime.Unix() < src.ModTime.Unix()
+}
+
+// isOfUpload reports whether the stamp of dst shows that it was copied from the present upload of
+// src, and not from another one in the same second.
+func (job *Job) isOfUpload(src, dst *store.Object) bool {
+	return job.Same.Stamps && src.ModTime.Nanosecond() != 0 &&
+		(src.ModTime.Equal(dst.ModTime) || hasStamp(src, dst) && job.copiedTime(dst, src.ModTime, time.Nanosecond))
+}
+
+// mayHaveStamped reports whether dst may be a copy that the job has written but not yet recorded. Its
+// time does not show that, so the records decide.
+func (job *Job) mayHaveStamped(src, dst *store.Object) bool {
+	// The source may have been replaced since the copy was written.
+	return job.Same.Stamps && (hasStamp(src, dst) || job.hasOldStamp(src, dst)) && job.authorOf(dst) < AuthorEqual
+}
+
+// partsThreshold returns the size in bytes from which the object is written in parts. To keep its
+// ETag, an object is written in parts exactly if its source was.
+func (c *copier) partsThreshold() int64 {
+	keepsETag := c.job.Same.Wanted && c.job.Destination.Abilities().Scheme == "s3"
+	switch {
+	case c.job.PartsFrom > 0:
+	case c.src.Sums.PartsMD5 != "" && (keepsETag || c.job.Histories != nil):
+		return 1 // Equal ETags also let later passes compare two histories by their listings.
+	case c.src.Sums.MD5 != "" && keepsETag && c.job.PartSize == 0:
+		return maxSinglePut + 1
+	}
+	return c.job.multipartThreshold(&c.engine.Tuning)
+}
+
+// lostETag returns a loss if the finished copy dst should have the ETag of its source, but has another.
+func (b *metadataBuilder) lostETag(dst *store.Object) []store.Loss {
+	if !b.job.Same.Wanted || dst.ETag == b.src.ETag || dst.ETag == "" || b.src.ETag == "" {
+		return nil
+	}
+	return []store.Loss{{What: "etag", Reason: "the destination assigned another one"}}
+}
