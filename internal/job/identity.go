@@ -97,19 +97,16 @@ func ImportID(kind string, ends Sides) string {
 	return defaultID(kind, place(ends.Source.At).String(), destination)
 }
 
-// MatchingImports returns those of the saved IDs that belong to jobs with the given type and
-// places. There can be several, because releases up to 0.5.0 derived the ID from the complete URLs.
-// The job with exactly the given URLs comes first, followed by the one that ImportID names.
-func MatchingImports(kind string, ends Sides, saved []string) (found []string) {
-	unmatched := map[string]bool{}
-	for _, id := range saved {
-		unmatched[id] = true
-	}
+// MatchingImports returns the IDs of the saved jobs with the given type and places. There can be
+// several, because releases up to 0.5.0 derived the ID from the complete URLs. The job with exactly the
+// given URLs comes first, followed by the one that ImportID names.
+func MatchingImports(kind string, ends Sides, isSaved func(id string) bool) (found []string) {
+	tried := map[string]bool{}
 	try := func(id string) {
-		if unmatched[id] {
+		if !tried[id] && isSaved(id) {
 			found = append(found, id)
-			delete(unmatched, id)
 		}
+		tried[id] = true
 	}
 	destinations := []string{""}
 	if d := ends.Destination; d != nil {

@@ -49,7 +49,8 @@ func TestJobsOfEarlierReleasesMatchOtherSpellings(t *testing.T) {
 	}
 	saved := []string{want[2], idOf("s3://a/p/", destination), want[1], idOf(source, "s3://b/q/?endpoint=http://h"), want[0]}
 	ends := Sides{Source: &Side{At: parse(t, source)}, Destination: &Side{At: parse(t, destination)}}
-	if got := MatchingImports("copy", ends, saved); !slices.Equal(got, want) {
+	isSaved := func(id string) bool { return slices.Contains(saved, id) }
+	if got := MatchingImports("copy", ends, isSaved); !slices.Equal(got, want) {
 		t.Errorf("MatchingImports = %q, want %q", got, want)
 	}
 }

@@ -55,9 +55,11 @@ type guardSnapshot struct {
 	at    time.Time
 	paths []guarded
 	infos []ownFile
-	inner []ownFile // files in protected directories that have other hard links
-	ways  []string  // directories and links that the protected paths pass through
+	ways  []string // directories and links that the protected paths pass through
 	roots []string
+	// inner returns the files in protected directories that have other hard links. Finding them is
+	// slow, and most jobs never meet a file with several links.
+	inner func() []ownFile
 }
 
 // ownFile is a protected file or directory, with its FileInfo at the time of the snapshot.
@@ -259,8 +261,9 @@ func (g *Guard) Find(info fs.FileInfo) error {
 	if !hasAliases(info) {
 		return nil
 	}
-	if i := slices.IndexFunc(known.inner, is); i >= 0 {
-		return known.inner[i].reason
+	inner := known.inner()
+	if i := slices.IndexFunc(inner, is); i >= 0 {
+		return inner[i].reason
 	}
 	return nil
 }
@@ -299,12 +302,18 @@ func (g *Guard) snapshot() *guardSnapshot {
 	if seen := g.seen.Load(); seen != nil && time.Since(seen.at) < snapshotTTL {
 		return seen // another caller refreshed it while this one waited
 	}
-	now := &guardSnapshot{}
+	var dirs []guarded
+	now := &guardSnapshot{inner: sync.OnceValue(func() (files []ownFile) {
+		for _, dir := range dirs {
+			files = append(files, filesIn(dir, 3)...)
+		}
+		return files
+	})}
 	for _, own := range g.paths {
 		now.ways = append(now.ways, traversedPaths(own.path)...)
 		resolved := ResolvePath(own.path)
 		if info, err := os.Stat(resolved); err == nil && info.IsDir() && resolved != "/proc" {
-			now.inner = append(now.inner, filesIn(guarded{resolved, own.reason}, 3)...)
+			dirs = append(dirs, guarded{resolved, own.reason})
 		}
 		for _, name := range append(aliasPaths(resolved), resolved) {
 			now.paths = append(now.paths, guarded{name, own.reason})

@@ -64,7 +64,10 @@ func (r *Record) segments() *spool.Local { return spool.View(filepath.Join(Dir(r
 // earlier release.
 func (r *Record) Read(ctx context.Context) ([]*fsm.Destination, error) {
 	found, err := r.load()
-	if jobs, _ := os.ReadDir(filepath.Join(r.StateDir, "jobs")); !found && err == nil && len(jobs) > 0 {
+	if found || err != nil {
+		return r.contents.Destinations, err
+	}
+	if jobs, _ := os.ReadDir(filepath.Join(r.StateDir, "jobs")); len(jobs) > 0 {
 		err = r.Create(ctx)
 	}
 	return r.contents.Destinations, err

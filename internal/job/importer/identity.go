@@ -26,8 +26,8 @@ func chooseID(env *job.Env, stateDir string, j *conf.Job, ends job.Sides) (strin
 	}
 	silent := *env
 	silent.Warnings = io.Discard
-	saved, _ := SavedIDs(&silent, stateDir) // A run that needs the directory reports what is wrong with it.
-	ids := job.MatchingImports(j.Type, ends, saved)
+	paths, err := pathsOf(&silent, stateDir, "any") // A run that needs the directory reports the error.
+	ids := job.MatchingImports(j.Type, ends, func(id string) bool { return err == nil && hasState(paths.of(id).dir) })
 	switch {
 	case len(ids) == 0:
 		return job.ImportID(j.Type, ends), nil

@@ -58,8 +58,13 @@ func pathsOf(env *job.Env, base, id string) (jobPaths, error) {
 	if err != nil {
 		return jobPaths{}, exitcode.FatalError(fmt.Errorf("find state directory: %w", err))
 	}
-	jobs := filepath.Join(base, "jobs")
-	return jobPaths{dir: filepath.Join(jobs, id), key: filepath.Join(jobs, id+job.KeySuffix)}, nil
+	return jobPaths{dir: filepath.Join(base, "jobs", id)}.of(id), nil
+}
+
+// of returns the paths of a job in the same state directory.
+func (p jobPaths) of(id string) jobPaths {
+	dir := filepath.Join(filepath.Dir(p.dir), id)
+	return jobPaths{dir: dir, key: dir + job.KeySuffix}
 }
 
 // absStateDir is like store.AbsPath, but for a state directory. Releases up to 0.5.0 resolved ".."
@@ -81,21 +86,36 @@ func absStateDir(given string) (string, error) {
 }
 
 // protectStates prevents jobs from accessing the state of any import under a user-chosen state
-// directory. It protects each state individually, because the directory may also contain unrelated
-// files.
+// directory. Each protected path slows the guard down, so the states are protected individually only if
+// their directory also contains unrelated files.
 func protectStates(guard *store.Guard, own jobPaths) {
-	guard.Protect(own.dir, own.key, destinations.Dir(own.stateDir()))
 	jobs := filepath.Dir(own.dir)
-	entries, err := os.ReadDir(jobs)
-	if err != nil {
-		return // the directory does not exist yet
+	if guard.Covers(store.ResolvePath(jobs)) != nil { // the default state directory
+		return
 	}
+	guard.Protect(own.dir, own.key, destinations.Dir(own.stateDir()))
+	entries, _ := os.ReadDir(jobs) // The directory may not exist yet.
+	var states []string
+	onlyStates := true
 	for _, e := range entries {
-		dir := filepath.Join(jobs, e.Name())
-		if _, err := os.Stat(filepath.Join(dir, job.LockName)); e.IsDir() && err == nil {
-			guard.Protect(dir, dir+job.KeySuffix)
+		dir := filepath.Join(jobs, strings.TrimSuffix(e.Name(), job.KeySuffix))
+		switch {
+		case !hasState(dir):
+			onlyStates = false
+		case e.IsDir():
+			states = append(states, dir, dir+job.KeySuffix)
 		}
 	}
+	if onlyStates && len(states) > 0 {
+		states = []string{jobs}
+	}
+	guard.Protect(states...)
+}
+
+// hasState reports whether dir is the state directory of a job.
+func hasState(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, job.LockName))
+	return err == nil
 }
 
 // MakeStateDir creates the directory that holds the jobs' state, and checks that it is writable.
