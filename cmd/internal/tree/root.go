@@ -69,7 +69,8 @@ Exit codes:
 		importjob.NewCopy(a), importjob.NewCopyTo(a), importjob.NewMove(a), importjob.NewMoveTo(a),
 		importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
 		importjob.NewList(a), importjob.NewSize(a), importjob.NewCat(a), importjob.NewRemove(a), remotecmd.New(a))
-	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a))
+	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a),
+		importjob.NewState(a))
 	addGroup(root, "cluster", "Clusters:",
 		newNode(a), newControl(a), deploycmd.New(a, nodecmd.CheckConfig), nodecmd.NewRaft(a), nodecmd.NewKeygen(a))
 	addGroup(root, "other", "Other commands:", newVersion(a), newCompletion(a), newMan(a))

@@ -165,6 +165,21 @@ func (r *Record) View(ctx context.Context, state *fsm.Machine, own *spool.Local)
 	return v, nil
 }
 
+// Lacks reports whether the state of a job has changes that the record still needs, because the job's
+// process was killed before it had published them.
+func (r *Record) Lacks(ctx context.Context, state *fsm.Machine) (lacks bool, err error) {
+	if _, err := r.Read(ctx); err != nil {
+		return false, err
+	}
+	x := &exchange{wants: func(*entry) bool { return false }, keep: func(*fsm.Writer) error {
+		lacks = true
+		return nil
+	}}
+	state.Read(func(s *fsm.State) { x.own, x.seen = entriesOf(s, true), s.SeenEntries() })
+	_, err = x.run(new(r.contents))
+	return lacks, err
+}
+
 // eitherSpool reads the segments that the first spool lacks from the second.
 type eitherSpool struct {
 	*spool.Local

@@ -26,10 +26,27 @@ const lastRunName = "last-run"
 // markRun records that a run of the job is starting.
 func (im *Importer) markRun() {
 	name := filepath.Join(im.paths.dir, lastRunName)
-	// Errors are ignored, because the file only determines the order of SavedIDs. The time is set
+	// Errors are ignored, because the file only determines the age of the state. The time is set
 	// explicitly, because the file system's clock is too coarse for runs in quick succession.
 	_ = os.WriteFile(name, nil, 0o600)
 	_ = os.Chtimes(name, time.Time{}, time.Now())
+}
+
+// lastRun returns the start of the latest run of the job whose state is in dir, or zero if there is none.
+func lastRun(dir string) time.Time {
+	if at := modTime(filepath.Join(dir, lastRunName)); !at.IsZero() {
+		return at
+	}
+	return modTime(filepath.Join(dir, job.LockName)) // Older releases write only the lock file.
+}
+
+// modTime returns the modification time of a file, or zero if it does not exist.
+func modTime(name string) time.Time {
+	info, err := os.Stat(name)
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // SavedIDs returns the IDs of the jobs that have a state in stateDir, starting with the one that was
@@ -46,11 +63,8 @@ func SavedIDs(env *job.Env, stateDir string) (ids []string, err error) {
 	}
 	started := map[string]time.Time{}
 	for _, e := range entries {
-		for _, name := range []string{lastRunName, job.LockName} { // older releases write only the lock file
-			if info, err := os.Stat(filepath.Join(jobs, e.Name(), name)); err == nil {
-				ids, started[e.Name()] = append(ids, e.Name()), info.ModTime()
-				break
-			}
+		if at := lastRun(filepath.Join(jobs, e.Name())); !at.IsZero() {
+			ids, started[e.Name()] = append(ids, e.Name()), at
 		}
 	}
 	slices.SortFunc(ids, func(a, b string) int { return cmp.Or(started[b].Compare(started[a]), cmp.Compare(a, b)) })
