@@ -51,8 +51,7 @@ func (d *Deletes) applied() bool { return d != nil && d.Apply }
 // staysFor is the prefix of the reason recorded for a destination-only object that is not deleted.
 var staysFor = record.CodeNotSelected.Text()
 
-// maxExtraStats is the number of destination-only objects that a scan or preview examines
-// concurrently.
+// maxExtraStats is the number of destination-only objects that a scan examines concurrently.
 const maxExtraStats = 16
 
 // extraRecord settles a key that exists only at the destination, and records whether the job should
@@ -178,15 +177,6 @@ func (t *taskRun) statExtras(ctx context.Context, stretch []scanEntry) error {
 	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected {
 		return nil
 	}
-	return forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
-		stretch[i].reason, err = t.statExtra(ctx, stretch[i].dst)
-		return err
-	})
-}
-
-// forEachExtra calls the function do concurrently with the index of each entry that exists only at
-// the destination. It stops at the first error and returns it.
-func forEachExtra(ctx context.Context, stretch []scanEntry, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var workers sync.WaitGroup
@@ -198,7 +188,11 @@ func forEachExtra(ctx context.Context, stretch []scanEntry, do func(ctx context.
 		inFlight <- struct{}{}
 		workers.Go(func() {
 			defer func() { <-inFlight }()
-			if err := store.CatchPanic(func() error { return do(ctx, i) }); err != nil {
+			err := store.CatchPanic(func() (err error) {
+				stretch[i].reason, err = t.statExtra(ctx, stretch[i].dst)
+				return err
+			})
+			if err != nil {
 				cancel(err)
 			}
 		})

@@ -249,11 +249,13 @@ func (f *outdatedFinder) examine(ctx context.Context, p listing.Pair) error {
 		}
 		return outdatedIf(done.Record.ToDelete(), p.Dst.Key)
 	}
-	return f.preview(ctx, p, func(v Preview) error {
-		// The preview of a history does not compare its content, as a verify job would.
-		unread := f.job.Type == TypeVerify && p.Dst != nil && f.mayHaveChanged(p)
-		return outdatedIf(unread || v.Action == "copy" && !f.isUndatedCopy(ctx, p), v.Key)
-	})
+	v, err := f.preview(ctx, f.classify(p))
+	if err != nil {
+		return err
+	}
+	// The preview of a history does not compare its content, as a verify job would.
+	unread := f.job.Type == TypeVerify && p.Dst != nil && f.mayHaveChanged(p)
+	return outdatedIf(unread || v.Action == "copy" && !f.isUndatedCopy(ctx, p), v.Key)
 }
 
 // isUndatedCopy reports whether the destination object has the source's content, but no recorded

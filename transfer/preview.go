@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -17,44 +18,57 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Preview compares the listings of the source and the destination, and calls visit for every source
-// object and every destination-only key. It writes nothing.
+// Preview compares the listings of the source and the destination, and calls visit in key order for
+// every source object and every destination-only key. It writes nothing.
 func (e *Engine) Preview(ctx context.Context, job *Job, visit func(Preview) error) error {
 	t := newTaskRun(e.detachedEnv(job, &Task{}, request.NoLease{}))
-	visit = job.previewMoves(visit)
+	ctx, cancel := context.WithCancel(ctx)
+	p := t.newPreviewer(ctx, job.previewMoves(visit))
+	defer p.workers.Wait()
+	defer cancel()
+	list := p.previewListings
 	if job.List != nil {
-		return t.previewList(ctx, visit)
+		list = p.previewList
 	}
+	if err := list(ctx); err != nil {
+		return err
+	}
+	return p.flush(0)
+}
+
+func (p *previewer) previewListings(ctx context.Context) error {
+	job := p.job
 	emptyDirs := &emptyDirCounter{filter: job.Filter}
 	defer func() { job.PreviewedEmptyDirs = emptyDirs.count.Load() }()
-	j := t.newJoiner(store.ListOptions{Whole: true, Since: job.sourceSince(), Observer: emptyDirs})
+	j := p.newJoiner(store.ListOptions{Whole: true, Since: job.sourceSince(), Observer: emptyDirs})
 	defer j.Close()
-	previews := t.newPreviewer(ctx)
-	var stretch []scanEntry
 	for {
-		p, ok, err := j.Next(ctx)
+		pair, ok, err := j.Next(ctx)
 		switch {
-		case err != nil:
-		case !ok:
-			return previews.previewStretch(ctx, stretch, visit)
-		case p.Src == nil && !job.isExtra(p):
-		case p.Src != nil && job.isExcludedCopy(p.Src, p.Dst) && t.keepReason(p.Dst) == "":
-			stretch = append(stretch, scanEntry{src: p.Src}, scanEntry{dst: p.Dst, reason: record.ReasonExcludedToDelete})
-		case job.selectsDeletions():
-			stretch = append(stretch, scanEntry{src: p.Src, dst: p.Dst})
-		case p.Src == nil:
-			err = visit(Preview{Key: p.Dst.Key, Size: p.Dst.Size, Action: "extra", Reason: "not at the source"})
+		case err != nil || !ok:
+			return err
+		case pair.Src == nil && !job.isExtra(pair):
+		case pair.Src == nil:
+			err = p.addExtra(ctx, pair.Dst, "")
+		case job.isExcludedCopy(pair.Src, pair.Dst) && p.keepReason(pair.Dst) == "":
+			if err = p.addSource(ctx, listing.Pair{Src: pair.Src}); err == nil {
+				err = p.addExtra(ctx, pair.Dst, record.ReasonExcludedToDelete)
+			}
 		default:
-			err = t.preview(ctx, p, visit)
-		}
-		if len(stretch) >= stretchKeys {
-			err = previews.previewStretch(ctx, stretch, visit)
-			stretch = stretch[:0]
+			err = p.addSource(ctx, pair)
 		}
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// addSource previews a key that the source lists.
+func (p *previewer) addSource(ctx context.Context, pair listing.Pair) error {
+	l := p.classify(pair)
+	decided := l.reason != "" || p.job.Destination == nil || l.verdict == compare.Equal ||
+		l.verdict == compare.Absent && !p.job.hasDirectories()
+	return p.add(!decided, func() (Preview, error) { return p.preview(ctx, l) })
 }
 
 // Preview describes what a pass would do with one key.
@@ -85,32 +99,29 @@ type Preview struct {
 	Markers int64
 }
 
-func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Preview) error) error {
-	l := t.classify(p)
-	v := Preview{Key: p.Src.Key, Size: p.Src.Size, Action: "copy", Reason: l.reason, Archived: p.Src.Archived, Name: p.Src.Name(), Present: p.Dst != nil}
-	v.Tier = p.Src.Class.Tier
-	if v.Tier == store.TierUnknown && p.Src.Meta != nil {
-		v.Tier = p.Src.Meta.Class.Tier
+// preview predicts the work on a source object that has been classified.
+func (t *taskRun) preview(ctx context.Context, l scanEntry) (Preview, error) {
+	src := l.src
+	v := Preview{Key: src.Key, Size: src.Size, Action: "copy", Reason: l.reason, Archived: src.Archived, Name: src.Name(), Present: l.dst != nil}
+	v.Tier = src.Class.Tier
+	if v.Tier == store.TierUnknown && src.Meta != nil {
+		v.Tier = src.Meta.Class.Tier
 	}
 	if l.reason != "" {
-		v.Action, v.Fails = "filter", p.Src.Err != nil
-		return visit(v)
+		v.Action, v.Fails = "filter", src.Err != nil
+		return v, nil
 	}
 	if t.job.Destination == nil {
 		v.Action = "list"
-		return visit(v)
+		return v, nil
 	}
-	if names, ok := t.job.Destination.(store.KeyChecker); ok && p.Dst == nil && !t.traits.ReadOnly {
-		if err := names.CheckKey(p.Src.Key); err != nil {
+	if names, ok := t.job.Destination.(store.KeyChecker); ok && l.dst == nil && !t.traits.ReadOnly {
+		if err := names.CheckKey(src.Key); err != nil {
 			v.Refused, v.Reason = true, "rejected: "+err.Error()
-			return visit(v)
+			return v, nil
 		}
 	}
-	v, err := t.objects.preview(ctx, p, l.verdict, v)
-	if err != nil {
-		return err
-	}
-	return visit(v)
+	return t.objects.preview(ctx, listing.Pair{Src: src, Dst: l.dst}, l.verdict, v)
 }
 
 // preview implements objectHandler.
@@ -260,9 +271,15 @@ func (t *taskRun) previewSuperseded(ctx context.Context, p listing.Pair) bool {
 	return now != nil && t.isSuperseded(ctx, p.Src, now)
 }
 
-// previewer previews the keys of one job.
+// previewer previews the keys of one job. Like the pipeline of a task, it examines keys concurrently and
+// reports them in order.
 type previewer struct {
 	*taskRun
+	visit    func(Preview) error
+	pending  []*pendingPreview // the keys that have not been visited, in order
+	inFlight chan struct{}     // a semaphore for the keys that need requests
+	workers  sync.WaitGroup
+
 	// allKept returns why a deletion task would keep every object, or "". The result is computed
 	// once.
 	allKept func() (string, error)
@@ -270,8 +287,17 @@ type previewer struct {
 	batched atomic.Int64   // the number of objects that a pass would delete in batches
 }
 
-func (t *taskRun) newPreviewer(ctx context.Context) *previewer {
-	return &previewer{taskRun: t, batches: t.newDeleteBatcher(), allKept: sync.OnceValues(func() (string, error) {
+// pendingPreview is the result for one key.
+type pendingPreview struct {
+	Preview
+	err  error
+	done chan struct{} // closed once the other fields are set
+}
+
+func (t *taskRun) newPreviewer(ctx context.Context, visit func(Preview) error) *previewer {
+	p := &previewer{taskRun: t, visit: visit, batches: t.newDeleteBatcher()}
+	p.inFlight = make(chan struct{}, max(1, min(t.engine.concurrency, concurrency.Initial)))
+	p.allKept = sync.OnceValues(func() (string, error) {
 		if how, err := t.sharesWithSource(); how != "" || err != nil {
 			return how, err
 		}
@@ -280,28 +306,74 @@ func (t *taskRun) newPreviewer(ctx context.Context) *previewer {
 			return err.Error(), nil
 		}
 		return "", err
-	})}
+	})
+	return p
 }
 
-// previewStretch previews a batch of consecutive keys in order. Destination-only objects may need
-// several requests each, so they are examined in parallel first.
-func (p *previewer) previewStretch(ctx context.Context, stretch []scanEntry, visit func(Preview) error) error {
-	extras := make([]Preview, len(stretch))
-	err := forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
-		extras[i], err = p.previewExtra(ctx, stretch[i].dst)
-		if extras[i].ToDelete { // the entry has a reason if it is the copy of an excluded object
-			extras[i].Reason = cmp.Or(stretch[i].reason, extras[i].Reason)
+// add queues the next key, and visits those that are done. It calls examine in a goroutine of its own if
+// that may send requests.
+func (p *previewer) add(requests bool, examine func() (Preview, error)) error {
+	if !requests && len(p.pending) == 0 {
+		v, err := examine()
+		if err != nil {
+			return err
 		}
-		return err
-	})
-	for i := 0; i < len(stretch) && err == nil; i++ {
-		if l := &stretch[i]; l.src == nil {
-			err = visit(extras[i])
-		} else {
-			err = p.preview(ctx, listing.Pair{Src: l.src, Dst: l.dst}, visit)
+		return p.visit(v)
+	}
+	k := &pendingPreview{done: make(chan struct{})}
+	p.pending = append(p.pending, k)
+	run := func() {
+		defer close(k.done)
+		defer store.Recover(&k.err)
+		k.Preview, k.err = examine()
+	}
+	if requests {
+		p.inFlight <- struct{}{}
+		p.workers.Go(func() {
+			run()
+			<-p.inFlight
+		})
+	} else {
+		run()
+	}
+	return p.flush(maxPendingKeys)
+}
+
+// flush visits the keys that are done, and waits for others until at most limit are pending.
+func (p *previewer) flush(limit int) error {
+	for len(p.pending) > 0 {
+		k := p.pending[0]
+		select {
+		case <-k.done:
+		default:
+			if len(p.pending) <= limit {
+				return nil
+			}
+			<-k.done
+		}
+		p.pending = p.pending[1:]
+		if k.err != nil {
+			return k.err
+		}
+		if err := p.visit(k.Preview); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// addExtra previews a destination-only object. reason is set if it is the copy of an excluded object.
+func (p *previewer) addExtra(ctx context.Context, o *store.Object, reason string) error {
+	return p.add(p.job.selectsDeletions(), func() (Preview, error) {
+		if !p.job.selectsDeletions() {
+			return Preview{Key: o.Key, Size: o.Size, Action: "extra", Reason: "not at the source"}, nil
+		}
+		v, err := p.previewExtra(ctx, o)
+		if v.ToDelete {
+			v.Reason = cmp.Or(reason, v.Reason)
+		}
+		return v, err
+	})
 }
 
 // previewExtra decides whether a pass would select a destination-only object for deletion, and then

@@ -247,11 +247,13 @@ func (s *listScan) lineFrom(ctx context.Context, offset int64) (at int64, err er
 	return at, err
 }
 
-// previewList calls visit for every line of the job's list.
-func (t *taskRun) previewList(ctx context.Context, visit func(Preview) error) error {
-	total, err := t.eachLine(ctx, func(line keylist.Line) error { return t.previewLine(ctx, &line, visit) })
+// previewList previews every line of the job's list.
+func (p *previewer) previewList(ctx context.Context) error {
+	total, err := p.eachLine(ctx, func(line keylist.Line) error {
+		return p.add(p.job.Destination != nil, func() (Preview, error) { return p.previewLine(ctx, &line) })
+	})
 	if err == nil {
-		t.job.List.Previewed = total
+		p.job.List.Previewed = total
 	}
 	return err
 }
@@ -281,26 +283,26 @@ func (t *taskRun) eachLine(ctx context.Context, visit func(keylist.Line) error) 
 	return total, nil
 }
 
-func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line, visit func(Preview) error) error {
+func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line) (Preview, error) {
 	v := Preview{Key: line.Key, Size: max(0, line.Size), Action: "filter", Reason: t.job.Filter.KeyReason(line.Key)}
 	if v.Reason != "" {
-		return visit(v)
+		return v, nil
 	}
 	if t.job.Destination == nil {
 		v.Action = "list"
-		return visit(v)
+		return v, nil
 	}
 	src, err := t.statSource(ctx, line.Object())
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		v.Reason = "not at the source"
-		return visit(v)
+		return v, nil
 	case err != nil:
-		return fmt.Errorf("stat %q: %w", line.Key, err)
+		return v, fmt.Errorf("stat %q: %w", line.Key, err)
 	}
 	src.Key, v.Size = line.Key, src.Size
 	if v.Reason = t.job.excludeReason(&src); v.Reason != "" {
-		return visit(v)
+		return v, nil
 	}
 	p := listing.Pair{Src: &src}
 	dst, err := t.lookUp(ctx, line.Key, false)
@@ -309,7 +311,7 @@ func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line, visit fun
 		dst.Key = line.Key
 		p.Dst = &dst
 	case class != store.NotFound:
-		return fmt.Errorf("stat %q: %w", line.Key, err)
+		return v, fmt.Errorf("stat %q: %w", line.Key, err)
 	}
-	return t.preview(ctx, p, visit)
+	return t.preview(ctx, t.classify(p))
 }
