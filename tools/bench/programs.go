@@ -38,6 +38,9 @@ func (t *trial) invoke(env []string, args ...string) (command, error) {
 }
 
 func (p program) supports(w workload) bool {
+	if w.operation == finishing || p.name == results.Comparison {
+		return w.operation == finishing && (p.name == results.Brigade || p.name == results.Comparison)
+	}
 	if w.isNightly() {
 		return p.name == results.Brigade || p.name == results.Rclone
 	}
@@ -65,6 +68,7 @@ func knownPrograms(o options, self string) []program {
 			return w.operation == copying && (w.from == disk) != (w.to == disk)
 		}},
 		{name: results.MC, path: "mc", versionArg: "--version", command: mcCommand},
+		{name: results.Comparison, path: o.brigade, durable: true, command: brigadeCommand},
 		{name: results.Floor, path: self, command: floorCommand},
 	}
 }
@@ -150,6 +154,12 @@ func brigadeCommand(t *trial) (command, error) {
 	args := []string{"import", "--state-dir", t.stateDir(), "--yes"}
 	if t.operation == listing {
 		args = append(args, "--type", "list")
+	}
+	if t.migrates() {
+		args[0] = "migrate"
+	}
+	if t.final {
+		args = append(args, "--final", "-o", filepath.Join(t.dir, "report.html"))
 	}
 	for i, s := range []*store{t.source, t.destination} {
 		if s.Endpoint != "" {

@@ -71,7 +71,7 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 	switch {
 	case w.operation == listing:
 		return &store{close: func() error { return nil }}, nil
-	case w.operation == comparing:
+	case w.operation == comparing, w.operation == finishing:
 		return serveSynthetic(w), nil
 	case w.to == disk:
 		s := &store{Location: bare.Location{Dir: dir}, check: func() error { return d.checkDir(dir) }}
@@ -109,7 +109,7 @@ func serveSynthetic(w workload) *store {
 	if w.shape.zipf {
 		name = strings.Replace(name, "syn", "synzipf", 1)
 	}
-	s := serve(sink.Options{Latency: w.latency}, w.from, name)
+	s := serve(sink.Options{Latency: w.latency, MinIO: w.operation == finishing}, w.from, name)
 	// The server computes the ETag on first use, which must not count toward any program's time.
 	for i := 0; i == 0 || w.shape.zipf && i < w.shape.count; i++ {
 		head := httptest.NewRequest(http.MethodHead, "/"+name+"/"+sink.SyntheticKey(int64(i))+"?X-Amz-Signature=none", nil)

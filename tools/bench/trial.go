@@ -28,6 +28,7 @@ type trial struct {
 	source, destination *store
 	dir                 string // the program's home directory, which only this run uses
 	commandLine         string // set by run
+	final               bool   // the first run of a migration has ended
 	flush               func(dir string) error
 }
 
@@ -47,6 +48,12 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	if err := t.data.warm(); err != nil {
 		return run, err
 	}
+	if t.migrates() {
+		if _, _, err := t.runProgram(ctx); err != nil {
+			return run, fmt.Errorf("the first run of the migration: %w", err)
+		}
+		t.final = true
+	}
 	// No program should pay for writing what an earlier one left in the page cache.
 	if err := t.flush(t.dir); err != nil {
 		return run, err
@@ -63,6 +70,11 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	}
 	run.Source, run.Destination = t.source.stats(sourceBefore), t.destination.stats(destinationBefore)
 	return run, t.check(run, lines)
+}
+
+// migrates reports whether the trial measures migrate --final, rather than its reference.
+func (t *trial) migrates() bool {
+	return t.operation == finishing && t.program.name != results.Comparison
 }
 
 // stateDir returns the directory for Brigade's state.
@@ -104,7 +116,7 @@ func (t *trial) check(run results.Run, lines int) error {
 			return fmt.Errorf("the program printed %d lines, want at least %d", lines, t.shape.count)
 		}
 		return t.checkListed(run.Source)
-	case comparing:
+	case comparing, finishing:
 		return errors.Join(t.checkListed(run.Source), t.checkListed(run.Destination))
 	}
 	return t.destination.check()

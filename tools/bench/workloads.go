@@ -23,6 +23,7 @@ const (
 	copying   operation = iota
 	listing             // print the keys
 	comparing           // compare two buckets that are already equal
+	finishing           // finish the migration of a bucket that has not changed since the first run
 	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
 	sizing              // count the files of a tree
 	deleting            // sync a bucket whose objects have been deleted at the source
@@ -120,6 +121,7 @@ func workloads(scale int) []workload {
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
 		{headline("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
+		{row("final-pause", results.Target{Program: results.Comparison, Speed: 0.33}), finishing, synthetic, synthetic, keys, 20 * time.Millisecond},
 	}
 	cluster := func(id string, objects shape, slow int64, late int) workload {
 		w := &results.Workload{ID: id, Nodes: 5, Link: 100e6, SlowLink: slow, Late: late}
@@ -160,6 +162,8 @@ func (w workload) describeRoute() results.Text {
 		return text("List a bucket", "列举存储桶")
 	case comparing:
 		return text("Compare two equal buckets", "比较两个相同的存储桶")
+	case finishing:
+		return text("Finish an unchanged migration", "完成没有变更的迁移")
 	}
 	return map[[2]storeKind]results.Text{
 		{disk, disk}:           text("Disk to disk", "磁盘到磁盘"),

@@ -22,7 +22,8 @@ const (
 	JuiceFSCheck = "juicefs-check" // juicefs sync --check-new
 	S5cmd        = "s5cmd"
 	MC           = "mc"
-	Floor        = "floor" // cp or a bare HTTP client
+	Comparison   = "comparison" // Brigade's comparison of two equal buckets, as the reference for a migration's pause
+	Floor        = "floor"      // cp or a bare HTTP client
 )
 
 // MinIO is the key of the MinIO server in Results.Versions.
