@@ -92,6 +92,19 @@ type Bucket struct {
 	Undecided bool `json:"undecided,omitempty" level:"4"`
 	// Policy is the source's latest policy that took no write access away: "{}" for none, "" if unknown.
 	Policy string `json:"policy,omitempty" level:"4"`
+	// Outlook is set if a migration's pass has ended before writes have stopped. In StageClosing, it is
+	// empty, and asks the node to fill it in.
+	Outlook *Outlook `json:"outlook,omitempty" level:"4"`
+}
+
+// Outlook is what a pass has found out about the last pass of its migration in one bucket.
+type Outlook struct {
+	// Denied describes the requests that the last pass may need, and that a store denies.
+	Denied []string `json:"denied,omitempty" level:"4"`
+	// Listing is the estimated time to compare the listings once, and Details that of the requests for
+	// single objects. Both are in nanoseconds.
+	Listing int64 `json:"listing,omitempty" level:"4"`
+	Details int64 `json:"details,omitempty" level:"4"`
 }
 
 // Managed reports whether Brigade has created or adopted the bucket. b may be nil.
@@ -138,6 +151,8 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 	switch {
 	case len(b.Policy) > MaxPolicy:
 		return invalid("the bucket's policy is too large (%d bytes)", len(b.Policy))
+	case b.Outlook != nil && len(b.Outlook.Denied) > maxBucketSettings:
+		return invalid("too many denied requests (%d)", len(b.Outlook.Denied))
 	case old.IsParent(), b.Stage == StageClosed && !old.BucketClosing():
 		return ErrJobState
 	case old.Bucket != nil && old.Bucket.Index != b.Index:
@@ -153,6 +168,12 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 		v.Name, v.Outcome, v.Reason, v.Digest = truncate(v.Name), truncate(v.Outcome), truncate(v.Reason), truncate(v.Digest)
 		v.Due = truncate(v.Due)
 		b.Settings = append(b.Settings, v)
+	}
+	if b.Outlook != nil {
+		b.Outlook = &Outlook{Listing: b.Outlook.Listing, Details: b.Outlook.Details}
+		for _, text := range c.Bucket.Outlook.Denied {
+			b.Outlook.Denied = append(b.Outlook.Denied, truncate(text))
+		}
 	}
 	job := clone(old)
 	job.Bucket = &b
@@ -261,6 +282,10 @@ func (s *State) beginClosing(old, ended *Job) bool {
 	}
 	b.Index, b.Stage = s.index, StageClosing
 	b.Final = ended.State == Succeeded && root.inLastPass(s.level)
+	b.Outlook = nil
+	if s.level >= 4 && root.AwaitsPause() && !b.Final && ended.Counts.Failed+ended.TasksLost == 0 {
+		b.Outlook = &Outlook{}
+	}
 	if !b.needsClosing(old.Type, bucketsOf(old.Spec)) {
 		return false
 	}
@@ -270,13 +295,13 @@ func (s *State) beginClosing(old, ended *Job) bool {
 	return true
 }
 
-// needsClosing reports whether there are settings to compare or to apply, or whether a later pass
-// may write settings and needs the bucket's creation time for that.
+// needsClosing reports whether there are settings to compare or to apply, or an outlook to fill in, or
+// whether a later pass may write settings and needs the bucket's creation time for that.
 func (b *Bucket) needsClosing(jobType string, spec BucketsSpec) bool {
 	if jobType == TypeVerify {
 		return len(spec.Settings) > 0
 	}
-	return jobType == TypeCopy && b.Managed()
+	return jobType == TypeCopy && (b.Managed() || b.Outlook != nil)
 }
 
 // endClosing fails a verify job whose bucket settings differ. It also resets the stage, so that a

@@ -68,6 +68,11 @@ func (j *Job) IsMigration() bool {
 	return j.Type == TypeCopy && (objectOf(j.Spec)["migration"] != nil || bucketsOf(j.Spec).LateSettings == LateAtCutover)
 }
 
+// AwaitsPause reports whether the job is a migration whose source may still be written to.
+func (j *Job) AwaitsPause() bool {
+	return j.IsMigration() && j.OpenAttempt() == nil && j.Cutover().Stopped == 0
+}
+
 // NeedsCheck returns the job's MigrationSpec.Check.
 func (j *Job) NeedsCheck() bool { return objectOf(objectOf(j.Spec)["migration"])["check"] != nil }
 

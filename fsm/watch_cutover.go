@@ -27,6 +27,9 @@ type Cutover struct {
 	Done     int64 `json:"done,omitempty" level:"2"`
 	// Listens is set if the job keeps its subscription while the cutover is ready.
 	Listens bool `json:"listens,omitempty" level:"3"`
+	// Installs is set once a migration that is not strict has drained, and has reopened its latest pass
+	// to install the late settings before the switch.
+	Installs bool `json:"installs,omitempty" level:"4"`
 }
 
 // CutoverStep is an event that advances a cutover.
@@ -104,6 +107,11 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		s.beginWatchedAttempt(job, c)
 	case c.Step == StepDrained && old.AwaitsLastEvents():
 		job.Watch.Cutover.Stage, job.Watch.Cutover.Done = CutoverDone, c.At
+	case c.Step == StepDrained && s.Drained(old) && s.level >= 4 && !was.Strict && !was.Installs && old.IsMigration():
+		job.Watch.Cutover.Installs = true
+		s.putJob(job)
+		s.closeAgain(s.jobs[job.ID], c.At)
+		return nil
 	case c.Step == StepDrained && s.Drained(old):
 		job.endDraining(c.At)
 		job.Watch.Cutover.Listens = s.level >= 3
@@ -244,8 +252,8 @@ func (j *Job) AwaitsLastEvents() bool {
 // inLastPass reports whether no automatic pass or cutover follows the current pass if it succeeds.
 func (j *Job) inLastPass(level int) bool {
 	if j.Limits.Watch.Enabled() {
-		stage := j.Cutover().Stage
-		return stage == CutoverComparing || stage == CutoverDone
+		c := j.Cutover()
+		return c.Stage == CutoverComparing || c.Stage == CutoverDone || c.Stage == CutoverDraining && c.Installs
 	}
 	if bucketsOf(j.Spec).LateSettings == LateAtCutover {
 		return j.Cutover().Ready != 0 && (level < 4 || j.Completed())

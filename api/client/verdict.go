@@ -48,6 +48,11 @@ type Final struct {
 	Check string `json:"check,omitempty"`
 	// Cutover is like Watch.Cutover, for a job that does not follow changes.
 	Cutover *Cutover `json:"cutover,omitempty"`
+	// PauseSeconds is the expected time from stopping writes until a strict cutover is safe to switch. It is
+	// present after a pass, until writes have been declared stopped.
+	PauseSeconds int64 `json:"pause_seconds,omitempty"`
+	// Denied describes up to 20 requests that the last pass may need, and that a store denies.
+	Denied []string `json:"denied,omitempty"`
 }
 
 // Find returns the first reason that has one of the codes, or nil. v may be nil.

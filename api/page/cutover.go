@@ -38,11 +38,22 @@ type cutoverPage struct {
 	Unsurveyed       bool // the job copies bucket settings, and no pass has found out yet which ones wait
 }
 
-// SettingsWait reports whether bucket settings are waiting, or may wait, for the last pass.
-func (d *cutoverPage) SettingsWait() bool { return d.Unsurveyed || leftbehind.HasPending(d.Leftovers) }
+// SettingsWait reports whether bucket settings are waiting, or may wait, for the final comparison. A
+// migration installs them before the switch in any case.
+func (d *cutoverPage) SettingsWait() bool {
+	return d.Final == nil && (d.Unsurveyed || leftbehind.HasPending(d.Leftovers))
+}
 
 // Checks reports whether the job's cutover includes a check, which makes it strict.
 func (d *cutoverPage) Checks() bool { return d.Final != nil && d.Final.Check != "" }
+
+// Pause returns the expected downtime of a strict cutover, or "" if it is unknown.
+func (d *cutoverPage) Pause() string {
+	if d.Final == nil || d.Final.PauseSeconds == 0 {
+		return ""
+	}
+	return (time.Duration(d.Final.PauseSeconds) * time.Second).String()
+}
 
 // Blocked reports whether the cutover continues only if its first step is taken again.
 func (d *cutoverPage) Blocked() bool {

@@ -59,6 +59,12 @@ func problemsOf(j *client.Job) (all []problem) {
 	if d := lastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
 		all = append(all, problem{Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy})
 	}
+	if j.Final != nil && len(j.Final.Denied) > 0 {
+		all = append(all, problem{
+			Title: say("The last pass may lack a permission"), Cause: strings.Join(j.Final.Denied, "; "),
+			Remedy: say("Allow these requests before you stop writes."),
+		})
+	}
 	if h := j.Health; h.Sick() && h.Cause != nil && !hasOwnProblem(j, h.Cause.Code) {
 		all = append(all, problem{Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy})
 	}

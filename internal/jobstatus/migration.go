@@ -1,6 +1,7 @@
 package jobstatus
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -22,7 +23,8 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 		return
 	}
 	step := migration.Next(j)
-	d.Final = &client.Final{Step: string(step)}
+	d.Final = cmp.Or(migration.Outlook(j, s.Children(j.ID)), &client.Final{})
+	d.Final.Step = string(step)
 	if j.NeedsCheck() {
 		d.Final.Check = fsm.CheckID(j.ID)
 	}

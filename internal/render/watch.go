@@ -230,6 +230,19 @@ func VerdictLines(j *client.Job) (lines []string) {
 // DoubtText returns a reason for a negative verdict, followed by its remedy.
 func DoubtText(d *client.Doubt) string { return display.Printable(d.Text + "; " + d.Remedy) }
 
+// PauseText returns the expected length of a migration's pause.
+func PauseText(f *client.Final) string {
+	if f.PauseSeconds < 10 { // Fixed waits dominate, and depend on whether anything changes.
+		return "expect writes to be stopped for a few seconds"
+	}
+	return "expect writes to be stopped for about " + (time.Duration(f.PauseSeconds) * time.Second).String()
+}
+
+// DeniedText returns the warning about an element of client.Final.Denied.
+func DeniedText(denied string) string {
+	return "allow this before you stop writes, or the migration may not finish: " + display.Printable(denied)
+}
+
 // RemedyText returns a remedy with each command on a line of its own. It adds flags to the commands.
 func RemedyText(r *client.Remedy, flags ...string) string {
 	text, lead := display.Printable(r.Text), ", run this command:\n  "

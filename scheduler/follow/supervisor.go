@@ -242,7 +242,11 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 // for QuietPeriod, and its subscription has proved that it is still working.
 func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
 	w, now := job.Watch, sv.Clock.Monotonic()
-	if activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}; !drained || activity != sv.activity {
+	activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}
+	if w.Cutover.Installs && job.State == fsm.Running && w.Gap == nil && len(w.Batches) == 0 && activity == sv.activity {
+		return nil // The pass installs settings and writes no object, so the quiet period goes on.
+	}
+	if !drained || activity != sv.activity {
 		sv.quietSince, sv.activity = now+roundInterval, activity // the job may stay busy until the next round
 		return nil
 	}

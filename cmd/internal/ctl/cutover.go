@@ -259,7 +259,15 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 	if checks {
 		co.say("writes must stay stopped for a full pass and a check of all objects; migration.check=false turns the check off")
 	}
-	if last := w.LastFullPass; last != nil && (co.flags.strict || checks || w.State == client.WatchPolling) {
+	final := cmp.Or(co.job.Final, &client.Final{})
+	for _, denied := range final.Denied {
+		co.say("%s", render.DeniedText(denied))
+	}
+	switch last := w.LastFullPass; {
+	case !co.flags.strict && !checks && w.State != client.WatchPolling:
+	case final.PauseSeconds > 0:
+		co.say("%s", render.PauseText(final))
+	case last != nil:
 		co.say("writes must stay stopped for at least one full pass; the last one took %v", display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)))
 	}
 	co.nameOtherWriters()
@@ -329,8 +337,7 @@ func (co *cutover) nameLeftovers() {
 	}
 	co.named = lines
 	co.say("what stays behind:\n  %s", strings.Join(lines, "\n  "))
-	if leftbehind.HasPending(co.job.Leftovers) && !co.flags.strict && co.job.Watch.Cutover == nil &&
-		!co.unwatched && cmp.Or(co.job.Final, &client.Final{}).Check == "" {
+	if leftbehind.HasPending(co.job.Leftovers) && !co.flags.strict && co.job.Watch.Cutover == nil && co.job.Final == nil {
 		co.say("the settings that wait are installed after the switch; with --strict, they are installed before it")
 	}
 }

@@ -387,6 +387,12 @@ func jobText(j *client.Job, history ...string) string {
 	if r := j.Remedy; r != nil && (j.Final != nil || j.Verdict.Find(fsm.DoubtConflicts) != nil) {
 		row("remedy", "%s", display.Printable(r.Text+", run "+strings.Join(r.Commands, ", then run ")))
 	}
+	if f := j.Final; f != nil && f.PauseSeconds > 0 {
+		row("cutover", "%s", render.PauseText(f))
+		for _, denied := range f.Denied {
+			row("denied", "%s", render.DeniedText(denied))
+		}
+	}
 	if text := render.OtherWritersText(j); text != "" {
 		row("shared", "%s", text)
 	}

@@ -108,6 +108,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	c.warnAmbiguous(r.Summary.Ambiguous)
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
 	c.warnSettings(r)
+	c.warnDenied(result.Final)
 	c.warnKeptRecent(r)
 	if !r.Outrun {
 		c.hintAtFailures(result)
@@ -168,6 +169,17 @@ func (c *console) warnSettings(r *render.Report) {
 	}
 }
 
+// warnDenied warns about the requests that would make a migration's last pass fail. final may be nil.
+func (c *console) warnDenied(final *client.Final) {
+	c.flags.migration.outlook = final
+	if final == nil {
+		return
+	}
+	for _, denied := range final.Denied {
+		c.Warnf("%s", render.DeniedText(denied))
+	}
+}
+
 // warnKeptRecent warns about objects that were too new to delete, if --quiet hides the report.
 func (c *console) warnKeptRecent(r *render.Report) {
 	if n := r.Summary.KeptFor[audit.KeptRecent] + r.Summary.ExtraFor[audit.KeptRecent]; n > 0 && c.flags.quiet {
@@ -202,7 +214,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)
 	d.Lost, d.Unchanged, d.Compared = r.Summary.Lost, r.Summary.Unchanged, audit.ComparedIn(r.Verify, r.Summary.Compared)
 	d.Denied, d.ETagMismatch, d.Buckets = r.Summary.Denied, r.Summary.ETagMismatch, result.Buckets
-	d.Leftovers, d.Remedy = r.Job.Leftovers, c.releaseRemedy(result.Remedy)
+	d.Leftovers, d.Remedy, d.Final = r.Job.Leftovers, c.releaseRemedy(result.Remedy), result.Final
 	return c.PrintJSON(d)
 }
 

@@ -36,11 +36,14 @@ import (
 // migrateFlags holds the flags that only `brigade migrate` has.
 type migrateFlags struct {
 	final, release bool
+	strict         bool
 	report         string // the file of the signed report; "" for a name with the time
 	lang           string // the language of the report; "" means English
 	// withheld is set if the last pass left out a public policy because of retained data.
 	withheld bool
 	checked  *bytes.Buffer // the output of the check; nil if none has started
+	stopped  bool          // the user has answered that writes have stopped
+	outlook  *client.Final // what the pass has found out about the last one; nil if nothing
 }
 
 // NewMigrate returns the `brigade migrate` command.
@@ -78,6 +81,7 @@ Exit codes:
 	(&app{env}).runsJob(cmd, f, "type", "follow", "every", "settle", "since", "compare", "create-bucket")
 	fs := cmd.Flags()
 	fs.BoolVar(&f.migration.final, "final", false, "after writes to SRC have stopped, finish the migration and write its report")
+	fs.BoolVar(&f.migration.strict, "strict", true, "with --watch, compare both sides while writes are stopped; --strict=false does that after the switch")
 	fs.BoolVar(&f.migration.release, "release", false, "after a rehearsal, stop protecting the objects that were written to DST since --final")
 	fs.VarP(term.NonEmpty(&f.migration.report), "output", "o", "write the signed report to `FILE` (default: migration-TIME.html)")
 	fs.StringVar(&f.migration.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
@@ -96,10 +100,19 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 		return errors.New("migrate does not repeat passes on a schedule; use --watch, or brigade ctl add with preset: migrate")
 	case m.final && j.Watch.Enabled():
 		return errors.New("flag --final cannot be used with watch; on a terminal, --watch ends with a cutover of its own")
+	case !m.strict && !j.Watch.Enabled():
+		return errors.New("flag --strict=false requires --watch")
+	case !m.strict && j.Written("migration.check") && j.Migration.Check:
+		return errors.New("flag --strict=false cannot be used with migration.check, which compares before the switch")
 	case m.report != "" && !m.final && !j.Watch.Enabled():
 		return errors.New("flag --output requires --final or --watch")
 	case m.lang != "" && !slices.Contains(report.Languages(), m.lang):
 		return fmt.Errorf("flag --lang: unknown language %q; allowed: %s", m.lang, strings.Join(report.Languages(), ", "))
+	}
+	if !m.strict {
+		if err := j.SetFlag("strict", "migration.check", "false"); err != nil {
+			return err
+		}
 	}
 	if !j.Written("preset") {
 		j.Preset = conf.PresetMigrate
@@ -151,7 +164,10 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err != nil {
 		return err
 	}
-	p, err := im.PlanMigration(ctx)
+	if m.final && !f.yes && !f.dryRun && !m.stopped && a.Interactive() {
+		(&console{a, f}).Notef("making the plan; applications can keep writing until you are asked whether they have stopped")
+	}
+	p, err := im.PlanMigration(ctx, m.final && !f.dryRun && (f.yes || m.stopped))
 	if err != nil {
 		return err
 	}
@@ -160,19 +176,14 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	} else if answered {
 		return a.migrate(ctx, f, j)
 	}
-	steps := irreversibleSteps(p, j, m)
-	if err := a.printMigrationPlan(f, j, p, steps); err != nil {
-		return exitcode.FatalError(err)
-	}
-	a.warnExcess(f, j, p.Delete.Excess)
-	switch {
-	case f.dryRun && p.FailingBuckets() > 0:
-		return exitcode.Reported(exitcode.Failed)
-	case f.dryRun:
-		return nil
-	}
-	if err := a.confirmMigration(ctx, f, len(steps) > 0); err != nil {
-		return err
+	if !m.stopped {
+		if err := a.proposeMigration(ctx, f, j, p); err != nil || f.dryRun {
+			return err
+		}
+		if m.final && !f.yes && p.Continues { // A policy that has stopped the writes needs a decision.
+			m.stopped = true
+			return a.migrate(ctx, f, j)
+		}
 	}
 	if err := im.MakeStateDir(); err != nil {
 		return err
@@ -197,9 +208,29 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		a.announce(f, "it is still safe to switch if writes to the source stay stopped; "+
 			"for the check and the signed report, repeat the command with --final instead of --watch")
 	case err == nil && f.ended.Cutover().Stage != fsm.CutoverDone:
-		a.announce(f, "do not switch yet: stop all writes to the source, and then finish with --final")
+		text := "do not switch yet: stop all writes to the source, and then finish with --final"
+		if m.outlook != nil {
+			text += "\n" + render.PauseText(m.outlook)
+		}
+		a.announce(f, text)
 	}
 	return err
+}
+
+// proposeMigration prints the plan and, unless it is a dry run, asks for confirmation.
+func (a *app) proposeMigration(ctx context.Context, f *importFlags, j *conf.Job, p *importer.Migration) error {
+	steps := irreversibleSteps(p, j, &f.migration)
+	if err := a.printMigrationPlan(f, j, p, steps); err != nil {
+		return exitcode.FatalError(err)
+	}
+	a.warnExcess(f, j, p.Delete.Excess)
+	switch {
+	case f.dryRun && p.FailingBuckets() > 0:
+		return exitcode.Reported(exitcode.Failed)
+	case f.dryRun:
+		return nil
+	}
+	return a.confirmMigration(ctx, f, len(steps) > 0)
 }
 
 // warnExcess warns before anything starts if the planned deletions exceed the limits. n is
@@ -242,7 +273,10 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 	addDeletions(allowed, "and would be deleted")
 	addDeletions(excess, "and would be deleted only if you approve that or raise the limits")
 	addDeletions(refused, "but a safety check would prevent the deletion")
-	if j.Watch.Enabled() {
+	switch {
+	case p.Unlisted:
+		add("changes since the last run, including deletions within the limits and locks, are applied without being listed first")
+	case j.Watch.Enabled(), m.final:
 		add("later changes, including deletions and locks, are applied without another question")
 	}
 	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final
@@ -259,7 +293,7 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 // printMigrationPlan prints the plan. With --json, it is the output only of a dry run.
 func (a *app) printMigrationPlan(f *importFlags, j *conf.Job, m *importer.Migration, steps []string) error {
 	forecast, p := &plantext.Forecast{Forecast: m.Forecast}, &render.Printer{W: a.Out, NoFlags: true}
-	forecast.PrecedesRun = !f.dryRun
+	forecast.PrecedesRun, forecast.Unlisted = !f.dryRun, m.Unlisted
 	forecast.AsksToDelete = m.Delete.Excess > 0 && j.Delete.Mode == conf.DeleteApply && a.excessPrompt(f, j) != nil
 	switch {
 	case f.json && f.dryRun:
@@ -486,15 +520,23 @@ func (a *app) commandSetting(changes ...string) string {
 type cutoverConsole struct {
 	*app
 	report string // the command that shows the job's records
+	strict bool
 }
 
 // Ask implements importer.CutoverUI.
-func (c *cutoverConsole) Ask(step fsm.CutoverStep, leftovers []client.Leftover) <-chan struct{} {
+func (c *cutoverConsole) Ask(step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{} {
 	p := &render.Printer{W: c.Err}
 	p.Line("")
 	render.PrintLeftovers(p, leftbehind.WithReport(leftovers, c.report))
 	if step == fsm.StepStopped {
-		p.Line("The destination has caught up. Writes must stay stopped for one more full pass.")
+		switch {
+		case !c.strict:
+			p.Line("The destination has caught up. Writes must stay stopped while the last changes are applied.")
+		case final != nil:
+			p.Line("The destination has caught up; %s.", render.PauseText(final))
+		default:
+			p.Line("The destination has caught up. Writes must stay stopped for one more full pass.")
+		}
 		p.Line(`When you are ready, stop all writes to the source, and then type "yes".`)
 	} else {
 		p.Line(`It is safe to switch. Point your applications at the destination, and then type "yes".`)

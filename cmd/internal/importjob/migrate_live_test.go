@@ -88,7 +88,7 @@ func TestCopiesOfABusyFirstPassCountTowardTheDeletionLimit(t *testing.T) {
 	output.Contains(t, "the plan beyond the limit", out, "plan only", "would be deleted only if you approve")
 	out, _ = b.Run(exitcode.OK, "migrate", b.Src, b.Dst, "--set", "delete.max_share=20%", "--final", "--yes",
 		"-o", filepath.Join(b.Dir, "report.html"))
-	output.Contains(t, "the last pass", out, ": plan for this run\n", "and would be deleted\n", "1 object was deleted")
+	output.Contains(t, "the last pass", out, ": plan for this run\n", "including deletions within the limits", "1 object was deleted")
 	if strings.Contains(out, "stays behind") {
 		t.Errorf("migrate --final printed:\n%s\nwant nothing to stay behind", out)
 	}
@@ -174,14 +174,14 @@ func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
 	mustSucceed(t, old.Delete(ctx, "two", "a", ""))
 	report := filepath.Join(b.Dir, "report.html")
 	final := []string{"migrate", from, to, "--final", "-o", report}
-	_, log := b.Run(exitcode.Failed, append(final, "--yes")...)
+	b.Run(exitcode.Failed, append(final, "--yes")...)
+	planned, log := b.Run(exitcode.OK, append(final, "--dry-run")...)
 	output.Contains(t, "the warning", log, "will delete nothing there and fail", "delete.max=1 ")
-	out, _ = b.Run(exitcode.Failed, append(final, "--yes")...)
-	planned, result, _ := strings.Cut(out, " finished, ")
+	result, _ := b.Run(exitcode.Failed, append(final, "--yes")...)
 	const share = "1 object would be deleted, which exceeds the delete.max_share limit of 1% of 2 counted objects; 1 other object would stay"
 	output.Contains(t, "the plan", planned, share,
 		"irreversible steps:\n  2 objects exist only at the destination, and would be deleted only if you approve")
-	output.Contains(t, "the result", result, share)
+	output.Contains(t, "the result", result, share, "objects are not listed for the plan")
 
 	onTerminal(b, strings.NewReader("y\nn\n"))
 	b.Run(exitcode.Failed, final...)

@@ -156,6 +156,9 @@ func (s *setup) close(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if s.state.Outlook != nil {
+		s.state.Outlook = s.rehearse(ctx)
+	}
 	return s.recordCreationLimit(ctx)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // A local job is cut over after a last pass (Options.Final), or step by step while it watches
@@ -26,8 +27,8 @@ import (
 // concurrently with those of WatchUI.
 type CutoverUI interface {
 	// Ask asks the user to take fsm.StepStopped or fsm.StepSwitched. It returns a channel that is closed
-	// when the user confirms the step. leftovers lists what stays behind.
-	Ask(step fsm.CutoverStep, leftovers []client.Leftover) <-chan struct{}
+	// when the user confirms the step. leftovers lists what stays behind, and final describes the pause.
+	Ask(step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{}
 }
 
 // Migration is the plan of a migration's next run.
@@ -37,17 +38,35 @@ type Migration struct {
 	Protected time.Time
 	// First is set if the job has not run before, so that no object at the destination is its own.
 	First bool
+	// Continues is set if the run builds on an earlier one, without restarting or releasing it.
+	Continues bool
+	// Unlisted is set if the forecast covers only the buckets and their settings.
+	Unlisted bool
 }
 
 // PlanMigration forecasts the next pass, taking the job's state and the record of destinations into account.
-// It may be called before Run.
-func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
+// It may be called before Run. If writes have stopped, it does not prolong the pause by listing objects that
+// an earlier run has planned: the pass applies the limits on deletions by itself.
+func (im *Importer) PlanMigration(ctx context.Context, stopped bool) (*Migration, error) {
 	state, err := peekJob(ctx, im.env, im.paths, im.job.ID)
 	if err != nil && !im.opts.Restart {
 		return nil, exitcode.FatalError(err)
 	}
 	m, s, record := &Migration{First: state.Job == nil}, im.Survey(), &recordPreview{im: im}
-	s.Stored, s.Restrict, s.BucketRecords = state.Find, record.restrict, record.bucketRecords
+	s.Stored, s.BucketRecords = state.Find, record.bucketRecords
+	action := submit
+	if state.Job != nil && state.Job.Pass > 0 && !im.opts.Restart {
+		action = nextAction(state.Job, im.want)
+	}
+	s.Restrict = func(ctx context.Context, work *transfer.Job, spec fsm.Spec, ends *fsm.Ends) error {
+		if stored := state.Find(spec.ID); stored != nil && action == startPass {
+			plan.FollowPass(work, stored)
+		}
+		return record.restrict(ctx, work, spec, ends)
+	}
+	m.Continues = action != submit && action != startOver && !im.opts.Release
+	m.Unlisted = stopped && m.Continues
+	s.Unlisted = m.Unlisted
 	if im.opts.Final && state.Job != nil { // A pass deletes no object that has only just been written.
 		awaitQuiet(ctx, state.Job)
 	}
@@ -66,7 +85,9 @@ func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
 func (im *Importer) step(ctx context.Context, step fsm.CutoverStep) error {
 	j := im.engine.job(im.want.ID)
 	begins := step == fsm.StepStopped
-	err := im.engine.propose(ctx, fsm.StepCutover{Job: j.ID, Nonce: j.Nonce, Step: step, Strict: begins, Again: begins && im.opts.Final})
+	err := im.engine.propose(ctx, fsm.StepCutover{
+		Job: j.ID, Nonce: j.Nonce, Step: step, Strict: begins && !im.opts.ShortCutover, Again: begins && im.opts.Final,
+	})
 	return cmp.Or(err, im.share(ctx, j, nil))
 }
 
@@ -108,7 +129,7 @@ func (im *Importer) finish(j *fsm.Job) (_ *fsm.Job, err error) {
 				return nil, cmp.Or(exitcode.FatalOrNil(im.ui.Stopped(j)), err)
 			}
 		case migration.Protect:
-			if j.Cutover().Ready == 0 && j.Counts.Copied+j.Counts.Failed > 0 { // Its writes must not look like an application's.
+			if j.Cutover().Ready == 0 { // Its writes must not look like an application's.
 				awaitQuiet(im.stop.Soft, j)
 			}
 			if err = im.step(im.stop.Hard, fsm.StepFinal); err != nil {
@@ -151,7 +172,7 @@ func (im *Importer) runCheck(j *fsm.Job) error {
 func awaitQuiet(ctx context.Context, j *fsm.Job) {
 	wait := follow.QuietPeriod
 	if j.Rests() && !j.Limits.Watch.Enabled() {
-		wait = min(wait, time.Until(time.Unix(0, j.Finished).Add(wait)))
+		wait = min(wait, time.Until(migration.LastWrite(j).Add(wait)))
 	}
 	select {
 	case <-time.After(wait):
@@ -165,8 +186,7 @@ func (e *engine) children(j *fsm.Job) (children []*fsm.Job) {
 	return children
 }
 
-// guide asks for the next step of the cutover once that step is due. The cutover is strict, so that
-// every bucket has its settings before applications use it.
+// guide asks for the next step of the cutover once that step is due.
 func (w *watchRun) guide(j *fsm.Job) error {
 	if migration.Next(j) == migration.Check {
 		return w.runCheck(j)
@@ -187,7 +207,9 @@ func (w *watchRun) guide(j *fsm.Job) error {
 			return exitcode.FatalError(err)
 		}
 	}
-	w.asked, w.confirmed = due, w.opts.Cutover.Ask(due, leftbehind.Shorten(leftbehind.Of(j, w.engine.children(j))))
+	children := w.engine.children(j)
+	leftovers := leftbehind.Shorten(leftbehind.Of(j, children))
+	w.asked, w.confirmed = due, w.opts.Cutover.Ask(due, leftovers, migration.Outlook(j, children))
 	return nil
 }
 

@@ -63,6 +63,8 @@ type Options struct {
 	Watch WatchUI
 	// Cutover, if not nil, makes a watching run end with a cutover.
 	Cutover CutoverUI
+	// ShortCutover makes that cutover compare after the switch, instead of being strict.
+	ShortCutover bool
 
 	ArchivedEvery time.Duration // see scheduler.LeaderConfig; 0 means its default
 	RetryAfter    time.Duration // see scheduler.LeaderConfig; 0 means its default

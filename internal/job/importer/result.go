@@ -39,6 +39,8 @@ type Result struct {
 	Leftovers []client.Leftover // the complete list of what the job leaves behind
 	// Remedy is the way out if the job cannot reach its goal as it is. It is nil if none is known.
 	Remedy *migration.Remedy
+	// Final is the outlook on a migration's last pass. It is nil for other jobs, and once writes have stopped.
+	Final *client.Final
 
 	im *Importer
 }
@@ -52,6 +54,7 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	ctx, spool := im.stop.Hard, im.engine.spool
 	buckets := im.engine.buckets(j)
 	im.engine.machine.Read(func(s *fsm.State) { r.Remedy = migration.RemedyFor(s, j) })
+	r.Final = migration.Outlook(j, im.engine.children(j))
 	for _, part := range audit.PartsOf(j, buckets) {
 		im.warnUnordered(part.Job)
 	}

@@ -126,7 +126,7 @@ func (s *Survey) child(pair fsm.BucketPair, output *sync.Mutex, fail func(error)
 	child := &Survey{
 		Env: s.Env, Job: s.Job, Sides: s.Sides.Bucket(pair), Concurrency: s.Concurrency, Memory: s.Memory, Restrict: s.Restrict,
 		childSpec: new(job.ChildSpec(s.spec(), pair)), bucket: pair.Source, output: output, Deadline: s.Deadline,
-		Stored: s.Stored, BucketRecords: s.BucketRecords,
+		Stored: s.Stored, BucketRecords: s.BucketRecords, Unlisted: s.Unlisted,
 	}
 	if s.OnKey == nil {
 		return child

@@ -155,6 +155,9 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 	add := func(k transfer.Preview) error { return f.add(k) }
 	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) error {
 		f.inspect(ctx, work)
+		if s.Unlisted {
+			return nil
+		}
 		f.losesEncryption = s.encryptionCheck(work)
 		if s.childSpec == nil {
 			f.Measured = f.probe.measure(ctx, work, c.bytes == 0, &f.Omissions)

@@ -37,6 +37,8 @@ type Survey struct {
 	Spool       transfer.Spool   // holds the job's uploaded list; may be nil if it has none
 	// Deadline, if not zero, ends the listings early, which makes a forecast partial.
 	Deadline time.Time
+	// Unlisted makes a forecast examine only the buckets and their settings, and no object.
+	Unlisted bool
 
 	// OnKey, if not nil, is called with each key as it is found. An error ends the survey.
 	OnKey func(transfer.Preview) error
@@ -132,6 +134,9 @@ func (s *Survey) walk(
 	return s.withJob(ctx, func(ctx context.Context, work *transfer.Job) error {
 		engine := s.newEngine()
 		err := s.untilDeadline(ctx, func(ctx context.Context) error {
+			if s.Unlisted {
+				return nil
+			}
 			return engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(work, s.withOnKey(visit))))
 		})
 		if err != nil {
@@ -143,7 +148,11 @@ func (s *Survey) walk(
 }
 
 func (s *Survey) newEngine() *transfer.Engine {
-	return transfer.NewEngine("preview", nil, cmp.Or(s.Env.Log, slog.New(slog.DiscardHandler)), s.Concurrency, s.Memory)
+	concurrency := s.Concurrency
+	if s.childSpec != nil { // The buckets share the limit.
+		concurrency = max(1, concurrency/parallelSurveys)
+	}
+	return transfer.NewEngine("preview", nil, cmp.Or(s.Env.Log, slog.New(slog.DiscardHandler)), concurrency, s.Memory)
 }
 
 // untilDeadline calls list. If s.Deadline interrupts it, that sets s.partial and is not an error.

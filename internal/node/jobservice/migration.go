@@ -51,8 +51,8 @@ func (svc *Service) RunMigrations(ctx context.Context) {
 func (svc *Service) takeStep(ctx context.Context, j *fsm.Job) error {
 	// Stores report whole seconds. A pass deletes no object that looks as new as the pass, and the job's
 	// writes must not look like an application's.
-	since := time.Since(time.Unix(0, j.Finished))
-	quiet := since >= follow.QuietPeriod || since < -time.Second || j.Counts.Copied+j.Counts.Failed == 0
+	since := time.Since(migration.LastWrite(j))
+	quiet := since >= follow.QuietPeriod || since < -time.Second
 	switch step := migration.Next(j); {
 	case step == migration.Pass && quiet:
 		return svc.Replica.Propose(ctx, fsm.PlanPass{Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, Now: true})

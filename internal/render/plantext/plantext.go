@@ -171,6 +171,8 @@ type Forecast struct {
 	AsksToDelete bool `json:"-"`
 	// PrecedesRun is set if the command may then carry out the plan.
 	PrecedesRun bool `json:"-"`
+	// Unlisted is set if the forecast has no figures, because plan.Survey.Unlisted was set.
+	Unlisted bool `json:"-"`
 }
 
 // Format returns a forecast as text, without advice on command-line flags.
@@ -186,6 +188,12 @@ func (f *Forecast) Print(p *render.Printer) error {
 		p.Line("%s: plan for this run", f.ID)
 	} else {
 		p.Line("%s: plan only, nothing was written", f.ID)
+	}
+	if f.Unlisted {
+		p.Line("objects are not listed for the plan while writes are stopped; --dry-run lists them")
+		printOmissions(p, &f.Omissions)
+		printBucketProblems(p, &f.BucketPlan)
+		return p.Err
 	}
 	if f.Partial {
 		p.Line("partial plan: the figures cover only the objects that were examined in time")

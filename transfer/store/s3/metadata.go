@@ -150,6 +150,7 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 	resp, unsupported, err := s.getSubresource(ctx, "get tags", key, "tagging=")
 	if resp != nil && err == nil {
 		m.Tags, err = wire.ReadTags(resp)
+		s.knowsTagging.CompareAndSwap(false, err == nil && resp.Header.Get("Etag") == "")
 		return nil, s.wrap(ctx, "get tags", key, err)
 	}
 	if !unsupported {
