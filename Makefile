@@ -123,8 +123,8 @@ liveness: go-check ## simulate days of a shared cluster under faults, and check 
 swarm: go-check ## simulate a year of membership changes, and a cluster of NODES (1000) with JOBS (100), MILLIONS of objects (1000) and a BANDWIDTH limit (none)
 	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -tags $(ALL_TAGS) -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster
 
-soak: build ## copy OBJECTS synthetic objects (default 10000000) with three nodes, and report memory and throughput
-	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags $(ALL_TAGS),figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
+soak: build ## take OBJECTS synthetic objects (default 10000000) of BYTES (16) through a copy, a second pass, a check and reports on three nodes; KILL=1 kills the leader
+	SOAK_BYTES=$(BYTES) SOAK_KILL=$(KILL) SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags $(ALL_TAGS),figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
 
 watch: build $(TOOLS)/minio ## measure continuous sync from MinIO with WATCH_OBJECTS (default 200000) and 200 changes per second for WATCH_MINUTES (default 30)
 	scratch=$$(mktemp -d -p "$${TMPDIR:-/dev/shm}") && trap 'rm -rf "$$scratch"' EXIT && \

@@ -61,19 +61,23 @@ func (e *jobEnv) queueChanged(ctx context.Context, job *fsm.Job) error {
 
 // changedKeys reads the n keys that the last pass recorded as changing. It returns none if n is large.
 func (e *jobEnv) changedKeys(ctx context.Context, n int64) (lines []batchLine, err error) {
+	changing := func(g record.Group) bool { return g.Outcome == record.Changed || g.Outcome == record.Unmoved }
 	for _, owner := range e.owners() {
 		if owner.Counts.Changed+owner.Counts.Unmoved == 0 || n > change.MaxBatch {
 			continue
 		}
-		for _, segment := range owner.Audit {
-			err := readRecords(ctx, e.Spool, segment, func(r *record.Record) {
-				if r.Outcome == record.Changed || r.Outcome == record.Unmoved {
+		err := manifest.Reader{Get: e.Spool.Get}.Walk(ctx, manifest.All(owner.Audit...), func(s fsm.Segment, _ int64) error {
+			if groups, err := record.DecodeTotals(s.Totals, s.Lines); err == nil && !slices.ContainsFunc(groups, changing) {
+				return nil
+			}
+			return readRecords(ctx, e.Spool, s, func(r *record.Record) {
+				if changing(record.GroupOf(r)) {
 					lines = append(lines, e.lineOf(owner, r))
 				}
 			})
-			if err != nil {
-				return nil, err
-			}
+		})
+		if err != nil {
+			return nil, err
 		}
 	}
 	return lines, nil

@@ -21,10 +21,11 @@ const stamp = "2006-01-02T15:04:05.000Z"
 
 // bucket holds objects and a sorted index of their keys.
 type bucket struct {
-	objects map[string]*object
-	keys    *btree.BTreeG[string]
-	last    *object
-	other   []string // keys sorted by Options.Order; nil until a listing needs them
+	objects  map[string]*object
+	keys     *btree.BTreeG[string]
+	last     *object
+	numbered []*object // see Options.Numbered
+	other    []string  // keys sorted by Options.Order; nil until a listing needs them
 }
 
 func newBucket() *bucket {
@@ -38,6 +39,10 @@ func (b *bucket) put(key string, o *object) {
 		o = b.last
 	}
 	b.last, key = o, strings.Clone(key) // do not retain the whole request line
+	if slot := b.slot(key); slot != nil {
+		*slot = o
+		return
+	}
 	if _, ok := b.objects[key]; !ok {
 		b.keys.ReplaceOrInsert(key)
 		b.other = nil
@@ -46,7 +51,10 @@ func (b *bucket) put(key string, o *object) {
 }
 
 func (b *bucket) remove(key string) *object {
-	o := b.objects[key]
+	o := b.get(key)
+	if slot := b.slot(key); slot != nil {
+		*slot = nil
+	}
 	delete(b.objects, key)
 	b.keys.Delete(key)
 	return o
@@ -144,10 +152,11 @@ func (s *Server) pageSynthetic(p *page, b synBucket) {
 		if !strings.HasPrefix(key, p.prefix) {
 			return
 		}
-		if b.zipf {
-			o = s.syn.template(b.at(i))
+		listed := o
+		if b.zipf || s.syn.isChanged(i) {
+			listed = s.syn.nth(b, i)
 		}
-		if _, more := p.add(key, o); !more {
+		if _, more := p.add(key, listed); !more {
 			return
 		}
 	}
@@ -172,6 +181,10 @@ func (s *Server) pageBucket(p *page, name string) {
 	from := p.prefix
 	if p.after != "" {
 		from = max(from, p.after+"\x00")
+	}
+	if len(b.numbered) > 0 && strings.HasPrefix(p.prefix+"k", "k") {
+		b.pageNumbered(p, from)
+		return
 	}
 	for skips := true; skips; {
 		skips = false

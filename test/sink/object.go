@@ -105,7 +105,7 @@ func (s *Server) store(r *request, o *object) *apiError {
 // replace stores an object, overwriting any existing one. The caller must hold s.mu.
 func (s *Server) replace(bucket, key string, o *object) {
 	b := s.bucketOf(bucket)
-	if old := b.objects[key]; old != nil {
+	if old := b.get(key); old != nil {
 		s.kept.Add(-int64(len(old.data)))
 	}
 	b.put(key, o)
@@ -125,7 +125,7 @@ func (s *Server) condition(r *request) *apiError {
 	}
 	var old *object
 	if b := s.buckets[r.bucket]; b != nil {
-		old = b.objects[r.key]
+		old = b.get(r.key)
 	}
 	switch {
 	case absent == "*" && old != nil:
@@ -143,6 +143,7 @@ func (s *Server) bucketOf(name string) *bucket {
 	b := s.buckets[name]
 	if b == nil {
 		b = newBucket()
+		b.numbered = make([]*object, s.opts.Numbered)
 		s.buckets[name] = b
 	}
 	return b
@@ -156,7 +157,7 @@ func (s *Server) find(bucket, key string) *object {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if b := s.buckets[bucket]; b != nil {
-		return b.objects[key]
+		return b.get(key)
 	}
 	return nil
 }

@@ -40,6 +40,9 @@ type Options struct {
 	// MinIO makes the server call itself MinIO, keep the tags of single uploads, and add tags and
 	// metadata to the listings that ask for them.
 	MinIO bool
+	// Numbered is the number of results of SyntheticKey that a bucket stores compactly. Stats, Received
+	// and saved states omit them, and a listing that can include them omits all other keys.
+	Numbered int64
 	// Content, if set, serves reads of objects whose content was discarded. It writes n bytes of the
 	// object, starting at offset from, and returns the number of bytes written.
 	Content func(w io.Writer, key string, from, n int64) int64

@@ -10,12 +10,15 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // synthetic serves buckets that were never written. Every object of one size has the same content: a block of
 // pseudo-random bytes, repeated.
 type synthetic struct {
+	changeEvery atomic.Int64 // see ChangeSynthetic; 0 means that no object has changed
+
 	mu        sync.Mutex
 	templates map[[2]int64]*object // by size and part size
 	names     map[string][]string  // sorted keys, by kind and count; see synNames
@@ -88,7 +91,24 @@ func (s *synthetic) object(b synBucket, key string) *object {
 	if i == b.n || at(i) != key {
 		return nil
 	}
-	return s.template(b.at(i))
+	return s.nth(b, i)
+}
+
+// ChangeSynthetic makes every nth object of the synthetic buckets one byte longer.
+func (s *Server) ChangeSynthetic(n int64) { s.syn.changeEvery.Store(n) }
+
+func (s *synthetic) isChanged(i int64) bool {
+	n := s.changeEvery.Load()
+	return n > 0 && i%n == 0
+}
+
+// nth returns object i of b.
+func (s *synthetic) nth(b synBucket, i int64) *object {
+	b = b.at(i)
+	if s.isChanged(i) {
+		b.size++
+	}
+	return s.template(b)
 }
 
 // ZipfSize returns the size of object i of n in a "synzipf" bucket. The sizes fall from largest to 1 KiB as

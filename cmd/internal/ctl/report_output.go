@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -96,7 +97,9 @@ func (a *app) writeReport(cmd *cobra.Command, f *clientFlags, id string, to repo
 		seal, err = a.writeClusterReport(ctx, c, id, to)
 		return err
 	}, a.withState(to.localFlags, func(ctx context.Context, state job.ImportState, spec fsm.Spec) (err error) {
-		seal, err = report.WriteImportIn(ctx, state, spec, to.file, to.format, cmp.Or(to.lang, report.English))
+		progress, erase := a.reportProgress()
+		defer erase()
+		seal, err = report.WriteImportIn(ctx, state, spec, to.file, to.format, cmp.Or(to.lang, report.English), progress)
 		return err
 	}))
 	if err != nil {
@@ -107,11 +110,13 @@ func (a *app) writeReport(cmd *cobra.Command, f *clientFlags, id string, to repo
 
 // writeClusterReport writes the signed report of a cluster job.
 func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id string, to reportOutput) (*report.Seal, error) {
+	progress, erase := a.reportProgress()
+	defer erase()
 	prove := c.Proof
 	if to.format == report.HTML {
 		prove = c.SummaryProof
 	}
-	proof, err := prove(ctx, id, func(int64) {})
+	proof, err := prove(ctx, id, func(n int64) { progress("signing", n) })
 	if err != nil {
 		return nil, err
 	}
@@ -122,10 +127,30 @@ func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id strin
 	}
 	records := report.NewCollector()
 	defer records.Close()
+	records.Progress = progress
 	if _, err := eachLine(ctx, c, id, nil, records.Add); err != nil {
 		return nil, err
 	}
 	return seal, records.Write(ctx, to.file, to.format, seal)
+}
+
+// reportProgress returns the functions that update and erase a line of progress, which appears on a
+// terminal once a report has taken half a second.
+func (a *app) reportProgress() (show report.Progress, erase func()) {
+	last, width := time.Now(), 0
+	show = func(step string, records int64) {
+		if !a.Terminals.Err || time.Since(last) < 500*time.Millisecond {
+			return
+		}
+		text := step + ": " + display.Plural(records, "record", "records")
+		last, width = time.Now(), max(width, len(text))
+		fmt.Fprintf(a.Err, "\r%-*s", width, text)
+	}
+	return show, func() {
+		if width > 0 {
+			fmt.Fprintf(a.Err, "\r%*s\r", width, "")
+		}
+	}
 }
 
 // printWritten describes the report that was written. It returns an error if the report is

@@ -390,7 +390,7 @@ func (a *app) reportMigration(ctx context.Context, f *importFlags, result *Migra
 		if err != nil {
 			return err
 		}
-		seal, err := report.WriteImportIn(ctx, state, spec, file, report.FormatOf(file), cmp.Or(f.migration.lang, report.English))
+		seal, err := report.WriteImportIn(ctx, state, spec, file, report.FormatOf(file), cmp.Or(f.migration.lang, report.English), nil)
 		if err != nil {
 			return err
 		}

@@ -14,9 +14,15 @@ import (
 // sortMemory is the memory available for sorting, in bytes. Larger inputs spill to TMPDIR.
 const sortMemory = 16 << 20
 
+// Progress receives the number of records that a step, "reading" or "writing", has processed.
+type Progress func(step string, records int64)
+
 // Collector sorts records by key, using a bounded amount of memory.
 type Collector struct {
+	Progress Progress // may be nil
+
 	records int64
+	added   batches
 	sorter  *sorting.Sorter // nil if no root hash is needed
 	sums    *aggregator     // nil if totals are not needed
 	buckets *bucketTally    // nil unless the totals of a parent are needed
@@ -25,24 +31,58 @@ type Collector struct {
 
 // NewCollector returns a Collector that keeps the records, for writing a report whose statement is
 // already signed.
-func NewCollector() *Collector { return &Collector{sorter: sorting.New(sortMemory), texts: true} }
+func NewCollector() *Collector {
+	c := &Collector{sorter: sorting.New(sortMemory), texts: true}
+	c.added.work = c.decode
+	return c
+}
 
 // NewSummary returns a Collector that computes the totals and hashes for a statement, without
 // keeping the records.
 func NewSummary(about *Statement) *Collector {
-	c := &Collector{sorter: sorting.New(sortMemory), sums: newAggregator(about.Started, about.Finished)}
+	c := NewCollector()
+	c.sums, c.texts = newAggregator(about.Started, about.Finished), false
 	if about.Buckets != nil {
 		c.buckets = &bucketTally{objects: map[string]*bucketObjects{}}
 	}
 	return c
 }
 
-// Add adds the JSON of one record.
+// Add adds the JSON of one record. A later call may report that it is invalid.
 func (c *Collector) Add(text []byte) error {
-	r, err := record.Decode(text)
-	if err != nil {
+	c.records++
+	c.report("reading", c.records)
+	return c.added.add(row{text: text})
+}
+
+func (c *Collector) report(step string, records int64) {
+	if c.Progress != nil && records%4096 == 0 {
+		c.Progress(step, records)
+	}
+}
+
+// decode implements batches.work for new records.
+func (c *Collector) decode(rows []row) func() error {
+	records, keys := make([]*record.Record, len(rows)), make([]string, len(rows))
+	for i := range rows {
+		r, err := record.Decode(rows[i].text)
+		if err != nil {
+			return failed(err)
+		}
+		records[i] = r
+		if c.sorter != nil {
+			keys[i] = sortKey(r, leafHash(rows[i].text))
+		}
+	}
+	return func() (err error) {
+		for i := 0; i < len(rows) && err == nil; i++ {
+			err = c.keep(records[i], keys[i], rows[i].text)
+		}
 		return err
 	}
+}
+
+func (c *Collector) keep(r *record.Record, sortKey string, text []byte) error {
 	if c.sums != nil {
 		c.sums.addRecord(r)
 	}
@@ -51,19 +91,14 @@ func (c *Collector) Add(text []byte) error {
 			return err
 		}
 	}
-	c.records++
 	if c.sorter == nil {
 		return nil
 	}
-	leaf := leafHash(text)
 	if !c.texts {
 		text = nil
 	}
-	return c.sorter.Add(sortKey(r, leaf), text)
+	return c.sorter.Add(sortKey, text)
 }
-
-// Len returns the number of records added so far.
-func (c *Collector) Len() int64 { return c.records }
 
 // Close releases the collector's memory and temporary files.
 func (c *Collector) Close() {
@@ -87,49 +122,54 @@ func sortKey(r *record.Record, leaf hash) string {
 // leafOf extracts the leaf hash from a sort key.
 func leafOf(sortKey string) hash { return hash([]byte(sortKey[len(sortKey)-len(hash{}):])) }
 
-// each calls visit for each record in sorted order.
-func (c *Collector) each(ctx context.Context, visit func(leaf hash, text []byte) error) error {
+// each calls visit for each record in sorted order, and returns their Merkle tree.
+func (c *Collector) each(ctx context.Context, visit func(row) error) (*Tree, error) {
+	if err := c.added.flush(); err != nil || c.sorter == nil {
+		return nil, err
+	}
 	sorted, err := c.sorter.Sorted(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer sorted.Close()
-	for n := 0; ; n++ {
+	for t := NewTree(); ; sorted.Take() {
 		at, text, ok, err := sorted.Peek()
 		if err != nil || !ok {
-			return err
+			return t, err
 		}
-		if n%4096 == 0 && ctx.Err() != nil {
-			return context.Cause(ctx)
+		if t.leaves%4096 == 0 && ctx.Err() != nil {
+			return nil, context.Cause(ctx)
 		}
-		if err := visit(leafOf(at), text); err != nil {
-			return err
+		leaf := leafOf(at)
+		t.Add(leaf)
+		if err := visit(row{n: t.leaves, leaf: leaf, text: text}); err != nil {
+			return nil, err
 		}
-		sorted.Take()
 	}
 }
 
 // State fills in the totals, record count and Merkle hashes of s.
-func (c *Collector) State(ctx context.Context, s *Statement) (err error) {
-	if c.sorter != nil {
-		t := NewTree()
-		err := c.each(ctx, func(leaf hash, _ []byte) error {
-			t.Add(leaf)
-			return nil
-		})
-		if err != nil {
-			return err
-		}
+func (c *Collector) State(ctx context.Context, s *Statement) error {
+	t, err := c.each(ctx, func(row) error { return nil })
+	if err != nil {
+		return err
+	}
+	return c.complete(s, t)
+}
+
+// complete implements State. t is nil if no root hash is needed.
+func (c *Collector) complete(s *Statement, t *Tree) (err error) {
+	if t != nil {
 		s.Root, s.Blocks = t.Root(), t.Blocks()
 	}
-	s.complete(c.records, c.sums)
+	s.setTotals(c.records, c.sums)
 	if c.buckets != nil {
 		s.Buckets, err = c.buckets.sum()
 	}
 	return err
 }
 
-func (s *Statement) complete(records int64, sums *aggregator) {
+func (s *Statement) setTotals(records int64, sums *aggregator) {
 	s.Records, s.Sums = records, sums.Sums
 	s.Unchanged, s.Compared, s.Denied = sums.unchanged, audit.ComparedIn(s.Verify, sums.compared), sums.denied
 	s.ETagMismatches = sums.etagMismatches

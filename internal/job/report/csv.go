@@ -1,7 +1,6 @@
 package report
 
 import (
-	"bufio"
 	"encoding/csv"
 	"encoding/hex"
 	"encoding/json"
@@ -80,7 +79,7 @@ func timeText(t time.Time) string {
 
 // csvEncoder writes a report as CSV.
 type csvEncoder struct {
-	out     *bufio.Writer
+	out     io.Writer
 	columns []column
 }
 
@@ -96,13 +95,11 @@ func newCSVEncoder(out io.Writer, columns []column) (*csvEncoder, error) {
 	if _, err := io.WriteString(out, byteOrderMark); err != nil {
 		return nil, err
 	}
-	s := &csvEncoder{bufio.NewWriter(out), columns}
-	return s, s.write(headOf(columns))
+	return &csvEncoder{out, columns}, writing(out, appendCells(nil, headOf(columns)))()
 }
 
-// write writes a row. Unlike csv.Writer, it also quotes cells that contain a semicolon or a tab.
-func (s *csvEncoder) write(cells []string) error {
-	row := s.out.AvailableBuffer()
+// appendCells appends a row. Unlike csv.Writer, it also quotes cells that contain a semicolon or a tab.
+func appendCells(row []byte, cells []string) []byte {
 	for i, text := range cells {
 		if i > 0 {
 			row = append(row, ',')
@@ -112,20 +109,25 @@ func (s *csvEncoder) write(cells []string) error {
 		}
 		row = append(row, text...)
 	}
-	_, err := s.out.Write(append(row, '\n'))
-	return err
+	return append(row, '\n')
 }
 
-func (s *csvEncoder) add(n int64, leaf hash, text []byte) error {
-	r, err := record.Decode(text)
-	if err != nil {
-		return err
+func (s *csvEncoder) encode(rows []row) func() error {
+	text := make([]byte, 0, 2*batchText)
+	var cells []string
+	for _, line := range rows {
+		r, err := record.Decode(line.text)
+		if err != nil {
+			return failed(err)
+		}
+		cells = append(cells[:0], strconv.FormatInt(line.n, 10), hex.EncodeToString(line.leaf[:shortHash]))
+		for _, c := range s.columns {
+			cells = append(cells, textCell(c.of(r)))
+		}
+		cells = append(cells, jsonCell(string(line.text)))
+		text = appendCells(text, cells)
 	}
-	cells := []string{strconv.FormatInt(n, 10), hex.EncodeToString(leaf[:shortHash])}
-	for _, c := range s.columns {
-		cells = append(cells, textCell(c.of(r)))
-	}
-	return s.write(append(cells, jsonCell(string(text))))
+	return writing(s.out, text)
 }
 
 func (s *csvEncoder) end(seal *Seal) error {
@@ -135,10 +137,7 @@ func (s *csvEncoder) end(seal *Seal) error {
 	}
 	cells := make([]string, len(headOf(s.columns)))
 	cells[0], cells[len(cells)-1] = sealedRow, jsonCell(string(text))
-	if err := s.write(cells); err != nil {
-		return err
-	}
-	return s.out.Flush()
+	return writing(s.out, appendCells(nil, cells))()
 }
 
 // csvRows reads a CSV report.

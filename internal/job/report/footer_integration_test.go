@@ -14,11 +14,11 @@ func TestHeavyLargestFooterIsRead(t *testing.T) {
 	var file bytes.Buffer
 	sheet, text := newParquetEncoder(&file), recordsOf(t, strings.Repeat("k", 1024))[0]
 	for range maxRowGroups {
-		if err := errors.Join(sheet.add(1, hash{}, []byte(text)), sheet.flush(), sheet.out.Flush()); err != nil {
+		if err := errors.Join(sheet.encode([]row{{n: 1, text: []byte(text)}})(), sheet.flush(), sheet.out.Flush()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if sheet.add(maxRowGroups*rowsPerGroup+1, hash{}, []byte(text)) == nil {
+	if sheet.encode([]row{{n: maxRowGroups*rowsPerGroup + 1, text: []byte(text)}})() == nil {
 		t.Error("a record too many was taken")
 	}
 	if err := errors.Join(sheet.end(&Seal{}), checkFooter(bytes.NewReader(file.Bytes()), int64(file.Len()))); err != nil {

@@ -112,7 +112,7 @@ func (p *pageData) draw() {
 // pageEncoder writes an HTML report, which contains no records.
 type pageEncoder struct{ out io.Writer }
 
-func (*pageEncoder) add(int64, hash, []byte) error { return nil }
+func (*pageEncoder) encode([]row) func() error { return func() error { return nil } }
 
 func (s *pageEncoder) end(seal *Seal) error { return writePage(s.out, seal, English) }
 

@@ -72,20 +72,28 @@ func newParquetEncoder(out io.Writer) *parquetEncoder {
 		parquet.SkipPageBounds("record"), parquet.SkipPageBounds("reason"), parquet.SkipPageBounds("lost"))}
 }
 
-func (s *parquetEncoder) add(n int64, leaf hash, text []byte) error {
-	if n > maxRowGroups*rowsPerGroup {
-		return fmt.Errorf("a Parquet report is limited to %d records; use jsonl or csv, which have no limit", maxRowGroups*rowsPerGroup)
+func (s *parquetEncoder) encode(rows []row) func() error {
+	if rows[len(rows)-1].n > maxRowGroups*rowsPerGroup {
+		return failed(fmt.Errorf("a Parquet report is limited to %d records; use jsonl or csv, which have no limit", maxRowGroups*rowsPerGroup))
 	}
-	r, err := record.Decode(text)
-	if err != nil {
+	lines := make([]parquetRow, len(rows))
+	for i, line := range rows {
+		r, err := record.Decode(line.text)
+		if err != nil {
+			return failed(err)
+		}
+		lines[i] = parquetRow{N: line.n, Hash: hex.EncodeToString(line.leaf[:shortHash]), Record: string(line.text)}
+		lines[i].spread(r)
+	}
+	return func() (err error) {
+		for i := 0; i < len(lines) && err == nil; i++ {
+			s.rows = append(s.rows, lines[i])
+			if len(s.rows) == rowBatchSize {
+				err = s.flush()
+			}
+		}
 		return err
 	}
-	line := parquetRow{N: n, Hash: hex.EncodeToString(leaf[:shortHash]), Record: string(text)}
-	line.spread(r)
-	if s.rows = append(s.rows, line); len(s.rows) < rowBatchSize {
-		return nil
-	}
-	return s.flush()
 }
 
 func (s *parquetEncoder) flush() error {

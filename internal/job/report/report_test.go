@@ -102,8 +102,12 @@ func verified(t *testing.T, file string) *Verdict {
 }
 
 func TestReportIsWhatWasSigned(t *testing.T) {
+	var many []string
+	for i := range 100 {
+		many = append(many, fmt.Sprint(i, strings.Repeat("k", batchText/10)))
+	}
 	for _, format := range Formats() {
-		for name, names := range map[string][]string{"odd names": oddNames, "one": {"a"}, "the same key twice": {"a", "a", "b"}} {
+		for name, names := range map[string][]string{"odd names": oddNames, "one": {"a"}, "many batches": many, "the same key twice": {"a", "a", "b"}} {
 			t.Run(format+"/"+name, func(t *testing.T) {
 				v := verified(t, handOver(t, format, signer(t), recordsOf(t, names...), nil))
 				if !v.OK || v.Statement.Records != int64(len(names)) || !v.Page && v.Records != v.Statement.Records || len(v.Lacks) > 0 || v.Statement.Sums.Outcomes["failed"].Objects != 1 {

@@ -50,7 +50,7 @@ func TestOwnStatisticsHold(t *testing.T) {
 	for _, group := range [][]string{{"a", "b"}, {"c"}, long, {"\xff", "z"}} {
 		for _, text := range recordsOf(t, group...) {
 			n++
-			err = errors.Join(err, sheet.add(n, hash{}, text))
+			err = errors.Join(err, sheet.encode([]row{{n: n, text: text}})())
 		}
 		err = errors.Join(err, sheet.flush(), sheet.out.Flush())
 	}

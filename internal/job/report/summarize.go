@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,34 +14,41 @@ import (
 )
 
 // Summarize fills in the totals and hashes of s, and returns the records that could not be read. If
-// brief is set, it counts segments by their totals where it can, and computes no root hash. It calls
-// progress with the number of records so far.
-func Summarize(ctx context.Context, s *Statement, pass audit.Pass, brief bool, progress func(int64)) (client.Missing, error) {
+// brief is set, it counts segments by their totals where it can, and computes no root hash. progress
+// may be nil.
+func Summarize(ctx context.Context, s *Statement, pass audit.Pass, brief bool, progress Progress) (client.Missing, error) {
 	c := NewSummary(s)
 	defer c.Close()
+	c.Progress = progress
 	if brief {
-		c.sorter, c.sums.Over = nil, []Amount{}
+		c.skipRoot()
 	}
-	missing, err := c.read(ctx, s, pass, progress)
+	missing, err := c.read(ctx, s, pass)
 	if err != nil {
 		return missing, err
 	}
 	return missing, c.State(ctx, s)
 }
 
+// skipRoot lets an empty collector count segments by their totals, which have no hashes or times.
+func (c *Collector) skipRoot() { c.sorter, c.sums.Over = nil, []Amount{} }
+
 // read adds the records of a pass, and sets s.Segments.
-func (c *Collector) read(ctx context.Context, s *Statement, pass audit.Pass, progress func(int64)) (client.Missing, error) {
+func (c *Collector) read(ctx context.Context, s *Statement, pass audit.Pass) (client.Missing, error) {
 	names := sha256.New()
+	var invalid error
 	pass.Redact = true
 	pass.Skip = func(bucket string, segment fsm.Segment) bool {
-		progress(c.records)
 		names.Write(segment.Name)
-		return c.sorter == nil && c.addTotals(bucket, audit.GroupsOf(segment))
+		if c.sorter != nil || segment.Totals == "" {
+			return false
+		}
+		invalid = cmp.Or(invalid, c.added.flush()) // Earlier records may supply the examples.
+		return c.addTotals(bucket, audit.GroupsOf(segment))
 	}
 	missing, err := pass.Lines(ctx, c.Add)
-	progress(c.records)
 	s.Segments = hex.EncodeToString(names.Sum(nil))
-	return missing, err
+	return missing, cmp.Or(err, invalid)
 }
 
 // addTotals counts a segment by its totals. It returns false if the records must be read instead.

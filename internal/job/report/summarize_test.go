@@ -113,7 +113,7 @@ func TestTotalsGiveTheSameSummariesAsRecords(t *testing.T) {
 		statement := func(brief bool) Statement {
 			s := About(j, fsm.Spec{})
 			spool.reads = -len(j.Failed)
-			if _, err := Summarize(t.Context(), &s, audit.Pass{Job: j, Get: spool.Get}, brief, func(int64) {}); err != nil {
+			if _, err := Summarize(t.Context(), &s, audit.Pass{Job: j, Get: spool.Get}, brief, nil); err != nil {
 				t.Fatal(err)
 			}
 			s.Root, s.Blocks = "", Blocks{}

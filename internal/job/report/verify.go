@@ -211,30 +211,49 @@ type checker struct {
 }
 
 func (c *checker) readAll(o *openedReport) error {
+	rows := batches{work: c.decode}
 	for {
 		r, err := o.next()
+		if err == nil {
+			_ = rows.add(*r) // The checker records problems instead of returning errors.
+			continue
+		}
+		_ = rows.flush()
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, errTrailingData):
-			if c.verdict.Records = c.tree.leaves; errors.Is(err, errTrailingData) {
+			c.verdict.Records = c.tree.leaves
+			if errors.Is(err, errTrailingData) {
 				c.verdict.problem("%v", err)
 			}
 			return nil
 		case errors.Is(err, errNoRecord):
 			c.verdict.problem("the line after record %d (%s) %v", c.number, c.key, err)
-			continue
-		case err != nil:
+		default:
 			return err
 		}
-		c.check(r)
+	}
+}
+
+// decode implements batches.work.
+func (c *checker) decode(rows []row) func() error {
+	records := make([]*record.Record, len(rows))
+	for i := range rows {
+		rows[i].leaf = leafHash(rows[i].text)
+		records[i], _ = record.Decode(rows[i].text) // check reports a nil record
+	}
+	return func() error {
+		for i := range rows {
+			c.check(&rows[i], records[i])
+		}
+		return nil
 	}
 }
 
 // check verifies one record and its position relative to the previous one.
-func (c *checker) check(r *row) {
-	leaf := leafHash(r.text)
+func (c *checker) check(r *row, record *record.Record) {
+	leaf := r.leaf
 	c.tree.Add(leaf)
-	record, err := record.Decode(r.text)
-	if err != nil {
+	if record == nil {
 		c.verdict.problem("record %d cannot be parsed, so it was modified", r.n)
 		c.number = r.n
 		return

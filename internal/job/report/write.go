@@ -45,7 +45,7 @@ func FormatOf(name string) string {
 
 // encoder writes a report in one format.
 type encoder interface {
-	add(n int64, leaf hash, text []byte) error
+	encode(rows []row) (write func() error) // implements batches.work
 	end(seal *Seal) error
 }
 
@@ -73,24 +73,46 @@ func (c *Collector) Write(ctx context.Context, name, format string, seal *Seal) 
 	if err != nil {
 		return err
 	}
+	return c.write(ctx, name, format, s, func(t *Tree) (*Seal, error) {
+		if t.Root() != s.Root {
+			return nil, ErrMoved
+		}
+		return seal, nil
+	})
+}
+
+// write implements Write. It calls sign once it has written the records.
+func (c *Collector) write(ctx context.Context, name, format string, s *Statement, sign func(*Tree) (*Seal, error)) error {
 	return atomicfile.Write(name, func(out io.Writer) error {
 		w, err := newEncoder(format, s, out)
 		if err != nil {
 			return err
 		}
-		t := NewTree()
-		err = c.each(ctx, func(leaf hash, text []byte) error {
-			t.Add(leaf)
-			return w.add(t.leaves, leaf, text)
+		rows := batches{work: w.encode}
+		t, err := c.each(ctx, func(r row) error {
+			c.report("writing", r.n)
+			return rows.add(r)
 		})
+		if err == nil {
+			err = rows.flush()
+		}
 		if err != nil {
 			return err
 		}
-		if t.Root() != s.Root {
-			return ErrMoved
+		seal, err := sign(t)
+		if err != nil {
+			return err
 		}
 		return w.end(seal)
 	})
+}
+
+// writing returns a result of batches.work that writes text to out.
+func writing(out io.Writer, text []byte) func() error {
+	return func() error {
+		_, err := out.Write(text)
+		return err
+	}
 }
 
 // Fixed parts of a JSONL report, which has one line per record followed by a line with the signed
@@ -105,13 +127,14 @@ const (
 // lineEncoder writes a report as JSONL.
 type lineEncoder struct{ out io.Writer }
 
-func (l *lineEncoder) add(n int64, leaf hash, text []byte) error {
-	line := make([]byte, 0, len(text)+64)
-	line = strconv.AppendInt(append(line, lineStart...), n, 10)
-	line = hex.AppendEncode(append(line, lineHash...), leaf[:shortHash])
-	line = append(append(append(line, lineRecord...), text...), "}\n"...)
-	_, err := l.out.Write(line)
-	return err
+func (l *lineEncoder) encode(rows []row) func() error {
+	text := make([]byte, 0, batchText+64*len(rows))
+	for _, r := range rows {
+		text = strconv.AppendInt(append(text, lineStart...), r.n, 10)
+		text = hex.AppendEncode(append(text, lineHash...), r.leaf[:shortHash])
+		text = append(append(append(text, lineRecord...), r.text...), "}\n"...)
+	}
+	return writing(l.out, text)
 }
 
 func (l *lineEncoder) end(seal *Seal) error {
@@ -120,10 +143,11 @@ func (l *lineEncoder) end(seal *Seal) error {
 	}{seal})
 }
 
-// row is a record as it was read from a report.
+// row is a record in a report.
 type row struct {
 	n    int64
-	hash string // the truncated leaf hash, in hex
+	leaf hash
+	hash string // the truncated leaf hash that was read, in hex
 	text []byte
 	// disagrees is the name of a column that does not match the record, or "".
 	disagrees string
@@ -205,11 +229,13 @@ func decodeSeal(text string) (*Seal, error) {
 
 // WriteImport writes the report of a `brigade import` job, signed with the job's own key.
 func WriteImport(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format string) (*Seal, error) {
-	return WriteImportIn(ctx, state, spec, file, format, English)
+	return WriteImportIn(ctx, state, spec, file, format, English, nil)
 }
 
-// WriteImportIn is like WriteImport for one of the Languages.
-func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format, lang string) (*Seal, error) {
+// WriteImportIn is like WriteImport for one of the Languages. progress may be nil.
+func WriteImportIn(
+	ctx context.Context, state job.ImportState, spec fsm.Spec, file, format, lang string, progress Progress,
+) (*Seal, error) {
 	check, err := localCheck(state)
 	if err != nil {
 		return nil, err
@@ -218,24 +244,37 @@ func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, fi
 	if err != nil {
 		return nil, err
 	}
-	about, pass := About(state.Job, spec), state.Pass()
-	missing, err := Summarize(ctx, &about, pass, format == HTML && audit.IsLarge(state.Job), func(int64) {})
+	about := About(state.Job, spec)
+	records := NewSummary(&about)
+	defer records.Close()
+	records.Progress, records.texts = progress, format != HTML
+	if format == HTML && audit.IsLarge(state.Job) {
+		records.skipRoot()
+	}
+	missing, err := records.read(ctx, &about, state.Pass())
 	if err != nil {
 		return nil, err
 	}
 	about.AddMissing(&missing)
-	about.AddMigration(state.Job, spec, state.Buckets, check, job.LocalFlags(state.StateDir)...)
-	seal, err := Sign(&about, sealer)
+	var seal *Seal
+	sign := func(t *Tree) (_ *Seal, err error) {
+		if err := records.complete(&about, t); err != nil {
+			return nil, err
+		}
+		about.AddMigration(state.Job, spec, state.Buckets, check, job.LocalFlags(state.StateDir)...)
+		seal, err = Sign(&about, sealer)
+		return seal, err
+	}
+	if format != HTML {
+		err := records.write(ctx, file, format, &about, sign)
+		return seal, err
+	}
+	t, err := records.each(ctx, func(row) error { return nil })
+	if err == nil {
+		_, err = sign(t)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if format == HTML {
-		return seal, seal.WritePageIn(file, lang)
-	}
-	records := NewCollector()
-	defer records.Close()
-	if _, err := records.read(ctx, &about, pass, func(int64) {}); err != nil {
-		return nil, err
-	}
-	return seal, records.Write(ctx, file, format, seal)
+	return seal, seal.WritePageIn(file, lang)
 }

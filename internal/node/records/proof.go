@@ -181,10 +181,11 @@ func (rd *Reader) prove(ctx context.Context, j *fsm.Job, brief bool, read *atomi
 	}
 	about := report.About(j, spec)
 	about.WorkedBy = (&client.Job{WorkedBy: rd.workersOf(j)}).WorkerNames()
-	missing, err := report.Summarize(ctx, &about, rd.passOf(j), brief, read.Store)
+	missing, err := report.Summarize(ctx, &about, rd.passOf(j), brief, func(_ string, n int64) { read.Store(n) })
 	if err != nil {
 		return nil, false, fmt.Errorf("read records of job %s: %w", j.ID, err)
 	}
+	read.Store(about.Records)
 	about.AddMissing(rd.describeMissing(ctx, missing))
 	if w, err := rd.jobView(j); err != nil || listingID(w.job, true) != listingID(j, true) {
 		// The records that were read belong to a later pass.
