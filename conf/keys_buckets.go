@@ -193,6 +193,9 @@ func (j *Job) checkBuckets() error {
 	if j.Type == fsm.TypeCopy && !b.Create && len(b.Settings) > 0 {
 		return j.Fail("buckets.settings", "requires buckets.create, without which no bucket is configured", "")
 	}
+	if j.Migration.Users && !b.All {
+		return j.Fail("migration.users", "requires a whole server, such as old: to new:; select buckets with buckets.include", "")
+	}
 	if b.All {
 		const uncounted = "the limit cannot be shared among buckets"
 		return j.reject("buckets.all",

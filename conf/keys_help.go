@@ -266,6 +266,16 @@ func KeyHelps() []KeyHelp {
 		{"migration.same_objects", "boolean", "false", "", "true",
 			"Between buckets, keep the parts of each object, and so its ETag. On MinIO, also keep its Last-Modified " +
 				"time. List the values that change."},
+		{"migration.users", "boolean", "false", "", "true",
+			"Carry the users, groups, policies and service accounts of a MinIO server when the migration is finished. " +
+				"In a cluster, only an admin can set it."},
+		{"migration.users_exclude", "list of names", "", none, "[migrator]",
+			"The users and access keys that `migration.users` leaves behind."},
+		{"migration.users_revoked", "", "ask", "", "restore",
+			"Whether keys that lost write access at the source during the migration get their earlier rights (`restore`) " +
+				"or their present ones (`keep`). With `ask`, such keys keep the migration from finishing."},
+		{"migration.users_other_buckets", "boolean", "false", "", "true",
+			"Carry keys whose policies reach destination buckets outside the migration, or apply differently to renamed buckets."},
 		{"unsupported", "", "fail", "", "skip",
 			"What happens if one side does not support the versions, locks or tags that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},

@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -15,10 +16,21 @@ func versionKeys() []key {
 		fieldKey("migration.keep_newer", func(j *Job) *bool { return &j.Migration.KeepNewer }, value.boolean),
 		markHarmless(fieldKey("migration.check", func(j *Job) *bool { return &j.Migration.Check }, value.boolean)),
 		markHarmless(fieldKey("migration.same_objects", func(j *Job) *bool { return &j.Migration.SameObjects }, value.boolean)),
+		fieldKey("migration.users", func(j *Job) *bool { return &j.Migration.Users }, value.boolean),
+		markHarmless(fieldKey("migration.users_exclude", func(j *Job) *string { return &j.Migration.UsersExclude }, value.accessKeys)),
+		markHarmless(defaultedEnumKey("migration.users_revoked", func(j *Job) *string { return &j.Migration.UsersRevoked },
+			fsm.Ask, fsm.RevokedRestore, fsm.RevokedKeep)),
+		markHarmless(fieldKey("migration.users_other_buckets", func(j *Job) *bool { return &j.Migration.UsersOtherBuckets }, value.boolean)),
 		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),
 		// A pass that is resumed or retried must not mix two points in time.
 		markIdentity(fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime)),
 	}
+}
+
+// accessKeys parses a list of access keys into one string. MinIO allows no comma in a key.
+func (v value) accessKeys() (string, *problem) {
+	names, bad := v.words("a list of users and access keys")
+	return strings.Join(names, ","), bad
 }
 
 // pointInTime parses a time into Unix nanoseconds, or "now" into 0.

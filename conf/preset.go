@@ -127,6 +127,9 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
 		HideNewer:   j.Migration.HideNewer && own("migration.hide_newer"),
 		SameObjects: j.Migration.SameObjects && own("migration.same_objects"),
+
+		Users: j.Migration.Users, UsersExclude: j.Migration.UsersExclude,
+		UsersRevoked: j.Migration.UsersRevoked, UsersOtherBuckets: j.Migration.UsersOtherBuckets,
 	}
 }
 

@@ -30,6 +30,7 @@ type StartBuckets struct {
 	Count    int      `json:"count,omitempty" level:"2"` // length of the complete list
 	Parallel int      `json:"parallel,omitempty" level:"2"`
 	Warnings []string `json:"warnings,omitempty" level:"2"`
+	Users    *Users   `json:"users,omitempty" level:"4"` // nil keeps Job.Users
 }
 
 func (s *State) listBuckets(old *Job, c ListBuckets) error {
@@ -104,6 +105,7 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	if job.Limits.recurs() {
 		job.inheritPassStats(old)
 	}
+	job.surveyUsers(c.Buckets.Users)
 	s.retireChildren(old, c.At)
 	template := newSpecTemplate(withoutSecrets(old.Spec))
 	for _, pair := range old.NextBuckets.Buckets {
@@ -331,6 +333,7 @@ func (s *State) redoParent(job *Job) {
 func (s *State) editParent(old, job *Job, moved bool) {
 	if moved {
 		s.dropChildren(job.ID)
+		job.Users = nil
 	}
 	if job.Pass > 0 && !sameSelection(bucketsOf(old.Spec), bucketsOf(job.Spec)) {
 		job.Buckets = clone(job.Buckets)

@@ -82,6 +82,7 @@ func (RedeemInvitation) Type() Type   { return 68 }
 func (LinkAuthority) Type() Type      { return 69 }
 func (LoadDestinations) Type() Type   { return 70 }
 func (RecordCheck) Type() Type        { return 71 }
+func (SetUsers) Type() Type           { return 72 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -156,6 +157,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(4, (*State).linkAuthority),
 	sinceLevel(4, (*State).loadDestinations),
 	sinceLevel(4, onJob((*State).recordCheck)),
+	sinceLevel(4, onJob((*State).setUsers)),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {

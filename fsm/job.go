@@ -264,6 +264,8 @@ type Job struct {
 	NewestFound int64 `json:"newest_found,omitempty" level:"4"`
 	// Check is the latest check of the job's copies, or nil. See FailedCheck.
 	Check *Check `json:"check,omitempty" level:"4"`
+	// Users is nil unless the job is the migration of a whole server.
+	Users *Users `json:"users,omitempty" level:"4"`
 
 	// Health is nil for a child, a follower and a job from before level 4. Read it through HealthRecord.
 	Health *Health `json:"health,omitempty" level:"4"`

@@ -88,6 +88,13 @@ type MigrationSpec struct {
 	Check bool `json:"check,omitempty" level:"4"`
 	// SameObjects makes copies between buckets keep their ETags and upload times where that is possible.
 	SameObjects bool `json:"same_objects,omitempty" level:"4"`
+	// Users carries the identities of a MinIO server, apart from the comma-separated keys in UsersExclude.
+	Users        bool   `json:"users,omitempty" level:"4"`
+	UsersExclude string `json:"users_exclude,omitempty" level:"4"`
+	// UsersRevoked is RevokedRestore, RevokedKeep or "".
+	UsersRevoked string `json:"users_revoked,omitempty" level:"4"`
+	// UsersOtherBuckets accepts policies that reach other buckets at the destination than at the source.
+	UsersOtherBuckets bool `json:"users_other_buckets,omitempty" level:"4"`
 }
 
 // Side is a source or destination.

@@ -38,12 +38,13 @@ const (
 	DoubtUnmoved      Doubt = "unmoved"        // a move has not moved all copied objects
 	// DoubtKeptByPatterns means that a veto kept objects that the job's own patterns would delete.
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
-	// The next five doubts apply only to an attempt to finish a migration.
+	// The next six doubts apply only to an attempt to finish a migration.
 	DoubtTooNew      Doubt = "too_new"      // see Job.AgeLimits
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
 	DoubtUndecided   Doubt = "undecided"    // see Bucket.Undecided
-	DoubtUnchecked   Doubt = "unchecked"    // the check has yet to pass
+	DoubtUnchecked   Doubt = "unchecked"    // the check has yet to pass, or the users to be installed
 	DoubtCheckFailed Doubt = "check_failed" // the check could not compare all objects
+	DoubtUsers       Doubt = "users"        // see Job.UsersProblem
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
 	DoubtNoLeader Doubt = "no_leader"
 )
@@ -98,11 +99,12 @@ func (j *Job) Verdict() Verdict {
 	if a := j.OpenAttempt(); a != nil {
 		doubt(DoubtTooNew, len(j.AgeLimits()) > 0)
 		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
-		doubt(DoubtUnchecked, j.awaitsCheck(a))
+		doubt(DoubtUnchecked, j.awaitsCheck(a) || j.awaitsUsers() && j.UsersProblem() == "")
 	}
 	undecided := j.Bucket != nil && j.Bucket.Undecided || j.Buckets != nil && j.Buckets.Undecided > 0
 	doubt(DoubtUndecided, undecided && (j.OpenAttempt() != nil || j.Completed()))
 	doubt(DoubtCheckFailed, failed != nil && !refuted)
+	doubt(DoubtUsers, j.UsersProblem() != "")
 	return v
 }
 

@@ -152,7 +152,7 @@ func TestCutoverRejectsARelativeMinAge(t *testing.T) {
 
 var watchTypes = []Type{
 	SetFeed{}.Type(), QueueChanges{}.Type(), TrimChanges{}.Type(), DispatchChanges{}.Type(), CollectChanges{}.Type(), StepCutover{}.Type(),
-	LocateJob{}.Type(), ReleaseDestination{}.Type(), LoadDestinations{}.Type(), RecordCheck{}.Type(),
+	LocateJob{}.Type(), ReleaseDestination{}.Type(), LoadDestinations{}.Type(), RecordCheck{}.Type(), SetUsers{}.Type(),
 }
 
 func TestBaselineKeepsDeletedObjectsDuringAPass(t *testing.T) {

@@ -241,7 +241,11 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 	case passed != nil && follow.AwaitsFeed(job):
 		return nil
 	case passed != nil && job.IsParent():
-		return ctl.parents.command(ctx, job, *cmp.Or(passed.Listing, &protocol.BucketListing{}), stamp)
+		listing := *cmp.Or(passed.Listing, &protocol.BucketListing{})
+		if state.Level() < 4 {
+			listing.Users = nil
+		}
+		return ctl.parents.command(ctx, job, listing, stamp)
 	case passed != nil && job.State != fsm.Running:
 		start := fsm.StartPass{
 			Job: job.ID, Nonce: job.Nonce, Pass: job.Pass + 1, At: stamp,

@@ -44,7 +44,7 @@ func applicationLayers() [][]string {
 
 		{"internal/job/moved", "internal/job/destinations"},
 
-		{"internal/job/survey"},
+		{"internal/job/survey", "internal/job/users"},
 
 		{"internal/conformance", "internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/sshhost"},
 

@@ -26,7 +26,7 @@ type Verdict struct {
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
 	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, too_new,
-	// undeleted, undecided, unchecked, check_failed and no_leader. Later releases may add more.
+	// undeleted, undecided, unchecked, check_failed, users and no_leader. Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
@@ -41,7 +41,7 @@ type Remedy struct {
 
 // Final is the progress of a migration toward its switch.
 type Final struct {
-	// Step is one of pass, wait, check, protect, settings, done and blocked. It is absent unless writes
+	// Step is one of pass, wait, check, users, protect, settings, done and blocked. It is absent unless writes
 	// have been declared stopped, and after the cutover of a watching job has become ready.
 	Step string `json:"step,omitempty"`
 	// Check is the ID of the verify job that precedes the switch. It is absent without migration.check.
@@ -80,7 +80,7 @@ type Location struct {
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
 	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided)
+		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers)
 	if d != nil {
 		return d.Text
 	}

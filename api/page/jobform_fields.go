@@ -55,7 +55,8 @@ func (f *jobForm) keyLabels() map[string]string {
 		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),
 		"delete.allowance": f.t("Deletions allowed regardless of the share"),
 		"migration.check":  f.t("Check before the switch"), "migration.keep_newer": f.t("Keep newer objects as conflicts"),
-		"move.enabled": f.t("Delete from the source"), "preset": f.t("Preset"),
+		"migration.users": f.t("Carry users, groups, policies and access keys"),
+		"move.enabled":    f.t("Delete from the source"), "preset": f.t("Preset"),
 	}
 }
 

@@ -36,7 +36,7 @@ func (f *jobForm) goals() []goal {
 			f.t("Copy everything that both sides support while your applications keep running, then switch over and get a signed report."),
 			// In a cluster, only a watching job has a cutover, which installs the last settings.
 			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto, "delete.allowance": allowance},
-			[]string{"versions", "delete.mode"},
+			[]string{"versions", "delete.mode", "migration.users"},
 		},
 		{
 			"copy", f.t("Copy objects"), f.t("Copy new and changed objects, once or on a schedule."),
@@ -163,6 +163,8 @@ func (f *jobForm) choices(g goal) map[string]choice {
 		"preserve.tags":   box(f.t("Copy object tags"), f.t("This takes one more request for each object.")),
 		"update":          box(f.t("Keep objects that are newer at the destination"), f.t("Otherwise, an object that differs is overwritten.")),
 		"move.prune_dirs": box(f.t("Remove source directories that become empty"), ""),
+		"migration.users": box(f.t("Carry users, groups, policies and access keys"),
+			f.t("Only from one whole MinIO server to another, and only an admin can choose it. They are created and verified at the cutover.")),
 		"versions": {
 			label: f.t("Copy version histories and locks"), on: fsm.VersionsAll, off: "current",
 			help: f.t("Older versions, delete markers, retention and legal holds. Otherwise, only current objects are copied."),

@@ -159,7 +159,7 @@ func lastingDoubt(j *client.Job) *client.Doubt {
 	codes := []fsm.Doubt{fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns}
 	// A running pass may resolve the following, and a watching job starts one automatically.
 	if j.State != fsm.Running && j.State != fsm.Pending {
-		codes = append(codes, fsm.DoubtDifferences, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed)
+		codes = append(codes, fsm.DoubtDifferences, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed, fsm.DoubtUsers)
 		if !j.Watching() {
 			codes = append(codes, fsm.DoubtOutdated, fsm.DoubtUnmoved, fsm.DoubtFailed)
 		}

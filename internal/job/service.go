@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -74,7 +75,12 @@ func (s *Service) ListBuckets(ctx context.Context, j *fsm.Job) (protocol.BucketL
 	if err != nil {
 		return protocol.BucketListing{}, err
 	}
-	return s.Env.ForJob(j.ID).SelectBuckets(ctx, sides, spec)
+	env := s.Env.ForJob(j.ID)
+	listing, err := env.SelectBuckets(ctx, sides, spec)
+	if err == nil {
+		listing.Users = env.SurveyUsers(ctx, sides, spec, UsersOptions{Stored: j, Buckets: listing.Buckets})
+	}
+	return listing, cmp.Or(err, ctx.Err())
 }
 
 // SetUpBucket creates or configures a job's destination bucket.

@@ -101,6 +101,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 		return "objects that were deleted at the source may remain, because job " + j.Proof.Trial.Job + " also covers them", "remove that job"
 	case fsm.DoubtUnchecked:
 		return "the check has yet to finish", "wait for it"
+	case fsm.DoubtUsers:
+		return "the users are not ready: " + j.UsersProblem(), "fix the cause"
 	case fsm.DoubtCheckFailed:
 		return "the check could not compare all objects: " + fsm.DisplayReason(j.Check.Reason), "fix the cause"
 	}
@@ -157,7 +159,7 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 	case code == fsm.DoubtNotCompared, kept && !j.Watching():
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
 	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted,
-		code == fsm.DoubtUndecided, kept:
+		code == fsm.DoubtUndecided, code == fsm.DoubtUsers, kept:
 		return exitcode.Differs
 	case code == fsm.DoubtCheckFailed:
 		return exitcode.Failed

@@ -47,6 +47,7 @@ type Preflight struct {
 type BucketListing struct {
 	Buckets  []fsm.BucketPair `json:"buckets,omitempty"`  // ordered by source
 	Warnings []string         `json:"warnings,omitempty"` // see fsm.Buckets
+	Users    *fsm.Users       `json:"users,omitempty"`    // nil unless the job is a migration
 }
 
 // PreflightTask asks a node to open a job for a pass.

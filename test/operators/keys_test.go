@@ -87,6 +87,7 @@ const (
 	noMove        = "in the model, no job changes its source; the oracle's sequences cover moves"
 	noDialects    = "the model has only Brigade's patterns; package rclone_test compares the others with their tools"
 	noList        = "the model has no key lists"
+	noAdminAPI    = "it needs two MinIO servers"
 )
 
 // leftOut holds the reason why edits do not draw a key, or a value that is written as KEY=VALUE.
@@ -162,6 +163,11 @@ var leftOut = map[string]string{
 	"move.handoff":              noMove,
 	"move.prune_dirs":           noMove,
 	"notify.mail":               "the test runs no mail server",
+
+	"migration.users":               noAdminAPI,
+	"migration.users_exclude":       noAdminAPI,
+	"migration.users_revoked":       noAdminAPI,
+	"migration.users_other_buckets": noAdminAPI,
 }
 
 // decisiveKeys holds the keys that matter most to verdicts and guards. Half of the edits draw from it.

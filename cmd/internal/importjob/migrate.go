@@ -36,7 +36,7 @@ import (
 // migrateFlags holds the flags that only `brigade migrate` has.
 type migrateFlags struct {
 	final, release bool
-	strict         bool
+	strict, users  bool
 	report         string // the file of the signed report; "" for a name with the time
 	lang           string // the language of the report; "" means English
 	// withheld is set if the last pass left out a public policy because of retained data.
@@ -83,6 +83,7 @@ Exit codes:
 	fs.BoolVar(&f.migration.final, "final", false, "after writes to SRC have stopped, finish the migration and write its report")
 	fs.BoolVar(&f.migration.strict, "strict", true, "with --watch, compare both sides while writes are stopped; --strict=false does that after the switch")
 	fs.BoolVar(&f.migration.release, "release", false, "after a rehearsal, stop protecting the objects that were written to DST since --final")
+	fs.BoolVar(&f.migration.users, "users", false, "carry the users, groups, policies and service accounts from one MinIO server to another")
 	fs.VarP(term.NonEmpty(&f.migration.report), "output", "o", "write the signed report to `FILE` (default: migration-TIME.html)")
 	fs.StringVar(&f.migration.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
 	term.CompleteFlag(cmd, "lang", term.OneOf(report.Languages()...))
@@ -119,6 +120,9 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 	}
 	if j.Preset == "" && !j.Written("migration.check") {
 		j.Migration.Check = true
+	}
+	if m.users && !j.Written("migration.users") { // A remedy may turn the key off.
+		return j.SetFlag("users", "migration.users", "true")
 	}
 	return nil
 }
@@ -175,6 +179,9 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return err
 	} else if answered {
 		return a.migrate(ctx, f, j)
+	}
+	if err := a.checkUsers(f, p.Users); err != nil {
+		return err
 	}
 	if !m.stopped {
 		if err := a.proposeMigration(ctx, f, j, p); err != nil || f.dryRun {
@@ -278,6 +285,9 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 		add("changes since the last run, including deletions within the limits and locks, are applied without being listed first")
 	case j.Watch.Enabled(), m.final:
 		add("later changes, including deletions and locks, are applied without another question")
+	}
+	if u := p.Users; u != nil && u.Missing != "" && (m.final || j.Watch.Enabled()) {
+		add("the users listed above are created once the check has passed, and can then sign in to the destination")
 	}
 	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final
 	for _, b := range append([]plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}, p.Buckets...) {
@@ -439,13 +449,17 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	switch code := exitcode.Of(verdict); {
 	case code == exitcode.OK:
 		p.Line("the migration is complete, and it is safe to switch to the destination")
+		if note := usersNote(f.ended); note != "" {
+			p.Line("%s", note)
+		}
 		if r.keepSource != "" {
 			p.Line("%s", r.keepSource)
 		}
 		if f.migration.withheld {
 			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")
 		}
-	case code == exitcode.Differs && f.ended.ProtectSince != 0 && !slices.Contains(f.ended.Verdict().Doubts, fsm.DoubtUndecided):
+	case code == exitcode.Differs && f.ended.ProtectSince != 0 && f.ended.UsersProblem() == "" &&
+		!slices.Contains(f.ended.Verdict().Doubts, fsm.DoubtUndecided):
 		p.Line("the destination differs from the source, which is expected if applications have switched")
 		if f.remedy != "" {
 			p.Line("%s", f.remedy)

@@ -128,6 +128,10 @@ func (im *Importer) finish(j *fsm.Job) (_ *fsm.Job, err error) {
 			if err = im.runCheck(j); err != nil {
 				return nil, cmp.Or(exitcode.FatalOrNil(im.ui.Stopped(j)), err)
 			}
+		case migration.Users:
+			if err = im.installUsers(j); err != nil {
+				return nil, err
+			}
 		case migration.Protect:
 			if j.Cutover().Ready == 0 { // Its writes must not look like an application's.
 				awaitQuiet(im.stop.Soft, j)
@@ -168,6 +172,12 @@ func (im *Importer) runCheck(j *fsm.Job) error {
 	return exitcode.FatalOrNil(im.engine.propose(im.stop.Hard, result))
 }
 
+// installUsers takes the step migration.Users.
+func (im *Importer) installUsers(j *fsm.Job) error {
+	err := im.env.InstallUsers(im.stop.Soft, im, j, im.engine.children(j), im.engine.propose)
+	return im.stop.WrapError(exitcode.FatalOrNil(err))
+}
+
 // awaitQuiet waits until stores, which report whole seconds, show all of a job's writes as past.
 func awaitQuiet(ctx context.Context, j *fsm.Job) {
 	wait := follow.QuietPeriod
@@ -188,8 +198,11 @@ func (e *engine) children(j *fsm.Job) (children []*fsm.Job) {
 
 // guide asks for the next step of the cutover once that step is due.
 func (w *watchRun) guide(j *fsm.Job) error {
-	if migration.Next(j) == migration.Check {
+	switch migration.Next(j) {
+	case migration.Check:
 		return w.runCheck(j)
+	case migration.Users:
+		return w.installUsers(j)
 	}
 	c := j.Cutover()
 	var due fsm.CutoverStep

@@ -31,7 +31,7 @@ func (im *Importer) Survey() *plan.Survey {
 	return &plan.Survey{
 		Env: im.env, Job: im.job, Sides: im.sides, Signals: im.opts.Signals, OnKey: im.opts.OnPlanned,
 		Concurrency: im.opts.Limits.Concurrency, Memory: im.opts.Limits.Memory,
-		Restrict: record.restrict, BucketRecords: record.bucketRecords,
+		Restrict: record.restrict, BucketRecords: record.bucketRecords, Releases: im.opts.Release,
 	}
 }
 

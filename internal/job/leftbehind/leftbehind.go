@@ -31,12 +31,14 @@ type Facts struct {
 	Omitted  int64 // entries without data that the destination does not store
 	Vanished bool  // the source no longer has the bucket, which an earlier pass copied
 	Ruled    bool  // see fsm.Buckets.Ruled
+	// Users is set only in a last entry, which describes the server instead of a bucket.
+	Users *fsm.Users
 }
 
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
 func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
 	spec, buckets := gather(job, children)
-	return WithReport(List(spec, buckets...), cmdline.New("ctl report", job.Root()).String())
+	return WithReport(List(spec, append(buckets, Facts{Users: job.Users})...), cmdline.New("ctl report", job.Root()).String())
 }
 
 // WithReport returns a copy of list whose remedies quote the given command for the job's records.
@@ -109,7 +111,8 @@ func List(spec *fsm.Spec, buckets ...Facts) (list []client.Leftover) {
 		list = append(list, build(spec, &buckets[i]).entries...)
 	}
 	if spec.Buckets.All {
-		for _, code := range []string{CodeUsers, CodeQuotas, CodeTiers} {
+		list = append(list, usersEntries(spec, buckets)...)
+		for _, code := range []string{CodeQuotas, CodeTiers} {
 			list = append(list, client.Leftover{Code: code, Cause: CauseManual})
 		}
 	}

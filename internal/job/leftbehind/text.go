@@ -278,6 +278,9 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 			property.key = text{name + " in buckets.settings", "包含 " + name + " 的 buckets.settings"}.in(lang)
 		}
 		if cause, ok := causes[e.Cause]; ok {
+			if own, ok := usersCauses[e.Cause]; ok && e.Code == CodeUsers {
+				cause = own
+			}
 			if e.Code == CodeExtra {
 				cause.remedy = extraRemedy
 			}

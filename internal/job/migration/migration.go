@@ -21,6 +21,7 @@ const (
 	Pass     Step = "pass"     // start the last pass
 	Wait     Step = "wait"     // wait for a pass, or for the last changes
 	Check    Step = "check"    // run the verify job of MakeCheck, and propose Result
+	Users    Step = "users"    // install the users with job.Env.InstallUsers
 	Protect  Step = "protect"  // take fsm.StepFinal
 	Settings Step = "settings" // wait until the pass has installed the late settings
 	Done     Step = "done"     // it is safe to switch
@@ -50,7 +51,7 @@ func Next(j *fsm.Job) Step {
 	case j.Pass < a.Pass || len(obstacles(j)) > 0:
 		return Blocked
 	case slices.Contains(j.Verdict().Doubts, fsm.DoubtUnchecked):
-		return Check
+		return checkOrUsers(j)
 	}
 	return Protect
 }
@@ -70,6 +71,7 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	lasts := func(d fsm.Doubt) bool {
 		return slices.Contains([]fsm.Doubt{
 			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
+			fsm.DoubtUsers,
 		}, d)
 	}
 	switch {
@@ -80,9 +82,17 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	case slices.ContainsFunc(doubts, lasts):
 		return Blocked
 	case slices.Equal(doubts, []fsm.Doubt{fsm.DoubtUnchecked}):
-		return Check
+		return checkOrUsers(j)
 	}
 	return Wait
+}
+
+// checkOrUsers returns the step that removes fsm.DoubtUnchecked.
+func checkOrUsers(j *fsm.Job) Step {
+	if j.UsersAreNext() {
+		return Users
+	}
+	return Check
 }
 
 // MakeCheck completes the spec of a verify job that has been derived from j, so that it is j's check.

@@ -59,6 +59,7 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 		a.add("if moved objects are in the way, first run the releases that the job's errors name; when the cause has been fixed")
 	}
 	a.bucketSettings()
+	a.users()
 	if j.IsMigration() || j.Watching() {
 		a.leftOut()
 		a.heldDeletions()

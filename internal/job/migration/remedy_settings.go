@@ -36,3 +36,18 @@ func (a *advisor) bucketSettings() {
 		}
 	}
 }
+
+// users repeats the advice about users that cannot be installed.
+func (a *advisor) users() {
+	if problem := a.job.UsersProblem(); problem != "" && a.job.OpenAttempt() != nil {
+		a.add(UsersAdvice(problem, a.job.Users.Advice), a.job.Users.Advice...)
+	}
+}
+
+// UsersAdvice completes fsm.Users.Problem, so that a command with the given assignments can follow it.
+func UsersAdvice(problem string, assignments []string) string {
+	if len(assignments) > 0 {
+		return problem + "; for the first choice"
+	}
+	return problem + "; when that is done"
+}

@@ -45,6 +45,7 @@ func (s *Survey) forecastBuckets(ctx context.Context, c capacity) (*forecaster, 
 			return nil
 		})
 	}
+	total.surveyUsers(stop.Soft, s, buckets)
 	total.list(s)
 	total.estimate()
 	return total, stop.WrapError(err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -34,6 +35,9 @@ type Omissions struct {
 	// option links or empty_dirs.
 	Symlinks  int64 `json:"skipped_symlinks,omitempty"`
 	EmptyDirs int64 `json:"skipped_empty_directories,omitempty"`
+
+	// Users is nil unless the job is the migration of a whole server. Leftovers describes it.
+	Users *fsm.Users `json:"-"`
 
 	facts []leftbehind.Facts // one for each bucket
 
@@ -139,6 +143,19 @@ func (o *Omissions) addFacts(s *Survey) {
 	facts.Features, facts.Lost = o.LeftBehind, addCounts(maps.Clone(facts.Lost), o.Lost)
 	o.facts, o.losesEncryption = []leftbehind.Facts{facts}, nil
 	o.list(s)
+}
+
+// surveyUsers sets Users.
+func (o *Omissions) surveyUsers(ctx context.Context, s *Survey, buckets []Bucket) {
+	opts := job.UsersOptions{Plan: true, Released: s.Releases}
+	if s.Stored != nil {
+		opts.Stored = s.Stored(s.Job.ID)
+	}
+	for _, b := range buckets {
+		opts.Buckets = append(opts.Buckets, fsm.BucketPair{Source: b.Name, Destination: b.Destination})
+	}
+	o.Users = s.Env.ForJob(s.Job.ID).SurveyUsers(ctx, s.Sides, s.spec(), opts)
+	o.facts = append(o.facts, leftbehind.Facts{Users: o.Users})
 }
 
 // list sets Leftovers.

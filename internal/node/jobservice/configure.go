@@ -22,3 +22,18 @@ func checkMayConfigure(ctx context.Context, j *conf.Job) error {
 func selectsSettings(key string) bool {
 	return conf.IsIdentity(key) || strings.HasPrefix(key, "buckets.") && key != "buckets.changed_rules"
 }
+
+// checkMayCarryUsers rejects a job that carries users, unless it comes from an admin. An operator could
+// otherwise have a remote's secrets sent to a server of their choice, or give themselves a key at a remote.
+func checkMayCarryUsers(ctx context.Context, j *conf.Job) error {
+	if !j.Migration.Users || api.IsAdmin(ctx) {
+		return nil
+	}
+	return j.Fail("migration.users", "requires a token with the role admin", "false")
+}
+
+// selectsUsers reports whether a job key determines which users are carried, or between which servers.
+func selectsUsers(key string) bool {
+	return selectsSettings(key) || strings.HasPrefix(key, "migration.users") || strings.HasPrefix(key, "source") ||
+		strings.HasPrefix(key, "destination")
+}

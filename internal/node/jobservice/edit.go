@@ -62,6 +62,9 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 			return api.Change{}, api.InvalidJob(err)
 		}
 	}
+	if err := checkMayCarryUsers(ctx, given); err != nil && slices.ContainsFunc(fields, selectsUsers) {
+		return api.Change{}, api.InvalidJob(err)
+	}
 	encoded, err := job.EncodeSpec(spec)
 	if err != nil {
 		return api.Change{}, err

@@ -58,6 +58,10 @@ func (svc *Service) takeStep(ctx context.Context, j *fsm.Job) error {
 		return svc.Replica.Propose(ctx, fsm.PlanPass{Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, Now: true})
 	case step == migration.Check:
 		return svc.check(ctx, j)
+	case step == migration.Users:
+		var children []*fsm.Job
+		svc.Machine.Read(func(s *fsm.State) { children = s.Children(j.ID) })
+		return svc.Env.InstallUsers(ctx, svc, j, children, svc.Replica.Propose)
 	case step == migration.Protect && quiet:
 		return svc.Replica.Propose(ctx, fsm.StepCutover{Job: j.ID, Nonce: j.Nonce, Step: fsm.StepFinal, Attempt: j.Attempt.Began})
 	}

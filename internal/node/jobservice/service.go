@@ -56,7 +56,7 @@ func (svc *Service) Connect(c *peers.Cluster) {
 func (svc *Service) Submission(ctx context.Context, text, nonce []byte) (fsm.SubmitJob, error) {
 	j, sides, err := svc.parse(ctx, text, nil)
 	if err == nil {
-		err = cmp.Or(rejectMasks(j, sides), checkMayConfigure(ctx, j))
+		err = cmp.Or(rejectMasks(j, sides), checkMayConfigure(ctx, j), checkMayCarryUsers(ctx, j))
 	}
 	if err != nil {
 		return fsm.SubmitJob{}, api.InvalidJob(err)

@@ -1,0 +1,28 @@
+package importjob
+
+import (
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
+)
+
+// checkUsers rejects a last pass whose plan shows that it could not install the users. u may be nil.
+func (a *app) checkUsers(f *importFlags, u *fsm.Users) error {
+	if u == nil || u.Problem == "" || !f.migration.final || f.dryRun {
+		return nil
+	}
+	fmt.Fprintf(a.Err, "nothing was written, so do not switch yet\n%s, run %s\n",
+		display.Printable(migration.UsersAdvice(u.Problem, u.Advice)), a.commandSetting(u.Advice...))
+	return exitcode.Reported(exitcode.Usage)
+}
+
+// usersNote describes the keys that a finished migration has verified, or returns "".
+func usersNote(j *fsm.Job) string {
+	if j == nil || !j.CarriesUsers() || j.Users == nil || !j.Users.Installed || j.Users.Keys == 0 {
+		return ""
+	}
+	return "carried and verified: " + display.Plural(int64(j.Users.Keys), "access key", "access keys")
+}

@@ -1,0 +1,55 @@
+package leftbehind
+
+import (
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// usersCauses replaces the texts of causes for CodeUsers.
+var usersCauses = map[string]struct{ reason, remedy text }{
+	CauseNotRequested: {causes[CauseNotRequested].reason, text{
+		"between MinIO servers, add --users or set migration.users=true; otherwise create them at the destination",
+		"在 MinIO 服务器之间，请加上 --users 或设置 migration.users=true；否则请在目标端手动创建",
+	}},
+	CauseUnsupported: {
+		text{"the destination lacks MinIO's admin API", "目标端没有 MinIO 的管理 API"},
+		text{"create the ones that you need at the destination", "请按需在目标端手动创建"},
+	},
+	CauseManual: {text{"these are not carried", "以下各项不会迁移"}, causes[CauseManual].remedy},
+	CausePending: {
+		text{"wait for the last pass", "等待最后一轮"},
+		text{"--final or the cutover creates and verifies them", "将由 --final 或割接创建并验证"},
+	},
+	CauseFailed: {
+		text{"the migration cannot finish like this", "迁移无法就此完成"},
+		text{"remove the cause before you stop writes", "请在停止写入前排除原因"},
+	},
+	CauseStopsWrites: {
+		text{"these keys have lost write access, at the destination too", "这些密钥已失去写权限，在目标端也是如此"},
+		text{"if their applications must write, grant that at the destination", "如果相应的应用需要写入，请在目标端授权"},
+	},
+}
+
+// usersEntries returns the entries for the identities of a whole server.
+func usersEntries(spec *fsm.Spec, facts []Facts) (list []client.Leftover) {
+	var u *fsm.Users
+	if len(facts) > 0 {
+		u = facts[len(facts)-1].Users
+	}
+	if u == nil || u.Unread && u.Problem == "" {
+		return []client.Leftover{{Code: CodeUsers, Cause: CauseUnknown}}
+	}
+	left := CauseManual
+	switch {
+	case !spec.Migration.Users:
+		left = CauseNotRequested
+	case u.Unsupported:
+		left = CauseUnsupported
+	}
+	for cause, detail := range map[string]string{left: u.Left, CausePending: u.Missing, CauseFailed: u.Problem, CauseStopsWrites: u.Revoked} {
+		if detail != "" {
+			list = append(list, client.Leftover{Code: CodeUsers, Cause: cause, Detail: detail})
+		}
+	}
+	return list
+}

@@ -1,0 +1,353 @@
+// Package users carries the users, groups, policies and service accounts of a MinIO server to another.
+//
+// Survey runs before each pass and changes nothing. Install runs once writes have stopped and the check has
+// passed, so applications cannot sign in too early. It only adds: whatever the destination has under the same
+// name with other content is a problem for the operator. Secrets are held in unexported fields, and leave
+// memory only in the request that imports them.
+//
+// The calls and their behavior are those of MinIO 2025-01-20; see cmd/admin-handlers-users.go and
+// cmd/iam-store.go in https://github.com/minio/minio.
+package users
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	maxIdentities = 2000 // users, service accounts and groups together
+	// minLifetime exceeds the 15 minutes for which a new service account must at least be valid.
+	minLifetime = 20 * time.Minute
+	// The maximum length of the names in a list and in one problem, in bytes.
+	maxList, maxProblemList = 2000, 300
+
+	byHand = "leave the users to yourself with migration.users=false"
+)
+
+// Server sends a request to the admin API of one server, and retries it if necessary.
+type Server func(context.Context, store.AdminRequest) ([]byte, error)
+
+// Config holds the inputs of Survey and Install.
+type Config struct {
+	Source, Destination Server
+	Spec                fsm.MigrationSpec
+	Stored              fsm.Users // the job's record; zero before its first pass
+	// Switched is set if the destination belongs to the applications, and its users to its admins.
+	Switched bool
+	// Plan is set for a plan, which anyone may request. It sends nothing that is signed with the source's
+	// secrets, and does not test the permission to write.
+	Plan    bool
+	Buckets []fsm.BucketPair // the buckets of the migration
+	// ListBuckets lists the buckets of the destination.
+	ListBuckets func(context.Context) ([]store.Bucket, error)
+}
+
+// comparison is the result of comparing the two servers.
+type comparison struct {
+	Config
+	found         fsm.Users
+	source, there *directory
+	want          *directory // what the destination should have
+	missing       *directory // the part of want that must be written
+	left          []string   // describes the identities that are not carried
+	problems      []string
+}
+
+// Survey returns what a migration would carry, what stays behind, and what would keep it from finishing.
+func Survey(ctx context.Context, cfg Config) *fsm.Users { return new(compare(ctx, cfg).result()) }
+
+func (s Server) export(ctx context.Context) (*directory, error) {
+	data, err := s(ctx, store.AdminRequest{Path: "export-iam", Action: "admin:ExportIAM"})
+	if err != nil {
+		return nil, err
+	}
+	return parse(data)
+}
+
+func compare(ctx context.Context, cfg Config) *comparison {
+	c := &comparison{Config: cfg, found: fsm.Users{Baseline: cfg.Stored.Baseline}, want: newDirectory(), missing: newDirectory()}
+	var err error
+	if c.source, err = c.Source.export(ctx); err != nil {
+		c.found.Unread = true
+		if c.Spec.Users {
+			c.fail("read the source's users", err)
+		}
+		return c
+	}
+	restored, removed := restore(c.source, decodeBaseline(c.Stored.Baseline))
+	c.found.Baseline = encodeBaseline(restored, removed)
+	if c.Spec.Users {
+		c.there, err = c.Destination.export(ctx)
+		c.found.Unsupported = errors.Is(err, errors.ErrUnsupported)
+	}
+	switch {
+	case !c.Spec.Users || c.found.Unsupported:
+		for name := range c.source.Keys {
+			c.left = append(c.left, c.source.describe(name))
+		}
+		c.leaveExternal()
+	case err != nil:
+		c.fail("read the destination's users", err)
+	default:
+		c.choose(restored, removed)
+		c.findClashes()
+		if err := c.checkReach(ctx); err != nil {
+			c.fail("list the destination's buckets", err)
+		}
+		if err := c.checkImport(ctx); err != nil {
+			c.fail("create users at the destination", err)
+		}
+	}
+	return c
+}
+
+func (c *comparison) result() fsm.Users {
+	u := c.found
+	var carried []string
+	for name := range c.missing.Keys {
+		carried = append(carried, c.want.describe(name))
+	}
+	u.Keys, u.Missing, u.Left = len(c.want.Keys), list(carried, maxList), list(c.left, maxList)
+	u.Problem = strings.Join(c.problems, "; ")
+	if c.Switched && u.Missing != "" {
+		u.Left, u.Missing = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(carried, maxProblemList), "; "), ""
+	}
+	if c.Switched {
+		u.Keys, u.Problem, u.Advice = 0, "", nil
+	}
+	return u
+}
+
+func (c *comparison) fail(action string, err error) {
+	if errors.Is(err, errors.ErrUnsupported) {
+		err = errors.New("the server does not offer MinIO's admin API")
+	}
+	c.problems = append(c.problems, fmt.Sprintf("cannot %s: %.400v; fix that, or %s", action, err, byHand))
+}
+
+// refuse adds a problem unless names is empty. format has one verb, for the names. advice holds the
+// assignments of the first remedy that it names.
+func (c *comparison) refuse(names []string, format string, advice ...string) {
+	if len(names) > 0 {
+		c.problems = append(c.problems, fmt.Sprintf(format, list(names, maxProblemList)))
+		c.found.Advice = append(c.found.Advice, advice...)
+	}
+}
+
+func (c *comparison) leaveExternal() {
+	for _, name := range c.source.external {
+		c.left = append(c.left, name+" (policies of an LDAP or OpenID identity)")
+	}
+}
+
+func (c *comparison) excludes(name string) bool {
+	return name != "" && slices.Contains(strings.Split(c.Spec.UsersExclude, ","), name)
+}
+
+// choose sets want and left.
+func (c *comparison) choose(restored *directory, removed []string) {
+	from := c.source
+	if c.Spec.UsersRevoked == fsm.RevokedRestore {
+		from = restored
+	}
+	c.want = from.clone()
+	var revoked []string
+	for name, k := range from.Keys {
+		other, exists := c.there.Keys[name]
+		owner, owned := from.Keys[k.Parent]
+		var why string
+		switch {
+		case c.excludes(name) || c.excludes(k.Parent):
+			why = "excluded"
+		case k.Parent != "" && (!owned || owner.Parent != ""):
+			why = "its owner is root, or an LDAP or OpenID identity"
+		case !reflect.DeepEqual(restored.rightsOf(name), c.source.rightsOf(name)):
+			revoked = append(revoked, name)
+		}
+		switch {
+		case why != "" && exists && other.secret == k.secret && other.Disabled == k.Disabled: // An admin has carried it.
+			delete(c.want.Keys, name)
+			continue
+		case why != "" || exists: // findClashes compares an existing key.
+		case k.Parent != "" && k.Disabled:
+			why = "an import would enable it"
+		case !k.Expires.IsZero() && time.Until(k.Expires) < minLifetime:
+			why = "it expires within minutes"
+		}
+		if why != "" {
+			delete(c.want.Keys, name)
+			c.left = append(c.left, from.describe(name)+": "+why)
+		}
+	}
+	c.leaveExternal()
+	for _, name := range slices.DeleteFunc(removed, c.excludes) {
+		revoked, c.left = append(revoked, name+" (removed)"), append(c.left, name+": removed at the source")
+	}
+	switch c.Spec.UsersRevoked {
+	case "":
+		c.refuse(revoked, "keys have lost write access at the source during the migration: %s; if that only stopped the writes, "+
+			"install their earlier rights with migration.users_revoked=restore, and otherwise set it to keep",
+			"migration.users_revoked="+fsm.RevokedRestore)
+	case fsm.RevokedKeep:
+		c.found.Revoked = list(revoked, maxList)
+	}
+	if c.found.Baseline == nil {
+		c.left = append(c.left, "(the rules are too large for Brigade to notice revoked write access)")
+	}
+	if n := len(c.want.Keys) + len(c.want.Groups); n > maxIdentities {
+		c.refuse([]string{fmt.Sprint(n)}, "the source has %s identities, and the limit is "+fmt.Sprint(maxIdentities)+"; "+byHand)
+	}
+}
+
+// findClashes sets missing, and refuses whatever the destination has with other content.
+func (c *comparison) findClashes() {
+	var clashes []string
+	clash := func(kind, name, what string) { clashes = append(clashes, fmt.Sprintf("%s %s (%s)", kind, name, what)) }
+	// An orphan at the destination would give or gain access once its name exists.
+	orphaned := slices.Clone(c.there.external)
+	for name, k := range c.there.Keys {
+		orphaned = append(orphaned, k.Parent)
+		if _, kept := c.source.Keys[name]; !kept && !k.Disabled && !c.excludes(name) && contains(c.Stored.Created, "key", name) {
+			clash("key", name, "removed at the source")
+		}
+	}
+	for name, k := range c.want.Keys {
+		other, exists := c.there.Keys[name]
+		switch {
+		case !exists && slices.Contains(orphaned, name):
+			clash("key", name, "the name has policies or keys")
+		case !exists:
+			c.missing.Keys[name] = k
+		case other.secret != k.secret:
+			clash("key", name, "another secret")
+		case k.equals(other) && slices.Equal(c.there.groupsOf(name), c.want.groupsOf(name)):
+		case k.Parent == "" && other.Parent == "" && contains(c.Stored.Pending, "key", name):
+			c.missing.Keys[name] = k
+		default:
+			clash("key", name, "other rights, status or expiry")
+		}
+	}
+	for name, g := range c.want.Groups {
+		other, exists := c.there.Groups[name]
+		strangers := slices.ContainsFunc(other.Members, func(m string) bool { return !slices.Contains(g.Members, m) })
+		same := other.Disabled == g.Disabled && slices.Equal(other.Policies, g.Policies)
+		g.Members = slices.DeleteFunc(slices.Clone(g.Members), func(m string) bool { return c.want.Keys[m].secret == "" })
+		c.want.Groups[name] = g
+		switch {
+		case len(g.Members) == 0 && (exists || slices.Contains(orphaned, name)):
+			delete(c.want.Groups, name)
+		case !exists && slices.Contains(c.there.external, name), exists && (strangers || !same && !contains(c.Stored.Pending, "group", name)):
+			clash("group", name, "other members, policies or status")
+		case !exists || !same || slices.ContainsFunc(g.Members, func(m string) bool { return !slices.Contains(other.Members, m) }):
+			c.missing.Groups[name] = g
+		}
+	}
+	used := c.want.usedPolicies()
+	for name, p := range c.want.Policies {
+		switch other := c.there.Policies[name]; {
+		case other == "" && !c.there.dangling[name]:
+			c.missing.Policies[name] = p
+		case other == p || !used[name]:
+		case other == "":
+			clash("policy", name, "already attached to others")
+		default:
+			clash("policy", name, "other statements")
+		}
+	}
+	if c.Switched && clashes != nil {
+		c.left = append(c.left, "differing since the switch: "+list(clashes, maxProblemList))
+	}
+	c.refuse(clashes, "the destination has names with other content, which Brigade never overwrites: %s; "+
+		"remove them there, make them equal, or list the users concerned in migration.users_exclude")
+}
+
+// checkReach refuses new keys whose policies mean something else at the destination, where other buckets
+// exist or the buckets have other names.
+func (c *comparison) checkReach(ctx context.Context) error {
+	if c.Spec.UsersOtherBuckets || len(c.missing.Keys) == 0 {
+		return nil
+	}
+	others, err := c.ListBuckets(ctx)
+	others = slices.DeleteFunc(others, func(b store.Bucket) bool {
+		return slices.ContainsFunc(c.Buckets, func(p fsm.BucketPair) bool { return p.Destination == b.Name })
+	})
+	var names []string
+	for name := range c.missing.Keys {
+		r := c.want.rightsOf(name)
+		other := slices.IndexFunc(others, func(b store.Bucket) bool {
+			_, reaches := r.reach(b.Name)
+			return reaches
+		})
+		renamed := slices.IndexFunc(c.Buckets, func(p fsm.BucketPair) bool {
+			if p.Source == p.Destination {
+				return false
+			}
+			before, had := r.reach(p.Source)
+			after, has := r.reach(p.Destination)
+			return (had || has) && !slices.Equal(before, after)
+		})
+		if other >= 0 {
+			names = append(names, name+" ("+others[other].Name+")")
+		} else if renamed >= 0 {
+			names = append(names, name+" ("+c.Buckets[renamed].Source+" becomes "+c.Buckets[renamed].Destination+")")
+		}
+	}
+	c.refuse(names, "policies would reach buckets outside this migration, or apply differently to renamed ones: %s; accept that "+
+		"with migration.users_other_buckets=true, or list the users in migration.users_exclude", "migration.users_other_buckets=true")
+	return err
+}
+
+// list joins sorted names, and counts those that do not fit in limit bytes. It replaces the characters that
+// a terminal or JSON would have to escape.
+func list(names []string, limit int) string {
+	slices.Sort(names)
+	var text string
+	for i, name := range names {
+		if len(text)+len(name) > limit {
+			return text + fmt.Sprintf("and %d more", len(names)-i)
+		}
+		text += strings.Map(func(r rune) rune {
+			if !unicode.IsPrint(r) || strings.ContainsRune(`<>&`, r) {
+				return '?'
+			}
+			return r
+		}, name) + ", "
+	}
+	return strings.TrimSuffix(text, ", ")
+}
+
+// digestSize is the length of each entry in fsm.Users.Pending and Created. Digests keep them small.
+const digestSize = 8
+
+func digest(kind, name string) []byte {
+	sum := sha256.Sum256([]byte(kind + " " + name))
+	return sum[:digestSize]
+}
+
+func digests[T any](kind string, names map[string]T) (set []byte) {
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		set = append(set, digest(kind, name)...)
+	}
+	return set
+}
+
+func contains(set []byte, kind, name string) bool {
+	want := digest(kind, name)
+	for entry := range slices.Chunk(set, digestSize) {
+		if slices.Equal(entry, want) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,194 @@
+package users
+
+import (
+	"archive/zip"
+	"bytes"
+	"compress/flate"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
+)
+
+const secretMark = "hush-hush"
+
+func allow(action, resource string) policy { return rule("Allow", action, resource, "") }
+
+func rule(effect, action, resource, more string) policy {
+	return canonical(fmt.Appendf(nil, `{"Version":"2012-10-17","Statement":[{"Effect":%q,"Action":[%q],"Resource":["arn:aws:s3:::%s"]%s}]}`,
+		effect, action, resource, more))
+}
+
+func randomDirectory(rnd *rand.Rand) *directory {
+	d := newDirectory()
+	some := func(prefix string, n int) (names []string) {
+		for i := range n {
+			if rnd.IntN(2) == 0 {
+				names = append(names, fmt.Sprint(prefix, i))
+			}
+		}
+		return names
+	}
+	randomPolicy := func() policy {
+		return rule([]string{"Allow", "Allow", "Deny"}[rnd.IntN(3)], []string{"s3:*", "s3:GetObject", "s3:Put*"}[rnd.IntN(3)],
+			[]string{"*", "a/*", "b/x*"}[rnd.IntN(3)], "")
+	}
+	for i := range 3 {
+		user := fmt.Sprint("用户 ", i)
+		d.Policies[fmt.Sprint("p", i)] = randomPolicy()
+		d.Keys[user] = key{Disabled: rnd.IntN(4) == 0, Policies: some("p", 3), secret: secretMark}
+		d.Groups[fmt.Sprint("g", i)] = group{rnd.IntN(6) == 0, some("用户 ", 3), some("p", 3)}
+		account := key{Disabled: rnd.IntN(4) == 0, Parent: user, secret: secretMark + `"<`, title: "t"}
+		if rnd.IntN(2) == 0 {
+			account.Inline, account.Expires = randomPolicy(), time.Unix(1<<33, 0).UTC()
+		}
+		d.Keys[fmt.Sprint("k", i)] = account
+	}
+	return d
+}
+
+func TestParseReversesPack(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(seeds.For(t), 0))
+	for range 50 {
+		d := randomDirectory(rnd)
+		data, err := d.pack()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := parse(data); err != nil || !reflect.DeepEqual(got.clone(), d.clone()) {
+			t.Fatalf("parse(pack(d)) = %+v, %v, want %+v", got, err, d)
+		}
+	}
+}
+
+// repack returns an archive whose files have been changed by edit. A nil result omits the file.
+func repack(t *testing.T, d *directory, edit func(name string, text []byte) []byte) []byte {
+	data, _ := d.pack()
+	from, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	to := zip.NewWriter(&out)
+	for _, file := range from.File {
+		r, _ := file.Open()
+		text, _ := io.ReadAll(r)
+		if text = edit(file.Name, text); text != nil {
+			w, _ := to.CreateHeader(&zip.FileHeader{Name: file.Name})
+			_, _ = w.Write(text)
+		}
+	}
+	if err := to.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+func TestDamagedArchivesRevealNoSecret(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(seeds.For(t), 0))
+	for range 200 {
+		data := repack(t, randomDirectory(rnd), func(_ string, text []byte) []byte {
+			if rnd.IntN(4) == 0 {
+				text[rnd.IntN(len(text))] = `{}[]",:0x`[rnd.IntN(9)]
+			}
+			return text
+		})
+		if rnd.IntN(4) == 0 {
+			data[rnd.IntN(len(data))]++
+		}
+		d, err := parse(data)
+		shown := fmt.Sprint(err)
+		if err == nil {
+			restored, removed := restore(d, d)
+			baseline, _ := io.ReadAll(flate.NewReader(bytes.NewReader(encodeBaseline(restored, removed))))
+			shown = string(baseline)
+		}
+		if strings.Contains(shown, secretMark) {
+			t.Fatalf("the error or the baseline has a secret: %s", shown)
+		}
+	}
+}
+
+func TestIncompleteAndHugeArchivesAreRejected(t *testing.T) {
+	for want, text := range map[string][]byte{"lacks": nil, "larger than 32 MiB": make([]byte, maxArchive+1)} {
+		_, err := parse(repack(t, newDirectory(), func(name string, old []byte) []byte {
+			if strings.HasSuffix(name, "group_mappings.json") {
+				return text
+			}
+			return old
+		}))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("parse() error = %v, want %q", err, want)
+		}
+	}
+}
+
+func TestRestoreChangesNothingUnlessWritesWereRevoked(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(seeds.For(t), 0))
+	for range 200 {
+		earlier, present := randomDirectory(rnd), randomDirectory(rnd)
+		baseline := decodeBaseline(encodeBaseline(earlier, nil))
+		if same, removed := restore(earlier, baseline); removed != nil || !reflect.DeepEqual(same, earlier.clone()) {
+			t.Fatalf("restore(d, d) = %+v, %q, want d", same, removed)
+		}
+		restored, _ := restore(present, baseline)
+		for name := range present.Keys {
+			was := earlier.rightsOf(name)
+			if restored.rightsOf(name).writesLess(was) {
+				t.Fatalf("restore() leaves %s with %+v, want the writes of %+v", name, restored.rightsOf(name), was)
+			}
+		}
+	}
+}
+
+func rightsWith(policies ...policy) rights {
+	r := rights{user: "app", layers: make([][]statement, 1)}
+	for _, p := range policies {
+		r.layers[0] = append(r.layers[0], p.statements()...)
+	}
+	return r
+}
+
+func TestWritesLess(t *testing.T) {
+	earlier := allow("s3:PutObject", "photos/in/*")
+	for i, c := range []struct {
+		now  []policy
+		want bool
+	}{
+		{[]policy{allow("s3:*", "*")}, false},
+		{[]policy{earlier, rule("Deny", "s3:GetObject", "*", "")}, false},
+		{[]policy{allow("s3:Get*", "*")}, true},
+		{[]policy{allow("s3:*", "photos/in/x*")}, true},
+		{[]policy{earlier, rule("Deny", "s3:Put*", "*", "")}, true},
+		{[]policy{rule("Allow", "s3:*", "*", `,"Condition":{"Bool":{"aws:SecureTransport":[true]}}`)}, true},
+	} {
+		if got := rightsWith(c.now...).writesLess(rightsWith(earlier)); got != c.want {
+			t.Errorf("case %d: writesLess() = %v, want %v", i, got, c.want)
+		}
+	}
+}
+
+func TestReach(t *testing.T) {
+	for p, want := range map[policy][]string{
+		allow("s3:*", "photos/*"):                                 {"photos"},
+		allow("s3:*", "p*s/x"):                                    {"photos", "payroll"},
+		allow("s3:*", "${aws:username}/*"):                        {"app"},
+		allow("s3:ListAllMyBuckets", "*"):                         nil,
+		rule("Deny", "s3:*", "*", ""):                             nil,
+		`{"Statement":[{"Effect":"Allow","Action":["admin:*"]}]}`: {"photos", "payroll", "app"},
+	} {
+		got := slices.DeleteFunc([]string{"photos", "payroll", "app"}, func(bucket string) bool {
+			_, reaches := rightsWith(p).reach(bucket)
+			return !reaches
+		})
+		if !slices.Equal(got, want) {
+			t.Errorf("%s reaches %q, want %q", p, got, want)
+		}
+	}
+}
