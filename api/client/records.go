@@ -269,6 +269,8 @@ type Proof struct {
 	Statement string            `json:"statement,omitempty"`
 	Signature []byte            `json:"signature,omitempty"` // Ed25519 signature of the statement.
 	PublicKey ed25519.PublicKey `json:"public_key,omitempty"`
+	// The HTML report by language, without the seal in its first two lines. The statement has its hash.
+	Pages map[string][]byte `json:"pages,omitempty"`
 	Freshness
 }
 

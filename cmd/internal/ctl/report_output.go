@@ -121,7 +121,7 @@ func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id strin
 		return nil, err
 	}
 	a.warnIfStale(proof.Stale)
-	seal := &report.Seal{Statement: proof.Statement, Signature: proof.Signature, PublicKey: proof.PublicKey}
+	seal := report.SealOf(proof)
 	if to.format == report.HTML {
 		return seal, seal.WritePageIn(to.file, cmp.Or(to.lang, report.English))
 	}

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -121,19 +122,12 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	if v.Page {
 		p.Line("the HTML report has totals only; for the records, run %s", s.RecordsCommand().With("--output", s.Job+".csv"))
 	}
-	for _, outcome := range s.Sums.Names() {
-		amount := s.Sums.Outcomes[outcome]
-		count := display.Plural(amount.Objects, "object", "objects")
-		if outcome == string(record.Version) {
-			count = display.Plural(amount.Objects, "entry", "entries") + " (versions and delete markers) in the histories of these objects"
-		}
-		if n := s.Sums.DeletedAmong(outcome); n > 0 {
-			count += fmt.Sprintf(" (including the %d deleted)", n)
-		}
-		p.Line("  %-9s %s, %s", display.Printable(outcome), count, display.Bytes(amount.Bytes))
-	}
-	if s.Versions == fsm.VersionsAll && s.Sums.Outcomes[string(record.Copied)].Objects > 0 {
-		p.Line("the size of a copied object is that of its whole history here; the summary of a pass counts only the bytes that it wrote")
+	// The last pass of a complete migration only confirms what earlier ones have copied.
+	complete := s.Migration != nil && s.Migration.Answer != report.AnswerNo
+	if complete {
+		printSignedTotals(p, s)
+	} else {
+		printSignedPass(p, s)
 	}
 	if s.Buckets != nil {
 		p.Line("%s", render.BucketStatesText(s.Buckets.Summary()))
@@ -148,15 +142,13 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 		p.Line("%s %s", display.Plural(s.ETagMismatches, "object was", "objects were"), audit.ETagMismatchText)
 	}
 	render.PrintMatchRows(p, render.DeniedHeading, s.DeniedRows())
-	render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
+	if !complete {
+		render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
+	}
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())
 	printSignedCutover(p, s)
-	if m := s.Migration; m != nil {
-		answer := display.Printable(strings.ReplaceAll(string(m.Answer), "_", " "))
-		if m.Answer == report.AnswerNotYet {
-			answer += ", because writes to it are not known to have stopped; brigade migrate --final or a cutover confirms that"
-		}
-		p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339), answer)
+	if s.Migration != nil {
+		printSignedAnswer(p, s)
 	}
 	if s.Unproven != "" {
 		p.Line("NOT PROVEN: %s", display.Printable(s.Unproven))
@@ -171,6 +163,58 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 			"printed when the report was written", v.Fingerprint)
 	}
 	return p.Err
+}
+
+// printSignedPass prints the outcomes of the last pass.
+func printSignedPass(p *render.Printer, s *report.Statement) {
+	for _, outcome := range s.Sums.Names() {
+		amount := s.Sums.Outcomes[outcome]
+		count := display.Plural(amount.Objects, "object", "objects")
+		if outcome == string(record.Version) {
+			count = display.Plural(amount.Objects, "entry", "entries") + " (versions and delete markers) in the histories of these objects"
+		}
+		if n := s.Sums.DeletedAmong(outcome); n > 0 {
+			count += fmt.Sprintf(" (including the %d deleted)", n)
+		}
+		p.Line("  %-9s %s, %s", display.Printable(outcome), count, display.Bytes(amount.Bytes))
+	}
+	if s.Versions == fsm.VersionsAll && s.Sums.Outcomes[string(record.Copied)].Objects > 0 {
+		p.Line("the size of a copied object is that of its whole history here; the summary of a pass counts only the bytes that it wrote")
+	}
+}
+
+// printSignedTotals prints what a copy job has achieved in all of its passes.
+func printSignedTotals(p *render.Printer, s *report.Statement) {
+	size := display.Bytes(s.Proof.Bytes)
+	if n := s.Proof.Versions; n > 0 {
+		size += " in " + display.Plural(n, "version", "versions")
+	}
+	p.Line("%s (%s)", s.Verified(report.English), size)
+	t := &s.Migration.Totals
+	work := t.ByPasses.Add(t.ByChanges)
+	p.Line("%s%s (%s) and %s in %s", map[bool]string{true: "at least "}[t.Partial], display.Plural(work.Copied, "copy", "copies"),
+		display.Bytes(work.Bytes), display.Plural(work.Deleted, "deletion", "deletions"), display.Plural(t.Passes, "pass", "passes"))
+}
+
+// printSignedAnswer prints whether the source can be switched off, and what that depends on.
+func printSignedAnswer(p *render.Printer, s *report.Statement) {
+	m := s.Migration
+	answer := cmp.Or(map[report.Answer]string{
+		report.AnswerNotYet:      "not yet, because writes to it are not known to have stopped; brigade migrate --final or a cutover confirms that",
+		report.AnswerConditional: "after these items are settled",
+	}[m.Answer], string(m.Answer))
+	p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339), display.Printable(answer))
+	if m.Answer == report.AnswerConditional {
+		for _, c := range m.Concerns {
+			p.Line("  %s", display.Printable(s.Describe(c, report.English)))
+		}
+		for _, l := range m.Behind() {
+			p.Line("  %s", display.Printable(l.Text[report.English].What+": "+l.Text[report.English].Reason))
+		}
+	}
+	if names := m.Unchecked(report.English); len(names) > 0 {
+		p.Line("not checked: %s", display.Printable(strings.Join(names, "; ")))
+	}
 }
 
 // printSignedCutover prints the times of a report's cutover and its conflicts, if it has any.

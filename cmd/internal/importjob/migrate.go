@@ -422,7 +422,7 @@ func keepSourceAdvice(m *report.Migration) string {
 	switch {
 	case m == nil || m.Answer == report.AnswerYes:
 		return ""
-	case len(m.Leftovers) > 0:
+	case len(m.Behind()) > 0:
 		return "keep the source until you have dealt with what stays behind; the report lists it"
 	}
 	return "keep the source until you have read the report, which lists what needs your attention"

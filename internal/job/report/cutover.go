@@ -38,8 +38,8 @@ type CutoverStep struct {
 	At   time.Time
 }
 
-// Steps returns the steps that have been taken. c may be nil. HTML reports contain the names and are
-// verified by rendering them again, so the names must not change.
+// Steps returns the steps that have been taken. c may be nil. The names must not change, because
+// legacy/pass.html shows them.
 func (c *Cutover) Steps() []CutoverStep {
 	if c == nil {
 		return nil

@@ -2,12 +2,14 @@ package report
 
 import (
 	"bytes"
+	"crypto/sha256"
 	_ "embed" // for page.html
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"html/template"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -16,25 +18,22 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/display"
 )
 
 //go:embed page.html
 var pageText string
 
-// page is the template of the HTML report of one pass, which verify and list jobs get, and which copy
-// jobs got before migrationPage. Pages are self-contained and load no external resources. Verification
-// renders them again and compares the bytes, so any change to the output makes existing reports fail
-// to verify. See html_legacy.go.
+// page is the template of the HTML report of one pass, which verify and list jobs get. Pages are
+// self-contained and load no external resources.
 var page = template.Must(template.New("page").Funcs(pageFuncs).Parse(pageText))
 
 var pageFuncs = template.FuncMap{
 	"count": humanize.Comma, "bytes": display.Bytes, "plain": display.EscapeControls, "time": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 }
 
-// An HTML report starts with a comment that holds the signed statement (a Seal) in base64. The rest
-// of the page is generated from that statement.
+// An HTML report starts with a comment that holds the signed statement (a Seal) in base64. The statement
+// holds the hash of the rest of the page.
 const (
 	pageStart = "<!doctype html>\n<!-- brigade-report "
 	sealEnd   = " -->\n"
@@ -85,7 +84,8 @@ type pageData struct {
 	MoreFailed              int64
 }
 
-func (p *pageData) draw() {
+func newPageData(s *Statement, fingerprint string, lacks []string) *pageData {
+	p := &pageData{Statement: s, Fingerprint: fingerprint, Lacks: lacks}
 	var amounts []Amount
 	for _, name := range p.Sums.Names() {
 		amounts = append(amounts, p.Sums.Outcomes[name])
@@ -107,6 +107,7 @@ func (p *pageData) draw() {
 		p.MoreFailed += n
 	}
 	p.MoreFailed -= int64(len(p.Sums.Failed))
+	return p
 }
 
 // pageEncoder writes an HTML report, which contains no records.
@@ -124,48 +125,56 @@ func (s *Seal) WritePageIn(name, lang string) error {
 	return atomicfile.Write(name, func(out io.Writer) error { return writePage(out, s, lang) })
 }
 
-// writePage writes the HTML report for seal. The output depends only on the seal and the language,
-// so a verifier can detect changes by rendering it again.
-func writePage(out io.Writer, seal *Seal, lang string) error {
-	if !slices.Contains(Languages(), lang) {
-		return fmt.Errorf("unknown language %q; allowed: %s", lang, strings.Join(Languages(), ", "))
+// renderPages returns the HTML report of a statement by language, without its seal.
+func renderPages(s *Statement, fingerprint string) (map[string][]byte, error) {
+	pages := map[string][]byte{}
+	for _, lang := range Languages() {
+		var out bytes.Buffer
+		var err error
+		if s.Migration == nil {
+			err = page.Execute(&out, newPageData(s, fingerprint, s.Lacks()))
+		} else {
+			err = migrationPage.Execute(&out, migrationView{&legacyView{s, s.Migration, lang, fingerprint}})
+		}
+		if err != nil {
+			return nil, fmt.Errorf("render the HTML report: %w", err)
+		}
+		pages[lang] = out.Bytes()
 	}
-	s, err := seal.Open()
-	if err != nil {
-		return err
-	}
-	if s.Layout < migrationLayout || s.Migration == nil {
-		return renderPage(out, seal, page, (*Statement).Lacks)
-	}
-	if err := writeSeal(out, seal); err != nil {
-		return err
-	}
-	return migrationPage.Execute(out, &migrationView{s, s.Migration, lang, seal.Fingerprint()})
+	return pages, nil
 }
 
-// writeSeal writes the start of a page.
-func writeSeal(out io.Writer, seal *Seal) error {
-	text, err := json.Marshal(seal)
-	if err != nil {
-		return fmt.Errorf("encode seal: %w", err)
+// pageHash returns the value of Statement.Pages for a page without its seal.
+func pageHash(body []byte) string { return fmt.Sprintf("%x", sha256.Sum256(body)) }
+
+func writePage(out io.Writer, seal *Seal, lang string) error {
+	text, err := seal.Page(lang)
+	if err == nil {
+		_, err = out.Write(text)
 	}
-	_, err = io.WriteString(out, pageStart+base64.StdEncoding.EncodeToString(text)+sealEnd)
 	return err
 }
 
-// renderPage writes the seal, followed by the template executed on the seal's statement. lacks
-// returns the warnings to show about an incomplete report.
-func renderPage(out io.Writer, seal *Seal, t *template.Template, lacks func(*Statement) []string) error {
-	s, err := seal.Open()
+// Page returns the HTML report for s in one of the Languages.
+func (s *Seal) Page(lang string) ([]byte, error) {
+	if !slices.Contains(Languages(), lang) {
+		return nil, fmt.Errorf("unknown language %q; allowed: %s", lang, strings.Join(Languages(), ", "))
+	}
+	statement, err := s.Open()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := writeSeal(out, seal); err != nil {
-		return err
+	if body := s.pages[lang]; pageHash(body) == statement.Pages[lang] {
+		return append(s.pageHead(), body...), nil
 	}
-	p := &pageData{Statement: s, Fingerprint: seal.Fingerprint(), Lacks: lacks(s)}
-	p.draw()
-	return t.Execute(out, p)
+	pages, err := legacyPages(statement, lang, s.Fingerprint()) // An older node has signed no page.
+	return append(s.pageHead(), pages[0]...), err
+}
+
+// pageHead returns the start of a page, up to the end of the seal.
+func (s *Seal) pageHead() []byte {
+	text, _ := json.Marshal(s) // A string and bytes always encode.
+	return []byte(pageStart + base64.StdEncoding.EncodeToString(text) + sealEnd)
 }
 
 // pageIn returns the contents of f if it is an HTML report.
@@ -178,8 +187,7 @@ func pageIn(f *os.File) (text []byte, ok bool) {
 	return text, err == nil
 }
 
-// verifyPage checks that an HTML report matches the page rendered from its seal, and records any
-// problems in v.
+// verifyPage checks that an HTML report is the page that its seal covers, and records any problems in v.
 func verifyPage(v *Verdict, text []byte) {
 	encoded, _, ok := strings.Cut(strings.TrimPrefix(string(text), pageStart), sealEnd)
 	data, err := base64.StdEncoding.DecodeString(encoded)
@@ -196,37 +204,18 @@ func verifyPage(v *Verdict, text []byte) {
 		return
 	}
 	v.Lacks = v.Statement.Lacks()
-	for _, lang := range Languages() {
-		made, err := seal.Page(lang)
-		if err != nil {
-			v.problem("%v", err)
-			return
-		}
-		if bytes.Equal(made, text) {
-			return
-		}
+	if body, ok := bytes.CutPrefix(text, seal.pageHead()); !ok || !v.Statement.covers(body, v.Fingerprint) {
+		v.problem("the HTML was modified: it does not match the signed data")
 	}
-	if isPassPage(text, seal) || isLegacyPage(text, seal) {
-		return
-	}
-	if v.Statement.Program != buildinfo.Version() {
-		v.problem("the HTML does not match what version %s renders from the signed data; it was modified, or it "+
-			"needs to be verified with version %s, which created it", buildinfo.Version(), v.Statement.Program)
-		return
-	}
-	v.problem("the HTML was modified: it does not match the signed data")
 }
 
-// isPassPage reports whether text is the page of one pass for seal, which an older ctl renders even if
-// the statement describes a migration.
-func isPassPage(text []byte, seal *Seal) bool {
-	var want bytes.Buffer
-	return renderPage(&want, seal, page, (*Statement).Lacks) == nil && bytes.Equal(want.Bytes(), text)
-}
-
-// Page returns the HTML report for s, exactly as WritePageIn would write it.
-func (s *Seal) Page(lang string) ([]byte, error) {
-	var b bytes.Buffer
-	err := writePage(&b, s, lang)
-	return b.Bytes(), err
+// covers reports whether body, which is a page without its seal, belongs to the statement.
+func (s *Statement) covers(body []byte, fingerprint string) bool {
+	if slices.Contains(slices.Collect(maps.Values(s.Pages)), pageHash(body)) {
+		return true
+	}
+	return slices.ContainsFunc(Languages(), func(lang string) bool {
+		pages, err := legacyPages(s, lang, fingerprint)
+		return err == nil && slices.ContainsFunc(pages, func(page []byte) bool { return bytes.Equal(page, body) })
+	})
 }

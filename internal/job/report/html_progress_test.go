@@ -16,8 +16,7 @@ func TestTimeChartInventsNoPeak(t *testing.T) {
 	for _, at := range []time.Time{start.Add(12 * time.Second), end, end} {
 		sums.addRecord(&record.Record{Outcome: record.Copied, Size: 80e6, At: at})
 	}
-	p := &pageData{Statement: &Statement{Started: start, Finished: end, Sums: sums.Sums}}
-	p.draw()
+	p := newPageData(&Statement{Started: start, Finished: end, Sums: sums.Sums}, "", nil)
 	var out strings.Builder
 	if err := page.Execute(&out, p); err != nil {
 		t.Fatal(err)

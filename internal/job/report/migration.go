@@ -45,6 +45,21 @@ type Migration struct {
 	LocalFlags []string `json:"local_flags,omitempty"`
 }
 
+// Behind returns the leftovers that are known to exist.
+func (m *Migration) Behind() []Leftover {
+	return slices.DeleteFunc(slices.Clone(m.Leftovers), func(l Leftover) bool { return l.Cause == leftbehind.CauseUnknown })
+}
+
+// Unchecked returns the names of the leftovers that may or may not exist, in a language.
+func (m *Migration) Unchecked(lang string) (names []string) {
+	for _, l := range m.Leftovers {
+		if l.Cause == leftbehind.CauseUnknown {
+			names = append(names, l.Text[lang].What)
+		}
+	}
+	return names
+}
+
 // RecordsCommand returns the command that prints the job's report where the job ran.
 func (s *Statement) RecordsCommand() cmdline.Command {
 	command := cmdline.New("ctl report", s.Job)
@@ -61,7 +76,7 @@ type Answer string
 const (
 	AnswerNo          Answer = "no"          // the verdict is negative, or the report is incomplete
 	AnswerNotYet      Answer = "not_yet"     // writes to the source are not known to have stopped
-	AnswerConditional Answer = "conditional" // there are concerns or leftovers
+	AnswerConditional Answer = "conditional" // there are concerns, or something is known to stay behind
 	AnswerYes         Answer = "yes"
 )
 
@@ -143,7 +158,7 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 		m.Answer, m.AsOf = AnswerNo, m.Ended
 	case m.WritesStopped.IsZero():
 		m.Answer = AnswerNotYet
-	case len(m.Concerns)+len(m.Leftovers) > 0:
+	case len(m.Concerns)+len(m.Behind()) > 0:
 		m.Answer = AnswerConditional
 	default:
 		m.Answer = AnswerYes
@@ -204,7 +219,6 @@ func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
 // reservations returns the concerns that an operator may decide to accept.
 func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 	m, p := s.Migration, s.Proof
-	c.flag("not_switched", j.Cutover().Stage == fsm.CutoverReady)
 	if ready := j.Cutover().Ready; ready != 0 && j.Started > ready {
 		c.count("late_copies", j.Counts.Copied)
 	}

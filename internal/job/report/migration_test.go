@@ -2,8 +2,8 @@ package report
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
+	"html/template"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,8 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
-
-var updatePages = flag.Bool("update", false, "rewrite testdata/migration-*.html; never do that after their layout has been released")
 
 // hour returns a time in the sample migration.
 func hour(n int64) int64 { return 1_700_000_000e9 + n*int64(time.Hour) }
@@ -129,7 +127,7 @@ func TestAnswer(t *testing.T) {
 		"still draining": {func(s *sample) { s.cutOver(fsm.Cutover{Stage: fsm.CutoverDraining, Stopped: hour(52)}) }, AnswerNotYet, "", 50},
 		"safe to switch": {func(s *sample) {
 			s.cutOver(fsm.Cutover{Stage: fsm.CutoverReady, Stopped: hour(52), Ready: hour(53)})
-		}, AnswerConditional, "not_switched", 53},
+		}, AnswerYes, "", 53},
 		"cutover done": {func(s *sample) {
 			s.cutOver(fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(47), Ready: hour(48), Switched: hour(49)})
 		}, AnswerYes, "", 50},
@@ -137,6 +135,9 @@ func TestAnswer(t *testing.T) {
 			s.cutOver(fsm.Cutover{Stage: fsm.CutoverReady, Stopped: hour(52), Ready: hour(53)})
 			s.job.Watch.Gap, s.job.Watch.LastChange = &fsm.Gap{Reason: "a late change"}, hour(54)
 		}, AnswerNo, "gap", 54},
+		"not checked": {func(s *sample) {
+			s.job.Bucket = &fsm.Bucket{Settings: []fsm.BucketSetting{{Name: "cors", Outcome: fsm.OutcomeNotCompared}}}
+		}, AnswerYes, "", 51},
 		"leftover":      {func(s *sample) { s.job.LeftBehind = []string{"retention"} }, AnswerConditional, "", 51},
 		"earlier loss":  {func(s *sample) { s.records[0].Evidence.Lost = []string{"retention"} }, AnswerConditional, "lossy", 51},
 		"filter":        {func(s *sample) { s.spec.Filter.Exclude = []string{"tmp/"} }, AnswerConditional, "selection", 51},
@@ -177,8 +178,12 @@ func TestAnswer(t *testing.T) {
 			if strings.Contains(text, "found no differences") || strings.Contains(text, "later checks") == (test.want == AnswerNo) {
 				t.Errorf("the page cites a check without its method, or misstates which checks it includes:\n%s", text)
 			}
+			verifiesAll := test.want != AnswerNo && test.concern != "unproven" && test.concern != "no_objects"
+			if strings.Contains(text, "<strong>All ") != verifiesAll || strings.Contains(text, "Not checked: </b>CORS") != (name == "not checked") {
+				t.Errorf("the page misstates what was verified or not checked:\n%s", text)
+			}
 			if strings.Contains(text, "<script>") ||
-				strings.Contains(text, "Yes, ") != (test.want == AnswerYes) || name == "failure" && strings.Contains(text, "safe to switch") {
+				strings.Contains(text, "can be switched off") != (test.want == AnswerYes) || name == "failure" && strings.Contains(text, "safe to switch") {
 				t.Errorf("the page has unescaped text, or another answer than %s:\n%s", test.want, text)
 			}
 		})
@@ -191,7 +196,7 @@ func TestMigrationPage(t *testing.T) {
 	statement := s.statement(t)
 	for lang, wants := range map[string][]string{
 		English: {"minio.example.com:9000", "Amazon S3 eu-west-1", "<b>10 MB</b>", "<b>100%</b>", "2 days 3 h", "3 full passes, and 5 copies and deletions", "retention"},
-		Chinese: {`lang="zh-Hans"`, "源端可以停用了吗", "保留期限"},
+		Chinese: {`lang="zh-Hans"`, "全部 2 个对象均已校验", "保留期限"},
 	} {
 		name, text := writePageOf(t, statement, lang)
 		for _, want := range wants {
@@ -229,25 +234,60 @@ func TestUnprovenObjectsAreNamed(t *testing.T) {
 	}
 }
 
-// An older ctl renders the page of one pass from the statement of a newer node.
-func TestPageOfOlderClientVerifies(t *testing.T) {
-	seal, err := Sign(newSample().statement(t), signer(t))
+// During an upgrade, ctl and the node may differ in whether they know signed pages.
+func TestPagesOfMixedVersionsVerify(t *testing.T) {
+	statement := newSample().statement(t)
+	seal, err := Sign(statement, signer(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var text strings.Builder
-	if err := renderPage(&text, seal, page, (*Statement).Lacks); err != nil {
+	bodies, err := legacyPages(statement, Chinese, seal.Fingerprint())
+	if err != nil {
 		t.Fatal(err)
 	}
-	v := &Verdict{}
-	verifyPage(v, []byte(text.String()))
-	if len(v.Problems) > 0 {
-		t.Errorf("verifyPage() has the problems %q, want none", v.Problems)
+	response := seal.Response(0)
+	response.Pages = nil
+	fromOlderNode, err := SealOf(response).Page(Chinese)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, text := range [][]byte{fromOlderNode, append(seal.pageHead(), bodies[0]...), append(seal.pageHead(), bodies[1]...)} {
+		v := &Verdict{}
+		verifyPage(v, text)
+		if len(v.Problems) > 0 {
+			t.Errorf("verifyPage(page %d) has the problems %q, want none", i, v.Problems)
+		}
+	}
+}
+
+func TestSignatureCoversThePageAsWritten(t *testing.T) {
+	current := migrationPage
+	migrationPage = template.Must(template.New("page").Parse("<p>another wording of {{.Job}} in {{.Lang}}</p>"))
+	seal, err := Sign(newSample().statement(t), signer(t))
+	migrationPage = current
+	if err != nil {
+		t.Fatal(err)
+	}
+	intact := func(text []byte) bool {
+		v := &Verdict{}
+		verifyPage(v, text)
+		return len(v.Problems) == 0
+	}
+	for _, lang := range Languages() {
+		text, err := SealOf(seal.Response(0)).Page(lang)
+		if err != nil || !strings.HasSuffix(string(text), "photos in "+lang+"</p>") || !intact(text) {
+			t.Fatalf("Page(%s) = %s, %v; want the signer's wording in a page that verifies", lang, text, err)
+		}
+		for _, at := range []int{len(pageStart), len(seal.pageHead()) - len(sealEnd), len(seal.pageHead()), len(text) - 5, len(text)} {
+			if intact(slices.Insert(slices.Clone(text), at, '\n')) {
+				t.Errorf("verifyPage accepts a line break at byte %d of %d", at, len(text))
+			}
+		}
 	}
 }
 
 func TestPercentRoundsDown(t *testing.T) {
-	if got := (&migrationView{M: &Migration{}}).Percent(Proof{Checksum: 999_999, Missing: 1}); got != "99.9%" {
+	if got := (&legacyView{M: &Migration{}}).Percent(Proof{Checksum: 999_999, Missing: 1}); got != "99.9%" {
 		t.Errorf("Percent() = %s, want 99.9%%", got)
 	}
 }
@@ -282,38 +322,15 @@ func TestBucketRows(t *testing.T) {
 	}
 }
 
-// TestMigrationPagesStillVerify fails if the page changes, which would invalidate users' reports.
-func TestMigrationPagesStillVerify(t *testing.T) {
-	samples := map[string]func() *Statement{
-		"yes":     func() *Statement { return newSample().statement(t) },
-		"not-yet": func() *Statement { s := newSample(); s.job.Watch, s.job.Totals = nil, nil; return s.statement(t) },
-		"conditional": func() *Statement {
-			s := newSample()
-			s.cutOver(fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(47), Ready: hour(48), Switched: hour(49)})
-			s.job.LeftBehind = []string{"retention"}
-			return s.statement(t)
-		},
-		"no": func() *Statement {
-			s := wholeServer().statement(t)
-			for code := range concernTexts {
-				s.Migration.Concerns = append(s.Migration.Concerns, Concern{Code: code, Count: 2})
-			}
-			slices.SortFunc(s.Migration.Concerns, func(a, b Concern) int { return strings.Compare(a.Code, b.Code) })
-			return s
-		},
+// The pages in testdata were written by releases up to 0.7.0, and cannot be regenerated.
+func TestLegacyPagesStillVerify(t *testing.T) {
+	files, err := filepath.Glob("testdata/*.html")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("Glob() = %q, %v; want the pages", files, err)
 	}
-	for name, statement := range samples {
-		for _, lang := range Languages() {
-			file := fmt.Sprintf("testdata/migration-%s-%s.html", name, lang)
-			if *updatePages {
-				_, text := writePageOf(t, statement(), lang)
-				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if v := verified(t, file); !v.OK {
-				t.Errorf("Verify(%s) has the problems %q, want none", file, v.Problems)
-			}
+	for _, file := range files {
+		if v := verified(t, file); !v.OK || v.Statement.Pages != nil {
+			t.Errorf("Verify(%s) has the problems %q, want an intact page without a signed hash", file, v.Problems)
 		}
 	}
 }

@@ -101,9 +101,10 @@ type Statement struct {
 	// At is the time as of which the job read the source. It is zero for the current objects.
 	At time.Time `json:"at,omitzero"`
 
-	// Layout selects the variant of the HTML page, so that older reports still render as they did.
-	// Layout 1 shows "not applicable" for a check that applied to no object. For layout 2, see
-	// migrationLayout.
+	// Pages holds the SHA-256 of the HTML report after its seal, in hex, by language. Sign sets it.
+	Pages map[string]string `json:"pages,omitempty"`
+	// Layout selects the page that releases up to 0.7.0 render. Layout 1 shows "not applicable" for a
+	// check that applied to no object. For layout 2, see migrationLayout.
 	Layout int `json:"layout,omitempty"`
 }
 
@@ -203,6 +204,16 @@ type Seal struct {
 	Statement string            `json:"statement"` // the exact JSON bytes that were signed
 	Signature []byte            `json:"signature"` // Ed25519
 	PublicKey ed25519.PublicKey `json:"public_key"`
+
+	pages map[string][]byte // the pages that Statement.Pages names; nil in a seal that was read from a report
+}
+
+// SealOf returns the seal in a node's response.
+func SealOf(p *client.Proof) *Seal { return &Seal{p.Statement, p.Signature, p.PublicKey, p.Pages} }
+
+// Response returns the seal as a node sends it. read is the number of records.
+func (s *Seal) Response(read int64) *client.Proof {
+	return &client.Proof{Read: read, Statement: s.Statement, Signature: s.Signature, PublicKey: s.PublicKey, Pages: s.pages}
 }
 
 // Signer signs statements.
@@ -210,14 +221,23 @@ type Signer interface {
 	SignReport(statement []byte) (signature []byte, public ed25519.PublicKey)
 }
 
-// Sign encodes and signs a statement.
+// Sign renders the HTML reports of a statement, adds their hashes to it, and signs it.
 func Sign(s *Statement, by Signer) (*Seal, error) {
+	_, public := by.SignReport(nil) // The pages show the key's fingerprint.
+	pages, err := renderPages(s, Fingerprint(public))
+	if err != nil {
+		return nil, err
+	}
+	s.Pages = map[string]string{}
+	for lang, body := range pages {
+		s.Pages[lang] = pageHash(body)
+	}
 	text, err := json.Marshal(s)
 	if err != nil {
 		return nil, fmt.Errorf("encode statement: %w", err)
 	}
 	signature, public := by.SignReport(text)
-	return &Seal{string(text), signature, public}, nil
+	return &Seal{string(text), signature, public, pages}, nil
 }
 
 // ErrSignature means that a statement does not match its signature.

@@ -97,7 +97,7 @@ func (rd *Reader) proof(j *fsm.Job, brief bool) (*client.Proof, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &client.Proof{Read: p.read.Load(), Statement: seal.Statement, Signature: seal.Signature, PublicKey: seal.PublicKey}, nil
+		return seal.Response(p.read.Load()), nil
 	default:
 		return &client.Proof{Read: p.read.Load()}, nil
 	}
@@ -237,8 +237,8 @@ func (rd *Reader) RootHash(ctx context.Context, j *fsm.Job) (root, signedBy stri
 	return cmp.Or(s.Root, s.Segments), p.seal.Fingerprint(), s.Unread
 }
 
-// SignedPage renders the signed HTML report that the web UI offers for download. It is the same as
+// SignedPage returns the signed HTML report that the web UI offers for download. It is the same as
 // the output of brigade ctl report --format html.
 func SignedPage(p *client.Proof, lang string) ([]byte, error) {
-	return (&report.Seal{Statement: p.Statement, Signature: p.Signature, PublicKey: p.PublicKey}).Page(lang)
+	return report.SealOf(p).Page(lang)
 }

@@ -2,7 +2,7 @@ package report
 
 import (
 	"bytes"
-	_ "embed" // for page_legacy.html
+	"embed"
 	"fmt"
 	"html/template"
 	"time"
@@ -11,19 +11,33 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 )
 
-// An HTML report is verified by rendering its signed statement again and comparing the bytes. This
-// file keeps the wording of release 0.5.0 so that its reports still verify. Never edit that wording.
-// Some later builds used the same wording and added the "worked on by" row, which the template
-// omits if the statement names no nodes.
+// Releases up to 0.7.0 signed only the statement of an HTML report, so their pages are verified by
+// rendering them again. The directory legacy and the files legacy*.go hold that rendering. Never change
+// its output, which the pages in testdata record. During an upgrade, it also serves a ctl and a node of
+// which only one signs pages.
 
-//go:embed page_legacy.html
-var legacyPageText string
+//go:embed legacy
+var legacyTemplates embed.FS
 
-// isLegacyPage reports whether text is the page that release 0.5.0 renders for seal.
-func isLegacyPage(text []byte, seal *Seal) bool {
-	t, err := template.New("page").Funcs(pageFuncs).Parse(legacyPageText)
-	var want bytes.Buffer
-	return err == nil && renderPage(&want, seal, t, legacyLacks) == nil && bytes.Equal(want.Bytes(), text)
+// migrationLayout is the Statement.Layout for which release 0.7.0 describes a whole migration.
+const migrationLayout = 2
+
+// legacyPages returns the pages that earlier releases render for a statement, without their seal. The
+// first is that of release 0.7.0.
+func legacyPages(s *Statement, lang, fingerprint string) (pages [][]byte, err error) {
+	add := func(name string, data any) {
+		var page bytes.Buffer
+		if err == nil {
+			err = template.Must(template.New(name).Funcs(pageFuncs).ParseFS(legacyTemplates, "legacy/"+name)).Execute(&page, data)
+		}
+		pages = append(pages, page.Bytes())
+	}
+	if s.Layout >= migrationLayout && s.Migration != nil {
+		add("migration.html", &legacyView{s, s.Migration, lang, fingerprint})
+	}
+	add("pass.html", newPageData(s, fingerprint, s.Lacks()))
+	add("0.5.0.html", newPageData(s, fingerprint, legacyLacks(s)))
+	return pages, err
 }
 
 // legacyLacks is Statement.Lacks as release 0.5.0 worded it.
