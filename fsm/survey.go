@@ -11,6 +11,10 @@ import (
 const (
 	SettingNotifications = "notifications"
 	SettingReplication   = "replication"
+	SettingQuota         = "quota"        // MinIO's limit on the size of a bucket
+	SettingTiers         = "tiers"        // the storage tiers of a MinIO server
+	SettingPublicACL     = "public_acl"   // set if the bucket's ACL gives anyone access
+	SettingBlocksSSEC    = "blocks_sse_c" // set if the bucket rejects encryption with customer-provided keys
 )
 
 // Fact is what a survey found out about one setting of a bucket.
@@ -41,6 +45,7 @@ const (
 const (
 	MaxExcludedPrefixes = 10 // MinIO's own limit
 	MaxExcludedPrefix   = 1024
+	MaxTiers            = 16
 	maxFacts            = 32
 	maxFactText         = 32
 )
@@ -58,6 +63,8 @@ type Survey struct {
 	NoHistories bool `json:"no_histories,omitempty" level:"3"`
 	// NoLocks is set if the job asks for locks and the source may have some, but the pass omits them.
 	NoLocks bool `json:"no_locks,omitempty" level:"3"`
+	// Tiers names the first storage tiers that the source's server has, and the destination's lacks.
+	Tiers []string `json:"tiers,omitempty" level:"4"`
 }
 
 // BucketFacts describes the settings of one bucket. It is zero for a location without a bucket.
@@ -97,6 +104,16 @@ func (s *Survey) PassMode() Mode {
 	return s.Mode
 }
 
+// At returns the survey without the fields that a feature level lacks. s may be nil.
+func (s *Survey) At(level int) *Survey {
+	if s == nil || level >= 4 {
+		return s
+	}
+	older := *s
+	older.Tiers = nil
+	return &older
+}
+
 // check returns an error if the survey exceeds the limits. s may be nil.
 func (s *Survey) check() error {
 	if s == nil {
@@ -105,10 +122,11 @@ func (s *Survey) check() error {
 	longerThan := func(n int) func(string) bool { return func(text string) bool { return len(text) > n } }
 	for _, b := range []*BucketFacts{&s.Source, &s.Destination} {
 		texts := slices.AppendSeq([]string{string(s.Mode), b.RetentionMode, b.Encryption}, maps.Keys(b.Settings))
+		texts = append(texts, s.Tiers...)
 		for _, fact := range b.Settings {
 			texts = append(texts, string(fact))
 		}
-		if len(b.Settings) > maxFacts || slices.ContainsFunc(texts, longerThan(maxFactText)) ||
+		if len(b.Settings) > maxFacts || len(s.Tiers) > MaxTiers || slices.ContainsFunc(texts, longerThan(maxFactText)) ||
 			len(b.ExcludedPrefixes) > MaxExcludedPrefixes || slices.ContainsFunc(b.ExcludedPrefixes, longerThan(MaxExcludedPrefix)) {
 			return invalid("the survey of a job's buckets is too large")
 		}

@@ -256,7 +256,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 			start.LeftBehind = passed.LeftBehind.Names()
 		}
 		if state.Level() >= 3 {
-			start.Ends, start.Survey = passed.ResolvedEnds(), passed.Survey
+			start.Ends, start.Survey = passed.ResolvedEnds(), passed.Survey.At(state.Level())
 		}
 		return start
 	}

@@ -75,6 +75,12 @@ func (r jobRow) Behind() []client.Leftover {
 	})
 }
 
+// LeavesBehind reports whether Behind has more than what was not checked.
+func (r jobRow) LeavesBehind() bool {
+	_, known := leftbehind.Unchecked(r.Behind())
+	return len(known) > 0
+}
+
 func showCutover(x *exchange) error {
 	j, err := x.job()
 	if err != nil {

@@ -227,7 +227,7 @@ func (w translations) functions(lang string, m messages) template.FuncMap {
 		"lines":     escapeLines,
 		"whyOf":     traceURL,
 		"leftovers": func(list []client.Leftover) []leftbehind.Group {
-			return leftbehind.Groups(leftbehind.Translate(list, lang))
+			return leftbehind.Rows(list, lang)
 		},
 	}
 }

@@ -204,7 +204,7 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
 		DeletionLimits:  f.deletionLimits(),
 		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover,
-		Behind:          leftbehind.Groups(leftbehind.Translate(run.Plan.Leftovers, f.lang)),
+		Behind:          leftbehind.Rows(run.Plan.Leftovers, f.lang),
 	}
 	for i := range step.Behind {
 		step.Behind[i].Remedy = f.nameControls(step.Behind[i].Remedy)

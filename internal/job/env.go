@@ -30,6 +30,8 @@ type Env struct {
 	RejectLookalikes bool
 	// BucketLists saves requests when many buckets are set up. It may be nil.
 	BucketLists *BucketListCache
+	// Tiers saves requests when many buckets are surveyed. It may be nil.
+	Tiers *TierCache
 	// CommandWith describes the running command with more flags. It is nil on a node.
 	CommandWith func(flags ...string) string
 	Diagnostics

@@ -283,7 +283,9 @@ func (a *Env) newOpenedSide(ctx context.Context, s *Side, nonce string, concurre
 	if err != nil {
 		return nil, s.WrapError(err)
 	}
-	return &OpenedSide{Store: st, Bucket: survey.NewBucket(st, a.retry), at: s.At, retry: a.retry}, nil
+	bucket := survey.NewBucket(st, a.retry)
+	bucket.Tiers = a.Tiers
+	return &OpenedSide{Store: st, Bucket: bucket, at: s.At, retry: a.retry}, nil
 }
 
 // checkOrClose checks that the store of s is usable, and closes it if not.
@@ -462,6 +464,9 @@ func (a *Env) openServers(ctx context.Context, s Sides, nonce string, concurrenc
 	}
 	return &OpenedSides{source: src, Destination: dst, name: s.Destination.Name}, nil
 }
+
+// TierCache is the type of Env.Tiers.
+type TierCache = survey.TierCache
 
 // Buckets returns the readers of the buckets' settings.
 func (s *OpenedSides) Buckets() survey.Pair {

@@ -32,8 +32,10 @@ func LeftoverLines(list []client.Leftover) (lines []string) {
 }
 
 // PrintLeftovers prints the list of what stays behind under a heading, unless it is empty. The
-// settings that only wait for the last pass get a heading of their own.
+// settings that only wait for the last pass get a heading of their own, and what was not checked
+// gets one line.
 func PrintLeftovers(p *Printer, list []client.Leftover) {
+	unchecked, list := leftbehind.Unchecked(list)
 	var pending, behind []client.Leftover
 	for _, l := range list {
 		if leftbehind.HasPending([]client.Leftover{l}) {
@@ -44,6 +46,9 @@ func PrintLeftovers(p *Printer, list []client.Leftover) {
 	}
 	printLeftoversUnder(p, "not installed yet:", pending)
 	printLeftoversUnder(p, "what stays behind:", behind)
+	if len(unchecked) > 0 {
+		p.Line("not checked: %s", display.Printable(strings.Join(unchecked, "; ")))
+	}
 }
 
 func printLeftoversUnder(p *Printer, heading string, list []client.Leftover) {

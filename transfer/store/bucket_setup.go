@@ -73,6 +73,13 @@ type BucketConfigurer interface {
 	WriteConfig(ctx context.Context, name BucketConfig, document []byte) error
 }
 
+// PublicInspector is implemented by stores whose buckets can be public without a policy in the format
+// of Amazon S3.
+type PublicInspector interface {
+	// PublicByACL reports whether the bucket's ACL, or the vendor's equivalent, gives anyone access.
+	PublicByACL(ctx context.Context) (bool, error)
+}
+
 // StatusOf returns the HTTP status of the error response in err, or 0 if there is none.
 func StatusOf(err error) int {
 	if e, ok := errors.AsType[*Error](err); ok {

@@ -57,7 +57,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
 	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
-	env.BucketLists = &job.BucketListCache{}
+	env.BucketLists, env.Tiers = &job.BucketListCache{}, &job.TierCache{}
 	env.Diagnostics = e.diagnostics
 	env.Warn = func(message string) { env.Warnf("%s", message) }
 	if e.logFile != "" {

@@ -136,7 +136,9 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 		}
 	}
 	if s.Bucket != nil {
-		p.Line("%s", strings.Join(render.OneBucketLines(s.Bucket), "\n"))
+		for _, line := range render.OneBucketLines(s.Bucket) {
+			p.Line("%s", line)
+		}
 	}
 	if s.ETagMismatches > 0 {
 		p.Line("%s %s", display.Plural(s.ETagMismatches, "object was", "objects were"), audit.ETagMismatchText)

@@ -191,7 +191,7 @@ func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
 	output.Contains(t, "the result", out, "keep the source until you have dealt with what stays behind")
 	output.Contains(t, "the questions", log, "asks for your approval", "  one/a\n", "  two/a\n")
 	out, _ = b.Run(exitcode.OK, "verify-report", report)
-	output.Contains(t, "verify-report", out, "(including the 2 deleted)", "(versions and delete markers)", "printed when the report was written")
+	output.Contains(t, "verify-report", out, "objects verified", "and 2 deletions in ", "after these items are settled", "printed when the report was written")
 }
 
 // vanishingSource is a source whose objects are deleted between their listing and any other request.

@@ -159,8 +159,12 @@ func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
 }
 
 func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
-	if !c.Source.handles(c.name) {
+	switch {
+	case c.Source.handles(c.name):
+	case c.requires(c.name) && !c.skipsUnsupported():
 		return c.outcome(fsm.OutcomeNotCopied, c.Source.unhandled()), nil
+	default:
+		return c.outcome(fsm.OutcomeNotCompared, "cannot be read from "+c.Source.At.Scheme+" locations"), nil
 	}
 	source, err := c.readSource(ctx, c.name)
 	if err != nil {

@@ -110,11 +110,8 @@ func List(spec *fsm.Spec, buckets ...Facts) (list []client.Leftover) {
 	for i := range buckets {
 		list = append(list, build(spec, &buckets[i]).entries...)
 	}
-	if spec.Buckets.All {
-		list = append(list, usersEntries(spec, buckets)...)
-		for _, code := range []string{CodeQuotas, CodeTiers} {
-			list = append(list, client.Leftover{Code: code, Cause: CauseManual})
-		}
+	if spec.Buckets.All && spec.Type == fsm.TypeCopy {
+		list = slices.Concat(list, usersEntries(spec, buckets), serverEntries(buckets))
 	}
 	slices.SortStableFunc(list, func(a, b client.Leftover) int {
 		return cmp.Or(cmp.Compare(rank(a.Code), rank(b.Code)), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Cause, b.Cause))
@@ -291,6 +288,31 @@ type Group struct {
 	Buckets              []string // the names of the first ten buckets
 	MoreBuckets          int64    // the number of buckets that are not named
 	Details              []string // the details of the named buckets, each after the bucket's name
+}
+
+// Unchecked splits a list into the names of what was not checked, and the other entries.
+func Unchecked(list []client.Leftover) (names []string, known []client.Leftover) {
+	for _, e := range list {
+		switch {
+		case e.Cause != CauseUnknown:
+			known = append(known, e)
+		case !slices.Contains(names, e.What):
+			names = append(names, e.What)
+		}
+	}
+	return names, known
+}
+
+// Rows is like Groups for a page or a message in the given language. One last group holds everything
+// that was not checked.
+func Rows(list []client.Leftover, lang string) []Group {
+	names, known := Unchecked(Translate(list, lang))
+	rows := Groups(known)
+	if c := causes[CauseUnknown]; len(names) > 0 {
+		what := strings.Join(names, text{"; ", "；"}.in(lang))
+		rows = append(rows, Group{Cause: CauseUnknown, What: what, Reason: c.reason.in(lang), Remedy: c.remedy.in(lang)})
+	}
+	return rows
 }
 
 // Groups merges the entries of a complete or shortened list by code and cause.

@@ -33,7 +33,7 @@ func TestListHasOneEntryForEachProperty(t *testing.T) {
 	}),
 		"object.legal_hold not_requested 2", "object.tags not_stored 3", "object.versions not_requested 0",
 		"bucket.lifecycle failed 0", "bucket.policy pending 0",
-		"server.quotas manual 0", "server.tiers manual 0", "server.users manual 0")
+		"server.quotas unknown 0", "server.tiers unknown 0", "server.users unknown 0")
 }
 
 func TestListNamesOmittedMarkers(t *testing.T) {
@@ -99,5 +99,14 @@ func TestLeftoverCopiesAreDeletedByTheJob(t *testing.T) {
 		if byJob := strings.Contains(e.Remedy, "delete.mode=apply"); byJob != (e.Code == CodeExtra) {
 			t.Errorf("the remedy for %s is %q, want delete.mode=apply only for %s", e.Code, e.Remedy, CodeExtra)
 		}
+	}
+}
+
+func TestUncheckedEntriesShareOneRow(t *testing.T) {
+	hidden := &fsm.Survey{Source: fsm.BucketFacts{Settings: map[string]fsm.Fact{"replication": fsm.FactUnknown, "quota": fsm.FactUnknown}}}
+	limited := &fsm.Survey{Source: fsm.BucketFacts{Settings: map[string]fsm.Fact{"quota": fsm.FactSet}}}
+	rows := Rows(List(&fsm.Spec{}, Facts{Bucket: "a", Survey: hidden}, Facts{Bucket: "b", Survey: hidden}, Facts{Bucket: "c", Survey: limited}), "en")
+	if len(rows) != 2 || !slices.Equal(rows[0].Buckets, []string{"c"}) || rows[1].What != "replication rules; quotas" || rows[1].Reason != "not checked" {
+		t.Errorf("Rows() = %+v, want the quota of c, and one row for what was not checked", rows)
 	}
 }

@@ -14,11 +14,13 @@ const (
 	RiskOwnExpiry        = "own_expiry"        // the destination expires objects by other rules than the source's
 	RiskOwnRetention     = "own_retention"     // the destination has a stricter default retention
 	RiskPolicyWithheld   = "policy_withheld"   // the destination lacks the policy because of retained data
+	RiskPublicACL        = "public_acl"        // the source is public by its ACL, and the destination is private
 	RiskRetainedVersions = "retained_versions" // only the destination has some versions
 	RiskVanished         = "buckets_vanished"  // the source no longer has the bucket
 )
 
-// Risk is a way in which the destination exposes, deletes, locks or keeps more than the source does.
+// Risk is a way in which the destination exposes, deletes, locks or keeps more than the source does, or
+// in which public reads fail there.
 type Risk struct {
 	Kind    string
 	Buckets []string // their names at the source; "" stands for a source without a bucket
@@ -40,7 +42,8 @@ func risks(spec *fsm.Spec, buckets []Facts) (all []Risk) {
 		}
 	}
 	for _, kind := range []string{
-		RiskOwnPolicy, RiskRetainedPublic, RiskOwnExpiry, RiskOwnRetention, RiskPolicyWithheld, RiskRetainedVersions, RiskVanished,
+		RiskOwnPolicy, RiskRetainedPublic, RiskOwnExpiry, RiskOwnRetention, RiskPolicyWithheld, RiskPublicACL,
+		RiskRetainedVersions, RiskVanished,
 	} {
 		if len(found[kind]) > 0 {
 			all = append(all, Risk{kind, found[kind]})
@@ -69,11 +72,14 @@ func (b *builder) risks() map[string]bool {
 	stricter := destination.RetentionDays > source.RetentionDays ||
 		destination.RetentionMode == "COMPLIANCE" && source.RetentionMode != "COMPLIANCE"
 	return map[string]bool{
-		RiskOwnPolicy:        destination.Public && unlike(fsm.SettingPolicy),
-		RiskRetainedPublic:   destination.Public && b.Retained.Any(),
-		RiskOwnExpiry:        destination.Expires && unlike(fsm.SettingLifecycle),
-		RiskOwnRetention:     stricter && unlike(fsm.SettingRetention),
-		RiskPolicyWithheld:   HasCause(b.entries, CauseCoversRetained),
+		RiskOwnPolicy:      destination.Public && unlike(fsm.SettingPolicy),
+		RiskRetainedPublic: destination.Public && b.Retained.Any(),
+		RiskOwnExpiry:      destination.Expires && unlike(fsm.SettingLifecycle),
+		RiskOwnRetention:   stricter && unlike(fsm.SettingRetention),
+		RiskPolicyWithheld: HasCause(b.entries, CauseCoversRetained),
+		RiskPublicACL: slices.ContainsFunc(b.entries, func(e client.Leftover) bool {
+			return e.Code == CodePublicACL && e.Cause == CauseManual
+		}),
 		RiskRetainedVersions: b.Retained.Versions > 0,
 		RiskVanished:         b.Vanished,
 	}

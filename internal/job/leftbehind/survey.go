@@ -22,12 +22,7 @@ func (b *builder) addSurvey() {
 		b.add(client.Leftover{Code: CodeRetention, Cause: CauseUnsupported})
 		b.add(client.Leftover{Code: CodeLegalHold, Cause: CauseUnsupported})
 	}
-	causes := map[fsm.Fact]string{fsm.FactSet: CauseManual, fsm.FactUnknown: CauseUnknown}
-	for _, name := range []string{fsm.SettingNotifications, fsm.SettingReplication} {
-		if cause := causes[s.Source.Settings[name]]; cause != "" {
-			b.add(client.Leftover{Code: "bucket." + name, Cause: cause})
-		}
-	}
+	b.addUncopied(s.Source.Settings, s.Destination.Settings)
 	if b.spec.Type != fsm.TypeCopy || len(b.spec.Buckets.Settings) > 0 {
 		return // The settings have been compared by meaning, which the survey cannot do.
 	}
@@ -36,6 +31,56 @@ func (b *builder) addSurvey() {
 			b.add(client.Leftover{Code: "bucket." + name, Cause: cause})
 		}
 	}
+}
+
+// addUncopied adds the settings that no job copies, given the facts of both buckets.
+func (b *builder) addUncopied(source, destination map[string]fsm.Fact) {
+	for name, code := range map[string]string{
+		fsm.SettingNotifications: CodeNotifications, fsm.SettingReplication: CodeReplication, fsm.SettingQuota: CodeQuotas,
+	} {
+		switch {
+		case source[name] == fsm.FactSet && destination[name] != fsm.FactSet:
+			b.add(client.Leftover{Code: code, Cause: CauseManual})
+		case source[name] == fsm.FactSet, source[name] == fsm.FactUnknown: // The survey has no values to compare.
+			b.add(client.Leftover{Code: code, Cause: CauseUnknown})
+		}
+	}
+	const acl = fsm.SettingPublicACL
+	switch published := destination[acl] == fsm.FactSet; {
+	case source[acl] == fsm.FactUnknown:
+		b.add(client.Leftover{Code: CodePublicACL, Cause: CauseUnknown})
+	case source[acl] == fsm.FactSet && !published && !b.Survey.Destination.Public:
+		b.add(client.Leftover{Code: CodePublicACL, Cause: CauseManual})
+	case source[acl] == fsm.FactAbsent && published && !b.Survey.Source.Public:
+		b.add(client.Leftover{Code: CodePublicACL, Cause: CauseOnlyDestination})
+	}
+	// No request shows whether applications will send their own keys, and few do.
+	if destination[fsm.SettingBlocksSSEC] == fsm.FactSet && source[fsm.SettingBlocksSSEC] != fsm.FactSet && b.Bucket != "" {
+		b.add(client.Leftover{Code: codeCustomerKeys, Cause: CauseUnknown})
+	}
+}
+
+// serverEntries returns the entries about a whole server that the surveys of its buckets call for. Only
+// MinIO is asked for quotas and tiers.
+func serverEntries(buckets []Facts) (list []client.Leftover) {
+	find := func(name string, facts ...fsm.Fact) *fsm.Survey {
+		for _, f := range buckets {
+			if f.Survey != nil && slices.Contains(facts, f.Survey.Source.Settings[name]) {
+				return f.Survey
+			}
+		}
+		return nil
+	}
+	if find(fsm.SettingQuota, fsm.FactSet, fsm.FactAbsent, fsm.FactUnknown) == nil {
+		list = append(list, client.Leftover{Code: CodeQuotas, Cause: CauseUnknown})
+	}
+	switch s := find(fsm.SettingTiers, fsm.FactSet, fsm.FactAbsent); {
+	case s == nil:
+		list = append(list, client.Leftover{Code: CodeTiers, Cause: CauseUnknown})
+	case s.Source.Settings[fsm.SettingTiers] == fsm.FactSet && s.Destination.Settings[fsm.SettingTiers] != fsm.FactSet:
+		list = append(list, client.Leftover{Code: CodeTiers, Cause: CauseManual, Detail: strings.Join(s.Tiers, ", ")})
+	}
+	return list
 }
 
 // surveyedCause returns the cause for a setting that the job does not handle, or "" if the survey
@@ -47,7 +92,7 @@ func (b *builder) surveyedCause(name string) string {
 		return ""
 	case source == fsm.FactNotRead && destination != fsm.FactSet:
 		return ""
-	case source == fsm.FactUnknown, destination == fsm.FactUnknown:
+	case source == fsm.FactUnknown, destination == fsm.FactUnknown && source != fsm.FactSet:
 		return CauseUnknown
 	case source != fsm.FactSet && destination == fsm.FactSet && name != fsm.SettingEncryption:
 		return CauseOnlyDestination
@@ -98,6 +143,9 @@ func Hazards(s *fsm.Survey, settings []fsm.BucketSetting) (notes []string) {
 	}
 	if d.Public && !s.Source.Public && s.Source.Settings[fsm.SettingPolicy] != fsm.FactUnknown {
 		notes = append(notes, HazardPrefix+"a public policy, but the source does not")
+	}
+	if d.Settings[fsm.SettingPublicACL] == fsm.FactSet && s.Source.Settings[fsm.SettingPublicACL] == fsm.FactAbsent && !s.Source.Public {
+		notes = append(notes, HazardPrefix+"a public ACL, but the source does not")
 	}
 	return notes
 }

@@ -1,6 +1,7 @@
 package leftbehind
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -31,6 +32,8 @@ const (
 
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
+	CodePublicACL     = "bucket.public_acl"
+	codeCustomerKeys  = "bucket.customer_keys"
 
 	CodeUsers  = "server.users"
 	CodeQuotas = "server.quotas"
@@ -44,7 +47,7 @@ const (
 	CauseFixedInVersions = "fixed_in_versions" // only the first write of a version can set it
 	CauseUnsupported     = "unsupported"       // the destination cannot hold it at all
 	CauseManual          = "manual"            // Brigade never copies it
-	CauseUnknown         = "unknown"           // it could not be read
+	CauseUnknown         = "unknown"           // not checked: it may or may not stay behind
 	CauseBucketExisted   = "bucket_existed"    // Brigade did not create the bucket
 	CausePending         = "pending"           // it is installed after the last pass
 	CauseAdapted         = "adapted"           // it was installed with a change
@@ -126,6 +129,8 @@ var properties = map[string]struct {
 	"bucket.policy":      {name: text{"bucket policy", "存储桶策略"}},
 	"bucket.website":     {name: text{"website configuration", "静态网站配置"}},
 	CodeNotifications:    {name: text{"notification rules", "事件通知规则"}},
+	CodePublicACL:        {name: text{"public access by ACL", "通过 ACL 的公开访问"}},
+	codeCustomerKeys:     {name: text{"use of SSE-C (blocked at the destination)", "是否使用 SSE-C（目标端已禁用）"}},
 	CodeReplication:      {name: text{"replication rules", "复制规则"}},
 
 	CodeUsers:  {name: text{"users, access keys and their policies", "用户、访问密钥及其策略"}},
@@ -162,8 +167,8 @@ var causes = map[string]struct{ reason, remedy text }{
 		text{"set up the ones that you need at the destination", "请按需在目标端手动配置"},
 	},
 	CauseUnknown: {
-		text{"unknown, because it was not read or compared", "未能读取或比较，情况未知"},
-		text{"compare both sides yourself", "请手动比较两端"},
+		text{"not checked", "未检查"},
+		text{"if you rely on it, compare both sides yourself", "如有依赖，请手动比较两端"},
 	},
 	CauseBucketExisted: {
 		text{"the bucket already existed", "存储桶此前已存在"},
@@ -244,10 +249,15 @@ var causes = map[string]struct{ reason, remedy text }{
 	},
 }
 
-// extraRemedy replaces the remedy of CauseRetained for CodeExtra, because a job can delete such objects.
-var extraRemedy = text{
-	"unless you need them, let a pass delete them; a job with delete.mode=apply does so if nothing fails, and if the limits allow it or you approve",
-	"如不需要，可让任务删除它们；delete.mode=apply 的任务在一轮没有失败、且未超过上限或得到批准时就会删除",
+// remedies replaces the remedy of a cause for one code.
+var remedies = map[[2]string]text{
+	{CodePublicACL, CauseManual}: {
+		"anonymous requests fail at the destination until you give it a public policy or ACL", "为目标端设置公开策略或 ACL 之前，匿名请求会失败",
+	},
+	{CodeExtra, CauseRetained}: {
+		"unless you need them, let a pass delete them; a job with delete.mode=apply does so if nothing fails, and if the limits allow it or you approve",
+		"如不需要，可让任务删除它们；delete.mode=apply 的任务在一轮没有失败、且未超过上限或得到批准时就会删除",
+	},
 }
 
 // listings holds the text that follows the remedy of a cause if the entry has a Report, for which
@@ -281,9 +291,7 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 			if own, ok := usersCauses[e.Cause]; ok && e.Code == CodeUsers {
 				cause = own
 			}
-			if e.Code == CodeExtra {
-				cause.remedy = extraRemedy
-			}
+			cause.remedy = cmp.Or(remedies[[2]string{e.Code, e.Cause}], cause.remedy)
 			e.Reason, e.Remedy = cause.reason.in(lang), strings.Replace(cause.remedy.in(lang), "KEY", property.key, 1)
 			if listing, ok := listings[e.Cause]; ok && e.Report != "" {
 				e.Remedy += listing.in(lang) + cmdline.AddFlags(e.Report, listing.flag)
@@ -319,6 +327,7 @@ var storedReasons = []struct {
 	{"the job copies to another prefix", CauseOtherPrefix, false},
 	{"not supported for", CauseUnsupported, true},
 	{"the destination accepted it, but", CauseUnsupported, true},
+	{"cannot read it at the destination", CauseFailed, true}, // The source is known to have it.
 	{"cannot read it", CauseUnknown, true},
 	{"it differs", CauseDiffers, true},
 	{"only the source has it", CauseDiffers, true},

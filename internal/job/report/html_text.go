@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // The languages of an HTML report.
@@ -60,5 +61,9 @@ func formatArgument(arg any) string {
 // as its arguments. To reword a text of legacyConcernTexts, add its code here.
 var concernTexts = func() map[string]phrase {
 	texts := maps.Clone(legacyConcernTexts)
+	texts[leftbehind.RiskPublicACL] = phrase{
+		"$1 {bucket is|buckets are} public by an ACL, which was not copied. Anonymous requests fail at the destination.",
+		"$1 个存储桶通过 ACL 公开，而 ACL 未被复制。目标端的匿名请求会失败。",
+	}
 	return texts
 }()

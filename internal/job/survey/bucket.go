@@ -21,6 +21,8 @@ type Retry func(ctx context.Context, operation func() error) error
 // Bucket reads the settings of one bucket. It requests each document once, and remembers the
 // result. It is safe for concurrent use.
 type Bucket struct {
+	Tiers *TierCache // may be nil
+
 	store   store.Source
 	retry   Retry
 	missing bool // the bucket has yet to be created
@@ -198,6 +200,9 @@ const maxWord = 32
 func addFact(facts *fsm.BucketFacts, name string, v setting.Value, err error) {
 	if facts.Settings == nil {
 		facts.Settings = map[string]fsm.Fact{}
+	}
+	if v.BlocksSSEC {
+		facts.Settings[fsm.SettingBlocksSSEC] = fsm.FactSet
 	}
 	switch {
 	case err != nil || v.IsSet() && addDetails(facts, name, v) != nil:

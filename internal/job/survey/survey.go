@@ -8,6 +8,7 @@ package survey
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -30,9 +31,23 @@ func Read(ctx context.Context, spec *fsm.Spec, p Pair, c Choice) *fsm.Survey {
 	var reading sync.WaitGroup
 	source, destination := needs(spec)
 	reading.Go(func() { s.Destination = p.Destination.facts(ctx, destination) })
+	var moreSource, moreDestination map[string]fsm.Fact
+	var tiers []string
+	reading.Go(func() { moreSource, moreDestination, tiers = p.uncopied(ctx, spec) })
 	s.Source = p.Source.facts(ctx, source)
 	reading.Wait()
+	s.Source.Settings, s.Destination.Settings = merge(s.Source.Settings, moreSource), merge(s.Destination.Settings, moreDestination)
+	s.Tiers = tiers
 	return &s
+}
+
+// merge adds more to facts, which may be nil, and returns the result.
+func merge(facts, more map[string]fsm.Fact) map[string]fsm.Fact {
+	if facts == nil {
+		return more
+	}
+	maps.Copy(facts, more)
+	return facts
 }
 
 // needs returns the names of the settings to read in each bucket. A plain copy reads only those from

@@ -254,7 +254,7 @@ func leftoversOf(j *fsm.Job, buckets []jobstatus.BucketJob) map[string][]notify.
 	list := leftbehind.Shorten(jobstatus.Leftovers(j, buckets))
 	byLanguage := map[string][]notify.Leftover{}
 	for _, lang := range notify.Languages() {
-		for _, g := range leftbehind.Groups(leftbehind.Translate(list, lang)) {
+		for _, g := range leftbehind.Rows(list, lang) {
 			byLanguage[lang] = append(byLanguage[lang], notify.Leftover{
 				What: g.What, Reason: g.Reason, Remedy: g.Remedy, Objects: g.Count, Buckets: g.Buckets, MoreBuckets: g.MoreBuckets,
 			})

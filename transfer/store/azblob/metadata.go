@@ -244,3 +244,11 @@ var _ store.MD5Declarer = (*Store)(nil)
 // DeclaresMD5 implements store.MD5Declarer. Put Block List and Set Blob Properties store any
 // Content-MD5 that they are given.
 func (s *Store) DeclaresMD5() bool { return true }
+
+// PublicByACL implements store.PublicInspector with Get Container Properties, whose response has this
+// header only for a public container.
+func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
+	r := wire.Request{Op: "get container properties", Method: http.MethodGet, Bucket: true, Query: "restype=container"}
+	h, err := s.Calls.Discard(ctx, r)
+	return h.Get("X-Ms-Blob-Public-Access") != "", err
+}

@@ -148,3 +148,8 @@ var featureHeaders = wire.FeatureHeaders{VersionID: "X-Bce-Version-Id"}
 func (s *Store) BucketFeatures(ctx context.Context) (found store.Features, versioningHidden bool) {
 	return wire.ReadBucketFeatures(s.Calls.BucketGetter(ctx), "versioning=", "objectlock=", "website=")
 }
+
+// PublicByACL implements store.PublicInspector with GetBucketAcl.
+func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
+	return s.Calls.ReadPublicACL(ctx, wire.Request{Bucket: true, Query: "acl="})
+}

@@ -2,6 +2,7 @@ package gs
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"strings"
@@ -115,4 +116,16 @@ func (s *Store) BucketFeatures(ctx context.Context) (found store.Features, versi
 		store.FeatureRetention.If(retains) |
 		store.FeatureLegalHold.If(bucket.DefaultEventBasedHold) |
 		store.FeatureRedirect.If(bucket.Website.MainPageSuffix != "" || bucket.Website.NotFoundPage != ""), false
+}
+
+// PublicByACL implements store.PublicInspector with the bucket's IAM policy, which includes its ACL
+// (https://cloud.google.com/storage/docs/json_api/v1/buckets/getIamPolicy).
+func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
+	var policy json.RawMessage
+	r := wire.Request{
+		Op: "get bucket policy", Method: http.MethodGet, Path: "/storage/v1/b/" + wire.EscapeQuery(s.Bucket) + "/iam",
+		Query: "optionsRequestedPolicyVersion=3",
+	}
+	_, err := s.readJSON(ctx, r, &policy)
+	return wire.IsPublicACL(policy), err
 }

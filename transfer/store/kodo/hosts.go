@@ -112,6 +112,14 @@ func (s *Store) ask(ctx context.Context) (*bucketInfo, error) {
 	return t, nil
 }
 
+// PublicByACL implements store.PublicInspector (see GetBucketInfo in storage/uc.go of Qiniu's SDK).
+func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
+	doc := struct{ Private int }{Private: 1}
+	r := wire.Request{Op: "get bucket info", Method: http.MethodPost, Path: "/v2/bucketInfo", Query: "bucket=" + wire.EscapeQuery(s.Bucket)}
+	_, err := s.api[ofBuckets].Read(ctx, r, &doc)
+	return doc.Private == 0, err
+}
+
 // hostOf returns the host of a service. If the location does not determine it, hostOf looks up the
 // bucket.
 func (s *Store) hostOf(ctx context.Context, of service) (*url.URL, error) {

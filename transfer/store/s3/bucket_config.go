@@ -60,6 +60,19 @@ func (s *Store) ReadConfig(ctx context.Context, name store.BucketConfig) ([]byte
 	return document, s.wrap(ctx, op, "", err)
 }
 
+// PublicByACL implements store.PublicInspector. MinIO has no ACLs, and responds with a fixed one
+// (cmd/acl-handlers.go in https://github.com/minio/minio).
+func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
+	if s.ServerName() == "MinIO" {
+		return false, nil
+	}
+	document, err := s.ReadConfig(ctx, "acl")
+	if errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
+	}
+	return wire.IsPublicACL(document), err
+}
+
 // headerMinSize carries store.LifecycleMinSize.
 const headerMinSize = "X-Amz-Transition-Default-Minimum-Object-Size"
 

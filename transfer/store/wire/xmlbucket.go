@@ -60,6 +60,11 @@ func (b *XMLBucket) BucketExists(ctx context.Context) (bool, error) {
 	return BucketFound(err)
 }
 
+// PublicByACL implements store.PublicInspector.
+func (b *XMLBucket) PublicByACL(ctx context.Context) (bool, error) {
+	return b.base.Calls.ReadPublicACL(ctx, Request{Bucket: true, Query: "acl"})
+}
+
 // HandlesConfig implements store.BucketConfigurer. Only versioning has the same format as in S3.
 func (b *XMLBucket) HandlesConfig(name store.BucketConfig) bool {
 	return name == store.ConfigVersioning

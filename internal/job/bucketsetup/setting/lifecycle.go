@@ -2,9 +2,18 @@ package setting
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// isDefaultLifecycle reports whether a bucket has only the rule that Cloudflare R2 gives to each new one
+// (https://developers.cloudflare.com/r2/buckets/object-lifecycles/). Nobody has chosen that rule, so it
+// is neither copied nor an obstacle to the source's rules.
+func isDefaultLifecycle(root *element) bool {
+	const meaning = `LifecycleConfiguration{Rule{AbortIncompleteMultipartUpload{DaysAfterInitiation="7"} Status="Enabled"}}`
+	return root.hasText("ID", "Default Multipart Abort Rule") && slices.Equal(root.canonical(), []string{meaning})
+}
 
 // normalizeMinSize resets the minimum size for transitions if no rule has a transition.
 func normalizeMinSize(root *element) {

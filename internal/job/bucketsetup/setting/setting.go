@@ -45,6 +45,8 @@ type Value struct {
 	Digest   string // equal for values with the same meaning
 	// Automatic is set for a value that the server gives to every bucket, whatever its owner wants.
 	Automatic bool
+	// BlocksSSEC is set for the encryption of a bucket that rejects customer-provided keys.
+	BlocksSSEC bool
 	// Unsupported is set if the setting is not set because the server does not implement it.
 	Unsupported bool
 }
@@ -106,6 +108,9 @@ func extract(name string, root *element) Value {
 	case fsm.SettingLifecycle:
 		root.removeNamed("ExpiryUpdatedAt") // MinIO's time of the last change
 		normalizeMinSize(root)
+		if isDefaultLifecycle(root) {
+			return Value{}
+		}
 	}
 	return root.value()
 }
@@ -115,10 +120,12 @@ func extract(name string, root *element) Value {
 // always reports BucketKeyEnabled, and that servers on which SSE-S3 is a choice omit it.
 func extractEncryption(root *element) Value {
 	fromAmazon := root.contains("BucketKeyEnabled")
+	blocks := root.hasText("EncryptionType", "SSE-C")
 	// Neither determines how an object is encrypted by default.
 	root.removeNamed("BucketKeyEnabled", "BlockedEncryptionTypes")
 	v := root.value()
 	v.Automatic = fromAmazon && v.Digest == ManagedEncryption().Digest
+	v.BlocksSSEC = blocks
 	return v
 }
 

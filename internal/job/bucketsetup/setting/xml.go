@@ -87,6 +87,11 @@ func (e *element) contains(name string) bool {
 	return slices.ContainsFunc(e.children, func(child *element) bool { return child.name == name || child.contains(name) })
 }
 
+// hasText reports whether e or a descendant has the given name and text.
+func (e *element) hasText(name, text string) bool {
+	return e.name == name && e.text == text || slices.ContainsFunc(e.children, func(child *element) bool { return child.hasText(name, text) })
+}
+
 // remove removes all descendants that match.
 func (e *element) remove(match func(*element) bool) {
 	e.children = slices.DeleteFunc(e.children, match)
