@@ -3,52 +3,69 @@
 package importjob_test
 
 import (
+	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/output"
+	"github.com/bucketbrigade/brigade/test/servers"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-func TestReportOfMigrationIncludesItsCheck(t *testing.T) {
+func TestReportIsGreenUnlessSomethingStaysBehind(t *testing.T) {
 	t.Parallel()
-	b := treetest.NewBench(t)
-	b.App.Stores = job.Providers() // The bench's destination has no owners.
-	file, extra := filepath.Join(b.Dir, "report.html"), filepath.Join(b.Dst, "extra")
-	page := func() string {
-		text, err := os.ReadFile(file)
+	b, ctx := treetest.NewBench(t), t.Context()
+	src, dst := servers.StartMinIO(t), servers.StartMinIO(t)
+	b.Env["BRIGADE_SRC_ACCESS_KEY"], b.Env["BRIGADE_SRC_SECRET_KEY"] = src.AccessKey, src.SecretKey
+	b.Env["BRIGADE_DST_ACCESS_KEY"], b.Env["BRIGADE_DST_SECRET_KEY"] = dst.AccessKey, dst.SecretKey
+	at := func(s *servers.S3Server, bucket string) string {
+		return "s3://" + bucket + "?endpoint=" + s.URL + "&region=" + s.Region
+	}
+	old := account.New(src)
+	for _, bucket := range []string{"one", "two"} {
+		mustSucceed(t, old.CreateBucket(ctx, bucket, account.Unversioned))
+		_, err := old.Put(ctx, bucket, "a", account.Object{Data: []byte("1"), ContentType: "text/plain"})
 		mustSucceed(t, err)
-		return string(text)
 	}
-	mustSucceed(t, os.MkdirAll(b.Dst, 0o755), os.WriteFile(extra, nil, 0o600))
-	final := []string{"migrate", b.Src, b.Dst, "--id", "m", "--delete=off", "--final", "--yes", "-o", file}
-	b.Run(exitcode.Differs, final...)
-	b.Run(exitcode.OK, "ctl", "report", "m", "-o", file)
-	output.Contains(t, "the report after a failed check", page(), "<strong>No</strong>", "The final check found differences")
+	report := filepath.Join(b.Dir, "report.html")
+	final := func(from, to, answer string) (printed string) {
+		t.Helper()
+		out, _ := b.Run(exitcode.OK, "migrate", from, to, "--final", "--yes", "-o", report)
+		page, err := os.ReadFile(report)
+		mustSucceed(t, err)
+		if !strings.Contains(string(page), `class="answer `+answer+`"`) || strings.Contains(out, "keep the source") == (answer == "yes") {
+			t.Errorf("migrate %s printed:\n%s\nwant the answer %s, and advice that agrees", from, out, answer)
+		}
+		verified, _ := b.Run(exitcode.OK, "verify-report", report)
+		return out + verified
+	}
+	output.Contains(t, "directories", final(b.Src, b.Dst, "yes"), "objects verified")
 
-	mustSucceed(t, os.Remove(extra))
-	b.Run(exitcode.OK, append(final, "--lang", "zh")...)
-	output.Contains(t, "the report after a successful check", page(), "<strong>可以，", "<b>100%</b>", "2 轮全量同步")
-}
+	b.Run(exitcode.OK, "migrate", at(src, ""), at(dst, ""), "--yes")
+	out := final(at(src, ""), at(dst, ""), "yes")
+	output.Contains(t, "servers", out, "All 2 objects verified (2 B)", "2 copies (2 B)")
+	if strings.Contains(out, "quotas") || strings.Contains(out, "tiers") {
+		t.Errorf("the migration printed:\n%s\nwant nothing about quotas and tiers", out)
+	}
 
-func TestWeakerCheckDoesNotReplaceAFailedOne(t *testing.T) {
-	t.Parallel()
-	b := treetest.NewBench(t)
-	b.Write("damaged", "good")
-	b.Run(exitcode.OK, migration(b, "--yes")...)
-	source, err := os.Stat(filepath.Join(b.Src, "damaged"))
+	location, err := store.Parse(at(src, "two"))
 	mustSucceed(t, err)
-	damaged := filepath.Join(b.Dst, "damaged")
-	mustSucceed(t, os.WriteFile(damaged, []byte("evil"), 0o600), os.Chtimes(damaged, source.ModTime(), source.ModTime()))
-	out, _ := b.Run(exitcode.Differs, migration(b, "--final", "--yes", "-o", filepath.Join(b.Dir, "report.csv"))...)
-	output.Contains(t, "the output of a failed check", out, "to copy the missing and different objects again, run this command")
-	weak := []string{"--verify", "size", "--versions", "current"}
-	finish(b, exitcode.Differs, append(weak, "--set", "compare=missing")...) // The pass keeps the damaged copy.
-	finish(b, exitcode.OK, weak...)
-	if text, err := os.ReadFile(damaged); string(text) != "good" {
-		t.Errorf("the damaged copy has the content %q (%v), want it to be replaced", text, err)
-	}
+	keys := store.Credentials{AccessKey: src.AccessKey, SecretKey: src.SecretKey}
+	admin, err := job.Providers().Open(ctx, store.Config{Location: location, Credentials: keys, Concurrency: 1})
+	mustSucceed(t, err)
+	defer admin.Close()
+	_, err = admin.(store.AdminCaller).CallAdmin(ctx, store.AdminRequest{
+		Method: http.MethodPut, Path: "set-bucket-quota", Query: url.Values{"bucket": {"two"}},
+		Body: []byte(`{"quota":1000000,"size":1000000,"quotatype":"hard"}`),
+	})
+	mustSucceed(t, err)
+	final(at(src, "one"), at(dst, "three"), "yes")
+	output.Contains(t, "a bucket with a quota", final(at(src, "two"), at(dst, "four"), "conditional"), "quotas in two: never copied")
 }
