@@ -102,7 +102,7 @@ func TestCommandsWorkOnAParentWithClusterRemotes(t *testing.T) {
 		p.Run(exitcode.OK, "ctl", "report", "all", "--output", filepath.Join(p.Dir, name))
 		p.Run(exitcode.OK, "verify-report", filepath.Join(p.Dir, name), "--against", "new:")
 	}
-	output.Contains(t, "the signed page", p.page("/jobs/all/report.html?lang=zh"), "<strong>暂时不可以", "3 个存储桶", "累计复制 2.1 MB")
+	output.Contains(t, "the signed page", p.page("/jobs/all/report.html?lang=zh"), "<h2>暂时不要停用源端", "3 个存储桶", "累计复制 2.1 MB")
 	p.Run(exitcode.OK, "ctl", "export", "all~aaa", "--format", "ossimport", filepath.Join(p.Dir, "export"))
 
 	p.fill(p.src, "ddd", "1")

@@ -65,7 +65,7 @@ func TestHandOver(t *testing.T) {
 			b.Run(exitcode.OK, "ctl", "report", "photos", "-o", file, "--lang", "zh")
 			b.Run(exitcode.OK, "verify-report", file)
 			page, _ := os.ReadFile(file)
-			output.Contains(t, "the Chinese page", string(page), "<strong>不可以</strong>", "1 个对象复制失败", "<b>9</b>")
+			output.Contains(t, "the Chinese page", string(page), "<strong>迁移尚未完成</strong>", "1 个对象复制失败", "<b>9</b>")
 		})
 	}
 }

@@ -122,11 +122,13 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	if v.Page {
 		p.Line("the HTML report has totals only; for the records, run %s", s.RecordsCommand().With("--output", s.Job+".csv"))
 	}
-	// The last pass of a complete migration only confirms what earlier ones have copied.
-	complete := s.Migration != nil && s.Migration.Answer != report.AnswerNo
-	if complete {
+	m := s.Migration
+	if m != nil && m.Answer != report.AnswerNo {
 		printSignedTotals(p, s)
-	} else {
+	}
+	// The last pass of a complete migration only confirms what earlier ones have copied.
+	complete := m != nil && (m.Answer == report.AnswerYes || m.Answer == report.AnswerConditional)
+	if !complete {
 		printSignedPass(p, s)
 	}
 	if s.Buckets != nil {
@@ -149,7 +151,7 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	}
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())
 	printSignedCutover(p, s)
-	if s.Migration != nil {
+	if m != nil {
 		printSignedAnswer(p, s)
 	}
 	if s.Unproven != "" {
@@ -169,6 +171,7 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 
 // printSignedPass prints the outcomes of the last pass.
 func printSignedPass(p *render.Printer, s *report.Statement) {
+	p.Line("in pass %d:", s.Pass)
 	for _, outcome := range s.Sums.Names() {
 		amount := s.Sums.Outcomes[outcome]
 		count := display.Plural(amount.Objects, "object", "objects")
