@@ -350,7 +350,7 @@ func (job *Job) changeKeepReason(dst *store.Object) string {
 
 // removeChanged calls remove, and gives the record a class if the reason to keep the object may pass.
 func (w *keyWorker) removeChanged(ctx context.Context, dst *store.Object, cause string) (*keyResult, error) {
-	done, err := w.remove(ctx, dst, cause)
+	done, err := w.remove(ctx, dst, cause, nil)
 	if err != nil || done.Record.Outcome != record.Kept {
 		return done, err
 	}

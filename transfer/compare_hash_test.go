@@ -23,7 +23,7 @@ func TestChecksumComparesTheType(t *testing.T) {
 		verify   string // the mode of a verify job that must find the difference; "" for none
 	}{
 		"pipe":                    {newMemDisk(), newMemDisk(), "", file, pipe, verify.Reread},
-		"link at the destination": {newMemDisk(), newMemStore(), "t", file, link, verify.Checksum},
+		"link at the destination": {newMemDisk(), newMemStore(), "t", file, link, verify.Reread},
 		"link at the source":      {newMemStore(), newMemDisk(), "t", link, file, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

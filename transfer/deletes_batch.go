@@ -14,8 +14,8 @@ import (
 
 // A deletion task checks each key at the source by itself. The keys that pass then share two requests
 // to the destination: a listing that shows them to be unchanged, and the deletion. A batch makes one
-// attempt and decides nothing else. An object that it does not delete, for whatever reason, goes
-// through all checks again and is deleted or kept individually.
+// attempt and decides nothing else. An object that it does not delete goes through all checks again,
+// and is deleted or kept individually unless the server throttles.
 //
 // The source is not checked by a listing, because a listing selected the key. One that omitted the
 // key by mistake would probably do so again.
@@ -23,10 +23,14 @@ import (
 const (
 	// maxDeleteBatch is the maximum number of objects in a batch. Servers accept 1,000, but MinIO
 	// deletes them one after another. Small batches run in parallel, and end soon after their checks.
-	maxDeleteBatch = 32
+	maxDeleteBatch = 64
+	// batchQuiet is how long a batch waits for another key while none is being checked, and maxBatchWait
+	// is how long it waits in all.
+	batchQuiet, maxBatchWait = 20 * time.Millisecond, time.Second
 	// maxCheckAge is how long after its check at the source an object may be sent in a batch. The
-	// listing of the destination is always more recent.
-	maxCheckAge = time.Second
+	// listing of the destination is always more recent. A busy server must stay within this time,
+	// because individual deletions would burden it further.
+	maxCheckAge = 10 * time.Second
 	// pageSlack is the number of extra entries in a batch's listing, which may start a little early.
 	pageSlack = 16
 	// missPenalty is the number of keys that bypass the batches for each key that a failed batch has
@@ -34,21 +38,22 @@ const (
 	missPenalty = 20
 )
 
-// deleteBatcher forms the batches of one task. A batch starts when it is full or no other batch is
-// running, so no key waits for a timer. The keys keep their slots and permits while they wait.
+// deleteBatcher forms the batches of one task. A batch starts when it is full or no more keys arrive.
+// The keys keep their slots while they wait, but release their permits, so that the size of a batch does
+// not shrink with the concurrency.
 type deleteBatcher struct {
 	store store.BatchDeleter
 
-	mu      sync.Mutex
-	open    *deleteBatch // the batch that new keys join; nil if there is none
-	running int
-	bypass  int             // the number of further keys that are deleted individually
-	trying  map[string]bool // the keys that are being checked for a batch, or are in one
+	mu     sync.Mutex
+	open   *deleteBatch    // the batch that new keys join; nil if there is none
+	joined int             // the number of keys in batches that have not ended
+	bypass int             // the number of further keys that are deleted individually
+	trying map[string]bool // the keys that are being checked for a batch, or are in one
 }
 
 type deleteBatch struct {
-	keys        []*batchedKey
-	start, done chan struct{}
+	keys       []*batchedKey
+	full, done chan struct{}
 }
 
 // batchedKey is an object that has passed all checks except the last one at the destination.
@@ -127,34 +132,48 @@ func (d *deleteBatcher) join(k *batchedKey, run func([]*batchedKey)) {
 	d.mu.Lock()
 	b, first := d.open, d.open == nil
 	if first {
-		b = &deleteBatch{start: make(chan struct{}), done: make(chan struct{})}
+		b = &deleteBatch{full: make(chan struct{}), done: make(chan struct{})}
 		d.open = b
 	}
 	b.keys = append(b.keys, k)
-	d.startIfDue()
+	d.joined++
+	if len(b.keys) == maxDeleteBatch {
+		d.open = nil
+		close(b.full)
+	}
 	d.mu.Unlock()
 	if !first {
 		<-b.done
 		return
 	}
-	<-b.start
+	d.awaitKeys(b)
 	defer d.end(b)
 	run(b.keys)
 }
 
-// startIfDue starts the open batch if it need not wait any longer. The caller must hold d.mu.
-func (d *deleteBatcher) startIfDue() {
-	if b := d.open; b != nil && (d.running == 0 || len(b.keys) == maxDeleteBatch) {
-		d.open = nil
-		d.running++
-		close(b.start)
+// awaitKeys returns when b is due, and takes no more keys.
+func (d *deleteBatcher) awaitKeys(b *deleteBatch) {
+	deadline := time.Now().Add(maxBatchWait)
+	for seen, open := 1, true; open; {
+		select {
+		case <-b.full:
+			return
+		case <-time.After(batchQuiet):
+		}
+		d.mu.Lock()
+		quiet := len(b.keys) == seen && len(d.trying) <= d.joined
+		if d.open == b && (quiet || time.Now().After(deadline)) {
+			d.open = nil
+		}
+		seen, open = len(b.keys), d.open == b
+		d.mu.Unlock()
 	}
 }
 
 func (d *deleteBatcher) end(b *deleteBatch) {
 	missed := 0
 	for _, k := range b.keys {
-		if !k.deleted {
+		if !k.deleted && store.ClassOf(k.err) != store.Throttled {
 			missed++
 		}
 	}
@@ -163,13 +182,12 @@ func (d *deleteBatcher) end(b *deleteBatch) {
 	if 2*missed > len(b.keys) {
 		d.bypass += missed * missPenalty
 	}
-	d.running--
-	d.startIfDue()
+	d.joined -= len(b.keys)
 	close(b.done)
 }
 
 // tryBatch checks an object at the source, and passes it to a batch if nothing there protects it.
-func (t *taskRun) tryBatch(ctx context.Context, listed *store.Object) *batchedKey {
+func (t *taskRun) tryBatch(ctx context.Context, listed *store.Object, waits func()) *batchedKey {
 	defer t.deletes.track(listed.Key)()
 	k := &batchedKey{listed: listed}
 	if t.keepReason(listed) != "" {
@@ -181,6 +199,7 @@ func (t *taskRun) tryBatch(ctx context.Context, listed *store.Object) *batchedKe
 		return k
 	}
 	k.checked = t.engine.Now()
+	waits()
 	t.deletes.join(k, func(keys []*batchedKey) { t.deleteBatch(ctx, keys) })
 	return k
 }

@@ -58,20 +58,47 @@ func numberedKeys(prefix string, n int) (keys []string) {
 }
 
 func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const n = 600
-		d := newBatchBench(t, append(numberedKeys("old/sub/", n), "old/sub/", "x\x01")...)
-		d.dst.set("old/sub/", nil, func(o *store.Object) { o.Kind, o.ModTime = store.KindDir, d.old })
-		d.job.Deletes.PruneDirs = true
-		d.apply(d.planned())
-		d.stand("a/1", "z")
-		batched, atSource := d.dst.count("batched"), d.src.count("stat")
-		atDestination := d.dst.count("stat") + d.dst.count("list") + d.dst.count("batch") + d.dst.count("delete")
-		if d.totals.Deleted != n+1 || batched != n || atSource > n*3/2 || atDestination > n {
-			t.Errorf("%d objects deleted, %d in batches, with %d requests to the source and %d to the destination; "+
-				"want %d, %d, at most %d and at most %d", d.totals.Deleted, batched, atSource, atDestination, n+1, n, n*3/2, n)
-		}
-	})
+	for name, load := range map[string]func(*deleteBench){
+		"idle": func(*deleteBench) {},
+		"slow": func(d *deleteBench) {
+			d.dst.line = func(_ context.Context, op, _ string) error {
+				if op == "list" {
+					time.Sleep(1500 * time.Millisecond)
+				}
+				return nil
+			}
+		},
+		"throttled": func(d *deleteBench) {
+			d.dst.fail(memFault{op: "batch", err: memErr("delete", "", store.Throttled, "slow down")})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				const n = 3000
+				keys := []string{"x\x01"}
+				for dir := range n / 200 {
+					keys = append(keys, numberedKeys(fmt.Sprintf("old/%02d/", dir), 200)...)
+				}
+				d := newBatchBench(t, keys...)
+				d.n = NewEngine("n1", d.n.Spool, d.n.Log, 256, 32<<20)
+				d.dst.set("old/00/", nil, func(o *store.Object) { o.Kind, o.ModTime = store.KindDir, d.old })
+				d.job.Deletes.PruneDirs = true
+				task := d.planned()
+				load(d)
+				d.apply(task)
+				d.stand("a/1", "z")
+				requests := 0
+				for _, op := range []string{"stat", "list", "put", "batch", "delete"} {
+					requests += d.src.count(op) + d.dst.count(op)
+				}
+				// This includes the pass, and the pruning.
+				if want := n * 115 / 100; d.totals.Deleted != n+1 || d.dst.count("batched") != n || requests > want {
+					t.Errorf("%d objects deleted with %d requests (source %v, destination %v), want %d with at most %d",
+						d.totals.Deleted, requests, d.src.calls, d.dst.calls, n+1, want)
+				}
+			})
+		})
+	}
 }
 
 func TestBatchSparesAndRecordsEachObject(t *testing.T) {
@@ -188,7 +215,7 @@ func TestRefusedBatchesBecomeRare(t *testing.T) {
 	})
 }
 
-// A prefix is probed after many deletions below it. Here it is the source, whose files a gateway
+// A prefix is probed if many objects below it are to be deleted. Here it is the source, whose files a gateway
 // shows except for the first ones.
 func TestProbedPrefixStillProtectsTheSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -229,6 +230,7 @@ func (t *taskRun) probe(ctx context.Context, prefix string, at []string, version
 		defer cancel()
 		gone := t.removeProbe(last, prefix+name, versioned)
 		if gone != nil { // the destination denies deletes, or the lease is lost
+			t.prefixes.unprobed.Store(true)
 			t.engine.Log.Warn("failed to delete a temporary object", "job", t.job.ID, "task", t.task.ID, "key", prefix+name, "error", gone)
 		}
 	}()
@@ -254,55 +256,41 @@ func (t *taskRun) containsSource(ctx context.Context, prefix string) (bool, erro
 	})
 }
 
-// probeAfter is the number of deletions below a prefix after which one probe is cheaper than looking
-// for each further object at the source. The deletions also show that the probe can be removed again.
-const probeAfter = 32
+// probeAfter is the number of objects below a prefix from which one probe is cheaper than looking for
+// each of them at the source.
+const probeAfter = 16
 
-// prefixChecks tracks which destination prefixes are worth a probe. The zero value is ready to use.
-type prefixChecks struct {
+// prefixCounts counts the objects that a task is to delete below each prefix. The zero value is ready
+// to use.
+type prefixCounts struct {
 	mu       sync.Mutex
-	byPrefix map[string]prefixCheck
+	byPrefix map[string]int
+	// unprobed is set once a probe could not be written or removed, which would happen again.
+	unprobed atomic.Bool
 }
 
-type prefixCheck struct {
-	deleted int  // the number of objects that the task has deleted below the prefix
-	probed  bool // a probe has been started
-	apart   bool // the probe has shown that the prefix is not the source
-}
-
-// countDeleted counts a deleted key for each of its prefixes.
-func (p *prefixChecks) countDeleted(key string) {
-	for dir := parent(key); dir != ""; dir = parent(dir[:len(dir)-1]) {
-		p.update(dir, func(c *prefixCheck) { c.deleted++ })
-	}
-}
-
-func (p *prefixChecks) update(prefix string, change func(*prefixCheck)) {
+// add changes the count of a prefix by n, and returns the result.
+func (p *prefixCounts) add(prefix string, n int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.byPrefix == nil || len(p.byPrefix) >= maxOverlaps {
-		p.byPrefix = map[string]prefixCheck{}
+	if p.byPrefix == nil || len(p.byPrefix) >= maxOverlaps && p.byPrefix[prefix] == 0 {
+		p.byPrefix = map[string]int{}
 	}
-	c := p.byPrefix[prefix]
-	change(&c)
-	p.byPrefix[prefix] = c
+	p.byPrefix[prefix] += n
+	return p.byPrefix[prefix]
 }
 
-// knownApart reports whether containsSource is known to be false for a prefix. It tries that once if
-// the task has deleted many objects below the prefix.
-func (t *taskRun) knownApart(ctx context.Context, prefix string) (apart bool) {
-	due := false
-	t.prefixes.update(prefix, func(c *prefixCheck) {
-		apart, due = c.apart, c.deleted >= probeAfter && !c.probed
-		c.probed = c.probed || due
-	})
-	if !due {
-		return apart
+// knownApart reports whether a probe shows that a prefix is not the source. It returns false if the
+// prefix is not worth one.
+func (t *taskRun) knownApart(ctx context.Context, prefix string) bool {
+	if t.prefixes.add(prefix, 0) < probeAfter || t.prefixes.unprobed.Load() {
+		return false
 	}
 	found, err := t.containsSource(ctx, prefix)
-	apart = !found && err == nil
-	t.prefixes.update(prefix, func(c *prefixCheck) { c.apart = apart })
-	return apart
+	if err != nil {
+		t.prefixes.unprobed.Store(true)
+	}
+	return !found && err == nil
 }
 
 // check returns the result of probe for a prefix. It calls probe once per pass, unless that fails.

@@ -36,7 +36,7 @@ func (deleteHandler) SettleListed(_, _ *store.Object, _ compare.Result) *keyResu
 // Handle implements handler.Handler.
 func (deleteHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
 	it, w := itemOf(k)
-	return w.remove(ctx, it.dst, it.reason)
+	return w.remove(ctx, it.dst, it.reason, it.releasePermit)
 }
 
 // deleteList deletes the objects named in the task's segment.
@@ -52,6 +52,13 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 		return err
 	}
 	t.deletes = t.newDeleteBatcher()
+	if t.deletes != nil && !t.job.Source.Abilities().HasDirectories() { // Looking up a file costs no request.
+		for _, key := range lines.keys {
+			for dir := parent(key); dir != ""; dir = parent(dir[:len(dir)-1]) {
+				t.prefixes.add(dir, 1)
+			}
+		}
+	}
 	taken := 0
 	p := t.newPipeline(true, t.newListSplitter(lines))
 	if t.task.Spares == "" {
@@ -143,8 +150,9 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 }
 
 // remove deletes a destination-only object, unless the final checks find a reason to keep it. The
-// argument cause says why the object was selected.
-func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause string) (*keyResult, error) {
+// argument cause says why the object was selected. waits is called before the object waits for a batch; it may
+// be nil if the task has no batches.
+func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause string, waits func()) (*keyResult, error) {
 	asked := w.task.Takeover // the task's previous owner may have deleted it
 	prunes := true
 	saved, gone, why, err := w.toTrash(ctx, listed)
@@ -152,8 +160,9 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 		batch := w.deletes.accepts(listed)
 		err = w.requests.Retry(ctx, func() error {
 			if batch {
-				k := w.tryBatch(ctx, listed)
-				batch, asked, prunes = false, asked || k.sent, k.prunes || !k.deleted
+				k := w.tryBatch(ctx, listed, waits)
+				// Individual deletions would only add to the load of a server that throttles.
+				batch, asked, prunes = store.ClassOf(k.err) == store.Throttled, asked || k.sent, k.prunes || !k.deleted
 				if k.deleted || store.Retryable(k.err) {
 					return k.err
 				}
@@ -168,9 +177,6 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 			asked = true
 			return w.deleteOnce(ctx, listed)
 		})
-	}
-	if w.deletes != nil && asked && !gone && why == "" && err == nil {
-		w.prefixes.countDeleted(listed.Key)
 	}
 	if prunes && asked && why == "" && err == nil {
 		cause, err = w.pruneAfter(ctx, listed.Key, cause)

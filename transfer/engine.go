@@ -359,7 +359,7 @@ type taskState struct {
 	live    liveCounts
 
 	deletes  *deleteBatcher // nil unless the task deletes objects in batches
-	prefixes prefixChecks
+	prefixes prefixCounts
 }
 
 func newTaskRun(env *taskEnv) *taskRun {

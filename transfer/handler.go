@@ -165,6 +165,7 @@ type verifyHandler struct {
 func (t *taskRun) newVerifyHandler() verifyHandler {
 	return verifyHandler{run: t, Handler: &verify.Handler{
 		Rules: t.job.verifyRules(), Env: t, Filter: t.job.Filter, HeaderDiffs: t.job.headerDiffs,
+		NeedsMetadata: t.job.Keep.Xattrs,
 		Reader: func(k handler.Key) proof.Reader {
 			it, w := itemOf(k)
 			r := w.contents()

@@ -44,7 +44,7 @@ type taskLines struct {
 	text  string
 	next  int64    // the zero-based number of the first remaining line
 	sizes []int64  // the object size in bytes for each remaining line
-	keys  []string // the keys in order; set only for retries and reassigned tasks
+	keys  []string // the keys in order; set only for retries, deletions and reassigned tasks
 	named bool     // the keys come from the job's key list
 	parse func(line string) (item, error)
 }
@@ -84,7 +84,7 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 	case t.task.Retry:
 		l.parse = t.failedItem
 	}
-	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.policy.refreshesTags); err != nil {
+	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.task.Delete || t.policy.refreshesTags); err != nil {
 		return nil, fmt.Errorf("read the task's list: %w", err)
 	}
 	return l, nil

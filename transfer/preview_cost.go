@@ -5,7 +5,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
-	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -127,30 +126,20 @@ func (t *taskRun) addRefreshCost(e *Cost, n int64) {
 	}
 }
 
-// typicalBatch is the number of objects in a batch of deletions. Many batches start before they are
-// full.
-const typicalBatch = maxDeleteBatch / 2
-
 // deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
 func (p *previewer) deleteCost(o *store.Object) Cost {
 	checks := Cost{Reads: 1, Looks: 2}
 	for dir := parent(o.Key); dir != ""; dir = parent(dir[:len(dir)-1]) {
-		p.prefixes.update(dir, func(c *prefixCheck) {
-			// belongsToSource makes a request per directory, until knownApart spares the keys not
-			// yet in flight.
-			if c.deleted < probeAfter+concurrency.Initial {
-				checks.Reads++
-			}
-		})
+		// belongsToSource makes a request per directory, unless knownApart probes it with three.
+		if p.batches == nil || p.prefixes.add(dir, 1) <= 3 {
+			checks.Reads++
+		}
 	}
 	e := checks
 	e.Writes = 1
-	if p.batches != nil {
-		p.prefixes.countDeleted(o.Key)
-	}
 	if p.batches.accepts(o) {
 		e.Looks, e.Writes = 0, 0
-		if p.batched.Add(1)%typicalBatch == 1 {
+		if p.batched.Add(1)%maxDeleteBatch == 1 {
 			e.Looks, e.Writes = 1, 1
 		}
 	}
@@ -169,6 +158,13 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 		n := int64(ranges)
 		return Cost{Reads: 1 + n, Looks: 1 + n, Beside: n, Bytes: src.Size, Parts: n}
 	case how == verify.Checksum && !t.job.verifyRules().Sampling():
+		if fromFile := t.job.Source.Abilities().HasCheapReads(); fromFile != t.job.Destination.Abilities().HasCheapReads() {
+			if src.Sums.MD5 != "" { // The listed ETag decides.
+				return Cost{}
+			} else if fromFile && src.Size < t.job.multipartThreshold(&t.engine.Tuning) {
+				return Cost{Reads: 2, Bytes: src.Size}
+			}
+		}
 		if checksum.SetOf(src.Sums).IsEmpty() || !t.job.Destination.Abilities().HasCheapReads() { // Otherwise only the file is read.
 			return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
 		}

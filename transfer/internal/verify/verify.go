@@ -11,6 +11,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/filter"
@@ -132,6 +133,10 @@ type Handler struct {
 	HeaderDiffs func(src, dst *store.Object) string
 	// Reader returns the reader for the content of a key.
 	Reader func(handler.Key) proof.Reader
+	// NeedsMetadata is set if a listing entry is never enough, because attributes are compared too.
+	NeedsMetadata bool
+
+	misses atomic.Int64 // the consecutive files that matchListedMD5 has read in vain
 }
 
 // Traits implements handler.Handler.
@@ -173,6 +178,9 @@ func (h *Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, e
 	}
 	if k.Destination() == nil {
 		return h.failMissing(listed), nil
+	}
+	if done := h.matchListedMD5(ctx, k); done != nil {
+		return done, nil
 	}
 	src, err := env.StatSource(ctx, listed)
 	if err != nil {
