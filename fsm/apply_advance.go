@@ -22,6 +22,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	if err := checkAdvance(job, old, &c); err != nil {
 		return err
 	}
+	s.keepMoved(job, &c)
 	t := applyAdvance(job, old, &c)
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
 	s.noteDirectory(job, c.Directory)
@@ -103,7 +104,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 	case c.Objects < 0 || c.Objects > maxCount || c.Bytes < 0 || c.Bytes > maxCount:
 		return invalid("object count %d or byte count %d is out of range", c.Objects, c.Bytes)
 	}
-	if err := cmp.Or(checkDigest(c.Digest), checkLosses(c.Lost)); err != nil {
+	if err := cmp.Or(checkDigest(c.Digest), checkLosses(c.Lost), checkLosses(c.Replaced)); err != nil {
 		return err
 	}
 	for class, n := range c.Classes {
@@ -140,7 +141,8 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 
 	job.Counts = job.Counts.Add(c.Counts)
 	job.NewestFound = max(job.NewestFound, c.NewestFound)
-	job.Classes, job.Lost = addClasses(job.Classes, c.Classes), addClasses(job.Lost, c.Lost)
+	job.Classes = addClasses(job.Classes, c.Classes)
+	job.countLosses(t, c)
 	if job.Ended == 0 {
 		job.Wrote = max(job.Wrote, c.Newest)
 	}

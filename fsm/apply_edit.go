@@ -76,7 +76,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	}
 	moved := c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec))
 	if moved {
-		job.Ledger, job.Bucket, job.Survey = nil, nil, nil
+		job.Ledger, job.Moved, job.Bucket, job.Survey = nil, nil, nil, nil
 		job.Lost, job.PropertiesDue = nil, false
 		s.move(old, job)
 	} else if s.SpoilsHistories(old, text) {
@@ -145,7 +145,8 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 	job := old.after(perPass)
 	job.Pass, job.Started, job.PassClock, job.PassGeneration, job.Finished = old.Pass, old.Started, old.PassClock, old.PassGeneration, c.At
 	job.State, job.Reason, job.Abandoned, job.Unseen = Failed, "the pass was abandoned", true, true
-	job.Past, job.Carried, job.Ledger = old.pastPasses(), s.backlog(old, true), s.nextLedger(old)
+	job.Past, job.Carried = old.pastPasses(), s.backlog(old, true)
+	s.inheritLedger(job, old)
 	job.Buckets, job.Bucket = old.newBuckets(), s.nextBucket(old)
 	job.Limits.Delete = old.heldUntilNow(s.heldLevel())
 	s.dropTasks(old.ID)

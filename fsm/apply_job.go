@@ -85,7 +85,8 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	job := old.nextPass(c)
 	s.countPass(job)
 	job.PassClock, job.SkewNanos, job.PrevStart = c.Clock, c.SkewNanos, old.PrevStart
-	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
+	job.LeftBehind = c.LeftBehind
+	s.inheritLedger(job, old)
 	job.Survey = old.nextSurvey(c.Survey)
 	if job.Ledger == nil { // Any losses were those of directories, which each pass reports again.
 		job.Lost = nil
@@ -158,6 +159,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	old = s.account(old, c.At)
 	job := clone(old)
 	job.Live = s.sourceIsLive(job)
+	s.recountLosses(job)
 	if s.beginDeletes(job, c.At) || s.beginFinishing(job, c) {
 		s.putJob(job)
 		return nil
@@ -375,7 +377,8 @@ func (s *State) redone(old *Job, at int64) *Job {
 	}
 	job := old.after(perIncarnation)
 	job.State, job.Incarnation, job.Redone = Pending, old.Incarnation+1, at
-	job.Ledger, job.Buckets, job.Bucket = s.nextLedger(old), old.newBuckets(), s.nextBucket(old)
+	s.inheritLedger(job, old)
+	job.Buckets, job.Bucket = old.newBuckets(), s.nextBucket(old)
 	job.Watch = old.restartedWatch(0, at)
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)
@@ -408,6 +411,9 @@ func (s *State) foldSegments(old *Job, c FoldSegments) error {
 	}
 	if c.ToDelete {
 		list = &job.ToDelete
+	}
+	if c.Moved {
+		list = &job.Moved
 	}
 	if len(*list) > 0 && bytes.Equal((*list)[0].Name, c.Manifest.Name) {
 		return nil

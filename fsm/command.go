@@ -306,6 +306,9 @@ type AdvanceTask struct {
 	Digest   []byte `json:"g,omitempty"` // digest of the listed source objects
 	// Lost counts the objects that lack a property of their source, by the kind of property.
 	Lost map[string]int64 `json:"lo,omitempty" level:"3"`
+	// Replaced is like Lost, for the losses that the ledger had for the same objects.
+	Replaced map[string]int64 `json:"lr,omitempty" level:"4"`
+	Unread   bool             `json:"ur,omitempty" level:"4"` // see Ledger.Unread
 	// Classes counts failed objects by error class. A retry task reports negative values to cancel
 	// the failures that it has retried.
 	Classes map[string]int64 `json:"k,omitempty"`
@@ -422,13 +425,14 @@ type ShareParts struct {
 }
 
 // FoldSegments compacts one of a job's segment lists by replacing its first Count segments with a
-// manifest, which is a segment that lists other segments. The list is Job.Audit unless Failed or
-// ToDelete is set.
+// manifest, which is a segment that lists other segments. The list is Job.Audit unless Failed,
+// ToDelete or Moved is set.
 type FoldSegments struct {
 	Job      string `json:"job"`
 	Nonce    []byte `json:"nonce"`
 	Failed   bool   `json:"failed,omitempty"`           // selects Job.Failed
 	ToDelete bool   `json:"doomed,omitempty" level:"1"` // selects Job.ToDelete
+	Moved    bool   `json:"moved,omitempty" level:"4"`  // selects Job.Moved
 	// First is the name of the first segment to replace. It guards against applying the command to
 	// a list that has changed.
 	First    []byte  `json:"first"`

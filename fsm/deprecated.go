@@ -55,3 +55,15 @@ const MaxUndoneSize = MaxBacklogSize
 //
 // Deprecated: Use BacklogSize.
 func UndoneSize(list []BacklogEntry) int { return BacklogSize(list) }
+
+// EvidenceDue reports whether the pass has run all of its tasks and needs a CarryEvidence before it
+// finishes. A job's first pass never does.
+//
+// Deprecated: Tasks add the evidence as they write their records.
+func (j *Job) EvidenceDue() bool {
+	l := j.Ledger
+	if l == nil || j.State != Running || j.Unfinished > 0 || !j.hasEvidence() {
+		return false
+	}
+	return j.Counts.Skipped+j.Counts.Filtered > l.Checked || (len(l.Unmerged) >= MergeAfter || len(j.Lost) > 0) && !l.Carried
+}

@@ -178,8 +178,8 @@ func (s *State) Complete(w Writer) Writer {
 func (s *State) addMoved(w *Writer, job *Job) {
 	root := cmp.Or(s.jobs[job.Root()], job)
 	w.Moving = job.Limits.Move && job.Pass > 0 && (!job.Rests() && job.Held == nil || root.Watching())
-	if t := root.Totals; t != nil && t.ByPasses.Moved+t.ByChanges.Moved > 0 {
-		w.Moved = slices.Concat(job.Ledger.Segments(), job.records())
+	if s.hasMoved(job) {
+		w.Moved = s.movedRecords(job)
 	}
 	w.addUnsettled(slices.Concat(s.unsettled(job.ID), s.unsettled(FollowerID(job.ID))))
 }

@@ -8,26 +8,34 @@ import (
 )
 
 const (
-	// maxUnmerged limits the length of Ledger.Unmerged. The list gets that long only if many passes
-	// in a row end early, or if the leader keeps failing to merge it.
+	// maxUnmerged limits the length of Ledger.Unmerged. The list gets that long only if many passes in a
+	// row end early or select their objects by a list.
 	maxUnmerged = 16
-	// MergeAfter is the length of Ledger.Unmerged at which a pass merges it even if the pass has no
-	// unchanged objects that need evidence.
-	MergeAfter = 4
+	// MergeAfter is the length of Ledger.Unmerged from which a job no longer waits for lost segments to
+	// return, and keeps no more than maxLedgerLines records.
+	MergeAfter     = 4
+	maxLedgerLines = 10_000_000
 )
 
-// Ledger holds the evidence of the copies that a job's earlier passes made, so that the records of
-// a later pass can carry it. It survives RedoJob. A Ledger is immutable.
+// Ledger refers to the records of a job's earlier passes, in which the tasks of the current pass look
+// up their keys. It survives RedoJob. A Ledger is immutable.
 type Ledger struct {
-	// Merged is a manifest of segments with one entry per copied object, sorted by key. It is nil
-	// if there are no entries.
-	Merged *Segment `json:"merged,omitempty" level:"2"`
-	// Unmerged holds the records of earlier passes that Merged does not include yet, oldest first.
+	// Unmerged holds the records of the passes since Merged, oldest first.
 	Unmerged []PassRecords `json:"unmerged,omitempty" level:"2"`
+	// Joined is set if the current pass began at level 4, so that all of its tasks use the ledger.
+	Joined bool `json:"joined,omitempty" level:"4"`
+	// Unread is set if one of those tasks could not read a segment.
+	Unread bool `json:"unread,omitempty" level:"4"`
+	// Lost is like Job.Lost, for the records of the current pass. It is set only with Joined.
+	Lost map[string]int64 `json:"lost,omitempty" level:"4"`
+
+	// Only CarryEvidence sets the following fields.
+
+	// Merged is a manifest of segments with one entry per copied object, sorted by key, or nil.
+	Merged *Segment `json:"merged,omitempty" level:"2"`
 	// From is the number of records at the start of Job.Audit that Merged includes.
 	From int64 `json:"from,omitempty" level:"2"`
-	// Checked is the number of skipped and filtered objects of the current pass whose evidence has
-	// been looked up.
+	// Checked is the number of skipped and filtered objects among those records.
 	Checked int64 `json:"checked,omitempty" level:"2"`
 	// Carried is set once the current pass has had a CarryEvidence.
 	Carried bool `json:"carried,omitempty" level:"2"`
@@ -48,7 +56,8 @@ type PassRecords struct {
 }
 
 // CarryEvidence replaces the records of a pass with the same records, in the same order, to which
-// the leader has added the evidence from the job's Ledger. The leader sends it before FinishPass.
+// the leader has added the evidence from the job's Ledger. Releases up to 0.7.0 send it before
+// FinishPass. This version sends it only for a job for which MayDropMoves is true.
 type CarryEvidence struct {
 	Job         string `json:"job,omitempty" level:"2"`
 	Nonce       []byte `json:"nonce,omitempty" level:"2"`
@@ -62,16 +71,6 @@ type CarryEvidence struct {
 	Merged *Segment `json:"merged,omitempty" level:"2"`
 	// Lost counts the entries of Merged with each kind of loss. It replaces Job.Lost if Merge is set.
 	Lost map[string]int64 `json:"lost,omitempty" level:"3"`
-}
-
-// EvidenceDue reports whether the pass has run all of its tasks and needs a CarryEvidence before it
-// finishes. A job's first pass never does.
-func (j *Job) EvidenceDue() bool {
-	l := j.Ledger
-	if l == nil || j.State != Running || j.Unfinished > 0 || !j.hasEvidence() {
-		return false
-	}
-	return j.Counts.Skipped+j.Counts.Filtered > l.Checked || (len(l.Unmerged) >= MergeAfter || len(j.Lost) > 0) && !l.Carried
 }
 
 // hasEvidence reports whether the records of the current pass may add to the ledger or remove from
@@ -101,15 +100,47 @@ func countLines(list []Segment) (n int64) {
 	return n
 }
 
-// nextLedger returns the ledger that a job has once the records of its current pass are replaced.
-func (s *State) nextLedger(old *Job) *Ledger {
+// replacesLedger reports whether the records of the current pass, which must have run all of its tasks,
+// include everything in the ledger that still matters.
+func (j *Job) replacesLedger() bool {
+	l := j.Ledger
+	return l != nil && l.Joined && (!l.Unread || len(l.Unmerged) >= MergeAfter) &&
+		j.hasEvidence() && j.ListedAll() && !j.Unordered.Misled
+}
+
+// LedgerFor returns the ledger in which the tasks of a job look up their keys, or nil. The check of a
+// migration borrows that of the migration.
+func (s *State) LedgerFor(job *Job) *Ledger {
+	if d := s.jobs[job.Root()].Derived; job.Type == TypeVerify && d != nil && job.Root() == CheckID(d.Job) && d.Current(s.jobs[d.Job]) {
+		return s.LedgerForCheck(d.Job, job)
+	}
+	return job.Ledger
+}
+
+// LedgerForCheck returns the ledger that the migration with the given ID lends to its check, or to a
+// child of its check.
+func (s *State) LedgerForCheck(id string, check *Job) *Ledger {
+	if check.Child != nil {
+		id = ChildID(id, check.Child.Bucket.Source)
+	}
+	if s.jobs[id] == nil {
+		return nil
+	}
+	return s.NextLedger(s.jobs[id])
+}
+
+// NextLedger returns the ledger that a job has once the records of its current pass are replaced.
+func (s *State) NextLedger(old *Job) *Ledger {
 	if s.level < 2 {
 		return nil
 	}
 	was := cmp.Or(old.Ledger, &Ledger{})
-	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged}
+	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged, Joined: s.level >= 4}
 	empty := next.Merged == nil && len(next.Unmerged) == 0
-	adds := old.Counts.Copied+old.Counts.Moved > 0 || len(old.Lost) > 0 || s.level >= 4 && old.LedgerKeepsMD5()
+	if old.passCompleted() && old.replacesLedger() {
+		next.Merged, next.Unmerged = nil, nil
+	}
+	adds := old.Counts.Copied+old.Counts.Moved > 0 || len(old.Lost) > 0 || s.level >= 4 && (old.LedgerKeepsMD5() || old.NeedsCheck())
 	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || adds) {
 		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
 			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From,
@@ -124,12 +155,63 @@ func (s *State) nextLedger(old *Job) *Ledger {
 	if next.Merged == nil && len(next.Unmerged) == 0 {
 		return nil
 	}
+	for s.level >= 4 && next.isTooLong() { // Each pass has the evidence for its own keys.
+		next.Unmerged = next.Unmerged[1:]
+	}
 	for len(next.Unmerged) > maxUnmerged {
 		fewest := slices.MinFunc(next.Unmerged, func(a, b PassRecords) int { return cmp.Compare(a.Copied, b.Copied) })
 		i := slices.IndexFunc(next.Unmerged, func(p PassRecords) bool { return p.Copied == fewest.Copied })
 		next.Unmerged = slices.Delete(next.Unmerged, i, i+1) // append has copied the slice
 	}
 	return next
+}
+
+func (l *Ledger) isTooLong() bool {
+	var lines int64
+	for i := range l.Unmerged {
+		lines += countLines(l.Unmerged[i].Audit)
+	}
+	return len(l.Unmerged) > maxUnmerged || len(l.Unmerged) > MergeAfter && lines > maxLedgerLines
+}
+
+// inheritLedger gives the job that follows old its ledger and its records of moved objects.
+func (s *State) inheritLedger(job, old *Job) {
+	job.Ledger = s.NextLedger(old)
+	if s.level >= 4 && s.hasMoved(old) {
+		job.Moved = s.movedRecords(old)
+	}
+}
+
+// hasMoved reports whether a job, or another in its family, has moved objects.
+func (s *State) hasMoved(job *Job) bool {
+	t := cmp.Or(s.jobs[job.Root()], job).Totals
+	return t != nil && t.ByPasses.Moved+t.ByChanges.Moved > 0
+}
+
+// movedRecords returns segments that have the records of all objects that a job has moved.
+func (s *State) movedRecords(job *Job) []Segment {
+	return slices.Concat(s.movedByPasses(job), job.ChangeRecords)
+}
+
+// movedByPasses returns Job.Moved or, if the job has moved objects only below level 4, its equivalent.
+func (s *State) movedByPasses(job *Job) []Segment {
+	if job.Moved == nil && s.hasMoved(job) {
+		return slices.Concat(job.Ledger.Segments(), job.Audit)
+	}
+	return job.Moved
+}
+
+// keepMoved adds the records of an advance to Job.Moved if it has moved objects. The caller must own job.
+func (s *State) keepMoved(job *Job, c *AdvanceTask) {
+	if s.level >= 4 && c.Audit != nil && c.Counts.Moved+c.Counts.Stayed > 0 && !job.IsFollower() {
+		job.Moved = append(slices.Clip(s.movedByPasses(job)), *c.Audit)
+	}
+}
+
+// MayDropMoves reports whether the ledger of a job will soon drop records of moved objects, unless a
+// CarryEvidence puts them into Merged. That can happen only below level 4.
+func (s *State) MayDropMoves(job *Job) bool {
+	return s.level < 4 && job.Ledger != nil && len(job.Ledger.Unmerged) >= maxUnmerged/2 && len(job.Audit) > 0 && s.hasMoved(job)
 }
 
 func (s *State) carryEvidence(old *Job, c CarryEvidence) error {

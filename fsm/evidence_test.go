@@ -128,14 +128,70 @@ func TestLedgerTakesInChangeRecords(t *testing.T) {
 	b := ledgerBench(t, 2, TypeCopy)
 	job := clone(b.job("j"))
 	job.ChangeRecords = []Segment{*segment('c', 2)}
-	if l := b.m.state.nextLedger(job); l == nil || len(l.Unmerged) != 1 || !l.Unmerged[0].Changes {
-		t.Errorf("nextLedger after an empty pass = %+v, want only the changes", l)
+	if l := b.m.state.NextLedger(job); l == nil || len(l.Unmerged) != 1 || !l.Unmerged[0].Changes {
+		t.Errorf("NextLedger after an empty pass = %+v, want only the changes", l)
 	}
 	job.Audit, job.Counts.Copied = []Segment{*segment('a', 2)}, 2
 	for range maxUnmerged {
-		job.Ledger = b.m.state.nextLedger(job)
+		job.Ledger = b.m.state.NextLedger(job)
 	}
 	if n := len(job.Ledger.Unmerged); n != maxUnmerged {
 		t.Errorf("the ledger has %d unmerged lists, want %d", n, maxUnmerged)
 	}
+}
+
+func TestCompletePassReplacesTheLedger(t *testing.T) {
+	b := ledgerBench(t, 3, TypeCopy)
+	b.scanPass('a', Counts{Copied: 3})
+	b.endPass()
+	b.scanPass('b', Counts{Skipped: 3}) // Its tasks may have run on older nodes.
+	b.must(RaiseLevel{Level: 4})
+	b.endPass()
+	b.scanPass('c', Counts{Skipped: 3})
+	b.wantSegments("abc")
+	b.endPass()
+	b.scanPass('d', Counts{Skipped: 3})
+	b.wantSegments("cd")
+	b.must(AbandonPass{Job: "j", Nonce: testNonce, At: 1})
+	b.scanPass('e', Counts{Skipped: 3})
+	b.wantSegments("cde")
+}
+
+// advancePass is like scanPass, for a whole advance, and also ends the pass.
+func (b *bench) advancePass(name byte, c AdvanceTask) {
+	b.tb.Helper()
+	b.must(StartPass{Job: "j", Nonce: testNonce, Pass: b.job("j").Pass + 1, At: int64(b.index)})
+	c.Task, c.Done, c.Audit, c.Counts.Listed = b.m.state.lastTask, true, segment(name, c.Counts.Found()), c.Counts.Found()
+	c.Epoch = b.lease(c.Task)
+	b.must(c)
+	b.endPass()
+}
+
+func TestLedgerWaitsForLostSegments(t *testing.T) {
+	b := ledgerBench(t, 4, TypeCopy)
+	b.advancePass('a', AdvanceTask{Counts: Counts{Copied: 3}})
+	for i, want := range []string{"ab", "abc", "abcd", "abcde", "ef"} {
+		b.advancePass(byte('b'+i), AdvanceTask{Counts: Counts{Skipped: 3}, Unread: true})
+		b.wantSegments(want)
+	}
+}
+
+func TestRecordsOfMovesOutlastTheLedger(t *testing.T) {
+	b := ledgerBench(t, 3, TypeCopy)
+	moves := AdvanceTask{Counts: Counts{Copied: 1, Moved: 1}}
+	for range maxUnmerged/2 + 1 {
+		if b.m.state.MayDropMoves(b.job("j")) {
+			t.Fatalf("MayDropMoves() = true in pass %d, want false", b.job("j").Pass)
+		}
+		b.advancePass('a', moves)
+	}
+	if !b.m.state.MayDropMoves(b.job("j")) {
+		t.Error("MayDropMoves() = false with a ledger that is half full, want true")
+	}
+	b.must(RaiseLevel{Level: 4})
+	b.advancePass('b', moves)
+	for range 2 * maxUnmerged {
+		b.advancePass('c', AdvanceTask{Counts: Counts{Filtered: 1}})
+	}
+	b.wantSegments("aaaaaaaaabcc")
 }

@@ -130,8 +130,10 @@ type Job struct {
 	// Unanswered holds the recent writes of a move, and of its follower, that may still take effect.
 	Unanswered []Unanswered `json:"unanswered,omitempty" level:"4"`
 
-	// Ledger holds the evidence of the copies that earlier passes made. It is nil if there is none.
+	// Ledger holds the records of earlier passes. It is nil if they have no evidence.
 	Ledger *Ledger `json:"ledger,omitempty" level:"2"`
+	// Moved holds the records of the objects that the job has ever moved, apart from those in ChangeRecords.
+	Moved []Segment `json:"moved,omitempty" level:"4"`
 
 	// Tolerated is the number of objects that had already failed when the job was last resumed or
 	// retried. Only additional failures count against the failure limits.
@@ -246,7 +248,7 @@ type Job struct {
 
 	// Lost maps each kind of property, such as "tag", to the number of objects whose copy lacks it,
 	// whichever pass made the copy. A parent has the sums of its children. The numbers are exact at the
-	// end of a pass. At other times, an object that was copied or refreshed again may count twice.
+	// end of a pass. At other times, they may include objects that have left the source.
 	Lost map[string]int64 `json:"lost,omitempty" level:"3"`
 	// FollowedLost is the part of Lost that the job's follower has added since this pass began.
 	FollowedLost map[string]int64 `json:"followed_lost,omitempty" level:"3"`
@@ -441,7 +443,7 @@ func (s *State) rescan(job *Job) {
 	job.Counts, job.Audit, job.ToDelete, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
 	job.Approved = ""
 	if l := job.Ledger; l != nil {
-		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged}
+		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged, Joined: l.Joined}
 	}
 	s.addTask(job, &Task{Kind: ScanTask})
 }

@@ -1,7 +1,39 @@
 package fsm
 
-// Tasks add the losses of their objects to Job.Lost. Only the ledger knows which earlier losses those
-// objects have replaced, so CarryEvidence recomputes the numbers at the end of each later pass.
+// countLosses adds the losses in an advance of t to the job, in place of those that its objects had
+// before. The caller must own j.
+func (j *Job) countLosses(t *Task, c *AdvanceTask) {
+	change := addLosses(c.Lost, c.Replaced, -1)
+	if j.Ledger == nil || !j.Ledger.Joined {
+		j.Lost = addClasses(j.Lost, change)
+		return
+	}
+	if len(c.Lost)+len(c.Replaced) == 0 && !c.Unread {
+		return
+	}
+	l := clone(j.Ledger)
+	j.Ledger, l.Unread = l, l.Unread || c.Unread
+	if t.Retry { // The records of the failures have counted the earlier losses.
+		l.Lost = addClasses(l.Lost, change)
+	} else {
+		l.Lost = addClasses(l.Lost, c.Lost)
+	}
+	if t.Kind == FinishTask { // Each pass reports these losses again.
+		change = map[string]int64{}
+		for kind := range c.Lost {
+			change[kind] = max(0, l.Lost[kind]-j.Lost[kind])
+		}
+	}
+	j.Lost = addClasses(j.Lost, change)
+}
+
+// recountLosses forgets the losses of the objects that a pass no longer found, unless the job may have
+// moved them. The pass must have run all of its tasks, and the caller must own job.
+func (s *State) recountLosses(job *Job) {
+	if job.replacesLedger() && !s.hasMoved(job) {
+		job.Lost = addClasses(job.FollowedLost, job.Ledger.Lost)
+	}
+}
 
 func checkLosses(lost map[string]int64) error {
 	for kind, n := range lost {

@@ -58,3 +58,14 @@ func TestPreservingHeadersIsDueOnlyWithRefresh(t *testing.T) {
 		}
 	}
 }
+
+func TestTasksReplaceTheLossesOfTheirObjects(t *testing.T) {
+	tags := func(n int64) map[string]int64 { return map[string]int64{"tag": n} }
+	b := ledgerBench(t, 4, TypeCopy)
+	b.advancePass('a', AdvanceTask{Counts: Counts{Copied: 5}, Lost: tags(5)})
+	// Without all of the ledger, the pass cannot know that the fifth object has left the source.
+	b.advancePass('b', AdvanceTask{Counts: Counts{Skipped: 4}, Lost: tags(3), Replaced: tags(4), Unread: true})
+	b.wantLost(tags(4))
+	b.advancePass('c', AdvanceTask{Counts: Counts{Skipped: 4}, Lost: tags(3), Replaced: tags(3)})
+	b.wantLost(tags(3))
+}

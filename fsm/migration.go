@@ -43,6 +43,7 @@ type Check struct {
 type Compared struct {
 	Content   int64 `json:"content,omitempty" level:"4"`
 	Checksums int64 `json:"checksums,omitempty" level:"4"`
+	Earlier   int64 `json:"earlier,omitempty" level:"4"`
 	Size      int64 `json:"size,omitempty" level:"4"`
 	Headers   int64 `json:"headers,omitempty" level:"4"`
 	Presence  int64 `json:"presence,omitempty" level:"4"`

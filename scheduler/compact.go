@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -22,12 +23,11 @@ type compactor struct {
 	batch *batcher
 }
 
-// segmentList is one of a job's segment lists that needs compaction. It is Job.Audit unless failed
-// or toDelete is set.
+// segmentList is one of a job's segment lists that needs compaction.
 type segmentList struct {
 	job      *fsm.Job
-	failed   bool // the list is Job.Failed
-	toDelete bool // the list is Job.ToDelete
+	which    fsm.FoldSegments // has only the field that selects the list
+	ledger   bool             // the list is the job's ledger instead; see fsm.State.MayDropMoves
 	segments []fsm.Segment
 }
 
@@ -59,14 +59,18 @@ func (cp *compactor) run(ctx context.Context) {
 func (cp *compactor) overlong() (work []segmentList) {
 	cp.cfg.Machine.Read(func(state *fsm.State) {
 		for _, job := range state.Active() {
-			if len(job.Audit) > fsm.MaxSegments {
-				work = append(work, segmentList{job: job, segments: job.Audit})
+			for _, w := range []segmentList{
+				{job: job, segments: job.Audit},
+				{job: job, segments: job.Failed, which: fsm.FoldSegments{Failed: true}},
+				{job: job, segments: job.ToDelete, which: fsm.FoldSegments{ToDelete: true}},
+				{job: job, segments: job.Moved, which: fsm.FoldSegments{Moved: true}},
+			} {
+				if len(w.segments) > fsm.MaxSegments {
+					work = append(work, w)
+				}
 			}
-			if len(job.Failed) > fsm.MaxSegments {
-				work = append(work, segmentList{job: job, failed: true, segments: job.Failed})
-			}
-			if len(job.ToDelete) > fsm.MaxSegments {
-				work = append(work, segmentList{job: job, toDelete: true, segments: job.ToDelete})
+			if state.MayDropMoves(job) {
+				work = append(work, segmentList{job: job, segments: slices.Concat(job.Ledger.Segments(), job.Audit), ledger: true})
 			}
 		}
 	})
@@ -83,10 +87,19 @@ func (cp *compactor) compact(ctx context.Context, w segmentList) error {
 	if err != nil {
 		return err
 	}
-	o := cp.batch.propose(ctx, fsm.FoldSegments{
-		Job: w.job.ID, Nonce: w.job.Nonce, Failed: w.failed, ToDelete: w.toDelete, First: w.segments[0].Name, Count: len(w.segments),
-		Manifest: top,
-	})[0]
+	j, c := w.job, w.which
+	c.Job, c.Nonce, c.First, c.Count, c.Manifest = j.ID, j.Nonce, w.segments[0].Name, len(w.segments), top
+	var cmd fsm.Command = c
+	if w.ledger {
+		audit, err := fold(ctx, cp.cfg.Spool, j.Audit)
+		if err != nil {
+			return err
+		}
+		cmd = fsm.CarryEvidence{
+			Job: j.ID, Nonce: j.Nonce, Incarnation: j.Incarnation, Pass: j.Pass, Audit: audit, Merge: true, Merged: &top, Lost: j.Lost,
+		}
+	}
+	o := cp.batch.propose(ctx, cmd)[0]
 	if err := cmp.Or(o.err, o.result.Err); err != nil {
 		return fmt.Errorf("compact segment list: %w", err)
 	}

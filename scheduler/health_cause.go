@@ -270,11 +270,8 @@ func runningRoots(state *fsm.State) (ids []string) {
 
 // finishCause explains why a pass without tasks has not finished.
 func (hm *healthMonitor) finishCause(job *fsm.Job) fsm.Cause {
-	switch {
-	case hm.cfg.Hold != nil && hm.cfg.Hold(job):
+	if hm.cfg.Hold != nil && hm.cfg.Hold(job) {
 		return fsm.Cause{Code: fsm.CauseApproval}
-	case hm.evidence.blocks(job):
-		return fsm.Cause{Code: fsm.CauseEvidence}
 	}
 	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "the leader has yet to finish the pass"}
 }

@@ -64,8 +64,7 @@ type LeaderConfig struct {
 	Called func(id string) string
 	// Departed reports whether a node is known to have left the cluster. It may be nil.
 	Departed func(id string) bool
-	// CarryEvidence prepares the command for a job whose EvidenceDue is true. If it is nil, passes
-	// finish without the evidence of earlier ones.
+	// Deprecated: CarryEvidence is never called, because tasks add the evidence to their records.
 	CarryEvidence func(ctx context.Context, job *fsm.Job) (fsm.CarryEvidence, error)
 	// AbortUploads aborts the multipart uploads of a parent's children, before its next pass abandons
 	// their unfinished passes. It may be nil.

@@ -44,7 +44,6 @@ type leadership struct {
 	assigner   *assigner
 	server     *syncServer
 	compactor  *compactor
-	evidence   *evidenceCarrier
 	watches    *follow.Manager
 	health     *healthMonitor
 }
@@ -62,7 +61,6 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 	r.sessions = sessions
 	r.batch = newBatcher(cfg.Log, func() int { return levelOf(cfg.Machine) }, ctx.Done())
 	r.compactor = &compactor{cfg: cfg, batch: r.batch}
-	r.evidence = &evidenceCarrier{cfg: cfg, batch: r.batch, wake: r.wake, carrying: map[carryKey]*carrying{}}
 	r.activeJobs = &activeJobs{mu: mu, wake: r.wake, sessions: sessions, policy: policy, requested: map[string]*passRequest{}}
 	r.limits = limitshare.New(cfg.Clock, sessions, r.activeJobs)
 	r.leases = &leaseKeeper{cfg: cfg, mu: mu, batch: r.batch, sessions: sessions, limits: r.limits}
@@ -79,7 +77,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 	}
 	r.progress = &progressTracker{cfg: cfg, sessions: sessions, memos: memos[string, progressMemo]{}, balance: memos[string, balanceMemo]{}}
 	r.passes = &passController{
-		cfg: cfg, mu: mu, began: began, batch: r.batch, sessions: sessions, yielding: yielding, policy: policy, evidence: r.evidence,
+		cfg: cfg, mu: mu, began: began, batch: r.batch, sessions: sessions, yielding: yielding, policy: policy,
 		activeJobs: r.activeJobs, blame: r.blame, preflight: r.preflight, chooser: r.chooser, progress: r.progress, afterRound: r.forgetJobs,
 		memos: memos[protocol.JobKey, passMemo]{}, retryAfter: map[string]time.Duration{}, stuckSince: map[string]time.Duration{},
 		parents: &parentStarter{cfg: cfg, wake: r.wake, sessions: sessions, aborts: map[protocol.JobKey]chan struct{}{}},
@@ -115,7 +113,6 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.dispatch(ctx) })
 	wg.Go(func() { r.watchState(ctx) })
 	wg.Go(func() { r.compactor.run(ctx) })
-	wg.Go(func() { r.evidence.run(ctx) })
 	wg.Go(func() { r.watches.Run(ctx) })
 	wg.Go(func() { r.runOutbox(ctx) })
 	wg.Go(func() { r.watchLevel(ctx) })

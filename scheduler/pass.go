@@ -38,7 +38,6 @@ type passController struct {
 	preflight  *preflightTracker
 	chooser    *placeChooser
 	progress   *progressTracker
-	evidence   *evidenceCarrier
 	parents    *parentStarter
 	afterRound func(state *fsm.State, active map[protocol.JobKey]bool) // called with mu held
 
@@ -211,9 +210,6 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 	}
 	if job.State == fsm.Running && job.Unfinished == 0 {
 		if job.IsFollower() || ctl.cfg.Hold != nil && ctl.cfg.Hold(job) {
-			return nil
-		}
-		if ctl.evidence.blocks(job) {
 			return nil
 		}
 		return ctl.policy.finishCommand(state, job, stamp, ctl.blame.mayWorkElsewhere(state, job))

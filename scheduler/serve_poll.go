@@ -131,11 +131,11 @@ const maxBacklogBytes = 2 << 20
 const segmentBytes = 320
 
 // jobInfo returns a copy of a job without the large fields that workers do not need. For an
-// assignment, the caller must fill in Carried and Filled.
+// assignment, the caller must fill in Carried, Filled, Ledger and Lost.
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
-	info.Folders, info.Unanswered = nil, nil
+	info.Folders, info.Unanswered, info.Moved = nil, nil, nil
 	info.Origin, info.Workers, info.Ledger, info.NextBuckets, info.ChangeRecords = nil, nil, nil, nil, nil
 	info.Proof, info.Ends, info.Lost, info.FollowedLost, info.Health = nil, nil, nil, nil, nil
 	if j.Limits.Move && j.Ends != nil { // It shows whether a source that is gone was one object.
@@ -158,7 +158,8 @@ func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 		if job := state.Job(t.Job); job != nil {
 			info := jobInfo(job)
 			info.Carried, info.Filled = job.Doubts(), state.FilledFor(job)
-			carried += fsm.BacklogSize(info.Carried)
+			info.Ledger, info.Lost = state.LedgerFor(job), job.Lost
+			carried += fsm.BacklogSize(info.Carried) + len(info.Ledger.Segments())*segmentBytes
 			for _, f := range info.Filled {
 				carried += len(f.Records) * segmentBytes
 			}

@@ -99,7 +99,7 @@ func (h *copyHandler) compareListed(src, dst *store.Object, failedClass string) 
 	case h.policy.renewsStamps && h.job.hasOldStamp(src, dst),
 		failed && (v != compare.Equal || failedClass == string(store.Mismatch) || !hasEqualSums(src, dst)):
 		return compare.Differs
-	case v == compare.Equal && !hasEqualSums(src, dst) && h.mayBeUnverified(src, dst):
+	case v == compare.Equal && !hasEqualSums(src, dst) && h.mayBeUnverified(src, dst), v == compare.Equal && h.lacksProof(src, dst):
 		return compare.Undecided
 	}
 	return v
@@ -152,7 +152,11 @@ func (h *copyHandler) compareByRule(src, dst *store.Object) compare.Result {
 		}
 		return compare.Undecided
 	}
-	return h.compareDefault(src, dst)
+	v := h.compareDefault(src, dst)
+	if v == compare.Undecided && h.provenEarlier(src, dst) {
+		return compare.Equal
+	}
+	return v
 }
 
 // awsKeeps reports whether "aws s3 sync" would leave dst alone, given that its size is that of src.
@@ -252,7 +256,7 @@ func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
 	if e.job.Same.Stamps && hasStamp(src, dst) {
 		sinceCopy = e.job.PrevStart.IsZero() && !e.job.isOfUpload(src, dst)
 	}
-	return e.job.PropertiesDue || sinceLastPass || sinceCopy
+	return e.job.PropertiesDue || sinceLastPass || sinceCopy && !e.provenEarlier(src, dst)
 }
 
 // checksExisting reports whether an existing copy of src must have the requested values. With
@@ -317,15 +321,22 @@ func (t *taskRun) compareContentByStat(
 			return compare.Differs, contentCheck{note: reason}, &found, err
 		}
 	}
-	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found) || t.job.RecordMD5
-	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !t.mayBeUnverified(src, &found) {
+	unverified := t.mayBeUnverified(src, &found)
+	if !unverified && t.provesContent(src, &found) && !t.provenEarlier(src, &found) {
+		v, check, err = t.compareAndProve(ctx, src, &found)
+		return v, check, &found, err
+	}
+	// The listings may have been enough for the content, but a list cut does not record that.
+	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found) || t.job.RecordMD5 ||
+		t.job.Compare == "default" && t.provenEarlier(src, &found)
+	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !unverified {
 		return compare.Equal, check, &found, nil
 	}
 	if t.policy.hashesFiles && t.job.stores().HoldsOtherType(src, &found) {
 		return compare.Differs, check, &found, nil
 	}
 	hashes := t.policy.hashesFiles && found.Kind == store.KindObject
-	if src.Kind == store.KindObject && (hashes || t.mayBeUnverified(src, &found)) {
+	if src.Kind == store.KindObject && (hashes || unverified) {
 		v, check, err = t.compareUnverified(ctx, src, &found)
 		return v, check, &found, err
 	}
@@ -507,6 +518,9 @@ func (e *taskEnv) compareTimeOrContent(ctx context.Context, src, dst *store.Obje
 
 // compareContent compares two objects of the same size by reading one or both of them.
 func (e *taskEnv) compareContent(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
+	if e.policy.defersContent {
+		return compare.Undecided, nil
+	}
 	equal, _, err := e.contents().SameBytes(ctx, src, dst)
 	if err != nil && (ctx.Err() != nil || request.IsAborted(err)) {
 		return compare.Undecided, err

@@ -183,6 +183,8 @@ type Advance struct {
 	Digest           Digest // the digest of those entries
 	Classes          map[string]int64
 	Lost             map[string]int64 // the number of objects with each kind of loss
+	Replaced         map[string]int64 // like Lost, for the losses that the ledger had for the same objects
+	Unread           bool             // some of the ledger could not be read
 	Failed, Audit    *Segment
 	Overflow         []Segment // further audit records: the entries of a history that did not fit in Audit
 	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished
@@ -320,6 +322,7 @@ type taskEnv struct {
 	lease     Lease
 	committer Committer
 	requests  request.Client // all requests to the job's stores go through this client
+	ledger    LedgerCursor   // nil if the job has no ledger
 }
 
 // newEnv returns the environment of a task. requests must be a client for the job's stores.
@@ -335,7 +338,7 @@ func (e *taskEnv) setJob(job *Job) { e.job, e.policy = job, job.choosePolicy() }
 // detachedEnv returns an environment for work outside a task. It shares no breakers or limits with
 // the node's tasks.
 func (e *Engine) detachedEnv(job *Job, task *Task, lease Lease) *taskEnv {
-	return e.newEnv(job, task, lease, nil, request.NewClient(e.requestConfig(), job.requestJob(), lease))
+	return e.newEnv(job, task, lease, nil, request.NewClient(e.requestConfig(), job.requestJob(), lease)).withLedger(context.Background())
 }
 
 // with returns a copy of the environment that uses another client.
@@ -387,7 +390,7 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 	requests, release := e.hub.Open(e.requestConfig(), described, lease)
 	defer release()
 	began := time.Now()
-	err := newTaskRun(e.newEnv(job, &task, lease, committer, requests)).run(ctx)
+	err := newTaskRun(e.newEnv(job, &task, lease, committer, requests).withLedger(ctx)).run(ctx)
 	if request.IsUnavailable(err) && requests.HadOutage(began) {
 		// an outage is not the task's fault; it resumes later
 		return fmt.Errorf("%w: %w", ErrStopped, err)

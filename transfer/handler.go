@@ -102,6 +102,8 @@ type policy struct {
 	hashesFiles    bool // checksums are compared, and must be computed because a file system has none
 	doubtsWrites   bool // an object whose write may not have been verified is compared by content
 	comparesDenied bool // an object whose Stat is denied is compared by its listing entry
+	provesCopies   bool // see lacksProof
+	defersContent  bool // compareContent reads nothing, and returns Undecided
 	looksUpKeys    bool // keys come from a list or a feed, so each has just had a Stat and needs no other
 
 	comparesProperties bool // existing objects must have the source's attributes and the requested values
@@ -134,6 +136,7 @@ func (job *Job) choosePolicy() policy {
 			(job.Source.Abilities().HasCheapReads() || job.Destination.Abilities().HasCheapReads()),
 		doubtsWrites:   copies && job.Verify == "checksum",
 		comparesDenied: copies,
+		provesCopies:   copies && job.Checked && job.Compare == "default" && job.Verify == "checksum",
 		looksUpKeys:    job.List != nil || job.Follower,
 
 		comparesProperties: !missing || job.Type == TypeVerify,
@@ -165,7 +168,7 @@ type verifyHandler struct {
 func (t *taskRun) newVerifyHandler() verifyHandler {
 	return verifyHandler{run: t, Handler: &verify.Handler{
 		Rules: t.job.verifyRules(), Env: t, Filter: t.job.Filter, HeaderDiffs: t.job.headerDiffs,
-		NeedsMetadata: t.job.Keep.Xattrs,
+		NeedsMetadata: t.job.Keep.Xattrs, Earlier: t.earlierProof,
 		Reader: func(k handler.Key) proof.Reader {
 			it, w := itemOf(k)
 			r := w.contents()
@@ -193,7 +196,11 @@ func (h verifyHandler) compareByRule(src, dst *store.Object) compare.Result {
 	case src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink: // in every mode
 		return compare.Links(src, dst)
 	}
-	return h.CompareListed(src, dst)
+	v := h.CompareListed(src, dst)
+	if v == compare.Undecided && h.Mode == verify.Checksum && h.run.provenEarlier(src, dst) {
+		return compare.Equal
+	}
+	return v
 }
 
 // keyWorker is the environment of the keys that need requests. It is safe for concurrent use.

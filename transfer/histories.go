@@ -85,6 +85,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	defer replay.Close()
 	engine.taskRun = w.with(w.requests.WithReservation(it.reservation))
 	engine.progress, engine.guard = it.progress, replay.CheckUnwritten
+	engine.src, engine.dst = it.src, it.dst
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	if w.policy.refreshesTags || w.inspectsCopies() {
 		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
@@ -127,6 +128,9 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		done = w.failHistory(it.src, err)
 	default:
 		done = w.settleReplay(it.src, res)
+		if done.Record.Outcome == record.Skipped {
+			done.Record.CheckedAt = engine.earlier.At
+		}
 		if engine.retagged {
 			done.Record.Reason = record.JoinReasons(done.Record.Reason, reasonRetagged)
 		}
@@ -271,8 +275,9 @@ func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
 // preview implements objectHandler. It does not compare locks.
 func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.Result, v Preview) (Preview, error) {
 	t := h.run
-	replay, _ := t.newReplay(p.Src.Key)
+	replay, engine := t.newReplay(p.Src.Key)
 	defer replay.Close()
+	engine.src, engine.dst = p.Src, p.Dst
 	pending, err := replay.Preview(ctx, p.Src, p.Dst)
 	removes := err == nil && t.removesMarkers(p.Src.Key, pending)
 	if err == nil && !removes {
@@ -346,6 +351,9 @@ type versionEngine struct {
 	// unreadable is the error of a destination version that Compare has reported as different, or nil.
 	unreadable error
 
+	src, dst *store.Object // the listing entries of the two histories; may be nil
+	earlier  record.Proof  // set once isProven has replaced a comparison
+
 	guard func(context.Context) error // see copyState.guard
 }
 
@@ -418,6 +426,8 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 		return by, "", nil
 	case !verifies && equal && !e.distrusts:
 		return by, "", nil
+	case !strict && e.isProven(src, dst):
+		return e.earlier.By, "", nil
 	}
 	t, from, to, err := e.statVersions(ctx, src, dst)
 	if err != nil {
@@ -437,7 +447,7 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 	case e.distrusts:
 	case equal:
 		return by, "", nil
-	case !known && !strict && !e.task.Takeover && recordsTime(&to, src.ModTime):
+	case !known && !strict && !e.task.Takeover && !e.policy.provesCopies && recordsTime(&to, src.ModTime):
 		return history.ByTime, "", nil
 	}
 	// Ignore the reported checksums, because some ETags only look like MD5s.
@@ -447,6 +457,21 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 		return "", "content differs", nil
 	}
 	return by, "", err
+}
+
+// isProven reports whether an earlier pass has compared the two histories, and neither has changed
+// since. Their entries then pair up in order.
+func (e *versionEngine) isProven(src, dst *store.Version) bool {
+	if e.dst == nil || e.distrusts || e.job.Requested != nil || e.job.Type == TypeVerify && e.job.Verify != verify.Checksum ||
+		src.ModTime.After(e.src.ModTime) || dst.ModTime.After(e.dst.ModTime) { // written after the listing
+		return false
+	}
+	if e.earlier.By == "" {
+		if earlier, ok := e.earlierProof(e.src, e.dst); ok && earlier.By != "" {
+			e.earlier = earlier
+		}
+	}
+	return e.earlier.By != ""
 }
 
 // CompareMetadata implements history.Engine.

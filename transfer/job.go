@@ -111,6 +111,10 @@ type Job struct {
 	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 
+	Ledger LedgerReader // nil if there are no earlier records
+	// Checked is set if a check follows the job's last pass; see fsm.MigrationSpec.
+	Checked bool
+
 	// PropertiesDue is set if the job preserves more than it used to. This pass then updates the tags of
 	// all unchanged objects and, with Keep.Refresh, their headers.
 	PropertiesDue bool

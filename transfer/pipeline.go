@@ -862,7 +862,7 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 					return err
 				}
 			}
-			p.batch.addItem(s)
+			p.addItem(s)
 			if s.done.Entries != nil {
 				p.batch.note(p.addEntries(p.outer, s.done))
 			}
@@ -1000,8 +1000,9 @@ func (p *pipeline) flush(ctx context.Context, b *batch) error {
 }
 
 // addItem adds a finished key to the batch and moves the batch's upper bound past it.
-func (b *batch) addItem(s *queuedKey) {
-	b.add(s.done)
+func (p *pipeline) addItem(s *queuedKey) {
+	b := p.batch
+	p.addResult(b, s.done)
 	if s.listed {
 		b.objects++
 		// Count the size in the listing, not the record's size, which is the size actually read.
@@ -1170,6 +1171,9 @@ type batch struct {
 	digest           Digest
 	classes          map[string]int64
 	lost             map[string]int64 // see Advance.Lost; nil until an object has a loss
+	replaced         map[string]int64 // see Advance.Replaced
+	unread           bool             // see Advance.Unread
+	joined           record.Record    // a buffer for addResult
 	records          record.Buffer
 	unanswered       record.Buffer // see Advance.Unanswered
 	overflow         []Segment     // see Advance.Overflow
@@ -1210,7 +1214,7 @@ func (b *batch) add(s *keyResult) {
 	if s.Class != "" {
 		b.classes[s.Class]++
 	}
-	b.countLosses(s.Record.Lost, 1)
+	b.lost = countLosses(b.lost, s.Record.Lost, 1)
 	if s.Wrote != nil {
 		b.wrote = append(b.wrote, written{
 			*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held,
@@ -1229,17 +1233,18 @@ func (b *batch) add(s *keyResult) {
 	}
 }
 
-// countLosses adds n to the count of each kind of loss among the lines of a record.
-func (b *batch) countLosses(lines []string, n int64) {
+// countLosses adds n to the count of each kind of loss among the lines of a record. counts may be nil.
+func countLosses(counts map[string]int64, lines []string, n int64) map[string]int64 {
 	for _, kind := range record.LossKinds(lines) {
-		if b.lost == nil {
-			b.lost = map[string]int64{}
+		if counts == nil {
+			counts = map[string]int64{}
 		}
-		b.lost[kind] += n
-		if b.lost[kind] == 0 {
-			delete(b.lost, kind)
+		counts[kind] += n
+		if counts[kind] == 0 {
+			delete(counts, kind)
 		}
 	}
+	return counts
 }
 
 // note saves err if it is the first error from b.records.
@@ -1268,7 +1273,7 @@ func (b *batch) demote(i int, class store.Class, reason string) {
 		}
 		if len(r.Lost) > 0 {
 			b.counts.Lossy--
-			b.countLosses(r.Lost, -1)
+			b.lost = countLosses(b.lost, r.Lost, -1)
 			r.Lost = nil
 		}
 		if record.CodeConflict.In(reason) {
@@ -1296,7 +1301,7 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 	a := Advance{
 		From: b.from, To: b.to, FromLine: b.fromLine, ToLine: b.toLine, Done: done, Counts: b.counts,
 		Objects: b.objects, Bytes: b.bytes, Digest: b.digest, Cuts: cuts, Newest: b.newest,
-		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow, Lost: b.lost,
+		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow, Lost: b.lost, Replaced: b.replaced, Unread: b.unread,
 	}
 	if t.policy.keepsNewer {
 		a.NewestFound = b.newestFound

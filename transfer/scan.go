@@ -252,7 +252,7 @@ func (s *scanRun) takeExtra(l *scanEntry) {
 		return
 	}
 	done := s.extraRecord(l.dst, l.reason)
-	s.batch.add(done)
+	s.addResult(s.batch, done)
 	s.addLive(done.Counts)
 	s.announce(settledOf(&done.Record))
 }
@@ -280,7 +280,7 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 		s.job.noteVersions(&done.Record, l.src, l.dst)
 		done.Counts.Held = s.countHeld(l.dst, l.verdict, done)
 	}
-	s.batch.add(done)
+	s.addResult(s.batch, done)
 	s.unreported = s.unreported.Add(done.Counts)
 	s.announce(settledOf(&done.Record))
 	return s.job.stopAt(done)

@@ -19,10 +19,12 @@ type Compared struct {
 	Content int64 `json:"content"` // Objects whose content was read from the destination.
 	// Objects that were compared by the checksum that the destination has stored, without reading them there.
 	Checksums int64 `json:"stored_checksums"`
-	Size      int64 `json:"size_only"`               // Objects that were compared only by size.
-	Headers   int64 `json:"headers,omitempty"`       // Objects that were compared by size, time and headers.
-	Presence  int64 `json:"presence_only,omitempty"` // Objects that were only checked to exist.
-	Empty     int64 `json:"empty,omitempty"`         // Empty objects, directories and links, which have no content to read.
+	// Objects whose content an earlier run of the migration verified, and that have not changed in either store since.
+	Earlier  int64 `json:"earlier_run,omitempty"`
+	Size     int64 `json:"size_only"`               // Objects that were compared only by size.
+	Headers  int64 `json:"headers,omitempty"`       // Objects that were compared by size, time and headers.
+	Presence int64 `json:"presence_only,omitempty"` // Objects that were only checked to exist.
+	Empty    int64 `json:"empty,omitempty"`         // Empty objects, directories and links, which have no content to read.
 }
 
 // Denied counts the objects that a copy job checked less thoroughly than usual, because the

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/ledger"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -68,6 +69,9 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 	}
 	return o.Work, o.Preflight, nil
 }
+
+// Ledger returns the ledger of the job in an assignment, or nil.
+func (s *Service) Ledger(j *fsm.Job) transfer.LedgerReader { return ledger.Open(s.Spool, j) }
 
 // ListBuckets returns the buckets for the next pass of a parent job.
 func (s *Service) ListBuckets(ctx context.Context, j *fsm.Job) (protocol.BucketListing, error) {

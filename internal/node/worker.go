@@ -62,7 +62,6 @@ func (l *workerLoop) prepare(ctx context.Context) error {
 	}
 	keyFile, _ := nodekeys.OwnKeyFiles(n.dir.Path)
 	n.jobs.LogLostKeys(keyFile)
-	defer n.replica.Swept()
 	return job.SweepSpool(ctx, n.machine, n.replica.Local, n.logger)
 }
 
@@ -81,6 +80,7 @@ func (l *workerLoop) runWorker(ctx context.Context) error {
 		Node: n.dir.NodeID, Runner: n.engine, Leader: leader, Open: stores.Open, Renew: n.jobs.Renew, Spool: n.replica.Spool,
 		Slots: job.TaskSlots, Unable: n.blame, Logger: logging.Worker.Logger(n.logger), Name: n.cfg.Name, Labels: n.cfg.Labels,
 		ListBuckets: stores.ListBuckets, SetUpBucket: stores.SetUpBucket, Watch: stores.Watch, TimeScale: n.process.TimeScale,
+		Ledger: stores.Ledger,
 	})
 	workerCtx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -22,6 +22,8 @@ func checksumText(c client.Compared) string {
 	switch {
 	case c == client.Compared{}:
 		return " with the same checksums"
+	case c.Earlier > 0:
+		return " with the same checksums; " + humanize.Comma(c.Earlier) + " of them are unchanged since an earlier run verified them"
 	case c.Checksums == 0:
 		return " and identical"
 	case c.Content == 0:

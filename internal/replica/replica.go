@@ -29,8 +29,8 @@ type Config struct {
 	OnStuck func(error)      // see cluster.Config
 	Watcher cluster.Watcher  // may be nil
 	Network *cluster.Network // nil for a standalone node
-	// Leader holds the scheduler's options. Start fills in Log, Machine, Spool, Logger, Jitter,
-	// Standalone and CarryEvidence. Its TimeScale also applies to elections.
+	// Leader holds the scheduler's options. Start fills in Log, Machine, Spool, Logger, Jitter
+	// and Standalone. Its TimeScale also applies to elections.
 	Leader scheduler.LeaderConfig
 	// WrapError adds the caller's context and advice to an error from starting Raft.
 	WrapError func(error) error
@@ -47,9 +47,7 @@ type Replica struct {
 	Shared  *spool.Shared     // nil on a standalone node
 	Spool   transfer.Spool    // Shared, or Local on a standalone node
 
-	swept     chan struct{} // closed by Swept
-	sweptOnce sync.Once
-	holds     atomic.Int64 // the calls of Hold on a standalone node that have not been released
+	holds atomic.Int64 // the calls of Hold on a standalone node that have not been released
 }
 
 // Start opens the spool, starts Raft and creates the leader. It does not wait for an election.
@@ -63,7 +61,7 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 		Watcher: cfg.Watcher, Network: cfg.Network, Level: fsm.MaxLevel, Raised: cfg.Dir.Raise,
 		Multiplier: float64(cfg.Leader.TimeScale),
 	}
-	r := &Replica{ID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, Local: local, Spool: local, swept: make(chan struct{})}
+	r := &Replica{ID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, Local: local, Spool: local}
 	r.Raft, err = cluster.Start(ctx, raft)
 	if err != nil {
 		return nil, cfg.WrapError(err)
@@ -76,7 +74,7 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 	}
 	leader := cfg.Leader
 	leader.Log, leader.Machine, leader.Spool, leader.Standalone = r.Raft, r.Machine, r.Spool, r.Standalone()
-	leader.Logger, leader.Jitter, leader.CarryEvidence = logging.Leader.Logger(r.Logger), rand.Float64, r.carryEvidence
+	leader.Logger, leader.Jitter = logging.Leader.Logger(r.Logger), rand.Float64
 	r.Leader = scheduler.NewLeader(leader)
 	return r, nil
 }

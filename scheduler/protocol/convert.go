@@ -100,7 +100,7 @@ func AdvanceCommand(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 		Task: held.Task, Epoch: held.Epoch, From: KeyBound(a.From), To: KeyBound(a.To), FromLine: a.FromLine, ToLine: a.ToLine,
 		Done: a.Done, Counts: a.Counts, Objects: a.Objects, Bytes: a.Bytes, Digest: a.Digest.Bytes(),
 		Classes: a.Classes, Failed: StateSegment(a.Failed), Audit: StateSegment(a.Audit), ToDelete: StateSegment(a.ToDelete),
-		Parts: resultFrom(a.Parts), Unordered: a.Unordered, Lost: a.Lost,
+		Parts: resultFrom(a.Parts), Unordered: a.Unordered, Lost: a.Lost, Replaced: a.Replaced, Unread: a.Unread,
 		Folders: StateSegment(a.Folders), Unanswered: StateSegment(a.Unanswered), NewestFound: a.NewestFound,
 	}
 	if !a.Newest.IsZero() {

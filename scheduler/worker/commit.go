@@ -45,6 +45,7 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	}
 	if t.w.level.Load() < 4 {
 		cmd.Folders, cmd.Unanswered = nil, nil
+		cmd.Lost, cmd.Replaced, cmd.Unread = addedLosses(cmd.Lost, cmd.Replaced), nil, false
 		cmd.Counts.Moved, cmd.Counts.Stayed = cmd.Counts.Moved+cmd.Counts.Stayed, 0
 	}
 	err = t.commit(ctx, cmd)
@@ -65,6 +66,17 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		t.from = bytes.Clone(cmd.To)
 	}
 	return t.yield.Load(), nil
+}
+
+// addedLosses returns the counts in lost, less those in replaced, as far as they stay positive.
+func addedLosses(lost, replaced map[string]int64) map[string]int64 {
+	added := map[string]int64{}
+	for kind, n := range lost {
+		if n > replaced[kind] {
+			added[kind] = n - replaced[kind]
+		}
+	}
+	return added
 }
 
 // joinAudit returns the audit segment of an advance, or a manifest if it has several, because its

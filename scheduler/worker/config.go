@@ -43,7 +43,7 @@ const (
 )
 
 // Config holds the dependencies and options of a Worker. Name, Labels, Clock, TimeScale, Renew,
-// ListBuckets, SetUpBucket, Watch and Unable are optional.
+// ListBuckets, SetUpBucket, Watch, Ledger and Unable are optional.
 type Config struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -61,6 +61,8 @@ type Config struct {
 	// Watch subscribes to the changes at a job's source, and blocks until ctx is canceled or the
 	// subscription fails. If it is nil, the node reports that the source has no events.
 	Watch func(ctx context.Context, job *fsm.Job, sink change.Sink) error
+	// Ledger returns the ledger for the job in an assignment, or nil.
+	Ledger func(job *fsm.Job) transfer.LedgerReader
 
 	Spool transfer.Spool
 	Slots int // maximum number of concurrent tasks

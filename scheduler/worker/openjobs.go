@@ -58,10 +58,13 @@ type openJob struct {
 
 // forPass returns the transfer.Job that all tasks of the pass share. The first call fills in the
 // pass-specific values, because the job may have been opened before the pass started.
-func (e *openJob) forPass(job *fsm.Job, spool transfer.Spool) *transfer.Job {
+func (e *openJob) forPass(job *fsm.Job, cfg *Config) *transfer.Job {
 	e.stamp.Do(func() {
 		stampPass(e.job, job)
-		ApplyGuard(e.job, job, spool)
+		ApplyGuard(e.job, job, cfg.Spool)
+		if cfg.Ledger != nil && !job.IsFollower() {
+			e.job.Ledger, e.job.Checked = cfg.Ledger(job), job.NeedsCheck()
+		}
 	})
 	if p, ok := e.job.Authors.(*protection); ok {
 		p.update(job.Filled)

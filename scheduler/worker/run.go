@@ -28,7 +28,7 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 		w.releaseWithPreflight(ctx, t, report)
 		return
 	}
-	job := opened.forPass(&t.job, w.cfg.Spool)
+	job := opened.forPass(&t.job, &w.cfg)
 	t.created = createdDirectory(&t.job, job)
 	err = opened.loadBacklog(ctx, w.cfg.Spool, &t.job, w.cfg.Logger)
 	if err == nil {

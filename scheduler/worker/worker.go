@@ -77,7 +77,7 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Name", "Labels", "TimeScale")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Ledger", "Name", "Labels", "TimeScale")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails

@@ -1,6 +1,9 @@
 package record
 
-import "time"
+import (
+	"strconv"
+	"time"
+)
 
 // Evidence describes the copy of an object that an earlier pass made. A record has it only if both
 // the source object and the copy are still the versions that the earlier pass saw.
@@ -25,6 +28,13 @@ type Evidence struct {
 	// BeforeRestart is set if the job has been restarted from scratch since the copy, which resets
 	// the numbering of passes.
 	BeforeRestart bool `json:"before_restart,omitempty"`
+}
+
+// Proof describes a check which showed that a copy has the content of its source.
+type Proof struct {
+	By   string            // as in Record.Sent; "" if the data was only hashed as it was written to a disk
+	Sums map[string]string // the checksums of the data; nil if they were not recorded
+	At   time.Time
 }
 
 // EvidenceMark precedes the evidence in the JSON of a record. The evidence is the last field.
@@ -65,6 +75,27 @@ func (r *Record) AsCopied() *Record {
 		copied.Sums = r.Sums
 	}
 	return copied
+}
+
+// evidence appends the field for e, unless that is nil.
+func (w *recordWriter) evidence(e *Evidence) {
+	if e == nil {
+		return
+	}
+	w.ok = w.ok && len(e.Lost) == 0
+	w.b = strconv.AppendUint(append(w.b, EvidenceMark+`{"pass":`...), e.Pass, 10)
+	w.time(`,"at":`, e.At)
+	w.field(`,"node":`, e.Node)
+	w.sums(e.Sums)
+	w.field(`,"etag":`, e.ETag)
+	w.field(`,"source_checked":`, e.Source)
+	w.field(`,"sent_checked":`, e.Sent)
+	w.flag(`,"listed":true`, e.Listed)
+	w.flag(`,"recovered":true`, e.Recovered)
+	w.field(`,"how":`, e.How)
+	w.flag(`,"etag_mismatch":true`, e.ETagMismatch)
+	w.flag(`,"before_restart":true`, e.BeforeRestart)
+	w.b = append(w.b, '}')
 }
 
 // evidence parses the common forms of an Evidence object.

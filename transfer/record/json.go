@@ -19,14 +19,14 @@ import (
 
 // knownFields is the number of Record fields that appendRecord handles. The fast path is disabled
 // if Record has a different number.
-const knownFields = 35
+const knownFields = 36
 
 var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 
 // appendRecord appends the JSON encoding of r to b, without a newline. ok is false if the caller
 // must use encoding/json instead. cache may be nil.
 func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool) {
-	if !plainRecords || r.Lost != nil || r.Refreshed != nil || r.Evidence != nil || r.History != nil || r.Entry != nil {
+	if !plainRecords || r.Lost != nil || r.Refreshed != nil || r.History != nil || r.Entry != nil {
 		return b, false
 	}
 	w := recordWriter{b: b, ok: true}
@@ -60,8 +60,10 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 	w.time(`,"source_ctime":`, r.SourceCtime)
 	w.number(`,"source_inode":`, r.SourceInode)
 	w.time(`,"stored_at":`, r.StoredAt)
+	w.time(`,"checked_at":`, r.CheckedAt)
 	w.flag(`,"created":true`, r.Created)
 	w.field(`,"fingerprint":`, r.Fingerprint)
+	w.evidence(r.Evidence)
 	return append(w.b, '}'), w.ok
 }
 
@@ -342,6 +344,8 @@ func (s *recordScanner) value(r *Record, name []byte) bool {
 		return ok
 	case "stored_at":
 		return s.time(&r.StoredAt)
+	case "checked_at":
+		return s.time(&r.CheckedAt)
 	case "evidence":
 		r.Evidence = new(Evidence)
 		return s.evidence(r.Evidence)

@@ -50,6 +50,8 @@ type Record struct {
 	// StoredAt is when the destination object was last written, according to the destination. For a
 	// file it is the ctime. It is zero if the pass did not see the object there.
 	StoredAt time.Time `json:"stored_at,omitzero"`
+	// CheckedAt is set if an earlier pass made the check in Sent, and neither object has changed since.
+	CheckedAt time.Time `json:"checked_at,omitzero"`
 	// Created is set if a move wrote the object to a key that had none.
 	Created bool `json:"created,omitempty"`
 	// Fingerprint is set if a move wrote the object and verified it. It identifies the properties that

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // The totals of a segment count its records by kind and size. They are stored beside the segment's
@@ -41,6 +42,7 @@ const (
 	flagEvidenceLossy
 	flagEvidenceMismatch
 	flagUnsized // keeps negative sizes apart from empty objects
+	flagEarlier
 )
 
 func (k *kind) set(flag uint16, on bool) {
@@ -60,6 +62,7 @@ func kindOf(r *Record) kind {
 	k.set(flagHashed, len(r.Sums) > 0)
 	k.set(flagListed, r.Listed)
 	k.set(flagGrew, r.Grew)
+	k.set(flagEarlier, !r.CheckedAt.IsZero())
 	k.set(flagUnsized, r.Size < 0)
 	k.set(flagURL, r.Origin != "" || strings.IndexByte(r.Key, '?') >= 0)
 	if e := r.Evidence; e != nil {
@@ -102,6 +105,9 @@ func (k *kind) sample(size int64) *Record {
 	}
 	if lost := strings.SplitAfter(k.Lost, ":"); len(lost) > 1 {
 		r.Lost = lost[:len(lost)-1]
+	}
+	if has(flagEarlier) {
+		r.CheckedAt = time.Unix(0, 0)
 	}
 	if has(flagHashed) {
 		r.Sums = sums

@@ -127,6 +127,9 @@ func (a *app) printTrace(t *client.Trace, nameOf func(id string) string) error {
 		row("record", "%d of %d: %s", i+1, len(t.Records), r.Outcome)
 		r.Node = nameOf(r.Node)
 		recordRows(row, r)
+		if !r.CheckedAt.IsZero() {
+			row("checked", "by an earlier run, at %s; unchanged in both stores since", r.CheckedAt.Format(time.RFC3339))
+		}
 		if r.Evidence != nil {
 			p.Line("")
 			evidenceRows(row, r, nameOf)

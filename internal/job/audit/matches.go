@@ -23,6 +23,8 @@ func CountMatch(r record.Group, u *client.Unchanged, c *client.Compared) {
 		u.WithEvidence += r.Count
 	case !r.Listed: // only a verify job sets Listed for a skipped object
 		u.WithoutEvidence += r.Count
+	case !r.CheckedAt.IsZero():
+		c.Earlier += r.Count
 	case check == record.CheckHeaders:
 		c.Headers += r.Count
 	case r.Size == 0 || check == record.CheckLinkTarget:
@@ -65,6 +67,7 @@ func (e *Summary) mergeMatches(more *client.Evidence) {
 	u.Unverified += more.Unchanged.Unverified
 	c.Content += more.Compared.Content
 	c.Checksums += more.Compared.Checksums
+	c.Earlier += more.Compared.Earlier
 	c.Size += more.Compared.Size
 	c.Headers += more.Compared.Headers
 	c.Presence += more.Compared.Presence
@@ -92,6 +95,7 @@ func ComparedRows(c client.Compared) []MatchRow {
 	return nonZero([]MatchRow{
 		{"content", "read from the destination and compared with the source", c.Content},
 		{"stored checksums", "the checksum that the destination has stored matches the source", c.Checksums},
+		{"earlier run", "verified by an earlier run, and unchanged in both stores since", c.Earlier},
 		{"size and headers", "the size, time and headers match", c.Headers},
 		{"size only", "the size matches", c.Size},
 		{"presence only", "the key exists at the destination", c.Presence},

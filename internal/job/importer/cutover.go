@@ -159,7 +159,7 @@ func (im *Importer) runCheck(j *fsm.Job) error {
 	if err != nil {
 		return err
 	}
-	checker.opts.Restart = true
+	checker.opts.Restart, checker.checked = true, im
 	if err := checker.MakeStateDir(); err != nil {
 		return err
 	}

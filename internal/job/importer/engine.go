@@ -126,6 +126,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	e.worker = worker.New(worker.Config{
 		Node: e.dir.NodeID, Runner: e.copier, Leader: sharingLeader{e.leader, im}, Spool: e.spool, Slots: slots,
 		Logger: logging.Worker.Logger(e.log), Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
+		Ledger: im.openLedger,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	working, cancelWorker := context.WithCancel(life)
@@ -141,7 +142,6 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	err = e.leader.Ready(ctx)
 	if err == nil {
 		err = job.SweepSpool(ctx, e.machine, e.spool, e.log)
-		e.replica.Swept()
 	}
 	if err != nil {
 		return errors.Join(err, e.close())

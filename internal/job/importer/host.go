@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/destinations"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -101,4 +102,14 @@ func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol
 		j.Bucket.Final = false
 	}
 	return im.engine.stores.SetUpBucket(ctx, im.withBucketRecords(j), commit)
+}
+
+// openLedger implements worker.Config.Ledger. The check of a migration borrows the migration's ledger.
+func (im *Importer) openLedger(j *fsm.Job) transfer.LedgerReader {
+	if im.checked == nil {
+		return im.engine.stores.Ledger(j)
+	}
+	check, owner := *j, im.checked.engine
+	owner.machine.Read(func(s *fsm.State) { check.Ledger = s.LedgerForCheck(im.checked.want.ID, j) })
+	return owner.stores.Ledger(&check)
 }

@@ -105,14 +105,15 @@ const MaxLargest = 3
 
 // Importer is one run of a job. Only one of Run, DryRun and Survey may be called, and only once.
 type Importer struct {
-	env   *job.Env
-	opts  Options
-	job   *conf.Job
-	sides job.Sides
-	want  fsm.Spec
-	check *conf.Job      // the verify job for job, from before that was resolved
-	list  *job.LocalList // nil unless the job uses a local list file
-	paths jobPaths
+	env     *job.Env
+	opts    Options
+	job     *conf.Job
+	sides   job.Sides
+	want    fsm.Spec
+	check   *conf.Job      // the verify job for job, from before that was resolved
+	checked *Importer      // for the check of a migration, the migration; otherwise nil
+	list    *job.LocalList // nil unless the job uses a local list file
+	paths   jobPaths
 	// pathsErr is the reason why paths is empty. It is not always fatal, because dry runs and list
 	// jobs can work without state.
 	pathsErr error

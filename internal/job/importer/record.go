@@ -23,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/destinations"
+	"github.com/bucketbrigade/brigade/internal/job/ledger"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/moved"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
@@ -229,6 +230,7 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 	p.state.Read(func(s *fsm.State) {
 		if stored := s.Job(spec.ID); stored != nil {
 			j, doubts = *stored, stored.NextDoubts(slices.Collect(s.TasksOf(spec.ID)), text)
+			j.Ledger = s.NextLedger(stored)
 		}
 	})
 	j.Type, j.Spec, j.ProtectSince = spec.Type, text, 0
@@ -246,6 +248,7 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 		next, work.KeepNewer = fsm.Preview(view.Records, &j, ends), false
 	}
 	worker.ApplyGuard(work, next, view.Spool)
+	work.Ledger = ledger.Open(view.Spool, &j)
 	if len(next.Carried) > 0 {
 		if err := worker.LoadBacklog(ctx, view.Spool, work, slices.Concat(doubts, next.Carried), func(error) {}); err != nil {
 			return err

@@ -62,8 +62,8 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	if r.Failures, r.FailureFiles, err = audit.CollectFailures(ctx, spool, j, im.paths.dir, buckets...); err != nil {
 		return nil, err
 	}
-	if j.Rests() && j.Ledger != nil && j.Counts.Skipped+j.Counts.Filtered > j.Ledger.Checked {
-		im.env.Warnf("could not add the evidence of earlier passes to the report; it is kept for the next run, and the log in %s has the reason", im.paths.dir)
+	if j.Ledger != nil && j.Ledger.Unread {
+		im.env.Warnf("some records of earlier passes in %s could not be read, so the report lacks their evidence", im.paths.dir)
 	}
 	status := jobstatus.NewJob(j)
 	sawAllKeys := audit.SawAllKeys(&status)

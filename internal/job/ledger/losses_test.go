@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"maps"
 	"slices"
 	"testing"
 
@@ -34,17 +33,15 @@ func TestLossesOutlastPassesAndEvidence(t *testing.T) {
 			first, second := seen(key, record.Copied, 0), seen(key, c.outcome, 0)
 			first.Lost = all
 			c.edit(&second)
-			counts := map[string]int64{}
-			for _, line := range c.want {
-				counts[record.LossKind(line)] = 1
-			}
 			b.pass(first)
+			before := all
 			for _, r := range []record.Record{second, seen(key, record.Skipped, 0), seen(key, record.Skipped, 0)} {
 				b.pass(r)
-				if got := b.carry().Command.Lost; !maps.Equal(got, counts) {
-					t.Errorf("pass %d counted the losses %v, want %v", b.job.Pass, got, counts)
+				if !slices.Equal(b.replaced, before) {
+					t.Errorf("pass %d replaced the losses %q, want %q", b.job.Pass, b.replaced, before)
 				}
-				if got := b.records()[0].Lost; !slices.Equal(got, c.want) {
+				before = c.want
+				if got := b.records[0].Lost; !slices.Equal(got, c.want) {
 					t.Errorf("the record of pass %d has the losses %q, want %q", b.job.Pass, got, c.want)
 				}
 			}

@@ -26,13 +26,13 @@ func TestMD5OfUnchangedObjectIsCarried(t *testing.T) {
 			for range 2 {
 				b.pass(seen("k", record.Skipped, 0))
 				b.wantPasses(copiedIn)
-				if got := b.records()[0].Sums["md5"]; got != sum {
+				if got := b.records[0].Sums["md5"]; got != sum {
 					t.Errorf("MD5 in pass %d = %q, want %q", b.job.Pass, got, sum)
 				}
 			}
 			b.pass(seen("k", record.Skipped, 1))
 			b.wantPasses(0)
-			if got := b.records()[0].Sums["md5"]; got != "" {
+			if got := b.records[0].Sums["md5"]; got != "" {
 				t.Errorf("MD5 of another version = %q, want none", got)
 			}
 		})

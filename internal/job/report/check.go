@@ -58,5 +58,5 @@ func (c *Check) provesContent(n int64) bool {
 		return false
 	}
 	by := c.Compared
-	return by.Size+by.Headers+by.Presence == 0 && by.Content+by.Checksums+by.Empty >= n
+	return by.Size+by.Headers+by.Presence == 0 && by.Content+by.Checksums+by.Earlier+by.Empty >= n
 }

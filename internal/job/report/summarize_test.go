@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -54,6 +55,9 @@ func randomKind(rng *rand.Rand) record.Record {
 	}
 	if maybe() {
 		r.Lost = []string{`tag "a": refused`, "storage class: unknown", "and 3 more"}
+	}
+	if maybe() {
+		r.Listed, r.CheckedAt = true, time.Unix(1, 0).UTC()
 	}
 	if maybe() {
 		r.History = &record.History{Versions: 3}

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/filter"
@@ -131,6 +132,9 @@ type Handler struct {
 	Filter *filter.Filter
 	// HeaderDiffs describes how the times, headers and user metadata of two objects differ, or returns "".
 	HeaderDiffs func(src, dst *store.Object) string
+	// Earlier returns the check by which an earlier run found the same two versions equal. Only the mode
+	// Checksum accepts that.
+	Earlier func(src, dst *store.Object) (record.Proof, bool)
 	// Reader returns the reader for the content of a key.
 	Reader func(handler.Key) proof.Reader
 	// NeedsMetadata is set if a listing entry is never enough, because attributes are compared too.
@@ -153,11 +157,22 @@ func (h *Handler) SettleListed(src, dst *store.Object, v compare.Result) *handle
 		if h.Mode == Checksum || h.Sampling() {
 			_, _, done.Record.Sent = h.Match(src, dst)
 		}
+		if earlier, ok := h.earlier(src, dst); ok {
+			done.Record.Sent, done.Record.Sums, done.Record.CheckedAt = earlier.By, earlier.Sums, earlier.At
+		}
 		return done
 	case compare.Absent:
 		return h.failMissing(src)
 	}
 	return h.Env.Fail(src, handler.ClassDiffers, DifferenceReason(src, dst))
+}
+
+// earlier returns the earlier check that replaces reading two objects, if there is one.
+func (h *Handler) earlier(src, dst *store.Object) (record.Proof, bool) {
+	if _, known, _ := h.Match(src, dst); known || h.Mode != Checksum || src.Size == 0 {
+		return record.Proof{}, false
+	}
+	return h.Earlier(src, dst)
 }
 
 func (h *Handler) settleEqual(src, dst *store.Object) *handler.Result {
@@ -209,7 +224,7 @@ func (h *Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, e
 		return done, nil
 	}
 	done := h.settleEqual(listed, &dst)
-	done.Record.Sent, done.Record.How = found.By, found.How
+	done.Record.Sent, done.Record.How, done.Record.CheckedAt = found.By, found.How, found.At
 	// If no checksums were computed, keep those already in the record, such as the checksum of a
 	// symbolic link's target.
 	if sums := found.Sums.Hex(); len(sums) > 0 {
@@ -224,6 +239,7 @@ type Finding struct {
 	Reason string // why the objects differ; "" if they are equal
 	How    string // Reread if the objects were compared byte for byte
 	Sums   store.Checksums
+	At     time.Time // when an earlier run made the check; zero if this one did
 }
 
 // Compare compares two objects that Stat returned, according to the mode for their key.
@@ -247,6 +263,9 @@ func (h *Handler) Compare(ctx context.Context, r proof.Reader, src, dst *store.O
 	}
 	if _, known, _ := h.Match(src, dst); !known && h.Sampling() {
 		return Finding{By: record.CheckSize.Text()}, nil
+	}
+	if earlier, ok := h.earlier(src, dst); ok {
+		return Finding{By: earlier.By, Sums: store.SumsOfHex(earlier.Sums), At: earlier.At}, nil
 	}
 	equal, check, err := r.Prove(ctx, src, dst)
 	if equal && r.WithMD5 {

@@ -1,0 +1,182 @@
+// Package ledger looks up keys in the records of a job's earlier passes. Tasks use it to skip
+// comparisons that have been made before, and to add the evidence of a copy and its losses to the
+// records that they write. See DESIGN.md.
+package ledger
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/bucketbrigade/brigade/cluster/spool"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/manifest"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+// ledger implements transfer.LedgerReader. All tasks of a pass on one node share it.
+type ledger struct {
+	in          manifest.Reader
+	layers      []*layer // newest first
+	incarnation uint64   // of the job whose records get the evidence
+	keepsMD5    bool     // see fsm.Job.LedgerKeepsMD5
+	hasLosses   bool     // some entries may have losses
+
+	hashed atomic.Int64 // the total length of segment.hashes
+}
+
+// Open returns the ledger in job.Ledger, or nil if there is none. It reads nothing yet.
+func Open(from record.Spool, job *fsm.Job) transfer.LedgerReader {
+	if job.Ledger == nil {
+		return nil
+	}
+	l := &ledger{in: newReader(from), incarnation: job.Incarnation, keepsMD5: job.LedgerKeepsMD5(), hasLosses: len(job.Lost) > 0}
+	for _, p := range slices.Backward(job.Ledger.Unmerged) {
+		l.layers = append(l.layers, &layer{PassRecords: p})
+	}
+	if m := job.Ledger.Merged; m != nil {
+		l.layers = append(l.layers, &layer{PassRecords: fsm.PassRecords{Audit: []fsm.Segment{*m}}, merged: true})
+	}
+	return l
+}
+
+// peeker is a spool that can read the segments of other nodes without keeping them.
+type peeker interface {
+	Peek(ctx context.Context, name [32]byte) ([]byte, error)
+}
+
+// newReader returns a reader that tolerates lost segments.
+func newReader(from record.Spool) manifest.Reader {
+	r := manifest.Reader{Get: from.Get, IsLost: spool.IsLost}
+	if p, ok := from.(peeker); ok {
+		r.Get = p.Peek
+	}
+	return r
+}
+
+// Cursor implements transfer.LedgerReader.
+func (l *ledger) Cursor(ctx context.Context) transfer.LedgerCursor {
+	return &cursor{ledger: l, ctx: ctx, pages: map[*segment]*page{}}
+}
+
+// cursor implements transfer.LedgerCursor.
+type cursor struct {
+	*ledger
+	ctx context.Context
+
+	mu      sync.Mutex
+	pages   map[*segment]*page // the segments that have been read; nil for one that cannot be
+	spare   *page              // an evicted page, whose memory the next one reuses; may be nil
+	grown   bool               // a page has been added since the last eviction
+	clock   int64              // counts lookups
+	settled string             // the key of the last call of Join
+	unread  bool               // the current lookup has missed records
+
+	segments []*segment // buffers for find
+	found    []found
+}
+
+// Proof implements transfer.LedgerCursor.
+func (c *cursor) Proof(now *record.Record) (record.Proof, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.find(now.RawKey())
+	if !e.describes(now) {
+		return record.Proof{}, false
+	}
+	// Surplus entries could be paired with the wrong versions unless their content is compared.
+	if h := e.seen.History; now.History != nil && (h == nil || h.Surplus > 0) {
+		return record.Proof{}, false
+	}
+	return e.proof()
+}
+
+// Advance implements transfer.LedgerCursor.
+func (c *cursor) Advance(key string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.settled = key
+}
+
+// Join implements transfer.LedgerCursor.
+func (c *cursor) Join(r *record.Record) (replaced []string, complete bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.settled = r.RawKey()
+	if !isUnchanged(r) && !isPartial(r) && !c.hasLosses {
+		return nil, true
+	}
+	was := c.find(c.settled)
+	now := was.after(found{Record: r})
+	r.Lost = now.lost
+	if now.seen != r || !isUnchanged(r) {
+		return was.lost, !c.unread
+	}
+	if e := now.evidence; e != nil {
+		e.Lost, e.BeforeRestart = now.lost, e.BeforeRestart || now.incarnation != c.incarnation
+		r.Evidence = e
+	}
+	if check := now.compared; check.By != "" && r.Sent == "" {
+		r.Sent, r.CheckedAt = check.By, check.At
+	}
+	if c.keepsMD5 && now.md5 != "" && r.Sums["md5"] == "" {
+		if r.Sums == nil {
+			r.Sums = map[string]string{}
+		}
+		r.Sums["md5"] = now.md5
+	}
+	return was.lost, !c.unread
+}
+
+// find returns the entry of a key. It reads the layers from the newest, until a record makes the
+// older ones irrelevant.
+func (c *cursor) find(key string) (e entry) {
+	c.evict()
+	c.clock++
+	c.unread, c.found = false, c.found[:0]
+	for _, l := range c.layers {
+		if c.search(l, key) {
+			break
+		}
+	}
+	for _, f := range slices.Backward(c.found) {
+		e = e.after(f)
+	}
+	return e
+}
+
+// search appends the records of a key in one layer to c.found, newest first. It reports whether the
+// last one is final.
+func (c *cursor) search(l *layer, key string) bool {
+	if !l.open(c.ctx, c.in) {
+		c.unread = true
+	}
+	c.segments = l.containing(c.segments[:0], key)
+	var lines int64
+	for _, s := range c.segments {
+		lines += s.Lines
+	}
+	for _, s := range c.segments {
+		if lines > crowdedLines && !c.mayHave(l, s, key) {
+			continue
+		}
+		p := c.page(l, s)
+		if p == nil {
+			continue
+		}
+		for _, line := range slices.Backward(p.linesOf(key)) {
+			f, err := l.decode(p.text[line.start:line.end])
+			if err != nil {
+				c.unread = true
+				continue
+			}
+			c.found = append(c.found, f)
+			if f.isFinal() {
+				return true
+			}
+		}
+	}
+	return false
+}
