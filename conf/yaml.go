@@ -19,7 +19,7 @@ import (
 // Limits on the parser's input. Its running time is quadratic in the number of keys in a mapping.
 const (
 	maxDepth  = 32     // nesting levels; job files need three
-	maxKeys   = 150    // more than any supported file needs
+	maxKeys   = 200    // more than any supported file needs
 	maxTokens = 50_000 // more than the largest allowed pattern lists need
 )
 

@@ -19,7 +19,7 @@ func TestLargeFilesAreRefusedUnparsed(t *testing.T) {
 	const size = 400 << 10
 	for name, test := range map[string]struct{ text, want string }{
 		"keys":         {"type: copy\n" + repeat("key%d: 1\n", size), "job:2:1: key0: unknown key"},
-		"keys of JSON": {"{" + repeat(`"key%d":1,`, size) + `"last":1}`, "more than 150 keys"},
+		"keys of JSON": {"{" + repeat(`"key%d":1,`, size) + `"last":1}`, "more than 200 keys"},
 		"keys within":  {"filter:\n" + repeat("  key%d: 1\n", size), "job:2:3: filter.key0: unknown key"},
 		"marked keys":  {repeat("? key%d\n", size), "job:1:"},
 		"items":        {"filter:\n  include:\n" + repeat("  - %d\n", size), "more than 50000 YAML tokens"},
