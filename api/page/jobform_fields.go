@@ -162,6 +162,9 @@ func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 	wording := f.choices(g)
 	for _, key := range g.choices {
 		c, i := wording[key], slices.IndexFunc(f.keys, func(k client.JobKey) bool { return k.Key == key })
+		if i < 0 { // The node that has listed the keys runs an earlier release.
+			continue
+		}
 		byDefault := f.defaultOf(f.keys[i])
 		if key == "buckets.create" { // Its default is a description.
 			byDefault = cmp.Or(f.preset[key], f.value("buckets.all"), "false")
