@@ -100,6 +100,14 @@ func TestApplicationChangesOnlyTheAddress(t *testing.T) {
 
 func TestApplicationChangesOnlyTheAddressOnANode(t *testing.T) {
 	t.Parallel()
+	// Without a check, the cutover is not strict.
+	for _, check := range []string{"migration.check=true", "migration.check=false"} {
+		t.Run(check, func(t *testing.T) { cutOverOnANode(t, check) })
+	}
+}
+
+func cutOverOnANode(t *testing.T, assignment string) {
+	t.Parallel()
 	n, from, to := treetest.StartNode(t, "--log-level", "debug"), startServer(t, "photos"), startServer(t)
 	addRemotes(n.Bench, "ctl remote", from.S3Server, to.S3Server)
 	access := from.populate()
@@ -115,7 +123,7 @@ func TestApplicationChangesOnlyTheAddressOnANode(t *testing.T) {
 		}
 		output.Contains(t, "the operator's request", n.Stderr.String(), "migration.users", "admin")
 	}
-	add := []string{"ctl", "add", "old:", "new:", "--set", "preset=migrate", "--id", "m", "--watch", "--yes"}
+	add := []string{"ctl", "add", "old:", "new:", "--set", "preset=migrate", "--set", assignment, "--id", "m", "--watch", "--yes"}
 	refused(append(add, "--set", "migration.users=true")...)
 	n.Run(exitcode.OK, add...)
 	n.Reaches("m", fsm.Waiting)
