@@ -168,9 +168,13 @@ func EachFailed(ctx context.Context, spool transfer.Spool, parts []Part, lost fu
 // segmentInBucket returns a compressed segment with the records in text, redacted and with the
 // bucket before their keys.
 func segmentInBucket(bucket string, text []byte) ([]byte, error) {
-	var all []byte
+	all, redact := make([]byte, 0, len(text)+len(text)/4), mayHoldSecret(text)
 	for line := range bytes.Lines(text) {
-		line, err := InBucket(bucket, RedactRecord(bytes.TrimSuffix(line, []byte("\n"))))
+		line = bytes.TrimSuffix(line, []byte("\n"))
+		if redact {
+			line = RedactRecord(line)
+		}
+		line, err := InBucket(bucket, line)
 		if err != nil {
 			return nil, err
 		}

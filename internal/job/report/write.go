@@ -227,12 +227,8 @@ func decodeSeal(text string) (*Seal, error) {
 	return &s, nil
 }
 
-// WriteImport writes the report of a `brigade import` job, signed with the job's own key.
-func WriteImport(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format string) (*Seal, error) {
-	return WriteImportIn(ctx, state, spec, file, format, English, nil)
-}
-
-// WriteImportIn is like WriteImport for one of the Languages. progress may be nil.
+// WriteImportIn writes the report of a local job in one of the Languages, signed with the job's own key.
+// progress may be nil.
 func WriteImportIn(
 	ctx context.Context, state job.ImportState, spec fsm.Spec, file, format, lang string, progress Progress,
 ) (*Seal, error) {
