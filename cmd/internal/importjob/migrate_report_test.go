@@ -22,6 +22,7 @@ import (
 func TestReportIsGreenUnlessSomethingStaysBehind(t *testing.T) {
 	t.Parallel()
 	b, ctx := treetest.NewBench(t), t.Context()
+	b.App.Stores = job.Providers() // The bench's directories cannot keep owners.
 	src, dst := servers.StartMinIO(t), servers.StartMinIO(t)
 	b.Env["BRIGADE_SRC_ACCESS_KEY"], b.Env["BRIGADE_SRC_SECRET_KEY"] = src.AccessKey, src.SecretKey
 	b.Env["BRIGADE_DST_ACCESS_KEY"], b.Env["BRIGADE_DST_SECRET_KEY"] = dst.AccessKey, dst.SecretKey
@@ -40,7 +41,7 @@ func TestReportIsGreenUnlessSomethingStaysBehind(t *testing.T) {
 		out, _ := b.Run(exitcode.OK, "migrate", from, to, "--final", "--yes", "-o", report)
 		page, err := os.ReadFile(report)
 		mustSucceed(t, err)
-		if !strings.Contains(string(page), `class="answer `+answer+`"`) || strings.Contains(out, "keep the source") == (answer == "yes") {
+		if !strings.Contains(string(page), `class="answer `+answer+`"`) || strings.Contains(out, "keep the source until") == (answer == "yes") {
 			t.Errorf("migrate %s printed:\n%s\nwant the answer %s, and advice that agrees", from, out, answer)
 		}
 		verified, _ := b.Run(exitcode.OK, "verify-report", report)
