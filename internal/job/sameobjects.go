@@ -18,6 +18,9 @@ func chooseSameness(ctx context.Context, job *transfer.Job, open *OpenedSides, s
 	job.Same.Wanted = spec.Migration.SameObjects && job.Type == transfer.TypeCopy && job.Move == nil &&
 		isBucket(job.Source) && isBucket(job.Destination)
 	server, ok := job.Destination.(interface{ MayStamp() bool })
+	if ok && job.Same.Wanted && open.Destination.unlisted {
+		_, _ = job.Destination.Check(ctx) // The bucket may be missing, but the response names the server.
+	}
 	if !job.Same.Wanted || job.Histories != nil || !ok || !server.MayStamp() {
 		return nil
 	}

@@ -41,7 +41,7 @@ func TestReportIsGreenUnlessSomethingStaysBehind(t *testing.T) {
 		out, _ := b.Run(exitcode.OK, "migrate", from, to, "--final", "--yes", "-o", report)
 		page, err := os.ReadFile(report)
 		mustSucceed(t, err)
-		if !strings.Contains(string(page), `class="answer `+answer+`"`) || strings.Contains(out, "keep the source until") == (answer == "yes") {
+		if !strings.Contains(string(page), `class="answer `+answer+`"`) || strings.Contains(out, "keep the source") == (answer == "yes") {
 			t.Errorf("migrate %s printed:\n%s\nwant the answer %s, and advice that agrees", from, out, answer)
 		}
 		verified, _ := b.Run(exitcode.OK, "verify-report", report)
