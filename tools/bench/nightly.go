@@ -49,6 +49,7 @@ func nightlyWorkloads(scale int) []workload {
 	unchanged := text("Sync an unchanged tree", "同步未变化的目录树")
 	return []workload{
 		row("tree-unchanged", 1.2, resyncing, disk, disk, 200_000, unchanged),
+		row("tree-reruns", 1.2, rerunning, disk, disk, 100_000, text("Two reruns after a copy", "复制之后重新运行两次")),
 		row("tree-latency", 0, resyncing, slowDisk, slowDisk, 20_000, unchanged),
 		row("tree-size", 1.1, sizing, disk, none, 200_000, text("Size of a tree", "统计目录树的大小")),
 		row("minio-delete", 1.5, deleting, none, minio, 10_000, text("Sync that deletes on MinIO", "在 MinIO 上同步删除")),
@@ -58,7 +59,7 @@ func nightlyWorkloads(scale int) []workload {
 }
 
 func (w workload) isNightly() bool {
-	return w.operation == resyncing || w.operation == sizing || w.operation == deleting || w.operation == moving
+	return w.operation == resyncing || w.operation == rerunning || w.operation == sizing || w.operation == deleting || w.operation == moving
 }
 
 func (t *trial) runNightly(ctx context.Context) (run results.Run, err error) {
@@ -74,6 +75,9 @@ func (t *trial) runNightly(ctx context.Context) (run results.Run, err error) {
 	}
 	if t.operation == sizing {
 		return t.runSize(ctx, filepath.Join(trees, "source"))
+	}
+	if t.operation == rerunning {
+		return t.runReruns(ctx, filepath.Join(trees, "source"))
 	}
 	// This walk also brings both trees into the cache.
 	before, err := lastChange(trees, 2*t.shape.count)

@@ -38,8 +38,8 @@ func (t *trial) invoke(env []string, args ...string) (command, error) {
 }
 
 func (p program) supports(w workload) bool {
-	if w.operation == finishing || p.name == results.Comparison {
-		return w.operation == finishing && (p.name == results.Brigade || p.name == results.Comparison)
+	if w.operation == finishing || p.name == results.EqualBuckets {
+		return w.operation == finishing && (p.name == results.Brigade || p.name == results.EqualBuckets)
 	}
 	if w.isNightly() {
 		return p.name == results.Brigade || p.name == results.Rclone
@@ -68,7 +68,7 @@ func knownPrograms(o options, self string) []program {
 			return w.operation == copying && (w.from == disk) != (w.to == disk)
 		}},
 		{name: results.MC, path: "mc", versionArg: "--version", command: mcCommand},
-		{name: results.Comparison, path: o.brigade, durable: true, command: brigadeCommand},
+		{name: results.EqualBuckets, path: o.brigade, durable: true, command: brigadeCommand},
 		{name: results.Floor, path: self, command: floorCommand},
 	}
 }

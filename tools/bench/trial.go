@@ -74,7 +74,7 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 
 // migrates reports whether the trial measures migrate --final, rather than its reference.
 func (t *trial) migrates() bool {
-	return t.operation == finishing && t.program.name != results.Comparison
+	return t.operation == finishing && t.program.name != results.EqualBuckets
 }
 
 // stateDir returns the directory for Brigade's state.

@@ -25,6 +25,7 @@ const (
 	comparing           // compare two buckets that are already equal
 	finishing           // finish the migration of a bucket that has not changed since the first run
 	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
+	rerunning           // sync twice after copying a tree
 	sizing              // count the files of a tree
 	deleting            // sync a bucket whose objects have been deleted at the source
 	moving              // move the objects of one bucket to another server
@@ -121,7 +122,7 @@ func workloads(scale int) []workload {
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
 		{headline("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
-		{row("final-pause", results.Target{Program: results.Comparison, Speed: 0.33}), finishing, synthetic, synthetic, keys, 20 * time.Millisecond},
+		{row("final-pause", results.Target{Program: results.EqualBuckets, Speed: 0.33}), finishing, synthetic, synthetic, keys, 20 * time.Millisecond},
 	}
 	cluster := func(id string, objects shape, slow int64, late int) workload {
 		w := &results.Workload{ID: id, Nodes: 5, Link: 100e6, SlowLink: slow, Late: late}

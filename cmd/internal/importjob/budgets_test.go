@@ -43,11 +43,11 @@ type budgetStep struct {
 func TestHeavyRequestBudgets(t *testing.T) {
 	const sync, migrate = "sync --yes --set=delete.max_share=100%", "migrate --yes"
 	for ends, steps := range map[string][]budgetStep{
-		"disk s3": {{"", "copy", 1}, {"", "copy", 1}, {"", "check", 1}, {"change", "copy", 1}, {"clear", sync, 0.3}},
-		"s3 disk": {{"", "copy", 1}, {"", "copy", 0}, {"", "check", 1}, {"change", "copy", 1}},
+		"disk s3": {{"", "copy", 1}, {"", "copy", 1}, {"", "check", 0}, {"change", "copy", 1}, {"clear", sync, 0.1}},
+		"s3 disk": {{"", "copy", 1}, {"", "copy", 0}, {"", "check", 0}, {"change", "copy", 1}},
 		"s3 s3": {
 			{"", "copy", 2}, {"", "copy", 0}, {"forget", "copy", 0}, {"", "check", 0}, {"", sync, 0}, {"change", "copy", 2},
-			{"clear", sync, 1.3},
+			{"clear", sync, 1.1},
 		},
 		"s3":        {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes --set=delete.max_share=100%", 3}},
 		"opaque s3": {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},

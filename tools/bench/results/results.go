@@ -22,7 +22,7 @@ const (
 	JuiceFSCheck = "juicefs-check" // juicefs sync --check-new
 	S5cmd        = "s5cmd"
 	MC           = "mc"
-	Comparison   = "comparison" // Brigade's comparison of two equal buckets, as the reference for a migration's pause
+	EqualBuckets = "comparison" // Brigade's comparison of two equal buckets, as the reference for a migration's pause
 	Floor        = "floor"      // cp or a bare HTTP client
 )
 

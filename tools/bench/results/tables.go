@@ -8,7 +8,7 @@ import (
 )
 
 // order lists the programs in the order of the tables' columns.
-var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, Comparison, Floor}
+var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, EqualBuckets, Floor}
 
 // peers lists the programs that are other tools.
 var peers = []string{Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC}
@@ -44,7 +44,7 @@ func (v view) label(name string) string {
 		return v.pick("Previous release", "上一版本")
 	case JuiceFSCheck:
 		return v.pick("juicefs, checked", "juicefs（校验）")
-	case Comparison:
+	case EqualBuckets:
 		return v.pick("One comparison", "一次比较")
 	case Floor:
 		return v.pick("Floor", "下限")
