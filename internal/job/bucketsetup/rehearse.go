@@ -26,13 +26,13 @@ const (
 	scanTasks   = 8   // the listings that a node runs concurrently
 	serialPages = 10  // the pages that pass before a listing has been divided among them
 	bucketTrips = 30  // the sequential requests that a pass sends to a store, however small it is
-	inFlight    = 128 // the average concurrency of the requests for single objects
+	inFlight    = 256 // the average concurrency of the requests for single objects
 	// objectTime is the processor time for comparing an object's listing entries, and recording the result.
 	objectTime = 5 * time.Microsecond
 	// fileTime is the time per key of a store whose listing is not sampled.
 	fileTime = 10 * time.Microsecond
 	// maxServiceTime is the part of a request's latency that is assumed to occupy a processor.
-	maxServiceTime = 400 * time.Microsecond
+	maxServiceTime = 250 * time.Microsecond
 )
 
 // rehearsal examines one side of a job.
@@ -130,7 +130,9 @@ func (r rehearsal) tryDetails(ctx context.Context, v *store.Version) (requests i
 	}
 	reader, ok := view(v.Key).(store.TagACLReader)
 	if ok && spec.Preserve.Tags && r.Source.Store.Abilities().Tags && s.Abilities().Tags {
-		requests++
+		if spec.Preserve.Refresh {
+			requests++
+		}
 		_, err := reader.Detail(ctx, v.Key, store.Details{Tags: true}, &store.Metadata{})
 		writer, ok := view(missing).(store.TagWriter)
 		if r.note("reading tags (GetObjectTagging)", err) && ok && writes {
