@@ -43,6 +43,8 @@ type Options struct {
 	// Numbered is the number of results of SyntheticKey that a bucket stores compactly. Stats, Received
 	// and saved states omit them, and a listing that can include them omits all other keys.
 	Numbered int64
+	// SyntheticLater is added to the time of the synthetic objects, so that they look like copies.
+	SyntheticLater time.Duration
 	// Content, if set, serves reads of objects whose content was discarded. It writes n bytes of the
 	// object, starting at offset from, and returns the number of bytes written.
 	Content func(w io.Writer, key string, from, n int64) int64
@@ -70,6 +72,7 @@ func New(opts Options) *Server {
 		opts.Now = time.Now
 	}
 	s := &Server{opts: opts, buckets: map[string]*bucket{}, uploads: map[string]*upload{}}
+	s.syn.later = opts.SyntheticLater
 	s.buffers.New = func() any { b := make([]byte, 128<<10); return &b }
 	return s
 }

@@ -17,7 +17,8 @@ import (
 // synthetic serves buckets that were never written. Every object of one size has the same content: a block of
 // pseudo-random bytes, repeated.
 type synthetic struct {
-	changeEvery atomic.Int64 // see ChangeSynthetic; 0 means that no object has changed
+	changeEvery atomic.Int64  // see ChangeSynthetic; 0 means that no object has changed
+	later       time.Duration // see Options.SyntheticLater
 
 	mu        sync.Mutex
 	templates map[[2]int64]*object // by size and part size
@@ -138,7 +139,7 @@ func (s *synthetic) template(b synBucket) *object {
 	if o, ok := s.templates[shape]; ok {
 		return o
 	}
-	o := &object{size: b.size, at: synTime(), meta: http.Header{"Content-Type": {"application/octet-stream"}}}
+	o := &object{size: b.size, at: synTime().Add(s.later), meta: http.Header{"Content-Type": {"application/octet-stream"}}}
 	if b.partSize == 0 {
 		o.etag = synMD5(0, b.size)
 	} else {

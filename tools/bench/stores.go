@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/sink"
 	"github.com/bucketbrigade/brigade/tools/bench/bare"
@@ -63,7 +64,7 @@ func openSource(ctx context.Context, w workload, d *dataset) (*store, error) {
 	case minio:
 		return startMinIOSource(ctx, d)
 	}
-	return serveSynthetic(w), nil
+	return serveSynthetic(w, 0), nil
 }
 
 // openDestination creates the destination of one run. It may store data in dir.
@@ -71,8 +72,10 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 	switch {
 	case w.operation == listing:
 		return &store{close: func() error { return nil }}, nil
-	case w.operation == comparing, w.operation == finishing:
-		return serveSynthetic(w), nil
+	case w.operation == comparing:
+		return serveSynthetic(w, 0), nil
+	case w.operation == finishing: // Otherwise the first run would compare the headers of each object.
+		return serveSynthetic(w, time.Hour), nil
 	case w.to == disk:
 		s := &store{Location: bare.Location{Dir: dir}, check: func() error { return d.checkDir(dir) }}
 		s.close = func() error {
@@ -100,8 +103,9 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 	return s, nil
 }
 
-// serveSynthetic starts a server with a read-only bucket of the workload's objects.
-func serveSynthetic(w workload) *store {
+// serveSynthetic starts a server with a read-only bucket of the workload's objects, whose times
+// are later by the given duration.
+func serveSynthetic(w workload, later time.Duration) *store {
 	name := fmt.Sprintf("syn%d-%d", w.shape.count, w.shape.size)
 	if w.shape.partSize > 0 {
 		name += fmt.Sprintf("-%d", w.shape.partSize)
@@ -109,7 +113,7 @@ func serveSynthetic(w workload) *store {
 	if w.shape.zipf {
 		name = strings.Replace(name, "syn", "synzipf", 1)
 	}
-	s := serve(sink.Options{Latency: w.latency, MinIO: w.operation == finishing}, w.from, name)
+	s := serve(sink.Options{Latency: w.latency, MinIO: w.operation == finishing, SyntheticLater: later}, w.from, name)
 	// The server computes the ETag on first use, which must not count toward any program's time.
 	for i := 0; i == 0 || w.shape.zipf && i < w.shape.count; i++ {
 		head := httptest.NewRequest(http.MethodHead, "/"+name+"/"+sink.SyntheticKey(int64(i))+"?X-Amz-Signature=none", nil)
