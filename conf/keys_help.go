@@ -97,7 +97,8 @@ func KeyHelps() []KeyHelp {
 		{"preserve.metadata", "boolean", "true", "", "false",
 			"Copy content headers and user metadata."},
 		{"preserve.tags", "boolean", "false", "", "true",
-			"Copy object tags. This costs one more source request per object."},
+			"Copy object tags, or compare them in a verify job. Except on MinIO, each read of an object's tags is " +
+				"one more request."},
 		{"preserve.acl", "boolean", "false", "", "true",
 			"Copy canned ACLs, such as `public-read`. This costs one more source request per object."},
 		{"preserve.storage_class", "string", "keep", "", "STANDARD_IA",
@@ -127,7 +128,7 @@ func KeyHelps() []KeyHelp {
 			"Copy the website redirects of objects between S3 buckets."},
 		{"preserve.refresh", "boolean", "false", "", "true",
 			"Compare the preserved tags of unchanged objects in every pass, and update them without " +
-				"copying the content. This costs two more requests per object. " +
+				"copying the content. Except on MinIO, this costs two more requests per object. " +
 				"Also copy an object again if only its headers have changed, and release legal holds that the source has released. " +
 				"Between file systems, also update permissions and preserved owners. " +
 				"Preserved locks are compared even without this key."},
@@ -257,6 +258,9 @@ func KeyHelps() []KeyHelp {
 		{"migration.hide_newer", "boolean", "false", "", "true",
 			"With `versions: all`, append the source's entries even if the destination's current entry is newer and may " +
 				"be another client's. No version is deleted. `migration.keep_newer` takes precedence."},
+		{"migration.defer_tags", "boolean", "false", "", "true",
+			"With `preserve.refresh`, compare the tags of unchanged objects only in the last pass of a migration. It has " +
+				"no effect on a job that watches its source."},
 		{"migration.keep_newer", "boolean", "false", "", "true",
 			"Keep a differing destination object that is newer than its source and that the job did not write, and report " +
 				"it as a conflict."},

@@ -12,6 +12,7 @@ func versionKeys() []key {
 		defaultedEnumKey("versions", func(j *Job) *string { return &j.Versions }, "current", fsm.VersionsAll),
 		markHarmless(fieldKey("remove_stale_markers", func(j *Job) *bool { return &j.RemoveStaleMarkers }, value.boolean)),
 		{path: "migration"},
+		markHarmless(fieldKey("migration.defer_tags", func(j *Job) *bool { return &j.Migration.DeferTags }, value.boolean)),
 		markHarmless(fieldKey("migration.hide_newer", func(j *Job) *bool { return &j.Migration.HideNewer }, value.boolean)),
 		fieldKey("migration.keep_newer", func(j *Job) *bool { return &j.Migration.KeepNewer }, value.boolean),
 		markHarmless(fieldKey("migration.check", func(j *Job) *bool { return &j.Migration.Check }, value.boolean)),

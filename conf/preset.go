@@ -66,6 +66,7 @@ func (j *Job) expandPreset(offered Fields) error {
 	}
 	f := &j.Filter // These keys exclude histories, which a directory does not have anyway.
 	bounded := !f.Since.IsZero() || f.MinSize > 0 || f.MaxSize != nil || f.MinAge != fsm.Age{} || f.MaxAge != fsm.Age{}
+	asksRefresh := j.Written("preserve.refresh") && j.Preserve.Refresh
 	at := position{origin: "preset " + j.Preset}
 	for _, d := range []struct {
 		key, value string
@@ -92,6 +93,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"migration.keep_newer", "true", copies},
 		{"migration.check", "true", copies},
 		{"migration.same_objects", "true", copies},
+		{"migration.defer_tags", "true", func() bool { return copies() && !files && !asksRefresh }},
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
 	} {
@@ -112,7 +114,9 @@ func (j *Job) expandPreset(offered Fields) error {
 // PresetMigration returns the keys under migration that only the preset has turned on. A cluster below
 // feature level 4 runs the job without them.
 func (j *Job) PresetMigration() (paths []string) {
-	for _, path := range []string{"migration.hide_newer", "migration.keep_newer", "migration.check", "migration.same_objects"} {
+	for _, path := range []string{
+		"migration.hide_newer", "migration.keep_newer", "migration.check", "migration.same_objects", "migration.defer_tags",
+	} {
 		if j.written[path].origin == "preset "+PresetMigrate {
 			paths = append(paths, path)
 		}
@@ -127,6 +131,7 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
 		HideNewer:   j.Migration.HideNewer && own("migration.hide_newer"),
 		SameObjects: j.Migration.SameObjects && own("migration.same_objects"),
+		DeferTags:   j.Migration.DeferTags && own("migration.defer_tags"),
 
 		Users: j.Migration.Users, UsersExclude: j.Migration.UsersExclude,
 		UsersRevoked: j.Migration.UsersRevoked, UsersOtherBuckets: j.Migration.UsersOtherBuckets,

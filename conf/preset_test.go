@@ -36,7 +36,7 @@ func TestPresetSelectsAllBucketsOnlyOfAServer(t *testing.T) {
 
 func TestKeysOverrideThePreset(t *testing.T) {
 	objects := []string{"unsupported=skip", "preserve.tags=true", "preserve.redirects=true", "preserve.refresh=true", "buckets.late_settings=cutover",
-		"migration.keep_newer=true", "migration.check=true", "migration.same_objects=true"}
+		"migration.keep_newer=true", "migration.check=true", "migration.same_objects=true", "migration.defer_tags=true"}
 	histories := []string{"versions=all", "preserve.object_lock=true", "migration.hide_newer=true"}
 	buckets := []string{"buckets.create=true", "buckets.settings=all", "buckets.existing=ask", "buckets.changed_rules=ask", "buckets.retained=ask"}
 	deletes := []string{"delete.mode=apply", "delete.prune_dirs=true"}

@@ -92,7 +92,7 @@ func (j *Job) isIneffective(path string) bool {
 	case path == "verify_until":
 		return j.Type != fsm.TypeVerify
 	case j.Type == fsm.TypeVerify:
-		return in("preserve") && path != "preserve.xattrs" && path != "preserve.object_lock" &&
+		return in("preserve") && path != "preserve.xattrs" && path != "preserve.object_lock" && path != "preserve.tags" &&
 			!(path == "preserve.metadata" && j.Verify == "headers")
 	case j.Type == fsm.TypeList:
 		return in("preserve") || in("destination") || path == "limits.bandwidth" || path == "record_md5"

@@ -92,6 +92,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		job.Lost = nil
 	}
 	job.RefreshesProperties = job.PropertiesDue
+	job.InAttempt = s.level >= 4 && s.jobs[old.Root()].OpenAttempt() != nil
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	job.ProtectSince, job.AfterAttempt = s.jobs[old.Root()].Cutover().Ready, old.followsAttempt()
 	if old.Parent != "" {

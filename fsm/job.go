@@ -260,6 +260,8 @@ type Job struct {
 
 	// Attempt is the latest attempt to finish the job's migration, or nil. See OpenAttempt.
 	Attempt *Attempt `json:"attempt,omitempty" level:"4"`
+	// InAttempt is set if this pass began during an attempt to finish a migration.
+	InAttempt bool `json:"in_attempt,omitempty" level:"4"`
 	// AfterAttempt is set if an earlier pass has run since Guard.Attempted.
 	AfterAttempt bool `json:"after_attempt,omitempty" level:"4"`
 	// NewestFound is the latest AdvanceTask.NewestFound of this pass.

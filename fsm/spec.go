@@ -88,6 +88,8 @@ type MigrationSpec struct {
 	Check bool `json:"check,omitempty" level:"4"`
 	// SameObjects makes copies between buckets keep their ETags and upload times where that is possible.
 	SameObjects bool `json:"same_objects,omitempty" level:"4"`
+	// DeferTags leaves the refresh of tags to the last pass.
+	DeferTags bool `json:"defer_tags,omitempty" level:"4"`
 	// Users carries the identities of a MinIO server, apart from the comma-separated keys in UsersExclude.
 	Users        bool   `json:"users,omitempty" level:"4"`
 	UsersExclude string `json:"users_exclude,omitempty" level:"4"`

@@ -187,6 +187,7 @@ const (
 	byRanges                        // concurrent writes to one file
 
 	unbuffered = byStream | byParts | byRanges
+	readsFirst = byBuffer | byStream // these open the source before they need its tags
 )
 
 // chooseMethod returns the best method for the version being copied. The argument declined holds the
@@ -230,13 +231,18 @@ func (c *copier) attempt(ctx context.Context) error {
 		return &store.Error{Op: "copy", Key: c.key, Class: store.Permanent, Err: fmt.Errorf("not a regular file: %s", c.src.Reason)}
 	}
 	if c.src.Kind != store.KindSymlink {
-		if err := c.meta.readDetails(ctx); err != nil {
+		if err := c.meta.startDetails(ctx, c.job.mayKnowTags(&c.src)); err != nil {
 			return err
 		}
 	}
 	var declined method
 	for {
 		m := c.chooseMethod(declined)
+		if m&readsFirst == 0 {
+			if err := c.meta.finishTags(ctx); err != nil {
+				return err
+			}
+		}
 		if m&unbuffered != 0 && declined&unbuffered == 0 {
 			if err := c.prepareHeaders(ctx); err != nil {
 				return err
@@ -498,6 +504,9 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		sums, err = c.source.readWhole(ctx, content)
 		return err
 	})
+	if err == nil {
+		err = c.meta.finishTags(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -577,7 +586,8 @@ func (c *copier) streamOnce(ctx context.Context) error {
 		return err
 	}
 	defer b.cancel()
-	if guardsFirst {
+	err = c.meta.finishTags(ctx)
+	if err == nil && guardsFirst {
 		err = c.checkGuard(ctx)
 	}
 	if err != nil {

@@ -76,7 +76,7 @@ func (h *copyHandler) compareAndCopy(ctx context.Context, w *keyWorker, it *item
 	case it.deferred != nil:
 		return w.resumeCopy(ctx, it)
 	case it.verdict == compare.Equal:
-		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
+		return w.refresh(ctx, it, w.settlePresent(it.src, it.dst))
 	case it.verdict == compare.Undecided:
 		if done, err := h.decide(w, ctx, it); done != nil || err != nil {
 			return done, err
@@ -96,7 +96,7 @@ func (h *copyHandler) compareAndCopy(ctx context.Context, w *keyWorker, it *item
 
 // decideByStat is copyHandler.decide for a pass.
 func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, error) {
-	src := it.src
+	src, listed := it.src, it.dst.Listed
 	if w.task.Takeover { // a recovered copy needs the source's ctime from before the comparison
 		src = w.withCtime(ctx, src)
 	}
@@ -106,7 +106,8 @@ func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, err
 	}
 	it.verdict, it.dst, it.rewrite = verdict, now, check.rewrite
 	if verdict == compare.Equal {
-		done, err := w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
+		now.Listed = listed
+		done, err := w.refresh(ctx, it, w.settleCompared(ctx, src, now, check))
 		if err != nil || !w.needsNewCopy(&done.Record) {
 			return done, err
 		}
@@ -115,7 +116,7 @@ func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, err
 		return w.settleError(ctx, it.src, err)
 	}
 	if check.staleHeaders && w.protectsKey(it.key()) { // A copy would also replace the tags.
-		done, err := w.refresh(ctx, it.src, w.settle(it.src, record.Skipped, ""))
+		done, err := w.refresh(ctx, it, w.settle(it.src, record.Skipped, ""))
 		if err != nil || done.Record.Outcome != record.Skipped {
 			return done, err
 		}
@@ -213,7 +214,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 	done := w.settleCopy(it.src, res)
 	c.noteForMove(ctx, &done.Record)
 	if done.Record.Outcome == record.Skipped && w.policy.protected { // The content of the object that was kept is equal.
-		return w.refresh(ctx, it.src, done)
+		return w.refresh(ctx, it, done)
 	}
 	if done.Record.Outcome == record.Copied {
 		if err := w.refreshAccess(ctx, it.src, res, &done.Record); err != nil {

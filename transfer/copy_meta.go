@@ -38,6 +38,7 @@ type metadataBuilder struct {
 	xattrs       *xattr.Transfer // nil unless the job preserves extended attributes
 	written      store.Metadata  // the metadata in the latest putOptions
 	rewrite      *keptValues     // nil unless the object is written only to get the requested values
+	tagsDue      bool            // the source's tags are yet to be added to details
 	tagsRejected bool            // the destination has rejected a write with the object's tags
 	// redirectRejected is set once it has rejected a write with the object's website redirect.
 	redirectRejected bool
@@ -246,7 +247,7 @@ func (r *keptValues) overlay(src *store.Object, m store.Metadata) store.Metadata
 // Preserve selects the properties that a copy keeps in addition to the content, content headers and
 // user metadata. The zero value selects none.
 type Preserve struct {
-	Tags        bool   // keep tags; costs one request per object
+	Tags        bool   // keep tags; may cost one request per object
 	Access      bool   // keep ACLs; costs one request per object
 	SourceClass bool   // use the storage class closest to the source's
 	Class       string // a fixed storage class, by the destination's name for it
@@ -273,18 +274,55 @@ type Preserve struct {
 
 // readDetails reads the source object's tags and ACL if the job preserves them. Each takes a
 // separate request.
-func (b *metadataBuilder) readDetails(ctx context.Context) error {
-	b.details, b.lost = store.Metadata{}, nil
+func (b *metadataBuilder) readDetails(ctx context.Context) error { return b.startDetails(ctx, false) }
+
+// startDetails is like readDetails. If laterTags is set, it leaves the tags to finishTags.
+func (b *metadataBuilder) startDetails(ctx context.Context, laterTags bool) error {
+	b.details, b.lost, b.tagsDue = store.Metadata{}, nil, laterTags
 	if err := b.readXattrs(ctx); err != nil {
 		return err
 	}
-	want := store.Details{Tags: b.job.Keep.Tags, Access: b.job.Keep.Access}
+	return b.addDetails(ctx, store.Details{Tags: b.job.Keep.Tags && !laterTags, Access: b.job.Keep.Access})
+}
+
+// mayKnowTags reports whether the job preserves the tags of src, and the response to a read may spare the
+// request for them.
+func (job *Job) mayKnowTags(src *store.Object) bool {
+	from := job.Source
+	if job.Histories != nil {
+		from = job.Histories.Source
+	}
+	return job.Keep.Tags && job.Move == nil && (src.Listed.Shows(store.FeatureTags) || from.Abilities().Tags && !mustReadTags(from, false))
+}
+
+// finishTags adds the tags that startDetails has left. It sends no request if a response has shown that
+// the object has none, or that it has some and the listing has shown them.
+func (b *metadataBuilder) finishTags(ctx context.Context) error {
+	if !b.tagsDue {
+		return nil
+	}
+	var listed map[string]string
+	if b.src.Listed.Shows(store.FeatureTags) {
+		listed = b.src.Listed.Tags
+	}
+	tagged := (b.src.Features|store.Features(b.source.features.bits.Load()))&store.FeatureTags != 0
+	if b.src.Meta != nil && tagged == (len(listed) > 0) {
+		b.details.Tags = listed
+	} else if err := b.addDetails(ctx, store.Details{Tags: true}); err != nil {
+		return err
+	}
+	b.tagsDue = false
+	return nil
+}
+
+func (b *metadataBuilder) addDetails(ctx context.Context, want store.Details) error {
 	from, ok := b.job.Source.(store.TagACLReader)
 	if !ok || want == (store.Details{}) || b.src.Kind == store.KindSymlink || b.src.Kind == store.KindSkipped {
 		return nil
 	}
-	err := b.requests.RetryRead(ctx, func() (err error) {
-		b.lost, err = from.Detail(b.requests.WithHooks(ctx), b.src.Name(), want, &b.details)
+	err := b.requests.RetryRead(ctx, func() error {
+		lost, err := from.Detail(b.requests.WithHooks(ctx), b.src.Name(), want, &b.details)
+		b.lost = append(b.lost, lost...)
 		return err
 	})
 	if store.ClassOf(err) == store.NotFound {

@@ -477,11 +477,13 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 
 // newJoiner returns a joiner over the listings of the job's source and destination.
 func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
+	opts.Show = e.listedProperties()
 	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
 	if e.job.Destination != nil && !e.job.WriteOnly {
 		// Missing a destination key is harmless: it is treated as absent, and its conditional write
 		// then fails.
 		opts.Whole, opts.Observer = false, nil
+		opts.Show &^= store.FeatureTags.If(!e.policy.comparesTags)
 		opts.Since = e.arrivalsSince()
 		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)
 	}

@@ -71,6 +71,9 @@ func (t *taskRun) newObjectHandler() objectHandler {
 	switch {
 	case t.job.Type == TypeVerify:
 		h = t.newVerifyHandler()
+		if t.policy.comparesTags && t.job.Histories == nil {
+			h = tagVerifier{h}
+		}
 	case t.task.Changes != nil:
 		h = t.newChangeCopier()
 	default:
@@ -109,6 +112,7 @@ type policy struct {
 	comparesProperties bool // existing objects must have the source's attributes and the requested values
 	repairsProperties  bool // missing attributes and requested values are set, not only reported
 	refreshesTags      bool // the tags of objects with equal content are kept up to date
+	comparesTags       bool // like refreshesTags, but also set for a verify job, which reports the differences
 	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
 	renewsStamps       bool // the upload times of objects with equal content are kept up to date
 	refreshesAccess    bool // the owners and modes of files are kept up to date
@@ -124,6 +128,9 @@ func (job *Job) choosePolicy() policy {
 	copies := job.Type == TypeCopy
 	missing := job.Compare == "missing" // An existing object may then not be a copy at all.
 	updates := copies && !missing
+	tags := job.Keep.Tags && job.Source.Abilities().Tags
+	defers := job.DeferTags && !job.LastPass && !job.Watched && job.ProtectSince.IsZero()
+	refreshes := updates && tags && (job.Keep.Refresh && !defers || job.PropertiesDue)
 	return policy{
 		protected:     copies && !job.ProtectSince.IsZero(),
 		keepsNewer:    updates && job.KeepNewer && !job.Update && !job.WriteOnly,
@@ -142,8 +149,8 @@ func (job *Job) choosePolicy() policy {
 		comparesProperties: !missing || job.Type == TypeVerify,
 		repairsProperties:  copies,
 		renewsStamps:       updates && job.Same.Stamps,
-		refreshesTags: updates && job.Keep.Tags && (job.Keep.Refresh || job.PropertiesDue) &&
-			job.Source.Abilities().Tags,
+		refreshesTags:      refreshes,
+		comparesTags:       refreshes || job.Type == TypeVerify && tags && job.Destination.Abilities().Tags,
 		refreshesHeaders: updates && job.Keep.Refresh && job.Histories == nil &&
 			job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata,
 		refreshesAccess: updates && job.refreshesAccess(),

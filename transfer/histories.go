@@ -44,6 +44,7 @@ func (t *taskRun) newReplay(key string) (*history.Replay, *versionEngine) {
 	engine := &versionEngine{taskRun: t, distrusts: job.Carried.Differs(key)}
 	replay := &history.Replay{
 		Stores: job.Histories, Engine: engine, Requests: t.requests, Verify: job.Type == TypeVerify, Skew: job.Skew,
+		Show: t.listedProperties(), InRange: t.task.Kind == Range,
 	}
 	if t.protectsKey(key) {
 		replay.Protects = t.timeProtector()
@@ -87,8 +88,10 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	engine.progress, engine.guard = it.progress, replay.CheckUnwritten
 	engine.src, engine.dst = it.src, it.dst
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
-	if w.policy.refreshesTags || w.inspectsCopies() {
-		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
+	if w.policy.comparesTags || w.inspectsCopies() {
+		replay.Refresh = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
+			return engine.refreshVersion(ctx, &store.Object{Key: it.key(), ETag: r.Version, Listed: src}, dst, r)
+		}
 	}
 	pending, err := replay.Align(ctx, it.src, it.dst)
 	removed := 0
@@ -166,7 +169,7 @@ func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
 	switch {
 	case differs && difference.Missing:
 		return t.fail(src, classMissing, err.Error())
-	case differs && t.job.Type == TypeVerify:
+	case differs && t.job.Type == TypeVerify, errors.Is(err, errTagsDiffer):
 		return t.fail(src, classDiffers, err.Error())
 	case differs:
 		return t.fail(src, string(store.Mismatch), record.JoinReasons(err.Error()+"; nothing was deleted", difference.Remedy()))
@@ -297,7 +300,6 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 	case !pending.Any() || pending.Optional:
 		v.Action = "skip"
 	default:
-		const looks = 3 // a listing before and after the writes, and a Stat
 		v.Existing, v.Size, v.Reason = max(v.Size-pending.Bytes, 0), pending.Bytes, "not at the destination"
 		if current, paired := replay.Current(); current != nil && !paired {
 			v.Reason = "the history differs at the destination"
@@ -305,15 +307,9 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 			v.Reason = "newer versions or delete markers at the source"
 		}
 		v.Markers = pending.Markers
-		v.Effort = Cost{Reads: pending.Versions, Looks: looks, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
-		v.Effort.Reads += pending.Versions * t.job.detailRequests()
 	}
-	if err == nil {
-		t.addRefreshCost(&v.Effort, replay.Versions()-pending.Versions)
-	}
-	if err == nil && t.job.Histories.Locks { // Every pass reads both locks of each version.
-		v.Effort.Reads += replay.Versions()
-		v.Effort.Looks += replay.Versions()
+	if err == nil && v.Action != "filter" {
+		v.Effort = t.historyCost(replay, pending)
 	}
 	return v, nil
 }
@@ -325,6 +321,8 @@ func (e *Engine) PreviewLocks(ctx context.Context, job *Job) (history.Survey, er
 	j := t.newJoiner(store.ListOptions{Whole: true, Since: job.sourceSince()})
 	defer j.Close()
 	locks, ctx := history.NewLockSurvey(ctx)
+	// Writes have stopped, earlier passes have copied the locks, and this one reads them anyway.
+	locks.OnlyListed = job.LastPass && job.Pass > 1
 	for {
 		p, ok, err := j.Next(ctx)
 		if err != nil || !ok {

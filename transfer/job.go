@@ -118,6 +118,8 @@ type Job struct {
 	// PropertiesDue is set if the job preserves more than it used to. This pass then updates the tags of
 	// all unchanged objects and, with Keep.Refresh, their headers.
 	PropertiesDue bool
+	// DeferTags is fsm.MigrationSpec.DeferTags, and LastPass is fsm.Job.InAttempt.
+	DeferTags, LastPass bool
 
 	// Watched is set if the job follows the changes at its source. An object that keeps changing
 	// then has the outcome Changed instead of Failed.
@@ -293,6 +295,8 @@ type learnedState struct {
 	copyDenials      copyDenials
 	rereads          rereadPolicy
 	partsReturned    checksum.Returned // the checksums in the responses to the parts of all uploads
+
+	plannedHistories atomic.Int64 // the histories that a preview has found to need writes
 
 	noSums, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
 

@@ -84,7 +84,7 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 	case t.task.Retry:
 		l.parse = t.failedItem
 	}
-	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.task.Delete || t.policy.refreshesTags); err != nil {
+	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.task.Delete || t.policy.comparesTags); err != nil {
 		return nil, fmt.Errorf("read the task's list: %w", err)
 	}
 	return l, nil

@@ -73,7 +73,7 @@ func (t *taskRun) deriveFromListing(ctx context.Context) ([]*openCut, error) {
 		if l.reason != "" {
 			continue
 		}
-		needed := l.work(t.handler) || t.job.Type == TypeCopy && p.Dst != nil &&
+		needed := l.work(t) || t.job.Type == TypeCopy && p.Dst != nil &&
 			(t.job.writtenThisPass(p.Dst) || t.job.mayHaveStamped(p.Src, p.Dst))
 		old := p.Src.ModTime.Before(t.job.PassStart) && p.Src.Written.Before(t.job.PassStart)
 		add := func(c *openCut, wanted bool) {

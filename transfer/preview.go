@@ -131,7 +131,7 @@ func (h *copyHandler) preview(ctx context.Context, p listing.Pair, listed compar
 	if err != nil || v.Fails || v.Action == "filter" {
 		return v, err
 	}
-	v.Effort = h.costOf(p.Src, listed, final)
+	v.Effort = h.costOf(p.Src, p.Dst, listed, final)
 	if final == compare.Absent {
 		if errors.Is(h.checkFilled(ctx, v.Key), errConflict) {
 			v.Action, v.Reason, v.Effort = "filter", record.ReasonConflict, Cost{Reads: 1, Looks: 1}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -17,6 +18,7 @@ type Cost struct {
 	// Beside is the number of Looks that run concurrently with a source request, and so add no
 	// time.
 	Beside int64
+	Lists  int64 // listings of the destination, beyond those of a pass without histories
 	Writes int64 // all other requests to the destination
 	Bytes  int64 // bytes that a node reads from the source
 	Parts  int64 // parts that can be transferred concurrently; 0 if the object is sent whole
@@ -33,14 +35,14 @@ func (c *copier) cost() Cost {
 		return Cost{Writes: 1}
 	}
 	e := c.sendCost()
-	e.Reads += c.job.detailRequests()
+	e.Reads += c.job.detailRequests(c.chooseMethod(byClone|byRename)&readsFirst != 0 && c.job.mayKnowTags(&c.src))
 	return e
 }
 
 // detailRequests returns the number of requests that read the tags and the ACL of a source object.
-func (job *Job) detailRequests() (n int64) {
+func (job *Job) detailRequests(knowsTags bool) (n int64) {
 	if _, ok := job.Source.(store.TagACLReader); ok {
-		for _, kept := range []bool{job.Keep.Tags, job.Keep.Access} {
+		for _, kept := range []bool{job.Keep.Tags && !knowsTags, job.Keep.Access} {
 			if kept {
 				n++
 			}
@@ -115,15 +117,53 @@ func (t *taskRun) addBackupCost(e *Cost, o *store.Object) {
 	e.Looks, e.Writes = e.Looks+looks+saving.Reads, e.Writes+saving.Writes
 }
 
-// addRefreshCost adds to e the cost of comparing the tags of n objects or versions that need no copy.
-func (t *taskRun) addRefreshCost(e *Cost, n int64) {
-	if !t.policy.refreshesTags {
-		return
+// addRefreshCost adds to e the cost of comparing the tags of n objects or versions that need no copy. src
+// and dst hold what the listings showed.
+func (t *taskRun) addRefreshCost(e *Cost, n int64, src, dst *store.Listed) {
+	if t.policy.comparesTags && !src.Shows(store.FeatureTags) {
+		e.Reads += n
 	}
-	e.Reads += n
-	if t.job.Destination.Abilities().Tags {
+	if t.policy.comparesTags && !dst.Shows(store.FeatureTags) && t.job.Destination.Abilities().Tags {
 		e.Looks += n
 	}
+}
+
+// keysPerListing is the typical number of written histories that share a listing.
+const keysPerListing = 8
+
+// historyCost estimates the cost of a replay. It takes the newest version of each side as typical.
+func (t *taskRun) historyCost(r *history.Replay, pending history.Pending) (e Cost) {
+	var copied *store.Listed
+	src, dst := r.Histories()
+	if dst != nil {
+		copied = dst.Latest.Listed
+	}
+	listed, writes := src.Latest.Listed, pending.Any() && !pending.Optional
+	if writes {
+		e = Cost{Reads: pending.Versions, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
+		e.Reads += pending.Versions * t.job.detailRequests(t.job.mayKnowTags(&src.Latest.Object))
+		if t.job.learned.plannedHistories.Add(1)%keysPerListing == 1 {
+			e.Lists = 1
+		}
+	}
+	t.addRefreshCost(&e, r.Versions()-pending.Versions, listed, copied)
+	if !t.job.Histories.Locks {
+		return e
+	}
+	const readLock = 2 // the retention and the legal hold
+	if !listed.Shows(store.FeatureRetention) {
+		e.Reads += readLock * r.Versions()
+	}
+	if !copied.Shows(store.FeatureRetention) {
+		e.Looks += readLock * (r.Versions() - pending.Versions)
+	}
+	if writes && (!listed.Shows(store.FeatureRetention) || listed.Lock != store.VersionLock{}) { // Set the lock, and read it back.
+		e.Writes, e.Looks = e.Writes+pending.Versions, e.Looks+readLock*pending.Versions
+	}
+	if writes && mustReadTags(t.job.Destination, false) { // Other servers than MinIO also need a first read, and two of the headers.
+		e.Looks += (readLock + 2) * pending.Versions
+	}
+	return e
 }
 
 // deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
@@ -174,7 +214,7 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 
 // costOf returns the cost of copyHandler for a key, given the result of comparing the listings and
 // the final result of the comparison.
-func (t *taskRun) costOf(src *store.Object, listed, final compare.Result) (e Cost) {
+func (t *taskRun) costOf(src, dst *store.Object, listed, final compare.Result) (e Cost) {
 	if final != compare.Equal {
 		e = t.copyCost(src)
 		if t.checksBeforeOverwrite() || t.policy.keepsExisting { // the requests of a replacer
@@ -187,7 +227,7 @@ func (t *taskRun) costOf(src *store.Object, listed, final compare.Result) (e Cos
 		}
 	}
 	if final == compare.Equal && src.Kind == store.KindObject {
-		t.addRefreshCost(&e, 1)
+		t.addRefreshCost(&e, 1, src.Listed, dst.Listed)
 	}
 	if listed == compare.Undecided || t.job.List != nil {
 		e.Looks++

@@ -5,30 +5,61 @@ import (
 	"errors"
 	"maps"
 
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Tags change without changing an object's time or ETag, so no listing shows that a copy's tags are out
-// of date. A pass that refreshes tags reads them from both stores, and updates the copy's in place.
+// Tags change without changing an object's time or ETag. A pass that refreshes tags takes them from the
+// listings of the few servers that show them, and otherwise reads them for each object. It updates the
+// copy's in place, but only after requests have confirmed the difference.
 
 const (
 	tagLoss        = "tag" // the store.Loss.What of tags
 	reasonRetagged = "the tags were updated"
 )
 
+// refreshedTags is the Record.Refreshed of the keys that a scan settles. It must not be modified.
+var refreshedTags = []string{tagLoss}
+
+var errTagsDiffer = errors.New("the tags differ at the destination")
+
+// listedProperties returns the properties that the task's listings should show. Such listings are larger.
+func (e *taskEnv) listedProperties() store.Features {
+	job, kind := e.job, e.task.Kind
+	if job.Histories != nil && kind == Scan || e.policy.looksUpKeys { // That scan leaves all keys to other tasks.
+		return 0
+	}
+	// A range of objects is mostly to be copied. Later passes also have ranges of unchanged histories.
+	copies := e.policy.repairsProperties && job.Keep.Tags && job.Move == nil &&
+		(kind == Range && job.Histories == nil || kind != Scan && job.PrevStart.IsZero())
+	return store.FeatureTags.If(copies || e.policy.comparesTags) | store.FeatureRetention.If(job.Histories != nil && job.Histories.Locks)
+}
+
+// hasListedTags reports whether only the tags of two equal objects remained to be compared, and the
+// listings show that they are equal too.
+func (e *taskEnv) hasListedTags(src, dst *store.Object, v compare.Result) bool {
+	return v == compare.Equal && e.policy.comparesTags && dst != nil && sameListedTags(src.Listed, dst.Listed) &&
+		e.job.Requested == nil && e.job.Move == nil && !e.job.RecordMD5
+}
+
+func sameListedTags(src, dst *store.Listed) bool {
+	return src.Shows(store.FeatureTags) && dst.Shows(store.FeatureTags) && maps.Equal(src.Tags, dst.Tags)
+}
+
 // refresh examines the properties of an object whose content is equal, if that is needed to update its
 // tags or to find its losses. It returns done with the result added, or else the key's failure.
-func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
+func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*keyResult, error) {
 	var err error
-	r := &done.Record
+	src, r := it.src, &done.Record
 	if r.Recovered && w.inspectsCopies() {
 		err = w.inspectCopy(ctx, w.requests, src, r)
 	}
 	if err == nil && w.policy.refreshesTags {
 		r.Refreshed = append(r.Refreshed, tagLoss)
-		_, err = tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}.refresh(ctx, r)
+		_, err = w.newTagRefresher(it).refresh(ctx, r)
 	}
 	if err == nil {
 		err = w.refreshAccess(ctx, src, nil, r)
@@ -45,20 +76,20 @@ func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyRes
 	return done, nil
 }
 
-// refreshVersion is like refresh for the version of key that r describes. Nothing shows whether a
-// previous owner of the task wrote that version.
-func (e *versionEngine) refreshVersion(ctx context.Context, key string, r *record.Record) error {
-	stores, src := e.job.Histories, &store.Object{Key: key, ETag: r.Version}
+// refreshVersion is like refresh for the version that r describes. Nothing shows whether a previous
+// owner of the task wrote that version.
+func (e *versionEngine) refreshVersion(ctx context.Context, src *store.Object, dst *store.Listed, r *record.Record) error {
+	stores, key := e.job.Histories, src.Key
 	from, to := stores.Source.AtVersion(key, r.Entry.SourceID), stores.Destination.AtVersion(key, r.Entry.DestinationID)
 	if e.inspectsCopies() {
 		if err := e.inspectCopy(ctx, e.requests.WithStores(from, to), src, r); err != nil {
 			return err
 		}
 	}
-	if !e.policy.refreshesTags {
+	if !e.policy.comparesTags {
 		return nil
 	}
-	changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src}.refresh(ctx, r)
+	changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src, dst: dst}.refresh(ctx, r)
 	e.retagged = e.retagged || changed
 	return err
 }
@@ -68,6 +99,15 @@ type tagRefresher struct {
 	*taskEnv
 	from, to store.Source
 	src      *store.Object // the object whose content the copy has
+	dst      *store.Listed // what the listing showed of the copy; may be nil
+}
+
+func (w *keyWorker) newTagRefresher(it *item) tagRefresher {
+	r := tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: it.src}
+	if it.dst != nil {
+		r.dst = it.dst.Listed
+	}
+	return r
 }
 
 // refresh calls run, and adds its result to a record.
@@ -81,9 +121,9 @@ func (r tagRefresher) refresh(ctx context.Context, result *record.Record) (chang
 }
 
 // run reports whether it changed the copy's tags, and returns the differences that remain. It returns
-// errConflict if the tags differ and are protected.
+// errConflict if the tags differ and are protected, and errTagsDiffer if they differ in a verify job.
 func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss, err error) {
-	want, lost, err := readTags(ctx, r.requests.Source(), r.from, r.src.Name())
+	want, lost, err := listedOrReadTags(ctx, r.src.Listed, r.requests.Source(), r.from, r.src.Name())
 	if err != nil || len(lost) > 0 {
 		return false, lost, sourceErr(err)
 	}
@@ -92,9 +132,16 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 		return false, fileSystemLosses(&store.Metadata{Tags: want}), nil
 	}
 	kept, lost := adapter.Fit(r.job.requestedFor(r.src).overlay(store.Metadata{Tags: want}))
-	have, _, err := readTags(ctx, r.requests.Destination(), r.to, r.src.Key)
-	if err != nil || maps.Equal(have, kept.Tags) {
+	have, _, err := listedOrReadTags(ctx, r.dst, r.requests.Destination(), r.to, r.src.Key)
+	switch {
+	case err != nil || maps.Equal(have, kept.Tags):
 		return false, lost, err
+	case r.src.Listed != nil || r.dst != nil:
+		r.src, r.dst = new(*r.src), nil
+		r.src.Listed = nil
+		return r.run(ctx)
+	case !r.policy.refreshesTags:
+		return false, nil, errTagsDiffer
 	}
 	if r.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
 		return false, nil, errConflict
@@ -135,6 +182,14 @@ func (e *taskEnv) writeTags(ctx context.Context, writer store.TagWriter, key str
 	})
 }
 
+// listedOrReadTags is like readTags, but sends no request if a listing has shown the tags.
+func listedOrReadTags(ctx context.Context, l *store.Listed, via request.Store, s store.Source, key string) (map[string]string, []store.Loss, error) {
+	if l.Shows(store.FeatureTags) {
+		return l.Tags, nil, nil
+	}
+	return readTags(ctx, via, s, key)
+}
+
 // readTags returns the tags of an object in s, or a loss if it has some that cannot be read. The
 // requests pass through the layers of via.
 func readTags(ctx context.Context, via request.Store, s store.Source, key string) (tags map[string]string, lost []store.Loss, err error) {
@@ -150,4 +205,28 @@ func readTags(ctx context.Context, via request.Store, s store.Source, key string
 		})
 	})
 	return m.Tags, lost, err
+}
+
+// tagVerifier compares the tags of the objects that the embedded handler of a verify job finds equal.
+type tagVerifier struct{ objectHandler }
+
+// NeedsWork implements handler.Handler.
+func (h tagVerifier) NeedsWork(v compare.Result) bool {
+	return v == compare.Equal || h.objectHandler.NeedsWork(v)
+}
+
+// Handle implements handler.Handler.
+func (h tagVerifier) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	done, err := h.objectHandler.Handle(ctx, k)
+	if err != nil || done.Record.Outcome != record.Skipped {
+		return done, err
+	}
+	it, w := itemOf(k)
+	switch _, _, err := w.newTagRefresher(it).run(ctx); {
+	case errors.Is(err, errTagsDiffer):
+		return w.fail(it.src, classDiffers, err.Error()), nil
+	case err != nil:
+		return w.settleError(ctx, it.src, err)
+	}
+	return done, nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/filter"
-	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -35,7 +34,9 @@ const (
 )
 
 // work reports whether a key needs a task.
-func (l *scanEntry) work(h handler.Handler) bool { return l.reason == "" && h.NeedsWork(l.verdict) }
+func (l *scanEntry) work(t *taskRun) bool {
+	return l.reason == "" && t.handler.NeedsWork(l.verdict) && !t.hasListedTags(l.src, l.dst, l.verdict)
+}
 
 // scan lists and compares a key range. It settles the keys that need no work and creates cuts for
 // the rest.
@@ -199,7 +200,7 @@ func (s *scanRun) dense(stretch []scanEntry) bool {
 	for i := range stretch {
 		switch l := &stretch[i]; {
 		case l.src == nil:
-		case l.work(s.handler):
+		case l.work(s.taskRun):
 			work++
 		default:
 			rest++
@@ -227,7 +228,7 @@ func (s *scanRun) cut(ctx context.Context, stretch []scanEntry, dense bool) erro
 		switch {
 		case dense:
 			s.openAt(true).addRange(l.src)
-		case l.work(s.handler):
+		case l.work(s.taskRun):
 			s.openAt(false).addEntry(l, true)
 		default:
 			if err := s.settleEntry(l); err != nil {
@@ -275,6 +276,9 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 		done = s.handler.SettleListed(l.src, l.dst, l.verdict)
 	default:
 		done = s.settle(l.src, record.Skipped, "")
+		if s.policy.refreshesTags {
+			done.Record.Refreshed = refreshedTags
+		}
 		noteSkipped(&done.Record, l.src, l.dst)
 		s.job.noteKnownMD5(&done.Record, l.src, l.dst)
 		s.job.noteVersions(&done.Record, l.src, l.dst)

@@ -20,6 +20,9 @@ import (
 func MakeCheck(spec *fsm.Spec) {
 	// A job ignores its trash directory even if it deletes nothing, so backups are not differences.
 	spec.Delete = fsm.DeleteSpec{Trash: cmp.Or(spec.Delete.Trash, spec.BackupDir)}
+	if spec.Type == fsm.TypeCopy && !spec.Preserve.Refresh { // Such a job lets tags go out of date.
+		spec.Preserve.Tags = false
+	}
 	spec.Type, spec.Update, spec.BackupDir = fsm.TypeVerify, false, ""
 	spec.Move, spec.Migration = fsm.MoveSpec{}, fsm.MigrationSpec{}
 }

@@ -33,6 +33,8 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 	job.Requested = requestedOf(&spec)
 	job.KeepNewer = spec.Migration.KeepNewer
 	job.HideNewerVersions = spec.Migration.HideNewer
+	// Settings that depend on tags must wait for the same pass.
+	job.DeferTags = spec.Migration.DeferTags && spec.Buckets.LateSettings == fsm.LateAtCutover
 	job.Move = moveOf(spec.Move)
 	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.

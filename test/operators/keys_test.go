@@ -149,6 +149,7 @@ var leftOut = map[string]string{
 	"unsupported":               noVersions,
 	"filter.exclude_paths":      "it comes with the advice for migrations in waves",
 	"preset":                    "it only stands for other keys",
+	"migration.defer_tags":      "it comes with the preset",
 	"migration.keep_newer":      "it comes with the preset",
 	"migration.check":           "it comes with the preset",
 	"migration.same_objects":    "it comes with the preset",

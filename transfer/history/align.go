@@ -33,6 +33,17 @@ func (c *cursor) next() {
 	}
 }
 
+// seek advances to the version with the given ID, and returns what its listing showed. It returns nil if
+// the version is not found.
+func (c *cursor) seek(id string) *store.Listed {
+	for ; c.entry != nil; c.next() {
+		if c.entry.ID == id {
+			return c.entry.Listed
+		}
+	}
+	return nil
+}
+
 // aligner pairs the entries of two histories. The destination must have the source's entries in their
 // order, and must end with the source's current one. Any other entry there is surplus. The first source
 // entry for which that does not hold is pending, together with all newer ones.

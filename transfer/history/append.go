@@ -91,7 +91,7 @@ func (r *Replay) checkWritable(ctx context.Context) error {
 		return misconfigured("the destination's versioning excludes this key, so each version would overwrite the previous one",
 			"remove the excluded prefix from the bucket's versioning")
 	}
-	if r.dst.Len > 0 || isDirectory(r.key) { // versions.Read has looked for a folder marker.
+	if r.dst.Len > 0 || isDirectory(r.key) || !r.mayBeHidden() { // versions.Read has looked for a folder marker.
 		return nil
 	}
 	current := r.Requests.Destination()
@@ -289,7 +289,9 @@ func (r *Replay) confirm(ctx context.Context) error {
 	if r.mayOverwrite() && (r.tail.hasNull || r.isFlatFolder()) {
 		return r.realign(ctx)
 	}
-	if err := r.awaitLength(ctx, r.tail.stored); err != nil {
+	if h := r.listShared(ctx, time.Now(), r.tail.stored); h != nil && h.Len == r.tail.stored {
+		r.dst = h
+	} else if err := r.awaitLength(ctx, r.tail.stored); err != nil {
 		return err
 	}
 	if r.dst.Len != r.tail.stored {

@@ -29,6 +29,8 @@ type Keys struct {
 	mu         sync.Mutex
 	young, old map[string]*versions.History // recently listed histories, by digest
 	youngLen   int64                        // the number of entries in young
+
+	shared sharedListings
 }
 
 // NewKeys returns a view of s. Each task needs its own, so that a fast scan does not evict the
@@ -109,7 +111,7 @@ func (k *Keys) cached(o *store.Object) *versions.History {
 
 // List implements store.Source.
 func (k *Keys) List(opts store.ListOptions) store.Lister {
-	scanner := versions.NewScanner(k.versioned, versions.Options{From: opts.From, To: opts.To})
+	scanner := versions.NewScanner(k.versioned, versions.Options{From: opts.From, To: opts.To, Show: opts.Show})
 	return &keyLister{keys: k, scanner: scanner, max: cmp.Or(opts.Page, maxPageKeys)}
 }
 

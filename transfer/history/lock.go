@@ -24,26 +24,22 @@ const StricterLock = "lock"
 // syncLock gives the copy of a version the lock of its source or, in a verify job, compares the two.
 // It never shortens a retention, and releases a hold only with ReleasesHolds. It reports whether it
 // changed the lock.
-func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bool, err error) {
+func (r *Replay) syncLock(ctx context.Context, entry *record.Record, src, dst *store.Listed) (changed bool, err error) {
 	if err := r.step(ctx); err != nil {
 		return false, err
 	}
 	e := entry.Entry
-	want, err := readLock(ctx, r.Requests.Source(), r.Stores.Source, r.key, e.SourceID)
-	if err != nil {
-		return false, r.Engine.SourceError(err)
-	}
-	have, err := r.readCopyLock(ctx, e)
+	want, have, err := r.readLocks(ctx, e, src, dst)
 	changed = err == nil && !r.Verify && !covers(have, want)
 	if changed {
-		r.watchContentType(ctx, entry, func() { have, err = r.raiseLock(ctx, entry, have, want) })
+		r.watchContentType(ctx, entry, dst, func() { have, err = r.raiseLock(ctx, entry, have, want) })
 	}
 	if err == nil && r.ReleasesHolds && have.LegalHold && !want.LegalHold {
 		if r.Protects != nil {
 			return false, ErrHoldProtected
 		}
 		changed = true
-		r.watchContentType(ctx, entry, func() { have, err = r.releaseHold(ctx, e) })
+		r.watchContentType(ctx, entry, dst, func() { have, err = r.releaseHold(ctx, e) })
 	}
 	if err != nil {
 		return false, err
@@ -63,10 +59,41 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 	return changed, nil
 }
 
+// readLocks returns the locks of a version and of its copy. The listings may be minutes old, so if they
+// show that an existing copy differs, both locks are read again.
+func (r *Replay) readLocks(ctx context.Context, e *record.Entry, src, dst *store.Listed) (want, have store.VersionLock, err error) {
+	want, wantListed := listedLock(src)
+	have, haveListed := listedLock(dst)
+	if !wantListed {
+		want, err = readLock(ctx, r.Requests.Source(), r.Stores.Source, r.key, e.SourceID)
+		if err != nil {
+			return want, have, r.Engine.SourceError(err)
+		}
+	}
+	if !haveListed {
+		have, err = r.readCopyLock(ctx, e)
+	}
+	if err == nil && (wantListed || haveListed) && e.State == record.EntryPresent && (!covers(have, want) || !covers(want, have)) {
+		return r.readLocks(ctx, e, nil, nil)
+	}
+	return want, have, err
+}
+
+// listedLock returns the lock that a listing showed, and false if it showed none.
+func listedLock(l *store.Listed) (store.VersionLock, bool) {
+	if !l.Shows(store.FeatureRetention) {
+		return store.VersionLock{}, false
+	}
+	return active(l.Lock), true
+}
+
 // watchContentType calls change, and records a loss if the copy's content type differs afterwards.
-// SeaweedFS 4.18 resets it whenever a lock changes.
-func (r *Replay) watchContentType(ctx context.Context, entry *record.Record, change func()) {
-	before := r.contentType(ctx, entry.Entry)
+// SeaweedFS 4.18 resets it whenever a lock changes. MinIO, which lists locks, does not.
+func (r *Replay) watchContentType(ctx context.Context, entry *record.Record, dst *store.Listed, change func()) {
+	before := ""
+	if !dst.Shows(store.FeatureRetention) {
+		before = r.contentType(ctx, entry.Entry)
+	}
 	change()
 	if before == "" {
 		return

@@ -63,8 +63,12 @@ type Replay struct {
 	// destination's clock, must stay current.
 	Protects func(time.Time) bool
 	// Refresh, if not nil, is called by Finish for each version that the destination already had, and
-	// before its lock is set.
-	Refresh func(ctx context.Context, entry *record.Record) error
+	// before its lock is set. src and dst hold what the listings showed of the version and its copy.
+	Refresh func(ctx context.Context, entry *record.Record, src, dst *store.Listed) error
+	// Show holds the properties that listings are asked for; see store.VersionQuery.Show.
+	Show store.Features
+	// InRange is set if the task works on a range of keys, whose replays can share listings.
+	InRange bool
 	// ReleasesHolds allows the replay to release a legal hold that the source's version does not have.
 	// With Protects, Finish returns ErrHoldProtected instead.
 	ReleasesHolds bool
@@ -105,7 +109,7 @@ func (r *Replay) Align(ctx context.Context, src, dst *store.Object) (Pending, er
 	if err := r.loadSource(ctx, src); err != nil {
 		return Pending{}, r.Engine.SourceError(err)
 	}
-	r.dst = r.Requests.Destination().Raw.(*Keys).cached(dst)
+	r.dst = r.destinationKeys().cached(dst)
 	// The task's listing is enough to show that nothing is missing, but it may be too old to decide
 	// on a write.
 	if r.dst != nil && r.dst.Len >= r.src.Len {
@@ -114,10 +118,30 @@ func (r *Replay) Align(ctx context.Context, src, dst *store.Object) (Pending, er
 			return pending, err
 		}
 	}
-	if err := r.listDestination(ctx); err != nil {
+	if err := r.relistDestination(ctx, dst); err != nil {
 		return Pending{}, err
 	}
 	return r.align(ctx)
+}
+
+func (r *Replay) destinationKeys() *Keys { return r.Requests.Destination().Raw.(*Keys) }
+
+// relistDestination is like listDestination, but accepts a recent listing that agrees with the task's own.
+func (r *Replay) relistDestination(ctx context.Context, listed *store.Object) error {
+	r.dst = r.listShared(ctx, time.Now().Add(-maxSharedAge), r.src.Len)
+	if r.dst != nil && listed == nil && r.dst.Len == 0 {
+		return nil
+	}
+	if r.dst != nil && listed != nil {
+		if now, err := ObjectOf(ctx, r.dst); err == nil && now.ETag == listed.ETag {
+			return nil
+		}
+	}
+	return r.listDestination(ctx)
+}
+
+func (r *Replay) destinationOptions(entries int64) versions.Options {
+	return versions.Options{Page: int(entries), Show: r.Show, Call: versions.Through(r.Requests.Destination())}
 }
 
 // Preview is like Align, but sends no request to the destination if dst is nil. It must not be
@@ -146,7 +170,8 @@ func (r *Replay) loadSource(ctx context.Context, listed *store.Object) error {
 
 // readSource reads the source's history again.
 func (r *Replay) readSource(ctx context.Context) (err error) {
-	r.src, err = versions.Read(ctx, r.Stores.Source, r.key, versions.Options{Call: versions.Through(r.Requests.Source())})
+	opts := versions.Options{Show: r.Show, Call: versions.Through(r.Requests.Source())}
+	r.src, err = versions.Read(ctx, r.Stores.Source, r.key, opts)
 	if err != nil {
 		return err
 	}
@@ -160,8 +185,7 @@ func (r *Replay) readSource(ctx context.Context) (err error) {
 func (r *Replay) listDestination(ctx context.Context) (err error) {
 	// A full page would also return every key that has this one as its prefix.
 	const spare = 32
-	opts := versions.Options{Page: int(r.src.Len + spare), Call: versions.Through(r.Requests.Destination())}
-	r.dst, err = versions.Read(ctx, r.Stores.Destination, r.key, opts)
+	r.dst, err = versions.Read(ctx, r.Stores.Destination, r.key, r.destinationOptions(r.src.Len+spare))
 	if err != nil {
 		return err
 	}
@@ -199,17 +223,17 @@ type Result struct {
 // Finish copies or compares the locks, and returns the result.
 func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 	res := &Result{History: record.History{Deleted: r.src.Latest.Marker}, SentChecked: bySize}
-	err := r.log.update(ctx, func(entry *record.Record) error {
+	err := r.eachEntry(ctx, func(entry *record.Record, src, dst *store.Listed) error {
 		if r.Refresh != nil && entry.Entry.State == record.EntryPresent && !entry.Entry.Marker {
 			if err := r.step(ctx); err != nil {
 				return err
 			}
-			if err := r.Refresh(ctx, entry); err != nil {
+			if err := r.Refresh(ctx, entry, src, dst); err != nil {
 				return err
 			}
 		}
 		if r.Stores.Locks && isPaired(entry.Entry) && !entry.Entry.Marker {
-			changed, err := r.syncLock(ctx, entry)
+			changed, err := r.syncLock(ctx, entry, src, dst)
 			if err != nil {
 				return err
 			}
@@ -236,6 +260,22 @@ func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 	}
 	res.Entries, r.log = r.log, nil
 	return res, nil
+}
+
+// eachEntry calls edit for each logged entry. For a pair of versions, it adds what the listings showed.
+func (r *Replay) eachEntry(ctx context.Context, edit func(entry *record.Record, src, dst *store.Listed) error) error {
+	if r.Show == 0 {
+		return r.log.update(ctx, func(entry *record.Record) error { return edit(entry, nil, nil) })
+	}
+	src, dst := newCursor(ctx, r.src), newCursor(ctx, r.dst)
+	defer src.close()
+	defer dst.close()
+	return r.log.update(ctx, func(entry *record.Record) error {
+		if e := entry.Entry; isPaired(e) && !e.Marker {
+			return edit(entry, src.seek(e.SourceID), dst.seek(e.DestinationID))
+		}
+		return edit(entry, nil, nil)
+	})
 }
 
 // Close releases the replay's temporary file, unless Finish has passed it on.

@@ -79,7 +79,7 @@ func (s *Stores) Count(ctx context.Context, opts versions.Options, selects func(
 
 func (s *Stores) survey(ctx context.Context, opts versions.Options, selects func(string) bool, locks bool) (Survey, error) {
 	via := request.Plain(s.Source).Source()
-	opts.Call = versions.Through(via)
+	opts.Call, opts.Show = versions.Through(via), store.FeatureRetention.If(locks)
 	scanner := versions.NewScanner(s.Source, opts)
 	defer scanner.Close()
 	var mu sync.Mutex // guards the locks in total
@@ -112,8 +112,11 @@ func (s *Stores) survey(ctx context.Context, opts versions.Options, selects func
 			if v.Marker {
 				continue
 			}
-			reads.Go(func() error {
-				lock, err := readLock(ctx, via, s.Source, v.Key, v.ID)
+			reads.Go(func() (err error) {
+				lock, listed := listedLock(v.Listed)
+				if !listed {
+					lock, err = readLock(ctx, via, s.Source, v.Key, v.ID)
+				}
 				mu.Lock()
 				defer mu.Unlock()
 				total.addLock(lock, v.Size)
@@ -129,6 +132,9 @@ type LockSurvey struct {
 	// one lock at a time.
 	keys  *errgroup.Group
 	reads *errgroup.Group
+
+	// OnlyListed omits the versions that have a copy, unless the listings show both locks.
+	OnlyListed bool
 
 	mu    sync.Mutex // guards total
 	total Survey
@@ -150,12 +156,16 @@ func NewLockSurvey(ctx context.Context) (*LockSurvey, context.Context) {
 func (s *LockSurvey) Add(ctx context.Context, r *Replay, src, dst *store.Object) {
 	s.keys.Go(func() error {
 		defer r.Close()
-		count := func(id, copyID string, size int64) {
+		count := func(v, copied *store.Version) {
+			listed := v.Listed.Shows(store.FeatureRetention)
+			if s.OnlyListed && copied != nil && (!listed || !copied.Listed.Shows(store.FeatureRetention)) {
+				return
+			}
 			s.reads.Go(func() error {
-				lock, err := r.missingLock(ctx, id, copyID)
+				lock, err := r.missingLock(ctx, v, copied)
 				s.mu.Lock()
 				defer s.mu.Unlock()
-				s.total.addLock(lock, size)
+				s.total.addLock(lock, v.Size)
 				return err
 			})
 		}
@@ -170,9 +180,9 @@ func (s *LockSurvey) Wait() (Survey, error) {
 	return s.total, err
 }
 
-// eachVersion calls visit for each version at the source. copyID is "" unless the version is known to
+// eachVersion calls visit for each version at the source. copied is nil unless the version is known to
 // have a copy.
-func (r *Replay) eachVersion(ctx context.Context, src, dst *store.Object, visit func(id, copyID string, size int64)) error {
+func (r *Replay) eachVersion(ctx context.Context, src, dst *store.Object, visit func(v, copied *store.Version)) error {
 	pending, err := r.Preview(ctx, src, dst)
 	switch {
 	case request.IsAborted(err):
@@ -182,9 +192,10 @@ func (r *Replay) eachVersion(ctx context.Context, src, dst *store.Object, visit 
 	case err != nil: // Assume the worst, because the pass may be able to resolve the difference.
 		pending.Versions = r.Versions()
 	case dst != nil:
-		err := r.log.update(ctx, func(entry *record.Record) error {
+		err := r.eachEntry(ctx, func(entry *record.Record, src, dst *store.Listed) error {
 			if e := entry.Entry; e.State == record.EntryPresent && !e.Marker {
-				visit(e.SourceID, e.DestinationID, entry.Size)
+				visit(&store.Version{Object: store.Object{Size: entry.Size, Listed: src}, ID: e.SourceID},
+					&store.Version{Object: store.Object{Listed: dst}, ID: e.DestinationID})
 			}
 			return nil
 		})
@@ -197,20 +208,26 @@ func (r *Replay) eachVersion(ctx context.Context, src, dst *store.Object, visit 
 			return err
 		}
 		if !v.Marker {
-			visit(v.ID, "", v.Size)
+			visit(&v, nil)
 			pending.Versions--
 		}
 	}
 	return nil
 }
 
-// missingLock returns the parts of a version's lock that its copy lacks. copyID is "" if it has no copy.
-func (r *Replay) missingLock(ctx context.Context, id, copyID string) (store.VersionLock, error) {
-	want, err := readLock(ctx, r.Requests.Source(), r.Stores.Source, r.key, id)
-	if err != nil || copyID == "" || want == (store.VersionLock{}) {
+// missingLock returns the parts of a version's lock that its copy lacks. copied is nil if it has no copy.
+func (r *Replay) missingLock(ctx context.Context, v, copied *store.Version) (want store.VersionLock, err error) {
+	want, listed := listedLock(v.Listed)
+	if !listed {
+		want, err = readLock(ctx, r.Requests.Source(), r.Stores.Source, r.key, v.ID)
+	}
+	if err != nil || copied == nil || want == (store.VersionLock{}) {
 		return want, err
 	}
-	have, err := readLock(ctx, r.Requests.Destination(), r.Stores.Destination, r.key, copyID)
+	have, listed := listedLock(copied.Listed)
+	if !listed {
+		have, err = readLock(ctx, r.Requests.Destination(), r.Stores.Destination, r.key, copied.ID)
+	}
 	if err != nil { // A lock that cannot be read counts as missing.
 		return want, ctx.Err()
 	}

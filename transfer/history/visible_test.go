@@ -56,7 +56,7 @@ func TestOnlyNewVersionsAreAwaited(t *testing.T) {
 			Requests: request.NewClient(cfg, request.Job{}, request.NoLease{}).WithStores(NewKeys(src), NewKeys(dst)),
 		}
 		entry := &record.Record{Sent: "md5", Entry: &record.Entry{DestinationTime: time.Now().Add(-c.age)}}
-		if _, err := r.syncLock(t.Context(), entry); store.ClassOf(err) != c.want || dst.lock.LegalHold != (err == nil) {
+		if _, err := r.syncLock(t.Context(), entry, nil, nil); store.ClassOf(err) != c.want || dst.lock.LegalHold != (err == nil) {
 			t.Errorf("syncLock() for %+v left %+v and returned %v", c, dst.lock, err)
 		}
 	}

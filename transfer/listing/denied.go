@@ -61,5 +61,5 @@ func PageAt(ctx context.Context, s request.Store, key string, n int) ([]store.Ob
 
 // PagerAt returns a pager whose listing starts at or just before key. Its pages have up to n keys.
 func PagerAt(s request.Store, key string, n int) *Pager {
-	return NewPager(s, store.ListOptions{From: justBefore(key), Page: n})
+	return NewPager(s, store.ListOptions{From: JustBefore(key), Page: n})
 }

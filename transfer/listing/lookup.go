@@ -179,7 +179,7 @@ func Contains(ctx context.Context, s request.Store, key string) (bool, error) {
 
 // find is a FindFunc that sends a new request for each key.
 func find(ctx context.Context, s request.Store, key string) (*store.Object, error) {
-	near := NewPager(s, store.ListOptions{From: justBefore(key), To: store.Next(key), Page: 1})
+	near := NewPager(s, store.ListOptions{From: JustBefore(key), To: store.Next(key), Page: 1})
 	defer near.Close()
 	for {
 		o, err := near.Peek(ctx)
@@ -190,9 +190,9 @@ func find(ctx context.Context, s request.Store, key string) (*store.Object, erro
 	}
 }
 
-// justBefore returns a synthetic bound that is below key but above nearly all smaller keys. It is
+// JustBefore returns a synthetic bound that is below key but above nearly all smaller keys. It is
 // only suitable for starting a listing.
-func justBefore(key string) string {
+func JustBefore(key string) string {
 	last, size := utf8.DecodeLastRuneInString(key)
 	if size <= 1 && last == utf8.RuneError || last <= ' ' {
 		return before(key)

@@ -26,7 +26,7 @@ var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 // appendRecord appends the JSON encoding of r to b, without a newline. ok is false if the caller
 // must use encoding/json instead. cache may be nil.
 func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool) {
-	if !plainRecords || r.Lost != nil || r.Refreshed != nil || r.History != nil || r.Entry != nil {
+	if !plainRecords || r.Lost != nil || r.History != nil || r.Entry != nil {
 		return b, false
 	}
 	w := recordWriter{b: b, ok: true}
@@ -63,6 +63,7 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 	w.time(`,"checked_at":`, r.CheckedAt)
 	w.flag(`,"created":true`, r.Created)
 	w.field(`,"fingerprint":`, r.Fingerprint)
+	w.list(`,"refreshed":`, r.Refreshed)
 	w.evidence(r.Evidence)
 	return append(w.b, '}'), w.ok
 }
@@ -116,6 +117,18 @@ func (w *recordWriter) field(name, s string) {
 		w.b = append(w.b, name...)
 		w.text(s)
 	}
+}
+
+func (w *recordWriter) list(name string, texts []string) {
+	if len(texts) == 0 {
+		return
+	}
+	w.b = append(append(w.b, name...), '[')
+	for _, s := range texts {
+		w.text(s)
+		w.b = append(w.b, ',')
+	}
+	w.b[len(w.b)-1] = ']'
 }
 
 func (w *recordWriter) bytes(name string, p []byte) {
@@ -334,6 +347,9 @@ func (s *recordScanner) value(r *Record, name []byte) bool {
 		text, ok := s.text()
 		r.Fingerprint = string(text)
 		return ok
+	case "refreshed": // Other values than this usual one take the slow path.
+		r.Refreshed = []string{"tag"}
+		return s.skip(`["tag"]`)
 	case "sums":
 		return s.sums(&r.Sums)
 	case "source_ctime":

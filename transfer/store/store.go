@@ -266,6 +266,8 @@ type ListOptions struct {
 	// Since is a hint for file systems. If a directory was moved into place after this time, its
 	// contents are listed with Written set to the time of the move.
 	Since time.Time
+	// Show asks for Object.Listed, which a few servers provide. It may hold FeatureTags.
+	Show Features
 	// Observer, if not nil, is told about entries that the listing omits.
 	Observer ListObserver
 	// Steps, if not nil, is incremented while the walk of a file system makes progress within a page.
@@ -377,6 +379,7 @@ type Object struct {
 	ETag    string    // opaque and unquoted; "" if the store has none
 	Sums    Checksums // checksums of the whole content
 	Meta    *Metadata // nil if unknown
+	Listed  *Listed   // nil unless a listing was asked to show tags or locks, and did
 	Target  string    // the link target, for KindSymlink
 	Reason  string    // why a KindSkipped entry is skipped, such as "socket"
 	// Err is set for an entry that the listing found but could not read, such as a directory

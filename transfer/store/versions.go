@@ -38,6 +38,8 @@ type VersionQuery struct {
 	// version of the key. If both are empty, the page starts at the first key.
 	KeyMarker, IDMarker string
 	Max                 int // the maximum number of entries; 0 lets the store choose
+	// Show is like ListOptions.Show, and may also hold FeatureRetention for the lock.
+	Show Features
 }
 
 // VersionPage is one page of a version listing, exactly as the server sent it. Some servers repeat,

@@ -24,8 +24,9 @@ const (
 
 // Options configures a listing.
 type Options struct {
-	From, To string // a Scanner lists the keys in [From, To); "" means no bound
-	Page     int    // the number of entries per request; 0 means 1,000
+	From, To string         // a Scanner lists the keys in [From, To); "" means no bound
+	Page     int            // the number of entries per request; 0 means 1,000
+	Show     store.Features // see store.VersionQuery.Show
 	// Call makes one request, and may add retries and hooks. If it is nil, each request is made once.
 	Call func(ctx context.Context, request func(context.Context) error) error
 }
@@ -41,11 +42,12 @@ func Through(s request.Store) func(context.Context, func(context.Context) error)
 type client struct {
 	source store.VersionSource
 	page   int
+	show   store.Features
 	call   func(context.Context, func(context.Context) error) error
 }
 
 func newClient(source store.VersionSource, opts Options) *client {
-	c := &client{source: source, page: maxPage, call: opts.Call}
+	c := &client{source: source, page: maxPage, show: opts.Show, call: opts.Call}
 	if opts.Page > 0 {
 		c.page = min(max(opts.Page, minPage), maxPage)
 	}
@@ -56,6 +58,7 @@ func newClient(source store.VersionSource, opts Options) *client {
 }
 
 func (c *client) list(ctx context.Context, q store.VersionQuery) (page store.VersionPage, err error) {
+	q.Show = c.show
 	err = c.call(ctx, func(ctx context.Context) (err error) {
 		page, err = c.source.ListVersions(ctx, q)
 		return err

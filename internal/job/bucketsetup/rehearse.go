@@ -78,7 +78,7 @@ func (r rehearsal) tryObjects(ctx context.Context) {
 		return
 	}
 	began := time.Now()
-	page, entriesPerKey := r.firstPage(ctx)
+	page, entriesPerKey := r.firstPage(ctx, pageSize, 0)
 	pageTime := time.Since(began)
 	i := slices.IndexFunc(page, func(v store.Version) bool { return !v.Marker && v.Kind == store.KindObject })
 	if i < 0 {
@@ -97,18 +97,24 @@ func (r rehearsal) tryObjects(ctx context.Context) {
 	}
 	r.outlook.Listing += trips*int64(latency) + entries*(int64(pageTime-latency)/int64(len(page)))/processors()
 	requests := r.tryDetails(ctx, &page[i])
+	if requests > 0 { // A server that lists tags also lists locks.
+		shown, _ := r.firstPage(ctx, i+1, store.FeatureTags)
+		if len(shown) > i && shown[i].Listed.Shows(store.FeatureTags) {
+			requests = 0
+		}
+	}
 	r.outlook.Details += entries * requests * max(int64(latency)/inFlight, int64(min(latency, maxServiceTime))/processors())
 }
 
 // firstPage returns the first entries of the listing that a pass reads. Their IDs are empty unless the job
 // copies histories.
-func (r rehearsal) firstPage(ctx context.Context) (page []store.Version, entriesPerKey float64) {
+func (r rehearsal) firstPage(ctx context.Context, size int, show store.Features) (page []store.Version, entriesPerKey float64) {
 	if versioned, ok := r.side.Store.(store.VersionSource); ok && r.Job.Survey.PassMode() == fsm.ModeHistories {
-		p, _ := versioned.ListVersions(ctx, store.VersionQuery{Max: pageSize})
+		p, _ := versioned.ListVersions(ctx, store.VersionQuery{Max: size, Show: show})
 		keys := slices.CompactFunc(slices.Clone(p.Entries), func(a, b store.Version) bool { return a.Key == b.Key })
 		return p.Entries, float64(len(p.Entries)) / float64(max(1, len(keys)))
 	}
-	lister := r.side.Store.List(store.ListOptions{Page: pageSize})
+	lister := r.side.Store.List(store.ListOptions{Page: size, Show: show})
 	defer lister.Close()
 	objects, _ := lister.Next(ctx)
 	for i := range objects {

@@ -233,6 +233,9 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 			j.Ledger = s.NextLedger(stored)
 		}
 	})
+	if p.im.opts.Final {
+		work.LastPass, work.Pass = true, j.Pass+1
+	}
 	j.Type, j.Spec, j.ProtectSince = spec.Type, text, 0
 	next := fsm.Preview(view.Records, &j, ends)
 	if since := next.Guard.ProtectedSince(); since != 0 {

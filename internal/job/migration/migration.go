@@ -100,6 +100,10 @@ func MakeCheck(spec *fsm.Spec, j *fsm.Job) {
 	spec.ID, spec.Watch, spec.Schedule = fsm.CheckID(j.ID), fsm.WatchSpec{}, fsm.Schedule{}
 	// Each setting is read back when it is written, and those that stay behind are listed.
 	spec.Buckets.Settings, spec.Buckets.Create = []string{}, false
+	// The last pass has compared all tags and locks since writes stopped. It cannot weaken a lock, and the
+	// pass of a watching job may have been earlier.
+	spec.Preserve.Tags = false
+	spec.Preserve.ObjectLock = spec.Preserve.ObjectLock && (j.Lost[stricterLock] > 0 || j.Limits.Watch.Enabled())
 	if j.Check.StricterThan(spec.Verify) {
 		spec.Verify = j.Check.Verify
 	}

@@ -63,6 +63,7 @@ func (l *load) add(e transfer.Cost, c capacity) {
 		return
 	}
 	l.keys++
+	l.Lists += e.Lists
 	l.pieces += max(1, e.Parts)
 	l.Reads, l.Looks, l.Writes, l.Bytes = l.Reads+e.Reads, l.Looks+e.Looks, l.Writes+e.Writes, l.Bytes+e.Bytes
 	slot, memory := 1/float64(c.concurrency), float64(c.memory)
@@ -83,6 +84,7 @@ func (l *load) add(e transfer.Cost, c capacity) {
 
 func (l *load) merge(more *load) {
 	l.Reads, l.Looks, l.Writes, l.Bytes = l.Reads+more.Reads, l.Looks+more.Looks, l.Writes+more.Writes, l.Bytes+more.Bytes
+	l.Lists += more.Lists
 	// The two loads are phases that run one after the other, so their chains add up too.
 	l.keys, l.pieces, l.chain = l.keys+more.keys, l.pieces+more.pieces, l.chain+more.chain
 	l.source, l.destination = l.source+more.source, l.destination+more.destination
@@ -115,7 +117,7 @@ func (f *forecaster) listings() (source, destination int64) {
 			destination += min(2*keys, pages(f.Skip.Objects+f.Extra.Objects+keys))
 		}
 	}
-	return source, destination
+	return source, destination + f.load.Lists
 }
 
 // countRequests sets f.Requests from the given list requests and the per-key requests. Local

@@ -21,7 +21,11 @@ func (s *Store) List(opts store.ListOptions) store.Lister {
 		Log:    s.cfg.Diagnostics.Log,
 		Prefix: s.prefix, PageSize: pageSize, Object: s.listed, Order: s.listOrder,
 		Fetch: func(ctx context.Context, token, after string, keys int) (*wire.Page, error) {
-			return s.listPage(ctx, s.prefix+opts.Prefix, token, after, keys)
+			page, err := s.listPage(ctx, s.prefix+opts.Prefix, token, after, keys, opts.Show)
+			if err == nil && opts.Show != 0 {
+				s.describePage(ctx, page, opts.Show)
+			}
+			return page, err
 		},
 		Wrap: func(ctx context.Context, err error) error { return s.wrap(ctx, "list", "", err) },
 	}
@@ -36,7 +40,7 @@ func (s *Store) List(opts store.ListOptions) store.Lister {
 const v1TokenPrefix = "marker\x00"
 
 // listPage fetches one page. The query parameters are sorted, as signing requires.
-func (s *Store) listPage(ctx context.Context, prefix, token, after string, keys int) (*wire.Page, error) {
+func (s *Store) listPage(ctx context.Context, prefix, token, after string, keys int, show store.Features) (*wire.Page, error) {
 	if marker, ok := strings.CutPrefix(token, v1TokenPrefix); ok {
 		return s.listV1(ctx, prefix, marker, keys)
 	}
@@ -50,7 +54,7 @@ func (s *Store) listPage(ctx context.Context, prefix, token, after string, keys 
 	case after != "":
 		query += "&start-after=" + wire.EscapeQuery(after)
 	}
-	resp, err := s.do(ctx, request{op: "list", method: http.MethodGet, bucket: true, query: query})
+	resp, err := s.listWithMetadata(ctx, request{op: "list", method: http.MethodGet, bucket: true, query: query}, show)
 	if s.lacksListV2(err) && token == "" {
 		page, again := s.listV1(ctx, prefix, after, keys)
 		if again != nil {
@@ -111,7 +115,7 @@ func (s *Store) listed(key string, e *wire.Entry) (o store.Object, err error) {
 	o.Key, o.ModTime, o.ETag, o.Class = key, e.Written(), wire.Unquote(e.ETag), s.classOf(e.Class)
 	o.Sums = s.sumsOfETag(o.ETag)
 	o.Sums.Provisional = o.Sums.MD5 != ""
-	o.Archived = o.Class.Tier.Archived()
+	o.Archived, o.Listed = o.Class.Tier.Archived(), e.Listed
 	return o, nil
 }
 

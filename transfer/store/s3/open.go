@@ -77,6 +77,7 @@ type Store struct {
 	// dialects use a per-bucket default instead.
 	plain     bool
 	keepsTags bool
+	metadata  metadataListings
 	classes   classes
 	offered   store.StorageClasses // the storage classes, cached because Abilities is called often
 

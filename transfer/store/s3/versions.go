@@ -44,12 +44,14 @@ func (s *Store) ListVersions(ctx context.Context, q store.VersionQuery) (store.V
 	if err != nil {
 		return store.VersionPage{}, err
 	}
+	s.describeVersions(ctx, doc, q.Show)
 	return doc.Page(s.prefix, s.listed)
 }
 
 func (s *Store) fetchVersions(ctx context.Context, prefix string, q store.VersionQuery) (*wire.VersionsXML, error) {
 	const op = wire.OpListVersions
-	resp, err := s.do(ctx, request{op: op, method: http.MethodGet, bucket: true, query: wire.VersionsQuery(prefix, q) + "="})
+	r := request{op: op, method: http.MethodGet, bucket: true, query: wire.VersionsQuery(prefix, q) + "="}
+	resp, err := s.listWithMetadata(ctx, r, q.Show)
 	if err != nil {
 		return nil, err
 	}

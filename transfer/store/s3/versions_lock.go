@@ -107,17 +107,25 @@ func (s *Store) ReadLock(ctx context.Context, key, id string) (store.VersionLock
 	if err != nil {
 		return store.VersionLock{}, err
 	}
-	lock := store.VersionLock{Mode: strings.ToUpper(retention.Mode), LegalHold: strings.EqualFold(hold.Status, "ON")}
-	if !lock.LegalHold && hold.Status != "" && !strings.EqualFold(hold.Status, "OFF") {
-		return store.VersionLock{}, wire.Permanent(opHold, key, fmt.Errorf("unknown status %q", wire.Truncate(hold.Status, 50)))
+	lock, err := parseLock(retention.Mode, retention.Until, hold.Status)
+	if err != nil {
+		return lock, wire.Permanent("get lock", key, err)
+	}
+	return lock, nil
+}
+
+// parseLock parses the mode and the date of a retention, and the status of a legal hold. Each may be "".
+func parseLock(mode, date, hold string) (store.VersionLock, error) {
+	lock := store.VersionLock{Mode: strings.ToUpper(mode), LegalHold: strings.EqualFold(hold, "ON")}
+	if !lock.LegalHold && hold != "" && !strings.EqualFold(hold, "OFF") {
+		return store.VersionLock{}, fmt.Errorf("unknown status %q of the legal hold", wire.Truncate(hold, 50))
 	}
 	if lock.Mode == "" {
 		return lock, nil
 	}
-	until, err := time.Parse(time.RFC3339Nano, retention.Until)
+	until, err := time.Parse(time.RFC3339Nano, date)
 	if err != nil || !isLockMode(lock.Mode) {
-		err := fmt.Errorf("invalid retention: mode %q until %q", wire.Truncate(lock.Mode, 50), wire.Truncate(retention.Until, 50))
-		return store.VersionLock{}, wire.Permanent(opRetention, key, err)
+		return store.VersionLock{}, fmt.Errorf("invalid retention: mode %q until %q", wire.Truncate(lock.Mode, 50), wire.Truncate(date, 50))
 	}
 	lock.Until = until.UTC()
 	return lock, nil

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -76,8 +77,16 @@ type Entry struct {
 	Type     string `xml:"Type"`         // OSS only: "Normal", "Multipart", "Appendable" or "Symlink"
 	Class    string `xml:"StorageClass"` // such as "STANDARD"
 
+	// The next fields come from MinIO's listings with metadata. Only the fast scanner sets them.
+
+	HasMetadata bool   `xml:"-"`
+	Tags        string `xml:"-"` // as a URL query
+	LockHeaders string `xml:"-"` // the XML of all stored headers if they may include a lock; otherwise ""
+
 	// Known is the object's description if the provider has already built it, and nil otherwise.
 	Known *store.Object `xml:"-"`
+	// Listed is the provider's reading of the metadata, or nil.
+	Listed *store.Listed `xml:"-"`
 }
 
 // Bytes parses the entry's size.
@@ -204,6 +213,16 @@ func (e *Entry) field(x *Scanner, child Element) error {
 		return x.Text(child, &e.Type)
 	case "StorageClass":
 		return x.Text(child, &e.Class)
+	case "UserTags":
+		return x.Text(child, &e.Tags)
+	case "UserMetadata": // Its children have the names that users chose, which may not be valid XML.
+		headers, err := x.raw(child, "</UserMetadata>")
+		if bytes.Contains(headers, []byte("ock-")) {
+			e.LockHeaders = string(headers)
+		}
+		return err
+	case "Internal":
+		e.HasMetadata = true
 	}
 	return x.Skip(child)
 }

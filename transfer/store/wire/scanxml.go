@@ -146,6 +146,19 @@ func (x *Scanner) Text(e Element, into *string) error {
 	return x.close(e.Name)
 }
 
+// raw consumes an element up to its end tag, and returns the content without parsing it.
+func (x *Scanner) raw(e Element, end string) (content []byte, err error) {
+	if e.empty {
+		return nil, nil
+	}
+	content, rest, ok := bytes.Cut(x.rest, []byte(end))
+	if !ok {
+		return nil, ErrNotSimple
+	}
+	x.rest = rest
+	return content, nil
+}
+
 // leaf is a faster Text that does not parse tags. It consumes the next element if it consists of
 // exactly start, text and end, and reports whether it did.
 func (x *Scanner) leaf(start, end string, into *string) bool {

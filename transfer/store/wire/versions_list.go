@@ -49,6 +49,9 @@ const (
 	elementMarker  = "DeleteMarker"
 )
 
+// IsMarker reports whether the entry is a delete marker.
+func (e *VersionEntry) IsMarker() bool { return e.XMLName.Local == elementMarker }
+
 // ParseVersions parses one page of a version listing.
 func ParseVersions(data []byte) (*VersionsXML, error) {
 	page, err := ParseXML(data, "ListVersionsResult", (*VersionsXML).field)
@@ -150,7 +153,7 @@ func (p *VersionsXML) convert(prefix string, object func(string, *Entry) (store.
 			return page, fmt.Errorf("key %q has a version ID of %d bytes", Truncate(v.Key, 200), len(e.ID))
 		}
 		// COS leaves the ID of a null version empty.
-		v.ID, v.Marker, v.Latest = cmp.Or(e.ID, store.NullVersion), e.XMLName.Local == elementMarker, e.Latest == "true"
+		v.ID, v.Marker, v.Latest = cmp.Or(e.ID, store.NullVersion), e.IsMarker(), e.Latest == "true"
 		v.ModTime = e.Written()
 		if v.Marker {
 			continue
