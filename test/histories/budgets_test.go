@@ -73,6 +73,7 @@ func (m *meter) count(q s3op.Request, method string) disguise {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
+	case q.Bucket == "minio": // the admin API
 	case q.Key != "":
 		m.counts["object"]++
 		if !q.Query.Has("retention") && !q.Query.Has("legal-hold") {
