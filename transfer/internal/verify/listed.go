@@ -5,7 +5,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -29,26 +28,30 @@ func (h *Handler) matchListedMD5(ctx context.Context, k handler.Key) *handler.Re
 	if told.MD5 == "" {
 		return nil
 	}
-	stat := func() (store.Object, error) { return env.Requests().Destination().Stat(ctx, listed.Key) }
-	read, by := h.Reader(k).ReadBack, record.CheckReadBack.With("md5")
+	summed := store.Object{Key: listed.Key, Size: listed.Size, Sums: told}
+	var file store.Object
+	var err error
+	src, dst := &summed, &file
 	if fromFile {
-		stat = func() (store.Object, error) { return env.StatSource(ctx, listed) }
-		read, by = h.Reader(k).ReadSource, "md5"
+		src, dst = dst, src
+		file, err = env.StatSource(ctx, listed)
+	} else {
+		file, err = env.Requests().Destination().Stat(ctx, listed.Key)
 	}
-	file, err := stat()
 	if err != nil || file.Kind != store.KindObject || file.Size != listed.Size || fromFile && h.Filter.UntilReason(&file) != "" {
 		return nil
 	}
-	sums, err := read(ctx, &file, told)
-	if err != nil || sums.MD5 != told.MD5 {
+	reader := h.Reader(k)
+	equal, check, err := reader.Prove(ctx, src, dst)
+	if err != nil || !equal {
 		h.misses.Add(1)
 		return nil
 	}
 	h.misses.Store(0)
 	done := h.settleEqual(listed, k.Destination())
-	done.Record.Sent = by
-	if h.Reader(k).WithMD5 {
-		done.Record.Sums = sums.Hex()
+	done.Record.Sent = check.By
+	if sums := check.Sums.Hex(); reader.WithMD5 && len(sums) > 0 {
+		done.Record.Sums = sums
 	}
 	return done
 }
