@@ -2,11 +2,14 @@ package importjob_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -15,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -102,5 +106,33 @@ func TestPruneKeepsAMoveThatTheRecordLacks(t *testing.T) {
 	}
 	if got := savedIDs(b, "kept", "state", "prune", "--older-than", "0s"); !slices.Equal(got, []string{"moved"}) {
 		t.Errorf("prune kept %q, want the move", got)
+	}
+}
+
+func TestPlanPredictsTheSizeOfTheRecords(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	for i := range 500 {
+		b.Write(fmt.Sprintf("%x", sha256.Sum256([]byte{byte(i), byte(i >> 8)})), strconv.Itoa(i))
+	}
+	var forecast plan.Forecast
+	out, _ := b.Run(exitcode.OK, "plan", b.Src, b.Dst, "--json")
+	if err := json.Unmarshal([]byte(out), &forecast); err != nil {
+		t.Fatal(err)
+	}
+	b.App.Stores = job.Providers()
+	for range 4 {
+		b.Run(exitcode.OK, "copy", b.Src, b.Dst, "--id", "job")
+	}
+	dir := filepath.Join(b.Env["XDG_STATE_HOME"], "brigade", "jobs", "job")
+	var size int64
+	err := filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
+		if err == nil && info.Mode().IsRegular() && filepath.Base(filepath.Dir(path)) != "raft" {
+			size += info.Size()
+		}
+		return err
+	})
+	if err != nil || size > 2*forecast.StateBytes || forecast.StateBytes > 2*size {
+		t.Errorf("the records take %d bytes (%v), want the plan's %d within a factor of two", size, err, forecast.StateBytes)
 	}
 }

@@ -24,6 +24,12 @@ const (
 	maxSameNames = 10
 
 	savedFirst = "backed up first to "
+
+	// A job's state holds the records of up to three passes, and a local one also its report. The sizes of
+	// a compressed record were measured with random content, times and hexadecimal keys.
+	recordCopies    = 4
+	recordBytes     = 64 // without the key
+	keyBytesPercent = 60
 )
 
 // Forecast describes what a job would do, how long it would take and what it would cost.
@@ -61,6 +67,8 @@ type Forecast struct {
 	Measured Measurements `json:"measured"`
 	Traffic  int64        `json:"traffic"` // bytes read from the source
 	Cost     *Cost        `json:"cost,omitempty"`
+	// StateBytes is the estimated size of the job's state after several passes.
+	StateBytes int64 `json:"state_bytes"`
 
 	Concurrency int   `json:"concurrency"` // concurrency assumed for Seconds
 	Memory      int64 `json:"memory"`      // buffer memory assumed for Seconds, in bytes
@@ -220,6 +228,7 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 
 // add counts one key.
 func (f *forecaster) add(k transfer.Preview) error {
+	f.StateBytes += recordCopies * (recordBytes + int64(len(k.Key))*keyBytesPercent/100)
 	f.Delete.visit(k)
 	f.Move.visit(k)
 	f.offer(k)

@@ -78,6 +78,7 @@ func (f *forecaster) merge(more *forecaster) {
 	f.MarkersToCopy += more.MarkersToCopy
 	f.Partial = f.Partial || more.Partial
 	f.Traffic += more.Traffic
+	f.StateBytes += more.StateBytes
 	f.atDestination += more.atDestination
 	f.retrievals.infrequent += more.retrievals.infrequent
 	f.retrievals.cold += more.retrievals.cold

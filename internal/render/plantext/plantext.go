@@ -164,6 +164,9 @@ func printOmissions(p *render.Printer, o *plan.Omissions) {
 	}
 }
 
+// notableState is the size of a job's state, in bytes, that is worth a line before each run.
+const notableState = 100 << 20
+
 // Forecast adds text output to plan.Forecast. Both types marshal to the same JSON.
 type Forecast struct {
 	*plan.Forecast
@@ -230,6 +233,9 @@ func (f *Forecast) Print(p *render.Printer) error {
 	}
 	p.Line("requests: about %s list, %s read, %s write", humanize.Comma(f.Requests.List), humanize.Comma(f.Requests.Read), humanize.Comma(f.Requests.Write))
 	f.printDuration(p)
+	if !f.PrecedesRun || f.StateBytes >= notableState {
+		p.Line("state: about %s of disk space on this machine, or on each node", display.Bytes(f.StateBytes))
+	}
 	if c := f.Cost; c != nil {
 		p.Line("cost: %.2f %s one-time (source requests %.2f, destination requests %.2f, traffic %.2f, retrieval %.2f, archive restores %.2f), "+
 			"plus %.2f %s per month for storage",
