@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/pprof"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -56,6 +57,8 @@ type swarm struct {
 	cuts   int          // of a job
 	busy   atomic.Int64 // slots that copy or list
 	fenced atomic.Int64 // tasks that lost their lease
+	// ledgers counts the nodes and jobs whose second pass got all records of the first, and wrong the others.
+	ledgers, wrong atomic.Int64
 }
 
 const (
@@ -64,14 +67,21 @@ const (
 	swarmCopy    = 25 * time.Second // of a stretch, on average
 	swarmPage    = time.Second      // for ten cuts
 	swarmSlots   = 8
+	swarmChanged = swarmStretch / 1000 // objects of a stretch that the second pass copies
+	swarmCompare = time.Second / 4     // of a stretch in the second pass
 	// swarmElection is how long there is no leader: followers miss it after one to two seconds.
 	swarmElection = 2 * time.Second
 )
 
-func (s *swarm) Run(ctx context.Context, _ *transfer.Job, task transfer.Task, lease transfer.Lease, ledger transfer.Committer) error {
+func (s *swarm) Run(ctx context.Context, job *transfer.Job, task transfer.Task, lease transfer.Lease, committer transfer.Committer) error {
 	lease.(transfer.SplitLease).SplitRequests() // the leader shall have the trouble of asking
 	step := s.copy
-	if task.Kind == transfer.Scan {
+	switch {
+	case task.Kind == transfer.List:
+		step = s.copyChanged
+	case task.Kind == transfer.Scan && job.Pass > 1:
+		step = s.scanAgain
+	case task.Kind == transfer.Scan:
 		step = s.scan
 	}
 	for {
@@ -81,7 +91,7 @@ func (s *swarm) Run(ctx context.Context, _ *transfer.Job, task transfer.Task, le
 		s.busy.Add(-1)
 		yield := false
 		if err == nil {
-			yield, err = ledger.Advance(ctx, a)
+			yield, err = committer.Advance(ctx, a)
 		}
 		if errors.Is(err, transfer.ErrFenced) && !a.Done {
 			s.fenced.Add(1)
@@ -119,6 +129,45 @@ func (s *swarm) scan(task transfer.Task) (transfer.Advance, time.Duration) {
 	return a, swarmPage
 }
 
+// scanAgain compares one stretch, and lists its changed objects for another task.
+func (s *swarm) scanAgain(task transfer.Task) (transfer.Advance, time.Duration) {
+	const n, same = swarmStretch, swarmStretch - swarmChanged
+	next := number(task.From, 0) + 1
+	a := transfer.Advance{
+		From: task.From, To: string(key(next)), Done: next == s.cuts*swarmCut/n,
+		Audit:  &transfer.Segment{Name: sha256.Sum256(fmt.Append(nil, task.ID, next)), Lines: same},
+		Counts: transfer.Counts{Listed: n, BytesListed: n, Skipped: same, BytesSkipped: same, BytesFound: same},
+	}
+	changed := &transfer.Segment{Name: sha256.Sum256(a.Audit.Name[:]), Lines: swarmChanged}
+	a.Cuts = []transfer.Cut{{Segment: changed, Objects: swarmChanged, Bytes: swarmChanged}}
+	if a.Done {
+		a.To = task.To
+	}
+	return a, swarmCompare
+}
+
+func (s *swarm) copyChanged(task transfer.Task) (transfer.Advance, time.Duration) {
+	const n = swarmChanged
+	return transfer.Advance{
+		ToLine: n, Done: true, Audit: &transfer.Segment{Name: sha256.Sum256(fmt.Append(nil, task.ID)), Lines: n},
+		Counts: transfer.Counts{Copied: n, BytesFound: n, BytesCopied: n, BytesMoved: n},
+	}, swarmCompare
+}
+
+// checkLedger implements worker.Config.Ledger.
+func (s *swarm) checkLedger(job *fsm.Job) transfer.LedgerReader {
+	var records int64
+	for _, segment := range job.Ledger.Segments() {
+		records += segment.Lines
+	}
+	if job.Pass > 1 && records == int64(s.cuts)*swarmCut {
+		s.ledgers.Add(1)
+	} else if job.Pass > 1 {
+		s.wrong.Add(1)
+	}
+	return nil
+}
+
 // swarmRun is a simulated cluster, and the worst that was measured of it.
 type swarmRun struct {
 	swarm
@@ -141,6 +190,11 @@ func startSwarm(t *testing.T, nodes, jobs, cuts int) *swarmRun {
 	t.Cleanup(running.Wait)
 	running.Go(func() { _ = s.leader.Run(ctx) })
 	s.elect(t)
+	for level := levelOf(s.log.machine) + 1; level <= fsm.MaxLevel; level++ {
+		if res, err := s.leader.Propose(ctx, fsm.RaiseLevel{Level: level}); err != nil || res.Err != nil {
+			t.Fatalf("Propose() error = %v, result error = %v; want both nil", err, res.Err)
+		}
+	}
 	if limit := os.Getenv("BRIGADE_SWARM_BANDWIDTH"); limit != "" { // the leader shares it out, though simulated tasks never wait for it
 		if res, err := s.leader.Propose(ctx, fsm.SetSettings{Settings: map[string]string{fsm.SettingBandwidth: limit}}); err != nil || res.Err != nil {
 			t.Fatalf("Propose() error = %v, result error = %v; want both nil", err, res.Err)
@@ -149,7 +203,7 @@ func startSwarm(t *testing.T, nodes, jobs, cuts int) *swarmRun {
 	for i := range nodes {
 		n := &node{spool: spool}
 		w := worker.New(worker.Config{Node: fmt.Sprint("n", i), Runner: &s.swarm, Leader: s.leader, Open: n.open, Slots: swarmSlots, Clock: bubbleClock{},
-			Spool: spool, Logger: quiet})
+			Spool: spool, Logger: quiet, Ledger: s.checkLedger})
 		running.Go(func() { _ = w.Run(ctx) })
 	}
 	for _, id := range jobNames(jobs) {
@@ -236,8 +290,39 @@ func (s *swarmRun) readyNodes() (ready int) {
 	return ready
 }
 
+// secondPass runs another pass of every job, in which 0.1% of the objects have changed.
+func (s *swarmRun) secondPass(t *testing.T, jobs int, all int64) {
+	began, logged := time.Now(), s.log.bytes
+	var requests sync.WaitGroup
+	for _, id := range jobNames(jobs) {
+		requests.Go(func() {
+			if _, err := s.leader.RequestPass(t.Context(), id, 1); err != nil {
+				t.Errorf("RequestPass(%s) = %v, want nil", id, err)
+			}
+		})
+	}
+	requests.Wait()
+	var ending time.Duration // in which a job has no tasks, and waits for the leader
+	const step = 100 * time.Millisecond
+	for active := true; active; after(step) {
+		s.log.machine.Read(func(state *fsm.State) {
+			active = state.CountActive() > 0
+			if slices.ContainsFunc(state.Active(), func(j *fsm.Job) bool { return j.State == fsm.Running && j.Unfinished == 0 }) {
+				ending += step
+			}
+		})
+	}
+	synctest.Wait()
+	t.Logf("second pass: %v of simulated time, of which a job waited %v for the leader to end it\nlog: %d KiB a million objects",
+		time.Since(began).Round(time.Second), ending, (s.log.bytes-logged)*1e6/all>>10)
+	if sum, _, _ := s.copied(); sum != all/1000 || s.ledgers.Load() < int64(jobs) || s.wrong.Load() > 0 || ending > time.Since(began)/20 {
+		t.Errorf("the second pass copied %d objects with %d complete and %d other ledgers; want %d, only complete ones, and at most 5%% waiting",
+			sum, s.ledgers.Load(), s.wrong.Load(), all/1000)
+	}
+}
+
 // TestSwarm has the real leader, workers and state get through millions of objects in simulated time, with a new leader after each quarter of
-// them. BRIGADE_SWARM has other numbers of nodes, jobs and millions of objects: make swarm.
+// them, and then through a second pass. BRIGADE_SWARM has other numbers of nodes, jobs and millions of objects: make swarm.
 func TestSwarm(t *testing.T) {
 	nodes, jobs, millions := 10, 4, 4
 	size := os.Getenv("BRIGADE_SWARM")
@@ -285,6 +370,7 @@ func TestSwarm(t *testing.T) {
 				t.Errorf("out of bounds: %s", bound)
 			}
 		}
+		s.secondPass(t, jobs, all)
 	})
 	cores *= leadersPart()
 	if t.Logf("CPU of the leader: %.3f seconds a second", cores); steady && cores > 0.25 {

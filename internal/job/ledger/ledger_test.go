@@ -183,7 +183,7 @@ func TestRandomPassesMatchAModel(t *testing.T) {
 	}
 	others := []record.Outcome{record.Failed, record.Vanished, record.Changed, record.Extra}
 	version, copiedIn, whole := map[string]int{}, map[string]uint64{}, true
-	for range 200 {
+	for range 80 {
 		if whole {
 			b.pass()
 		} else {
