@@ -23,6 +23,7 @@ type LedgerCursor interface {
 	Proof(r *record.Record) (record.Proof, bool)
 	// Join adds the findings of earlier passes that still apply to r, the next record of the task. It
 	// returns the losses that the key had before. complete is false if some records could not be read.
+	// The next call may overwrite r.Evidence.
 	Join(r *record.Record) (replaced []string, complete bool)
 	// Advance is called instead of Join for a record that needs nothing from the ledger.
 	Advance(key string)

@@ -146,8 +146,7 @@ func (s *recordScanner) evidenceValue(e *Evidence, name []byte) (ok bool) {
 	default:
 		return false
 	}
-	text, ok := s.text()
-	*to = string(text)
+	*to, ok = s.string()
 	return ok
 }
 

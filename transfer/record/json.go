@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -262,11 +263,28 @@ func DecodeHead(line []byte) (Head, error) {
 
 // Decode decodes one line of a segment.
 func Decode(line []byte) (*Record, error) {
-	r := new(Record)
-	if s := (recordScanner{left: line}); s.record(r) {
+	r, err := new(Decoder).Decode(line)
+	if err == nil {
+		r.Key = strings.Clone(r.Key) // Many callers keep only the key, which must not pin the line.
+	}
+	return r, err
+}
+
+// Decoder decodes lines into the same memory. The zero value is ready to use.
+type Decoder struct{ record Record }
+
+// Decode decodes one line of a segment. The next call overwrites the result and its checksums.
+func (d *Decoder) Decode(line []byte) (*Record, error) {
+	r := &d.record
+	s := recordScanner{left: line, line: string(line), spare: r.Sums}
+	if r.Evidence != nil && r.Sums == nil {
+		s.spare = r.Evidence.Sums
+	}
+	*r = Record{}
+	if s.record(r) {
 		return r, nil
 	}
-	r = new(Record)
+	*r = Record{}
 	if err := json.Unmarshal(line, r); err != nil {
 		return nil, fmt.Errorf("decode record: %w", err)
 	}
@@ -274,7 +292,21 @@ func Decode(line []byte) (*Record, error) {
 }
 
 // recordScanner parses lines in the form that appendRecord writes.
-type recordScanner struct{ left []byte }
+type recordScanner struct {
+	left  []byte
+	line  string            // a copy of the whole line, which the strings of the record share
+	spare map[string]string // a map for the next checksums; may be nil
+}
+
+// string parses a string without allocating.
+func (s *recordScanner) string() (string, bool) {
+	text, ok := s.text()
+	if !ok {
+		return "", false
+	}
+	end := len(s.line) - len(s.left) - len(`"`)
+	return s.line[end-len(text) : end], true
+}
 
 // record parses a whole line into r. It returns false if the caller must use encoding/json instead.
 func (s *recordScanner) record(r *Record) bool {
@@ -308,8 +340,8 @@ func (s *recordScanner) head() (Head, bool) {
 
 func (s *recordScanner) value(r *Record, name []byte) bool {
 	if to := r.textOf(string(name)); to != nil {
-		text, ok := s.text()
-		*to = string(text)
+		text, ok := s.string()
+		*to = text
 		return ok
 	}
 	switch string(name) {
@@ -458,7 +490,11 @@ func (s *recordScanner) time(t *time.Time) bool {
 }
 
 func (s *recordScanner) sums(to *map[string]string) bool {
-	*to = map[string]string{}
+	*to, s.spare = s.spare, nil
+	clear(*to)
+	if *to == nil {
+		*to = map[string]string{}
+	}
 	for first := true; ; first = false {
 		if !first && s.skip("}") {
 			return true
@@ -466,14 +502,14 @@ func (s *recordScanner) sums(to *map[string]string) bool {
 		if !s.skip(memberStart(first)) {
 			return false
 		}
-		name, ok := s.text()
+		name, ok := s.string()
 		if !ok || !s.skip(":") {
 			return false
 		}
-		sum, ok := s.text()
+		sum, ok := s.string()
 		if !ok {
 			return false
 		}
-		(*to)[string(name)] = string(sum)
+		(*to)[name] = sum
 	}
 }

@@ -35,7 +35,7 @@ func TestRecordsAreJSON(t *testing.T) {
 		if err := json.Unmarshal(line, &known); err != nil {
 			t.Fatal(err)
 		}
-		if s := (recordScanner{left: line}); s.record(&scanned) {
+		if s := (recordScanner{left: line, line: string(line)}); s.record(&scanned) {
 			read++
 			if !reflect.DeepEqual(scanned, known) {
 				t.Fatalf("%s is read as\n%+v, want\n%+v", line, scanned, known)

@@ -131,7 +131,7 @@ func (l *layer) concerns(outcome []byte) bool {
 }
 
 // decode decodes one line of the layer.
-func (l *layer) decode(line []byte) (f found, err error) {
+func (l *layer) decode(d *record.Decoder, line []byte) (f found, err error) {
 	f = found{pass: l.Pass, incarnation: l.Incarnation, change: l.Changes, merged: l.merged}
 	if l.merged {
 		var number []byte
@@ -140,6 +140,6 @@ func (l *layer) decode(line []byte) (f found, err error) {
 			return f, err
 		}
 	}
-	f.Record, err = record.Decode(line)
+	f.Record, err = d.Decode(line)
 	return f, err
 }

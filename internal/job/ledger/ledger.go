@@ -76,13 +76,14 @@ type cursor struct {
 
 	segments []*segment // buffers for find
 	found    []found
+	joined   record.Decoder // holds the evidence that Join has returned, until its next call
 }
 
 // Proof implements transfer.LedgerCursor.
 func (c *cursor) Proof(now *record.Record) (record.Proof, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.find(now.RawKey())
+	e := c.find(now.RawKey(), new(record.Decoder))
 	if !e.describes(now) {
 		return record.Proof{}, false
 	}
@@ -108,7 +109,7 @@ func (c *cursor) Join(r *record.Record) (replaced []string, complete bool) {
 	if !isUnchanged(r) && !isPartial(r) && !c.hasLosses {
 		return nil, true
 	}
-	was := c.find(c.settled)
+	was := c.find(c.settled, &c.joined)
 	now := was.after(found{Record: r})
 	r.Lost = now.lost
 	if now.seen != r || !isUnchanged(r) {
@@ -131,13 +132,13 @@ func (c *cursor) Join(r *record.Record) (replaced []string, complete bool) {
 }
 
 // find returns the entry of a key. It reads the layers from the newest, until a record makes the
-// older ones irrelevant.
-func (c *cursor) find(key string) (e entry) {
+// older ones irrelevant. d decodes the newest record.
+func (c *cursor) find(key string, d *record.Decoder) (e entry) {
 	c.evict()
 	c.clock++
 	c.unread, c.found = false, c.found[:0]
 	for _, l := range c.layers {
-		if c.search(l, key) {
+		if c.search(l, key, d) {
 			break
 		}
 	}
@@ -149,7 +150,7 @@ func (c *cursor) find(key string) (e entry) {
 
 // search appends the records of a key in one layer to c.found, newest first. It reports whether the
 // last one is final.
-func (c *cursor) search(l *layer, key string) bool {
+func (c *cursor) search(l *layer, key string, d *record.Decoder) bool {
 	if !l.open(c.ctx, c.in) {
 		c.unread = true
 	}
@@ -167,7 +168,10 @@ func (c *cursor) search(l *layer, key string) bool {
 			continue
 		}
 		for _, line := range slices.Backward(p.linesOf(key)) {
-			f, err := l.decode(p.text[line.start:line.end])
+			if len(c.found) > 0 {
+				d = new(record.Decoder)
+			}
+			f, err := l.decode(d, p.text[line.start:line.end])
 			if err != nil {
 				c.unread = true
 				continue

@@ -341,3 +341,36 @@ func TestReadsAndMemoryAreBounded(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkSecondPass writes the records of unchanged objects, with and without their evidence.
+func BenchmarkSecondPass(b *testing.B) {
+	const each = 5000
+	var copied, skipped []record.Record
+	for i := range each {
+		key := fmt.Sprintf("photos/album-%04d/IMG_%07d.jpg", i/100, i)
+		copied, skipped = append(copied, seen(key, record.Copied, i)), append(skipped, seen(key, record.Skipped, i))
+	}
+	for _, joins := range []bool{false, true} {
+		b.Run(fmt.Sprint("ledger=", joins), func(b *testing.B) {
+			first := newBench(b)
+			first.pass(copied...)
+			first.pass()
+			var lines record.Buffer
+			var r record.Record
+			for b.Loop() {
+				c := Open(first.spool, &first.job).Cursor(b.Context())
+				lines = lines.Emptied()
+				for _, r = range skipped {
+					if joins {
+						c.Join(&r)
+					}
+					if err := lines.Add(&r); err != nil {
+						b.Fatal(err)
+					}
+				}
+				_, err := lines.Spool(b.Context(), first.spool, record.AnyLine)
+				must(b, err)
+			}
+		})
+	}
+}
