@@ -245,7 +245,7 @@ func (e *taskEnv) comparesHeaders(src, dst *store.Object) bool {
 	return e.checksExisting(src) || e.mayHaveNewHeaders(src, dst) || e.completesCopy(src)
 }
 
-// mayHaveNewHeaders reports whether the job refreshes headers, and those of src may have changed.
+// mayHaveNewHeaders reports whether the job refreshes headers, and those of either object may have changed.
 func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
 	if !e.policy.refreshesHeaders || src.Kind != store.KindObject {
 		return false
@@ -255,6 +255,8 @@ func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
 	sinceCopy := !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew - clockSlack))
 	if e.job.Same.Stamps && hasStamp(src, dst) {
 		sinceCopy = e.job.PrevStart.IsZero() && !e.job.isOfUpload(src, dst)
+	} else if e.policy.provesCopies && e.changedSinceRecorded(src, dst) {
+		return true // A rehearsal may have written the same content to the destination, with other headers.
 	}
 	return e.job.PropertiesDue || sinceLastPass || sinceCopy && !e.provenEarlier(src, dst)
 }

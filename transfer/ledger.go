@@ -21,6 +21,8 @@ type LedgerReader interface {
 type LedgerCursor interface {
 	// Proof returns the earlier check of the content of the two versions that r names.
 	Proof(r *record.Record) (record.Proof, bool)
+	// Outdated reports whether an earlier pass saw other versions of the key than those that r names.
+	Outdated(r *record.Record) bool
 	// Join adds the findings of earlier passes that still apply to r, the next record of the task. It
 	// returns the losses that the key had before. complete is false if some records could not be read.
 	// The next call may overwrite r.Evidence.
@@ -40,8 +42,22 @@ func (e *taskEnv) withLedger(ctx context.Context) *taskEnv {
 // earlierProof returns the check by which an earlier pass found that two objects have the same content,
 // if neither has changed since. It sends no request to the stores.
 func (e *taskEnv) earlierProof(src, dst *store.Object) (record.Proof, bool) {
+	if now := e.ledgerQuery(src, dst); now != nil {
+		return e.ledger.Proof(now)
+	}
+	return record.Proof{}, false
+}
+
+// changedSinceRecorded reports whether either object has been written since an earlier pass saw both.
+func (e *taskEnv) changedSinceRecorded(src, dst *store.Object) bool {
+	now := e.ledgerQuery(src, dst)
+	return now != nil && e.ledger.Outdated(now)
+}
+
+// ledgerQuery returns a record that names the versions of two objects, or nil if no ledger can have them.
+func (e *taskEnv) ledgerQuery(src, dst *store.Object) *record.Record {
 	if e.ledger == nil || dst == nil || src.Kind != store.KindObject || dst.Kind != store.KindObject {
-		return record.Proof{}, false
+		return nil
 	}
 	now := record.Record{Size: src.Size, ModTime: record.ValidTime(src.ModTime), Version: src.ETag}
 	now.SetKey(src.Key)
@@ -49,7 +65,7 @@ func (e *taskEnv) earlierProof(src, dst *store.Object) (record.Proof, bool) {
 	if e.job.Histories != nil {
 		now.History = &record.History{}
 	}
-	return e.ledger.Proof(&now)
+	return &now
 }
 
 // provenEarlier reports whether earlierProof finds a check.

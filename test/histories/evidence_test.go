@@ -156,3 +156,15 @@ func TestEvidenceHidesNoReplacedCopy(t *testing.T) {
 		t.Errorf("the intact copy was written %d times, want 1", got)
 	}
 }
+
+func TestCopyThatWasRewrittenWithOtherHeadersIsReplaced(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, servers.StartMinIO(t), servers.StartMinIO(t))
+	w.create(account.Unversioned, account.Unversioned)
+	w.src.put("k", account.Object{Data: []byte("same"), ContentType: "text/x-application"})
+	m := w.localMigrator("--set", "migration.keep_newer=false")
+	m.run()
+	w.dst.put("k", account.Object{Data: []byte("same"), ContentType: "text/x-rehearsal"})
+	m.finish()
+	w.wantEqual()
+}

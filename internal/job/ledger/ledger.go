@@ -77,6 +77,7 @@ type cursor struct {
 	segments []*segment // buffers for find
 	found    []found
 	joined   record.Decoder // holds the evidence that Join has returned, until its next call
+	scratch  record.Decoder // for lookups that return no part of a record
 }
 
 // Proof implements transfer.LedgerCursor.
@@ -92,6 +93,14 @@ func (c *cursor) Proof(now *record.Record) (record.Proof, bool) {
 		return record.Proof{}, false
 	}
 	return e.proof()
+}
+
+// Outdated implements transfer.LedgerCursor.
+func (c *cursor) Outdated(now *record.Record) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.find(now.RawKey(), &c.scratch)
+	return e.seen != nil && !now.StoredAt.IsZero() && !e.describes(now)
 }
 
 // Advance implements transfer.LedgerCursor.
