@@ -116,7 +116,6 @@ const (
 	CauseRateLimit CauseCode = "rate_limit" // a rate limit leaves nothing for the job
 	CauseArchive   CauseCode = "archive"    // archived objects are being restored
 	CauseChanges   CauseCode = "changes"    // changes at the source have yet to be applied
-	CauseEvidence  CauseCode = "evidence"   // the records of earlier passes are being merged
 	CauseApproval  CauseCode = "approval"   // a local command is asking its user
 	CauseLongPass  CauseCode = "long_pass"  // the pass takes much longer than the previous one
 )

@@ -154,7 +154,7 @@ func isFailing(job *fsm.Job, record fsm.Health, stalled time.Duration, now time.
 func isExcused(code fsm.CauseCode) bool {
 	switch code {
 	case fsm.CauseWindow, fsm.CauseMaxJobs, fsm.CauseBusy, fsm.CauseRateLimit, fsm.CauseArchive, fsm.CauseChanges,
-		fsm.CauseEvidence, fsm.CauseApproval:
+		fsm.CauseApproval:
 		return true
 	}
 	return false

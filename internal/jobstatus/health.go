@@ -46,7 +46,6 @@ var causeWords = map[fsm.CauseCode]struct{ text, remedy string }{
 	fsm.CauseArchive:   {"archived objects are being restored", "check the restores at the source"},
 	fsm.CauseChanges: {"changes at the source have not been applied yet",
 		"fix any failing or held changes, or raise the job's limits or watch.max_lag"},
-	fsm.CauseEvidence: {"the records of earlier passes are being merged", "check the leader's disk and log"},
 	fsm.CauseApproval: {"deletions are waiting for confirmation", "answer the prompt"},
 	fsm.CauseLongPass: {"the pass is taking much longer than its schedule allows",
 		"check the job's bottleneck and rate limits, or schedule it less often"},
