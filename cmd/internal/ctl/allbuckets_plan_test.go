@@ -149,8 +149,8 @@ func TestPlanShowsVersionsAndLocks(t *testing.T) {
 	if diff := cmp.Diff(want, f.Histories); diff != "" {
 		t.Errorf("histories of the plan (-want +got):\n%s", diff)
 	}
-	if f.Copy.Bytes != 28 || f.Requests.Write != 9 {
-		t.Errorf("the plan copies %d bytes with %d writes (%v), want 28 and 9", f.Copy.Bytes, f.Requests.Write, f.Why)
+	if f.Copy.Bytes != 28 || f.Requests.Write != 15 { // 7 objects and versions, 2 markers and up to 6 locks
+		t.Errorf("the plan copies %d bytes with %d writes (%v), want 28 and 15", f.Copy.Bytes, f.Requests.Write, f.Why)
 	}
 	for _, command := range []string{"plan", "copy -n"} {
 		p.prints(exitcode.OK, command+" old:aaa new:single --create-bucket"+locks,

@@ -4,6 +4,7 @@ package ctl_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -190,8 +192,13 @@ func TestImportWithoutItsSpool(t *testing.T) {
 					t.Fatal(err)
 				}
 				allowed.Store(true)
-				if d := b.Document(exitcode.OK, args...); d.Objects.Found != 10 {
-					t.Errorf("the second run found %d objects, want 10", d.Objects.Found)
+				var d client.Job
+				out, errs := b.Run(exitcode.OK, append(args, "--json")...)
+				if err := json.Unmarshal([]byte(out), &d); err != nil || d.Objects.Found != 10 {
+					t.Errorf("the second run found %d objects (%v), want 10", d.Objects.Found, err)
+				}
+				if errs != "" || name == "failed" { // A paused pass may have stored no records.
+					output.Contains(t, "stderr", errs, "the report lacks their evidence")
 				}
 				b.CheckCopied()
 				b.Run(exitcode.OK, "ctl", "report", "x", "-o", filepath.Join(b.Dir, "x.csv"))

@@ -28,6 +28,12 @@ import (
 const (
 	budgetObjects = 200
 	budgetFixed   = 30 // the requests of a run that do not depend on the number of objects
+	// budgetMigration is what a migration adds to that for its own plan, the buckets' settings and the
+	// permissions of its last pass.
+	budgetMigration = 50
+	// withEvidence prepares nothing. It marks a step that saves requests through the job's state, which
+	// brigade plan does not read.
+	withEvidence = "evidence"
 )
 
 // budgetStep is one command. It runs on the stores and the state that the steps before it have
@@ -43,7 +49,10 @@ type budgetStep struct {
 func TestHeavyRequestBudgets(t *testing.T) {
 	const sync, migrate = "sync --yes --set=delete.max_share=100%", "migrate --yes"
 	for ends, steps := range map[string][]budgetStep{
-		"disk s3": {{"", "copy", 1}, {"", "copy", 1}, {"", "check", 0}, {"change", "copy", 1}, {"clear", sync, 0.1}},
+		"disk s3": {
+			{"", "copy", 1}, {withEvidence, "copy", 0}, {"forget", "copy", 1}, {"", "check", 0}, {"change", "copy", 1},
+			{"clear", sync, 0.1},
+		},
 		"s3 disk": {{"", "copy", 1}, {"", "copy", 0}, {"", "check", 0}, {"change", "copy", 1}},
 		"s3 s3": {
 			{"", "copy", 2}, {"", "copy", 0}, {"forget", "copy", 0}, {"", "check", 0}, {"", sync, 0}, {"change", "copy", 2},
@@ -52,9 +61,8 @@ func TestHeavyRequestBudgets(t *testing.T) {
 		"s3":        {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes --set=delete.max_share=100%", 3}},
 		"opaque s3": {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},
 		"oss same":  {{"", "copy", 2}, {"", "copy", 0}},
-		// The fractions cover the settings of the buckets.
-		"oss oss":         {{"", migrate, 3.3}, {"", migrate, 2.2}, {"", migrate + " --final", 2.2}},
-		"history history": {{"", migrate, 6.4}, {"", migrate, 2.2}, {"", migrate + " --final", 2.2}},
+		"oss oss":         {{"", migrate, 3.1}, {"", migrate, 0}, {"", migrate + " --final", 2}},
+		"history history": {{"", migrate, 4}, {"", migrate, 0}, {"", migrate + " --final", 2}},
 	} {
 		t.Run(ends, func(t *testing.T) {
 			t.Chdir(t.TempDir()) // migrate writes its report there.
@@ -70,7 +78,11 @@ func TestHeavyRequestBudgets(t *testing.T) {
 				planned, hasPlan := b.estimate(args)
 				b.requests.Store(0)
 				b.Run(exitcode.OK, args...)
-				got, most := b.requests.Load(), int64(step.perObject*budgetObjects)+budgetFixed
+				fixed := int64(budgetFixed)
+				if args[0] == "migrate" {
+					fixed += budgetMigration
+				}
+				got, most := b.requests.Load(), int64(step.perObject*budgetObjects)+fixed
 				t.Logf("step %d, %s: %d requests, %d planned", i, step.line, got, planned)
 				if step.before == "clear" && b.copies.Get("in/"+budgetKey(1)) != nil {
 					t.Errorf("step %d, %s, deleted nothing", i, step.line)
@@ -78,7 +90,7 @@ func TestHeavyRequestBudgets(t *testing.T) {
 				if got > most {
 					t.Errorf("step %d, %s, sent %d requests, want at most %d", i, step.line, got, most)
 				}
-				if hasPlan && max(got-planned, planned-got) > got/5+budgetFixed {
+				if hasPlan && step.before != withEvidence && max(got-planned, planned-got) > got/5+fixed {
 					t.Errorf("step %d, %s, sent %d requests, want within 20%% of the plan's %d", i, step.line, got, planned)
 				}
 			}

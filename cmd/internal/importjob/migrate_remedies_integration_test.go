@@ -123,9 +123,11 @@ func TestWatchingMigrationChecksBeforeTheSwitch(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "add", n.JobFile("m", "preset: migrate", "watch: {source: webhook}"), "--yes")
 	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "wait")
 	damageCopy(n.Bench)
-	_, log := n.Run(exitcode.Differs, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
-	followAdvice(n.Bench, log, 1)
-	n.CheckCopied()
+	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
+	n.CheckCopied() // The last pass has no evidence for the altered copy, so it compares the content.
+	if check := n.Status(fsm.CheckID("m")); check.Objects.Found < 10 {
+		t.Errorf("the check found %d objects, want at least 10", check.Objects.Found)
+	}
 }
 
 func TestFinishedTrialJobMustNotKeepDeletedObjects(t *testing.T) {
