@@ -20,12 +20,13 @@ type Users struct {
 
 	Unread      bool `json:"unread,omitempty" level:"4"`      // the source's identities could not be read
 	Unsupported bool `json:"unsupported,omitempty" level:"4"` // the destination lacks the admin API
-	Keys        int  `json:"keys,omitempty" level:"4"`        // the number of keys that the job carries
-	// These name the keys that have yet to be created, the identities that stay behind, and the keys that
-	// are carried without their earlier write access.
-	Missing string `json:"missing,omitempty" level:"4"`
-	Left    string `json:"left,omitempty" level:"4"`
-	Revoked string `json:"revoked,omitempty" level:"4"`
+	Keys        int  `json:"keys,omitempty" level:"4"`        // the carried keys, without the Restored ones
+	// The following fields are lists of names for the operator.
+	Missing  string `json:"missing,omitempty" level:"4"`  // keys that have yet to be created
+	Left     string `json:"left,omitempty" level:"4"`     // identities that stay behind
+	Revoked  string `json:"revoked,omitempty" level:"4"`  // keys carried without their earlier write access
+	Restored string `json:"restored,omitempty" level:"4"` // keys carried with their earlier rights
+	Extra    string `json:"extra,omitempty" level:"4"`    // keys with access that only the destination has
 	// Problem describes what keeps the migration from finishing, and the remedies. Advice holds those that
 	// are assignments of job keys.
 	Problem string   `json:"problem,omitempty" level:"4"`
@@ -42,6 +43,14 @@ type Users struct {
 // CarriesUsers returns the job's MigrationSpec.Users, which applies only to a parent.
 func (j *Job) CarriesUsers() bool {
 	return j.IsParent() && objectOf(objectOf(j.Spec)["migration"])["users"] != nil
+}
+
+// VerifiedKeys returns the number of access keys that were verified on both servers before the switch.
+func (j *Job) VerifiedKeys() int {
+	if j.Users == nil || !j.Users.Ever || j.Cutover().Ready == 0 || !j.CarriesUsers() {
+		return 0
+	}
+	return j.Users.Keys
 }
 
 // usersOfAttempt returns the record that the open attempt has made, which may be empty.

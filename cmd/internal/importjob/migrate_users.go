@@ -21,8 +21,8 @@ func (a *app) checkUsers(f *importFlags, u *fsm.Users) error {
 
 // usersNote describes the keys that a finished migration has verified, or returns "".
 func usersNote(j *fsm.Job) string {
-	if j == nil || !j.CarriesUsers() || j.Users == nil || !j.Users.Installed || j.Users.Keys == 0 {
+	if j == nil || j.VerifiedKeys() == 0 {
 		return ""
 	}
-	return "carried and verified: " + display.Plural(int64(j.Users.Keys), "access key", "access keys")
+	return "verified on both servers before the switch: " + display.Plural(int64(j.VerifiedKeys()), "access key", "access keys")
 }

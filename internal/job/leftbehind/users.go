@@ -28,6 +28,14 @@ var usersCauses = map[string]struct{ reason, remedy text }{
 		text{"these keys have lost write access, at the destination too", "这些密钥已失去写权限，在目标端也是如此"},
 		text{"if their applications must write, grant that at the destination", "如果相应的应用需要写入，请在目标端授权"},
 	},
+	CauseAdapted: {
+		text{"these keys get rights at the destination that they have lost at the source", "这些密钥在目标端恢复了已在源端失去的权限"},
+		text{"check that each of them should have those rights", "请确认每个密钥都应当拥有这些权限"},
+	},
+	CauseOnlyDestination: {
+		text{"these keys exist only at the destination, and can access migrated buckets", "这些密钥只存在于目标端，且可以访问已迁移的存储桶"},
+		text{"remove them there, or accept them with migration.users_exclude", "请在目标端删除它们，或用 migration.users_exclude 接受"},
+	},
 }
 
 // usersEntries returns the entries for the identities of a whole server.
@@ -46,7 +54,10 @@ func usersEntries(spec *fsm.Spec, facts []Facts) (list []client.Leftover) {
 	case u.Unsupported:
 		left = CauseUnsupported
 	}
-	for cause, detail := range map[string]string{left: u.Left, CausePending: u.Missing, CauseFailed: u.Problem, CauseStopsWrites: u.Revoked} {
+	for cause, detail := range map[string]string{
+		left: u.Left, CausePending: u.Missing, CauseFailed: u.Problem,
+		CauseStopsWrites: u.Revoked, CauseAdapted: u.Restored, CauseOnlyDestination: u.Extra,
+	} {
 		if detail != "" {
 			list = append(list, client.Leftover{Code: CodeUsers, Cause: cause, Detail: detail})
 		}

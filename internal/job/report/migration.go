@@ -35,6 +35,8 @@ type Migration struct {
 	Check         *Check    `json:"check,omitempty"`
 	// AllChecked is set if Check has proven the content of all objects, whatever their records show.
 	AllChecked bool `json:"all_checked,omitempty"`
+	// VerifiedKeys is the number of access keys that were verified on both servers.
+	VerifiedKeys int64 `json:"verified_keys,omitempty"`
 
 	// Answer states whether the source could be switched off at the time AsOf.
 	Answer    Answer     `json:"answer"`
@@ -128,7 +130,7 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	m := &Migration{
 		Source: placeOf(&spec.Source), Destination: placeOf(spec.Destination), Totals: totalsOf(j),
 		Check: check, AllChecked: check.provesContent(s.Proof.Arrived()),
-		LocalFlags: localFlags,
+		VerifiedKeys: int64(j.VerifiedKeys()), LocalFlags: localFlags,
 	}
 	records := cmdline.New("ctl report", j.Root()).With(localFlags...)
 	m.Leftovers = leftoversOf(leftbehind.WithReport(jobstatus.Leftovers(j, buckets), records.String()))
@@ -338,7 +340,10 @@ func leftoversOf(list []client.Leftover) (all []Leftover) {
 	for _, g := range leftbehind.Groups(list) {
 		l := Leftover{Code: g.Code, Cause: g.Cause, Count: g.Count, Buckets: g.Buckets, MoreBuckets: g.MoreBuckets}
 		for _, detail := range g.Details[:min(len(g.Details), maxDetails)] {
-			l.Details = append(l.Details, clip.Runes(detail, maxText))
+			if g.Code != leftbehind.CodeUsers { // Its lists of names have their own limit.
+				detail = clip.Runes(detail, maxText)
+			}
+			l.Details = append(l.Details, detail)
 		}
 		l.Text = map[string]Wording{}
 		all = append(all, l)

@@ -6,14 +6,45 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// Operators stop writes to the source by taking permissions away, and those changes must not reach the
-// destination unnoticed. The baseline is the source's directory without them, and without secrets.
+// baseline is the source's directory without the revocations that the operator has yet to accept.
+// Operators stop writes by revoking permissions, and that must not reach the destination unnoticed.
+type baseline struct {
+	*directory
+	Removed []string `json:",omitempty"` // keys that could write, and whose removal has not been accepted
+	Kept    []string `json:",omitempty"` // keys whose removal or loss of write access has been accepted
+}
+
+// next returns the baseline for the present directory. If keep is set, it accepts all revocations, so that
+// they can no longer be restored.
+func (b baseline) next(present *directory, keep bool) baseline {
+	restored, removed := restore(present, b.directory)
+	removed = slices.DeleteFunc(append(removed, b.Removed...), present.has)
+	kept := slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool {
+		return b.rightsOf(name).writesLess(restored.rightsOf(name)) // The key has regained write access.
+	})
+	if !keep {
+		return baseline{restored, removed, kept}
+	}
+	kept = append(kept, removed...)
+	for name := range present.Keys {
+		if !sameRights(restored, present, name) {
+			kept = append(kept, name)
+		}
+	}
+	slices.Sort(kept)
+	return baseline{directory: present, Kept: slices.Compact(kept)}
+}
+
+func sameRights(a, b *directory, name string) bool {
+	return reflect.DeepEqual(a.rightsOf(name), b.rightsOf(name))
+}
 
 // restore returns the present directory with the earlier rules of each key that has lost write access,
 // and the keys that could write and have been removed.
@@ -27,11 +58,11 @@ func restore(present, earlier *directory) (d *directory, removed []string) {
 			now, exists := d.Keys[name]
 			old, was := earlier.Keys[name], earlier.rightsOf(name)
 			switch {
-			case !old.Expires.IsZero() && old.Expires.Before(time.Now()), !old.Removed && !d.rightsOf(name).writesLess(was):
+			case !old.Expires.IsZero() && old.Expires.Before(time.Now()), !d.rightsOf(name).writesLess(was):
 				return false
 			case !exists:
 				removed = append(removed, name)
-			case !old.Removed && now.Parent == old.Parent:
+			case now.Parent == old.Parent:
 				d.restoreKey(earlier, name)
 				d.restoreKey(earlier, was.user)
 			}
@@ -81,25 +112,22 @@ func (d *directory) usedPolicies() map[string]bool {
 	return used
 }
 
-// encodeBaseline returns nil if the baseline is too large for the state.
-func encodeBaseline(d *directory, removed []string) []byte {
-	d = d.clone()
-	used := d.usedPolicies()
-	maps.DeleteFunc(d.Policies, func(name string, _ policy) bool { return !used[name] })
-	for _, name := range removed {
-		d.Keys[name] = key{Removed: true}
-	}
+// encode returns the baseline without secrets, or nil if it is too large for the state.
+func (b baseline) encode() []byte {
+	b.directory = b.clone()
+	used := b.usedPolicies()
+	maps.DeleteFunc(b.Policies, func(name string, _ policy) bool { return !used[name] })
 	var data bytes.Buffer
 	w, _ := flate.NewWriter(&data, flate.BestCompression) // The level is valid.
-	if json.NewEncoder(w).Encode(d) != nil || w.Close() != nil || data.Len() > fsm.MaxUsersBaseline {
+	if json.NewEncoder(w).Encode(b) != nil || w.Close() != nil || data.Len() > fsm.MaxUsersBaseline {
 		return nil
 	}
 	return data.Bytes()
 }
 
-// decodeBaseline returns an empty directory if there is no baseline.
-func decodeBaseline(data []byte) *directory {
-	d := newDirectory()
-	_ = json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(data)), 4*maxArchive)).Decode(d)
-	return d
+// decodeBaseline returns an empty baseline if data is empty.
+func decodeBaseline(data []byte) baseline {
+	b := baseline{directory: newDirectory()}
+	_ = json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(data)), 4*maxArchive)).Decode(&b)
+	return b
 }

@@ -33,7 +33,6 @@ type key struct {
 	Parent   string    `json:",omitempty"` // the owner of a service account; "" for a user
 	Inline   policy    `json:",omitempty"` // limits a service account; "" if it has the rights of its parent
 	Expires  time.Time `json:",omitzero"`
-	Removed  bool      `json:",omitempty"` // only in a baseline: the key could write, and no longer exists
 
 	secret, title, description string
 }
@@ -56,6 +55,11 @@ func newDirectory() *directory {
 
 func (d *directory) clone() *directory {
 	return &directory{Keys: maps.Clone(d.Keys), Groups: maps.Clone(d.Groups), Policies: maps.Clone(d.Policies)}
+}
+
+func (d *directory) has(name string) bool {
+	_, exists := d.Keys[name]
+	return exists
 }
 
 // groupsOf returns the sorted names of a user's groups.
@@ -162,7 +166,7 @@ func parse(data []byte) (*directory, error) {
 		delete(a.userMaps, name)
 	}
 	for name, s := range a.accounts {
-		if _, taken := d.Keys[name]; taken || s.Parent == "" {
+		if d.has(name) || s.Parent == "" {
 			return nil, errors.New("the export has a service account without an owner, or with the name of a user")
 		}
 		k := key{

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"reflect"
 	"slices"
 	"time"
 
@@ -137,10 +136,10 @@ func (c *comparison) checkImport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, isUser := c.there.Keys[own.AccountName]
+	isUser := c.there.has(own.AccountName)
 	for name, k := range c.missing.Keys {
 		taken := !isUser && name == own.AccountName
-		if _, exists := c.there.Keys[name]; isUser && !exists && !c.Plan {
+		if isUser && !c.there.has(name) && !c.Plan {
 			_, err := c.Destination.account(ctx, store.Credentials{AccessKey: name, SecretKey: k.secret})
 			taken = err == nil || store.CodeOf(err) == "SignatureDoesNotMatch"
 		}
@@ -201,7 +200,7 @@ func (c *comparison) difference(ctx context.Context, name string, k key) (string
 		return "", err
 	case accepted == k.Disabled:
 		return map[bool]string{false: "rejected", true: "accepted although disabled"}[accepted], nil
-	case !reflect.DeepEqual(c.want.rightsOf(name), c.source.rightsOf(name)): // Its earlier rights have been restored.
+	case !sameRights(c.want, c.source, name): // Its earlier rights have been restored.
 		return "", nil
 	}
 	_, before, err := c.Source.access(ctx, name, k)
@@ -238,8 +237,8 @@ func (c *comparison) verify(ctx context.Context) {
 		}
 		names = again
 		if attempt == verifyAttempts {
-			c.refuse(described, "keys have other access at the destination than at the source: %s; look for conditions in "+
-				"their policies that depend on the server, and correct them, or list the keys in migration.users_exclude")
+			c.refuse(described, "keys have other access at the destination than at the source: %s; correct any conditions "+
+				"in their policies that depend on the server, or list the keys in migration.users_exclude")
 			return
 		}
 		if names != nil {

@@ -15,7 +15,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -85,8 +84,8 @@ func compare(ctx context.Context, cfg Config) *comparison {
 		}
 		return c
 	}
-	restored, removed := restore(c.source, decodeBaseline(c.Stored.Baseline))
-	c.found.Baseline = encodeBaseline(restored, removed)
+	base := decodeBaseline(c.Stored.Baseline).next(c.source, c.Spec.UsersRevoked == fsm.RevokedKeep)
+	c.found.Baseline = base.encode()
 	if c.Spec.Users {
 		c.there, err = c.Destination.export(ctx)
 		c.found.Unsupported = errors.Is(err, errors.ErrUnsupported)
@@ -100,8 +99,9 @@ func compare(ctx context.Context, cfg Config) *comparison {
 	case err != nil:
 		c.fail("read the destination's users", err)
 	default:
-		c.choose(restored, removed)
+		c.choose(base)
 		c.findClashes()
+		c.findExtra()
 		if err := c.checkReach(ctx); err != nil {
 			c.fail("list the destination's buckets", err)
 		}
@@ -118,13 +118,13 @@ func (c *comparison) result() fsm.Users {
 	for name := range c.missing.Keys {
 		carried = append(carried, c.want.describe(name))
 	}
-	u.Keys, u.Missing, u.Left = len(c.want.Keys), list(carried, maxList), list(c.left, maxList)
+	u.Missing, u.Left = list(carried, maxList), list(c.left, maxList)
 	u.Problem = strings.Join(c.problems, "; ")
 	if c.Switched && u.Missing != "" {
 		u.Left, u.Missing = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(carried, maxProblemList), "; "), ""
 	}
-	if c.Switched {
-		u.Keys, u.Problem, u.Advice = 0, "", nil
+	if c.Switched { // The record of the installation stays as it is.
+		u.Keys, u.Revoked, u.Restored, u.Problem, u.Advice = c.Stored.Keys, c.Stored.Revoked, c.Stored.Restored, "", nil
 	}
 	return u
 }
@@ -136,8 +136,8 @@ func (c *comparison) fail(action string, err error) {
 	c.problems = append(c.problems, fmt.Sprintf("cannot %s: %.400v; fix that, or %s", action, err, byHand))
 }
 
-// refuse adds a problem unless names is empty. format has one verb, for the names. advice holds the
-// assignments of the first remedy that it names.
+// refuse adds a problem unless names is empty. The names replace the %s in format. advice holds
+// the assignments of the first remedy that it names.
 func (c *comparison) refuse(names []string, format string, advice ...string) {
 	if len(names) > 0 {
 		c.problems = append(c.problems, fmt.Sprintf(format, list(names, maxProblemList)))
@@ -156,10 +156,10 @@ func (c *comparison) excludes(name string) bool {
 }
 
 // choose sets want and left.
-func (c *comparison) choose(restored *directory, removed []string) {
+func (c *comparison) choose(base baseline) {
 	from := c.source
 	if c.Spec.UsersRevoked == fsm.RevokedRestore {
-		from = restored
+		from = base.directory
 	}
 	c.want = from.clone()
 	var revoked []string
@@ -172,7 +172,7 @@ func (c *comparison) choose(restored *directory, removed []string) {
 			why = "excluded"
 		case k.Parent != "" && (!owned || owner.Parent != ""):
 			why = "its owner is root, or an LDAP or OpenID identity"
-		case !reflect.DeepEqual(restored.rightsOf(name), c.source.rightsOf(name)):
+		case !sameRights(base.directory, c.source, name):
 			revoked = append(revoked, name)
 		}
 		switch {
@@ -191,23 +191,66 @@ func (c *comparison) choose(restored *directory, removed []string) {
 		}
 	}
 	c.leaveExternal()
-	for _, name := range slices.DeleteFunc(removed, c.excludes) {
-		revoked, c.left = append(revoked, name+" (removed)"), append(c.left, name+": removed at the source")
-	}
-	switch c.Spec.UsersRevoked {
-	case "":
-		c.refuse(revoked, "keys have lost write access at the source during the migration: %s; if that only stopped the writes, "+
-			"install their earlier rights with migration.users_revoked=restore, and otherwise set it to keep",
-			"migration.users_revoked="+fsm.RevokedRestore)
-	case fsm.RevokedKeep:
-		c.found.Revoked = list(revoked, maxList)
-	}
+	c.nameRevoked(base, revoked)
 	if c.found.Baseline == nil {
 		c.left = append(c.left, "(the rules are too large for Brigade to notice revoked write access)")
 	}
 	if n := len(c.want.Keys) + len(c.want.Groups); n > maxIdentities {
 		c.refuse([]string{fmt.Sprint(n)}, "the source has %s identities, and the limit is "+fmt.Sprint(maxIdentities)+"; "+byHand)
 	}
+}
+
+// nameRevoked reports the outcome of migration.users_revoked, or asks for it. revoked holds the keys whose
+// rights in base differ from their present ones.
+func (c *comparison) nameRevoked(base baseline, revoked []string) {
+	var restored []string
+	for _, name := range revoked {
+		if c.want.has(name) || c.Spec.UsersRevoked == "" {
+			restored = append(restored, base.describe(name))
+		}
+	}
+	removed := slices.DeleteFunc(base.Removed, c.excludes)
+	for _, name := range removed {
+		c.left = append(c.left, name+": removed at the source")
+	}
+	c.found.Keys = len(c.want.Keys)
+	switch {
+	case c.Spec.UsersRevoked == fsm.RevokedKeep:
+		c.found.Revoked = list(slices.DeleteFunc(base.Kept, c.excludes), maxList)
+	case c.Spec.UsersRevoked == fsm.RevokedRestore:
+		c.found.Restored = list(restored, maxList)
+		c.found.Keys -= len(restored)
+	default:
+		format := "keys have lost write access at the source during the migration: %s; accept that with migration.users_revoked=keep"
+		c.refuse(append(revoked, removed...), format, "migration.users_revoked=keep")
+		if restored != nil {
+			c.problems = append(c.problems, "if that only stopped the writes, set migration.users_revoked=restore instead, "+
+				"which gives these keys their earlier rights: "+list(restored, maxList))
+		}
+	}
+}
+
+// findExtra names the keys that only the destination has, if they may have access to a migrated bucket. They
+// are no obstacle, because a server can have its own users. But one may have been removed from the source.
+func (c *comparison) findExtra() {
+	var names []string
+	for name, k := range c.there.Keys {
+		if c.source.has(name) || c.excludes(name) || c.excludes(k.Parent) || contains(c.Stored.Created, "key", name) {
+			continue // findClashes handles the keys that this job has carried.
+		}
+		r := c.there.rightsOf(name)
+		if r.layers != nil && !c.there.has(r.user) { // Root, or an external owner, may have any right.
+			r.layers = r.layers[1:]
+		}
+		reaches := func(p fsm.BucketPair) bool {
+			_, ok := r.reach(p.Destination)
+			return ok
+		}
+		if slices.ContainsFunc(c.Buckets, reaches) {
+			names = append(names, c.there.describe(name))
+		}
+	}
+	c.found.Extra = list(names, maxList)
 }
 
 // findClashes sets missing, and refuses whatever the destination has with other content.
@@ -218,7 +261,7 @@ func (c *comparison) findClashes() {
 	orphaned := slices.Clone(c.there.external)
 	for name, k := range c.there.Keys {
 		orphaned = append(orphaned, k.Parent)
-		if _, kept := c.source.Keys[name]; !kept && !k.Disabled && !c.excludes(name) && contains(c.Stored.Created, "key", name) {
+		if !c.source.has(name) && !k.Disabled && !c.excludes(name) && contains(c.Stored.Created, "key", name) {
 			clash("key", name, "removed at the source")
 		}
 	}
@@ -242,7 +285,7 @@ func (c *comparison) findClashes() {
 		other, exists := c.there.Groups[name]
 		strangers := slices.ContainsFunc(other.Members, func(m string) bool { return !slices.Contains(g.Members, m) })
 		same := other.Disabled == g.Disabled && slices.Equal(other.Policies, g.Policies)
-		g.Members = slices.DeleteFunc(slices.Clone(g.Members), func(m string) bool { return c.want.Keys[m].secret == "" })
+		g.Members = slices.DeleteFunc(slices.Clone(g.Members), func(m string) bool { return !c.want.has(m) })
 		c.want.Groups[name] = g
 		switch {
 		case len(g.Members) == 0 && (exists || slices.Contains(orphaned, name)):

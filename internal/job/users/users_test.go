@@ -105,9 +105,8 @@ func TestDamagedArchivesRevealNoSecret(t *testing.T) {
 		d, err := parse(data)
 		shown := fmt.Sprint(err)
 		if err == nil {
-			restored, removed := restore(d, d)
-			baseline, _ := io.ReadAll(flate.NewReader(bytes.NewReader(encodeBaseline(restored, removed))))
-			shown = string(baseline)
+			text, _ := io.ReadAll(flate.NewReader(bytes.NewReader(baseline{directory: d}.encode())))
+			shown = string(text)
 		}
 		if strings.Contains(shown, secretMark) {
 			t.Fatalf("the error or the baseline has a secret: %s", shown)
@@ -133,15 +132,38 @@ func TestRestoreChangesNothingUnlessWritesWereRevoked(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(seeds.For(t), 0))
 	for range 200 {
 		earlier, present := randomDirectory(rnd), randomDirectory(rnd)
-		baseline := decodeBaseline(encodeBaseline(earlier, nil))
-		if same, removed := restore(earlier, baseline); removed != nil || !reflect.DeepEqual(same, earlier.clone()) {
+		base := decodeBaseline(baseline{directory: earlier}.encode())
+		if same, removed := restore(earlier, base.directory); removed != nil || !reflect.DeepEqual(same, earlier.clone()) {
 			t.Fatalf("restore(d, d) = %+v, %q, want d", same, removed)
 		}
-		restored, _ := restore(present, baseline)
+		restored, _ := restore(present, base.directory)
 		for name := range present.Keys {
 			was := earlier.rightsOf(name)
 			if restored.rightsOf(name).writesLess(was) {
 				t.Fatalf("restore() leaves %s with %+v, want the writes of %+v", name, restored.rightsOf(name), was)
+			}
+		}
+	}
+}
+
+func TestAcceptedRevocationsAreNeverRestored(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(seeds.For(t), 0))
+	for range 200 {
+		earlier, accepted := randomDirectory(rnd), randomDirectory(rnd)
+		delete(accepted.Keys, "k0")
+		base := decodeBaseline(baseline{directory: earlier}.next(accepted, true).encode())
+		stopped := accepted.clone()
+		for name, k := range stopped.Keys {
+			k.Disabled = true
+			stopped.Keys[name] = k
+		}
+		next := base.next(stopped, false)
+		for name := range earlier.Keys {
+			if accepted.rightsOf(name).writesLess(next.rightsOf(name)) || len(next.Removed) > 0 {
+				t.Fatalf("next() gives %s %+v and has Removed = %q, want only the accepted rights", name, next.rightsOf(name), next.Removed)
+			}
+			if accepted.rightsOf(name).writesLess(earlier.rightsOf(name)) && !slices.Contains(next.Kept, name) {
+				t.Fatalf("next().Kept = %q, want it to have %s", next.Kept, name)
 			}
 		}
 	}

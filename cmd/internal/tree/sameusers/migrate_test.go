@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -74,6 +75,14 @@ func finish(b *treetest.Bench, code int, flags ...string) string {
 	return migrate(b, code, append(flags, "--users", "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
 }
 
+func readReport(b *treetest.Bench) string {
+	page, err := os.ReadFile(filepath.Join(b.Dir, "report.html"))
+	if err != nil {
+		b.T.Fatal(err)
+	}
+	return string(page)
+}
+
 func TestApplicationChangesOnlyTheAddress(t *testing.T) {
 	t.Parallel()
 	b, from, to := treetest.NewBench(t), startServer(t, "photos"), startServer(t)
@@ -89,7 +98,8 @@ func TestApplicationChangesOnlyTheAddress(t *testing.T) {
 	migrate(b, exitcode.OK, "--users", "--dump", "headers")
 	to.wantAccess(map[string]string{"app": "", "app-key": ""})
 
-	output.Contains(t, "migrate --final", finish(b, exitcode.OK, "--dump", "headers"), "safe to switch", "verified: 10 access keys", "import-iam")
+	output.Contains(t, "migrate --final", finish(b, exitcode.OK, "--dump", "headers"), "safe to switch", "both servers before the switch: 10 access keys", "import-iam")
+	output.Contains(t, "the report", readReport(b), "10 access keys verified on both servers")
 	to.wantAccess(access)
 	worksAt(to)
 
@@ -136,13 +146,14 @@ func cutOverOnANode(t *testing.T, assignment string) {
 	from.call(http.MethodPut, "set-user-status", "accessKey=app&status=disabled", nil)
 	cutover := []string{"ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String()}
 	_, log := n.Run(exitcode.Differs, cutover...)
-	output.Contains(t, "ctl cutover", log, "ctl edit m --set migration.users_revoked=restore")
+	output.Contains(t, "ctl cutover", log, "ctl edit m --set migration.users_revoked=keep", "earlier rights: app (photos), ")
 	to.wantAccess(map[string]string{"member": ""})
 	n.Run(exitcode.OK, "ctl", "edit", "m", "--set", "migration.users_revoked=restore")
 	n.Run(exitcode.OK, cutover...)
 	to.wantAccess(access)
 	worksAt(to)
 	status, _ := n.Run(exitcode.OK, "ctl", "status", "m", "--json")
+	output.Contains(t, "ctl status", status, "have lost at the source", "app (photos), ")
 	wantNoSecrets(t, n.Dir, log, status, n.Log.String())
 }
 
@@ -161,8 +172,8 @@ func TestObstaclesAreFoundEarlyAndHaveRemedies(t *testing.T) {
 
 	from.addPolicy("photos", photosPolicy("Allow", "s3:ListBucket", "s3:GetObject"))
 	from.call(http.MethodDelete, "remove-user", "accessKey=backup", nil)
-	output.Contains(t, "migrate --final", finish(b, exitcode.Usage), "nothing was written", "app, app-expiring, app-key", "backup (removed)",
-		"--set migration.users_revoked=restore")
+	output.Contains(t, "migrate --final", finish(b, exitcode.Usage), "nothing was written", "app, app-expiring, app-key", "backup",
+		"--set migration.users_revoked=keep")
 	to.wantAccess(map[string]string{"app": ""})
 
 	to.addPolicy("no-uploads", photosPolicy("Deny", "s3:PutObject"))
@@ -177,6 +188,37 @@ func TestObstaclesAreFoundEarlyAndHaveRemedies(t *testing.T) {
 	from.call(http.MethodDelete, "remove-user", "accessKey=intern", nil)
 	output.Contains(t, "migrate --final --release", finish(b, exitcode.Usage, append(remedies, "--release")...),
 		"key intern (removed at the source), key member (another secret)")
+}
+
+func TestRestoredAndExtraKeysAreNamed(t *testing.T) {
+	t.Parallel()
+	b, from, to := treetest.NewBench(t), startServer(t, "photos"), startServer(t)
+	addRemotes(b, "remote", from.S3Server, to.S3Server)
+	for _, name := range []string{"app", "leaver", "demoted"} {
+		from.addUser(name, "readwrite")
+	}
+	to.addUser("leaked", "readwrite")
+	to.addAccount("of-root", to.AccessKey, "")
+	to.addUser("powerless", "")
+	migrate(b, exitcode.OK, "--users")
+	from.call(http.MethodPut, "set-user-status", "accessKey=leaver&status=disabled", nil)
+	from.addUser("demoted", "readonly")
+	output.Contains(t, "the run that accepts revocations",
+		migrate(b, exitcode.OK, "--users", "--set", "migration.users_revoked=keep"), "grant that at the destination demoted, leaver")
+
+	from.call(http.MethodPut, "set-user-status", "accessKey=app&status=disabled", nil)
+	output.Contains(t, "the obstacle", finish(b, exitcode.Usage), "during the migration: app;", "earlier rights: app (readwrite);")
+	restore := []string{"--set", "migration.users_revoked=restore"}
+	extra := "leaked (readwrite), of-root (key of " + to.AccessKey + ")"
+	named := []string{"have those rights app (readwrite) users,", "migration.users_exclude " + extra}
+	output.Contains(t, "the plan", migrate(b, exitcode.OK, append(restore, "--users", "--dry-run")...), named...)
+	out := finish(b, exitcode.OK, restore...)
+	output.Contains(t, "the result", out, append(named, "both servers before the switch: 2 access keys")...)
+	output.Contains(t, "the report", readReport(b), "have lost at the source", "app (readwrite)", extra)
+	if strings.Contains(out, "powerless") {
+		t.Errorf("the result names a key without access: %s", out)
+	}
+	to.wantAccess(map[string]string{"app": "rw", "leaver": "", "demoted": ""})
 }
 
 func TestOtherDestinationGetsAList(t *testing.T) {
