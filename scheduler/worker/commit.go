@@ -76,6 +76,9 @@ func addedLosses(lost, replaced map[string]int64) map[string]int64 {
 			added[kind] = n - replaced[kind]
 		}
 	}
+	if len(added) == 0 {
+		return nil // Even an empty map needs level 3.
+	}
 	return added
 }
 
