@@ -11,8 +11,9 @@ func TestKeysWithoutEffect(t *testing.T) {
 	const sides = "source: {url: /a}\ndestination: {url: /b}\n"
 	for _, c := range []struct{ file, set, want string }{
 		{sides, "preserve.tags=true", ""},
-		{sides + "type: verify\n", "preserve.tags=true", "preserve.tags: has no effect on a job of type verify"},
-		{sides + "type: verify\npreserve: {tags: true}\n", "limits.bandwidth=1M", ""},
+		{sides + "type: verify\n", "preserve.tags=true", ""},
+		{sides + "type: verify\n", "preserve.acl=true", "preserve.acl: has no effect on a job of type verify"},
+		{sides + "type: verify\npreserve: {acl: true}\n", "limits.bandwidth=1M", ""},
 		{sides + "type: verify\n", "archived=skip", ""},
 		{"source: {url: /a}\ntype: list\n", "preserve.metadata=false", "preserve.metadata: has no effect on a job of type list"},
 		{"source: {url: /a}\ntype: list\n", "destination.access_key=env:A", "destination.access_key: has no effect on a job of type list"},

@@ -20,12 +20,19 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 		}
 		return AssignTasks{Grants: []Grant{{tasks[0].ID, "n"}}}
 	}
-	edit := b.editParent(EditLive, func(s *Spec) { s.Buckets, s.Priority = BucketsSpec{All: p.IsParent()}, rnd.IntN(100) }).(EditJob)
+	edit := b.editParent(EditLive, func(s *Spec) {
+		s.Buckets, s.Priority = BucketsSpec{All: p.IsParent()}, rnd.IntN(100)
+		s.Migration.Users = p.IsParent() && b.m.state.level >= 4 && rnd.IntN(4) > 0
+	}).(EditJob)
 	if rnd.IntN(4) > 0 {
 		edit.Limits = watchLimits
 	}
 	if len(p.Watch.Batches) > 0 && rnd.IntN(3) == 0 {
 		return TrimChanges{Job: "p", Nonce: testNonce, Remove: []uint64{p.Watch.Batches[0].ID}}
+	}
+	if p.awaitsUsers() && rnd.IntN(6) == 0 {
+		users := Users{Attempt: p.Attempt.Began, Installed: rnd.IntN(2) == 0}
+		return SetUsers{Job: "p", Nonce: testNonce, Revision: p.Revision, Users: users}
 	}
 	if a := p.OpenAttempt(); a != nil && rnd.IntN(6) == 0 {
 		if p.FailedCheck() != nil {

@@ -58,9 +58,9 @@ func TestHeavyRequestBudgets(t *testing.T) {
 			{"", "copy", 2}, {"", "copy", 0}, {"forget", "copy", 0}, {"", "check", 0}, {"", sync, 0}, {"change", "copy", 2},
 			{"clear", sync, 1.1},
 		},
-		"s3":        {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes --set=delete.max_share=100%", 3}},
-		"opaque s3": {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},
-		"oss same":  {{"", "copy", 2}, {"", "copy", 0}},
+		"s3":              {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes --set=delete.max_share=100%", 3}},
+		"opaque s3":       {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},
+		"oss same":        {{"", "copy", 2}, {"", "copy", 0}},
 		"oss oss":         {{"", migrate, 3.1}, {"", migrate, 0}, {"", migrate + " --final", 2}},
 		"history history": {{"", migrate, 4}, {"", migrate, 0}, {"", migrate + " --final", 2}},
 	} {

@@ -47,7 +47,8 @@ type obstacle struct {
 }
 
 var obstacles = map[string]obstacle{
-	"a damaged copy":   {nil, damageCopy, exitcode.Differs, "to copy the missing and different objects again"},
+	// With the default comparison, the last pass would replace the copy before the check.
+	"a damaged copy":   {[]string{"compare=mtime"}, damageCopy, exitcode.Differs, "to copy the missing and different objects again"},
 	"too many deletes": {nil, func(b *treetest.Bench) { removeFromSource(b, "d/1") }, exitcode.Failed, "if the source is complete"},
 	"an emptied source": {nil, func(b *treetest.Bench) {
 		mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d")))

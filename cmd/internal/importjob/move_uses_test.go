@@ -227,6 +227,7 @@ func TestMoveRemedies(t *testing.T) {
 	}
 	owned := file(func(path string) error { return os.Chown(path, 4321, 4321) })
 	tags := func(o *memory.Object) { o.Tags = "k=v" }
+	untyped := func(o *memory.Object) { o.Header.Set("Content-Type", "application/octet-stream") }
 	headers := func(o *memory.Object) {
 		o.Header = http.Header{"Cache-Control": {"no-cache"}, "X-Oss-Meta-K": {"v"}, "Content-Type": {"x/y"}}
 	}
@@ -257,7 +258,7 @@ func TestMoveRemedies(t *testing.T) {
 		"subfolder of files": {file(func(string) error { return nil }), "move disk:in disk:in/done --include a", `with (--exclude .*)`, "disk:in/done/a"},
 		"subfolder in aws":   {object(nil), "move oss:in oss:in/done --patterns aws --exclude * --include *a", `final (--exclude .*)`, "oss:in/done/a"},
 		"parent folder":      {object(nil), "move oss:in/ oss:", `with (--exclude .*)`, "oss:a"},
-		"ambiguous patterns": {object(nil), "move oss: disk:out --include in", `(--patterns brigade)`, "disk:out/in/a"},
+		"ambiguous patterns": {object(untyped), "move oss: disk:out --include in", `(--patterns brigade)`, "disk:out/in/a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -201,6 +201,8 @@ func TestJobKeysAreJudged(t *testing.T) {
 	directs := []string{"source.url", "destination.url", "filter.keys_from"}          // see credentialPlaces
 	directs = append(directs, "buckets.include", "buckets.exclude", "buckets.rename") // see widenedSelection
 	directs = append(directs, "watch.queue")                                          // see ChangedCredentialTarget
+	// See checkMayCarryUsers.
+	directs = append(directs, "migration.users", "migration.users_exclude", "migration.users_revoked", "migration.users_other_buckets")
 	harmless := []string{
 		"id", "type", "filter.include", "filter.exclude", "filter.since", "filter.min_size", "compare", "verify", "verify_until", "task.objects", "task.bytes",
 		"preserve.metadata", "preserve.tags", "preserve.acl", "preserve.storage_class", "preserve.encryption", "preserve.mtime", "preserve.md5",

@@ -52,6 +52,9 @@ func (b *bench) expectOf(want result, args ...string) client.Job {
 	return d
 }
 
+// forget switches to an empty state directory, so that no evidence replaces the next comparison.
+func (b *bench) forget() { b.Env["XDG_STATE_HOME"] = b.T.TempDir() }
+
 func (b *bench) keyList(keys ...string) string {
 	b.T.Helper()
 	name := filepath.Join(b.Dir, "keys.txt")
@@ -112,14 +115,18 @@ func TestListAndWriteComparesByListing(t *testing.T) {
 	b.addLarge("a")
 	b.expect(result{copied: 11})
 	b.shiftUploads(0)
+	b.expect(result{skipped: 11})
+	b.forget()
 	b.expect(result{skipped: 11, denied: client.Denied{ListedChecksum: 11}})
 
 	// Changes that keep the size, made as the upload ended.
 	b.Write("d/0", "changed 0")
 	b.addLarge("b")
+	b.forget()
 	b.expect(result{copied: 2, skipped: 9, denied: client.Denied{ListedChecksum: 9}})
 
 	b.shiftUploads(time.Hour)
+	b.forget()
 	b.expect(result{skipped: 11, denied: client.Denied{ListedChecksum: 11}})
 	b.expect(result{skipped: 11, denied: client.Denied{ListedTime: 11}}, "--compare", "mtime")
 	out, errs := b.Run(exitcode.OK, "import", b.Src, b.url("p/"), "--yes", "--compare", "mtime")
@@ -144,6 +151,7 @@ func TestListAndWriteWithAnUnusualPartSize(t *testing.T) {
 	b.addLarge("a")
 	args := []string{"copy", b.Src, b.url("p/"), "--set", "multipart.threshold=5MiB", "--set", "multipart.part_size=5632KiB"}
 	b.expectOf(result{copied: 11}, args...)
+	b.forget()
 	b.expectOf(result{skipped: 11, denied: client.Denied{ListedChecksum: 11}}, args...)
 }
 
