@@ -428,7 +428,7 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 	}
 	// With the option sse, the encryption that counts is not the source's.
 	if check.headers != nil && store.WritePolicyOf(w.job.Destination).Options.SSE == "" {
-		r.Refreshed, r.Lost = slices.Clip(headerLosses), record.LossLines(check.headers.lost)
+		r.Refreshed, r.Lost = slices.Clip(headerLosses), record.MergeLosses(r.Lost, record.LossLines(check.headers.lost))
 	}
 	return done
 }
@@ -439,6 +439,7 @@ func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
 	if !t.task.Takeover || !t.mayHaveWritten(src, dst) {
 		done := t.settle(src, record.Skipped, "")
 		noteSkipped(&done.Record, src, dst)
+		t.noteChangedValues(&done.Record, src, dst)
 		t.job.noteVersions(&done.Record, src, dst)
 		return done
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -64,10 +65,15 @@ func (job *Job) mayHaveStamped(src, dst *store.Object) bool {
 	return job.Same.Stamps && (hasStamp(src, dst) || job.hasOldStamp(src, dst)) && job.authorOf(dst) < AuthorEqual
 }
 
+// keepsETags reports whether copies are divided like their sources in order to get the same ETags.
+func (job *Job) keepsETags() bool {
+	return job.Same.Wanted && job.Destination.Abilities().Scheme == "s3"
+}
+
 // partsThreshold returns the size in bytes from which the object is written in parts. To keep its
 // ETag, an object is written in parts exactly if its source was.
 func (c *copier) partsThreshold() int64 {
-	keepsETag := c.job.Same.Wanted && c.job.Destination.Abilities().Scheme == "s3"
+	keepsETag := c.job.keepsETags()
 	switch {
 	case c.job.PartsFrom > 0:
 	case c.src.Sums.PartsMD5 != "" && (keepsETag || c.job.Histories != nil):
@@ -78,10 +84,24 @@ func (c *copier) partsThreshold() int64 {
 	return c.job.multipartThreshold(&c.engine.Tuning)
 }
 
-// lostETag returns a loss if the finished copy dst should have the ETag of its source, but has another.
-func (b *metadataBuilder) lostETag(dst *store.Object) []store.Loss {
-	if !b.job.Same.Wanted || dst.ETag == b.src.ETag || dst.ETag == "" || b.src.ETag == "" {
+// lostETag returns a loss if the finished copy dst should have the ETag of src, but has another.
+func (job *Job) lostETag(src, dst *store.Object) []store.Loss {
+	if !job.Same.Wanted || dst.ETag == src.ETag || dst.ETag == "" || src.ETag == "" || src.Kind == store.KindDir {
 		return nil
 	}
 	return []store.Loss{{What: "etag", Reason: "the destination assigned another one"}}
+}
+
+// noteChangedValues adds the ETag and the upload time of a skipped object to its losses if they differ
+// from the source's. Such a copy comes from another program or an earlier release, and is not replaced.
+func (e *taskEnv) noteChangedValues(r *record.Record, src, dst *store.Object) {
+	job := e.job
+	if !e.policy.listsChangedValues || dst == nil || src.Kind != store.KindObject {
+		return
+	}
+	lost := job.lostETag(src, dst)
+	if job.Same.Stamps && src.ModTime.Unix() > 0 && !dst.ModTime.IsZero() && !hasStamp(src, dst) {
+		lost = append(lost, store.Loss{What: "upload time", Reason: "the copy already existed with another one"})
+	}
+	r.Lost = record.LossLines(lost)
 }

@@ -77,7 +77,8 @@ func (k *Preserve) needsStat(src *store.Object) bool {
 // source's part layout or because the job has multipart settings.
 func (c *copier) copiesInParts(to store.MultipartUploader) bool {
 	part, _ := sourcePart(&c.src, &c.engine.Tuning, c.job.partBounds(to))
-	return (part > 0 || c.job.PartsFrom > 0 || c.job.PartSize > 0) && c.src.Size >= c.partsThreshold()
+	hasLayout := part > 0 || c.job.keepsETags() && c.source.asksPartSize()
+	return (hasLayout || c.job.PartsFrom > 0 || c.job.PartSize > 0) && c.src.Size >= c.partsThreshold()
 }
 
 func (c serverCopier) copyOnce(ctx context.Context, opts store.PutOptions) error {

@@ -669,7 +669,10 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
 		policy.useful.Store(true)
 	}
-	if s.res.SourceChecked != "" {
+	// With KMS or a customer key, the ETag is not made of MD5s. A first part of an odd size usually comes
+	// from a stream, whose other parts have other sizes.
+	odd := s.job.keepsETags() && s.partSize%s.engine.Tuning.PartUnit != 0 && s.partSize < s.src.Size
+	if s.res.SourceChecked != "" || hasOwnKey(&s.src) || odd {
 		return nil
 	}
 	reread := policy.allows()

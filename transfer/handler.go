@@ -117,6 +117,8 @@ type policy struct {
 	renewsStamps       bool // the upload times of objects with equal content are kept up to date
 	refreshesAccess    bool // the owners and modes of files are kept up to date
 	recoversLosses     bool // after a takeover, the previous owner's copies are examined for losses
+	defersLosses       bool // no ledger shows which losses of skipped objects are new, so the next pass counts them
+	listsChangedValues bool // another ETag or upload time of a skipped object is a loss
 
 	expectsChanges bool // a source object that changes is seen again later, so it has not failed
 	heldIfRecent   bool // an object that was written since the pass began still counts as held
@@ -153,8 +155,10 @@ func (job *Job) choosePolicy() policy {
 		comparesTags:       refreshes || job.Type == TypeVerify && tags && job.Destination.Abilities().Tags,
 		refreshesHeaders: updates && job.Keep.Refresh && job.Histories == nil &&
 			job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata,
-		refreshesAccess: updates && job.refreshesAccess(),
-		recoversLosses:  copies,
+		refreshesAccess:    updates && job.refreshesAccess(),
+		recoversLosses:     copies,
+		defersLosses:       job.Follower && job.Move == nil,
+		listsChangedValues: updates && job.Same.Wanted && job.Histories == nil,
 
 		expectsChanges: job.Watched,
 		heldIfRecent:   job.Follower, // It counts its additions that way.

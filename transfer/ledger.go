@@ -124,6 +124,8 @@ func (e *taskEnv) compareAndProve(ctx context.Context, src, dst *store.Object) (
 // addResult adds the result of one key to a batch, with the evidence and the losses of earlier passes.
 func (t *taskRun) addResult(b *batch, done *keyResult) {
 	switch {
+	case t.policy.defersLosses && done.Record.Outcome == record.Skipped:
+		b.lost = countLosses(b.lost, done.Record.Lost, -1)
 	case t.ledger == nil || t.task.Delete || t.task.Move: // Their keys already have a record in this pass.
 	case t.job.Type != TypeCopy:
 		t.ledger.Advance(done.Record.RawKey())

@@ -34,12 +34,13 @@ type partBounds struct {
 	maxParts         int
 	chosen           int64 // the part size set by the job, in bytes; 0 if not set
 	reported         int64 // the size of the first part according to the source, in bytes; 0 if unknown
+	anySize          bool  // the reported size need not be a multiple of Tuning.PartUnit
 }
 
 // partBounds returns the destination's limits on parts together with the job's part size.
 func (job *Job) partBounds(to store.MultipartUploader) partBounds {
 	smallest, largest, most := to.PartLimits()
-	return partBounds{minSize: smallest, maxSize: largest, maxParts: most, chosen: job.PartSize}
+	return partBounds{minSize: smallest, maxSize: largest, maxParts: most, chosen: job.PartSize, anySize: job.keepsETags()}
 }
 
 // choose returns the job's part size, increased if the object would otherwise have too many parts.
@@ -94,7 +95,7 @@ func sourcePart(o *store.Object, t *Tuning, b partBounds) (part int64, sure bool
 	}
 	if b.reported > 0 && ceilDiv(o.Size, b.reported) == n {
 		// Some stores accept only multiples of the unit.
-		if !fits(b.reported) || b.reported%t.PartUnit != 0 {
+		if !fits(b.reported) || b.reported%t.PartUnit != 0 && !b.anySize {
 			return 0, false
 		}
 		return b.reported, true
@@ -137,7 +138,7 @@ func partCount(sums store.Checksums) int64 {
 }
 
 // asksPartSize reports whether the source has to be asked for the object's part size, because
-// several multiples of Tuning.PartUnit give the number of parts in its ETag.
+// several usable sizes give the number of parts in its ETag.
 func (s sourceReader) asksPartSize() bool {
 	_, ok := s.job.Source.(partSizer)
 	n, t := partCount(s.src.Sums), &s.engine.Tuning
@@ -145,7 +146,7 @@ func (s sourceReader) asksPartSize() bool {
 		return false
 	}
 	smallest := ceilDiv(ceilDiv(s.src.Size, n), t.PartUnit) * t.PartUnit
-	return smallest <= t.PartMax && ceilDiv(s.src.Size, smallest+t.PartUnit) == n
+	return smallest <= t.PartMax && (s.job.keepsETags() || ceilDiv(s.src.Size, smallest+t.PartUnit) == n)
 }
 
 // loadPartSize asks the source for the object's part size if the ETag leaves it open. Only parts of

@@ -169,7 +169,8 @@ func (r tagRefresher) write(ctx context.Context, tags map[string]string) error {
 	if err != nil {
 		return sourceErr(err)
 	}
-	if now.ETag != "" && r.src.ETag != "" && now.ETag != r.src.ETag {
+	// Empty objects are equal. MinIO has two ETags for an encrypted folder: one in listings, one in a Stat.
+	if now.ETag != "" && r.src.ETag != "" && now.ETag != r.src.ETag && now.Size+r.src.Size > 0 {
 		return sourceErr(&store.Error{Op: "read tags", Key: r.src.Key, Class: store.Changed, Err: errVersionChanged})
 	}
 	return r.writeTags(ctx, writer, r.src.Key, tags)

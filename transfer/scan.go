@@ -280,6 +280,7 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 			done.Record.Refreshed = refreshedTags
 		}
 		noteSkipped(&done.Record, l.src, l.dst)
+		s.noteChangedValues(&done.Record, l.src, l.dst)
 		s.job.noteKnownMD5(&done.Record, l.src, l.dst)
 		s.job.noteVersions(&done.Record, l.src, l.dst)
 		done.Counts.Held = s.countHeld(l.dst, l.verdict, done)

@@ -28,6 +28,7 @@ type Headers struct{ CacheControl, Disposition, Language string }
 // Object is a version to write.
 type Object struct {
 	Data        []byte
+	PartExtra   int // the number of bytes by which the first part is larger than PartSize
 	PartGrowth  int // the number of bytes by which each part is larger than the one before
 	ContentType string
 	Metadata    map[string]string
@@ -82,7 +83,7 @@ func (c *Client) putParts(ctx context.Context, in *s3.PutObjectInput, o Object) 
 	}
 	var parts []types.CompletedPart
 	for data := o.Data; len(data) > 0; {
-		part := data[:min(len(data), PartSize+len(parts)*o.PartGrowth)]
+		part := data[:min(len(data), PartSize+o.PartExtra+len(parts)*o.PartGrowth)]
 		data = data[len(part):]
 		number := aws.Int32(int32(len(parts) + 1))
 		out, err := c.S3.UploadPart(ctx, &s3.UploadPartInput{

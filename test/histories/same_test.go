@@ -52,6 +52,9 @@ func (w *world) migrateSame(copies int64, flags ...string) string {
 	if err := json.Unmarshal([]byte(res.Stdout), &job); err != nil || res.Code != 0 || job.Objects.Copied != copies {
 		w.Fatalf("brigade migrate exited with %d (%v), want 0 and %d copies:\n%s%s", res.Code, err, copies, res.Stdout, res.Stderr)
 	}
+	if job.ETagMismatch.Count > 0 {
+		w.Errorf("the migration reports ETag mismatches of healthy objects: %+v", job.ETagMismatch)
+	}
 	srcETags, srcTimes := w.src.listed()
 	dstETags, dstTimes := w.dst.listed()
 	var changed []string
@@ -112,9 +115,46 @@ func TestMinIOMigrationKeepsETagsAndTimes(t *testing.T) {
 		args := []string{"migrate", w.src.url(old.URL), w.dst.url(other.URL), "--yes"}
 		w.exec(0, append(args, "--set", "migration.same_objects=false")...)
 		_, before := w.dst.listed()
-		w.exec(0, args...)
+		if got, want := w.migrateSame(0), "[object.etag object.upload_time]"; got != want {
+			t.Errorf("the copies differ in %s, want %s", got, want)
+		}
+		final := w.exec(0, append(args, "--final")...)
+		w.wantText(final, "ETags of 1 object")
+		w.wantText(final, "Last-Modified times of 1 object")
 		if _, after := w.dst.listed(); !maps.Equal(before, after) {
 			t.Errorf("the copies have the times %v, want %v", after, before)
+		}
+	})
+	for name, c := range map[string]struct {
+		to      *servers.S3Server
+		growth  int
+		changed string
+	}{
+		"parts of an odd size":               {other, 0, "[]"},
+		"parts of an odd size on one server": {old, 0, "[]"},
+		"parts of several odd sizes":         {other, 1, "[object.etag]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, old, c.to)
+			w.create(account.Unversioned, account.Unversioned)
+			w.src.put("parts", account.Object{Data: make([]byte, 2*account.PartSize+100), PartExtra: 7, PartGrowth: c.growth})
+			if got := w.migrateSame(1); got != c.changed {
+				t.Errorf("the migration changed %s, want %s", got, c.changed)
+			}
+		})
+	}
+	t.Run("tag of an encrypted folder", func(t *testing.T) {
+		w := newWorld(t, old, other)
+		w.create(account.Unversioned, account.Unversioned)
+		w.src.put("dir/", account.Object{Encryption: "AES256"})
+		args := append([]string{"migrate", w.src.url(old.URL), w.dst.url(other.URL), "--yes"}, set("preserve.encryption")...)
+		w.exec(0, args...)
+		must(t, w.src.SetTags(t.Context(), w.src.name, "dir/", "name", "value"))
+		w.exec(0, append(args, "--final")...)
+		out, err := w.dst.S3.GetObjectTagging(t.Context(), &s3.GetObjectTaggingInput{Bucket: &w.dst.name, Key: new("dir/")})
+		must(t, err)
+		if len(out.TagSet) != 1 {
+			t.Errorf("the copy has %d tags, want 1", len(out.TagSet))
 		}
 	})
 	t.Run("large object in one request", func(t *testing.T) {

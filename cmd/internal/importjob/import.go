@@ -277,7 +277,7 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 		return a.newCheck(ctx, f, check)
 	}
 	if f.command == migrateCommand && !f.json && a.Interactive() {
-		opts.Cutover = &cutoverConsole{a, cli.LocalJobCommand("report", j.ID, f.stateDir), f.migration.strict}
+		opts.Cutover = &cutoverConsole{a, f.stateDir, f.migration.strict}
 		opts.ShortCutover = !f.migration.strict
 	}
 	return importer.New(ctx, env, j, opts)

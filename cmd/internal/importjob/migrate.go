@@ -533,15 +533,15 @@ func (a *app) commandSetting(changes ...string) string {
 // cutoverConsole implements importer.CutoverUI on the terminal.
 type cutoverConsole struct {
 	*app
-	report string // the command that shows the job's records
-	strict bool
+	stateDir string
+	strict   bool
 }
 
 // Ask implements importer.CutoverUI.
-func (c *cutoverConsole) Ask(step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{} {
+func (c *cutoverConsole) Ask(id string, step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{} {
 	p := &render.Printer{W: c.Err}
 	p.Line("")
-	render.PrintLeftovers(p, leftbehind.WithReport(leftovers, c.report))
+	render.PrintLeftovers(p, leftbehind.WithReport(leftovers, cli.LocalJobCommand("report", id, c.stateDir)))
 	if step == fsm.StepStopped {
 		switch {
 		case !c.strict:

@@ -112,6 +112,23 @@ func TestFirstRunFindsWhatTheLastPassMayNotDo(t *testing.T) {
 	b.Run(exitcode.OK, "migrate", from, to, "--final", "--yes", "-o", filepath.Join(b.Dir, "report.html"))
 }
 
+func TestCutoverListsLossesOnce(t *testing.T) {
+	t.Parallel()
+	b, ctx := treetest.NewBench(t), t.Context()
+	src := servers.StartMinIOWithKMS(t)
+	from, to := serverPair(b, src, servers.StartMinIO(t), "data")
+	old := account.New(src)
+	mustSucceed(t, old.CreateBucket(ctx, "data", account.Unversioned))
+	_, err := old.Put(ctx, "data", "key", account.Object{Data: []byte("1"), Encryption: "aws:kms"})
+	mustSucceed(t, err)
+	onTerminal(b, strings.NewReader("yes\nyes\n"))
+	_, log := b.Run(exitcode.OK, "migrate", from, to, "--watch", "--strict=false", "--yes", "-o", filepath.Join(b.Dir, "report.html"))
+	output.Contains(t, "the prompts", log, "encryption of objects of 1 object", "ctl report import-")
+	if strings.Contains(log, "of 2 objects") || strings.Contains(log, "report ''") {
+		t.Errorf("migrate printed:\n%s\nwant the losses of one object, and the job's ID in each command", log)
+	}
+}
+
 func TestShortCutoverInstallsSettingsWithoutAPass(t *testing.T) {
 	t.Parallel()
 	b, ctx := treetest.NewBench(t), t.Context()

@@ -26,9 +26,9 @@ import (
 // CutoverUI guides the user through the cutover of a watching run. Its method is not called
 // concurrently with those of WatchUI.
 type CutoverUI interface {
-	// Ask asks the user to take fsm.StepStopped or fsm.StepSwitched. It returns a channel that is closed
-	// when the user confirms the step. leftovers lists what stays behind, and final describes the pause.
-	Ask(step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{}
+	// Ask asks the user to take fsm.StepStopped or fsm.StepSwitched for job id. It returns a channel that is
+	// closed when the user confirms the step. leftovers lists what stays behind, and final describes the pause.
+	Ask(id string, step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{}
 }
 
 // Migration is the plan of a migration's next run.
@@ -222,7 +222,7 @@ func (w *watchRun) guide(j *fsm.Job) error {
 	}
 	children := w.engine.children(j)
 	leftovers := leftbehind.Shorten(leftbehind.Of(j, children))
-	w.asked, w.confirmed = due, w.opts.Cutover.Ask(due, leftovers, migration.Outlook(j, children))
+	w.asked, w.confirmed = due, w.opts.Cutover.Ask(j.ID, due, leftovers, migration.Outlook(j, children))
 	return nil
 }
 

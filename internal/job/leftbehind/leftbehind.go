@@ -194,7 +194,7 @@ func (b *builder) objectCause(code string) string {
 	switch {
 	case code == codeStricterLock:
 		return CauseStricter
-	case code == codeUploadTime:
+	case code == codeUploadTime && b.Lost["upload time"] == 0: // Otherwise the copies are older than the job.
 		return CauseUnsupported
 	case (code == CodeEncryption || code == CodeRedirects) && b.Survey.PassMode() == fsm.ModeHistories:
 		return CauseFixedInVersions
