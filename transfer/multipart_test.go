@@ -15,7 +15,7 @@ import (
 func TestPlanParts(t *testing.T) {
 	const mib = 1 << 20
 	tuning := limit.DefaultTuning()
-	s3 := partBounds{5 * mib, 5 << 30, 10000, 0, 0}
+	s3 := partBounds{5 * mib, 5 << 30, 10000, 0, 0, false}
 	etag := func(n int) string { return fmt.Sprintf("%032x-%d", 1, n) }
 	for _, tc := range []struct {
 		name   string
@@ -31,8 +31,8 @@ func TestPlanParts(t *testing.T) {
 		{"10,000 parts", 16 * mib * 10000, "", s3, 16 * mib, 10000, false},
 		{"more than 10,000 parts", 16*mib*10000 + 1, "", s3, 17 * mib, 9412, false},
 		{"5 TiB", 5 << 40, "", s3, 525 * mib, 9987, false},
-		{"few parts", 1 << 30, "", partBounds{mib, 1 << 30, 10, 0, 0}, 103 * mib, 10, false},
-		{"large smallest part", 1 << 30, "", partBounds{100 * mib, 1 << 30, 10000, 0, 0}, 100 * mib, 11, false},
+		{"few parts", 1 << 30, "", partBounds{mib, 1 << 30, 10, 0, 0, false}, 103 * mib, 10, false},
+		{"large smallest part", 1 << 30, "", partBounds{100 * mib, 1 << 30, 10000, 0, 0, false}, 100 * mib, 11, false},
 		{"source of 8 MiB", 100 * mib, etag(13), s3, 8 * mib, 13, true},
 		{"source of 16 MiB", 1000 * mib, etag(63), s3, 16 * mib, 63, true},
 		{"source of 5 MiB", 64 * mib, etag(13), s3, 5 * mib, 13, true},
@@ -59,7 +59,7 @@ func TestPlanParts(t *testing.T) {
 			}
 		})
 	}
-	if _, err := planParts(&store.Object{Size: 1 << 40}, &tuning, partBounds{mib, 16 * mib, 100, 0, 0}, tuning.PartSize); store.ClassOf(err) != store.Permanent {
+	if _, err := planParts(&store.Object{Size: 1 << 40}, &tuning, partBounds{mib, 16 * mib, 100, 0, 0, false}, tuning.PartSize); store.ClassOf(err) != store.Permanent {
 		t.Errorf("too large an object: %v", err)
 	}
 }

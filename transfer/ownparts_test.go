@@ -92,7 +92,7 @@ func TestPlanChosenParts(t *testing.T) {
 		if tc.parts > 0 {
 			o.Sums.PartsMD5 = fmt.Sprintf("%032x-%d", 1, tc.parts)
 		}
-		plan, err := planParts(&o, &tuning, partBounds{5 * mib, 5 << 30, 10_000, tc.chosen, 0}, tuning.PartSize)
+		plan, err := planParts(&o, &tuning, partBounds{5 * mib, 5 << 30, 10_000, tc.chosen, 0, false}, tuning.PartSize)
 		if err != nil {
 			t.Fatal(err)
 		}
