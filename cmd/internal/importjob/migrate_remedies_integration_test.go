@@ -212,9 +212,10 @@ func TestMigrationWithoutItsKeysResumes(t *testing.T) {
 func TestGuidedCutoverEndsAtADamagedCopy(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
-	b.Run(exitcode.OK, migration(b)...)
+	const byTime = "--set=compare=mtime" // Otherwise the pass would replace the copy before the check.
+	b.Run(exitcode.OK, migration(b, byTime)...)
 	damageCopy(b)
 	onTerminal(b, strings.NewReader("yes\n"))
-	out, _ := b.Run(exitcode.Differs, migration(b, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
+	out, _ := b.Run(exitcode.Differs, migration(b, byTime, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
 	output.Contains(t, "migrate --watch", out, "NOT complete", "to copy the missing and different objects again")
 }
