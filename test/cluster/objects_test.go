@@ -162,12 +162,16 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 			}
 		}
 	}
-	for _, args := range [][]string{{"report", j.id, "--json"}, {"why", j.id, "d001/g"}} {
-		_, err := witness.brigade(append([]string{"ctl"}, args...)...)
-		if err == nil || !holdsAll(err.Error(), []string{"exit status 1", "the output is incomplete: ", "records missing (node", leader.id(t)[:12]}) {
-			t.Errorf("%v with one node left: %v", args, err)
-		}
-		t.Log(err)
+	_, err := witness.brigade("ctl", "report", j.id, "--json")
+	if err == nil || !holdsAll(err.Error(), []string{"exit status 1", "the output is incomplete: ", "records missing (node", leader.id(t)[:12]}) {
+		t.Fatalf("ctl report with one node left: %v", err)
+	}
+	// why reads only the records that can hold its key.
+	_, lost, _ := strings.Cut(err.Error(), `affecting keys "`)
+	lost, _, _ = strings.Cut(lost, `"`)
+	_, err = witness.brigade("ctl", "why", j.id, lost)
+	if err == nil || !holdsAll(err.Error(), []string{"exit status 1", "the output is incomplete: ", "records missing (node"}) {
+		t.Errorf("ctl why %q with one node left: %v", lost, err)
 	}
 	victim.start(t)
 	leader.start(t)
