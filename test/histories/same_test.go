@@ -157,6 +157,14 @@ func TestMinIOMigrationKeepsETagsAndTimes(t *testing.T) {
 			t.Errorf("the copy has %d tags, want 1", len(out.TagSet))
 		}
 	})
+	t.Run("history of an encrypted folder", func(t *testing.T) {
+		w := newWorld(t, old, other)
+		w.create(account.Versioned, account.Versioned)
+		w.src.put("dir/", account.Object{Encryption: "AES256"})
+		args := append([]string{"migrate", w.src.url(old.URL), w.dst.url(other.URL), "--yes"}, set("preserve.encryption")...)
+		w.exec(0, args...)
+		w.exec(0, append(args, "--final")...)
+	})
 	t.Run("large object in one request", func(t *testing.T) {
 		w := newWorld(t, old, other)
 		w.create(account.Unversioned, account.Unversioned)

@@ -47,8 +47,15 @@ func (s *Store) objectOf(key string, h http.Header, size int64) store.Object {
 		o.Meta.Encryption = store.EncryptionCustomer
 	}
 	o.Meta.Redirect = wire.Field(h, featureHeaders.Redirect)
+	if size == 0 && strings.HasSuffix(key, "/") && len(o.ETag) == sealedETagLength {
+		o.ETag = "" // It does not identify the version that a listing shows.
+	}
 	return o
 }
+
+// sealedETagLength is the length of the ETag of an encrypted folder in the responses of MinIO 2025-01-20,
+// which decrypts it only for listings.
+const sealedETagLength = 96
 
 // storedEncoding removes aws-chunked from a Content-Encoding. It describes how the content was
 // uploaded rather than how it is stored, but some clients and servers wrongly keep it
