@@ -104,7 +104,8 @@ func (r *Record) load() (found bool, err error) {
 	}
 	var c contents
 	if err := json.Unmarshal(text, &c); err != nil || slices.Contains(c.Destinations, nil) {
-		return false, fmt.Errorf("the record of destinations is damaged; delete %s, and it is rebuilt from the jobs' states", r.file())
+		return false, fmt.Errorf("the record of destinations is damaged; delete %s, and it is rebuilt from the jobs' states, "+
+			"without the objects that pruned jobs have moved", r.file())
 	}
 	if c.Level > fsm.MaxLevel {
 		return false, fmt.Errorf("%s: %w", r.file(), fsm.ErrNewerLevel)
