@@ -159,7 +159,7 @@ func TestMinIOMigrationKeepsETagsAndTimes(t *testing.T) {
 	})
 	t.Run("history of an encrypted folder", func(t *testing.T) {
 		w := newWorld(t, old, other)
-		w.create(account.Versioned, account.Versioned)
+		w.create(account.Enabled, account.Enabled)
 		w.src.put("dir/", account.Object{Encryption: "AES256"})
 		args := append([]string{"migrate", w.src.url(old.URL), w.dst.url(other.URL), "--yes"}, set("preserve.encryption")...)
 		w.exec(0, args...)

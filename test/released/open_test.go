@@ -281,6 +281,10 @@ func holds(now, then any) bool {
 		if !ok {
 			return false
 		}
+		// 0.7.0 listed a server's quotas, tiers and users without looking, which is now "not checked".
+		if code, _ := then["code"].(string); strings.HasPrefix(code, "server.") && then["cause"] == "manual" {
+			return m["code"] == code && m["cause"] == "unknown"
+		}
 		for name, v := range then {
 			if slices.Contains(passing, name) || name == "value" && then["origin"] != "set" {
 				continue
