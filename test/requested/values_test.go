@@ -4,11 +4,11 @@ package requested_test
 
 import (
 	"maps"
-	"slices"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
