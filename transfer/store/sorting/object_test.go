@@ -52,6 +52,7 @@ func TestObjectsAreKeptWhole(t *testing.T) {
 	var full store.Object
 	n := 0
 	fill(t, reflect.ValueOf(&full).Elem(), &n)
+	full.Listed = nil // Without it, the tags and the lock are read by requests.
 	emptyMaps := full
 	emptyMaps.Meta = &store.Metadata{User: map[string]string{}}
 	noMeta := full
