@@ -214,10 +214,10 @@ func (c *comparison) nameRevoked(base baseline, revoked []string) {
 		c.left = append(c.left, name+": removed at the source")
 	}
 	c.found.Keys = len(c.want.Keys)
-	switch {
-	case c.Spec.UsersRevoked == fsm.RevokedKeep:
+	switch c.Spec.UsersRevoked {
+	case fsm.RevokedKeep:
 		c.found.Revoked = list(slices.DeleteFunc(base.Kept, c.excludes), maxList)
-	case c.Spec.UsersRevoked == fsm.RevokedRestore:
+	case fsm.RevokedRestore:
 		c.found.Restored = list(restored, maxList)
 		c.found.Keys -= len(restored)
 	default:
