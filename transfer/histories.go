@@ -89,7 +89,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	engine.src, engine.dst = it.src, it.dst
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	if w.policy.comparesTags || w.inspectsCopies() {
-		replay.Refresh = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
+		replay.RefreshListed = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
 			return engine.refreshVersion(ctx, &store.Object{Key: it.key(), ETag: r.Version, Listed: src}, dst, r)
 		}
 	}
