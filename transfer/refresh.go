@@ -223,6 +223,9 @@ func (h tagVerifier) Handle(ctx context.Context, k handler.Key) (*keyResult, err
 		return done, err
 	}
 	it, w := itemOf(k)
+	if w.job.requestedFor(it.src).hasTags() {
+		return done, nil // The check of requested values reports those tags, so that a copy only updates them.
+	}
 	switch _, _, err := w.newTagRefresher(it).run(ctx); {
 	case errors.Is(err, errTagsDiffer):
 		return w.fail(it.src, classDiffers, err.Error()), nil

@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -66,11 +65,7 @@ func setsValues(w *world, flags ...string) {
 	w.copies(0, job("copy", "max-age=1", "x")...)
 	w.run(0, "", with(job("check", "max-age=1", "x"), "--verify", "headers")...)
 
-	reason := "the job requests"
-	if slices.Contains(flags, "preserve.tags=true") { // The check then compares all tags.
-		reason = "the tags differ"
-	}
-	w.run(4, reason, job("check", "max-age=1", "y")...)
+	w.run(4, "the job requests", job("check", "max-age=1", "y")...)
 	w.copies(0, job("copy", "max-age=1", "y")...)
 	want("max-age=1", "y")
 
