@@ -48,7 +48,7 @@ type obstacle struct {
 
 var obstacles = map[string]obstacle{
 	// With the default comparison, the last pass would replace the copy before the check.
-	"a damaged copy":   {[]string{"compare=mtime"}, damageCopy, exitcode.Differs, "to copy the missing and different objects again"},
+	"a damaged copy":   {[]string{"versions=current", "compare=mtime"}, damageCopy, exitcode.Differs, "to copy the missing and different objects again"},
 	"too many deletes": {nil, func(b *treetest.Bench) { removeFromSource(b, "d/1") }, exitcode.Failed, "if the source is complete"},
 	"an emptied source": {nil, func(b *treetest.Bench) {
 		mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d")))
@@ -212,10 +212,11 @@ func TestMigrationWithoutItsKeysResumes(t *testing.T) {
 func TestGuidedCutoverEndsAtADamagedCopy(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
-	const byTime = "--set=compare=mtime" // Otherwise the pass would replace the copy before the check.
-	b.Run(exitcode.OK, migration(b, byTime)...)
+	// With the default comparison, the pass would replace the copy before the check.
+	const current, byTime = "--set=versions=current", "--set=compare=mtime"
+	b.Run(exitcode.OK, migration(b, current, byTime)...)
 	damageCopy(b)
 	onTerminal(b, strings.NewReader("yes\n"))
-	out, _ := b.Run(exitcode.Differs, migration(b, byTime, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
+	out, _ := b.Run(exitcode.Differs, migration(b, current, byTime, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
 	output.Contains(t, "migrate --watch", out, "NOT complete", "to copy the missing and different objects again")
 }
