@@ -8,7 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// A migration makes copies that applications cannot tell from their sources. A copy gets its ETag by
+// A migration makes copies that look like their sources to applications. A copy gets its ETag by
 // having the same parts, and never from a header, so that equal ETags still prove equal content. It
 // gets its upload time from a stamp, as a version does.
 //

@@ -244,7 +244,7 @@ func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Nod
 	w, now := job.Watch, sv.Clock.Monotonic()
 	activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}
 	if w.Cutover.Installs && job.State == fsm.Running && w.Gap == nil && len(w.Batches) == 0 && activity == sv.activity {
-		return nil // The pass installs settings and writes no object, so the quiet period goes on.
+		return nil // The pass installs settings and writes no object, so the quiet period continues.
 	}
 	if !drained || activity != sv.activity {
 		sv.quietSince, sv.activity = now+roundInterval, activity // the job may stay busy until the next round

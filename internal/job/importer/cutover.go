@@ -46,7 +46,7 @@ type Migration struct {
 
 // PlanMigration forecasts the next pass, taking the job's state and the record of destinations into account.
 // It may be called before Run. If writes have stopped, it does not prolong the pause by listing objects that
-// an earlier run has planned: the pass applies the limits on deletions by itself.
+// an earlier run has planned: the pass still applies the limits on deletions.
 func (im *Importer) PlanMigration(ctx context.Context, stopped bool) (*Migration, error) {
 	state, err := peekJob(ctx, im.env, im.paths, im.job.ID)
 	if err != nil && !im.opts.Restart {

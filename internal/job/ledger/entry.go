@@ -176,7 +176,7 @@ func (e entry) describes(now *record.Record) bool {
 }
 
 // sameSource reports whether two records name the same source object. A file whose ctime was not
-// recorded, as in release 0.5.0, cannot be told from another with the same size and mtime.
+// recorded, as in release 0.5.0, looks like any other with the same size and mtime.
 func sameSource(was, now *record.Record) bool {
 	switch {
 	case was.Version == "" && was.ModTime.IsZero(), !record.SameTime(was.ModTime, now.ModTime):

@@ -80,7 +80,7 @@ func (l *layer) open(ctx context.Context, in manifest.Reader) bool {
 }
 
 // setBounds derives the bounds from those for display, which may have been shortened or masked. It
-// reports whether they can tell the segment from its neighbors.
+// reports whether they distinguish the segment from its neighbors.
 func (s *segment) setBounds() bool {
 	intact := func(bound string) string {
 		if i := strings.IndexAny(bound, "…?"); i >= 0 {

@@ -8,7 +8,7 @@ import (
 )
 
 // isDefaultLifecycle reports whether a bucket has only the rule that Cloudflare R2 gives to each new one
-// (https://developers.cloudflare.com/r2/buckets/object-lifecycles/). Nobody has chosen that rule, so it
+// (https://developers.cloudflare.com/r2/buckets/object-lifecycles/). No user chose that rule, so it
 // is neither copied nor an obstacle to the source's rules.
 func isDefaultLifecycle(root *element) bool {
 	const meaning = `LifecycleConfiguration{Rule{AbortIncompleteMultipartUpload{DaysAfterInitiation="7"} Status="Enabled"}}`
