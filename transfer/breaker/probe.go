@@ -32,7 +32,7 @@ type proberState struct {
 	excused bool
 }
 
-// Probing reports whether a probe is in flight.
+// Probing reports whether a probe has been sent and its result has yet to be recorded.
 func (b *Breaker) Probing() bool { return b.probing.Load() }
 
 // startProber starts the prober unless it is already running. The caller must hold b.mu.
@@ -96,7 +96,6 @@ func (b *Breaker) probe(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(store.WithHooks(ctx, &store.Hooks{InFlight: &b.probes}), timeout)
 	defer cancel()
 	b.probing.Store(true)
-	defer b.probing.Store(false)
 	_, err := s.Check(ctx)
 	if err != nil && !store.IsRenewalPending(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return &store.Error{Op: "check", Class: store.Transient, Err: probeTimeoutError{timeout}}
@@ -108,6 +107,9 @@ func (b *Breaker) probe(ctx context.Context, timeout time.Duration) error {
 func (b *Breaker) recordProbe(ctx context.Context, began time.Time, err error) (last bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	// Work that waits for the probe must see its result. Otherwise it would start requests just before
+	// the breaker opens, and their buffers would be held until the next probe has timed out.
+	defer b.probing.Store(false)
 	moving, timedOut, stopped := b.lastProgress().After(began), isProbeTimeout(err), ctx.Err() != nil
 	switch {
 	case stopped:
