@@ -98,58 +98,6 @@ func (w *recordWriter) evidence(e *Evidence) {
 	w.b = append(w.b, '}')
 }
 
-// evidence parses the common forms of an Evidence object.
-func (s *recordScanner) evidence(e *Evidence) bool {
-	for first := true; ; first = false {
-		if !first && s.skip("}") {
-			return true
-		}
-		if !s.skip(memberStart(first)) {
-			return false
-		}
-		name, ok := s.text()
-		if !ok || !s.skip(":") || !s.evidenceValue(e, name) {
-			return false
-		}
-	}
-}
-
-func (s *recordScanner) evidenceValue(e *Evidence, name []byte) (ok bool) {
-	var to *string
-	switch string(name) {
-	case "pass":
-		e.Pass, ok = s.number()
-		return ok
-	case "at":
-		return s.time(&e.At)
-	case "sums":
-		return s.sums(&e.Sums)
-	case "listed":
-		e.Listed = true
-		return s.skip("true")
-	case "etag_mismatch":
-		e.ETagMismatch = true
-		return s.skip("true")
-	case "before_restart":
-		e.BeforeRestart = true
-		return s.skip("true")
-	case "node":
-		to = &e.Node
-	case "etag":
-		to = &e.ETag
-	case "source_checked":
-		to = &e.Source
-	case "sent_checked":
-		to = &e.Sent
-	case "how":
-		to = &e.How
-	default:
-		return false
-	}
-	*to, ok = s.string()
-	return ok
-}
-
 // SameTime reports whether two times are equal. If one is a whole second, the other may have a
 // fraction, because object stores list times more precisely than they report them for one object.
 func SameTime(a, b time.Time) bool {

@@ -16,6 +16,7 @@ func TestRecordsAreJSON(t *testing.T) {
 	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	written, read := 0, 0
+	var reused Decoder
 	for range 30_000 {
 		r := randomRecord(t, random)
 		var want bytes.Buffer
@@ -35,7 +36,7 @@ func TestRecordsAreJSON(t *testing.T) {
 		if err := json.Unmarshal(line, &known); err != nil {
 			t.Fatal(err)
 		}
-		if s := (recordScanner{left: line, line: string(line)}); s.record(&scanned) {
+		if s := newScanner(string(line)); s.record(&scanned) {
 			read++
 			if !reflect.DeepEqual(scanned, known) {
 				t.Fatalf("%s is read as\n%+v, want\n%+v", line, scanned, known)
@@ -44,12 +45,31 @@ func TestRecordsAreJSON(t *testing.T) {
 		if got, err := DecodeHead(line); err != nil || got != (Head{known.RawKey(), known.Outcome, known.Size}) {
 			t.Fatalf("the head of %s is read as %+v, %v", line, got, err)
 		}
-		if got, err := Decode(line); err != nil || !reflect.DeepEqual(*got, known) {
-			t.Fatalf("%s is read as\n%+v, %v, want\n%+v", line, got, err, known)
+		for _, decode := range []func([]byte) (*Record, error){Decode, reused.Decode} {
+			if got, err := decode(line); err != nil || !reflect.DeepEqual(*got, known) {
+				t.Fatalf("%s is read as\n%+v, %v, want\n%+v", line, got, err, known)
+			}
 		}
 	}
 	if written < 1000 || read < 1000 {
 		t.Errorf("%d were written and %d read without encoding/json: a field of Record that is new is to be added to appendRecord", written, read)
+	}
+}
+
+// The marks of a copy follow all other fields. Every second pass reads such lines.
+func TestMarkedLinesTakeTheFastPath(t *testing.T) {
+	at := time.Date(2024, 5, 6, 7, 8, 9, 0, time.UTC)
+	want := Record{Key: "a", Outcome: Copied, Size: 1, At: at, SourceCtime: at, SourceInode: 7, Created: true, Fingerprint: "f"}
+	var buffer Buffer
+	if err := buffer.Add(&want); err != nil {
+		t.Fatal(err)
+	}
+	buffer.MarkStored(0, at)
+	want.Listed, want.StoredAt = true, at
+	text, _ := buffer.join(AnyLine)
+	var got Record
+	if s := newScanner(string(bytes.TrimSpace(text))); !s.record(&got) || !reflect.DeepEqual(got, want) {
+		t.Errorf("%s is scanned as %+v, want %+v", text, got, want)
 	}
 }
 
