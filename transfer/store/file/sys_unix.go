@@ -22,7 +22,7 @@ const openNonblock = unix.O_NONBLOCK
 // opened through os.Root calls lstat for every entry it reads, which costs a round trip each on a
 // network file system.
 func openNames(dir *os.Root) (*os.File, error) {
-	f, err := dir.Open(".")
+	f, err := dir.OpenFile(".", os.O_RDONLY|openNonblock, 0) // Package os would set and clear the flag in four calls.
 	if err != nil {
 		return nil, err
 	}
