@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -215,17 +216,55 @@ func TestRefusedBatchesBecomeRare(t *testing.T) {
 	})
 }
 
-// A prefix is probed if many objects below it are to be deleted. Here it is the source, whose files a gateway
-// shows except for the first ones.
-func TestProbedPrefixStillProtectsTheSource(t *testing.T) {
+// Each key has directories of its own, and a name that the source also has at its root.
+func TestSmallDirectoriesNeedNoLookupsOrProbes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newBatchBench(t, numberedKeys("src/.hidden", 4*probeAfter)...)
-		d.dst.set("src/z", d.src.data("z"), func(o *store.Object) { o.ModTime = d.old })
+		const n = 600
+		var keys []string
+		for _, dir := range numberedKeys("users/", n) {
+			keys = append(keys, dir+"/avatars/z")
+		}
+		d := newBatchBench(t, keys...)
+		d.n = NewEngine("n1", d.n.Spool, d.n.Log, 256, 32<<20)
+		for _, key := range keys {
+			d.dst.set(key, d.src.data("z"), func(o *store.Object) { o.ModTime, o.Written = d.old, d.old })
+		}
+		d.apply(d.planned())
+		d.stand("a/1", "z")
+		requests := d.src.count("stat") + d.src.count("list") + d.dst.count("stat") + d.dst.count("list") + d.dst.count("batch")
+		if want := n * 115 / 100; requests > want || d.dst.count("put") > 0 {
+			t.Errorf("requests = %v at the source and %v at the destination, want at most %d and no put", d.src.calls, d.dst.calls, want)
+		}
+	})
+}
+
+// The prefix src/ is the source under another name. Its neighbors are ruled out by the same page.
+func TestPrefixWithTheWitnessStillProtectsTheSource(t *testing.T) {
+	for _, witnessDeleted := range []bool{false, true} {
+		testAliasAmongPrefixes(t, witnessDeleted)
+	}
+}
+
+func testAliasAmongPrefixes(t *testing.T, witnessDeleted bool) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newBatchBench(t, slices.Concat(numberedKeys("old/", pageWorth), numberedKeys("tmp/", pageWorth))...)
+		for _, key := range []string{"a/1", "z"} {
+			d.dst.set("src/"+key, d.src.data(key), func(o *store.Object) { o.ModTime = d.old })
+		}
 		task := d.planned()
 		d.dst.fail(memFault{op: "put", times: -1, do: func() {
 			d.put(d.src, newTaskRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
 		}})
+		want := []string{"a/1", "src/a/1", "src/z", "z"}
+		if witnessDeleted {
+			d.dst.line = func(context.Context, string, string) error { // The witness has been chosen by now.
+				d.src.remove("a/1")
+				d.dst.remove("src/a/1")
+				return nil
+			}
+			want = slices.Delete(want, 1, 2)
+		}
 		d.apply(task)
-		d.stand("a/1", "src/z", "z")
+		d.stand(want...)
 	})
 }

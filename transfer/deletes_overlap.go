@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -103,8 +103,13 @@ func (job *Job) destinationKeeps(ctx context.Context) (versions, locks bool) {
 	return hidden || found&store.FeatureVersions != 0, found&store.FeatureRetention != 0
 }
 
-// maxWitnesses is the number of objects that lacksWitness checks.
+// maxWitnesses is the number of objects among which a witness is sought.
 const maxWitnesses = 20
+
+// isWitness reports whether an entry is one that no gateway would hide.
+func isWitness(kind store.Kind, name string) bool {
+	return kind == store.KindObject && fs.ValidPath(name) && !store.IsTemporary(name)
+}
 
 // lacksWitness reports whether one of the first objects under a prefix of one store is missing under
 // a prefix of another. That proves that the two prefixes are different places.
@@ -123,7 +128,7 @@ func lacksWitness(ctx context.Context, from request.Store, prefix string, in req
 		}
 		name, kind := o.Key[len(prefix):], o.Kind
 		p.Take()
-		if kind != store.KindObject || !fs.ValidPath(name) || store.IsTemporary(name) { // A gateway may hide it.
+		if !isWitness(kind, name) {
 			continue
 		}
 		if _, err := in.Stat(ctx, under+name); store.ClassOf(err) != store.NotFound {
@@ -230,7 +235,6 @@ func (t *taskRun) probe(ctx context.Context, prefix string, at []string, version
 		defer cancel()
 		gone := t.removeProbe(last, prefix+name, versioned)
 		if gone != nil { // the destination denies deletes, or the lease is lost
-			t.prefixes.unprobed.Store(true)
 			t.engine.Log.Warn("failed to delete a temporary object", "job", t.job.ID, "task", t.task.ID, "key", prefix+name, "error", gone)
 		}
 	}()
@@ -256,41 +260,77 @@ func (t *taskRun) containsSource(ctx context.Context, prefix string) (bool, erro
 	})
 }
 
-// probeAfter is the number of objects below a prefix from which one probe is cheaper than looking for
-// each of them at the source.
-const probeAfter = 16
+// The limits of prefixesApart.
+const (
+	witnessPage = 250              // keys in one page of the destination
+	pageWorth   = 16               // lookups at the source that justify reading a page
+	witnessTime = 30 * time.Second // after which the remaining prefixes are left to the lookups
+)
 
-// prefixCounts counts the objects that a task is to delete below each prefix. The zero value is ready
-// to use.
-type prefixCounts struct {
-	mu       sync.Mutex
-	byPrefix map[string]int
-	// unprobed is set once a probe could not be written or removed, which would happen again.
-	unprobed atomic.Bool
+// prefixesApart reports for prefixes of keys whether they are known not to be the source under another
+// name, which saves belongsToSource a request for each key below them. The source's objects would all
+// appear below such a prefix, so it is enough that the destination's listing lacks one of them, the
+// witness. One page covers many small directories.
+func (t *taskRun) prefixesApart(ctx context.Context, keys []string) map[string]bool {
+	lookups, total := map[string]int{}, 0
+	for _, key := range keys {
+		for dir := parent(key); dir != ""; dir = parent(dir[:len(dir)-1]) {
+			lookups[dir]++
+			total++
+		}
+	}
+	if total < pageWorth {
+		return nil
+	}
+	witness := chooseWitness(ctx, t.currentSource())
+	if witness == "" {
+		return nil
+	}
+	var places []string
+	for dir := range lookups {
+		places = append(places, dir+witness)
+	}
+	slices.Sort(places)
+
+	p := new(listing.Pager)
+	defer func() { p.Close() }()
+	apart, credit, deadline := map[string]bool{}, pageWorth, t.engine.Now().Add(witnessTime)
+	for _, key := range places {
+		dir := strings.TrimSuffix(key, witness)
+		credit += lookups[dir]
+		if !p.Ended && (len(p.Page) == 0 || p.Page[len(p.Page)-1].Key < key) {
+			if credit < pageWorth || t.engine.Now().After(deadline) {
+				continue
+			}
+			p.Close()
+			p, credit = listing.PagerAt(t.currentDestination(), key, witnessPage), 0
+		}
+		o, err := p.Peek(ctx)
+		for o != nil && o.Key < key {
+			p.Take()
+			o, err = p.Peek(ctx)
+		}
+		if err != nil {
+			break
+		}
+		apart[dir] = o == nil || o.Key != key
+	}
+	if _, err := t.currentSource().Stat(ctx, witness); err != nil { // It may have been deleted meanwhile.
+		return nil
+	}
+	return apart
 }
 
-// add changes the count of a prefix by n, and returns the result.
-func (p *prefixCounts) add(prefix string, n int) int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.byPrefix == nil || len(p.byPrefix) >= maxOverlaps && p.byPrefix[prefix] == 0 {
-		p.byPrefix = map[string]int{}
+// chooseWitness returns the longest key among the first objects of a store, which is the least likely
+// to occur elsewhere. It returns "" if there is none, or if the listing fails.
+func chooseWitness(ctx context.Context, s request.Store) (witness string) {
+	page, _ := listing.PageAt(ctx, s, "", maxWitnesses)
+	for _, o := range page {
+		if isWitness(o.Kind, o.Key) && len(o.Key) > len(witness) {
+			witness = o.Key
+		}
 	}
-	p.byPrefix[prefix] += n
-	return p.byPrefix[prefix]
-}
-
-// knownApart reports whether a probe shows that a prefix is not the source. It returns false if the
-// prefix is not worth one.
-func (t *taskRun) knownApart(ctx context.Context, prefix string) bool {
-	if t.prefixes.add(prefix, 0) < probeAfter || t.prefixes.unprobed.Load() {
-		return false
-	}
-	found, err := t.containsSource(ctx, prefix)
-	if err != nil {
-		t.prefixes.unprobed.Store(true)
-	}
-	return !found && err == nil
+	return witness
 }
 
 // check returns the result of probe for a prefix. It calls probe once per pass, unless that fails.

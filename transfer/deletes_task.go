@@ -53,11 +53,7 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	}
 	t.deletes = t.newDeleteBatcher()
 	if t.deletes != nil && !t.job.Source.Abilities().HasDirectories() { // Looking up a file costs no request.
-		for _, key := range lines.keys {
-			for dir := parent(key); dir != ""; dir = parent(dir[:len(dir)-1]) {
-				t.prefixes.add(dir, 1)
-			}
-		}
+		t.apart = t.prefixesApart(ctx, lines.keys)
 	}
 	taken := 0
 	p := t.newPipeline(true, t.newListSplitter(lines))
@@ -386,7 +382,7 @@ func (t *taskRun) belongsToSource(ctx context.Context, o *store.Object) (bool, e
 		source = t.currentSource() // a view of an earlier time hides the newer source objects
 	}
 	for i := range len(o.Key) - 1 {
-		if o.Key[i] != '/' || t.knownApart(ctx, o.Key[:i+1]) {
+		if o.Key[i] != '/' || t.apart[o.Key[:i+1]] {
 			continue
 		}
 		at, err := statOnce(ctx, source, o.Key[i+1:])

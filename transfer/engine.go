@@ -361,8 +361,8 @@ type taskState struct {
 	traits  handler.Traits  // the traits of handler
 	live    liveCounts
 
-	deletes  *deleteBatcher // nil unless the task deletes objects in batches
-	prefixes prefixCounts
+	deletes *deleteBatcher  // nil unless the task deletes objects in batches
+	apart   map[string]bool // see prefixesApart; may be nil
 }
 
 func newTaskRun(env *taskEnv) *taskRun {

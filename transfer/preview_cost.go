@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"math"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -169,11 +170,8 @@ func (t *taskRun) historyCost(r *history.Replay, pending history.Pending) (e Cos
 // deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
 func (p *previewer) deleteCost(o *store.Object) Cost {
 	checks := Cost{Reads: 1, Looks: 2}
-	for dir := parent(o.Key); dir != ""; dir = parent(dir[:len(dir)-1]) {
-		// belongsToSource makes a request per directory, unless knownApart probes it with three.
-		if p.batches == nil || p.prefixes.add(dir, 1) <= 3 {
-			checks.Reads++
-		}
+	if p.batches == nil { // belongsToSource makes a request per directory, unless prefixesApart has ruled it out.
+		checks.Reads += int64(strings.Count(strings.TrimSuffix(o.Key, "/"), "/"))
 	}
 	e := checks
 	e.Writes = 1
