@@ -18,6 +18,8 @@ type Pass struct {
 	Redact  bool // apply RedactRecord
 	// Skip is like Reader.Skip. bucket is "" unless the job is a parent.
 	Skip func(bucket string, s fsm.Segment) bool
+	// ChecksSkipped is like Reader.ChecksSkipped.
+	ChecksSkipped bool
 }
 
 // Lines calls the function take with each record, which is valid only during the call. A parent's keys
@@ -42,7 +44,7 @@ func (p Pass) Lines(ctx context.Context, take func(line []byte) error) (missing 
 
 // linesOf implements Lines for one job.
 func (p Pass) linesOf(ctx context.Context, part Part, lost func(*client.Missing), take func(line []byte) error) error {
-	r := Reader{Get: p.Get, Lost: LostInBucket(part.Bucket, lost), ReuseLines: true}
+	r := Reader{Get: p.Get, Lost: LostInBucket(part.Bucket, lost), ReuseLines: true, ChecksSkipped: p.ChecksSkipped}
 	if p.Skip != nil {
 		r.Skip = func(s fsm.Segment) bool { return p.Skip(part.Bucket, s) }
 	}

@@ -39,8 +39,11 @@ type Reader struct {
 	// Skip, if not nil, is called for each segment, which is not read if it returns true. The segment
 	// has Totals only if all of its records are in the range.
 	Skip func(fsm.Segment) bool
-	Next int64 // position of the next record; updated by Lines
-	Any  bool  // whether any segment has been read
+	// ChecksSkipped makes Lines fetch a segment before it offers its Totals to Skip, so that a lost
+	// one is reported.
+	ChecksSkipped bool
+	Next          int64 // position of the next record; updated by Lines
+	Any           bool  // whether any segment has been read
 	// ReuseLines lets Lines overwrite a line once its visitor has returned, which saves allocating
 	// the text of every segment.
 	ReuseLines bool
@@ -91,6 +94,11 @@ func (r *Reader) Lines(ctx context.Context, in LineRange, visit func(line []byte
 		}
 		if at < in.From || at+s.Lines > in.To {
 			s.Totals = ""
+		}
+		if r.ChecksSkipped && s.Totals != "" {
+			if _, lost, err := segments.Data(ctx, s); lost || err != nil {
+				s.Totals = ""
+			}
 		}
 		if r.Skip != nil && r.Skip(s) {
 			r.Next = min(at+s.Lines, in.To)

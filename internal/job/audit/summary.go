@@ -160,9 +160,12 @@ func GroupsOf(s fsm.Segment) []record.Group {
 	return groups
 }
 
-// maxReadInFull is the number of objects up to which a summary reads all records. That takes a
-// fraction of a second, notices lost segments, and yields a root hash.
-const maxReadInFull = 20_000
+// Up to maxReadInFull objects, a summary reads all records, which yields a root hash. Up to maxChecked, it
+// still checks that their segments are intact. Each takes about a second at most.
+const maxReadInFull, maxChecked = 20_000, 2_000_000
+
+// ChecksSegments reports whether a summary of the job's pass should notice lost segments.
+func ChecksSegments(j *fsm.Job) bool { return j.Counts.Found()+j.Counts.Extra <= maxChecked }
 
 // IsLarge reports whether summaries of the job's pass use the totals of its segments.
 func IsLarge(j *fsm.Job) bool { return j.Counts.Found()+j.Counts.Extra > maxReadInFull }

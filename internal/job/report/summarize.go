@@ -37,7 +37,7 @@ func (c *Collector) skipRoot() { c.sorter, c.sums.Over = nil, []Amount{} }
 func (c *Collector) read(ctx context.Context, s *Statement, pass audit.Pass) (client.Missing, error) {
 	names := sha256.New()
 	var invalid error
-	pass.Redact = true
+	pass.Redact, pass.ChecksSkipped = true, c.sorter == nil && audit.ChecksSegments(pass.Job)
 	pass.Skip = func(bucket string, segment fsm.Segment) bool {
 		names.Write(segment.Name)
 		if c.sorter != nil || segment.Totals == "" {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
@@ -114,6 +115,7 @@ func TestTotalsGiveTheSameSummariesAsRecords(t *testing.T) {
 	for seed := range uint64(seeds) {
 		spool := &countingSpool{segments: map[[32]byte][]byte{}}
 		j := randomPass(t, rand.New(rand.NewPCG(seed, 0)), spool)
+		j.Counts.Skipped += 1e9 // too many for a check of the segments
 		statement := func(brief bool) Statement {
 			s := About(j, fsm.Spec{})
 			spool.reads = -len(j.Failed)
@@ -145,5 +147,23 @@ func TestTotalsGiveTheSameSummariesAsRecords(t *testing.T) {
 	}
 	if limit := seeds * segments / 4; statementReads > limit || summaryReads > limit {
 		t.Errorf("statements read %d segments and summaries %d, want at most %d each", statementReads, summaryReads, limit)
+	}
+}
+
+func TestTotalsDoNotHideLostSegments(t *testing.T) {
+	from := &countingSpool{segments: map[[32]byte][]byte{}}
+	j := randomPass(t, rand.New(rand.NewPCG(1, 0)), from)
+	for _, lost := range j.Audit[1:] {
+		get := func(ctx context.Context, name [32]byte) ([]byte, error) {
+			if name == [32]byte(lost.Name) {
+				return nil, spool.ErrNoSegment
+			}
+			return from.Get(ctx, name)
+		}
+		s := About(j, fsm.Spec{})
+		missing, err := Summarize(t.Context(), &s, audit.Pass{Job: j, Get: get}, true, nil)
+		if err != nil || missing.Records != lost.Lines {
+			t.Errorf("Summarize() = %+v, %v; want %d missing records", missing, err, lost.Lines)
+		}
 	}
 }

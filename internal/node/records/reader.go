@@ -172,7 +172,7 @@ func (rd *Reader) Totals(ctx context.Context, j *fsm.Job, from string) (*client.
 	}
 	e, p := audit.NewSummary(spec.Filter), rd.newPage(0)
 	if audit.IsLarge(j) {
-		p.Skip = e.AddTotals
+		p.Skip, p.ChecksSkipped = e.AddTotals, audit.ChecksSegments(j)
 	}
 	var rest string
 	if j.IsParent() {
