@@ -309,7 +309,8 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 		v.Markers = pending.Markers
 	}
 	if err == nil && v.Action != "filter" {
-		v.Effort = t.historyCost(replay, pending)
+		src, _ := replay.Histories()
+		v.Effort, v.Entries = t.historyCost(replay, pending), src.Len
 	}
 	return v, nil
 }

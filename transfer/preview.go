@@ -97,6 +97,8 @@ type Preview struct {
 	Existing int64
 	// Markers is the number of the key's delete markers that would be copied.
 	Markers int64
+	// Entries is the length of the key's history at the source; 0 unless the job copies histories.
+	Entries int64
 }
 
 // preview predicts the work on a source object that has been classified.

@@ -28,6 +28,7 @@ const (
 	// A job's state holds the records of up to three passes, and a local one also its report. The sizes of
 	// a compressed record were measured with random content, times and hexadecimal keys.
 	recordCopies    = 4
+	entryCopies     = 2  // for each version, whose records share their key and so compress better
 	recordBytes     = 64 // without the key
 	keyBytesPercent = 60
 )
@@ -228,7 +229,7 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 
 // add counts one key.
 func (f *forecaster) add(k transfer.Preview) error {
-	f.StateBytes += recordCopies * (recordBytes + int64(len(k.Key))*keyBytesPercent/100)
+	f.StateBytes += (recordCopies + entryCopies*k.Entries) * (recordBytes + int64(len(k.Key))*keyBytesPercent/100)
 	f.Delete.visit(k)
 	f.Move.visit(k)
 	f.offer(k)
