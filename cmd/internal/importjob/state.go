@@ -3,6 +3,7 @@ package importjob
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -119,20 +120,28 @@ func (c *stateCommand) prune(cmd *cobra.Command, ids []string) error {
 		}
 	}
 	p := &render.Printer{W: c.Out}
-	switch {
-	case term.WantsJSON(cmd):
+	if term.WantsJSON(cmd) {
 		p.Err = c.PrintJSON(map[string]any{"removed": removed, "kept": kept, "dry_run": c.dryRun})
-	case c.dryRun:
-		printSaved(p, append(kept, removed...))
-		p.Line("would remove %s", savedTotal(removed))
-	default:
-		printSaved(p, kept)
-		p.Line("removed %s", savedTotal(removed))
+	} else {
+		c.printPruned(p, removed, kept)
 	}
 	if p.Err == nil && len(ids) > 0 && len(kept) > 0 {
 		return exitcode.Reported(exitcode.Fatal)
 	}
 	return p.Err
+}
+
+func (c *stateCommand) printPruned(p *render.Printer, removed, kept []importer.Saved) {
+	verb := "removed"
+	if c.dryRun {
+		verb = "would remove"
+	}
+	p.Line("%s %s", verb, savedTotal(removed))
+	printSaved(p, removed)
+	if len(kept) > 0 {
+		p.Line("\nkept %s", savedTotal(kept))
+		printSaved(p, kept)
+	}
 }
 
 // printSaved prints a table of jobs, or nothing if there are none.
@@ -143,6 +152,9 @@ func printSaved(p *render.Printer, jobs []importer.Saved) {
 	table := render.Table{
 		Header: []string{"job", "last run", "size", "source", "destination", "kept because"},
 		Right:  []int{3}, Shrink: []int{4, 5, 6}, Wrap: []int{6},
+	}
+	if !slices.ContainsFunc(jobs, func(j importer.Saved) bool { return j.Needed != "" }) {
+		table.Header[len(table.Header)-1] = ""
 	}
 	for _, j := range jobs {
 		table.Add(display.Printable(j.ID), j.LastRun.Local().Format(time.DateOnly), display.Bytes(j.Bytes),

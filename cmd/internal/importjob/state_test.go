@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -79,7 +80,9 @@ func TestPruneRemovesOnlyStatesThatProtectNothing(t *testing.T) {
 		t.Errorf("prune left %q", left)
 	}
 	out, _ := b.Run(exitcode.Fatal, "state", "prune", "recent", "failed")
-	output.Contains(t, "stdout", out, "failed", "removed 1 job")
+	removed, kept, _ := strings.Cut(out, "kept 1 job")
+	output.Contains(t, "the first table", removed, "removed 1 job", "recent")
+	output.Contains(t, "the second table", kept, "failed")
 	b.Run(exitcode.Fatal, "state", "prune", "../jobs/mirror")
 	if got, want := savedIDs(b, "jobs", "state"), []string{"failed", "migration", "mirror", "running"}; !slices.Equal(got, want) {
 		t.Errorf("brigade state lists %q, want %q", got, want)

@@ -108,7 +108,7 @@ func whyNeeded(j *fsm.Job) string {
 		slices.ContainsFunc(j.Carried, func(e fsm.BacklogEntry) bool { return e.Kept != 0 }):
 		return "its next run must check or repeat some copies"
 	case j.Limits.Delete.Apply && j.Places != nil:
-		return "it notices a missing mount before it deletes"
+		return "without it, the next sync could take an unmounted disk for deleted files"
 	}
 	return ""
 }
