@@ -107,7 +107,7 @@ func (n *nodeView) freeSlots(j *jobView, scan bool) int {
 // A family gets one task of each kind even if those fill the node, because a single task is enough to
 // get a fair share of the node's requests.
 func (n *nodeView) room(j *jobView, scan bool) int {
-	if n.slots == 0 || !n.ready[j.id] {
+	if n.slots == 0 {
 		return 0
 	}
 	var own, rivals taskCount
@@ -128,6 +128,9 @@ func (n *nodeView) room(j *jobView, scan bool) int {
 	if free == 0 && first && rivals.total() > 0 && !n.evicted[j.family.id] {
 		free = 1
 	}
+	if free == 0 || !n.ready[j.id] { // The lookup comes last, because it is slow and most nodes are full.
+		return 0
+	}
 	return max(0, min(free, protocol.MaxSlots-held))
 }
 
@@ -142,5 +145,5 @@ func (n *nodeView) left(tasks taskCount, scan bool) int {
 
 // availableTo reports whether the node can get copy tasks of a job, now or when one of the job's own ends.
 func (n *nodeView) availableTo(j *jobView) bool {
-	return n.slots > 0 && !n.silent && n.ready[j.id] && (n.holding(j).copies > 0 || n.room(j, false) > 0)
+	return n.slots > 0 && !n.silent && (n.holding(j).copies > 0 && n.ready[j.id] || n.room(j, false) > 0)
 }

@@ -125,7 +125,7 @@ func (bm *blamer) leaveOut(state *fsm.State, s *session, job *fsm.Job, p protoco
 	}
 	failed := s.stampPreflight(p, bm.cfg.Clock.Monotonic(), bm.cfg.Clock.Now())
 	failed.hold = hold
-	s.preflights[p.Job], s.ready, s.swept = failed, nil, false
+	s.setPreflight(p.Job, failed)
 	for t := range state.LeasedOf(job.ID) {
 		if t.Node == s.node {
 			tasks = append(tasks, protocol.TaskEpochOf(t))

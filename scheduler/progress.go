@@ -300,6 +300,9 @@ func (tab sessionTable) outagesOf(job *fsm.Job) (out []Outage) {
 		}
 	}
 	for _, s := range tab {
+		if !s.hadOutage {
+			continue
+		}
 		if p, known := s.preflights[key]; known && p.IsOutage() {
 			add(Outage{Side: p.Side, Since: p.outageSince, Reason: p.Reason, Nodes: []string{s.node}})
 		}

@@ -108,10 +108,9 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 			p.Sender = s.node
 		}
 		sv.places.learnVolumes(&p)
-		s.preflights[p.Job] = s.stampPreflight(p, now, sv.cfg.Clock.Now())
+		s.setPreflight(p.Job, s.stampPreflight(p, now, sv.cfg.Clock.Now()))
 		delete(s.preflightAsked, p.Job)
 		delete(s.doubted, p.Job)
-		s.ready, s.swept = nil, false
 	}
 	if req.Seq > s.seq {
 		lost = sv.applyPoll(s, req)

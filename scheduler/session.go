@@ -61,9 +61,10 @@ type session struct {
 	doubted        map[protocol.JobKey]bool // passes whose stores the node should probe for the blamer
 
 	// Caches that save a round from examining every preflight of every node.
-	ready   map[string]bool // see readyJobs; reset to nil by a new preflight
-	readyAt uint64          // value of JobsChangedAt when ready was computed
-	swept   bool            // whether preflightAsked and preflights are unchanged since the last sweep
+	ready     map[string]bool // see readyJobs; reset to nil by a new preflight
+	readyAt   uint64          // value of JobsChangedAt when ready was computed
+	swept     bool            // whether preflightAsked and preflights are unchanged since the last sweep
+	hadOutage bool            // whether any preflight has ever been an outage
 }
 
 // timedPreflight is a preflight with its monotonic arrival time.
@@ -83,6 +84,12 @@ func newSession(node, instance string, deadline time.Duration) *session {
 		preflightAsked: map[protocol.JobKey]time.Duration{}, preflights: map[protocol.JobKey]timedPreflight{}, renewSent: map[protocol.JobKey]uint64{},
 		doubted: map[protocol.JobKey]bool{},
 	}
+}
+
+// setPreflight stores the node's result for a pass.
+func (s *session) setPreflight(key protocol.JobKey, p timedPreflight) {
+	s.preflights[key], s.ready, s.swept = p, nil, false
+	s.hadOutage = s.hadOutage || p.IsOutage()
 }
 
 // wake makes the session's waiting polls check for news. The caller must hold leadership.mu.
