@@ -43,11 +43,10 @@ func Decode(line []byte) (*Record, error) {
 // Decoder decodes lines into the same memory. The zero value is ready to use.
 type Decoder struct{ record Record }
 
-// Decode decodes one line of a segment. The next call overwrites the result, its checksums and its
-// evidence.
+// Decode decodes one line of a segment. The next call overwrites the result and its checksums.
 func (d *Decoder) Decode(line []byte) (*Record, error) {
 	r, s := &d.record, newScanner(string(line))
-	s.spareSums, s.spareEvidence = r.Sums, r.Evidence
+	s.spareSums = r.Sums
 	if r.Evidence != nil && r.Sums == nil {
 		s.spareSums = r.Evidence.Sums
 	}
@@ -68,8 +67,7 @@ type recordScanner struct {
 	left string
 	ok   bool // false if the caller must use encoding/json instead
 
-	spareSums     map[string]string // memory for the next checksums; may be nil
-	spareEvidence *Evidence         // may be nil
+	spareSums map[string]string // memory for the next checksums; may be nil
 }
 
 func newScanner(line string) recordScanner {
@@ -129,12 +127,8 @@ func (s *recordScanner) record(r *Record) bool {
 }
 
 func (s *recordScanner) evidence() *Evidence {
-	e := s.spareEvidence
-	if e == nil {
-		e = new(Evidence)
-	}
 	s.expect(`{"pass":`)
-	*e = Evidence{Pass: s.digits()}
+	e := &Evidence{Pass: s.digits()}
 	s.time(`,"at":"`, &e.At)
 	s.field(`,"node":"`, &e.Node)
 	e.Sums = s.sums()
