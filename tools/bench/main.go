@@ -28,6 +28,7 @@ type options struct {
 	out      string        // path of the file that receives the results as they come in
 	only     string        // regular expression that selects workloads by ID
 	programs string        // comma-separated names; empty means all that are installed
+	omit     string        // comma-separated names of programs that do not run
 	rounds   int           // number of rounds that cover all workloads
 	extra    int           // number of further rounds for the targets that are close after those
 	scale    int           // divisor of the number or size of objects
@@ -60,6 +61,7 @@ func dispatch(ctx context.Context, args []string) error {
 	flags.StringVar(&o.out, "out", "bin/bench.json", "file that receives the results as they come in")
 	flags.StringVar(&o.only, "only", "", "run only the workloads whose IDs match this regular expression")
 	flags.StringVar(&o.programs, "programs", "", "run only these comma-separated programs, each in every round")
+	flags.StringVar(&o.omit, "omit", "", "leave out these comma-separated programs")
 	flags.IntVar(&o.rounds, "rounds", 3, "number of rounds")
 	flags.IntVar(&o.extra, "extra", 0, "number of further rounds for results that are within 10% of their target")
 	flags.IntVar(&o.scale, "scale", 1, "divide the size of each workload by this number")

@@ -93,6 +93,9 @@ func findPrograms(ctx context.Context, o options) (found []program, err error) {
 		if i < 0 {
 			return nil, fmt.Errorf("unknown program %q: expected one of %s", name, strings.Join(names, ", "))
 		}
+		if slices.Contains(strings.Split(o.omit, ","), name) {
+			continue
+		}
 		p := known[i]
 		err := p.locate(ctx)
 		switch {

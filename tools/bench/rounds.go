@@ -51,6 +51,9 @@ func newBench(ctx context.Context, o options) (*bench, error) {
 	}
 	b.results = &results.Results{Machine: describeMachine() + ", " + b.fileSystem, Scale: o.scale, Versions: map[string]string{}}
 	b.results.Flags = fmt.Sprintf("-rounds %d -extra %d -limit %gm", o.rounds, o.extra, o.limit.Minutes())
+	if o.omit != "" {
+		b.results.Flags += " -omit " + o.omit
+	}
 	for _, p := range b.contenders {
 		if p.version != "" {
 			b.results.Versions[p.name] = p.version
