@@ -372,7 +372,7 @@ func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string) error {
 	}
 	return &store.Error{
 		Op: "check", Class: store.Misconfigured, Err: fmt.Errorf("%q is an empty object, and %q is a directory that contains objects", key, folder),
-		Hint: `to copy the directory, end the URL with "/"; to copy the object, use its parent directory with --include ` + cmdline.Join(key),
+		Hint: `for the directory, end the URL with "/"; for the object, use its parent directory and name it in --files-from FILE`,
 	}
 }
 

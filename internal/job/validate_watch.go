@@ -13,7 +13,7 @@ import (
 )
 
 var errWatchesObject = &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New(
-	"watch cannot be used when the source is a single object; watch its directory and select it with --include")}
+	"watch cannot be used when the source is a single object; watch its directory instead")}
 
 // checkWatchedSource rejects a source of changes that the job's source store cannot have.
 func checkWatchedSource(job *conf.Job, source *Side) error {

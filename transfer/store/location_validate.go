@@ -357,7 +357,7 @@ func CheckSourcePrefix(raw string) error {
 				return err.Error(), false
 			}
 		case wildcard.MatchString(name):
-			return fmt.Sprintf("%q looks like a pattern, but wildcards are not supported in a URL: specify the parent directory and pass the pattern to --include "+
+			return fmt.Sprintf("%q looks like a pattern, but "+NoWildcards+" in a URL: name the directory and use filters "+
 				"(write a literal [ as %%5B and a literal { as %%7B)", shorten(name)), false
 		}
 		return reason, warning
@@ -480,6 +480,10 @@ func fileURL(raw string) (path string, ok bool) {
 	return path, ok && strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "//")
 }
 
+// NoWildcards is part of every error about a wildcard in a location. Such an error names no flags,
+// because their meaning depends on the dialect of the command line.
+const NoWildcards = "wildcards are not supported"
+
 // CheckPattern rejects a source URL that contains a "*", because objects are selected with filters
 // instead. The asterisks in a redacted list URL do not count.
 func CheckPattern(raw string) error {
@@ -491,9 +495,7 @@ func CheckPattern(raw string) error {
 	if !isURL || scheme == "file" || !strings.Contains(rest, "*") {
 		return nil
 	}
-	folder := rest[:strings.LastIndexByte(rest[:strings.IndexByte(rest, '*')], '/')+1]
-	pattern := strings.TrimPrefix(rest, folder)
-	return fmt.Errorf("wildcards are not supported in a URL: use %s://%s with --include %q (write a literal * as %%2A)", scheme, shorten(folder), shorten(pattern))
+	return errors.New(NoWildcards + " in a URL: name the directory and use filters (write a literal * as %2A)")
 }
 
 // CheckTarget returns an error for a new destination that contains a "*", which a shell leaves in
@@ -514,7 +516,7 @@ func CheckTarget(raw string) error {
 	}
 	const escape = " (in a URL, write a literal * as %2A)"
 	if HasGlob(rest) {
-		return errors.New("wildcards are not supported in a destination: objects keep their source names" + escape)
+		return errors.New(NoWildcards + " in a destination: objects keep their source names" + escape)
 	}
 	return &OddNameError{Warning: true, reason: "the * is treated as part of the name, not as a wildcard" + escape}
 }

@@ -111,9 +111,9 @@ func TestCheckTarget(t *testing.T) {
 
 func TestCheckPattern(t *testing.T) {
 	for raw, want := range map[string]string{
-		"s3://b/*.jpg": `s3://b/ with --include "*.jpg"`, "s3://b/2024/**/x.jpg?region=r": `s3://b/2024/ with --include "**/x.jpg"`,
+		"s3://b/*.jpg": NoWildcards, "s3://b/2024/**/x.jpg?region=r": NoWildcards,
 		"s3://b/a%2A": "", "/data/*.jpg": "", "s3://b/x?list_order=none": "", "s3://b": "",
-		"urllist:https://h/***/list?***": "", "urllist:https://h/*/list": `--include "*/list"`,
+		"urllist:https://h/***/list?***": "", "urllist:https://h/*/list": NoWildcards,
 	} {
 		err := CheckPattern(raw)
 		if (err != nil) != (want != "") || err != nil && !strings.Contains(err.Error(), want) {

@@ -81,8 +81,8 @@ func (c *console) adviseRepair(p *render.Printer, j *fsm.Job, afterMove bool) {
 	spec, err := job.DecodeSpec(j)
 	if j.Counts.Extra > 0 && !c.flags.oneWay && spec.Versions != fsm.VersionsAll {
 		p.Line("")
-		p.Line("a repair keeps the objects that exist only at the destination; brigade sync deletes them,")
-		p.Line("except for symbolic links and other protected objects, which you must remove yourself")
+		p.Line("a repair keeps the objects that exist only at the destination; brigade sync deletes them")
+		p.Line("(give it the same filters), except for symbolic links and other protected objects")
 	}
 	if err != nil || !canRepair(&spec) {
 		return

@@ -278,8 +278,8 @@ func (a *app) warnAmbiguous(n int64) {
 func (a *app) warnLeftOut(f *importFlags, missing, links int64) bool {
 	n := f.NamesLeftOut(missing, links)
 	if n > 0 {
-		a.Warnf("%s in --files-from matched no object at the source; a directory does not stand for its contents "+
-			"(use --include 'DIR/**'), and a symbolic link needs --links", display.Plural(n, "name", "names"))
+		a.Warnf("%s in --files-from matched no object at the source; a directory does not stand for its contents, "+
+			"so list each object, and a symbolic link needs --links", display.Plural(n, "name", "names"))
 	}
 	return n > 0
 }

@@ -284,7 +284,7 @@ func (d *disk) rootError(op string, err error) error {
 	case isMissing(statErr):
 		hint := ""
 		if strings.ContainsAny(filepath.Base(d.path), "*?") {
-			hint = fmt.Sprintf("; wildcards are not supported in a path: specify the directory and use --include %q", filepath.Base(d.path))
+			hint = "; " + store.NoWildcards + " in a path: name the directory and use filters"
 		}
 		return newError(store.Misconfigured, op, "", "source directory does not exist: "+d.path+hint)
 	case statErr == nil && !info.IsDir():
