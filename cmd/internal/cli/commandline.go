@@ -44,6 +44,11 @@ func (e *Env) CommandWith(extra ...string) string {
 	return "this command:\n  " + cmdline.Join(words...)
 }
 
+// CanPaste reports whether a command line is safe to print, and works if the user pastes it.
+func CanPaste(args []string) bool {
+	return !slices.ContainsFunc(args, mustNotPrint) && !slices.ContainsFunc(args, inheritedInput.MatchString)
+}
+
 // mustNotPrint reports whether an argument may contain a secret or a terminal escape.
 func mustNotPrint(arg string) bool {
 	key, value, _ := strings.Cut(strings.TrimPrefix(arg, "--set="), "=")

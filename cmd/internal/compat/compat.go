@@ -389,7 +389,7 @@ func (l *line) addForeign(u use, joined bool) error {
 		}
 	}
 	if u.Kind == Rejected {
-		return fmt.Errorf("not supported: %s", u.Text)
+		return fmt.Errorf("not supported: %s", usableAdvice(u.Text, l.accepts))
 	}
 	l.foreign, l.seen[u.name] = append(l.foreign, u), true
 	return nil

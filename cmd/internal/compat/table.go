@@ -116,7 +116,7 @@ func Flags() []Flag {
 		works(Rclone, "--create-empty-src-dirs", "--empty-dirs"),
 		works(MC, "-w", "--watch"),
 		rejected(AWS, "--recursive", "omit it, because subdirectories are always included; aws s3 sync rejects it too"),
-		rejected(Rclone, "--max-depth=", "there is no depth limit; for the top level only, use --patterns rclone --exclude '/*/**'"),
+		rejected(Rclone, "--max-depth=", "there is no depth limit; for the top level only, use --filter '- /*/**' first, and write any includes as such rules too"),
 		rejected(Rclone, "--one-file-system -x", "mount points are not treated specially; name them with --exclude"),
 		rejected(Rclone, "--files-from-raw=", "use --files-from, which ignores comments and surrounding spaces"),
 		rejected(Rclone, "--metadata-include= --metadata-exclude= --metadata-filter= --metadata-include-from= --metadata-exclude-from= "+
@@ -140,7 +140,7 @@ func Flags() []Flag {
 		works(Rclone, "--ignore-errors", "").warns("nothing is deleted if an object fails"),
 		rejected(Rclone, "--rmdirs", "rm leaves directories in place; omit it"),
 		rejected(Rclone, "--max-delete-size=", "deletions are limited by number; use --max-delete"),
-		rejected(Rclone, "--suffix= --suffix-keep-extension", "saved objects keep their names; use --backup-dir, which has a directory for each run"),
+		rejected(Rclone, "--suffix= --suffix-keep-extension", "saved objects keep their names; use --set backup_dir=DIR, which has a directory for each run"),
 		rejected(Rclone, "--interactive -i", "there is no question for each object; use --dry-run, or confirm the deletions on a terminal"),
 
 		// Properties of the copies.
@@ -282,7 +282,7 @@ func Advice(flag string, has func(name string) bool) string {
 	}
 	switch row := rows[0]; {
 	case row.Kind == Rejected:
-		return row.Text
+		return usableAdvice(row.Text, func(flag string) bool { return has(flagName(flag)) })
 	case row.Kind == Harmless:
 		return "omit it, because " + row.Text
 	case strings.Contains(row.Equivalent, "?"):

@@ -61,7 +61,7 @@ func (a *app) runWithClient(f *clientFlags, do clientAction) func(*cobra.Command
 
 // withClient calls the function do with a client for the selected node, and a context that a signal
 // cancels. It maps the resulting error to an exit code.
-func (a *app) withClient(parent context.Context, f *clientFlags, do func(context.Context, *client.Client) error) error {
+func (a *app) withClient(parent context.Context, f *clientFlags, do func(context.Context, *client.Client) error) (err error) {
 	found, err := a.findNode(f)
 	if err != nil {
 		return err
@@ -72,6 +72,7 @@ func (a *app) withClient(parent context.Context, f *clientFlags, do func(context
 	}
 	a.warnOfOpenToken(found.tokenFile)
 	a.node = f.words()
+	defer func() { err = a.errorOnNode(err) }()
 	defer c.Close()
 	defer a.renewToken(c, found.tokenFile)
 	stopper := process.WatchSignals(parent, a.Signals)
@@ -87,7 +88,7 @@ func (a *app) withClient(parent context.Context, f *clientFlags, do func(context
 		return exitcode.FatalError(fmt.Errorf("%w; run brigade ctl status to list jobs", err))
 	}
 	if _, ok := errors.AsType[*client.CallError](err); ok {
-		return exitcode.FatalError(found.explain(err))
+		return exitcode.FatalError(found.explain(err, f.data))
 	}
 	return exitcode.FatalOrNil(err)
 }
@@ -136,9 +137,10 @@ func (n foundNode) client() (*client.Client, error) {
 
 // explain adds the origin of the address to a connection error, plus a hint if the node is
 // unreachable.
-func (n foundNode) explain(err error) error {
+func (n foundNode) explain(err error, data string) error {
 	if errors.Is(err, client.ErrUnreachable) && !errors.Is(err, client.ErrNotHTTP) {
-		return fmt.Errorf("%w (from %s); start the node with brigade node start, or use --addr to connect to another one", err, n.origin)
+		return fmt.Errorf("%w (from %s); start the node with %s, or use --addr to connect to another one",
+			err, n.origin, withData(cmdline.New("node start"), data))
 	}
 	return fmt.Errorf("%w (from %s)", err, n.origin)
 }
@@ -192,7 +194,16 @@ func explainNoAddress(err error, data string, byDefault bool) error {
 	if _, err := client.ReadAddr(process.SystemDataDir); byDefault && errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w with the data directory %s; to use the system service's node in %s, %s", errNoNode, data, process.SystemDataDir, cure)
 	}
-	return fmt.Errorf("%w with the data directory %s; start one with brigade ctl start, or use --addr to connect to another node", errNoNode, data)
+	start := cmdline.New("ctl start")
+	if !byDefault {
+		start = withData(start, data)
+	}
+	return fmt.Errorf("%w with the data directory %s; start one with %s, or use --addr to connect to another node", errNoNode, data, start)
+}
+
+// withData adds a data directory to a command, unless it is "".
+func withData(c cmdline.Command, data string) cmdline.Command {
+	return c.With((&clientFlags{data: data}).words()...)
 }
 
 // hasCode reports whether err is a node's response with one of the given problem codes.

@@ -97,6 +97,6 @@ func (a *app) print(cmd *cobra.Command, document any, format string, args ...any
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(document)
 	}
-	_, err := fmt.Fprintf(a.Out, format+"\n", args...)
+	_, err := fmt.Fprintln(a.Out, a.onNode(fmt.Sprintf(format, args...)))
 	return err
 }

@@ -176,7 +176,7 @@ func (co *cutover) say(format string, args ...any) {
 	if co.json {
 		out = co.app.Err
 	}
-	fmt.Fprintf(out, format+"\n", args...)
+	fmt.Fprintln(out, co.app.onNode(fmt.Sprintf(format, args...)))
 }
 
 // confirm asks a question, and returns an error with the given text unless the answer is yes.

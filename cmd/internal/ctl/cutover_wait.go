@@ -220,7 +220,7 @@ func (l *waitLog) show(text string) {
 		l.printed = map[string]time.Time{}
 	}
 	l.printed[topic] = time.Now()
-	fmt.Fprintln(l.app.Err, "waiting: "+text)
+	fmt.Fprintln(l.app.Err, "waiting: "+l.app.onNode(text))
 }
 
 // lagObstacle says why writes should not be stopped yet, or returns "" if they can be. Anything that

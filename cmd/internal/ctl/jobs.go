@@ -240,7 +240,7 @@ because they may be waiting for a final pass; remove those by name.`,
 					return a.PrintJSON(done)
 				}
 				if done.Warning != "" {
-					fmt.Fprintln(a.Err, display.Printable(done.Warning))
+					fmt.Fprintln(a.Err, a.onNode(display.Printable(done.Warning)))
 				}
 				_, err = fmt.Fprintf(a.Out, "%s removed\n", id)
 				return err

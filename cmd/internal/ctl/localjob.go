@@ -57,6 +57,7 @@ func (a *app) findJob(
 		if f.addr != "" || !errors.Is(clusterErr, errNoNode) && !hasCode(clusterErr, client.CodeNoJob) {
 			return clusterErr
 		}
+		a.node = nil
 	}
 	ids, err := a.local.ImportIDs(a.Jobs(), l.stateDir)
 	switch {

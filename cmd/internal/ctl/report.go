@@ -218,7 +218,9 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob) error {
 	}
 	r.Missing = missing.Missing
 	j.adviseVerify(ctx, r)
-	if err := r.Write(a.Out); err != nil {
+	var text bytes.Buffer
+	_ = r.Write(&text) // A Buffer does not fail.
+	if _, err := fmt.Fprint(a.Out, a.onNode(text.String())); err != nil {
 		return err
 	}
 	return missing.err()

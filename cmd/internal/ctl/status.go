@@ -148,6 +148,7 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 			v.text += "\nno leader is available, so this may be out of date"
 			v.line += " (no leader is available, so this may be out of date)"
 		}
+		v.text, v.line = a.onNode(v.text), a.onNode(v.line)
 		views = append(views, v)
 	}
 	if s.id != "" {

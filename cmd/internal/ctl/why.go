@@ -114,7 +114,7 @@ func (a *app) printTrace(t *client.Trace, nameOf func(id string) string) error {
 	}
 	row("key", "%s", display.Printable(t.Exact()))
 	row("job", "%s %s, pass %d%s", t.Job, render.StateSentence(t.State, ""), t.Pass, passTimes(t))
-	row("status", "%s: %s", standingText(t.Standing), display.Printable(t.Explanation))
+	row("status", "%s: %s", standingText(t.Standing), a.onNode(display.Printable(t.Explanation)))
 	if t.Task != nil {
 		taskRows(row, t.Task, nameOf)
 	}

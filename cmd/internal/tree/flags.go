@@ -31,13 +31,7 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 			return nil, err // An unknown command is reported before its flags.
 		}
 	}
-	isRemote := func(name string) bool {
-		names, _ := a.UserRemotes().Names() // The command reports the error.
-		return slices.Contains(names, name)
-	}
-	env := compat.Env{
-		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
-	}
+	env := compatEnv(a)
 	args, warnings, err := compat.Translate(root, env, args)
 	if unknown, ok := errors.AsType[*compat.UnknownFlagError](err); ok {
 		if near := nearestFlag(unknown.Command, strings.TrimLeft(unknown.Name, "-")); near != "" {
@@ -53,6 +47,16 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 	}
 	a.Args = compat.Repeatable(root, env, args)
 	return args, nil
+}
+
+func compatEnv(a *cli.Env) compat.Env {
+	isRemote := func(name string) bool {
+		names, _ := a.UserRemotes().Names() // The command reports the error.
+		return slices.Contains(names, name)
+	}
+	return compat.Env{
+		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
+	}
 }
 
 // normalizeArgs prepares a command line for the flag parser. It strips leading zeros from integers,

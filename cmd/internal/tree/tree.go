@@ -11,11 +11,14 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -65,7 +68,8 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	args, err := translateArgs(a, root, args)
+	typed := args
+	args, err := translateArgs(a, root, typed)
 	if err == nil {
 		args, err = normalizeArgs(root, args)
 	}
@@ -84,6 +88,11 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 		return exit.Code
 	}
 	message := display.EscapeControls(display.OneLine(exit.Err.Error()))
+	if strings.Contains(message, store.NoWildcards) {
+		if line := compat.WithoutWildcard(root, compatEnv(a), typed); line != nil && cli.CanPaste(line) {
+			message += "; for the objects that match, run: " + cmdline.New("").With(line...).String()
+		}
+	}
 	_, _ = fmt.Fprintf(a.Err, "brigade: %s\n", message)
 	if document := newRefusal(exit, message); json && !out.wrote && document != nil {
 		_ = a.PrintJSON(document) // the exit code still reports the failure

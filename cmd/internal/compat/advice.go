@@ -1,0 +1,126 @@
+package compat
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/internal/remote"
+)
+
+// This file holds the advice that depends on a line's command and dialect.
+
+// WithoutWildcard returns the line that the user typed, with the pattern in its source replaced by
+// filters of the line's dialect. As in a shell, a wildcard does not match a slash. It returns nil unless
+// the filters are certain to select nothing else.
+func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
+	l := newLine(root, env)
+	rest, err := l.findCommand(typed)
+	if err != nil || l.reference == nil || l.reference.Flag("include") == nil {
+		return nil
+	}
+	l.findTool(rest)
+	if l.parse(rest) != nil || len(l.places) == 0 || slices.ContainsFunc(l.flags, changesSelection.MatchString) {
+		return nil
+	}
+	at := slices.Index(typed, l.places[0])
+	dir, pattern := splitWildcard(l.places[0])
+	if at < 0 || dir == "" || slices.Contains(typed, "--") || strings.Contains(strings.Join(l.places[1:], ""), "*") {
+		return nil
+	}
+	var flags []string
+	switch {
+	case pattern == "*" && (l.has("recursive") || l.verb != "rm" && l.verb != "mv"):
+	case strings.ContainsAny(pattern, `\!^`) || strings.Contains(pattern, "**") || strings.HasSuffix(pattern, "/"):
+		return nil
+	case l.tool&(AWS|MC) == 0:
+		if strings.Contains(pattern, ",") && !strings.Contains(pattern, "{") { // Brigade would split it.
+			return nil
+		}
+		flags = []string{"--include", "/" + pattern}
+	case strings.Contains(pattern, "{") || l.tool == MC && strings.Contains(pattern, "["):
+		return nil
+	default: // All keys start out included, and * matches slashes.
+		deeper := strings.Repeat("*/", strings.Count(pattern, "/")+1) + "*"
+		flags = []string{"--exclude", "*", "--include", pattern, "--exclude", deeper}
+	}
+	if l.dialect != "" && l.takesDialectFromVariable() {
+		flags = append(flags, "--patterns", l.dialect)
+	} else if l.dialect != "" && !l.has("patterns") || l.tool != 0 && l.dialect != "" && l.dialect != l.tool.dialect() {
+		return nil // The patterns are not those of l.tool.
+	}
+	if !l.has("recursive") && (l.verb == "mv" || l.likeAWS() && (l.verb == "cp" || l.verb == "rm")) {
+		flags = append(flags, "--recursive")
+	}
+	return slices.Concat(typed[:at], []string{dir}, typed[at+1:], flags)
+}
+
+// changesSelection matches the arguments with which another filter could select or delete more.
+var changesSelection = regexp.MustCompile(`^(-f|--(include|exclude|filter|files-from|delete-excluded))|^(--set=)?(filter\.|delete\.excluded)`)
+
+// splitWildcard splits a location before its first element with a wildcard. dir keeps the remote's name
+// or the URL's options. It is "" if there is no wildcard, or if it is in the name of a bucket.
+func splitWildcard(place string) (dir, pattern string) {
+	location, options := splitOptions(place)
+	first := strings.IndexAny(location, "*?[{")
+	if first < 0 || strings.HasPrefix(place, "urllist:") || options != "" && !urlOptions.MatchString(options) {
+		return "", ""
+	}
+	end := strings.LastIndex(location[:first], "/") + 1
+	dir, pattern = location[:end], location[end:]
+	switch _, isRef := remote.ParseRef(place); {
+	case strings.HasSuffix(dir, "://"), isRef && dir == "", strings.Contains(dir, "://") && strings.Contains(pattern, "%"):
+		return "", ""
+	case dir == "":
+		dir = "./"
+	}
+	return dir + options, pattern
+}
+
+var (
+	advisedFlag = regexp.MustCompile(`--[a-z][a-z0-9-]*`)
+	alternative = regexp.MustCompile(`,? or `)
+)
+
+// usableAdvice returns the text of a rejected row without the alternatives whose flags the command would
+// reject too.
+func usableAdvice(text string, accepts func(flag string) bool) string {
+	reason, remedy := "", text
+	if i := strings.LastIndex(text, "; "); i >= 0 {
+		reason, remedy = text[:i+2], text[i+2:]
+	}
+	rejects := func(advice string) bool {
+		own, _, _ := strings.Cut(advice, "brigade ") // Later flags belong to that command.
+		return slices.ContainsFunc(advisedFlag.FindAllString(own, -1), func(flag string) bool { return !accepts(flag) })
+	}
+	if !rejects(remedy) {
+		return text
+	}
+	for _, advice := range alternative.Split(remedy, -1) {
+		if !rejects(advice) && advisedFlag.MatchString(advice) {
+			return reason + "use " + strings.TrimPrefix(advice, "use ")
+		}
+	}
+	return reason + "this command has no equivalent, so omit the flag if you can do without it"
+}
+
+// accepts reports whether the line's command takes a flag, in the line's dialect.
+func (l *line) accepts(flag string) bool {
+	if flag == "--set" { // Only jobs have the keys that the table advises.
+		flag = "--state-dir"
+	}
+	if l.ownFlag(flag) != nil {
+		return true
+	}
+	probe := []string{l.reference.Name(), "./a", "./b", flag}
+	if l.takesValue(flag) {
+		probe = append(probe, "1")
+	}
+	if l.tool == Rclone {
+		probe = append(probe, "--patterns=rclone")
+	}
+	_, _, err := newLine(l.root, l.Env).translate(probe)
+	return l.table[flag] != nil && err == nil
+}
