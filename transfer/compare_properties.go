@@ -94,6 +94,9 @@ func (t *taskRun) compareRequested(
 		return compare.Absent, nil, nil
 	}
 	found, err := t.needsRewrite(ctx, src.Key, now)
+	if t.job.PrevStart.IsZero() && len(unconfirmedHeaders(&t.job.Requested.Meta, now.Meta)) > 0 {
+		found = append(found, reasonUnconfirmed)
+	}
 	if err != nil || len(found) == 0 {
 		return compare.Equal, now, err
 	}
@@ -168,14 +171,18 @@ type headerFindings struct {
 // staleHeaders describes the properties of dst that a new copy of src would change.
 func (job *Job) staleHeaders(src, dst *store.Object) []string {
 	found := job.metadataDiffs(src, dst)
-	want := job.requestedFor(src).overlay(*src.Meta)
+	all := job.requestedFor(src).overlay(*src.Meta)
+	want := all
 	if adapter, ok := job.Destination.(store.MetadataAdapter); ok {
 		want, _ = adapter.Fit(want)
 	}
 	if job.Metadata {
 		// Stores add a Content-Type to objects without one, so only the other headers can be surplus.
-		for _, name := range surplusHeaders(&want, dst.Meta) {
+		for _, name := range surplusHeaders(&all, dst.Meta) {
 			found = append(found, fmt.Sprintf("%s exists only at the destination", name))
+		}
+		if len(unconfirmedHeaders(&want, dst.Meta)) > 0 && src.ModTime.Add(job.Skew).After(dst.ModTime) {
+			found = append(found, reasonUnconfirmed)
 		}
 	}
 	if job.keepsRedirect(src) && want.Redirect != dst.Meta.Redirect {
@@ -193,8 +200,8 @@ func (job *Job) staleHeaders(src, dst *store.Object) []string {
 func surplusHeaders(want, have *store.Metadata) (names []string) {
 	wanted := map[string]bool{}
 	eachProperty(want, func(what, name, _ string) { wanted[name] = wanted[name] || what == "header" })
-	eachProperty(have, func(what, name, _ string) {
-		if what == "header" && !wanted[name] {
+	eachProperty(have, func(what, name, value string) {
+		if what == "header" && !wanted[name] && !want.MayHave(name, value) {
 			names = append(names, name)
 		}
 	})

@@ -74,6 +74,7 @@ func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (cha
 	maps.DeleteFunc(want, ignored)
 	otherType := len(compare.UnmetHeaders(&store.Metadata{ContentType: opts.Meta.ContentType}, dst.Meta)) > 0
 	change.adds = !containsAll(have, want) || otherType && hasOwnType(src.Meta) && t.job.Metadata ||
+		len(unconfirmedHeaders(&opts.Meta, dst.Meta)) > 0 ||
 		t.job.Keep.Encryption && t.job.lacksEncryption(src, dst) && store.WritePolicyOf(t.job.Destination).Options.SSE == ""
 	change.drops = !containsAll(want, have) || otherType && hasOwnType(dst.Meta) ||
 		dst.Features&store.FeatureTags != 0 && len(opts.Meta.Tags) == 0

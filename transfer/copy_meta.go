@@ -579,7 +579,8 @@ func (job *Job) keepOwners() {
 func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
 	// A server-side copy keeps the tags, or has reported why it did not.
 	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
-	return c.source.features.losses(c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src)))
+	kept := c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src))
+	return append(c.source.features.losses(kept), c.meta.unknownHeaders()...)
 }
 
 // seenFeatures collects the store.Features of one source object from the responses that its copy
@@ -840,7 +841,8 @@ func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *stored
 }
 
 // readStored returns the values of the properties that the written object has, or nil if they are
-// unknown. A property that the credentials may not read is taken to be as it was sent.
+// unknown. A property that the credentials may not read, or that the server hides, is
+// taken to be as it was sent.
 func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string {
 	to := b.requests.Destination()
 	o, err := to.Stat(ctx, b.key)
@@ -867,6 +869,11 @@ func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string 
 		}
 	}
 	values := map[store.Loss]string{}
+	eachProperty(&b.written, func(what, name, value string) {
+		if what == "header" && m.MayHave(name, value) {
+			values[store.Loss{What: what, Name: name}] = value
+		}
+	})
 	eachProperty(&m, func(what, name, value string) { values[store.Loss{What: what, Name: name}] = value })
 	return values
 }

@@ -84,6 +84,9 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	if whole {
 		opts.Length = -1
 	}
+	if whole && (s.job.Move != nil || s.job.Metadata && s.job.Destination.Abilities().Metadata) {
+		opts.Describe = &s.src
+	}
 	r, now, err := s.requests.Source().Open(ctx, s.src.Name(), opts)
 	switch store.ClassOf(err) {
 	case "":

@@ -471,6 +471,7 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 		err := errors.New("the copy has changed, or its properties cannot be read")
 		return nil, &store.Error{Op: "stat", Key: b.key, Class: store.Changed, Err: err}
 	}
+	lost = append(lost, unconfirmedHeaders(&b.written, dst.Meta)...)
 	for loss, value := range wanted {
 		if have, exists := stored[loss]; !exists || have != value {
 			loss.Reason = reasonMissingInCopy

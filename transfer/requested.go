@@ -138,6 +138,7 @@ func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyRes
 			return nil, err
 		}
 	case unmet == "":
+		done.Counts.Lossy = int64(min(len(done.Record.Lost), 1))
 		return done, nil
 	case !w.policy.repairsProperties:
 		result = w.fail(it.src, classDiffers, unmet)
@@ -176,6 +177,9 @@ func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Recor
 	failed := it.failedClass != "" || w.job.Carried.Failed(key)
 	if r.Outcome == record.Skipped && w.job.Requested.OnlyCopied && !failed {
 		return w.meetLock(ctx, it.src, dst, r)
+	}
+	if r.Outcome == record.Skipped && w.policy.repairsProperties {
+		r.Lost = record.MergeLosses(r.Lost, record.LossLines(unconfirmedHeaders(&w.job.Requested.Meta, dst.Meta)))
 	}
 	protected := r.Outcome == record.Skipped && w.protectsKey(key)
 	found, err := w.needsRewrite(ctx, key, dst)

@@ -11,7 +11,7 @@ import (
 )
 
 // HeaderDiffs describes the differences in content headers. A header that the source lacks is
-// ignored, because stores and copies add their own.
+// ignored, because stores and copies add their own. So is one that either server does not reveal.
 func HeaderDiffs(want, have *store.Metadata) []string {
 	return headerDiffs(want, have, "%s is %s at the source, %s at the destination")
 }
@@ -48,7 +48,7 @@ func headerDiffs(want, have *store.Metadata, format string) (found []string) {
 		{"Content-Language", want.ContentLanguage, have.ContentLanguage},
 		{"Expires", want.Expires, have.Expires},
 	} {
-		if f.want != "" && f.want != f.have {
+		if f.want != "" && f.want != f.have && !have.MayHave(f.name, f.want) {
 			found = append(found, fmt.Sprintf(format, f.name, quoteShort(f.want), quoteShort(f.have)))
 		}
 	}

@@ -101,6 +101,10 @@ type Loss struct {
 	Reason string // such as "Kodo does not support tags"
 }
 
+// LossUnknownHeader is the Loss.What of a header in Metadata.Unknown, which may or may not have been
+// lost.
+const LossUnknownHeader = "unreadable header"
+
 // String returns a single line, such as `tag "color": Kodo does not support tags`.
 func (l Loss) String() string {
 	if l.Name == "" {

@@ -293,6 +293,9 @@ type OpenOptions struct {
 	// Size is the listed size in bytes of the IfMatch version, or 0 if unknown. A response with a
 	// different size has been transformed, for example decompressed.
 	Size int64
+	// Describe asks for metadata that is as exact as that of a Stat, even if that takes another request.
+	// It holds what a listing or a Stat has shown of the object. If it is nil, the response suffices.
+	Describe *Object
 }
 
 // FlushWaiter is notified when a write only has to wait for a flush that it shares with other
@@ -379,7 +382,7 @@ type Object struct {
 	ETag    string    // opaque and unquoted; "" if the store has none
 	Sums    Checksums // checksums of the whole content
 	Meta    *Metadata // nil if unknown
-	Listed  *Listed   // nil unless a listing was asked to show tags or locks, and did
+	Listed  *Listed   // further properties that a listing showed; may be nil
 	Target  string    // the link target, for KindSymlink
 	Reason  string    // why a KindSkipped entry is skipped, such as "socket"
 	// Err is set for an entry that the listing found but could not read, such as a directory
@@ -447,6 +450,17 @@ type Metadata struct {
 	Encryption Encryption
 	Tags       map[string]string
 	Access     Access
+
+	// Unknown holds the content headers that a response did not reveal, because the server may have sent
+	// a value of its own. Their fields are empty. Each name maps to the only value that the header can
+	// have if it is stored, or to "" if it can have any. Writes ignore it.
+	Unknown map[string]string `json:"-"`
+}
+
+// MayHave reports whether a content header is unknown, and may be stored with the given value.
+func (m *Metadata) MayHave(name, value string) bool {
+	only, unknown := m.Unknown[name]
+	return unknown && (only == "" || only == value)
 }
 
 // Order is the order that a store guarantees for its listings.

@@ -98,6 +98,7 @@ var properties = map[string]struct {
 	codeStricterLock:                {name: text{"object locks", "对象锁"}},
 	codeMarkers:                     {name: text{"redundant delete markers and folder versions", "多余的删除标记和目录标记的版本"}},
 	"object.header":                 {name: text{"HTTP metadata, such as Content-Type", "HTTP 元数据（如 Content-Type）"}},
+	"object.unreadable_header":      {name: text{"headers that a server hides, if any", "被服务器隐藏的头部（如有）"}},
 	"object.metadata":               {name: text{"user metadata", "用户元数据"}},
 	"object.mtime":                  {name: text{"modification times", "修改时间"}},
 	"object.etag":                   {name: text{"ETags", "ETag"}},

@@ -129,7 +129,7 @@ func (c *call) class() (string, *fault) {
 			return "MAZ_STANDARD", nil
 		}
 		return "STANDARD", nil
-	case "MAZ_STANDARD", "MAZ_STANDARD_IA", "MAZ_INTELLIGENT_TIERING":
+	case "MAZ_STANDARD", "MAZ_STANDARD_IA", "MAZ_INTELLIGENT_TIERING", "MAZ_ARCHIVE":
 		if !c.b.Kind.ManyZones {
 			return "", &fault{400, "MAZOperationNotSupportOnOAZBucket", "MAZ operation not support on OAZ bucket."}
 		}

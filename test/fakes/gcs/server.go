@@ -155,6 +155,7 @@ type attrs struct {
 	Generation string `json:"generation"`
 	Class      string `json:"storageClass"`
 	CRC32C     string `json:"crc32c"`
+	Cache      string `json:"cacheControl"`
 }
 
 // look fetches an object's attributes from the backend. ok is false if the object does not exist.
@@ -187,7 +188,7 @@ func (s *Server) serveConditionalDelete(w http.ResponseWriter, r *http.Request) 
 	}
 }
 
-// serveRead checks the precondition of a read and adds the storage class to the response.
+// serveRead checks the precondition of a read and adds the storage class and the default headers.
 func (s *Server) serveRead(w http.ResponseWriter, r *http.Request, bucket, key string) {
 	a, ok, err := s.look(bucket, key)
 	if err != nil {
@@ -203,6 +204,12 @@ func (s *Server) serveRead(w http.ResponseWriter, r *http.Request, bucket, key s
 		return
 	}
 	w.Header().Set("X-Goog-Storage-Class", a.Class)
+	// https://cloud.google.com/storage/docs/metadata#cache-control. We believe that all private objects
+	// get this default.
+	if a.Cache == "" {
+		w.Header().Set("Cache-Control", "private, max-age=0")
+		w.Header().Set("Expires", w.Header().Get("Date"))
+	}
 	s.proxy.ServeHTTP(w, r)
 }
 

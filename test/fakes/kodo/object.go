@@ -308,6 +308,13 @@ func (c *call) download(name string) *fault {
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("Cache-Control", "public, max-age=31536000")
 	h.Set("Content-Disposition", `inline; filename="`+url.PathEscape(o.Key)+`"`)
+	// See changeHeaders in BucketManager of https://github.com/qiniu/java-sdk.
+	for name, value := range userOf(o.Header) {
+		if header, ok := strings.CutPrefix(name, "!"); ok {
+			h.Del(metaPrefix + name)
+			h.Set(header, value)
+		}
+	}
 	from, to, status := fakehttp.Range(c.r.Header.Get("Range"), int64(len(o.Data)))
 	if status == http.StatusRequestedRangeNotSatisfiable {
 		h.Set("Content-Range", fmt.Sprintf("bytes */%d", len(o.Data)))

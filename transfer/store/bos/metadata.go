@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -110,9 +109,6 @@ func encodeTags(tags map[string]string) string {
 // metaOf returns an object's metadata from the response headers.
 func (s *Store) metaOf(h http.Header) *store.Metadata {
 	m := s.rules.Get(h)
-	if isDefaultExpires(m.Expires, h.Get("Date")) {
-		m.Expires = ""
-	}
 	if name := h.Get("X-Bce-Storage-Class"); name != "" {
 		m.Class = allClasses().Named(name)
 	}
@@ -123,22 +119,6 @@ func (s *Store) metaOf(h http.Header) *store.Metadata {
 		m.Encryption = store.EncryptionStore
 	}
 	return m
-}
-
-// defaultExpires is the offset from the request time at which BOS sets Expires for an object that
-// has none (https://cloud.baidu.com/doc/BOS/s/Ikc5nv3wc).
-const defaultExpires = 72 * time.Hour
-
-// isDefaultExpires reports whether an Expires value is the server's default rather than a stored
-// header.
-func isDefaultExpires(expires, date string) bool {
-	at, err := http.ParseTime(expires)
-	asked, err2 := http.ParseTime(date)
-	if err != nil || err2 != nil {
-		return false
-	}
-	off := at.Sub(asked) - defaultExpires
-	return off >= -2*time.Second && off <= 2*time.Second
 }
 
 var featureHeaders = wire.FeatureHeaders{VersionID: "X-Bce-Version-Id"}

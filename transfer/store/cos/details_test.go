@@ -133,6 +133,11 @@ func TestBucketsOfSeveralZones(t *testing.T) {
 	if o, err := s.Stat(t.Context(), "k"); err != nil || o.Meta.Class.Name != "MAZ_STANDARD_IA" || len(lost) != 0 {
 		t.Errorf("Stat() metadata = %+v, error = %v, lost %v; want class MAZ_STANDARD_IA and no losses", o.Meta, err, lost)
 	}
+	kept, _ = s.Fit(store.Metadata{Class: store.StorageClass{Name: "GLACIER", Tier: store.TierArchive}})
+	put(t, s, "k", "x", kept)
+	if o, err := plain.Stat(t.Context(), "k"); err != nil || o.Meta.Class.Name != "MAZ_ARCHIVE" || !o.Archived {
+		t.Errorf("Stat() = %+v, %v; want an archived object of class MAZ_ARCHIVE", o, err)
+	}
 }
 
 // TestForcedDownloads: what the vendor's domains add to answers is none of the object's.

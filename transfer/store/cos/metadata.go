@@ -28,6 +28,7 @@ var (
 		{Name: "MAZ_STANDARD", Tier: store.TierStandard},
 		{Name: "MAZ_INTELLIGENT_TIERING", Tier: store.TierStandard},
 		{Name: "MAZ_STANDARD_IA", Tier: store.TierInfrequent},
+		{Name: "MAZ_ARCHIVE", Tier: store.TierArchive},
 	}
 )
 
@@ -130,11 +131,6 @@ func (s *Store) setPlacement(h http.Header, m *store.Metadata) {
 // metaOf returns an object's metadata from the response headers.
 func (s *Store) metaOf(h http.Header) *store.Metadata {
 	m := s.metaRules().Get(h)
-	if m.ContentDisposition == "attachment" && h.Get("X-Cos-Force-Download") == "true" {
-		// Tencent's default domains add this header to stop browsers from rendering the content. It
-		// is not stored with the object.
-		m.ContentDisposition = ""
-	}
 	m.Class = classOf(h)
 	switch h.Get(headerSSE) {
 	case sseStore:

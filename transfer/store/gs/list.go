@@ -71,6 +71,9 @@ func (s *Store) fetchPage(ctx context.Context, token, after string, keys int) (*
 	return s.page(&doc, after, keys)
 }
 
+// withoutCacheControl spares a read the request that tells a default Cache-Control from a stored one.
+var withoutCacheControl = &store.Listed{NoCacheControl: true}
+
 // page converts a response to a page with at most the given number of entries.
 func (s *Store) page(doc *listPage, after string, keys int) (*wire.Page, error) {
 	items := doc.Items
@@ -90,6 +93,9 @@ func (s *Store) page(doc *listPage, after string, keys int) (*wire.Page, error) 
 		o, err := s.describe(items[i].Name, &items[i])
 		if err != nil {
 			return nil, wire.Permanent("list", "", err)
+		}
+		if items[i].Cache == "" {
+			o.Listed = withoutCacheControl
 		}
 		objects[i] = o
 		page.Entries = append(page.Entries, wire.Entry{Key: items[i].Name, Known: &objects[i]})

@@ -33,8 +33,8 @@ type resource struct {
 
 // The fields to request for a listing and for a single object.
 const (
-	listedFields = "name,size,generation,updated,md5Hash,crc32c,storageClass"
-	objectFields = listedFields + ",kmsKeyName,contentType,cacheControl,contentDisposition,contentEncoding,contentLanguage,metadata," + lockFields
+	listedFields = "name,size,generation,updated,md5Hash,crc32c,storageClass,cacheControl"
+	objectFields = listedFields + ",kmsKeyName,contentType,contentDisposition,contentEncoding,contentLanguage,metadata," + lockFields
 )
 
 // describe converts an object resource to an Object without metadata.
@@ -200,7 +200,6 @@ func (s *Store) metadataIn(h http.Header) (m *store.Metadata, sure bool) {
 		}
 	}
 	m = rules.Get(h)
-	m.Expires = "" // set by the server for caches, not stored with the object
 	m.ContentEncoding = h.Get("X-Goog-Stored-Content-Encoding")
 	if m.ContentEncoding == "identity" {
 		m.ContentEncoding = ""

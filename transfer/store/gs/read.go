@@ -110,6 +110,13 @@ func (s *Store) opened(ctx context.Context, key string, opts store.OpenOptions, 
 	o.ModTime = wire.Date(h.Get("Last-Modified"))
 	o.Features = featureHeaders.Read(h)
 	meta, sure := s.metadataIn(h)
+	switch seen := opts.Describe; {
+	case seen == nil || meta.Unknown == nil:
+	case seen.Listed != nil && seen.Listed.NoCacheControl, seen.Meta != nil && seen.Meta.CacheControl == "":
+		meta.Unknown = nil
+	default:
+		sure = false
+	}
 	if o.Meta = meta; sure {
 		return o, found.Length, nil
 	}

@@ -44,7 +44,9 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 	}
 	// the caller wants the source's metadata
 	unknown := from.Meta == nil && !wire.ReplacesMeta(nil, opts)
-	if meta.Class != now.Meta.Class || !unknown && wire.ReplacesMeta(now.Meta, opts) {
+	// Fit removes the other headers, which only this kind of copy keeps.
+	writable := &store.Metadata{ContentType: now.Meta.ContentType, User: now.Meta.User}
+	if meta.Class != now.Meta.Class || !unknown && wire.ReplacesMeta(writable, opts) && wire.ReplacesMeta(now.Meta, opts) {
 		return store.Object{}, wire.Permanent(op, key, errors.New("a server-side copy in Kodo cannot change the metadata or storage class"))
 	}
 	r, err := other.manage(op, "copy", from.Key, "")

@@ -116,13 +116,16 @@ func userFields(m *store.Metadata) map[string]string {
 	return fields
 }
 
-// metaOf returns the metadata from a stat response. It drops names that start with "!", which
-// configure response headers and are not user metadata.
+// metaOf returns the metadata from a stat response. Names that start with "!" are HTTP headers
+// (changeHeaders in BucketManager of https://github.com/qiniu/java-sdk).
 func metaOf(mime string, user map[string]string, number int) *store.Metadata {
 	m := &store.Metadata{ContentType: mime, Class: classOf(number)}
 	for name, value := range user {
 		name = strings.TrimPrefix(strings.ToLower(name), metaPrefix)
-		if name == "" || name[0] == '!' {
+		if header, ok := strings.CutPrefix(name, "!"); ok || name == "" {
+			if field := wire.ContentField(m, http.CanonicalHeaderKey(header)); field != nil {
+				*field = value
+			}
 			continue
 		}
 		if m.User == nil {
@@ -131,11 +134,4 @@ func metaOf(mime string, user map[string]string, number int) *store.Metadata {
 		m.User[name] = value
 	}
 	return m
-}
-
-// metaOfHeaders returns the metadata from a download domain's response. It ignores Cache-Control
-// and similar headers, which the domain sets itself.
-func metaOfHeaders(h http.Header) *store.Metadata {
-	m := metaRules().Get(h)
-	return &store.Metadata{ContentType: m.ContentType, User: m.User}
 }

@@ -76,7 +76,7 @@ func (s *Store) head(ctx context.Context, op, key, ifMatch string) (store.Object
 func (s *Store) objectOf(key string, h http.Header, size int64) store.Object {
 	etag := wire.Unquote(strings.TrimPrefix(h.Get("Etag"), "W/"))
 	o := store.Object{
-		Key: key, Kind: wire.KindOf(s.Prefix+key, size), Size: size, ETag: etag, Sums: sumsOf(etag, ""), Meta: metaOfHeaders(h),
+		Key: key, Kind: wire.KindOf(s.Prefix+key, size), Size: size, ETag: etag, Sums: sumsOf(etag, ""), Meta: metaRules().Get(h),
 	}
 	o.ModTime = wire.Date(h.Get("Last-Modified"))
 	return o
@@ -139,11 +139,31 @@ func (s *Store) Open(ctx context.Context, key string, opts store.OpenOptions) (i
 		return nil, store.Object{}, err
 	}
 	o := s.objectOf(key, resp.Header, found.Size)
-	if err := s.checkVersion(op, &o, opts.IfMatch); err != nil {
-		_ = resp.Body.Close() // the wrong version
+	err = s.checkVersion(op, &o, opts.IfMatch)
+	if err == nil && opts.Describe != nil && !s.opts.headByRead {
+		err = s.describe(ctx, &o, *opts.Describe)
+	}
+	if err != nil {
+		_ = resp.Body.Close() // err is the more useful error
 		return nil, store.Object{}, err
 	}
 	return body, o, nil
+}
+
+// describe gives a downloaded object its stored metadata, which only the stat API tells from the
+// domain's defaults. seen is the caller's description of the object.
+func (s *Store) describe(ctx context.Context, o *store.Object, seen store.Object) (err error) {
+	if seen.Meta == nil {
+		seen, err = s.stat(ctx, "open", o.Key)
+	}
+	if store.IsDenied(err) {
+		return nil // The headers stay unknown.
+	}
+	if err != nil {
+		return err
+	}
+	o.Meta = seen.Meta
+	return s.checkVersion("open", o, seen.ETag)
 }
 
 // openNothing opens an empty range, which has length 0 or starts at the end of the object. It uses

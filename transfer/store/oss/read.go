@@ -35,12 +35,6 @@ func (s *Store) objectOf(key string, h http.Header, size int64, _ bool) store.Ob
 	kind := h.Get("X-Oss-Object-Type")
 	o := wire.ObjectOf(s.Prefix, key, h, size)
 	o.Sums, o.Meta, o.Features = s.sumsOf(h, kind), userMetadata().Get(h), featureHeaders.Read(h)
-	if h.Get("X-Oss-Force-Download") == "true" && o.Meta.ContentDisposition == "attachment" {
-		// The default OSS domains add both headers to stop browsers from rendering the content.
-		// They are not stored with the object
-		// (https://www.alibabacloud.com/help/en/oss/user-guide/0048-00000101).
-		o.Meta.ContentDisposition = ""
-	}
 	o.Meta.Encryption = detailHeaders().EncryptionOf(h)
 	if class := h.Get("X-Oss-Storage-Class"); class != "" {
 		o.Meta.Class = classes().Named(wire.Truncate(class, 64))

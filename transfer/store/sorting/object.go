@@ -109,7 +109,7 @@ func appendMeta(b []byte, m *store.Metadata) []byte {
 	for _, h := range headers(m) {
 		b = appendText(b, *h)
 	}
-	return appendMap(appendMap(b, m.User), m.Tags)
+	return appendMap(appendMap(appendMap(b, m.User), m.Tags), m.Unknown)
 }
 
 // appendMap appends the number of entries plus one, followed by the entries. A count of 0 encodes a
@@ -233,7 +233,7 @@ func (r *record) meta() *store.Metadata {
 	for _, h := range headers(m) {
 		*h = r.text()
 	}
-	m.User, m.Tags = r.texts(), r.texts()
+	m.User, m.Tags, m.Unknown = r.texts(), r.texts(), r.texts()
 	return m
 }
 

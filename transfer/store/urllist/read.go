@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
 // Stat describes an object by requesting its first byte, because some servers reject HEAD, as do
@@ -105,10 +106,7 @@ func (s *Store) measureOnce(ctx context.Context, key string, resp *http.Response
 // one does not identify the exact bytes (RFC 9110, section 8.8.1).
 func objectOf(key string, resp *http.Response) store.Object {
 	h := resp.Header
-	o := store.Object{Key: key, Meta: &store.Metadata{
-		ContentType: h.Get("Content-Type"), CacheControl: h.Get("Cache-Control"), ContentDisposition: h.Get("Content-Disposition"),
-		ContentEncoding: h.Get("Content-Encoding"), ContentLanguage: h.Get("Content-Language"), Expires: h.Get("Expires"),
-	}}
+	o := store.Object{Key: key, Meta: wire.StoredHeaders(h, "")}
 	if at, err := http.ParseTime(h.Get("Last-Modified")); err == nil {
 		o.ModTime = at.UTC()
 	}

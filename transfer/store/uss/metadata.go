@@ -70,8 +70,6 @@ func setMeta(h http.Header, m *store.Metadata) error {
 func metaOf(h http.Header) *store.Metadata {
 	m := metaRules().Get(h)
 	m.CacheControl, m.ContentDisposition = h.Get(metaPrefix+nameCacheControl), h.Get(metaPrefix+nameDisposition)
-	// these describe the response, not the file
-	m.ContentEncoding, m.ContentLanguage, m.Expires = "", "", ""
 	for name := range m.User {
 		if checkMetaName(strings.ToLower(name)) != "" {
 			delete(m.User, name)

@@ -66,11 +66,7 @@ func (r MetaRules) Set(h http.Header, m *store.Metadata) error {
 
 // Get returns the content headers and user metadata from the response headers.
 func (r MetaRules) Get(h http.Header) *store.Metadata {
-	m := &store.Metadata{
-		ContentType: Field(h, "Content-Type"), CacheControl: Field(h, "Cache-Control"),
-		ContentDisposition: Field(h, "Content-Disposition"), ContentEncoding: Field(h, "Content-Encoding"),
-		ContentLanguage: Field(h, "Content-Language"), Expires: Field(h, "Expires"),
-	}
+	m := StoredHeaders(h, r.Store)
 	for name, values := range h {
 		if len(name) <= len(r.Prefix) || !strings.EqualFold(name[:len(r.Prefix)], r.Prefix) {
 			continue
