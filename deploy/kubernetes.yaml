@@ -146,8 +146,6 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 10
           securityContext:
-            # The key file must be readable only by its owner, and mounted secrets are owned by
-            # root. The node therefore runs as root, with all capabilities dropped.
             runAsUser: 0
             runAsGroup: 0
             allowPrivilegeEscalation: false

@@ -81,15 +81,18 @@ func ReadKeyFile(path string) (Key, error) {
 }
 
 // ReadKeys reads a file with one key per line. The file has one key, or two during a rotation. On
-// Unix, ReadKeys returns ErrKeyExposed if the file is accessible to its group or to others.
+// Unix, ReadKeys returns ErrKeyExposed if the file is accessible to its group or to others, except
+// for a file of root or another user with mode 0440.
 func ReadKeys(path string) ([]Key, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, fmt.Errorf("read key file: %w", err)
 	}
+	// Kubernetes mounts a secret for a pod with an fsGroup as a file of root that this group may read.
+	granted := info.Mode().Perm() == 0o440 && (!fsutil.IsOwn(info) || os.Geteuid() == 0)
 	// The mode is meaningless on Windows, where the ACL inherited from the user's directory
 	// applies.
-	if mode := info.Mode().Perm(); mode&0o077 != 0 && runtime.GOOS != "windows" {
+	if mode := info.Mode().Perm(); mode&0o077 != 0 && !granted && runtime.GOOS != "windows" {
 		return nil, fmt.Errorf("read key file: %w: %s has mode %04o; change it to 0600", ErrKeyExposed, path, mode)
 	}
 	text, err := fsutil.ReadSmall(path)

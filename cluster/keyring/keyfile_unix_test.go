@@ -25,3 +25,13 @@ func TestReadKeyFileRefusesOpenModes(t *testing.T) {
 		t.Errorf("mode 0400: ReadKeyFile() error = %v, want nil", err)
 	}
 }
+
+func TestOnlyRootSharesItsKeyWithAGroup(t *testing.T) {
+	_, path := newKey(t)
+	if err := os.Chmod(path, 0o440); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := ReadKeyFile(path); (err == nil) != (os.Geteuid() == 0) {
+		t.Errorf("ReadKeyFile() of user %d with mode 0440: error = %v, want nil only for root", os.Geteuid(), err)
+	}
+}

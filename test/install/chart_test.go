@@ -75,6 +75,8 @@ func TestChartRejectsUnsafeValues(t *testing.T) {
 	for values, want := range map[string]string{
 		"replicas=2":                      "/replicas",
 		"replicas=64":                     "/replicas",
+		"podSecurityContext.runAsUser=1":  "podSecurityContext.fsGroup",
+		"podSecurityContext.fsGroup=-1":   "/podSecurityContext/fsGroup",
 		"replica=5":                       "'replica' not allowed",
 		"podLabels.app=other":             "'app'",
 		"metrics.podMonitor.enabled=true": "/metrics/podMonitor/secret",
@@ -84,6 +86,16 @@ func TestChartRejectsUnsafeValues(t *testing.T) {
 	} {
 		if got := render(t, values); got.Code == 0 || !strings.Contains(got.Stderr, want) {
 			t.Errorf("helm template --set %s exited with %d and printed %q, want an error with %q", values, got.Code, got.Stderr, want)
+		}
+	}
+}
+
+func TestChartSetsTheUser(t *testing.T) {
+	t.Parallel()
+	got := helm(t, "template", "brigade", chart, "--values", "testdata/all-values.yaml")
+	for _, want := range []string{"runAsUser: 1000680000", "runAsGroup: 100", "runAsNonRoot: true", "fsGroup: 1000680001", "- 2000"} {
+		if !strings.Contains(got.Stdout, want+"\n") {
+			t.Errorf("helm template printed no line %q; stderr: %s", want, got.Stderr)
 		}
 	}
 }

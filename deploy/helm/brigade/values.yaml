@@ -51,6 +51,13 @@ ingress:
   className: ""
   annotations: {}
 
+# The user and groups of the nodes. They have no capabilities, so file modes bind even root.
+podSecurityContext:
+  runAsUser: 0
+  runAsGroup: 0
+  # fsGroup: 1000 # Any other user needs it, to read the cluster key and write the data directory.
+  # supplementalGroups: [2000]
+
 # More flags for "brigade node start", such as --paths=/mnt/archive.
 extraArgs: []
 

@@ -9,6 +9,7 @@ metrics:
   open: true
   podMonitor: {enabled: true, secret: metrics, labels: {release: prometheus}}
 ingress: {enabled: true, host: brigade.example.com, tlsSecret: tls, className: nginx, annotations: {example.com/a: "on"}}
+podSecurityContext: {runAsUser: 1000680000, runAsGroup: 100, fsGroup: 1000680001, supplementalGroups: [2000]}
 extraArgs: ["--paths=/mnt/a,/mnt/b"]
 env: [{name: AWS_REGION, value: eu-west-1}]
 extraVolumes: [{name: archive, persistentVolumeClaim: {claimName: archive}}]

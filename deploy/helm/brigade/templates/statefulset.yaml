@@ -27,6 +27,15 @@ spec:
       terminationGracePeriodSeconds: {{ add .Values.stopTimeoutSeconds 20 }}
       automountServiceAccountToken: false
       enableServiceLinks: false # Their variables would start with BRIGADE_, as the node's options do.
+      {{- $user := .Values.podSecurityContext | default dict }}
+      {{- if and $user.runAsUser (not (hasKey $user "fsGroup")) }}
+      {{- fail "a user other than root cannot read the cluster key without podSecurityContext.fsGroup" }}
+      {{- end }}
+      {{- with omit $user "runAsUser" "runAsGroup" }}
+      securityContext:
+        fsGroupChangePolicy: OnRootMismatch
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ quote . }}
       {{- end }}
@@ -101,10 +110,11 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 10
           securityContext:
-            # The key file must be readable only by its owner, and mounted secrets are owned by
-            # root. The node therefore runs as root, with all capabilities dropped.
-            runAsUser: 0
-            runAsGroup: 0
+            runAsUser: {{ int64 $user.runAsUser }}
+            runAsGroup: {{ int64 $user.runAsGroup }}
+            {{- if $user.runAsUser }}
+            runAsNonRoot: true
+            {{- end }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
