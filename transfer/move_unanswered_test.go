@@ -41,6 +41,11 @@ func (s *compatible) Put(ctx context.Context, key string, body store.Body, opts 
 	return o, err
 }
 
+// unconditionalParts is a server that honors conditions, except when it completes a multipart upload.
+type unconditionalParts struct{ *memStore }
+
+func (unconditionalParts) CompletesUnconditionally() {}
+
 func TestMoveKeepsWhatALateUploadCouldReplace(t *testing.T) {
 	// moveOld moves another version whose first upload gets no response, and then copies moveContent.
 	moveOld := func(m *moveBench, ignores bool) {
@@ -65,6 +70,11 @@ func TestMoveKeepsWhatALateUploadCouldReplace(t *testing.T) {
 		moveOld(m, false)
 		m.wantMoved()
 		m.wantTemporary(0)
+	})
+	runMoveTest(t, "completions without a condition", func(m *moveBench) {
+		moveOld(m, false)
+		m.job.Destination = unconditionalParts{m.dst}
+		m.wantKept(reasonUnanswered)
 	})
 	for name, changed := range map[string]bool{"unchanged after a kill": false, "changed after a kill": true} {
 		runMoveTest(t, name, func(m *moveBench) {

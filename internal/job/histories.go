@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -19,7 +20,11 @@ import (
 // what the job asks for.
 func chooseMode(ctx context.Context, job *transfer.Job, open *OpenedSides, ends Sides, spec fsm.Spec) error {
 	c, err := survey.Choose(ctx, &spec, open.Buckets())
-	if e, ok := errors.AsType[*survey.Error](err); ok && e.Role == store.RoleSource {
+	e, ok := errors.AsType[*survey.Error](err)
+	if ok && store.IsDenied(err) { // Some credentials, such as R2's tokens for objects, cannot get the permission.
+		e.Err = fmt.Errorf("%w; or leave older versions out with --versions current", e.Err)
+	}
+	if ok && e.Role == store.RoleSource {
 		return ends.Source.WrapError(e.Err)
 	} else if ok {
 		return ends.Destination.WrapError(e.Err)

@@ -84,6 +84,9 @@ func (k *Marker) Remove() {
 // the marker twice.
 func (r Rules) testConditions(ctx context.Context, env Env, sample string) (bool, error) {
 	to := env.Requests().Destination().Raw
+	if _, ok := to.(interface{ CompletesUnconditionally() }); ok {
+		return false, nil
+	}
 	if !to.Abilities().Conditional || !store.MayIgnoreHeaders(to) {
 		return to.Abilities().Conditional, nil
 	}

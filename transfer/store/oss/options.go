@@ -93,7 +93,7 @@ func (o *options) parseEndpoint(text, region string) error {
 	if o.region = region; region == "" {
 		o.region = regionOf(o.endpoint.Hostname())
 	}
-	o.pathStyle = wire.IsLocal(o.endpoint.Hostname())
+	o.pathStyle = wire.IsLocal(o.endpoint.Hostname()) || privateLink.MatchString(o.endpoint.Hostname())
 	return nil
 }
 
@@ -138,12 +138,16 @@ const vendorDomain = ".aliyuncs.com"
 // endpoints have the form ID.oss.REGION.privatelink.
 var storageHost = regexp.MustCompile(`(^|\.)((vpc[0-9]+-)?oss(-[a-z0-9-]+)?|oss\.[a-z0-9-]+\.privatelink)\.aliyuncs\.com$`)
 
+// privateLink matches a PrivateLink endpoint and its region. We believe that it has no subdomains for
+// buckets.
+var privateLink = regexp.MustCompile(`^[a-z0-9-]+\.oss\.([a-z0-9-]+)\.privatelink\.aliyuncs\.com$`)
+
 // checkDomain rejects an endpoint that includes a bucket name, which is common in the
 // configurations of older tools.
 func checkDomain(o options, bucket string) error {
 	host := o.endpoint.Hostname()
 	inside, isVendors := strings.CutSuffix(host, vendorDomain)
-	if !isVendors {
+	if !isVendors || privateLink.MatchString(host) {
 		return nil
 	}
 	first, rest, more := strings.Cut(inside, ".")
@@ -158,9 +162,12 @@ func checkDomain(o options, bucket string) error {
 
 // regionOf extracts the region from an endpoint of the form oss-REGION.aliyuncs.com,
 // oss-REGION-internal.aliyuncs.com or REGION.oss.aliyuncs.com
-// (https://www.alibabacloud.com/help/en/oss/user-guide/regions-and-endpoints). It returns "" for
-// any other host.
+// (https://www.alibabacloud.com/help/en/oss/user-guide/regions-and-endpoints). It also knows
+// PrivateLink endpoints, and returns "" for any other host.
 func regionOf(host string) string {
+	if m := privateLink.FindStringSubmatch(host); m != nil {
+		return m[1]
+	}
 	name, ok := strings.CutSuffix(host, vendorDomain)
 	if !ok {
 		return ""

@@ -13,6 +13,7 @@ func TestLocations(t *testing.T) {
 		{"oss://photos/2019/?endpoint=oss-cn-hangzhou.aliyuncs.com", "https://photos.oss-cn-hangzhou.aliyuncs.com", "cn-hangzhou"},
 		{"oss://photos/?endpoint=http://OSS-cn-hangzhou-internal.aliyuncs.com", "http://photos.oss-cn-hangzhou-internal.aliyuncs.com", "cn-hangzhou"},
 		{"oss://photos/?endpoint=cn-beijing.oss.aliyuncs.com", "https://photos.cn-beijing.oss.aliyuncs.com", "cn-beijing"},
+		{"oss://photos/?endpoint=ep-1.oss.cn-beijing.privatelink.aliyuncs.com", "https://ep-1.oss.cn-beijing.privatelink.aliyuncs.com/photos", "cn-beijing"},
 		{"oss://photos/?region=us-west-1", "https://photos.oss-us-west-1.aliyuncs.com", "us-west-1"},
 		{"oss://photos/?region=oss-us-west-1", "https://photos.oss-us-west-1.aliyuncs.com", "us-west-1"},
 		{"oss://photos/?endpoint=oss-accelerate.aliyuncs.com&region=cn-hangzhou", "https://photos.oss-accelerate.aliyuncs.com", "cn-hangzhou"},

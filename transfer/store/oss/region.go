@@ -14,7 +14,8 @@ func locateRegion(l store.Location, listed string) (endpoint, region string, ok 
 	if err != nil || region == o.region {
 		return "", "", false
 	}
-	if regionOf(o.endpoint.Hostname()) == "" { // An acceleration endpoint or a gateway is kept.
+	// An acceleration endpoint or a gateway is kept, and traffic must not leave a private link unasked.
+	if host := o.endpoint.Hostname(); regionOf(host) == "" || privateLink.MatchString(host) {
 		endpoint = l.Options.Get("endpoint")
 	}
 	return endpoint, region, true

@@ -26,6 +26,17 @@ func listBuckets(ctx context.Context, cfg store.Config) ([]store.Bucket, error) 
 	return s.buckets(ctx, 0)
 }
 
+// BucketListWarnings describes the buckets that the list of the service at l omits. The evidence for COS
+// is a live test, src-tauri/tests/cos_e2e.rs in https://github.com/finch-xu/BucketCat.
+func BucketListWarnings(l store.Location) []string {
+	endpoint, _ := parseEndpoint(l.Options.Get("endpoint")) // An invalid one has no dialect.
+	d := dialectOf(l.Scheme, endpoint)
+	if l.Scheme != "s3" || d == nil || !d.listsOneRegion || d.regionOf(endpoint) == "" {
+		return nil
+	}
+	return []string{"this endpoint lists only the buckets in " + d.regionOf(endpoint) + "; a cos:// URL covers all regions"}
+}
+
 // openService opens a store whose bucket requests address the service itself.
 func openService(ctx context.Context, cfg store.Config) (*Store, error) {
 	cfg.Location.Bucket = "bucket" // any valid name

@@ -26,3 +26,17 @@ func TestServiceURLs(t *testing.T) {
 		}
 	}
 }
+
+func TestBucketListWarnings(t *testing.T) {
+	for raw, want := range map[string]int{
+		"s3://?endpoint=cos.ap-beijing.myqcloud.com":    1,
+		"cos://?endpoint=cos.ap-beijing.myqcloud.com":   0,
+		"s3://?endpoint=s3.oss-cn-beijing.aliyuncs.com": 0,
+		"s3://?region=eu-west-1":                        0,
+	} {
+		at, err := store.Parse(raw)
+		if got := BucketListWarnings(at); err != nil || len(got) != want {
+			t.Errorf("BucketListWarnings(%s) = %q, %v; want %d warnings", raw, got, err, want)
+		}
+	}
+}

@@ -20,6 +20,8 @@ type dialect struct {
 	classes classes
 	// regions maps the region in a host name to the region that signs requests, if they differ.
 	regions map[string]string
+	// listsOneRegion is set if a regional endpoint lists only the buckets of its region.
+	listsOneRegion bool
 }
 
 // dialects lists the S3-compatible vendors that require virtual-hosted-style requests or have their
@@ -54,12 +56,12 @@ var dialects = [...]dialect{
 		classes: threeClasses(class{name: "IA", word: "STANDARD_IA"}, class{name: "Archive", word: "GLACIER"}),
 	},
 	{
-		vendor: "Tencent Cloud COS", host: "cos.*.myqcloud.com", others: ".myqcloud.com",
+		vendor: "Tencent Cloud COS", host: "cos.*.myqcloud.com", others: ".myqcloud.com", listsOneRegion: true,
 		source:  "https://www.tencentcloud.com/document/product/436/57456",
 		classes: threeClasses(class{name: "STANDARD_IA"}, class{name: "ARCHIVE"}),
 	},
 	{
-		vendor: "Tencent Cloud COS", host: "cos-internal.*.tencentcos.cn", others: ".tencentcos.cn",
+		vendor: "Tencent Cloud COS", host: "cos-internal.*.tencentcos.cn", others: ".tencentcos.cn", listsOneRegion: true,
 		source:  "https://www.tencentcloud.com/document/product/436/57456",
 		classes: threeClasses(class{name: "STANDARD_IA"}, class{name: "ARCHIVE"}),
 	},
@@ -131,6 +133,9 @@ func (d *dialect) complete(l store.Location, o *options) error {
 	}
 	if host := hostOf(o.endpoint); strings.HasPrefix(host, l.Bucket+".") && strings.HasSuffix(host, d.others) && d.regionOf(o.endpoint) == "" {
 		return fmt.Errorf("endpoint %q includes the bucket name, which is already in the URL; use %q", o.endpoint, strings.TrimPrefix(host, l.Bucket+"."))
+	}
+	if o.pathStyle == nil && strings.HasSuffix(hostOf(o.endpoint), ".privatelink.aliyuncs.com") {
+		o.pathStyle = new(true) // as for oss://
 	}
 	if o.endpoint == "" {
 		o.endpoint = d.endpointOf(o.region)

@@ -38,7 +38,8 @@ func ruleOf(code string) (wire.Rule, bool) {
 		return wire.NewRule(store.NotFound, "")
 	case "NoSuchBucket", "InvalidBucketName", "InvalidBucketState":
 		return wire.NewRule(store.Misconfigured, wire.HintBucket)
-	case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion":
+	case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion",
+		"IncorrectRegion": // The last is Qiniu's.
 		return wire.NewRule(store.Misconfigured, hintRegion)
 	case "RequestTimeTooSkewed", "RequestExpired":
 		return wire.NewRule(store.Misconfigured, wire.HintClock)

@@ -53,7 +53,12 @@ var vendors = [...]vendor{
 	{name: "Intercolo", hosts: []string{"*.i3storage.com"}, source: rcloneTable + "/Intercolo.yaml"},
 	{name: "Outscale", hosts: []string{"oos.*.outscale.com"}, source: rcloneTable + "/Outscale.yaml"},
 	{name: "Petabox", hosts: []string{"s3.*.petabox.io"}, source: rcloneTable + "/Petabox.yaml"},
-	{name: "Qiniu Kodo", hosts: []string{"s3-*.qiniucs.com"}, source: rcloneTable + "/Qiniu.yaml"},
+	{name: "Qiniu Kodo", hosts: []string{"s3-*.qiniucs.com", "s3.*.qiniucs.com"}, source: rcloneTable + "/Qiniu.yaml"},
+	// The main endpoints of the next two are in dialects.
+	{name: "JD Cloud OSS", hosts: []string{"s3-internal.*.jdcloud-oss.com", "s3.*.jcloudcs.com", "s3-internal.*.jcloudcs.com"},
+		source: "https://docs.jdcloud.com/cn/object-storage-service/endpoint-using-rulers"},
+	{name: "Alibaba Cloud OSS", hosts: []string{"**.oss.*.privatelink.aliyuncs.com"},
+		source: "https://help.aliyun.com/en/oss/user-guide/access-and-network-overview"},
 	{name: "Rabata", hosts: []string{"s3.*.rabata.io"}, source: rcloneTable + "/Rabata.yaml"},
 	{name: "RackCorp", hosts: []string{"*.s3.rackcorp.com"}, source: rcloneTable + "/RackCorp.yaml"},
 	{name: "Selectel", hosts: []string{"s3.*.storage.selcloud.ru"}, source: rcloneTable + "/Selectel.yaml"},
