@@ -90,9 +90,9 @@ func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
 		return
 	}
 	if s := o.Preflight.Survey; o.Spec.Move.Enabled && s != nil && s.Source.AddsVersions() {
-		a.Warnf("%s keeps versions, so moving frees no space until a lifecycle rule removes them", o.Sides.Source.At.Bucket)
+		a.Remarkf("%s keeps versions, so moving frees no space until a lifecycle rule removes them", o.Sides.Source.At.Bucket)
 	} else if o.Spec.Move.Enabled && !deletesConditionally(o.Work.Source) {
-		a.Warnf("the server of %s may ignore the condition of a deletion, so an object that is overwritten just as it is "+
+		a.Remarkf("the server of %s may ignore the condition of a deletion, so an object that is overwritten just as it is "+
 			"moved can be lost; write only new keys, or turn on versioning", o.Sides.Source.At.Bucket)
 	}
 	var settings []fsm.BucketSetting
@@ -100,7 +100,7 @@ func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
 		settings = j.Bucket.Settings
 	}
 	for _, note := range leftbehind.Hazards(o.Preflight.Survey, settings) {
-		a.Warnf("%s: %s", o.Sides.Destination.At.Bucket, note)
+		a.Remarkf("%s: %s", o.Sides.Destination.At.Bucket, note)
 	}
 }
 

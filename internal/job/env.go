@@ -50,6 +50,12 @@ func (a *Env) Warnf(format string, args ...any) {
 	fmt.Fprintln(cmp.Or(a.Warnings, io.Discard), "warning: "+display.Printable(fmt.Sprintf(format, args...)))
 }
 
+// Remarkf writes a warning to Notes. It is for facts that a correct command meets in every run, which
+// cron would otherwise mail each time.
+func (a *Env) Remarkf(format string, args ...any) {
+	(&Env{Warnings: a.Notes}).Warnf(format, args...)
+}
+
 const (
 	// TaskSlots is the number of tasks that run concurrently. It is large enough to keep the
 	// connections busy while a task is finishing.

@@ -56,6 +56,6 @@ func (a *Env) AllowSorting(job *transfer.Job, ends Sides) {
 
 // WarnUnordered warns that the source or the destination was switched to list_order=none.
 func (a *Env) WarnUnordered(role store.Role) {
-	a.Warnf("the %s lists keys out of order, so Brigade has switched to list_order=none and sorts its listing locally; "+
+	a.Remarkf("the %s lists keys out of order, so Brigade has switched to list_order=none and sorts its listing locally; "+
 		"add that option to the URL to avoid the detection and this warning", role)
 }

@@ -122,7 +122,7 @@ func (a *Env) remoteSideOf(job *conf.Job, role store.Role, c conf.Side, prefix s
 		}
 	}
 	if a.Getenv(prefix+"ACCESS_KEY") != "" {
-		a.Warnf("%sACCESS_KEY is ignored, because remote %s supplies the credentials of the %s", prefix, s.Remote, role)
+		a.Remarkf("%sACCESS_KEY is ignored, because remote %s supplies the credentials of the %s", prefix, s.Remote, role)
 	}
 	if top, _, _ := strings.Cut(c.URL, "/"); exists(top) {
 		a.Warnf("%s refers to remote %s; write ./%s for the local path", c.URL, s.Remote, c.URL)

@@ -109,7 +109,7 @@ func (s *SubmitRemotes) Expand(j *conf.Job, ends Sides) error {
 				"remote %s exists only on this machine, and a job cannot carry its certificates, proxy, role or profile; "+
 					"copy it to the cluster with %s", side.Remote, cmdline.New("ctl remote import").With("--local", side.Remote)), ""))
 		}
-		s.Env.Warnf("remote %s exists only on this machine, so the job gets a copy of its URL and credentials "+
+		s.Env.Remarkf("remote %s exists only on this machine, so the job gets a copy of its URL and credentials "+
 			"for the %s, and will not follow changes to the remote", side.Remote, side.Role)
 		side.Remote = ""
 		if at := &side.At; side.selfContained && at.Scheme == "s3" && !at.Options.Has("endpoint") {

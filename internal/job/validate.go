@@ -157,9 +157,8 @@ func (a *Env) warnOfUncleanPrefix(ctx context.Context, s *Side) {
 		return
 	}
 	if has, _ := a.hasObjects(ctx, s.At.String(), s); !has { // opening the side reports any error
-		fmt.Fprintf(cmp.Or(a.Notes, io.Discard),
-			"warning: the %s prefix %.100q is used as written: in a bucket, \"//\", \".\" and \"..\" are literal "+
-				"parts of the key\n", s.Role, s.At.Path)
+		a.Remarkf(`the %s prefix %.100q is used as written: in a bucket, "//", "." and ".." are literal parts of the key`,
+			s.Role, s.At.Path)
 	}
 }
 

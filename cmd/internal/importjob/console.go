@@ -182,7 +182,7 @@ func (c *console) warnDenied(final *client.Final) {
 
 // warnKeptRecent warns about objects that were too new to delete, if --quiet hides the report.
 func (c *console) warnKeptRecent(r *render.Report) {
-	if n := r.Summary.KeptFor[audit.KeptRecent] + r.Summary.ExtraFor[audit.KeptRecent]; n > 0 && c.flags.quiet {
+	if n := r.Summary.KeptFor[audit.KeptRecent] + r.Summary.ExtraFor[audit.KeptRecent]; n > 0 && c.flags.quiet && c.flags.tool == "" {
 		c.Warnf("kept %s written during this pass or just before it; the next run can delete such objects",
 			display.Plural(n, "extra object that was", "extra objects that were"))
 	}

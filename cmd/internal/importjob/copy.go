@@ -152,7 +152,7 @@ func (f *importFlags) explainArgs(args []string, err error) error {
 
 // renameNotes warns if DST looks like a new name for the source object, as it would be for cp.
 func (f *importFlags) renameNotes(j *conf.Job, args []string) []conf.Note {
-	if !f.isFrontEnd() || f.renames || len(args) != 2 || j.Type != fsm.TypeCopy {
+	if !f.isFrontEnd() || f.renames || len(args) != 2 || j.Type != fsm.TypeCopy || f.quiet && f.tool != "" {
 		return nil
 	}
 	src, _, _ := strings.Cut(args[0], "?")

@@ -311,7 +311,7 @@ const defaultOutageTimeout = 10 * time.Minute
 
 // runQuietly runs an import with --quiet. It suppresses progress and notes, and prints the report
 // only if something went wrong. Warnings and explicitly requested output, such as keys or JSON, are
-// still printed.
+// still printed. The other tools are silent if they find nothing to copy, and so are their lines.
 func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) error {
 	var report bytes.Buffer
 	asked := f.json || f.dryRun || f.isList()
@@ -325,7 +325,7 @@ func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) err
 	err := (&app{quiet}).runImport(ctx, f, args)
 	var exit *exitcode.Error
 	failed := errors.As(err, &exit) && exit.Err == nil
-	if !asked && (failed || err == nil && (f.noneIncluded || missesObjects(f.ended))) {
+	if !asked && (failed || err == nil && f.tool == "" && (f.noneIncluded || missesObjects(f.ended))) {
 		_, printErr := report.WriteTo(a.Out)
 		return errors.Join(err, printErr)
 	}

@@ -56,18 +56,18 @@ func (a *app) warnUnlikeTool(tool string, spec *fsm.Spec) {
 	switch {
 	case tool != conf.DialectRclone:
 		if !toDisk {
-			a.Warnf("unlike %s, Brigade may add the metadata mtime to a copy, to record the modification time", tool)
+			a.Jobs().Remarkf("unlike %s, Brigade may add the metadata mtime to a copy, to record the modification time", tool)
 		}
 	case toDisk:
 		if spec.Delete.PruneDirs {
-			a.Warnf("unlike rclone, sync may remove an emptied directory that SRC has too, and keeps one that was " +
+			a.Jobs().Remarkf("unlike rclone, sync may remove an emptied directory that SRC has too, and keeps one that was " +
 				"already empty; --prune-dirs=false keeps all directories")
 		}
 	case spec.Compare != "rclone":
 	case fromDisk:
-		a.Warnf("unlike rclone, Brigade may skip an object with equal content without updating its mtime metadata")
+		a.Jobs().Remarkf("unlike rclone, Brigade may skip an object with equal content without updating its mtime metadata")
 	default:
-		a.Warnf("unlike rclone, Brigade skips an object with equal content without updating its mtime metadata, " +
+		a.Jobs().Remarkf("unlike rclone, Brigade skips an object with equal content without updating its mtime metadata, " +
 			"and replaces one of equal size and time if its checksum differs")
 	}
 }

@@ -76,7 +76,7 @@ func TestDifferenceFromRcloneIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	b := mirrored(t, "a")
 	for i, want := range []bool{true, false} {
-		_, errs := b.Run(exitcode.OK, "sync", b.Src, b.Dst+"-new", "--patterns", "rclone", "--quiet")
+		_, errs := b.Run(exitcode.OK, "sync", b.Src, b.Dst+"-new", "--patterns", "rclone")
 		if strings.Contains(errs, "unlike rclone") != want {
 			t.Errorf("run %d warns of %q, want a warning about directories: %v", i+1, errs, want)
 		}
