@@ -101,6 +101,9 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) || store.IsTemporary(p.Dst.Key) {
 		return false
 	}
+	if p.Dst.Key == "" && p.Dst.Size == 0 { // the destination's own marker, in a listing of histories
+		return false
+	}
 	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
 	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
 	if p.Dst.Deleted && job.Histories.IgnoresDeleted && !reported || job.MovedHere != nil && job.MovedHere(p.Dst) {

@@ -256,10 +256,10 @@ func (job *Job) multipartThreshold(t *Tuning) int64 {
 }
 
 // rootMarkerReason returns why src is filtered if it is the marker of the source's own prefix and is
-// bound for a file system, where it has no name. Otherwise it returns "".
+// bound for a file system or the top of a bucket, where it has no name. Otherwise it returns "".
 func (job *Job) rootMarkerReason(src *store.Object) string {
 	switch {
-	case src.Key != "" || !job.hasDirectories():
+	case src.Key != "" || !job.hasDirectories() && !rejectsKey(job.Destination, ""):
 		return ""
 	case src.Size > 0:
 		return "directory marker of the source itself; a directory cannot hold its content, which is lost"
