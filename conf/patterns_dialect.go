@@ -3,7 +3,6 @@ package conf
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -230,10 +229,7 @@ func CompilePatterns(job *fsm.Spec) (*filter.Filter, error) {
 	if err != nil {
 		return nil, err
 	}
-	ends := patternEnds{source: job.Source.URL}
-	if job.Destination != nil {
-		ends.destination = job.Destination.URL
-	}
+	ends := endsOf(job)
 	f := new(filter.Filter)
 	if spec.Patterns == "" {
 		if pattern := EndlessPattern(slices.Concat(spec.Include, spec.Exclude, spec.Rules)); pattern != "" {
@@ -259,8 +255,9 @@ var globSyntax = regexp.MustCompile(`[*?[\]{}\\]`)
 // pathPatterns returns the patterns for those of a job's filter.exclude_paths that are in its source.
 func pathPatterns(job *fsm.Spec) (patterns []string) {
 	var bucket string
-	if u, err := url.Parse(job.Source.URL); err == nil && (job.Buckets.All || strings.Contains(job.ID, fsm.ChildSeparator)) {
-		bucket = u.Host + "/"
+	if ends := endsOf(job); ends.child || job.Buckets.All {
+		source, _ := locate(ends.source)
+		bucket = source.name() + "/"
 	}
 	for _, path := range job.Filter.ExcludePaths {
 		if path, ok := strings.CutPrefix(strings.TrimPrefix(path, "/"), bucket); ok {

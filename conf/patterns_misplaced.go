@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"os"
@@ -10,17 +11,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 
 // Patterns are relative to the source. A misplaced pattern starts with the location of the source or
 // the destination, so it misses the keys that it names. It causes a warning, and protects those keys.
+// If the source lacks the path as it is written, it also excludes them.
 
 // place is the position of a source or a destination on a disk or a server.
 type place struct {
 	path  string // an absolute path, or a bucket followed by a prefix; without a trailing slash
 	local bool
+	// has reports whether a bucket has keys below a relative path. It is nil if that is unknown.
+	has func(dir string) bool
 }
 
 // serverPrefix matches a scheme or the name of a remote.
@@ -51,6 +57,18 @@ func (p place) directory() string {
 	return p.path
 }
 
+// name returns the last element of the place's path.
+func (p place) name() string { return p.path[strings.LastIndexByte(p.path, '/')+1:] }
+
+// cutName removes a bucket's name from a pattern of the form BUCKET/KEY. The other tools match their
+// patterns against that form, so wildcards count too in their dialects.
+func (p place) cutName(pattern, dialect string) (rest string, ok bool) {
+	first, rest, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
+	matches, _ := doublestar.Match(first, p.name())
+	ok = first == p.name() || matches && dialect != "" && rest != ""
+	return cmp.Or(rest, "**"), ok && first != "" && strings.Contains(pattern, "/") && !onlyWildcards(pattern)
+}
+
 // cut removes the place's whole path, with or without its server, from the start of pattern.
 func (p place) cut(pattern string) (rest string, ok bool) {
 	rest, ok = strings.CutPrefix(pattern[len(serverPrefix.FindString(pattern)):], p.path+"/")
@@ -60,7 +78,8 @@ func (p place) cut(pattern string) (rest string, ok bool) {
 // cutTail removes the last elements of the place's path from the start of pattern, as in src/cache
 // for /home/me/src. A pattern such as src/** is left alone, because it names nothing inside.
 func (p place) cutTail(pattern string) (rest string, ok bool) {
-	pattern = path.Clean(pattern)
+	slash := pattern[len(strings.TrimSuffix(pattern, "/")):]
+	pattern = path.Clean(pattern) + slash
 	for strings.HasPrefix(pattern, "../") {
 		pattern = pattern[len("../"):]
 	}
@@ -76,14 +95,26 @@ func (p place) cutTail(pattern string) (rest string, ok bool) {
 // contains reports whether the place is known to have an entry with the given relative path.
 func (p place) contains(name string) bool {
 	if !p.local {
-		return false
+		return p.has != nil && p.has(name)
 	}
 	_, err := os.Lstat(filepath.Join(p.path, name))
 	return err == nil
 }
 
 // patternEnds holds the locations of a job. The destination may be "".
-type patternEnds struct{ source, destination string }
+type patternEnds struct {
+	source, destination string
+	child               bool                  // the job copies one bucket of a job with buckets.all
+	sourceHas           func(dir string) bool // see place.has
+}
+
+func endsOf(job *fsm.Spec) patternEnds {
+	ends := patternEnds{source: job.Source.URL, child: strings.Contains(job.ID, fsm.ChildSeparator)}
+	if job.Destination != nil {
+		ends.destination = job.Destination.URL
+	}
+	return ends
+}
 
 // misplaced is a pattern that misses the keys that it names.
 type misplaced struct {
@@ -93,10 +124,19 @@ type misplaced struct {
 }
 
 // find returns the misplaced patterns of spec, whose Packed must be empty.
-func (e patternEnds) find(spec fsm.FilterSpec) []misplaced {
+func (e patternEnds) find(spec fsm.FilterSpec) []misplaced { return findMisplaced(spec, e.reader()) }
+
+// reader returns a function that reports whether a pattern is misplaced, and what it means then.
+func (e patternEnds) reader() func(pattern, dialect string) (meant string, ok bool) {
 	source, hasSource := locate(e.source)
 	destination, hasDestination := locate(e.destination)
-	meant := func(pattern, dialect string) (string, bool) {
+	source.has = e.sourceHas
+	return func(pattern, dialect string) (string, bool) {
+		for _, bucket := range []place{source, destination} {
+			if rest, ok := bucket.cutName(pattern, dialect); ok && e.child && !source.contains(bucket.name()) {
+				return rest, true
+			}
+		}
 		rest, ok := source.cut(pattern)
 		first, _, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
 		absolute, wildcard := strings.HasPrefix(pattern, "/"), dialect == DialectAWS || dialect == DialectMC
@@ -105,9 +145,11 @@ func (e patternEnds) find(spec fsm.FilterSpec) []misplaced {
 			return "", false // aws-cli matches it against the absolute path
 		case ok && hasSource:
 			return rest, true
-		case dialect == DialectRclone && hasSource && !source.local && absolute:
+		case (dialect != "" || source.has != nil) && hasSource && !source.local && absolute:
 			// With a whole server as its source, rclone anchors patterns above the buckets.
-			return source.cut(pattern[1:])
+			if rest, ok = source.cut(pattern[1:]); ok {
+				return rest, true
+			}
 		}
 		if rest, ok = destination.cut(pattern); ok && hasDestination && (destination.local || serverPrefix.MatchString(pattern)) {
 			return rest, true
@@ -121,7 +163,6 @@ func (e patternEnds) find(spec fsm.FilterSpec) []misplaced {
 		rest, ok = strings.CutPrefix(pattern, "./")
 		return rest, ok && rest != "" && dialect != ""
 	}
-	return findMisplaced(spec, meant)
 }
 
 // findMisplaced returns the patterns of spec for which the function meant returns true.
@@ -142,7 +183,12 @@ func findMisplaced(spec fsm.FilterSpec, meant func(pattern, dialect string) (str
 // vetoes returns the vetoes that protect the keys that misplaced excludes name, in any dialect.
 func (e patternEnds) vetoes(spec fsm.FilterSpec) []filter.Veto {
 	var anchored, flags []string
-	for _, m := range e.find(spec) {
+	destination, hasDestination := locate(e.destination)
+	inDestination := func(pattern, _ string) (string, bool) {
+		rest, ok := destination.cut(strings.TrimPrefix(pattern, "/"))
+		return rest, ok && hasDestination && !onlyWildcards(rest)
+	}
+	for _, m := range slices.Concat(e.find(spec), findMisplaced(spec, inDestination)) {
 		if !m.include {
 			anchored, flags = append(anchored, "/"+m.meant), append(flags, "exclude "+m.meant)
 		}
@@ -160,18 +206,63 @@ func (e patternEnds) vetoes(spec fsm.FilterSpec) []filter.Veto {
 	return []filter.Veto{{Keeps: keeps, Reason: filter.Misplaced}}
 }
 
+// fromTop returns a pattern that applies only at the top of the source.
+func fromTop(pattern, dialect string) string {
+	if dialect == DialectAWS || dialect == DialectMC {
+		return pattern
+	}
+	return "/" + pattern
+}
+
+// IntendedPatterns returns the value of Filter.Intended for a stored job, or nil if no pattern is
+// misplaced. sourceHas reports whether the job's source bucket has keys below a relative path.
+func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.Filter, error) {
+	ends := endsOf(job)
+	ends.sourceHas = sourceHas
+	read, changed := ends.reader(), false
+	rewrite := func(lines []string, dialect string, hasVerb bool) (all []string) {
+		for _, line := range lines {
+			all = append(all, line)
+			start := 0
+			if hasVerb {
+				start = strings.IndexByte(line, ' ') + 1
+			}
+			// With the source /tmp, the pattern /tmp/** is not meant to exclude everything.
+			if meant, ok := read(line[start:], dialect); ok && (ends.child || !onlyWildcards(meant)) {
+				all, changed = append(all, line[:start]+fromTop(meant, dialect)), true
+			}
+		}
+		return all
+	}
+	was := WrittenPatterns(job.Filter)
+	spec := fsm.FilterSpec{
+		Patterns: was.Patterns, IgnoreCase: was.IgnoreCase,
+		Include: rewrite(was.Include, was.Patterns, false), Exclude: rewrite(was.Exclude, was.Patterns, false),
+		Rules: rewrite(was.Rules, was.Patterns, true), RcloneRules: rewrite(was.RcloneRules, DialectRclone, true),
+	}
+	if !changed {
+		return nil, nil
+	}
+	if spec.Patterns == "" {
+		spec.Include, spec.Exclude = WithFolders(spec.Include), WithFolders(spec.Exclude)
+	}
+	return CompilePatterns(&fsm.Spec{Source: job.Source, Filter: spec})
+}
+
 // maxMisplacedWarnings is the number of misplaced patterns that are reported.
 const maxMisplacedWarnings = 10
 
 // misplacedWarnings returns a warning for each of the job's first misplaced patterns.
 func (j *Job) misplacedWarnings() (notes []Note) {
-	found := patternEnds{j.Source.URL, j.Destination.URL}.find(j.patterns())
+	found := patternEnds{source: j.Source.URL, destination: j.Destination.URL}.find(j.patterns())
 	for _, m := range found[:min(len(found), maxMisplacedWarnings)] {
-		if j.Filter.Patterns != DialectAWS && j.Filter.Patterns != DialectMC {
-			m.meant = "/" + m.meant
+		effect := "is taken to name keys inside it, unless it has that path"
+		if m.include || onlyWildcards(m.meant) {
+			effect = "does not match the keys that it seems to name"
 		}
-		const format = "patterns are relative to the source, so %.200q does not match the keys that it seems to name; write %.200q"
-		notes = append(notes, Note{Key: "filter." + verbOf(m.include), Text: fmt.Sprintf(format, m.pattern, m.meant)})
+		text := fmt.Sprintf("patterns are relative to the source, so %.200q %s; write %.200q",
+			m.pattern, effect, fromTop(m.meant, j.Filter.Patterns))
+		notes = append(notes, Note{Key: "filter." + verbOf(m.include), Text: text})
 	}
 	return notes
 }
@@ -183,16 +274,16 @@ func BucketPatternWarnings(spec fsm.FilterSpec, buckets []fsm.BucketPair) (warni
 	for _, b := range buckets {
 		selected[b.Source] = true
 	}
-	found := findMisplaced(WrittenPatterns(spec), func(pattern, dialect string) (string, bool) {
-		if dialect == DialectRclone {
-			pattern = strings.TrimPrefix(pattern, "/")
-		}
-		bucket, rest, ok := strings.Cut(pattern, "/")
-		return rest, ok && rest != "" && selected[bucket]
+	found := findMisplaced(WrittenPatterns(spec), func(pattern, _ string) (string, bool) {
+		bucket, rest, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
+		return rest, strings.Contains(pattern, "/") && selected[bucket]
 	})
 	for _, m := range found[:min(len(found), maxMisplacedWarnings)] {
-		const format = "filter.%s: patterns apply inside each bucket, so %.200q does not match by the bucket's name; " +
+		format := "filter.%s: patterns apply inside each bucket, so %.200q does not match by the bucket's name; " +
 			"select buckets with buckets.include and buckets.exclude"
+		if !m.include {
+			format = "filter.%s: %.200q is also read as BUCKET/KEY, unless the bucket has a folder with its own name"
+		}
 		warnings = append(warnings, fmt.Sprintf(format, verbOf(m.include), m.pattern))
 	}
 	return warnings

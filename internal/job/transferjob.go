@@ -100,6 +100,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if err := a.excludeMarked(ctx, job, spec.Filter.ExcludeIfPresent); err != nil {
 		return nil, err
 	}
+	if err := a.excludeIntended(ctx, job, &spec); err != nil {
+		return nil, ends.Source.WrapError(err)
+	}
 	if a.OnFilter != nil {
 		a.OnFilter(job.Filter)
 	}

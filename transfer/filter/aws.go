@@ -58,6 +58,8 @@ func (l *List) addWildcard(flag string, classes bool) (r *listRule, err error) {
 			// The first member may be a ]. A [ without an end is literal.
 			if end := strings.IndexByte(members[min(1, len(members)):], ']') + 1; end > 0 {
 				n, text = len(rest)-len(members)+end+1, classExpr([]rune(members[:end]), negated)
+			} else {
+				classes = false // No later [ has an end either.
 			}
 		}
 		expr.WriteString(text)

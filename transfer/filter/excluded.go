@@ -20,6 +20,9 @@ func (f *Filter) Rejects(o *store.Object) bool { return f.excludesInScope(o) && 
 func (f *Filter) Disputes(o *store.Object) bool { return f.excludesInScope(o) && f.keepsCopy(o) }
 
 func (f *Filter) excludesInScope(o *store.Object) bool {
+	if f != nil && f.Intended.SkipsKey(o.Key) && f.literalReason(o.Key) == "" {
+		return false
+	}
 	return f.Scope().Reason(o) == "" && f.Reason(o) != ""
 }
 

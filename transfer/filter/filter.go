@@ -33,6 +33,9 @@ type Filter struct {
 
 	List   *List  // the patterns in the dialects of other tools; may be nil
 	Marked Marked // the source directories that a marker file excludes
+	// Intended, if not nil, holds the same patterns with their paths made relative to the source. It
+	// excludes further keys, but never causes a deletion.
+	Intended *Filter
 
 	// MinAge and MaxAge exclude younger and older objects. Ages are measured at PassStart, by the
 	// source's clock, so that all tasks of a pass select the same objects.
@@ -122,6 +125,14 @@ func (f *Filter) KeyReason(key string) string {
 
 // PatternReason is like Reason, but considers only the patterns and Marked.
 func (f *Filter) PatternReason(key string) string {
+	if reason := f.literalReason(key); reason != "" || f.Intended == nil {
+		return reason
+	}
+	return f.Intended.PatternReason(key)
+}
+
+// literalReason is like PatternReason, but ignores Intended.
+func (f *Filter) literalReason(key string) string {
 	f.List.markUsed(key)
 	return cmp.Or(f.listReason(key), f.ruleReason(key), f.List.Reason(key), f.Marked.Reason(key))
 }
@@ -161,7 +172,7 @@ func (f *Filter) FolderReason(key string) string {
 			return "excluded by " + displayPattern(p)
 		}
 	}
-	return f.treeReason(strings.TrimSuffix(key, "/"))
+	return cmp.Or(f.treeReason(strings.TrimSuffix(key, "/")), f.Intended.FolderReason(key))
 }
 
 // treeReason returns a reason if Rules, List or Marked excludes every possible key below dir.
@@ -254,7 +265,7 @@ func (f *Filter) SkipsDirectory(dir string) bool {
 			return true
 		}
 	}
-	if f.treeReason(dir) != "" {
+	if f.treeReason(dir) != "" || f.Intended.SkipsDirectory(dir) {
 		return true
 	}
 	return len(f.Include) > 0 && !slices.ContainsFunc(f.Include, func(p string) bool { return mayMatchBelow(p, dir) })
