@@ -84,8 +84,11 @@ func (s Side) InBucket(bucket string) Side {
 	return s
 }
 
-// hasSubdirs reports whether a parent copies its buckets to the subdirectories of one directory.
-func (j *Job) hasSubdirs() bool { return objectOf(objectOf(j.Spec)["destination"])["subdirs"] != nil }
+// hasSubdirs reports whether a parent copies its buckets to or from the subdirectories of one directory.
+func (j *Job) hasSubdirs() bool {
+	spec := objectOf(j.Spec)
+	return objectOf(spec["destination"])["subdirs"] != nil || objectOf(spec["source"])["subdirs"] != nil
+}
 
 // withoutSecrets returns a spec without its sealed values. Only running children hold a copy of
 // their parent's secrets, so the cost of an edit or a key rotation does not grow with the number of

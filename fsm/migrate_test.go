@@ -16,6 +16,20 @@ func TestChildrenOfADirectoryShareItsOrigin(t *testing.T) {
 	}
 }
 
+func TestDirectoryOfBucketsAsTheSourceNeedsLevel4(t *testing.T) {
+	b := newBench(t)
+	spec := parentSpec(func(s *Spec) { s.Source = Side{URL: "file:///backup", Subdirs: true} })
+	submit := SubmitJob{ID: "p", Nonce: testNonce, Kind: TypeCopy, Spec: spec, At: 1}
+	if checkSpecLevel(3, submit) == nil {
+		t.Error("checkSpecLevel(3) = nil, want an error")
+	}
+	b.must(RaiseLevel{Level: 4}, submit)
+	b.startBuckets(1, "a=renamed")
+	if got, want := string(objectOf(b.child("a").Spec)["source"]), `{"url":"file:///backup/a"}`; got != want {
+		t.Errorf("the child's source = %s, want %s", got, want)
+	}
+}
+
 func TestFinalStepNeedsLevel3AndAnEndedPass(t *testing.T) {
 	b := newParent(t)
 	final := StepCutover{Job: "p", Nonce: testNonce, Step: StepFinal, At: 5000}

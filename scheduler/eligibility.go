@@ -162,6 +162,10 @@ func (pt *preflightTracker) evaluate(job *fsm.Job, key protocol.JobKey, p *proto
 	switch {
 	case !p.OK:
 		return Eligibility{Side: p.Side, Class: p.Class, Reason: p.Reason}
+	case job.IsParent() && job.Origin != nil && len(job.Origin.Source) > 0 && p.Sender != job.Origin.Node:
+		// Another node may have other subdirectories at the same path.
+		reason := "the source directory is on node " + pt.cfg.nodeName(job.Origin.Node)
+		return Eligibility{Side: string(store.RoleSource), Class: string(store.Misconfigured), Reason: reason}
 	case place.PathsOf(p) == (place.Paths{}):
 		return Eligibility{Ready: true, verdict: able}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -160,6 +161,25 @@ func TestParentRetriesBucketsAndFollowsItsSchedule(t *testing.T) {
 		cfg.AbortUploads = func(context.Context, *fsm.Job) error {
 			aborts.Add(1)
 			return nil
+		}
+	})
+}
+
+func TestOnlyTheSubmitterListsASourceDirectory(t *testing.T) {
+	withFleet(t, 4, func(f *fleet) {
+		e := &engine{keys: 1}
+		f.buckets = []fsm.BucketPair{{Source: "stale", Destination: "stale"}}
+		defer f.node("another", 8, e.on("another")).end(t)
+		f.buckets = []fsm.BucketPair{{Source: "b", Destination: "b"}, {Source: "c", Destination: "c"}}
+		defer f.node("own", 8, e.on("own")).end(t)
+		after(time.Second)
+		f.must(fsm.SubmitJob{
+			ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Origin: f.originOn(&host{id: "own", paths: place.Paths{onDisk("a")}}),
+			Spec: []byte(`{"version":1,"buckets":{"all":true},"source":{"url":"file:///data","subdirs":true}}`),
+		})
+		job := f.awaitParent((*fsm.Job).Rests)
+		if job.State != fsm.Succeeded || job.Buckets.Succeeded != 2 || job.Origin == nil {
+			t.Errorf("job is %s with %+v and the origin %v, want the 2 buckets of its origin", job.State, job.Buckets, job.Origin)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"slices"
 
@@ -21,7 +22,7 @@ import (
 const anyBucket = "bucket-1250000000"
 
 // validateSide checks the location of a job's source or destination. With buckets.all, that must
-// be a whole server, or a directory as the destination.
+// be a whole server or a directory.
 func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) error {
 	if !job.Buckets.All {
 		err := a.Stores.Validate(at)
@@ -32,9 +33,9 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 	}
 	provider, known := a.Stores[at.Scheme]
 	switch {
-	case at.Scheme == "file" && role == store.RoleDestination:
+	case at.Scheme == "file":
 		return a.Stores.Validate(at)
-	case at.Scheme == "file" || at.Scheme == store.ListScheme:
+	case at.Scheme == store.ListScheme:
 		return errors.New("buckets.all (--all-buckets) requires an object store, such as REMOTE: or s3://?endpoint=HOST")
 	case at.Bucket != "" || at.Path != "":
 		return errors.New("buckets.all (--all-buckets) requires a location without a bucket; select buckets with buckets.include")
@@ -47,15 +48,21 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 
 // sameServer reports whether a bucket name means the same bucket at the source and the destination.
 func (s Sides) sameServer() bool {
-	if s.Destination == nil || s.Destination.At.Scheme == "file" {
+	if s.Destination == nil || s.Destination.At.Scheme == "file" || s.Source.At.Scheme == "file" {
 		return false
 	}
 	both := s.Bucket(fsm.BucketPair{Source: anyBucket, Destination: anyBucket})
 	return Providers().SameBucket(s3.Place(both.Source.At), s3.Place(both.Destination.At))
 }
 
-// checkServers rejects a job with buckets.all that could only copy each bucket onto itself.
+// checkServers rejects a job with buckets.all that could only copy each bucket onto itself, or
+// that has no server.
 func checkServers(job *conf.Job, s Sides) error {
+	if fromDisk := s.Source.At.Scheme == "file"; fromDisk && s.Destination.At.Scheme == "file" {
+		return exitcode.UsageError(job.Fail("buckets.all", "requires an object store as the source or the destination", ""))
+	} else if fromDisk && job.Watch.Enabled() {
+		return exitcode.UsageError(job.Fail("buckets.all", "cannot be used to watch a directory", ""))
+	}
 	if !s.sameServer() || len(job.Buckets.Rename) > 0 {
 		return nil
 	}
@@ -108,7 +115,7 @@ func ChildSpec(parent fsm.Spec, pair fsm.BucketPair) fsm.Spec {
 // the job selects. It fails if there are none, or if the job would copy two buckets to the same
 // destination or a bucket onto itself.
 func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protocol.BucketListing, error) {
-	listed, err := a.ListBuckets(ctx, s.Source)
+	listed, others, err := a.listSource(ctx, s.Source)
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(err)
 	}
@@ -117,6 +124,12 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 		return protocol.BucketListing{}, s.Source.WrapError(&store.Error{Op: "select buckets", Class: store.Misconfigured, Err: err})
 	}
 	warnings = append(warnings, conf.BucketPatternWarnings(spec.Filter, pairs)...)
+	others = slices.DeleteFunc(others, func(name string) bool { return !spec.Buckets.Selects(name) })
+	if len(others) > 0 {
+		const format = "only subdirectories become buckets; other entries at the top of the source are left out: %d, such as %.80q"
+		warnings = slices.Insert(warnings, 0, fmt.Sprintf(format, len(others), slices.Min(others)))
+	}
+	warnings = warnings[:min(len(warnings), fsm.MaxBucketWarnings)]
 	regions, err := a.BucketRegions(ctx, s.Destination)
 	if err != nil {
 		return protocol.BucketListing{}, err
@@ -125,6 +138,30 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 		pairs[i].DestinationRegion = regions[pairs[i].Destination]
 	}
 	return protocol.BucketListing{Buckets: pairs, Warnings: warnings}, nil
+}
+
+// listSource returns the buckets of a job's source. Those of a directory are its subdirectories, and
+// others names the remaining entries, including the hidden ones.
+func (a *Env) listSource(ctx context.Context, s *Side) (buckets []store.Bucket, others []string, err error) {
+	if s.At.Scheme != "file" {
+		buckets, err = a.ListBuckets(ctx, s)
+		return buckets, nil, err
+	}
+	root, err := a.OpenSide(ctx, s, "", 1) // This rejects a directory that jobs may not read.
+	if err != nil {
+		return nil, nil, err
+	}
+	entries, err := os.ReadDir(nativePath(s.At.Path))
+	for _, entry := range entries {
+		switch name := entry.Name(); {
+		case name == "lost+found":
+		case entry.IsDir() && name[0] != '.':
+			buckets = append(buckets, store.Bucket{Name: name})
+		default:
+			others = append(others, name)
+		}
+	}
+	return buckets, others, errors.Join(err, root.Store.Close())
 }
 
 // ListBuckets returns the buckets on the server of a side, sorted by name.

@@ -47,6 +47,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	if job.Type == fsm.TypeVerify && !job.VerifyUntil.IsZero() {
 		spec.VerifyUntil = max(1, job.VerifyUntil.UnixNano()) // 0 would mean no limit
 	}
+	spec.Source.Subdirs = spec.Buckets.All && s.Source.At.Scheme == "file"
 	if s.Destination != nil {
 		spec.Destination = &fsm.Side{URL: s.Destination.At.String(), Remote: s.Destination.Remote}
 		spec.Destination.CustomerKey = s.Destination.CustomerKey != ""

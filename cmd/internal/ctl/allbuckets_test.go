@@ -133,7 +133,8 @@ func TestCopyOfAllBucketsRejectsMistakes(t *testing.T) {
 	}{
 		{exitcode.Usage, "the same server", []string{"copy", oldServer, oldServer, "--all-buckets"}},
 		{exitcode.Usage, "without a bucket", []string{"copy", "s3://aaa?endpoint=old.test", newServer, "--all-buckets"}},
-		{exitcode.Usage, "requires an object store", []string{"copy", s.Src, newServer, "--all-buckets"}},
+		{exitcode.Usage, "requires an object store", []string{"copy", s.Src, s.Dst, "--all-buckets"}},
+		{exitcode.Usage, "to watch a directory", []string{"copy", s.Src, newServer, "--all-buckets", "--watch"}},
 		{exitcode.Fatal, "select none", allBuckets("copy", "--set", "buckets.include=zzz")},
 		{exitcode.Fatal, "would both be copied", allBuckets("copy", "--set", "buckets.rename=aaa=bbb")},
 	} {
