@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"regexp"
@@ -113,7 +114,7 @@ func (a *Env) remoteSideOf(job *conf.Job, role store.Role, c conf.Side, prefix s
 	case !c.AccessKey.IsZero() || !c.SecretKey.IsZero() || !c.SessionToken.IsZero():
 		return nil, fail(FieldAccessKey, "cannot be used with remote "+s.Remote+", which supplies the credentials; remove it, or use a URL", "")
 	}
-	if err := a.validateSide(job, role, s.At); err != nil {
+	if err := cmp.Or(a.checkRemoteOptions(s), a.validateSide(job, role, s.At)); err != nil {
 		return nil, fail("url", err.Error(), "")
 	}
 	if remotes, ok := a.Remotes.(RemoteWarner); ok {

@@ -16,7 +16,20 @@ var (
 	ordinaryColon = regexp.MustCompile(`\d[:：][0-5]\d(?:[:：][0-5]\d)?(?:\D|$)|[:：] `)
 	// bucketLike matches a typical bucket name.
 	bucketLike = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{2,62}$`)
+	// connectionString matches rclone's NAME,OPTION=VALUE:PATH and :TYPE,OPTION=VALUE:PATH.
+	connectionString = regexp.MustCompile(`^:?[\pL\d_. -]+(?:,[\w-]+)*,[\w-]+=.*:`)
+	// secretOption matches a secret in the options of any tool, and in Azure's connection strings.
+	secretOption = regexp.MustCompile(`(?i)(?:^|[?&;,])(?:\w*secret\w*key|account_?key|session_token)=`)
 )
+
+// isConnectionString reports whether text is a connection string with options, and not a URL or a
+// local path. Such text must not become a name, because names are printed and stored.
+func isConnectionString(text string) bool {
+	top, _, _ := strings.Cut(text, "/")
+	beforeURL, _, _ := strings.Cut(text, "://")
+	return connectionString.MatchString(ordinaryColon.ReplaceAllString(text, "")) && !exists(top) ||
+		secretOption.MatchString(beforeURL) && top != "." && !exists(text)
+}
 
 // remoteLookalike explains why text, which was parsed as the location at, does not refer to a remote
 // although it looks as if it did. It returns "" unless text is a relative path whose first element

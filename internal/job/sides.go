@@ -140,10 +140,15 @@ func (a *Env) sideOf(job *conf.Job, role store.Role, c conf.Side, prefix string,
 
 // locateSide returns a side with its location and credentials.
 func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix string, credentials CredentialSource) (*Side, error) {
+	key := string(role) + ".url"
+	if isConnectionString(c.URL) {
+		const problem = "connection strings and secrets are not supported in a location; " +
+			"use brigade remote add, or write ./ before a path"
+		return nil, exitcode.UsageError(job.Fail(key, problem, ""))
+	}
 	if s, err := a.remoteSideOf(job, role, c, prefix); s != nil || err != nil {
 		return s, err
 	}
-	key := string(role) + ".url"
 	at, err := parseLocation(role, c.URL)
 	if err != nil {
 		hint, isTypo := a.missingRemote(c.URL)

@@ -79,6 +79,7 @@ func (a *Env) resolveSides(ctx context.Context, job *conf.Job, credentials Crede
 			return Sides{}, exitcode.UsageError(job.Fail(s.key, typoText(s.side, s.typo), ""))
 		case s.side != nil && warn:
 			a.warnOfOddLocation(s.key, s.side, s.url)
+			a.warnOfStrayOption(ctx, s.key, s.side, s.url)
 			a.warnOfUncleanPrefix(ctx, s.side)
 		}
 	}

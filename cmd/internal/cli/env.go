@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/redact"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -26,7 +27,8 @@ type Env struct {
 	// Warnings receives warnings, even with --quiet. If it is nil, warnings go to Err.
 	Warnings io.Writer
 
-	rcloneConfig string // the value of --rclone-config
+	rcloneConfig string          // the value of --rclone-config
+	secrets      *redact.Secrets // nil if the command line has none
 
 	// The fields below are set by WithLog.
 	Overlay     *term.Overlay // prints lines above the progress bar
@@ -56,7 +58,8 @@ func (e *Env) With(change func(*term.App)) *Env {
 // Jobs returns a new job.Env that uses the command's stores, environment variables and remotes, and
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
-	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
+	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes()}
+	env.Warnings, env.Notes = hidingWriter{e, cmp.Or(e.Warnings, e.Err, io.Discard)}, hidingWriter{e, cmp.Or(e.Err, io.Discard)}
 	env.BucketLists, env.Tiers = &job.BucketListCache{}, &job.TierCache{}
 	env.Diagnostics = e.diagnostics
 	env.Warn = func(message string) { env.Warnf("%s", message) }
@@ -85,7 +88,7 @@ func (e *Env) Warn(notes []conf.Note) {
 // for notes about flags.
 func (e *Env) PrintNotes(file string, notes []conf.Note) {
 	for _, note := range notes {
-		fmt.Fprintln(e.Err, display.Printable(note.In(file)))
+		fmt.Fprintln(e.Err, display.Printable(e.Hide(note.In(file))))
 	}
 }
 

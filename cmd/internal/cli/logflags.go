@@ -102,18 +102,18 @@ func (e *Env) WithLog(f LogFlags, quiet bool, run func(*Env) error) error {
 		e.Warnf("other users can read the log file: %v", err)
 	}
 	err = run(env)
-	logExit(log.Logger, err)
+	e.logExit(log.Logger, err)
 	return err
 }
 
 // logExit logs why a command failed, because the message itself goes only to standard error.
-func logExit(log *slog.Logger, err error) {
+func (e *Env) logExit(log *slog.Logger, err error) {
 	if err == nil {
 		return
 	}
 	args := []any{"exit_code", exitcode.Of(err)}
 	if exit, ok := errors.AsType[*exitcode.Error](err); !ok || exit.Err != nil {
-		args = append(args, "error", store.RedactURLs(err.Error()))
+		args = append(args, "error", store.RedactURLs(e.Hide(err.Error())))
 	}
 	log.Error("command failed", args...)
 }

@@ -403,6 +403,10 @@ func TestNewPathThatLooksLikeARemote(t *testing.T) {
 				t.Errorf("%s printed %q, want no value from the connection string and no shortened path", args[0], errs)
 			}
 		}
+		if strings.Contains(path, "TOKEN") {
+			b.Run(exitcode.Usage, "import", b.Src, path)
+			continue
+		}
 		_, errs := b.Run(exitcode.OK, "import", b.Src, path, "--quiet")
 		output.Contains(t, "import --quiet", errs, "warning: destination.url: ", why)
 		b.Run(exitcode.OK, "ls", path) // The path exists now.

@@ -63,6 +63,7 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	}
 	env := *a
 	env.Args, a = args, &env
+	a.NoteSecrets(args)
 	defer term.BeginCompletion(args)()
 	root := New(a)
 	root.SetIn(a.In)
@@ -93,6 +94,7 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 			message += "; for the objects that match, run: " + cmdline.New("").With(line...).String()
 		}
 	}
+	message = a.Hide(message)
 	_, _ = fmt.Fprintf(a.Err, "brigade: %s\n", message)
 	if document := newRefusal(exit, message); json && !out.wrote && document != nil {
 		_ = a.PrintJSON(document) // the exit code still reports the failure
