@@ -268,3 +268,49 @@ func testAliasAmongPrefixes(t *testing.T, witnessDeleted bool) {
 		d.stand(want...)
 	})
 }
+
+// omittingStore never lists one of its keys.
+type omittingStore struct {
+	memBatchStore
+	omitted string
+}
+
+func (s omittingStore) List(opts store.ListOptions) store.Lister {
+	return omittingLister{s.memBatchStore.List(opts), s.omitted}
+}
+
+type omittingLister struct {
+	store.Lister
+	omitted string
+}
+
+func (l omittingLister) Next(ctx context.Context) ([]store.Object, error) {
+	page, err := l.Lister.Next(ctx)
+	return slices.DeleteFunc(page, func(o store.Object) bool { return o.Key == l.omitted }), err
+}
+
+// The prefix src/ is the source under another name, and the destination's listings omit the witness.
+func TestIncompleteListingStillProtectsTheSource(t *testing.T) {
+	for name, c := range map[string]struct{ place, stale string }{
+		"large prefix":                  {"renamed/", "src/.hidden"},
+		"small prefix":                  {"bucket/src/", "old/"},
+		"small prefix behind a gateway": {"src/", "old/"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				to := omittingStore{memBatchStore{newMemStore()}, "src/a/1"}
+				d := newDeleteBench(t, newMemStore(), to, numberedKeys(c.stale, pageWorth)...)
+				d.src.place, d.dst.page = c.place, 1000
+				for _, key := range []string{"a/1", "z"} {
+					d.dst.set("src/"+key, d.src.data(key), func(o *store.Object) { o.ModTime = d.old })
+				}
+				task := d.planned()
+				d.dst.fail(memFault{op: "put", times: -1, do: func() {
+					d.put(d.src, newTaskRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
+				}})
+				d.apply(task)
+				d.stand("a/1", "src/a/1", "src/z", "z")
+			})
+		})
+	}
+}

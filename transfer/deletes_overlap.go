@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -269,8 +270,10 @@ const (
 
 // prefixesApart reports for prefixes of keys whether they are known not to be the source under another
 // name, which saves belongsToSource a request for each key below them. The source's objects would all
-// appear below such a prefix, so it is enough that the destination's listing lacks one of them, the
-// witness. One page covers many small directories.
+// appear below such a prefix, so it is enough that the destination lacks one of them, the witness.
+//
+// One page covers many small directories. A listing may be incomplete, though, so a Stat confirms it
+// for a prefix that has many deletions, or the name that the source would have there.
 func (t *taskRun) prefixesApart(ctx context.Context, keys []string) map[string]bool {
 	lookups, total := map[string]int{}, 0
 	for _, key := range keys {
@@ -314,11 +317,22 @@ func (t *taskRun) prefixesApart(ctx context.Context, keys []string) map[string]b
 			break
 		}
 		apart[dir] = o == nil || o.Key != key
+		if apart[dir] && (lookups[dir] >= pageWorth || isNamed(t.currentSource().Raw, path.Base(dir))) {
+			_, err := t.currentDestination().Stat(ctx, key)
+			apart[dir] = store.ClassOf(err) == store.NotFound
+		}
 	}
 	if _, err := t.currentSource().Stat(ctx, witness); err != nil { // It may have been deleted meanwhile.
 		return nil
 	}
 	return apart
+}
+
+// isNamed reports whether name is the last element of a store's bucket and prefix. A second host
+// name or a gateway keeps that element.
+func isNamed(s store.Source, name string) bool {
+	by, ok := s.(store.PathBacked)
+	return ok && path.Base(by.Place()) == name
 }
 
 // chooseWitness returns the longest key among the first objects of a store, which is the least likely
@@ -364,8 +378,8 @@ func (t *taskRun) withinSource(ctx context.Context) (bool, error) {
 	if !ok {
 		return false, nil
 	}
-	path := strings.Trim(by.Place(), "/")
-	if path == "" {
+	place := strings.Trim(by.Place(), "/")
+	if place == "" {
 		return false, nil
 	}
 	var at []string
@@ -373,15 +387,15 @@ func (t *taskRun) withinSource(ctx context.Context) (bool, error) {
 	if versioned, locks := t.job.destinationKeeps(ctx); !versioned && !locks {
 		at = append(at, "")
 	}
-	return t.appearsAtSource(ctx, "", append(at, pathSuffixes(path)...))
+	return t.appearsAtSource(ctx, "", append(at, pathSuffixes(place)...))
 }
 
 // pathSuffixes returns "b/" and "a/b/" for "a/b" or "a/b/".
-func pathSuffixes(path string) (dirs []string) {
-	path = strings.TrimSuffix(path, "/")
-	for i := len(path) - 1; i >= 0; i-- {
-		if i == 0 || path[i-1] == '/' {
-			dirs = append(dirs, path[i:]+"/")
+func pathSuffixes(place string) (dirs []string) {
+	place = strings.TrimSuffix(place, "/")
+	for i := len(place) - 1; i >= 0; i-- {
+		if i == 0 || place[i-1] == '/' {
+			dirs = append(dirs, place[i:]+"/")
 		}
 	}
 	return dirs
