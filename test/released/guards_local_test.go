@@ -95,3 +95,6 @@ func (h localHost) checkFailedCheck() {
 	h.wantCode("migrate --final without the corrupt copy", code, 0)
 	h.wantObjects(to, Originals("a", "b", "c"))
 }
+
+// A local command removes its marker before it exits.
+func (localHost) awaitCleanup(Bucket) {}

@@ -49,6 +49,18 @@ func (h nodeHost) move(job string) int     { return h.await(job, 1) }
 func (h nodeHost) moveAnew(job string) int { return h.add(job, "--move") }
 func (h nodeHost) check(job string) int    { return h.add(job, "--type", "verify") }
 
+// A node learns that a pass has ended from the response to its next poll.
+func (h nodeHost) awaitCleanup(to Bucket) {
+	h.t.Helper()
+	h.must("", Eventually("bucket "+to.Name+" has no new temporary objects", func() bool {
+		_, temporary := to.Read()
+		for key := range h.leftByKill[to.Name] {
+			delete(temporary, key)
+		}
+		return len(temporary) == 0
+	}))
+}
+
 func (h nodeHost) sync(job, maxShare string) int {
 	return h.add(job, "--set", "delete.mode=apply", "--set", "delete.max_share="+maxShare)
 }
