@@ -211,7 +211,7 @@ func mayImport() []importRule {
 		{"internal/cmdline", nil},
 		{"internal/display", nil},
 		{"internal/exitcode", nil},
-		{"internal/conformance", []string{"transfer/store"}},
+		{"internal/conformance", []string{"transfer/request", "transfer/store"}},
 		{"internal/job/leftbehind", []string{"api/client", "fsm", "internal/cmdline"}},
 		{"internal/job/migration", []string{"api/client", "conf", "fsm", "internal/cmdline", "internal/display", "internal/job/leftbehind", "transfer/filter"}},
 		{"internal/jobstatus", []string{

@@ -44,6 +44,10 @@ type Harness struct {
 	CreatesDespiteETag bool
 	// DeletesDespiteETag is set for an emulator that ignores the condition of a deletion.
 	DeletesDespiteETag bool
+	// NoUploads is the reason why no multipart upload may be started, or "".
+	NoUploads string
+	// Retries is set if requests are repeated after temporary errors, as in a job.
+	Retries bool
 	// Class is the storage class of the writes that do not choose one. It is usually zero.
 	Class store.StorageClass
 	// ClockOffset is the server's clock minus this machine's.
@@ -123,7 +127,7 @@ func Checks() (all []Check) {
 // it starts no further write. That lets the caller end it without canceling a request, whose effect
 // would be unknown.
 func (c Check) Run(ctx context.Context, h Harness, stop <-chan struct{}) Outcome {
-	t := &T{ctx: ctx, stop: stop, class: h.Class}
+	t := &T{ctx: ctx, stop: stop, class: h.Class, retries: h.Retries}
 	if c.check.lacks != nil {
 		t.outcome.Lacks = c.check.lacks(h)
 	}

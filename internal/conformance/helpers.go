@@ -12,7 +12,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"github.com/minio/crc64nvme"
 	"golang.org/x/sync/errgroup"
@@ -45,7 +44,20 @@ func inMemory(b []byte) store.Body { return store.Body{Bytes: b, Size: int64(len
 
 // streamed returns a body whose Reader implements nothing but io.Reader.
 func streamed(b []byte) store.Body {
-	return store.Body{Reader: struct{ io.Reader }{bytes.NewReader(b)}, Size: int64(len(b))}
+	return store.Body{Reader: &stream{bytes.NewReader(b), b}, Size: int64(len(b))}
+}
+
+type stream struct {
+	io.Reader
+	content []byte
+}
+
+// rewound returns a body for another attempt. The previous attempt may still be reading its own.
+func rewound(body store.Body) store.Body {
+	if s, ok := body.Reader.(*stream); ok {
+		body.Reader = streamed(s.content).Reader
+	}
+	return body
 }
 
 // unless returns the reason why a case does not apply, or "" if the store has what it needs.
@@ -63,7 +75,7 @@ func implements[T any](h Harness) bool {
 }
 
 func mustStat(t *T, s store.Source, key string) store.Object {
-	o, err := s.Stat(t.Context(), key)
+	o, err := t.stat(s, key)
 	if err != nil {
 		t.Fatalf("Stat(%q) error = %v, want nil", key, err)
 	}
@@ -91,7 +103,15 @@ func putAll(t *T, s store.Destination, keys []string) {
 			if err := context.Cause(untilFailure); err != nil {
 				return err
 			}
-			return putPatiently(t, s, key)
+			write := func() error {
+				_, err := t.put(s, key, inMemory([]byte("x")), store.PutOptions{})
+				return err
+			}
+			if t.retries {
+				return write()
+			}
+			// Some concurrent writes fail on servers that create a directory for each prefix.
+			return Retry(t.ctx, write)
 		})
 	}
 	if err := puts.Wait(); err != nil {
@@ -99,30 +119,17 @@ func putAll(t *T, s store.Destination, keys []string) {
 	}
 }
 
-// putPatiently writes a small object, and retries a transient error as a job would. Among many
-// concurrent writes, some fail on servers that create a directory for each prefix.
-func putPatiently(t *T, s store.Destination, key string) error {
-	const attempts = 6
-	for n, delay := 1, 50*time.Millisecond; ; n, delay = n+1, 2*delay {
-		_, err := t.put(s, key, inMemory([]byte("x")), store.PutOptions{})
-		if err == nil || n == attempts || errors.Is(err, errStopped) || store.ClassOf(err) != store.Transient {
+func read(t *T, s store.Source, key string, opts store.OpenOptions) (b []byte, o store.Object) {
+	err := t.do(func() error {
+		r, opened, err := s.Open(t.Context(), key, opts)
+		if err != nil {
 			return err
 		}
-		select {
-		case <-time.After(delay):
-		case <-t.ctx.Done():
-			return err
-		}
-	}
-}
-
-func read(t *T, s store.Source, key string, opts store.OpenOptions) ([]byte, store.Object) {
-	r, o, err := s.Open(t.Context(), key, opts)
+		o = opened
+		b, err = io.ReadAll(r)
+		return errors.Join(err, r.Close())
+	})
 	if err != nil {
-		t.Fatalf("Open(%q) error = %v, want nil", key, err)
-	}
-	b, err := io.ReadAll(r)
-	if err = errors.Join(err, r.Close()); err != nil {
 		t.Fatalf("reading %q: error = %v, want nil", key, err)
 	}
 	return b, o
@@ -136,7 +143,8 @@ func readWhole(t *T, s store.Source, key string) []byte {
 // absent fails the test if key exists.
 func absent(t *T, s store.Source, key string) {
 	// The case may have canceled the test's own context.
-	if o, err := s.Stat(context.WithoutCancel(t.Context()), key); store.ClassOf(err) != store.NotFound {
+	o, err := get(t, func() (store.Object, error) { return s.Stat(context.WithoutCancel(t.Context()), key) })
+	if store.ClassOf(err) != store.NotFound {
 		t.Errorf("Stat(%q) = %s, %v; want class %q", key, describe(o), err, store.NotFound)
 	}
 }
@@ -159,8 +167,25 @@ func list(t *T, s store.Source, opts store.ListOptions) []store.Object {
 	l := s.List(opts)
 	var all []store.Object
 	for {
-		page, err := l.Next(t.Context())
-		if err == io.EOF {
+		ended := false
+		page, err := get(t, func() ([]store.Object, error) {
+			page, err := l.Next(t.Context())
+			ended = err == io.EOF
+			if err == nil || ended {
+				return page, nil
+			}
+			if r, ok := l.(store.Resumer); !ok || !r.Resumes() {
+				_ = l.Close() // it has already failed
+				if len(all) > 0 && s.Abilities().CanSeek() {
+					opts.From = store.Next(all[len(all)-1].Key)
+				} else {
+					all = nil
+				}
+				l = s.List(opts)
+			}
+			return nil, err
+		})
+		if ended {
 			break
 		}
 		if err != nil {

@@ -72,7 +72,7 @@ func listBounds(t *T, h Harness) {
 	for _, key := range all {
 		put(t, h.Store, key, []byte("x"))
 	}
-	if err := h.Store.Delete(t.Context(), "c"); err != nil {
+	if err := t.delete(h.Store, "c"); err != nil {
 		t.Fatalf("Delete() = %v, want nil", err)
 	}
 	all = slices.DeleteFunc(all, func(k string) bool { return k == "c" })

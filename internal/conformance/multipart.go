@@ -58,6 +58,9 @@ type upload struct {
 }
 
 func newUpload(t *T, h Harness, key string, opts store.PutOptions) *upload {
+	if h.NoUploads != "" {
+		t.skip(h.NoUploads)
+	}
 	m := h.Store.(store.MultipartUploader)
 	smallest, _, _ := m.PartLimits()
 	id, err := t.createUpload(m, key, opts)
@@ -77,7 +80,7 @@ func (u *upload) part(n int, b []byte) store.Part {
 		body = inMemory(b)
 	}
 	body.Sums = sumsOf(b)
-	p, err := u.m.UploadPart(u.t.Context(), u.key, u.id, n, body)
+	p, err := get(u.t, func() (store.Part, error) { return u.m.UploadPart(u.t.ctx, u.key, u.id, n, rewound(body)) })
 	if err != nil {
 		u.t.Fatalf("upload part %d of %q: %v", n, u.key, err)
 	}
@@ -88,8 +91,32 @@ func (u *upload) part(n int, b []byte) store.Part {
 	return p
 }
 
+func (u *upload) listUploads() ([]store.Upload, error) {
+	open, err := get(u.t, func() ([]store.Upload, error) { return u.m.ListUploads(u.t.ctx, u.key) })
+	u.endIfUnlisted(err)
+	return open, err
+}
+
+func (u *upload) listParts() ([]store.Part, error) {
+	held, err := get(u.t, func() ([]store.Part, error) { return u.m.ListParts(u.t.ctx, u.key, u.id) })
+	u.endIfUnlisted(err)
+	return held, err
+}
+
+// endIfUnlisted ends the check if the server lacks or denies a listing that only resuming needs.
+func (u *upload) endIfUnlisted(err error) {
+	if store.ClassOf(err) == store.Permanent || store.IsDenied(err) {
+		u.t.find(Limited, "uploads or their parts cannot be listed, so jobs may start an interrupted upload over")
+		runtime.Goexit()
+	}
+}
+
+func (u *upload) tryComplete(parts []store.Part, opts store.PutOptions) (store.Object, error) {
+	return get(u.t, func() (store.Object, error) { return u.m.CompleteUpload(u.t.ctx, u.key, u.id, parts, opts) })
+}
+
 func (u *upload) complete(parts []store.Part, opts store.PutOptions) store.Object {
-	o, err := u.m.CompleteUpload(u.t.Context(), u.key, u.id, parts, opts)
+	o, err := u.tryComplete(parts, opts)
 	if err != nil {
 		u.t.Fatalf("complete upload of %q: %v", u.key, err)
 	}
@@ -102,7 +129,7 @@ func (u *upload) holds(o store.Object, want []byte) {
 		u.t.Errorf("complete = key %q of %d bytes, want %q of %d", o.Key, o.Size, u.key, len(want))
 	}
 	wantSums(u.t, "complete", o.Sums, want)
-	stat, err := u.h.Store.Stat(u.t.Context(), u.key)
+	stat, err := u.t.stat(u.h.Store, u.key)
 	if o.ETag == "" && stat.ETag != "" {
 		u.t.find(WorkedAround, "the server returns no ETag for a completed upload, so jobs rely on the checksums of its parts")
 		o.ETag = stat.ETag
@@ -118,14 +145,14 @@ func (u *upload) holds(o store.Object, want []byte) {
 }
 
 func (u *upload) noneOpen() {
-	open, err := u.m.ListUploads(u.t.Context(), u.key)
+	open, err := u.listUploads()
 	if err != nil || len(open) != 0 {
 		u.t.Errorf("uploads of %q = %+v, %v; want none", u.key, open, err)
 	}
 }
 
 func (u *upload) abort() {
-	if err := u.m.AbortUpload(u.t.Context(), u.key, u.id); err != nil {
+	if err := u.t.do(func() error { return u.m.AbortUpload(u.t.ctx, u.key, u.id) }); err != nil {
 		u.t.Errorf("abort upload of %q: %v", u.key, err)
 	}
 }
@@ -162,7 +189,7 @@ func resumed(t *T, h Harness) {
 		next := h.NewStore(store.RoleDestination)
 		u.h.Store, u.m = next, next.(store.MultipartUploader)
 	}
-	open, err := u.m.ListUploads(t.Context(), "big")
+	open, err := u.listUploads()
 	switch {
 	case h.HidesUploads:
 	case err == nil && (len(open) == 0 || len(open) == 1 && open[0].Began.IsZero()):
@@ -170,7 +197,7 @@ func resumed(t *T, h Harness) {
 	case err != nil || len(open) != 1 || open[0].ID != u.id:
 		t.Fatalf("list uploads = %+v, %v; want %q", open, err, u.id)
 	}
-	held, err := u.m.ListParts(t.Context(), "big", u.id)
+	held, err := u.listParts()
 	if err != nil || len(held) != 2 || held[0].Number != 1 || held[1].Number != 2 {
 		t.Fatalf("ListParts() = %d parts, %v; want the parts 1 and 2", len(held), err)
 	}
@@ -196,9 +223,9 @@ func aborted(t *T, h Harness) {
 	u.abort()
 	u.abort()
 	u.noneOpen()
-	_, err := u.m.CompleteUpload(t.Context(), "big", u.id, []store.Part{p}, store.PutOptions{})
+	_, err := u.tryComplete([]store.Part{p}, store.PutOptions{})
 	wantClass(t, "complete after abort", err, store.NotFound)
-	if held, err := u.m.ListParts(t.Context(), "big", u.id); err == nil && len(held) == 0 {
+	if held, err := u.listParts(); err == nil && len(held) == 0 {
 		t.find(WorkedAround, "the server lists an aborted upload as empty, so jobs notice its end only when they send a part")
 	} else {
 		wantClass(t, "list parts after abort", err, store.NotFound)
@@ -219,7 +246,7 @@ func stoppedBeforeCommit(t *T, h Harness) {
 	u := newUpload(t, h, "big", store.PutOptions{})
 	p := u.part(1, content(100, 1))
 	cause := errors.New("the lease is lost")
-	_, err := u.m.CompleteUpload(t.Context(), "big", u.id, []store.Part{p}, store.PutOptions{BeforeCommit: func() error { return cause }})
+	_, err := u.tryComplete([]store.Part{p}, store.PutOptions{BeforeCommit: func() error { return cause }})
 	if !errors.Is(err, cause) {
 		t.Errorf("CompleteUpload = %v, want the error from BeforeCommit", err)
 	}
@@ -231,7 +258,7 @@ func multipartConditional(t *T, h Harness) {
 	put(t, h.Store, "big", []byte("there"))
 	u := newUpload(t, h, "big", store.PutOptions{})
 	p := u.part(1, content(100, 1))
-	_, err := u.m.CompleteUpload(t.Context(), "big", u.id, []store.Part{p}, store.PutOptions{Condition: store.Condition{Absent: true}})
+	_, err := u.tryComplete([]store.Part{p}, store.PutOptions{Condition: store.Condition{Absent: true}})
 	h.wantRejected(t, "multipart uploads", err)
 	if got := readWhole(t, h.Store, "big"); string(got) != "there" {
 		t.Errorf("a rejected upload changed the object")
@@ -247,7 +274,7 @@ func multipartWrongSums(t *T, h Harness) {
 	body.Sums.MD5 = sumsOf(content(100, 3)).MD5
 	_, err := u.m.UploadPart(t.Context(), "big", u.id, 2, body)
 	wantClass(t, "part with a wrong MD5", err, store.Mismatch)
-	held, err := u.m.ListParts(t.Context(), "big", u.id)
+	held, err := u.listParts()
 	if err != nil || len(held) != 1 {
 		t.Errorf("ListParts after a rejected part = %+v, %v; want one part", held, err)
 	}
@@ -261,7 +288,7 @@ func shortPart(t *T, h Harness) {
 			t.Errorf("UploadPart accepted 1000 bytes declared as %d", body.Size)
 		}
 	}
-	if held, err := u.m.ListParts(t.Context(), "big", u.id); err != nil || len(held) != 0 {
+	if held, err := u.listParts(); err != nil || len(held) != 0 {
 		t.Errorf("parts = %+v, %v; want none", held, err)
 	}
 	u.abort()
@@ -294,7 +321,7 @@ func exactUploads(t *T, h Harness) {
 
 // notOpen checks that the aborted upload is no longer listed. Other uploads of the same key may be.
 func (u *upload) notOpen() {
-	open, err := u.m.ListUploads(u.t.Context(), u.key)
+	open, err := u.listUploads()
 	if err != nil {
 		u.t.Errorf("list uploads of %q: %v", u.key, err)
 	}

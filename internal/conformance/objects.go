@@ -106,7 +106,7 @@ func oddNames() []string {
 func (h Harness) putOddKeys(t *T, meta store.Metadata, report func(Severity, string, ...any)) (kept []string) {
 	names := slices.DeleteFunc(oddNames(), func(key string) bool { return h.refuses(key) != "" })
 	putBody(t, h.Store, "plain", inMemory([]byte("x")), meta) // shows that a failure is due to the key
-	if err := h.Store.Delete(t.Context(), "plain"); err != nil {
+	if err := t.delete(h.Store, "plain"); err != nil {
 		t.Fatalf("Delete() = %v, want nil", err)
 	}
 	names = slices.DeleteFunc(names, func(key string) bool {
@@ -128,7 +128,7 @@ func (h Harness) putOddKeys(t *T, meta store.Metadata, report func(Severity, str
 		}
 	}
 	for _, key := range aliases {
-		if err := h.Store.Delete(t.Context(), key); err != nil {
+		if err := t.delete(h.Store, key); err != nil {
 			t.Fatalf("Delete(%q) = %v, want nil", key, err)
 		}
 	}
@@ -143,7 +143,7 @@ func reportedElsewhere(Severity, string, ...any) {}
 func oddKeys(t *T, h Harness) {
 	keys := h.putOddKeys(t, store.Metadata{}, t.find)
 	for _, key := range keys {
-		if err := h.Store.Delete(t.Context(), key); err != nil {
+		if err := t.delete(h.Store, key); err != nil {
 			t.Errorf("Delete(%q) = %v, want nil", key, err)
 		}
 		absent(t, h.Store, key)
@@ -267,7 +267,7 @@ func missingKey(t *T, h Harness) {
 	for _, key := range []string{"missing", "missing/folder/key"} {
 		absent(t, h.Store, key)
 		for _, opts := range []store.OpenOptions{{Length: -1}, {Offset: 5, Length: 5}, {Length: 0}} {
-			_, _, err := h.Store.Open(t.Context(), key, opts)
+			err := t.open(h.Store, key, opts)
 			wantClass(t, "open "+key, err, store.NotFound)
 		}
 	}
@@ -278,7 +278,7 @@ func readChanged(t *T, h Harness) {
 	now := put(t, h.Store, "k", content(100, 2))
 	for _, opts := range []store.OpenOptions{{Length: -1}, {Offset: 10, Length: 10}, {Length: 0}} {
 		opts.IfMatch = old.ETag
-		_, _, err := h.Store.Open(t.Context(), "k", opts)
+		err := t.open(h.Store, "k", opts)
 		wantClass(t, "a read with a stale ETag", err, store.Precondition)
 		opts.IfMatch = now.ETag
 		read(t, h.Store, "k", opts)
@@ -289,12 +289,12 @@ func deleteTwice(t *T, h Harness) {
 	put(t, h.Store, "folder/k", []byte("x"))
 	put(t, h.Store, "folder/other", []byte("y"))
 	for range 2 {
-		if err := h.Store.Delete(t.Context(), "folder/k"); err != nil {
+		if err := t.delete(h.Store, "folder/k"); err != nil {
 			t.Errorf("Delete() = %v, want nil", err)
 		}
 		absent(t, h.Store, "folder/k")
 	}
-	if err := h.Store.Delete(t.Context(), "never/was/here"); err != nil {
+	if err := t.delete(h.Store, "never/was/here"); err != nil {
 		t.Errorf("delete a key in a missing directory: %v", err)
 	}
 	if got := readWhole(t, h.Store, "folder/other"); string(got) != "y" {
@@ -309,9 +309,9 @@ func lacksDeleteIf(h Harness) string {
 func deleteIf(t *T, h Harness) {
 	d := h.Store.(store.ConditionalDeleter)
 	old, now := put(t, h.Store, "k", content(10, 1)), put(t, h.Store, "k", content(10, 2))
-	wantClass(t, "a deletion with a stale ETag", d.DeleteIf(t.Context(), "k", old.ETag), store.Precondition)
+	wantClass(t, "a deletion with a stale ETag", t.do(func() error { return d.DeleteIf(t.Context(), "k", old.ETag) }), store.Precondition)
 	mustStat(t, h.Store, "k")
-	if err := d.DeleteIf(t.Context(), "k", now.ETag); err != nil {
+	if err := t.do(func() error { return d.DeleteIf(t.Context(), "k", now.ETag) }); err != nil {
 		t.Errorf("DeleteIf() with the right ETag = %v, want nil", err)
 	}
 	absent(t, h.Store, "k")

@@ -175,9 +175,10 @@ func copyParts(t *T, h Harness) {
 	var parts []store.Part
 	for off, n := 0, 1; off < len(whole); off, n = off+u.size, n+1 {
 		size := min(u.size, len(whole)-off)
-		p, err := c.CopyPart(t.Context(), store.PartCopy{
+		part := store.PartCopy{
 			Source: src, From: from, Offset: int64(off), Length: int64(size), Key: u.key, Upload: u.id, Number: n,
-		})
+		}
+		p, err := get(t, func() (store.Part, error) { return c.CopyPart(t.Context(), part) })
 		if store.ClassOf(err) == store.Permanent {
 			t.find(WorkedAround, "the server cannot copy parts, so jobs download and upload large objects: %v", err)
 			return

@@ -33,6 +33,7 @@ type Outcome struct {
 	Findings []Finding
 	Keys     []string // the keys that may have been written
 	Uploads  []Upload // the uploads that were started
+	Retried  error    // the error of one request that was repeated; may be nil
 }
 
 // Upload identifies a multipart upload. ID is "" if the response that held it was lost.
@@ -41,9 +42,10 @@ type Upload struct{ Key, ID string }
 // T collects the Outcome of a running check. Its exported methods are like those of testing.T, and
 // it is safe for concurrent use.
 type T struct {
-	ctx   context.Context
-	stop  <-chan struct{}
-	class store.StorageClass // see Harness.Class
+	ctx     context.Context
+	stop    <-chan struct{}
+	class   store.StorageClass // see Harness.Class
+	retries bool               // see Harness.Retries
 
 	mu      sync.Mutex
 	outcome Outcome
@@ -77,52 +79,4 @@ func (t *T) Fatalf(format string, args ...any) {
 func (t *T) skip(reason string) {
 	t.outcome.Lacks = reason
 	runtime.Goexit()
-}
-
-// errStopped is the result of a write after the check was asked to stop.
-var errStopped = errors.New("the check was stopped")
-
-// beginWrite records that key is about to be written, and completes the options.
-func (t *T) beginWrite(key string, opts *store.PutOptions) error {
-	select {
-	case <-t.stop:
-		return errStopped
-	default:
-	}
-	if opts.Meta.Class == (store.StorageClass{}) {
-		opts.Meta.Class = t.class
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.outcome.Keys = append(t.outcome.Keys, key)
-	return nil
-}
-
-// The checks that have a topic make all of their writes with the following methods.
-
-func (t *T) put(s store.Destination, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	if err := t.beginWrite(key, &opts); err != nil {
-		return store.Object{}, err
-	}
-	return s.Put(t.ctx, key, body, opts)
-}
-
-func (t *T) copy(c store.Copier, src store.Source, from store.Object, key string, opts store.PutOptions) (store.Object, error) {
-	if err := t.beginWrite(key, &opts); err != nil {
-		return store.Object{}, err
-	}
-	return c.Copy(t.ctx, src, from, key, opts)
-}
-
-func (t *T) createUpload(m store.MultipartUploader, key string, opts store.PutOptions) (string, error) {
-	if err := t.beginWrite(key, &opts); err != nil {
-		return "", err
-	}
-	id, err := m.CreateUpload(t.ctx, key, opts)
-	if err == nil || store.ClassOf(err).MayPass() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		t.outcome.Uploads = append(t.outcome.Uploads, Upload{key, id})
-	}
-	return id, err
 }

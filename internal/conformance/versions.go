@@ -17,7 +17,7 @@ func lacksVersions(h Harness) string {
 // history writes two versions and a delete marker, and reads them back.
 func history(t *T, h Harness) {
 	s := h.Store.(store.VersionDestination)
-	state, err := s.VersionState(t.Context())
+	state, err := get(t, func() (store.VersionState, error) { return s.VersionState(t.Context()) })
 	switch {
 	case store.IsDenied(err):
 		t.skip("the credentials may not read whether the bucket has versioning")
@@ -34,11 +34,17 @@ func history(t *T, h Harness) {
 		v.ID, _ = w.Written()
 		written = append(written, v)
 	}
-	if _, err := s.PutMarker(t.Context(), "k", store.VersionStamp{}); err != nil {
+	err = t.do(func() error {
+		_, err := s.PutMarker(t.Context(), "k", store.VersionStamp{})
+		return err
+	})
+	if err != nil {
 		t.Fatalf("PutMarker() error = %v, want nil", err)
 	}
 	absent(t, s, "k")
-	page, err := s.ListVersions(t.Context(), store.VersionQuery{Prefix: "k"})
+	page, err := get(t, func() (store.VersionPage, error) {
+		return s.ListVersions(t.Context(), store.VersionQuery{Prefix: "k"})
+	})
 	if err != nil || len(page.Entries) != 3 {
 		t.Fatalf("ListVersions() = %d entries, %v; want two versions and a delete marker", len(page.Entries), err)
 	}

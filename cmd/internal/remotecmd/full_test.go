@@ -73,6 +73,41 @@ func TestFullTestFindsFaults(t *testing.T) {
 	wantEmpty()
 }
 
+func TestFullTestRetriesEveryKindOfRequest(t *testing.T) {
+	t.Parallel()
+	full, proxy, wantEmpty := fullTest(t, account.Unversioned)
+	// Two failures in a row cannot be overcome by repeating a whole check once.
+	full.Progress = func(topic string) {
+		if topic != "" && topic != "listing pages" && topic != "large objects" {
+			return
+		}
+		var rules []faults.Rule
+		for op := range s3op.Count {
+			busy := faults.Fault{Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable"}
+			rules = append(rules, faults.Rule{Ops: []s3op.Operation{op}, Times: 2, Fault: busy})
+		}
+		proxy.Replace(rules...)
+	}
+	full.Progress("")
+	if result := full.Run(t.Context()); !result.OK || result.Check("listing pages").Status != probe.Adapted {
+		t.Errorf("Run() = %+v, want a success that mentions the retries", result)
+	}
+	wantEmpty()
+}
+
+func TestMissingCallSkipsOnlyItsOwnChecks(t *testing.T) {
+	t.Parallel()
+	for op, want := range map[s3op.Operation]probe.Status{s3op.ListParts: probe.Warning, s3op.AbortMultipartUpload: probe.Skipped} {
+		full, proxy, wantEmpty := fullTest(t, account.Unversioned)
+		proxy.Replace(faults.Rule{Ops: []s3op.Operation{op}, Fault: faults.Fault{Status: http.StatusMethodNotAllowed, Code: "MethodNotAllowed"}})
+		result := full.Run(t.Context())
+		if result.OK != (want == probe.Warning) || result.Check("ranges").Status != probe.Passed || result.Check("large objects").Status != want {
+			t.Errorf("without %v, Run() = %+v, want ranges passed and large objects %s", op, result, want)
+		}
+		wantEmpty()
+	}
+}
+
 func TestInterruptedFullTestCleansUp(t *testing.T) {
 	t.Parallel()
 	full, proxy, wantEmpty := fullTest(t, account.Enabled)

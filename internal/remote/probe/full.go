@@ -42,24 +42,28 @@ func (f *Full) Plan() string {
 		"It changes nothing else, and makes nothing public, locked or archived.\n", printable(f.cfg.Location.Plain()))
 }
 
-// Run runs the checks of the function Run and, if those pass, the conformance checks. If ctx is
-// canceled, it still deletes what it has written.
+// Run runs the checks of the function Run, and then the conformance checks that their results allow.
+// If ctx is canceled, it still deletes what it has written.
 func (f *Full) Run(ctx context.Context) Result {
 	p := newProber(f.stores, f.cfg, f.opts)
 	p.refusesLocks = true
 	result := p.result(ctx)
-	r := &fullRun{Full: f, base: conformance.Harness{CreatesDespiteETag: true, ClockOffset: p.clockOffset}}
+	r := &fullRun{Full: f, base: conformance.Harness{CreatesDespiteETag: true, ClockOffset: p.clockOffset, Retries: true}}
 	r.versioned = p.versioned || p.probeObject.Features&store.FeatureVersions != 0
 	if p.wroteAny {
 		// The first objects show whether the many that follow could be removed.
 		result.Left = r.sweep(ctx, result.Left)
 	}
-	skipped := ""
+	// Only the checks that start uploads depend on the calls for them.
+	if p.checks[Multipart].Status == Failed || p.checks[AbortUpload].Status == Failed {
+		r.base.NoUploads = "uploads cannot be completed or aborted"
+	}
+	skipped, failure := "", p.firstFailure(Multipart, ListUploads, AbortUpload)
 	switch {
 	case ctx.Err() != nil:
 		skipped = "the test was interrupted"
-	case !result.OK:
-		skipped = fmt.Sprintf("the %s check failed", p.firstFailure())
+	case failure != "":
+		skipped = fmt.Sprintf("the %s check failed", failure)
 	case len(result.Left) > 0:
 		result.OK, skipped = false, "the first test objects could not be removed; use a bucket without versioning, or allow deleting versions"
 	}
@@ -147,31 +151,24 @@ func (r *fullRun) checkTopic(ctx context.Context, topic string) Check {
 // checkPatiently runs a check, and repeats it once if a job would have recovered from its failure.
 func (r *fullRun) checkPatiently(ctx context.Context, c conformance.Check) conformance.Outcome {
 	outcome := r.check(ctx, c)
-	i := slices.IndexFunc(outcome.Findings, func(f conformance.Finding) bool { return f.Err != nil })
-	if i < 0 || ctx.Err() != nil {
-		return outcome
-	}
-	first := outcome.Findings[i]
-	var recovered conformance.Finding
-	switch class := store.ClassOf(first.Err); {
-	case errors.Is(first.Err, store.ErrListOrder) && len(r.options) == 0:
+	failed := func(f conformance.Finding) bool { return f.Severity == conformance.Failed }
+	disordered := func(f conformance.Finding) bool { return errors.Is(f.Err, store.ErrListOrder) }
+	var adapted string
+	switch {
+	case slices.ContainsFunc(outcome.Findings, disordered) && len(r.options) == 0:
 		r.cfg = unordered(r.cfg)
 		r.options = append(r.options, wire.OptionListOrder+"="+string(wire.ListNone))
-		recovered = conformance.Finding{
-			Severity: conformance.WorkedAround,
-			Text:     "the server does not list keys in byte order, so jobs sort the whole listing, and sync deletes nothing when it is the source",
-		}
-	case class == store.Transient || class == store.Throttled:
-		recovered = conformance.Finding{Severity: conformance.WorkedAround, Text: "a request had to be repeated: " + first.Err.Error()}
+		adapted = "the server does not list keys in byte order, so jobs sort the whole listing, and sync deletes nothing when it is the source"
+	case outcome.Retried != nil: // The failed attempt may have taken effect, which checks do not expect.
+		adapted = "a request had to be repeated: " + outcome.Retried.Error()
 	default:
 		return outcome
 	}
-	outcome = r.check(ctx, c)
-	again := slices.ContainsFunc(outcome.Findings, func(f conformance.Finding) bool {
-		return f.Err != nil && store.ClassOf(f.Err) == store.ClassOf(first.Err)
-	})
-	if !again {
-		outcome.Findings = append(outcome.Findings, recovered)
+	if slices.ContainsFunc(outcome.Findings, failed) {
+		outcome = r.check(ctx, c)
+	}
+	if !slices.ContainsFunc(outcome.Findings, failed) {
+		outcome.Findings = append(outcome.Findings, conformance.Finding{Severity: conformance.WorkedAround, Text: adapted})
 	}
 	return outcome
 }
@@ -204,7 +201,10 @@ func (r *fullRun) check(ctx context.Context, c conformance.Check) (outcome confo
 	s, err := r.stores.Open(running, cfg)
 	if err == nil {
 		defer func() { _ = s.Close() }() // only releases connections
-		_, err = s.Check(running)
+		err = conformance.Retry(running, func() error {
+			_, err := s.Check(running)
+			return err
+		})
 	}
 	if err != nil {
 		return conformance.Outcome{Findings: []conformance.Finding{{Severity: conformance.Failed, Text: err.Error(), Err: err}}}

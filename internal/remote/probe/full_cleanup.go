@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,17 +21,14 @@ import (
 // cleaners is the number of deletions in flight.
 const cleaners = 16
 
-// insist runs one request of the cleanup, even if ctx is canceled, with up to three attempts.
+// insist runs one request of the cleanup, with retries, even if ctx is canceled.
 func (r *fullRun) insist(ctx context.Context, op func(context.Context) error) error {
-	for attempt := 1; ; attempt++ {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.opts.Timeout)
-		err := op(ctx)
-		cancel()
-		if class := store.ClassOf(err); attempt == 3 || class != store.Transient && class != store.Throttled {
-			return err
-		}
-		time.Sleep(time.Duration(attempt) * 200 * time.Millisecond)
-	}
+	ctx = context.WithoutCancel(ctx)
+	return conformance.Retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, r.opts.Timeout)
+		defer cancel()
+		return op(ctx)
+	})
 }
 
 // maxCleanupFailures is the number of failed deletions after which the others are not tried.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/conformance"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -117,16 +118,20 @@ func (p *prober) run(ctx context.Context) {
 	}
 }
 
-// call runs one operation with the timeout. It tries again if the provider has corrected the cause
-// of a failure, such as clock skew, as a job would.
+// call runs one operation with the timeout, and retries it like a job as long as the server
+// responds. A network error is reported at once.
 func (p *prober) call(ctx context.Context, op func(context.Context) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, p.opts.Timeout, fmt.Errorf("no response within %v", p.opts.Timeout))
 	defer cancel()
-	err := op(ctx)
-	if cause := wire.CauseOf(err); cause == wire.CauseCorrected || cause == wire.CauseRenewed {
-		err = op(ctx)
-	}
-	return err
+	var last error
+	stopped := conformance.Retry(ctx, func() error {
+		last = op(ctx)
+		if cause := wire.CauseOf(last); conformance.HasResponse(last) || cause == wire.CauseCorrected || cause == wire.CauseRenewed {
+			return last
+		}
+		return nil
+	})
+	return cmp.Or(last, stopped)
 }
 
 // failBeforeRequest records an error that occurred before any request was sent to the store.

@@ -136,10 +136,10 @@ func (c checks) fail(name string, err error, fix string) {
 	c.set(name, Failed, detail, fix)
 }
 
-// firstFailure returns the name of the first check that failed, or "" if none did.
-func (c checks) firstFailure() string {
+// firstFailure returns the name of the first check that failed, apart from those in except, or "".
+func (c checks) firstFailure(except ...string) string {
 	for _, name := range order {
-		if c[name].Status == Failed {
+		if c[name].Status == Failed && !slices.Contains(except, name) {
 			return name
 		}
 	}

@@ -121,7 +121,7 @@ func (w *writer) testUploads(ctx context.Context) {
 		return
 	}
 	if err == nil {
-		w.record(ctx, ListUploads, w.call(ctx, u.list), "allowed")
+		w.testListing(ctx, u)
 		err = w.complete(ctx, u)
 	}
 	if w.record(ctx, Multipart, err, "completed an upload with one part") {
@@ -162,6 +162,17 @@ func (w *writer) startUpload(ctx context.Context, to store.MultipartUploader) (*
 		}
 		return err
 	})
+}
+
+// testListing lists an upload. Jobs work on a server that lacks these calls.
+func (w *writer) testListing(ctx context.Context, u *upload) {
+	err := w.call(ctx, u.list)
+	if store.ClassOf(err) == store.Permanent {
+		cause, _ := describe(err)
+		w.set(ListUploads, Warning, "jobs may start an interrupted upload over: "+cause, "")
+		return
+	}
+	w.record(ctx, ListUploads, err, "allowed")
 }
 
 // list makes the two requests with which a job resumes an upload.
