@@ -13,6 +13,7 @@ import (
 // zero value is an empty list.
 type NameList struct {
 	Warnings []conf.Note // about comments that could be names
+	Raw      bool        // comments and white space belong to the names, as with rclone's --files-from-raw
 
 	text bytes.Buffer
 	seen map[string]bool
@@ -32,6 +33,10 @@ func (l *NameList) Add(file string, data []byte) error {
 	// Every line is kept in some form, so that later errors name the right line.
 	for number, line := range lines {
 		key, ok, err := parseName(line)
+		if l.Raw {
+			key = strings.Trim(strings.TrimRight(line, "\r\n"), "/")
+			ok, err = key != "", nil
+		}
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s:%d: %w; write ./ before a name that starts with a backslash", file, number, err)
@@ -43,7 +48,9 @@ func (l *NameList) Add(file string, data []byte) error {
 		}
 		l.text.WriteByte('\n')
 	}
-	l.Warnings = append(l.Warnings, conf.CommentWarnings(file, lines, "./")...)
+	if !l.Raw {
+		l.Warnings = append(l.Warnings, conf.CommentWarnings(file, lines, "./")...)
+	}
 	return nil
 }
 

@@ -24,6 +24,7 @@ type filterFlags struct {
 	dialectFlags
 	patterns                []patternArg // in the order of the command line
 	filesFrom               []string
+	rawNames                bool
 	maxSize, minAge, maxAge convertedFlag
 	links                   string
 	copyLinks, emptyDirs    bool
@@ -88,6 +89,8 @@ func (f *JobFlags) registerFilters(cmd *cobra.Command) {
 	fs.Var(&patternValue{patternArg{fromFile: true}, &p.patterns}, "exclude-from", "read exclude patterns from `FILE`, or - for standard input")
 	p.register(cmd)
 	fs.StringArrayVar(&p.filesFrom, "files-from", nil, "include only the keys listed in `FILE`, or - for standard input")
+	fs.BoolVar(&p.rawNames, "raw-names", false, "read --files-from as rclone reads --files-from-raw")
+	fs.Lookup("raw-names").Hidden = true
 	fs.VarP(term.NonEmpty(&p.links), "links", "l", "copy symbolic links as links; --links=follow copies their targets")
 	fs.Lookup("links").NoOptDefVal = "keep"
 	fs.BoolVarP(&p.copyLinks, "copy-links", "L", false, "same as --links=follow")
@@ -168,10 +171,13 @@ func replacedPatterns(before, now conf.Filter, blame func(list string) (flag, re
 
 // applyNames applies --files-from, and returns warnings.
 func (p *filterFlags) applyNames(j *conf.Job) ([]conf.Note, error) {
+	if len(p.filesFrom) == 0 && p.cmd.Flags().Changed("raw-names") {
+		return nil, errors.New("flag --raw-names requires --files-from")
+	}
 	if len(p.filesFrom) == 0 {
 		return nil, nil
 	}
-	var list job.NameList
+	list := job.NameList{Raw: p.rawNames}
 	var names []string
 	for _, path := range p.filesFrom {
 		name, data, err := p.files.read("files-from", path, maxNamesFile)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -53,27 +54,35 @@ func (l *line) translatePlaces() error {
 	return nil
 }
 
-// aliasPlace translates mc's ALIAS/BUCKET/PREFIX. An alias that has not been imported looks like a
-// relative path, so such a path must start with a directory that exists.
-func (l *line) aliasPlace(place string) (string, error) {
-	name, rest, _ := strings.Cut(place, "/")
-	if !isLocal(place) || remote.CheckName(name) != nil {
-		return place, nil
+// isServer reports whether a location is a remote without a bucket.
+func isServer(place string) bool {
+	ref, isRef := remote.ParseRef(place)
+	return isRef && ref.Bucket == ""
+}
+
+// setsBuckets matches the arguments that may stand for --all-buckets.
+var setsBuckets = regexp.MustCompile(`^(--set=|--)?(buckets\.all|preset)`)
+
+// selectBuckets translates a line of rclone or mc that names a whole server. Their patterns then start
+// at the bucket's name, and Brigade's after it, so it leaves such a line to the user.
+func (l *line) selectBuckets() error {
+	if l.tool&(Rclone|MC) == 0 || !slices.ContainsFunc(l.places, isServer) || l.has("all-buckets") ||
+		slices.ContainsFunc(l.flags, setsBuckets.MatchString) ||
+		slices.Contains([]string{"ls", "size", "import", "plan", "migrate"}, l.verb) {
+		return nil
 	}
-	if l.IsRemote(name) {
-		return name + ":" + rest, nil
+	if !slices.Contains([]string{"copy", "sync", "mirror", "check"}, l.verb) || len(l.places) != 2 ||
+		slices.ContainsFunc(l.places, func(place string) bool { return !isServer(place) && !isLocal(place) }) {
+		return errors.New("a location names a whole server; add a bucket to it, and repeat the command for each bucket")
 	}
-	if l.verb != "mirror" && rest == "" {
-		return place, nil
+	if slices.ContainsFunc(l.flags, changesSelection.MatchString) {
+		return fmt.Errorf("for a whole server, the filters of %s start at the bucket's name, but Brigade's after it; "+
+			"add a bucket to each location, or adapt the filters and add --all-buckets", l.tool)
 	}
-	info, err := os.Stat(name)
-	if err != nil || !info.IsDir() || l.Getenv("MC_HOST_"+name) != "" {
-		return "", fmt.Errorf("no remote is named %s; import mc's aliases with brigade remote import --mc, or start a local path with ./", name)
+	if isServer(l.places[0]) { // A directory's entries become buckets only on request.
+		l.add("--all-buckets")
 	}
-	if rest != "" {
-		l.warnings = append(l.warnings, fmt.Sprintf("no remote is named %s, so %s is a local path; start it with ./ to confirm this", name, place))
-	}
-	return place, nil
+	return nil
 }
 
 // likeAWS reports whether the line's command has the meaning that it has in aws-cli and mc. Without
@@ -105,6 +114,14 @@ func (l *line) chooseCommand() (string, error) {
 			l.warnings = append(l.warnings, err.Error())
 		}
 	}
+	if l.tool == MC {
+		if err := l.asMC(); err != nil {
+			return "", err
+		}
+	}
+	if err := l.selectBuckets(); err != nil {
+		return "", err
+	}
 	likeAWS := l.likeAWS()
 	switch {
 	case l.verb == "mirror" || l.verb == "mv":
@@ -116,7 +133,7 @@ func (l *line) chooseCommand() (string, error) {
 		if l.has("recursive") {
 			l.places[0] = asDirectory(l.places[0])
 		} else if l.tool != 0 && slices.ContainsFunc([]string{"include", "exclude", "min-age", "max-age"}, l.has) {
-			return "", errors.New("filters need --recursive, without which " + l.tool.String() + " deletes only one object")
+			return "", errors.New("filters need --recursive, without which " + l.tool.String() + " deletes only one object; for one object, omit them")
 		}
 		return l.verb, nil
 	case !likeAWS || len(l.places) != 2 || l.verb != "sync" && l.verb != "cp":
@@ -130,7 +147,7 @@ func (l *line) chooseCommand() (string, error) {
 		return l.oneObject()
 	}
 	l.places[0] = asDirectory(l.places[0])
-	l.remove("--recursive", "-r")
+	l.drop("recursive")
 	switch {
 	case l.verb == "mv":
 		return "move", nil
@@ -143,10 +160,15 @@ func (l *line) chooseCommand() (string, error) {
 }
 
 // spareUnchanged limits headers, metadata, tags and a customer key to the objects that are copied, as
-// the other tools do. Deployment scripts rely on that, with several runs over one destination.
+// the other tools do. Deployment scripts rely on that, with several runs over one destination. Those
+// tools ignore such flags in a download.
 func (l *line) spareUnchanged() {
-	sets := slices.ContainsFunc(strings.Fields("header set-metadata set-tag cache-control content-type content-disposition "+
-		"content-encoding content-language expires dst-sse-c-key"), l.has)
+	properties := strings.Fields("header set-metadata set-tag cache-control content-type content-disposition " +
+		"content-encoding content-language expires")
+	if l.tool != 0 && len(l.places) == 2 && isLocal(l.places[1]) {
+		l.drop(properties...)
+	}
+	sets := slices.ContainsFunc(properties, l.has) || l.has("dst-sse-c-key")
 	if sets && (l.tool != 0 || l.dialect == "" && l.changed) && l.compare != "always" {
 		l.setDefault("set.only_copied=true")
 	}
@@ -167,7 +189,7 @@ func (l *line) checkAges() error {
 	// only --max-age then selects more.
 	applies := l.isFor(Rclone) && (l.has("min-age") || l.has("max-age")) || moves && l.tool == 0 && l.dialect == "" && l.has("max-age")
 	if applies && l.verb == "sync" {
-		l.warnings = append(l.warnings, "unlike rclone, sync keeps the copy of an object that the age limit excludes at the source")
+		l.remark("unlike rclone, sync keeps the copy of an object that the age limit excludes at the source")
 	}
 	if !applies || l.seen["--use-server-modtime"] || len(l.places) == 0 || slices.Contains([]string{"ls", "size", "check", "plan"}, l.verb) {
 		return nil
@@ -177,7 +199,7 @@ func (l *line) checkAges() error {
 		return nil
 	}
 	if !l.has("max-age") && l.verb != "sync" && !l.has("delete") {
-		l.warnings = append(l.warnings, "in a bucket, --min-age counts from the upload, so it leaves out recent uploads of old files, "+
+		l.remark("in a bucket, --min-age counts from the upload, so it leaves out recent uploads of old files, " +
 			"which rclone selects; add --use-server-modtime to confirm this")
 		return nil
 	}
@@ -273,7 +295,9 @@ func (l *line) setDefault(assignment string) {
 }
 
 // isForeignCommand reports whether the line starts with the other tool's own command.
-func (l *line) isForeignCommand() bool { return l.prefixed || l.verb == "mirror" }
+func (l *line) isForeignCommand() bool {
+	return l.prefixed || l.verb == "mirror" || l.tool == MC && l.dialect == ""
+}
 
 // choosePatterns gives the patterns the meaning that they have in the tool whose command was typed.
 func (l *line) choosePatterns() {
@@ -311,11 +335,24 @@ func (l *line) addDefaults() {
 		return
 	}
 	if isLocal(l.places[0]) && !single && !l.has("links") && !l.has("copy-links") && !l.has("watch") {
-		l.add("--copy-links")
+		// A job that follows links deletes no local files, because a link may lead to them.
+		if !l.has("delete") || !isLocal(l.places[1]) || mayHaveLinks(l.places[0]) {
+			l.add("--copy-links")
+		}
 	}
 	if l.betweenBuckets() && !l.classGiven {
 		l.setDefault("preserve.storage_class=default")
 	}
+}
+
+// mayHaveLinks reports whether a directory tree has a symbolic link, or cannot be read.
+func mayHaveLinks(dir string) bool {
+	return fs.WalkDir(os.DirFS(dir), ".", func(_ string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type()&fs.ModeSymlink != 0 {
+			return fs.ErrExist
+		}
+		return err
+	}) != nil
 }
 
 // oneObject translates cp or mv without --recursive, for which DST is the new name unless it is a
@@ -323,8 +360,11 @@ func (l *line) addDefaults() {
 func (l *line) oneObject() (string, error) {
 	src, _ := splitOptions(l.places[0])
 	dst, options := splitOptions(l.places[1])
+	if info, err := os.Lstat(src); l.own["links"] == "skip" && (err != nil || info.Mode().IsRegular()) {
+		l.drop("links")
+	}
 	switch {
-	case l.has("include") || l.has("exclude"):
+	case slices.ContainsFunc([]string{"include", "exclude", "min-age", "max-age"}, l.has):
 		return "", errors.New("filters do not apply to a single object; omit them, or name its directory and add --recursive")
 	case src == "-":
 		return "", errors.New("standard input cannot be copied, because a copy is verified against its source; write it to a file first")
@@ -365,6 +405,9 @@ func isDirectory(place string) bool {
 
 // baseName returns the last element of src, escaped as dst requires.
 func baseName(src, dst string) string {
+	if ref, isRef := remote.ParseRef(src); isRef {
+		src = strings.TrimPrefix(src, ref.Name+":")
+	}
 	name := path.Base(filepath.ToSlash(src))
 	if strings.Contains(src, "://") {
 		name = strings.NewReplacer("%25", "%", "%3F", "?").Replace(name)
@@ -389,6 +432,23 @@ func (l *line) remove(args ...string) {
 	l.flags = slices.DeleteFunc(l.flags, func(arg string) bool { return slices.Contains(args, arg) })
 }
 
+// drop removes Brigade's flags of the given names, in any spelling and with their values.
+func (l *line) drop(names ...string) {
+	for i := 0; i < len(l.flags); {
+		end := i + 1
+		if l.takesValue(l.flags[i]) {
+			end = min(i+2, len(l.flags))
+		}
+		spelled, _, _ := strings.Cut(l.flags[i], "=")
+		if own := l.ownFlag(spelled); own != nil && slices.Contains(names, own.Name) {
+			l.flags, l.changed = slices.Delete(l.flags, i, end), true
+			delete(l.own, own.Name)
+		} else {
+			i = end
+		}
+	}
+}
+
 // asRclone handles the flags that both programs have, but with different meanings, and the
 // variables that stand for rclone's flags.
 func (l *line) asRclone() error {
@@ -405,6 +465,13 @@ func (l *line) asRclone() error {
 				l.flags[i], l.changed = strings.TrimSuffix(arg, l.own["min-size"])+size+"B", true
 			}
 		}
+	}
+	if l.verb == "sync" && l.has("files-from") && !l.has("delete-excluded") {
+		l.verb, l.changed = "copy", true // rclone deletes no unlisted object. A listed one that SRC lacks fails the run.
+		l.flags = slices.DeleteFunc(l.flags, func(arg string) bool { return strings.HasPrefix(arg, "--set=delete.") })
+	}
+	if verb, renames := strings.CutSuffix(l.verb, "to"); renames && len(l.places) == 2 && isDirectory(l.places[0]) {
+		l.verb, l.changed = verb, true
 	}
 	moves := l.verb == "move" || l.verb == "moveto"
 	if moves && l.seen["--size-only"] {

@@ -20,6 +20,10 @@ import (
 type Env struct {
 	Getenv   func(name string) string
 	IsRemote func(name string) bool
+	// IsAlias reports whether mc's configuration has credentials for an alias.
+	IsAlias func(name string) bool
+	// Exists reports whether a location is an object or, with a final slash, a folder. It may send requests.
+	Exists func(location string) (bool, error)
 	// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file
 	// and Brigade have remotes with this name that may be on different servers. Otherwise it returns "".
 	RcloneDisagrees func(name string) (file string)
@@ -37,7 +41,7 @@ type line struct {
 	verb      string         // the command as it was typed, without the word s3
 	prefixed  bool           // whether the word s3 came before it
 	reference *cobra.Command // the command whose flags count as Brigade's own
-	// tool is the program that the line is known to be written for, from its command or from
+	// tool is the program that the line is known to be written for, from its command, an alias or
 	// --patterns. It is 0 if that is unknown.
 	tool    Tools
 	dialect string // the value of --patterns or of its variable
@@ -62,7 +66,7 @@ type use struct {
 
 // Translate returns the command line of Brigade that has the same effect as args, and warnings about
 // the differences that remain. It returns args itself if there is nothing to translate. An error is
-// a usage error, and never quotes the value of a flag.
+// a usage error unless it comes from env.Exists, and never quotes the value of a flag.
 func Translate(root *cobra.Command, env Env, args []string) (translated, warnings []string, err error) {
 	return newLine(root, env).translate(args)
 }
@@ -123,6 +127,10 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 		l.verb = "rm"
 		l.add("--recursive")
 	}
+	oneFile := l.verb == "deletefile"
+	if oneFile {
+		l.verb, l.changed = "rm", true
+	}
 	if l.has("translated") {
 		return args, nil, nil
 	}
@@ -141,6 +149,10 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 			}
 		}
 	}
+	if oneFile && (slices.ContainsFunc(l.flags, changesSelection.MatchString) ||
+		slices.ContainsFunc(strings.Fields("recursive since min-age max-age min-size max-size"), l.has)) {
+		return nil, nil, errors.New("filters do not apply to a single object; omit them")
+	}
 	name, err := l.chooseCommand()
 	if err != nil {
 		return nil, nil, err
@@ -151,11 +163,14 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 		l.setDefault("move.empty_dirs=keep") // rclone copies them, and leaves them at the source.
 	}
 	if !l.changed && name == l.verb {
+		if args[0] != name { // The parser knows a command's flags only after its name.
+			args = slices.Concat([]string{name}, rest)
+		}
 		return args, l.warnings, nil
 	}
 	for _, arg := range l.flags {
 		if from := added[flagName(arg)]; from != "" && l.lookup(name).Flag(flagName(arg)) == nil {
-			return nil, nil, fmt.Errorf("flag %s does not apply to %s", from, l.lookup(name).CommandPath())
+			return nil, nil, fmt.Errorf("flag %s does not apply to %s; omit it", from, l.lookup(name).CommandPath())
 		}
 	}
 	if l.compare != "" && !l.has("compare") {
@@ -172,7 +187,7 @@ func isFlag(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
 // lookup returns the top-level command with the given name, or nil.
 func (l *line) lookup(name string) *cobra.Command {
 	for _, cmd := range l.root.Commands() {
-		if cmd.Name() == name {
+		if cmd.Name() == name || cmd.HasAlias(name) {
 			cmd.InitDefaultHelpFlag()
 			return cmd
 		}
@@ -182,7 +197,7 @@ func (l *line) lookup(name string) *cobra.Command {
 
 // references maps the commands that are translated to the command whose flags they start from.
 func references() map[string]string {
-	all := map[string]string{"cp": "copy", "mv": "move", "mirror": "sync", "delete": "rm"}
+	all := map[string]string{"cp": "copy", "mv": "move", "mirror": "sync", "delete": "rm", "deletefile": "rm"}
 	for _, name := range []string{"copy", "copyto", "sync", "move", "moveto", "check", "cat", "rm", "ls", "size", "import", "plan", "migrate"} {
 		all[name] = name
 	}
@@ -200,7 +215,9 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 		switch word := args[i]; {
 		case isFlag(word):
 			n := 1
-			if l.takesValue(word) {
+			// A flag such as --metadata has a value in one tool only.
+			mayStandAlone := l.ownFlag(word) == nil && slices.ContainsFunc(l.table[word], func(s spelling) bool { return !s.valued })
+			if l.takesValue(word) && !(mayStandAlone && i+1 < len(args) && IsCommand(args[i+1])) {
 				n = min(2, len(args)-i)
 			}
 			rest, i = append(rest, args[i:i+n]...), i+n-1
@@ -261,6 +278,9 @@ func (l *line) findTool(args []string) {
 	l.dialect = strings.ToLower(strings.TrimSpace(l.dialect))
 	if l.tool == 0 {
 		l.tool = map[string]Tools{"rclone": Rclone, "aws": AWS, "mc": MC}[l.dialect]
+	}
+	if l.tool == 0 && l.dialect == "" && l.namesAlias(args) {
+		l.tool = MC
 	}
 }
 
@@ -401,7 +421,7 @@ func (l *line) apply(u use) error {
 		return nil
 	}
 	if u.Text != "" {
-		l.warnings = append(l.warnings, u.name+": "+u.Text)
+		l.remark(u.name + ": " + u.Text)
 	}
 	if u.apply != nil {
 		return u.apply(l, u.value)
@@ -410,6 +430,13 @@ func (l *line) apply(u use) error {
 		l.add(strings.ReplaceAll(word, "VALUE", u.value))
 	}
 	return nil
+}
+
+// remark adds a warning that describes a difference rather than a mistake, unless the line is quiet.
+func (l *line) remark(text string) {
+	if !l.has("quiet") && !l.seen["--only-show-errors"] {
+		l.warnings = append(l.warnings, text)
+	}
 }
 
 // add appends flags of Brigade.
@@ -426,9 +453,9 @@ func (l *line) add(args ...string) {
 func (l *line) has(name string) bool {
 	value, given := l.own[name]
 	on, err := strconv.ParseBool(value)
-	return given && (on || err != nil)
+	return given && (on || err != nil || l.takesValue("--"+name))
 }
 
 func (l *line) errInapplicable() error {
-	return fmt.Errorf("it does not apply to %s", l.reference.CommandPath())
+	return fmt.Errorf("it does not apply to %s; omit it", l.reference.CommandPath())
 }

@@ -108,20 +108,20 @@ func Flags() []Flag {
 		// Selecting.
 		works(AWS, "--dryrun", "--dry-run"),
 		works(MC, "--fake", "--dry-run"),
-		works(MC, "--older-than=", "--min-age=VALUE"),
-		works(MC, "--newer-than=", "--max-age=VALUE"),
+		works(MC, "--older-than=", "--min-age=VALUE").by(ageFlag("--min-age")),
+		works(MC, "--newer-than=", "--max-age=VALUE").by(ageFlag("--max-age")),
 		works(Rclone, "--s3-version-at=", "--at=VALUE").by(versionAt),
 		works(AWS, "--follow-symlinks", "--copy-links"),
 		works(Rclone|AWS, "--skip-links --no-follow-symlinks", "--links=skip"),
 		works(Rclone, "--create-empty-src-dirs", "--empty-dirs"),
 		works(MC, "-w", "--watch"),
 		rejected(AWS, "--recursive", "omit it, because subdirectories are always included; aws s3 sync rejects it too"),
-		rejected(Rclone, "--max-depth=", "there is no depth limit; for the top level only, use --filter '- /*/**' first, and write any includes as such rules too"),
+		works(Rclone, "--max-depth=", "--filter '- /*/**'").by(maxDepth),
 		rejected(Rclone, "--one-file-system -x", "mount points are not treated specially; name them with --exclude"),
-		rejected(Rclone, "--files-from-raw=", "use --files-from, which ignores comments and surrounding spaces"),
+		works(Rclone, "--files-from-raw=", "--files-from=VALUE --raw-names"),
 		rejected(Rclone, "--metadata-include= --metadata-exclude= --metadata-filter= --metadata-include-from= --metadata-exclude-from= "+
 			"--metadata-filter-from= --hash-filter=", "filters see only keys, sizes and times; list the keys with --files-from"),
-		rejected(Rclone, "--s3-versions", "versions are not listed as files; use --versions all, or --at TIME"),
+		rejected(Rclone|MC, "--s3-versions --s3-version-deleted --rewind= --version-id= --vid=", "versions are not listed as files; use --versions all, or --at TIME"),
 		rejected(MC, "--exclude-bucket=", "use --all-buckets with --set buckets.exclude=PATTERN"),
 		rejected(MC, "--exclude-storageclass=", "filters cannot see the storage class; to skip archived objects, use --set archived=skip"),
 		rejected(MC, "--active-active --multi-master", "Brigade copies in one direction only; use the server's replication"),
@@ -138,7 +138,8 @@ func Flags() []Flag {
 			warns("objects are deleted after the copying, so the destination needs room for both"),
 		works(Rclone, "--track-renames --track-renames-strategy=", "").warns("renamed objects are copied again, and their old names deleted"),
 		works(Rclone, "--ignore-errors", "").warns("nothing is deleted if an object fails"),
-		rejected(Rclone, "--rmdirs", "rm leaves directories in place; omit it"),
+		works(Rclone, "--rmdirs", "").warns("rm leaves directories in place"),
+		rejected(MC, "--incomplete --non-current --bypass --dangerous --stdin", "rm deletes only the current objects of one location; use mc for this"),
 		rejected(Rclone, "--max-delete-size=", "deletions are limited by number; use --max-delete"),
 		rejected(Rclone, "--suffix= --suffix-keep-extension", "saved objects keep their names; use --set backup_dir=DIR, which has a directory for each run"),
 		rejected(Rclone, "--interactive -i", "there is no question for each object; use --dry-run, or confirm the deletions on a terminal"),
@@ -172,12 +173,16 @@ func Flags() []Flag {
 		works(Rclone, "--s3-object-lock-legal-hold-status=", "--legal-hold").by(legalHold),
 		works(Rclone, "--s3-chunk-size=", "--set multipart.part_size=VALUE").by(sizeKey("multipart.part_size")),
 		works(Rclone, "--s3-upload-cutoff=", "--set multipart.threshold=VALUE").by(sizeKey("multipart.threshold")),
+		works(Rclone, "--s3-use-multipart-uploads=", "--set multipart.threshold=5GiB").by(multipartUploads),
+		works(MC, "--legal-hold=", "--legal-hold").by(legalHold).shadowing(),
 		works(MC, "--disable-multipart", "--set multipart.threshold=5GiB"),
 		works(AWS, "--grants=", "DST?acl=public-read").by(grants).warns("the ACL is public-read, which also gives the owner full control"),
 		rejected(AWS, "--website-redirect=", "redirects can only be copied; use --set preserve.redirects=true"),
-		rejected(AWS, "--checksum-algorithm=", "Brigade chooses the checksum that it verifies with; omit it"),
+		works(AWS, "--checksum-algorithm=", "").warns("Brigade chooses the checksum that it verifies with"),
 		rejected(MC, "--checksum=", "Brigade chooses the checksum that it verifies with; omit it").shadowing(),
-		rejected(Rclone, "--inplace", "files are always replaced atomically; omit it"),
+		works(Rclone, "--inplace", "").warns("files are always replaced atomically, so their other hard links keep the old content"),
+		rejected(Rclone, "--name-transform= --metadata-mapper= --s3-encoding= --local-encoding= --local-unicode-normalization --local-no-set-modtime "+
+			"--s3-no-system-metadata", "names and properties are copied as they are; omit it"),
 		rejected(Rclone, "--s3-decompress", "content is never changed; omit it, and decompress the copies"),
 		rejected(Rclone, "--hard-links -H", "use --set preserve.hard_links=true"),
 		rejected(Rclone, "--xattrs -X --acls -A", "use --set preserve.xattrs=true"),
@@ -198,13 +203,14 @@ func Flags() []Flag {
 		rejected(MC, "--config-dir= -C=", "import the aliases once with brigade remote import --mc"),
 		rejected(Rclone, "--s3-access-key-id= --s3-secret-access-key= --s3-session-token=", noSecret),
 		rejected(Rclone, "--s3-provider= --s3-env-auth --s3-force-path-style --s3-location-constraint= --s3-shared-credentials-file= "+
-			"--s3-use-accelerate-endpoint --s3-v2-auth --ca-cert= --client-cert= --client-key=",
+			"--s3-use-accelerate-endpoint --s3-v2-auth --ca-cert= --client-cert= --client-key= --client-pass= --http-proxy= "+
+			"--s3-use-dual-stack --s3-role-arn= --s3-role-external-id= --s3-role-session-name=",
 			"this is a setting of the remote; see brigade remote add"),
 		rejected(AWS, "--ca-bundle=", "set AWS_CA_BUNDLE instead"),
 		rejected(Rclone|AWS|MC, "--no-check-certificate --no-verify-ssl --insecure",
 			"certificates are always checked; give a remote the server's certificate or fingerprint (brigade remote add)"),
 		rejected(Rclone, "--password-command=", "encrypted configurations cannot be read; import the output of rclone config show with brigade remote import"),
-		rejected(Rclone, "--header-download= --user-agent= --bind=", "requests cannot be customized; omit it"),
+		rejected(Rclone|MC, "--header-download= --user-agent= --bind= --dscp= --s3-download-url= --custom-header= --resolve=", "requests cannot be customized; omit it"),
 
 		// Limits.
 		works(Rclone, "--tpslimit=", "--set limits.requests=VALUE").by(requestLimit),
@@ -214,7 +220,7 @@ func Flags() []Flag {
 		rejected(Rclone, "--bwlimit-file=", "only the whole job can be limited; use --bwlimit"),
 		works(Rclone, "--order-by=", "").warns("objects are copied in the order of their keys"),
 		rejected(Rclone, "--error-on-no-transfer", "the exit code does not depend on it; read the counts from --json"),
-		rejected(Rclone, "--rc --rc-addr= --rc-no-auth", "there is no remote control; run the job on a node (brigade node start)"),
+		rejected(Rclone, "--rc --rc-addr= --rc-no-auth --rc-user= --rc-pass= --rc-web-gui --rc-enable-metrics --metrics-addr=", "there is no remote control; run the job on a node (brigade node start)"),
 		rejected(MC, "--monitoring-address=", "only nodes serve metrics; run the job on a node (brigade node start)"),
 
 		// Logging.
@@ -230,7 +236,12 @@ func Flags() []Flag {
 			"--multi-thread-cutoff= --multi-thread-chunk-size= --multi-thread-write-buffer-size= --tpslimit-burst= --cutoff-mode= "+
 			"--s3-upload-concurrency= --s3-copy-cutoff= --s3-max-upload-parts= --s3-list-chunk= --s3-list-version= --s3-disable-http2 "+
 			"--disable-http2 --server-side-across-configs --b2-chunk-size= --azureblob-chunk-size= --azureblob-upload-concurrency= "+
-			"--cache-dir= --temp-dir=", tuned),
+			"--cache-dir= --temp-dir= --max-connections= --max-buffer-memory= --list-cutoff= --streaming-upload-cutoff= "+
+			"--disable-http-keep-alives --local-no-preallocate --local-no-sparse --local-no-clone --partial-suffix=", tuned),
+		harmless(Rclone, "--s3-use-multipart-etag= --s3-use-already-exists= --s3-use-unsigned-payload= --s3-use-presigned-request "+
+			"--s3-use-accept-encoding-gzip= --s3-sign-accept-encoding= --s3-might-gzip= --s3-use-x-id= --s3-list-url-encode= "+
+			"--s3-use-data-integrity-protections= --s3-leave-parts-on-error", "Brigade adapts its requests to the server itself"),
+		harmless(Rclone, "--transfers= --retries= --bwlimit= --verbose -v", "it has an effect only in the commands whose help lists it"),
 		harmless(AWS, "--page-size= --no-paginate --expected-size=", tuned),
 		harmless(MC, "--max-workers=", tuned),
 		harmless(Rclone, "--low-level-retries= --retries-sleep= --timeout= --contimeout= --expect-continue-timeout=", retried),

@@ -77,15 +77,40 @@ func maxDelete(l *line, text string) error {
 	case err != nil || n < 0:
 		return errors.New("expected the largest number of objects that may be deleted")
 	case l.verb == "move" || l.verb == "moveto" || l.verb == "mv":
-		return errors.New("a move deletes every object that it has copied; to limit it, use --stop-after objects=N")
+		return errors.New("a move deletes every object that it has copied; select fewer with filters, and preview them with --dry-run")
 	case l.neverDeletes():
 	case n == 0 && l.verb == "rm":
 		return errors.New("0 allows no deletion; to see what would be deleted, use --dry-run")
 	case n == 0:
 		l.add("--set=delete.mode=plan")
-		l.warnings = append(l.warnings, "--max-delete 0: deletions are only listed, and do not fail the run")
+		l.remark("--max-delete 0: deletions are only listed, and do not fail the run")
 	default:
 		l.add(fmt.Sprintf("--set=delete.max=%d", n), "--set=delete.max_share=100%")
+	}
+	return nil
+}
+
+// maxDepth excludes the deeper keys. Other filters could override that rule, or delete what it excludes.
+func maxDepth(l *line, text string) error {
+	depth, err := strconv.Atoi(text)
+	switch {
+	case depth == -1:
+	case err != nil || depth < 1 || depth > 100:
+		return errors.New("expected a depth from 1 to 100, or -1")
+	case l.has("delete-excluded"):
+		return errors.New("--delete-excluded would delete the deeper objects; omit --delete-excluded")
+	case slices.ContainsFunc(strings.Fields("include include-from filter filter-from files-from"), l.has) || l.seen["--files-from-raw"]:
+		return errors.New("it can be combined only with excludes; omit it, and start the patterns with a slash, as in '/*.jpg'")
+	default:
+		l.add("--filter=- /" + strings.Repeat("*/", depth) + "**")
+	}
+	return nil
+}
+
+// multipartUploads translates a switch that is true, false or unset.
+func multipartUploads(l *line, text string) error {
+	if on, err := strconv.ParseBool(text); err == nil && !on && len(l.places) == 2 {
+		l.add("--set=multipart.threshold=5GiB")
 	}
 	return nil
 }
@@ -329,6 +354,9 @@ func legalHold(l *line, status string) error {
 func sizeKey(key string) func(*line, string) error {
 	return func(l *line, text string) error {
 		size, err := cli.RcloneSize(text)
+		if l.verb == "rm" || l.verb == "cat" || l.verb == "check" { // Scripts pass the same flags to every command.
+			return err
+		}
 		if key == "multipart.threshold" && size == "0" { // rclone's way to ask for multipart uploads always
 			size = "100KiB"
 		}
@@ -349,6 +377,8 @@ func requestLimit(l *line, text string) error {
 	switch {
 	case err != nil || rate != 0 && !(rate >= 1 && rate <= math.MaxInt32):
 		return errors.New("expected at least one request per second, or 0")
+	case rate > 0 && l.verb == "rm":
+		return l.errInapplicable()
 	case rate > 0:
 		l.add(fmt.Sprintf("--set=limits.requests=%d", int64(rate)))
 	}

@@ -94,7 +94,7 @@ bucket, and then the total.` + browseExitCodes,
 var (
 	selectionFlags = []string{
 		"include", "exclude", "include-from", "exclude-from", "filter", "filter-from", "exclude-if-present", "ignore-case", "patterns",
-		"files-from", "since", "min-size", "max-size", "min-age", "max-age",
+		"files-from", "raw-names", "since", "min-size", "max-size", "min-age", "max-age",
 	}
 	logFlags = []string{"log-level", "log-file", "log-format", "dump"}
 )

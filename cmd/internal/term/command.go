@@ -193,7 +193,6 @@ func commandHints() map[string]string {
 		"lsf":         "use brigade ls LOCATION to list objects",
 		"lsjson":      "use brigade ls --json LOCATION to list objects as JSON",
 		"diff":        "use brigade check SRC DST to compare the source and destination",
-		"deletefile":  "use brigade rm LOCATION to delete one object",
 		"purge":       "use brigade rm -r LOCATION to delete the objects in a directory",
 		"mkdir":       "use brigade copy --create-bucket to create a bucket; directories are created as they are needed",
 		"mb":          "use brigade copy --create-bucket to create a bucket",

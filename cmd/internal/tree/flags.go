@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
+	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 )
 
@@ -39,6 +40,9 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 		}
 		return nil, flagError(unknown.Command, err)
 	}
+	if exit, ok := errors.AsType[*exitcode.Error](err); ok {
+		return nil, exit
+	}
 	if err != nil {
 		return nil, exitcode.UsageError(err)
 	}
@@ -56,6 +60,7 @@ func compatEnv(a *cli.Env) compat.Env {
 	}
 	return compat.Env{
 		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
+		IsAlias: a.IsAliasOfMC, Exists: func(location string) (bool, error) { return importjob.Exists(a, location) },
 	}
 }
 

@@ -17,7 +17,7 @@ func TestForeignFlagsNameTheirEquivalents(t *testing.T) {
 		"ctl add a b --max-delete=5": "use --set delete.max=VALUE",
 		"ctl add a b --fast-list":    "omit it",
 		"ctl add a b --acl private":  "add ?acl=VALUE to the location",
-		"copy a b --max-depth 1":     "there is no depth limit",
+		"copy a b --one-file-system": "mount points",
 		"version --size-only":        "unknown flag: --size-only; see",
 		"lsd a":                      "brigade ls --dirs",
 	} {

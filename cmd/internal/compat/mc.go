@@ -1,0 +1,107 @@
+package compat
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/remote"
+)
+
+// This file holds mc's way of writing locations and ages.
+
+// namesAlias reports whether a command that mc also has is given a location of the form ALIAS/BUCKET,
+// which is not an existing path.
+func (l *line) namesAlias(args []string) bool {
+	if !slices.Contains([]string{"cp", "mv", "rm", "cat"}, l.verb) {
+		return false
+	}
+	for i, arg := range args {
+		name, _, found := strings.Cut(arg, "/")
+		if !found || remote.CheckName(name) != nil || i > 0 && isFlag(args[i-1]) && l.takesValue(args[i-1]) {
+			continue
+		}
+		if _, err := os.Lstat(name); err != nil && (l.IsRemote(name) || l.IsAlias(name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// aliasPlace translates mc's ALIAS/BUCKET/PREFIX. An alias that has not been imported looks like a
+// relative path, so such a path must start with a directory that exists.
+func (l *line) aliasPlace(place string) (string, error) {
+	name, rest, _ := strings.Cut(place, "/")
+	if !isLocal(place) || remote.CheckName(name) != nil {
+		return place, nil
+	}
+	if l.IsRemote(name) {
+		return name + ":" + rest, nil
+	}
+	fromBucket := !isLocal(l.places[0]) && !isServer(l.places[0])
+	if rest == "" && (l.verb != "mirror" || fromBucket) && !l.IsAlias(name) { // An alias would need a bucket.
+		return place, nil
+	}
+	info, err := os.Stat(name)
+	if err != nil || !info.IsDir() || l.Getenv("MC_HOST_"+name) != "" {
+		return "", fmt.Errorf("no remote is named %s; import mc's aliases with brigade remote import --mc FILE NAME, or start a local path with ./", name)
+	}
+	if rest != "" && (l.IsAlias(name) || l.verb == "mirror" && !l.has("quiet")) {
+		l.warnings = append(l.warnings, fmt.Sprintf("no remote is named %s, so %s is a local path; start it with ./ to confirm this", name, place))
+	}
+	return place, nil
+}
+
+// asMC gives the locations of cp and mv the meaning that they have in mc, which depends on what exists.
+// As with rsync, a directory without a final slash is copied under its own name.
+func (l *line) asMC() (err error) {
+	if l.verb == "rm" && l.dialect == "" && l.has("recursive") && !l.has("yes") && !l.has("dry-run") {
+		return errors.New("as in mc, a recursive removal must be confirmed; add --force")
+	}
+	if l.verb != "cp" && l.verb != "mv" || len(l.places) != 2 || isServer(l.places[0]) {
+		return nil
+	}
+	src, _ := splitOptions(l.places[0])
+	dst, options := splitOptions(l.places[1])
+	if !l.has("recursive") {
+		if isLocal(dst) || isDirectory(dst) {
+			return nil
+		}
+		isFolder, err := l.Exists(asDirectory(l.places[1]))
+		if isFolder {
+			l.places[1] = asDirectory(l.places[1])
+		}
+		return err
+	}
+	isObject := !isDirectory(src)
+	if isObject {
+		isObject, err = l.Exists(l.places[0])
+	}
+	switch {
+	case isObject:
+		l.drop("recursive")
+		l.places[1] = strings.TrimSuffix(dst, "/") + "/" + options
+	case !strings.HasSuffix(src, "/") && strings.Trim(baseName(src, dst), ".") != "":
+		l.places[1] = strings.TrimSuffix(dst, "/") + "/" + baseName(src, dst) + "/" + options
+	}
+	return err
+}
+
+// mixedAge matches an age of mc that combines days with smaller units, such as 7d10h.
+var mixedAge = regexp.MustCompile(`^(\d{1,5})d(\d.*)$`)
+
+// ageFlag translates an age of mc to the given flag.
+func ageFlag(flag string) func(*line, string) error {
+	return func(l *line, age string) error {
+		if m := mixedAge.FindStringSubmatch(age); m != nil {
+			days, _ := strconv.Atoi(m[1]) // at most five digits
+			age = fmt.Sprintf("%dh%s", 24*days, m[2])
+		}
+		l.add(flag + "=" + age)
+		return nil
+	}
+}
