@@ -219,7 +219,7 @@ func fromTop(pattern, dialect string) string {
 func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.Filter, error) {
 	ends := endsOf(job)
 	ends.sourceHas = sourceHas
-	read, changed := ends.reader(), false
+	read, changed := ends.reader(), map[string]bool{}
 	rewrite := func(lines []string, dialect string, hasVerb bool) (all []string) {
 		for _, line := range lines {
 			all = append(all, line)
@@ -229,7 +229,7 @@ func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.F
 			}
 			// With the source /tmp, the pattern /tmp/** is not meant to exclude everything.
 			if meant, ok := read(line[start:], dialect); ok && (ends.child || !onlyWildcards(meant)) {
-				all, changed = append(all, line[:start]+fromTop(meant, dialect)), true
+				all, changed[line[start:]] = append(all, line[:start]+fromTop(meant, dialect)), true
 			}
 		}
 		return all
@@ -240,13 +240,17 @@ func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.F
 		Include: rewrite(was.Include, was.Patterns, false), Exclude: rewrite(was.Exclude, was.Patterns, false),
 		Rules: rewrite(was.Rules, was.Patterns, true), RcloneRules: rewrite(was.RcloneRules, DialectRclone, true),
 	}
-	if !changed {
+	if len(changed) == 0 {
 		return nil, nil
 	}
 	if spec.Patterns == "" {
 		spec.Include, spec.Exclude = WithFolders(spec.Include), WithFolders(spec.Exclude)
 	}
-	return CompilePatterns(&fsm.Spec{Source: job.Source, Filter: spec})
+	f, err := CompilePatterns(&fsm.Spec{Source: job.Source, Filter: spec})
+	if err == nil {
+		f.Rewritten = changed
+	}
+	return f, err
 }
 
 // maxMisplacedWarnings is the number of misplaced patterns that are reported.

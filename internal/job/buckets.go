@@ -21,6 +21,9 @@ import (
 // COS requires, which all other stores accept too.
 const anyBucket = "bucket-1250000000"
 
+// NotBuckets starts the warning about the entries of a source directory that are not copied.
+const NotBuckets = "only subdirectories become buckets; other entries at the top of the source are left out"
+
 // validateSide checks the location of a job's source or destination. With buckets.all, that must
 // be a whole server or a directory.
 func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) error {
@@ -126,8 +129,7 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	warnings = append(warnings, conf.BucketPatternWarnings(spec.Filter, pairs)...)
 	others = slices.DeleteFunc(others, func(name string) bool { return !spec.Buckets.Selects(name) })
 	if len(others) > 0 {
-		const format = "only subdirectories become buckets; other entries at the top of the source are left out: %d, such as %.80q"
-		warnings = slices.Insert(warnings, 0, fmt.Sprintf(format, len(others), slices.Min(others)))
+		warnings = slices.Insert(warnings, 0, fmt.Sprintf("%s: %d, such as %.80q", NotBuckets, len(others), slices.Min(others)))
 	}
 	warnings = warnings[:min(len(warnings), fsm.MaxBucketWarnings)]
 	regions, err := a.BucketRegions(ctx, s.Destination)

@@ -118,7 +118,9 @@ func (a *Env) ParseSides(ctx context.Context, job *conf.Job, credentials Credent
 	if job.Buckets.All {
 		return s, checkServers(job, s)
 	}
-	if err := a.checkOverlap(ctx, s, SpecOf(job, s), unchanged); err != nil {
+	spec := SpecOf(job, s)
+	spec.Filter.Patterns = job.Filter.Patterns // A job without patterns stores no dialect, but the advice needs it.
+	if err := a.checkOverlap(ctx, s, spec, unchanged); err != nil {
 		return Sides{}, exitcode.UsageError(err)
 	}
 	return s, nil

@@ -36,6 +36,8 @@ type Filter struct {
 	// Intended, if not nil, holds the same patterns with their paths made relative to the source. It
 	// excludes further keys, but never causes a deletion.
 	Intended *Filter
+	// Rewritten is set only in an Intended filter, and holds the original text of the changed patterns.
+	Rewritten map[string]bool
 
 	// MinAge and MaxAge exclude younger and older objects. Ages are measured at PassStart, by the
 	// source's clock, so that all tasks of a pass select the same objects.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -159,13 +160,16 @@ func (c *console) leavesToLaterPass(result *importer.Result) bool {
 	return unfinished && !j.Limits.Watch.Enabled() && result.OutrunBySource()
 }
 
-// warnSettings warns about bucket settings that were not copied, if --quiet hides the report.
+// warnSettings warns about bucket settings and files that were not copied, if --quiet hides the report.
 func (c *console) warnSettings(r *render.Report) {
 	if !c.flags.quiet || r.Type != fsm.TypeCopy {
 		return
 	}
 	for _, warning := range render.SettingsWarnings(&r.Job, r.BucketsHint) {
 		c.Warnf("%s", warning)
+	}
+	if b := r.Job.Buckets; b != nil && len(b.Warnings) > 0 && strings.HasPrefix(b.Warnings[0], job.NotBuckets) {
+		c.Warnf("%s", b.Warnings[0])
 	}
 }
 

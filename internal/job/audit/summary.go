@@ -49,7 +49,15 @@ func NewSummary(spec fsm.FilterSpec) *Summary {
 
 // Sum returns the totals of the records added so far.
 func (e *Summary) Sum() client.Evidence {
-	e.Idle = UnmatchedPatterns(e.patterns)
+	var applied []string // e.patterns lacks Filter.Intended, so only the reasons show its effect.
+	for _, reasons := range []map[string]int64{e.Filtered, e.ExtraFor} {
+		for reason := range reasons {
+			if pattern, ok := strings.CutPrefix(reason, "excluded by "); ok {
+				applied = append(applied, pattern)
+			}
+		}
+	}
+	e.Idle = withoutLongerForms(UnmatchedPatterns(e.patterns), applied)
 	return e.Evidence
 }
 
@@ -459,7 +467,18 @@ func UnmatchedPatterns(f *filter.Filter) (names []string) {
 			}
 		}
 	}
-	return append(names, f.IdleRules()...)
+	return slices.DeleteFunc(append(names, f.IdleRules()...), func(name string) bool {
+		return f.Intended != nil && f.Intended.Rewritten[strings.TrimPrefix(name, "exclude ")]
+	})
+}
+
+// withoutLongerForms removes the unmatched excludes that are an applied pattern with a path before it.
+func withoutLongerForms(unmatched, applied []string) []string {
+	return slices.DeleteFunc(unmatched, func(name string) bool {
+		return strings.HasPrefix(name, "exclude ") && slices.ContainsFunc(applied, func(pattern string) bool {
+			return strings.HasSuffix(strings.TrimRight(name, "/*"), "/"+strings.TrimPrefix(strings.TrimRight(pattern, "/*"), "/"))
+		})
+	})
 }
 
 // maxShownUnmatched is the number of unmatched patterns that text output lists.

@@ -122,7 +122,7 @@ func (w *world) exclusions() {
 		}
 		for _, verb := range []string{"copy", "sync", "s3 sync", "mirror", "migrate --yes", "ctl add", "move --yes --move-min-age=0s"} {
 			dst := w.bucket(account.Unversioned)
-			w.run("%s %s nas:%s --exclude %s/skip/*", verb, src, dst, leads[0])
+			w.wantMatched(w.run("%s %s nas:%s --exclude %s/skip/*", verb, src, dst, leads[0]))
 			w.wantKeys(verb, dst, "a")
 		}
 	}
@@ -132,6 +132,13 @@ func (w *world) exclusions() {
 	nested := w.bucket(account.Unversioned, "top/skip/b", "top/top/skip/c")
 	for _, line := range []string{nested + "/top --exclude top/skip/*", bucket + "/top --exclude " + bucket + "/top/**"} {
 		output.Contains(w.T, line, w.run("ls nas:%s", line), "skip/b\n")
+	}
+}
+
+func (w *world) wantMatched(out string) {
+	w.T.Helper()
+	if strings.Contains(out, "matched no keys") {
+		w.T.Errorf("the command printed %q, want no unmatched pattern", out)
 	}
 }
 
@@ -147,7 +154,10 @@ func (w *world) export() {
 		back := fmt.Sprintf("%s nas: --all-buckets --set buckets.rename=%[3]s=%[2]sa,%[4]s=%[2]sb,%[5]s=%[2]sc --exclude %[3]s/two/**",
 			dir, to, some, whole, empty)
 		output.Contains(w.T, "a dry run", w.run("copy --dry-run %s", back), "README")
-		w.run("%s %s", verb, back)
+		w.wantMatched(w.run("%s %s", verb, back))
+		if verb == "copy" {
+			output.Contains(w.T, "a quiet run", w.run("copy --quiet %s", back), "README")
+		}
 		w.wantKeys(verb, to+"a", "a")
 		w.wantKeys(verb, to+"b", "a one/b two/c")
 		w.wantKeys(verb, to+"c", "")
