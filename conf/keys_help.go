@@ -222,8 +222,8 @@ func KeyHelps() []KeyHelp {
 		{"placement.nodes", "list of strings", "", "all nodes", "[n1, n2]",
 			"Run the job only on nodes with these names or IDs."},
 		{"buckets.all", "boolean", "false", "", "true",
-			"Process every bucket of the source, with a child job for each. The destination is a server, or a " +
-				"directory that gets a subdirectory for each bucket."},
+			"Process every bucket of the source, with a child job for each. Each side is a server, or a " +
+				"directory with a subdirectory for each bucket."},
 		{"buckets.include", "list of patterns", "", "all buckets", `["logs-*", photos]`,
 			"Select only buckets whose names match one of these patterns. Requires `buckets.all`."},
 		{"buckets.exclude", "list of patterns", "", none, `["tmp-*"]`,
