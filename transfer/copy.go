@@ -42,9 +42,9 @@ type copyState struct {
 	key string // the destination key
 	// src is the source version being copied. Its Meta and Sums are filled in when it is opened.
 	src        store.Object
-	cond       store.Condition   // the condition of the next write
-	serverSide bool              // a server-side copy is possible, and has not been rejected
-	copyDenial error             // the error with which a server-side copy was denied, or nil
+	cond       store.Condition // the condition of the next write
+	serverSide bool            // a server-side copy is possible, and has not been rejected
+	form       copyForm
 	resumed    bool              // the task's inherited upload for this key, if any, has been handled
 	unlisted   bool              // the destination denies listing uploads, so parts from other nodes could not be confirmed
 	progress   *objectProgress   // nil if progress is not tracked
@@ -80,7 +80,7 @@ func newCopier(env taskEnv, src store.Object, dst *store.Object, progress *objec
 	if dst != nil {
 		all.destination.previousETag = dst.ETag
 	}
-	state.serverSide = e.job.copiesServerSide()
+	state.serverSide, state.form.learned = e.job.copiesServerSide(), &e.job.learned.rejections
 	return &all.copier
 }
 
@@ -139,21 +139,8 @@ func (c *copier) copyRound(ctx context.Context) error {
 // the destination in the meantime, or if the stored content differs from the data sent.
 func (c *copier) copyVersion(ctx context.Context) error {
 	for try := 1; ; try++ {
-		c.res = Result{}
 		c.verifier.reset()
-		err := c.attempt(ctx)
-		if c.meta.dropRejectedClass(err) {
-			c.res = Result{}
-			err = c.attempt(ctx)
-		}
-		for c.meta.dropUnimplemented(err) {
-			c.res = Result{}
-			err = c.attempt(ctx)
-		}
-		if c.verifier.dropDeniedCondition(ctx, err) {
-			c.res = Result{}
-			err = c.attempt(ctx)
-		}
+		err := c.write(ctx)
 		if err == nil || c.verifier.contentDecides(err) {
 			err = c.verifier.checkContent(ctx, err)
 		}
@@ -294,8 +281,10 @@ func (c *copier) putBy(ctx context.Context, m, declined method) (done bool, err 
 		err = c.putStream(ctx)
 		done = store.ClassOf(err) != store.Permanent || !c.needsSumFirst() || declined&byParts != 0
 	case byParts:
-		err = c.putParts(ctx, c.job.Destination.(store.MultipartUploader), nil)
-		done = !errors.Is(err, store.ErrNoParts) || c.src.Size > maxSinglePut
+		done = c.form.trial.Omit&optMultipart == 0
+		if done {
+			err = c.putParts(ctx, c.job.Destination.(store.MultipartUploader), nil)
+		}
 	}
 	if !done {
 		c.res = Result{}
@@ -368,9 +357,6 @@ func (c *copier) result(err error) Result {
 		// Put these losses first, because a record holds at most MaxLosses.
 		r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
 		c.engine.Meter.Objects.Add(1)
-		if c.serverSide || c.copyDenial != nil {
-			c.noteCopyMethod()
-		}
 		if r.How == "server-side" {
 			c.engine.Meter.ServerSide.Add(r.Source.Size)
 		}

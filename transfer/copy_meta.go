@@ -39,10 +39,7 @@ type metadataBuilder struct {
 	written      store.Metadata  // the metadata in the latest putOptions
 	rewrite      *keptValues     // nil unless the object is written only to get the requested values
 	tagsDue      bool            // the source's tags are yet to be added to details
-	tagsRejected bool            // the destination has rejected a write with the object's tags
-	// redirectRejected is set once it has rejected a write with the object's website redirect.
-	redirectRejected bool
-	beforeCommit     func() error // replaces the lease check before a rename; may be nil
+	beforeCommit func() error    // replaces the lease check before a rename; may be nil
 }
 
 // putOptions returns the options for writing the version being copied. The argument content is nil
@@ -268,7 +265,7 @@ type Preserve struct {
 	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
 	// changed, and releases the legal holds that the source has released.
 	Refresh bool
-	// OptionalTags copies an object without its tags if the destination does not implement them.
+	// OptionalTags copies an object without its tags if the destination rejects them.
 	OptionalTags bool
 }
 
@@ -381,52 +378,7 @@ func (b *metadataBuilder) adapt(m store.Metadata) store.Metadata {
 	if class := b.job.Keep.Class; class != "" {
 		m.Class = store.StorageClasses(dst.Abilities().Classes).Named(class)
 	}
-	if b.tagsRejected {
-		b.addLosses(store.Loss{What: tagLoss, Reason: "rejected by the destination"})
-		m.Tags = nil
-	}
-	if b.redirectRejected {
-		b.addLosses(store.Loss{What: headerLosses[0], Reason: "rejected by the destination"})
-		m.Redirect = ""
-	}
-	return b.withoutRejectedClass(m)
-}
-
-// dropUnimplemented reports whether a write should be repeated without its redirect or its tags.
-// Swift 2.30 responds to both with NotImplemented.
-func (b *metadataBuilder) dropUnimplemented(err error) bool {
-	switch {
-	case store.CodeOf(err) != "NotImplemented" || isSourceErr(err):
-		return false
-	case b.written.Redirect != "" && !b.redirectRejected:
-		b.redirectRejected = true
-	case b.job.Keep.OptionalTags && len(b.written.Tags) > 0 && !b.tagsRejected:
-		b.tagsRejected = true
-	default:
-		return false
-	}
-	return true
-}
-
-// withoutRejectedClass removes the storage class from m if the destination has rejected it, and
-// records it as lost.
-func (b *metadataBuilder) withoutRejectedClass(m store.Metadata) store.Metadata {
-	if m.Class.Name != "" && b.job.learned.rejectedClasses.has(m.Class.Name) {
-		b.addLosses(store.Loss{What: "storage class", Name: m.Class.Name, Reason: "rejected by the destination"})
-		m.Class = store.StorageClass{}
-	}
-	return m
-}
-
-// dropRejectedClass reports whether a write failed because the destination rejected a storage class
-// inherited from the source. If so, later writes omit that class. S3-compatible servers and
-// Azure accounts support different classes, and this error is the only way to discover which ones.
-func (b *metadataBuilder) dropRejectedClass(err error) bool {
-	rejected := errors.Is(err, store.ErrClassRejected) || store.CodeOf(err) == "InvalidStorageClass"
-	if !rejected || b.written.Class.Name == "" || b.job.Keep.Class != "" {
-		return false
-	}
-	return b.job.learned.rejectedClasses.add(b.written.Class.Name)
+	return b.withoutRejected(m)
 }
 
 // fileSystemLosses lists the metadata in m that a file system cannot store, which is everything
@@ -485,31 +437,6 @@ func (b *metadataBuilder) lostTime(dst *store.Object) []store.Loss {
 		return nil
 	}
 	return []store.Loss{{What: "mtime", Reason: "the file system cannot store the date " + want.Format(time.DateOnly)}}
-}
-
-// rejectedClasses is the set of storage classes that a job's destination has rejected. It is safe
-// for concurrent use.
-type rejectedClasses struct {
-	mu    sync.Mutex
-	names map[string]bool
-}
-
-func (c *rejectedClasses) has(name string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.names[name]
-}
-
-// add adds a class to the set. It always returns true, meaning that the write can be retried
-// without the class.
-func (c *rejectedClasses) add(name string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.names == nil {
-		c.names = map[string]bool{}
-	}
-	c.names[name] = true
-	return true
 }
 
 // withOwner sets opts to preserve the source object's owner, either as the owner of the file or in
@@ -613,7 +540,7 @@ func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
 
 // tagsLostByStreaming returns a loss if a denied server-side copy would have kept the object's tags.
 func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
-	denied := c.copyDenial != nil || !c.serverSide && c.job.learned.copyDenials.consecutive.Load() >= maxCopyDenials
+	denied := store.ClassOf(c.form.copyRejection) == store.Auth
 	if !denied || c.job.Keep.Tags || !c.job.Destination.Abilities().Tags || len(c.meta.details.Tags)+len(c.meta.lost) > 0 ||
 		!access.MayHaveTags(ctx, c.requests.Source(), c.src.Name()) {
 		return nil

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
-	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
@@ -212,14 +209,6 @@ func (c serverCopier) copyPartsWithTags(ctx context.Context, to store.MultipartU
 	if err := c.meta.readOptionalTags(ctx, from); err != nil {
 		return err
 	}
-	err := c.putParts(ctx, to, c.by)
-	if len(c.meta.details.Tags) == 0 || !mayRejectTags(err) {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.meta.details.Tags)) {
-		c.meta.lost = append(c.meta.lost, store.Loss{What: "tag", Name: name, Reason: "rejected by the destination: " + errorCode(err)})
-	}
-	c.meta.details.Tags, c.res = nil, Result{}
 	return c.putParts(ctx, to, c.by)
 }
 
@@ -245,61 +234,10 @@ func (b *metadataBuilder) readOptionalTags(ctx context.Context, from store.TagAC
 	return nil
 }
 
-// mayRejectTags reports whether an upload may have failed because it had tags.
-func mayRejectTags(err error) bool {
-	e, ok := errors.AsType[*store.Error](err)
-	if !ok || isSourceErr(err) || errors.Is(err, store.ErrNoParts) || e.Code == "InvalidStorageClass" {
-		return false
-	}
-	return e.Class == store.Auth && e.Op != "copy part" || e.Class == store.Permanent && e.Op == "create upload"
-}
-
 // errorCode returns the provider's code for an error, or else its class.
 func errorCode(err error) string {
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Code != "" {
 		return e.Code
 	}
 	return string(store.ClassOf(err))
-}
-
-// maxCopyDenials is the number of consecutive denied server-side copies after which a job stops
-// trying them. A single denial proves little, because S3 denies only the objects that have tags.
-const maxCopyDenials = 20
-
-// copyDenials tracks the objects that were streamed because their server-side copy was denied.
-type copyDenials struct {
-	consecutive atomic.Int32
-	logged      atomic.Bool
-}
-
-// streamsAfter reports whether an object should be streamed after its server-side copy returned
-// err. A server-side copy can need permissions that streaming does not, such as those for tags.
-func (c *copier) streamsAfter(err error) bool {
-	e, ok := errors.AsType[*store.Error](err)
-	switch {
-	case !ok:
-		return false
-	case e.Class != store.Auth:
-		return e.Class == store.Permanent && !c.meta.dropRejectedClass(err)
-	case e.Op == string(request.OpStat) && !isSourceErr(err):
-		return false // the copy was made, and only its verification was denied
-	}
-	c.copyDenial = err
-	return true
-}
-
-// noteCopyMethod updates the job's copyDenials after a successful copy. Failed objects do not count,
-// so that expired credentials cannot turn server-side copies off.
-func (c *copier) noteCopyMethod() {
-	denials := &c.job.learned.copyDenials
-	switch {
-	case c.serverSide:
-		denials.consecutive.Store(0)
-	case c.copyDenial != nil:
-		denials.consecutive.Add(1)
-		if !denials.logged.Swap(true) {
-			c.engine.Log.Warn("a server-side copy was denied, so such objects are streamed, and keep their tags only with preserve.tags; "+
-				"grant the permission, or set server_side_copy: false", "job", c.job.ID, "error", c.copyDenial)
-		}
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -37,9 +38,12 @@ func TestRepeatedDenialsEndServerSideCopies(t *testing.T) {
 			denyCalls(dst, "put")
 		}
 		b := newCopyBench(t, src, memCopier{memMultipart{dst}, 1000})
-		for i := range maxCopyDenials {
-			if !b.job.copiesServerSide() {
-				t.Fatalf("server-side copies ended after %d denials, want %d", i, maxCopyDenials)
+		triesServer := func() bool {
+			return b.job.learned.rejections.Recall(plainer.Finding{Part: optServerCopy}, manyRejections) == nil
+		}
+		for i := range manyRejections {
+			if !triesServer() {
+				t.Fatalf("server-side copies ended after %d denials, want %d", i, manyRejections)
 			}
 			key := fmt.Sprint("k", i)
 			src.set(key, content(10, 1))
@@ -48,8 +52,8 @@ func TestRepeatedDenialsEndServerSideCopies(t *testing.T) {
 			}
 		}
 		// If streaming is denied too, the credentials are at fault rather than the copy method.
-		if got := b.job.copiesServerSide(); got != putDenied {
-			t.Errorf("put denied = %v: copiesServerSide() = %v, want %v", putDenied, got, putDenied)
+		if got := triesServer(); got != putDenied {
+			t.Errorf("put denied = %v: tries server-side copies = %v, want %v", putDenied, got, putDenied)
 		}
 	}
 }

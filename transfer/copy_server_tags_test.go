@@ -40,7 +40,12 @@ func (s tagRefuser) CopyPart(ctx context.Context, c store.PartCopy) (store.Part,
 
 func (s tagRefuser) CreateUpload(ctx context.Context, key string, opts store.PutOptions) (string, error) {
 	if len(opts.Meta.Tags) > 0 && s.refusal != "" {
-		return "", memErr("create upload", key, s.refusal, "no tags")
+		refusal := &store.Error{Op: "create upload", Key: key, Class: s.refusal, Status: 400}
+		if s.refusal == store.Auth {
+			refusal.Status = 403
+			refusal = new(store.Permissions).Deny(refusal)
+		}
+		return "", refusal
 	}
 	return s.keepingCopier.CreateUpload(ctx, key, opts)
 }
@@ -56,8 +61,8 @@ func TestMultipartServerSideCopyKeepsTags(t *testing.T) {
 		"allowed":      {tags: map[string]string{"t": "v"}},
 		"read denied":  {unreadable: true, lost: []string{"tag: the source's tags, if any, could not be read: auth"}},
 		"not listed":   {unlisted: true, lost: []string{"tag: unsupported"}},
-		"write denied": {refusal: store.Auth, lost: []string{`tag "t": rejected by the destination: auth`}},
-		"invalid":      {refusal: store.Permanent, lost: []string{`tag "t": rejected by the destination: permanent`}},
+		"write denied": {refusal: store.Auth, lost: []string{`tag: rejected by the destination: auth`}},
+		"invalid":      {refusal: store.Permanent, lost: []string{`tag: rejected by the destination`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			src, dst := newMemStore(), newMemStore()

@@ -371,7 +371,7 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	})
 	progress := e.trackObject(v.Key, v.Size)
 	c := newCopier(env, v.Object, nil, progress)
-	c.resumed, c.guard = e.resumed, e.guard
+	c.resumed, c.guard, c.form.learned = e.resumed, e.guard, &job.learned.rejections
 	// Unlike copy, copyVersion neither switches to a newer null version nor deletes a corrupt copy.
 	err := c.copyVersion(ctx)
 	if err == nil {

@@ -174,11 +174,11 @@ func (job *Job) RangeCuts() bool {
 	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == "" && job.Move == nil
 }
 
-// copiesServerSide reports whether the job should try a server-side copy for the next object.
+// copiesServerSide reports whether the job may try server-side copies.
 func (job *Job) copiesServerSide() bool {
 	by, ok := job.Destination.(store.Copier)
 	source, _ := job.original(store.Object{})
-	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(source)
+	return ok && !job.NoServerSideCopy && by.CanCopyFrom(source)
 }
 
 // original returns the source and its object src as the server knows them. They differ from
@@ -290,9 +290,8 @@ func markerLoss(src *store.Object) store.Loss {
 type learnedState struct {
 	access           access.Destination // the requests that the destination denies
 	plainDirectories recentDirectories
-	rejectedClasses  rejectedClasses
+	rejections       rejections
 	storedProperties storedProperties
-	copyDenials      copyDenials
 	rereads          rereadPolicy
 	partsReturned    checksum.Returned // the checksums in the responses to the parts of all uploads
 

@@ -103,7 +103,7 @@ func (m *multipart) planNew() (partPlan, error) {
 func (m *multipart) layOut(plan partPlan) {
 	m.plan = plan
 	m.want = m.source.addConfirmSum(choosePartSums(m.job, m.src.Sums, &m.plan, summedAfter))
-	m.opts = m.meta.putOptions(m.plan.sameParts || m.plan.part == checksum.QETagBlock && m.meta.listsQETags(), nil)
+	m.opts = m.putOptions()
 	m.opts.Size, m.opts.PartSize = plan.size, plan.part
 	m.held = make([]store.Part, m.plan.n)
 	m.parts = make([]store.Part, m.plan.n)
@@ -114,6 +114,10 @@ func (m *multipart) layOut(plan partPlan) {
 	m.reset(m.plan.n, m.plan.part)
 	m.remoteSums = map[int]remoteSum{}
 	m.res.Parts = m.plan.n
+}
+
+func (m *multipart) putOptions() store.PutOptions {
+	return m.meta.putOptions(m.plan.sameParts || m.plan.part == checksum.QETagBlock && m.meta.listsQETags(), nil)
 }
 
 // upload resumes or starts an upload, sends its parts and completes it. If the object fails, the
@@ -258,9 +262,8 @@ func (m *multipart) complete(ctx context.Context) (store.Object, error) {
 	if m.verifier.dropDeniedCondition(ctx, err) {
 		return m.complete(ctx)
 	}
-	if errors.Is(err, store.ErrClassRejected) && opts.Meta.Class.Name != "" && m.meta.dropRejectedClass(err) {
-		// Azure learns the class only now. The parts are still there.
-		m.opts.Meta = m.meta.withoutRejectedClass(m.opts.Meta)
+	if err != nil && m.nextForm(err) { // The parts are still there.
+		m.opts.Meta = m.putOptions().Meta
 		return m.complete(ctx)
 	}
 	if store.ClassOf(err) != store.NotFound {

@@ -32,7 +32,7 @@ func (m *multipart) abortOrphans(ctx context.Context, plan *Upload) error {
 // clients have just started some of them. They are indistinguishable, so none is aborted.
 func abortOrphans(ctx context.Context, to store.MultipartUploader, plan *Upload) error {
 	open, err := to.ListUploads(ctx, plan.Key)
-	if store.IsDenied(err) {
+	if cannotList(err) {
 		return nil // an orphan has no parts, so it costs nothing
 	}
 	if err != nil {

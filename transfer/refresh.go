@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -149,6 +150,9 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	err = r.write(ctx, kept.Tags)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
+	}
+	if r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err) {
+		return false, append(lost, store.Loss{What: tagLoss, Reason: reasonRejected}), nil
 	}
 	if err == nil {
 		have, _, err = readTags(ctx, r.requests.Destination(), r.to, r.src.Key)

@@ -255,6 +255,13 @@ var remedies = map[[2]string]text{
 	{CodePublicACL, CauseManual}: {
 		"anonymous requests fail at the destination until you give it a public policy or ACL", "为目标端设置公开策略或 ACL 之前，匿名请求会失败",
 	},
+	{"bucket.versioning", CauseOnlyDestination}: { // Versioning cannot be removed, and every B2 bucket has it.
+		"replaced and deleted copies stay there as older versions, unless a lifecycle rule expires them",
+		"被替换或删除的副本会作为旧版本保留，除非生命周期规则使其过期",
+	},
+	{"bucket.object_lock", CauseOnlyDestination}: {
+		"it cannot be turned off; use another bucket unless you want it", "该设置无法关闭；如非所需，请改用其他存储桶",
+	},
 	{CodeExtra, CauseRetained}: {
 		"unless you need them, let a pass delete them; a job with delete.mode=apply does so if nothing fails, and if the limits allow it or you approve",
 		"如不需要，可让任务删除它们；delete.mode=apply 的任务在一轮没有失败、且未超过上限或得到批准时就会删除",

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"unicode/utf8"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -128,6 +129,18 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 		return nil, nil
 	}
 	resp, err := s.Calls.Do(ctx, wire.Request{Op: "tags", Method: http.MethodGet, Key: key, Query: "comp=tags"})
+	if plainer.IsInvalid(err) {
+		// Accounts of type v1 or with a hierarchical namespace have no tags
+		// (https://github.com/Azure/azure-sdk-for-net/issues/39388). The blob's properties confirm that.
+		o, statErr := s.Stat(ctx, key)
+		if statErr != nil {
+			return nil, statErr
+		}
+		if o.Features&store.FeatureTags == 0 {
+			s.lacksTags.Store(true)
+			return nil, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -149,6 +162,9 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 	}
 	return nil, nil
 }
+
+// StatCountsTags implements store.TagCounter. It spares the requests that the account would reject.
+func (s *Store) StatCountsTags() bool { return s.lacksTags.Load() }
 
 // Restore implements store.Restorer. Azure rehydrates a blob permanently by changing its tier to
 // Hot, so the number of days is ignored. speed is "Standard" or "High"

@@ -48,6 +48,8 @@ type Store struct {
 	gone   abortedUploads
 	guard  *store.Guard
 
+	lacksTags atomic.Bool // the account has rejected the request for the tags of a readable blob
+
 	tokenClient *wire.Client // sends the requests for the machine's access tokens
 }
 

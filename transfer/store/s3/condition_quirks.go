@@ -53,17 +53,17 @@ func (c sentCondition) set(h http.Header) {
 }
 
 // onCondition calls the function send to perform a write with the condition c. A failed condition
-// is an error of class Precondition, however the server reports it. See sendConditional for the
-// parameter repeats.
+// is an error of class Precondition, however the server reports it.
 //
 // If the server rejects a condition that a fresh read shows to be true, the write is repeated in
 // another form. The first spelling that works for a kind of write is used from then on, and its
 // rejections are believed. A streamed body cannot be sent twice, so its next form is kept for the
 // caller's next attempt.
-func (s *Store) onCondition(ctx context.Context, op, key string, c store.Condition, repeats bool, send func(sentCondition) error) error {
+func (s *Store) onCondition(ctx context.Context, w *write, c store.Condition, send func(sentCondition) error) error {
+	op, key := w.op, w.key
 	use, sent := conditionUse{op, c.Absent}, sentCondition{Condition: c}
 	if c == (store.Condition{}) {
-		return send(sent)
+		return s.sendForms(ctx, w, c, func(store.Condition) error { return send(sent) })
 	}
 	learned, proven := s.conditions.forms.Load(use)
 	sent.spelling, _ = learned.(spelling)
@@ -81,7 +81,7 @@ func (s *Store) onCondition(ctx context.Context, op, key string, c store.Conditi
 		if sent.spelling == omitted {
 			asked = store.Condition{}
 		}
-		err := s.sendConditional(ctx, op, key, asked, repeats, func(c store.Condition) error {
+		err := s.sendForms(ctx, w, asked, func(c store.Condition) error {
 			return send(sentCondition{Condition: c, spelling: sent.spelling})
 		})
 		if err == nil {
@@ -95,7 +95,8 @@ func (s *Store) onCondition(ctx context.Context, op, key string, c store.Conditi
 			e.Class = store.Precondition
 		}
 		// A server may implement one of the two conditions, or both for only some kinds of writes.
-		unimplemented := !proven && s.conditions.state.Load() == conditionsHold && mentionsConditions(err)
+		unimplemented := !proven && s.conditions.state.Load() == headerAccepted && refusesConditions(err) &&
+			likelyHeader(err) == optCondition
 		if !ok || e.Class != store.Precondition && !unimplemented || e.Status == 0 || asked == (store.Condition{}) || s.aws {
 			return err
 		}
@@ -116,7 +117,7 @@ func (s *Store) onCondition(ctx context.Context, op, key string, c store.Conditi
 		if !ok {
 			return err
 		}
-		if !repeats {
+		if w.streamed {
 			s.conditions.next.put(key, sent)
 			if !sent.overMarker {
 				e.Class = store.Transient
@@ -207,25 +208,25 @@ func (s *Store) deletedVersion(ctx context.Context, key string) (etag string, ma
 	return "", marked, nil
 }
 
-// nextConditions holds, by key, the condition for the next attempt of a streamed write.
-type nextConditions struct {
+// nextAttempts holds the form for the next attempt of a streamed write.
+type nextAttempts[K comparable, V any] struct {
 	used  atomic.Bool // keeps the map out of the path of ordinary writes
 	byKey sync.Map
 }
 
-func (n *nextConditions) put(key string, c sentCondition) {
-	n.byKey.Store(key, c)
+func (n *nextAttempts[K, V]) put(key K, form V) {
+	n.byKey.Store(key, form)
 	n.used.Store(true)
 }
 
-// take removes and returns the condition for key.
-func (n *nextConditions) take(key string) (sentCondition, bool) {
+// take removes and returns the form for key.
+func (n *nextAttempts[K, V]) take(key K) (form V, ok bool) {
 	if !n.used.Load() {
-		return sentCondition{}, false
+		return form, false
 	}
 	value, _ := n.byKey.LoadAndDelete(key)
-	c, ok := value.(sentCondition)
-	return c, ok
+	form, ok = value.(V)
+	return form, ok
 }
 
 // uploadConflict marks the error of a CompleteMultipartUpload that raced with another write. The

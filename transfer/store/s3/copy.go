@@ -59,7 +59,7 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 		in.TaggingDirective = types.TaggingDirectiveReplace
 	}
 	var out *s3.CopyObjectOutput
-	err = s.onCondition(ctx, op, key, opts.Condition, true, func(c sentCondition) (err error) {
+	err = s.onCondition(ctx, &write{writeID: writeID{op: op, key: key}}, opts.Condition, func(c sentCondition) (err error) {
 		own := header.Clone()
 		c.set(own)
 		out, err = s.api.CopyObject(ctx, in, withHeader(own))
@@ -70,7 +70,7 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 		err = s.blameSourceCondition(ctx, src, from, err)
 	}
 	if err != nil {
-		return store.Object{}, blameClass(err, header)
+		return store.Object{}, err
 	}
 	if out.CopyObjectResult == nil {
 		return store.Object{}, wire.Permanent(op, key, errors.New("the server returned no copy result"))

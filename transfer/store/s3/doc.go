@@ -19,8 +19,8 @@
 //
 // The SDK computes and validates checksums only where the protocol requires it, because many
 // servers reject or ignore its trailers. Support for CRC64NVME is detected by sending it with the
-// first request that has the sum. A response that echoes it confirms support. A 400 or 501 that
-// names it turns it off for good.
+// first request that has the sum. A response that echoes it confirms support. It is turned off if the
+// server ignores it, or accepts a write only without it; see sendForms.
 //
 // # Content-Type
 //

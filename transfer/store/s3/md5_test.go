@@ -24,8 +24,8 @@ func TestWritesWithoutMD5(t *testing.T) {
 			if n := refused.Load(); n > 3 { // with and without the condition, and without the other sum
 				t.Errorf("%d requests were refused", n)
 			}
-			if s.conditions.state.Load() != conditionsHold {
-				t.Errorf("conditional write state = %d, want conditionsHold", s.conditions.state.Load())
+			if s.conditions.state.Load() != headerAccepted {
+				t.Errorf("conditional write state = %d, want headerAccepted", s.conditions.state.Load())
 			}
 			for i := range 40 {
 				if got := string(server.Get("object" + strconv.Itoa(i)).Data); got != strconv.Itoa(i) {
@@ -36,7 +36,7 @@ func TestWritesWithoutMD5(t *testing.T) {
 	}
 }
 
-// TestNoUploadsInParts: one refusal teaches that there are none, and its error says what to do instead.
+// TestNoUploadsInParts: the error allows a single upload, and the store concludes nothing from it.
 func TestNoUploadsInParts(t *testing.T) {
 	t.Parallel()
 	s, server := openPatient(t, fake.Habits{})
@@ -55,8 +55,8 @@ func TestNoUploadsInParts(t *testing.T) {
 			t.Errorf("CreateUpload() error = %v, want ErrNoParts", err)
 		}
 	}
-	if n := refused.Load(); n != 1 {
-		t.Errorf("%d requests were refused, want the one that teaches", n)
+	if n := refused.Load(); n != 3 {
+		t.Errorf("%d requests were refused, want 3", n)
 	}
 	if _, err := s.Put(t.Context(), "k", content("x"), store.PutOptions{}); err != nil {
 		t.Errorf("Put() error = %v, want nil", err)

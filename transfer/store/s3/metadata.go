@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -85,20 +86,6 @@ func (s *Store) setDetails(h http.Header, m *store.Metadata) {
 	s.withCustomerKey(h)
 }
 
-// blameClass marks the error of a write with the header h if the storage class is its likely cause.
-// Ceph 16.2 rejects an unknown class with InvalidArgument and no message, which the SDK replaces
-// with "UnknownError".
-func blameClass(err error, h http.Header) error {
-	e, ok := errors.AsType[*store.Error](err)
-	if !ok || e.Code != "InvalidArgument" || h.Get(detailHeaders().Class) == "" {
-		return err
-	}
-	if text := fmt.Sprint(e.Err); text == "UnknownError" || strings.HasSuffix(text, http.StatusText(http.StatusBadRequest)) {
-		e.Err = fmt.Errorf("%w: %w", store.ErrClassRejected, e.Err)
-	}
-	return err
-}
-
 // classOf parses a storage class name. At AWS an empty name means STANDARD, for which it omits the
 // header (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html).
 func (s *Store) classOf(word string) store.StorageClass {
@@ -153,7 +140,7 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 		s.knowsTagging.CompareAndSwap(false, err == nil && resp.Header.Get("Etag") == "")
 		return nil, s.wrap(ctx, "get tags", key, err)
 	}
-	if !unsupported {
+	if !unsupported && (!plainer.IsInvalid(err) || s.knowsTagging.Load()) {
 		return nil, err
 	}
 	resp, refused, err := s.exchangeDecrypting(ctx, request{op: "count tags", method: http.MethodHead, key: key})

@@ -40,9 +40,6 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	if err != nil {
 		return "", wire.Permanent(op, key, err)
 	}
-	if s.noParts.Load() {
-		return "", withoutParts(op, key)
-	}
 	// We specify no checksum algorithm. Servers that support it then default to a full-object
 	// CRC64NVME
 	// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/checking-object-integrity-upload.html),
@@ -52,12 +49,12 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	// the upload as stale.
 	query := stampRequest(header, store.VersionStamp{ID: s.client.StampOf(ctx).ID})
 	out, err := s.api.CreateMultipartUpload(ctx, in, withHeader(header), withQuery(query))
-	if err = s.wrap(ctx, op, key, err); lacksMultipart(err) {
-		s.noParts.Store(true)
-		return "", withoutParts(op, key)
+	err = s.wrap(ctx, op, key, err)
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Class == store.Permanent && (e.Code == "NotImplemented" || e.Code == "MethodNotAllowed") {
+		e.Err = fmt.Errorf("%w: %w", store.ErrNoParts, e.Err) // A header may be the cause, so the next call asks again.
 	}
 	if err != nil {
-		return "", blameClass(err, header)
+		return "", err
 	}
 	s.noteUploadEncryption(responseHeader(out.ResultMetadata))
 	id := aws.ToString(out.UploadId)
@@ -65,17 +62,6 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 		return "", wire.Permanent(op, key, errors.New("the server returned no upload ID"))
 	}
 	return id, nil
-}
-
-// lacksMultipart reports whether a CreateMultipartUpload error means that the server does not
-// support multipart uploads.
-func lacksMultipart(err error) bool {
-	var e *store.Error
-	return errors.As(err, &e) && e.Class == store.Permanent && (e.Code == "NotImplemented" || e.Code == "MethodNotAllowed")
-}
-
-func withoutParts(op, key string) error {
-	return &store.Error{Op: op, Key: key, Class: store.Permanent, Code: "NotImplemented", Err: store.ErrNoParts}
 }
 
 // withHeader returns an option that adds headers to an SDK request before it is signed.
@@ -151,13 +137,15 @@ func uploadsPage(out *s3.ListMultipartUploadsOutput, full string) *wire.UploadsP
 	return page
 }
 
+const opUploadPart = "upload part"
+
 // UploadPart implements store.MultipartUploader.
 func (s *Store) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
 	r := request{
-		op: "upload part", part: true, method: http.MethodPut, key: key, header: s.withCustomerKey(make(http.Header, 8)),
+		op: opUploadPart, method: http.MethodPut, key: key, header: s.withCustomerKey(make(http.Header, 8)),
 		query: wire.PartQuery(n, id),
 	}
-	resp, err := s.sendBody(ctx, r, body)
+	resp, err := s.sendBody(ctx, r, body, store.Condition{})
 	if err != nil {
 		return store.Part{}, err
 	}
@@ -222,7 +210,7 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 		return store.Object{}, err
 	}
 	var out *s3.CompleteMultipartUploadOutput
-	err := s.onCondition(ctx, op, key, opts.Condition, true, func(c sentCondition) (err error) {
+	err := s.onCondition(ctx, &write{writeID: writeID{op: op, key: key}}, opts.Condition, func(c sentCondition) (err error) {
 		header := s.withCustomerKey(http.Header{})
 		c.set(header)
 		stampRequest(header, s.stampOf(ctx, &opts)) // the upload already has the ID

@@ -65,8 +65,8 @@ type Store struct {
 	// conditions tracks whether the endpoint supports conditional writes.
 	conditions conditions
 	noted      notedWorkarounds
-	maxParts   int         // the maximum number of parts per upload
-	noParts    atomic.Bool // set once the endpoint has rejected multipart uploads
+	maxParts   int // the maximum number of parts per upload
+	trials     trialState
 
 	anonymous, requesterPays bool
 	// keepsDots is set if the server is known to treat "." and ".." in keys literally.
@@ -207,11 +207,12 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 		}
 	}
 	if s.aws = isAWS(endpoint); s.aws {
-		s.sums.crc64.Store(crc64Proven)
-		s.sums.md5.Store(md5Taken)
+		s.sums.crc64.Store(headerAccepted)
+		s.sums.md5.Store(headerAccepted)
+		s.sums.second.Store(headerAccepted)
 		s.reads.sums.Store(sumsReported)
 		s.reads.versions.Store(versionsSupported)
-		s.conditions.state.Store(conditionsHold)
+		s.conditions.state.Store(headerAccepted)
 		s.keepsDots = true
 	}
 	return s, nil

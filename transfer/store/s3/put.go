@@ -3,10 +3,8 @@ package s3
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
@@ -27,15 +25,10 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
 	query := stampRequest(header, s.stampOf(ctx, &opts))
-	var resp *http.Response
-	repeats := body.Bytes != nil || body.Size == 0
-	err = s.onCondition(ctx, op, key, opts.Condition, repeats, func(c sentCondition) (err error) {
-		c.set(header)
-		resp, err = s.sendBody(ctx, request{op: op, method: http.MethodPut, key: key, query: query, header: header}, body)
-		return err
-	})
+	r := request{op: op, method: http.MethodPut, key: key, query: query, header: header}
+	resp, err := s.sendBody(ctx, r, body, opts.Condition)
 	if err != nil {
-		return store.Object{}, blameClass(err, header)
+		return store.Object{}, err
 	}
 	if err := s.checkEncrypted(op, key, resp.Header); err != nil {
 		return store.Object{}, err
@@ -49,99 +42,68 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 
 // sendBody uploads body with its known checksums, and records from the response which checksums the
 // endpoint supports or requires.
-func (s *Store) sendBody(ctx context.Context, r request, body store.Body) (*http.Response, error) {
-	first, asking := r, ctx
-	bare := body.Size > 0 && body.Sums.MD5 == "" && body.Sums.CRC64NVME == ""
-	if bare && !s.sums.announced.Load() {
-		var done func(bool)
-		var err error
-		if asking, done, err = s.sums.bare.passLarge(ctx, &first); err != nil {
-			return nil, s.wrap(ctx, r.op, r.key, err)
-		}
-		defer func() { done(true) }()
+func (s *Store) sendBody(ctx context.Context, r request, body store.Body, c store.Condition) (resp *http.Response, err error) {
+	names := detailHeaders()
+	w := write{writeID: writeID{r.op, r.key, r.query, wire.Field(r.header, names.Tags), wire.Field(r.header, names.Class)}}
+	crc64 := s.supportFor(&w, optCRC64)
+	if s.sums.crc64.Load() == headerRejected {
+		crc64.CompareAndSwap(headerUntested, headerRejected)
 	}
-	// the caller retries in parts, whose checksums are known in advance
-	if bare && body.Bytes == nil && s.sums.announced.Load() {
+	bare := body.Size > 0 && body.Sums.MD5 == "" && body.Sums.CRC64NVME == ""
+	asking, done := ctx, func(bool) {}
+	switch {
+	case bare && !s.sums.announced.Load():
+		asking, done, err = s.sums.bare.passLarge(ctx, &r)
+	case body.Sums.CRC64NVME == "" || crc64.Load() != headerUntested:
+	case r.op != opUploadPart:
+		done, err = s.sums.first.pass(ctx)
+	case !s.aws:
+		asking, done, err = s.sums.parts.passLarge(ctx, &r)
+	}
+	if err != nil {
+		return nil, s.wrap(ctx, r.op, r.key, err)
+	}
+	defer func() { done(bare || crc64.Load() != headerUntested) }()
+	w.streamed = body.Bytes == nil && body.Size > 0
+	if w.streamed && bare && s.sums.announced.Load() { // the caller retries in parts, whose checksums are known in advance
 		return nil, &store.Error{Op: r.op, Key: r.key, Class: store.Permanent, Code: "MissingContentMD5", Err: errors.New("the bucket requires a checksum with every upload")}
 	}
-	resp, err := s.sendKnown(asking, first, body)
-	if !wantsSum(err) || s.sums.announced.Swap(true) && hasSum(r.header) {
-		return resp, err
+	if w.streamed && r.expectContinue {
+		w.watched = &watchedReader{Reader: body.Reader}
+		body.Reader = w.watched
 	}
-	if body.Bytes == nil && body.Size > 0 {
-		return resp, err // the caller retries in parts, whose checksums are known in advance
-	}
-	return s.sendKnown(ctx, r, body)
+	err = s.onCondition(ctx, &w, c, func(c sentCondition) (err error) {
+		c.set(r.header)
+		resp, err = s.sendSummed(asking, &w, r, body)
+		asking = ctx // The gate stays closed during a trial.
+		if wantsSum(err) {
+			s.sums.announced.Store(true)
+			if !w.streamed {
+				resp, err = s.sendSummed(asking, &w, r, body)
+			}
+		}
+		return err
+	})
+	return resp, err
 }
 
 // addedHeaders is the approximate number of headers that checksums and signing add to a request.
 const addedHeaders = 6
 
-// sendSummed uploads body. If the endpoint rejects the CRC64NVME, it retries once without that
-// checksum.
-func (s *Store) sendSummed(ctx context.Context, r request, body store.Body) (*http.Response, error) {
+// sendSummed sends the current form of w.
+func (s *Store) sendSummed(ctx context.Context, w *write, r request, body store.Body) (*http.Response, error) {
 	content, err := wire.NewPayload(ctx, body)
 	if err != nil {
 		return nil, s.wrap(ctx, r.op, r.key, err)
 	}
-	r.body = content
 	given := r.header
-	r.header = make(http.Header, len(given)+addedHeaders)
+	r.body, r.header = content, make(http.Header, len(given)+addedHeaders)
 	maps.Copy(r.header, given)
-	crc64 := &s.sums.crc64
-	if r.part {
-		if crc64.Load() == crc64None {
-			s.sums.crc64Parts.CompareAndSwap(crc64Unknown, crc64None)
-		}
-		crc64 = &s.sums.crc64Parts
-	}
-	asking := ctx
-	if body.Sums.CRC64NVME != "" && crc64.Load() == crc64Unknown {
-		var done func(bool)
-		switch {
-		case !r.part:
-			done, err = s.sums.first.pass(ctx)
-		case !s.aws:
-			asking, done, err = s.sums.parts.passLarge(ctx, &r)
-		default:
-			done = func(bool) {}
-		}
-		if err != nil {
-			return nil, s.wrap(ctx, r.op, r.key, err)
-		}
-		defer func() { done(crc64.Load() != crc64Unknown) }()
-	}
-	probing := s.setSums(r.header, body, crc64)
-	var again http.Header
-	if probing {
-		again = r.header.Clone()
-	}
-	resp, refused, err := s.exchange(asking, r)
-	r.expectContinue = false
-	switch {
-	case refused == nil:
-		if err == nil && probing {
-			learnSums(resp.Header, crc64)
-		}
-		return resp, s.wrap(ctx, r.op, r.key, err)
-	case !probing || !mayBeAboutSums(refused) || again.Get(headerMD5) != "" && refused.mentions("content-md5") && !refused.mentions("required"):
-		return nil, s.classify(r.op, r.key, refused)
-	case body.Bytes == nil && body.Size > 0:
-		s.lacksSums(crc64, refused)
-		s.sums.guessed.Store(true)
-		fault := s.classify(r.op, r.key, refused)
-		fault.Class = store.Transient // the body was consumed; the caller's retry omits the checksum
-		return nil, fault
-	case s.mayBeAboutCondition(again, refused):
-		// the condition is the likelier cause, so drop it first
-		return nil, s.classify(r.op, r.key, refused)
-	}
-	again.Del(headerCRC64)
-	s.announce(again, body)
-	r.header = again
-	resp, err = s.do(ctx, r)
-	if err == nil {
-		s.lacksSums(crc64, refused)
+	r.expectContinue = (r.expectContinue || w.trial.Suspects&optExpect != 0) && s.include(w, optExpect)
+	s.setSums(w, r.header, body)
+	resp, err := s.do(ctx, r)
+	if err == nil && w.untested&optCRC64 != 0 && resp.Header.Get(headerCRC64) == "" { // the server has ignored it
+		s.supportFor(w, optCRC64).CompareAndSwap(headerUntested, headerRejected)
 	}
 	return resp, err
 }
@@ -150,12 +112,8 @@ func (s *Store) sendSummed(ctx context.Context, r request, body store.Body) (*ht
 // Object Lock and a default retention period reject writes without one
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html).
 func wantsSum(err error) bool {
-	e, ok := errors.AsType[*store.Error](err)
-	if !ok || e.Class == store.Mismatch {
-		return false
-	}
-	text := strings.ToLower(fmt.Sprint(e.Err))
-	return strings.Contains(text, "content-md5") && strings.Contains(text, "required") || e.Code == "MissingContentMD5"
+	return err != nil && store.ClassOf(err) != store.Mismatch &&
+		(mentions(err, "content-md5") && mentions(err, "required") || store.CodeOf(err) == "MissingContentMD5")
 }
 
 func hasSum(h http.Header) bool { return h.Get(headerMD5) != "" || h.Get(headerCRC64) != "" }

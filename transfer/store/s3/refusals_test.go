@@ -74,8 +74,8 @@ func TestOneRefusalTeaches(t *testing.T) {
 						t.Errorf("%d requests were refused with %q", n, message)
 					}
 				}
-				if s.conditions.state.Load() == conditionsRefused != habits.NoConditions {
-					t.Errorf("conditional write state = %d, want conditionsRefused = %v", s.conditions.state.Load(), habits.NoConditions)
+				if s.conditions.state.Load() == headerRejected != habits.NoConditions {
+					t.Errorf("conditional write state = %d, want headerRejected = %v", s.conditions.state.Load(), habits.NoConditions)
 				}
 			})
 		}
@@ -156,13 +156,13 @@ func TestAmbiguousRefusals(t *testing.T) {
 		habits fake.Habits
 		most   int // refused requests
 	}{
-		"vague sums": {fake.Habits{NoSumsTaken: true, Vague: true}, 2}, "vague both": {fake.Habits{NoSumsTaken: true, NoConditions: true, Vague: true}, 3},
-		"mute sums": {fake.Habits{NoSumsTaken: true, Mute: true}, 2}, "mute conditions": {fake.Habits{NoConditions: true, Mute: true}, 5},
-		"mute both": {fake.Habits{NoSumsTaken: true, NoConditions: true, Mute: true}, 6},
+		"vague sums": {fake.Habits{NoSumsTaken: true, Vague: true}, 2}, "vague both": {fake.Habits{NoSumsTaken: true, NoConditions: true, Vague: true}, 5},
+		"mute sums": {fake.Habits{NoSumsTaken: true, Mute: true}, 2}, "mute conditions": {fake.Habits{NoConditions: true, Mute: true}, 6},
+		"mute both": {fake.Habits{NoSumsTaken: true, NoConditions: true, Mute: true}, 8},
 	} {
 		s, server := openPatient(t, c.habits)
 		writeObjects(t, s)
-		if s.conditions.state.Load() == conditionsRefused != c.habits.NoConditions {
+		if s.conditions.state.Load() == headerRejected != c.habits.NoConditions {
 			t.Errorf("%s: conditions: %d after %v", name, s.conditions.state.Load(), server.Refused())
 		}
 		if n := refusals(server); n > c.most {

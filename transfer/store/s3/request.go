@@ -20,7 +20,6 @@ type request struct {
 	method         string
 	key            string        // relative to the prefix
 	bucket         bool          // the request addresses the bucket instead of a key
-	part           bool          // the body is a part of a multipart upload
 	accept         string        // the value of Accept-Encoding; "" accepts no compression
 	ifMatch        string        // the ETag that a read requires; "" for any
 	expectContinue bool          // send Expect: 100-continue

@@ -67,7 +67,7 @@ func TestChecksumsAreLearned(t *testing.T) {
 		{"refuses", false, false, 1, 3, 0},
 		{"refuses", true, false, 1, 2, 1}, // the content of the first is spent
 		{"complains", false, false, 1, 3, 0},
-		{"full", false, true, 3, 3, 3}, // without the sum it is refused as well: nothing learned
+		{"full", false, true, 6, 6, 3}, // without either sum it is refused as well: nothing learned
 	} {
 		name := c.kind
 		if c.stream {

@@ -18,12 +18,14 @@ func (s *Store) Workarounds() []string {
 		applies bool
 		text    string
 	}{
-		{s.conditions.state.Load() == conditionsRefused, "the server rejects conditional writes, so each key is checked just before its write"},
+		{s.conditions.state.Load() == headerRejected, "the server rejects conditional writes, so each key is checked just before its write"},
 		{s.reads.versions.Load() == versionsRefused, "the server rejects If-Match on reads, so the ETag of each response is compared"},
 		{s.reads.firstVersion.Load(), "the server lacks ListObjectsV2, so ListObjects is used"},
 		{s.reads.sums.Load() == sumsRefused, "the server rejects x-amz-checksum-mode, so it is omitted"},
-		{s.sums.md5.Load() == md5Refused, "the server rejects Content-MD5, so writes are verified by their ETags"},
-		{s.sums.crc64.Load() == crc64None, "the server does not check CRC64NVME, so writes are verified by MD5"},
+		{s.sums.md5.Load() == headerRejected, "the server rejects Content-MD5, so writes are verified by their ETags"},
+		{s.sums.crc64.Load() == headerRejected, "the server does not check CRC64NVME, so writes are verified by MD5"},
+		{s.sums.second.Load() == headerRejected || s.sums.secondParts.Load() == headerRejected, "the server rejects two checksums in one request, so only the CRC64NVME is sent"},
+		{s.trials.expect.Load() == headerRejected, "the server rejects Expect: 100-continue, so it is omitted"},
 	} {
 		if w.applies {
 			all = append(all, w.text)

@@ -1,0 +1,219 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+
+	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// The optional parts of a copy. Encryption, ACLs, locks and requested values are not among them.
+const (
+	optRedirect plainer.Parts = 1 << iota
+	optClass
+	optTags
+	optMultipart  // comes late, because the experiment sends the whole object
+	optServerCopy // is given up for the rest of the copy, and so is in no Trial
+
+	optMetadata = optRedirect | optClass | optTags
+)
+
+// manyRejections is the number of objects from which a job generalizes. A few prove little: S3 denies
+// the server-side copies of only the tagged objects, and a server may reject only some tags.
+const manyRejections = 20
+
+// rejections holds the results of a job's experiments. It is safe for concurrent use.
+type rejections struct {
+	plainer.Findings
+	accepted atomic.Uint32 // the parts that any successful write had
+	warned   atomic.Bool   // a denied server-side copy has been logged
+}
+
+// copyForm holds the optional parts that one copy leaves out.
+type copyForm struct {
+	learned *rejections
+	trial   plainer.Trial
+	// recalled holds the parts that were looked up in learned, and skipped those that it rules out.
+	recalled, skipped plainer.Parts
+	copyRejection     error // the reason why the copy is not server-side after all, or nil
+}
+
+// write calls attempt until the destination accepts a form of the copy, or no form is left.
+func (c *copier) write(ctx context.Context) error {
+	form := &c.form
+	form.trial = plainer.Trial{}
+	if c.serverSide {
+		form.copyRejection = form.learned.Recall(plainer.Finding{Part: optServerCopy}, manyRejections)
+		c.serverSide = form.copyRejection == nil
+	}
+	triesServer := c.serverSide
+	for {
+		c.res = Result{}
+		err := c.attempt(ctx)
+		if err == nil || !c.verifier.dropDeniedCondition(ctx, err) && !c.nextForm(err) {
+			c.conclude(err, triesServer)
+			return err
+		}
+	}
+}
+
+// nextForm selects a plainer form after a write has failed with err, or returns false.
+func (c *copier) nextForm(err error) bool {
+	suspects := c.suspects(err)
+	return suspects != 0 && !c.isFutile(err) && c.form.trial.Next(err, suspects, optClass.If(namesClass(err)))
+}
+
+// suspects returns the optional parts of the latest write that can have caused err.
+func (c *copier) suspects(err error) plainer.Parts {
+	sent, op := c.meta.optionalParts(&c.meta.written), operationOf(err)
+	if strings.EqualFold(c.meta.written.Class.Name, "standard") && !namesClass(err) {
+		sent &^= optClass // Nearly every object has this class, and few requests name it.
+	}
+	switch {
+	case isSourceErr(err) || request.IsAborted(err):
+		return 0
+	case namesClass(err):
+		return sent & optClass
+	case errors.Is(err, store.ErrNoParts):
+		return sent | optMultipart.If(c.src.Size <= maxSinglePut)
+	case !plainer.IsRejection(err):
+		return 0
+	case plainer.IsAmbiguous(err):
+		sent &= optTags // Only tags need a permission of their own.
+	}
+	// Azure gets the metadata of an upload with its completion.
+	late := op == "complete upload" && c.job.Destination.Abilities().Scheme == "azblob" && store.ClassOf(err) != store.NotFound
+	return sent.If(op == "put" || op == "create upload" || late)
+}
+
+func namesClass(err error) bool {
+	return errors.Is(err, store.ErrClassRejected) || store.CodeOf(err) == "InvalidStorageClass"
+}
+
+// operationOf returns the store.Error.Op of err, or "".
+func operationOf(err error) string {
+	if e, ok := errors.AsType[*store.Error](err); ok {
+		return e.Op
+	}
+	return ""
+}
+
+// isFutile reports whether err is the first denial of this copy, and the latest copies to the same
+// directory were denied in every form.
+func (c *copier) isFutile(err error) bool {
+	return store.IsDenied(err) && c.form.trial.Cause == nil && c.form.copyRejection == nil &&
+		c.form.learned.Recall(plainer.Finding{Scope: parent(c.key)}, plainer.Enough) != nil
+}
+
+// streamsAfter reports whether an object should be streamed after its server-side copy returned err.
+// Such a copy can need permissions that streaming does not, and some servers cannot find its source.
+func (c *copier) streamsAfter(err error) bool {
+	if err == nil || c.suspects(err)&optMetadata != 0 && c.form.trial.Omit&optMultipart == 0 {
+		return false
+	}
+	switch op, class := operationOf(err), store.ClassOf(err); {
+	case class == store.Auth && op == string(request.OpStat) && !isSourceErr(err):
+		return false // the copy was made, and only its verification was denied
+	case c.isFutile(err):
+		return false
+	case class == store.Auth, plainer.IsRejection(err) && (op == "copy" || op == "copy part"):
+		c.form.copyRejection = err
+		return true
+	default:
+		return class == store.Permanent
+	}
+}
+
+// conclude records the result of a copy's last form.
+func (c *copier) conclude(err error, triedServer bool) {
+	form, learned := &c.form, c.form.learned
+	cause, streamed := form.trial.Cause, triedServer && form.copyRejection != nil
+	if err != nil {
+		if store.IsDenied(err) && !isSourceErr(err) && (cause != nil || streamed) {
+			learned.Confirm(plainer.Finding{Scope: parent(c.key)}, err)
+		}
+		return
+	}
+	learned.Refute(plainer.Finding{Scope: parent(c.key)})
+	if c.serverSide {
+		learned.Refute(plainer.Finding{Part: optServerCopy})
+	} else if streamed {
+		learned.Confirm(plainer.Finding{Part: optServerCopy}, form.copyRejection)
+		if store.ClassOf(form.copyRejection) == store.Auth && !learned.warned.Swap(true) {
+			c.engine.Log.Warn("a server-side copy was denied, so such objects are streamed, and keep their tags only with preserve.tags; "+
+				"grant the permission, or set server_side_copy: false", "job", c.job.ID, "error", form.copyRejection)
+		}
+	}
+	sent := c.meta.optionalParts(&c.meta.written)
+	learned.accepted.Or(uint32(sent))
+	for part := optRedirect; part <= optTags && (cause != nil || learned.Any()); part <<= 1 {
+		switch {
+		case sent&part != 0:
+			learned.Refute(c.meta.findingFor(part))
+		case form.trial.Omit&part == 0 || store.IsDenied(cause): // A denial may apply to only some keys.
+		case learned.Confirm(c.meta.findingFor(part), cause) == 1 && store.CodeOf(cause) != "InvalidTag":
+			learned.Confirm(plainer.Finding{Part: part}, cause) // counts the different values
+		}
+	}
+}
+
+// optionalParts returns the parts of m that the job may leave out.
+func (b *metadataBuilder) optionalParts(m *store.Metadata) plainer.Parts {
+	keep := &b.job.Keep
+	needsTags := keep.Tags && !keep.OptionalTags || b.job.Requested.hasTags() || b.rewrite != nil
+	return optRedirect.If(m.Redirect != "") | optClass.If(m.Class.Name != "" && keep.Class == "") |
+		optTags.If(len(m.Tags) > 0 && !needsTags)
+}
+
+// findingFor returns the finding that the destination rejects the source's value of a part.
+func (b *metadataBuilder) findingFor(part plainer.Parts) plainer.Finding {
+	m := b.sourceMetadata()
+	switch part {
+	case optRedirect:
+		return plainer.Finding{Part: part, Scope: m.Redirect}
+	case optClass:
+		return plainer.Finding{Part: part, Scope: fmt.Sprint(m.Class)}
+	}
+	return plainer.Finding{Part: part, Scope: fmt.Sprintf("%q", m.Tags)}
+}
+
+// isKnownRejected reports whether the destination has rejected the source's value of a part several
+// times, or else many other values without ever accepting one.
+func (b *metadataBuilder) isKnownRejected(part plainer.Parts) bool {
+	learned := b.form.learned
+	return learned.Any() && (learned.Recall(b.findingFor(part), plainer.Enough) != nil ||
+		plainer.Parts(learned.accepted.Load())&part == 0 && learned.Recall(plainer.Finding{Part: part}, manyRejections) != nil)
+}
+
+// withoutRejected returns m without the parts that the current form leaves out, and records them as lost.
+func (b *metadataBuilder) withoutRejected(m store.Metadata) store.Metadata {
+	form, optional := &b.form, b.optionalParts(&m)
+	for part := optRedirect; part <= optional; part <<= 1 {
+		// A part is looked up only once, so that the forms of a trial differ in nothing else.
+		form.skipped |= part.If(optional&^form.recalled&part != 0 && b.isKnownRejected(part))
+		loss := store.Loss{Reason: reasonRejected}
+		switch part & optional & (form.skipped | form.trial.Omit) {
+		case optRedirect:
+			loss.What, m.Redirect = headerLosses[0], ""
+		case optClass:
+			loss.What, loss.Name, m.Class = "storage class", m.Class.Name, store.StorageClass{}
+		case optTags:
+			loss.What, m.Tags = tagLoss, nil
+		default:
+			continue
+		}
+		if store.IsDenied(form.trial.Cause) {
+			loss.Reason += ": " + errorCode(form.trial.Cause)
+		}
+		b.addLosses(loss)
+	}
+	form.recalled |= optional
+	return m
+}
+
+const reasonRejected = "rejected by the destination"
