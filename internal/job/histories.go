@@ -3,7 +3,6 @@ package job
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -22,7 +21,7 @@ func chooseMode(ctx context.Context, job *transfer.Job, open *OpenedSides, ends 
 	c, err := survey.Choose(ctx, &spec, open.Buckets())
 	e, ok := errors.AsType[*survey.Error](err)
 	if ok && store.IsDenied(err) { // Some credentials, such as R2's tokens for objects, cannot get the permission.
-		e.Err = fmt.Errorf("%w; or leave older versions out with --versions current", e.Err)
+		e.Err = &adviceError{e.Err, "or leave older versions out with --versions current"}
 	}
 	if ok && e.Role == store.RoleSource {
 		return ends.Source.WrapError(e.Err)

@@ -168,6 +168,7 @@ func between(t *testing.T, from *stand, src string, to *stand, dst string) func(
 }
 
 func TestAddedHeaders(t *testing.T) {
+	t.Parallel()
 	for _, a := range addingServers() {
 		t.Run(a.vendor+" "+a.scheme+" "+a.header, func(t *testing.T) {
 			busy.Parallel(t)
@@ -197,10 +198,12 @@ func (a *addingServer) testSource(t *testing.T, stored, vendor, plain *stand) {
 	a.wantStored(t, plain, "copied", "", want)
 	run("check", "--set", "verify=headers")
 
-	// Copies that have the stored header keep it.
-	a.fill(t, plain, "migrated", a.own)
-	between(t, vendor, "out", plain, "migrated")("migrate", "--final")
-	a.wantStored(t, plain, "migrated", "", a.own)
+	// Copies that have the stored header keep it. One API suffices, because a last pass waits for seconds.
+	if a.scheme == "s3" && a.unknown {
+		a.fill(t, plain, "migrated", a.own)
+		between(t, vendor, "out", plain, "migrated")("migrate", "--final")
+		a.wantStored(t, plain, "migrated", "", a.own)
+	}
 
 	between(t, vendor, "out", plain, "moved")("move")
 	a.wantStored(t, plain, "moved", "", want)
@@ -214,7 +217,11 @@ func (a *addingServer) testDestination(t *testing.T, stored, vendor, plain *stan
 	}
 	run("check", "--set", "verify=headers")
 
-	between(t, plain, "in", vendor, "migrated")("migrate", "--final")
+	migrate := []string{"migrate"}
+	if a.unknown {
+		migrate = append(migrate, "--final")
+	}
+	between(t, plain, "in", vendor, "migrated")(migrate...)
 	a.wantStored(t, stored, "migrated", "", a.own)
 
 	between(t, plain, "in", vendor, "migrated")("copy", "--header", a.header+": "+a.own)
