@@ -111,8 +111,8 @@ func (l *line) accepts(flag string) bool {
 	if flag == "--set" { // Only jobs have the keys that the table advises.
 		flag = "--state-dir"
 	}
-	if l.ownFlag(flag) != nil {
-		return true
+	if own := l.ownFlag(flag); own != nil {
+		return !own.Hidden // A hidden flag may exist only to be explained in an error.
 	}
 	probe := []string{l.reference.Name(), "./a", "./b", flag}
 	if l.takesValue(flag) {

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -106,7 +107,7 @@ Exit codes:
 				}
 				d, err := a.prepareJob(cmd.Context(), f, j, plan)
 				if err != nil {
-					return err
+					return a.errorOnNode(err)
 				}
 				if len(jobs) == len(files) { // otherwise the arguments are SRC and DST
 					d.file = files[i]
@@ -189,8 +190,8 @@ func (a *app) jobsOf(args []string) (jobs []*conf.Job, err error) {
 		if !job.IsLocation(args[0]) {
 			if _, err := job.ReadJobFile(args[0]); err == nil {
 				return nil, exitcode.UsageError(fmt.Errorf("%s is a job file and already specifies a destination; omit "+
-					"%s, or override the destination with --set destination.url=%s",
-					args[0], args[1], args[1]))
+					"%s, or override the destination with --set %s",
+					args[0], args[1], cmdline.Join("destination.url="+args[1])))
 			}
 		}
 		j := conf.New("command line")

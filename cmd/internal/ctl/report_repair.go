@@ -41,6 +41,6 @@ func (j *queriedJob) adviseVerify(ctx context.Context, r *render.Report) {
 	if spec.At != "" {
 		add = add.With("--at", spec.At)
 	}
-	add = add.With("--set", "compare=always", "--set", "filter.keys_from="+id+".list")
+	add = add.With("--set", "compare=always", "--set", "filter.keys_from="+id+".list", "--yes") // The destination has objects.
 	r.Repair = []string{r.Files.List + " > " + id + ".list", add.String()}
 }

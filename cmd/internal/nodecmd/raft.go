@@ -163,7 +163,7 @@ nothing.`,
 			if !standalone {
 				start = start.With("--cluster-key-file", keyFile)
 			}
-			return printRestored(env, restored, start.String())
+			return printRestored(env, restored, dir, start.String())
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", "empty data directory for the new node (or BRIGADE_DATA)")
@@ -179,7 +179,7 @@ func isOwnKeyFile(keyFile, dir string) bool {
 	return err == nil && path == beside
 }
 
-func printRestored(env *cli.Env, r *backup.Restored, start string) error {
+func printRestored(env *cli.Env, r *backup.Restored, dir, start string) error {
 	p := &render.Printer{W: env.Out}
 	p.Line("restored the snapshot from %s: index %d, %s", r.Snapshot.Time.Format(time.RFC3339), r.Snapshot.Index,
 		display.Plural(int64(len(r.Snapshot.Jobs)), "job", "jobs"))
@@ -194,7 +194,7 @@ func printRestored(env *cli.Env, r *backup.Restored, start string) error {
 	p.Line("  %s", display.Printable(start))
 	if len(r.Paused) > 0 {
 		p.Line("then resume the paused jobs:")
-		p.Line("  %s", cmdline.New("ctl continue", r.Paused...))
+		p.Line("  %s", cmdline.New("ctl continue", r.Paused...).With("--data", dir))
 	}
 	return p.Err
 }

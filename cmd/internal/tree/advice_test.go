@@ -2,10 +2,6 @@ package tree_test
 
 import (
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -13,7 +9,6 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -22,151 +17,13 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/messages"
 )
 
 const (
 	sourceRoot = "../../.."
 	adviceFile = "testdata/advice.txt"
-
-	variable = "\x00"  // replaces an operand of + that is not a literal
-	quoted   = "VALUE" // replaces a value that package cmdline quotes
 )
-
-// message is a text in the source that a user may see.
-type message struct {
-	file   string // relative to the module
-	line   int
-	text   string
-	isHelp bool // the text is the example of a command, so its variables are not the user's
-}
-
-// sourceMessages returns the string expressions and the templates of the program.
-func sourceMessages(t *testing.T) (all []message) {
-	t.Helper()
-	root := os.DirFS(sourceRoot)
-	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case d.IsDir() && name != "." && (name[0] == '.' || slices.Contains([]string{"test", "tools", "docs", "bin"}, name)),
-			d.IsDir() && slices.Contains([]string{"testdata", "treetest", "storetest", "conftest"}, d.Name()):
-			return fs.SkipDir
-		case strings.HasSuffix(name, "_test.go") || !slices.Contains([]string{".go", ".txt", ".html"}, path.Ext(name)):
-			return nil
-		}
-		data, err := fs.ReadFile(root, name)
-		if err != nil {
-			return err
-		}
-		if path.Ext(name) == ".go" {
-			found, err := goMessages(name, data)
-			all = append(all, found...)
-			return err
-		}
-		text := regexp.MustCompile(`\{\{command "([^"]+)" [^}]*\}\}`).ReplaceAllString(string(data), "brigade $1 "+quoted)
-		text = regexp.MustCompile(`(?s)<style>.*</style>`).ReplaceAllString(text, "")
-		all = append(all, message{file: name, line: 1, text: regexp.MustCompile(`\{\{\.[^}]*\}\}`).ReplaceAllString(text, variable)})
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all
-}
-
-func goMessages(name string, data []byte) (all []message, err error) {
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, name, data, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, err
-	}
-	var helpEnd token.Pos
-	covered := map[ast.Node]bool{} // the parts of expressions that have been read as a whole
-	ast.Inspect(file, func(n ast.Node) bool {
-		var text string
-		switch n := n.(type) {
-		case *ast.ImportSpec:
-			return false
-		case *ast.KeyValueExpr:
-			if key, ok := n.Key.(*ast.Ident); ok && key.Name == "Example" {
-				helpEnd = n.End()
-			}
-		case *ast.CallExpr:
-			text = builtCommand(n, covered)
-		case *ast.BinaryExpr, *ast.BasicLit:
-			text = textOf(n.(ast.Expr), covered)
-		}
-		if strings.Contains(text, " ") { // A single word is an argument or a name, not advice.
-			all = append(all, message{name, files.Position(n.Pos()).Line, text, n.Pos() < helpEnd})
-		}
-		return true
-	})
-	return all, nil
-}
-
-// textOf returns the value of a string literal or a concatenation.
-func textOf(e ast.Expr, covered map[ast.Node]bool) string {
-	if covered[e] {
-		return ""
-	}
-	switch e := e.(type) {
-	case *ast.BasicLit:
-		if e.Kind == token.STRING {
-			covered[e] = true
-			text, _ := strconv.Unquote(e.Value)
-			return text
-		}
-	case *ast.BinaryExpr:
-		if e.Op == token.ADD {
-			covered[e] = true
-			return textOf(e.X, covered) + textOf(e.Y, covered)
-		}
-	}
-	return variable
-}
-
-// builtCommand returns the text that a call of one of the functions that build commands stands for, or
-// "" for any other call.
-func builtCommand(call *ast.CallExpr, covered map[ast.Node]bool) string {
-	function, ok := call.Fun.(*ast.SelectorExpr)
-	if !ok || covered[call] {
-		return ""
-	}
-	covered[call] = true
-	var lead string
-	switch receiver, _ := function.X.(*ast.Ident); function.Sel.Name {
-	case "New":
-		if receiver != nil && receiver.Name == "cmdline" {
-			lead = "brigade "
-		}
-	case "LocalCommand", "LocalJobCommand", "command":
-		lead = "brigade ctl "
-	case "CommandWith":
-		lead = "use "
-	case "BadFlag":
-		return "flag --" + textOf(call.Args[0], covered)
-	case "With":
-		if inner, ok := function.X.(*ast.CallExpr); ok {
-			if lead = builtCommand(inner, covered); lead != "" {
-				lead += " "
-			}
-		}
-	}
-	if lead == "" || len(call.Args) == 0 {
-		return ""
-	}
-	var words []string
-	for _, arg := range call.Args {
-		words = append(words, strings.ReplaceAll(textOf(arg, covered), variable, quoted))
-	}
-	if function.Sel.Name != "With" && strings.Contains(words[0], quoted) {
-		return "" // The callers name the command.
-	}
-	if strings.HasPrefix(function.Sel.Name, "Local") {
-		words = append(words, "--local", "--state-dir")
-	}
-	return lead + strings.Join(words, " ")
-}
 
 var (
 	// commandStart matches the start of one of Brigade's commands, or of another program's.
@@ -271,9 +128,9 @@ func flagsIn(text string) (flags []string) {
 
 // checkCommands checks the commands in a message. It returns the flags that are part of none, and
 // that none of them has.
-func (c *adviceChecker) checkCommands(m message) (problems, loose []string) {
+func (c *adviceChecker) checkCommands(m messages.Message) (problems, loose []string) {
 	var named []*cobra.Command
-	text := m.text
+	text := m.Text
 	for at := commandStart.FindStringSubmatchIndex(text); at != nil; at = commandStart.FindStringSubmatchIndex(text) {
 		program, line := text[at[2]:at[3]], text[at[2]:]
 		if end := commandEnd.FindStringIndex(line); end != nil {
@@ -285,11 +142,11 @@ func (c *adviceChecker) checkCommands(m message) (problems, loose []string) {
 		}
 		cmd, rest := c.find(strings.Fields(strings.TrimPrefix(line, "brigade")))
 		named = append(named, cmd)
-		next := unquotedValue.ReplaceAllString(append(rest, "-")[0], quoted)
+		next := unquotedValue.ReplaceAllString(append(rest, "-")[0], messages.Quoted)
 		switch {
-		case c.rule(m.file, cmd.Name()+"/"+next) != nil:
+		case c.rule(m.File, cmd.Name()+"/"+next) != nil:
 			continue
-		case unquotedValue.MatchString(line) && !m.isHelp:
+		case unquotedValue.MatchString(line) && !m.IsExample:
 			problems = append(problems, fmt.Sprintf("%q contains a value; build it with package cmdline", line))
 		case cmd.HasSubCommands() && next[0] >= 'a' && next[0] <= 'z':
 			problems = append(problems, fmt.Sprintf("%s has no command %q", cmd.CommandPath(), next))
@@ -335,10 +192,10 @@ func (c *adviceChecker) checkFlag(file, flag string) string {
 	return fmt.Sprintf("the flag %s is unknown to %s", flag, strings.Join(lacking, ", "))
 }
 
-func (c *adviceChecker) check(m message) []string {
+func (c *adviceChecker) check(m messages.Message) []string {
 	problems, loose := c.checkCommands(m)
 	for _, flag := range slices.Compact(slices.Sorted(slices.Values(loose))) {
-		if problem := c.checkFlag(m.file, flag); problem != "" {
+		if problem := c.checkFlag(m.File, flag); problem != "" {
 			problems = append(problems, problem)
 		}
 	}
@@ -347,13 +204,13 @@ func (c *adviceChecker) check(m message) []string {
 
 func TestMessagesRecommendCommandsAndFlagsThatExist(t *testing.T) {
 	t.Parallel()
-	c, messages := newAdviceChecker(t), sourceMessages(t)
-	if len(messages) < 1000 {
-		t.Fatalf("found %d messages in the source, want thousands", len(messages))
+	c, found := newAdviceChecker(t), messages.InModule(t, sourceRoot)
+	if len(found) < 1000 {
+		t.Fatalf("found %d messages in the source, want thousands", len(found))
 	}
-	for _, m := range messages {
+	for _, m := range found {
 		for _, problem := range c.check(m) {
-			t.Errorf("%s:%d: %s", m.file, m.line, problem)
+			t.Errorf("%s:%d: %s", m.File, m.Line, problem)
 		}
 	}
 	if t.Failed() {
@@ -366,7 +223,7 @@ func TestHelpOfFlagsNamesOnlyFlagsOfTheSameCommand(t *testing.T) {
 	c := newAdviceChecker(t)
 	for _, cmd := range c.all {
 		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
-			_, loose := c.checkCommands(message{file: "help", text: flag.Usage})
+			_, loose := c.checkCommands(messages.Message{File: "help", Text: flag.Usage})
 			for _, named := range loose {
 				if !flag.Hidden && !hasFlag(cmd, named) && c.rule("help", flag.Name+"/"+named) == nil {
 					t.Errorf("the help of %s --%s names %s, which the command lacks", cmd.CommandPath(), flag.Name, named)
@@ -390,11 +247,11 @@ func TestAdviceCheckerFindsMistakes(t *testing.T) {
 		`job.LocalCommand("pause", dir, id)`:                   "no flag --local",
 		`"to do that, " + "use --repair"`:                      "--repair is unknown to",
 	} {
-		messages, err := goMessages("internal/job/sample.go", []byte("package job\nvar _ = "+source))
-		if err != nil || len(messages) != 1 {
-			t.Fatalf("goMessages(%s) = %v, %v, want one message", source, messages, err)
+		found, err := messages.InGo("internal/job/sample.go", []byte("package job\nvar _ = "+source))
+		if err != nil || len(found) != 1 {
+			t.Fatalf("messages.InGo(%s) = %v, %v, want one message", source, found, err)
 		}
-		if got := strings.Join(c.check(messages[0]), "; "); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := strings.Join(c.check(found[0]), "; "); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("check(%s) = %q, want %q", source, got, want)
 		}
 	}

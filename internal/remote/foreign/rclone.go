@@ -136,7 +136,7 @@ func translateRcloneS3(t *translation) {
 	t.option("sse", t.word("server_side_encryption"))
 	t.option("sse_kms_key_id", t.word("sse_kms_key_id"))
 	t.drop("v2_auth", adviceV2)
-	t.drop("use_accelerate_endpoint use_dual_stack", "set the corresponding endpoint with brigade remote edit NAME --endpoint URL")
+	t.drop("use_accelerate_endpoint use_dual_stack", "set the corresponding endpoint with brigade remote edit NAME --endpoint URL --keep-credentials")
 	t.drop("download_url", "objects are downloaded from the endpoint")
 	t.ignore("location_constraint max_upload_parts list_version list_url_encode no_head disable_http2 leave_parts_on_error might_gzip " +
 		"no_system_metadata sdk_log_mode sign_accept_encoding use_accept_encoding_gzip use_already_exists use_arn_region use_x_id " +

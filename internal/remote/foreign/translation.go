@@ -185,7 +185,7 @@ func (t *translation) ignore(keys string) {
 
 // Advice that applies to several tools.
 const (
-	adviceInsecure = "Brigade always verifies certificates; trust this one with brigade remote edit NAME --ca-file FILE or --fingerprint"
+	adviceInsecure = "Brigade always verifies certificates; trust this one with brigade remote edit NAME --keep-credentials --ca-file FILE or --fingerprint"
 	adviceV2       = "Brigade signs requests with Signature Version 4, which the server must support"
 )
 
