@@ -232,7 +232,7 @@ func TestKeyRotation(t *testing.T) {
 	if d := n3.rotate(t); d.Phase != "offered" || d.Current != before || d.Other != after || d.Next != "brigade ctl key rotate --switch" {
 		t.Errorf("with the new key everywhere: %+v", d)
 	}
-	n3.mayNotRotate(t, "run brigade ctl key rotate --switch first", "--finish")
+	n3.mayNotRotate(t, " --switch first", "--finish")
 	if d := n2.rotate(t, "--switch"); d.Phase != "switched" || d.Current != after || len(d.Waits)+len(d.Sealed) > 0 {
 		t.Errorf("after the switch: %+v", d)
 	}

@@ -24,13 +24,16 @@ func (e *Env) CommandWith(extra ...string) string {
 	words := []string{"brigade"}
 	for i := 0; i < end; i++ {
 		flag := e.Args[i : i+1]
-		assignment, isSet := strings.CutPrefix(flag[0], "--set=")
-		if flag[0] == "--set" && i+1 < end {
-			flag, assignment, isSet = e.Args[i:i+2], e.Args[i+1], true
+		name, value, joined := strings.Cut(flag[0], "=")
+		key := flagKeys[name]
+		if takesValue := name == "--set" || key != "" && name != "--delete" && name != "--update"; takesValue && !joined && i+1 < end {
+			flag, value = e.Args[i:i+2], e.Args[i+1]
 			i++
 		}
-		key, _, _ := strings.Cut(assignment, "=")
-		if !isSet || !slices.ContainsFunc(extra, func(word string) bool { return strings.HasPrefix(word, key+"=") }) {
+		if name == "--set" {
+			key, _, _ = strings.Cut(value, "=")
+		}
+		if key == "" || !slices.ContainsFunc(extra, func(word string) bool { return strings.HasPrefix(word, key+"=") }) {
 			words = append(words, flag...)
 		}
 	}
@@ -42,6 +45,12 @@ func (e *Env) CommandWith(extra ...string) string {
 		return "the same command with " + cmdline.Join(extra...)
 	}
 	return "this command:\n  " + cmdline.Join(words...)
+}
+
+// flagKeys holds the job keys that advice sets, by the flag that would override a --set.
+var flagKeys = map[string]string{
+	"--min-age": "filter.min_age", "--max-age": "filter.max_age", "--since": "filter.since", "--delete": "delete.mode",
+	"--update": "update", "--versions": "versions", "--compare": "compare", "--verify": "verify",
 }
 
 // CanPaste reports whether a command line is safe to print, and works if the user pastes it.

@@ -54,7 +54,14 @@ func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 	if !l.has("recursive") && (l.verb == "mv" || l.likeAWS() && (l.verb == "cp" || l.verb == "rm")) {
 		flags = append(flags, "--recursive")
 	}
-	return slices.Concat(typed[:at], []string{dir}, typed[at+1:], flags)
+	if l.tool == MC && l.verb == "rm" && !l.has("recursive") && !l.seen["--force"] {
+		flags = append(flags, "--force") // mc requires it with --recursive.
+	}
+	advised := slices.Concat(typed[:at], []string{dir}, typed[at+1:], flags)
+	if _, _, err := Translate(root, env, advised); err != nil {
+		return nil
+	}
+	return advised
 }
 
 // changesSelection matches the arguments with which another filter could select or delete more.

@@ -505,26 +505,16 @@ func (c *console) releaseRemedy(r *migration.Remedy) *client.Remedy {
 	return d
 }
 
-// commandSetting is CommandWith for flags and KEY=VALUE assignments. It drops the flags that would
-// override an assignment.
+// commandSetting is CommandWith for flags and KEY=VALUE assignments.
 func (a *app) commandSetting(changes ...string) string {
-	env := *a.Env
 	var extra []string
 	for _, change := range changes {
-		key, _, isSet := strings.Cut(change, "=")
-		if isSet {
+		if strings.Contains(change, "=") {
 			extra = append(extra, "--set")
 		}
 		extra = append(extra, change)
-		flag := map[string]string{"filter.min_age": "--min-age", "filter.max_age": "--max-age", "delete.mode": "--delete", "update": "--update"}[key]
-		if i := slices.Index(env.Args, flag); i >= 0 && strings.HasSuffix(key, "_age") { // Its value is the next argument.
-			env.Args = slices.Concat(env.Args[:i], env.Args[min(i+2, len(env.Args)):])
-		}
-		env.Args = slices.DeleteFunc(slices.Clone(env.Args), func(arg string) bool {
-			return flag != "" && strings.HasPrefix(arg+"=", flag+"=")
-		})
 	}
-	if text := env.CommandWith(extra...); extra != nil || strings.Contains(text, "\n") {
+	if text := a.CommandWith(extra...); extra != nil || strings.Contains(text, "\n") {
 		return text
 	}
 	return "the same command again"
