@@ -50,7 +50,7 @@ func (e *Env) CommandWith(extra ...string) string {
 // flagKeys holds the job keys that advice sets, by the flag that would override a --set.
 var flagKeys = map[string]string{
 	"--min-age": "filter.min_age", "--max-age": "filter.max_age", "--since": "filter.since", "--delete": "delete.mode",
-	"--update": "update", "--versions": "versions", "--compare": "compare", "--verify": "verify",
+	"--update": "update", "--versions": "versions", "--compare": "compare",
 }
 
 // CanPaste reports whether a command line is safe to print, and works if the user pastes it.
