@@ -131,8 +131,8 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	if len(others) > 0 {
 		warnings = slices.Insert(warnings, 0, fmt.Sprintf("%s: %d, such as %.80q", NotBuckets, len(others), slices.Min(others)))
 	}
+	warnings = append(s3.BucketListWarnings(s.Source.At), warnings...)
 	warnings = warnings[:min(len(warnings), fsm.MaxBucketWarnings)]
-	warnings = append(warnings, s3.BucketListWarnings(s.Source.At)...)
 	regions, err := a.BucketRegions(ctx, s.Destination)
 	if err != nil {
 		return protocol.BucketListing{}, err

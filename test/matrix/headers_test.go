@@ -159,7 +159,7 @@ func between(t *testing.T, from *stand, src string, to *stand, dst string) func(
 	return func(args ...string) string {
 		t.Helper()
 		args = append(args, from.location(src).String(), to.location(dst).String(), "--yes", "--set", "multipart.threshold=100KiB")
-		got, err := driver.Program{Path: shared.binary, Env: env}.Run(t.Context(), args...)
+		got, err := driver.Program{Path: shared.binary, Env: env, Dir: t.TempDir()}.Run(t.Context(), args...)
 		if err != nil || got.Code != 0 {
 			t.Fatalf("brigade %q = exit %d, %v; want 0\n%s%s", args, got.Code, err, got.Stdout, got.Stderr)
 		}
@@ -198,14 +198,14 @@ func (a *addingServer) testSource(t *testing.T, stored, vendor, plain *stand) {
 	a.wantStored(t, plain, "copied", "", want)
 	run("check", "--set", "verify=headers")
 
-	// Copies that have the stored header keep it. One API suffices, because a last pass waits for seconds.
+	// Copies that have the stored header keep it. The native APIs copy objects this recent again.
 	if a.scheme == "s3" && a.unknown {
 		a.fill(t, plain, "migrated", a.own)
 		between(t, vendor, "out", plain, "migrated")("migrate", "--final")
 		a.wantStored(t, plain, "migrated", "", a.own)
 	}
 
-	between(t, vendor, "out", plain, "moved")("move")
+	between(t, vendor, "out", plain, "moved")("move", "--set", "move.min_age=0s")
 	a.wantStored(t, plain, "moved", "", want)
 }
 
@@ -227,7 +227,7 @@ func (a *addingServer) testDestination(t *testing.T, stored, vendor, plain *stan
 	between(t, plain, "in", vendor, "migrated")("copy", "--header", a.header+": "+a.own)
 	a.wantStored(t, stored, "migrated", a.own, a.own)
 
-	run("move")
+	run("move", "--set", "move.min_age=0s")
 	a.wantStored(t, stored, "copied", "", a.own)
 }
 
