@@ -79,7 +79,8 @@ func (l *line) selectBuckets() error {
 		return fmt.Errorf("for a whole server, the filters of %s start at the bucket's name, but Brigade's after it; "+
 			"add a bucket to each location, or adapt the filters and add --all-buckets", l.tool)
 	}
-	if isServer(l.places[0]) { // A directory's entries become buckets only on request.
+	// The flag creates buckets. A directory's entries become buckets only on request.
+	if isServer(l.places[0]) && !l.seen["--s3-no-check-bucket"] {
 		l.add("--all-buckets")
 	}
 	return nil
@@ -169,7 +170,8 @@ func (l *line) spareUnchanged() {
 		l.drop(properties...)
 	}
 	sets := slices.ContainsFunc(properties, l.has) || l.has("dst-sse-c-key")
-	if sets && (l.tool != 0 || l.dialect == "" && l.changed) && l.compare != "always" {
+	moves := slices.Contains([]string{"move", "moveto", "mv"}, l.verb) // A copy without the values would keep its source.
+	if sets && !moves && (l.tool != 0 || l.dialect == "" && l.changed) && l.compare != "always" {
 		l.setDefault("set.only_copied=true")
 	}
 }
@@ -179,6 +181,8 @@ func (l *line) spareUnchanged() {
 func (l *line) isFor(tool Tools) bool {
 	return l.tool == tool || l.tool == 0 && l.dialect == "" && slices.ContainsFunc(l.foreign, func(u use) bool { return u.Tools == tool })
 }
+
+var deletesExcluded = regexp.MustCompile(`^--delete-excluded|^(--set=)?delete\.excluded`)
 
 // checkAges rejects an age limit with which rclone would select other objects to delete or overwrite.
 // In a bucket, it uses the time in an object's metadata, which listings do not show. If the
@@ -198,7 +202,9 @@ func (l *line) checkAges() error {
 	if isLocal(l.places[0]) && !deletesInBucket {
 		return nil
 	}
-	if !l.has("max-age") && l.verb != "sync" && !l.has("delete") {
+	// From a disk, the same files are copied, and --min-age only spares more of the bucket's extra objects.
+	deletesLess := isLocal(l.places[0]) && !slices.ContainsFunc(l.flags, deletesExcluded.MatchString)
+	if !l.has("max-age") && (deletesLess || l.verb != "sync" && !l.has("delete")) {
 		l.remark("in a bucket, --min-age counts from the upload, so it leaves out recent uploads of old files, " +
 			"which rclone selects; add --use-server-modtime to confirm this")
 		return nil
@@ -466,9 +472,15 @@ func (l *line) asRclone() error {
 			}
 		}
 	}
-	if l.verb == "sync" && l.has("files-from") && !l.has("delete-excluded") {
+	if l.verb == "sync" && l.has("files-from") {
+		if l.has("delete-excluded") {
+			return errors.New("flag --delete-excluded: a sync with a list deletes nothing; omit the flag")
+		}
 		l.verb, l.changed = "copy", true // rclone deletes no unlisted object. A listed one that SRC lacks fails the run.
 		l.flags = slices.DeleteFunc(l.flags, func(arg string) bool { return strings.HasPrefix(arg, "--set=delete.") })
+	}
+	if l.verb == "check" && !l.has("repair") {
+		l.drop("dry-run") // rclone still compares.
 	}
 	if verb, renames := strings.CutSuffix(l.verb, "to"); renames && len(l.places) == 2 && isDirectory(l.places[0]) {
 		l.verb, l.changed = verb, true
@@ -477,6 +489,16 @@ func (l *line) asRclone() error {
 	if moves && l.seen["--size-only"] {
 		return errors.New("flag --size-only: rclone keeps a destination object of the same size and deletes the source, but " +
 			"Brigade deletes only what it has proven, and would replace that object; omit the flag")
+	}
+	if moves && l.seen["--ignore-existing"] {
+		l.remark("unlike rclone, move also deletes a source object if DST already has an identical copy")
+	}
+	if moves && (l.has("checksum") || l.has("update")) && !l.has("accept-loss") {
+		l.setDefault("move.accept_loss=mtime") // An identical object at DST keeps its time, as in rclone.
+	}
+	if l.verb == "cat" {
+		l.remove("-n", "--dry-run")
+		l.changed = true
 	}
 	if moves && !l.has("overwrite") {
 		l.add("--overwrite")

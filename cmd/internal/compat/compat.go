@@ -126,6 +126,7 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 		}
 		l.verb = "rm"
 		l.add("--recursive")
+		l.setDefault("filter.dir_markers=false")
 	}
 	oneFile := l.verb == "deletefile"
 	if oneFile {
@@ -358,7 +359,7 @@ func (l *line) parse(args []string) error {
 // checkUnknown rejects a flag that no tool has in a line that is about to be rearranged, because
 // its value would be taken for a location. In other lines, the flag parser reports it.
 func (l *line) checkUnknown(name string) error {
-	if strings.HasPrefix(name, "--") && (l.changed || l.verb == "mirror" || l.verb == "mv") {
+	if strings.HasPrefix(name, "--") && (name != "--dry-run" || l.verb != "cat") && (l.changed || l.verb == "mirror" || l.verb == "mv") {
 		return &UnknownFlagError{Command: l.reference, Name: name}
 	}
 	return nil

@@ -81,6 +81,9 @@ func (l *line) asMC() (err error) {
 	if isObject {
 		isObject, err = l.Exists(l.places[0])
 	}
+	if !isObject && !isLocal(src) {
+		l.setDefault("filter.dir_markers=false")
+	}
 	switch {
 	case isObject:
 		l.drop("recursive")

@@ -178,7 +178,7 @@ func Flags() []Flag {
 		works(MC, "--disable-multipart", "--set multipart.threshold=5GiB"),
 		works(AWS, "--grants=", "DST?acl=public-read").by(grants).warns("the ACL is public-read, which also gives the owner full control"),
 		rejected(AWS, "--website-redirect=", "redirects can only be copied; use --set preserve.redirects=true"),
-		works(AWS, "--checksum-algorithm=", "").warns("Brigade chooses the checksum that it verifies with"),
+		works(AWS, "--checksum-algorithm=", "").by(notInDownload).warns("Brigade chooses the checksum that it verifies with"),
 		rejected(MC, "--checksum=", "Brigade chooses the checksum that it verifies with; omit it").shadowing(),
 		works(Rclone, "--inplace", "").warns("files are always replaced atomically, so their other hard links keep the old content"),
 		rejected(Rclone, "--name-transform= --metadata-mapper= --s3-encoding= --local-encoding= --local-unicode-normalization --local-no-set-modtime "+

@@ -107,6 +107,14 @@ func maxDepth(l *line, text string) error {
 	return nil
 }
 
+// notInDownload rejects a flag with which aws-cli would not run a download.
+func notInDownload(l *line, _ string) error {
+	if len(l.places) == 2 && isLocal(l.places[1]) {
+		return errors.New("it does not apply to a download; omit it")
+	}
+	return nil
+}
+
 // multipartUploads translates a switch that is true, false or unset.
 func multipartUploads(l *line, text string) error {
 	if on, err := strconv.ParseBool(text); err == nil && !on && len(l.places) == 2 {

@@ -168,6 +168,9 @@ func (b *browser) service(j *conf.Job) (*job.Side, error) {
 func (b *browser) open(ctx context.Context, j *conf.Job, service *job.Side, read func(bucket string, at *browse.Location) error) error {
 	env := b.Jobs()
 	env.RejectLookalikes = true
+	if b.flags.quiet {
+		env.Notes = nil
+	}
 	code := exitcode.OK
 	unreadable := func(key string, err error) {
 		code = exitcode.Failed
