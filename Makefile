@@ -24,8 +24,8 @@ HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 HAVE_CONDA = $(shell command -v micromamba)
 RELEASE_TOOLS := $(TOOLS)/syft $(TOOLS)/cosign
 INTEGRATION_TOOLS = $(addprefix $(TOOLS)/,gotestsum versitygw fake-gcs-server minio) \
-  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage helm)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
-NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,weed rclone-serve kubectl kube-apiserver etcd))
+  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage helm mc rclone-serve)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
+NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,weed kubectl kube-apiserver etcd))
 
 # The property tests take their seed from TEST_SEED, like all others. AWS_CA_BUNDLE would be parsed every
 # time a store is opened; the TLS tests provide their own.
@@ -40,7 +40,7 @@ tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CUR
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators balance liveness swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -113,6 +113,9 @@ oracle: go-check $(TOOLS)/versitygw ## run N random fault sequences (default 100
 
 operators: go-check ## run N random sequences of operators' actions of each kind (default 200), starting at SEED (default: the time)
 	OPERATORS_SEED=$(or $(SEED),$$(date +%s)) OPERATORS_N=$(or $(N),200) go test -tags $(ALL_TAGS) -count 1 -timeout 0 -v ./test/operators
+
+lines: go-check $(addprefix $(TOOLS)/,minio mc rclone-serve) ## compare N (2000) random command lines with rclone, aws-cli and mc, starting at SEED (default: the time)
+	LINES_SEED="$(or $(SEED),$$(date +%s))" LINES_N=$(or $(N),2000) go test -tags integration -count 1 -timeout 0 -v -run TestGeneratedLines ./test/rclone
 
 balance: go-check ## simulate N (500) random jobs on clusters of uneven nodes, from SEED (1), and count those that end late
 	BALANCE_SEED=$(SEED) BALANCE_N=$(or $(N),500) go test -tags $(ALL_TAGS) -count 1 -timeout 0 -v -run TestBalanceOfRandomJobs ./scheduler
@@ -237,6 +240,9 @@ $(TOOLS)/weed:
 
 $(TOOLS)/rclone-serve:
 	@test/setup.sh conda rclone=1.73.3 rclone rclone-serve
+
+$(TOOLS)/mc:
+	@test/setup.sh conda minio-client=2025.08.13.08.35.41 mc
 
 $(TOOLS)/helm:
 	@test/setup.sh conda kubernetes-helm=4.2.0 helm
