@@ -101,6 +101,27 @@ func (p place) contains(name string) bool {
 	return err == nil
 }
 
+// withContents extends a pattern of aws-cli or mc that names a directory to the keys inside it. These
+// dialects have no escapes either, so it removes those of a shell if the directory has plain spaces.
+func (p place) withContents(pattern string) string {
+	dir := strings.TrimSuffix(strings.TrimSuffix(pattern, "/*"), "/")
+	if p.local && !p.contains(dir) {
+		dir = strings.ReplaceAll(dir, `\ `, " ")
+	}
+	if p.local && dir != "" {
+		if info, err := os.Stat(filepath.Join(p.path, dir)); err == nil && info.IsDir() {
+			return dir + "/*"
+		}
+	}
+	if strings.HasSuffix(pattern, "/") && !onlyWildcards(path.Base(pattern)) { // */ names folder markers.
+		return pattern + "*"
+	}
+	return pattern
+}
+
+// matchesWholeKeys reports whether a dialect compares a pattern with the whole key and nothing else.
+func matchesWholeKeys(dialect string) bool { return dialect == DialectAWS || dialect == DialectMC }
+
 // patternEnds holds the locations of a job. The destination may be "".
 type patternEnds struct {
 	source, destination string
@@ -131,7 +152,7 @@ func (e patternEnds) reader() func(pattern, dialect string) (meant string, ok bo
 	source, hasSource := locate(e.source)
 	destination, hasDestination := locate(e.destination)
 	source.has = e.sourceHas
-	return func(pattern, dialect string) (string, bool) {
+	relative := func(pattern, dialect string) (string, bool) {
 		for _, bucket := range []place{source, destination} {
 			if rest, ok := bucket.cutName(pattern, dialect); ok && e.child && !source.contains(bucket.name()) {
 				return rest, true
@@ -139,10 +160,10 @@ func (e patternEnds) reader() func(pattern, dialect string) (meant string, ok bo
 		}
 		rest, ok := source.cut(pattern)
 		first, _, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
-		absolute, wildcard := strings.HasPrefix(pattern, "/"), dialect == DialectAWS || dialect == DialectMC
+		absolute := strings.HasPrefix(pattern, "/")
 		switch {
 		case dialect == DialectAWS && source.local && absolute && (ok || strings.ContainsAny(first, "*?[")):
-			return "", false // aws-cli matches it against the absolute path
+			return rest, ok && source.withContents(rest) != rest // aws-cli matches it against the absolute path
 		case ok && hasSource:
 			return rest, true
 		case (dialect != "" || source.has != nil) && hasSource && !source.local && absolute:
@@ -157,11 +178,18 @@ func (e patternEnds) reader() func(pattern, dialect string) (meant string, ok bo
 		if rest, ok = source.cutTail(pattern); ok {
 			return rest, true
 		}
-		if wildcard && absolute {
+		if matchesWholeKeys(dialect) && absolute {
 			return pattern[1:], pattern != "/"
 		}
 		rest, ok = strings.CutPrefix(pattern, "./")
 		return rest, ok && rest != "" && dialect != ""
+	}
+	return func(pattern, dialect string) (string, bool) {
+		meant, ok := relative(pattern, dialect)
+		if ok && matchesWholeKeys(dialect) {
+			meant = source.withContents(meant)
+		}
+		return meant, ok
 	}
 }
 
@@ -208,7 +236,7 @@ func (e patternEnds) vetoes(spec fsm.FilterSpec) []filter.Veto {
 
 // fromTop returns a pattern that applies only at the top of the source.
 func fromTop(pattern, dialect string) string {
-	if dialect == DialectAWS || dialect == DialectMC {
+	if matchesWholeKeys(dialect) {
 		return pattern
 	}
 	return "/" + pattern
@@ -230,6 +258,9 @@ func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.F
 			// With the source /tmp, the pattern /tmp/** is not meant to exclude everything.
 			if meant, ok := read(line[start:], dialect); ok && (ends.child || !onlyWildcards(meant)) {
 				all, changed[line[start:]] = append(all, line[:start]+fromTop(meant, dialect)), true
+				if matchesWholeKeys(dialect) && !strings.Contains(meant, "*") { // It may be a prefix in a bucket.
+					all = append(all, line[:start]+meant+"/*")
+				}
 			}
 		}
 		return all

@@ -475,7 +475,9 @@ func UnmatchedPatterns(f *filter.Filter) (names []string) {
 // withoutLongerForms removes the unmatched excludes that are an applied pattern with a path before it.
 func withoutLongerForms(unmatched, applied []string) []string {
 	return slices.DeleteFunc(unmatched, func(name string) bool {
+		name = strings.ReplaceAll(name, `\ `, " ")
 		return strings.HasPrefix(name, "exclude ") && slices.ContainsFunc(applied, func(pattern string) bool {
+			pattern = strings.ReplaceAll(pattern, `\ `, " ")
 			return strings.HasSuffix(strings.TrimRight(name, "/*"), "/"+strings.TrimPrefix(strings.TrimRight(pattern, "/*"), "/"))
 		})
 	})
