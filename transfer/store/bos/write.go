@@ -53,7 +53,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 		return "", err
 	}
 	if out.ID == "" {
-		return "", wire.Permanent(r.Op, key, errors.New("the server returned no upload ID"))
+		return "", wire.MissingField(r.Op, key, "upload ID")
 	}
 	return out.ID, nil
 }

@@ -178,7 +178,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	case err != nil:
 		return "", err
 	case out.doc.UploadID == "":
-		return "", wire.Permanent(r.Op, key, errors.New("the server returned no upload ID"))
+		return "", wire.MissingField(r.Op, key, "upload ID")
 	}
 	if !etagIsMD5(out.header) {
 		s.etagOpaque.Store(true) // the bucket has default encryption

@@ -59,7 +59,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 		return "", err
 	}
 	if out.ID == "" || !isUploadID(out.ID) {
-		return "", wire.Permanent(op, key, errors.New("the server returned no upload ID"))
+		return "", wire.MissingField(op, key, "upload ID")
 	}
 	return out.ID, nil
 }
@@ -93,7 +93,7 @@ func (s *Store) UploadPart(ctx context.Context, key, id string, n int, body stor
 		return store.Part{}, badDigest(err, body)
 	}
 	if out.ETag == "" {
-		return store.Part{}, wire.Permanent(op, key, errors.New("the server returned no ETag"))
+		return store.Part{}, wire.MissingField(op, key, "ETag")
 	}
 	return store.Part{Number: n, Size: body.Size, ETag: out.ETag, Sums: sumsOf("", out.MD5)}, nil
 }

@@ -2,7 +2,6 @@ package oss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 
@@ -101,7 +100,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	case err != nil:
 		return "", err
 	case sdk.ToString(out.UploadId) == "":
-		return "", wire.Permanent(r.Op, key, errors.New("the server returned no upload ID"))
+		return "", wire.MissingField(r.Op, key, "upload ID")
 	}
 	return *out.UploadId, nil
 }

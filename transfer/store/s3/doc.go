@@ -36,6 +36,6 @@
 //
 // # Validation
 //
-// A listing is rejected if its keys do not strictly increase, if they leave the prefix, or if a
-// continuation token repeats. Every response is read with a size limit.
+// A listing is rejected if its keys do not strictly increase, if they leave the prefix, or if it
+// does not advance. Every response is read with a size limit.
 package s3

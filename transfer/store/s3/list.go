@@ -28,6 +28,7 @@ func (s *Store) List(opts store.ListOptions) store.Lister {
 			return page, err
 		},
 		Wrap: func(ctx context.Context, err error) error { return s.wrap(ctx, "list", "", err) },
+		V1:   &wire.V1Fallback{TokenPrefix: v1TokenPrefix, Adopt: func() { s.reads.firstVersion.Store(true) }},
 	}
 	if opts.Prefix != "" {
 		listing.Order = wire.ListNone // Sorting a few keys is cheap, and works on every server.

@@ -59,7 +59,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	s.noteUploadEncryption(responseHeader(out.ResultMetadata))
 	id := aws.ToString(out.UploadId)
 	if id == "" {
-		return "", wire.Permanent(op, key, errors.New("the server returned no upload ID"))
+		return "", wire.MissingField(op, key, "upload ID")
 	}
 	return id, nil
 }

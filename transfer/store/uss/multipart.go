@@ -70,7 +70,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	}
 	id := h.Get(headerUpload)
 	if id == "" {
-		return "", wire.Permanent(op, key, errors.New("the server returned no upload ID"))
+		return "", wire.MissingField(op, key, "upload ID")
 	}
 	return id, nil
 }

@@ -276,6 +276,12 @@ func Permanent(op, key string, err error) *store.Error {
 	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: err}
 }
 
+// MissingField returns the error for a successful response that lacks a required field. It is transient,
+// because a server may do that only occasionally (https://github.com/rclone/rclone/pull/9823).
+func MissingField(op, key, field string) *store.Error {
+	return &store.Error{Op: op, Key: key, Class: store.Transient, Err: fmt.Errorf("the server returned no %s", field)}
+}
+
 // Malformed is the error for a response that breaks the vendor's protocol. A retry may succeed.
 func Malformed(op, key, requestID string, err error) *store.Error {
 	return &store.Error{Op: op, Key: key, Class: store.Transient, RequestID: requestID, Err: fmt.Errorf("malformed response: %w", err)}

@@ -40,6 +40,8 @@ type Listing struct {
 	Wrap func(ctx context.Context, err error) error
 	// Order is the value of the location's list_order option.
 	Order ListOrder
+	// V1, if not nil, lets an ordered listing continue although its tokens do not work.
+	V1 *V1Fallback
 }
 
 // List starts a listing.
@@ -112,6 +114,9 @@ type lister struct {
 	asked int    // the number of keys requested for the current page
 	after string // the full key to start after if there is no token
 	token string // the continuation token for the next page
+	byKey bool   // tokens do not work, so each page starts after the last key
+
+	pageStart string // the first relative key of the most recent page
 
 	last     string // the most recent key, relative to the prefix
 	hasLast  bool
@@ -151,7 +156,7 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 		case len(l.rest) > 0:
 			return l.takePage(nil), nil
 		}
-		page, err := l.page(ctx)
+		page, err := l.pageOrResume(ctx)
 		if err != nil {
 			return nil, l.g.Wrap(ctx, err)
 		}
@@ -284,6 +289,7 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 		return nil, err
 	}
 	l.dropStartKey(page)
+	l.pageStart = l.keyAt(page, 0)
 	objects, n := make([]store.Object, len(page.Entries)), 0
 	for i := range page.Entries {
 		key, err := l.keyOf(&page.Entries[i], page.Encoding == "url")
@@ -342,6 +348,10 @@ func (l *lister) noneInRange(page *Page, from int) error {
 func (l *lister) advance(page *Page) error {
 	if page.Truncated != "true" {
 		l.end(page)
+		return nil
+	}
+	if l.byKey && len(page.Entries) > 0 {
+		l.token, l.after = "", l.g.Prefix+l.last
 		return nil
 	}
 	if page.Token == "" {

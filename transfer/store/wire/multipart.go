@@ -231,7 +231,7 @@ func PartQuery(n int, id string) string {
 // PartOf returns the Part for a successful upload. It fails if the server returned no ETag.
 func PartOf(op, key string, n int, size int64, etag string, sums store.Checksums) (store.Part, error) {
 	if etag = Unquote(etag); etag == "" {
-		return store.Part{}, Permanent(op, key, errors.New("the server returned no ETag"))
+		return store.Part{}, MissingField(op, key, "ETag")
 	}
 	return store.Part{Number: n, Size: size, ETag: etag, Sums: sums}, nil
 }
