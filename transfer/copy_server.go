@@ -177,7 +177,7 @@ func (c serverCopier) confirmByReading(ctx context.Context) error {
 		if equal || !known || by == "md5" && c.verifier.hasOpaqueETags(ctx) {
 			return nil
 		}
-		return sourceErr(mismatchError(c.key, by, "the data read", sums, "the source", now.Sums))
+		return sourceMismatch(c.key, by, sums, now.Sums, now.ETag)
 	})
 }
 

@@ -428,10 +428,20 @@ func (s sourceReader) checkSums(ctx context.Context, sums store.Checksums) error
 func (s sourceReader) matchSums(sums store.Checksums) error {
 	equal, known, by := sums.Match(s.src.Sums)
 	if known && !equal {
-		return sourceErr(mismatchError(s.key, by, "the data read", sums, "the source", s.src.Sums))
+		return sourceMismatch(s.key, by, sums, s.src.Sums, s.src.ETag)
 	}
 	s.res.SourceChecked = by
 	return nil
+}
+
+// sourceMismatch returns the error for content that contradicts the checksum that its source reports.
+// Damage cannot be told from an ETag that is no MD5 (https://github.com/treeverse/lakeFS/issues/2486).
+func sourceMismatch(key, by string, read, reported store.Checksums, etag string) error {
+	err := mismatchError(key, by, "the data read", read, "the source", reported)
+	if e, ok := errors.AsType[*store.Error](err); ok && by == "md5" && store.SumsOfETag(etag).MD5 == reported.MD5 {
+		e.Hint = "the data is damaged, or the ETag only looks like an MD5; if the object is intact, copy it with --verify size"
+	}
+	return sourceErr(err)
 }
 
 // A program that modifies a file in place can restore its modification time afterward, but not its

@@ -29,6 +29,21 @@ type RemoteWarner interface {
 	Warnings(name string) []string
 }
 
+// RemoteAdviser is implemented by Remotes that can see the remotes of another tool.
+type RemoteAdviser interface {
+	// ImportAdvice returns the way to use that tool's remote, or "" if it has none with the name.
+	ImportAdvice(name string) string
+}
+
+// foreignRemote describes a rejected location that names another tool's remote, or returns "".
+func (a *Env) foreignRemote(text string) string {
+	ref, named := remote.ParseRef(text)
+	if adviser, ok := a.Remotes.(RemoteAdviser); ok && named {
+		return adviser.ImportAdvice(ref.Name)
+	}
+	return ""
+}
+
 // isRef reports whether text has the form NAME:bucket/prefix, whether or not the remote exists.
 func isRef(text string) bool {
 	_, ok := remote.ParseRef(text)

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,6 +154,9 @@ func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix str
 	}
 	at, err := parseLocation(role, c.URL)
 	if err != nil {
+		if advice := a.foreignRemote(c.URL); advice != "" {
+			return nil, exitcode.UsageError(job.Fail(key, advice, ""))
+		}
 		hint, isTypo := a.missingRemote(c.URL)
 		if isTypo {
 			return nil, exitcode.UsageError(job.Fail(key, hint+"; add the remote, or start a local path with ./", ""))
@@ -163,7 +167,7 @@ func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix str
 		return nil, exitcode.UsageError(job.Fail(key, err.Error(), "a URL such as s3://BUCKET/PREFIX/, or a path"))
 	}
 	if why := a.remoteLookalike(c.URL, at); why != "" && a.RejectLookalikes {
-		return nil, exitcode.UsageError(job.Fail(key, lookalikeText(c.URL, why), ""))
+		return nil, exitcode.UsageError(job.Fail(key, cmp.Or(a.foreignRemote(c.URL), lookalikeText(c.URL, why)), ""))
 	}
 	if err := a.validateSide(job, role, at); err != nil {
 		return nil, exitcode.UsageError(job.Fail(key, err.Error(), ""))

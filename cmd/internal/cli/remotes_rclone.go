@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/internal/remote/foreign"
@@ -89,6 +90,20 @@ func (r rcloneRemotes) Warnings(name string) []string {
 		return warnings
 	}
 	return r.UserRemotes.Warnings(name)
+}
+
+// ImportAdvice implements job.RemoteAdviser for the configuration file that rclone would read.
+func (r UserRemotes) ImportAdvice(name string) string {
+	theirs := rcloneRemotes{r, r.variables.RcloneConfigPath()}
+	config, err := theirs.read()
+	if err != nil || !slices.Contains(config.Names(), name) {
+		return ""
+	}
+	if _, _, err := config.Import(r.stores, name); err != nil {
+		return fmt.Sprintf("only rclone has a remote named %s: %v", name, err)
+	}
+	return fmt.Sprintf("only rclone has a remote named %s; to import it, run: %s",
+		name, cmdline.Join("brigade", "remote", "import", "--rclone", theirs.path, name))
 }
 
 // RcloneDisagrees returns the path of the configuration file that rclone would read, if that file and

@@ -162,6 +162,10 @@ func nativePath(path string) string {
 // locate resolves the symbolic links in the root's path once, and detects whether the root is a
 // single file.
 func (d *disk) locate(path string) error {
+	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 && d.role != store.RoleDestination {
+		return newError(store.Misconfigured, "open", "",
+			path+" is a pipe, which cannot be read again to verify or retry a copy; write it to a file first")
+	}
 	resolved, err := resolve(filepath.Clean(path))
 	if err != nil {
 		return err
