@@ -67,7 +67,7 @@ func TestDifferencesInMetadataAreReported(t *testing.T) {
 	env := w.useOtherTools(t)
 	w.newTrial(t).succeed("brigade remote import --rclone ~/.config/rclone/rclone.conf r2")
 	for line, want := range map[string]string{
-		"s3 cp photos/cover.jpg s3://backup/ --only-show-errors":   "may add the metadata mtime",
+		"s3 cp photos/cover.jpg s3://backup/":                      "may add the metadata mtime",
 		"copy photos r2:backup/photos --patterns rclone":           "without updating its mtime",
 		"copy r2:backup/photos r2:backup/second --patterns rclone": "if its checksum differs",
 	} {
