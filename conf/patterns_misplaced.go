@@ -19,11 +19,12 @@ import (
 
 // Patterns are relative to the source. A misplaced pattern starts with the location of the source or
 // the destination, so it misses the keys that it names. It causes a warning, and protects those keys.
-// If the source lacks the path as it is written, it also excludes them.
+// If it has no plausible meaning as it is written, it also excludes them.
 
 // place is the position of a source or a destination on a disk or a server.
 type place struct {
 	path  string // an absolute path, or a bucket followed by a prefix; without a trailing slash
+	alias string // the path without symbolic links, or mc's ALIAS/BUCKET/PREFIX; may be ""
 	local bool
 	// has reports whether a bucket has keys below a relative path. It is nil if that is unknown.
 	has func(dir string) bool
@@ -49,6 +50,17 @@ func locate(location string) (place, bool) {
 	return p, p.path != ""
 }
 
+// withAlias sets the place's alias. remote is the name of its remote, or "".
+func (p place) withAlias(remote string) place {
+	if p.local && p.path != "" {
+		resolved, _ := filepath.EvalSymlinks(p.path) // A missing path has no alias.
+		p.alias = filepath.ToSlash(resolved)
+	} else if remote != "" {
+		p.alias = remote + "/" + p.path
+	}
+	return p
+}
+
 // directory returns the place's absolute path, or "" if it is in a bucket.
 func (p place) directory() string {
 	if !p.local {
@@ -69,10 +81,15 @@ func (p place) cutName(pattern, dialect string) (rest string, ok bool) {
 	return cmp.Or(rest, "**"), ok && first != "" && strings.Contains(pattern, "/") && !onlyWildcards(pattern)
 }
 
-// cut removes the place's whole path, with or without its server, from the start of pattern.
+// cut removes the place's whole path or its alias, with or without a server, from the start of pattern.
 func (p place) cut(pattern string) (rest string, ok bool) {
-	rest, ok = strings.CutPrefix(pattern[len(serverPrefix.FindString(pattern)):], p.path+"/")
-	return rest, ok && rest != "" && !p.contains(p.path)
+	for _, lead := range []string{p.path, p.alias} {
+		rest, ok = strings.CutPrefix(pattern[len(serverPrefix.FindString(pattern)):], lead+"/")
+		if ok && lead != "" && rest != "" && !p.contains(lead) {
+			return rest, true
+		}
+	}
+	return "", false
 }
 
 // cutTail removes the last elements of the place's path from the start of pattern, as in src/cache
@@ -125,14 +142,16 @@ func matchesWholeKeys(dialect string) bool { return dialect == DialectAWS || dia
 // patternEnds holds the locations of a job. The destination may be "".
 type patternEnds struct {
 	source, destination string
+	remotes             [2]string             // the names of their remotes, or ""
 	child               bool                  // the job copies one bucket of a job with buckets.all
 	sourceHas           func(dir string) bool // see place.has
 }
 
 func endsOf(job *fsm.Spec) patternEnds {
 	ends := patternEnds{source: job.Source.URL, child: strings.Contains(job.ID, fsm.ChildSeparator)}
+	ends.remotes[0] = job.Source.Remote
 	if job.Destination != nil {
-		ends.destination = job.Destination.URL
+		ends.destination, ends.remotes[1] = job.Destination.URL, job.Destination.Remote
 	}
 	return ends
 }
@@ -141,65 +160,77 @@ func endsOf(job *fsm.Spec) patternEnds {
 type misplaced struct {
 	pattern string
 	meant   string // the pattern for those keys, from the top of the source
+	dialect string
+	evident bool // the pattern has no plausible meaning as it is written
 	include bool
 }
+
+// patternReader returns the fields meant and evident for a misplaced pattern, and "" for any other.
+type patternReader func(pattern, dialect string) (meant string, evident bool)
 
 // find returns the misplaced patterns of spec, whose Packed must be empty.
 func (e patternEnds) find(spec fsm.FilterSpec) []misplaced { return findMisplaced(spec, e.reader()) }
 
-// reader returns a function that reports whether a pattern is misplaced, and what it means then.
-func (e patternEnds) reader() func(pattern, dialect string) (meant string, ok bool) {
-	source, hasSource := locate(e.source)
-	destination, hasDestination := locate(e.destination)
+// reader returns the patternReader for the job's locations.
+func (e patternEnds) reader() patternReader {
+	source, _ := locate(e.source)
+	destination, _ := locate(e.destination)
+	source, destination = source.withAlias(e.remotes[0]), destination.withAlias(e.remotes[1])
 	source.has = e.sourceHas
-	relative := func(pattern, dialect string) (string, bool) {
-		for _, bucket := range []place{source, destination} {
-			if rest, ok := bucket.cutName(pattern, dialect); ok && e.child && !source.contains(bucket.name()) {
-				return rest, true
-			}
-		}
-		rest, ok := source.cut(pattern)
-		first, _, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
-		absolute := strings.HasPrefix(pattern, "/")
-		switch {
-		case dialect == DialectAWS && source.local && absolute && (ok || strings.ContainsAny(first, "*?[")):
-			return rest, ok && source.withContents(rest) != rest // aws-cli matches it against the absolute path
-		case ok && hasSource:
-			return rest, true
-		case (dialect != "" || source.has != nil) && hasSource && !source.local && absolute:
-			// With a whole server as its source, rclone anchors patterns above the buckets.
-			if rest, ok = source.cut(pattern[1:]); ok {
-				return rest, true
-			}
-		}
-		if rest, ok = destination.cut(pattern); ok && hasDestination && (destination.local || serverPrefix.MatchString(pattern)) {
-			return rest, true
-		}
-		if rest, ok = source.cutTail(pattern); ok {
-			return rest, true
-		}
-		if matchesWholeKeys(dialect) && absolute {
-			return pattern[1:], pattern != "/"
-		}
-		rest, ok = strings.CutPrefix(pattern, "./")
-		return rest, ok && rest != "" && dialect != ""
-	}
 	return func(pattern, dialect string) (string, bool) {
-		meant, ok := relative(pattern, dialect)
-		if ok && matchesWholeKeys(dialect) {
+		meant, evident := e.relative(source, destination, pattern, dialect)
+		if meant != "" && matchesWholeKeys(dialect) {
 			meant = source.withContents(meant)
 		}
-		return meant, ok
+		return meant, evident
 	}
 }
 
-// findMisplaced returns the patterns of spec for which the function meant returns true.
-func findMisplaced(spec fsm.FilterSpec, meant func(pattern, dialect string) (string, bool)) (found []misplaced) {
+// relative removes a location from the start of pattern. Its results are those of a patternReader.
+func (e patternEnds) relative(source, destination place, pattern, dialect string) (meant string, evident bool) {
+	for _, bucket := range []place{source, destination} {
+		if rest, ok := bucket.cutName(pattern, dialect); ok && e.child && !source.contains(bucket.name()) {
+			return rest, true
+		}
+	}
+	rest, ok := source.cut(pattern)
+	unanchored, absolute := strings.CutPrefix(pattern, "/")
+	first, _, _ := strings.Cut(unanchored, "/")
+	// With a whole server as its source, rclone anchors patterns above the buckets.
+	mayNameBucket := !absolute || dialect != "" || source.has != nil
+	if !ok && !source.local && mayNameBucket {
+		rest, ok = source.cut(unanchored)
+	}
+	if dialect == DialectAWS && source.local && absolute &&
+		(pattern == source.path+"/"+source.withContents(rest) || strings.ContainsAny(first, "*?[")) {
+		return "", false // aws-cli matches it against the absolute path
+	}
+	if ok {
+		return rest, true
+	}
+	if rest, ok = destination.cut(pattern); ok && (destination.local || serverPrefix.MatchString(pattern)) {
+		return rest, true
+	}
+	if rest, ok = destination.cut(unanchored); ok && mayNameBucket && !onlyWildcards(rest) && !source.contains(first) {
+		// In rclone's dialect, NAME/KEY matches at any depth, and a folder may share the bucket's name.
+		return rest, dialect != DialectRclone || pattern != first+"/"+rest
+	}
+	if rest, ok = source.cutTail(pattern); ok {
+		return rest, first == "." || first == ".."
+	}
+	if matchesWholeKeys(dialect) && absolute || strings.HasPrefix(pattern, "./") && dialect != "" {
+		return strings.TrimPrefix(unanchored, "./"), true
+	}
+	return "", false
+}
+
+// findMisplaced returns the patterns of spec that read finds misplaced.
+func findMisplaced(spec fsm.FilterSpec, read patternReader) (found []misplaced) {
 	check := func(rules []string, dialect string) {
 		for _, rule := range rules {
 			verb, pattern, _ := strings.Cut(rule, " ")
-			if rest, ok := meant(pattern, dialect); ok {
-				found = append(found, misplaced{pattern, rest, verb == "include" || verb == "+"})
+			if meant, evident := read(pattern, dialect); meant != "" {
+				found = append(found, misplaced{pattern, meant, dialect, evident, verb == "include" || verb == "+"})
 			}
 		}
 	}
@@ -211,10 +242,13 @@ func findMisplaced(spec fsm.FilterSpec, meant func(pattern, dialect string) (str
 // vetoes returns the vetoes that protect the keys that misplaced excludes name, in any dialect.
 func (e patternEnds) vetoes(spec fsm.FilterSpec) []filter.Veto {
 	var anchored, flags []string
-	destination, hasDestination := locate(e.destination)
+	destination, _ := locate(e.destination)
+	destination = destination.withAlias(e.remotes[1])
 	inDestination := func(pattern, _ string) (string, bool) {
-		rest, ok := destination.cut(strings.TrimPrefix(pattern, "/"))
-		return rest, ok && hasDestination && !onlyWildcards(rest)
+		if rest, _ := destination.cut(strings.TrimPrefix(pattern, "/")); !onlyWildcards(rest) {
+			return rest, false
+		}
+		return "", false
 	}
 	for _, m := range slices.Concat(e.find(spec), findMisplaced(spec, inDestination)) {
 		if !m.include {
@@ -242,6 +276,22 @@ func fromTop(pattern, dialect string) string {
 	return "/" + pattern
 }
 
+// inFolders returns a pattern for the deeper keys that the veto for meant protects, but that meant does
+// not match in the dialect. It returns "" if there are none.
+func inFolders(meant, dialect string) string {
+	dir, name := path.Split(meant)
+	wild := strings.Contains(name, "*")
+	switch {
+	case name == "" || strings.Contains(name, "**") || wild && matchesWholeKeys(dialect) || !wild && dialect == "":
+		return ""
+	case matchesWholeKeys(dialect):
+		return meant + "/*"
+	case name[0] == '*':
+		return "/" + dir + "**/" + name
+	}
+	return "/" + meant + "/**"
+}
+
 // IntendedPatterns returns the value of Filter.Intended for a stored job, or nil if no pattern is
 // misplaced. sourceHas reports whether the job's source bucket has keys below a relative path.
 func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.Filter, error) {
@@ -256,10 +306,10 @@ func IntendedPatterns(job *fsm.Spec, sourceHas func(dir string) bool) (*filter.F
 				start = strings.IndexByte(line, ' ') + 1
 			}
 			// With the source /tmp, the pattern /tmp/** is not meant to exclude everything.
-			if meant, ok := read(line[start:], dialect); ok && (ends.child || !onlyWildcards(meant)) {
+			if meant, evident := read(line[start:], dialect); evident && meant != "" && (ends.child || !onlyWildcards(meant)) {
 				all, changed[line[start:]] = append(all, line[:start]+fromTop(meant, dialect)), true
-				if matchesWholeKeys(dialect) && !strings.Contains(meant, "*") { // It may be a prefix in a bucket.
-					all = append(all, line[:start]+meant+"/*")
+				if below := inFolders(meant, dialect); below != "" && !strings.Contains(meant, "*") { // It may name a folder.
+					all = append(all, line[:start]+below)
 				}
 			}
 		}
@@ -289,14 +339,26 @@ const maxMisplacedWarnings = 10
 
 // misplacedWarnings returns a warning for each of the job's first misplaced patterns.
 func (j *Job) misplacedWarnings() (notes []Note) {
-	found := patternEnds{source: j.Source.URL, destination: j.Destination.URL}.find(j.patterns())
+	ends := patternEnds{source: j.Source.URL, destination: j.Destination.URL}
+	for i, location := range []string{ends.source, ends.destination} {
+		ends.remotes[i] = strings.TrimSuffix(serverPrefix.FindString(location), ":")
+	}
+	found := ends.find(j.patterns())
 	for _, m := range found[:min(len(found), maxMisplacedWarnings)] {
-		effect := "is taken to name keys inside it, unless it has that path"
-		if m.include || onlyWildcards(m.meant) {
-			effect = "does not match the keys that it seems to name"
+		effect := "is taken to name keys inside it, unless it has that path;"
+		switch first, _, _ := strings.Cut(m.pattern, "/"); {
+		case m.include || onlyWildcards(m.meant):
+			effect = "does not match the keys that it seems to name;"
+		case !m.evident:
+			effect = "matches only as it is written; if you mean the top of the source, also"
+		case first != "" && slices.Contains(ends.remotes[:], first): // A node knows only the cluster's remotes.
+			effect = "may miss the keys that it names;"
 		}
-		text := fmt.Sprintf("patterns are relative to the source, so %.200q %s; write %.200q",
-			m.pattern, effect, fromTop(m.meant, j.Filter.Patterns))
+		text := fmt.Sprintf("patterns are relative to the source, so %.200q %s write %.200q",
+			m.pattern, effect, fromTop(m.meant, m.dialect))
+		if below := inFolders(m.meant, m.dialect); below != "" && !m.include {
+			text += fmt.Sprintf(" and, for the keys in folders, %.200q", below)
+		}
 		notes = append(notes, Note{Key: "filter." + verbOf(m.include), Text: text})
 	}
 	return notes
@@ -311,7 +373,10 @@ func BucketPatternWarnings(spec fsm.FilterSpec, buckets []fsm.BucketPair) (warni
 	}
 	found := findMisplaced(WrittenPatterns(spec), func(pattern, _ string) (string, bool) {
 		bucket, rest, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
-		return rest, strings.Contains(pattern, "/") && selected[bucket]
+		if !strings.Contains(pattern, "/") || !selected[bucket] {
+			return "", false
+		}
+		return cmp.Or(rest, "**"), true
 	})
 	for _, m := range found[:min(len(found), maxMisplacedWarnings)] {
 		format := "filter.%s: patterns apply inside each bucket, so %.200q does not match by the bucket's name; " +

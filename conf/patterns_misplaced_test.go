@@ -1,6 +1,8 @@
 package conf
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -31,6 +33,46 @@ func TestBucketInAnExclusionProtects(t *testing.T) {
 					t.Errorf("job %s, dialect %q: %s lets delete.excluded delete up/a, want it kept", id, dialect, pattern)
 				}
 			}
+		}
+	}
+}
+
+func TestOnlyEvidentExclusionsSkipKeys(t *testing.T) {
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := filepath.Join(t.TempDir(), "data")
+	if err := os.Symlink(dir, link); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		destination, dialect, pattern string
+		skips                         bool
+	}{
+		{"b/p", DialectRclone, "data/up/*", false},
+		{"b/p", "", "data/up/*", false},
+		{"data", DialectRclone, "data/up/*", false},
+		{"b", DialectAWS, "b/up/*", true},
+		{"b/p", DialectRclone, "b/p/up/*", true},
+		{"b/p", DialectMC, "nas/b/p/up/*", true},
+		{"b/p", DialectAWS, dir + "/up/*", true},
+		{"b/p", DialectRclone, dir + "/up", true},
+		{"b/p", "", dir + "/up/**", true},
+	} {
+		spec := &fsm.Spec{
+			Source: fsm.Side{URL: "file://" + link}, Destination: &fsm.Side{URL: "s3://" + c.destination, Remote: "nas"},
+			Filter: fsm.FilterSpec{Patterns: c.dialect, Exclude: []string{c.pattern}},
+		}
+		f, err := CompilePatterns(spec)
+		if err == nil {
+			f.Intended, err = IntendedPatterns(spec, nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if skips, kept := f.SkipsKey("up/a"), f.KeepReason("up/a") != ""; skips != c.skips || !kept {
+			t.Errorf("%+v: up/a is skipped: %t, and kept: %t; want %t and true", c, skips, kept, c.skips)
 		}
 	}
 }

@@ -54,7 +54,14 @@ func (a *Env) warnOfStrayOption(ctx context.Context, key string, s *Side, typed 
 	}
 	if option, _ := a.strayOption(typed); option != "" && !exists(typed) {
 		if has, _ := a.hasObjects(ctx, s.At.String(), s); !has { // Opening the side reports any error.
-			a.Warnf("%s: %q is used as part of the name, not as an option", key, option)
+			a.warnOfOptionInFolder(key, typed)
 		}
+	}
+}
+
+// warnOfOptionInFolder warns if the name of a folder seems to contain an option or a flag.
+func (a *Env) warnOfOptionInFolder(key, folder string) {
+	if option, _ := a.strayOption(folder); option != "" {
+		a.Warnf("%s: %q is used as part of the name, not as an option", key, option)
 	}
 }

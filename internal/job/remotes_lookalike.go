@@ -64,12 +64,12 @@ func (a *Env) remoteLookalike(text string, at store.Location) string {
 	return "no remote is named " + name
 }
 
-// warnOfMissingColon warns about a new local path that starts with the name of a remote. mc writes its
-// locations that way, as in nas/bucket.
+// warnOfMissingColon warns about a local path that starts with the name of a remote. mc writes its
+// locations that way, as in nas/bucket. The directory may exist only because of the same mistake.
 func (a *Env) warnOfMissingColon(key, text string, at store.Location) {
 	name, rest, _ := strings.Cut(filepath.ToSlash(text), "/")
-	if at.Scheme == "file" && !exists(name) && a.hasRemote(name) {
-		a.Warnf("%s: %s is a local path that does not exist; write %s:%s for the remote, or ./%[2]s for the path", key, text, name, rest)
+	if at.Scheme == "file" && (rest != "" || !exists(name)) && a.hasRemote(name) {
+		a.Warnf("%s: %s is a local path; write %s:%s for the remote, or ./%[2]s for the path", key, text, name, rest)
 	}
 }
 

@@ -88,6 +88,8 @@ func (a *Env) resolveSides(ctx context.Context, job *conf.Job, credentials Crede
 	}
 	if warn && err == nil {
 		a.noteUploadAges(job, ends.Source)
+		a.warnOfOptionInFolder("backup_dir", job.BackupDir)
+		a.warnOfOptionInFolder("delete.trash", job.Delete.Trash)
 	}
 	return ends, err
 }

@@ -13,7 +13,8 @@ import (
 // This file holds the advice that depends on a line's command and dialect.
 
 // WithoutWildcard returns the line that the user typed, with the pattern in its source replaced by
-// filters of the line's dialect. As in a shell, a wildcard does not match a slash. It returns nil unless
+// filters of the line's dialect. As in a shell, a wildcard does not match a slash. A recursive command
+// that deletes nothing also gets the contents of matching folders. It returns nil unless
 // the filters are certain to select nothing else.
 func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 	l := newLine(root, env)
@@ -40,11 +41,20 @@ func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 			return nil
 		}
 		flags = []string{"--include", "/" + pattern}
+		if l.readsFolders() {
+			flags = append(flags, "--include", "/"+pattern+"/**")
+		}
 	case strings.Contains(pattern, "{") || l.tool == MC && strings.Contains(pattern, "["):
 		return nil
 	default: // All keys start out included, and * matches slashes.
 		deeper := strings.Repeat("*/", strings.Count(pattern, "/")+1) + "*"
 		flags = []string{"--exclude", "*", "--include", pattern, "--exclude", deeper}
+		if l.readsFolders() {
+			flags = append(flags, "--include", pattern+"/*")
+			if at := strings.Index(strings.TrimSuffix(pattern, "*"), "*"); at >= 0 { // It would match deeper folders.
+				flags = append(flags, "--exclude", pattern[:at]+"*/"+pattern[at:]+"/*")
+			}
+		}
 	}
 	if l.dialect != "" && l.takesDialectFromVariable() {
 		flags = append(flags, "--patterns", l.dialect)
@@ -63,6 +73,18 @@ func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 	}
 	return advised
 }
+
+// readsFolders reports whether the line descends into folders, and deletes nothing.
+func (l *line) readsFolders() bool {
+	if l.has("delete") || l.has("move") || l.seen["--remove"] || slices.ContainsFunc(l.flags, setsDeletion.MatchString) {
+		return false
+	}
+	return l.verb == "cp" && (l.has("recursive") || l.tool&(AWS|MC) == 0) || l.verb == "sync" && l.likeAWS() ||
+		slices.Contains([]string{"copy", "mirror", "check", "ls", "size"}, l.verb)
+}
+
+// setsDeletion matches the job keys with which a copy could delete.
+var setsDeletion = regexp.MustCompile(`^(--set=)?(delete|move|type)\b`)
 
 // changesSelection matches the arguments with which another filter could select or delete more.
 var changesSelection = regexp.MustCompile(`^(-f|--(include|exclude|filter|files-from|delete-excluded))|^(--set=)?(filter\.|delete\.excluded)`)

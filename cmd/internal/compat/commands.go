@@ -48,6 +48,8 @@ func (l *line) translatePlaces() error {
 			if l.places[i], err = l.aliasPlace(place); err != nil {
 				return err
 			}
+		default:
+			l.warnOfAlias(place)
 		}
 		l.changed = l.changed || l.places[i] != place
 	}

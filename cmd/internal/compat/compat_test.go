@@ -42,6 +42,13 @@ func translator(t *testing.T) func(line string) (words []string, warnings string
 	}
 }
 
+func TestAliasAsLocalPathWarns(t *testing.T) {
+	const line = "sync --quiet a unimported/b"
+	if _, warnings, err := translator(t)(line); err != nil || !strings.Contains(warnings, "is a local path") {
+		t.Errorf("%s: warnings %q and error %v, want a warning about the local path", line, warnings, err)
+	}
+}
+
 func TestTranslate(t *testing.T) {
 	translate := translator(t)
 	for line, want := range map[string]string{

@@ -50,10 +50,19 @@ func (l *line) aliasPlace(place string) (string, error) {
 	if err != nil || !info.IsDir() || l.Getenv("MC_HOST_"+name) != "" {
 		return "", fmt.Errorf("no remote is named %s; import mc's aliases with brigade remote import --mc FILE NAME, or start a local path with ./", name)
 	}
-	if rest != "" && (l.IsAlias(name) || l.verb == "mirror" && !l.has("quiet")) {
+	l.warnOfAlias(place)
+	return place, nil
+}
+
+// warnOfAlias warns about a local path that may start with an alias that has not been imported.
+func (l *line) warnOfAlias(place string) {
+	name, rest, _ := strings.Cut(place, "/")
+	if rest == "" || remote.CheckName(name) != nil || l.isJobFile() {
+		return
+	}
+	if (l.IsAlias(name) || l.verb == "mirror" && !l.has("quiet")) && !l.IsRemote(name) {
 		l.warnings = append(l.warnings, fmt.Sprintf("no remote is named %s, so %s is a local path; start it with ./ to confirm this", name, place))
 	}
-	return place, nil
 }
 
 // asMC gives the locations of cp and mv the meaning that they have in mc, which depends on what exists.

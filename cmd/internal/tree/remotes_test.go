@@ -80,8 +80,10 @@ func TestNewDirectoryNamedLikeARemote(t *testing.T) {
 	b.Run(exitcode.OK, "remote", "add", "nas", "--endpoint", "http://"+treetest.ClosedPort(t))
 	_, warnings := b.Run(exitcode.OK, "copy", b.Src, "nas/bucket/dir", "--quiet")
 	wantText(t, warnings, "write nas:bucket/dir for the remote")
-	if _, warnings = b.Run(exitcode.OK, "copy", b.Src, "nas/other", "--quiet"); warnings != "" {
-		t.Errorf("copy into an existing directory printed %q, want no warning", warnings)
+	_, warnings = b.Run(exitcode.OK, "mv", "-r", b.Src, "nas/bucket/again", "--quiet", "--dry-run")
+	wantText(t, warnings, "write nas:bucket/again")
+	if _, warnings = b.Run(exitcode.OK, "copy", b.Src, "./nas/other", "--quiet"); warnings != "" {
+		t.Errorf("copy to ./nas/other printed %q, want no warning", warnings)
 	}
 }
 

@@ -3,6 +3,7 @@
 package typed_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -85,10 +86,13 @@ func (w *world) options() {
 			}
 		}
 	}
+	for _, flag := range []string{"--backup-dir", "--trash"} {
+		output.Contains(w.T, flag, w.run("sync --dry-run %s nas:%s %s old?sse=AES256", w.Src, bucket, flag), "part of the name")
+	}
 	w.run("ls nas:%s/page?acl=1/", w.bucket(account.Unversioned, "page?acl=1/f"))
 }
 
-var advisedPattern = regexp.MustCompile(`; write "(.*)"`)
+var advisedPattern = regexp.MustCompile(`; write "([^"]*)"(?: and, .*"(.*)")?`)
 
 // exclusions names one folder by each longer path, in each dialect.
 func (w *world) exclusions() {
@@ -98,8 +102,8 @@ func (w *world) exclusions() {
 	}
 	bucket := w.bucket(account.Unversioned, keys...)
 	for src, leads := range map[string][]string{
-		w.Src + "/top":           {w.Src + "/top", "file://" + w.Src + "/top", "top", "./top", "."},
-		"nas:" + bucket + "/top": {bucket + "/top", "/" + bucket + "/top", "s3://" + bucket + "/top", "nas:" + bucket + "/top", "top"},
+		w.Src + "/top":           {w.Src + "/top", "file://" + w.Src + "/top", "."},
+		"nas:" + bucket + "/top": {bucket + "/top", "/" + bucket + "/top", "s3://" + bucket + "/top", "nas:" + bucket + "/top", "nas/" + bucket + "/top"},
 	} {
 		for _, lead := range leads {
 			pattern := lead + "/skip/**"
@@ -132,6 +136,40 @@ func (w *world) exclusions() {
 	nested := w.bucket(account.Unversioned, "top/skip/b", "top/top/skip/c")
 	for _, line := range []string{nested + "/top --exclude top/skip/*", bucket + "/top --exclude " + bucket + "/top/**"} {
 		output.Contains(w.T, line, w.run("ls nas:%s", line), "skip/b\n")
+	}
+}
+
+// protection checks that a misplaced exclusion and the patterns that replace it keep the same keys.
+func (w *world) protection() {
+	for _, dialect := range []string{"brigade", "rclone", "aws", "mc"} {
+		for _, folder := range []string{"keep", "keep/", "keep/*", "keep/*.db"} {
+			bucket := w.bucket(account.Unversioned, "d/a", "d/keep/k.db", "d/keep/sub/k.db")
+			rm := "rm -r --yes nas:" + bucket + "/d/ --set delete.max_share=100% --patterns " + dialect
+			out := w.run("%s --exclude nas/%s/d/%s", rm, bucket, folder)
+			advice := advisedPattern.FindStringSubmatch(out)
+			if advice == nil {
+				w.T.Fatalf("%s printed %q, want advice for %s", rm, out, folder)
+			}
+			w.run("%s --exclude %s --exclude %s", rm, advice[1], cmp.Or(advice[2], advice[1]))
+			w.wantKeys(rm+advice[0], bucket, "d/keep/k.db d/keep/sub/k.db")
+		}
+	}
+}
+
+// wildcards follows the advice for a wildcard that matches a folder.
+func (w *world) wildcards() {
+	src := w.bucket(account.Unversioned, "2024-01/a", "2024.txt", "old/2024-01/b")
+	for _, verb := range []string{"copy", "copy --patterns rclone", "s3 cp --recursive", "s3 sync"} {
+		for pattern, want := range map[string]string{"2024*": "2024-01/a 2024.txt", "*-01": "2024-01/a"} {
+			dst := w.bucket(account.Unversioned)
+			_, errs := w.Run(exitcode.Usage, append(strings.Fields(verb), "nas:"+src+"/"+pattern, "nas:"+dst)...)
+			_, advice, found := strings.Cut(errs, "run: brigade ")
+			if !found {
+				w.T.Fatalf("%s of %s printed %q, want a command", verb, pattern, errs)
+			}
+			w.run("%s", strings.ReplaceAll(advice, "'", ""))
+			w.wantKeys(advice, dst, want)
+		}
 	}
 }
 

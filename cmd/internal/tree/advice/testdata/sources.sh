@@ -1,7 +1,7 @@
 ## directories in exclusions
 servers old
 for line in mirror 's3 sync'; do
-  for pattern in "$PWD/src/my sub"{/,} "$PWD/src/my\\ sub/" 'src/my sub/'; do
+  for pattern in "$PWD/src/my sub"{/,} "$PWD/src/my\\ sub/" './src/my sub/'; do
     fresh; mv src/sub 'src/my sub'; given 0 $line ./src ./dst "--exclude=$pattern"; holds dst a.log keep.db; omits 'matched no'
     rm -r dst state; take 'write "([^"]*)"'; undo; again --exclude "$took"; holds dst a.log keep.db; omits 'relative to|matched no'
   done
