@@ -138,6 +138,9 @@ func jobInfo(j *fsm.Job) fsm.Job {
 	info.Folders, info.Unanswered, info.Moved = nil, nil, nil
 	info.Origin, info.Workers, info.Ledger, info.NextBuckets, info.ChangeRecords = nil, nil, nil, nil, nil
 	info.Proof, info.Ends, info.Lost, info.FollowedLost, info.Health = nil, nil, nil, nil, nil
+	if j.BucketClosing() { // Rules that depend on a lost property are withheld.
+		info.Lost = j.Lost
+	}
 	if j.Limits.Move && j.Ends != nil { // It shows whether a source that is gone was one object.
 		info.Ends = &fsm.Ends{Source: j.Ends.Source}
 	}

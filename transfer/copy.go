@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -349,6 +350,14 @@ func (c *copier) result(err error) Result {
 	switch {
 	case err == nil:
 		r.Outcome = record.Copied
+		if c.serverSide && r.Destination.Meta != nil && c.job.Requested == nil {
+			// Kodo copies headers that no write can set.
+			eachProperty(r.Destination.Meta, func(what, name, _ string) {
+				r.Lost = slices.DeleteFunc(r.Lost, func(l store.Loss) bool {
+					return what == "header" && l.What == what && l.Name == name && l.Reason != reasonDropped
+				})
+			})
+		}
 		r.Lost = append(r.Lost, c.meta.lostOwner()...)
 		r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
 		r.Lost = append(r.Lost, c.job.lostETag(&c.src, &r.Destination)...)

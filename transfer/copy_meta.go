@@ -742,6 +742,8 @@ func isUnusual(value string) bool {
 	return len(value) > 128 || value != strings.TrimSpace(value) || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
+const reasonDropped = "the destination accepted it, but dropped or changed it"
+
 // lostAtDestination returns the properties of the finished write that the destination does not keep.
 // If it cannot read the object back, it reports nothing, and a later object tries again.
 func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *storedProperties) (lost []store.Loss) {
@@ -759,7 +761,7 @@ func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *stored
 			learned.set(p, kept)
 		}
 		if known && !kept {
-			loss.Reason = "the destination accepted it, but dropped or changed it"
+			loss.Reason = reasonDropped
 			lost = append(lost, loss)
 		}
 	})

@@ -55,17 +55,47 @@ func (c *copier) write(ctx context.Context) error {
 	for {
 		c.res = Result{}
 		err := c.attempt(ctx)
-		if err == nil || !c.verifier.dropDeniedCondition(ctx, err) && !c.nextForm(err) {
+		if err == nil || !c.verifier.dropDeniedCondition(ctx, err) && !c.nextForm(ctx, err) {
 			c.conclude(err, triesServer)
-			return err
+			return c.withTagsHint(ctx, err)
 		}
 	}
 }
 
 // nextForm selects a plainer form after a write has failed with err, or returns false.
-func (c *copier) nextForm(err error) bool {
+func (c *copier) nextForm(ctx context.Context, err error) bool {
 	suspects := c.suspects(err)
+	if suspects&optTags != 0 && c.job.policyUsesTags(ctx) {
+		suspects &^= optTags
+	}
 	return suspects != 0 && !c.isFutile(err) && c.form.trial.Next(err, suspects, optClass.If(namesClass(err)))
+}
+
+// policyUsesTags reports whether the destination's policy could publish a copy that lacks its tags.
+func (job *Job) policyUsesTags(ctx context.Context) bool {
+	bucket, ok := job.DestinationBucket.(interface{ PolicyUsesTags(context.Context) bool })
+	return ok && bucket.PolicyUsesTags(ctx)
+}
+
+// withTagsHint returns err, with a hint if tags that could not be left out may have caused it.
+func (c *copier) withTagsHint(ctx context.Context, err error) error {
+	e, ok := errors.AsType[*store.Error](err)
+	if !ok || e.Hint != "" || e.Op != "put" && e.Op != "create upload" || !plainer.IsInvalid(err) || namesClass(err) {
+		return err
+	}
+	cleared := c.form.trial.Suspects | plainer.Parts(c.form.learned.accepted.Load())
+	if len(c.meta.written.Tags) == 0 || cleared&optTags != 0 && e.Code != "InvalidTag" {
+		return err
+	}
+	hinted := *e
+	hinted.Hint = "the destination may not accept the object's tags"
+	switch {
+	case c.job.policyUsesTags(ctx):
+		hinted.Hint += ", which are required while its bucket policy depends on tags"
+	case !c.job.Requested.hasTags() && c.meta.rewrite == nil:
+		hinted.Hint += "; to copy without them, set preserve.tags=false"
+	}
+	return &hinted
 }
 
 // suspects returns the optional parts of the latest write that can have caused err.
@@ -83,6 +113,8 @@ func (c *copier) suspects(err error) plainer.Parts {
 		return sent | optMultipart.If(c.src.Size <= maxSinglePut)
 	case !plainer.IsRejection(err):
 		return 0
+	case store.IsDenied(err) && c.job.Keep.Tags:
+		return 0 // The permission can be granted, and users' policies may depend on the tags.
 	case plainer.IsAmbiguous(err):
 		sent &= optTags // Only tags need a permission of their own.
 	}
@@ -150,7 +182,7 @@ func (c *copier) conclude(err error, triedServer bool) {
 		}
 	}
 	sent := c.meta.optionalParts(&c.meta.written)
-	learned.accepted.Or(uint32(sent))
+	learned.accepted.Or(uint32(sent | optTags.If(len(c.meta.written.Tags) > 0)))
 	for part := optRedirect; part <= optTags && (cause != nil || learned.Any()); part <<= 1 {
 		switch {
 		case sent&part != 0:

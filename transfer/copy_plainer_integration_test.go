@@ -28,7 +28,7 @@ func TestOnlyRejectedPartsAreLeftOut(t *testing.T) {
 	for i, a := range parts {
 		for j, b := range parts[i:] {
 			for k, with := range plausibleRejections {
-				if (with.status == 403 || with.status == 404) && !(a.deniable && b.deniable) {
+				if (with.status == 403 || with.status == 404) && !(a.deniable && b.deniable) || with.status == 403 && a.header == tagsHeader {
 					continue
 				}
 				t.Run(fmt.Sprint(a.header, "+", b.header, with), func(t *testing.T) {

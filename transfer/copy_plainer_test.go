@@ -163,7 +163,6 @@ func TestRejectedTagsAffectOnlyTheirObjects(t *testing.T) {
 		"one value":           {with: errorResponse{400, "InvalidArgument"}, tag: "bad%.0s", most: plainer.Enough},
 		"invalid values":      {with: errorResponse{400, "InvalidTag"}, tag: "bad%s", most: objects},
 		"after a valid value": {with: errorResponse{400, "InvalidArgument"}, tag: "bad%s", afterValid: true, most: objects},
-		"denied keys":         {with: errorResponse{403, "AccessDenied"}, tag: "v%.0s", most: objects},
 		"every value":         {with: errorResponse{400, "InvalidArgument"}, tag: "bad%s", most: manyRejections, turnsOff: true},
 	} {
 		p := newPickyServer(t, c.with, func(r *http.Request) bool {
@@ -197,7 +196,7 @@ func TestPlainDenialIsNotMultiplied(t *testing.T) {
 	const objects = 40
 	for _, size := range []int{10, 500, 1500} {
 		p := newPickyServer(t, errorResponse{403, "AccessDenied"}, func(r *http.Request) bool {
-			return strings.Contains(r.URL.Path, "/denied/") || r.Header.Get(tagsHeader) != ""
+			return strings.Contains(r.URL.Path, "/denied/")
 		})
 		for i := range objects {
 			if res := p.send(fmt.Sprint("denied/", i), size, "v"); !store.IsDenied(res.Err) {
@@ -209,6 +208,34 @@ func TestPlainDenialIsNotMultiplied(t *testing.T) {
 		}
 		if res := p.send("allowed/k", size, "v"); res.Err != nil {
 			t.Errorf("%d bytes: copy to another directory = %v, want nil", size, res.Err)
+		}
+	}
+}
+
+func TestDeniedTagsFailTheCopy(t *testing.T) {
+	t.Parallel()
+	p := newPickyServer(t, errorResponse{403, "AccessDenied"}, hasAnyHeader(tagsHeader))
+	for _, size := range []int{10, 500, 1500} {
+		if res := p.send("k", size, "v"); !store.IsDenied(res.Err) || p.server.Get("k") != nil {
+			t.Errorf("%d bytes: copy = %v, want a denial and no copy", size, res.Err)
+		}
+	}
+}
+
+func TestRejectionOfRequiredTagsNamesThem(t *testing.T) {
+	t.Parallel()
+	const objects = 40
+	for _, size := range []int{10, 500, 1500} {
+		p := newPickyServer(t, errorResponse{501, "NotImplemented"}, hasAnyHeader(tagsHeader))
+		p.job.Keep = Preserve{Tags: true}
+		for i := range objects {
+			if res := p.send(fmt.Sprint(i), size, fmt.Sprint(i)); !strings.Contains(fmt.Sprint(res.Err), "preserve.tags=false") {
+				t.Fatalf("%d bytes: copy = %v, want a hint at tags", size, res.Err)
+			}
+		}
+		most := objects*(1+size/1000) + 16*plainer.Enough // A large object is also tried without parts.
+		if n, _ := p.rejections(""); n > most {
+			t.Errorf("%d bytes: %d requests were rejected, want at most %d", size, n, most)
 		}
 	}
 }

@@ -367,7 +367,7 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	env.setJob(&Job{
 		ID: job.ID, Nonce: job.Nonce, Type: TypeCopy, Source: from, Destination: to, Histories: job.Histories,
 		Verify: job.Verify, Metadata: job.Metadata, Keep: job.Keep, PartsFrom: job.PartsFrom, PartSize: job.PartSize,
-		Same: job.Same, Traffic: job.Traffic,
+		Same: job.Same, Traffic: job.Traffic, DestinationBucket: job.DestinationBucket,
 	})
 	progress := e.trackObject(v.Key, v.Size)
 	c := newCopier(env, v.Object, nil, progress)

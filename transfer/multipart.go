@@ -262,7 +262,7 @@ func (m *multipart) complete(ctx context.Context) (store.Object, error) {
 	if m.verifier.dropDeniedCondition(ctx, err) {
 		return m.complete(ctx)
 	}
-	if err != nil && m.nextForm(err) { // The parts are still there.
+	if err != nil && m.nextForm(ctx, err) { // The parts are still there.
 		m.opts.Meta = m.putOptions().Meta
 		return m.complete(ctx)
 	}

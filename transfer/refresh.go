@@ -151,7 +151,7 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
 	}
-	if r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err) {
+	if r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err) && !r.job.policyUsesTags(ctx) {
 		return false, append(lost, store.Loss{What: tagLoss, Reason: reasonRejected}), nil
 	}
 	if err == nil {

@@ -158,7 +158,10 @@ func between(t *testing.T, from *stand, src string, to *stand, dst string) func(
 	env := slices.Concat(from.env("SRC"), to.env("DST"), []string{"HOME=" + t.TempDir()})
 	return func(args ...string) string {
 		t.Helper()
-		args = append(args, from.location(src).String(), to.location(dst).String(), "--yes", "--set", "multipart.threshold=100KiB")
+		args = append(args, from.location(src).String(), to.location(dst).String(), "--yes")
+		if from != to { // Kodo has no server-side copy in parts.
+			args = append(args, "--set", "multipart.threshold=100KiB")
+		}
 		got, err := driver.Program{Path: shared.binary, Env: env, Dir: t.TempDir()}.Run(t.Context(), args...)
 		if err != nil || got.Code != 0 {
 			t.Fatalf("brigade %q = exit %d, %v; want 0\n%s%s", args, got.Code, err, got.Stdout, got.Stderr)
@@ -205,7 +208,17 @@ func (a *addingServer) testSource(t *testing.T, stored, vendor, plain *stand) {
 		a.wantStored(t, plain, "migrated", "", a.own)
 	}
 
-	between(t, vendor, "out", plain, "moved")("move", "--set", "move.min_age=0s")
+	if out := between(t, vendor, "out", plain, "quiet")("copy", "-q"); out != "" {
+		t.Errorf("copy -q printed %q, want nothing", out)
+	}
+	from := "out"
+	if a.scheme == "kodo" { // A server-side copy keeps the headers.
+		from = "renamed"
+		between(t, vendor, "out", vendor, from)("move", "--set", "move.min_age=0s")
+	}
+	if out := between(t, vendor, from, plain, "moved")("move", "-q", "--set", "move.min_age=0s"); (out != "") != a.unknown {
+		t.Errorf("move -q printed %q, want a warning = %v", out, a.unknown)
+	}
 	a.wantStored(t, plain, "moved", "", want)
 }
 

@@ -109,6 +109,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	c.warnAmbiguous(r.Summary.Ambiguous)
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
 	c.warnSettings(r)
+	c.warnLosses(result)
 	c.warnDenied(result.Final)
 	c.warnKeptRecent(r)
 	if !r.Outrun {

@@ -205,10 +205,7 @@ func newShow(env *cli.Env) *cobra.Command {
 		Args:              term.ArgCount(1, 1),
 		ValidArgsFunction: completeNames(env),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			view, err := find(env, args[0])
-			if def, _ := env.UserRemotes().Lookup(nameOf(args[0])); err != nil && def != nil {
-				view, err = def.View(), nil // It is defined in the environment.
-			}
+			view, err := findUsable(env, args[0])
 			warnOfIgnored(cmd.Context(), env, view)
 			switch {
 			case err != nil:
@@ -267,6 +264,15 @@ func find(env *cli.Env, arg string) (remote.View, error) {
 		return remote.View{}, exitcode.FatalError(fmt.Errorf("remote %s does not exist; did you mean %s?", name, near))
 	}
 	return remote.View{}, explain(fmt.Errorf("remote %s %w", name, remote.ErrNotFound))
+}
+
+// findUsable is like find, but also accepts a remote that the environment defines.
+func findUsable(env *cli.Env, arg string) (remote.View, error) {
+	view, err := find(env, arg)
+	if def, _ := env.UserRemotes().Lookup(nameOf(arg)); err != nil && def != nil {
+		return def.View(), nil
+	}
+	return view, err
 }
 
 // explain adds an exit code and a remedy to an error from the file of remotes.

@@ -71,7 +71,7 @@ func (t *tester) resolve(jobs *job.Env, arg string) (*job.Side, error) {
 		return jobs.ResolveDestination(&conf.Job{Destination: conf.Side{URL: arg}})
 	}
 	name, rest, _ := strings.Cut(arg, ":")
-	if _, err := find(t.Env, name); err != nil {
+	if _, err := findUsable(t.Env, name); err != nil {
 		return nil, err
 	}
 	side, err := jobs.RemoteSide(store.RoleSource, name+":"+rest)

@@ -105,3 +105,14 @@ func TestRemoteWithoutABucketIsShownWithoutOne(t *testing.T) {
 		output.Contains(t, line, out+errs, "s3:// at "+endpoint)
 	}
 }
+
+func TestRemoteInVariablesCanBeTested(t *testing.T) {
+	t.Parallel()
+	server, b := servers.StartVersityGW(t), treetest.NewBench(t)
+	for key, value := range map[string]string{
+		"TYPE": "s3", "ENDPOINT": server.URL, "ACCESS_KEY_ID": server.AccessKey, "SECRET_ACCESS_KEY": server.SecretKey,
+	} {
+		b.Env["RCLONE_CONFIG_NAS_"+key] = value
+	}
+	b.Run(exitcode.OK, "remote", "test", "nas")
+}

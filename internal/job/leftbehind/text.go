@@ -214,8 +214,8 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseNeedsTags: {
 		text{"it depends on object tags, which may be missing or out of date", "依赖对象标签，而标签可能缺失或已过时"},
 		text{
-			"run a whole pass with preserve.tags=true and preserve.refresh=true",
-			"请使用 preserve.tags=true 和 preserve.refresh=true 完整运行一轮",
+			"once the destination accepts all tags, run a whole pass with preserve.tags=true and preserve.refresh=true",
+			"目标端能接受所有标签后，请使用 preserve.tags=true 和 preserve.refresh=true 完整运行一轮",
 		},
 	},
 	CauseNeedsLocks: {

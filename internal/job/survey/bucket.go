@@ -80,6 +80,13 @@ func (b *Bucket) Setting(ctx context.Context, name string) (setting.Value, error
 	return b.setting(ctx, name, b.retry)
 }
 
+// PolicyUsesTags reports whether the bucket's policy has a condition on object tags. It assumes so during
+// an outage, but not if the policy may never be read.
+func (b *Bucket) PolicyUsesTags(ctx context.Context) bool {
+	policy, err := b.Setting(ctx, fsm.SettingPolicy)
+	return store.ClassOf(err).MayPass() || setting.UsesObjectTags(fsm.SettingPolicy, policy)
+}
+
 // responseTo returns the entry for a document, and creates it if necessary.
 func (b *Bucket) responseTo(config store.BucketConfig) *response {
 	b.mu.Lock()

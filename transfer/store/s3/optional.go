@@ -39,10 +39,11 @@ type trialState struct {
 // write is the state of one call that writes an object or a part.
 type write struct {
 	writeID
-	streamed bool
-	watched  *watchedReader // nil unless the body is streamed with Expect
-	trial    plainer.Trial
-	untested plainer.Parts // the untested headers of the latest request
+	streamed  bool
+	redirects bool
+	watched   *watchedReader // nil unless the body is streamed with Expect
+	trial     plainer.Trial
+	untested  plainer.Parts // the untested headers of the latest request
 }
 
 // writeID identifies a write across the caller's attempts.
@@ -124,8 +125,8 @@ func (s *Store) sendForms(ctx context.Context, w *write, c store.Condition, send
 			s.conditions.state.CompareAndSwap(headerUntested, headerAccepted)
 		}
 		if !w.trial.Next(err, s.suspects(w, err), likelyHeader(err)) {
-			if w.trial.Cause != nil && plainer.IsAmbiguous(err) {
-				s.trials.findings.Confirm(plainer.Finding{}, err)
+			if w.trial.Cause != nil && plainer.IsRejection(err) {
+				s.trials.findings.Confirm(w.futility(err), err)
 			}
 			return err
 		}
@@ -137,14 +138,26 @@ func (s *Store) sendForms(ctx context.Context, w *write, c store.Condition, send
 	}
 }
 
+// futility returns the finding that writes like w fail with err whichever headers they leave out.
+func (w *write) futility(err error) plainer.Finding {
+	if plainer.IsAmbiguous(err) {
+		return plainer.Finding{}
+	}
+	return plainer.Finding{Scope: fmt.Sprintln(store.StatusOf(err), store.CodeOf(err), w.tags != "", w.class, w.redirects)}
+}
+
 // suspects returns the headers of the latest request that can have caused err.
 func (s *Store) suspects(w *write, err error) plainer.Parts {
 	switch {
 	case w.untested == 0 || !plainer.IsRejection(err) || isAboutObject(err) || wantsSum(err):
 		return 0
+	case !plainer.IsAmbiguous(err) && (w.tags == "" || likelyHeader(err)&^optCondition != 0):
+		return w.untested
+	case w.trial.Cause == nil && s.trials.findings.Recall(w.futility(err), plainer.Enough) != nil:
+		return 0
 	case !plainer.IsAmbiguous(err):
 		return w.untested
-	case !w.repeats() || w.trial.Cause == nil && s.trials.findings.Recall(plainer.Finding{}, plainer.Enough) != nil:
+	case !w.repeats():
 		return 0
 	}
 	return w.untested &^ (optMD5 | optCondition) // A denial may be meant to protect the object.

@@ -45,6 +45,7 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 func (s *Store) sendBody(ctx context.Context, r request, body store.Body, c store.Condition) (resp *http.Response, err error) {
 	names := detailHeaders()
 	w := write{writeID: writeID{r.op, r.key, r.query, wire.Field(r.header, names.Tags), wire.Field(r.header, names.Class)}}
+	w.redirects = wire.Field(r.header, featureHeaders.Redirect) != ""
 	crc64 := s.supportFor(&w, optCRC64)
 	if s.sums.crc64.Load() == headerRejected {
 		crc64.CompareAndSwap(headerUntested, headerRejected)
