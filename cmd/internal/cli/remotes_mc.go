@@ -10,19 +10,25 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 )
 
-// IsAliasOfMC reports whether the user has configured an alias in mc. The examples that mc adds to every
+// AliasesOfMC returns the aliases that the user has configured in mc. The examples that mc adds to every
 // configuration do not count.
-func (e *Env) IsAliasOfMC(name string) bool {
+func (e *Env) AliasesOfMC() (names []string) {
 	dir := cmp.Or(e.Getenv("MC_CONFIG_DIR"), filepath.Join(e.Getenv("HOME"), ".mc"))
 	file, err := os.Open(filepath.Join(dir, "config.json"))
 	if err != nil {
-		return false
+		return nil
 	}
 	defer file.Close()
 	var config struct {
 		Aliases map[string]struct{ AccessKey string }
 	}
-	err = json.NewDecoder(io.LimitReader(file, conf.MaxFile)).Decode(&config)
-	key := config.Aliases[name].AccessKey
-	return err == nil && key != "" && key != "YOUR-ACCESS-KEY-HERE" && name != "play"
+	if json.NewDecoder(io.LimitReader(file, conf.MaxFile)).Decode(&config) != nil {
+		return nil
+	}
+	for name, alias := range config.Aliases {
+		if alias.AccessKey != "" && alias.AccessKey != "YOUR-ACCESS-KEY-HERE" && name != "play" {
+			names = append(names, name)
+		}
+	}
+	return names
 }

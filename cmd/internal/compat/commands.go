@@ -73,7 +73,8 @@ func (l *line) selectBuckets() error {
 		slices.Contains([]string{"ls", "size", "import", "plan", "migrate"}, l.verb) {
 		return nil
 	}
-	if !slices.Contains([]string{"copy", "sync", "mirror", "check"}, l.verb) || len(l.places) != 2 ||
+	hasTrees := slices.Contains([]string{"copy", "sync", "move", "mirror", "check"}, l.verb)
+	if !hasTrees || len(l.places) != 2 ||
 		slices.ContainsFunc(l.places, func(place string) bool { return !isServer(place) && !isLocal(place) }) {
 		return errors.New("a location names a whole server; add a bucket to it, and repeat the command for each bucket")
 	}

@@ -20,8 +20,8 @@ import (
 type Env struct {
 	Getenv   func(name string) string
 	IsRemote func(name string) bool
-	// IsAlias reports whether mc's configuration has credentials for an alias.
-	IsAlias func(name string) bool
+	// Aliases returns the aliases that have credentials in mc's configuration.
+	Aliases func() []string
 	// Exists reports whether a location is an object or, with a final slash, a folder. It may send requests.
 	Exists func(location string) (bool, error)
 	// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file

@@ -25,7 +25,7 @@ func splitLine(line string) (compat.Env, []string) {
 	return compat.Env{
 		Getenv:          func(name string) string { return variables[name] },
 		IsRemote:        func(name string) bool { return name == "nas" || name == "old" },
-		IsAlias:         func(name string) bool { return name == "unimported" },
+		Aliases:         func() []string { return []string{"unimported"} },
 		Exists:          func(place string) (bool, error) { return place == "nas:b/dir/" || place == "nas:b/object", nil },
 		RcloneDisagrees: func(name string) string { return map[string]string{"old": "rclone.conf"}[name] },
 		RcloneSettings:  func(string) ([]string, string) { return nil, "" },
@@ -147,6 +147,7 @@ func TestTranslateRejects(t *testing.T) {
 		"sync a b --max-depth 1 --delete-excluded":                "deeper objects",
 		"deletefile nas:a --min-age 1d":                           "single object",
 		"mv -r . unimported/b":                                    "remote import --mc",
+		"mirror /a unimported":                                    "remote import --mc",
 		"rm -r nas/b":                                             "add --force",
 		"mirror --remove --exclude b/* nas old":                   "bucket's name",
 		"sync a b --immutable":                                    "would not stop the deletions",

@@ -25,12 +25,14 @@ func (l *line) namesAlias(args []string) bool {
 		if !found || remote.CheckName(name) != nil || i > 0 && isFlag(args[i-1]) && l.takesValue(args[i-1]) {
 			continue
 		}
-		if _, err := os.Lstat(name); err != nil && (l.IsRemote(name) || l.IsAlias(name)) {
+		if _, err := os.Lstat(name); err != nil && (l.IsRemote(name) || l.isAlias(name)) {
 			return true
 		}
 	}
 	return false
 }
+
+func (l *line) isAlias(name string) bool { return slices.Contains(l.Aliases(), name) }
 
 // aliasPlace translates mc's ALIAS/BUCKET/PREFIX. An alias that has not been imported looks like a
 // relative path, so such a path must start with a directory that exists.
@@ -42,8 +44,9 @@ func (l *line) aliasPlace(place string) (string, error) {
 	if l.IsRemote(name) {
 		return name + ":" + rest, nil
 	}
-	fromBucket := !isLocal(l.places[0]) && !isServer(l.places[0])
-	if rest == "" && (l.verb != "mirror" || fromBucket) && !l.IsAlias(name) { // An alias would need a bucket.
+	// An alias without a bucket cannot receive a bucket's objects. For a directory's, ask mc's configuration.
+	isPath := l.verb != "mirror" || !isServer(l.places[0]) && (!isLocal(l.places[0]) || len(l.Aliases()) > 0)
+	if rest == "" && isPath && !l.isAlias(name) {
 		return place, nil
 	}
 	info, err := os.Stat(name)
@@ -60,7 +63,7 @@ func (l *line) warnOfAlias(place string) {
 	if rest == "" || remote.CheckName(name) != nil || l.isJobFile() {
 		return
 	}
-	if (l.IsAlias(name) || l.verb == "mirror" && !l.has("quiet")) && !l.IsRemote(name) {
+	if (l.isAlias(name) || l.verb == "mirror" && !l.has("quiet")) && !l.IsRemote(name) {
 		l.warnings = append(l.warnings, fmt.Sprintf("no remote is named %s, so %s is a local path; start it with ./ to confirm this", name, place))
 	}
 }

@@ -385,6 +385,7 @@ func requestLimit(l *line, text string) error {
 	switch {
 	case err != nil || rate != 0 && !(rate >= 1 && rate <= math.MaxInt32):
 		return errors.New("expected at least one request per second, or 0")
+	case l.verb == "rm" && len(l.places) == 1 && isLocal(l.places[0]): // no requests
 	case rate > 0 && l.verb == "rm":
 		return l.errInapplicable()
 	case rate > 0:
