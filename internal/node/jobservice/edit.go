@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -156,7 +158,9 @@ func (svc *Service) reseal(j *fsm.Job, end *job.Side, before, now *fsm.Side, els
 			return nil, fmt.Errorf("%s of job %s: %w", end.Role, j.ID, err)
 		}
 		was.Side = &job.Side{Role: end.Role, At: job.Canonical(at)}
-		if old, err = was.Open(*before); err != nil {
+		// Credentials whose key is lost count as absent, so that they can be entered again.
+		old, err = was.Open(*before)
+		if err != nil && !errors.Is(err, keyring.ErrOtherKey) {
 			return nil, err
 		}
 	}
