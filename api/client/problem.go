@@ -123,7 +123,7 @@ func (c *Client) transportError(err error) error {
 		return fmt.Errorf("connect to %s: %w", c.base, err)
 	case errors.As(err, &unverified):
 		return fmt.Errorf("connect to %s: this machine does not trust the server's certificate, and the token does "+
-			"not identify a CA; use a token file created by brigade ctl token add: %w", c.base, err)
+			"not identify a CA; create a new token on one of the nodes, and use that: %w", c.base, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("connect to %s: the port does not use TLS; use http://%s", c.base, strings.TrimPrefix(c.base, "https://"))
 	}
