@@ -75,10 +75,19 @@ func TestBadMachines(t *testing.T) {
 	good.must(t, "mv", "/etc/brigade/cluster.key", "/root/")
 	out, _ = s.deploy(t, 1, "--hosts", list, "--ip", good.Address(), "--cluster-key-file", filepath.Join(s.dir, "another.key"))
 	output.Contains(t, "where there is none", out, "but its cluster key is not in /etc/brigade/cluster.key")
+	keyCopy := filepath.Join(s.dir, "copy.key")
+	good.must(t, "cp", "/root/cluster.key", keyCopy)
+	withKey := func() {
+		t.Helper()
+		text, _ := s.deploy(t, 0, "--hosts", list, "--ip", good.Address(), "--cluster-key-file", keyCopy)
+		output.Contains(t, "deploy with a copy of the key", text, good.Address()+"  running")
+	}
+	withKey()
 	good.must(t, "mv", "/root/cluster.key", "/etc/brigade/")
 	first.must(t, program, "keygen", filepath.Join(s.dir, "another.key"))
 	out, _ = s.deploy(t, 1, "--hosts", list, "--ip", good.Address(), "--cluster-key-file", filepath.Join(s.dir, "another.key"))
 	output.Contains(t, "with another key", out, "the host has another cluster's key")
+	withKey()
 	if now := good.must(t, "sha256sum", "/etc/brigade/cluster.key"); now != own {
 		t.Error("the key was replaced")
 	}

@@ -5,6 +5,9 @@
 //
 // To cover a new message, add a line to a scenario in testdata/*.sh. The steps are described in
 // testdata/steps.bash. A message without a scenario must be listed in testdata/exceptions.txt.
+//
+// Slow scenarios belong in testdata/nightly, and need the tag nightly. The same file lists their messages, so
+// that other runs can count them.
 package advice
 
 import (
@@ -29,12 +32,10 @@ import (
 )
 
 func TestAdviceWorks(t *testing.T) {
-	needs.Tool(t, "curl", "curl")
-	needs.Tool(t, "setfattr", "attr")
 	var (
 		mu       sync.Mutex
 		followed []taken
-		all      = readScenarios(t)
+		all      = readScenarios(t, "testdata")
 		played   int
 	)
 	t.Cleanup(func() {
@@ -59,8 +60,8 @@ type scenario struct {
 	script     string // starts with blank lines, so that its line numbers are those of the file
 }
 
-func readScenarios(t *testing.T) (all []scenario) {
-	files, err := filepath.Glob("testdata/*.sh")
+func readScenarios(t *testing.T, dir string) (all []scenario) {
+	files, err := filepath.Glob(dir + "/*.sh")
 	check(t, err)
 	for _, file := range files {
 		line := 0
@@ -80,13 +81,16 @@ type taken struct {
 	before, text, after string // the output, split around the advice
 }
 
-// play runs the scenario in a new directory, and returns the advice that it took.
-func (s scenario) play(t *testing.T) (all []taken) {
+// play runs the scenario in a new directory with the additional variables env, and
+// returns the advice that it took.
+func (s scenario) play(t *testing.T, env ...string) (all []taken) {
+	needs.Tool(t, "curl", "curl")
+	needs.Tool(t, "setfattr", "attr")
 	dir := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", s.script+"\nexit $failed", s.file)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = dir, s.environment(t, dir), time.Minute
+	cmd.Dir, cmd.Env, cmd.WaitDelay = dir, append(s.environment(t, dir), env...), time.Minute
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -15,6 +15,7 @@ import (
 const (
 	sourceRoot     = "../../../.."
 	exceptionsFile = "testdata/exceptions.txt"
+	nightlyDir     = "testdata/nightly"
 )
 
 var (
@@ -79,23 +80,41 @@ func (m source) printed(a taken, all []source) bool {
 // exception is a line of exceptionsFile.
 type exception struct {
 	kind       string // the heading up to its colon
+	subject    string // the rest of the heading
 	file, text string
 	used       bool
 }
 
+func (e *exception) matches(m source) bool {
+	return e.file == m.File && strings.Contains(m.Text, e.text)
+}
+
 func readExceptions(t *testing.T) (all []*exception) {
-	var kind string
+	var kind, subject string
+	nightly := readScenarios(t, nightlyDir)
 	for line := range strings.Lines(readFile(t, exceptionsFile)) {
 		first, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
 		switch rest = strings.TrimSpace(rest); {
 		case strings.HasPrefix(first, "## "):
-			kind = first[3:]
+			kind, subject = first[3:], rest
+			if kind == "nightly" && !slices.ContainsFunc(nightly, func(s scenario) bool { return s.name == subject }) {
+				t.Errorf("%s: %s has no scenario %q", exceptionsFile, nightlyDir, subject)
+			}
 			file, test, _ := strings.Cut(rest, " ")
 			if kind == "followed by" && !strings.Contains(readFile(t, path.Join(sourceRoot, file)), "func "+test+"(") {
 				t.Errorf("%s: %s has no test %s", exceptionsFile, file, test)
 			}
 		case first != "" && first[0] != '#':
-			all = append(all, &exception{kind: kind, file: first, text: rest})
+			all = append(all, &exception{kind: kind, subject: subject, file: first, text: rest})
+		}
+	}
+	return all
+}
+
+func readSources(t *testing.T) (all []source) {
+	for _, m := range messages.InModule(t, sourceRoot) {
+		if advises(m) && !slices.ContainsFunc(all, func(o source) bool { return o.File == m.File && o.Text == m.Text }) {
+			all = append(all, newSource(m))
 		}
 	}
 	return all
@@ -104,15 +123,9 @@ func readExceptions(t *testing.T) (all []*exception) {
 // checkCoverage fails for advice in the source that is neither followed nor an exception, and for
 // exceptions that are no longer needed.
 func checkCoverage(t *testing.T, followed []taken) {
-	var all []source
-	for _, m := range messages.InModule(t, sourceRoot) {
-		if advises(m) && !slices.ContainsFunc(all, func(o source) bool { return o.File == m.File && o.Text == m.Text }) {
-			all = append(all, newSource(m))
-		}
-	}
-	exceptions, counts := readExceptions(t), map[string]int{}
+	all, exceptions, counts := readSources(t), readExceptions(t), map[string]int{}
 	for _, m := range all {
-		i := slices.IndexFunc(exceptions, func(e *exception) bool { return e.file == m.File && strings.Contains(m.Text, e.text) })
+		i := slices.IndexFunc(exceptions, func(e *exception) bool { return e.matches(m) })
 		switch {
 		case slices.ContainsFunc(followed, func(a taken) bool { return m.printed(a, all) }):
 			counts["run"]++

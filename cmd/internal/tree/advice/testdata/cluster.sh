@@ -125,3 +125,13 @@ run 'brigade ctl edit .*webhook'; prints updated; run 'brigade ctl token add .*'
 JOB=t; ok ctl add "s3://bkt?endpoint=$old" t --id t --set=source.{access_key,secret_key,session_token}=env:AWS_ACCESS_KEY_ID $D
 reaches 'paused|failed|succeeded'
 given '[12]' ctl edit t --set source.access_key=env:AWS_REGION --set source.secret_key=env:AWS_SECRET_ACCESS_KEY $D; add '\((--set .*)\)'; prints session_token
+
+## lost keys
+servers old
+node; ok ctl remote add far --endpoint $old $keys $D
+ok ctl add old:bkt j --id j $D; reaches succeeded; ok ctl add far:bkt k --id k $D; JOB=k reaches succeeded
+ok ctl redo j --paused $D; ok ctl redo k --paused $D; halt; rm -r data.key j/a.log k/a.log; node
+code=2 ok ctl edit j --set compare=size $D; prints 'no stored value'
+given 1 ctl continue j $D; from jobservice/open.go; run 'again with (.*)' --set source.access_key=env:AWS_ACCESS_KEY_ID --set source.secret_key=env:AWS_SECRET_ACCESS_KEY
+again; reaches succeeded; holds j $all
+JOB=k; given 1 ctl continue k $D; from jobservice/remotes.go; run 'again with (.*)' --endpoint $old $keys; again; reaches succeeded; holds k $all

@@ -226,3 +226,15 @@ public() { curl -sf $new/$1/a.log | cmp - src/a.log; }
 publish '*'; s3 -X PUT $new/one
 given 0 copy old:bkt new:one --set buckets.create=true --set buckets.settings=policy; add '--set buckets.existing=configure'; public one
 ok migrate old:bkt new:two --yes; given 0 migrate old:bkt new:two --final --yes; add --dry-run; prints '3 objects'
+
+## waves
+ok migrate src dst --include '/sub/**' --final --yes; echo application >dst/sub/b.log; given 4 copy src dst --id plain
+from remedy.go; run 'brigade ctl destinations release .*--path .*'; again; diff -r src dst
+
+## rare imports
+printf '%s\n' '[az]' 'type = azureblob' 'account = acct' "endpoint = https://$FREE1" 'env_auth = true' >rclone.conf
+given 0 remote import --rclone rclone.conf az; from rclone_azure.go; run 'brigade remote edit .*=true'; ok remote show az; prints 'managed_identity.*true'
+printf '%s\n' job-ID=t job-type=transfer src-filetype=diskfile src-absolutepath=$PWD/src transfer-error-output=errors \
+  des-{accesskey=id,secretkey=x,endpoint=http://$FREE1,bucketName=bkt} >t.cfg
+mkdir -p dst/a.log/x; touch dst/a.log/x/y; code=3 ok import t.cfg --set destination.url=$PWD/dst --set retries=0
+given 0 convert t.cfg; run '(brigade ctl export --format osstransfer) writes this' t lists; grep -rq a.log lists

@@ -5,6 +5,7 @@
 # ADVICE is an extended regular expression for a part of one line that "given" printed. If it has a group, that
 # is the advice. Placeholders such as JOB and FILE are replaced with the variables of the same names. Any command
 # that fails is reported, and the scenario continues.
+steps=$BASH_ENV
 unset BASH_ENV
 set -f
 export BRIGADE_TEST_RUN_MAIN=1 GOGC=400
@@ -64,6 +65,7 @@ ok() { execute "brigade ${*@Q}"; }                            # ok ARGS prepares
 given() { code=$1 ok "${@:2}"; typed=("${@:2}") advice=$out; } # given CODE ARGS prints the advice
 shown() { advice=$(<"$1"); }                                   # shown FILE reads the advice from a file
 from() { origin=$1; } # from FILE names the source of the next advice, if it is short or built by package cmdline
+awaited() { await "$@"; typed=("${@:2}") advice=$out; }        # awaited PATTERN ARGS is "given" for advice that comes later
 
 # Following. WORDS complete the advice, for example with the value of a flag.
 add() { take "$1"; execute "brigade ${typed[*]@Q} $took $(quote "${@:2}")"; } # add ADVICE WORDS extends the given line
@@ -105,6 +107,10 @@ await() { # await PATTERN ARGS repeats a command until it prints the pattern
   until code='*' ok "${@:2}"; [[ $out =~ $1 ]] || ((SECONDS > end)); do sleep .2; done
   prints "$1"
 }
+eventually() { # eventually LINE repeats a line of the shell until it succeeds
+  local end=$((SECONDS + 240))
+  until eval "$1"; do ((SECONDS < end)) || { fail "timed out: $1"; return; }; sleep .2; done
+}
 
 # Preparing.
 fresh() { # fresh restores src, and removes dst and the state of local jobs
@@ -122,6 +128,14 @@ servers() { # servers NAMES adds a remote for each of the S3 servers old, new an
   local name
   for name; do ok remote add $name --endpoint ${!name} $keys; done
   if [[ $old ]]; then s3 -X PUT $old/bkt && fill; fi
+}
+isolate() { # isolate starts the scenario again with its own mounts, and a network that has only loopback
+  [[ $isolated ]] || isolated=1 BASH_ENV=$steps exec unshare $( ((UID == 0)) || echo --map-root-user) --mount --net bash -c "$BASH_EXECUTION_STRING" "$0"
+  ip link set lo up
+}
+ports() { # ports N prints the flags for the Nth node of a cluster, whose address for --join is $FREE2, $FREE4 or $FREE6
+  local peer=FREE$(($1 * 2 - 1)) gossip=FREE$(($1 * 2))
+  echo "--bind ${ADDRESS:-127.0.0.1} --peer-port ${!peer#*:} --gossip-port ${!gossip#*:}"
 }
 node() { launch ok node start $D "$@"; }
 launch() { background=1 "$@"; ready; } # launch STEP takes a step that starts the node
