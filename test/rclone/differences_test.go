@@ -29,7 +29,15 @@ var differences = []difference{
 		})
 	}},
 	{"Listed name is missing", func(c *comparison, p string) bool {
-		return strings.Contains(c.ours.stderr, "in --files-from matched no object") && (p == exitCode || c.verb == "sync" && c.onlyWeKeep(p))
+		missing := slices.ContainsFunc(strings.Fields(c.contents["names"].content), func(name string) bool {
+			return !c.before.has(path.Join(c.src, name))
+		})
+		reported := strings.Contains(c.ours.stderr, "in --files-from matched no object") ||
+			missing && c.ours.code == 4 && c.has("--files-from", "--files-from-raw")
+		return reported && (p == exitCode || c.verb == "sync" && c.onlyWeKeep(p))
+	}},
+	{"Listed name is in the destination", func(c *comparison, p string) bool {
+		return c.has("--files-from", "--files-from-raw") && within(c.dst, c.src) && within(c.sourceOf(p), c.dst) && c.untouched(p)
 	}},
 	{"Nothing is selected", func(c *comparison, p string) bool {
 		return emptySource.MatchString(c.ours.stdout) && (p == exitCode || c.onlyWeKeep(p))

@@ -135,6 +135,11 @@ func (l *line) chooseCommand() (string, error) {
 	case l.verb == "rm" && likeAWS && len(l.places) == 1:
 		l.choosePatterns()
 		if l.has("recursive") {
+			if location, _ := splitOptions(l.places[0]); l.tool == MC && !isDirectory(location) { // mc also accepts one object.
+				if isObject, err := l.Exists(l.places[0]); isObject || err != nil {
+					return l.verb, err
+				}
+			}
 			l.places[0] = asDirectory(l.places[0])
 		} else if l.tool != 0 && slices.ContainsFunc([]string{"include", "exclude", "min-age", "max-age"}, l.has) {
 			return "", errors.New("filters need --recursive, without which " + l.tool.String() + " deletes only one object; for one object, omit them")

@@ -124,6 +124,7 @@ func TestTranslate(t *testing.T) {
 		"mv -r nas/b/object c/":                 "moveto nas:b/object c/object --overwrite",
 		"rm -r --force --older-than 1d2h nas/b": "rm nas:b -r --yes --min-age=24h2h --patterns=mc",
 		"cp a b --exclude nas/b":                "cp a b --exclude nas/b",
+		"rm -r --force nas/b/object":            "rm nas:b/object -r --yes --patterns=mc",
 		"cp a ./nas/b":                          "cp a ./nas/b",
 		"mirror nas ./b":                        "copy nas: ./b --all-buckets --patterns=mc --compare=missing",
 
@@ -148,6 +149,7 @@ func TestTranslateRejects(t *testing.T) {
 		"deletefile nas:a --min-age 1d":                           "single object",
 		"mv -r . unimported/b":                                    "remote import --mc",
 		"mirror /a unimported":                                    "remote import --mc",
+		"cp -r nas ./b":                                           "add a bucket",
 		"rm -r nas/b":                                             "add --force",
 		"mirror --remove --exclude b/* nas old":                   "bucket's name",
 		"sync a b --immutable":                                    "would not stop the deletions",

@@ -20,9 +20,14 @@ func (l *line) namesAlias(args []string) bool {
 	if !slices.Contains([]string{"cp", "mv", "rm", "cat"}, l.verb) {
 		return false
 	}
+	places := 0
 	for i, arg := range args {
+		if isFlag(arg) || i > 0 && isFlag(args[i-1]) && l.takesValue(args[i-1]) {
+			continue
+		}
+		places++
 		name, _, found := strings.Cut(arg, "/")
-		if !found || remote.CheckName(name) != nil || i > 0 && isFlag(args[i-1]) && l.takesValue(args[i-1]) {
+		if !found && places > 1 || remote.CheckName(name) != nil { // A bare name may be a new directory.
 			continue
 		}
 		if _, err := os.Lstat(name); err != nil && (l.IsRemote(name) || l.isAlias(name)) {
