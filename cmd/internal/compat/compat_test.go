@@ -103,7 +103,8 @@ func TestTranslate(t *testing.T) {
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
 		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --set=compare=rclone --set=filter.dir_markers=false --patterns rclone --rclone-config=other",
 
-		"delete nas:a --patterns rclone --max-delete 5":                                   "rm nas:a --set=filter.dir_markers=false --patterns rclone --recursive --set=delete.max=5 --set=delete.max_share=100%",
+		"delete nas:a --patterns rclone --max-delete 5": "rm nas:a --set=filter.dir_markers=false --patterns rclone --recursive --set=delete.max=5 --set=delete.max_share=100%",
+
 		"BRIGADE_PATTERNS=rclone delete nas:a --min-age 1d":                               "rm nas:a --set=filter.dir_markers=false --min-age 1d --recursive",
 		"copy a s3://b --grants read=uri=http://acs.amazonaws.com/groups/global/AllUsers": "copy a s3://b --dst-option=acl=public-read",
 
