@@ -205,15 +205,18 @@ func (e patternEnds) relative(source, destination place, pattern, dialect string
 		(pattern == source.path+"/"+source.withContents(rest) || strings.ContainsAny(first, "*?[")) {
 		return "", false // aws-cli matches it against the absolute path
 	}
+	// In rclone's dialect, NAME/KEY matches at any depth, and a folder may share a bucket's name.
+	mayNameFolder := func(rest string) bool {
+		return dialect == DialectRclone && pattern == first+"/"+rest && !strings.Contains(first, ":")
+	}
 	if ok {
-		return rest, true
+		return rest, !mayNameFolder(rest)
 	}
 	if rest, ok = destination.cut(pattern); ok && (destination.local || serverPrefix.MatchString(pattern)) {
 		return rest, true
 	}
 	if rest, ok = destination.cut(unanchored); ok && mayNameBucket && !onlyWildcards(rest) && !source.contains(first) {
-		// In rclone's dialect, NAME/KEY matches at any depth, and a folder may share the bucket's name.
-		return rest, dialect != DialectRclone || pattern != first+"/"+rest
+		return rest, !mayNameFolder(rest)
 	}
 	if rest, ok = source.cutTail(pattern); ok {
 		return rest, first == "." || first == ".."
@@ -344,6 +347,7 @@ func (j *Job) misplacedWarnings() (notes []Note) {
 		ends.remotes[i] = strings.TrimSuffix(serverPrefix.FindString(location), ":")
 	}
 	found := ends.find(j.patterns())
+	onlyCopies := j.Destination.URL != "" && j.Delete.Mode == "" && !j.Move.Enabled
 	for _, m := range found[:min(len(found), maxMisplacedWarnings)] {
 		effect := "is taken to name keys inside it, unless it has that path;"
 		switch first, _, _ := strings.Cut(m.pattern, "/"); {
@@ -356,7 +360,9 @@ func (j *Job) misplacedWarnings() (notes []Note) {
 		}
 		text := fmt.Sprintf("patterns are relative to the source, so %.200q %s write %.200q",
 			m.pattern, effect, fromTop(m.meant, m.dialect))
-		if below := inFolders(m.meant, m.dialect); below != "" && !m.include {
+		// With a wildcard, the keys in folders are protected from deletion, but are still copied.
+		matters := !onlyCopies || !strings.Contains(m.meant, "*")
+		if below := inFolders(m.meant, m.dialect); below != "" && !m.include && matters {
 			text += fmt.Sprintf(" and, for the keys in folders, %.200q", below)
 		}
 		notes = append(notes, Note{Key: "filter." + verbOf(m.include), Text: text})

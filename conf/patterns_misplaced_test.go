@@ -76,3 +76,12 @@ func TestOnlyEvidentExclusionsSkipKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestRclonePatternMayStartWithTheSourceBucketsName(t *testing.T) {
+	for pattern, want := range map[string]bool{"data/*.csv": false, "/data/*.csv": true, "nas:data/*.csv": true} {
+		meant, evident := patternEnds{source: "s3://data"}.reader()(pattern, DialectRclone)
+		if meant != "*.csv" || evident != want {
+			t.Errorf("%s is read as %q, evident: %t; want *.csv and %t", pattern, meant, evident, want)
+		}
+	}
+}
