@@ -93,8 +93,8 @@ func TestAzureDestination(t *testing.T) {
 		a := newTierlessAccount(t, azurite)
 		a.Run(exitcode.OK, "copy", a.Src+"/", a.at("from")) // Azurite reports these blobs as Hot
 		d := a.Document(exitcode.OK, "copy", a.at("from"), a.at("to"), "--transfers=1")
-		if d.Objects.Copied != 10 || d.Objects.Lossy != 10 || a.rejected.Load() != 1 {
-			t.Errorf("objects = %+v after %d rejections, want 10 copied without their tier after 1", d.Objects, a.rejected.Load())
+		if d.Objects.Copied != 10 || d.Objects.Lossy != 10 || a.rejected.Load() != 3 {
+			t.Errorf("objects = %+v after %d rejections, want 10 copied without their tier after 3", d.Objects, a.rejected.Load())
 		}
 	})
 	t.Run("tier of a large object", func(t *testing.T) {
