@@ -125,7 +125,7 @@ func (c *call) restore() *fault {
 	switch {
 	case o == nil:
 		return noSuchKey()
-	case o.Class != "ARCHIVE" && o.Class != "DEEP_ARCHIVE":
+	case !isArchive(o.Class):
 		return &fault{405, "RestoreNonArchiveObject", "Restore non archive object."}
 	case doc.Days < 1 || doc.Tier != "Standard" && doc.Tier != "Bulk" && (doc.Tier != "Expedited" || o.Class == "DEEP_ARCHIVE"):
 		return &fault{400, "InvalidArgument", "Days or Tier is not valid."}

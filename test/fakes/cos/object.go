@@ -245,7 +245,7 @@ func (c *call) shown(b *bucket, o *memory.Object) (*memory.Object, *fault) {
 
 // isArchived reports whether content has to be restored before it can be read.
 func isArchived(o *memory.Object) bool {
-	return (o.Class == "ARCHIVE" || o.Class == "DEEP_ARCHIVE") && !strings.Contains(o.Header.Get(headerRestore), `"false"`)
+	return isArchive(o.Class) && !strings.Contains(o.Header.Get(headerRestore), `"false"`)
 }
 
 func archived() *fault {
@@ -311,3 +311,7 @@ func (c *call) delete() *fault {
 	c.DeleteObject()
 	return nil
 }
+
+// isArchive reports whether objects of a class must be restored before they can be read. We believe
+// that MAZ_ARCHIVE behaves like ARCHIVE.
+func isArchive(class string) bool { return strings.HasSuffix(class, "ARCHIVE") }
