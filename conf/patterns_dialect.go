@@ -239,7 +239,7 @@ func CompilePatterns(job *fsm.Spec) (*filter.Filter, error) {
 		f.Protect = slices.Concat(ProtectedPatterns(spec.Include, spec.Exclude), ProtectedPatterns(RulePatterns(spec.Rules)))
 	}
 	f.Exclude = slices.Concat(f.Exclude, pathPatterns(job))
-	root, _ := locate(ends.source)
+	root := locate(ends.source)
 	if f.List, err = compileDialect(spec, root.directory()); err != nil {
 		return nil, err
 	}
@@ -256,7 +256,7 @@ var globSyntax = regexp.MustCompile(`[*?[\]{}\\]`)
 func pathPatterns(job *fsm.Spec) (patterns []string) {
 	var bucket string
 	if ends := endsOf(job); ends.child || job.Buckets.All {
-		source, _ := locate(ends.source)
+		source := locate(ends.source)
 		bucket = source.name() + "/"
 	}
 	for _, path := range job.Filter.ExcludePaths {

@@ -33,8 +33,8 @@ type place struct {
 // serverPrefix matches a scheme or the name of a remote.
 var serverPrefix = regexp.MustCompile(`^[\w.+-]+:(?://)?`)
 
-// locate parses a location as it is written or stored. It returns false if there is no path.
-func locate(location string) (place, bool) {
+// locate parses a location as it is written or stored. The path is "" if it has none.
+func locate(location string) place {
 	server := serverPrefix.FindString(location)
 	p := place{path: location[len(server):], local: server == "" || server == "file://"}
 	if strings.HasSuffix(server, "//") {
@@ -47,7 +47,7 @@ func locate(location string) (place, bool) {
 		p.path = filepath.ToSlash(abs)
 	}
 	p.path = strings.TrimSuffix(p.path, "/")
-	return p, p.path != ""
+	return p
 }
 
 // withAlias sets the place's alias. remote is the name of its remote, or "".
@@ -173,8 +173,8 @@ func (e patternEnds) find(spec fsm.FilterSpec) []misplaced { return findMisplace
 
 // reader returns the patternReader for the job's locations.
 func (e patternEnds) reader() patternReader {
-	source, _ := locate(e.source)
-	destination, _ := locate(e.destination)
+	source := locate(e.source)
+	destination := locate(e.destination)
 	source, destination = source.withAlias(e.remotes[0]), destination.withAlias(e.remotes[1])
 	source.has = e.sourceHas
 	return func(pattern, dialect string) (string, bool) {
@@ -245,7 +245,7 @@ func findMisplaced(spec fsm.FilterSpec, read patternReader) (found []misplaced) 
 // vetoes returns the vetoes that protect the keys that misplaced excludes name, in any dialect.
 func (e patternEnds) vetoes(spec fsm.FilterSpec) []filter.Veto {
 	var anchored, flags []string
-	destination, _ := locate(e.destination)
+	destination := locate(e.destination)
 	destination = destination.withAlias(e.remotes[1])
 	inDestination := func(pattern, _ string) (string, bool) {
 		if rest, _ := destination.cut(strings.TrimPrefix(pattern, "/")); !onlyWildcards(rest) {

@@ -120,7 +120,8 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return job, nil
 	}
 	if job.SingleKey != nil {
-		return nil, &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New("filter.keys_from cannot be used when the source is a single object; omit the list, or name the directory")}
+		return nil, &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New(
+			"filter.keys_from cannot be used when the source is a single object; omit the list, or name the directory")}
 	}
 	job.List = &keylist.List{URLs: list.URLs}
 	switch {
