@@ -435,7 +435,7 @@ func (s sourceReader) matchSums(sums store.Checksums) error {
 }
 
 // sourceMismatch returns the error for content that contradicts the checksum that its source reports.
-// Damage cannot be told from an ETag that is no MD5 (https://github.com/treeverse/lakeFS/issues/2486).
+// Damage looks the same as an ETag that is not an MD5 (https://github.com/treeverse/lakeFS/issues/2486).
 func sourceMismatch(key, by string, read, reported store.Checksums, etag string) error {
 	err := mismatchError(key, by, "the data read", read, "the source", reported)
 	if e, ok := errors.AsType[*store.Error](err); ok && by == "md5" && store.SumsOfETag(etag).MD5 == reported.MD5 {

@@ -10,7 +10,7 @@ import (
 )
 
 // throttleTimeout is how long a request waits for a store that throttles it. A job waits longer,
-// because nobody is watching it.
+// because it runs unattended.
 const throttleTimeout = 10 * time.Second
 
 // Retry runs an operation with a job's attempts and backoff, and returns its last error. Unlike a

@@ -71,7 +71,7 @@ func (s *Store) fetchPage(ctx context.Context, token, after string, keys int) (*
 	return s.page(&doc, after, keys)
 }
 
-// withoutCacheControl spares a read the request that tells a default Cache-Control from a stored one.
+// withoutCacheControl spares a read the request that checks whether Cache-Control is stored.
 var withoutCacheControl = &store.Listed{NoCacheControl: true}
 
 // page converts a response to a page with at most the given number of entries.

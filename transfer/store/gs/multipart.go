@@ -183,7 +183,7 @@ func (p *Parallel) CompleteUpload(ctx context.Context, key, id string, parts []s
 	return o, nil
 }
 
-// CompletesUnconditionally tells a move that the server would accept a completion that arrives late.
+// CompletesUnconditionally marks a store whose server would accept a completion that arrives late.
 func (*Parallel) CompletesUnconditionally() {}
 
 // conditionHolds stats the object and returns an error of class Precondition if c does not hold.

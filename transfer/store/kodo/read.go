@@ -150,7 +150,7 @@ func (s *Store) Open(ctx context.Context, key string, opts store.OpenOptions) (i
 	return body, o, nil
 }
 
-// describe gives a downloaded object its stored metadata, which only the stat API tells from the
+// describe gives a downloaded object its stored metadata, which only the stat API separates from the
 // domain's defaults. seen is the caller's description of the object.
 func (s *Store) describe(ctx context.Context, o *store.Object, seen store.Object) (err error) {
 	if seen.Meta == nil {
