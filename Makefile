@@ -9,7 +9,7 @@ export PATH := $(CURDIR)/bin/tools:$(PATH)
 
 SHELL   := bash
 HEAD    := $(shell git rev-parse --short=12 HEAD 2>/dev/null)
-RELEASE := $(shell sed -n 's/^const Release = "\(.*\)"/\1/p' internal/buildinfo/version.go)
+RELEASE := $(shell sed -n 's/^const Release = "\(.*\)"/\1/p' internal/leaf/buildinfo/version.go)
 VERSION := $(or $(shell git describe --tags --exact-match --match 'v*' --dirty 2>/dev/null | sed 's/^v//'),$(RELEASE)$(HEAD:%=+%))
 LDFLAGS := -s -w -X main.version=$(VERSION)
 BIN     := bin/brigade

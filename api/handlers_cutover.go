@@ -10,8 +10,8 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, error) {

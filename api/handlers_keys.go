@@ -13,7 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 // keyHandlers serves the routes for rotating the cluster key.

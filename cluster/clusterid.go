@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // ErrOtherCluster is returned when a node from another cluster is rejected. Two clusters never

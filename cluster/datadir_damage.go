@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // ErrDamaged means that the state cannot be read, because a disk fault or another program has

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 const (

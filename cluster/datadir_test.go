@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 func TestOpenDir(t *testing.T) {

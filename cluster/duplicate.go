@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // StateMachine is the replicated state that log entries are applied to.

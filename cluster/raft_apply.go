@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // MaxEntry is the maximum size of a log entry in bytes. Larger entries would delay heartbeats.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/bucketbrigade/brigade/internal/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
 )
 
 // Fields is a job file in the shape of a form: the text of each key, by dotted path. A list has one

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/internal/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
 )
 
 func TestFieldsSurviveYAMLAndJSON(t *testing.T) {

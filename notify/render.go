@@ -22,7 +22,7 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/bucketbrigade/brigade/clip"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 //go:embed templates

@@ -10,13 +10,13 @@ import (
 func commandImports() map[string][]string {
 	const term, job = "cmd/internal/term", "internal/job"
 	return map[string][]string{
-		term:                {"internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "suggest"},
-		"internal/sshhost":  nil,
-		"internal/snapshot": nil,
+		term:                      nil,
+		"internal/deploy/sshhost": nil,
+		"internal/snapshot":       nil,
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
 		"cmd/internal/ctl": {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
-			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
+			"internal/snapshot",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 			"internal/job/leftbehind", "internal/job/migration",
 		},
@@ -24,29 +24,27 @@ func commandImports() map[string][]string {
 }
 
 // applicationLayers lists the packages under cmd and internal from the bottom up. A package may
-// import only packages of the layers before its own.
+// import only packages of the layers before its own, and the leaves.
 func applicationLayers() [][]string {
 	return [][]string{
-		{"internal/fieldtext", "internal/fsutil", "internal/helptext", "internal/shortlived", "internal/tick"},
-
-		{"internal/atomicfile", "internal/buildinfo", "internal/cmdline", "internal/display", "internal/exitcode", "internal/logging"},
+		{"internal/logging"},
 
 		{"internal/job/leftbehind"},
 
 		{"internal/job/migration"},
 
-		{"internal/jobstatus", "internal/parquetfooter"},
+		{"internal/jobstatus"},
 
 		{"internal/job/inventory"},
 
-		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
+		{"internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
 			"internal/job/bucketsetup/setting", "internal/job/selection"},
 
 		{"internal/job/moved", "internal/job/destinations"},
 
 		{"internal/job/survey", "internal/job/users"},
 
-		{"internal/conformance", "internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/sshhost"},
+		{"internal/conformance", "internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/deploy/sshhost"},
 
 		{"internal/job", "internal/remote/foreign", "internal/remote/probe"},
 
@@ -84,7 +82,7 @@ func TestCommandsDependDownwards(t *testing.T) {
 		}
 	}
 	for _, p := range packages(t) {
-		if !withinAny(p.name(), "cmd", "internal") || len(p.GoFiles) == 0 {
+		if !withinAny(p.name(), "cmd", "internal") || isLeaf(p.name()) || len(p.GoFiles) == 0 {
 			continue
 		}
 		mine, known := rank[p.name()]
@@ -97,7 +95,7 @@ func TestCommandsDependDownwards(t *testing.T) {
 			if below, command := rank[imported]; command && below >= mine {
 				t.Errorf("%s imports %s, which is not below it", p.name(), imported)
 			}
-			if bounded && imported != "internal/cmdline" && !slices.Contains(allowed, imported) {
+			if bounded && !isLeaf(imported) && !slices.Contains(allowed, imported) {
 				t.Errorf("%s imports %s; allowed: %v", p.name(), imported, allowed)
 			}
 		}

@@ -91,7 +91,12 @@ func packages(t *testing.T) []*listed {
 	return all
 }
 
-// importRule says which packages of this module a tree of packages may import.
+// isLeaf reports whether a package is one of the small helpers that every layer may import.
+func isLeaf(name string) bool {
+	return withinAny(name, "internal/leaf", "clip", "redact", "suggest", "tally")
+}
+
+// importRule says which packages of this module a tree of packages may import, besides the leaves.
 type importRule struct {
 	tree    string
 	allowed []string
@@ -104,6 +109,7 @@ func mayImport() []importRule {
 		{"change/minio", []string{"change", "change/event", "fsm"}},
 		{"change/sqs", []string{"change", "change/event", "fsm", "transfer/store"}},
 		{"change", []string{"change", "change/event"}},
+		{"internal/leaf", nil},
 		{"clip", nil},
 		{"tally", nil},
 		{"redact", nil},
@@ -120,7 +126,7 @@ func mayImport() []importRule {
 		}},
 		{"transfer/store", []string{
 			"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mountinfo",
-			"redact", "suggest", "internal/fsutil", "transfer/internal/plainer",
+			"transfer/internal/plainer",
 		}},
 		{"transfer/limit", nil},
 		{"transfer/filter", []string{"transfer/store"}},
@@ -128,7 +134,7 @@ func mayImport() []importRule {
 		{"transfer/record", []string{"transfer/store"}},
 		{"transfer/checksum", []string{"transfer/store", "transfer/md5lanes"}},
 		{"transfer/compare", []string{"transfer/store", "transfer/checksum"}},
-		{"transfer/keylist", []string{"tally", "transfer/store", "transfer/listformat", "transfer/compare", "transfer/record"}},
+		{"transfer/keylist", []string{"transfer/store", "transfer/listformat", "transfer/compare", "transfer/record"}},
 		{"transfer/backlog", []string{"transfer/keylist", "transfer/record"}},
 		{"transfer/breaker", []string{"transfer/limit", "transfer/store"}},
 		{"transfer/concurrency", []string{"transfer/limit"}},
@@ -146,7 +152,7 @@ func mayImport() []importRule {
 			"transfer/store", "transfer/store/xattr",
 		}},
 		{"transfer/internal/handler", []string{
-			"tally", "transfer/compare", "transfer/history", "transfer/record", "transfer/request", "transfer/store",
+			"transfer/compare", "transfer/history", "transfer/record", "transfer/request", "transfer/store",
 		}},
 		{"transfer/internal/move", []string{
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/internal/proof", "transfer/listing", "transfer/record",
@@ -163,25 +169,25 @@ func mayImport() []importRule {
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/access", []string{"transfer/checksum", "transfer/compare", "transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer", []string{
-			"internal/shortlived", "transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
+			"transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
-			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
+			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 			"transfer/internal/plainer",
 			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
-		{"cluster/keyring", []string{"internal/fsutil"}},
+		{"cluster/keyring", nil},
 		{"cluster/rpc", []string{"cluster/keyring"}},
-		{"cluster/spool", []string{"internal/shortlived", "internal/fsutil", "cluster/rpc", "internal/tick"}},
-		{"cluster", []string{"internal/fsutil", "cluster/keyring", "cluster/rpc", "cluster/spool", "internal/tick"}},
+		{"cluster/spool", []string{"cluster/rpc"}},
+		{"cluster", []string{"cluster/keyring", "cluster/rpc", "cluster/spool"}},
 		{"deploy", nil}, // files that are built into the program
-		{"notify", []string{"redact", "tally"}},
+		{"notify", nil},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "internal/fieldtext", "placement", "schedule", "suggest", "transfer/filter"}}, // one folder for each foreign format
+		{"conf", []string{"conf", "fsm", "placement", "schedule", "transfer/filter"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
 		{"scheduler/follow", []string{
-			"change", "fsm", "internal/shortlived", "internal/tick", "schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"change", "fsm", "schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer/record", "transfer/store",
 		}},
 		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
@@ -190,34 +196,31 @@ func mayImport() []importRule {
 		{"scheduler/manifest", []string{"fsm", "scheduler/protocol", "transfer", "transfer/record"}},
 		{"scheduler/place", []string{"fsm", "scheduler/protocol", "transfer/store"}},
 		{"scheduler/worker", []string{
-			"change", "fsm", "internal/tick", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"change", "fsm", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer", "transfer/backlog", "transfer/breaker", "transfer/limit", "transfer/record",
 			"transfer/request", "transfer/store",
 		}},
 		{"scheduler", []string{
-			"fsm", "internal/tick", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
+			"fsm", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
 			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "scheduler/worker", "transfer",
 			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
 		}},
 		{"api/client", []string{"api/internal/auth", "api/internal/wire", "fsm", "placement"}},
 		{"api/internal", []string{"api/client", "api/internal/wire", "fsm"}},
-		{"api/settings", []string{"api/client", "api/internal/wire", "fsm", "notify", "suggest"}},
+		{"api/settings", []string{"api/client", "api/internal/wire", "fsm", "notify"}},
 		{"api", []string{
-			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
+			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
-			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext", "internal/jobstatus",
+			"change", "change/event", "scheduler/follow", "internal/jobstatus",
 			"internal/job/leftbehind", "internal/job/migration",
 		}},
 		// These packages are in internal only to keep their names private. Lower layers import them, so
 		// they must not import the application.
-		{"internal/cmdline", nil},
-		{"internal/display", nil},
-		{"internal/exitcode", nil},
 		{"internal/conformance", []string{"transfer/request", "transfer/store"}},
-		{"internal/job/leftbehind", []string{"api/client", "fsm", "internal/cmdline"}},
-		{"internal/job/migration", []string{"api/client", "conf", "fsm", "internal/cmdline", "internal/display", "internal/job/leftbehind", "transfer/filter"}},
+		{"internal/job/leftbehind", []string{"api/client", "fsm"}},
+		{"internal/job/migration", []string{"api/client", "conf", "fsm", "internal/job/leftbehind", "transfer/filter"}},
 		{"internal/jobstatus", []string{
-			"api/client", "fsm", "schedule", "scheduler", "internal/cmdline", "internal/display", "internal/exitcode",
+			"api/client", "fsm", "schedule", "scheduler",
 			"internal/job/leftbehind", "internal/job/migration",
 		}},
 		{"metrics", []string{
@@ -239,11 +242,8 @@ func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 			continue
 		}
 		for _, imported := range p.ours() {
-			if imported == "clip" && !within(p.name(), "fsm") {
-				continue // Only fsm shortens text by itself, because it stores the result.
-			}
-			if imported == "internal/cmdline" && withinAny(p.name(), "api", "notify", "scheduler") {
-				continue // Their messages recommend commands.
+			if isLeaf(imported) && !within(p.name(), "fsm") {
+				continue // fsm stores its results, so they must not change with a helper.
 			}
 			if !slices.Contains(rules[i].allowed, imported) {
 				t.Errorf("%s imports %s; allowed: %v", p.name(), imported, rules[i].allowed)
@@ -329,12 +329,12 @@ func TestLibrariesHaveOneHome(t *testing.T) {
 		"github.com/spf13/pflag":           {"cmd", "test"},
 		"github.com/vbauerster/mpb":        {"cmd"},
 		"github.com/goccy/go-yaml":         {"conf", "api/page"},
-		"github.com/parquet-go":            {"internal/job/report", "internal/job/inventory", "internal/parquetfooter"},
+		"github.com/parquet-go":            {"internal/job/report", "internal/job/inventory", "internal/leaf/parquetfooter"},
 		"github.com/jedib0t/go-pretty":     {"cmd", "internal/render", "test", "tools"},
 		"github.com/netresearch/go-cron":   {"schedule"},
 		"github.com/wneessen/go-mail":      {"notify"},
 		"github.com/wcharczuk/go-chart":    {"notify"},
-		"golang.org/x/crypto/ssh":          {"internal/sshhost", "test"},
+		"golang.org/x/crypto/ssh":          {"internal/deploy/sshhost", "test"},
 	}
 	for _, p := range packages(t) {
 		for _, imported := range p.theirs() {

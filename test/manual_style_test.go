@@ -132,7 +132,7 @@ func TestChineseManualUsesTheGlossarysTerms(t *testing.T) {
 func translationTables(t *testing.T) []string {
 	t.Helper()
 	var tables []string
-	for _, dir := range []string{"../internal/helptext", "../api/page"} {
+	for _, dir := range []string{"../internal/leaf/helptext", "../api/page"} {
 		before := len(tables)
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if strings.HasSuffix(path, ".tsv") && strings.Contains(filepath.Base(path), "zh") {

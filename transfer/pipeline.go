@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/internal/shortlived"
+	"github.com/bucketbrigade/brigade/internal/leaf/shortlived"
 	"github.com/bucketbrigade/brigade/transfer/bundle"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"

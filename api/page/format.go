@@ -17,8 +17,8 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/helptext"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/helptext"
 )
 
 // escapeUnprintable escapes characters that are invisible or affect the surrounding text: control

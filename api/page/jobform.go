@@ -10,7 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
 )
 
 // maxDraftForm is the maximum size of a job's or a remote's form, in bytes.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
 )
 
 // browseStep is one page of the store browser.

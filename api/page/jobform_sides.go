@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
 )
 
 const (

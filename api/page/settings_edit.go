@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/helptext"
+	"github.com/bucketbrigade/brigade/internal/leaf/helptext"
 )
 
 func settingScreens() []screen {

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // MaxKeys is the maximum number of keys in a key file: the current key and, during a rotation, one

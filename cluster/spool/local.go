@@ -22,8 +22,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/internal/fsutil"
-	"github.com/bucketbrigade/brigade/internal/shortlived"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/shortlived"
 )
 
 // MaxSegment is the maximum size of a segment in bytes.

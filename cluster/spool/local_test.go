@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/internal/fsutil"
-	"github.com/bucketbrigade/brigade/internal/shortlived"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/shortlived"
 )
 
 func openSpool(t *testing.T) *Local {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (

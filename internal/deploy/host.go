@@ -18,7 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/sshhost"
+	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
 )
 
 //go:embed host.sh

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/sshhost"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const pollInterval = 500 * time.Millisecond // interval between checks of a node's status

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/display"
-	"github.com/bucketbrigade/brigade/internal/process"
-	"github.com/bucketbrigade/brigade/internal/sshhost"
+	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 )
 
 // Local controls the node on this machine. Its methods return a description of what they did.

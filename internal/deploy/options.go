@@ -16,8 +16,8 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/conf/ossimport"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
-	"github.com/bucketbrigade/brigade/internal/sshhost"
+	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 const (

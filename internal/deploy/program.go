@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // program is a Brigade binary for one operating system and architecture.

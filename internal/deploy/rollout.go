@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
-	"github.com/bucketbrigade/brigade/internal/sshhost"
+	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
 )
 
 // Rollout performs one operation on the machines in a host list.

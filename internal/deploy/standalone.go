@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 // A node that was started by hand without a cluster key is a separate, standalone cluster. One such

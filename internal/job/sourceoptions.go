@@ -6,7 +6,7 @@ import (
 	"net/url"
 
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // addSourceOptions adds the URL options that flags have set to the source's location. It skips an

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/change/minio"
 	"github.com/bucketbrigade/brigade/change/sqs"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	places "github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"

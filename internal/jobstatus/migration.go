@@ -7,8 +7,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 // AddMigration sets the fields Final and Remedy of the document of a cluster's job.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/spool"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/vitals"
-	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 // nodeLog holds a node's logger and its output.

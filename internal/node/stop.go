@@ -8,8 +8,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/process"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 const (

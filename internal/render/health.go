@@ -5,7 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // HealthText describes a job that needs attention, such as "blocked: no node accepts work".

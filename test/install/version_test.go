@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-const versionFile = "internal/buildinfo/version.go"
+const versionFile = "internal/leaf/buildinfo/version.go"
 
 // TestReleaseIsOneVersion: the places that a release changes by hand agree.
 func TestReleaseIsOneVersion(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // maxRemedies is the number of remedies within which a migration must finish.

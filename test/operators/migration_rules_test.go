@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // This file has the rules of docs/reference/protection.md, and the meaning of each verdict.

@@ -23,7 +23,7 @@ var bugs = []bug{
 	{"log-not-synced", chaosWith("outage"), "cluster/node.go",
 		"raftboltdb.New(raftboltdb.Options{",
 		"raftboltdb.New(raftboltdb.Options{ NoSync: BUG,"},
-	{"file-not-synced", chaos, "internal/fsutil/fsutil.go",
+	{"file-not-synced", chaos, "internal/leaf/fsutil/fsutil.go",
 		"err = f.Sync()",
 		"if !BUG { err = f.Sync() }"},
 	{"edit-overwrites-edit", chaos, "api/handlers_jobs.go",

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/text/width"
 
 	"github.com/bucketbrigade/brigade/clip"
-	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // quoteChars lists the quotation marks that keyboards and word processors produce.

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/conf/osstransfer"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 func must(t *testing.T, err error) {

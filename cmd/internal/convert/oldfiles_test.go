@@ -17,8 +17,8 @@ import (
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/conf/osstransfer"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	fakeoss "github.com/bucketbrigade/brigade/test/fakes/oss"
 	"github.com/bucketbrigade/brigade/test/output"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // TestOpen: the link signs in at the node's page, by a token that is made for the browser and has the role that is asked for.

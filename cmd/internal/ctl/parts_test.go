@@ -10,8 +10,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	fake "github.com/bucketbrigade/brigade/test/fakes/oss"
 	"github.com/bucketbrigade/brigade/test/output"
 )

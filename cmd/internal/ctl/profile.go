@@ -12,9 +12,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/display"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 func newCtlProfile(a *app, f *clientFlags) *cobra.Command {
@@ -44,7 +44,7 @@ object data.`,
 				return exitcode.BadFlag("output", "%s is not a regular file", name)
 			}
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *client.Client) error {
-				if err := atomicfile.Write(name, func(w io.Writer) error { return c.Profile(ctx, kind, seconds, w) }); err != nil {
+				if err := fsutil.WriteStream(name, func(w io.Writer) error { return c.Profile(ctx, kind, seconds, w) }); err != nil {
 					return err
 				}
 				return a.print(cmd, map[string]string{"file": name, "kind": kind}, "wrote %s; view it with go tool pprof", display.Printable(name))

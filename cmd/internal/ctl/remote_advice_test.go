@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/tlstest"
 	"github.com/bucketbrigade/brigade/transfer/store"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // TestJobsBetweenPasses: the list says when each goes on. Whoever watches one sees the end of its pass, with the exit code of that.

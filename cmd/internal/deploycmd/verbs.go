@@ -9,8 +9,8 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/internal/deploy"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
-	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 )
 
 // verb describes one of the start, stop and restart commands, which follow those of ossimport and

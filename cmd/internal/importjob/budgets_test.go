@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
 	fakeoss "github.com/bucketbrigade/brigade/test/fakes/oss"
 	fakes3 "github.com/bucketbrigade/brigade/test/fakes/s3"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // writeOld creates source files that were last modified a year ago.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // dryRun returns the result of a dry run with these flags.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // planned is the report of a plan that names something. Files that came right before a pass stay in it, so there may be some that do not.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/output"
 )
 

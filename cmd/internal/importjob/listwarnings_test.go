@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // TestListsAreNeverMisreadSilently runs with --quiet, and expects each message exactly once.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 func TestMigrateKeepsOwnersModesAndLinks(t *testing.T) {

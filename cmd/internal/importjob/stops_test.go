@@ -12,8 +12,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // TestStopAfter: each run copies four objects of nine bytes, and reports exactly those.

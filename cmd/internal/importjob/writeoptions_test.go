@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	fake "github.com/bucketbrigade/brigade/test/fakes/s3"
 	"github.com/bucketbrigade/brigade/test/servers"
 )

@@ -17,11 +17,11 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/backup"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
-	"github.com/bucketbrigade/brigade/internal/display"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
-	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 

@@ -4,8 +4,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/bucketbrigade/brigade/internal/display"
-	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 )
 
 // App holds the process's streams, environment and signals, so that tests can substitute their own.

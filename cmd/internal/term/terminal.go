@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // Terminals records which of the standard streams are terminals.

@@ -14,7 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // leadingZeros matches a number that the flag parser would interpret as octal.

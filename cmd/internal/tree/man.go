@@ -13,9 +13,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
-	"github.com/bucketbrigade/brigade/internal/buildinfo"
-	"github.com/bucketbrigade/brigade/internal/display"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // manDate is the date shown on the man pages. It is fixed at the release date to keep builds

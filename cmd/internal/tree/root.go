@@ -21,11 +21,11 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/remotecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/buildinfo"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/localrecords"
+	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // New returns the root command with all of its subcommands.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -70,8 +70,8 @@ func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 	}
 	c := NewFailureCollector()
 	var missing client.Missing
-	err := atomicfile.Write(files.Records, func(lines io.Writer) error {
-		return atomicfile.Write(files.List, func(keys io.Writer) error {
+	err := fsutil.WriteStream(files.Records, func(lines io.Writer) error {
+		return fsutil.WriteStream(files.List, func(keys io.Writer) error {
 			enc := json.NewEncoder(lines)
 			enc.SetEscapeHTML(false)
 			return EachFailed(ctx, spool, parts, missing.Add, func(r *record.Record) error {

@@ -14,9 +14,9 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -77,7 +77,7 @@ func CollectSummary(
 	name := filepath.Join(dir, "report.jsonl.zst")
 	e := NewSummary(filter)
 	err := withLossesFile(dir, e, func() error {
-		return atomicfile.Write(name, func(w io.Writer) error {
+		return fsutil.WriteStream(name, func(w io.Writer) error {
 			for _, part := range PartsOf(job, buckets) {
 				if err := e.collect(ctx, spool, part, w); err != nil {
 					return err
@@ -141,7 +141,7 @@ const LossesFile = "lost.list"
 // file if there were none.
 func withLossesFile(dir string, e *Summary, read func() error) error {
 	name := filepath.Join(dir, LossesFile)
-	err := atomicfile.Write(name, func(w io.Writer) error {
+	err := fsutil.WriteStream(name, func(w io.Writer) error {
 		e.losses = w
 		defer func() { e.losses = nil }()
 		return read()

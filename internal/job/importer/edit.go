@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // submit adds the job to the state.

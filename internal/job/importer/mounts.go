@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // slowMount is how long a directory may take to respond before the user is notified.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -40,7 +40,7 @@ func (r *Result) PlanRepair(base conf.Job) (*Repair, error) {
 	base.Filter, base.List, base.VerifyUntil, base.Schedule = conf.Filter{}, "", time.Time{}, fsm.Schedule{}
 	if !r.im.single.Load() {
 		repair.List = filepath.Join(r.im.paths.dir, "repair.list")
-		err := atomicfile.Write(repair.List, func(w io.Writer) error {
+		err := fsutil.WriteStream(repair.List, func(w io.Writer) error {
 			return job.WriteRepairList(r.im.stop.Hard, w, r.im.engine.spool, r.Job, r.im.sides.Source.At.Scheme == store.ListScheme)
 		})
 		if err != nil {

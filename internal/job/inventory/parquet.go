@@ -17,7 +17,7 @@ import (
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/bucketbrigade/brigade/internal/parquetfooter"
+	"github.com/bucketbrigade/brigade/internal/leaf/parquetfooter"
 )
 
 // Limits on a page of a Parquet file. One page and one dictionary of each used column are in memory

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 )
 

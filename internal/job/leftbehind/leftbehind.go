@@ -14,7 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 // Facts is what is known about one pair of buckets or directories.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // Remedy is the way out of a state that waiting does not end. The job is run again afterward.

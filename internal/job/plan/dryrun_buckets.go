@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 )
 
 // DryRunBuckets is like DryRun for a job with buckets.all. It calls prepare concurrently with the

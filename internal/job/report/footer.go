@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/bucketbrigade/brigade/internal/parquetfooter"
+	"github.com/bucketbrigade/brigade/internal/leaf/parquetfooter"
 )
 
 // Limits on the footer of a Parquet report.

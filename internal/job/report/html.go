@@ -17,8 +17,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 //go:embed page.html
@@ -122,7 +122,7 @@ func (s *Seal) WritePage(name string) error { return s.WritePageIn(name, English
 
 // WritePageIn is like WritePage for one of the Languages.
 func (s *Seal) WritePageIn(name, lang string) error {
-	return atomicfile.Write(name, func(out io.Writer) error { return writePage(out, s, lang) })
+	return fsutil.WriteStream(name, func(out io.Writer) error { return writePage(out, s, lang) })
 }
 
 // renderPages returns the HTML report of a statement by language, without its seal.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // progressChart shows the total size of the objects that had been copied by each point in time.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // The languages of an HTML report.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // Releases up to 0.7.0 signed only the statement of an HTML report, so their pages are verified by

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // legacyView is the input of legacy/migration.html. Its output must not change; see legacy.go.

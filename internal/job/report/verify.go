@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/clip"
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )

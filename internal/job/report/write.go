@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // The report formats.
@@ -83,7 +83,7 @@ func (c *Collector) Write(ctx context.Context, name, format string, seal *Seal) 
 
 // write implements Write. It calls sign once it has written the records.
 func (c *Collector) write(ctx context.Context, name, format string, s *Statement, sign func(*Tree) (*Seal, error)) error {
-	return atomicfile.Write(name, func(out io.Writer) error {
+	return fsutil.WriteStream(name, func(out io.Writer) error {
 		w, err := newEncoder(format, s, out)
 		if err != nil {
 			return err

@@ -7,7 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/helptext"
+	"github.com/bucketbrigade/brigade/internal/leaf/helptext"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/replica"
-	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/notify"
 )
 

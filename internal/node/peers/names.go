@@ -10,9 +10,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/replica"
-	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 // IDKey is the log attribute whose value is always shown as an ID. In all other attributes, node

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (

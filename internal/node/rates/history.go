@@ -19,9 +19,9 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/atomicfile"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/throughput"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
@@ -84,7 +84,7 @@ func (h *History) save() {
 		return
 	}
 	data := h.book.Encode()
-	err := atomicfile.Write(h.file, func(w io.Writer) error {
+	err := fsutil.WriteStream(h.file, func(w io.Writer) error {
 		_, err := w.Write(data)
 		return err
 	})

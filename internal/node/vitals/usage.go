@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/machine"
-	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 

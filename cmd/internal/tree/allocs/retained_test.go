@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // The tests of the commands run thousands of them in one process, and a command tree has about 0.5 MB.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	fakes3 "github.com/bucketbrigade/brigade/test/fakes/s3"
 	"github.com/bucketbrigade/brigade/test/output"
 )

@@ -26,7 +26,7 @@ const (
 )
 
 func TestReferenceMatchesTheCode(t *testing.T) {
-	chinese := loadTranslations(t, "../../../../internal/helptext/zh.tsv")
+	chinese := loadTranslations(t, "../../../../internal/leaf/helptext/zh.tsv")
 	for name, generate := range map[string]func(*testing.T, *page){
 		"commands.md":           writeCommands,
 		"other-tools.md":        writeOtherTools,
@@ -47,12 +47,12 @@ func TestReferenceMatchesTheCode(t *testing.T) {
 	}
 	for _, text := range slices.Sorted(maps.Keys(chinese.used)) {
 		if chinese.texts[text] == "" {
-			t.Errorf("internal/helptext/zh.tsv has no translation of:\n%s", text)
+			t.Errorf("internal/leaf/helptext/zh.tsv has no translation of:\n%s", text)
 		}
 	}
 	for _, text := range slices.Sorted(maps.Keys(chinese.texts)) {
 		if !chinese.used[text] {
-			t.Errorf("internal/helptext/zh.tsv translates text that no longer exists:\n%s", text)
+			t.Errorf("internal/leaf/helptext/zh.tsv translates text that no longer exists:\n%s", text)
 		}
 	}
 }

@@ -1,5 +1,4 @@
-// Package atomicfile writes files that are never visible in a partial state.
-package atomicfile
+package fsutil
 
 import (
 	"bufio"
@@ -9,8 +8,9 @@ import (
 	"path/filepath"
 )
 
-// Write creates or replaces a file with the output of write. If write fails, the file is unchanged.
-func Write(name string, write func(io.Writer) error) (err error) {
+// WriteStream creates or replaces a file with the output of write. If write fails, the file is
+// unchanged. Unlike WriteFile, it does not sync.
+func WriteStream(name string, write func(io.Writer) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*")
 	if err != nil {
 		return fmt.Errorf("create file: %w", err)

@@ -9,7 +9,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 var errInterrupted = errors.New("interrupted; run the same command again to resume")

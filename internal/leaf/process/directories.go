@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // SystemDataDir is the default data directory for root and for the system service.
