@@ -116,7 +116,7 @@ spec:
                     app: brigade
       containers:
         - name: brigade
-          image: "brigade:0.7.0"
+          image: "brigade:0.8.0"
           imagePullPolicy: IfNotPresent
           args:
             - node
