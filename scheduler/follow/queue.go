@@ -55,7 +55,7 @@ type queue struct {
 	bytes   int64  // total length of the keys
 	// damaged is set if a key may have a corrupt copy, and its batch does not record that yet.
 	damaged bool
-	// sampleDiffers is set if a sampled key had to be copied, and no gap has been opened for that yet.
+	// sampleDiffers is set if a sampled key has to be copied or deleted, and no gap has been opened for that yet.
 	sampleDiffers bool
 }
 
@@ -142,7 +142,7 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 	if e == nil || e.task == "" || r.Outcome == record.Version {
 		return
 	}
-	q.sampleDiffers = q.sampleDiffers || e.sample && r.Outcome == record.Copied
+	q.sampleDiffers = q.sampleDiffers || e.sample && (r.Outcome == record.Copied || r.ToDelete())
 	e.yields = r.Outcome == record.Changed || r.Class == fsm.BlockedClass
 	switch {
 	case r.Outcome == record.Changed && e.again.batch != 0:

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -90,7 +91,7 @@ func needsSample(job *fsm.Job) bool {
 
 // queueSample queues some of the keys that the job's records show at the destination. The job watches
 // only its source, so it would not notice otherwise that the destination has been emptied or replaced.
-// The dispatcher opens a gap if one of the keys has to be copied.
+// The dispatcher opens a gap if one of the keys has to be copied or deleted.
 func (e *jobEnv) queueSample(ctx context.Context, job *fsm.Job, level int) error {
 	random := rand.New(rand.NewPCG(uint64(job.Cutover().Stopped), job.Watch.LastBatch)) //nolint:gosec // not a secret
 	owners := slices.DeleteFunc(e.owners(), func(j *fsm.Job) bool { return len(j.Audit)+len(j.ChangeRecords) == 0 })
@@ -133,9 +134,16 @@ func (e *jobEnv) sampleOf(ctx context.Context, random *rand.Rand, owner *fsm.Job
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, pick(random, found, sampleKeys)...)
+		// A key that changes often has many records, which must not crowd out the other keys.
+		lines = distinct(append(lines, pick(random, distinct(found), sampleKeys)...))
 	}
 	return lines, nil
+}
+
+// distinct sorts the lines of a bucket, and keeps one for each key.
+func distinct(lines []batchLine) []batchLine {
+	slices.SortFunc(lines, func(a, b batchLine) int { return bytes.Compare(a.Key, b.Key) })
+	return slices.CompactFunc(lines, func(a, b batchLine) bool { return bytes.Equal(a.Key, b.Key) })
 }
 
 // pick shuffles a list and returns up to n of its elements.
