@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -422,28 +421,39 @@ func (h *keyHandlers) step(step keyStep) func(context.Context, *request) (*respo
 			}
 			h.log.Info("cluster key rotation step completed", "step", step.name, "current", d.Current, "other", d.Other, "without", wanted.Without, "by", in.caller)
 		}
-		return h.show(ctx, in)
+		// The nodes drop a retired key a moment later, and only then is the next step known.
+		d, err = h.await(ctx, func(d *keyRotation) bool { return d.Phase != client.KeySettled || len(d.Waits) == 0 })
+		if err != nil {
+			return nil, err
+		}
+		return &response{document: &d.KeyStatus}, nil
 	}
 }
 
 func (h *keyHandlers) plan(ctx context.Context, step keyStep, without []string) (fsm.Command, *keyRotation, error) {
-	over := time.NewTimer(keyStepTimeout)
-	defer over.Stop()
-	for waiting := true; ; {
+	d, err := h.await(ctx, func(d *keyRotation) bool {
+		_, err := step.plan(d, without)
+		return err == nil || d.Phase != client.KeySwitched
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	cmd, err := step.plan(d, without)
+	return cmd, d, err
+}
+
+// await returns the status of the rotation once it satisfies done, or after keyStepTimeout.
+func (h *keyHandlers) await(ctx context.Context, done func(*keyRotation) bool) (*keyRotation, error) {
+	deadline := time.Now().Add(keyStepTimeout)
+	for {
 		d, err := h.rotation(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-		cmd, err := step.plan(d, without)
-		if _, rejected := errors.AsType[*client.Problem](err); !rejected || d.Phase != client.KeySwitched || !waiting {
-			return cmd, d, err
+		if err != nil || done(d) || time.Now().After(deadline) {
+			return d, err
 		}
 		select {
 		case <-time.After(keyPoll):
-		case <-over.C:
-			waiting = false
 		case <-ctx.Done():
-			return nil, nil, err
+			return d, nil
 		}
 	}
 }
