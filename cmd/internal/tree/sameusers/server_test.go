@@ -6,6 +6,7 @@ package sameusers_test
 import (
 	"archive/zip"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -39,6 +40,20 @@ type server struct {
 	admin store.AdminCaller
 }
 
+// retrying repeats a request after a transient error, as a job does. MinIO closes the connection after
+// some denied requests without announcing that, so the next request on it may fail.
+type retrying struct{ store.AdminCaller }
+
+func (c retrying) CallAdmin(ctx context.Context, r store.AdminRequest) (body []byte, err error) {
+	for range 5 {
+		body, err = c.AdminCaller.CallAdmin(ctx, r)
+		if err == nil || !store.ClassOf(err).MayPass() {
+			break
+		}
+	}
+	return body, err
+}
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -56,7 +71,7 @@ func startServer(t *testing.T, buckets ...string) *server {
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, st.Close()) })
-	s.admin = st.(store.AdminCaller)
+	s.admin = retrying{st.(store.AdminCaller)}
 	for _, name := range buckets {
 		_, err := s.as("").CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &name})
 		must(t, err)
