@@ -9,7 +9,7 @@ run:
 linters:
   default: none
   enable:
-    - depguard     # enforces the import rules in ARCHITECTURE.md that a linter can express
+    - depguard     # enforces the import rules in docs/dev/code-map.md that a linter can express
     - errcheck     # errors must not be ignored by accident
     - errorlint    # errors must be wrapped, and compared with errors.Is and errors.As
     - forbidigo    # bans specific calls in specific packages

@@ -81,8 +81,21 @@ func TestSourceFilesInDocsExist(t *testing.T) {
 	}
 }
 
-func TestArchitectureNamesEveryPackage(t *testing.T) {
-	text := prose(t, "../ARCHITECTURE.md")
+func TestArchitectureIsAShortMap(t *testing.T) {
+	const maxWords = 2000
+	text := readText(t, "../ARCHITECTURE.md")
+	if words := len(strings.Fields(text)); words > maxWords {
+		t.Errorf("ARCHITECTURE.md has %d words, want at most %d", words, maxWords)
+	}
+	for _, p := range packages(t) {
+		if top, _, _ := strings.Cut(p.name(), "/"); !strings.Contains(text, "`"+top+"`") {
+			t.Fatalf("ARCHITECTURE.md does not name the directory %s", top)
+		}
+	}
+}
+
+func TestCodeMapNamesEveryPackage(t *testing.T) {
+	text := prose(t, "../docs/dev/code-map.md")
 	for _, p := range packages(t) {
 		name := p.name()
 		private := strings.Contains(name, "/internal/") && !within(name, "cmd")
@@ -90,7 +103,7 @@ func TestArchitectureNamesEveryPackage(t *testing.T) {
 			continue
 		}
 		if !strings.Contains(text, "`"+name+"`") && !strings.Contains(text, "`"+filepath.Base(name)+"`") {
-			t.Errorf("ARCHITECTURE.md does not name the package %s", name)
+			t.Errorf("docs/dev/code-map.md does not name the package %s", name)
 		}
 	}
 }
