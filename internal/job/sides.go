@@ -66,7 +66,10 @@ func (s *Side) WrapError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &sideError{s, err}
+	if store.ClassOf(err) != store.Auth {
+		return &sideError{s, err}
+	}
+	return Sides{Source: s}.MarkWrongKey(&sideError{s, err})
 }
 
 // Sides holds a job's source and destination. Destination is nil for a list job.

@@ -117,6 +117,9 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 	if err := l.parse(rest); err != nil {
 		return nil, nil, err
 	}
+	if l.has("help") && !slices.Contains(args, "--help") {
+		return []string{l.reference.Name(), "-h"}, nil, nil
+	}
 	if l.has("help") {
 		return []string{l.reference.Name(), "--help"}, nil, nil
 	}

@@ -184,11 +184,11 @@ func newCtlRedo(a *app, f *clientFlags) *cobra.Command {
 	cmd := newCtlVerb(a, f, "redo", "Restart finished, paused or canceled jobs from scratch",
 		`Restart jobs from scratch, discarding their passes, counters and failure lists.
 Objects that were already copied to the destination are skipped, and later
-reports still carry the evidence of those copies. Unfinished multipart uploads
+reports still carry the records of those copies. Unfinished multipart uploads
 are aborted.
 
 With --paused, the job does not start until you resume it, so you can edit its
-source, destination or type first, which discards that evidence. To copy only
+source, destination or type first, which discards those records. To copy only
 the objects that failed, use "brigade ctl retry" instead.`, func(c *client.Client, ctx context.Context, id string) (*client.Job, error) {
 			return c.Redo(ctx, id, paused)
 		})

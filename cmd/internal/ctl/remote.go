@@ -73,7 +73,8 @@ func newRemoteAdd(a *app, f *clientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a remote to the cluster",
-		Long: `Add a remote to the cluster. It does not contact the store.
+		Long: `Add a remote to the cluster. On a terminal, also try the connection from the
+leader, and warn if it fails.
 
 Secrets are never given on the command line. With --access-key on a terminal,
 you are asked for the secret key. The value - reads a secret from standard
@@ -96,7 +97,9 @@ this machine. Without an access key, each node uses its own credentials.`,
 				if err != nil {
 					return err
 				}
-				return a.print(cmd, added, "added remote %[1]s to the cluster; use it as %[1]s:BUCKET/PREFIX/", name)
+				err = a.print(cmd, added, "added remote %[1]s to the cluster; use it as %[1]s:BUCKET/PREFIX/", name)
+				a.tryConnection(ctx, c, name)
+				return err
 			})
 		},
 	}
@@ -151,7 +154,9 @@ uses the remote.`,
 				if err != nil {
 					return err
 				}
-				return a.printEditedRemote(cmd, edited)
+				err = a.printEditedRemote(cmd, edited)
+				a.tryConnection(ctx, c, name)
+				return err
 			})
 		},
 	}

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,9 +52,27 @@ func (a *app) printRemoteTest(cmd *cobra.Command, result *client.RemoteTestResul
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(result)
 	}
+	return probeResult(result).WriteText(a.Out)
+}
+
+// tryConnection makes the leader list the buckets of a remote and prints the outcome, if the command is
+// attended. The leader limits the wait.
+func (a *app) tryConnection(ctx context.Context, c *client.Client, name string) {
+	if !a.Attended {
+		return
+	}
+	result, err := c.TestRemote(ctx, name, client.RemoteTest{})
+	if err != nil {
+		a.Warnf("the connection was not tested: %v", err)
+		return
+	}
+	fmt.Fprintln(a.Err, a.onNode(a.ConnectionText(name, probeResult(result), true)))
+}
+
+func probeResult(result *client.RemoteTestResult) probe.Result {
 	shown := probe.Result{OK: result.OK, Left: result.Left}
 	for _, c := range result.Checks {
 		shown.Checks = append(shown.Checks, probe.Check{Name: c.Name, Status: probe.Status(c.Status), Detail: c.Detail, Fix: c.Fix})
 	}
-	return shown.WriteText(a.Out)
+	return shown
 }

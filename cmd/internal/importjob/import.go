@@ -220,10 +220,10 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err != nil {
 		return err
 	}
-	if err := a.confirmWatch(ctx, f, j); err != nil {
+	if err := a.confirmWatch(ctx, f, j, im); err != nil {
 		return err
 	}
-	if err := a.confirmMove(ctx, f, j); err != nil {
+	if err := a.confirmMove(ctx, f, j, im); err != nil {
 		return err
 	}
 	if f.dryRun {

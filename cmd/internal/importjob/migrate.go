@@ -50,7 +50,7 @@ type migrateFlags struct {
 func NewMigrate(env *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "migrate SRC DST | JOBFILE",
-		Short: "Move a server, bucket or prefix with everything that both sides support",
+		Short: "Copy a server or bucket with its settings, and guide the switch",
 		Long: `Show a plan, ask for confirmation, and copy everything that both sides support:
 all buckets if SRC names none, histories, deletions, tags, redirects, locks and
 bucket settings. Everything else is listed as staying behind. Repeat the command

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 )
@@ -87,7 +88,7 @@ func checkMoves(j *conf.Job) error {
 
 // confirmMove asks on a terminal whether a job may delete its source objects. A command that repeats
 // its passes asks only once.
-func (a *app) confirmMove(ctx context.Context, f *importFlags, j *conf.Job) error {
+func (a *app) confirmMove(ctx context.Context, f *importFlags, j *conf.Job, im *importer.Importer) error {
 	if f.unmuted != nil {
 		a = f.unmuted
 	}
@@ -101,6 +102,9 @@ func (a *app) confirmMove(ctx context.Context, f *importFlags, j *conf.Job) erro
 	defer in.Close()
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
+	if err := im.CheckKeys(stop.Soft); err != nil {
+		return exitcode.FatalError(err)
+	}
 	f.moveConfirmed, err = a.ask(stop.Soft, in, cli.MoveQuestion(j, f.repeats()))
 	switch {
 	case err != nil:

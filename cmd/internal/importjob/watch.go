@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
@@ -32,7 +33,7 @@ func (f *importFlags) configureWatch(j *conf.Job) error {
 
 // confirmWatch asks once whether sync may delete objects for as long as it watches. It must be
 // called before the job's state is opened, which may hold deletions from an earlier run.
-func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job) error {
+func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job, im *importer.Importer) error {
 	if !j.Watch.Enabled() || f.command != syncCommand || f.yes || j.Delete.Mode != conf.DeleteApply {
 		return nil
 	}
@@ -69,6 +70,9 @@ func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job) err
 	}
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
+	if err := im.CheckKeys(stop.Soft); err != nil {
+		return exitcode.FatalError(err)
+	}
 	yes, err := a.ask(stop.Soft, in, fmt.Sprintf("Whenever sync --watch finds destination objects %s,\nit will %s without asking again.\n"+
 		"%s in 24 hours%s. Start?", which, action, limits, scope))
 	switch {

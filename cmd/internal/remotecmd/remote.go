@@ -50,7 +50,7 @@ func newAdd(env *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a remote",
-		Long: `Add a remote. It does not contact the store.
+		Long: `Add a remote. On a terminal, also try the connection, and warn if it fails.
 
 Secrets are never given on the command line. With --access-key on a terminal,
 you are asked for the secret key. The value - reads a secret from standard
@@ -77,7 +77,9 @@ an access key, the provider's default credentials are used.`,
 				return explain(err)
 			}
 			warnOfIgnored(cmd.Context(), env, def.View())
-			return confirm(env, cmd, def.View(), "added remote %[1]s; use it as %[1]s:BUCKET/PREFIX/", def.Name)
+			err := confirm(env, cmd, def.View(), "added remote %[1]s; use it as %[1]s:BUCKET/PREFIX/", def.Name)
+			tryConnection(cmd.Context(), env, def.Name)
+			return err
 		},
 	}
 	flags.Register(cmd, false)
@@ -128,7 +130,9 @@ one.`,
 			if err != nil {
 				return explain(err)
 			}
-			return confirm(env, cmd, view, "changed remote %s", view.Name)
+			err = confirm(env, cmd, view, "changed remote %s", view.Name)
+			tryConnection(cmd.Context(), env, view.Name)
+			return err
 		},
 	}
 	flags.Register(cmd, true)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -143,4 +144,23 @@ func (t *tester) run(cmd *cobra.Command, arg string) error {
 		return exitcode.Reported(exitcode.Interrupted)
 	}
 	return exitcode.Reported(exitcode.Fatal)
+}
+
+// tryTimeout limits the request of tryConnection.
+const tryTimeout = 5 * time.Second
+
+// tryConnection lists the buckets of a remote and prints the outcome, if the command is attended.
+func tryConnection(ctx context.Context, env *cli.Env, name string) {
+	if !env.Attended {
+		return
+	}
+	side, err := env.Jobs().RemoteSide(store.RoleSource, name+":")
+	if err != nil {
+		env.Warnf("the connection was not tested: %v", err)
+	} else if side != nil {
+		stop := process.WatchSignals(ctx, env.Signals)
+		defer stop.Close()
+		result := probe.Run(stop.Soft, env.Stores, side.Config(), probe.Options{Timeout: tryTimeout})
+		fmt.Fprintln(env.Err, env.ConnectionText(name, result, false))
+	}
 }

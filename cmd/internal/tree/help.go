@@ -19,13 +19,13 @@ const (
 	minGrouped = 14
 )
 
-// topic is a heading in the help, with the names of its flags in the order in which they are shown.
-type topic struct{ title, flags string }
+// Topic is a heading in the help, with the names of its flags in the order in which they are shown.
+type Topic struct{ Title, Flags string }
 
-// topics returns the headings. Flags that none of them names are listed first, with the common ones,
+// Topics returns the headings. Flags that none of them names are listed first, with the common ones,
 // because they are what sets a command apart.
-func topics() []topic {
-	return []topic{
+func Topics() []Topic {
+	return []Topic{
 		{"Common flags", "dry-run verbose quiet progress yes set"},
 		{"Selecting objects", "include exclude include-from exclude-from filter filter-from patterns ignore-case exclude-if-present " +
 			"files-from since min-age max-age min-size max-size links copy-links empty-dirs"},
@@ -45,8 +45,13 @@ func topics() []topic {
 	}
 }
 
-// printHelp prints the help of a command, in at most helpWidth columns.
-func printHelp(cmd *cobra.Command, _ []string) {
+// printHelp prints the help of a command, in at most helpWidth columns. Only --help and the command
+// "help" print all of it.
+func printHelp(cmd *cobra.Command, args []string) {
+	if cmd.CalledAs() != "" && !slices.Contains(args, "--help") {
+		fmt.Fprint(cmd.OutOrStdout(), shortHelp(cmd))
+		return
+	}
 	var b strings.Builder
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short)), "\n\n") {
 		b.WriteString(fitParagraph(paragraph) + "\n")
@@ -61,18 +66,23 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	if len(cmd.Aliases) > 0 {
 		fmt.Fprintf(&b, "\nAliases:\n  %s\n", cmd.NameAndAliases())
 	}
-	if cmd.HasExample() {
-		b.WriteString("\nExamples:\n")
-		for line := range strings.SplitSeq(cmd.Example, "\n") {
-			b.WriteString(fitExample(line))
-		}
-	}
+	writeExamples(&b, cmd.Example)
 	writeCommands(&b, cmd)
 	writeFlagGroups(&b, cmd)
 	if cmd.HasAvailableSubCommands() {
 		b.WriteString("\n" + fitParagraph(fmt.Sprintf("Use \"%s [command] --help\" for more information about a command.", cmd.CommandPath())))
 	}
 	fmt.Fprint(cmd.OutOrStdout(), b.String())
+}
+
+func writeExamples(b *strings.Builder, examples string) {
+	if examples == "" {
+		return
+	}
+	b.WriteString("\nExamples:\n")
+	for line := range strings.SplitSeq(examples, "\n") {
+		b.WriteString(fitExample(line))
+	}
 }
 
 func writeCommands(b *strings.Builder, cmd *cobra.Command) {
@@ -94,10 +104,10 @@ func writeFlagGroups(b *strings.Builder, cmd *cobra.Command) {
 	if len(own) < minGrouped {
 		writeFlags(b, "Flags", own)
 	} else {
-		all := topics()
+		all := Topics()
 		groups := make([][]*pflag.Flag, len(all))
 		for i, t := range all {
-			for name := range strings.FieldsSeq(t.flags) {
+			for name := range strings.FieldsSeq(t.Flags) {
 				if at := slices.IndexFunc(own, func(f *pflag.Flag) bool { return f.Name == name }); at >= 0 {
 					groups[i], own = append(groups[i], own[at]), slices.Delete(own, at, at+1)
 				}
@@ -105,7 +115,7 @@ func writeFlagGroups(b *strings.Builder, cmd *cobra.Command) {
 		}
 		groups[0] = append(own, groups[0]...)
 		for i, t := range all {
-			writeFlags(b, t.title, groups[i])
+			writeFlags(b, t.Title, groups[i])
 		}
 	}
 	writeFlags(b, "Global Flags", visibleFlags(cmd.InheritedFlags()))

@@ -1,6 +1,7 @@
 package tree_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -19,7 +20,9 @@ func TestHelpFitsAndListsEveryFlag(t *testing.T) {
 	var check func(*cobra.Command)
 	check = func(cmd *cobra.Command) {
 		help, _ := b.Run(exitcode.OK, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
-		for line := range strings.SplitSeq(help, "\n") {
+		short, _ := b.Run(exitcode.OK, append(strings.Fields(cmd.CommandPath())[1:], "-h")...)
+		checkShortHelp(t, cmd, short)
+		for line := range strings.SplitSeq(help+short, "\n") {
 			if len([]rune(line)) > 80 {
 				t.Errorf("the help of %s has a line of more than 80 columns:\n%s", cmd.CommandPath(), line)
 			}
@@ -35,11 +38,30 @@ func TestHelpFitsAndListsEveryFlag(t *testing.T) {
 	}
 	check(tree.New(b.App))
 
-	help, _ := b.Run(exitcode.OK, "copy", "--help")
+	help, _ := b.Run(exitcode.OK, "help", "copy")
+	output.Contains(t, "help copy", help, "--lock-mode")
 	_, common, _ := strings.Cut(help, "Common flags:\n")
 	if !strings.HasPrefix(common, "  -n, --dry-run") || strings.Contains(help, "--size-only") {
 		t.Errorf("the help of copy does not start its flags with --dry-run, or lists another tool's flag:\n%s", help)
 	}
+}
+
+var (
+	listedFlag   = regexp.MustCompile(`(?m)^  (?:-\w,|   ) --([\w-]+)`)
+	internalTerm = regexp.MustCompile(`(?i)\b(epoch|segment|evidence|spool|ledger|lease|preflight|fsm)s?\b`)
+)
+
+func checkShortHelp(t *testing.T, cmd *cobra.Command, help string) {
+	t.Helper()
+	path := cmd.CommandPath()
+	_, flags, _ := strings.Cut(help, "lags:\n")
+	if lines, n := strings.Count(help, "\n"), len(listedFlag.FindAllString(flags, -1)); lines > 50 || n > 12 {
+		t.Errorf("%s -h has %d lines and %d flags, want at most 50 and 12; see commonFlags:\n%s", path, lines, n, help)
+	}
+	if term := internalTerm.FindString(help); term != "" {
+		t.Errorf("%s -h uses the internal term %q", path, term)
+	}
+	output.Contains(t, path+" -h", help, "Usage: "+path, "Examples:", path+" --help")
 }
 
 func TestOnlyCloseCommandsAreSuggested(t *testing.T) {

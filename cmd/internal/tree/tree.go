@@ -63,6 +63,7 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	}
 	env := *a
 	env.Args, a = args, &env
+	a.Attended = a.Terminals.Out && a.Terminals.Err && !json
 	a.NoteSecrets(args)
 	defer term.BeginCompletion(args)()
 	root := New(a)
@@ -87,6 +88,9 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	}
 	if exit.Err == nil {
 		return exit.Code
+	}
+	if _, ok := errors.AsType[*job.WrongKeyError](err); ok && a.Attended {
+		exit = &exitcode.Error{Code: exit.Code, Err: a.ExplainWrongKey(err)}
 	}
 	message := display.EscapeControls(display.OneLine(exit.Err.Error()))
 	if strings.Contains(message, store.NoWildcards) {

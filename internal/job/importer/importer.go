@@ -192,6 +192,11 @@ func (im *Importer) Run(ctx context.Context, ui UI) (ended *fsm.Job, err error) 
 	return im.runUntil(stop, ui)
 }
 
+// CheckKeys calls job.Env.CheckKeys for the source and destination of a copy job.
+func (im *Importer) CheckKeys(ctx context.Context) error {
+	return im.env.CheckKeys(ctx, im.sides.Source, im.sides.Destination)
+}
+
 func (im *Importer) runUntil(stop *process.Stopper, ui UI) (ended *fsm.Job, err error) {
 	im.started = time.Now()
 	im.env.OnFilter, im.env.OnListVersion = im.useFilter, im.checkListVersion
@@ -202,6 +207,6 @@ func (im *Importer) runUntil(stop *process.Stopper, ui UI) (ended *fsm.Job, err 
 		}
 	}
 	im.ui, im.stop = ui, stop
-	err = im.stop.WrapError(im.run())
+	err = im.sides.MarkWrongKey(im.stop.WrapError(im.run()))
 	return im.ended, err
 }

@@ -212,9 +212,10 @@ func (p *prober) grant(name string) string {
 	return fix
 }
 
+const nameBucket = "name a bucket, as in NAME:BUCKET"
+
 // testService tests a location without a bucket.
 func (p *prober) testService(ctx context.Context) {
-	const nameBucket = "name a bucket, as in NAME:BUCKET"
 	if p.opts.Write {
 		p.set(Write, Failed, "there is no bucket to write to", nameBucket)
 	}

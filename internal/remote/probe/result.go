@@ -78,6 +78,25 @@ func (r Result) Check(name string) Check {
 	return Check{}
 }
 
+// Connection summarizes the test of a location without a bucket. If ok is false, text is the first failure
+// and its fix. Jobs need not list buckets, so being unable to is not a failure.
+func (r Result) Connection() (text string, ok bool) {
+	for _, c := range r.Checks {
+		switch {
+		case c.Name == ListBuckets && c.Status == Passed:
+			return "connected: " + c.Detail, true
+		case c.Status != Failed:
+		case strings.Contains(c.Detail, store.ErrNoBucketList.Error()):
+			return "the connection was not tested, because " + c.Detail, true
+		case strings.HasPrefix(c.Fix, nameBucket):
+			return "connected; these credentials may not list buckets, so always name a bucket", true
+		default:
+			return strings.TrimSuffix(c.Detail+"; "+c.Fix, "; "), false
+		}
+	}
+	return "the test of the connection did not finish", false
+}
+
 // WriteText writes one line for each check, followed by a summary.
 func (r Result) WriteText(w io.Writer) error {
 	var b strings.Builder

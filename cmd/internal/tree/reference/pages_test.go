@@ -1,7 +1,6 @@
 package reference_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -38,43 +37,14 @@ func commands(t *testing.T) (all []*cobra.Command) {
 	return all
 }
 
-// link returns a link to a command's section in the given file.
-func link(file string, cmd *cobra.Command) string {
-	return fmt.Sprintf("[`%s`](%s#%s)", cmd.CommandPath(), file, strings.ReplaceAll(cmd.CommandPath(), " ", "-"))
+// link returns a link to a command's section.
+func link(cmd *cobra.Command) string {
+	return fmt.Sprintf("[`%s`](#%s)", cmd.CommandPath(), anchor(cmd.CommandPath()))
 }
 
-func writeCommands(t *testing.T, p *page) {
-	all := commands(t)
-	var index [][]string
-	for _, cmd := range all[1:] {
-		index = append(index, []string{link("", cmd), p.text(cmd.Short)})
-	}
-	p.table(index, "Command", "Purpose")
-	for _, cmd := range all {
-		p.heading(cmd.CommandPath())
-		p.codeBlock(cmd.UseLine())
-		p.helpText(cmp.Or(cmd.Long, cmd.Short))
-		var rows [][]string
-		cmd.NonInheritedFlags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden {
-				rows = append(rows, flagRow(p, f))
-			}
-		})
-		p.table(rows, "Flag", "Default", "Description")
-		if cmd.Example != "" {
-			p.paragraph(p.text("Examples:"))
-			p.codeBlock(strings.ReplaceAll(strings.TrimPrefix(cmd.Example, "  "), "\n  ", "\n"))
-		}
-	}
-}
-
-func flagRow(p *page, f *pflag.Flag) []string {
-	argument, usage := pflag.UnquoteUsage(f)
-	name := strings.TrimSpace("--" + f.Name + " " + argument)
-	if f.Shorthand != "" {
-		name = "-" + f.Shorthand + ", " + name
-	}
-	return []string{code(name), flagDefault(f), p.text(usage)}
+// anchor returns the anchor of a heading.
+func anchor(title string) string {
+	return strings.NewReplacer(" ", "-", ",", "", "、", "").Replace(strings.ToLower(title))
 }
 
 // flagDefault omits zero values, as help does.
@@ -121,8 +91,8 @@ func writeJobKeys(_ *testing.T, p *page) {
 	p.table(rows, "Key", "Type", "Default", "Example", "Live", "Description")
 }
 
-// writeNodeConfiguration asks the command itself which keys it has and which of them it reloads.
-func writeNodeConfiguration(t *testing.T, p *page) {
+// nodeOptions asks "node start" itself which keys it has and which of them it reloads.
+func nodeOptions(t *testing.T) []node.ConfigValue {
 	b := treetest.NewBench(t)
 	var config struct{ Values []node.ConfigValue }
 	if exit := tree.Run(t.Context(), b.App, []string{"node", "start", "--print-config", "--json"}); exit != exitcode.OK {
@@ -131,9 +101,13 @@ func writeNodeConfiguration(t *testing.T, p *page) {
 	if err := json.Unmarshal(b.Stdout.Bytes(), &config); err != nil {
 		t.Fatal(err)
 	}
-	flags := nodecmd.NewStart(b.App).Flags()
+	return config.Values
+}
+
+func writeNodeConfiguration(t *testing.T, p *page) {
+	flags := nodecmd.NewStart(treetest.NewBench(t).App).Flags()
 	var rows [][]string
-	for _, v := range config.Values {
+	for _, v := range nodeOptions(t) {
 		f := flags.Lookup(v.Name)
 		_, usage := pflag.UnquoteUsage(f)
 		rows = append(rows, []string{code(v.Name), code(v.Variable), flagDefault(f), yesIf(p, v.Live), p.text(usage)})
@@ -153,7 +127,10 @@ func writeClusterSettings(_ *testing.T, p *page) {
 	p.table(rows, "Setting", "Default", "Description", "Allowed values")
 }
 
-// writeExitCodes lists the codes, and then repeats what the help of each command says about them.
+// exitCodesPrefix starts the paragraph of a command's help that is about its exit codes.
+const exitCodesPrefix = "Exit code"
+
+// writeExitCodes lists the codes, and then what the help of each command says about them.
 func writeExitCodes(t *testing.T, p *page) {
 	var rows [][]string
 	for _, h := range exitcode.Helps() {
@@ -162,8 +139,8 @@ func writeExitCodes(t *testing.T, p *page) {
 	p.table(rows, "Code", "Meaning", "What to do")
 	for _, cmd := range commands(t)[1:] {
 		for paragraph := range strings.SplitSeq(cmd.Long, "\n\n") {
-			if strings.HasPrefix(paragraph, "Exit code") {
-				p.heading(link("commands.md", cmd))
+			if strings.HasPrefix(paragraph, exitCodesPrefix) && original(cmd) == cmd {
+				p.heading(cmd.CommandPath())
 				p.helpText(paragraph)
 			}
 		}

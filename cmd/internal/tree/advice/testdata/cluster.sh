@@ -92,6 +92,10 @@ given '[12]' ctl remote import --local old $D; add --replace; prints old
 given '[12]' ctl add far:bkt other --plan $D; run 'brigade remote add' far $new; again; prints '3 objects'
 echo A.LOG >dst/a.log; JOB=v; ok ctl add old:bkt dst --id v --type verify $D; reaches failed
 given 0 ctl report v $D; run 'brigade ctl errors .*> .*'; run 'brigade ctl add old:.*'; JOB=v-repair reaches succeeded; cmp src/a.log dst/a.log
+for ctl in '' ctl; do
+  WRONG=wrong answer=y given 0 $ctl remote edit far --access-key advice --secret-key env:WRONG ${ctl:+$D}
+  from cli/wrongkey.go; KEY=advice run 'run (.*)' --secret-key env:AWS_SECRET_ACCESS_KEY; ok $ctl remote test far ${ctl:+$D}
+done
 JOB=k; WRONG=wrong ok ctl remote edit far --access-key advice --secret-key env:WRONG $D
 ok ctl add far:bkt k --id k --yes $D; reaches 'paused|failed'; given 0 ctl remote edit far $keys $D; from ctl/remote.go; run 'run (.*)'; reaches succeeded
 ok ctl redo k --paused $D; given 1 ctl remote rm far $D; run 'with (.*)' k; again; prints far
