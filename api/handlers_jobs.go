@@ -77,7 +77,12 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 		if st, ok := h.leader.Status(id); ok {
 			d := jobstatus.NewLiveJob(st)
 			d.Buckets, d.DerivedFrom = h.state.summarizeBuckets(st.Job), h.derivedFrom(st.Job)
-			h.state.Read(func(s *fsm.State) { d.PendingDeletions = s.DeletionsToReview(st.Job) })
+			h.state.Read(func(s *fsm.State) {
+				d.PendingDeletions = s.DeletionsToReview(st.Job)
+				if st.Job.Attempt != nil {
+					jobstatus.AddMigration(&d, s, st.Job)
+				}
+			})
 			if withLocations {
 				d.Source, d.Destination = h.locations(st.Job)
 			}

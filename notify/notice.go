@@ -40,18 +40,23 @@ type Job struct {
 	Type        string // copy, verify or list
 	Source      string // URL without secrets
 	Destination string
-	State       string
-	Unproven    string // why a successful pass does not prove that the destination equals the source
-	Pass        uint64
-	Started     time.Time
-	Ended       time.Time // zero while the job is running
-	Next        time.Time // start of the next pass; zero if none is scheduled
-	Succeeded   time.Time // end of the last successful pass; zero if it is not of interest
-	Counts      tally.Counts
-	Failures    []Failures
-	Rates       []Rate // oldest first and evenly spaced; a chart needs at least two
-	Root        string // root hash of all object records, as in reports; empty if unknown
-	SignedBy    string // fingerprint of the key that signs reports
+	State       string // as in the API, for webhooks
+	Status      string // the state as the terminal and the web UI name it; empty if the job has moved on
+	// AwaitsCutover is set for a migration that has copied everything, so that writes can be stopped.
+	AwaitsCutover bool
+	// TotalCopied and TotalBytes count the objects that all passes and changes have copied.
+	TotalCopied, TotalBytes int64
+	Unproven                string // why a successful pass does not prove that the destination equals the source
+	Pass                    uint64
+	Started                 time.Time
+	Ended                   time.Time // zero while the job is running
+	Next                    time.Time // start of the next pass; zero if none is scheduled
+	Succeeded               time.Time // end of the last successful pass; zero if it is not of interest
+	Counts                  tally.Counts
+	Failures                []Failures
+	Rates                   []Rate // oldest first and evenly spaced; a chart needs at least two
+	Root                    string // root hash of all object records, as in reports; empty if unknown
+	SignedBy                string // fingerprint of the key that signs reports
 	// MissingRecords is the number of records missing from the job's report. It is 0 if Root is
 	// unknown.
 	MissingRecords int64
@@ -119,6 +124,7 @@ const (
 	JobLagging        Kind = "job-lagging" // a watching job has exceeded watch.max_lag
 	JobOverdue        Kind = "job-overdue" // a pass is late
 	JobRecovered      Kind = "job-recovered"
+	Cutover           Kind = "cutover" // it has become safe to switch, or is no longer safe
 	Mismatch          Kind = "mismatch"
 	ErrorShare        Kind = "error-share"
 	CredentialRefused Kind = "credential-refused"
@@ -176,6 +182,7 @@ var kinds = []kindInfo{
 	{JobLagging, Warning, true},
 	{JobOverdue, Warning, true},
 	{JobRecovered, Info, true},
+	{Cutover, Info, true},
 	{Mismatch, Critical, true},
 	{ErrorShare, Warning, true},
 	{CredentialRefused, Critical, true},

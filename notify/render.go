@@ -245,7 +245,13 @@ func (r *Renderer) facts(j *Job) []row {
 	if j.Destination != "" {
 		rows = append(rows, row{Name: r.word("destination"), Value: j.Destination})
 	}
-	rows = append(rows, row{Name: r.word("state"), Value: r.word(j.State)})
+	if j.Status != "" {
+		rows = append(rows, row{Name: r.word("state"), Value: r.word(j.Status)})
+	}
+	if j.TotalCopied > j.Counts.Copied {
+		total := r.wordWith("n copied", count(j.TotalCopied)) + " (" + humanize.Bytes(nonNegative(j.TotalBytes)) + ")"
+		rows = append(rows, row{Name: r.word("whole job"), Value: total})
+	}
 	if !j.Started.IsZero() {
 		rows = append(rows, row{Name: r.word("started"), Value: formatTime(j.Started)})
 	}

@@ -28,8 +28,9 @@ func example(k Kind, id uint64) Notice {
 
 func exampleJob() *Job {
 	j := &Job{
-		ID: "photos-2026", Type: "copy", Source: "s3://photos/2026/?region=eu-west-1", Destination: "oss://archive/photos/?region=cn-hangzhou", State: "failed",
-		Pass: 1, Started: began, Ended: began.Add(8*time.Hour + 43*time.Minute),
+		ID: "photos-2026", Type: "copy", Source: "s3://photos/2026/?region=eu-west-1", Destination: "oss://archive/photos/?region=cn-hangzhou", Status: "failed",
+		State: "failed",
+		Pass:  1, Started: began, Ended: began.Add(8*time.Hour + 43*time.Minute),
 		Counts: tally.Counts{Copied: 12_300_000, Verified: 12_300_000, Skipped: 45_000, Vanished: 12, Failed: 666, BytesFound: 93 << 40, BytesCopied: 92 << 40},
 		Failures: []Failures{
 			{"not found", 400, "2026/01/<script>alert(1)</script>.jpg", "gone from the source"},

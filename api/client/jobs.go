@@ -29,6 +29,9 @@ type Job struct {
 	ListingDone bool    `json:"listing_done"`
 	Objects     Objects `json:"objects"`
 	Bytes       Bytes   `json:"bytes"`
+	// Lifetime is set in a node's responses for a copy job that has started, except for the job of one
+	// bucket, and in releases up to 0.7.0.
+	Lifetime *Lifetime `json:"lifetime,omitempty"`
 	// Done is the completed work. It is absent if it can be derived from Objects.Found, Bytes.Found
 	// and Bytes.Listed.
 	Done *Done `json:"done,omitempty"`
@@ -59,7 +62,7 @@ type Job struct {
 	// Verdict is absent only in the responses of releases up to 0.6.0.
 	Verdict *Verdict `json:"verdict,omitempty"`
 	// Remedy is set if the job cannot reach its goal without help, and a way out is known. Final is set
-	// for a migration, from feature level 4. Both are set only for a single job.
+	// for a migration, from feature level 4. A list of jobs has them only once a cutover has begun.
 	Remedy *Remedy `json:"remedy,omitempty"`
 	Final  *Final  `json:"final,omitempty"`
 	// OtherWriters names up to 20 other jobs whose destinations overlap this job's, and AwaitedWriter
@@ -246,6 +249,13 @@ type Bytes struct {
 // destination, each counted once. Moved is not suitable, because it includes failed attempts, and
 // omits objects in flight, server-side copies, and data sent before an interruption.
 func (b Bytes) Arrived() int64 { return b.Copied + b.InFlight }
+
+// Lifetime holds the totals of all passes of a job, and of the changes that it has followed.
+type Lifetime struct {
+	StartedAt *time.Time `json:"started_at"` // Start of the first pass that is counted.
+	Copied    int64      `json:"copied"`     // Number of objects copied. One that was copied twice counts twice.
+	Bytes     int64      `json:"bytes"`      // Their size, and the transferred bytes of objects in flight.
+}
 
 // Done is the completed work. It includes processed objects and the transferred bytes of objects in
 // flight. It also includes objects that interrupted tasks completed, which the job's counters

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 const (
@@ -127,7 +128,7 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns); d != nil {
 		return x.t("Some objects differ from the source, and were kept."), d.Text + "; " + d.Remedy
 	}
-	if d := lastingDoubt(j); d != nil && j.Watch.Cutover != nil && j.Watch.Gap == nil {
+	if d := jobstatus.LastingDoubt(j); d != nil && j.Watch.Cutover != nil && j.Watch.Gap == nil {
 		return x.t("The cutover cannot continue. Fix the cause, then try again."), d.Text + "; " + d.Remedy
 	}
 	if j.Final != nil && j.Final.Step == string(migration.Check) {

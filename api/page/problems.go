@@ -56,7 +56,7 @@ func problemsOf(j *client.Job) (all []problem) {
 			Remedy: say("Review the list, and approve it if the source is correct."), Link: "deletions",
 		})
 	}
-	if d := lastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
+	if d := jobstatus.LastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
 		all = append(all, problem{Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy})
 	}
 	if j.Final != nil && len(j.Final.Denied) > 0 {

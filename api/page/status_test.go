@@ -7,6 +7,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/notify"
 )
 
 // watchVariants returns nil, and a watch for each combination of state and cutover stage.
@@ -40,7 +42,7 @@ func TestStatusIsNeverMorePositiveThanTheVerdict(t *testing.T) {
 			for _, v := range verdicts {
 				s := statusOf(&client.Job{State: state, Watch: w, Verdict: v})
 				_, linked := links[s.Next]
-				if s.Look == lookDone || positive[s.Word.text] || s.Sentence.text == "" || s.Next != "" && !linked {
+				if s.Look == jobstatus.ToneDone || positive[s.Word.text] || s.Sentence.text == "" || s.Next != "" && !linked {
 					t.Fatalf("statusOf(%s job, watch %+v, verdict %+v) = %+v, want a negative status", state, w, v, s)
 				}
 			}
@@ -78,6 +80,55 @@ func TestMigrationFromPlanToReport(t *testing.T) {
 		}
 		if got := strings.Join(got, "/"); got != c.want {
 			t.Errorf("status of a %s job with the cutover %+v = %q, want %q", c.state, c.watch.Cutover, got, c.want)
+		}
+	}
+}
+
+func TestEmailTranslatesStatesLikeThePages(t *testing.T) {
+	words, err := readTranslations()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := notify.NewRenderer(notify.Cluster{}, chinese)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for state := range jobstatus.Tones {
+		m, err := r.Render([]notify.Notice{{Kind: notify.Cutover, Job: &notify.Job{ID: "j", Status: string(state)}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := words[string(state)]; !strings.HasSuffix(m.Subject, "："+want) {
+			t.Errorf("subject for %q = %q, want it to end with the page's word %q", state, m.Subject, want)
+		}
+	}
+}
+
+func TestListShowsTheWholeJob(t *testing.T) {
+	s, at := newStand(t), new(time.Unix(1e9, 0))
+	s.respond("/v1/jobs", client.JobList{Jobs: []client.Job{
+		{ID: "a", State: fsm.Failed, Pass: 2, NextRetryAt: at, Lifetime: &client.Lifetime{StartedAt: at, Copied: 383}},
+		{ID: "b", State: fsm.Paused, Reason: "the disk is full"},
+	}})
+	page := s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/").text
+	wantVisible(t, page, "retrying", "383 objects", "Started 2001", "Next run 2001", "the disk is full")
+}
+
+func TestRunningBucketShowsItsProgress(t *testing.T) {
+	s := newStand(t)
+	s.addJob("j", specBetween("s3://a/", "s3://b/"))
+	running := client.Job{ID: "j", State: fsm.Running, Pass: 1, ListingDone: true, Objects: client.Objects{Listed: 400, Found: 100}}
+	s.respond("/v1/jobs/j", running)
+	s.respond("/v1/jobs/j/buckets", client.BucketList{Buckets: []client.Bucket{{Job: "j", State: fsm.BucketRunning}}})
+	_, table, _ := strings.Cut(s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/jobs/j").text, `id="buckets"`)
+	wantVisible(t, table, "running 25%", "100")
+}
+
+func TestNewJobHasNoEmptySections(t *testing.T) {
+	page := jobPage(t, &client.Job{ID: "j", State: fsm.Running, Pass: 1, Watch: &client.Watch{Live: true}})
+	for _, part := range []string{`id="watch"`, `id="why"`, `class="meters"`, "Time left"} {
+		if strings.Contains(page, part) {
+			t.Errorf("the page of a job that has listed nothing has %s, want it hidden", part)
 		}
 	}
 }

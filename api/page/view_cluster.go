@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // machineList is the data for the Nodes page.
@@ -102,15 +103,15 @@ func displayName(all []client.Machine, m client.Machine) string {
 func machineStyle(state string) string {
 	switch state {
 	case client.Alive:
-		return lookDone
+		return jobstatus.ToneDone
 	case client.Dead:
-		return lookFailed
+		return jobstatus.ToneFailed
 	case client.Suspect:
-		return lookHeld
+		return jobstatus.ToneHeld
 	case client.Draining:
-		return lookPaused
+		return jobstatus.TonePaused
 	}
-	return lookIdle
+	return jobstatus.ToneIdle
 }
 
 // eventList is the data for the History page, newest event first.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 const (
@@ -64,6 +65,15 @@ func (r jobRow) Lively() bool {
 // Lag returns the lag of a watching job in seconds, rounded up.
 func (r jobRow) Lag() int64 { return int64(math.Ceil(r.Watch.LagSeconds)) }
 
+// Whole returns the totals of the job.
+func (r jobRow) Whole() client.Lifetime { return jobstatus.LifetimeOf(r.Job) }
+
+// NextRun returns the time of the job's next retry or pass, or nil.
+func (r jobRow) NextRun() *time.Time { return jobstatus.NextRun(r.Job) }
+
+// Cause returns why the job is paused or in trouble, or "".
+func (r jobRow) Cause() string { return jobstatus.CauseOf(r.Job) }
+
 // Progress returns a bar of Percent.
 func (r jobRow) Progress() bar { return meter(int64(r.Percent), 100) }
 
@@ -102,21 +112,21 @@ func percent(j *client.Job) int {
 
 // groupNames returns the groups in display order. The empty name means all jobs.
 func groupNames() []string {
-	return []string{"", attentionGroup, "running", "in sync", "waiting", "paused", "failed", "done"}
+	return []string{"", attentionGroup, "running", "in sync", "waiting", "paused", "retrying", "failed", "done"}
 }
 
 // attentionGroup holds the jobs that need someone to act. Each is in another group as well.
 const attentionGroup = "attention"
 
 func groupOf(j *client.Job) string {
-	switch {
+	switch state := jobstatus.StateOf(j); {
+	case state == jobstatus.Retrying, state == jobstatus.InSync:
+		return string(state)
 	case j.State == fsm.Running, j.State == fsm.Paused, j.State == fsm.Failed:
 		return string(j.State)
 	case j.State == fsm.Succeeded, j.State == fsm.Canceled:
 		return "done"
-	case j.Watching() && j.Watch.InSync && j.Watch.Cutover == nil:
-		return "in sync"
-	case j.Watching() && statusOf(j).Look != lookIdle:
+	case j.Watching() && jobstatus.Tones[state] != jobstatus.ToneIdle:
 		return "running"
 	}
 	return "waiting"
@@ -311,7 +321,7 @@ func orderOf(sort string) func(a, b *client.Job) int {
 		},
 	}[column]
 	if value == nil {
-		order := []string{"running", "paused", "failed", "in sync", "waiting", "done"}
+		order := []string{"running", "paused", "retrying", "failed", "in sync", "waiting", "done"}
 		return func(a, b *client.Job) int {
 			return cmp.Or(cmp.Compare(slices.Index(order, groupOf(a)), slices.Index(order, groupOf(b))), finishedAt(b).Compare(finishedAt(a)), strings.Compare(a.ID, b.ID))
 		}

@@ -95,6 +95,7 @@ func versionsOf(c fsm.Counts) *client.Versions {
 func NewLiveJob(st scheduler.Status) client.Job {
 	d := NewJob(st.Job)
 	addPlacement(&d, &st)
+	d.Lifetime = newLifetime(&st)
 	d.ListingDone, d.Versions = st.ListingDone, versionsOf(st.Counts)
 	d.Objects, d.Bytes, d.List = objectsOf(st.Counts), bytesOf(st.Counts), NewListLines(st.Counts)
 	if st.Job.Type == fsm.TypeCopy {

@@ -67,6 +67,7 @@ func TestNoticesOfEveryKind(t *testing.T) {
 		do   func(*scene, *testing.T)
 	}{
 		{"test", (*scene).test}, {"jobs that end", (*scene).jobsEnd}, {"jobs that pause", (*scene).jobsPause}, {"job that stalls", (*scene).jobStalls},
+		{"cutover", (*scene).cutover},
 		{"job that lags", (*scene).jobLags}, {"nodes", (*scene).nodesComeAndGo}, {"disk", (*scene).diskFills}, {"leaders", (*scene).leadersChange},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.do(s, t) }) {
@@ -197,6 +198,15 @@ func (s *scene) jobLags(t *testing.T) {
 	s.nodes[0].must(t, "ctl", "changes", behind.id, keys)
 	s.wants(t, notify.JobLagging, behind.id)
 	s.nodes[0].must(t, "ctl", "pause", behind.id)
+}
+
+func (s *scene) cutover(t *testing.T) {
+	j := s.another(t, "switching")
+	s.nodes[0].must(t, "ctl", "add", j.telling(t, 100, "watch: {source: webhook}"))
+	s.wants(t, notify.JobDone, j.id)
+	s.nodes[0].must(t, "ctl", "cutover", j.id, "--step", "stopped")
+	s.wants(t, notify.Cutover, j.id, "safe to switch")
+	s.nodes[0].must(t, "ctl", "pause", j.id)
 }
 
 func (s *scene) nodesComeAndGo(t *testing.T) {

@@ -28,7 +28,7 @@ func TestCutoverAndStatusNameObstacles(t *testing.T) {
 	} {
 		j := applyingJob()
 		edit(j)
-		texts := map[string]string{"lagObstacle": lagObstacle(j, 5*time.Second), "jobText": jobText(j)}
+		texts := map[string]string{"lagObstacle": lagObstacle(j, 5*time.Second), "jobText": jobText(j, false)}
 		j.Watch.Cutover = &client.Cutover{Stage: client.CutoverDraining, StoppedAt: new(time.Now())}
 		texts["cutoverObstacle"] = cutoverObstacle(j)
 		for name, got := range texts {

@@ -17,7 +17,7 @@ func TestStatusShowsOutages(t *testing.T) {
 		ID: "j", State: fsm.Running, Nodes: []client.Node{{ID: "n", Ready: true}, {ID: "m", Ready: true}},
 		Outages: []client.Outage{{Side: "destination", Since: since, Reason: "connection refused", Nodes: []string{"n"}}},
 	}
-	for _, text := range []string{jobText(job), jobLine(job)} {
+	for _, text := range []string{jobText(job, false), jobLine(job)} {
 		if !strings.Contains(text, want+" on 1 of 2 nodes") {
 			t.Errorf("status text = %s, want it to contain %q", text, want+" on 1 of 2 nodes")
 		}

@@ -42,7 +42,7 @@ func TestSettledJobs(t *testing.T) {
 	since, long := time.Date(2026, 5, 2, 21, 14, 2, 0, time.UTC), int64(130)
 	j := client.Job{ID: "photos", State: fsm.Succeeded, Pass: 4, Settled: true, InStepSince: &since, NextPassSeconds: &long}
 	list := jobTable(&client.JobList{Jobs: []client.Job{j}}, func(word string) string { return word })
-	for _, text := range []string{jobText(&j), list} {
+	for _, text := range []string{jobText(&j, false), list} {
 		for _, want := range []string{"in sync", "since 2026-05-02T21:14:02Z", "would take about 2m", "then run: brigade ctl run photos"} {
 			if !strings.Contains(text, want) {
 				t.Errorf("no %q in\n%s", want, text)
@@ -50,7 +50,7 @@ func TestSettledJobs(t *testing.T) {
 		}
 	}
 	j.Settled = false
-	if text := jobText(&j); strings.Contains(text, "stop writing") || !strings.Contains(text, "forecast") {
+	if text := jobText(&j, false); strings.Contains(text, "stop writing") || !strings.Contains(text, "forecast") {
 		t.Errorf(`jobText() = %s, want a forecast without "stop writing"`, text)
 	}
 }

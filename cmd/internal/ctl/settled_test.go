@@ -16,7 +16,7 @@ func TestFailedPassIsNoLastButOne(t *testing.T) {
 		fsm.Succeeded: "For the final pass, stop writing to the source, then run: brigade ctl run j",
 		fsm.Failed:    "The last pass failed; fix that first with: brigade ctl retry j",
 	} {
-		text := jobText(&client.Job{ID: "j", State: state, Settled: true, NextPassSeconds: &seconds})
+		text := jobText(&client.Job{ID: "j", State: state, Settled: true, NextPassSeconds: &seconds}, false)
 		if !strings.Contains(text, want) {
 			t.Errorf("%s: %q is missing in\n%s", state, want, text)
 		}

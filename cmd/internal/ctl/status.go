@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,7 +157,7 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		if err != nil {
 			return nil, err
 		}
-		show(statusView{job, jobText(job, a.pastRates(ctx, c, s)...), jobLine(job), job}, job.Freshness)
+		show(statusView{job, jobText(job, a.Terminals.Out, a.pastRates(ctx, c, s)...), jobLine(job), job}, job.Freshness)
 	}
 	if s.machines {
 		machines, err := c.Machines(ctx)
@@ -168,7 +169,7 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 			const note = "the cluster's state is unavailable on this node, so it cannot show which nodes are busy"
 			v.text, v.line = v.text+"\n"+note, v.line+" ("+note+")"
 		}
-		v.text += unreachableLines(machines.Nodes) + warningLines(machines.Nodes)
+		v.text += unreachableLines(machines.Nodes) + warningLines(machines.Nodes, a.Terminals.Out)
 		show(v, machines.Freshness)
 	}
 	if s.ip != "" {
@@ -193,7 +194,11 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		if list.Stale && list.Index == 0 { // nodes of earlier releases respond with an empty state
 			return nil, errors.New("the cluster's state is unavailable, because the node has not found a leader since it started")
 		}
-		show(statusView{list, jobTable(list, a.painter()), jobsLine(list.Jobs), nil}, list.Freshness)
+		table := jobTable
+		if a.Terminals.Out && len(list.Jobs) > 0 {
+			table = terminalJobTable
+		}
+		show(statusView{list, table(list, a.painter()), jobsLine(list.Jobs), nil}, list.Freshness)
 	}
 	return views, nil
 }
@@ -225,11 +230,11 @@ func (a *app) painter() painter {
 			color  text.Color
 			states []string
 		}{
-			{text.FgGreen, []string{string(fsm.Succeeded), string(fsm.Running), client.Alive}},
-			{text.FgYellow, []string{string(fsm.Paused), client.Draining, client.Suspect, client.Stopped}},
-			{text.FgRed, []string{string(fsm.Failed), client.Dead}},
+			{text.FgGreen, []string{jobstatus.ToneDone, jobstatus.ToneRunning, client.Alive}},
+			{text.FgYellow, []string{jobstatus.TonePaused, jobstatus.ToneHeld, client.Draining, client.Suspect, client.Stopped}},
+			{text.FgRed, []string{jobstatus.ToneFailed, client.Dead}},
 		} {
-			if slices.Contains(c.states, state) {
+			if slices.Contains(c.states, cmp.Or(jobstatus.Tones[jobstatus.State(state)], state)) {
 				return c.color.EscapeSeq() + word + text.EscapeReset
 			}
 		}
@@ -237,6 +242,7 @@ func (a *app) painter() painter {
 	}
 }
 
+// jobTable lists jobs for scripts, which rely on its columns and its states.
 func jobTable(list *client.JobList, paint painter) string {
 	if len(list.Jobs) == 0 {
 		return "no jobs; submit one with brigade ctl add JOBFILE"
@@ -366,21 +372,41 @@ func shortTime(d time.Duration) string {
 }
 
 // jobText formats the detailed status of a job. history holds the lines of its throughput chart.
-func jobText(j *client.Job, history ...string) string {
+// For a terminal, it uses the state of jobstatus.StateOf and omits counts of zero.
+func jobText(j *client.Job, terminal bool, history ...string) string {
 	var b strings.Builder
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-10s %s\n", name, fmt.Sprintf(format, args...))
+	}
+	counts := func(name, format string, args ...any) {
+		if list := fmt.Sprintf(format, args...); !terminal {
+			row(name, "%s", list)
+		} else if list = withoutZeros(list); list != "" {
+			row(name, "%s", list)
+		}
 	}
 	row("job", "%s", j.ID)
 	if j.Parent != "" {
 		row("parent", "%s", j.Parent)
 	}
-	row("state", "%s", render.JobStateText(j))
+	if terminal {
+		row("state", "%s", render.StateText(fsm.JobState(stateWord(j)), jobstatus.CauseOf(j)))
+	} else {
+		row("state", "%s", render.JobStateText(j))
+	}
 	for _, line := range render.HealthRows(j) {
-		row(line[0], "%s", line[1])
+		if !terminal || line[0] != "health" { // The state includes it.
+			row(line[0], "%s", line[1])
+		}
 	}
 	for _, line := range render.WatchRows(j.Watch, j.ID) {
-		row(line[0], "%s", line[1])
+		switch {
+		case terminal && (line[1] == stateWord(j) || line[0] == "backlog" && j.Watch.Backlog == 0):
+		case line[0] == "changes":
+			counts(line[0], "%s", line[1])
+		default:
+			row(line[0], "%s", line[1])
+		}
 	}
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
@@ -407,6 +433,10 @@ func jobText(j *client.Job, history ...string) string {
 		// Omit the throughput history, because it would include the bytes of failed attempts.
 		history = nil
 	}
+	if all := j.Lifetime; terminal && all != nil && all.Copied > j.Objects.Copied {
+		row("total", "%s (%s) copied since %s", display.Plural(all.Copied, "object", "objects"), display.Bytes(all.Bytes),
+			all.StartedAt.Format(time.RFC3339))
+	}
 	if j.Pass == 0 {
 		row("pass", "not started")
 	} else {
@@ -421,13 +451,17 @@ func jobText(j *client.Job, history ...string) string {
 		objects, size, toGo = o.Listed, render.TotalText(done.OfBytes, done.Guessed), ", "+n(o.Listed-done.Objects)+" remaining"
 	}
 	first, second := render.OutcomeLines(j)
-	row("objects", "%s found: %s,", n(objects), first)
-	row("", "%s%s", second, toGo)
+	if !terminal {
+		row("objects", "%s found: %s,", n(objects), first)
+		row("", "%s%s", second, toGo)
+	} else if outcomes := withoutZeros(first + ", " + second + toGo); outcomes != "" || j.ListingDone {
+		row("objects", "%s", strings.TrimSuffix(n(objects)+" found: "+outcomes, ": "))
+	}
 	if done.Objects > o.Found {
 		row("", "%s processed before an interruption and will be counted later", display.Plural(done.Objects-o.Found, "more was", "more were"))
 	}
 	if o.Moved+o.Unmoved > 0 {
-		row("moved", "%s deleted from the source (%s), %s not moved", n(o.Moved), display.Bytes(j.Bytes.Freed), n(o.Unmoved))
+		counts("moved", "%s deleted from the source (%s), %s not moved", n(o.Moved), display.Bytes(j.Bytes.Freed), n(o.Unmoved))
 	}
 	if o.Conflicts > 0 {
 		row("conflicts", "%s possibly written or deleted at the destination since the cutover, and kept", n(o.Conflicts))
@@ -451,12 +485,12 @@ func jobText(j *client.Job, history ...string) string {
 	if j.List != nil {
 		row("list", "%s", render.ListLinesText(j.List))
 	}
-	row("bytes", "%s found, %s", size, render.BytesText(j))
+	counts("bytes", "%s found, %s", size, render.BytesText(j))
 	mean := ""
 	if j.State != fsm.Running && j.Pass > 0 {
 		mean = " (average while running)"
 	}
-	row("rate", "%s%s", render.RateText(j), mean)
+	counts("rate", "%s%s", render.RateText(j), mean)
 	for i, line := range history {
 		name := ""
 		if i == 0 {
@@ -472,7 +506,9 @@ func jobText(j *client.Job, history ...string) string {
 	if j.Bottleneck != nil && j.State == fsm.Running { // The report shows that of a finished pass.
 		row("bottleneck", "%s", render.BottleneckText(j.Bottleneck))
 	}
-	row("tasks", "%d running, %d pending, %d finished, %d abandoned", j.Tasks.Running, j.Tasks.Pending, j.Tasks.Done, j.Tasks.Failed)
+	if !terminal || j.State == fsm.Running || j.Tasks.Failed > 0 {
+		counts("tasks", "%d running, %d pending, %d finished, %d abandoned", j.Tasks.Running, j.Tasks.Pending, j.Tasks.Done, j.Tasks.Failed)
+	}
 	if len(j.WorkedBy) > 0 {
 		row("nodes", "%s", display.Printable(strings.Join(j.WorkerNames(), ", ")))
 	}
@@ -494,7 +530,9 @@ func jobText(j *client.Job, history ...string) string {
 		row("clocks", "%s", text)
 	}
 	for _, line := range settledLines(j) {
-		row(line[0], "%s", line[1])
+		if !terminal || line[0] != "forecast" || *j.NextPassSeconds > 0 {
+			row(line[0], "%s", line[1])
+		}
 	}
 	for _, idle := range idleNodes(j.Nodes) {
 		row("idle nodes", "%s", idle)

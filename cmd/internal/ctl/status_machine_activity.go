@@ -3,6 +3,7 @@ package ctl
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -118,8 +119,12 @@ func unreachableText(u client.UnreachableStore) string {
 	return display.EscapeControls(fmt.Sprintf("%s (%s): %s", what, effect, u.Reason))
 }
 
+// noise matches counts of zero and internal identifiers in the details of a warning.
+var noise = regexp.MustCompile(`\b(\w+=0|(epoch|segments?)=\S+) `)
+
 // warningLines returns a section with the newest warnings, one line each, or "" if there are none.
-func warningLines(nodes []client.Machine) string {
+// For a terminal, it omits the details that noise matches.
+func warningLines(nodes []client.Machine, terminal bool) string {
 	type entry struct {
 		node    client.Machine
 		warning client.MachineWarning
@@ -130,6 +135,9 @@ func warningLines(nodes []client.Machine) string {
 		warnings := activityOf(n).Warnings
 		total += len(warnings)
 		for _, w := range warnings[:min(len(warnings), warningsPerNode)] {
+			if terminal {
+				w.Details = strings.TrimSpace(noise.ReplaceAllString(w.Details+" ", ""))
+			}
 			entries = append(entries, entry{n, w})
 		}
 	}

@@ -48,10 +48,10 @@ unreachable stores:
 
 recent warnings:
   n1, 5m ago, 3 times, job a: slow (error=busy)`
-	if d := cmp.Diff(want[1:], machineTable(m, plain)+unreachableLines(m.Nodes)+warningLines(m.Nodes)); d != "" {
+	if d := cmp.Diff(want[1:], machineTable(m, plain)+unreachableLines(m.Nodes)+warningLines(m.Nodes, false)); d != "" {
 		t.Errorf("node status mismatch (-want +got):\n%s", d)
 	}
-	if got := unreachableLines(m.Nodes[2:]) + warningLines(m.Nodes[1:]); got != "" {
+	if got := unreachableLines(m.Nodes[2:]) + warningLines(m.Nodes[1:], false); got != "" {
 		t.Errorf("problems of nodes that have none = %q, want nothing", got)
 	}
 }
@@ -65,7 +65,7 @@ func TestProblemsOfManyNodesStayShort(t *testing.T) {
 			Warnings:    []client.MachineWarning{{Message: long}},
 		}})
 	}
-	got := unreachableLines(nodes) + warningLines(nodes) + allWarningLines(nodes[0])
+	got := unreachableLines(nodes) + warningLines(nodes, false) + allWarningLines(nodes[0])
 	fitsMachineWidth(t, got)
 	output.Contains(t, "problems", got, "n0, n1, n10 +997", "and 990 more")
 	if strings.Count(got, "\n") > 30 || strings.Contains(got, "\x1b") {

@@ -68,7 +68,7 @@ func TestHistoryFits(t *testing.T) {
 		for i := range values {
 			values[i] = float64(i%97) * 1e13
 		}
-		for line := range strings.Lines(jobText(&client.Job{ID: "j"}, historyText(series(values...), []rune(sparkBlocks))...)) {
+		for line := range strings.Lines(jobText(&client.Job{ID: "j"}, false, historyText(series(values...), []rune(sparkBlocks))...)) {
 			if w := utf8.RuneCountInString(strings.TrimRight(line, "\n")); w > render.TableWidth && !strings.HasPrefix(line, "objects") {
 				t.Fatalf("%d steps: %d columns: %s", n, w, line)
 			}

@@ -27,7 +27,7 @@ func TestStatusNamesIdleNodes(t *testing.T) {
 	text := jobText(&client.Job{ID: "j", State: "running", Nodes: []client.Node{
 		{ID: "0123456789abcdef", Ready: true},
 		{ID: "fedcba9876543210", Side: "source", Class: "config", Reason: "source: the node has ext4 mounted at /"},
-	}})
+	}}, false)
 	var lines []string
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "idle nodes") {
@@ -45,7 +45,7 @@ func TestStatusOfUnfinishedPass(t *testing.T) {
 	j.Objects.Listed, j.Objects.Found, j.Objects.Copied = 31, 15, 15
 	j.Bytes.Listed, j.Bytes.Found = 6_000_000, 1_500_000
 	for _, want := range []string{"  paused by an operator", "31 found: 15 copied", "0 failed, 16 remaining", "6.0 MB found"} {
-		if text := jobText(j); !strings.Contains(text, want) {
+		if text := jobText(j, false); !strings.Contains(text, want) {
 			t.Errorf("no %q in:\n%s", want, text)
 		}
 	}
@@ -72,7 +72,7 @@ func TestListGivesTheCauseInsteadOfAPastTime(t *testing.T) {
 		if got := waitReasons([]client.Job{j}); len(got) != 1 || got[0] != "j is "+want+": "+cause.Text {
 			t.Errorf("waitReasons(%s job) = %q, want one line with the cause", condition, got)
 		}
-		if got := jobText(&j); !strings.Contains(got, cause.Text) || strings.Contains(got, cause.Remedy) != j.Health.Sick() {
+		if got := jobText(&j, false); !strings.Contains(got, cause.Text) || strings.Contains(got, cause.Remedy) != j.Health.Sick() {
 			t.Errorf("jobText(%s job) = %q, want the cause, and the remedy only if the job is sick", condition, got)
 		}
 	}

@@ -15,7 +15,7 @@ func TestStatusDescribesAVerifyJobInItsOwnTerms(t *testing.T) {
 	counts := fsm.Counts{Listed: 10, Skipped: 7, Failed: 3, Extra: 4, BytesFound: 100, BytesSkipped: 70}
 	j := jobstatus.NewJob(&fsm.Job{ID: "j", Type: fsm.TypeVerify, State: fsm.Failed, Pass: 1, Counts: counts})
 	j.FailedBy = map[string]int64{"missing": 1, "differs": 2}
-	text := jobText(&j) + "\n" + jobLine(&j)
+	text := jobText(&j, false) + "\n" + jobLine(&j)
 	output.Contains(t, "status", text, "7 matching, 1 missing, 2 different", "4 only at the destination", "70 B matching", "7 not matching")
 	for _, word := range []string{"copied", "skipped", "transferred", "B/s"} {
 		if strings.Contains(text, word) {

@@ -44,6 +44,7 @@ type capacity struct {
 	concurrency     int
 	memory          int64
 	bytes, requests int64 // rate limits per second; 0 if unknown or unlimited
+	shared          int64 // the cluster's limit in bytes per second; 0 if it has none
 	grows           bool  // concurrency and memory are maximums that the job ramps up to
 }
 
@@ -167,6 +168,9 @@ func (f *forecaster) estimate() {
 	m, l := f.Measured, &f.load
 	if f.Rate = f.capacity.bytes; f.Rate == 0 {
 		f.Rate = m.ReadRate
+	}
+	if shared := f.capacity.shared; shared > 0 && (f.Rate == 0 || shared < f.Rate) {
+		f.Rate = shared
 	}
 	seconds := 0.0
 	bound := func(name string, amount, perSecond float64) {

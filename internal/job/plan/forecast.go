@@ -123,6 +123,7 @@ type Requests struct {
 // Options holds the assumptions of a forecast.
 type Options struct {
 	Rate   int64   // available bandwidth in bytes per second; 0 means measure it
+	Shared string  // the cluster's setting limit.bandwidth, which caps the given or measured rate
 	Grows  bool    // the survey's concurrency and memory are maximums that a job ramps up to
 	Prices *Prices // if nil, the cost is not estimated
 }
@@ -138,7 +139,8 @@ func (s *Survey) Forecast(ctx context.Context, opts Options) (*Forecast, error) 
 	if s.Job.Buckets.All {
 		forecast = s.forecastBuckets
 	}
-	f, err := forecast(ctx, capacity{s.Concurrency, s.Memory, rate, maxRate(limits.Requests), opts.Grows})
+	shared, _ := fsm.ParseBandwidth(opts.Shared) // The cluster has validated it.
+	f, err := forecast(ctx, capacity{s.Concurrency, s.Memory, rate, maxRate(limits.Requests), maxRate(shared), opts.Grows})
 	if err != nil {
 		return nil, err
 	}

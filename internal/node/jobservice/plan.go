@@ -70,7 +70,7 @@ func (svc *Service) preparePlan(
 		return nil, nil, nil, api.InvalidJob(err)
 	}
 	p := &client.Plan{ID: j.ID, Type: j.Type, Node: cmp.Or(svc.Self.Name, svc.Self.ID)}
-	svc.Machine.Read(func(s *fsm.State) { p.Exists = s.Job(j.ID) != nil })
+	svc.Machine.Read(func(s *fsm.State) { p.Exists, opts.Shared = s.Job(j.ID) != nil, s.Settings()[fsm.SettingBandwidth] })
 	if p.Exists {
 		return p, nil, nil, nil
 	}

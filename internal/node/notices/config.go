@@ -169,7 +169,7 @@ func (p *config) hasUnopenedSecret() bool {
 
 // wants reports whether notifications of the given kind are sent to the cluster-wide recipients.
 func (p *config) wants(k notify.Kind) bool {
-	return notify.SeverityOf(k) >= p.severity || p.reportDone && k == notify.JobDone
+	return notify.SeverityOf(k) >= p.severity || p.reportDone && (k == notify.JobDone || k == notify.Cutover)
 }
 
 // receivers returns the names of the cluster-wide recipients.

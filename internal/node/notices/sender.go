@@ -27,9 +27,11 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
 	"github.com/bucketbrigade/brigade/notify"
+	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/outbox"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 const (
@@ -48,8 +50,9 @@ type Sender struct {
 
 	// These fields add details to messages. Each may be nil, and must be set before the first
 	// notification is sent.
-	Spool transfer.Spool // supplies examples of failures
-	Rates *rates.History // supplies charts
+	Spool  transfer.Spool                            // supplies examples of failures
+	Rates  *rates.History                            // supplies charts
+	Status func(job string) (scheduler.Status, bool) // supplies the job's state and totals
 	// RootHash returns the root hash of a job's records, its signer, and the number of missing records.
 	RootHash func(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64)
 	// Translate returns a cause or a remedy in the given language.
@@ -90,6 +93,9 @@ func (s *Sender) Receivers(n *fsm.Notice) []string {
 		return names
 	}
 	if j := s.job(n); j != nil {
+		if isCutoverStep(n, j) {
+			return slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(name, client.MailReceiver) })
+		}
 		if spec, err := job.DecodeSpec(j); err == nil {
 			for _, a := range spec.Notify.Mail {
 				if name := client.MailReceiver + a; !slices.Contains(names, name) {
@@ -106,7 +112,7 @@ func IsCritical(n *fsm.Notice) bool { return notify.SeverityOf(notify.Kind(n.Kin
 
 // Window implements scheduler.Notifier.
 func (s *Sender) Window(n *fsm.Notice) time.Duration {
-	if IsCritical(n) {
+	if IsCritical(n) || n.Kind == string(notify.Cutover) { // Applications are down during a cutover.
 		return 0
 	}
 	return s.currentConfig().digest
@@ -199,13 +205,14 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		return out
 	}
 	out.Job.Type = j.Type
+	s.addStatus(out.Job, n)
 	if at := j.HealthRecord().Succeeded; at != 0 && out.Problem != nil {
 		out.Job.Succeeded = time.Unix(0, at)
 	}
 	if spec, err := job.DecodeSpec(j); err == nil {
-		out.Job.Source = job.PlainURL(job.RedactedURL(spec.Source.URL))
+		out.Job.Source = locationOf(&spec.Source)
 		if spec.Destination != nil {
-			out.Job.Destination = job.PlainURL(spec.Destination.URL)
+			out.Job.Destination = locationOf(spec.Destination)
 		}
 	}
 	if out.Kind == notify.JobLagging {
@@ -232,6 +239,37 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Rates = s.Rates.Chart(ctx, j.ID)
 	}
 	return out
+}
+
+// addStatus adds the current state and totals of the job that n refers to.
+func (s *Sender) addStatus(out *notify.Job, n *fsm.Notice) {
+	if s.Status == nil {
+		return
+	}
+	st, ok := s.Status(n.Job)
+	if !ok {
+		return
+	}
+	d := documentOf(s.machine, st)
+	all := jobstatus.LifetimeOf(d)
+	out.TotalCopied, out.TotalBytes, out.AwaitsCutover = all.Copied, all.Bytes, st.Job.AwaitsPause() && readyForCutover(d)
+	// A later state would contradict the rest of the message. That about a cutover must be current.
+	if st.Job.Pass == n.Pass && st.Job.State == n.State || n.Kind == string(notify.Cutover) {
+		out.Status = string(jobstatus.StateOf(d))
+	}
+}
+
+// locationOf returns a source or destination without secrets. A whole server has no bucket to identify
+// it, so it is named by its remote and its endpoint.
+func locationOf(side *fsm.Side) string {
+	at, err := store.Parse(side.URL)
+	switch {
+	case err != nil || at.Bucket != "" || at.Scheme == "file" || at.Scheme == store.ListScheme:
+		return job.PlainURL(job.RedactedURL(side.URL))
+	case side.Remote != "":
+		return side.Remote + ": (" + at.Endpoint() + ")"
+	}
+	return at.Endpoint()
 }
 
 // problem puts an alert into words, in the language of the cluster's messages.

@@ -33,6 +33,7 @@ const (
 	keyLeader        = "leader"
 	keyNode          = "node/"
 	keyDisk          = "disk/"
+	keyCutover       = "cutover/"
 	keyErrors        = "errors/"
 )
 
@@ -232,6 +233,7 @@ func (w *watcher) watchJobs(ctx context.Context) error {
 	informed := now.Sub(w.leadsSince).Abs() >= recordAfter/2
 	var errs []error
 	for _, h := range jobs {
+		errs = append(errs, w.watchCutover(ctx, h.job))
 		if upgrading || h.job.State == fsm.Running {
 			st, ok := w.Status(h.job.ID)
 			if !ok {

@@ -141,7 +141,7 @@ func (s scenario) environment(t *testing.T, dir string) []string {
 // writeNotices renders each kind of notification about the job j and the node "second" to a file
 // notice.LANGUAGE.TEMPLATE. A real node would take minutes to send most of them.
 func writeNotices(t *testing.T, dir string) {
-	job := &notify.Job{ID: "j", Type: "copy", State: "failed"}
+	job := &notify.Job{ID: "j", Type: "copy", State: "failed", AwaitsCutover: true}
 	job.Counts.Failed = 1
 	notices := map[string]notify.Notice{"problem": {Kind: "job-stalled", Job: job, Problem: &notify.Problem{Condition: "stalled"}}}
 	for _, kind := range notify.Kinds() {

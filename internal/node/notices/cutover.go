@@ -1,0 +1,73 @@
+package notices
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/notify"
+	"github.com/bucketbrigade/brigade/scheduler"
+)
+
+// maxCutoverAge is how long after a job's end its cutover is still announced. The state forgets old
+// notifications, which must not be sent again.
+const maxCutoverAge = 24 * time.Hour
+
+// documentOf returns the parts of a job's API document that its state depends on.
+func documentOf(m *fsm.Machine, st scheduler.Status) *client.Job {
+	d := jobstatus.NewLiveJob(st)
+	m.Read(func(s *fsm.State) { jobstatus.AddMigration(&d, s, st.Job) })
+	return &d
+}
+
+// readyForCutover reports whether a migration has copied everything, and has no known obstacle.
+func readyForCutover(d *client.Job) bool {
+	ready := []jobstatus.State{jobstatus.Succeeded, jobstatus.InSync, jobstatus.Applying, jobstatus.Polling}
+	return slices.Contains(ready, jobstatus.StateOf(d)) && (d.Final == nil || len(d.Final.Denied) == 0)
+}
+
+// isCutoverStep reports whether n announces the last pass or the check before a switch. An email that
+// says "succeeded" could make its reader switch too early.
+func isCutoverStep(n *fsm.Notice, j *fsm.Job) bool {
+	if n.Kind != fsm.NoticeJobDone || len(n.Closes) > 0 || jobstatus.Verdict(j).Caveat() != "" {
+		return false
+	}
+	if a, switched := j.Attempt, j.Cutover().Switched; a != nil {
+		return n.At >= a.Began && (switched == 0 || n.At < switched) && (!a.Done || n.Pass <= a.Pass)
+	}
+	return j.Derived != nil && j.ID == fsm.CheckID(j.Derived.Job)
+}
+
+// watchCutover posts a notification when it becomes safe to switch, and when that is withdrawn. Jobs have
+// attempts only at a feature level at which all nodes know the kind.
+func (w *watcher) watchCutover(ctx context.Context, job *fsm.Job) error {
+	if job.Attempt == nil {
+		return nil
+	}
+	ended := time.Unix(0, max(job.Finished, job.Cutover().Ready))
+	if job.State == fsm.Succeeded && job.OpenAttempt() == nil && w.Now().Sub(ended) > maxCutoverAge {
+		return nil
+	}
+	st, ok := w.Status(job.ID)
+	if !ok {
+		return nil
+	}
+	key, value := keyCutover+job.ID+"/"+hex.EncodeToString(job.Nonce), fmt.Sprint(job.Attempt.Began)
+	last, _ := w.lastNotified(key)
+	announced := last.Value == value
+	switch state := jobstatus.StateOf(documentOf(w.Machine, st)); {
+	case state == jobstatus.CuttingOver && !job.Watching():
+		w.sweptAt = time.Time{} // Once the job is done, only a sweep finds it.
+		return nil
+	case state == jobstatus.DoNotSwitch && announced:
+		value = "withdrawn"
+	case announced, state != jobstatus.SafeToSwitch && state != jobstatus.CutOver:
+		return nil
+	}
+	return w.Post(ctx, fsm.PostNotice{Kind: string(notify.Cutover), Key: key, Value: value, First: true, Job: job.ID})
+}
