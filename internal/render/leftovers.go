@@ -13,22 +13,27 @@ import (
 // LeftoverLines formats the list of what stays behind, without a heading.
 func LeftoverLines(list []client.Leftover) (lines []string) {
 	for _, g := range leftbehind.Groups(list) {
-		line := g.What
-		if g.Count > 0 {
-			line += " of " + display.Plural(g.Count, "object", "objects")
-		}
-		if len(g.Buckets) > 0 {
-			line += " in " + strings.Join(g.Buckets, ", ")
-		}
-		if g.MoreBuckets > 0 {
-			line += " and " + humanize.Comma(g.MoreBuckets) + " more"
-		}
-		lines = append(lines, display.Printable(line+": "+g.Reason+"; "+g.Remedy))
+		lines = append(lines, display.Printable(groupText(&g)+": "+g.Reason+"; "+g.Remedy))
 		for _, detail := range g.Details {
 			lines = append(lines, "  "+display.Printable(detail))
 		}
 	}
 	return lines
+}
+
+// groupText names the subject of a group, with its objects and buckets.
+func groupText(g *leftbehind.Group) string {
+	line := g.What
+	if g.Count > 0 {
+		line += " of " + display.Plural(g.Count, "object", "objects")
+	}
+	if len(g.Buckets) > 0 {
+		line += " in " + strings.Join(g.Buckets, ", ")
+	}
+	if g.MoreBuckets > 0 {
+		line += " and " + humanize.Comma(g.MoreBuckets) + " more"
+	}
+	return line
 }
 
 // PrintLeftovers prints the list of what stays behind under a heading, unless it is empty. The
@@ -44,7 +49,15 @@ func PrintLeftovers(p *Printer, list []client.Leftover) {
 			behind = append(behind, l)
 		}
 	}
-	printLeftoversUnder(p, "not installed yet:", pending)
+	if p.Brief && len(pending) > 0 {
+		var parts []string
+		for _, g := range leftbehind.Groups(pending) {
+			parts = append(parts, strings.TrimSuffix(groupText(&g)+": "+strings.Join(g.Details, ", "), ": "))
+		}
+		p.Line("not installed until the last pass: %s", display.Printable(strings.Join(parts, "; ")))
+	} else {
+		printLeftoversUnder(p, "not installed yet:", pending)
+	}
 	printLeftoversUnder(p, "what stays behind:", behind)
 	if len(unchecked) > 0 {
 		p.Line("not checked: %s", display.Printable(strings.Join(unchecked, "; ")))

@@ -3,6 +3,7 @@ package render
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/dustin/go-humanize"
 )
@@ -14,6 +15,9 @@ type Printer struct {
 	Err error
 	// NoFlags omits advice on command-line flags, for text that is shown elsewhere.
 	NoFlags bool
+	// Brief selects the output for a terminal: the result, what needs attention and the next step. It
+	// omits details and empty lines.
+	Brief bool
 }
 
 // FlagAdvice returns text, or "" if NoFlags is set.
@@ -26,9 +30,36 @@ func (p *Printer) FlagAdvice(text string) string {
 
 // Line formats and prints one line. It does nothing after an error.
 func (p *Printer) Line(format string, args ...any) {
-	if p.Err == nil {
+	if p.Brief {
+		format = strings.TrimPrefix(format, "\n")
+	}
+	if p.Err == nil && (format != "" || !p.Brief) {
 		_, p.Err = fmt.Fprintf(p.W, format+"\n", args...)
 	}
+}
+
+// Detail is like Line, but prints nothing if Brief is set. The line must not need attention.
+func (p *Printer) Detail(format string, args ...any) {
+	if !p.Brief {
+		p.Line(format, args...)
+	}
+}
+
+// Count is a number and the words that follow it.
+type Count struct {
+	N    int64
+	What string
+}
+
+// Counts joins counts with commas. If Brief is set, it omits those that are zero.
+func (p *Printer) Counts(counts ...Count) string {
+	var parts []string
+	for _, c := range counts {
+		if c.N > 0 || !p.Brief {
+			parts = append(parts, humanize.Comma(c.N)+" "+c.What)
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // PrintMore prints a line saying that n items were omitted, if n is positive.

@@ -50,9 +50,11 @@ type Report struct {
 	// Outrun is set if the pass failed only because the source kept changing, and the command expects
 	// that. Write then does not present the abandoned ranges as failures.
 	Outrun bool
-	// Details, if it is not "", is the command that prints the whole report. Write then condenses the
-	// routine parts of a small copy that succeeded.
-	Details       string
+	Brief  bool // see Printer.Brief
+	// Step is set if the job is an internal step of a command. A brief report then names the job only
+	// if it needs attention.
+	Step          bool
+	Details       string // the command that prints what a brief report omits; "" for none
 	deleteBlocker string // why the selected objects will not be deleted; "" if nothing prevents it
 	moves         bool   // the job is a move, so objects that are only at the destination are expected
 	deletesLater  bool   // the pass failed, and a later one deletes the objects that it has only selected
@@ -75,8 +77,11 @@ func NewReport(j *fsm.Job) *Report {
 
 // Write prints the report as text.
 func (r *Report) Write(w io.Writer) error {
-	p := &Printer{W: w}
-	p.Line("%s: %s", r.Job.ID, r.headline()+r.settingsCaveat())
+	p := &Printer{W: w, Brief: r.Brief && r.Summary != nil}
+	brief := p.Brief
+	if !brief || !r.Step || !r.isRoutine() {
+		p.Line("%s: %s", r.Job.ID, r.headline()+r.settingsCaveat())
+	}
 	switch more := r.Job.WorkDone().Objects - r.Job.Objects.Found; {
 	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local:
 		p.Line("running tasks report their results in batches; run %s for live progress", cmdline.New("ctl status", r.Job.ID))
@@ -85,38 +90,17 @@ func (r *Report) Write(w io.Writer) error {
 	case more > 0:
 		p.Line("%s been processed and will be counted when the job resumes", display.Plural(more, "more object has", "more objects have"))
 	}
-	brief := r.isBrief()
 	if brief {
-		p.Line("%s", r.briefLine())
-	} else if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {
-		p.Line("")
-		p.Line("%s", r.table())
-		p.Line("")
-		p.Line("%s", r.rateLine())
-		if b := r.Run.Bottleneck; b != nil {
-			p.Line("bottleneck: %s", BottleneckText(b))
-		}
-	}
-	if len(r.Job.WorkedBy) > 0 {
-		p.Line("nodes: %s", display.Printable(strings.Join(r.Job.WorkerNames(), ", ")))
-	}
-	if r.Job.List != nil {
-		p.Line("the list has %s", ListLinesText(r.Job.List))
-	}
-	r.printBuckets(p)
-	r.printMissing(p)
-	if !brief {
-		r.printChecks(p)
-		r.printMatches(p)
+		r.printBrief(p)
+	} else {
+		r.printFull(p)
 	}
 	r.printSample(p)
 	if !brief || !r.printBriefLosses(p) {
 		r.printLosses(p)
 		r.printLeftovers(p)
 	}
-	if !brief || r.filteredByPatterns() < r.Job.Objects.Filtered {
-		r.printFiltered(p)
-	}
+	r.printFiltered(p)
 	r.printSkippedKinds(p)
 	if len(r.Unmatched) > 0 {
 		p.Line("")
@@ -131,13 +115,45 @@ func (r *Report) Write(w io.Writer) error {
 	if !r.Outrun {
 		r.printFailures(p)
 	}
-	if brief {
-		p.Line("for details, use -v or run %s", r.Details)
-	} else {
-		r.printFiles(p)
-	}
+	r.printFiles(p)
 	r.printRepair(p)
 	return p.Err
+}
+
+// printFull prints the sections that printBrief condenses.
+func (r *Report) printFull(p *Printer) {
+	if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {
+		p.Line("\n%s\n", r.table())
+		r.printRate(p)
+	}
+	if len(r.Job.WorkedBy) > 0 {
+		p.Line("nodes: %s", display.Printable(strings.Join(r.Job.WorkerNames(), ", ")))
+	}
+	PrintListLines(p, r.Job.List)
+	r.printBuckets(p)
+	r.printMissing(p)
+	r.printChecks(p)
+	r.printMatches(p)
+}
+
+func (r *Report) printRate(p *Printer) {
+	p.Line("%s", r.rateLine())
+	if b := r.Run.Bottleneck; b != nil {
+		p.Line("bottleneck: %s", BottleneckText(b))
+	}
+}
+
+// PrintListLines describes the lines of a job's list, which may be nil. Comments and headers need
+// attention, because the user may have meant them as keys.
+func PrintListLines(p *Printer, l *client.ListLines) {
+	switch {
+	case l == nil:
+	case !p.Brief:
+		p.Line("the list has %s", ListLinesText(l))
+	case l.Keys+l.Blanks < l.Lines:
+		p.Line("lines of the list: %s", p.Counts(Count{l.Keys, "read as keys"}, Count{l.Comments, "as comments"},
+			Count{l.Headers, "as headers"}, Count{l.Continued, "as parts of quoted cells"}))
+	}
 }
 
 // headline summarizes the outcome of the pass in one sentence.
@@ -263,22 +279,13 @@ func (r *Report) verdict() string {
 		}
 		return line
 	}
-	var parts []string
-	for _, f := range []struct {
-		n    int64
-		what string
-	}{
-		{missing, "missing at the destination"}, {differ, "different"}, {c.Extra, "only at the destination"},
-		{other, "not verified because of errors"}, {c.Vanished, "not found at the source"},
-	} {
-		if f.n > 0 {
-			parts = append(parts, humanize.Comma(f.n)+" "+f.what)
-		}
+	ranges := "key ranges abandoned"
+	if r.Job.Tasks.Failed == 1 {
+		ranges = "key range abandoned"
 	}
-	if r.Job.Tasks.Failed > 0 {
-		parts = append(parts, display.Plural(r.Job.Tasks.Failed, "key range", "key ranges")+" abandoned")
-	}
-	return strings.Join(parts, ", ")
+	return (&Printer{Brief: true}).Counts(Count{missing, "missing at the destination"}, Count{differ, "different"},
+		Count{c.Extra, "only at the destination"}, Count{other, "not verified because of errors"},
+		Count{c.Vanished, "not found at the source"}, Count{r.Job.Tasks.Failed, ranges})
 }
 
 // table formats the number and size of the objects for each outcome. The rows add up to the objects
@@ -394,8 +401,11 @@ func (r *Report) printFiltered(p *Printer) {
 	if r.Summary == nil || len(r.Summary.Filtered) == 0 {
 		return
 	}
-	p.Line("")
-	p.Line("filtered:")
+	if p.Brief {
+		r.printBriefFiltered(p)
+		return
+	}
+	p.Line("\nfiltered:")
 	for _, reason := range byCount(r.Summary.Filtered) {
 		p.Line("  %s  %s", humanize.Comma(r.Summary.Filtered[reason]), display.Printable(reason))
 	}
@@ -537,13 +547,19 @@ func (r *Report) groupName(class string) string {
 
 // printFiles prints where to find the full lists of failures and records.
 func (r *Report) printFiles(p *Printer) {
-	if len(r.Failures.Groups) > 0 && !r.Outrun {
+	var omitted int64
+	for _, g := range r.Failures.Groups {
+		omitted += g.Count - int64(len(g.First))
+	}
+	if len(r.Failures.Groups) > 0 && !r.Outrun && (omitted > 0 || !p.Brief) {
 		p.Line("")
 		p.Line("all failures:  %s (keys), %s (with reasons)", r.Files.List, r.Files.Records)
 	}
 	if r.Records != "" && r.Job.Objects.Found > 0 {
-		p.Line("")
-		p.Line("all records:   %s", r.Records)
+		p.Detail("\nall records:   %s", r.Records)
+	}
+	if p.Brief && r.Details != "" {
+		p.Line("for details, run %s", r.Details)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -18,40 +19,108 @@ const (
 	maxBriefBytes   = 1 << 30
 )
 
-// isBrief reports whether briefLine can replace the table and the sections about verification. That
-// requires that they show nothing that needs attention.
-func (r *Report) isBrief() bool {
+// isRoutine reports whether the headline says nothing but that the pass succeeded.
+func (r *Report) isRoutine() bool {
+	c := r.Job.Objects
+	return r.Job.State == fsm.Succeeded && c.Found > c.Filtered && c.Failed == 0 &&
+		r.caveats()+r.Job.Verdict.Caveat()+r.settingsCaveat() == ""
+}
+
+// printBrief prints the counts, and the parts of printFull that need attention.
+func (r *Report) printBrief(p *Printer) {
 	c, e := r.Job.Objects, r.Summary
-	if r.Details == "" || e == nil || r.Type != fsm.TypeCopy || r.Job.State != fsm.Succeeded || r.Job.Buckets != nil {
-		return false
+	if inHeadline := r.Type == fsm.TypeVerify && r.isRoutine() && c.Extra == 0 && !r.Step; c.Found > 0 && !inHeadline {
+		p.Line("%s", r.briefLine(p))
 	}
-	checked := e.Sent
-	if r.HashedBefore {
-		checked = e.Hashed
+	if c.Copied > maxBriefObjects || r.Job.Bytes.Copied > maxBriefBytes {
+		r.printRate(p)
 	}
-	verified := checked == e.Copied && e.Listed == e.Copied && e.ETagMismatch.Count+e.Unchanged.Unverified == 0 && e.Denied == client.Denied{}
-	routine := c.Found > c.Filtered && c.Failed+c.Recovered == 0 && r.caveats() == "" && r.Job.Verdict.Caveat() == ""
-	return verified && routine && c.Copied <= maxBriefObjects && r.Job.Bytes.Copied <= maxBriefBytes
+	if !r.Step {
+		PrintListLines(p, r.Job.List)
+	}
+	r.printBriefBuckets(p)
+	r.printMissing(p)
+	unverified := e.Unchanged.Unverified
+	if !r.HashedBefore && c.Moved < c.Copied { // A move proves each copy before it deletes the source.
+		unverified += e.Copied - e.Sent
+	}
+	if unverified > 0 {
+		p.Line("%s not confirmed by a checksum; run a check to compare them", display.Plural(unverified, "copy was", "copies were"))
+	}
+	r.printDenied(p)
+	if r.Type == fsm.TypeVerify && !r.Step && !strings.HasPrefix(r.Verify, conf.SamplePrefix) {
+		r.printUnread(p)
+	}
 }
 
 // briefLine returns the rows of the table, the duration and the verification as one line.
-func (r *Report) briefLine() string {
-	var parts []string
-	for _, row := range r.rows() {
-		if row.objects == 0 {
-			continue
-		}
-		part := humanize.Comma(row.objects) + " " + r.color(row)
-		if row.name == "copied" {
-			how := "verified"
-			if r.HashedBefore {
-				how = "hashed before writing"
-			}
-			part += " (" + row.bytesText() + ", " + how + ")"
-		}
-		parts = append(parts, part)
+func (r *Report) briefLine(p *Printer) string {
+	checked, how := r.Summary.Sent, "verified"
+	if r.HashedBefore {
+		checked, how = r.Summary.Hashed, "hashed before writing"
 	}
-	return strings.Join(parts, ", ") + " in " + display.RoundDuration(r.Run.Elapsed).String()
+	var counts []Count
+	for _, row := range r.rows() {
+		what := r.color(row)
+		switch {
+		case row.name != "copied":
+		case checked == 0:
+			what += " (" + row.bytesText() + ")"
+		case checked < row.objects:
+			what += " (" + row.bytesText() + ", " + humanize.Comma(checked) + " " + how + ")"
+		default:
+			what += " (" + row.bytesText() + ", " + how + ")"
+		}
+		counts = append(counts, Count{row.objects, what})
+	}
+	return p.Counts(counts...) + " in " + display.RoundDuration(r.Run.Elapsed).String()
+}
+
+// printBriefBuckets is printBuckets without the routine versions, buckets and settings.
+func (r *Report) printBriefBuckets(p *Printer) {
+	r = new(*r)
+	j := &r.Job
+	if v := j.Versions; v != nil && v.Surplus+v.Omitted == 0 {
+		j.Versions = nil
+	}
+	if j.Bucket != nil {
+		b := *j.Bucket
+		b.Settings = slices.DeleteFunc(slices.Clone(b.Settings), func(s client.BucketSetting) bool {
+			return s.Reason == "" && (s.Outcome == fsm.OutcomeSame || s.Outcome == fsm.OutcomeCopied && s.Name != fsm.SettingPolicy)
+		})
+		j.Bucket = &b
+		if len(b.Settings) == 0 && (!b.Created || j.Pass > 1) {
+			j.Bucket = nil
+		}
+	}
+	if j.Buckets != nil {
+		s := *j.Buckets
+		s.Pending = client.BucketNames{} // The leftovers name them.
+		if j.Pass > 1 {
+			s.Created = 0
+		}
+		j.Buckets = &s
+		if j.State == fsm.Succeeded && s.Created == 0 && s.States[string(fsm.Succeeded)] == s.Total {
+			for _, line := range BucketLines(j, r.BucketsHint)[1:] {
+				p.Line("%s", line)
+			}
+			j.Buckets = nil
+		}
+	}
+	r.printBuckets(p)
+}
+
+// printBriefFiltered prints the reasons for filtering on one line, unless the job's own patterns
+// explain the count in briefLine.
+func (r *Report) printBriefFiltered(p *Printer) {
+	if r.Type != fsm.TypeVerify && r.isRoutine() && r.filteredByPatterns() == r.Job.Objects.Filtered {
+		return
+	}
+	var counts []Count
+	for _, reason := range byCount(r.Summary.Filtered) {
+		counts = append(counts, Count{r.Summary.Filtered[reason], display.Printable(reason)})
+	}
+	p.Line("filtered: %s", p.Counts(counts...))
 }
 
 // printBriefLosses prints the kinds of lost metadata on one line, and reports whether it did. It does

@@ -37,8 +37,13 @@ func PrintMatchRows(p *Printer, heading string, rows []audit.MatchRow) {
 	if len(rows) == 0 {
 		return
 	}
-	p.Line("")
-	p.Line("%s:", heading)
+	if p.Brief && heading == UnchangedHeading { // The meanings are clear without the names.
+		for _, row := range rows {
+			p.Line("%s: %s", display.Plural(row.Objects, "object", "objects"), row.Meaning)
+		}
+		return
+	}
+	p.Line("\n%s:", heading)
 	for _, row := range rows {
 		p.Line("  %-16s  %s: %s", row.Name, display.Plural(row.Objects, "object", "objects"), row.Meaning)
 	}
@@ -57,12 +62,8 @@ func (r *Report) printMatches(p *Printer) {
 		return
 	}
 	if r.Type == fsm.TypeVerify {
-		c := r.compared()
-		PrintMatchRows(p, ComparedHeading, audit.ComparedRows(c))
-		if unread := c.Checksums + c.Headers + c.Size + c.Presence; unread > 0 {
-			p.Line("%s not read at the destination, so corrupt content can go unnoticed; to read everything, use %s",
-				display.Plural(unread, "object was", "objects were"), cmp.Or(r.RereadFlag, "--verify reread"))
-		}
+		PrintMatchRows(p, ComparedHeading, audit.ComparedRows(r.compared()))
+		r.printUnread(p)
 		return
 	}
 	u := r.Summary.Unchanged
@@ -72,6 +73,15 @@ func (r *Report) printMatches(p *Printer) {
 	} else if u.WithoutEvidence > 0 {
 		p.Line("")
 		p.Line("skipped objects get their evidence from earlier passes only when a pass finishes")
+	}
+}
+
+// printUnread warns about the matching objects whose content a verify job did not read.
+func (r *Report) printUnread(p *Printer) {
+	c := r.compared()
+	if unread := c.Checksums + c.Headers + c.Size + c.Presence; unread > 0 {
+		p.Line("%s not read at the destination, so corrupt content can go unnoticed; to read everything, use %s",
+			display.Plural(unread, "object was", "objects were"), cmp.Or(r.RereadFlag, "--verify reread"))
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/needs"
+	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
@@ -79,15 +80,16 @@ func TestTutorial(t *testing.T) {
 		if !strings.Contains(block.script, step.command) {
 			t.Fatalf("step %d does not contain %q:\n%s", i+1, step.command, block.script)
 		}
-		code, output := sh.run(t, block.script, step.during)
+		script := block.script
+		if block.output != "" {
+			script = onTerminal + script + "unset -f brigade\n"
+		}
+		code, output := sh.run(t, script, step.during)
 		if code != step.code {
 			t.Fatalf("%s\nexit code %d, want %d; output:\n%s", block.script, code, step.code, output)
 		}
-		printed := normalizedLines(output)
-		for _, line := range normalizedLines(block.output) {
-			if !slices.Contains(printed, line) {
-				t.Errorf("%s\ndid not print the line %q; output:\n%s", block.script, line, output)
-			}
+		if !endsWithSample(output, block.output) {
+			t.Errorf("%s\nprinted\n%s\nwant it to end with\n%s", block.script, output, block.output)
 		}
 		if step.after != nil {
 			step.after(output)
@@ -124,7 +126,12 @@ func tutorialSteps(t *testing.T, sh *tutorialShell) []tutorialStep {
 			sh.waitFor(t, "the first object", func() bool { return len(photos("s3/photos")) > 0 })
 			sh.interrupt(t)
 		}},
-		{command: "brigade copy", after: wantCopies("s3/photos", 200)},
+		{command: "brigade copy", after: func(output string) {
+			wantCopies("s3/photos", 200)(output)
+			if !regexp.MustCompile(`copied +200 `).MatchString(output) {
+				t.Errorf("the resumed copy printed\n%s\nwant the totals of both runs", output)
+			}
+		}},
 		{command: "new.jpg", after: wantCopies("s3/photos", 201)},
 		{command: "conv=notrunc"},
 		{command: "brigade check", code: 4},
@@ -190,12 +197,18 @@ func checkTutorialCopies(t *testing.T, copies []string, originals string, want i
 	}
 }
 
-// normalizedLines splits text into lines and collapses the spaces that align table columns.
-func normalizedLines(text string) (lines []string) {
-	for line := range strings.Lines(text) {
-		lines = append(lines, strings.Join(strings.Fields(line), " "))
-	}
-	return lines
+// onTerminal defines a shell function that runs brigade on a pseudoterminal.
+const onTerminal = `brigade() { SHELL=$BASH script -qec "brigade ${*@Q}" /dev/null; }` + "\n"
+
+// idsAndDurations also matches the offset of the damage, which depends on the random content.
+var idsAndDurations = regexp.MustCompile(`(?m)import-[0-9a-f]{12}| in \d[\d.mµ]*s$|offset \d$`)
+
+// endsWithSample reports whether a terminal's output ends with the sample, apart from job IDs and
+// durations. In the sample, a line with only an ellipsis stands for any indented lines.
+func endsWithSample(written, sample string) bool {
+	screen := idsAndDurations.ReplaceAllString(output.Screen(written), "_")
+	pattern := regexp.QuoteMeta(idsAndDurations.ReplaceAllString(sample, "_"))
+	return regexp.MustCompile(strings.ReplaceAll(pattern, "  …\n", `(  .*\n)+`) + "$").MatchString(screen)
 }
 
 // tutorialShell is a bash process with an empty home directory, and with brigade and versitygw on
@@ -211,6 +224,7 @@ type tutorialShell struct {
 
 func startTutorialShell(t *testing.T) *tutorialShell {
 	t.Helper()
+	needs.Tool(t, "script", "bsdutils")
 	bash := needs.Tool(t, "bash", "bash")
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	t.Cleanup(cancel)

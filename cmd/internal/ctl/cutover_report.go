@@ -33,8 +33,11 @@ type CutoverResult struct {
 // reportResult lists the conflicts of a finished cutover and writes its signed report.
 func (co *cutover) reportResult(ctx context.Context) error {
 	o := co.job.Objects
-	co.say("the cutover of job %s is complete; the final comparison checked %s, copied %s and deleted %s", co.id,
-		display.Plural(o.Found, "object", "objects"), humanize.Comma(o.Copied), humanize.Comma(o.Deleted))
+	work := ", copied " + humanize.Comma(o.Copied) + " and deleted " + humanize.Comma(o.Deleted)
+	if co.app.Terminals.Out && o.Copied+o.Deleted == 0 {
+		work = " and changed nothing"
+	}
+	co.say("the cutover of job %s is complete; the final comparison checked %s%s", co.id, display.Plural(o.Found, "object", "objects"), work)
 	if extra := o.Extra - o.Deleted; extra > 0 {
 		co.say("%s only at the destination, either new or deleted at the source; see the report",
 			display.Plural(extra, "object exists", "objects exist"))

@@ -76,13 +76,25 @@ Exit codes:
 				if term.WantsJSON(cmd) {
 					return a.reportRecords(ctx, j, j.id)
 				}
-				return a.reportTotals(ctx, j)
+				return a.reportTotals(ctx, j, a.printer(cmd).Brief)
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&lost, "lost", false, "list copied objects whose metadata was not fully preserved")
 	to.register(cmd)
+	addVerbose(cmd)
 	return cmd
+}
+
+// addVerbose adds the flag that printer reads.
+func addVerbose(cmd *cobra.Command) {
+	cmd.Flags().BoolP("verbose", "v", false, "print all details, even on a terminal")
+}
+
+// printer returns the printer for standard output, which is brief on a terminal without -v.
+func (a *app) printer(cmd *cobra.Command) *render.Printer {
+	verbose, _ := cmd.Flags().GetBool("verbose") // false if the command has no such flag
+	return &render.Printer{W: a.Out, Brief: a.Terminals.Out && !verbose}
 }
 
 func (a *app) warnIfStale(stale bool) {
@@ -180,7 +192,7 @@ func totalsOf(ctx context.Context, c job.Queries, id string) (*client.Totals, er
 }
 
 // reportTotals prints the report as text.
-func (a *app) reportTotals(ctx context.Context, j *queriedJob) error {
+func (a *app) reportTotals(ctx context.Context, j *queriedJob, brief bool) error {
 	t, err := totalsOf(ctx, j, j.id)
 	if err != nil {
 		return err
@@ -205,7 +217,7 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob) error {
 	r := &render.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: passStats(&t.Job, until), Span: "the pass", Failures: failed.Sum(), Summary: &audit.Summary{Evidence: t.Evidence},
 		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Local: j.local != nil, Records: j.command("report", "--json"),
-		LossesHint: j.command("report", "--lost"), BucketsHint: j.command("buckets"),
+		LossesHint: j.command("report", "--lost"), BucketsHint: j.command("buckets"), Brief: brief, Details: j.command("report", "-v"),
 		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors", "--list")},
 	}
 	r.Job.Leftovers = leftbehind.WithReport(r.Job.Leftovers, j.command("report"))

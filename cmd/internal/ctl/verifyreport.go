@@ -74,21 +74,22 @@ Exit codes:
 					return err
 				}
 			}
-			return a.reportVerdict(v, key != "", term.WantsJSON(cmd))
+			return a.reportVerdict(a.printer(cmd), v, key != "", term.WantsJSON(cmd))
 		},
 	}
 	cmd.Flags().StringVar(&key, "key", "", "require the report to be signed by the key with this `FINGERPRINT`")
 	cmd.Flags().StringVar(&against, "against", "", "also check `DST` against the records: a URL, a directory or a job file")
 	cmd.Flags().BoolVar(&reread, "reread", false, "with --against, read every object instead of trusting the store's checksums")
+	addVerbose(cmd)
 	return cmd
 }
 
 // reportVerdict prints a verdict and returns an error that carries its exit code, or nil on
 // success.
-func (a *app) reportVerdict(v *report.Verdict, keyKnown, asJSON bool) (err error) {
+func (a *app) reportVerdict(p *render.Printer, v *report.Verdict, keyKnown, asJSON bool) (err error) {
 	now := v.Destination
 	differs, unproven := !v.OK || now != nil && now.Differs(), now != nil && !now.Proven()
-	if p := (&render.Printer{W: a.Out}); asJSON {
+	if asJSON {
 		v.OK = v.OK && !unproven
 		err = a.PrintJSON(v)
 	} else if err = printVerdict(p, v, keyKnown); now != nil {
@@ -184,7 +185,7 @@ func printSignedPass(p *render.Printer, s *report.Statement) {
 		p.Line("  %-9s %s, %s", display.Printable(outcome), count, display.Bytes(amount.Bytes))
 	}
 	if s.Versions == fsm.VersionsAll && s.Sums.Outcomes[string(record.Copied)].Objects > 0 {
-		p.Line("the size of a copied object is that of its whole history here; the summary of a pass counts only the bytes that it wrote")
+		p.Detail("the size of a copied object is that of its whole history here; the summary of a pass counts only the bytes that it wrote")
 	}
 }
 
@@ -197,7 +198,7 @@ func printSignedTotals(p *render.Printer, s *report.Statement) {
 	p.Line("%s (%s)", s.Verified(report.English), size)
 	t := &s.Migration.Totals
 	work := t.ByPasses.Add(t.ByChanges)
-	p.Line("%s%s (%s) and %s in %s", map[bool]string{true: "at least "}[t.Partial], display.Plural(work.Copied, "copy", "copies"),
+	p.Detail("%s%s (%s) and %s in %s", map[bool]string{true: "at least "}[t.Partial], display.Plural(work.Copied, "copy", "copies"),
 		display.Bytes(work.Bytes), display.Plural(work.Deleted, "deletion", "deletions"), display.Plural(t.Passes, "pass", "passes"))
 }
 
@@ -225,7 +226,7 @@ func printSignedAnswer(p *render.Printer, s *report.Statement) {
 // printSignedCutover prints the times of a report's cutover and its conflicts, if it has any.
 func printSignedCutover(p *render.Printer, s *report.Statement) {
 	for _, step := range s.Cutover.Steps() {
-		p.Line("cutover: %s at %s", strings.ToLower(step.Name), step.At.Format(time.RFC3339))
+		p.Detail("cutover: %s at %s", strings.ToLower(step.Name), step.At.Format(time.RFC3339))
 	}
 	if s.Conflicts.Objects == 0 {
 		return

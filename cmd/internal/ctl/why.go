@@ -63,6 +63,7 @@ Exit codes:
 		},
 	}
 	local.register(cmd)
+	addVerbose(cmd)
 	cmd.Flags().StringVar(&inBase64, "key-base64", "", "give the key in `BASE64` instead of as KEY")
 	return cmd
 }
@@ -97,7 +98,7 @@ func (a *app) why(ctx context.Context, cmd *cobra.Command, j *queriedJob, key st
 	if term.WantsJSON(cmd) {
 		err = a.PrintJSON(t)
 	} else {
-		err = a.printTrace(t, j.nodeNames(ctx))
+		err = a.printTrace(a.printer(cmd), t, j.nodeNames(ctx))
 	}
 	if err != nil || t.Standing != client.Unknown {
 		return err
@@ -107,8 +108,7 @@ func (a *app) why(ctx context.Context, cmd *cobra.Command, j *queriedJob, key st
 	return missing.err()
 }
 
-func (a *app) printTrace(t *client.Trace, nameOf func(id string) string) error {
-	p := &render.Printer{W: a.Out}
+func (a *app) printTrace(p *render.Printer, t *client.Trace, nameOf func(id string) string) error {
 	row := func(name, format string, args ...any) {
 		p.Line("%-10s %s", name, fmt.Sprintf(format, args...))
 	}
@@ -122,6 +122,10 @@ func (a *app) printTrace(t *client.Trace, nameOf func(id string) string) error {
 		r, err := record.Decode(raw)
 		if err != nil {
 			return err
+		}
+		if p.Brief {
+			briefRecordRows(row, r, nameOf(r.Node))
+			continue
 		}
 		p.Line("")
 		row("record", "%d of %d: %s", i+1, len(t.Records), r.Outcome)
@@ -202,6 +206,26 @@ func boundText(text string, raw []byte, none string) string {
 		return "just after " + display.Printable(key)
 	}
 	return display.Printable(text)
+}
+
+// briefRecordRows prints the outcome of a record, its reason, and the losses and checks of the copy.
+func briefRecordRows(row func(name, format string, args ...any), r *record.Record, node string) {
+	if r.Outcome == record.Version && r.Reason == "" && len(r.Lost) == 0 {
+		return
+	}
+	row(string(r.Outcome), "%s on %s, %s", r.At.Format(time.RFC3339), node, display.Bytes(r.Size))
+	notable := func(name, format string, args ...any) {
+		switch name {
+		case "evidence":
+			row("earlier", format, args...)
+		case "reason", "lost", "verified", "warning", "":
+			row(name, format, args...)
+		}
+	}
+	recordRows(notable, r)
+	if r.Evidence != nil {
+		evidenceRows(notable, r, func(id string) string { return id })
+	}
 }
 
 func recordRows(row func(name, format string, args ...any), r *record.Record) {

@@ -1,6 +1,7 @@
 package importjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -110,6 +111,7 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 	objects := display.Plural(job.Repairable(checked), "object", "objects")
 	step := *f
 	step.command, step.repair, step.restart, step.yes, step.relativeSince = importCommand, false, true, true, false
+	step.repairStep = true
 	a.announce(f, "repairing "+objects)
 	copyErr := a.runJob(ctx, &step, r.Copy)
 	if code := exitcode.Of(copyErr); code != exitcode.OK && code != exitcode.Failed {
@@ -127,8 +129,9 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 	case err == nil && copyErr == nil:
 		a.announce(f, "no differences remain")
 	}
-	if err == nil {
-		return copyErr
+	err = cmp.Or(err, copyErr)
+	if p := a.printer(f); p.Brief && err != nil {
+		p.Line("the repair has not resolved everything that is listed above")
 	}
 	return err
 }
@@ -136,7 +139,7 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 // announce prints a heading between two reports.
 func (a *app) announce(f *importFlags, text string) {
 	if !f.json {
-		(&render.Printer{W: a.Out}).Line("\n%s", text) // The next report returns any write error.
+		a.printer(f).Line("\n%s", text) // The next report returns any write error.
 	}
 }
 

@@ -83,8 +83,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	r.Files, r.Records, r.LossesHint = result.FailureFiles, result.RecordsFile, result.LossesFile
 	r.Job.Buckets, r.BucketsHint = result.Buckets, cli.LocalJobCommand("buckets", j.ID, c.flags.stateDir)
 	r.Job.Leftovers = leftbehind.WithReport(leftbehind.Shorten(result.Leftovers), cli.LocalJobCommand("report", j.ID, c.flags.stateDir))
-	if c.Terminals.Out && c.flags.diagnosis.verbose == 0 && c.flags.command != migrateCommand {
-		r.Details = cli.LocalJobCommand("report", j.ID, c.flags.stateDir)
+	r.Brief, r.Step = c.printer(c.flags).Brief, c.flags.repairStep
+	if len(result.Failures.Errors) == 0 && !r.Step && !c.flags.migration.final { // Otherwise better advice follows.
+		r.Details = job.LocalCommand("report", c.flags.stateDir, j.ID).With("-v").String()
 	}
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.
@@ -112,7 +113,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	c.warnLosses(result)
 	c.warnDenied(result.Final)
 	c.warnKeptRecent(r)
-	if !r.Outrun {
+	repairable := c.flags.command == checkCommand && !j.IsParent() && r.Job.Versions == nil &&
+		job.Repairable(j) == j.Counts.Failed+j.TasksLost
+	if !r.Outrun && (!r.Brief || !repairable) { // The repair is the better next step.
 		c.hintAtFailures(result)
 	}
 	if j.State == fsm.Paused {
@@ -207,7 +210,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 		to = c.Err // keep stdout for the keys only
 	}
 	if !c.flags.json {
-		p := &render.Printer{W: to, Err: r.Write(to)}
+		p := &render.Printer{W: to, Err: r.Write(to), Brief: r.Brief}
 		c.adviseRepair(p, result.Job, result.AfterMove)
 		c.printRaiseLimits(p, result)
 		if c.flags.remedy != "" && !c.flags.migration.final && result.Job.OpenAttempt() == nil {

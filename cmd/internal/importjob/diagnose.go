@@ -1,6 +1,7 @@
 package importjob
 
 import (
+	"cmp"
 	"io"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/job/trail"
+	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -23,7 +25,8 @@ type diagnosisFlags struct {
 }
 
 func (d *diagnosisFlags) register(cmd *cobra.Command) {
-	cmd.Flags().CountVarP(&d.verbose, "verbose", "v", "print a line for each object that is copied or deleted, fails or differs; -vv includes all others")
+	cmd.Flags().CountVarP(&d.verbose, "verbose", "v",
+		"print a full report, and a line for each object that is copied or deleted, fails or differs; -vv includes all others")
 	d.log.Register(cmd)
 }
 
@@ -34,6 +37,11 @@ func (a *app) diagnose(f *importFlags, run func(*app) error) error {
 		f.diagnosis.stderr = env.Overlay.Writer(env.Err, env.Terminals.Err)
 		return run(&app{env})
 	})
+}
+
+// printer returns the printer for standard output, which is brief on a terminal without -v.
+func (a *app) printer(f *importFlags) *render.Printer {
+	return &render.Printer{W: a.Out, Brief: cmp.Or(f.unmuted, a).Terminals.Out && f.diagnosis.verbose == 0 && !f.json}
 }
 
 // trail returns the printer for -v, or nil if the flag was not given. The lines go to standard error

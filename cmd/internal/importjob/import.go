@@ -26,7 +26,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/machine"
-	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/internal/render/plantext"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -41,6 +40,7 @@ type importFlags struct {
 	browses                           bool   // the command is ls or size, whose argument is never a job file
 	renames                           bool   // the command is copyto or moveto, whose DST names an object
 	repair, oneWay                    bool
+	repairStep                        bool // the job is one of those that --repair starts
 	concurrency                       int
 	memory, stateDir                  string
 	dryRun, restart, yes, quiet, json bool
@@ -295,7 +295,7 @@ func (a *app) dryRun(ctx context.Context, f *importFlags, im *importer.Importer,
 		if f.diagnosis.verbose > 0 {
 			dropExamples(p)
 		}
-		err = plantext.PrintDryRun(&render.Printer{W: a.Out}, p, kind)
+		err = plantext.PrintDryRun(a.printer(f), p, kind)
 	}
 	a.warnUnmatched(f, p.Unmatched)
 	a.warnAmbiguous(p.Ambiguous)

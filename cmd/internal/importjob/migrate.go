@@ -226,7 +226,7 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 
 // proposeMigration prints the plan and, unless it is a dry run, asks for confirmation.
 func (a *app) proposeMigration(ctx context.Context, f *importFlags, j *conf.Job, p *importer.Migration) error {
-	steps := irreversibleSteps(p, j, &f.migration)
+	steps := irreversibleSteps(p, j, &f.migration, a.printer(f).Brief)
 	if err := a.printMigrationPlan(f, j, p, steps); err != nil {
 		return exitcode.FatalError(err)
 	}
@@ -254,7 +254,7 @@ func (a *app) warnExcess(f *importFlags, j *conf.Job, n int64) {
 }
 
 // irreversibleSteps describes the steps of a migration that need confirmation.
-func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (steps []string) {
+func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags, brief bool) (steps []string) {
 	add := func(format string, args ...any) { steps = append(steps, fmt.Sprintf(format, args...)) }
 	if m.release && !p.Protected.IsZero() {
 		add("objects written to the destination since %s may be overwritten or deleted", p.Protected.UTC().Format(time.RFC3339))
@@ -289,20 +289,18 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 	if u := p.Users; u != nil && u.Missing != "" && (m.final || j.Watch.Enabled()) {
 		add("the users listed above are created once the check has passed, and can then sign in to the destination")
 	}
-	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final
-	for _, b := range append([]plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}, p.Buckets...) {
-		for _, note := range b.Notes {
-			if installs || strings.HasPrefix(note, leftbehind.HazardPrefix) { // Existing rules apply to every pass.
-				add("%s: %s", b.Name, note)
-			}
-		}
+	prefix := leftbehind.HazardPrefix // Existing rules apply to every pass.
+	if j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final {
+		prefix = ""
 	}
-	return steps
+	buckets := append([]plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}, p.Buckets...)
+	return append(steps, plantext.NoteLines(buckets, prefix, brief)...)
 }
 
 // printMigrationPlan prints the plan. With --json, it is the output only of a dry run.
 func (a *app) printMigrationPlan(f *importFlags, j *conf.Job, m *importer.Migration, steps []string) error {
-	forecast, p := &plantext.Forecast{Forecast: m.Forecast}, &render.Printer{W: a.Out, NoFlags: true}
+	forecast, p := &plantext.Forecast{Forecast: m.Forecast, Steps: steps}, a.printer(f)
+	p.NoFlags = true
 	forecast.PrecedesRun, forecast.Unlisted = !f.dryRun, m.Unlisted
 	forecast.AsksToDelete = m.Delete.Excess > 0 && j.Delete.Mode == conf.DeleteApply && a.excessPrompt(f, j) != nil
 	switch {
@@ -444,14 +442,17 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		r.Check = r.Check[:bytes.IndexByte(r.Check, '\n')+1]
 	}
 	_, _ = a.Out.Write(r.Check) // The lines below return any write error.
-	p := &render.Printer{W: cmp.Or(f.unmuted, a).Out}
+	p := cmp.Or(f.unmuted, a).printer(f)
 	p.Line("")
 	switch code := exitcode.Of(verdict); {
 	case code == exitcode.OK:
-		p.Line("the migration is complete, and it is safe to switch to the destination")
-		if note := usersNote(f.ended); note != "" {
-			p.Line("%s", note)
+		text := "the migration is complete, and it is safe to switch to the destination"
+		if note := usersNote(f.ended); note != "" && p.Brief {
+			text += "; " + note
+		} else if note != "" {
+			text += "\n" + note
 		}
+		p.Line("%s", text)
 		if r.keepSource != "" {
 			p.Line("%s", r.keepSource)
 		}
@@ -469,8 +470,11 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		p.Line("%s", cmp.Or(f.remedy, "when the cause has been fixed, run "+a.commandSetting()))
 	}
 	if r.Report != "" {
-		p.Line("signed report: %s", display.Printable(r.Report))
-		p.Line("signed by:     %s", r.Fingerprint)
+		format := "signed report: %s\nsigned by:     %s"
+		if p.Brief {
+			format = "signed report: %s (key %s)"
+		}
+		p.Line(format, display.Printable(r.Report), r.Fingerprint)
 		if r.signedByCheck {
 			p.Line("this is the report of the check, which is a job with its own key; the migration's report will have a different one")
 		}

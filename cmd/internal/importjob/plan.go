@@ -17,7 +17,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/machine"
-	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/internal/render/plantext"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -99,7 +98,7 @@ func (a *app) plan(ctx context.Context, f *importFlags, planner Planner, args []
 	if f.json {
 		err = a.PrintJSON(forecast)
 	} else {
-		err = forecast.Print(&render.Printer{W: a.Out})
+		err = forecast.Print(a.printer(f))
 	}
 	if err == nil && forecast.FailingBuckets() > 0 {
 		return exitcode.Reported(exitcode.Fatal)

@@ -153,6 +153,7 @@ func printSaved(p *render.Printer, jobs []importer.Saved) {
 		Header: []string{"job", "last run", "size", "source", "destination", "kept because"},
 		Right:  []int{3}, Shrink: []int{4, 5, 6}, Wrap: []int{6},
 	}
+	table.Width, _ = term.Size(p.W)
 	if !slices.ContainsFunc(jobs, func(j importer.Saved) bool { return j.Needed != "" }) {
 		table.Header[len(table.Header)-1] = ""
 	}

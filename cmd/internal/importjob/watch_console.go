@@ -196,7 +196,7 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 	if s.Unread && d.Watch.InSync {
 		d.Watch.InSync, d.Watch.State = false, client.WatchApplying
 	}
-	p := &render.Printer{W: c.console.Out}
+	p := c.console.printer(c.console.flags)
 	if c.console.flags.json {
 		p.Err = c.console.PrintJSON(d)
 	} else {
@@ -217,6 +217,9 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unread bool) {
 	w := j.Watch
 	counts := render.ChangesText(w)
+	if p.Brief && counts == render.ChangesText(&client.Watch{}) {
+		counts = "none received"
+	}
 	if passes.Copied+passes.Deleted+passes.Moved > 0 {
 		counts += "; later passes: " + workText(passes)
 	}

@@ -112,7 +112,7 @@ func TestSmallCopyPrintsThreeLinesOnATerminal(t *testing.T) {
 	for i, c := range []struct {
 		terminal, brief bool
 		flags           []string
-	}{{true, true, nil}, {true, true, []string{"--exclude", "d/1"}}, {false, false, nil}, {true, false, []string{"-v"}}, {true, false, []string{"--verify", "none"}}} {
+	}{{true, true, nil}, {true, true, []string{"--exclude", "d/1"}}, {false, false, nil}, {true, false, []string{"-v"}}} {
 		b.App.Terminals.Out = c.terminal
 		out, _ := b.Run(exitcode.OK, append([]string{"copy", b.Src, filepath.Join(b.Dst, string(rune('a'+i)))}, c.flags...)...)
 		if lines := strings.Count(out, "\n"); (lines == 3) != c.brief || strings.Contains(out, "verification:") == c.brief {

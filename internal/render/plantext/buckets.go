@@ -2,6 +2,8 @@ package plantext
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -13,24 +15,68 @@ import (
 )
 
 // printBuckets prints a row for each bucket of a job of the given type, or the bucket that a
-// single-bucket job would create. For asks, see Forecast.AsksToDelete.
-func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string, asks bool) {
+// single-bucket job would create. For asks and steps, see Forecast.AsksToDelete and Forecast.Steps.
+func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string, asks bool, steps []string) {
 	if p.CreateBucket != "" {
 		out.Line("bucket %s would be created", display.Printable(p.CreateBucket))
 	}
-	for _, note := range p.BucketNotes {
-		out.Line("bucket: %s", display.Printable(note))
+	indent := ""
+	if len(p.Buckets) > 0 {
+		printBucketRows(out, p, kind, asks)
+		indent = "  "
 	}
-	if len(p.Buckets) == 0 {
-		return
+	buckets := []plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}
+	for _, b := range p.Buckets {
+		buckets = append(buckets, plan.Bucket{Name: render.BucketName(b.Name, b.Destination), Notes: b.Notes})
 	}
+	for _, line := range NoteLines(buckets, "", out.Brief) {
+		if !out.Brief || !slices.Contains(steps, line) {
+			out.Line("%s%s", indent, display.Printable(line))
+		}
+	}
+}
+
+// NoteLines returns a line for each note of the buckets that starts with prefix. If brief is set, the
+// buckets with the same note share a line.
+func NoteLines(buckets []plan.Bucket, prefix string, brief bool) (lines []string) {
+	names := map[string][]string{}
+	for _, b := range buckets {
+		for _, note := range b.Notes {
+			switch {
+			case !strings.HasPrefix(note, prefix):
+			case brief:
+				names[note] = append(names[note], b.Name)
+			default:
+				lines = append(lines, b.Name+": "+note)
+			}
+		}
+	}
+	for _, note := range slices.Sorted(maps.Keys(names)) {
+		lines = append(lines, joinFirst(names[note])+": "+note)
+	}
+	return lines
+}
+
+// joinFirst joins the first ten names, and counts the others.
+func joinFirst(names []string) string {
+	const shown = 10
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return strings.Join(names[:shown], ", ") + " and " + humanize.Comma(int64(len(names)-shown)) + " more"
+}
+
+// printBucketRows prints the table of buckets. The brief form names them on one line, followed by
+// their deletions.
+func printBucketRows(out *render.Printer, p *plan.BucketPlan, kind string, asks bool) {
+	var names, deletions, refusals []string
 	width, created := len("BUCKET"), int64(0)
 	for _, b := range p.Buckets {
 		width = max(width, len(render.BucketName(b.Name, b.Destination)))
 	}
 	row := func(name, objects, size, pending, pendingSize, note string) {
 		line := fmt.Sprintf("  %-*s %12s %10s %12s %10s  %s", width, name, objects, size, pending, pendingSize, note)
-		out.Line("%s", strings.TrimRight(line, " "))
+		out.Detail("%s", strings.TrimRight(line, " "))
 	}
 	pending := "TO COPY"
 	if kind == fsm.TypeVerify {
@@ -39,6 +85,7 @@ func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string, asks boo
 	row("BUCKET", "OBJECTS", "SIZE", pending, "SIZE", "")
 	for _, b := range p.Buckets {
 		name, note := render.BucketName(b.Name, b.Destination), ""
+		names = append(names, name)
 		switch {
 		case b.Problem != "":
 			row(name, "-", "-", "-", "-", "would fail")
@@ -56,6 +103,11 @@ func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string, asks boo
 		if b.DeleteKept > 0 && note != "" { // The limits count them too.
 			note += "; " + humanize.Comma(b.DeleteKept) + " more selected, but would be kept"
 		}
+		if b.DeleteRefused != "" {
+			refusals = append(refusals, name+": "+note)
+		} else if b.Delete.Objects > 0 {
+			deletions = append(deletions, "in "+name+" "+note)
+		}
 		row(name, humanize.Comma(b.Source.Objects), display.Bytes(b.Source.Bytes),
 			humanize.Comma(b.Copy.Objects), display.Bytes(b.Copy.Bytes), note)
 	}
@@ -63,11 +115,13 @@ func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string, asks boo
 	if created > 0 {
 		summary += ", of which " + humanize.Comma(created) + " would be created"
 	}
-	out.Line("%s", summary)
-	for _, b := range p.Buckets {
-		for _, note := range b.Notes {
-			out.Line("  %s: %s", render.BucketName(b.Name, b.Destination), display.Printable(note))
-		}
+	if !out.Brief {
+		out.Line("%s", summary)
+		return
+	}
+	out.Line("%s: %s", summary, strings.TrimSuffix(joinFirst(names)+"; "+joinFirst(deletions), "; "))
+	for _, line := range refusals {
+		out.Line("  %s", line)
 	}
 }
 

@@ -16,14 +16,14 @@ func printHistories(out *render.Printer, p *plan.BucketPlan, kind string) {
 	if s == nil {
 		return
 	}
-	out.Line("histories at the source: %s and %s", display.Plural(s.Versions, "version", "versions"),
+	out.Detail("histories at the source: %s and %s", display.Plural(s.Versions, "version", "versions"),
 		display.Plural(s.Markers, "delete marker", "delete markers"))
 	if s.Markers > 0 {
-		out.Line("  the numbers of objects include keys whose latest version is a delete marker")
+		out.Detail("  the numbers of objects include keys whose latest version is a delete marker")
 	}
 	if kind == fsm.TypeCopy && p.MarkersToCopy > 0 {
 		out.Line("%s would be copied; the deletion limits do not apply", display.Plural(p.MarkersToCopy, "delete marker", "delete markers"))
-		out.Line("  a delete marker hides its object at the destination, but the object's versions stay")
+		out.Detail("  a delete marker hides its object at the destination, but the object's versions stay")
 	}
 	if kind != fsm.TypeCopy || s.Compliance.Versions+s.Governance.Versions+s.LegalHold.Versions == 0 {
 		return

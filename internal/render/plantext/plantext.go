@@ -25,20 +25,23 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	}[kind]
 	out.Line("%s: dry run, nothing was written", p.ID)
 	printResumed(out, p.Resumes)
-	printBuckets(out, &p.BucketPlan, kind, false)
-	out.Line("%s, %s %s", display.Plural(p.Objects.Copy, "object", "objects"), display.Bytes(p.Bytes.Copy), verb)
+	printBuckets(out, &p.BucketPlan, kind, false, nil)
+	if out.Brief && p.Objects.Copy == 0 {
+		out.Line("nothing %s", verb)
+	} else {
+		out.Line("%s, %s %s", display.Plural(p.Objects.Copy, "object", "objects"), display.Bytes(p.Bytes.Copy), verb)
+	}
 	printPlanned(out, p.First, p.Objects.Copy)
 	if n := p.Objects.Refused; n > 0 {
 		out.Line("%s would be rejected", display.Plural(n, "object", "objects"))
 		printPlanned(out, p.Refused, n)
 	}
-	if kind != fsm.TypeList {
-		out.Line("%s skipped, %s filtered, %s only at the destination", humanize.Comma(p.Objects.Skip),
-			humanize.Comma(p.Objects.Filter), humanize.Comma(p.Objects.Extra))
+	others := out.Counts(render.Count{N: p.Objects.Skip, What: "skipped"}, render.Count{N: p.Objects.Filter, What: "filtered"},
+		render.Count{N: p.Objects.Extra, What: "only at the destination"})
+	if kind != fsm.TypeList && others != "" {
+		out.Line("%s", others)
 	}
-	if p.List != nil {
-		out.Line("the list has %s", render.ListLinesText(p.List))
-	}
+	render.PrintListLines(out, p.List)
 	for _, pattern := range audit.AbridgeUnmatched(p.Unmatched) {
 		out.Line("pattern matched no keys: %s", display.Printable(pattern))
 	}
@@ -167,6 +170,9 @@ func printOmissions(p *render.Printer, o *plan.Omissions) {
 // notableState is the size of a job's state, in bytes, that is worth a line before each run.
 const notableState = 100 << 20
 
+// notableSeconds is the estimated duration from which a brief forecast states its bandwidth.
+const notableSeconds = 60
+
 // Forecast adds text output to plan.Forecast. Both types marshal to the same JSON.
 type Forecast struct {
 	*plan.Forecast
@@ -176,6 +182,8 @@ type Forecast struct {
 	PrecedesRun bool `json:"-"`
 	// Unlisted is set if the forecast has no figures, because plan.Survey.Unlisted was set.
 	Unlisted bool `json:"-"`
+	// Steps holds the lines that the command prints next. A brief forecast does not repeat them.
+	Steps []string `json:"-"`
 }
 
 // Format returns a forecast as text, without advice on command-line flags.
@@ -201,25 +209,8 @@ func (f *Forecast) Print(p *render.Printer) error {
 	if f.Partial {
 		p.Line("partial plan: the figures cover only the objects that were examined in time")
 	}
-	printBuckets(p, &f.BucketPlan, f.Type, f.AsksToDelete)
-	p.Line("%s at the source, %s", display.Plural(f.Objects, "object", "objects"), display.Bytes(f.Bytes))
-	for _, row := range []struct {
-		name string
-		plan.Amount
-	}{
-		{f.Verb(), f.Copy}, {"skipped (already there)", f.Skip}, {"filtered", f.LeftOut}, {"rejected", f.Refused},
-		{"archived", f.Archived}, {"only at the destination", f.Extra},
-	} {
-		if row.Objects > 0 || row.name == f.Verb() {
-			p.Line("  %-24s %12s  %s", row.name, humanize.Comma(row.Objects), display.Bytes(row.Bytes))
-		}
-	}
-	if len(f.Why) > 0 {
-		p.Line("reasons:")
-		for _, why := range slices.Sorted(maps.Keys(f.Why)) {
-			p.Line("  %12s  %s", humanize.Comma(f.Why[why]), display.Printable(why))
-		}
-	}
+	printBuckets(p, &f.BucketPlan, f.Type, f.AsksToDelete, f.Steps)
+	f.printAmounts(p)
 	printHistories(p, &f.BucketPlan, f.Type)
 	printDeletions(p, &f.Delete, f.AsksToDelete)
 	printMoves(p, &f.Move, &f.Omissions)
@@ -231,9 +222,11 @@ func (f *Forecast) Print(p *render.Printer) error {
 			p.Line("  %s", display.Printable(strings.Join(names, "  ")))
 		}
 	}
-	p.Line("requests: about %s list, %s read, %s write", humanize.Comma(f.Requests.List), humanize.Comma(f.Requests.Read), humanize.Comma(f.Requests.Write))
+	if !p.Brief || !f.PrecedesRun && f.Requests.List+f.Requests.Read+f.Requests.Write > 0 {
+		p.Line("requests: about %s list, %s read, %s write", humanize.Comma(f.Requests.List), humanize.Comma(f.Requests.Read), humanize.Comma(f.Requests.Write))
+	}
 	f.printDuration(p)
-	if !f.PrecedesRun || f.StateBytes >= notableState {
+	if !f.PrecedesRun && !p.Brief || f.StateBytes >= notableState {
 		p.Line("state: about %s of disk space on this machine, or on each node", display.Bytes(f.StateBytes))
 	}
 	if c := f.Cost; c != nil {
@@ -248,12 +241,52 @@ func (f *Forecast) Print(p *render.Printer) error {
 	return p.Err
 }
 
+// printAmounts prints the number of objects for each outcome, and the reasons.
+func (f *Forecast) printAmounts(p *render.Printer) {
+	total := display.Plural(f.Objects, "object", "objects") + " at the source, " + display.Bytes(f.Bytes)
+	p.Detail("%s", total)
+	var counts []render.Count
+	for _, row := range []struct {
+		name string
+		plan.Amount
+	}{
+		{f.Verb(), f.Copy}, {"skipped (already there)", f.Skip}, {"filtered", f.LeftOut}, {"rejected", f.Refused},
+		{"archived", f.Archived}, {"only at the destination", f.Extra},
+	} {
+		if row.Objects > 0 || row.name == f.Verb() {
+			p.Detail("  %-24s %12s  %s", row.name, humanize.Comma(row.Objects), display.Bytes(row.Bytes))
+		}
+		counts = append(counts, render.Count{N: row.Objects, What: row.name})
+	}
+	reasons := slices.Sorted(maps.Keys(f.Why))
+	if p.Brief {
+		counts[0].What = "would be " + f.Verb() + " (" + display.Bytes(f.Copy.Bytes) + ")"
+		if f.Type == fsm.TypeCopy && f.Overwrite > 0 {
+			counts[0].What += " and replace " + humanize.Comma(f.Overwrite)
+		}
+		p.Line("%s", strings.TrimSuffix(total+": "+p.Counts(counts...), ": "))
+		reasons = slices.DeleteFunc(reasons, func(why string) bool { return strings.HasPrefix(why, f.Verb()+": ") })
+	}
+	if len(reasons) > 0 {
+		p.Line("reasons:")
+	}
+	for _, why := range reasons {
+		p.Line("  %12s  %s", humanize.Comma(f.Why[why]), display.Printable(why))
+	}
+}
+
 // printDuration prints the estimated duration and the assumptions behind it.
 func (f *Forecast) printDuration(p *render.Printer) {
-	m := f.Measured
+	m, short := f.Measured, p.Brief && f.Seconds < notableSeconds
+	if short && f.PrecedesRun {
+		return
+	}
 	p.Line("duration: about %s or longer on one machine like this one; bottleneck: %s",
 		time.Duration(f.Seconds)*time.Second, cmp.Or(f.BoundBy, "latency"))
-	p.Line("  measured latency: %.1f ms at the source, %.1f ms at the destination", m.SourceLatency*1000, m.DestinationLatency*1000)
+	if short {
+		return
+	}
+	p.Detail("  measured latency: %.1f ms at the source, %.1f ms at the destination", m.SourceLatency*1000, m.DestinationLatency*1000)
 	switch {
 	case m.ReadRate > 0:
 		p.Line("  measured source throughput: %s/s; the destination was not measured%s", display.Bytes(m.ReadRate),
@@ -266,14 +299,14 @@ func (f *Forecast) printDuration(p *render.Printer) {
 	case f.Type == fsm.TypeCopy && f.Copy.Bytes > 0:
 		p.Line("  objects are copied server-side; the store's copy time is not included")
 	}
-	p.Line("  assumed concurrency: up to %d, with %s of buffers%s", f.Concurrency, display.Bytes(f.Memory),
+	p.Detail("  assumed concurrency: up to %d, with %s of buffers%s", f.Concurrency, display.Bytes(f.Memory),
 		p.FlagAdvice("; use --concurrency if a store cannot handle that many requests"))
 }
 
 // printSizes prints a histogram of the sizes of the objects that would be copied.
 func (f *Forecast) printSizes(p *render.Printer) {
 	const widest = 40
-	if f.Copy.Objects == 0 {
+	if f.Copy.Objects == 0 || p.Brief {
 		return
 	}
 	p.Line("object sizes (%s):", f.Verb())
