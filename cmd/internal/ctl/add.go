@@ -281,6 +281,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 		if p.Same {
 			return a.printAlreadyAdded(cmd, p)
 		}
+		if err := a.wrongKey(d, p.Problem); err != nil && p.Objects == 0 {
+			return err
+		}
 		if p.Ineligible {
 			a.Warnf("no live node matches the placement of %s, so the job will wait for one; its destination was not "+
 				"checked for existing objects", p.ID)
@@ -315,7 +318,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 		return err
 	}
 	a.noteDroppedKeys(d, id)
-	return a.print(cmd, client.Created{ID: id}, "%s submitted", id)
+	err = a.print(cmd, client.Created{ID: id}, "%s submitted", id)
+	a.warnOfWrongKey(ctx, c, d, id)
+	return err
 }
 
 // editCommand returns the command line that would update the existing job with this ID.
@@ -449,7 +454,7 @@ func (a *app) prepareJob(ctx context.Context, f *clientFlags, j *conf.Job, plan 
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
-	d := &preparedJob{text: text, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
+	d := &preparedJob{text: text, sides: ends, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
 	if j.Move.Enabled {
 		d.moveQuestion = cli.MoveQuestion(j, false)
 	}

@@ -14,9 +14,10 @@ import (
 
 // preparedJob is a job that is ready to be sent to a node.
 type preparedJob struct {
-	text []byte
-	file string // the job file; "" if the job was given as SRC and DST
-	list *job.LocalList
+	text  []byte
+	file  string // the job file; "" if the job was given as SRC and DST
+	list  *job.LocalList
+	sides job.Sides
 	// fallbacks are tried in order if a node rejects text. Each omits more keys than the one
 	// before.
 	fallbacks []fallback

@@ -34,7 +34,7 @@ func TestRulesOnMinIO(t *testing.T) {
 	w.run("remote add nas --endpoint %s --access-key %s --secret-key file:%s", server.URL, server.AccessKey, secret)
 	for name, rule := range map[string]func(){
 		"marker": w.ownMarker, "quiet": w.quiet, "options": w.options, "exclusions": w.exclusions, "export": w.export,
-		"protection": w.protection, "wildcards": w.wildcards,
+		"protection": w.protection, "wildcards": w.wildcards, "keys": func() { w.wrongKeys(server.URL, server.AccessKey, secret) },
 	} {
 		t.Run(name, func(sub *testing.T) {
 			w.T = sub

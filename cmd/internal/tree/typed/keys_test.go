@@ -1,0 +1,55 @@
+//go:build integration
+
+package typed_test
+
+import (
+	"strings"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// wrongKeys checks that wrong keys stop each command on a terminal with one line, and that scripts still
+// get the store's error. secret is the file with the correct secret key.
+func (w *world) wrongKeys(endpoint, accessKey, secret string) {
+	bucket := w.bucket(account.Unversioned, "a")
+	src := w.T.TempDir()
+	w.run("copy nas:%s %s/%[1]s", bucket, src)
+	expand := strings.NewReplacer("SRC", src, "DST", w.T.TempDir(), "BUCKET", bucket, "URL", endpoint)
+	run := func(code int, line string) string {
+		stdout, stderr := w.Run(code, strings.Fields(expand.Replace(line))...)
+		return stdout + stderr
+	}
+	defer func() { w.App.Terminals = term.Terminals{} }()
+	w.App.Terminals = term.Terminals{In: true, Out: true, Err: true}
+	for problem, keys := range map[string]string{
+		"remote bad: wrong secret key; ":   "--access-key " + accessKey + " --secret-key file:" + w.List("mistyped"),
+		"remote bad: unknown access key; ": "--access-key nobody --secret-key file:" + secret,
+	} {
+		for _, group := range []string{"remote", "ctl remote"} {
+			got := run(exitcode.OK, group+" add bad --replace --endpoint URL --access-key "+accessKey+" --secret-key file:"+secret)
+			output.Contains(w.T, group+" add", got, "connected: ")
+			output.Contains(w.T, group+" edit", run(exitcode.OK, group+" edit bad "+keys), "warning: "+problem)
+		}
+		lines := []string{
+			"ls bad:", "ls bad:BUCKET", "size bad:BUCKET", "cat bad:BUCKET/a", "rm -r bad:BUCKET",
+			"sync SRC bad:BUCKET", "sync SRC bad:BUCKET --watch",
+		}
+		for _, verb := range []string{"migrate", "plan", "copy", "sync --yes", "check", "move", "ctl add"} {
+			lines = append(lines, verb+" SRC bad:BUCKET", verb+" SRC bad: --all-buckets", verb+" bad: DST --all-buckets")
+			if verb != "ctl add" {
+				lines = append(lines, verb+" bad:BUCKET DST")
+			}
+		}
+		for _, line := range lines {
+			if got := run(exitcode.Fatal, line); !strings.HasPrefix(got, "brigade: "+problem) || strings.Count(got, "\n") != 1 {
+				w.T.Errorf("%s printed %q, want one line with %q", line, got, problem)
+			}
+		}
+	}
+	output.Contains(w.T, "copy --json", run(exitcode.Fatal, "copy SRC bad:BUCKET --json"), `"class":"auth"`, "destination s3://")
+	w.App.Terminals = term.Terminals{}
+	output.Contains(w.T, "copy in a script", run(exitcode.Failed, "copy SRC bad: --all-buckets"), "destination s3://")
+}
