@@ -117,6 +117,8 @@ func structFields(name string, t reflect.Type) (all []string) {
 			// VisibleFields lists the promoted fields separately.
 		case f.Type.Size() == 0:
 			// This field exists only to shadow another.
+		case f.Type == reflect.SliceOf(reflect.PointerTo(t)):
+			all = append(all, name+"."+tag+"[] recursive")
 		case f.IsExported() && tag != "-" && tag != "":
 			all = append(all, Fields(name+"."+tag, f.Type)...)
 		case f.IsExported() && tag == "":
