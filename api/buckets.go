@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 func (h *reportHandlers) listBuckets(_ context.Context, in *request) (*response, error) {
@@ -36,6 +37,6 @@ func rejectChild(verb string, job *fsm.Job) error {
 	if job.Parent == "" {
 		return nil
 	}
-	return problemf(http.StatusConflict, client.CodeConflict, "the job belongs to another job",
-		"cannot %s job %q, which is one bucket of job %q; %s that job instead", verb, job.ID, job.Parent, verb)
+	return problemWith(http.StatusConflict, client.CodeConflict, "the job belongs to another job",
+		message.New("api.child_job", "cannot %s job %q, which is one bucket of job %q; %s that job instead", verb, job.ID, job.Parent, verb))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, error) {
@@ -52,20 +53,21 @@ func checkCutoverStep(job *fsm.Job, s client.CutoverStep, level int) error {
 		return jobStateProblem("job %q does not follow changes; enable that with %s", job.ID,
 			cmdline.New("ctl edit", job.ID).With("--set", "watch=true"))
 	case !watches && open && s.Step == client.StepSwitched:
-		return jobStateProblem("it is not safe to switch yet: the cutover of job %q is still %s", job.ID, fsm.CutoverComparing)
+		return stateProblemWith(message.New("api.not_safe",
+			"it is not safe to switch yet: the cutover of job %q is still %s", job.ID, fsm.CutoverComparing))
 	case !watches && (open || s.Step == client.StepStopped):
 	case s.Step == client.StepStopped && job.HasRelativeMinAge():
 		return jobStateProblem("filter.min_age would leave the newest objects behind; to turn it off, run %s",
 			cmdline.New("ctl edit", job.ID).With("--set", "filter.min_age=off"))
 	case s.Step == client.StepAbort && c.Switched != 0:
-		return jobStateProblem("cannot abort the cutover of job %q, because the switch has been confirmed", job.ID)
+		return stateProblemWith(message.New("api.cannot_abort", "cannot abort the cutover of job %q, because the switch has been confirmed", job.ID))
 	case s.Step == client.StepStopped && c.Switched != 0:
 		return jobStateProblem("job %q has been cut over already, and has ignored its source since; "+
 			"to cut over again, release its destination (brigade ctl destinations) and submit a new job", job.ID)
 	case s.Step == client.StepSwitched && c.Stage == "":
 		return jobStateProblem("the cutover of job %q has not begun; stop writes to the source and take the step stopped first", job.ID)
 	case s.Step == client.StepSwitched && c.Ready == 0:
-		return jobStateProblem("it is not safe to switch yet: the cutover of job %q is still %s", job.ID, c.Stage)
+		return stateProblemWith(message.New("api.not_safe", "it is not safe to switch yet: the cutover of job %q is still %s", job.ID, c.Stage))
 	case s.Step != client.StepAbort && s.Strict && c.Stage != "" && !c.Strict:
 		return jobStateProblem("the cutover of job %q is not strict; continue without strict, or abort it and begin again", job.ID)
 	case s.Step == client.StepStopped && !s.Strict && c.Stage == "" && !job.NeedsCheck() && mayBeWriteOnly(job):
@@ -85,5 +87,11 @@ func mayBeWriteOnly(job *fsm.Job) bool {
 }
 
 func jobStateProblem(format string, args ...any) error {
-	return problemf(http.StatusConflict, client.CodeJobState, "not allowed in the job's current state", format, args...)
+	return problemf(http.StatusConflict, client.CodeJobState, jobStateTitle, format, args...)
+}
+
+const jobStateTitle = "not allowed in the job's current state"
+
+func stateProblemWith(detail *message.Message) error {
+	return problemWith(http.StatusConflict, client.CodeJobState, jobStateTitle, detail)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // deletionLister is an optional extension of Jobs.
@@ -72,8 +73,8 @@ func (h *jobHandlers) approveDeletions(ctx context.Context, in *request) (*respo
 	if err := decode(in.body, &body); err != nil {
 		return nil, err
 	}
-	outdated := problemf(http.StatusConflict, client.CodeConflict, "the deletions have changed",
-		"the job ran another pass or was edited after you read the list; review it again")
+	outdated := problemWith(http.StatusConflict, client.CodeConflict, "the deletions have changed",
+		message.New("api.deletions_changed", "the job ran another pass or was edited after you read the list; review it again"))
 	job, list, err := h.pendingDeletions(in.PathValue("id"))
 	switch {
 	case err != nil:
@@ -83,7 +84,8 @@ func (h *jobHandlers) approveDeletions(ctx context.Context, in *request) (*respo
 	case body.Review != list.Review:
 		return nil, outdated
 	case list.Obstacle != "":
-		return nil, jobStateProblem("cannot approve the deletions of job %q: %s", job.ID, list.Obstacle)
+		return nil, stateProblemWith(message.New("api.cannot_approve",
+			"cannot approve the deletions of job %q: %s", job.ID, message.Stored(list.Obstacle)))
 	}
 	root, err := h.state.job(job.Root())
 	if err != nil {

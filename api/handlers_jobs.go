@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // jobHandlers serves the routes that submit, show, edit and control jobs.
@@ -43,8 +44,8 @@ func (h *jobHandlers) add(ctx context.Context, in *request) (*response, error) {
 
 func (h *jobHandlers) submit(ctx context.Context, in *request, cmd *fsm.SubmitJob) (*response, error) {
 	if err := h.proposer.propose(ctx, in, "add", cmd.ID, *cmd); errors.Is(err, fsm.ErrJobExists) {
-		return nil, problemf(http.StatusConflict, client.CodeJobExists, "a job with this ID already exists",
-			"a job with the ID %q already exists; choose another ID or remove that job first", cmd.ID)
+		return nil, problemWith(http.StatusConflict, client.CodeJobExists, "a job with this ID already exists",
+			message.New("api.job_exists", "a job with the ID %q already exists; choose another ID or remove that job first", cmd.ID))
 	} else if err != nil {
 		return nil, err
 	}
@@ -214,8 +215,8 @@ func editResponse(job *fsm.Job, fields []string) *response {
 }
 
 func outdatedProblem(id string) error {
-	return problemf(http.StatusPreconditionFailed, client.CodeOutdated, "the job was modified concurrently",
-		"job %q has changed since you read its configuration; read it again", id)
+	return problemWith(http.StatusPreconditionFailed, client.CodeOutdated, "the job was modified concurrently",
+		message.New("api.job_changed", "job %q has changed since you read its configuration; read it again", id))
 }
 
 // scope returns the edit scope that covers all of the changed keys.

@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -226,7 +227,8 @@ func findMachine(all []client.Machine, ref string) (string, error) {
 	}
 	switch len(found) {
 	case 0:
-		return ref, problemf(http.StatusNotFound, client.CodeNotFound, "no such node", "node %q not found", wire.Sanitize(ref, wire.MaxEcho))
+		return ref, problemWith(http.StatusNotFound, client.CodeNotFound, "no such node",
+			message.New("api.no_node", "node %q not found", wire.Sanitize(ref, wire.MaxEcho)))
 	case 1:
 		return found[0], nil
 	}
@@ -245,7 +247,8 @@ func (h *machineHandlers) remove(ctx context.Context, in *request) (*response, e
 	}
 	from, ok := h.members.(machineRemover)
 	if !ok {
-		return nil, problemf(http.StatusConflict, client.CodeConflict, "cannot remove the node", "this is the only node in the cluster")
+		return nil, problemWith(http.StatusConflict, client.CodeConflict, "cannot remove the node",
+			message.New("api.only_node", "this is the only node in the cluster"))
 	}
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()

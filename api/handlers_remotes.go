@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // Remotes interprets the definitions of remotes, which the state holds only in encrypted form.
@@ -71,8 +72,9 @@ func (h *remoteHandlers) find(name string) (r *fsm.Remote, err error) {
 }
 
 func noRemoteProblem(name string) error {
-	return problemf(http.StatusNotFound, client.CodeNoRemote, "no such remote",
-		"the cluster has no remote named %q; run brigade ctl remote list to list them", wire.Sanitize(name, wire.MaxEcho))
+	return problemWith(http.StatusNotFound, client.CodeNoRemote, "no such remote",
+		message.New("api.no_remote",
+			"the cluster has no remote named %q; run brigade ctl remote list to list them", wire.Sanitize(name, wire.MaxEcho)))
 }
 
 func (h *remoteHandlers) jobs() (all []*fsm.Job) {
@@ -245,11 +247,12 @@ func (h *remoteHandlers) explain(name, action string, err error) error {
 	case errors.Is(err, fsm.ErrNoRemote):
 		return noRemoteProblem(name)
 	case errors.Is(err, fsm.ErrRemoteExists):
-		return problemf(http.StatusConflict, client.CodeRemoteExists, "a remote with this name already exists",
-			"the cluster already has a remote named %q; change it with brigade ctl remote edit, or choose another name", name)
+		return problemWith(http.StatusConflict, client.CodeRemoteExists, "a remote with this name already exists",
+			message.New("api.remote_exists",
+				"the cluster already has a remote named %q; change it with brigade ctl remote edit, or choose another name", name))
 	case errors.Is(err, fsm.ErrRemoteChanged):
-		return problemf(http.StatusPreconditionFailed, client.CodeOutdated, "the remote was modified concurrently",
-			"remote %q has changed since you read it; read it again", name)
+		return problemWith(http.StatusPreconditionFailed, client.CodeOutdated, "the remote was modified concurrently",
+			message.New("api.remote_changed", "remote %q has changed since you read it; read it again", name))
 	case errors.Is(err, fsm.ErrTooManyRemotes):
 		return problemf(http.StatusConflict, client.CodeConflict, "too many remotes", "a cluster can have at most %d remotes; remove one first", fsm.MaxRemotes)
 	case errors.Is(err, fsm.ErrRemoteInUse):

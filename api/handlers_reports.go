@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // reportHandlers serves the outcomes of a job's objects.
@@ -140,8 +141,9 @@ func (h *reportHandlers) showProof(ctx context.Context, in *request) (*response,
 		return nil, notFound("this node does not sign reports")
 	}
 	if job.State == fsm.Running || job.State == fsm.Pending {
-		return nil, problemf(http.StatusConflict, client.CodeConflict, "the job has not finished",
-			"%s is %s, so its records are incomplete; its report can be signed once it has finished or is paused", job.ID, job.State)
+		return nil, problemWith(http.StatusConflict, client.CodeConflict, "the job has not finished",
+			message.New("api.unfinished",
+				"%s is %s, so its records are incomplete; its report can be signed once it has finished or is paused", job.ID, job.State))
 	}
 	if brief, ok := jobs.(summarizingJobs); ok && in.URL.Query().Get("summary") == "true" {
 		return responseWith(brief.SummaryProof(ctx, job))

@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // tokenHandlers serves API tokens and sign-in links.
@@ -90,8 +91,8 @@ func (h *tokenHandlers) add(ctx context.Context, in *request) (*response, error)
 	}
 	target := strings.TrimSpace(wanted.Name + " " + string(wanted.Role) + " " + wanted.Job)
 	if err := h.proposer.propose(ctx, in, "token-add", target, cmd); errors.Is(err, fsm.ErrTokenExists) {
-		return nil, problemf(http.StatusConflict, client.CodeTokenExists, "a token with this name already exists",
-			"a token named %q already exists; remove it first or choose another name", wanted.Name)
+		return nil, problemWith(http.StatusConflict, client.CodeTokenExists, "a token with this name already exists",
+			message.New("api.token_exists", "a token named %q already exists; remove it first or choose another name", wanted.Name))
 	} else if err != nil {
 		return nil, err
 	}
@@ -179,14 +180,16 @@ func (h *tokenHandlers) remove(ctx context.Context, in *request) (*response, err
 // endOwn revokes the caller's own token. Every role may do this.
 func (h *tokenHandlers) endOwn(ctx context.Context, in *request) (*response, error) {
 	if in.caller.Token == "" {
-		return nil, problemf(http.StatusConflict, client.CodeConflict, "cannot revoke the token", "the local token in a node's data directory cannot be revoked")
+		return nil, problemWith(http.StatusConflict, client.CodeConflict, "cannot revoke the token",
+			message.New("api.local_token", "the local token in a node's data directory cannot be revoked"))
 	}
 	return h.revoke(ctx, in, in.caller.Name, in.caller.Token)
 }
 
 func (h *tokenHandlers) revoke(ctx context.Context, in *request, name, id string) (*response, error) {
 	if id == "" {
-		return nil, problemf(http.StatusNotFound, client.CodeNoToken, "no such token", "token %q not found", name)
+		return nil, problemWith(http.StatusNotFound, client.CodeNoToken, "no such token",
+			message.New("api.no_token", "token %q not found", name))
 	}
 	if in.idempotency != nil {
 		in.idempotency.savedResponse = []byte(id)

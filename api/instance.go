@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // instanceOf returns client.Job.Instance. It is a hash, because the nonce may be an idempotency key.
@@ -23,8 +24,8 @@ func checkInstance(in *request, job *fsm.Job) error {
 	if query := in.URL.Query(); !query.Has("instance") || query.Get("instance") == instanceOf(job) {
 		return nil
 	}
-	return problemf(http.StatusConflict, client.CodeConflict, "the job was replaced",
-		"job %q was replaced or restarted after you read its status; check it again", job.ID)
+	return problemWith(http.StatusConflict, client.CodeConflict, "the job was replaced",
+		message.New("api.job_replaced", "job %q was replaced or restarted after you read its status; check it again", job.ID))
 }
 
 func withInstance(o openapi.Operation) openapi.Operation {

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // response is the result of a handler. If the document embeds a Freshness, respond fills it in.
@@ -138,6 +139,11 @@ func problemf(status int, code, title, format string, args ...any) *client.Probl
 	return &client.Problem{Type: wire.ProblemPrefix + code, Title: title, Status: status, Detail: fmt.Sprintf(format, args...)}
 }
 
+// problemWith returns a problem whose detail the web UI can translate.
+func problemWith(status int, code, title string, detail *message.Message) *client.Problem {
+	return &client.Problem{Type: wire.ProblemPrefix + code, Title: title, Status: status, Detail: detail.Text, Message: detail}
+}
+
 // InvalidJob returns the problem for an invalid job configuration.
 func InvalidJob(err error) error {
 	p := problemf(http.StatusUnprocessableEntity, client.CodeInvalidJob, "invalid job configuration", "%s", err)
@@ -152,9 +158,9 @@ func problemOf(err error) *client.Problem {
 		return p
 	}
 	if early, ok := errors.AsType[*fsm.LevelError](err); ok {
-		return problemf(http.StatusConflict, client.CodeConflict, "a node has not been upgraded",
-			"%s is not supported by all nodes: some run an older version, which would silently ignore it; upgrade them "+
-				"first (brigade ctl status --machine shows the versions)", early.What)
+		return problemWith(http.StatusConflict, client.CodeConflict, "a node has not been upgraded",
+			message.New("api.old_nodes", "%s is not supported by all nodes: some run an older version, which would silently ignore it; upgrade them "+
+				"first (brigade ctl status --machine shows the versions)", early.What))
 	}
 	if isNoLeader(err) {
 		return problemf(http.StatusServiceUnavailable, client.CodeNoLeader, "no leader",

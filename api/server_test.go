@@ -83,7 +83,8 @@ func TestJobDocument(t *testing.T) {
 	const want = `{"id":"j","state":"failed","reason":"1 object failed","pass":1,"listing_done":true,"instance":"53fe79774eb3fb765e70a98a",
 "objects":{"listed":3,"found":3,"copied":2,"skipped":0,"filtered":0,"vanished":0,"changed":0,"failed":1,"recovered":0,"verified":0,"extra":0,"deleted":0,"lossy":0},
 "bytes":{"listed":0,"found":0,"copied":0,"skipped":0,"moved":0},"rate":{"bytes_per_second":0,"objects_per_second":0},"eta_seconds":null,
-"verdict":{"proven":false,"reasons":[{"code":"failed","text":"1 object failed","remedy":"fix the cause and run another pass"}]},
+"verdict":{"proven":false,"reasons":[{"code":"failed","text":"1 object failed","remedy":"fix the cause and run another pass",
+"message":{"code":"stored","text":"1 object failed"},"remedy_message":{"code":"remedy.fix_and_run","text":"fix the cause and run another pass"}}]},
 "tasks":{"pending":0,"running":0,"failed":0,"done":0},"errors":[{"key":"a","class":"auth","reason":"no"},{"key":"b\ufffd","key_base64":"Yv8=","class":"other","reason":"x"}],
 "started_at":"1970-01-01T00:00:00.000000002Z","finished_at":"1970-01-01T00:00:00.000000003Z","next_pass_at":null,"index":5}`
 	var got, wanted any

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // localState wraps this node's copy of the replicated state and tracks how current it is.
@@ -55,7 +56,7 @@ func (s *localState) freshness() client.Freshness {
 func (s *localState) job(id string) (job *fsm.Job, err error) {
 	s.Read(func(state *fsm.State) { job = state.Job(id) })
 	if job == nil || job.IsFollower() {
-		return nil, problemf(http.StatusNotFound, client.CodeNoJob, "no such job", "job %q not found", id)
+		return nil, problemWith(http.StatusNotFound, client.CodeNoJob, "no such job", message.New("api.no_job", "job %q not found", id))
 	}
 	return job, nil
 }

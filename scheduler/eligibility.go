@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -153,8 +154,14 @@ type Eligibility struct {
 	Side      string // source or destination; "" if neither failed, or if unknown
 	Class     string // error class from package store; "" if nothing failed
 	Reason    string
+	Message   *message.Message // Reason as a code; nil if it has none
 	verdict   verdict
 	placeLost bool // whether a path no longer resolves to the job's recorded directory
+}
+
+func (e Eligibility) withReason(m *message.Message) Eligibility {
+	e.Reason, e.Message = m.Text, m
+	return e
 }
 
 // evaluate derives a node's eligibility from its preflight. The caller must hold mu.
@@ -174,7 +181,7 @@ func (pt *preflightTracker) evaluate(job *fsm.Job, key protocol.JobKey, p *proto
 		return Eligibility{Side: side, Class: string(store.Misconfigured), Reason: how, placeLost: true}
 	}
 	if recorded.Pass != key.Pass {
-		return Eligibility{verdict: undecided, Reason: "waiting for the preflight checks of other nodes"}
+		return Eligibility{verdict: undecided}.withReason(message.New("node.others_pending", "waiting for the preflight checks of other nodes"))
 	}
 	return Eligibility{Ready: true, verdict: able}
 }
@@ -289,7 +296,7 @@ func (pt *preflightTracker) eligibilities(state *fsm.State, job *fsm.Job, waits 
 	for _, node := range slices.Sorted(maps.Keys(pt.sessions)) {
 		st := pt.eligibilityOf(state, job, key, pt.sessions[node])
 		if st.verdict == undecided && waits {
-			st.Reason = "the node is not known to have access to the job's directories"
+			st = st.withReason(message.New("node.access_unknown", "the node is not known to have access to the job's directories"))
 		}
 		st.Node, st.Name = node, pt.cfg.nodeName(node)
 		out = append(out, st)
@@ -301,15 +308,15 @@ func (pt *preflightTracker) eligibilityOf(state *fsm.State, job *fsm.Job, key pr
 	p, known := s.preflights[key]
 	switch {
 	case state.Draining(s.node):
-		return Eligibility{Reason: "the node is draining"}
+		return Eligibility{}.withReason(message.New("node.draining", "the node is draining"))
 	case s.leaving:
-		return Eligibility{Reason: "the node is shutting down"}
+		return Eligibility{}.withReason(message.New("node.leaving", "the node is shutting down"))
 	case s.instance == "":
-		return Eligibility{Reason: "the node has not contacted the new leader yet"}
+		return Eligibility{}.withReason(message.New("node.no_contact", "the node has not contacted the new leader yet"))
 	case !s.eligible(job):
 		return Eligibility{Reason: ruleOf(job).Explain(s.member())}
 	case !known:
-		return Eligibility{Reason: "the node has not finished its preflight check yet"}
+		return Eligibility{}.withReason(message.New("node.preflight", "the node has not finished its preflight check yet"))
 	}
 	return pt.evaluate(job, key, &p.Preflight)
 }

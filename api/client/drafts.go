@@ -120,6 +120,8 @@ type Plan struct {
 	Requests int64     `json:"requests"`
 	Cost     *PlanCost `json:"cost,omitempty"` // Set if the request had prices.
 	Text     string    `json:"text,omitempty"` // The plan as brigade plan prints it.
+
+	Messages []*Message `json:"messages,omitempty"` // Those Warnings that have a code.
 }
 
 // PlanBucket describes what a job's first pass would do with one bucket.

@@ -39,4 +39,7 @@ type Cause struct {
 	Nodes    []Worker `json:"nodes,omitempty"`   // Up to 10 nodes that are concerned.
 	Buckets  []string `json:"buckets,omitempty"` // Up to 10 source buckets that have this cause.
 	Jobs     []string `json:"jobs,omitempty"`    // Up to 10 jobs that this job waits for.
+
+	Message       *Message `json:"message,omitempty"`        // Text as a code with arguments.
+	RemedyMessage *Message `json:"remedy_message,omitempty"` // Remedy as a code with arguments.
 }

@@ -317,6 +317,8 @@ type Node struct {
 	Side   string `json:"side,omitempty"`   // The store that the node cannot use: source or destination.
 	Class  string `json:"class,omitempty"`  // The error class; empty if there was no error.
 	Reason string `json:"reason,omitempty"` // Why the node is not ready.
+
+	Message *Message `json:"message,omitempty"` // Reason as a code with arguments.
 }
 
 // Worker is a node that was assigned tasks of a job.

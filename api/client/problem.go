@@ -14,7 +14,12 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
+
+// Message is a sentence in a form that can be translated: a code, the English text, and arguments,
+// which are messages too. Codes may change between releases; show the text if a code is unknown.
+type Message = message.Message
 
 // Problem is an error response (RFC 9457, application/problem+json).
 type Problem struct {
@@ -32,6 +37,8 @@ type Problem struct {
 	// error.
 	NodeVersion   string `json:"node_version,omitempty"`
 	ClientVersion string `json:"client_version,omitempty"`
+
+	Message *Message `json:"message,omitempty"` // Detail as a code with arguments.
 }
 
 // Error returns the detail, or the title if there is none. For an internal error it includes the

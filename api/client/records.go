@@ -240,6 +240,8 @@ type Trace struct {
 	Continue string   `json:"continue,omitempty"`
 	Missing  *Missing `json:"missing,omitempty"` // Records that could not be read so far.
 	Freshness
+
+	Message *Message `json:"message,omitempty"` // Explanation as a code with arguments.
 }
 
 // KeyTask is the task that is responsible for a key.

@@ -98,6 +98,9 @@ type RemoteCheck struct {
 	Status string `json:"status"`        // One of passed, warning, failed and skipped.
 	Detail string `json:"detail"`        // What was found, or why the check was skipped.
 	Fix    string `json:"fix,omitempty"` // How to correct a failure or a warning.
+
+	Message    *Message `json:"message,omitempty"`     // Detail as a code with arguments.
+	FixMessage *Message `json:"fix_message,omitempty"` // Fix as a code with arguments.
 }
 
 // Remotes returns the cluster's remotes, without their secrets.

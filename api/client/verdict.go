@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // Verdict says whether a job has proven that its destination has everything it selects at the source.
@@ -30,6 +31,9 @@ type Doubt struct {
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
+
+	Message       *Message `json:"message,omitempty"`        // Text as a code with arguments.
+	RemedyMessage *Message `json:"remedy_message,omitempty"` // Remedy as a code with arguments.
 }
 
 // Remedy is the way out of a state that waiting does not end.
@@ -107,8 +111,10 @@ func (j *Job) doubtIfStale(f Freshness) {
 		return
 	}
 	j.Verdict.Proven, j.Watch.InSync = false, false
+	text := message.New("doubt.no_leader", "this node cannot reach a leader, so changes may go unnoticed")
+	remedy := message.New("remedy.majority", "bring back a majority of the voters")
 	j.Verdict.Reasons = append(j.Verdict.Reasons, Doubt{
-		Code: fsm.DoubtNoLeader, Text: "this node cannot reach a leader, so changes may go unnoticed", Remedy: "bring back a majority of the voters",
+		Code: fsm.DoubtNoLeader, Text: text.Text, Remedy: remedy.Text, Message: text, RemedyMessage: remedy,
 	})
 	if j.Watch.State == WatchInSync {
 		j.Watch.State = WatchConnecting

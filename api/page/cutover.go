@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 const (
@@ -126,15 +127,19 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 		return x.t("Waiting for a full pass to finish. Objects so far: %s.", formatCount(j.Objects.Found)), ""
 	}
 	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns); d != nil {
-		return x.t("Some objects differ from the source, and were kept."), d.Text + "; " + d.Remedy
+		return x.t("Some objects differ from the source, and were kept."), doubtText(x.lang, d)
 	}
 	if d := jobstatus.LastingDoubt(j); d != nil && j.Watch.Cutover != nil && j.Watch.Gap == nil {
-		return x.t("The cutover cannot continue. Fix the cause, then try again."), d.Text + "; " + d.Remedy
+		return x.t("The cutover cannot continue. Fix the cause, then try again."), doubtText(x.lang, d)
 	}
 	if j.Final != nil && j.Final.Step == string(migration.Check) {
 		return x.t("Waiting for job %s, which checks all objects.", j.Final.Check), ""
 	}
 	return watchObstacle(x, j.Watch)
+}
+
+func doubtText(lang string, d *client.Doubt) string {
+	return TranslateMessage(lang, d.Text+"; "+d.Remedy, message.Join(d.Message, d.RemedyMessage))
 }
 
 func watchObstacle(x *exchange, w *client.Watch) (text, detail string) {

@@ -153,7 +153,7 @@ func traceURL(e client.KeyError) template.URL {
 	return template.URL("?" + query.Encode() + "#why") // safe because the key is URL-encoded
 }
 
-// Supported languages. The API always responds in English; see messages.
+// Supported languages. The API always responds in English; see TranslateMessage.
 const (
 	english = "en"
 	chinese = "zh"
@@ -203,14 +203,17 @@ func (translations) language(r *http.Request) string {
 }
 
 // functions returns the template functions for a language.
-func (w translations) functions(lang string, m messages) template.FuncMap {
+func (w translations) functions(lang string) template.FuncMap {
 	return template.FuncMap{
 		"t":   func(text string, args ...any) string { return w.translate(lang, text, args...) },
 		"say": func(p phrase) string { return w.phrase(lang, p) },
 		"count": func(n any, one, many string) string {
 			return w.phrase(lang, counted(reflect.ValueOf(n).Int(), one, many))
 		},
-		"message":   func(text string) string { return truncateReason(m.translate(lang, text)) },
+		"translated": func(text string, m *client.Message) string { return TranslateMessage(lang, text, m) },
+		"message": func(text string, coded ...*client.Message) string {
+			return truncateReason(TranslateMessage(lang, text, coded...))
+		},
 		"shown":     escapeUnprintable,
 		"short":     abbreviate,
 		"reason":    truncateReason,

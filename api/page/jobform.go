@@ -110,7 +110,7 @@ func postJobForm(x *exchange) error {
 			if masked != x.form.Get("file") {
 				x.notice = &notice{Bad: true, Text: x.t("The secrets in this file were discarded. Enter them again.")}
 			}
-			return f.showFile(masked, problem.Error())
+			return f.showFile(masked, TranslateMessage(f.lang, problem.Error(), problem.Message))
 		}
 		if err != nil {
 			return err
@@ -205,7 +205,7 @@ func (f *jobForm) reject(problem *client.Problem) error {
 		f.errs[pricePrefix+name] = rest
 	}
 	if problem.Code() == client.CodeJobExists {
-		field = "id"
+		field, text = "id", TranslateMessage(f.lang, text, problem.Message)
 	}
 	if at := strings.Index(text, field+": "); at >= 0 {
 		text = text[at:] // The position refers to a file that the user has not seen.

@@ -218,8 +218,8 @@ func (f *jobForm) nameControls(text string) string {
 }
 
 // explain translates a message of the API, and names the controls that it concerns.
-func (f *jobForm) explain(text string) string {
-	return f.nameControls(f.p.messages.translate(f.lang, text))
+func (f *jobForm) explain(text string, coded ...*client.Message) string {
+	return f.nameControls(TranslateMessage(f.lang, text, coded...))
 }
 
 // errorOf returns the text of a field's error, in the form's terms.

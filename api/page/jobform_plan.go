@@ -224,7 +224,7 @@ func (f *jobForm) explainWarnings(step *planStep) {
 	}
 	step.Warnings = slices.DeleteFunc(step.Warnings, func(text string) bool { return inTable[text] })
 	for i, text := range step.Warnings {
-		step.Warnings[i] = f.explain(text)
+		step.Warnings[i] = f.explain(text, step.Messages...)
 	}
 	step.DeleteRefused = f.explain(step.DeleteRefused)
 }

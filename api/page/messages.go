@@ -35,9 +35,9 @@ func (w translations) phrase(lang string, p phrase) string {
 	return w.translate(lang, p.text, p.args...)
 }
 
-// messageFile has the Chinese for the messages of the API, which are always in English. In the
-// English column, {n} matches a number, {s} any text, and {m} another message. The Chinese column
-// refers to them as {1}, {2} and so on.
+// messageFile has the Chinese for text that the state and the records store in English. Other text
+// has a code; see codeFile. In the English column, {n} matches a number, {s} any text, and {m} another
+// message. The Chinese column refers to them as {1}, {2} and so on.
 const messageFile = "site/messages.zh.tsv"
 
 // maxMessage is the length in bytes above which a message is not translated. It bounds the
@@ -56,7 +56,7 @@ type messagePattern struct {
 	chinese string
 }
 
-// messages translates the messages of the API. The first pattern that matches is used.
+// messages translates stored text. The first pattern that matches is used.
 type messages []messagePattern
 
 func readMessages() (all messages, err error) {
@@ -84,14 +84,6 @@ var allMessages = sync.OnceValue(func() messages {
 	all, _ := readMessages()
 	return all
 })
-
-// TranslateMessage returns a message of the API in the given language, as far as it is known.
-func TranslateMessage(lang, text string) string {
-	if lang != chinese {
-		return text
-	}
-	return allMessages().translate(lang, text)
-}
 
 // translate returns a message in the given language. Parts that it does not know, such as a store's
 // own error, are left as they are.

@@ -45,8 +45,8 @@ func TestMessagesAreTranslated(t *testing.T) {
 func TestTranslatedMessagesExist(t *testing.T) {
 	var source strings.Builder
 	for _, dir := range []string{
-		"api", "api/*", "fsm", "scheduler", "scheduler/*", "internal/jobstatus", "internal/job/bucketsetup",
-		"internal/job/leftbehind", "internal/node/records", "internal/remote/probe", "transfer/store/wire", "transfer/history",
+		"api", "fsm", "scheduler", "scheduler/*", "internal/job/bucketsetup",
+		"internal/job/leftbehind", "transfer/store/wire", "transfer/history",
 		"change/*", "internal/job", "internal/job/plan", "internal/job/selection", "internal/node/jobservice", "transfer",
 		"transfer/internal/*", "transfer/record",
 	} {
@@ -59,6 +59,7 @@ func TestTranslatedMessagesExist(t *testing.T) {
 			source.Write(text)
 		}
 	}
+	source.WriteString(fsm.DisplayReason("2 objects were not deleted from the source")) // assembled from parts
 	text, err := site.ReadFile(messageFile)
 	if err != nil {
 		t.Fatal(err)

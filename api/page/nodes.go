@@ -31,7 +31,7 @@ func askAboutNode(title, button, effect string, danger bool) func(*exchange) err
 		}
 		i := slices.IndexFunc(all.Nodes, func(m client.Machine) bool { return m.ID == x.r.PathValue("id") })
 		if i < 0 {
-			return &client.Problem{Title: "no such node", Status: http.StatusNotFound}
+			return &client.Problem{Title: x.t("no such node"), Status: http.StatusNotFound}
 		}
 		return x.confirm(&confirmation{
 			Title: x.t(title), Subject: displayName(all.Nodes, all.Nodes[i]), Lines: []string{x.t(effect)}, Button: x.t(button),

@@ -39,7 +39,6 @@ type Page struct {
 	mux          *http.ServeMux
 	templates    map[string]*template.Template // by language
 	translations translations
-	messages     messages
 	files        map[string]file // by path
 	cache        cache
 	machineCache machineCache
@@ -64,11 +63,11 @@ func New(cfg Config) (*Page, error) {
 	if p.translations, err = readTranslations(); err != nil {
 		return nil, err
 	}
-	if p.messages, err = readMessages(); err != nil {
+	if _, err = readMessages(); err != nil {
 		return nil, err
 	}
 	for _, lang := range languages() {
-		if p.templates[lang], err = template.New("").Funcs(p.translations.functions(lang, p.messages)).ParseFS(site, "site/*.html"); err != nil {
+		if p.templates[lang], err = template.New("").Funcs(p.translations.functions(lang)).ParseFS(site, "site/*.html"); err != nil {
 			return nil, err
 		}
 	}

@@ -20,6 +20,8 @@ type problem struct {
 	Link    string  // key in jobLinks of the action that helps; optional
 	Other   string  // like Link, for an alternative
 	Note    *phrase // explains Cause; optional
+
+	Message, AdviceMessage *client.Message // Cause and Advice as codes; optional
 }
 
 // problemsOf returns a job's problems, except for the failed objects of its pass; see failureList.
@@ -57,7 +59,10 @@ func problemsOf(j *client.Job) (all []problem) {
 		})
 	}
 	if d := jobstatus.LastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
-		all = append(all, problem{Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy})
+		all = append(all, problem{
+			Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy,
+			Message: d.Message, AdviceMessage: d.RemedyMessage,
+		})
 	}
 	if j.Final != nil && len(j.Final.Denied) > 0 {
 		all = append(all, problem{
@@ -66,7 +71,10 @@ func problemsOf(j *client.Job) (all []problem) {
 		})
 	}
 	if h := j.Health; h.Sick() && h.Cause != nil && !hasOwnProblem(j, h.Cause.Code) {
-		all = append(all, problem{Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy})
+		all = append(all, problem{
+			Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy,
+			Message: h.Cause.Message, AdviceMessage: h.Cause.RemedyMessage,
+		})
 	}
 	return all
 }
@@ -156,7 +164,10 @@ func watchProblems(j *client.Job) (all []problem) {
 
 // slowdown is something that limits the speed of a running job. Text is a translatable label, Of
 // names the affected nodes or endpoint, and Detail is a message from the server or a rate.
-type slowdown struct{ Text, Of, Detail string }
+type slowdown struct {
+	Text, Of, Detail string
+	Message          *client.Message // Detail as a code; optional
+}
 
 // preflightPending is the reason why a node is not ready at the start of every pass.
 const preflightPending = "the node has not finished its preflight check yet"
@@ -178,7 +189,7 @@ func slowdownsOf(j *client.Job) []slowdown {
 	all := bottleneckSlowdowns(j.Bottleneck, j.Limits)
 	for _, g := range jobstatus.IdleNodes(j.Nodes) {
 		if g.Reason != preflightPending {
-			all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason})
+			all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason, g.Message})
 		}
 	}
 	if len(j.Failing) > 0 {
@@ -186,7 +197,7 @@ func slowdownsOf(j *client.Job) []slowdown {
 	}
 	listed := j.Bottleneck != nil && j.Bottleneck.Limit == "bandwidth"
 	if !listed && j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
-		all = append(all, slowdown{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", ""})
+		all = append(all, slowdown{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", "", nil})
 	}
 	return all
 }
@@ -234,18 +245,18 @@ func bottleneckSlowdowns(b *client.Bottleneck, limits *client.Limits) []slowdown
 		key, endpoint = append(key, b.Limit, "endpoint"), b.LimitOf
 	}
 	// a newer node may report other causes
-	all := []slowdown{{cmp.Or(bottleneckNames()[strings.Join(key, " ")], b.Cause), endpoint, ""}}
+	all := []slowdown{{cmp.Or(bottleneckNames()[strings.Join(key, " ")], b.Cause), endpoint, "", nil}}
 	if b.Limit == "bandwidth" && limits != nil && limits.Bandwidth > 0 {
 		all[0].Detail = formatBytes(limits.Bandwidth) + "/s"
 	}
 	if b.Node != "" && endpoint != b.Node {
-		all = append(all, slowdown{bottleneckNames()["node"], b.Node, ""})
+		all = append(all, slowdown{bottleneckNames()["node"], b.Node, "", nil})
 	}
 	if b.Throttled {
-		all = append(all, slowdown{"The store is throttling requests", "", ""})
+		all = append(all, slowdown{"The store is throttling requests", "", "", nil})
 	}
 	if b.Capped {
-		all = append(all, slowdown{"The --concurrency limit has been reached", "", ""})
+		all = append(all, slowdown{"The --concurrency limit has been reached", "", "", nil})
 	}
 	return all
 }

@@ -76,7 +76,7 @@ func TestFailedJobNeedsAttentionDespiteItsRetry(t *testing.T) {
 func TestBlockedMigrationIsTranslated(t *testing.T) {
 	p := newStand(t).page
 	for _, text := range []string{strayVersion, deletionsOnHold} {
-		if got := p.messages.translate(chinese, text); strings.Contains(got, " the ") || strings.Contains(got, "deleting") {
+		if got := TranslateMessage(chinese, text); strings.Contains(got, " the ") || strings.Contains(got, "deleting") {
 			t.Errorf("translate(%q) = %q, want no English", text, got)
 		}
 	}

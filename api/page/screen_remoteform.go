@@ -224,7 +224,7 @@ func (r *remoteForm) save() error {
 	problem, ok := errors.AsType[*client.Problem](err)
 	switch {
 	case ok && remoteFieldOf(problem) != "":
-		return r.reject(problem.Status, remoteFieldOf(problem), problem.Error())
+		return r.reject(problem.Status, remoteFieldOf(problem), TranslateMessage(r.lang, problem.Error(), problem.Message))
 	case ok:
 		r.status, r.notice = problem.Status, r.p.errorNotice(r.r, problem)
 		return r.showForm()

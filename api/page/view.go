@@ -251,12 +251,12 @@ func (p *Page) errorNotice(r *http.Request, err error) *notice {
 }
 
 // describe returns the message of an API problem, escaped and translated. If only the problem's
-// title has a translation, that precedes the English message.
+// code has a translation, that precedes the English message.
 func (p *Page) describe(lang string, problem *client.Problem) string {
 	english := filePosition.ReplaceAllString(problem.Error(), "")
-	text, title := p.messages.translate(lang, english), p.messages.translate(lang, problem.Title)
-	if text == english && title != problem.Title {
-		text = title + "：" + text
+	text, heading := TranslateMessage(lang, english, problem.Message), chineseByCode()[headingPrefix+problem.Code()]
+	if lang == chinese && text == english && heading != "" {
+		text = heading + "：" + text
 	}
 	return escapeUnprintable(text)
 }

@@ -74,6 +74,14 @@ func (r jobRow) NextRun() *time.Time { return jobstatus.NextRun(r.Job) }
 // Cause returns why the job is paused or in trouble, or "".
 func (r jobRow) Cause() string { return jobstatus.CauseOf(r.Job) }
 
+// CauseMessage returns the coded message that Cause may be the text of, or nil.
+func (r jobRow) CauseMessage() *client.Message {
+	if h := r.Health; h != nil && h.Cause != nil && h.Cause.Text == r.Cause() {
+		return h.Cause.Message
+	}
+	return cmp.Or(jobstatus.LastingDoubt(r.Job), &client.Doubt{}).Message
+}
+
 // Progress returns a bar of Percent.
 func (r jobRow) Progress() bar { return meter(int64(r.Percent), 100) }
 

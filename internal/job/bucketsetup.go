@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -117,7 +118,7 @@ func (a *Env) checkSaveDirs(ctx context.Context, open *OpenedSides, to *Side, sp
 // is the job's state after earlier runs, or nil if that is unknown.
 func (a *Env) PreviewSettings(
 	ctx context.Context, open *OpenedSides, s Sides, spec fsm.Spec, stored *fsm.Job, creates bool,
-) (outcomes []fsm.BucketSetting, notes []string) {
+) (outcomes []fsm.BucketSetting, notes []*message.Message) {
 	if !spec.Buckets.Create {
 		return nil, nil
 	}

@@ -131,7 +131,7 @@ func NewLiveJob(st scheduler.Status) client.Job {
 // NewNodes reports, for each node, whether it can work on the job.
 func NewNodes(st scheduler.Status) (nodes []client.Node) {
 	for _, n := range st.Nodes {
-		nodes = append(nodes, client.Node{ID: n.Node, Name: n.Name, Ready: n.Ready, Side: n.Side, Class: n.Class, Reason: n.Reason})
+		nodes = append(nodes, client.Node{ID: n.Node, Name: n.Name, Ready: n.Ready, Side: n.Side, Class: n.Class, Reason: n.Reason, Message: n.Message})
 	}
 	return nodes
 }
@@ -279,8 +279,9 @@ func NewHeldTask(t *fsm.Task) client.HeldTask {
 
 // IdleGroup is a set of nodes that get no tasks from a job for the same reason.
 type IdleGroup struct {
-	Reason string
-	Names  []string
+	Reason  string
+	Message *client.Message // Reason as a code; may be nil
+	Names   []string
 }
 
 // IdleNodes groups the nodes that get no tasks from a job. Reasons that differ only in request IDs
@@ -292,7 +293,7 @@ func IdleNodes(nodes []client.Node) (groups []IdleGroup) {
 		}
 		i := slices.IndexFunc(groups, func(g IdleGroup) bool { return scheduler.SameReason(g.Reason, n.Reason) })
 		if i < 0 {
-			i, groups = len(groups), append(groups, IdleGroup{Reason: n.Reason})
+			i, groups = len(groups), append(groups, IdleGroup{Reason: n.Reason, Message: n.Message})
 		}
 		groups[i].Names = append(groups[i].Names, cmp.Or(n.Name, display.ShortID(n.ID)))
 	}

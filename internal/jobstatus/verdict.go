@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // Verdict returns the API document for a job's verdict.
@@ -27,7 +28,9 @@ func Verdict(j *fsm.Job) *client.Verdict {
 	}
 	for _, code := range v.Doubts {
 		text, remedy := explain(j, code)
-		d.Reasons = append(d.Reasons, client.Doubt{Code: code, Text: text, Remedy: remedy})
+		d.Reasons = append(d.Reasons, client.Doubt{
+			Code: code, Text: text.Text, Remedy: remedy.String(), Message: text, RemedyMessage: remedy,
+		})
 	}
 	return d
 }
@@ -37,82 +40,101 @@ func Location(l *fsm.Location) client.Location {
 	return client.Location{Server: strings.TrimSpace(l.Server), Path: strings.ToValidUTF8(string(l.Path), "\uFFFD"), Machine: l.Machine}
 }
 
-func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
+func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 	conflicts, kept := j.Counts.Conflicts, j.Counts.Kept
 	if j.Watching() {
 		conflicts, kept = j.Watch.Differing.Conflicts, j.Watch.Differing.Kept
 	}
 	switch code {
 	case fsm.DoubtCanceled:
-		return "the job was canceled", "restart it from scratch"
+		return message.New("doubt.canceled", "the job was canceled"), message.New("remedy.restart", "restart it from scratch")
 	case fsm.DoubtPaused:
-		return "the job is paused", "fix the cause, if there is one, and resume the job"
+		return message.New("doubt.paused", "the job is paused"),
+			message.New("remedy.resume", "fix the cause, if there is one, and resume the job")
 	case fsm.DoubtDifferences:
 		if c := j.FailedCheck(); c != nil {
-			return "a check has found that " + differ(c.Wrong+c.Extra) + " between the source and the destination", "run another pass"
+			return message.New("doubt.check_differences", "a check has found that %s between the source and the destination", differ(c.Wrong+c.Extra)),
+				message.New("remedy.run", "run another pass")
 		}
 		if j.Watching() {
-			return "a verify job has found differences at the destination", "run another pass, which copies those objects again"
+			return message.New("doubt.verify_differences", "a verify job has found differences at the destination"),
+				message.New("remedy.copy_again", "run another pass, which copies those objects again")
 		}
-		return differ(j.Differences()) + " between the source and the destination", "resolve the differences"
+		return message.New("doubt.differences", "%s between the source and the destination", differ(j.Differences())),
+			message.New("remedy.resolve", "resolve the differences")
 	case fsm.DoubtFailed:
-		return cmp.Or(fsm.DisplayReason(j.Reason), "the last pass was incomplete"), "fix the cause and run another pass"
+		return cmp.Or(message.Stored(fsm.DisplayReason(j.Reason)), message.New("doubt.incomplete", "the last pass was incomplete")),
+			message.New("remedy.fix_and_run", "fix the cause and run another pass")
 	case fsm.DoubtUnfinished:
-		return "a full comparison has yet to finish", "wait for it"
+		return message.New("doubt.unfinished", "a full comparison has yet to finish"), message.New("remedy.wait", "wait for it")
 	case fsm.DoubtOutdated:
-		return "the job, its directories or its remote changed after the last comparison began", "run another pass"
+		return message.New("doubt.outdated", "the job, its directories or its remote changed after the last comparison began"),
+			message.New("remedy.run", "run another pass")
 	case fsm.DoubtNoEvents:
-		return "the job receives no events from its source", "set up events, or stop writes and run a full pass"
+		return message.New("doubt.no_events", "the job receives no events from its source"),
+			message.New("remedy.events", "set up events, or stop writes and run a full pass")
 	case fsm.DoubtGap:
-		return "changes may have been missed: " + j.Watch.Gap.Reason, "wait for the next full pass"
+		return message.New("doubt.gap", "changes may have been missed: %s", message.Stored(j.Watch.Gap.Reason)),
+			message.New("remedy.wait_for_pass", "wait for the next full pass")
 	case fsm.DoubtStuck:
-		return cmp.Or(j.Watch.Queue.Problem, "some changes are failing or held"), "fix the cause"
+		return cmp.Or(message.Stored(j.Watch.Queue.Problem), message.New("doubt.stuck", "some changes are failing or held")),
+			message.New("remedy.fix", "fix the cause")
 	case fsm.DoubtPending:
-		return cmp.Or(j.Watch.Queue.Problem, "some changes have not been applied yet"), "wait, or fix the cause"
+		return cmp.Or(message.Stored(j.Watch.Queue.Problem), message.New("doubt.pending", "some changes have not been applied yet")),
+			message.New("remedy.wait_or_fix", "wait, or fix the cause")
 	case fsm.DoubtConflicts:
-		return differ(conflicts) + " from the source, but applications may have written or deleted them", conflictRemedy(j)
+		return message.New("doubt.conflicts",
+			"%s from the source, but applications may have written or deleted them", differ(conflicts)), conflictRemedy(j)
 	case fsm.DoubtKeptByOption:
-		text = differ(kept) + " from the source, but update or compare: missing does not allow overwriting"
-		remedy = "turn that option off, or make both sides equal and run another pass"
+		text = message.New("doubt.kept_by_option", "%s from the source, but update or compare: missing does not allow overwriting", differ(kept))
+		remedy = message.New("remedy.make_equal", "turn that option off, or make both sides equal and run another pass")
 		if j.Limits.Delete.Apply && consultsDialects(j) { // One counter holds both kinds of objects.
-			return text + ", or the patterns may be meant to keep them", remedy + "; for objects that were not deleted, " + chooseDialect
+			return message.New("doubt.or_patterns", "%s, or the patterns may be meant to keep them", text),
+				message.New("remedy.also_undeleted", "%s; for objects that were not deleted, %s", remedy, chooseDialect)
 		}
 		return text, remedy
 	case fsm.DoubtKeptByPatterns:
-		text = display.Plural(kept, "object was not deleted, because the patterns have more than one possible meaning",
-			"objects were not deleted, because the patterns have more than one possible meaning")
+		text = message.New("doubt.kept_by_patterns", "%s not deleted, because the patterns have more than one possible meaning",
+			message.Count(display.Plural(kept, "object was", "objects were")))
 		if consultsDialects(j) {
-			return text, chooseDialect + "; " + makeRelative
+			return text, message.Join(chooseDialect, makeRelative)
 		}
 		return text, makeRelative
 	case fsm.DoubtUnmoved:
-		remedy = "see the reasons in the report, and run another pass"
+		remedy = message.New("remedy.see_report", "see the reasons in the report, and run another pass")
 		if consultsDialects(j) {
-			remedy += "; if another tool would keep them, " + chooseDialect
+			remedy = message.New("remedy.also_kept", "%s; if another tool would keep them, %s", remedy, chooseDialect)
 		}
-		return "some of the selected objects were not moved", remedy
+		return message.New("doubt.unmoved", "some of the selected objects were not moved"), remedy
 	case fsm.DoubtNotCompared:
-		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
+		return message.New("doubt.not_compared", "compare: missing did not compare the objects that were already at the destination"),
+			message.New("remedy.verify", "verify the job")
 	case fsm.DoubtTooNew:
-		return "an age filter may have left out the last changes", "turn that option off"
+		return message.New("doubt.too_new", "an age filter may have left out the last changes"),
+			message.New("remedy.option_off", "turn that option off")
 	case fsm.DoubtUndecided:
-		return "a destination bucket lacks its policy", "decide which policy it should get"
+		return message.New("doubt.undecided", "a destination bucket lacks its policy"),
+			message.New("remedy.choose_policy", "decide which policy it should get")
 	case fsm.DoubtUndeleted:
-		return "objects that were deleted at the source may remain, because job " + j.Proof.Trial.Job + " also covers them", "remove that job"
+		return message.New("doubt.undeleted",
+				"objects that were deleted at the source may remain, because job %s also covers them", j.Proof.Trial.Job),
+			message.New("remedy.remove_job", "remove that job")
 	case fsm.DoubtUnchecked:
-		return "the check has yet to finish", "wait for it"
+		return message.New("doubt.unchecked", "the check has yet to finish"), message.New("remedy.wait", "wait for it")
 	case fsm.DoubtUsers:
-		return "the users are not ready: " + j.UsersProblem(), "fix the cause"
+		return message.New("doubt.users", "the users are not ready: %s", message.Stored(j.UsersProblem())),
+			message.New("remedy.fix", "fix the cause")
 	case fsm.DoubtCheckFailed:
-		return "the check could not compare all objects: " + fsm.DisplayReason(j.Check.Reason), "fix the cause"
+		return message.New("doubt.check_failed", "the check could not compare all objects: %s", message.Stored(fsm.DisplayReason(j.Check.Reason))),
+			message.New("remedy.fix", "fix the cause")
 	}
-	return string(code), ""
+	return &message.Message{Text: string(code)}, nil
 }
 
 // The remedies for the two kinds of vetoes.
-const (
-	chooseDialect = "choose one meaning with --patterns brigade, rclone or aws"
-	makeRelative  = "write each pattern relative to the source"
+var (
+	chooseDialect = message.New("remedy.choose_dialect", "choose one meaning with --patterns brigade, rclone or aws")
+	makeRelative  = message.New("remedy.make_relative", "write each pattern relative to the source")
 )
 
 // consultsDialects reports whether other tools' readings of a job's patterns can veto its deletions.
@@ -122,17 +144,21 @@ func consultsDialects(j *fsm.Job) bool {
 	return len(spec.Filter.TypedRules)+len(spec.Filter.Packed) > 0 && spec.Filter.Patterns == ""
 }
 
-func differ(n int64) string { return display.Plural(n, "object differs", "objects differ") }
+func differ(n int64) *message.Message {
+	return message.Count(display.Plural(n, "object differs", "objects differ"))
+}
 
 // conflictRemedy describes the choice that conflicts leave. Job.Remedy has the commands.
-func conflictRemedy(j *fsm.Job) string {
+func conflictRemedy(j *fsm.Job) *message.Message {
 	switch c := j.Cutover(); {
 	case c.Switched != 0:
-		return "review the conflicts in the report"
+		return message.New("remedy.review_conflicts", "review the conflicts in the report")
 	case c.Stage == fsm.CutoverReady:
-		return "if applications use the destination already, confirm the switch; otherwise abort the cutover and begin again"
+		return message.New("remedy.confirm_or_abort",
+			"if applications use the destination already, confirm the switch; otherwise abort the cutover and begin again")
 	}
-	return "review the conflicts in the report; they can be overwritten only by giving up what applications have written"
+	return message.New("remedy.overwrite_conflicts",
+		"review the conflicts in the report; they can be overwritten only by giving up what applications have written")
 }
 
 // ExitCode returns the exit code of a command that has stopped waiting for a job, which must have a

@@ -46,6 +46,10 @@ func (g *generator) schema(t reflect.Type) *jsonschema.Schema {
 	}
 	g.schemas[t.Name()] = &jsonschema.Schema{} // placeholder for recursive references
 	for _, inner := range nestedDocuments(t) {
+		if inner == t { // An entry for t itself would replace its definition.
+			known[reflect.SliceOf(reflect.PointerTo(t))] = &jsonschema.Schema{Type: "array", Items: g.schema(t)}
+			continue
+		}
 		known[inner] = g.schema(inner)
 	}
 	s, err := jsonschema.ForType(t, &jsonschema.ForOptions{TypeSchemas: known})
@@ -66,7 +70,8 @@ func (g *generator) recordError(t reflect.Type, err error) {
 
 // isDocument reports whether a type is a struct of package client.
 func isDocument(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[client.Job]().PkgPath()
+	return t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[client.Job]().PkgPath() ||
+		t == reflect.TypeFor[client.Message]()
 }
 
 // nestedDocuments returns the types from package client that occur in t's non-embedded fields.
@@ -102,6 +107,9 @@ func (g *generator) annotate(t reflect.Type, s *jsonschema.Schema) {
 		}
 		if field.Ref != "" {
 			field.Types = nil
+		}
+		if field.Items != nil && field.Items.Ref != "" {
+			field.Items.Types = nil
 		}
 		field.Description = g.comments[owner[name]+"."+name]
 	}

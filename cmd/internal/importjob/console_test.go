@@ -34,7 +34,8 @@ func TestDocumentFields(t *testing.T) {
 	 "bytes": {"listed": 11, "found": 12, "copied": 13, "skipped": 14, "moved": 15},
 	 "rate": {"bytes_per_second": 15, "objects_per_second": 2}, "eta_seconds": null,
 	 "tasks": {"pending": 0, "running": 0, "failed": 1, "done": 3},
-	 "verdict": {"proven": false, "reasons": [{"code": "failed", "text": "r", "remedy": "fix the cause and run another pass"}]},
+	 "verdict": {"proven": false, "reasons": [{"code": "failed", "text": "r", "remedy": "fix the cause and run another pass",
+	             "message": {"code": "stored", "text": "r"}, "remedy_message": {"code": "remedy.fix_and_run", "text": "fix the cause and run another pass"}}]},
 	 "errors": [{"key": "a�", "key_base64": "Yf8=", "class": "auth", "reason": "no"}, {"key": "b", "class": "missing", "reason": "gone"}],
 	 "started_at": "2023-11-14T22:13:20Z", "finished_at": "2023-11-14T22:13:21Z", "next_pass_at": null}`
 	if err := json.Unmarshal([]byte(expected), &want); err != nil {

@@ -8,13 +8,14 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // Preview predicts the outcomes of the settings that a job would not install, and describes those
 // that would expose, lock or delete copied objects. It writes nothing, and uses only the job, the
 // spec, the sides, Ends and Retry of cfg. The job is nil if its state is unknown. creates is set if the job
 // would create the bucket.
-func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.BucketSetting, notes []string) {
+func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.BucketSetting, notes []*message.Message) {
 	s := &setup{Config: cfg, planned: true}
 	unknown := cfg.Job == nil
 	if unknown {
@@ -31,10 +32,11 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 	s.adoptExisting()
 	outcomes, _ = s.copySettings(ctx, false) // The listing that follows reports a store that fails.
 	for i, v := range outcomes {
-		condition := ""
+		condition := &message.Message{}
 		switch {
 		case unknown && !creates && strings.HasSuffix(v.Reason, bucketExisted):
-			outcomes[i].Reason, condition = "unless an earlier run of this job created it", ", if this job created it"
+			outcomes[i].Reason, condition = "unless an earlier run of this job created it",
+				message.New("plan.if_created", ", if this job created it")
 		case v.Outcome != fsm.OutcomePending:
 			continue
 		}
@@ -42,17 +44,17 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 		if v.Name == fsm.SettingPolicy && err == nil {
 			rule, _ = (&settingCopy{setup: s, name: v.Name}).thaw(rule)
 			if adapted, _, _ := s.adapt(v.Name, rule); s.awaitsCutover() && s.deniesWrites(adapted) {
-				notes = append(notes, "would get a policy that denies writes"+condition)
+				notes = append(notes, message.New("plan.denies_writes", "would get a policy that denies writes%s", condition))
 			}
 		}
 		switch {
 		case err != nil || !rule.IsSet() || !s.wants(v.Name):
 		case v.Name == fsm.SettingPolicy && setting.IsPublic(rule):
-			notes = append(notes, "would get a public policy"+condition)
+			notes = append(notes, message.New("plan.public", "would get a public policy%s", condition))
 		case v.Name == fsm.SettingLifecycle:
-			notes = append(notes, "would get lifecycle rules"+condition)
+			notes = append(notes, message.New("plan.lifecycle", "would get lifecycle rules%s", condition))
 		case v.Name == fsm.SettingRetention:
-			notes = append(notes, "would get a default retention"+condition)
+			notes = append(notes, message.New("plan.retention", "would get a default retention%s", condition))
 		}
 	}
 	return slices.DeleteFunc(outcomes, func(v fsm.BucketSetting) bool { return v.Outcome == fsm.OutcomePending }), notes

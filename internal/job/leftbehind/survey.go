@@ -1,12 +1,12 @@
 package leftbehind
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // addSurvey adds the entries that only the survey reveals.
@@ -126,26 +126,26 @@ const HazardPrefix = "the destination bucket has "
 
 // Hazards describes the rules of a destination bucket that lock, expire or publish the objects that a
 // pass writes. settings holds the outcomes of the bucket's settings. s may be nil.
-func Hazards(s *fsm.Survey, settings []fsm.BucketSetting) (notes []string) {
+func Hazards(s *fsm.Survey, settings []fsm.BucketSetting) (notes []*message.Message) {
 	if s == nil {
 		return nil
 	}
 	d := &s.Destination
 	if d.RetentionMode != "" {
-		notes = append(notes, HazardPrefix+fmt.Sprintf("a default retention, which locks each new copy for %d days in %s mode",
+		notes = append(notes, message.New("hazard.retention", HazardPrefix+"a default retention, which locks each new copy for %d days in %s mode",
 			d.RetentionDays, strings.ToLower(d.RetentionMode)))
 	}
 	likeSource := slices.ContainsFunc(settings, func(v fsm.BucketSetting) bool {
 		return v.Name == fsm.SettingLifecycle && slices.Contains([]string{fsm.OutcomeCopied, fsm.OutcomeAdapted, fsm.OutcomeSame}, v.Outcome)
 	})
 	if d.Expires && !likeSource {
-		notes = append(notes, HazardPrefix+"lifecycle rules, which may expire the copies")
+		notes = append(notes, message.New("hazard.lifecycle", HazardPrefix+"lifecycle rules, which may expire the copies"))
 	}
 	if d.Public && !s.Source.Public && s.Source.Settings[fsm.SettingPolicy] != fsm.FactUnknown {
-		notes = append(notes, HazardPrefix+"a public policy, but the source does not")
+		notes = append(notes, message.New("hazard.policy", HazardPrefix+"a public policy, but the source does not"))
 	}
 	if d.Settings[fsm.SettingPublicACL] == fsm.FactSet && s.Source.Settings[fsm.SettingPublicACL] == fsm.FactAbsent && !s.Source.Public {
-		notes = append(notes, HazardPrefix+"a public ACL, but the source does not")
+		notes = append(notes, message.New("hazard.acl", HazardPrefix+"a public ACL, but the source does not"))
 	}
 	return notes
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/history"
 )
@@ -26,7 +27,8 @@ type Bucket struct {
 	// Problem is the reason why the bucket would fail. Its objects are then not counted.
 	Problem string `json:"problem,omitempty"`
 	// Notes describes the settings that would expose or delete the copied objects.
-	Notes []string `json:"notes,omitempty"`
+	Notes    []string           `json:"notes,omitempty"`
+	Messages []*message.Message `json:"-"` // Notes as codes
 
 	Source Amount `json:"source"` // all objects in the source bucket
 	Copy   Amount `json:"copy"`
@@ -47,7 +49,8 @@ type BucketPlan struct {
 	// CreateBucket is the destination bucket that a single-bucket job would create, or "".
 	CreateBucket string `json:"create_bucket,omitempty"`
 	// BucketNotes is Bucket.Notes for a single-bucket job.
-	BucketNotes []string `json:"bucket_notes,omitempty"`
+	BucketNotes    []string           `json:"bucket_notes,omitempty"`
+	BucketMessages []*message.Message `json:"-"` // BucketNotes as codes
 	// Histories counts the versions and locks in all buckets. It is nil if the job handles no versions.
 	Histories *history.Survey `json:"histories,omitempty"`
 	// MarkersToCopy is the number of delete markers that would be copied, in all buckets.
@@ -112,7 +115,8 @@ func surveyBuckets[T any](
 			if err != nil {
 				buckets[i].Problem = display.OneLine(err.Error())
 			} else {
-				buckets[i].Create, buckets[i].Notes, results[i] = child.creates != "", child.notes, result
+				buckets[i].Create, buckets[i].Notes, results[i] = child.creates != "", textsOf(child.notes), result
+				buckets[i].Messages = child.notes
 			}
 			return context.Cause(ctx)
 		})
@@ -147,4 +151,11 @@ func (s *Survey) child(pair fsm.BucketPair, output *sync.Mutex, fail func(error)
 // appendUpTo appends elements of more until list has limit of them.
 func appendUpTo[T any](list, more []T, limit int) []T {
 	return append(list, more[:min(len(more), limit-len(list))]...)
+}
+
+func textsOf(notes []*message.Message) (texts []string) {
+	for _, note := range notes {
+		texts = append(texts, note.Text)
+	}
+	return texts
 }

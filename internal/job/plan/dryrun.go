@@ -137,7 +137,7 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.CreateBucket, p.BucketNotes = s.creates, s.notes
+	p.CreateBucket, p.BucketNotes = s.creates, textsOf(s.notes)
 	p.addFacts(s)
 	p.Delete.decide(s.spec(), stored)
 	if s.Resumes {

@@ -184,7 +184,7 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 	if err != nil {
 		return nil, err
 	}
-	f.CreateBucket, f.BucketNotes, f.Partial = s.creates, s.notes, s.partial
+	f.CreateBucket, f.BucketNotes, f.BucketMessages, f.Partial = s.creates, textsOf(s.notes), s.notes, s.partial
 	f.addFacts(s)
 	if s.Stored != nil {
 		f.spec = s.spec()

@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -57,11 +58,11 @@ type Survey struct {
 	// Resumes reports that the real run would resume the stored job's pass. Prepare may set it.
 	Resumes bool
 
-	partial   bool             // a listing was ended by Deadline
-	unordered store.Role       // the store whose listing order ended the last walk; "" if none did
-	creates   string           // the destination bucket, if it is missing and the job would create it
-	notes     []string         // see Bucket.Notes
-	facts     leftbehind.Facts // the settings and the survey of the buckets
+	partial   bool               // a listing was ended by Deadline
+	unordered store.Role         // the store whose listing order ended the last walk; "" if none did
+	creates   string             // the destination bucket, if it is missing and the job would create it
+	notes     []*message.Message // see Bucket.Notes
+	facts     leftbehind.Facts   // the settings and the survey of the buckets
 
 	// These fields are set only in the survey of one bucket of a job with buckets.all.
 	childSpec *fsm.Spec

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -164,11 +165,12 @@ func describeForecast(p *client.Plan, f *plan.Forecast) {
 		})
 	}
 	p.MoreBuckets, p.CreateBucket = int64(len(f.Buckets)-len(p.Buckets)), f.CreateBucket
-	p.Warnings = slices.Concat(p.Warnings, f.BucketNotes)
+	p.Warnings, p.Messages = slices.Concat(p.Warnings, f.BucketNotes), slices.Clone(f.BucketMessages)
 	for _, b := range f.Buckets {
-		for _, note := range append([]string{b.Problem, b.DeleteRefused}, b.Notes...) {
-			if note != "" {
-				p.Warnings = append(p.Warnings, b.Name+": "+note)
+		for _, note := range append([]*message.Message{message.Stored(b.Problem), message.Stored(b.DeleteRefused)}, b.Messages...) {
+			if note != nil {
+				note = message.New("plan.bucket", "%s: %s", b.Name, note)
+				p.Warnings, p.Messages = append(p.Warnings, note.Text), append(p.Messages, note)
 			}
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
 	"github.com/bucketbrigade/brigade/notify"
@@ -56,7 +57,7 @@ type Sender struct {
 	// RootHash returns the root hash of a job's records, its signer, and the number of missing records.
 	RootHash func(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64)
 	// Translate returns a cause or a remedy in the given language.
-	Translate func(lang, text string) string
+	Translate func(lang, text string, coded ...*message.Message) string
 
 	names *peers.Names
 
@@ -282,7 +283,7 @@ func (s *Sender) problem(a *fsm.Alert) *notify.Problem {
 		p.Since = time.Unix(0, a.Since)
 	}
 	if lang := s.currentConfig().language; s.Translate != nil {
-		p.Cause, p.Remedy = s.Translate(lang, p.Cause), s.Translate(lang, p.Remedy)
+		p.Cause, p.Remedy = s.Translate(lang, p.Cause, cause.Message), s.Translate(lang, p.Remedy, cause.RemedyMessage)
 	}
 	return p
 }

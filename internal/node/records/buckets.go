@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // A parent job has no records of its own. Its listings concatenate those of its children, in the
@@ -145,7 +146,8 @@ func (rd *Reader) parentTrace(ctx context.Context, parent *fsm.Job, key, from st
 		if len(buckets) == 0 {
 			t.Standing = client.NotBegun
 		}
-		t.Explanation = fmt.Sprintf("this pass has no bucket %q; the keys of this job have the form BUCKET/KEY", name)
+		t.Message = message.New("key.no_bucket", "this pass has no bucket %q; the keys of this job have the form BUCKET/KEY", name)
+		t.Explanation = t.Message.Text
 		return t, nil
 	case buckets[i].Child == nil || inner == "":
 		b := &buckets[i].Bucket

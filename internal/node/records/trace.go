@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
@@ -18,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -267,8 +267,8 @@ func (s *search) inRecords(ctx context.Context, in audit.LineRange) (line int64,
 func (s *search) explain(w jobView) {
 	last := outcomes()[s.lastOutcome]
 	t := s.holder(w)
-	conclude := func(standing, format string, args ...any) {
-		s.trace.Standing, s.trace.Explanation = standing, fmt.Sprintf(format, args...)
+	conclude := func(standing string, m *message.Message) {
+		s.trace.Standing, s.trace.Explanation, s.trace.Message = standing, m.Text, m
 	}
 	lost := s.lostRange(w)
 	retry := cmdline.New("ctl retry", w.job.ID).String()
@@ -277,74 +277,79 @@ func (s *search) explain(w jobView) {
 	}
 	switch {
 	case last != "" && last != record.Failed:
-		conclude(client.Settled, "%s", describeOutcome(last, w.job))
+		conclude(client.Settled, describeOutcome(last, w.job))
 	case t != nil:
 		s.setTask(w, t)
-		conclude(client.InTask, "%s", s.describePending(w, t, last == record.Failed))
+		conclude(client.InTask, s.describePending(w, t, last == record.Failed))
 	case lost != nil:
 		s.setTask(w, &lost.Task)
-		conclude(client.GivenUp, "its task was abandoned: %s; run %s to process it again", fsm.DisplayReason(lost.Reason), retry)
+		conclude(client.GivenUp, message.New("key.abandoned", "its task was abandoned: %s; run %s to process it again",
+			message.Stored(fsm.DisplayReason(lost.Reason)), retry))
 	case last == record.Failed && w.job.Type == fsm.TypeVerify:
-		conclude(client.Settled, "it failed verification; its record gives the reason, and a verify job does not repair differences")
+		conclude(client.Settled, message.New("key.differs",
+			"it failed verification; its record gives the reason, and a verify job does not repair differences"))
 	case last == record.Failed && w.job.Following():
-		conclude(client.Settled, "it failed, and will be retried automatically")
+		conclude(client.Settled, message.New("key.retried_automatically", "it failed, and will be retried automatically"))
 	case last == record.Failed:
-		conclude(client.Settled, "it failed; run %s to retry it", retry)
+		conclude(client.Settled, message.New("key.failed", "it failed; run %s to retry it", retry))
 	case s.lost > 0:
-		conclude(client.Unknown, "no record of it was found; it may be among the missing records (%d)", s.lost)
+		conclude(client.Unknown, message.New("key.records_missing", "no record of it was found; it may be among the missing records (%d)", s.lost))
 	case w.job.TasksLost > int64(len(w.job.LostRanges)):
-		conclude(client.Unknown, "no record of it was found; it may be in an abandoned key range whose details were not recorded (the job has %s)",
-			display.Plural(w.job.TasksLost-int64(len(w.job.LostRanges)), "such range", "such ranges"))
+		conclude(client.Unknown, message.New("key.range_unknown",
+			"no record of it was found; it may be in an abandoned key range whose details were not recorded (the job has %s)",
+			message.Count(display.Plural(w.job.TasksLost-int64(len(w.job.LostRanges)), "such range", "such ranges"))))
 	case w.job.Pass == 0:
-		conclude(client.NotBegun, "the job has not started its first pass")
+		conclude(client.NotBegun, message.New("key.not_started", "the job has not started its first pass"))
 	case w.job.State == fsm.Canceled:
-		conclude(client.NotBegun, "the job was canceled before it reached this key, or the key does not exist at the source")
+		conclude(client.NotBegun, message.New("key.canceled",
+			"the job was canceled before it reached this key, or the key does not exist at the source"))
 	default:
-		conclude(client.NotFound, "the source listing has passed this key, and it did not exist at the source in pass %d", w.job.Pass)
+		conclude(client.NotFound, message.New("key.not_found",
+			"the source listing has passed this key, and it did not exist at the source in pass %d", w.job.Pass))
 	}
 }
 
 // describeOutcome returns the explanation of an outcome for the user.
-func describeOutcome(o record.Outcome, j *fsm.Job) string {
+func describeOutcome(o record.Outcome, j *fsm.Job) *message.Message {
 	if spec, err := job.DecodeSpec(j); err == nil && spec.Delete.Excluded {
 		switch o {
 		case record.Extra:
-			return "it exists at the destination, and is missing from the source or excluded"
+			return message.New("key.extra_or_excluded", "it exists at the destination, and is missing from the source or excluded")
 		case record.Deleted:
-			return "it was deleted at the destination, because it is missing from the source or excluded"
+			return message.New("key.deleted_or_excluded", "it was deleted at the destination, because it is missing from the source or excluded")
 		case record.Kept:
-			return "it was due to be deleted at the destination but was kept"
+			return message.New("key.kept_or_excluded", "it was due to be deleted at the destination but was kept")
 		}
 	}
 	switch o {
 	case record.Copied:
-		return "it was copied"
+		return message.New("key.copied", "it was copied")
 	case record.Skipped:
 		switch j.Type {
 		case fsm.TypeVerify:
-			return "it exists at the destination and matches the source"
+			return message.New("key.matches", "it exists at the destination and matches the source")
 		case fsm.TypeList:
-			return "it was listed"
+			return message.New("key.listed", "it was listed")
 		}
-		return "it was skipped because it already existed at the destination"
+		return message.New("key.skipped", "it was skipped because it already existed at the destination")
 	case record.Filtered:
-		return "it was filtered; its record gives the reason"
+		return message.New("key.filtered", "it was filtered; its record gives the reason")
 	case record.Vanished:
-		return "it disappeared from the source before it could be read"
+		return message.New("key.vanished", "it disappeared from the source before it could be read")
 	case record.Incomplete:
-		return "some of its properties could not be preserved; its record lists them"
+		return message.New("key.incomplete", "some of its properties could not be preserved; its record lists them")
 	case record.Moved:
-		return "it was moved: its copy was proven, and it was deleted from the source"
+		return message.New("key.moved", "it was moved: its copy was proven, and it was deleted from the source")
 	case record.Unmoved:
-		return "it was copied, but not moved; its record gives the reason"
+		return message.New("key.unmoved", "it was copied, but not moved; its record gives the reason")
 	case record.Changed:
-		return "it changed at the source during every attempt to read it"
+		return message.New("key.changed", "it changed at the source during every attempt to read it")
 	case record.Deleted:
-		return "it existed only at the destination and was deleted"
+		return message.New("key.deleted", "it existed only at the destination and was deleted")
 	case record.Kept:
-		return "it exists only at the destination; it was due to be deleted but was kept"
+		return message.New("key.kept", "it exists only at the destination; it was due to be deleted but was kept")
 	}
-	return "it exists at the destination but not at the source"
+	return message.New("key.extra", "it exists at the destination but not at the source")
 }
 
 // holder returns the outstanding task that covers the key, or nil. It returns a re-listing task,
@@ -401,31 +406,30 @@ func (s *search) setTask(w jobView, t *fsm.Task) {
 }
 
 // describePending explains the status of a key that belongs to an outstanding task.
-func (s *search) describePending(w jobView, t *fsm.Task, failed bool) string {
-	var b strings.Builder
+func (s *search) describePending(w jobView, t *fsm.Task, failed bool) *message.Message {
+	var key, task *message.Message
 	switch {
 	case failed:
-		b.WriteString("it failed and will be retried")
+		key = message.New("key.retrying", "it failed and will be retried")
 	case t.Kind == fsm.ScanTask:
-		b.WriteString("the listing has not reached it yet")
+		key = message.New("key.not_listed", "the listing has not reached it yet")
 	case t.Kind == fsm.RelistTask:
-		b.WriteString("its key range is being listed again because two listings disagreed")
+		key = message.New("key.relisting", "its key range is being listed again because two listings disagreed")
 	default:
-		b.WriteString("it has not been processed yet")
+		key = message.New("key.pending", "it has not been processed yet")
 	}
-	fmt.Fprintf(&b, ": it belongs to task %d, ", t.ID)
 	switch {
 	case s.local:
-		b.WriteString("which has not finished")
+		task = message.New("key.task_unfinished", "which has not finished")
 	case t.Leased():
-		fmt.Fprintf(&b, "which is running on node %s", s.names.Display(t.Node))
+		task = message.New("key.task_running", "which is running on node %s", s.names.Display(t.Node))
 	case w.job.State == fsm.Paused:
-		b.WriteString("which is waiting for the job to be resumed")
+		task = message.New("key.task_paused", "which is waiting for the job to be resumed")
 	default:
-		b.WriteString("which is waiting for a node")
+		task = message.New("key.task_pending", "which is waiting for a node")
 	}
 	if s.trace.Task.Upload != nil {
-		b.WriteString("; its multipart upload is in progress")
+		task = message.Join(task, message.New("key.uploading", "its multipart upload is in progress"))
 	}
-	return b.String()
+	return message.New("key.in_task", "%s: it belongs to task %d, %s", key, t.ID, task)
 }

@@ -46,7 +46,9 @@ func (svc *Service) Test(ctx context.Context, r *fsm.Remote, test client.RemoteT
 	found := probe.Run(ctx, svc.Env.Stores, cfg, probe.Options{Write: test.Write, Timeout: operationTimeout})
 	result := &client.RemoteTestResult{OK: found.OK, Left: found.Left}
 	for _, c := range found.Checks {
-		result.Checks = append(result.Checks, client.RemoteCheck{Name: c.Name, Status: string(c.Status), Detail: c.Detail, Fix: c.Fix})
+		result.Checks = append(result.Checks, client.RemoteCheck{
+			Name: c.Name, Status: string(c.Status), Detail: c.Detail, Fix: c.Fix, Message: c.Message, FixMessage: c.FixMessage,
+		})
 	}
 	return result, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -14,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
@@ -119,19 +119,19 @@ func (p *prober) contact(ctx context.Context, op func(context.Context) error) (r
 	case ctx.Err() != nil:
 		return false, err
 	case !sent && err == nil:
-		p.pass(Settings, remote.Place(p.cfg.Location))
-		p.skip("the store does not use HTTP", DNS, Connect, Proxy, TLS, Clock)
+		p.pass(Settings, &message.Message{Text: remote.Place(p.cfg.Location)})
+		p.skip(message.New("probe.no_http", "the store does not use HTTP"), DNS, Connect, Proxy, TLS, Clock)
 		return true, nil
 	case !sent:
 		p.failBeforeRequest(err)
 		return false, err
 	case a.err != nil && !a.lookupStarted && !a.dialed && !a.ready:
-		p.fail(Settings, err, "check the endpoint")
+		p.fail(Settings, err, message.New("probe.check_endpoint", "check the endpoint"))
 		return false, err
 	}
-	p.pass(Settings, remote.Place(p.cfg.Location))
+	p.pass(Settings, &message.Message{Text: remote.Place(p.cfg.Location)})
 	if a.proxy == nil {
-		p.skip("no proxy is used", Proxy)
+		p.skip(message.New("probe.no_proxy", "no proxy is used"), Proxy)
 	}
 	return p.checkDNS(&a, err) && p.checkConnect(&a, err) && p.checkProxy(&a, err) &&
 		p.checkTLS(ctx, &a, err) && p.checkClock(&a, err), err
@@ -146,11 +146,11 @@ func (a *attempt) firstHop() *url.URL {
 }
 
 // peer describes the other end of the TCP connection.
-func (a *attempt) peer() string {
+func (a *attempt) peer() *message.Message {
 	if a.proxy != nil {
-		return a.connectedTo + " (the proxy)"
+		return message.New("probe.proxy", "%s (the proxy)", a.connectedTo)
 	}
-	return a.connectedTo
+	return &message.Message{Text: a.connectedTo}
 }
 
 func (p *prober) checkDNS(a *attempt, err error) bool {
@@ -158,14 +158,14 @@ func (p *prober) checkDNS(a *attempt, err error) bool {
 	_, notAddr := netip.ParseAddr(host)
 	switch {
 	case notAddr == nil:
-		p.skip(host+" is an IP address", DNS)
+		p.skip(message.New("probe.ip_address", "%s is an IP address", host), DNS)
 	case len(a.addresses) > 0 || a.dialed || a.ready:
-		p.pass(DNS, strings.TrimSpace(host+" "+strings.Join(a.addresses, " ")))
+		p.pass(DNS, &message.Message{Text: strings.TrimSpace(host + " " + strings.Join(a.addresses, " "))})
 	default:
 		cause, _ := describe(err)
-		fix := "check the host name " + host + " and this machine's DNS settings"
+		fix := message.New("probe.check_dns", "check the host name %s and this machine's DNS settings", host)
 		if a.proxy == nil && strings.HasPrefix(host, p.cfg.Location.Bucket+".") {
-			fix += "; if the server has no host names for buckets, set the option path_style=true"
+			fix = message.New("probe.path_style", "%s; if the server has no host names for buckets, set the option path_style=true", fix)
 		}
 		p.set(DNS, Failed, cause, fix)
 		return false
@@ -177,13 +177,15 @@ func (p *prober) checkConnect(a *attempt, err error) bool {
 	cause, _ := describe(err)
 	switch {
 	case a.connectedTo == "" && a.proxy != nil:
-		p.skip("the endpoint is reached through a proxy", Connect)
-		p.set(Proxy, Failed, cause, "check that a proxy is running at "+wire.Address(a.proxy)+", or set the remote's --proxy none")
+		p.skip(message.New("probe.through_proxy", "the endpoint is reached through a proxy"), Connect)
+		p.set(Proxy, Failed, cause, message.New("probe.check_proxy",
+			"check that a proxy is running at %s, or set the remote's --proxy none", wire.Address(a.proxy)))
 	case a.connectedTo == "":
-		p.set(Connect, Failed, cause, "check that the server is running at "+wire.Address(a.url)+
-			" and that no firewall blocks it; if this network requires a proxy, set the remote's --proxy")
+		p.set(Connect, Failed, cause, message.New("probe.check_server",
+			"check that the server is running at %s and that no firewall blocks it; if this network requires a proxy, set the remote's --proxy", wire.Address(a.url)))
 	case a.ready && a.err != nil && a.url.Scheme == "https" && store.ClassOf(err) != store.Misconfigured:
-		p.set(Connect, Failed, cause, "the server accepted the connection but sent no valid response; check the endpoint")
+		p.set(Connect, Failed, cause, message.New("probe.bad_response",
+			"the server accepted the connection but sent no valid response; check the endpoint"))
 	default:
 		if a.err == nil || a.url.Scheme == "https" { // otherwise checkPlainHTTP decides
 			p.pass(Connect, a.peer())
@@ -201,12 +203,12 @@ func (p *prober) checkProxy(a *attempt, err error) bool {
 	fromProxy := a.status == http.StatusProxyAuthRequired ||
 		a.url.Scheme == "http" && store.CodeOf(err) == "" && (a.status == http.StatusBadGateway || a.status == http.StatusGatewayTimeout)
 	if fromProxy || a.err != nil && (wire.IsProxyFailure(a.err) || !a.ready && !a.tlsStarted) {
-		p.fail(Proxy, err, "check the proxy's scheme and port, and that it can reach "+wire.Address(a.url))
+		p.fail(Proxy, err, message.New("probe.proxy_failed", "check the proxy's scheme and port, and that it can reach %s", wire.Address(a.url)))
 		return false
 	}
-	detail := a.proxy.Scheme + "://" + a.proxy.Host
+	detail := &message.Message{Text: a.proxy.Scheme + "://" + a.proxy.Host}
 	if p.cfg.Connection.Proxy == "" {
-		detail += ", from the environment"
+		detail = message.New("probe.environment", "%s, from the environment", detail)
 	}
 	p.pass(Proxy, detail)
 	return true
@@ -217,15 +219,15 @@ func (p *prober) checkTLS(ctx context.Context, a *attempt, err error) bool {
 		return p.checkPlainHTTP(ctx, a, err)
 	}
 	if a.err != nil || a.tls == nil {
-		p.fail(TLS, err, "check that the server uses TLS on this port")
+		p.fail(TLS, err, message.New("probe.check_tls", "check that the server uses TLS on this port"))
 		return false
 	}
 	leaf := a.tls.PeerCertificates[0]
-	trust := fmt.Sprintf("issued by %s, valid until %s", leaf.Issuer, leaf.NotAfter.Format(time.DateOnly))
+	trust := message.New("probe.issuer", "issued by %s, valid until %s", leaf.Issuer, leaf.NotAfter.Format(time.DateOnly))
 	if p.cfg.Connection.Fingerprint != "" {
-		trust = "matches the pinned fingerprint"
+		trust = message.New("probe.pinned", "matches the pinned fingerprint")
 	}
-	p.pass(TLS, tls.VersionName(a.tls.Version)+", certificate "+trust)
+	p.pass(TLS, message.New("probe.certificate", "%s, certificate %s", tls.VersionName(a.tls.Version), trust))
 	return true
 }
 
@@ -235,12 +237,13 @@ func (p *prober) checkPlainHTTP(ctx context.Context, a *attempt, err error) bool
 	suspect := a.err != nil || a.status == http.StatusBadRequest && store.CodeOf(err) == ""
 	if suspect && p.speaksTLS(ctx, a.url) {
 		p.pass(Connect, a.peer())
-		p.set(TLS, Failed, "the endpoint starts with http://, but the server uses TLS on this port", "use https://"+wire.Address(a.url)+" as the endpoint")
+		p.set(TLS, Failed, message.New("probe.needs_tls", "the endpoint starts with http://, but the server uses TLS on this port"),
+			message.New("probe.use_https", "use https://%s as the endpoint", wire.Address(a.url)))
 		return false
 	}
-	p.skip("the endpoint uses plain HTTP, which is not encrypted", TLS)
+	p.skip(message.New("probe.plain_http", "the endpoint uses plain HTTP, which is not encrypted"), TLS)
 	if a.err != nil {
-		p.fail(Connect, err, "the server accepted the connection but sent no valid response; check the endpoint")
+		p.fail(Connect, err, message.New("probe.bad_response", "the server accepted the connection but sent no valid response; check the endpoint"))
 	}
 	return a.err == nil
 }
@@ -267,28 +270,28 @@ func (p *prober) speaksTLS(ctx context.Context, at *url.URL) bool {
 }
 
 func (p *prober) checkClock(a *attempt, err error) bool {
-	const fix = "synchronize the clocks of this machine and the server, for example with NTP"
+	fix := message.New("probe.set_clocks", "synchronize the clocks of this machine and the server, for example with NTP")
 	cause := wire.CauseOf(err)
 	rejected := cause == wire.CauseClock || cause == wire.CauseCorrected
 	switch {
 	case a.skew == nil && rejected:
 		p.fail(Clock, err, fix)
 	case a.skew == nil:
-		p.skip("the server did not send its time", Clock)
+		p.skip(message.New("probe.no_time", "the server did not send its time"), Clock)
 	case rejected:
 		p.set(Clock, Failed, describeSkew(*a.skew), fix)
 	case a.skew.Abs() > maxSkew:
 		p.set(Clock, Warning, describeSkew(*a.skew), fix)
 	default:
-		p.pass(Clock, "within a minute of the server's")
+		p.pass(Clock, message.New("probe.clock_ok", "within a minute of the server's"))
 	}
 	return !rejected
 }
 
-func describeSkew(serverAhead time.Duration) string {
-	relation := "behind"
+func describeSkew(serverAhead time.Duration) *message.Message {
+	relation := message.New("probe.behind", "behind")
 	if serverAhead < 0 {
-		relation = "ahead of"
+		relation = message.New("probe.ahead", "ahead of")
 	}
-	return fmt.Sprintf("this machine's clock is %v %s the server's", serverAhead.Abs().Round(time.Second), relation)
+	return message.New("probe.skew", "this machine's clock is %v %s the server's", serverAhead.Abs().Round(time.Second), relation)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/conformance"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
@@ -79,10 +80,10 @@ func (p *prober) result(ctx context.Context) Result {
 		_ = p.store.Close() // only releases connections
 	}
 	if ctx.Err() != nil {
-		p.skip("the test was interrupted", order...)
+		p.skip(message.New("probe.interrupted", "the test was interrupted"), order...)
 	}
 	failure := p.firstFailure()
-	p.skip(fmt.Sprintf("the %s check failed", failure), order...)
+	p.skip(message.New("probe.check_failed", "the %s check failed", failure), order...)
 	result := Result{OK: failure == "" && ctx.Err() == nil, Left: p.left}
 	for _, name := range order {
 		result.Checks = append(result.Checks, p.checks[name])
@@ -136,18 +137,18 @@ func (p *prober) call(ctx context.Context, op func(context.Context) error) error
 
 // failBeforeRequest records an error that occurred before any request was sent to the store.
 func (p *prober) failBeforeRequest(err error) {
-	const setKeys = "set the remote's --access-key and --secret-key"
+	setKeys := message.New("probe.set_keys", "set the remote's --access-key and --secret-key")
 	_, classified := errors.AsType[*store.Error](err) // errors in the location are not
 	switch {
 	case errors.Is(err, store.ErrNoBucketList):
-		p.fail(ListBuckets, err, "")
+		p.fail(ListBuckets, err, nil)
 	case !classified, store.ClassOf(err) == store.Misconfigured && !errors.Is(err, store.ErrNoCredentials):
-		p.fail(Settings, err, "correct the location or the remote's settings")
+		p.fail(Settings, err, message.New("probe.fix_settings", "correct the location or the remote's settings"))
 		return
 	default:
 		p.fail(Credentials, err, setKeys)
 	}
-	p.pass(Settings, remote.Place(p.cfg.Location))
+	p.pass(Settings, &message.Message{Text: remote.Place(p.cfg.Location)})
 }
 
 // isDenied reports whether err means that a permission is missing, as opposed to credentials that
@@ -160,64 +161,68 @@ func isRejected(err error) bool { return store.ClassOf(err) == store.Auth && !is
 
 // record records the outcome of a permission check, and reports whether it passed. A success also
 // confirms the credentials and the bucket.
-func (p *prober) record(ctx context.Context, name string, err error, detail string) bool {
+func (p *prober) record(ctx context.Context, name string, err error, detail *message.Message) bool {
 	switch {
 	case err == nil:
 		p.pass(name, detail)
 		p.confirmCredentials()
 		if name != ListBuckets {
-			p.pass(Bucket, p.cfg.Location.Bucket)
+			p.pass(Bucket, &message.Message{Text: p.cfg.Location.Bucket})
 		}
 	case ctx.Err() != nil: // Run marks the check as skipped
 	case isRejected(err):
-		p.fail(Credentials, err, "check the remote's credentials")
-		p.skip("the credentials were rejected", name)
+		p.fail(Credentials, err, message.New("probe.check_credentials", "check the remote's credentials"))
+		p.skip(message.New("probe.rejected", "the credentials were rejected"), name)
 	case isDenied(err):
 		cause, hint := describe(err)
 		fix := p.grant(name)
-		if strings.HasPrefix(hint, "check ") { // the provider knows of other possible causes
-			fix += ", or " + hint
+		if strings.HasPrefix(hint.String(), "check ") { // the provider knows of other possible causes
+			fix = message.New("probe.or", "%s, or %s", fix, hint)
 		}
 		p.set(name, Failed, cause, fix)
 	default:
-		p.fail(name, err, "run brigade remote test with --dump headers to see the requests")
+		p.fail(name, err, message.New("probe.dump", "run brigade remote test with --dump headers to see the requests"))
 	}
 	return err == nil
 }
 
 func (p *prober) confirmCredentials() {
 	if anonymous, _ := strconv.ParseBool(p.cfg.Location.Options.Get("anonymous")); anonymous {
-		p.skip("requests are anonymous", Credentials)
+		p.skip(message.New("probe.anonymous", "requests are anonymous"), Credentials)
 	}
-	p.pass(Credentials, "accepted")
+	p.pass(Credentials, message.New("probe.accepted", "accepted"))
 }
 
 // grant returns the fix for a missing permission. For S3, it names the policy action
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html).
-func (p *prober) grant(name string) string {
-	needs := map[string]struct{ what, action string }{
-		ListBuckets: {"list buckets", "s3:ListAllMyBuckets"},
-		List:        {"list objects", "s3:ListBucket"},
-		Read:        {"read objects", "s3:GetObject"},
-		Write:       {"write objects", "s3:PutObject"},
-		Multipart:   {"upload objects in parts", "s3:PutObject"},
-		ListUploads: {"list uploads and their parts", "s3:ListBucketMultipartUploads and s3:ListMultipartUploadParts"},
-		AbortUpload: {"abort uploads", "s3:AbortMultipartUpload"},
-		Delete:      {"delete objects", "s3:DeleteObject"},
+func (p *prober) grant(name string) *message.Message {
+	needs := map[string]struct {
+		what   *message.Message
+		action string
+	}{
+		ListBuckets: {message.New("probe.to_list_buckets", "list buckets"), "s3:ListAllMyBuckets"},
+		List:        {message.New("probe.to_list", "list objects"), "s3:ListBucket"},
+		Read:        {message.New("probe.to_read", "read objects"), "s3:GetObject"},
+		Write:       {message.New("probe.to_write", "write objects"), "s3:PutObject"},
+		Multipart:   {message.New("probe.to_upload", "upload objects in parts"), "s3:PutObject"},
+		ListUploads: {message.New("probe.to_list_uploads",
+			"list uploads and their parts"), "s3:ListBucketMultipartUploads and s3:ListMultipartUploadParts"},
+		AbortUpload: {message.New("probe.to_abort", "abort uploads"), "s3:AbortMultipartUpload"},
+		Delete:      {message.New("probe.to_delete", "delete objects"), "s3:DeleteObject"},
 	}[name]
-	fix := "grant the permission to " + needs.what
+	fix := message.New("probe.grant", "grant the permission to %s", needs.what)
 	if p.cfg.Location.Scheme == "s3" {
-		fix += " (" + needs.action + ")"
+		fix = message.New("probe.action", "%s (%s)", fix, needs.action)
 	}
 	return fix
 }
 
-const nameBucket = "name a bucket, as in NAME:BUCKET"
+var nameBucket = message.New("probe.name_bucket", "name a bucket, as in NAME:BUCKET")
 
 // testService tests a location without a bucket.
 func (p *prober) testService(ctx context.Context) {
 	if p.opts.Write {
-		p.set(Write, Failed, "there is no bucket to write to", nameBucket)
+		p.set(Write, Failed, message.New("probe.no_bucket", "there is no bucket to write to"), nameBucket)
 	}
 	var buckets []store.Bucket
 	reached, err := p.contact(ctx, func(ctx context.Context) (err error) {
@@ -229,26 +234,26 @@ func (p *prober) testService(ctx context.Context) {
 	}
 	if isDenied(err) {
 		cause, _ := describe(err)
-		p.set(ListBuckets, Failed, cause, nameBucket+", or "+p.grant(ListBuckets))
+		p.set(ListBuckets, Failed, cause, message.New("probe.or", "%s, or %s", nameBucket, p.grant(ListBuckets)))
 	}
 	if p.record(ctx, ListBuckets, err, countOf(buckets)) {
 		p.skip(nameBucket, order...)
 	}
 }
 
-func countOf(buckets []store.Bucket) string {
-	return display.Plural(int64(len(buckets)), "bucket", "buckets")
+func countOf(buckets []store.Bucket) *message.Message {
+	return message.New("probe.buckets", "%s", message.Count(display.Plural(int64(len(buckets)), "bucket", "buckets")))
 }
 
 // testBucket tests the permissions on a bucket, given the result of its Check.
 func (p *prober) testBucket(ctx context.Context, checked error) {
 	if isRejected(checked) {
-		p.record(ctx, List, checked, "")
+		p.record(ctx, List, checked, nil)
 		return
 	}
 	p.testListBuckets(ctx)
 	if store.ClassOf(checked) == store.Misconfigured {
-		p.fail(Bucket, checked, wire.HintBucket)
+		p.fail(Bucket, checked, message.Stored(wire.HintBucket))
 		return
 	}
 	var sample string
@@ -258,15 +263,15 @@ func (p *prober) testBucket(ctx context.Context, checked error) {
 			return err
 		})
 	}
-	p.record(ctx, List, checked, "allowed")
+	p.record(ctx, List, checked, message.New("probe.allowed", "allowed"))
 	if p.opts.Write {
 		p.testWrites(ctx)
 	} else {
-		p.skip("add --write to test this", Write, Multipart, ListUploads, AbortUpload, Delete)
+		p.skip(message.New("probe.add_write", "add --write to test this"), Write, Multipart, ListUploads, AbortUpload, Delete)
 	}
 	p.testRead(ctx, sample)
 	if ctx.Err() == nil {
-		p.skip("unknown, because no request succeeded", Credentials, Bucket)
+		p.skip(message.New("probe.unknown", "unknown, because no request succeeded"), Credentials, Bucket)
 	}
 }
 
@@ -286,7 +291,7 @@ func (p *prober) testListBuckets(ctx context.Context) {
 		p.skip(cause, ListBuckets)
 	}
 	if isDenied(err) {
-		fix = "jobs do not need this; to use brigade ls without a bucket, " + p.grant(ListBuckets)
+		fix = message.New("probe.optional", "jobs do not need this; to use brigade ls without a bucket, %s", p.grant(ListBuckets))
 	}
 	p.set(ListBuckets, Warning, cause, fix)
 }
@@ -333,10 +338,10 @@ func (p *prober) testRead(ctx context.Context, sample string) {
 		return err
 	})
 	if sample == "" && err == nil {
-		p.skip("found no object to read; name one, or add --write", Read)
+		p.skip(message.New("probe.no_object", "found no object to read; name one, or add --write"), Read)
 		return
 	}
-	p.record(ctx, Read, err, "read the start of "+display.Printable(sample))
+	p.record(ctx, Read, err, message.New("probe.read", "read the start of %s", display.Printable(sample)))
 }
 
 // singleKey returns the key of the object that a store's location names, or "" if it names none.

@@ -98,7 +98,7 @@ func TestSilentServerTimesOut(t *testing.T) {
 func TestTextHasNoTerminalEscapes(t *testing.T) {
 	t.Parallel()
 	var text strings.Builder
-	result := Result{Checks: []Check{{"\x1b", "\x1b", "a\x1b[2J\nb", "\x1b", []string{"\x1b"}}}, Left: []string{"\x1b"}}
+	result := Result{Checks: []Check{{Name: "\x1b", Status: "\x1b", Detail: "a\x1b[2J\nb", Fix: "\x1b", More: []string{"\x1b"}}}, Left: []string{"\x1b"}}
 	if err := result.WriteText(&text); err != nil || strings.Contains(text.String(), "\x1b") {
 		t.Errorf("WriteText() wrote %q, %v, want no escape character", text.String(), err)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -57,6 +58,8 @@ type Check struct {
 	Fix    string `json:"fix,omitempty"` // how to correct a failure or a warning
 	// More holds further findings, none of which is more severe than Detail.
 	More []string `json:"more,omitempty"`
+	// Message and FixMessage are Detail and Fix as codes. They may be nil.
+	Message, FixMessage *message.Message `json:"-"`
 }
 
 // Result holds the results of all checks. It contains no secrets.
@@ -88,7 +91,7 @@ func (r Result) Connection() (text string, ok bool) {
 		case c.Status != Failed:
 		case strings.Contains(c.Detail, store.ErrNoBucketList.Error()):
 			return "the connection was not tested, because " + c.Detail, true
-		case strings.HasPrefix(c.Fix, nameBucket):
+		case strings.HasPrefix(c.Fix, nameBucket.Text):
 			return "connected; these credentials may not list buckets, so always name a bucket", true
 		default:
 			return strings.TrimSuffix(c.Detail+"; "+c.Fix, "; "), false
@@ -132,24 +135,24 @@ func printable(text string) string { return display.EscapeControls(display.OneLi
 // checks collects results by name. The first result for a name stays.
 type checks map[string]Check
 
-func (c checks) set(name string, status Status, detail, fix string) {
+func (c checks) set(name string, status Status, detail, fix *message.Message) {
 	if _, done := c[name]; !done {
-		c[name] = Check{Name: name, Status: status, Detail: detail, Fix: fix}
+		c[name] = Check{Name: name, Status: status, Detail: detail.String(), Fix: fix.String(), Message: detail, FixMessage: fix}
 	}
 }
 
-func (c checks) pass(name, detail string) { c.set(name, Passed, detail, "") }
+func (c checks) pass(name string, detail *message.Message) { c.set(name, Passed, detail, nil) }
 
-func (c checks) skip(reason string, names ...string) {
+func (c checks) skip(reason *message.Message, names ...string) {
 	for _, name := range names {
-		c.set(name, Skipped, reason, "")
+		c.set(name, Skipped, reason, nil)
 	}
 }
 
 // fail records err. fix is used if the error has no hint of its own.
-func (c checks) fail(name string, err error, fix string) {
+func (c checks) fail(name string, err error, fix *message.Message) {
 	detail, hint := describe(err)
-	if hint != "" {
+	if hint != nil {
 		fix = hint
 	}
 	c.set(name, Failed, detail, fix)
@@ -166,14 +169,14 @@ func (c checks) firstFailure(except ...string) string {
 }
 
 // describe splits an error into its cause and its hint, with secrets redacted.
-func describe(err error) (cause, hint string) {
+func describe(err error) (cause, hint *message.Message) {
 	e, ok := errors.AsType[*store.Error](err)
 	if !ok {
 		e = &store.Error{Err: err}
 	}
 	bare := *e
 	bare.Hint = ""
-	return bare.Plain(), (&store.Error{Hint: e.Hint}).Plain()
+	return message.Stored(bare.Plain()), message.Stored((&store.Error{Hint: e.Hint}).Plain())
 }
 
 func hintOf(err error) string {

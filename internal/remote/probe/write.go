@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 	"github.com/bucketbrigade/brigade/transfer/versions"
@@ -31,11 +32,13 @@ type writer struct {
 func (p *prober) testWrites(ctx context.Context) {
 	w := &writer{prober: p}
 	if p.refusesLocks && w.features(ctx)&store.FeatureRetention != 0 {
-		p.set(Write, Failed, "the bucket has Object Lock, which might keep the test objects", "test a bucket without Object Lock")
+		p.set(Write, Failed, message.New("probe.locked", "the bucket has Object Lock, which might keep the test objects"),
+			message.New("probe.use_unlocked", "test a bucket without Object Lock"))
 		return
 	}
 	if w.locksNewObjects(ctx) {
-		w.skip("the bucket's default retention would lock the test objects", Write, Multipart, ListUploads, AbortUpload, Delete)
+		w.skip(message.New("probe.retention",
+			"the bucket's default retention would lock the test objects"), Write, Multipart, ListUploads, AbortUpload, Delete)
 		return
 	}
 	classes := store.StorageClasses(p.store.Abilities().Classes)
@@ -81,9 +84,9 @@ func (w *writer) testPut(ctx context.Context) bool {
 		return err
 	})
 	w.wrote(key, err)
-	if !w.record(ctx, Write, err, "wrote "+display.Printable(w.fullKey(key))) {
+	if !w.record(ctx, Write, err, message.New("probe.wrote", "wrote %s", display.Printable(w.fullKey(key)))) {
 		if ctx.Err() == nil {
-			w.skip("the write check failed", Multipart, ListUploads, AbortUpload, Delete)
+			w.skip(message.New("probe.check_failed", "the %s check failed", Write), Multipart, ListUploads, AbortUpload, Delete)
 		}
 		return false
 	}
@@ -95,7 +98,7 @@ func (w *writer) testPut(ctx context.Context) bool {
 		}
 		return err
 	})
-	w.record(ctx, Read, err, "read the test object back")
+	w.record(ctx, Read, err, message.New("probe.read_back", "read the test object back"))
 	return true
 }
 
@@ -111,25 +114,25 @@ type upload struct {
 func (w *writer) testUploads(ctx context.Context) {
 	to, ok := w.store.(store.MultipartUploader)
 	if !ok {
-		w.skip("this store does not use multipart uploads", Multipart, ListUploads, AbortUpload)
+		w.skip(message.New("probe.parts_unused", "this store does not use multipart uploads"), Multipart, ListUploads, AbortUpload)
 		return
 	}
 	u, err := w.startUpload(ctx, to)
 	if errors.Is(err, store.ErrNoParts) {
-		w.set(Multipart, Warning, store.ErrNoParts.Error(), "")
-		w.skip("the server does not support multipart uploads", ListUploads, AbortUpload)
+		w.set(Multipart, Warning, message.Stored(store.ErrNoParts.Error()), nil)
+		w.skip(message.New("probe.parts_unsupported", "the server does not support multipart uploads"), ListUploads, AbortUpload)
 		return
 	}
 	if err == nil {
 		w.testListing(ctx, u)
 		err = w.complete(ctx, u)
 	}
-	if w.record(ctx, Multipart, err, "completed an upload with one part") {
+	if w.record(ctx, Multipart, err, message.New("probe.uploaded", "completed an upload with one part")) {
 		u, err = w.startUpload(ctx, to)
 	}
 	if u.id == "" {
 		if w.checks[Multipart].Status == Passed {
-			w.record(ctx, AbortUpload, err, "")
+			w.record(ctx, AbortUpload, err, nil)
 		}
 		return
 	}
@@ -169,10 +172,10 @@ func (w *writer) testListing(ctx context.Context, u *upload) {
 	err := w.call(ctx, u.list)
 	if store.ClassOf(err) == store.Permanent {
 		cause, _ := describe(err)
-		w.set(ListUploads, Warning, "jobs may start an interrupted upload over: "+cause, "")
+		w.set(ListUploads, Warning, message.New("probe.no_resume", "jobs may start an interrupted upload over: %s", cause), nil)
 		return
 	}
-	w.record(ctx, ListUploads, err, "allowed")
+	w.record(ctx, ListUploads, err, message.New("probe.allowed", "allowed"))
 }
 
 // list makes the two requests with which a job resumes an upload.
@@ -196,7 +199,7 @@ func (w *writer) complete(ctx context.Context, u *upload) error {
 // testAbort aborts an upload. If that fails, it completes the upload, so that it can be deleted.
 func (w *writer) testAbort(ctx context.Context, u *upload) {
 	err := w.call(ctx, func(ctx context.Context) error { return u.to.AbortUpload(ctx, u.key, u.id) })
-	if !w.record(ctx, AbortUpload, err, "allowed") && (u.parts == nil || w.complete(ctx, u) != nil) {
+	if !w.record(ctx, AbortUpload, err, message.New("probe.allowed", "allowed")) && (u.parts == nil || w.complete(ctx, u) != nil) {
 		w.left = append(w.left, "an unfinished upload for "+w.fullKey(u.key))
 	}
 }
@@ -222,7 +225,7 @@ func (w *writer) testDelete(ctx context.Context) {
 	if w.checks[Write].Status != Passed {
 		return // deleting a key that may not exist proves nothing
 	}
-	w.record(ctx, Delete, failure, "deleted the test objects")
+	w.record(ctx, Delete, failure, message.New("probe.deleted", "deleted the test objects"))
 }
 
 // features returns the features of the bucket, as far as the credentials may read them.
