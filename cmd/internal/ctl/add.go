@@ -251,7 +251,7 @@ func (a *app) printPreview(ctx context.Context, cmd *cobra.Command, c *client.Cl
 	case p.Destination != "" && p.CreateBuckets == 0:
 		message += fmt.Sprintf("; %s is empty", place)
 	}
-	out := &render.Printer{W: a.Out}
+	out := a.printer(cmd)
 	out.Line("%s", message)
 	if p.Objects > 0 && p.Problem != "" {
 		out.Line("part of its destination could not be checked: %s", display.Printable(p.Problem))
@@ -320,6 +320,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 	a.noteDroppedKeys(d, id)
 	err = a.print(cmd, client.Created{ID: id}, "%s submitted", id)
 	a.warnOfWrongKey(ctx, c, d, id)
+	if p := a.printer(cmd); p.Brief && !term.WantsJSON(cmd) {
+		p.Line("to follow it, run %s", a.command("status", id).With("--watch"))
+	}
 	return err
 }
 

@@ -82,10 +82,11 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	r.Summary, r.Failures, r.Missing, r.Unmatched = result.Summary, result.Failures, result.Missing, result.Unmatched
 	r.Files, r.Records, r.LossesHint = result.FailureFiles, result.RecordsFile, result.LossesFile
 	r.Job.Buckets, r.BucketsHint = result.Buckets, cli.LocalJobCommand("buckets", j.ID, c.flags.stateDir)
-	r.Job.Leftovers = leftbehind.WithReport(leftbehind.Shorten(result.Leftovers), cli.LocalJobCommand("report", j.ID, c.flags.stateDir))
+	report := job.LocalCommand("report", c.flags.stateDir, j.ID)
+	r.Job.Leftovers = leftbehind.WithReport(leftbehind.Shorten(result.Leftovers), report.String())
 	r.Brief, r.Step = c.printer(c.flags).Brief, c.flags.repairStep
 	if len(result.Failures.Errors) == 0 && !r.Step && !c.flags.migration.final { // Otherwise better advice follows.
-		r.Details = job.LocalCommand("report", c.flags.stateDir, j.ID).With("-v").String()
+		r.Details = report.With("-v").String()
 	}
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.

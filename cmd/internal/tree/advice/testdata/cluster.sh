@@ -5,6 +5,7 @@ job j; given 0 ctl status $D; run 'with (.*)'; reaches succeeded; holds j $all
 given 1 ctl pause x $D; run 'run (.*) to list'; prints succeeded
 given 2 ctl status $D --machine --format=ossimport; swap 'use (--format osstransfer)'; prints 127.0.0.1
 job k; mkdir "other dir"; given 2 ctl add $D k.yaml "other dir"; swap 'with (--set .*)'; reaches succeeded; holds 'other dir' $all
+job t; answer=y given 0 ctl add t.yaml $D; from add.go; run 'follow it, run (.*)'; holds t $all; ok ctl rm t $D
 job j 'compare: size'; given 1 ctl add j.yaml $D; from add.go; run 'brigade ctl edit .*j.yaml'; ok ctl look j $D; prints 'compare: size'
 given 1 ctl add src j --id j $D; from add.go; KEY=compare VALUE=mtime run 'brigade ctl edit .*VALUE'; ok ctl look j $D; prints 'compare: mtime'
 given 2 ctl edit j $D; FILE=j.yaml add '-f FILE'; prints updated

@@ -29,8 +29,8 @@ rm -r dst; given 2 copy src dst --links follow; undo 2; add --links=follow; test
 rm -r dst; echo link >list; given 3 copy src dst --files-from list; add 'needs (--links)'; holds dst link
 fresh; ln src/a.log src/link; ok copy src dst; given 0 ctl report @last; from ctl/report.go; run 'brigade ctl report .*--lost'; prints 'hard link'
 answer=y given 0 copy src other; from importjob/console.go; run 'details, run (.*)'; prints 'hard links'
-answer=y given 0 ctl report @last; from ctl/report.go; answer=y run 'details, run (.*)'; prints verification:
 add '--set preserve.hard_links=true'; test other/a.log -ef other/link
+answer=y given 0 ctl report @last; from ctl/report.go; answer=y run 'details, run (.*)'; prints 'all records'
 
 ## checks and failures
 state=(--state-dir "it's here")
