@@ -56,7 +56,8 @@ func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job, sta
 			for k, t := range held.Tasks {
 				held.Tasks[k].Job, _, _ = strings.Cut(t.Job, fsm.ChildSeparator) // Name a bucket's parent.
 			}
-			o.Cards[i].Busy, o.Cards[i].Jobs = len(held.Tasks), tasksByJob(held.Tasks)
+			// A node can hold more tasks than it has slots.
+			o.Cards[i].Busy, o.Cards[i].Jobs = min(len(held.Tasks), c.Slots), tasksByJob(held.Tasks)
 		}
 	}
 	o.Omitted = o.Attention - len(o.NeedyJobs) - len(o.BadNodes)

@@ -114,7 +114,7 @@ Exit codes:
 				}
 				all = append(all, d)
 				if plan {
-					if forecasts[i], err = a.local.Plan(cmd.Context(), a.Env, j); err != nil {
+					if forecasts[i], err = a.plan(cmd.Context(), f, j); err != nil {
 						return err
 					}
 				}

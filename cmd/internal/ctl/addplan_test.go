@@ -2,8 +2,10 @@ package ctl_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -22,6 +24,26 @@ func TestAddPlan(t *testing.T) {
 	n.Run(exitcode.Fatal, "ctl", "look", "photos")
 	if left, _ := os.ReadDir(n.Dst); len(left) > 0 {
 		t.Errorf("a plan wrote %v", left)
+	}
+}
+
+func TestPlansRespectTheClustersLimit(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Write("large", strings.Repeat("x", 100<<10))
+	n.Run(exitcode.OK, "ctl", "set", "limit.bandwidth=1K")
+	out, _ := n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos"), "--plan", "--bandwidth", "1M", "--json")
+	output.Contains(t, "JSON", out, `"rate":1024,`)
+	c, err := n.Client()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	p, err := c.Plan(t.Context(), client.PlanRequest{Job: map[string]any{
+		"id": "photos", "source": map[string]any{"url": n.Src}, "destination": map[string]any{"url": n.Dst},
+	}})
+	if err != nil || p.Seconds < 100 {
+		t.Errorf("Plan(100 KiB at 1 KiB/s) = %+v, %v; want at least 100 seconds", p, err)
 	}
 }
 

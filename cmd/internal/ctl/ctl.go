@@ -66,7 +66,7 @@ type Local struct {
 	// PlanFlags adds the flags used by Plan to a command.
 	PlanFlags func(*cobra.Command)
 	// Plan compares a job's source and destination and returns a forecast, for `add --plan`.
-	Plan func(context.Context, *cli.Env, *conf.Job) (Plan, error)
+	Plan func(ctx context.Context, env *cli.Env, j *conf.Job, clusterBandwidth string) (Plan, error)
 	// ReadImport opens the saved state of a `brigade import` job, for `report` and `export`. If
 	// there is no such state, the error wraps job.ErrNoState.
 	ReadImport func(ctx context.Context, env *job.Env, stateDir, id string, read func(job.ImportState) error) error

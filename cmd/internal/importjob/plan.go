@@ -108,6 +108,8 @@ func (a *app) plan(ctx context.Context, f *importFlags, planner Planner, args []
 
 // Planner produces forecasts. It holds the flags that `brigade plan` and `ctl add --plan` share.
 type Planner struct {
+	Shared string // see plan.Options
+
 	prices, rate string
 	concurrency  int
 	local        bool                         // the job would run on this machine, with its saved state
@@ -137,7 +139,7 @@ func (p *Planner) Plan(ctx context.Context, env *cli.Env, j *conf.Job) (*plantex
 	if err != nil {
 		return nil, err
 	}
-	opts := plan.Options{Rate: rate, Grows: p.concurrency == 0}
+	opts := plan.Options{Rate: rate, Shared: p.Shared, Grows: p.concurrency == 0}
 	if p.prices != "" {
 		if opts.Prices, err = plan.ReadPrices(p.prices); err != nil {
 			return nil, exitcode.UsageError(err)

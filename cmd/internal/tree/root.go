@@ -149,7 +149,8 @@ func newControl(a *cli.Env) *cobra.Command {
 	var planner importjob.Planner
 	cmd := ctl.New(a, ctl.Local{
 		PlanFlags: planner.Register,
-		Plan: func(ctx context.Context, env *cli.Env, j *conf.Job) (ctl.Plan, error) {
+		Plan: func(ctx context.Context, env *cli.Env, j *conf.Job, clusterBandwidth string) (ctl.Plan, error) {
+			planner.Shared = clusterBandwidth
 			return planner.Plan(ctx, env, j)
 		},
 		ReadImport: importer.ReadState, QueryImport: localrecords.Open, ImportIDs: importer.SavedIDs,

@@ -147,3 +147,16 @@ func TestSenderKeepsWhatSettingsAreToBlameFor(t *testing.T) {
 		t.Errorf("the message lacks the job's sides:\n%s", text)
 	}
 }
+
+func TestLocationOf(t *testing.T) {
+	for want, side := range map[string]fsm.Side{
+		"old: (s3://minio:9000)": {URL: "s3:///?endpoint=http://minio:9000", Remote: "old"},
+		"s3://minio:9000":        {URL: "s3:///?endpoint=http://minio:9000"},
+		"s3://photos/2024/":      {URL: "s3://photos/2024/"},
+		"file:///photos":         {URL: "file:///photos"},
+	} {
+		if got := locationOf(&side); got != want {
+			t.Errorf("locationOf(%q) = %q, want %q", side.URL, got, want)
+		}
+	}
+}

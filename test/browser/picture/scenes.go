@@ -24,7 +24,7 @@ func scenes() []scene {
 	sides := fill("source.url", "old:invoices/") + fill("destination.url", "new:archive/invoices/")
 	return []scene{
 		{name: "manual-job", path: "/jobs/server", shows: ".curve", height: 718},
-		{name: "manual-overview", path: "/", height: 738},
+		{name: "manual-overview", path: "/", height: 699},
 		{name: "manual-problem", path: "/jobs/scans", height: 480},
 		{name: "overview", path: "/?expand=server"},
 		{name: "nodes", path: "/machines"},
