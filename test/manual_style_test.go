@@ -32,6 +32,17 @@ func TestGuidesAreShort(t *testing.T) {
 	}
 }
 
+func TestManualIsShort(t *testing.T) {
+	const maxWords = 154_000 // 10% above the aim
+	words := 0
+	for _, page := range manualPages(t, englishDocs) {
+		words += len(strings.Fields(readText(t, filepath.Join(englishDocs, page))))
+	}
+	if words > maxWords {
+		t.Errorf("the manual has %d words, want at most %d; state each rule on one page", words, maxWords)
+	}
+}
+
 var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
 
 // TestManualIsWrittenForUsers checks that text for developers and for users of older releases stays
