@@ -80,7 +80,7 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 			d.Buckets, d.DerivedFrom = h.state.summarizeBuckets(st.Job), h.derivedFrom(st.Job)
 			h.state.Read(func(s *fsm.State) {
 				d.PendingDeletions = s.DeletionsToReview(st.Job)
-				if st.Job.Attempt != nil {
+				if st.Job.Attempt != nil || st.Job.IsMigration() {
 					jobstatus.AddMigration(&d, s, st.Job)
 				}
 			})

@@ -44,6 +44,7 @@ type Job struct {
 	Status      string // the state as the terminal and the web UI name it; empty if the job has moved on
 	// AwaitsCutover is set for a migration that has copied everything, so that writes can be stopped.
 	AwaitsCutover bool
+	VerifiedKeys  int64 // access keys that a migration has verified on both servers
 	// TotalCopied and TotalBytes count the objects that all passes and changes have copied.
 	TotalCopied, TotalBytes int64
 	Unproven                string // why a successful pass does not prove that the destination equals the source

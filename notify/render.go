@@ -252,6 +252,9 @@ func (r *Renderer) facts(j *Job) []row {
 		total := r.wordWith("n copied", count(j.TotalCopied)) + " (" + humanize.Bytes(nonNegative(j.TotalBytes)) + ")"
 		rows = append(rows, row{Name: r.word("whole job"), Value: total})
 	}
+	if j.VerifiedKeys > 0 {
+		rows = append(rows, row{Name: r.word("access keys"), Value: r.wordWith("n verified", count(j.VerifiedKeys))})
+	}
 	if !j.Started.IsZero() {
 		rows = append(rows, row{Name: r.word("started"), Value: formatTime(j.Started)})
 	}
@@ -327,8 +330,11 @@ func (r *Renderer) totals(j *Job) []row {
 			rows = append(rows, row{Name: r.word(o.name), Value: count(o.n), Bad: o.bad})
 		}
 	}
-	return append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(nonNegative(c.BytesFound)), Strong: true},
-		row{Name: r.word("bytes copied"), Value: humanize.Bytes(nonNegative(c.BytesCopied))})
+	rows = append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(nonNegative(c.BytesFound)), Strong: true})
+	if c.BytesCopied > 0 {
+		rows = append(rows, row{Name: r.word("bytes copied"), Value: humanize.Bytes(nonNegative(c.BytesCopied))})
+	}
+	return rows
 }
 
 // buckets returns the table rows for a job's buckets: the counts, and then the problems.

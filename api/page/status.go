@@ -56,6 +56,7 @@ var usualGuidance = map[jobstatus.State]guidance{
 	jobstatus.Applying:     {say("The job is copying the latest changes."), "cutover", false},
 	jobstatus.Polling:      {say("The source sends no events, so the job finds changes by repeating full passes."), "cutover", false},
 	jobstatus.InSync:       {say("The destination has every selected object, and changes are copied as they happen."), "cutover", false},
+	jobstatus.Ready:        {say("The existing objects have been copied. Do not switch before the cutover."), "cutover", false},
 	jobstatus.CuttingOver:  {Sentence: say("Do not switch yet: the job is comparing both sides.")},
 	jobstatus.SafeToSwitch: {say("It is safe to switch to the destination."), "continue-cutover", true},
 	jobstatus.DoNotSwitch:  {say("It is no longer safe to switch."), "continue-cutover", true},
@@ -183,7 +184,7 @@ type stage struct {
 	Done, Current bool
 }
 
-// stagesOf returns the stages of a migration. Only a watching job can be cut over.
+// stagesOf returns the stages of a migration.
 func stagesOf(j *client.Job) []stage {
 	all := []stage{
 		{Name: say("Plan"), Hint: say("Choose what to migrate"), Done: true},
@@ -194,6 +195,9 @@ func stagesOf(j *client.Job) []stage {
 		all = append(all,
 			stage{Name: say("Keep in sync"), Hint: say("Follow the source's changes"), Done: w.Cutover != nil},
 			stage{Name: say("Cutover"), Hint: say("Stop writes, compare and switch"), Done: w.Stage() == client.CutoverDone})
+	} else if f := j.Final; f != nil {
+		done := f.Cutover != nil && f.Cutover.Stage == client.CutoverDone
+		all = append(all, stage{Name: say("Cutover"), Hint: say("Stop writes, compare and switch"), Done: done})
 	}
 	all = append(all, stage{Name: say("Report"), Hint: say("Download the signed report")})
 	reached := true

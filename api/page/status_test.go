@@ -84,6 +84,13 @@ func TestMigrationFromPlanToReport(t *testing.T) {
 	}
 }
 
+func TestMigrationIsUnfinishedBeforeItsCutover(t *testing.T) {
+	j := &client.Job{State: fsm.Succeeded, Verdict: &client.Verdict{Proven: true}, Final: &client.Final{}}
+	if group, stage := groupOf(j), stagesOf(j)[2]; group != "waiting" || stage.Name.text != "Cutover" || !stage.Current {
+		t.Errorf("group and third stage = %q, %+v, want waiting at the cutover", group, stage)
+	}
+}
+
 func TestEmailTranslatesStatesLikeThePages(t *testing.T) {
 	words, err := readTranslations()
 	if err != nil {

@@ -130,8 +130,12 @@ func groupOf(j *client.Job) string {
 	switch state := jobstatus.StateOf(j); {
 	case state == jobstatus.Retrying, state == jobstatus.InSync:
 		return string(state)
+	case state == jobstatus.Ready && j.Watching() && j.Watch.InSync:
+		return string(jobstatus.InSync)
 	case j.State == fsm.Running, j.State == fsm.Paused, j.State == fsm.Failed:
 		return string(j.State)
+	case state == jobstatus.Ready, j.Watch == nil && (state == jobstatus.CuttingOver || state == jobstatus.SafeToSwitch):
+		return "waiting"
 	case j.State == fsm.Succeeded, j.State == fsm.Canceled:
 		return "done"
 	case j.Watching() && jobstatus.Tones[state] != jobstatus.ToneIdle:

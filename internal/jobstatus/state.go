@@ -32,6 +32,7 @@ const (
 	Applying     State = "applying changes"
 	Polling      State = "polling"
 	InSync       State = "in sync"
+	Ready        State = "ready for the cutover"
 	CuttingOver  State = "cutting over"
 	SafeToSwitch State = "safe to switch"
 	DoNotSwitch  State = "do not switch"
@@ -51,6 +52,7 @@ const (
 // Tones holds the tone of every state.
 var Tones = map[State]string{
 	Pending: ToneIdle, Scheduled: ToneIdle, Connecting: ToneIdle, Canceled: ToneIdle, Paused: TonePaused,
+	Ready:   ToneIdle,
 	Running: ToneRunning, CatchingUp: ToneRunning, Applying: ToneRunning, Polling: ToneRunning, CuttingOver: ToneRunning,
 	Succeeded: ToneDone, InSync: ToneDone, SafeToSwitch: ToneDone, CutOver: ToneDone,
 	NotProven: ToneHeld, Delayed: ToneHeld, Retrying: ToneHeld, Stalled: ToneHeld, Blocked: ToneHeld, Overdue: ToneHeld,
@@ -59,6 +61,16 @@ var Tones = map[State]string{
 
 // StateOf returns the state of a job.
 func StateOf(j *client.Job) State {
+	state := workState(j)
+	caughtUp := state == Succeeded || state == InSync || state == Applying || state == Polling
+	if f := j.Final; caughtUp && f != nil && f.Cutover == nil && len(f.Denied) == 0 {
+		return Ready
+	}
+	return state
+}
+
+// workState is like StateOf, but ignores that a migration awaits its cutover.
+func workState(j *client.Job) State {
 	failed := j.State == fsm.Failed
 	switch {
 	case j.State == fsm.Canceled:

@@ -21,6 +21,7 @@ func TestStateOf(t *testing.T) {
 		Failing:      {State: fsm.Failed, NextRetryAt: soon, Health: sick},
 		Paused:       {State: fsm.Paused, Health: sick},
 		Succeeded:    {State: fsm.Waiting, Verdict: yes},
+		Ready:        {State: fsm.Succeeded, Verdict: yes, Final: &client.Final{}},
 		CuttingOver:  final("settings", client.CutoverReady),
 		Blocked:      final("blocked", client.CutoverComparing),
 		SafeToSwitch: final("done", client.CutoverReady),

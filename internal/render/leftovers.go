@@ -21,6 +21,11 @@ func LeftoverLines(list []client.Leftover) (lines []string) {
 	return lines
 }
 
+// VerifiedKeysText confirms that a migration has carried n access keys.
+func VerifiedKeysText(n int64) string {
+	return "verified on both servers before the switch: " + display.Plural(n, "access key", "access keys")
+}
+
 // groupText names the subject of a group, with its objects and buckets.
 func groupText(g *leftbehind.Group) string {
 	line := g.What

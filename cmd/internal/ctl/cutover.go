@@ -123,7 +123,7 @@ type cutover struct {
 
 	job    *client.Job // the latest status
 	result CutoverResult
-	named  []string // the lines that nameLeftovers has printed
+	named  string // the text that nameLeftovers has printed
 
 	unwatched bool   // the job is a migration that does not follow changes
 	advice    string // the remedy that advise has printed last
@@ -331,12 +331,13 @@ func (co *cutover) nameOtherWriters() {
 
 // nameLeftovers prints the list of what stays behind, unless it is the one that was printed last.
 func (co *cutover) nameLeftovers() {
-	lines := render.LeftoverLines(co.job.Leftovers)
-	if len(lines) == 0 || slices.Equal(lines, co.named) {
+	var text strings.Builder
+	render.PrintLeftovers(&render.Printer{W: &text, Brief: co.app.Terminals.Out}, co.job.Leftovers)
+	if text.Len() == 0 || text.String() == co.named {
 		return
 	}
-	co.named = lines
-	co.say("what stays behind:\n  %s", strings.Join(lines, "\n  "))
+	co.named = text.String()
+	co.say("%s", strings.TrimSpace(co.named))
 	if leftbehind.HasPending(co.job.Leftovers) && !co.flags.strict && co.job.Watch.Cutover == nil && co.job.Final == nil {
 		co.say("the settings that wait are installed after the switch; with --strict, they are installed before it")
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -100,6 +101,9 @@ func (co *cutover) writeReport(ctx context.Context) error {
 		return err
 	}
 	co.result.Report = &done
+	if s, err := seal.Open(); err == nil && s.Migration != nil && s.Migration.VerifiedKeys > 0 {
+		co.say("%s", render.VerifiedKeysText(s.Migration.VerifiedKeys))
+	}
 	co.say("wrote %s with %s, signed by %s", to.file, display.Plural(done.Records, "record", "records"), done.Fingerprint)
 	return done.checkComplete()
 }

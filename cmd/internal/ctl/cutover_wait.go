@@ -300,6 +300,9 @@ func passObstacle(j *client.Job) string {
 	case fsm.Pending:
 		return name + " is about to start"
 	case fsm.Running:
+		if j.Objects.Listed == 0 {
+			return name + " is running"
+		}
 		return name + " is running: pass " + passText(j)
 	case fsm.Failed:
 		return name + " failed and will be repeated: " + display.Printable(j.Reason) + "; see " + failureCommand(j)

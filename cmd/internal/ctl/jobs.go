@@ -132,7 +132,11 @@ func each(ids []string, do func(id string) error) error {
 }
 
 func (a *app) printState(cmd *cobra.Command, job *client.Job) error {
-	return a.print(cmd, job, "%s %s", job.ID, stateAfter(cmd.Name(), job))
+	text := stateAfter(cmd.Name(), job)
+	if word := stateWord(job); a.Terminals.Out && text == "is "+string(job.State) && word != string(job.State) {
+		return a.print(cmd, job, "%s: %s", job.ID, word)
+	}
+	return a.print(cmd, job, "%s %s", job.ID, text)
 }
 
 // stateAfter describes a job's state after the named command was applied to it.

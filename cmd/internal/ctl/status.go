@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -478,6 +479,9 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 		name = ""
 	}
 	name = "behind"
+	if terminal && leftbehind.HasPending(j.Leftovers) {
+		name = "not copied"
+	}
 	for _, line := range render.LeftoverLines(j.Leftovers) {
 		row(name, "%s", line)
 		name = ""

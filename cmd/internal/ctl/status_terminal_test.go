@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -63,11 +64,11 @@ func (s *surfaces) page(method, path string, form url.Values) string {
 
 var colors = regexp.MustCompile("\x1b\\[\\d+m")
 
-// terminal returns the output of ctl status on a terminal, with single spaces and no colors.
+// terminal returns the output of a ctl command on a terminal, with single spaces and no colors.
 func (s *surfaces) terminal(args ...string) string {
 	b := s.As(s.T)
 	b.App.Terminals.Out = true
-	out, _ := b.Run(exitcode.OK, append([]string{"ctl", "status"}, args...)...)
+	out, _ := b.Run(exitcode.OK, append([]string{"ctl"}, args...)...)
 	return strings.Join(strings.Fields(colors.ReplaceAllString(out, "")), " ")
 }
 
@@ -75,7 +76,7 @@ func (s *surfaces) terminal(args ...string) string {
 func (s *surfaces) wantState(want string) {
 	s.T.Helper()
 	s.Eventually("the terminal shows "+want, func() bool {
-		return strings.Contains(s.terminal(), "photos "+want) && strings.Contains(s.terminal("photos"), "state "+want)
+		return strings.Contains(s.terminal("status"), "photos "+want) && strings.Contains(s.terminal("status", "photos"), "state "+want)
 	})
 	for _, path := range []string{"/?q=photos", "/jobs/photos"} {
 		s.Eventually(path+" shows "+want, func() bool {
@@ -108,14 +109,14 @@ func TestStatesAgreeDuringAMigration(t *testing.T) {
 		return nil
 	}
 	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate", "watch: {source: webhook}"))
-	s.wantMail(1, "Job photos is ready for the cutover", "in sync")
-	s.wantState("in sync")
+	s.wantMail(1, "Job photos is ready for the cutover", "ready for the cutover")
+	s.wantState("ready for the cutover")
 
 	s.Run(exitcode.OK, "ctl", "cutover", "photos", "--step", "stopped")
 	s.wantMail(2, "Job photos: safe to switch", "safe to switch")
 	s.wantState("safe to switch")
-	output.Contains(t, "list", s.terminal(), "photos safe to switch 100% 10 ")
-	if got := s.terminal("photos"); strings.Contains(got, ", 0 ") || !strings.Contains(got, "total 10 objects") {
+	output.Contains(t, "list", s.terminal("status"), "photos safe to switch 100% 10 ")
+	if got := s.terminal("status", "photos"); strings.Contains(got, ", 0 ") || !strings.Contains(got, "total 10 objects") {
 		t.Errorf("ctl status photos = %q, want the total of all passes and no counts of zero", got)
 	}
 	piped, _ := s.Run(exitcode.OK, "ctl", "status", "photos")
@@ -127,6 +128,36 @@ func TestStatesAgreeDuringAMigration(t *testing.T) {
 	s.wantState("do not switch")
 	close(copyLate)
 	s.wantMail(4, "Job photos: safe to switch", "safe to switch")
+}
+
+func TestStatesAgreeWithoutAWatch(t *testing.T) {
+	s := newSurfaces(t)
+	s.Put = func(_ context.Context, key string) error {
+		if key == "slow" { // The email about a cutover of less than a second can take a minute.
+			time.Sleep(2 * time.Second)
+		}
+		return nil
+	}
+	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate"))
+	s.wantMail(1, "Job photos is ready for the cutover", "ready for the cutover")
+	s.wantState("ready for the cutover")
+	output.Contains(t, "ctl status --watch", s.terminal("status", "photos", "--watch"), "state ready for the cutover")
+	output.Contains(t, "ctl why", s.terminal("why", "photos", "d/3"), "job photos, pass 1")
+	piped, _ := s.Run(exitcode.OK, "ctl", "status")
+	output.Contains(t, "list for scripts", piped, "succeeded")
+
+	s.Write("slow", "for the last pass")
+	s.Run(exitcode.OK, "ctl", "cutover", "photos", "--step", "stopped")
+	s.wantMail(2, "Job photos: safe to switch", "safe to switch")
+	s.wantState("safe to switch")
+}
+
+func TestStatesAgreeAfterAPause(t *testing.T) {
+	s := newSurfaces(t)
+	s.Run(exitcode.OK, "ctl", "add", s.JobFile("photos", "schedule: {every: 24h}"))
+	s.wantState("succeeded")
+	output.Contains(t, "ctl pause", s.terminal("pause", "photos"), "photos is paused")
+	output.Contains(t, "ctl continue", s.terminal("continue", "photos"), "photos: succeeded")
 }
 
 func TestStatesAgreeAfterFailures(t *testing.T) {
@@ -141,8 +172,8 @@ func TestStatesAgreeAfterFailures(t *testing.T) {
 	s.Reaches("photos", fsm.Failed)
 	s.wantMail(1, "1 failed object", "failed")
 	s.wantState("failed")
-	output.Contains(t, "list", s.terminal(), "photos: 1 object failed")
-	if got := s.terminal("--machine"); strings.Contains(got, "=0 ") {
+	output.Contains(t, "list", s.terminal("status"), "photos: 1 object failed")
+	if got := s.terminal("status", "--machine"); strings.Contains(got, "=0 ") {
 		t.Errorf("ctl status --machine = %q, want no counts of zero in the warnings", got)
 	}
 }

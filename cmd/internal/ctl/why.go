@@ -113,7 +113,11 @@ func (a *app) printTrace(p *render.Printer, t *client.Trace, nameOf func(id stri
 		p.Line("%-10s %s", name, fmt.Sprintf(format, args...))
 	}
 	row("key", "%s", display.Printable(t.Exact()))
-	row("job", "%s %s, pass %d%s", t.Job, render.StateSentence(t.State, ""), t.Pass, passTimes(t))
+	subject := t.Job
+	if !a.Terminals.Out { // A trace has too little for stateWord.
+		subject += " " + render.StateSentence(t.State, "")
+	}
+	row("job", "%s, pass %d%s", subject, t.Pass, passTimes(t))
 	row("status", "%s: %s", standingText(t.Standing), a.onNode(display.Printable(t.Explanation)))
 	if t.Task != nil {
 		taskRows(row, t.Task, nameOf)

@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/render"
 )
 
 // checkUsers rejects a last pass whose plan shows that it could not install the users. u may be nil.
@@ -24,5 +25,5 @@ func usersNote(j *fsm.Job) string {
 	if j == nil || j.VerifiedKeys() == 0 {
 		return ""
 	}
-	return "verified on both servers before the switch: " + display.Plural(int64(j.VerifiedKeys()), "access key", "access keys")
+	return render.VerifiedKeysText(int64(j.VerifiedKeys()))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -23,12 +22,6 @@ func documentOf(m *fsm.Machine, st scheduler.Status) *client.Job {
 	d := jobstatus.NewLiveJob(st)
 	m.Read(func(s *fsm.State) { jobstatus.AddMigration(&d, s, st.Job) })
 	return &d
-}
-
-// readyForCutover reports whether a migration has copied everything, and has no known obstacle.
-func readyForCutover(d *client.Job) bool {
-	ready := []jobstatus.State{jobstatus.Succeeded, jobstatus.InSync, jobstatus.Applying, jobstatus.Polling}
-	return slices.Contains(ready, jobstatus.StateOf(d)) && (d.Final == nil || len(d.Final.Denied) == 0)
 }
 
 // isCutoverStep reports whether n announces the last pass or the check before a switch. An email that

@@ -253,7 +253,8 @@ func (s *Sender) addStatus(out *notify.Job, n *fsm.Notice) {
 	}
 	d := documentOf(s.machine, st)
 	all := jobstatus.LifetimeOf(d)
-	out.TotalCopied, out.TotalBytes, out.AwaitsCutover = all.Copied, all.Bytes, st.Job.AwaitsPause() && readyForCutover(d)
+	out.TotalCopied, out.TotalBytes, out.AwaitsCutover = all.Copied, all.Bytes, jobstatus.StateOf(d) == jobstatus.Ready
+	out.VerifiedKeys = int64(st.Job.VerifiedKeys())
 	// A later state would contradict the rest of the message. That about a cutover must be current.
 	if st.Job.Pass == n.Pass && st.Job.State == n.State || n.Kind == string(notify.Cutover) {
 		out.Status = string(jobstatus.StateOf(d))
@@ -291,6 +292,7 @@ func (s *Sender) problem(a *fsm.Alert) *notify.Problem {
 // leftoversOf returns the list of what a job leaves behind, in each language of notifications.
 func leftoversOf(j *fsm.Job, buckets []jobstatus.BucketJob) map[string][]notify.Leftover {
 	list := leftbehind.Shorten(jobstatus.Leftovers(j, buckets))
+	list = slices.DeleteFunc(list, func(l client.Leftover) bool { return l.Cause == leftbehind.CausePending })
 	byLanguage := map[string][]notify.Leftover{}
 	for _, lang := range notify.Languages() {
 		for _, g := range leftbehind.Rows(list, lang) {

@@ -4,10 +4,12 @@ package sameusers_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -155,6 +157,40 @@ func cutOverOnANode(t *testing.T, assignment string) {
 	status, _ := n.Run(exitcode.OK, "ctl", "status", "m", "--json")
 	output.Contains(t, "ctl status", status, "have lost at the source", "app (photos), ")
 	wantNoSecrets(t, n.Dir, log, status, n.Log.String())
+}
+
+func TestCutoverAndEmailsAccountForUsers(t *testing.T) {
+	t.Parallel()
+	mail, n, from, to := servers.StartMail(t), treetest.StartNode(t), startServer(t, "photos"), startServer(t)
+	addRemotes(n.Bench, "ctl remote", from.S3Server, to.S3Server)
+	from.addUser("app", "readwrite")
+	n.Run(exitcode.OK, "ctl", "set", "mail.from=b@test.local", "mail.to=ops@test.local", "mail.host=127.0.0.1",
+		fmt.Sprint("mail.port=", mail.Plain), "mail.security=none")
+	email := func(subject string) (text string) {
+		n.Eventually("an email says "+subject, func() bool {
+			return slices.ContainsFunc(mail.Kept(t), func(e servers.Envelope) bool {
+				text, _, _ = strings.Cut(string(e.Message), "text/html")
+				text = strings.Join(strings.Fields(text), " ")
+				return strings.Contains(text, subject)
+			})
+		})
+		return text
+	}
+	step := func(name string) string {
+		out, log := n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", name, "-o", filepath.Join(n.Dir, "report.csv"))
+		return out + log
+	}
+	n.Run(exitcode.OK, "ctl", "add", "old:", "new:", "--set", "preset=migrate", "--set", "migration.users=true", "--id", "m", "--yes")
+	all := email("is ready for the cutover")
+	output.Contains(t, "--step wait", step("wait"), "not installed yet:\n  users")
+	all += step("stopped") + email("m: safe to switch")
+	output.Contains(t, "the emails", all, "Access keys 1 verified on both servers")
+	output.Contains(t, "--step switched", step("switched"), "both servers before the switch: 1 access key")
+	for _, unwanted := range []string{"users, access keys", "of at least 0", "copied 0 B"} {
+		if strings.Contains(all, unwanted) {
+			t.Errorf("the emails and the cutover say %q, want no %q", all, unwanted)
+		}
+	}
 }
 
 func TestObstaclesAreFoundEarlyAndHaveRemedies(t *testing.T) {
