@@ -185,6 +185,8 @@ func (r *Report) headline() string {
 			lacks = "does not have the only object"
 		}
 		return pass + " finished, but the source " + lacks + " in the list; check that the list is for this source and has one key per line"
+	case r.isBriefMatch():
+		return r.briefVerdict()
 	case r.Type == fsm.TypeVerify:
 		return pass + " finished, " + r.verdict()
 	case c.Found == 0 && r.Job.Tasks.Failed == 0:
@@ -558,7 +560,7 @@ func (r *Report) printFiles(p *Printer) {
 	if r.Records != "" && r.Job.Objects.Found > 0 {
 		p.Detail("\nall records:   %s", r.Records)
 	}
-	if p.Brief && r.Details != "" {
+	if p.Brief && r.Details != "" && !r.isBriefMatch() {
 		p.Line("for details, run %s", r.Details)
 	}
 }

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
@@ -26,10 +28,30 @@ func (r *Report) isRoutine() bool {
 		r.caveats()+r.Job.Verdict.Caveat()+r.settingsCaveat() == ""
 }
 
+// isBriefMatch reports whether r is the brief report of a check that found no differences.
+func (r *Report) isBriefMatch() bool {
+	return r.Brief && r.Summary != nil && r.Type == fsm.TypeVerify && r.isRoutine() && r.Job.Objects.Extra == 0 && !r.Step
+}
+
+// briefVerdict returns the headline for isBriefMatch, which names the methods of comparison.
+func (r *Report) briefVerdict() string {
+	c := r.compared()
+	c.Empty = 0
+	var methods []string
+	for _, row := range audit.ComparedRows(c) {
+		methods = append(methods, row.Name)
+	}
+	if strings.HasPrefix(r.Verify, conf.SamplePrefix) {
+		methods = []string{"listing"} // printSample adds the rest.
+	}
+	return "no differences: " + display.Plural(r.Job.Objects.Skipped, "object matches", "objects match") +
+		" by " + cmp.Or(strings.Join(methods, " or "), "listing")
+}
+
 // printBrief prints the counts, and the parts of printFull that need attention.
 func (r *Report) printBrief(p *Printer) {
 	c, e := r.Job.Objects, r.Summary
-	if inHeadline := r.Type == fsm.TypeVerify && r.isRoutine() && c.Extra == 0 && !r.Step; c.Found > 0 && !inHeadline {
+	if c.Found > 0 && !r.isBriefMatch() {
 		p.Line("%s", r.briefLine(p))
 	}
 	if c.Copied > maxBriefObjects || r.Job.Bytes.Copied > maxBriefBytes {

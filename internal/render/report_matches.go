@@ -80,8 +80,11 @@ func (r *Report) printMatches(p *Printer) {
 func (r *Report) printUnread(p *Printer) {
 	c := r.compared()
 	if unread := c.Checksums + c.Headers + c.Size + c.Presence; unread > 0 {
-		p.Line("%s not read at the destination, so corrupt content can go unnoticed; to read everything, use %s",
-			display.Plural(unread, "object was", "objects were"), cmp.Or(r.RereadFlag, "--verify reread"))
+		format := "%s not read at the destination, so corrupt content can go unnoticed; to read everything, use %s"
+		if p.Brief {
+			format = "%s not read; to find corrupt content, use %s"
+		}
+		p.Line(format, display.Plural(unread, "object was", "objects were"), cmp.Or(r.RereadFlag, "--verify reread"))
 	}
 }
 

@@ -32,13 +32,23 @@ func (e *Env) wrongKeyText(name, problem string, inCluster bool) string {
 	return fmt.Sprintf("remote %s: %s; to enter the keys again, run %s", name, problem, edit)
 }
 
-// ConnectionText returns one line about the test of a remote without a bucket.
+const remoteUsage = "use it as %s:BUCKET/PREFIX/"
+
+// AddedSuffix ends the message about a new remote. An attended command leaves it to ConnectionText.
+func (e *Env) AddedSuffix(name string) string {
+	if e.Attended {
+		return ""
+	}
+	return fmt.Sprintf("; "+remoteUsage, name)
+}
+
+// ConnectionText describes the test of a remote without a bucket.
 func (e *Env) ConnectionText(name string, result probe.Result, inCluster bool) string {
 	text, ok := result.Connection()
 	text = display.EscapeControls(display.OneLine(text))
 	switch problem := job.KeyProblem(text); {
 	case ok:
-		return text
+		return text + "\n" + fmt.Sprintf(remoteUsage, name)
 	case problem != "":
 		return "warning: " + e.wrongKeyText(name, problem, inCluster)
 	}

@@ -97,7 +97,7 @@ this machine. Without an access key, each node uses its own credentials.`,
 				if err != nil {
 					return err
 				}
-				err = a.print(cmd, added, "added remote %[1]s to the cluster; use it as %[1]s:BUCKET/PREFIX/", name)
+				err = a.print(cmd, added, "added remote %s to the cluster%s", name, a.AddedSuffix(name))
 				a.tryConnection(ctx, c, name)
 				return err
 			})

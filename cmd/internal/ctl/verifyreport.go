@@ -196,6 +196,12 @@ func printSignedTotals(p *render.Printer, s *report.Statement) {
 		size += " in " + display.Plural(n, "version", "versions")
 	}
 	p.Line("%s (%s)", s.Verified(report.English), size)
+	if u := s.Proof; u.Proven() < u.Arrived() && !s.Migration.AllChecked {
+		p.Line("  %s", (&render.Printer{Brief: true}).Counts(
+			render.Count{N: u.Hashed, What: "hashed before writing but not read back"},
+			render.Count{N: u.Unchecked, What: "copied without a checksum"},
+			render.Count{N: u.Existing, What: "already at the destination with no record of a copy"}))
+	}
 	t := &s.Migration.Totals
 	work := t.ByPasses.Add(t.ByChanges)
 	p.Detail("%s%s (%s) and %s in %s", map[bool]string{true: "at least "}[t.Partial], display.Plural(work.Copied, "copy", "copies"),

@@ -99,6 +99,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		r.Span = "this pass"
 	}
 	c.flags.migration.withheld = leftbehind.HasCause(result.Leftovers, leftbehind.CauseCoversRetained)
+	c.flags.migration.obstacles = c.remedyText(result.Obstacles)
 	c.flags.noneIncluded, c.flags.remedy = r.NoneIncluded(), c.remedyText(result.Remedy)
 	if commands := result.MovedReleases(); commands != nil && j.Counts.Failed > 0 && c.flags.migration.final {
 		const text = "objects that were moved to the destination are in the way; if those only copies may be replaced"
@@ -227,8 +228,8 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	return c.PrintJSON(d)
 }
 
-// confirmRetry asks whether to retry failures. It returns false if there are none or the user
-// cannot be prompted.
+// confirmRetry asks whether to retry failures. It returns false if a retry cannot help or the
+// user cannot be prompted.
 func (c *console) confirmRetry(result *importer.Result) bool {
 	j := result.Job
 	failed := j.State == fsm.Failed && !j.FoundNothing() && j.Counts.Failed+j.TasksLost > 0
@@ -237,6 +238,10 @@ func (c *console) confirmRetry(result *importer.Result) bool {
 	}
 	if result.RetriesWithPass() {
 		return c.Confirm("The source may have changed while it was listed. Run another pass?")
+	}
+	permanent := j.TasksLost == 0 && j.Classes[string(store.Permanent)] == j.Counts.Failed
+	if permanent && c.flags.command != importCommand { // The replacement for ossimport's import.sh always asks.
+		return false
 	}
 	what := display.Plural(j.Counts.Failed, "failed object", "failed objects")
 	if j.Counts.Failed == 0 {

@@ -44,6 +44,8 @@ type migrateFlags struct {
 	checked  *bytes.Buffer // the output of the check; nil if none has started
 	stopped  bool          // the user has answered that writes have stopped
 	outlook  *client.Final // what the pass has found out about the last one; nil if nothing
+	// obstacles is the advice to follow before the last pass; "" if there is none.
+	obstacles string
 }
 
 // NewMigrate returns the `brigade migrate` command.
@@ -219,7 +221,12 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		if m.outlook != nil {
 			text += "\n" + render.PauseText(m.outlook)
 		}
-		a.announce(f, text)
+		if m.obstacles == "" || !a.printer(f).Brief { // Scripts may look for the text.
+			a.announce(f, text)
+		}
+		if m.obstacles != "" {
+			a.announce(f, "do not stop writes or switch yet: "+m.obstacles)
+		}
 	}
 	return err
 }

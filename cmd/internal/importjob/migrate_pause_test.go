@@ -101,6 +101,9 @@ func TestFirstRunFindsWhatTheLastPassMayNotDo(t *testing.T) {
 		if err := json.Unmarshal([]byte(out), &j); err != nil || j.Final == nil || j.Final.PauseSeconds == 0 || len(j.Final.Denied) != len(missing) {
 			t.Fatalf("migrate printed %s (%v), want an expected pause and the denials of %v", out, err, missing)
 		}
+		if out, _ := b.Run(exitcode.OK, "migrate", from, to); strings.Contains(out, "do not stop writes") != (missing != nil) {
+			t.Errorf("migrate without %v printed %q, want an obstacle exactly if a permission is missing", missing, out)
+		}
 		for _, action := range missing {
 			output.Contains(t, "the warnings", log, action)
 			allowed = append(allowed, "s3:"+action)

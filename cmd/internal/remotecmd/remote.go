@@ -77,7 +77,7 @@ an access key, the provider's default credentials are used.`,
 				return explain(err)
 			}
 			warnOfIgnored(cmd.Context(), env, def.View())
-			err := confirm(env, cmd, def.View(), "added remote %[1]s; use it as %[1]s:BUCKET/PREFIX/", def.Name)
+			err := confirm(env, cmd, def.View(), "added remote %s%s", def.Name, env.AddedSuffix(def.Name))
 			tryConnection(cmd.Context(), env, def.Name)
 			return err
 		},

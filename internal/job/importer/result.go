@@ -41,6 +41,8 @@ type Result struct {
 	Remedy *migration.Remedy
 	// Final is the outlook on a migration's last pass. It is nil for other jobs, and once writes have stopped.
 	Final *client.Final
+	// Obstacles is the remedy that a migration needs before its last pass, or nil.
+	Obstacles *migration.Remedy
 
 	im *Importer
 }
@@ -54,7 +56,8 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	ctx, spool := im.stop.Hard, im.engine.spool
 	buckets := im.engine.buckets(j)
 	im.engine.machine.Read(func(s *fsm.State) { r.Remedy = migration.RemedyFor(s, j) })
-	r.Final = migration.Outlook(j, im.engine.children(j))
+	children := im.engine.children(j)
+	r.Final, r.Obstacles = migration.Outlook(j, children), migration.Obstacles(j, children)
 	for _, part := range audit.PartsOf(j, buckets) {
 		im.warnUnordered(part.Job)
 	}

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -43,6 +44,24 @@ func Outlook(j *fsm.Job, children []*fsm.Job) *client.Final {
 	}
 	final.PauseSeconds = int64((fixedPause + listing + details).Round(time.Second) / time.Second)
 	return &final
+}
+
+// Obstacles returns the remedy for the settings, permissions and users that are already known to be in
+// the way of a migration's last pass, or nil if there are none.
+func Obstacles(j *fsm.Job, children []*fsm.Job) *Remedy {
+	a := &advisor{spec: specOf(j), parts: append([]*fsm.Job{j}, children...), doubts: []fsm.Doubt{fsm.DoubtUndecided}}
+	if final := Outlook(j, children); final != nil && len(final.Denied) > 0 {
+		a.add("a store denies requests that the last pass may need; when you have allowed them")
+	}
+	if u := j.Users; u != nil && u.Problem != "" && j.CarriesUsers() {
+		a.add(UsersAdvice(u.Problem, u.Advice), u.Advice...)
+	}
+	a.bucketSettings()
+	if a.problems == nil {
+		return nil
+	}
+	a.Text = strings.Join(a.problems, "; ")
+	return &a.Remedy
 }
 
 // LastWrite returns the end of the latest pass that may have written objects, or the zero time if there is

@@ -36,6 +36,19 @@ func onTerminal(b *treetest.Bench, code, maxLines int, args ...string) string {
 	return screen
 }
 
+// cleanCheck runs a check whose output must name the method, and fit in 4 rows of 80 columns.
+func cleanCheck(b *treetest.Bench, method string, args ...string) {
+	b.T.Helper()
+	screen, rows := onTerminal(b, exitcode.OK, 4, append([]string{"check"}, args...)...), 0
+	for line := range strings.Lines(screen) {
+		rows += 1 + (len(line)-2)/80
+	}
+	if rows > 4 {
+		b.T.Errorf("check %q printed %d rows, want at most 4", args, rows)
+	}
+	output.Contains(b.T, "check", screen, "no differences", method)
+}
+
 func TestTerminalOutputOfDailyCommands(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
@@ -48,13 +61,16 @@ func TestTerminalOutputOfDailyCommands(t *testing.T) {
 	onTerminal(b, exitcode.OK, 3, "ctl", "report", "@last")
 	onTerminal(b, exitcode.OK, 7, "ctl", "why", "@last", "d/1")
 	onTerminal(b, exitcode.OK, 4, "ctl", "report", "@last", "-o", report)
-	onTerminal(b, exitcode.OK, 8, "verify-report", report)
+	output.Contains(t, "verify-report", onTerminal(b, exitcode.OK, 9, "verify-report", report), "hashed before writing but not read back")
 	for _, args := range [][]string{{"ctl", "report", "@last"}, {"ctl", "why", "@last", "d/1"}, {"verify-report", report}} {
 		_, shown := b.Run(exitcode.OK, append(args, "-v")...)
 		output.Contains(t, fmt.Sprint(args, " -v"), shown, "evidence")
 	}
-	for _, flag := range []string{"--verify=checksum", "--verify=size", "--verify=sample:50%", "--exclude=d/1"} {
-		output.Contains(t, "check "+flag, onTerminal(b, exitcode.OK, 4, "check", b.Src, b.Dst, flag), "no differences")
+	for flag, method := range map[string]string{
+		"--verify=reread": "by content", "--verify=size": "by size only", "--verify=headers": "by size and headers",
+		"--verify=sample:50%": "sample:", "--exclude=d/1": "by content",
+	} {
+		cleanCheck(b, method, b.Src, b.Dst, flag)
 	}
 
 	must(t, os.Remove(filepath.Join(b.Dst, "d/1")))
@@ -99,7 +115,31 @@ func TestTerminalOutputOfAMigration(t *testing.T) {
 	must(t, err)
 	shown := onTerminal(b, exitcode.OK, 25, append(line, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
 	output.Contains(t, "migrate --final", shown, "app (readwrite)", "2 more: would get a public policy", "now public", "b01/gone", "safe to switch")
-	output.Contains(t, "check", onTerminal(b, exitcode.OK, 4, "check", "old:", "new:", "--all-buckets"), "--verify reread")
+	cleanCheck(b, "--verify reread", "old:", "new:", "--all-buckets")
 	output.Contains(t, "copy", onTerminal(b, exitcode.OK, 5, "copy", b.Src, "new:other", "--create-bucket", "--verify", "size"),
 		"other was created", "not confirmed by a checksum")
+	cleanCheck(b, "by stored checksums", b.Src, "new:other")
+}
+
+func TestTerminalOutputEndsWithTheObstacle(t *testing.T) {
+	t.Parallel()
+	b, from, to := treetest.NewBench(t), startServer(t, "data"), startServer(t, "data", "other")
+	addRemotes(b, "remote", from.S3Server, to.S3Server)
+	from.addUser("app", "readwrite")
+	policy := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::data/*"}]}`
+	_, err := from.as("").PutBucketPolicy(t.Context(), &s3.PutBucketPolicyInput{Bucket: new("data"), Policy: &policy})
+	must(t, err)
+	onTerminal(b, exitcode.OK, 4, "copy", b.Src, "old:data")
+	shown := onTerminal(b, exitcode.OK, 30, "migrate", "old:", "new:", "--users", "--yes")
+	if strings.Contains(shown, "finish with --final") {
+		t.Fatal("migrate advised --final, want the obstacles instead")
+	}
+	next := strings.Fields(shown[strings.LastIndex(shown, "  brigade "):])[1:]
+	output.Contains(t, "the advised command", onTerminal(b, exitcode.OK, 20, next...), "finish with --final")
+	onTerminal(b, exitcode.OK, 25, append(next, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
+
+	b.Write("x\xff", "1")
+	if strings.Contains(onTerminal(b, exitcode.Failed, 10, "copy", b.Src, "new:other"), "Retry") {
+		t.Error("copy offered to retry an invalid name, want no question")
+	}
 }

@@ -29,8 +29,11 @@ func (w *world) wrongKeys(endpoint, accessKey, secret string) {
 		"remote bad: unknown access key; ": "--access-key nobody --secret-key file:" + secret,
 	} {
 		for _, group := range []string{"remote", "ctl remote"} {
+			if got := run(exitcode.OK, group+" add bad --replace --endpoint URL "+keys); strings.Contains(got, "use it as") {
+				w.T.Errorf("%s add with a wrong key printed %q, want no invitation to use it", group, got)
+			}
 			got := run(exitcode.OK, group+" add bad --replace --endpoint URL --access-key "+accessKey+" --secret-key file:"+secret)
-			output.Contains(w.T, group+" add", got, "connected: ")
+			output.Contains(w.T, group+" add", got, "connected: ", "use it as bad:")
 			output.Contains(w.T, group+" edit", run(exitcode.OK, group+" edit bad "+keys), "warning: "+problem)
 		}
 		lines := []string{
