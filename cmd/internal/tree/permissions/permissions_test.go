@@ -114,8 +114,8 @@ func TestListAndWriteComparesByListing(t *testing.T) {
 	b := newBench(t, listAndWrite)
 	b.addLarge("a")
 	b.expect(result{copied: 11})
-	b.shiftUploads(0)
 	b.expect(result{skipped: 11})
+	b.shiftUploads(0) // Only now, because a later upload time voids the record of a copy.
 	b.forget()
 	b.expect(result{skipped: 11, denied: client.Denied{ListedChecksum: 11}})
 
