@@ -193,7 +193,11 @@ func canonical(value any) string {
 	case nil:
 	case map[string]any:
 		for name, field := range value {
-			if text := canonical(field); text != "" {
+			text := canonical(field)
+			if name == "Principal" && text == "AWS:*" { // Both spellings mean everyone.
+				text = "*"
+			}
+			if text != "" {
 				parts = append(parts, name+":"+text)
 			}
 		}
