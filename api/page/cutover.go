@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -100,6 +101,11 @@ func showCutover(x *exchange) error {
 			d.Cutover = *c
 			d.LateWrites = c.StoppedAt != nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > lateEventDelay
 		}
+	} else if f := j.Final; f != nil { // Its cutover has the same steps as that of a job that repeats passes.
+		polling := *j
+		polling.Watch = &client.Watch{State: client.WatchPolling, Cutover: f.Cutover}
+		d.Obstacle, d.Detail = cutoverObstacle(x, &polling)
+		d.Cutover = *cmp.Or(f.Cutover, &client.Cutover{})
 	}
 	x.live = true
 	return x.showTab(j, "cutover", "cutover.html", "Cutover", d)
@@ -131,6 +137,9 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	}
 	if d := jobstatus.LastingDoubt(j); d != nil && j.Watch.Cutover != nil && j.Watch.Gap == nil {
 		return x.t("The cutover cannot continue. Fix the cause, then try again."), doubtText(x.lang, d)
+	}
+	if problem := leftbehind.UsersProblem(j.Leftovers); problem != "" && j.Remedy != nil {
+		return x.t("The cutover cannot continue. Fix the cause, then try again."), problem
 	}
 	if j.Final != nil && j.Final.Step == string(migration.Check) {
 		return x.t("Waiting for job %s, which checks all objects.", j.Final.Check), ""

@@ -32,9 +32,6 @@ func statusOf(j *client.Job) jobStatus {
 	if j.PendingDeletions > 0 && reviewable && j.Watch.Stage() == "" {
 		s.Next, s.NeedsUser = "deletions", true
 	}
-	if j.Watch == nil && s.Next == "continue-cutover" { // That page serves only watching jobs.
-		s.Next, s.NeedsUser = "", false
-	}
 	return s
 }
 

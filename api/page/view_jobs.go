@@ -134,7 +134,7 @@ func groupOf(j *client.Job) string {
 		return string(jobstatus.InSync)
 	case j.State == fsm.Running, j.State == fsm.Paused, j.State == fsm.Failed:
 		return string(j.State)
-	case state == jobstatus.Ready, j.Watch == nil && (state == jobstatus.CuttingOver || state == jobstatus.SafeToSwitch):
+	case state == jobstatus.Ready, j.Watch == nil && (state == jobstatus.CuttingOver || state == jobstatus.SafeToSwitch || state == jobstatus.Blocked):
 		return "waiting"
 	case j.State == fsm.Succeeded, j.State == fsm.Canceled:
 		return "done"

@@ -71,6 +71,21 @@ func TestCutoverPageListsWhatStaysBehind(t *testing.T) {
 	}
 }
 
+func TestCutoverPageServesAMigrationThatDoesNotWatch(t *testing.T) {
+	s, at := newStand(t), new(time.Unix(1e9, 0))
+	for want, c := range map[string]client.Cutover{
+		`id="stopped"`:       {},
+		`id="switched"`:      {Stage: client.CutoverReady, Strict: true, ReadyAt: at},
+		`id="signed-report"`: {Stage: client.CutoverDone, Strict: true, SwitchedAt: at, DoneAt: at},
+	} {
+		j := &client.Job{State: fsm.Succeeded, Final: &client.Final{}}
+		text, err := s.page.render("en", "cutover.html", &cutoverPage{jobRow: newRow(j), Cutover: c, Operates: true})
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("render(cutover.html) = %s, %v; want %q in it", text, err, want)
+		}
+	}
+}
+
 func TestStrictCutoverComparesAgainOnlyAfterAGap(t *testing.T) {
 	c := &client.Cutover{Stage: client.CutoverComparing, Strict: true, SwitchedAt: new(time.Unix(1e9, 0))}
 	for _, gap := range []*client.Gap{nil, {}} {

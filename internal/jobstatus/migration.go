@@ -13,7 +13,12 @@ import (
 
 // AddMigration sets the fields Final and Remedy of the document of a cluster's job.
 func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
-	if r := migration.RemedyFor(s, j); r != nil {
+	r := migration.RemedyFor(s, j)
+	awaitsCutover := j.Rests() && j.OpenAttempt() == nil && j.Cutover().Stopped+j.Cutover().Ready == 0
+	if r == nil && awaitsCutover && j.Users != nil && j.Users.Problem != "" && j.CarriesUsers() {
+		r = migration.Obstacles(j, s.Children(j.ID))
+	}
+	if r != nil {
 		d.Remedy = &client.Remedy{Text: r.Text}
 		for _, command := range clusterCommands(r, j) {
 			d.Remedy.Commands = append(d.Remedy.Commands, command.String())

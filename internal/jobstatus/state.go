@@ -63,7 +63,11 @@ var Tones = map[State]string{
 func StateOf(j *client.Job) State {
 	state := workState(j)
 	caughtUp := state == Succeeded || state == InSync || state == Applying || state == Polling
-	if f := j.Final; caughtUp && f != nil && f.Cutover == nil && len(f.Denied) == 0 {
+	switch f := j.Final; {
+	case !caughtUp || f == nil || f.Cutover != nil:
+	case j.Remedy != nil:
+		return Blocked
+	case len(f.Denied) == 0:
 		return Ready
 	}
 	return state

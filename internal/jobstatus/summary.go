@@ -2,6 +2,7 @@ package jobstatus
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -28,7 +29,7 @@ func LifetimeOf(j *client.Job) client.Lifetime {
 	return *cmp.Or(j.Lifetime, &client.Lifetime{StartedAt: j.StartedAt, Copied: j.Objects.Copied, Bytes: j.Bytes.Arrived()})
 }
 
-// NextRun returns when a job will resume, retry or start a pass by itself, or nil.
+// NextRun returns when a job will resume, retry or start a pass automatically, or nil.
 func NextRun(j *client.Job) (next *time.Time) {
 	for _, at := range []*time.Time{j.WaitsUntil, j.NextRetryAt, j.NextPassAt} {
 		if at != nil && j.State != fsm.Paused && (next == nil || at.Before(*next)) {
@@ -46,6 +47,9 @@ func CauseOf(j *client.Job) string {
 		return h.Cause.Text
 	case j.Reason == "" && d != nil:
 		return d.Text
+	case j.Reason == "" && j.Remedy != nil:
+		problem, _, _ := strings.Cut(j.Remedy.Text, "; ")
+		return problem
 	}
 	return j.Reason
 }

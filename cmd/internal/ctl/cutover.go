@@ -255,6 +255,9 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		co.say("the cutover of job %s has already begun, and is %s", co.id, display.Printable(w.Stage()))
 		return nil
 	}
+	if co.job.Remedy != nil && leftbehind.UsersProblem(co.job.Leftovers) != "" {
+		return &exitcode.Error{Code: exitcode.Differs, Err: errors.New("do not stop writes yet: the cutover could not carry the users")}
+	}
 	checks := co.job.Final != nil && co.job.Final.Check != ""
 	if checks {
 		co.say("writes must stay stopped for a full pass and a check of all objects; migration.check=false turns the check off")

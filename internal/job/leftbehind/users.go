@@ -18,7 +18,7 @@ var usersCauses = map[string]struct{ reason, remedy text }{
 	CauseManual: {text{"these are not carried", "以下各项不会迁移"}, causes[CauseManual].remedy},
 	CausePending: {
 		text{"wait for the last pass", "等待最后一轮"},
-		text{"--final or the cutover creates and verifies them", "将由 --final 或割接创建并验证"},
+		text{"the cutover or --final creates and verifies them", "将由 --final 或割接创建并验证"},
 	},
 	CauseFailed: {
 		text{"the migration cannot finish like this", "迁移无法就此完成"},
@@ -36,6 +36,16 @@ var usersCauses = map[string]struct{ reason, remedy text }{
 		text{"these keys exist only at the destination, and can access migrated buckets", "这些密钥只存在于目标端，且可以访问已迁移的存储桶"},
 		text{"remove them there, or accept them with migration.users_exclude", "请在目标端删除它们，或用 migration.users_exclude 接受"},
 	},
+}
+
+// UsersProblem returns why a migration could not install its users, or "" if list has no such entry.
+func UsersProblem(list []client.Leftover) string {
+	for _, l := range list {
+		if l.Code == CodeUsers && l.Cause == CauseFailed {
+			return l.Detail
+		}
+	}
+	return ""
 }
 
 // usersEntries returns the entries for the identities of a whole server.

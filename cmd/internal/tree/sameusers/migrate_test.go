@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -191,6 +192,23 @@ func TestCutoverAndEmailsAccountForUsers(t *testing.T) {
 			t.Errorf("the emails and the cutover say %q, want no %q", all, unwanted)
 		}
 	}
+}
+
+func TestCutoverFindsBlockedUsersBeforeWritesStop(t *testing.T) {
+	t.Parallel()
+	n, from, to := treetest.StartNode(t), startServer(t, "photos"), startServer(t, "payroll")
+	addRemotes(n.Bench, "ctl remote", from.S3Server, to.S3Server)
+	from.addUser("app", "readwrite")
+	n.Run(exitcode.OK, "ctl", "add", "old:", "new:", "--set", "preset=migrate", "--set", "migration.users=true", "--id", "m", "--yes")
+	_, log := n.Run(exitcode.Differs, "ctl", "cutover", "m", "--step", "wait")
+	output.Contains(t, "--step wait", log, "do not stop writes", "app (payroll)", "--set migration.users_other_buckets=true", "ctl run m")
+	if got := jobstatus.StateOf(new(n.Status("m"))); got != jobstatus.Blocked {
+		t.Errorf("StateOf() = %q, want %q", got, jobstatus.Blocked)
+	}
+	n.Run(exitcode.OK, "ctl", "edit", "m", "--set", "migration.users_other_buckets=true")
+	n.Run(exitcode.OK, "ctl", "run", "m")
+	n.Eventually("the job is ready", func() bool { return jobstatus.StateOf(new(n.Status("m"))) == jobstatus.Ready })
+	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "wait")
 }
 
 func TestObstaclesAreFoundEarlyAndHaveRemedies(t *testing.T) {

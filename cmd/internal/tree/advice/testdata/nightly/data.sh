@@ -87,7 +87,7 @@ ok copy src one:bkt --create-bucket
 for lang in en zh; do
   execute "mc admin user add ALIAS user-$lang \$AWS_SECRET_ACCESS_KEY && mc admin policy attach ALIAS readwrite --user user-$lang"
   report() { ok ctl report @last -o $lang.$1.html --lang $lang; shown $lang.$1.html; }
-  rm -rf state; given 0 migrate one: two: --yes; report 1; add 'MinIO[^<]*(--users)'; report 2; add '(--final) (or the cutover creates|或割接创建)' --users
+  rm -rf state; given 0 migrate one: two: --yes; report 1; add 'MinIO[^<]*(--users)'; report 2; add '(--final) (creates and verifies|或割接创建)' --users
   ok remote add $lang --endpoint $minio2 --access-key user-$lang --secret-key env:AWS_SECRET_ACCESS_KEY; ok ls $lang:bkt; prints keep.db
 done
 echo '{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:Get*","s3:ListBucket"],"Resource":["arn:aws:s3:::*"]}]}' >read.json
