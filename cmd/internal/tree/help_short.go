@@ -66,6 +66,9 @@ func commonFlags(cmd *cobra.Command) string {
 // shortHelp returns the help for -h, which fits in 50 lines.
 func shortHelp(cmd *cobra.Command) string {
 	purpose, _, _ := strings.Cut(cmp.Or(cmd.Long, cmd.Short), "\n\n")
+	if strings.HasSuffix(purpose, ":") { // It introduces a list that the short help omits.
+		purpose = cmd.Short + "."
+	}
 	examples, limit := strings.Split(cmd.Example, "\n"), maxExamples
 	flags := visibleFlags(cmd.LocalFlags())
 	title, usage := "Flags", cmd.UseLine()
