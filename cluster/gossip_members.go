@@ -34,6 +34,8 @@ type Member struct {
 	DiskLow    bool `json:"disk_low,omitempty"` // see SetDiskLow
 	Alive      bool `json:"alive"`
 	Self       bool `json:"self,omitempty"`
+	// Temporary is true if the node may vanish at any moment; see Network.Temporary.
+	Temporary bool `json:"temporary,omitempty"`
 	// Term is the Raft term in which the node claims to be the leader, or 0 if it is not the
 	// leader.
 	Term uint64 `json:"term,omitempty"`
@@ -76,6 +78,7 @@ type nodeMeta struct {
 	Stopped    bool   `json:"b,omitempty"`
 	Stopping   bool   `json:"x,omitempty"`
 	Former     string `json:"o,omitempty"`
+	Temporary  bool   `json:"y,omitempty"`
 }
 
 // encode returns the metadata as JSON, or an error if it is too large for gossip.
@@ -127,6 +130,7 @@ func readMember(name, gossip string, text []byte) (Member, error) {
 		ID: id, Start: start, Gossip: gossip, Peer: m.Peer, API: m.API, Version: m.Version, Cluster: m.Cluster, Expect: m.Expect,
 		HasState: m.HasState, WorkerOnly: m.WorkerOnly, Draining: m.Draining, Leaving: m.Leaving, DiskLow: m.DiskLow, Term: m.Term,
 		Level: m.Level, Token: m.Token, Name: m.Name, Stopped: m.Stopped, Stopping: m.Stopping, Former: m.Former,
+		Temporary: m.Temporary,
 	}, nil
 }
 

@@ -104,7 +104,7 @@ func (n *Node) refreshSelf() error {
 	net.table.put(Member{
 		ID: net.nodeID, Start: net.gossip.currentStart(), Gossip: net.gossip.address(), Peer: m.Peer, API: m.API, Version: m.Version,
 		Cluster: m.Cluster, Expect: m.Expect, HasState: m.HasState, WorkerOnly: m.WorkerOnly, Draining: m.Draining, Leaving: m.Leaving,
-		DiskLow: m.DiskLow, Term: m.Term, Level: m.Level, Name: m.Name, Alive: true, Self: true,
+		DiskLow: m.DiskLow, Term: m.Term, Level: m.Level, Name: m.Name, Temporary: m.Temporary, Alive: true, Self: true,
 	}, time.Now())
 	if err := net.gossip.announce(m); err != nil {
 		return err
@@ -155,7 +155,7 @@ func (n *network) addresses() []Member {
 			since = time.Time{}
 		}
 		all[i] = Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level,
-			Name: m.Name, Since: since}
+			Name: m.Name, Temporary: m.Temporary, Since: since}
 	}
 	return all
 }
@@ -203,7 +203,8 @@ func (n *network) loadMembers() error {
 			continue
 		}
 		// Without a quorum the state is not loaded, so this file is the only source of names.
-		last := Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level, Name: m.Name}
+		last := Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level,
+			Name: m.Name, Temporary: m.Temporary}
 		n.table.put(last, orNow(m.Since, now))
 	}
 	return nil

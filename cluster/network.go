@@ -53,6 +53,9 @@ type Network struct {
 	Version    string // Brigade version, announced to other nodes
 	Name       string // the node's display name
 	WorkerOnly bool   // if set, the node never holds a copy of the state
+	// Temporary marks a node that may vanish at any moment, together with its disk. It implies
+	// WorkerOnly.
+	Temporary bool
 	// ClusterID returns the cluster ID in the replicated state, or "" if there is none yet. It is
 	// called as soon as the node starts.
 	//
@@ -174,6 +177,7 @@ func (c *Network) check() error {
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext
 	}
+	c.WorkerOnly = c.WorkerOnly || c.Temporary
 	c.Timing = c.Timing.withDefaults()
 	return nil
 }
@@ -304,7 +308,7 @@ func (n *network) meta(hasState bool, term uint64) nodeMeta {
 	self, _ := n.table.get(n.nodeID)
 	return nodeMeta{
 		Peer: self.Peer, API: n.conf.API, Version: n.conf.Version, Cluster: n.identity.cluster(), Expect: n.conf.Expect,
-		HasState: hasState, WorkerOnly: n.conf.WorkerOnly,
+		HasState: hasState, WorkerOnly: n.conf.WorkerOnly, Temporary: n.conf.Temporary,
 		Draining: n.draining.Load(), Leaving: n.leaving.Load(), DiskLow: n.diskLow.Load(),
 		Term: term, Level: n.level, Token: n.duplicates.token, Name: n.conf.Name, Stopping: self.Stopping,
 		Former: n.identity.recoveredFrom(),

@@ -68,6 +68,8 @@ type Machine struct {
 	// the leader.
 	Stateless bool `json:"stateless,omitempty"`
 	SaidBye   bool `json:"-"` // the node announced its shutdown
+	// Whether the node is a temporary worker, which never votes and may vanish at any moment.
+	Temporary bool `json:"temporary,omitempty"`
 
 	// Labels is nil for a node that has none or does not respond. The pointer keeps Machine comparable.
 	Labels *placement.Labels `json:"labels,omitempty"`

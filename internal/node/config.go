@@ -19,6 +19,8 @@ type Config struct {
 	Name    string // shown in place of the node's ID; may be ""
 	DataDir string // absolute path
 	Labels  placement.Labels
+	// Temporary makes the node a temporary worker, which may vanish at any moment.
+	Temporary bool
 
 	// KeyFile holds the cluster key; "" makes the node standalone. If it is nodekeys.ManagedFile
 	// and does not exist, the node creates it.

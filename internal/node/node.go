@@ -269,7 +269,7 @@ func (n *node) network() *cluster.Network {
 		Keys: n.keys.Valid(), Dir: n.dir.Path, Bind: n.cfg.Bind, Advertise: n.cfg.Advertise,
 		PeerPort: n.cfg.PeerPort, GossipPort: n.cfg.GossipPort, Join: n.cfg.Join, Expect: n.cfg.BootstrapExpect,
 		API: n.address, Version: buildinfo.Version(), Name: n.cfg.Name, WorkerOnly: n.process.WorkerOnly,
-		Outdated: peers.RejectOutdated(n.logger), FindPeerPort: findPeerPort,
+		Outdated: peers.RejectOutdated(n.logger), FindPeerPort: findPeerPort, Temporary: n.cfg.Temporary,
 		Found: func(id string) ([]byte, error) { return fsm.Encode(fsm.SetClusterID{ID: id}) },
 		ClusterID: func() (id string) {
 			n.machine.Read(func(s *fsm.State) { id = s.ClusterID() })

@@ -113,7 +113,8 @@ func (c *Cluster) machines(ctx context.Context, q query) []client.Machine {
 	for i, member := range members {
 		role, stateless := roles(member)
 		machines[i] = client.Machine{ID: member.ID, Address: member.Peer, State: StateOf(member), Role: role, Version: member.Version,
-			Name: member.Name, API: member.API, SaidBye: member.Stopped, Stateless: stateless, LastSeen: lastAlive(member)}
+			Name: member.Name, API: member.API, SaidBye: member.Stopped, Stateless: stateless, LastSeen: lastAlive(member),
+			Temporary: member.Temporary}
 		if member.Alive && member.DiskLow {
 			machines[i].Disk = client.DiskLow
 		}
@@ -138,7 +139,8 @@ func lastAlive(m cluster.Member) time.Time {
 // Nodes returns the current state of every member.
 func (c *Cluster) Nodes() (all []Node) {
 	for _, member := range c.namedMembers() {
-		all = append(all, Node{ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), DiskLow: member.DiskLow})
+		all = append(all, Node{ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), DiskLow: member.DiskLow,
+			Temporary: member.Temporary})
 	}
 	return all
 }

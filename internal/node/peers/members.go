@@ -26,6 +26,7 @@ type Node struct {
 	Name        string // "" if unknown
 	State       string // client.Alive, client.Dead or client.Left
 	DiskLow     bool
+	Temporary   bool // the node is a temporary worker, so its loss is no failure
 }
 
 // Members is the membership of a cluster. It is implemented by Standalone and Cluster.
