@@ -38,34 +38,71 @@ func damageCopy(b *treetest.Bench) {
 	mustSucceed(b.T, os.WriteFile(damaged, []byte("CONTENT 1"), 0o600), os.Chtimes(damaged, source.ModTime(), source.ModTime()))
 }
 
-// obstacle is a state in which a migration cannot be finished. arrange is called after the first pass.
+// leaveOldCopy leaves a copy from two days ago, whose source has been deleted. It must be called before
+// the first pass, because a migration attributes later changes at the destination to applications.
+func leaveOldCopy(b *treetest.Bench) {
+	old := filepath.Join(b.Dst, "d", "1")
+	mustSucceed(b.T, os.MkdirAll(filepath.Dir(old), 0o755))
+	mustSucceed(b.T, os.Rename(filepath.Join(b.Src, "d", "1"), old))
+	mustSucceed(b.T, os.Chtimes(old, time.Time{}, time.Now().Add(-48*time.Hour)))
+}
+
+// obstacle is a state in which a migration cannot be finished.
 type obstacle struct {
-	set     []string // the job's keys
-	arrange func(*treetest.Bench)
-	code    int
-	want    string // a part of the output
+	set    []string              // the job's keys
+	before func(*treetest.Bench) // if set, called before the first pass
+	after  func(*treetest.Bench) // if set, called after the first pass
+	code   int
+	want   string // a part of the output
 }
 
 var obstacles = map[string]obstacle{
-	// With the default comparison, the last pass would replace the copy before the check.
-	"a damaged copy":   {[]string{"versions=current", "compare=mtime"}, damageCopy, exitcode.Differs, "to copy the missing and different objects again"},
-	"too many deletes": {nil, func(b *treetest.Bench) { removeFromSource(b, "d/1") }, exitcode.Failed, "if the source is complete"},
-	"an emptied source": {nil, func(b *treetest.Bench) {
-		mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d")))
-	}, exitcode.Failed, "is empty; if that is right"},
-	"an age filter": {[]string{"versions=current", "filter.min_age=1h"}, func(b *treetest.Bench) {
-		b.Write("last", "x")
-	}, exitcode.Differs, "an age filter may have left out"},
-	"a maximum age": {[]string{"filter.max_age=1h", "filter.since=2020-01-01"}, func(b *treetest.Bench) {
-		removeFromSource(b, "d/1")
-		mustSucceed(b.T, os.Chtimes(filepath.Join(b.Dst, "d", "1"), time.Time{}, time.Now().Add(-48*time.Hour)))
-	}, exitcode.Differs, "an age filter may have left out"},
-	"no deletions": {[]string{"delete.mode=off"}, func(b *treetest.Bench) {
-		removeFromSource(b, "d/1")
-	}, exitcode.Differs, "1 object exists only at the destination"},
-	"a newer object": {nil, func(b *treetest.Bench) {
-		mustSucceed(b.T, os.WriteFile(filepath.Join(b.Dst, "d", "1"), []byte("an application's"), 0o600))
-	}, exitcode.Differs, "applications may have written"},
+	"a damaged copy": {
+		// With the default comparison, the last pass would replace the copy before the check.
+		set:   []string{"versions=current", "compare=mtime"},
+		after: damageCopy,
+		code:  exitcode.Differs, want: "to copy the missing and different objects again",
+	},
+	"too many deletes": {
+		after: func(b *treetest.Bench) { removeFromSource(b, "d/1") },
+		code:  exitcode.Failed, want: "if the source is complete",
+	},
+	"an emptied source": {
+		after: func(b *treetest.Bench) { mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d"))) },
+		code:  exitcode.Failed, want: "is empty; if that is right",
+	},
+	"an age filter": {
+		set:   []string{"versions=current", "filter.min_age=1h"},
+		after: func(b *treetest.Bench) { b.Write("last", "x") },
+		code:  exitcode.Differs, want: "an age filter may have left out",
+	},
+	"a maximum age": {
+		set:    []string{"filter.max_age=1h", "filter.since=2020-01-01"},
+		before: leaveOldCopy,
+		code:   exitcode.Differs, want: "an age filter may have left out",
+	},
+	"no deletions": {
+		set:   []string{"delete.mode=off"},
+		after: func(b *treetest.Bench) { removeFromSource(b, "d/1") },
+		code:  exitcode.Differs, want: "1 object exists only at the destination",
+	},
+	"a newer object": {
+		after: func(b *treetest.Bench) {
+			mustSucceed(b.T, os.WriteFile(filepath.Join(b.Dst, "d", "1"), []byte("an application's"), 0o600))
+		},
+		code: exitcode.Differs, want: "applications may have written",
+	},
+}
+
+// arrange runs the first pass and creates the obstacle.
+func (o obstacle) arrange(b *treetest.Bench, firstPass func()) {
+	if o.before != nil {
+		o.before(b)
+	}
+	firstPass()
+	if o.after != nil {
+		o.after(b)
+	}
 }
 
 func (o obstacle) flags() (flags []string) {
@@ -82,8 +119,7 @@ func TestAdviceFinishesALocalMigration(t *testing.T) {
 			t.Parallel()
 			b := treetest.NewBench(t)
 			line := slices.Concat([]string{"migrate", b.Src, b.Dst, "--yes"}, o.flags())
-			b.Run(exitcode.OK, line...)
-			o.arrange(b)
+			o.arrange(b, func() { b.Run(exitcode.OK, line...) })
 			out, _ := b.Run(o.code, append(line, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
 			output.Contains(t, "migrate --final", out, "NOT complete", o.want)
 			records, _ := b.Run(exitcode.OK, "ctl", "destinations", "--local")
@@ -100,9 +136,11 @@ func TestAdviceFinishesAMigrationOnANode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := treetest.StartNode(t)
-			n.Run(exitcode.OK, slices.Concat([]string{"ctl", "add", n.JobFile("m", "preset: migrate"), "--yes"}, o.flags())...)
-			n.Reaches("m", fsm.Succeeded)
-			o.arrange(n.Bench)
+			line := slices.Concat([]string{"ctl", "add", n.JobFile("m", "preset: migrate"), "--yes"}, o.flags())
+			o.arrange(n.Bench, func() {
+				n.Run(exitcode.OK, line...)
+				n.Reaches("m", fsm.Succeeded)
+			})
 			_, log := n.Run(o.code, "ctl", "cutover", "m", "--step", "stopped", "--timeout", treetest.Patience.String())
 			output.Contains(t, "ctl cutover", log, o.want)
 			n.Run(exitcode.Fatal, "ctl", "cutover", "m", "--step", "switched")
