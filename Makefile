@@ -76,13 +76,13 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 # keeps the compiler from competing with the tests, and lets it collect less garbage.
 test: go-check ## run the main suite, which is go test ./... and needs only Go
 	@echo "compiling the tests; the first time takes about three minutes"
-	@GOGC=400 GOMEMLIMIT=1GiB go list -test -export ./... >/dev/null
+	@GOGC=400 GOMEMLIMIT=1GiB go list -test -export ./... >/dev/null && echo "compiling took $$SECONDS s"
 	@$(TEST_ENV) $(MAIN_SUITE) -count=1 ./...
 
 quick: go-check ## like make test, but reuse the results of the packages that have not changed
 	@$(TEST_ENV) $(MAIN_SUITE) ./...
 
-test-integration: go-check $(INTEGRATION_TOOLS) ## run the main suite and the tests with real servers, namespaces and the browser
+test-integration: go-check $(INTEGRATION_TOOLS) ## run the tests with real servers, namespaces and the browser
 	@$(TEST_ENV) test/suite.sh integration
 
 test-race: go-check $(TOOLS)/gotestsum ## run the main suite's tests of the concurrent packages with the race detector
@@ -150,7 +150,7 @@ moto: go-check ## test SQS events against moto; needs moto_server on PATH or in 
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
-	$(TOOLS)/golangci-lint run ./...
+	GOGC=400 GOMEMLIMIT=6GiB $(TOOLS)/golangci-lint run ./...
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
 	$(TOOLS)/actionlint
 	go mod tidy -diff
@@ -161,7 +161,7 @@ apidiff: go-check $(TOOLS)/apidiff
 cross: go-check
 	@for p in linux/arm64 windows/amd64 darwin/arm64; do \
 	  echo "build $$p"; \
-	  GOOS=$${p%/*} GOARCH=$${p#*/} go build -ldflags='-s -w' -o /dev/null ./cmd/brigade || exit 1; \
+	  GOGC=400 GOMEMLIMIT=1GiB GOOS=$${p%/*} GOARCH=$${p#*/} go build -ldflags='-s -w' -o /dev/null ./cmd/brigade || exit 1; \
 	done
 
 bench: build $(if $(BASELINE),,$(TOOLS)/rclone) ## compare with the previous release, rclone and other tools on PATH, and update the docs; or compare with the brigade binary BASELINE; ARGS holds flags

@@ -2,8 +2,8 @@
 # Runs the slower suites for make, which provides the servers and gotestsum. The build tags select the
 # tests; this script only adds a scratch directory, the program, and the packages for the race detector.
 #
-#   suite.sh integration   the tests with the tag integration, and those without a tag
-#   suite.sh nightly       the same, and those with the tag nightly
+#   suite.sh integration   the tests with the tag integration
+#   suite.sh nightly       the same, those with the tag nightly, and those without a tag
 #   suite.sh race          the untagged tests of the concurrent packages, with the race detector
 #   suite.sh race-all      the tests of all packages that do not run the program, with the race detector
 #   suite.sh figures       the tests with speed targets, one at a time, with the targets enforced
@@ -40,9 +40,34 @@ mentioning() { grep -rlE --include='*_test.go' --exclude-dir=bin "$1" . | sed 's
 
 alternatives() { sort -u | paste -sd '|'; }
 
+# test_files prints the test files that a list of build tags selects.
+test_files() {
+  go list -find -tags "$1" -f '{{$dir := .Dir}}
+    {{- range .TestGoFiles}}{{printf "%s/%s\n" $dir .}}{{end}}
+    {{- range .XTestGoFiles}}{{printf "%s/%s\n" $dir .}}{{end}}' ./... | sort
+}
+
+# tests_in prints a regular expression that matches the names of the tests in the files.
+tests_in() {
+  echo "^($(grep -ohE '^func (Test|Fuzz|Example)\w*' "$@" | cut -d ' ' -f 2 | alternatives))\$"
+}
+
+# build_program links the program once, for all packages that run it.
+build_program() {
+  [[ -z ${BRIGADE_BIN:-} ]] || return 0
+  export BRIGADE_BIN=$BRIGADE_SCRATCH/brigade
+  go run ./test/binary/build "$BRIGADE_BIN"
+}
+
+# run passes its arguments to go test, along with the arrays build_flags and chosen. Compiling first keeps
+# the compiler from competing with the tests, and lets it collect less garbage.
 run() {
+  GOGC=400 GOMEMLIMIT=1GiB go list -test -export "${build_flags[@]}" "${chosen[@]}" >/dev/null
+  echo "compiling took $SECONDS s"
   mkdir -p bin/results
-  gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$results" -- -vet=off -count=1 -timeout=60m "$@"
+  gotestsum --format standard-quiet --jsonfile "$results" -- \
+    -vet=off -count=1 -timeout=60m "${build_flags[@]}" "$@" "${chosen[@]}" | tee "$BRIGADE_SCRATCH/$suite"
+  test/slowest.sh "$BRIGADE_SCRATCH/$suite"
   if [[ ${CI:-} == true ]] && grep -q '"Action":"skip".*"Test":' "$results"; then
     echo "no test may be skipped with CI=true" >&2
     return 1
@@ -57,7 +82,8 @@ run_with_race() {
   fi
   # CRC-64 is the only checksum that is not in assembly. The detector would check its every lookup. It
   # would also make the tests named TestHeavy up to 30 times slower.
-  CGO_ENABLED=1 run -race -gcflags=hash/crc64=-race=false -skip '^TestHeavy' -parallel=4 "$@"
+  build_flags+=(-race -gcflags=hash/crc64=-race=false)
+  CGO_ENABLED=1 run -skip '^TestHeavy' -parallel=4
 }
 
 scratch_parent=${TMPDIR:-/tmp}
@@ -68,24 +94,38 @@ chmod 755 "$BRIGADE_SCRATCH" # Some tests run the program as another user.
 export BRIGADE_SCRATCH
 
 parallel_packages=$(($(nproc) + 2))
+build_flags=()
 case $suite in
-  integration) run -tags integration -p "$parallel_packages" "${slowest[@]}" ./... ;;
-  nightly) run -tags integration,nightly -p "$parallel_packages" "${slowest[@]}" ./... ;;
+  integration) # make test runs the untagged tests.
+    mapfile -t files < <(comm -13 <(test_files '') <(test_files integration))
+    mapfile -t tagged < <(dirname "${files[@]}" | sort -u)
+    build_flags=(-tags integration)
+    chosen=("${slowest[@]}" "${tagged[@]}")
+    build_program
+    run -p "$parallel_packages" -run "$(tests_in "${files[@]}")"
+    ;;
+  nightly)
+    build_flags=(-tags 'integration,nightly')
+    chosen=("${slowest[@]}" ./...)
+    build_program
+    run -p "$parallel_packages"
+    ;;
   race)
     mapfile -t chosen < <(packages "$sequential" "${concurrent[@]}")
-    run_with_race "${chosen[@]}"
+    run_with_race
     ;;
   race-all)
     # The detector would only slow down the tests that run the program, because it does not see inside it.
     harnesses=$(mentioning 'binary\.(Main|Find)\(' | grep '^test/' | xargs dirname | alternatives)
     mapfile -t chosen < <(packages "$sequential|$harnesses" ./...)
-    run_with_race -tags integration "${chosen[@]}"
+    build_flags=(-tags integration)
+    run_with_race
     ;;
   figures) # make figures runs the tests named TestFigure itself.
     mapfile -t files < <(mentioning '/test/figure"')
     mapfile -t chosen < <(dirname "${files[@]/#/./}" | sort -u)
-    names=$(grep -ohE '^func Test\w+\(t ' "${files[@]}" | sed -E 's/^func (\w+).*/\1/' | alternatives)
-    BRIGADE_FIGURES=1 run -tags integration,nightly -p 1 -parallel 1 -run "^($names)$" -skip '^TestFigure' "${chosen[@]}"
+    build_flags=(-tags 'integration,nightly')
+    BRIGADE_FIGURES=1 run -p 1 -parallel 1 -run "$(tests_in "${files[@]}")" -skip '^TestFigure'
     ;;
   *)
     echo "usage: suite.sh integration | nightly | race | race-all | figures" >&2

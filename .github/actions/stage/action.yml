@@ -22,18 +22,13 @@ runs:
           /var/cache/brigade-ci/build
           /var/cache/brigade-ci/mod
           /root/.cache/golangci-lint
-          bin/released
+          /var/cache/brigade-ci/released
         key: go-${{ inputs.stage }}-${{ github.sha }}
         restore-keys: go-${{ inputs.stage }}-
     - uses: actions/cache@v4
-      id: tools
       with:
-        path: bin/tools
+        path: /var/cache/brigade-ci/tools
         key: tools-${{ inputs.stage }}-${{ hashFiles('Makefile', 'test/tools/**') }}
-    # make would rebuild the tools, because the checkout is newer than they are.
-    - if: steps.tools.outputs.cache-hit == 'true'
-      run: find bin/tools -maxdepth 1 -type f -exec touch {} +
-      shell: bash
     - run: .ci/run "$STAGE"
       shell: bash
       env:
