@@ -16,8 +16,9 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 comma   := ,
-# The releases whose exported Go names must keep compiling (0.5.0, 0.6.0 and 0.7.0).
-API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9 aa145a10a26b84a84ee45f759e7ad61c5ca67262
+# The releases whose exported Go names must keep compiling (0.5.0 to 0.8.0).
+API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9 aa145a10a26b84a84ee45f759e7ad61c5ca67262 \
+	818a0acf2bb51fbb592bbf1105236495d66822ed
 # Except in CI, the slower suites also work without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.
@@ -173,7 +174,7 @@ figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw $
 	go test -c -tags $(ALL_TAGS),figures -o bin/e2e.test ./test/e2e
 	cd test/e2e && BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) ../../bin/e2e.test -test.run '$(FIGURES)' -test.v -test.timeout 3h
 
-released: go-check $(TOOLS)/versitygw ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
+released: go-check $(TOOLS)/versitygw $(TOOLS)/minio ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
 	@go run ./test/released/make -commit '$(COMMIT)'
 
 tools: go-check $(INTEGRATION_TOOLS) $(NIGHTLY_TOOLS) $(addprefix $(TOOLS)/,golangci-lint actionlint apidiff rclone) ## build the pinned tools for tests, linting and benchmarks

@@ -13,4 +13,8 @@ var Releases = []Release{
 	{Version: "0.5.0", Commit: "574b61caaf51210e9fe8ce3428ea03bbb5da04b4", Format: 2},
 	{Version: "0.6.0", Commit: "36368a0cc3579dc94f95a186a7bc93b8ba778fa9", Format: 3},
 	{Version: "0.7.0", Commit: "aa145a10a26b84a84ee45f759e7ad61c5ca67262", Format: 4},
+	{Version: "0.8.0", Commit: "818a0acf2bb51fbb592bbf1105236495d66822ed", Format: 5},
 }
+
+// LatestRelease returns the newest of Releases.
+func LatestRelease() Release { return Releases[len(Releases)-1] }

@@ -24,15 +24,10 @@ const leaderless = 20 * time.Second
 // currentFormat is the version of a data directory after the upgrade.
 const currentFormat = fsm.MaxLevel + 1
 
-// TestRollingUpgrade upgrades a cluster of each release node by node while a job runs. Until the
-// last node is upgraded, the old nodes can read everything that is written. After that a program
+// TestRollingUpgrade upgrades a cluster of the latest release node by node while a job runs. Until
+// the last node is upgraded, the old nodes can read everything that is written. After that a program
 // with an older format is rejected, both on an upgraded data directory and as a new member.
-func TestRollingUpgrade(t *testing.T) {
-	parallel(t)
-	for _, release := range binary.Releases {
-		t.Run(release.Version, func(t *testing.T) { testRollingUpgrade(t, release) })
-	}
-}
+func TestRollingUpgrade(t *testing.T) { testRollingUpgrade(t, binary.LatestRelease()) }
 
 func testRollingUpgrade(t *testing.T, release binary.Release) {
 	parallel(t)

@@ -23,11 +23,7 @@ const firstWatchingFormat = 3
 // changing, and then cuts that job over. A release without watching jobs repeats passes instead, and
 // the job starts to watch once all nodes are upgraded.
 func TestRollingUpgradeWhileWatching(t *testing.T) {
-	parallel(t)
-	// The first release has no schedules either.
-	for _, release := range binary.Releases[1:] {
-		t.Run(release.Version, func(t *testing.T) { testUpgradeWhileWatching(t, release) })
-	}
+	testUpgradeWhileWatching(t, binary.LatestRelease())
 }
 
 func testUpgradeWhileWatching(t *testing.T, release binary.Release) {

@@ -1,7 +1,6 @@
 package released
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -66,6 +65,9 @@ type Bucket struct {
 // ExpiringMove is the recorded job whose source rejects expired requests.
 const ExpiringMove = "expiring"
 
+// ProvenKeys holds the keys that each pass of the recorded job "proven" has copied.
+var ProvenKeys = [][]string{{"a", "c", "e", "g", "i"}, {"b", "h"}}
+
 // Ends returns the source and the destination of the recorded job with the given name.
 func (b *Buckets) Ends(job string) (source, destination Bucket) {
 	source, destination = Bucket{job + "-old", oldHost, b.sink}, Bucket{job + "-new", newHost, b.sink}
@@ -114,9 +116,7 @@ func (b Bucket) Delete(key string) error {
 func (b Bucket) HideChecksums(key string) error { return b.sink.HideChecksums(b.Name, key) }
 
 // Corrupt damages an object in a way that only a read of its content shows.
-func (b Bucket) Corrupt(key string) error {
-	return errors.Join(b.HideChecksums(key), b.sink.Corrupt(b.Name, key))
-}
+func (b Bucket) Corrupt(key string) error { return b.sink.Corrupt(b.Name, key) }
 
 // Read returns the bucket's objects. It separates the program's temporary objects from the others.
 func (b Bucket) Read() (objects, temporary Objects) {

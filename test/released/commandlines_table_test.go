@@ -64,7 +64,7 @@ var (
 	sameSizeEdit  = map[string]string{"src/a.jpg": "PHOTO"}
 )
 
-var commandLines = slices.Concat(importLines, introducedIn("0.7.0", linesOf07))
+var commandLines = slices.Concat(importLines, introducedIn("0.7.0", linesOf07), introducedIn("0.8.0", linesOf08))
 
 // importLines holds the uses of brigade import, which every release has.
 var importLines = []commandLine{
@@ -262,4 +262,31 @@ var linesOf07 = []commandLine{
 	{name: "aws s3 sync", steps: commands("s3 sync src/lib BUCKET/p/ --exclude * --include *.c"),
 		files: []string{"BUCKET/p/core/x.c"}},
 	{name: "mc mirror", steps: commands("mirror --exclude *.log ./src/lib ./dst"), files: []string{"dst/core/x.c"}},
+}
+
+var linesOf08 = []commandLine{
+	// Moves.
+	{name: "moveto", steps: commands("moveto src/a.jpg dst/b.jpg"),
+		files: []string{"dst/b.jpg"}, removed: []string{"src/a.jpg"}},
+	{name: "moveto in a bucket", steps: commands("copyto src/a.jpg BUCKET/a.jpg", "moveto BUCKET/a.jpg BUCKET/b.jpg"),
+		files: []string{"BUCKET/b.jpg"}},
+	{name: "handoff", steps: commands("move src/lib dst --handoff"), files: libCopies, removed: libSources},
+
+	// Saved state.
+	{name: "state", steps: commands("copy src/lib dst", "state"), files: libCopies},
+	{name: "prune a migration", steps: commands("migrate src/lib dst --id m", "state prune m"), code: 1},
+	{name: "sync after a pruned move", between: map[string]string{"src/lib/new": "new"},
+		steps: commands("move src/lib dst --id m", "state prune m", "sync src/lib dst --set delete.max_share=100%"),
+		files: []string{"dst/core/x.c", "dst/new", "dst/run.log"}, removed: libSources},
+	{name: "forgotten copy after the switch", between: map[string]string{"dst/run.log": "written by an application"},
+		steps: commands("migrate src/lib dst"+finalFlags, "copy src/lib dst --id forgotten"), code: 4},
+
+	// Patterns, and other tools' flags.
+	{name: "directory pattern deletes", between: logIsGone, files: []string{"dst/lib/core/x.c"},
+		steps: commands("copy src dst --include lib/", "sync src dst --include lib/ --set delete.max_share=100%")},
+	{name: "any depth includes the top", steps: commands("copy src dst --include **/*.jpg"), files: []string{"dst/a.jpg"}},
+	{name: "maximum depth", steps: commands("copy src/lib dst --max-depth 1"), files: []string{"dst/run.log"}},
+	{name: "raw names", steps: commands("copy src dst --files-from-raw in/keys"),
+		files: []string{"dst/a.jpg", "dst/lib/run.log"}},
+	{name: "ignored rclone flags", steps: commands("copy src/lib dst --inplace --s3-use-x-id"), files: libCopies},
 }

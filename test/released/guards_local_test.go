@@ -77,7 +77,7 @@ func (h localHost) checkFinishedMigration() {
 	h.wantObjects(to, originals)
 }
 
-// checkFailedCheck repeats --final with a check of only the sizes, which alone would miss the damage.
+// checkFailedCheck runs --final with a check of only the sizes, which alone would miss the damage.
 func (h localHost) checkFailedCheck() {
 	_, to := h.store.Buckets.Ends("damaged")
 	h.must(h.program.Run(0, "verify-report", "damaged.html"))
@@ -86,7 +86,7 @@ func (h localHost) checkFailedCheck() {
 			"--verify", "size", "--set", "preserve.object_lock=false")
 	}
 	code := final()
-	// Replacing the copy would be correct too, but 0.7.0 leaves that to the user.
+	// The pass replaces the copy, except with the state of 0.7.0, which leaves that to the user.
 	if objects, _ := to.Read(); objects["b"] != Originals("b")["b"] {
 		h.wantCode("migrate --final over the corrupt copy", code, 4)
 		h.must("", to.Delete("b"))

@@ -44,25 +44,30 @@ const longAgo = time.Hour
 // applied holds the objects of the migrations after applications have edited a and added d.
 var applied = Objects{"a": "edited", "b": "original b", "c": "original c", "d": "added"}
 
-// checkGuards runs a subtest for each recorded job. The subtests run concurrently, because they have
-// their own buckets, and because a cutover mostly waits.
+// checkGuards runs a subtest for each recorded job.
 func (o *opened) checkGuards(hostOf func(*opened) host) {
+	o.runChecks(map[string]func(*opened){
+		"unfinished migration": func(o *opened) { hostOf(o).checkUnfinishedMigration() },
+		"finished migration":   func(o *opened) { hostOf(o).checkFinishedMigration() },
+		"failed check":         func(o *opened) { hostOf(o).checkFailedCheck() },
+		"pending deletions":    func(o *opened) { o.checkPendingDeletions(hostOf(o)) },
+		"finished move":        func(o *opened) { o.checkFinishedMove(hostOf(o)) },
+		"killed move":          func(o *opened) { o.checkKilledMove(hostOf(o)) },
+		"late upload":          func(o *opened) { o.checkLateUpload(hostOf(o)) },
+	})
+}
+
+// runChecks runs each check as a subtest. They run concurrently, because they have their own buckets,
+// and because a cutover mostly waits.
+func (o *opened) runChecks(checks map[string]func(*opened)) {
 	var subtests sync.WaitGroup
 	defer subtests.Wait()
-	for name, check := range map[string]func(*opened, host){
-		"unfinished migration": func(_ *opened, h host) { h.checkUnfinishedMigration() },
-		"finished migration":   func(_ *opened, h host) { h.checkFinishedMigration() },
-		"failed check":         func(_ *opened, h host) { h.checkFailedCheck() },
-		"pending deletions":    (*opened).checkPendingDeletions,
-		"finished move":        (*opened).checkFinishedMove,
-		"killed move":          (*opened).checkKilledMove,
-		"late upload":          (*opened).checkLateUpload,
-	} {
+	for name, check := range checks {
 		subtests.Go(func() {
 			o.t.Run(name, func(t *testing.T) {
 				sub := *o
 				sub.t = t
-				check(&sub, hostOf(&sub))
+				check(&sub)
 			})
 		})
 	}
@@ -121,7 +126,7 @@ var lateContent = Objects{"uploading": "written after the kill"}
 
 // checkLateUpload checks that the upload from before the kill destroys nothing if it arrives after
 // the move has resumed. The job remembers that upload for 15 minutes, so a new one stands in for a
-// later run. It must remove the expired intent.
+// later run. It must remove the expired intent of 0.7.0.
 func (o *opened) checkLateUpload(h host) {
 	from, to := o.store.Buckets.Ends("late")
 	o.wantCode("the resumed move", h.move("late"), 3)
@@ -143,8 +148,8 @@ func (o *opened) prepareKilledMoves() {
 	for _, job := range []string{"killed", "late", ExpiringMove} {
 		_, to := o.store.Buckets.Ends(job)
 		_, temporary := to.Read()
-		if len(temporary) == 0 {
-			o.t.Fatalf("%s has no temporary objects, want the claims or intents of a killed move", to.Name)
+		if len(temporary) == 0 && job != "late" { // Since 0.8.0, an upload leaves nothing.
+			o.t.Fatalf("%s has no temporary objects, want those of a killed move", to.Name)
 		}
 		o.must("", to.Put(0, temporary))
 		o.leftByKill[to.Name] = temporary

@@ -16,6 +16,7 @@ type Node struct {
 	*Process
 	Data    string
 	program *Program
+	gossip  int // the gossip port of a node that Cluster started
 }
 
 // Node starts a node. The arguments determine whether it creates or joins a cluster.
@@ -24,7 +25,7 @@ func (p *Program) Node(data string, args ...string) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Node{run, data, p}, nil
+	return &Node{Process: run, Data: data, program: p}, nil
 }
 
 // Alone starts a single-node cluster and waits until the node is the leader.
@@ -53,16 +54,31 @@ func (p *Program) clusterWithKey(key string, data ...string) (nodes []*Node, err
 			return nil, err
 		}
 	}
-	member := driver.ClusterArgs(key, len(data), ports)
+	join := ports
+	if len(data) == 1 {
+		join = nil // A new node would wait for a cluster at its own address.
+	}
+	member := driver.ClusterArgs(key, len(data), join)
 	for i, dir := range data {
 		own := []string{"--peer-port", fmt.Sprint(ports[i].Peer), "--gossip-port", fmt.Sprint(ports[i].Gossip)}
 		n, err := p.Node(dir, append(own, member...)...)
 		if err != nil {
 			return nodes, err
 		}
+		n.gossip = ports[i].Gossip
 		nodes = append(nodes, n)
 	}
 	return nodes, Ready(nodes...)
+}
+
+// StartPeer starts a node without a key file, on new ports, and has it join n.
+func (n *Node) StartPeer(data string, args ...string) (*Node, error) {
+	ports, err := driver.ReservePorts()
+	if err != nil {
+		return nil, err
+	}
+	return n.program.Node(data, append(args, "--bind", "127.0.0.1", "--join", fmt.Sprint("127.0.0.1:", n.gossip),
+		"--peer-port", fmt.Sprint(ports.Peer), "--gossip-port", fmt.Sprint(ports.Gossip))...)
 }
 
 // Ready waits until every node knows the leader and sees all nodes as alive.

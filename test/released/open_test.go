@@ -75,20 +75,28 @@ type opened struct {
 	dir     string
 	store   *Store
 	program *Program
-	// leftByKill holds the claims and intents of the killed moves, by bucket; see prepareKilledMoves.
+	// leftByKill holds the temporary objects of the killed moves, by bucket; see prepareKilledMoves.
 	leftByKill map[string]Objects
 }
 
 func open(t *testing.T, archive string) *opened {
 	t.Helper()
-	o := &opened{t: t, archive: archive, dir: t.TempDir()}
+	o := openEmpty(t)
+	o.archive = archive
+	o.must("", Unpack(archive, o.dir))
+	o.must("", o.store.LoadFrom(o.dir))
+	return o
+}
+
+// openEmpty returns an empty directory and store.
+func openEmpty(t *testing.T) *opened {
+	t.Helper()
+	o := &opened{t: t, dir: t.TempDir()}
 	var err error
 	if o.store, err = StartStore(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { o.store.Close() })
-	o.must("", Unpack(archive, o.dir))
-	o.must("", o.store.LoadFrom(o.dir))
 	o.program = &Program{Path: today, Dir: o.dir, Env: append(o.store.Environment(), binary.ShortLeases)}
 	return o
 }
@@ -110,6 +118,11 @@ func (o *opened) check() {
 		o.imports()
 	case "imports-guards":
 		o.checkLocalGuards()
+	case "imports-records":
+		o.checkLocalRecords()
+	case "invited":
+		o.checkInvited()
+	case "users": // Everything else needs MinIO; see TestReleasedUsers.
 	case "guards":
 		o.withNodes(func(nodes []*Node) {
 			o.shows(nodes[0])

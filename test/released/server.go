@@ -14,6 +14,14 @@ const (
 	ServerSecretKey = "not-a-secret-5"
 )
 
+// UserSecretKey is the secret of the MinIO user in the scenario users.
+const UserSecretKey = "not-a-secret-6"
+
+// ServerURL returns the location of all buckets of the real server with the given name.
+func ServerURL(name string) string {
+	return "s3://?path_style=true&region=us-east-1&endpoint=http://" + ServerHost(name)
+}
+
 // ServerHost returns the host name under which programs reach the real server with the given name.
 func ServerHost(name string) string { return name + ".example.test" }
 
@@ -25,10 +33,24 @@ func (s *Store) StartServer(dir, name string) (*servers.S3Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	return server, s.route(name, server)
+}
+
+// StartMinIO is like StartServer, for the jobs that need MinIO.
+func (s *Store) StartMinIO(dir, name string) (*servers.S3Server, error) {
+	server, err := servers.RunMinIO(filepath.Join(dir, "servers", name), ServerAccessKey, ServerSecretKey)
+	if err != nil {
+		return nil, err
+	}
+	return server, s.route(name, server)
+}
+
+// route forwards the requests for ServerHost(name) to server. If it fails, it stops the server.
+func (s *Store) route(name string, server *servers.S3Server) error {
 	address, err := url.Parse(server.URL)
 	if err != nil {
-		return nil, errors.Join(err, server.Stop())
+		return errors.Join(err, server.Stop())
 	}
 	s.forward(ServerHost(name), address)
-	return server, nil
+	return nil
 }

@@ -115,6 +115,22 @@ func (s *S3Server) startMinIO(path, certs string, more ...string) error {
 	return nil
 }
 
+// RunMinIO starts MinIO with the given root keys, and with its data below dir. The caller must stop it.
+func RunMinIO(dir, accessKey, secretKey string) (*S3Server, error) {
+	path, err := findTool("minio", "BRIGADE_MINIO")
+	if err != nil {
+		return nil, err
+	}
+	s := &S3Server{AccessKey: accessKey, SecretKey: secretKey, Region: "us-east-1", Dir: filepath.Join(dir, "data")}
+	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
+		return nil, fmt.Errorf("create directory: %w", err)
+	}
+	if err := attempt(func() error { return s.startMinIO(path, "") }); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
 // attempt calls start until it succeeds, at most startAttempts times.
 func attempt(start func() error) error {
 	var failures error

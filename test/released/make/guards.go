@@ -38,8 +38,8 @@ type step struct {
 	trouble released.Trouble
 }
 
-// killedSteps holds the step of each object of the killed moves, by job and key. An upload leaves an
-// intent, and a deletion leaves a claim. The object "done" is moved completely.
+// killedSteps holds the step of each object of the killed moves, by job and key. In 0.7.0, an upload
+// leaves an intent, and a deletion leaves a claim. The object "done" is moved completely.
 var killedSteps = map[string]map[string]step{
 	"killed": {
 		"done":      {},
@@ -93,14 +93,16 @@ func (s *set) corruptCopy() error {
 func (s *set) useBuckets() error {
 	from, _ := s.store.Buckets.Ends("unfinished")
 	_, to := s.store.Buckets.Ends("finished")
-	return errors.Join(
-		from.Put(0, released.Objects{"a": "edited", "d": "added"}),
-		to.Put(0, released.Objects{"a": "edited", "d": "added"}), to.Delete("b"),
-	)
+	return errors.Join(from.Put(0, released.Objects{"a": "edited", "d": "added"}), useDestination(to))
+}
+
+// useDestination edits, adds and deletes an object, as applications do after a switch.
+func useDestination(to released.Bucket) error {
+	return errors.Join(to.Put(0, released.Objects{"a": "edited", "d": "added"}), to.Delete("b"))
 }
 
 // awaitKilledSteps waits until every object of the killed moves has reached its step, and checks that
-// the moves have written their claims and intents.
+// the moves have written their temporary objects.
 func (s *set) awaitKilledSteps() error {
 	const stopped = 6 // objects in killedSteps, other than "done"
 	from, _ := s.store.Buckets.Ends("killed")
@@ -112,7 +114,11 @@ func (s *set) awaitKilledSteps() error {
 		return fmt.Errorf("%w: %d requests are held", err, s.store.Held())
 	}
 	// Each intent is one object. A claim is two, because the destination ignores conditions.
-	for job, want := range map[string]int{"killed": 6, "late": 1, released.ExpiringMove: 2} {
+	temporaries := map[string]int{"killed": 6, "late": 1, released.ExpiringMove: 2}
+	if s.release.format > 4 { // Since 0.8.0, a move writes only a marker, before its first deletion.
+		temporaries = map[string]int{"killed": 1, released.ExpiringMove: 1}
+	}
+	for job, want := range temporaries {
 		_, to := s.store.Buckets.Ends(job)
 		err = errors.Join(err, released.Eventually(fmt.Sprintf("%s has %d temporary objects", to.Name, want), func() bool {
 			_, temporary := to.Read()
@@ -138,7 +144,7 @@ func localGuards(s *set) error {
 		run(0, "migrate", "unfinished"),
 		run(0, "migrate", "finished"), run(0, "migrate", "finished", "--final", "-o", "finished.html"),
 		run(0, "migrate", "damaged", "--id", "damaged"), s.corruptCopy(),
-		run(4, "migrate", "damaged", "--id", "damaged", "--final", "-o", "damaged.html"),
+		run(4, "check", "damaged", "--verify", "reread"), s.local("ctl", "report", "damaged", "-o", "damaged.html"),
 		run(3, "sync", "pending", "--set", "delete.max_share=50%"),
 		run(0, "move", "moved"),
 		s.useBuckets(),
@@ -161,6 +167,11 @@ func localGuards(s *set) error {
 	for _, p := range moves {
 		p.Kill()
 	}
+	return s.addLocalStates()
+}
+
+// addLocalStates adds the state of every local job to those that are hashed.
+func (s *set) addLocalStates() error {
 	jobs, err := os.ReadDir(filepath.Join(s.dir, "state", "jobs"))
 	for _, job := range jobs {
 		if job.IsDir() { // The others are the jobs' keys.
@@ -220,7 +231,7 @@ func checkCopies(n *released.Node) error {
 		return err
 	}
 	defer api.Close()
-	check := client.DerivedJob{ID: "check", Verify: "checksum"}
+	check := client.DerivedJob{ID: "check", Verify: "reread"}
 	if _, err := api.Derive(context.Background(), "damaged", check); err != nil {
 		return err
 	}

@@ -31,11 +31,12 @@ func main() {
 
 // release holds the paths used while recording a release.
 type release struct {
-	format int    // version of its data directories
-	tree   string // source tree
-	bin    string // directory of the built programs
-	out    string // output directory under test/testdata/released
-	work   string
+	program string // its binary
+	format  int    // version of its data directories
+	tree    string // source tree
+	bin     string // directory of the built programs
+	out     string // output directory under test/testdata/released
+	work    string
 }
 
 func run(commit string) (err error) {
@@ -54,7 +55,11 @@ func run(commit string) (err error) {
 	if listed < 0 {
 		return fmt.Errorf("%s is not a known release; add it to test/binary/releases.go", short)
 	}
-	r := &release{format: binary.Releases[listed].Format, out: filepath.Join(folder, short)}
+	program, err := binary.Released(binary.Releases[listed].Commit)
+	if err != nil {
+		return err
+	}
+	r := &release{program: program, format: binary.Releases[listed].Format, out: filepath.Join(folder, short)}
 	// Paths end up in the recorded state, so they must be the same on every machine.
 	r.work = "/tmp/brigade-released"
 	if err := os.Mkdir(r.work, 0o700); err != nil {
@@ -75,15 +80,16 @@ func run(commit string) (err error) {
 	if err := r.build("statehash", "./test/released/replay/cmd"); err != nil {
 		return err
 	}
+	var failures error
 	for _, s := range scenarios {
 		if s.minFormat > r.format {
 			continue
 		}
 		if err := r.record(s); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", s.name, err))
 		}
 	}
-	return nil
+	return failures
 }
 
 func exists(path string) bool {
@@ -110,12 +116,9 @@ func (r *release) addTestCode(today string) error {
 	return err
 }
 
-// build builds one of the release's programs, unless it has done so before.
+// build builds one of the release's programs.
 func (r *release) build(name, pkg string) error {
 	path := filepath.Join(r.bin, name)
-	if exists(path) {
-		return nil
-	}
 	_, err := output("env", "CGO_ENABLED=0", "go", "-C", r.tree, "build", "-trimpath", "-o", path, pkg)
 	return err
 }
@@ -126,12 +129,18 @@ func (r *release) recordSurface() error {
 	if exists(surface) {
 		return nil
 	}
+	files, err := output("git", "-C", r.tree, "grep", "--files-with-matches", "^func TestReleased", "api", "cmd")
+	if err != nil {
+		return err
+	}
 	if err := os.MkdirAll(surface, 0o755); err != nil {
 		return err
 	}
-	_, err := output("env", "BRIGADE_SURFACE="+surface, "go", "-C", r.tree, "test", "-count=1", "-vet=off", "-run", "^TestReleased",
-		"./api", "./cmd/...")
-	if err != nil {
+	args := []string{"BRIGADE_SURFACE=" + surface, "go", "-C", r.tree, "test", "-count=1", "-vet=off", "-run", "^TestReleased"}
+	for file := range strings.FieldsSeq(files) {
+		args = append(args, "./"+filepath.Dir(file))
+	}
+	if _, err := output("env", args...); err != nil {
 		return errors.Join(err, os.RemoveAll(surface))
 	}
 	return nil
@@ -147,6 +156,7 @@ type scenario struct {
 var scenarios = []scenario{
 	{"alone", 1, alone}, {"three", 1, three}, {"recovered", 1, recovered}, {"imports", 1, imports}, {"migration", 3, migration},
 	{"guards", 4, nodeGuards}, {"imports-guards", 4, localGuards},
+	{"imports-records", 5, localRecords}, {"invited", 5, invited}, {"users", 5, users},
 }
 
 // record creates the archive and the trace of a scenario, if they do not exist yet.
@@ -177,9 +187,6 @@ func (r *release) record(sc scenario) error {
 
 // archive runs a scenario and packs the files that it leaves.
 func (r *release) archive(sc scenario, base string) error {
-	if err := r.build("brigade", "./cmd/brigade"); err != nil {
-		return err
-	}
 	s, err := r.newSet(sc.name)
 	if err != nil {
 		return err

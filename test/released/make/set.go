@@ -35,7 +35,7 @@ func (r *release) newSet(name string) (*set, error) {
 	s := &set{release: r, dir: filepath.Join(r.work, name), store: store, let: map[string]int{}}
 	machine := filepath.Join(r.work, "machine-id")
 	s.program = &released.Program{
-		Path: filepath.Join(r.bin, "brigade"), Dir: s.dir, Env: append(store.Environment(), secrets()...),
+		Path: r.program, Dir: s.dir, Env: append(store.Environment(), secrets()...),
 		// Jobs with local files record the machine ID, so substitute a fake one.
 		Wrap: []string{"unshare", "--mount", "sh", "-c", `mount --bind "$0" /etc/machine-id && exec "$@"`, machine},
 	}
