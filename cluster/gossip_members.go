@@ -78,11 +78,17 @@ type nodeMeta struct {
 	Stopped    bool   `json:"b,omitempty"`
 	Stopping   bool   `json:"x,omitempty"`
 	Former     string `json:"o,omitempty"`
-	Temporary  bool   `json:"y,omitempty"`
+	Temporary  bool   `json:"-"`
+	// TemporaryPeer replaces Peer in the encoded metadata of a temporary node. Releases up to 0.8.0
+	// therefore reject that node, instead of taking it for a permanent one.
+	TemporaryPeer string `json:"y,omitempty"`
 }
 
 // encode returns the metadata as JSON, or an error if it is too large for gossip.
 func (m nodeMeta) encode() ([]byte, error) {
+	if m.Temporary && m.Peer != "" {
+		m.TemporaryPeer, m.Peer = m.Peer, ""
+	}
 	text, err := json.Marshal(m)
 	if err != nil {
 		return nil, fmt.Errorf("encode node metadata: %w", err)
@@ -122,6 +128,9 @@ func readMember(name, gossip string, text []byte) (Member, error) {
 	var m nodeMeta
 	if err := json.Unmarshal(text, &m); err != nil {
 		return Member{}, fmt.Errorf("read metadata of node %s: %w", id, err)
+	}
+	if m.TemporaryPeer != "" {
+		m.Temporary, m.Peer = true, m.TemporaryPeer
 	}
 	if m.Peer == "" {
 		return Member{}, errors.New("node " + id + " announced no peer address")

@@ -129,6 +129,7 @@ func (n *network) dropForeignMembers(cluster string) {
 func (n *Node) refreshLoop(ctx context.Context) {
 	var kept []Member
 	for range tick.Every(ctx, min(refreshInterval, n.net.conf.Timing.Probe/2)) {
+		n.net.forgetVanished(time.Now())
 		err := n.refreshSelf()
 		if errors.Is(err, ErrOtherCluster) {
 			n.stuck(err)
@@ -361,7 +362,7 @@ func (n *network) rejoinTargets(ctx context.Context) (targets []string, err erro
 		}
 	}
 	for _, m := range n.table.all() {
-		if !m.Alive && !m.Leaving && m.Gossip != "" {
+		if m.missed() && m.Gossip != "" {
 			add(m.Gossip)
 		}
 	}

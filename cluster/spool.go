@@ -20,7 +20,7 @@ func (n *Node) ShareSpool(local *spool.Local) *spool.Shared {
 		return spool.NewShared(local, spool.Config{})
 	}
 	s := spool.NewShared(local, spool.Config{
-		Cluster: spoolCluster{n}, Transport: n.net.rpc, Logger: n.net.log,
+		Cluster: spoolCluster{n}, Transport: n.net.rpc, Logger: n.net.log, Temporary: n.net.conf.Temporary,
 		RepairInterval: n.net.conf.Timing.Replenish, RetryInterval: n.net.conf.Timing.Rejoin,
 	})
 	n.net.run(s.CopySingles)
@@ -34,7 +34,7 @@ type spoolCluster struct{ node *Node }
 func (s spoolCluster) Peers() (peers []spool.Peer) {
 	own := s.node.net.identity.cluster()
 	for _, m := range s.node.net.table.alive() {
-		peers = append(peers, spool.Peer{ID: m.ID, Start: m.Start, Eligible: m.Cluster == own && !m.Leaving})
+		peers = append(peers, spool.Peer{ID: m.ID, Start: m.Start, Eligible: m.holdsSegments(own)})
 	}
 	return peers
 }
@@ -72,7 +72,7 @@ func (s spoolCluster) HoldersAway() bool {
 	alive, anyDead := map[string]bool{}, false
 	for _, m := range s.node.Members() {
 		alive[m.ID] = m.Alive
-		anyDead = anyDead || !m.Alive && !m.Leaving
+		anyDead = anyDead || m.missed()
 	}
 	// The Raft configuration is full, so some nodes with spools may not be in it. Any dead node
 	// then counts.

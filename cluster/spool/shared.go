@@ -53,8 +53,8 @@ type Cluster interface {
 type Peer struct {
 	ID    string
 	Start uint64 // changes when the node restarts
-	// Eligible is set if the node may store copies, because it belongs to this cluster and is not
-	// leaving.
+	// Eligible is set if the node may store copies, because it belongs to this cluster and is
+	// neither leaving nor temporary.
 	Eligible bool
 }
 
@@ -65,6 +65,8 @@ type Config struct {
 	Logger         *slog.Logger
 	RepairInterval time.Duration // interval between routine checks by MaintainReplicas
 	RetryInterval  time.Duration // interval between attempts by CopySingles
+	// Temporary is set if this node's disk may vanish. Its local spool is then only a cache.
+	Temporary bool
 }
 
 // Shared is a replicated spool. It stores each segment on two nodes, and fetches missing segments
@@ -106,8 +108,11 @@ func (s *Shared) HoldersAway() bool { return s.conf.Cluster != nil && s.conf.Clu
 // Put stores data durably on this node and, if another node is alive, on a second one, and returns
 // its name. During a hand-over it stores data on two other nodes. It waits up to a minute for nodes
 // that gossip lists as alive. Errors are those of Local.Put, and also wrap ErrFull if every
-// other node is full.
+// other node is full. A temporary node stores data only on other nodes; see ErrNotStored.
 func (s *Shared) Put(ctx context.Context, data []byte) ([32]byte, error) {
+	if s.conf.Temporary {
+		return s.putOnPeers(ctx, data)
+	}
 	s.closing.RLock()
 	name, err := s.local.Put(ctx, data)
 	closed := len(s.handOvers) > 0
@@ -157,8 +162,18 @@ func (s *Shared) copyToPeers(ctx context.Context, name [32]byte, data []byte, co
 // succeeds if any accepted it. It returns ErrNoSuccessor if no peer remains, and wraps ErrFull only
 // if all remaining peers are full.
 func (s *Shared) sendToFirst(ctx context.Context, name [32]byte, data []byte, copies int) error {
+	stored, err := s.sendCopies(ctx, name, data, copies)
+	if stored > 0 {
+		return nil
+	}
+	return err
+}
+
+// sendCopies is like sendToFirst, but returns the number of nodes that accepted the segment, and an
+// error if they are too few.
+func (s *Shared) sendCopies(ctx context.Context, name [32]byte, data []byte, copies int) (stored int, err error) {
 	var failures []error
-	stored, full := 0, 0
+	full := 0
 	for _, id := range s.peersFor(name) {
 		var remote *rpc.Error
 		switch err := s.send(ctx, id, name, data); {
@@ -172,18 +187,16 @@ func (s *Shared) sendToFirst(ctx context.Context, name [32]byte, data []byte, co
 			failures = append(failures, err)
 		}
 		if stored == copies {
-			break
+			return stored, nil
 		}
 	}
 	switch {
-	case stored > 0:
-		return nil
 	case len(failures) == 0:
-		return ErrNoSuccessor
+		return stored, ErrNoSuccessor
 	case full == len(failures):
-		return fmt.Errorf("%w on every other node: %w", ErrFull, errors.Join(failures...))
+		return stored, fmt.Errorf("%w on every other node: %w", ErrFull, errors.Join(failures...))
 	}
-	return errors.Join(failures...)
+	return stored, errors.Join(failures...)
 }
 
 func (s *Shared) send(ctx context.Context, nodeID string, name [32]byte, data []byte) error {
