@@ -180,6 +180,9 @@ func (pt *preflightTracker) evaluate(job *fsm.Job, key protocol.JobKey, p *proto
 	if side, how := pt.places.differs(job, recorded, key, p); side != "" {
 		return Eligibility{Side: side, Class: string(store.Misconfigured), Reason: how, placeLost: true}
 	}
+	if pt.sessions.mayVanish(job, p) && !sharesChosenDisk(recorded, key.Pass, p) {
+		return temporaryDisk()
+	}
 	if recorded.Pass != key.Pass {
 		return Eligibility{verdict: undecided}.withReason(message.New("node.others_pending", "waiting for the preflight checks of other nodes"))
 	}

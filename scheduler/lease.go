@@ -118,7 +118,11 @@ func (lk *leaseKeeper) expire() (orphans []fsm.TaskEpoch) {
 	now := lk.cfg.Clock.Monotonic()
 	for node, s := range lk.sessions {
 		if now >= s.deadline {
-			lk.cfg.Logger.Warn("node stopped reporting, reassigning its tasks", "node", node)
+			log := lk.cfg.Logger.Warn
+			if s.temporary {
+				log = lk.cfg.Logger.Info
+			}
+			log("node stopped reporting, reassigning its tasks", "node", node)
 			delete(lk.sessions, node)
 			s.wake()
 			lk.limits.WakeHolders()

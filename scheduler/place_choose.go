@@ -93,7 +93,7 @@ func (pc *placeChooser) candidates(job *fsm.Job, key protocol.JobKey) (found []p
 		s := pc.sessions[node]
 		p, known := s.preflights[key]
 		switch {
-		case s.excluded(job):
+		case s.excluded(job), pc.sessions.mayVanish(job, &p.Preflight):
 		case known && p.OK && place.PathsOf(&p.Preflight) != (place.Paths{}):
 			found = append(found, place.Candidate{Preflight: p.Preflight, Node: node})
 			oldest = min(oldest, p.at)
@@ -185,6 +185,9 @@ func (pc *placeChooser) chooseFirst(job *fsm.Job, key protocol.JobKey, found []p
 	if s := pc.sessions[anchor.Node]; s != nil {
 		p, known := s.preflights[key]
 		failure, reported = p.Reason, known
+		if pc.sessions.mayVanish(job, &p.Preflight) {
+			failure = temporaryDisk().Reason
+		}
 	}
 	switch {
 	case own >= 0:

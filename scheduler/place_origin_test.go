@@ -28,6 +28,8 @@ type host struct {
 	lacks  bool          // the source does not exist
 	delay  time.Duration // of the pre-flight
 
+	temporary bool
+
 	opened, running atomic.Int64
 	stop            func()
 }
@@ -55,7 +57,7 @@ func (h *host) start(r *rig) *host {
 		return transfer.ErrStopped
 	})
 	w := worker.New(worker.Config{
-		Node: h.id, Name: "name-" + h.id, Labels: h.labels, Runner: run, Leader: r.leader, Open: open, Slots: 1,
+		Node: h.id, Name: "name-" + h.id, Labels: h.labels, Runner: run, Leader: r.leader, Open: open, Slots: 1, Temporary: h.temporary,
 		Clock: bubbleClock{}, Spool: r.spool, Logger: slog.New(slog.DiscardHandler),
 	})
 	done := make(chan error, 1)

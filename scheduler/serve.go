@@ -96,7 +96,7 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 	}
 	s.started, s.deadline = req.Started, now+sv.cfg.leaseTTL()
 	s.leaving = s.leaving || req.Stopping
-	s.name, s.labels = req.Name, req.Labels
+	s.name, s.labels, s.temporary = req.Name, req.Labels, req.Temporary
 	for _, p := range req.Preflights {
 		if p.Bucket {
 			sv.preflight.releaseBucket(s, &p)

@@ -27,6 +27,8 @@ type session struct {
 	name   string           // node name in the latest call
 	labels placement.Labels // node labels in the latest call
 
+	temporary bool // the node is a temporary worker
+
 	seq     uint64 // sequence number of the latest poll
 	waiting bool   // whether that poll is still waiting for a response
 	leaving bool   // whether the process is shutting down and wants no more tasks

@@ -51,6 +51,8 @@ type SyncRequest struct {
 	// Name and Labels are matched against each job's placement. Older versions send neither.
 	Name   string           `json:"name,omitempty"`
 	Labels placement.Labels `json:"labels,omitempty"`
+	// Temporary is set if the node may vanish at any moment, together with its disks.
+	Temporary bool `json:"temporary,omitempty"`
 
 	Level   int           `json:"level,omitempty"` // highest feature level that the worker supports; polls only
 	Slots   int           `json:"slots,omitempty"` // maximum number of concurrent tasks

@@ -76,6 +76,8 @@ type Config struct {
 	// Name and Labels, together with Node, determine which jobs the node is eligible for.
 	Name   string
 	Labels placement.Labels
+	// Temporary is set if the node may vanish at any moment, together with its disks.
+	Temporary bool
 }
 
 // catchPanics wraps Open and Renew so that a panic fails only the current task.

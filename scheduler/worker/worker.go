@@ -77,7 +77,7 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Ledger", "Name", "Labels", "TimeScale")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Ledger", "Name", "Labels", "TimeScale", "Temporary")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails
@@ -108,8 +108,12 @@ func (w *Worker) Run(parent context.Context) error {
 	w.pollUntil(ctx)
 	w.deregister(ctx)
 	superseded := errors.Is(context.Cause(ctx), protocol.ErrSuperseded)
+	aborted := ctx.Err() != nil && !superseded
 	cancel(nil)
 	fence.Wait()
+	if aborted && w.cfg.Temporary {
+		w.handBack(parent)
+	}
 	if !returnsInTime(w.workers.Wait) {
 		w.cfg.Logger.Warn("abandoning work that is stuck in a system call; check for a hung mount", "tasks", w.loseAll())
 	}
@@ -175,6 +179,17 @@ func (w *Worker) deregister(ctx context.Context) {
 	w.seq++
 	if _, err := w.sync(ctx, protocol.SyncRequest{Seq: w.seq, Level: fsm.MaxLevel, Slots: w.cfg.Slots}); err != nil {
 		w.cfg.Logger.Warn("cannot notify the leader of the shutdown", "error", err)
+	}
+}
+
+// handBack returns the tasks that Stop has canceled, without waiting for their lease to expire. Their
+// requests in flight get as long to complete as they do after a lease has been lost.
+func (w *Worker) handBack(ctx context.Context) {
+	w.loseAll()
+	select {
+	case <-time.After(w.cfg.TimeScale.Of(protocol.LeaseTTL - protocol.WorkerTTL)):
+		w.deregister(ctx)
+	case <-ctx.Done():
 	}
 }
 
@@ -316,7 +331,7 @@ func (w *Worker) sync(ctx context.Context, req protocol.SyncRequest) (protocol.S
 	defer cancel()
 	req.Node, req.Instance, req.Term = w.cfg.Node, w.instance, w.term.Load()
 	req.Started, req.Stopping = w.started, w.stopCtx.Err() != nil
-	req.Name, req.Labels = w.cfg.Name, w.cfg.Labels
+	req.Name, req.Labels, req.Temporary = w.cfg.Name, w.cfg.Labels, w.cfg.Temporary
 	sent := w.cfg.Clock.Monotonic()
 	resp, err := w.cfg.Leader.Sync(ctx, req)
 	switch {

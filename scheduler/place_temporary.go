@@ -1,0 +1,41 @@
+package scheduler
+
+import (
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// mayVanish reports whether the destination in a preflight is on a disk of a temporary worker that
+// the job does not name. Such a preflight never determines the job's directories.
+func (tab sessionTable) mayVanish(job *fsm.Job, p *protocol.Preflight) bool {
+	s := tab[p.Sender]
+	if s == nil || !s.temporary {
+		return false
+	}
+	named := len(ruleOf(job).Nodes) > 0 && s.eligible(job)
+	return isOwnDisk(p.Destination) && !named
+}
+
+// isOwnDisk reports whether dir is a directory that is not known to be on a network file system.
+func isOwnDisk(dir *store.Identity) bool { return dir != nil && dir.Source == "" }
+
+// sharesChosenDisk reports whether a node's destination is on the volume that another node has
+// supplied for the pass, because both run on one machine.
+func sharesChosenDisk(recorded place.Record, pass uint64, p *protocol.Preflight) bool {
+	if recorded.Pass != pass || recorded.Destination == nil {
+		return false
+	}
+	chosenElsewhere := recorded.Node != "" && recorded.Node != p.Sender
+	sameVolume := p.Destination.Volume != "" && p.Destination.Volume == recorded.Destination.Volume
+	return chosenElsewhere && sameVolume
+}
+
+// temporaryDisk returns the eligibility of a node for which mayVanish is true.
+func temporaryDisk() Eligibility {
+	e := Eligibility{Side: string(store.RoleDestination), Class: string(store.Misconfigured)}
+	return e.withReason(message.New("node.temporary_disk",
+		"the destination is on the disk of a temporary worker; to write there anyway, name that node in placement.nodes"))
+}
