@@ -75,12 +75,16 @@ func (svc *Service) Openable(j *fsm.Job) error {
 
 // Adopt implements job.Host.
 func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error {
+	around, err := svc.surroundingsOf(ctx, j, o)
+	if err != nil {
+		return err
+	}
 	if o.Work.Move != nil {
 		if why := svc.forbidsMove(""); why != "" {
 			return errors.New(why)
 		}
-		if why := svc.opposesMove(j.Root(), o.Preflight.Ends); why != "" { // The two were submitted at the same time.
-			return errors.New(why)
+		if around.Opposed != "" { // The two were submitted at the same time.
+			return errors.New(around.Opposed)
 		}
 		o.Work.Move.Forbids = svc.forbidsMove
 	}
@@ -99,24 +103,16 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if o.Work.Deletes != nil && svc.Machine.Level() < 3 {
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
 	}
-	var records []*fsm.Destination
-	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
-	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
+	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, around.Directories, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
-	if j.Guard != nil && j.Guard.Moved && o.Work.BackupDir == "" && moved.Concerns(o.Work) && svc.Machine.ShowsView() {
-		return errors.New("this node does not replicate the Raft log, so it does not know which objects at the destination " +
-			"another job has moved there; set backup_dir to let it take part")
-	}
-	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends)
+	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends, around.Movers)
 }
 
 // accountForMoves makes a job aware of the objects that the cluster has moved to its destination.
-func (svc *Service) accountForMoves(ctx context.Context, work *transfer.Job, ends *fsm.Ends) error {
-	if ends == nil || !moved.Concerns(work) {
+func (svc *Service) accountForMoves(ctx context.Context, work *transfer.Job, ends *fsm.Ends, movers []moved.Mover) error {
+	if !moved.Concerns(work) {
 		return nil
 	}
-	var movers []moved.Mover
-	svc.Machine.Read(func(s *fsm.State) { movers = moved.Movers(s.Destinations(), &ends.Destination, s.Complete) })
 	return moved.Accounting{Spool: svc.Spool}.Account(ctx, work, ends, movers)
 }
 

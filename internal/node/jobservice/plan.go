@@ -114,7 +114,11 @@ func (svc *Service) newSurvey(j *conf.Job, sides job.Sides) *plan.Survey {
 			if work.Deletes != nil {
 				work.Deletes.Others = svc.guardWithoutRecords(&fsm.Job{ID: j.ID, Spec: spec, Origin: origin})
 			}
-			return cmp.Or(err, svc.accountForMoves(ctx, work, found.Ends))
+			if err != nil || found.Ends == nil {
+				return err
+			}
+			around := svc.surroundingsHere(surroundingsRequest{Ends: *found.Ends})
+			return svc.accountForMoves(ctx, work, found.Ends, around.Movers)
 		},
 	}
 }

@@ -49,6 +49,7 @@ func (svc *Service) Connect(c *peers.Cluster) {
 	svc.cluster = c
 	peers.Serve(c, identifyPath, svc.identifyHere)
 	peers.Serve(c, abortPath, svc.abortForPeer)
+	peers.Serve(c, surroundingsPath, svc.surroundingsForPeer)
 }
 
 // Submission validates a job file and returns the command that submits it, with its credentials

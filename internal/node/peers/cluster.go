@@ -293,17 +293,20 @@ func completeGone(machines []client.Machine, reports []map[string]goneNode) {
 	}
 }
 
-// MayLeave returns an error if no other node is alive.
+// MayLeave returns an error if no other permanent node is alive.
 func (c *Cluster) MayLeave() error {
 	var down []string
 	for _, member := range c.namedMembers() {
 		switch {
-		case member.Self || member.Leaving:
+		case member.Self || member.Leaving || member.Temporary:
 		case member.Alive:
 			return nil
 		default:
 			down = append(down, cmp.Or(member.Name, display.ShortID(member.ID)))
 		}
+	}
+	if len(down) == 0 && slices.ContainsFunc(c.Peers(), func(m cluster.Member) bool { return m.Temporary }) {
+		return Conflict("the node cannot leave", "temporary workers cannot take over the cluster; add a permanent node first")
 	}
 	if len(down) == 0 {
 		return errOnlyMember()

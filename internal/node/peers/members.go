@@ -48,7 +48,9 @@ func summarize(machines []client.Machine, voters map[string]bool) (states map[st
 	api.SetTolerance(d, voters)
 	states = map[string]int{}
 	for _, m := range machines {
-		states[m.State]++
+		if !m.Temporary || m.State == client.Alive { // A lost worker must not trigger alerts on the metrics.
+			states[m.State]++
+		}
 	}
 	return states, d.FailureTolerance
 }
@@ -63,10 +65,10 @@ func Alive(m Members) (ids []string) {
 	return ids
 }
 
-// Unreachable returns the IDs of the members that do not respond now.
+// Unreachable returns the IDs of the permanent members that do not respond now.
 func Unreachable(ctx context.Context, m Members) (ids []string) {
 	for _, machine := range m.Machines(ctx) {
-		if machine.State == client.Dead || machine.State == client.Suspect {
+		if !machine.Temporary && (machine.State == client.Dead || machine.State == client.Suspect) {
 			ids = append(ids, machine.ID)
 		}
 	}

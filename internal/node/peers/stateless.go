@@ -52,6 +52,19 @@ func (c *Cluster) followView(ctx context.Context) {
 	}
 }
 
+// RefreshView fetches the leader's view now, if this node does not hold the state. After a failure,
+// the previous view stays in effect.
+func (c *Cluster) RefreshView(ctx context.Context) {
+	if !c.raft.Apart() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
+	defer cancel()
+	if err := c.fetchView(ctx, false); err != nil {
+		c.log.Debug("cannot refresh the settings from the leader", "reason", err)
+	}
+}
+
 // leaderTerm returns the highest term in which a live member claims to be the leader, or 0.
 func (c *Cluster) leaderTerm() (term uint64) {
 	for _, member := range c.raft.Members() {
@@ -173,8 +186,12 @@ func (c *Cluster) encodeSegments(ctx context.Context) ([]byte, error) {
 }
 
 // UsedSegments returns the names of all segments that the state references. A node without the
-// state asks the leader. It fails if the node's state is behind the leader's.
+// state asks the leader. It fails if the node's state is behind the leader's. A temporary worker gets
+// no names, because its segments are only a cache.
 func (c *Cluster) UsedSegments(ctx context.Context) (map[[32]byte]bool, error) {
+	if c.self().Temporary {
+		return nil, nil
+	}
 	if !c.raft.Apart() {
 		callCtx, cancel := context.WithTimeout(ctx, CallTimeout)
 		defer cancel()

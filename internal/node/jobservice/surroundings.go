@@ -1,0 +1,125 @@
+package jobservice
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/moved"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
+)
+
+const (
+	// surroundingsPath is the call with which a stateless node asks the leader for a job's surroundings.
+	surroundingsPath    = "/jobs/surroundings"
+	surroundingsTimeout = 30 * time.Second // for all attempts; it outlasts an election
+	surroundingsAttempt = 5 * time.Second
+	surroundingsRetry   = 250 * time.Millisecond
+)
+
+// surroundings holds the facts about other jobs that a job must respect, apart from its fsm.Guard.
+// Adopt must not read other jobs from the state, because a stateless node would find none.
+type surroundings struct {
+	// Opposed is the reason why the job must not move objects, or "".
+	Opposed string `json:"opposed,omitempty"`
+	// Movers holds the jobs that have moved objects to the destination.
+	Movers []moved.Mover `json:"movers,omitempty"`
+	// Directories holds the protected directories, if the destination is a directory.
+	Directories []*fsm.Destination `json:"directories,omitempty"`
+}
+
+// surroundingsRequest is the request body for surroundingsPath.
+type surroundingsRequest struct {
+	Job   string   `json:"job"` // ID of the submitted job
+	Ends  fsm.Ends `json:"ends"`
+	Moves bool     `json:"moves,omitempty"` // the job deletes its source objects
+}
+
+// surroundingsOf returns the surroundings of an open job. A stateless node also updates its settings,
+// because the job may depend on one that has just changed.
+func (svc *Service) surroundingsOf(ctx context.Context, j *fsm.Job, o *job.Opened) (surroundings, error) {
+	req := surroundingsRequest{Job: j.Root(), Ends: *o.Preflight.Ends, Moves: o.Work.Move != nil}
+	if svc.cluster == nil || !svc.cluster.Stateless() {
+		return svc.surroundingsHere(req), nil
+	}
+	found, err := svc.surroundingsAtLeader(ctx, req)
+	if isUnknownCall(err) && !mayReplaceMoved(j, o) {
+		err = nil // Releases up to 0.8.0 lack the call.
+	}
+	if err != nil {
+		return found, fmt.Errorf("ask the leader which objects at the destination are protected: %w", err)
+	}
+	svc.cluster.RefreshView(ctx)
+	return found, nil
+}
+
+// mayReplaceMoved reports whether a job could destroy a moved object if it did not know its key.
+func mayReplaceMoved(j *fsm.Job, o *job.Opened) bool {
+	hasMoved := j.Guard != nil && j.Guard.Moved
+	return hasMoved && o.Work.BackupDir == "" && moved.Concerns(o.Work)
+}
+
+func isUnknownCall(err error) bool {
+	refusal, ok := errors.AsType[*rpc.Error](err)
+	return ok && refusal.Status == http.StatusNotFound
+}
+
+func (svc *Service) surroundingsAtLeader(ctx context.Context, req surroundingsRequest) (found surroundings, err error) {
+	ctx, cancel := context.WithTimeout(ctx, surroundingsTimeout)
+	defer cancel()
+	for range tick.NowAndEvery(ctx, surroundingsRetry) {
+		attempt, done := context.WithTimeout(ctx, surroundingsAttempt)
+		err = svc.cluster.Call(attempt, svc.cluster.Leader(), surroundingsPath, req, &found)
+		done()
+		if err == nil || isUnknownCall(err) {
+			return found, err
+		}
+	}
+	return found, cmp.Or(err, ctx.Err())
+}
+
+// surroundingsForPeer serves surroundingsPath. Only the leader's state is certain to be current.
+func (svc *Service) surroundingsForPeer(ctx context.Context, req surroundingsRequest) (surroundings, error) {
+	if err := svc.Replica.Leader.Verify(ctx); err != nil {
+		return surroundings{}, err
+	}
+	return svc.surroundingsHere(req), nil
+}
+
+// surroundingsHere reads a job's surroundings from this node's state. It omits the lists of segments
+// that the job does not need, which can be long.
+func (svc *Service) surroundingsHere(req surroundingsRequest) (found surroundings) {
+	if req.Moves {
+		found.Opposed = svc.opposesMove(req.Job, &req.Ends)
+	}
+	svc.Machine.Read(func(s *fsm.State) {
+		found.Movers = moved.Movers(s.Destinations(), &req.Ends.Destination, s.Complete)
+		if req.Ends.Destination.Server == "file" {
+			found.Directories = protectedDirectories(s.Destinations())
+		}
+	})
+	for i := range found.Movers {
+		m := &found.Movers[i]
+		m.Filled, m.At = nil, &fsm.Destination{At: m.At.At}
+	}
+	return found
+}
+
+// protectedDirectories returns the parts of the records that job.Env.FindMoves needs.
+func protectedDirectories(records []*fsm.Destination) (found []*fsm.Destination) {
+	for _, d := range records {
+		for _, w := range d.Writers {
+			if d.At.Server == "file" && w.Protected != 0 {
+				found = append(found, &fsm.Destination{At: d.At, Writers: []fsm.Writer{{Protected: w.Protected, Inode: w.Inode}}})
+				break
+			}
+		}
+	}
+	return found
+}
