@@ -88,8 +88,8 @@ func (h *invitationHandlers) list(context.Context, *request) (*response, error) 
 	h.state.Read(func(state *fsm.State) {
 		for _, v := range state.Invitations() {
 			d.Invitations = append(d.Invitations, client.Invitation{
-				ID: v.ID, State: states[v.Closed(h.now().UnixNano())], Uses: v.Uses, Used: len(v.Claims),
-				CreatedAt: time.Unix(0, v.Created).UTC(), ExpiresAt: time.Unix(0, v.Expires).UTC(),
+				ID: v.ID, State: states[v.Closed(h.now().UnixNano())], Uses: v.Uses, Used: len(v.Claims) + v.Dropped,
+				CreatedAt: time.Unix(0, v.Created).UTC(), ExpiresAt: time.Unix(0, v.Expires).UTC(), Worker: v.Worker,
 			})
 		}
 	})
@@ -116,6 +116,10 @@ func (h *invitationHandlers) add(ctx context.Context, in *request) (*response, e
 	token := auth.New(auth.DeriveID(seed), seed)
 	cmd.ID, cmd.Hash = auth.ID(token), hashOf(auth.Secret(token))
 	target := fmt.Sprintf("%s uses=%d ttl=%v", cmd.ID, cmd.Uses, time.Duration(cmd.Lifetime))
+	start := cmdline.New("node start").With("--join", h.issuer.JoinAddress(in.caller.Node))
+	if cmd.Worker {
+		target, start = target+" worker", start.With("--worker")
+	}
 	if err := h.proposer.propose(ctx, in, "invite", target, cmd); err != nil {
 		return nil, explainInviteError(err)
 	}
@@ -135,7 +139,7 @@ func (h *invitationHandlers) add(ctx context.Context, in *request) (*response, e
 	}
 	return &response{status: http.StatusCreated, document: &client.MadeInvitation{
 		ID: made.ID, Token: auth.Line(token.For(authority)), Uses: made.Uses, ExpiresAt: time.Unix(0, made.Expires).UTC(),
-		Command: cmdline.New("node start").With("--join", h.issuer.JoinAddress(in.caller.Node)).String(),
+		Command: start.String(),
 	}}, nil
 }
 
@@ -153,7 +157,10 @@ func parseNewInvitation(body []byte) (cmd fsm.PutInvitation, err error) {
 		return cmd, badRequest("an invitation can be valid for 1 second to %d days", maxInvitationDays)
 	}
 	lifetime := cmp.Or(time.Duration(wanted.TTL)*time.Second, defaultInvitationTTL)
-	return fsm.PutInvitation{Uses: cmp.Or(wanted.Uses, 1), Lifetime: int64(lifetime)}, nil
+	if !wanted.Worker {
+		wanted.Uses = cmp.Or(wanted.Uses, 1)
+	}
+	return fsm.PutInvitation{Uses: wanted.Uses, Lifetime: int64(lifetime), Worker: wanted.Worker}, nil
 }
 
 func errStandalone() error {
@@ -169,7 +176,11 @@ func explainInviteError(err error) error {
 			"%d invitations are already open; revoke one first", fsm.MaxInvitations)
 	}
 	if early, ok := errors.AsType[*fsm.LevelError](err); ok {
-		return &fsm.LevelError{What: "joining by invitation", Need: early.Need, Have: early.Have}
+		what := "joining by invitation"
+		if early.Need == fsm.WorkerLevel {
+			what = "inviting temporary workers"
+		}
+		return &fsm.LevelError{What: what, Need: early.Need, Have: early.Have}
 	}
 	return err
 }
@@ -199,6 +210,8 @@ type redemption struct {
 	Hash  []byte `json:"hash"`  // of the secret
 	Claim []byte `json:"claim"` // hash of client.JoinRequest.Claim
 	Node  string `json:"node"`  // name or ID of the new node
+
+	Worker bool `json:"worker,omitempty"` // the new node is a temporary worker
 }
 
 // redeem takes one use of an invitation, and responds with the cluster keys.
@@ -210,7 +223,7 @@ func (h *invitationHandlers) redeem(ctx context.Context, in *request) (*response
 	if h.issuer == nil {
 		return nil, errStandalone()
 	}
-	cmd := fsm.RedeemInvitation{ID: r.ID, Hash: r.Hash, Claim: r.Claim, At: h.now().UnixNano()}
+	cmd := fsm.RedeemInvitation{ID: r.ID, Hash: r.Hash, Claim: r.Claim, At: h.now().UnixNano(), Worker: r.Worker}
 	var repeated bool
 	var err error
 	h.state.Read(func(state *fsm.State) { repeated, err = state.CheckRedemption(cmd) })
@@ -233,6 +246,13 @@ func (h *invitationHandlers) redeem(ctx context.Context, in *request) (*response
 // rejectRedemption converts the reason why an invitation admits no node to a problem. It returns
 // other errors unchanged.
 func (h *invitationHandlers) rejectRedemption(in *request, err error) error {
+	switch {
+	case errors.Is(err, fsm.ErrWorkersOnly):
+		return problemf(http.StatusForbidden, client.CodeForbidden, "invitation rejected",
+			"the invitation admits only temporary workers; add --worker")
+	case errors.Is(err, fsm.ErrWorkerTooEarly):
+		return problemf(http.StatusForbidden, client.CodeForbidden, "invitation rejected", "%v", err)
+	}
 	for reason, text := range map[error]string{
 		fsm.ErrNoInvitation:      "the token is wrong, or the cluster no longer has its invitation",
 		fsm.ErrInvitationUsed:    "the invitation has already been used",
@@ -307,6 +327,7 @@ func newRedemptionRequest(r *http.Request, c Caller) (*http.Request, error) {
 	}
 	body, err = json.Marshal(redemption{
 		ID: auth.ID(token), Hash: hashOf(auth.Secret(token)), Claim: hashOf(join.Claim), Node: wire.Sanitize(join.Node, maxName),
+		Worker: join.Worker,
 	})
 	if err != nil {
 		return nil, err

@@ -73,6 +73,84 @@ spec:
     - {name: https, port: 7460, appProtocol: https}
 
 ---
+# Source: brigade/templates/workers.yaml
+# Temporary workers. Their app label keeps them out of the nodes' Services and disruption budget.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: brigade-worker
+  labels:
+    app: brigade
+    app.kubernetes.io/name: brigade
+    app.kubernetes.io/instance: "brigade"
+spec:
+  replicas: 0
+  selector:
+    matchLabels:
+      app: brigade-worker
+  template:
+    metadata:
+      labels:
+        app: brigade-worker
+        app.kubernetes.io/name: brigade
+        app.kubernetes.io/instance: "brigade"
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
+    spec:
+      terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
+      enableServiceLinks: false # Their variables would start with BRIGADE_, as the node's options do.
+      containers:
+        - name: brigade
+          image: "brigade:0.8.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - node
+            - start
+            - --data=/data/node
+            - --cluster-key-file=/etc/brigade/cluster.key
+            - --join=brigade-0.brigade,brigade-1.brigade,brigade-2.brigade
+            - --http=0.0.0.0:7460
+            - --worker
+          ports:
+            - {name: api, containerPort: 7460}
+            - {name: peer, containerPort: 7461}
+            - {name: gossip, containerPort: 7462}
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 2Gi
+          readinessProbe:
+            httpGet: {path: /readyz, port: 7460, scheme: HTTPS}
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: {path: /healthz, port: 7460, scheme: HTTPS}
+            timeoutSeconds: 5
+            failureThreshold: 10
+          securityContext:
+            runAsUser: 0
+            runAsGroup: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
+            - {name: key, mountPath: /etc/brigade, readOnly: true}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: key
+          secret:
+            secretName: "brigade-key"
+            defaultMode: 0400
+        - name: data
+          emptyDir: {}
+
+---
 # Source: brigade/templates/statefulset.yaml
 apiVersion: apps/v1
 kind: StatefulSet

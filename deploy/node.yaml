@@ -19,6 +19,9 @@
 #join: [10.0.0.1, 10.0.0.2, 10.0.0.3]
 #invitation-file: /etc/brigade/invitation
 
+# Set this to true on a machine that may vanish at any moment, such as a spot instance.
+#worker: false
+
 # Instead of inviting nodes, you can give all of them the same key file (create it with brigade
 # keygen), the number of nodes required to form a new cluster, and the addresses to join.
 #cluster-key-file: /etc/brigade/cluster.key

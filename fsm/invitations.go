@@ -14,6 +14,13 @@ const (
 	maxCertificate    = 2 << 10
 )
 
+// WorkerLevel is the lowest feature level at which temporary workers may join.
+const WorkerLevel = 5
+
+// ErrWorkerTooEarly means that the state is below WorkerLevel.
+var ErrWorkerTooEarly = errors.New("a temporary worker can join only a fully upgraded cluster; " +
+	"upgrade or remove all older nodes, and clear the setting " + SettingMaxLevel + " if it is set")
+
 // Errors with which Apply rejects a command about an invitation.
 var (
 	ErrNoInvitation       = errors.New("no such invitation")
@@ -21,18 +28,24 @@ var (
 	ErrInvitationExpired  = errors.New("the invitation has expired")
 	ErrInvitationUsed     = errors.New("the invitation has already been used")
 	ErrTooManyInvitations = errors.New("too many open invitations")
+	ErrWorkersOnly        = errors.New("the invitation admits only temporary workers")
 )
 
 // Invitation lets new nodes obtain the cluster key. It never contains the secret itself.
 type Invitation struct {
 	ID      string `json:"id"`   // 16 hex digits
 	Hash    []byte `json:"hash"` // SHA-256 of the secret
-	Uses    int    `json:"uses"` // number of nodes that it admits in all
+	Uses    int    `json:"uses"` // number of nodes that it admits in all; 0 means any number
 	Created int64  `json:"created"`
 	Expires int64  `json:"expires"` // Unix nanoseconds
 	Revoked bool   `json:"revoked,omitempty"`
 	// Claims holds the RedeemInvitation.Claim of each node that has used the invitation.
 	Claims [][]byte `json:"claims,omitempty"`
+
+	// Worker is set if the invitation admits only temporary workers.
+	Worker bool `json:"worker,omitempty" level:"5"`
+	// Dropped is the number of claims that have made room for the newest MaxInvitationUses.
+	Dropped int `json:"dropped,omitempty" level:"5"`
 }
 
 // PutInvitation creates an invitation. Creating an identical one again succeeds.
@@ -42,6 +55,8 @@ type PutInvitation struct {
 	Uses     int    `json:"uses,omitempty" level:"4"`
 	Lifetime int64  `json:"lifetime,omitempty" level:"4"` // in nanoseconds
 	At       int64  `json:"at,omitempty" level:"4"`
+	// Worker admits only temporary workers. Uses may then be 0, which admits any number.
+	Worker bool `json:"worker,omitempty" level:"5"`
 }
 
 // RevokeInvitation closes an invitation. The nodes that it has admitted are not affected.
@@ -57,6 +72,8 @@ type RedeemInvitation struct {
 	// no further use, so a node that lost the response can try again.
 	Claim []byte `json:"claim,omitempty" level:"4"`
 	At    int64  `json:"at,omitempty" level:"4"`
+	// Worker is set if the new node is a temporary worker.
+	Worker bool `json:"worker,omitempty" level:"5"`
 }
 
 // LinkAuthority stores the certificates with which a retiring key's certificate authority vouches
@@ -71,7 +88,7 @@ func (v *Invitation) Closed(now int64) error {
 	switch {
 	case v.Revoked:
 		return ErrInvitationRevoked
-	case len(v.Claims) >= v.Uses:
+	case v.Uses > 0 && len(v.Claims) >= v.Uses:
 		return ErrInvitationUsed
 	case now >= v.Expires:
 		return ErrInvitationExpired
@@ -104,6 +121,10 @@ func (s *State) CheckRedemption(c RedeemInvitation) (repeated bool, err error) {
 		return false, ErrNoInvitation
 	case len(c.Claim) != hashSize:
 		return false, invalid("claim has the wrong length (%d)", len(c.Claim))
+	case c.Worker && s.level < WorkerLevel:
+		return false, ErrWorkerTooEarly
+	case v.Worker && !c.Worker:
+		return false, ErrWorkersOnly
 	case !v.Revoked && c.At < v.Expires && containsBytes(v.Claims, c.Claim):
 		return true, nil
 	}
@@ -115,11 +136,11 @@ func containsBytes(all [][]byte, one []byte) bool {
 }
 
 func (s *State) putInvitation(c PutInvitation) error {
-	old := s.Invitation(c.ID)
+	old, unlimited := s.Invitation(c.ID), c.Worker && c.Uses == 0
 	switch {
 	case !isHexID(c.ID, tokenIDSize) || len(c.Hash) != hashSize:
 		return invalid("malformed invitation ID or hash (lengths %d and %d)", len(c.ID), len(c.Hash))
-	case c.Uses < 1 || c.Uses > MaxInvitationUses:
+	case c.Uses < 1 && !unlimited || c.Uses > MaxInvitationUses:
 		return invalid("the number of uses (%d) is out of range", c.Uses)
 	case c.Lifetime <= 0 || c.At+c.Lifetime <= c.At:
 		return invalid("invitation lifetime is out of range (%d ns)", c.Lifetime)
@@ -136,7 +157,7 @@ func (s *State) putInvitation(c PutInvitation) error {
 		}
 		all = slices.Delete(all, closed, closed+1)
 	}
-	all = append(all, &Invitation{ID: c.ID, Hash: c.Hash, Uses: c.Uses, Created: c.At, Expires: c.At + c.Lifetime})
+	all = append(all, &Invitation{ID: c.ID, Hash: c.Hash, Uses: c.Uses, Created: c.At, Expires: c.At + c.Lifetime, Worker: c.Worker})
 	s.invitations = all
 	return nil
 }
@@ -153,7 +174,12 @@ func (s *State) redeemInvitation(c RedeemInvitation) error {
 	if repeated, err := s.CheckRedemption(c); repeated || err != nil {
 		return err
 	}
-	s.changeInvitation(c.ID, func(v *Invitation) { v.Claims = append(slices.Clip(v.Claims), c.Claim) })
+	s.changeInvitation(c.ID, func(v *Invitation) {
+		v.Claims = append(slices.Clip(v.Claims), c.Claim)
+		if len(v.Claims) > MaxInvitationUses {
+			v.Claims, v.Dropped = v.Claims[1:], v.Dropped+1
+		}
+	})
 	return nil
 }
 

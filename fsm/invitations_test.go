@@ -88,3 +88,28 @@ func checkInvitations(s *State) error {
 	}
 	return nil
 }
+
+func TestWorkerInvitationAdmitsAnyNumberOfWorkers(t *testing.T) {
+	b := newBench(t)
+	group, plain := invitation(1, 0), invitation(2, 1)
+	group.Worker = true
+	worker := func(v PutInvitation, n int, at int64) RedeemInvitation {
+		return RedeemInvitation{ID: v.ID, Hash: v.Hash, Claim: fmt.Appendf(nil, "%032d", n), At: at, Worker: true}
+	}
+	b.must(RaiseLevel{Level: WorkerLevel - 1}, plain)
+	if _, err := b.m.state.CheckRedemption(worker(plain, 0, 1000)); !errors.Is(err, ErrWorkerTooEarly) {
+		t.Errorf("CheckRedemption() before the upgrade = %v, want ErrWorkerTooEarly", err)
+	}
+	b.must(RaiseLevel{Level: WorkerLevel}, group, worker(plain, 0, 1000))
+	b.refuses(redemption(group, 'a', 1000), ErrWorkersOnly)
+	for n := range MaxInvitationUses + 1 {
+		if err := b.m.state.redeemInvitation(worker(group, n, 1000)); err != nil {
+			t.Fatalf("redeemInvitation() for worker %d = %v, want nil", n, err)
+		}
+	}
+	if v := b.m.state.Invitation(group.ID); len(v.Claims) != MaxInvitationUses || v.Dropped != 1 {
+		t.Errorf("%d claims are kept and %d dropped, want %d and 1", len(v.Claims), v.Dropped, MaxInvitationUses)
+	}
+	b.unchanged(worker(group, MaxInvitationUses, 1000))
+	b.refuses(worker(group, -1, 1100), ErrInvitationExpired)
+}

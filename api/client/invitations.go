@@ -15,6 +15,8 @@ import (
 type NewInvitation struct {
 	Uses int   `json:"uses,omitempty"`        // Number of nodes that may join, up to 1,000; 0 means 1.
 	TTL  int64 `json:"ttl_seconds,omitempty"` // Lifetime in seconds, up to 365 days; 0 means one hour.
+	// Whether only temporary workers may join. Zero uses then admit any number of them.
+	Worker bool `json:"worker,omitempty"`
 }
 
 // MadeInvitation is the response to POST /v1/invitations. It is the only response that contains the
@@ -22,7 +24,7 @@ type NewInvitation struct {
 type MadeInvitation struct {
 	ID        string    `json:"id"`
 	Token     string    `json:"token"` // The secret that a new node asks for.
-	Uses      int       `json:"uses"`  // Number of nodes that may join.
+	Uses      int       `json:"uses"`  // Number of nodes that may join; 0 means any number.
 	ExpiresAt time.Time `json:"expires_at"`
 	Command   string    `json:"command"` // The command line to run on a new machine.
 }
@@ -39,10 +41,11 @@ const (
 type Invitation struct {
 	ID        string    `json:"id"`
 	State     string    `json:"state"` // One of open, used, expired or revoked.
-	Uses      int       `json:"uses"`  // Number of nodes that may join in all.
+	Uses      int       `json:"uses"`  // Number of nodes that may join in all; 0 means any number.
 	Used      int       `json:"used"`  // Number of nodes that have received the cluster key.
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"`
+	Worker    bool      `json:"worker,omitempty"` // Whether only temporary workers may join.
 }
 
 // InvitationList is the response to GET /v1/invitations, oldest first.
@@ -85,6 +88,8 @@ type JoinRequest struct {
 	// A random value that the new node keeps until it has stored the keys. Repeating a request with
 	// the same claim takes no further use of the invitation.
 	Claim string `json:"claim"`
+	// Whether the new node is a temporary worker.
+	Worker bool `json:"worker,omitempty"`
 }
 
 // JoinResponse is the response to POST /v1/join.

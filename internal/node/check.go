@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -16,7 +17,8 @@ import (
 // running in its data directory has stopped. It checks the key and the addresses, and changes
 // nothing.
 func Check(cfg *Config) error {
-	err := cfg.checkNotFounder()
+	dir := &cluster.Dir{Path: cfg.DataDir}
+	err := cmp.Or(cfg.checkRole(dir.HasState()), cfg.checkNotFounder())
 	switch {
 	case err != nil:
 	case cfg.lacksManagedKey() && len(cfg.Join) > 0:

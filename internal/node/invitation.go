@@ -153,7 +153,7 @@ func (n *node) redeemInvitation(ctx context.Context) ([]keyring.Key, error) {
 	if err != nil {
 		return nil, err
 	}
-	request := client.JoinRequest{Node: cmp.Or(n.cfg.Name, n.dir.NodeID), Claim: claim}
+	request := client.JoinRequest{Node: cmp.Or(n.cfg.Name, n.dir.NodeID), Claim: claim, Worker: n.cfg.Temporary}
 	var logged time.Time
 	for range tick.NowAndEvery(ctx, redeemEvery) {
 		keys, final, err := redeemAtAny(ctx, n.cfg.Join, invitation, request)

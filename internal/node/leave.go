@@ -184,6 +184,9 @@ func (n *node) prepareToLeave(a *leaveAttempt) error {
 	drainCtx, cancelDrain := context.WithTimeout(ctx, n.drainTimeout())
 	n.worker.pause(drainCtx)
 	cancelDrain()
+	if n.cfg.Temporary {
+		return nil // Its segments are only a cache.
+	}
 
 	h := n.replica.Shared.BeginHandOver(true)
 	a.set(client.LeaveHandingOver, func() { a.handOver = h })

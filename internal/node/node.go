@@ -159,7 +159,13 @@ func Run(cfg *Config, p Process) error {
 
 // start assembles the node and starts it. The API comes last, so that it never sees a partial node.
 func (n *node) start(ctx context.Context, listener net.Listener) error {
+	if err := n.cfg.checkRole(n.dir.HasState()); err != nil {
+		return err
+	}
 	if err := n.obtainKey(ctx); err != nil {
+		return err
+	}
+	if err := n.cfg.recordRole(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
@@ -344,7 +350,9 @@ func (n *node) startLoops(ctx context.Context) {
 	n.running.Go(func() { n.followSettings(ctx) })
 	n.running.Go(func() { n.systemd.Run(ctx, n.serviceStatus) })
 	n.running.Go(func() { notices.Watch(ctx, r, n.members) })
-	n.running.Go(func() { notices.WatchForNoLeader(ctx, r, n.members, n.notices) })
+	if !n.cfg.Temporary { // A worker that is cut off would report a healthy cluster.
+		n.running.Go(func() { notices.WatchForNoLeader(ctx, r, n.members, n.notices) })
+	}
 	n.running.Go(func() { n.jobs.RunURLSealing(ctx) })
 	n.running.Go(func() { n.jobs.RunRetention(ctx) })
 	n.running.Go(func() { n.jobs.RunMigrations(ctx) })
@@ -383,7 +391,7 @@ func (n *node) self() client.Machine {
 	m := client.Machine{
 		ID: n.dir.NodeID, Name: n.cfg.Name, Address: n.address, API: n.address, State: client.Alive, Role: peers.RoleVoter, Slots: job.TaskSlots,
 		BytesPerSecond: n.writeRate.BytesPerSecond(), Version: buildinfo.Version(), Leave: n.activeLeave(),
-		Usage: n.usage.Usage(),
+		Usage: n.usage.Usage(), Temporary: n.cfg.Temporary,
 	}
 	if warnings := n.log.warnings.Recent(); len(warnings) > 0 {
 		m.Activity = &client.MachineActivity{Warnings: warnings}

@@ -51,7 +51,12 @@ func (n *node) shutdown(s *process.Stopper, err error) error {
 
 // drainTimeout returns how long tasks may take to settle the objects in flight during a shutdown or
 // drain.
-func (n *node) drainTimeout() time.Duration { return n.stopBudget(drainReserve) }
+func (n *node) drainTimeout() time.Duration {
+	if n.cfg.Temporary {
+		return min(temporaryDrain, n.stopBudget(drainReserve))
+	}
+	return n.stopBudget(drainReserve)
+}
 
 // stopBudget returns --stop-timeout less a reserve, but at least half of it.
 func (n *node) stopBudget(reserve time.Duration) time.Duration {
@@ -78,6 +83,10 @@ func (n *node) drainAndClose(ctx context.Context, err error) error {
 func (n *node) drain(ctx context.Context) {
 	handOverCtx, cancelHandOver := context.WithTimeout(ctx, n.stopBudget(stopReserve))
 	defer cancelHandOver()
+	if n.cfg.Temporary { // It has neither a vote nor segments.
+		n.worker.stop(handOverCtx)
+		return
+	}
 	drainCtx, cancelDrain := context.WithTimeout(ctx, n.drainTimeout())
 	var steps sync.WaitGroup
 	steps.Go(func() { n.handOverVote(handOverCtx) })
@@ -99,7 +108,7 @@ func (n *node) watchQuorum(ctx context.Context, abort func()) {
 	misses := 0
 	for range tick.Every(ctx, quorumCheckEvery) {
 		misses++
-		if n.replica.Raft.Quorate() {
+		if n.replica.Raft.Quorate() || n.replica.Raft.Apart() { // A stateless node knows only that there is a leader.
 			misses = 0
 		}
 		if misses == maxQuorumMisses {

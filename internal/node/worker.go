@@ -37,7 +37,7 @@ func newWorkerLoop(n *node) *workerLoop {
 // run runs workers until ctx ends or stop is called.
 func (l *workerLoop) run(ctx context.Context) error {
 	defer close(l.ended)
-	if err := l.prepare(ctx); err != nil && ctx.Err() == nil {
+	if err := l.prepare(ctx); err != nil && ctx.Err() == nil && l.leaving.Err() == nil {
 		return err
 	}
 	l.node.checkDisk()
@@ -54,6 +54,12 @@ func (l *workerLoop) run(ctx context.Context) error {
 // to it. After that, every node periodically sweeps the segments that are old enough.
 func (l *workerLoop) prepare(ctx context.Context) error {
 	n := l.node
+	if n.cfg.Temporary {
+		waitCtx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(l.leaving, cancel)()
+		return n.awaitUpgradedCluster(waitCtx)
+	}
 	if n.cluster != nil {
 		return nil
 	}
@@ -80,7 +86,7 @@ func (l *workerLoop) runWorker(ctx context.Context) error {
 		Node: n.dir.NodeID, Runner: n.engine, Leader: leader, Open: stores.Open, Renew: n.jobs.Renew, Spool: n.replica.Spool,
 		Slots: job.TaskSlots, Unable: n.blame, Logger: logging.Worker.Logger(n.logger), Name: n.cfg.Name, Labels: n.cfg.Labels,
 		ListBuckets: stores.ListBuckets, SetUpBucket: stores.SetUpBucket, Watch: stores.Watch, TimeScale: n.process.TimeScale,
-		Ledger: stores.Ledger,
+		Ledger: stores.Ledger, Temporary: n.cfg.Temporary,
 	})
 	workerCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -237,6 +243,9 @@ func (n *node) checkDisk() {
 // spool is never the task's fault. If this node's disk is full, the node stops working. If all
 // other nodes are full, no second copy can be stored and the job cannot continue.
 func (n *node) blame(err error) worker.Blame {
+	if errors.Is(err, spool.ErrNotStored) {
+		return worker.BlameJob
+	}
 	if !errors.Is(err, spool.ErrFull) {
 		return worker.BlameTask
 	}

@@ -21,6 +21,8 @@ type Machine struct {
 	Role    string `json:"role"`
 	Busy    int    `json:"busy"` // Busy is the number of tasks that the node holds.
 	Disk    string `json:"disk"`
+
+	Temporary bool `json:"temporary"`
 }
 
 // Node returns the node with the given ID, or the zero value if there is none.

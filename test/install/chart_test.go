@@ -77,6 +77,7 @@ func TestChartRejectsUnsafeValues(t *testing.T) {
 		"replicas=64":                     "/replicas",
 		"podSecurityContext.runAsUser=1":  "podSecurityContext.fsGroup",
 		"podSecurityContext.fsGroup=-1":   "/podSecurityContext/fsGroup",
+		"workers.replicas=-1":             "/workers/replicas",
 		"replica=5":                       "'replica' not allowed",
 		"podLabels.app=other":             "'app'",
 		"metrics.podMonitor.enabled=true": "/metrics/podMonitor/secret",
@@ -96,6 +97,21 @@ func TestChartSetsTheUser(t *testing.T) {
 	for _, want := range []string{"runAsUser: 1000680000", "runAsGroup: 100", "runAsNonRoot: true", "fsGroup: 1000680001", "- 2000"} {
 		if !strings.Contains(got.Stdout, want+"\n") {
 			t.Errorf("helm template printed no line %q; stderr: %s", want, got.Stderr)
+		}
+	}
+}
+
+func TestChartScalesWorkers(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		"":                        "spec:\n  replicas: 0\n",
+		"workers.replicas=7":      "spec:\n  replicas: 7\n",
+		"workers.autoscaled=true": "spec:\n  selector:\n",
+	} {
+		_, rest, _ := strings.Cut(render(t, values).Stdout, "kind: Deployment\n")
+		got, _, _ := strings.Cut(rest, "\n---")
+		if !strings.Contains(got, want) || !strings.Contains(got, "- --worker\n") {
+			t.Errorf("helm template --set %s rendered this Deployment, want workers and %q:\n%s", values, want, got)
 		}
 	}
 }

@@ -22,6 +22,7 @@ func NewNodeInvite(env *cli.Env) *cobra.Command {
 	f := &clientFlags{}
 	var uses int
 	var ttl string
+	var worker bool
 	cmd := &cobra.Command{
 		Use: "invite", Short: "Invite another machine to join the cluster",
 		Long: `Create an invitation, and print its token and the command to run on the new
@@ -31,7 +32,8 @@ so keep the token secret. You need the admin role.
 Only the token is written to stdout. It cannot be shown again, because the
 cluster stores only its hash.`,
 		Example: `  brigade node invite
-  brigade node invite --uses 20 --ttl 1d > invitation`,
+  brigade node invite --uses 20 --ttl 1d > invitation
+  brigade node invite --worker --ttl 30d > invitation`,
 		Args: term.KnownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			lifetime, err := parseLifetime(ttl)
@@ -41,8 +43,12 @@ cluster stores only its hash.`,
 			case uses < 1 || uses > fsm.MaxInvitationUses:
 				return exitcode.BadFlag("uses", "%d is out of range; allowed: 1 to %d", uses, fsm.MaxInvitationUses)
 			}
+			wanted := client.NewInvitation{Uses: uses, TTL: int64(lifetime / time.Second), Worker: worker}
+			if worker && !cmd.Flags().Changed("uses") {
+				wanted.Uses = 0
+			}
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *client.Client) error {
-				return a.invite(ctx, cmd, c, client.NewInvitation{Uses: uses, TTL: int64(lifetime / time.Second)})
+				return a.invite(ctx, cmd, c, wanted)
 			})
 		},
 
@@ -51,6 +57,7 @@ cluster stores only its hash.`,
 	f.register(cmd.PersistentFlags())
 	cmd.Flags().IntVar(&uses, "uses", 1, "let `N` machines join with this invitation")
 	cmd.Flags().StringVar(&ttl, "ttl", "1h", "expire the invitation after `DURATION`, from 1s to 365d")
+	cmd.Flags().BoolVar(&worker, "worker", false, "admit only temporary workers, and by default any number of them")
 	cmd.AddCommand(newInviteList(a, f), newInviteRevoke(a, f))
 	return cmd
 }
@@ -63,9 +70,20 @@ func (a *app) invite(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	}
 	if !term.WantsJSON(cmd) {
 		fmt.Fprintf(a.Err, "On the new machine, run:\n\n  %s\n\nIt asks for this token, which admits %s until %s:\n\n",
-			display.Printable(made.Command), display.Plural(int64(made.Uses), "machine", "machines"), made.ExpiresAt.Format(time.RFC3339))
+			display.Printable(made.Command), admitted(made.Uses, wanted.Worker), made.ExpiresAt.Format(time.RFC3339))
 	}
 	return a.print(cmd, made, "%s", made.Token)
+}
+
+// admitted describes the machines that an invitation admits.
+func admitted(uses int, worker bool) string {
+	switch {
+	case !worker:
+		return display.Plural(int64(uses), "machine", "machines")
+	case uses == 0:
+		return "any number of temporary workers"
+	}
+	return display.Plural(int64(uses), "temporary worker", "temporary workers")
 }
 
 func newInviteList(a *app, f *clientFlags) *cobra.Command {
@@ -85,7 +103,11 @@ func newInviteList(a *app, f *clientFlags) *cobra.Command {
 			}
 			table := render.Table{Header: []string{"id", "state", "used", "expires"}}
 			for _, v := range list.Invitations {
-				table.Add(v.ID, v.State, fmt.Sprintf("%d of %d", v.Used, v.Uses), v.ExpiresAt.Format(time.RFC3339))
+				used := fmt.Sprintf("%d of %d", v.Used, v.Uses)
+				if v.Worker {
+					used = fmt.Sprintf("%d of %s", v.Used, admitted(v.Uses, true))
+				}
+				table.Add(v.ID, v.State, used, v.ExpiresAt.Format(time.RFC3339))
 			}
 			return a.print(cmd, list, "%s", table.String())
 		}),

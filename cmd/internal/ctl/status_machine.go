@@ -165,6 +165,9 @@ func machineTable(m *client.Machines, paint painter) string {
 // machineRole returns a node's role. It shows "worker" for a node that does not replicate the
 // state, to distinguish it from non-voters that do.
 func machineRole(n client.Machine) string {
+	if n.Temporary {
+		return "temporary"
+	}
 	if n.Stateless {
 		return "worker"
 	}

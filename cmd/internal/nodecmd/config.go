@@ -151,6 +151,8 @@ func checkBootstrap(c *node.Config) error {
 	switch {
 	case c.BootstrapExpect < 1 || c.BootstrapExpect > cluster.MaxServers:
 		return exitcode.BadFlag("bootstrap-expect", "%d is out of range; allowed: 1 to %d", c.BootstrapExpect, cluster.MaxServers)
+	case c.Temporary && len(c.Join) == 0:
+		return exitcode.BadFlag("worker", "a temporary worker cannot run alone; add --join with the address of a permanent node")
 	case c.KeyFile != "":
 	case nodekeys.HasManagedFile(c.DataDir):
 		c.KeyFile = nodekeys.ManagedFile(c.DataDir)

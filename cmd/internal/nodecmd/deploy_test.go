@@ -157,17 +157,20 @@ func TestSysusers(t *testing.T) {
 // TestKubernetes has the program read the command line of the example for Kubernetes.
 func TestKubernetes(t *testing.T) {
 	text := deployFile(t, "kubernetes.yaml")
-	_, list, _ := strings.Cut(text, "args:\n")
-	list, _, _ = strings.Cut(list, "ports:")
-	var args []string
-	for line := range strings.Lines(list) {
-		if arg, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok {
-			args = append(args, arg)
+	for _, kind := range []string{"StatefulSet", "Deployment"} {
+		_, object, _ := strings.Cut(text, "kind: "+kind)
+		_, list, _ := strings.Cut(object, "args:\n")
+		list, _, _ = strings.Cut(list, "ports:")
+		var args []string
+		for line := range strings.Lines(list) {
+			if arg, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok {
+				args = append(args, arg)
+			}
 		}
-	}
-	shown := treetest.NewBench(t).ShownConfig(args[2:]...)
-	if got := shown["join"].Value; args[0]+args[1] != "nodestart" || got != "brigade-0.brigade:7462,brigade-1.brigade:7462,brigade-2.brigade:7462" {
-		t.Errorf("arguments = %q, join = %q; want node start, joining brigade-0 to brigade-2 on port 7462", args, got)
+		shown := treetest.NewBench(t).ShownConfig(args[2:]...)
+		if got := shown["join"].Value; args[0]+args[1] != "nodestart" || got != "brigade-0.brigade:7462,brigade-1.brigade:7462,brigade-2.brigade:7462" {
+			t.Errorf("arguments = %q, join = %q; want node start, joining brigade-0 to brigade-2 on port 7462", args, got)
+		}
 	}
 	output.Contains(t, "manifest", text, "path: /readyz", "path: /healthz", `secretName: "brigade-key"`)
 }

@@ -45,6 +45,7 @@ func (f *nodeFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.name, "name", "", "node name shown in status output and logs (default: this machine's host name)")
 	fs.Var(&f.labels, "label", "label used for job placement, as KEY=VALUE; may be repeated")
 	fs.StringVar(&f.join, "join", "", "addresses of nodes to join, as HOST[:PORT],... or a file with one address per line")
+	fs.BoolVar(&f.cfg.Temporary, "worker", false, "join as a temporary worker, which never votes and may vanish at any moment")
 	fs.StringVar(&f.cfg.InvitationFile, "invitation-file", "", "file containing the invitation token for the first start with --join (default: $BRIGADE_INVITATION, or a prompt)")
 	fs.StringVar(&f.cfg.Bind, "bind", "", "IP address for the peer and gossip ports; without --join or a key file, one other than loopback "+
 		"creates a cluster (default: all interfaces in a cluster)")

@@ -53,6 +53,7 @@ second signal.`,
 		Example: `  brigade node start
   brigade node start --bind 10.0.0.1
   brigade node start --join 10.0.0.1
+  brigade node start --join 10.0.0.1 --worker
   brigade node start --data /srv/brigade --cluster-key-file /etc/brigade/cluster.key --bootstrap-expect 3 --join a,b,c
   brigade node start --config /etc/brigade/node.yaml
   brigade node start --config /etc/brigade/node.yaml --print-config`,

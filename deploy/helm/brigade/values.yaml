@@ -3,6 +3,17 @@
 # Number of nodes, from 3 to 63. Three nodes keep the quorum when all the others stop.
 replicas: 3
 
+# Temporary workers copy data, but have no vote and no volume. They share the nodes' image, key, user,
+# environment, extra flags and extra volumes.
+workers:
+  replicas: 0
+  autoscaled: false # Whether to leave the number of workers to an autoscaler.
+  resources: {} # The default is that of the nodes.
+  extraArgs: [] # Further flags, such as --label=pool=spot.
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
 image:
   repository: brigade
   tag: "" # The default is the chart's appVersion.

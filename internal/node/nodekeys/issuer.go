@@ -90,7 +90,7 @@ func (i *Issuer) Authority() ([32]byte, error) {
 // JoinAddress implements api.Issuer. It omits the port if that is the default.
 func (i *Issuer) JoinAddress(node string) string {
 	members := i.cluster.Peers()
-	at := slices.IndexFunc(members, func(m cluster.Member) bool { return m.ID == node && m.Alive })
+	at := slices.IndexFunc(members, func(m cluster.Member) bool { return m.ID == node && m.Alive && !m.Temporary })
 	if at < 0 {
 		at = slices.IndexFunc(members, func(m cluster.Member) bool { return m.Self })
 	}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 )
@@ -58,7 +60,8 @@ func (m *Manager) Connect(c *peers.Cluster, self string) *Reporter {
 
 // KeyNodes implements api.Keys.
 func (r *Reporter) KeyNodes(ctx context.Context) []client.KeyNode {
-	members := r.cluster.Peers()
+	// A rotation does not wait for a temporary worker to return.
+	members := slices.DeleteFunc(r.cluster.Peers(), func(m cluster.Member) bool { return m.Temporary && !m.Alive })
 	nodes := make([]client.KeyNode, len(members))
 	var calls sync.WaitGroup
 	for i, member := range members {

@@ -1,5 +1,11 @@
 # Values that render every optional part of the chart.
 replicas: 63
+workers:
+  replicas: 7
+  resources: {limits: {memory: 1Gi}}
+  extraArgs: [--label=pool=spot]
+  nodeSelector: {pool: spot}
+  tolerations: [{key: spot, operator: Exists}]
 image: {repository: registry.example.com/brigade, tag: "1.0", pullPolicy: Always, pullSecrets: [registry]}
 clusterKey: {existingSecret: own-key}
 storage: {size: 1.5Ti, className: fast}

@@ -12,7 +12,8 @@ metadata:
 spec:
   selector:
     matchLabels:
-      {{- include "brigade.selector" $ | nindent 6 }}
+      app.kubernetes.io/name: brigade
+      app.kubernetes.io/instance: {{ $.Release.Name | quote }}
   podMetricsEndpoints:
     - port: api
       path: /metrics
@@ -28,6 +29,10 @@ spec:
       # The alert rules and the dashboard in deploy/ use these labels.
       relabelings:
         - {targetLabel: job, replacement: brigade}
+        - sourceLabels: [__meta_kubernetes_pod_label_app] # A worker that is down causes no alert.
+          regex: {{ include "brigade.name" $ }}-worker
+          targetLabel: job
+          replacement: brigade-worker
         - {targetLabel: cluster, replacement: {{ printf "%s/%s" $.Release.Namespace $.Release.Name | quote }}}
 {{- end }}
 {{- end }}

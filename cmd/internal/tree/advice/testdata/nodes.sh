@@ -36,6 +36,15 @@ for lang in en zh; do shown notice.$lang.node-dead; from $lang/node-dead.txt; ru
 given 1 ctl key rotate --switch --without nobody $D; run 'run (.*) to list'; prints second
 given 1 node rm second $D; run 'brigade node leave' --data second
 
+## temporary workers
+ok keygen key; node $(ports 1) --cluster-key-file key
+await '"token":"([^"]+)' node invite --worker --json $D; export BRIGADE_INVITATION=${BASH_REMATCH[1]}
+spot="--data spot --name spot $(ports 2)"
+given 2 node start $spot --worker; add --join $FREE2 --print-config; prints 'worker: true'
+given 1 node start $spot --join $FREE2; D='--data spot' launch add --worker; await 'spot .* temporary' ctl status --machine $D
+D='--data spot' halt; given 1 node start --data spot --check --worker=false; swap --worker
+given 1 node start $D --check --join $FREE4 --worker; take 'omit --worker'; undo; again
+
 ## cluster keys
 at="--bind 127.0.0.1 --peer-port ${FREE1#*:} --gossip-port ${FREE2#*:}"
 ok keygen key; node $at --cluster-key-file key
