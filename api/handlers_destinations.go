@@ -29,6 +29,9 @@ func (h *destinationHandlers) routes() []route {
 				Param("path", "query", "string", "A key, or a prefix that ends in a slash. The default is the whole destination.").
 				Param("moved", "query", "boolean", "Give up the moved objects, instead of the protection of cutovers.").
 				Returns(client.Created{}).Errors(missing)},
+		{"DELETE /v1/destinations/{id}/jobs/{name}", atLeader, fsm.Operator, h.release,
+			openapi.New("releaseDestinationJob", "Release one job that wrote to a destination before its cutover").
+				Returns(client.Created{}).Errors(missing)},
 	}
 }
 
@@ -46,7 +49,7 @@ func (h *destinationHandlers) release(ctx context.Context, in *request) (*respon
 	}
 	var records []*fsm.Destination
 	h.state.Read(func(s *fsm.State) { records = s.Destinations() })
-	scope := client.ReleaseScope{Path: query.Get("path"), Moved: query.Get("moved") == "true"}
+	scope := client.ReleaseScope{Path: query.Get("path"), Moved: query.Get("moved") == "true", Job: in.PathValue("name")}
 	command, found := jobstatus.Release(records, id, scope)
 	if !found {
 		return nil, notFound("no destination has this ID; see brigade ctl destinations")
@@ -54,6 +57,6 @@ func (h *destinationHandlers) release(ctx context.Context, in *request) (*respon
 	if err := h.proposer.propose(ctx, in, "destination-release", id, command); err != nil {
 		return nil, err
 	}
-	h.log.Info("destination released", "destination", id, "path", scope.Path, "moved", scope.Moved, "by", in.caller)
+	h.log.Info("destination released", "destination", id, "path", scope.Path, "moved", scope.Moved, "job", scope.Job, "by", in.caller)
 	return released, nil
 }

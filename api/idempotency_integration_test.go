@@ -44,6 +44,7 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs/{id}/cutover", "/v1/jobs/w/cutover", `{"step":"stopped"}`, ""},
 		{"DELETE /v1/destinations/{id}", "/v1/destinations/ID", "", ""},
 		{"DELETE /v1/destinations/{id}/part", "/v1/destinations/ID/part?path=a/", "", ""},
+		{"DELETE /v1/destinations/{id}/jobs/{name}", "/v1/destinations/ID/jobs/j", "", ""},
 		{"POST /v1/machines/{id}/drain", "/v1/machines/node-2/drain", "", ""},
 		{"POST /v1/machines/{id}/undrain", "/v1/machines/node-2/undrain", "", ""},
 		{"DELETE /v1/machines/{id}", "/v1/machines/node-2", "", ""},

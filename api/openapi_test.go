@@ -325,6 +325,7 @@ func TestEveryRouteAnswers(t *testing.T) {
 	job = b.addDestination()
 	ask("GET /v1/destinations", "", 200)
 	ask("DELETE /v1/destinations/{id}/part", "", 200)
+	ask("DELETE /v1/destinations/{id}/jobs/{name}", "", 200)
 	ask("DELETE /v1/destinations/{id}", "", 200)
 	job = b.invite("").ID
 	ask("POST /v1/invitations", `{"uses":2,"ttl_seconds":60}`, 201)

@@ -38,6 +38,15 @@ type Guard struct {
 	// Selected holds the keys that the job does not delete for being excluded, because another job copies
 	// the same source there with its own filters.
 	Selected Spans `json:"selected,omitempty" level:"4"`
+
+	// Earlier is set if Protected binds the job only because it wrote there before the cutovers.
+	Earlier bool `json:"earlier,omitempty" level:"5"`
+	// Moving holds the keys that the job does not delete, because a move is at work there. MovingSince is
+	// the earliest Writer.BusySince of those moves, or 0.
+	Moving      Spans `json:"moving,omitempty" level:"5"`
+	MovingSince int64 `json:"moving_since,omitempty" level:"5"`
+	// MovedAsOf is the Raft index from which a replica knows the moved objects that are not under Moving.
+	MovedAsOf uint64 `json:"moved_as_of,omitempty" level:"5"`
 }
 
 // Equal reports whether two guards, which may be nil, are the same.
@@ -118,12 +127,7 @@ func (list destinations) guardOf(job *Job, level int) *Guard {
 	for d := range list.overlapping(&own.Destination) {
 		for i := range d.Writers {
 			w := &d.Writers[i]
-			span, _ := spanOf(&own.Destination, d, w.Job, w.Released)
-			for _, path := range w.ProtectedPaths(&d.At, &own.Destination) {
-				span.Prefix = path[len(own.Destination.Path):]
-				g.Since, g.Protected = earliest(g.Since, w.Protected), g.Protected.with(span)
-				g.Retired = g.Retired || level >= 4 && own.Source.Overlaps(&w.Source)
-			}
+			g.addSwitch(job, d, w, level)
 			g.Attempted = earliest(g.Attempted, w.Attempted)
 			if w.is(job.ID) {
 				g.Accounted = w.Accounted
@@ -150,10 +154,20 @@ func (g *Guard) addWriter(job *Job, d *Destination, w *Writer, level int) {
 	same := job.Ends.duplicates(&w.Source, &d.At)
 	switch {
 	case w.Disowned:
+	case level >= 5 && w.namesAllMoved():
+	case level >= 5 && !same:
+		parts, whole := w.handedOver(job, &d.At)
+		if rest, ok := spanOf(&job.Ends.Destination, d, w.Job, parts); ok && !whole {
+			g.Shared = g.Shared.with(rest)
+		}
 	case !same:
 		g.Shared = g.Shared.with(all)
 	case level >= 4 && string(objectOf(objectOf(job.Spec)["delete"])["excluded"]) == "true":
 		g.Selected = g.Selected.with(all)
+	}
+	if level >= 5 {
+		g.addMoves(job, d, w)
+		return
 	}
 	moved, ok := spanOf(&job.Ends.Destination, d, w.Job, w.ReleasedMoves)
 	switch {

@@ -23,6 +23,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 		return err
 	}
 	s.keepMoved(job, &c)
+	s.keepSightings(job, &c)
 	t := applyAdvance(job, old, &c)
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
 	s.noteDirectory(job, c.Directory)

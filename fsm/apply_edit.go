@@ -77,7 +77,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	moved := c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec))
 	if moved {
 		job.Ledger, job.Moved, job.Bucket, job.Survey = nil, nil, nil, nil
-		job.Lost, job.PropertiesDue = nil, false
+		job.Lost, job.PropertiesDue, job.Sightings = nil, false, nil
 		s.move(old, job)
 	} else if s.SpoilsHistories(old, text) {
 		return ErrHasHistories

@@ -77,7 +77,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	}
 	s.extendFilled(old)
 	if c.Ends != nil {
-		s.locate(old, c.Ends)
+		s.locate(s.arrive(old, c.Ends, c.At), c.Ends)
 		s.noteAttempt(s.jobs[old.ID])
 		old = s.jobs[old.ID]
 	}
@@ -111,7 +111,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		job.Past, job.Settled = old.pastPasses(), old.Settled
 		job.Limits.Delete = old.heldUntilNow(s.level)
 		job.Carried = s.backlog(old, true)
-		job.PrevStart, job.PrevEnd, job.PrevWrote = old.passWindow()
+		job.PrevStart, job.PrevEnd, job.PrevWrote = old.passWindow(s.level)
 	}
 	s.adoptFindings(job)
 	if s.level >= 2 && job.Limits.Delete.Apply {
@@ -412,6 +412,9 @@ func (s *State) foldSegments(old *Job, c FoldSegments) error {
 	}
 	if c.ToDelete {
 		list = &job.ToDelete
+	}
+	if c.Sightings {
+		list = &job.Sightings
 	}
 	if c.Moved {
 		list = &job.Moved

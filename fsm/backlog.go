@@ -102,12 +102,21 @@ func (j *Job) NextDoubts(tasks []*Task, spec []byte) []BacklogEntry {
 
 // NextWindow returns the values of PrevStart, PrevEnd and PrevWrote that the job's next pass would
 // get.
-func (j *Job) NextWindow() (start, end, wrote int64) { return j.passWindow() }
+func (j *Job) NextWindow() (start, end, wrote int64) { return j.passWindow(MaxLevel) }
+
+// leftConflicts reports whether the pass has kept objects that differ from their sources. Their times look like
+// those of good copies, so a pass that a release has unbound would skip them. Histories are always compared.
+func (j *Job) leftConflicts() bool {
+	return j.Counts.Conflicts > j.Counts.ExtraConflicts && string(objectOf(j.Spec)["versions"]) != `"all"`
+}
 
 // passWindow returns the values of PrevStart, PrevEnd and PrevWrote for the job's next pass: the
 // start and end of the current pass by the source's clock, and the time of the latest write by the
 // destination's clock. All are 0 if the next pass cannot rely on this one.
-func (j *Job) passWindow() (start, end, wrote int64) {
+func (j *Job) passWindow(level int) (start, end, wrote int64) {
+	if level >= 5 && j.leftConflicts() {
+		return 0, 0, 0
+	}
 	if j.State == Pending && j.Held == nil || j.Unseen { // A queued child keeps its last state in Held.
 		return 0, 0, 0
 	}

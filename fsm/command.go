@@ -433,6 +433,8 @@ type FoldSegments struct {
 	Failed   bool   `json:"failed,omitempty"`           // selects Job.Failed
 	ToDelete bool   `json:"doomed,omitempty" level:"1"` // selects Job.ToDelete
 	Moved    bool   `json:"moved,omitempty" level:"4"`  // selects Job.Moved
+	// Sightings selects Job.Sightings.
+	Sightings bool `json:"sightings,omitempty" level:"5"`
 	// First is the name of the first segment to replace. It guards against applying the command to
 	// a list that has changed.
 	First    []byte  `json:"first"`

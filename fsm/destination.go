@@ -138,13 +138,38 @@ type Writer struct {
 	Wrote int64 `json:"wrote,omitempty" level:"4"`
 	// Bucket describes a bucket that Brigade manages, or is nil. For a current entry, see State.Complete.
 	Bucket *Bucket `json:"bucket,omitempty" level:"4"`
+
+	// Activity is "" unless the job is a move. BusySince is when it became MoveBusy, by the leader's clock,
+	// and ActivityIndex is the Raft index at which Activity last changed.
+	Activity      Activity `json:"activity,omitempty" level:"5"`
+	BusySince     int64    `json:"busy_since,omitempty" level:"5"`
+	ActivityIndex uint64   `json:"activity_index,omitempty" level:"5"`
+	// Sightings is the job's Job.Sightings. For a current entry, see State.Complete.
+	Sightings []Segment `json:"sightings,omitempty" level:"5"`
+	// Exempt holds the jobs that wrote here before the cutover, and that an operator has released.
+	Exempt []string `json:"exempt,omitempty" level:"5"`
+	// Waves holds the later cutovers that have extended Protected, oldest first.
+	Waves []Wave `json:"waves,omitempty" level:"5"`
+	// Aliases holds further values of Source.Server, at which a remote has pointed since the cutover.
+	Aliases []string `json:"aliases,omitempty" level:"5"`
+	// Origin identifies the entry that a Carrier has copied, and is "" unless this entry is such a copy.
+	Origin string `json:"origin,omitempty" level:"5"`
+	// Via holds the locations from which a copy has come.
+	Via []Location `json:"via,omitempty" level:"5"`
+	// Within is set in a copy of a part of an entry. The key K here is Within+K in its records.
+	Within []byte `json:"within,omitempty" level:"5"`
+	// Earlier holds, in a copy, the sources of the jobs that wrote to the location before the cutover.
+	Earlier []Location `json:"earlier,omitempty" level:"5"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
 func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 
 // Matters reports whether other jobs need w.
-func (w *Writer) Matters() bool { return w.Restricts() || w.Bucket != nil || w.Wrote != 0 }
+func (w *Writer) Matters() bool { return w.Restricts() || w.informs() }
+
+// informs reports whether w has facts that let other jobs do more.
+func (w *Writer) informs() bool { return w.Bucket != nil || w.Wrote != 0 || w.Sightings != nil }
 
 // Restricts reports whether w can still restrict a job.
 func (w *Writer) Restricts() bool {
@@ -158,8 +183,8 @@ func (w *Writer) HoldsMoved() bool { return w.NamesMoved() || w.Moves && w.Movin
 // NamesMoved reports whether w has records of objects that the job has, or may have, moved.
 func (w *Writer) NamesMoved() bool { return w.Moves && (w.Moved != nil || w.Unsettled != nil) }
 
-// Complete returns an entry with what a current one leaves to its job: Moved, Moving, Bucket, and the
-// part of Filled that the present pass adds.
+// Complete returns an entry with what a current one leaves to its job: Moved, Moving, Bucket,
+// Sightings, and the part of Filled that the present pass adds.
 func (s *State) Complete(w Writer) Writer {
 	job := s.jobs[w.Job]
 	if w.Left != 0 || job == nil {
@@ -171,7 +196,8 @@ func (s *State) Complete(w Writer) Writer {
 	if s.level >= 4 && w.Protected != 0 && job.Started > w.Protected && job.Counts.Copied > 0 {
 		w.Filled = slices.Concat(w.Filled, job.records())
 	}
-	w.Bucket = job.Bucket.shared()
+	w.Bucket, w.Sightings = job.Bucket.shared(), job.Sightings
+	w.Activity, w.BusySince = s.activityOf(job)
 	return w
 }
 
@@ -186,7 +212,7 @@ func (s *State) addMoved(w *Writer, job *Job) {
 
 // Segments returns the segments that the entry refers to.
 func (w *Writer) Segments() []Segment {
-	return slices.Concat(w.Filled, w.Moved, w.Unsettled, cmp.Or(w.Found, &Finding{}).Failed)
+	return slices.Concat(w.Filled, w.Moved, w.Unsettled, w.Sightings, cmp.Or(w.Found, &Finding{}).Failed)
 }
 
 // ID returns the name under which operators see the record.
@@ -292,7 +318,7 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	if !reflect.DeepEqual(&was, w) {
 		s.destinations = s.destinations.with(at, writers)
 	}
-	if restricts {
+	if restricts || was.Activity != w.Activity {
 		s.admitAround(at)
 	}
 }
@@ -316,6 +342,9 @@ func (j *Job) PendingBaseline() (brought int64, filter string) {
 func (s *State) leave(job *Job, disown bool) {
 	s.saveBaseline(job)
 	s.keepBucket(job)
+	if job.Sightings != nil {
+		s.forgetOldestBucket()
+	}
 	if s.level >= 4 {
 		s.extendFilled(job)
 	}
@@ -324,7 +353,10 @@ func (s *State) leave(job *Job, disown bool) {
 			s.addMoved(w, job)
 			w.Moving = w.Moving && !job.Rests()
 		}
-		w.Left, w.Disowned, w.Wrote = s.index, disown, 0
+		if w.Activity != "" {
+			w.Activity, w.BusySince = MoveStopped, 0
+		}
+		w.Left, w.Disowned, w.Wrote, w.Sightings = s.index, disown, 0, job.Sightings
 	})
 }
 

@@ -97,8 +97,8 @@ func (s *State) keepBucket(job *Job) {
 	s.forgetOldestBucket()
 }
 
-// forgetOldestBucket makes room for an entry that only describes a bucket. Such entries have a limit of
-// their own, so that they never keep a job from being removed.
+// forgetOldestBucket makes room for an entry that only describes a bucket or has sightings. Such entries
+// have a limit of their own, so that they never keep a job from being removed.
 func (s *State) forgetOldestBucket() {
 	var oldest *Destination
 	n, index := 0, 0

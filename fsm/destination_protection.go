@@ -24,6 +24,9 @@ func (s *State) protect(root *Job, was, since int64) {
 		s.updateWriter(job, func(w *Writer) {
 			switch {
 			case s.level >= 4 && w.Protected != 0 && since != 0:
+				if s.level >= 5 {
+					w.noteWave(since)
+				}
 				w.extendProtection(only, job.records())
 			case since != 0:
 				if only == nil { // Otherwise the next wave needs the records of the other keys.
@@ -32,9 +35,12 @@ func (s *State) protect(root *Job, was, since int64) {
 				w.Protected, w.Attempted, w.Only, w.Selection = since, 0, only, selection
 				w.Filled = slices.Concat(w.Filled, job.records())
 			case s.level < 4 || w.Protected == was:
-				w.Protected, w.Released, w.Only, w.Selection = 0, nil, nil, ""
+				w.endSwitch()
 			}
 		})
+		if since != 0 && job.writes() {
+			s.carry(func(c *Carrier) { c.Inherit(&job.Ends.Source, &job.Ends.Destination) })
+		}
 	}
 }
 
@@ -279,6 +285,7 @@ func (s *State) carryProtection(path []byte, to *Location) {
 				continue
 			}
 			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
+			carried.Exempt, carried.Aliases = w.Exempt, w.Aliases
 			if len(d.At.Path) >= len(path) {
 				carried.Filled, carried.Released, carried.Only = w.Filled, w.Released, w.Only
 			}

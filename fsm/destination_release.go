@@ -41,10 +41,15 @@ type ReleaseDestination struct {
 	Except Paths `json:"except,omitempty" level:"4"`
 	// Selection is the Spec.Selection that Except comes from. A cutover with the same one left those paths out.
 	Selection string `json:"selection,omitempty" level:"4"`
+	// Job, if not "", releases only that job, which wrote to At before the cutovers.
+	Job string `json:"job,omitempty" level:"5"`
 }
 
 // Apply returns the ordered records after the release. It does not modify them.
 func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error) {
+	if len(c.Job) > maxName {
+		return nil, invalid("the ID of the job is too long")
+	}
 	list := destinations(records)
 	for d := range list.overlapping(&c.At) {
 		if !c.Nested && !d.At.Is(&c.At) || c.Except.Contains(string(d.At.Path)) {
@@ -54,7 +59,7 @@ func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error
 		for i := range writers {
 			w := &writers[i]
 			c.release(w, d.At.Path, c.At.Path[min(len(c.At.Path), len(d.At.Path)):])
-			if max(len(w.Released), len(w.ReleasedMoves)) > maxReleased {
+			if max(len(w.Released), len(w.ReleasedMoves), len(w.Exempt)) > maxReleased {
 				return nil, invalid("more than %d parts of a destination cannot be released one by one", maxReleased)
 			}
 		}
@@ -80,6 +85,10 @@ func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 		}
 	}
 	switch {
+	case c.Job != "":
+		if w.Protected != 0 && !slices.Contains(w.Exempt, c.Job) {
+			w.Exempt = append(slices.Clip(w.Exempt), c.Job)
+		}
 	case len(part) > 0 && c.Moves:
 		w.ReleasedMoves = add(w.ReleasedMoves, w.Moves)
 	case c.Moves:
@@ -88,7 +97,8 @@ func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 		w.Only = kept
 		w.Released = add(w.Released, len(part) > 0 && w.protects(part))
 	default:
-		w.Protected, w.Attempted, w.Released, w.Only, w.Selection = 0, 0, nil, nil, ""
+		w.endSwitch()
+		w.Attempted = 0
 		if !c.Nested && w.Left != 0 {
 			w.Disowned, w.Brought, w.Filter, w.Found = true, 0, "", nil
 		}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"maps"
+	"math"
 	"slices"
 )
 
@@ -71,7 +72,7 @@ func (e *LoadedEntry) Apply(records []*Destination, index uint64) []*Destination
 	if w.ID != "" {
 		w.Left, w.Disowned = index, true
 	} else if i >= 0 {
-		w.Filled = writers[i].Filled
+		w.Filled, w.Sightings = writers[i].Filled, writers[i].Sightings
 		if w.Moves {
 			w.Moved, w.Unsettled = writers[i].Moved, writers[i].Unsettled
 		}
@@ -89,6 +90,9 @@ func (e *LoadedEntry) Apply(records []*Destination, index uint64) []*Destination
 // ordered records decide that: with its Guard and Filled, and with only new findings in Carried.
 func Preview(records []*Destination, job *Job, ends *Ends) *Job {
 	job = clone(job)
+	if job.arrivesAt(ends) {
+		job.Arrived = math.MaxInt64
+	}
 	job.Ends, job.Carried = ends, nil
 	s := newState()
 	s.level, s.destinations = MaxLevel, records

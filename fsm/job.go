@@ -134,6 +134,10 @@ type Job struct {
 	Ledger *Ledger `json:"ledger,omitempty" level:"2"`
 	// Moved holds the records of the objects that the job has ever moved, apart from those in ChangeRecords.
 	Moved []Segment `json:"moved,omitempty" level:"4"`
+	// Sightings holds the records that show what the job has found out about moved objects at its destination.
+	Sightings []Segment `json:"sightings,omitempty" level:"5"`
+	// Arrived is when the job's first pass at its present destination began, or 0 if that was below level 5.
+	Arrived int64 `json:"arrived,omitempty" level:"5"`
 
 	// Tolerated is the number of objects that had already failed when the job was last resumed or
 	// retried. Only additional failures count against the failure limits.

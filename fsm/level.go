@@ -47,7 +47,11 @@ func (s *State) raiseLevel(c RaiseLevel) error {
 	if c.Level < s.level || c.Level < 1 {
 		return fmt.Errorf("%w: cannot change the level from %d to %d", ErrLevel, s.level, c.Level)
 	}
+	was := s.level
 	s.level = c.Level
+	if was < 5 && s.level >= 5 {
+		s.upgradeDestinations()
+	}
 	return nil
 }
 

@@ -157,7 +157,9 @@ func (s *State) apply(c Command) error {
 	case Once:
 		return s.applyOnce(c)
 	}
+	s.changedMovers = nil // Restoring a snapshot stores jobs too.
 	err := commands[c.Type()].apply(s, c)
 	s.reconcileFamilies(c)
+	s.updateMovers()
 	return err
 }

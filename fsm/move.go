@@ -74,11 +74,13 @@ func (t *Task) mayHaveDeleted() bool { return t.Move && t.Grants > 0 && t.Segmen
 // the Move tasks that have begun, and those that a follower has not passed to its owner.
 func (s *State) unsettled(id string) (list []Segment) {
 	job := s.jobs[id]
-	if job == nil || s.level < 4 {
+	if job == nil {
 		return nil
 	}
+	// A handoff deletes a source object even if its copy is gone, so it relies on the copy from the start.
+	relies := s.level >= 5 && job.Limits.Move && job.handsOff()
 	for t := range s.TasksOf(id) {
-		if t.mayHaveDeleted() {
+		if t.mayHaveDeleted() || relies && t.Move {
 			list = append(list, *t.Segment)
 		}
 	}
@@ -105,13 +107,17 @@ func (s *State) keepUnsettled(id string, list ...Segment) {
 }
 
 // addUnsettled adds the segments that w.Unsettled lacks, without modifying its array.
-func (w *Writer) addUnsettled(list []Segment) {
-	w.Unsettled = slices.Clip(w.Unsettled)
-	for _, seg := range list {
-		if !slices.ContainsFunc(w.Unsettled, func(has Segment) bool { return bytes.Equal(has.Name, seg.Name) }) {
-			w.Unsettled = append(w.Unsettled, seg)
+func (w *Writer) addUnsettled(list []Segment) { w.Unsettled = withSegments(w.Unsettled, list) }
+
+// withSegments returns a list with the segments added that it lacks. It does not modify list.
+func withSegments(list, more []Segment) []Segment {
+	list = slices.Clip(list)
+	for _, seg := range more {
+		if !slices.ContainsFunc(list, func(has Segment) bool { return bytes.Equal(has.Name, seg.Name) }) {
+			list = append(list, seg)
 		}
 	}
+	return list
 }
 
 // rememberUnanswered adds the unanswered writes of an advance to the job, or to its owner if it is

@@ -44,6 +44,9 @@ type PutRemote struct {
 	At   int64  `json:"at,omitempty" level:"2"`
 	// Vendor is the new Remote.Vendor.
 	Vendor string `json:"vendor,omitempty" level:"3"`
+	// FormerServer and Server are the Location.Server of the replaced and the new definition, or "" if unknown.
+	FormerServer string `json:"former_server,omitempty" level:"5"`
+	Server       string `json:"server,omitempty" level:"5"`
 }
 
 // RemoveRemote removes a remote and the copies that finished jobs have of it. It is rejected while
@@ -182,6 +185,7 @@ func (s *State) putRemote(c PutRemote) error {
 	}
 	r := &Remote{Name: c.Name, Store: c.Store, Sealed: c.Sealed, Revision: s.index, Updated: c.At, Vendor: c.Vendor}
 	s.replaceRemote(c.Name, r, c.At)
+	s.carry(func(carrier *Carrier) { carrier.Follow(Address{c.Name, c.FormerServer}, Address{c.Name, c.Server}) })
 	return nil
 }
 

@@ -158,7 +158,7 @@ func (s *State) distrustPasses(job *Job, saved int64, morePasses bool) {
 	}
 	doubt := BacklogEntry{Since: saved + job.PassClock - job.Started, Window: job.PrevStart, Ended: job.PrevEnd, Kept: keptNext}
 	if job.passCompleted() {
-		doubt.Window, doubt.Ended, _ = job.passWindow()
+		doubt.Window, doubt.Ended, _ = job.passWindow(s.level)
 	}
 	job.Carried = compactBacklog(append(slices.Clip(job.Carried), doubt))
 }

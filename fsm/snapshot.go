@@ -42,6 +42,7 @@ type snapshotHeader struct {
 	NodeNames    []NodeName         `json:"node_names,omitempty" level:"2"`
 	Remotes      map[string]*Remote `json:"remotes,omitempty" level:"2"`
 	Destinations []*Destination     `json:"destinations,omitempty" level:"3"`
+	Addresses    map[string]string  `json:"addresses,omitempty" level:"5"`
 
 	Invitations    []*Invitation `json:"invitations,omitempty" level:"4"`
 	AuthorityChain [][]byte      `json:"authority_chain,omitempty" level:"4"`
@@ -70,7 +71,7 @@ func (s *State) snapshot() *snapshot {
 			Index: s.index, LastTask: s.lastTask, ClusterID: s.clusterID, Settings: s.settings, Draining: s.draining, Keys: s.keys,
 			Tokens: s.tokens, History: s.history, LastEvent: s.lastEvent, Idempotency: s.idempotency,
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, LastNotified: s.lastNotified,
-			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations,
+			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations, Addresses: s.addresses,
 			Invitations: s.invitations, AuthorityChain: s.authorityChain, SeenEntries: s.seenEntries,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
@@ -147,7 +148,7 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
 	s.keys, s.nodeNames, s.remotes, s.destinations = h.Keys, h.NodeNames, h.Remotes, h.Destinations
-	s.seenEntries = h.SeenEntries
+	s.seenEntries, s.addresses = h.SeenEntries, h.Addresses
 	if slices.Contains(h.Invitations, nil) {
 		return nil, fmt.Errorf("read header: %w: an invitation is empty", ErrInvalid)
 	}

@@ -27,6 +27,9 @@ type State struct {
 	remotes      map[string]*Remote // by name
 	destinations destinations
 	seenEntries  map[string]Digests // copied on write; see LoadDestinations
+	addresses    map[string]string  // copied on write; see Carrier
+
+	changedMovers []string // the moves that the current command has changed; see updateMovers
 
 	// Tokens and history. The map is copied on write, and events are never modified.
 	tokens      map[string]*Token // by ID
@@ -220,7 +223,7 @@ func (s *State) Segments() iter.Seq[Segment] {
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 			j := s.jobs[id]
-			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Moved, j.Ledger.Segments(), j.watchSegments(), j.moveSegments()) {
+			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Moved, j.Sightings, j.Ledger.Segments(), j.watchSegments(), j.moveSegments()) {
 				if !yield(seg) {
 					return
 				}

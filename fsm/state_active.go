@@ -22,7 +22,7 @@ func (s *State) CountActive() int { return len(s.active) }
 func (j *Job) active() bool {
 	pending := j.State == Pending && (j.Child == nil || j.Child.State == BucketRunning)
 	return pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
-		j.Watching() || j.OpenAttempt() != nil || max(len(j.Audit), len(j.Failed), len(j.Moved)) > MaxSegments
+		j.Watching() || j.OpenAttempt() != nil || max(len(j.Audit), len(j.Failed), len(j.Moved), len(j.Sightings)) > MaxSegments
 }
 
 // putJob adds a job, or replaces the job with the same ID.
@@ -37,6 +37,8 @@ func (s *State) storeJob(job *Job) {
 	old := s.jobs[job.ID]
 	markUntagged(old, job)
 	s.markSaveDirs(old, job)
+	s.noteMover(old)
+	s.noteMover(job)
 	s.jobs[job.ID] = job
 	if job.Child != nil && (old == nil || old.Child != job.Child) {
 		s.indexChild(job, true)
@@ -59,6 +61,7 @@ func (s *State) dropJob(id string) {
 	if job := s.jobs[id]; job.Child != nil {
 		s.indexChild(job, false)
 	}
+	s.noteMover(s.jobs[id])
 	delete(s.jobs, id)
 	if i, is := slices.BinarySearch(s.active, id); is {
 		s.active = slices.Delete(s.active, i, i+1)

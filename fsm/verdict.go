@@ -38,6 +38,8 @@ const (
 	DoubtUnmoved      Doubt = "unmoved"        // a move has not moved all copied objects
 	// DoubtKeptByPatterns means that a veto kept objects that the job's own patterns would delete.
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
+	// DoubtMoving means that objects were not deleted, because a move to the destination was at work.
+	DoubtMoving Doubt = "moving"
 	// The next six doubts apply only to an attempt to finish a migration.
 	DoubtTooNew      Doubt = "too_new"      // see Job.AgeLimits
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
@@ -96,6 +98,7 @@ func (j *Job) Verdict() Verdict {
 	doubt(DoubtNotCompared, j.Type == TypeCopy && !j.Limits.Watch.Enabled() && c.Skipped > 0 && j.comparesOnlyKeys())
 	doubt(DoubtUnmoved, j.leavesObjects())
 	doubt(DoubtKeptByPatterns, vetoed)
+	doubt(DoubtMoving, c.Withheld > 0)
 	if a := j.OpenAttempt(); a != nil {
 		doubt(DoubtTooNew, len(j.AgeLimits()) > 0)
 		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)

@@ -12,7 +12,8 @@ import (
 // Limits on followers.
 const (
 	MaxFollowers = 64 // for one watching job
-	// MaxChangeRecords is the maximum length of Job.ChangeRecords. The oldest segments are dropped.
+	// MaxChangeRecords is the maximum length of Job.ChangeRecords. The oldest segments are dropped,
+	// unless the job has moved objects.
 	MaxChangeRecords = 80
 )
 
@@ -260,7 +261,9 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 		return err
 	}
 	records = slices.Concat(records, old.Audit[:c.Count])
-	owner.ChangeRecords = records[max(0, len(records)-MaxChangeRecords):]
+	excess := max(0, len(records)-MaxChangeRecords)
+	s.keepMovedChanges(owner, records[:excess])
+	owner.ChangeRecords = records[excess:]
 	owner.countDeletions(old.Counts.Deleted, c.At)
 	s.countGrowth(owner, old.Counts)
 	if s.level >= 3 {

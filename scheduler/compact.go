@@ -64,6 +64,7 @@ func (cp *compactor) overlong() (work []segmentList) {
 				{job: job, segments: job.Failed, which: fsm.FoldSegments{Failed: true}},
 				{job: job, segments: job.ToDelete, which: fsm.FoldSegments{ToDelete: true}},
 				{job: job, segments: job.Moved, which: fsm.FoldSegments{Moved: true}},
+				{job: job, segments: job.Sightings, which: fsm.FoldSegments{Sightings: true}},
 			} {
 				if len(w.segments) > fsm.MaxSegments {
 					work = append(work, w)

@@ -75,6 +75,10 @@ type Counts struct {
 	// Stayed counts the Copied and Skipped directories that a move rightly left at the source, for
 	// example because they hold excluded objects.
 	Stayed int64 `json:"sy,omitempty" level:"4"`
+	// Sighted counts the records that say what has become of an object that was moved to the destination.
+	Sighted int64 `json:"sg,omitempty" level:"5"`
+	// Withheld counts the Extra objects that were not deleted because a move to the destination was at work.
+	Withheld int64 `json:"wh,omitempty" level:"5"`
 
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
@@ -130,6 +134,8 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Moved += sign * d.Moved
 	c.Unmoved += sign * d.Unmoved
 	c.Stayed += sign * d.Stayed
+	c.Sighted += sign * d.Sighted
+	c.Withheld += sign * d.Withheld
 	c.BytesFreed += sign * d.BytesFreed
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
@@ -178,6 +184,8 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Moved = rest(c.Moved, d.Moved)
 	c.Unmoved = rest(c.Unmoved, d.Unmoved)
 	c.Stayed = rest(c.Stayed, d.Stayed)
+	c.Sighted = rest(c.Sighted, d.Sighted)
+	c.Withheld = rest(c.Withheld, d.Withheld)
 	c.BytesFreed = rest(c.BytesFreed, d.BytesFreed)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
@@ -200,7 +208,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
-		c.Moved, c.Unmoved, c.Stayed, c.BytesFreed,
+		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.BytesFreed,
 	} {
 		if n < low || n > high {
 			return false

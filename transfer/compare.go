@@ -101,6 +101,8 @@ func (h *copyHandler) compareListed(src, dst *store.Object, failedClass string) 
 		return compare.Differs
 	case v == compare.Equal && !hasEqualSums(src, dst) && h.mayBeUnverified(src, dst), v == compare.Equal && h.lacksProof(src, dst):
 		return compare.Undecided
+	case v == compare.Equal && h.awaitsSighting(dst):
+		return compare.Undecided
 	}
 	return v
 }

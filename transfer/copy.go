@@ -337,6 +337,8 @@ type Result struct {
 	sourceCtime time.Time
 	// sourceIdentity is the store.Object.Identity of the file that sourceCtime describes.
 	sourceIdentity int64
+
+	sighting record.Sighting // set only by a replacer
 }
 
 // result returns the Result of a copy that ended with err.

@@ -65,6 +65,9 @@ func (h *copyHandler) SettleListed(src, dst *store.Object, _ compare.Result) *ke
 func (h *copyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
 	it, w := itemOf(k)
 	done, err := h.compareAndCopy(ctx, w, it)
+	if err == nil {
+		w.sightSkipped(ctx, it, done)
+	}
 	if err == nil && done.Record.Recovered && done.Record.SavedIn() == "" {
 		done.Record.Reason = record.WithSaved(done.Record.Reason, w.findEarlierBackup(ctx, w.job.BackupDir, it.key()))
 	}
@@ -212,6 +215,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 		noteLink(c.link, res)
 	}
 	done := w.settleCopy(it.src, res)
+	w.job.sight(done, res.sighting)
 	c.noteForMove(ctx, &done.Record)
 	if done.Record.Outcome == record.Skipped && w.policy.protected { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it, done)

@@ -48,7 +48,7 @@ func (t *taskRun) replaceObject(ctx context.Context, c *copier, it *item) Result
 		err = c.copy(ctx)
 	}
 	res := c.result(err)
-	res.Saved = r.saved
+	res.Saved, res.sighting = r.saved, r.sighting(&res)
 	return res
 }
 
@@ -124,7 +124,7 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 		r.copier.res.Destination = *now
 		return err
 	}
-	if err := r.job.checkOnlyCopy(now); err != nil {
+	if err := t.checkReplacesMoved(ctx, &r.copier.src, now); err != nil {
 		return err
 	}
 	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
@@ -142,24 +142,6 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	}
 	r.seen, r.copier.verifier.previousFile = now, now.Identity
 	return nil
-}
-
-// checkOnlyCopy returns an error if overwriting dst would destroy a moved object.
-func (job *Job) checkOnlyCopy(dst *store.Object) error {
-	if job.OnlyCopy == nil || job.BackupDir != "" || dst == nil || !job.OnlyCopy(dst) {
-		return nil
-	}
-	var hint string
-	if job.Histories == nil {
-		hint = "to save and replace it, set backup_dir"
-	}
-	if job.OnlyCopyRemedy != nil {
-		hint = record.JoinReasons(hint, "to give it up, run "+job.OnlyCopyRemedy(dst.Key))
-	}
-	return &store.Error{
-		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: hint,
-		Err: errors.New("the destination object was moved there from the source, so it may be the only copy"),
-	}
 }
 
 // checkUnchanged emulates a conditional write on a file system by statting the destination again

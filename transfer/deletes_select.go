@@ -38,6 +38,10 @@ type Deletes struct {
 	Selected func(key string) string
 	// Moved is like Others, for the keys that a move has brought there.
 	Moved func(key string) string
+	// Moving reports whether a move that is at work may rely on key. It may be nil. MovingSince is when
+	// that work began, by the source's clock, or zero if that is unknown.
+	Moving      func(key string) bool
+	MovingSince time.Time
 	// Unversioned reports whether a source that shows a point in time keeps no versions of key. It may
 	// be nil.
 	Unversioned func(key string) bool
@@ -60,6 +64,7 @@ const maxExtraStats = 16
 func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	s := &keyResult{Record: t.record(o), Counts: Counts{Extra: 1}}
 	s.Record.Outcome = record.Extra
+	t.job.sight(s, record.SightingDropped)
 	if !o.Deleted && t.followsCutover(o) { // A new delete marker may hide old versions.
 		s.Counts.ExtraNew = 1
 	}
@@ -75,6 +80,9 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 		s.Record.Reason = staysFor + why
 		if t.job.Deletes.Apply && filter.IsGuess(why) {
 			s.Counts.Kept = 1
+		}
+		if why == reasonMoving && t.job.withholds(o) {
+			s.Counts.Withheld = 1
 		}
 		return s
 	}
@@ -226,7 +234,7 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	}
 	preserved := e.preserves(o)
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
-	case preserved && !e.protectsKey(o.Key):
+	case preserved && (!e.protectsKey(o.Key) || e.job.precedesCutover()):
 		return record.ReasonConflict
 	case preserved && e.followsCutover(o):
 		return "it was written since the cutover"
@@ -237,6 +245,9 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 		return "the destination does not report when it was written"
 	case written:
 		return "it was written during this pass or just before it began"
+	}
+	if e.job.Deletes.waitsForMove(o.Key) {
+		return reasonMoving
 	}
 	return ""
 }
@@ -272,7 +283,7 @@ func (job *Job) scopeReason(o *store.Object) string {
 		}
 	}
 	if job.Deletes != nil && job.Deletes.Moved != nil {
-		if why := job.Deletes.Moved(o.Key); why != "" {
+		if why := job.Deletes.Moved(o.Key); why != "" && !job.movedHasLeft(o) {
 			return why
 		}
 	}

@@ -223,6 +223,9 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 		s.Counts.Deleted = 1
 	case m.why != "":
 		r.Outcome, r.Reason = record.Kept, m.why
+		if m.why == reasonMoving {
+			s.Counts.Withheld = 1
+		}
 		if w.task.Spares != "" {
 			s.Counts.Undeleted = 1
 		} else if m.why == record.ReasonConflict { // The scan of a first pass lacks Job.Accounted.

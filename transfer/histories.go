@@ -98,8 +98,9 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	if err == nil && w.removesMarkers(it.key(), pending) {
 		pending, removed, err = replay.RemoveStale(ctx)
 	}
+	var sighting record.Sighting
 	if err == nil {
-		err = w.checkAppend(ctx, replay, pending)
+		sighting, err = w.job.sightingOf(replay), w.checkAppend(ctx, replay, pending)
 	}
 	if err == nil && pending.Any() {
 		if err := w.admitHistory(ctx, it, pending); err != nil {
@@ -127,10 +128,12 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		done = w.settle(it.src, record.Filtered, record.ReasonConflict)
 	case errors.Is(err, errHidesMoved):
 		done = w.settle(it.src, record.Filtered, err.Error())
+		w.job.sight(done, sighting)
 	case err != nil:
 		done = w.failHistory(it.src, err)
 	default:
 		done = w.settleReplay(it.src, res)
+		w.job.sight(done, sighting)
 		if done.Record.Outcome == record.Skipped {
 			done.Record.CheckedAt = engine.earlier.At
 		}

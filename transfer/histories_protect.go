@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
@@ -25,13 +26,13 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	job := t.job
 	src, _ := r.Histories()
 	current, paired := r.Current()
-	moved := current != nil && !current.Marker && job.OnlyCopy != nil && job.OnlyCopy(&current.Object)
+	moved := current != nil && !current.Marker && job.isMoved(&current.Object)
 	switch {
 	case moved && src.Latest.Marker:
 		return errHidesMoved
 	case job.Type != TypeCopy:
 		return nil
-	case moved:
+	case moved && job.isOnlyCopy(&current.Object) && !hasEqualSums(&src.Latest.Object, &current.Object):
 		return job.checkOnlyCopy(&current.Object)
 	}
 	protected := t.protectsKey(src.Key)
@@ -57,6 +58,22 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 		return errConflict
 	}
 	return err
+}
+
+// sightingOf returns what an aligned replay shows about an object that may have been moved to its key, provided
+// that the replay succeeds.
+func (job *Job) sightingOf(r *history.Replay) record.Sighting {
+	if job.MovedObjects == nil {
+		return ""
+	}
+	src, _ := r.Histories()
+	switch current, _ := r.Current(); {
+	case src.Latest.Marker:
+		return record.SightingDropped
+	case current == nil || current.Marker:
+		return record.SightingGone
+	}
+	return record.SightingHeld
 }
 
 // checkProtectedHistory returns errConflict if the pending entries would undo an application's write or

@@ -56,9 +56,11 @@ type Job struct {
 	// OnlyCopy reports whether a destination object was moved there from the source. Such an object
 	// is overwritten only with a backup. It is nil if there are none.
 	OnlyCopy func(*store.Object) bool
+	// MovedObjects refines OnlyCopy and Deletes.Moved. If it is nil, their protection never ends.
+	MovedObjects MovedObjects
 	// MovedHere is like OnlyCopy, for a verify job and the objects of any source. They are not extra.
 	MovedHere func(*store.Object) bool
-	// OnlyCopyRemedy returns the command that ends the protection of such an object. It may be nil.
+	// OnlyCopyRemedy returns the command that ends the protection of such an object, or "". It may be nil.
 	OnlyCopyRemedy func(key string) string
 	Archived       string // how to handle archived objects: "skip", "restore", or "" to fail them
 	// RestoreDays is the number of days for which a restored object stays readable. RestoreSpeed is

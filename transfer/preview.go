@@ -241,7 +241,7 @@ func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview
 		v.Reason = "comparison failed: " + err.Error()
 	case t.job.replacesOwnTarget(p.Src):
 		v.Fails, v.Reason = true, reasonOwnTarget
-	case t.job.checkOnlyCopy(p.Dst) != nil:
+	case t.checkReplacesMoved(ctx, p.Src, p.Dst) != nil:
 		v.Fails, v.Reason = true, t.job.checkOnlyCopy(p.Dst).Error()
 	case t.job.BackupDir != "" && !t.previewSuperseded(ctx, p):
 		v.SavedIn = t.job.BackupDir

@@ -30,6 +30,19 @@ type Protection interface {
 	Filled(ctx context.Context, key string) (bool, error)
 }
 
+// EarlierProtection is a Protection that reports why it binds the job.
+type EarlierProtection interface {
+	// PrecedesCutover reports whether the job is bound only because it wrote there before the cutovers.
+	PrecedesCutover() bool
+}
+
+// precedesCutover reports whether the job may be one of the applications. Every object that the cutover keeps
+// it from deleting is then a conflict.
+func (job *Job) precedesCutover() bool {
+	p, ok := job.Protection.(EarlierProtection)
+	return ok && p.PrecedesCutover()
+}
+
 // Author says how a destination object relates to a job. The values are ordered.
 type Author uint8
 

@@ -18,14 +18,16 @@ type DestinationList struct {
 type Destination struct {
 	ID string `json:"id"` // Derived from the location.
 	Location
-	// ProtectedSince is the time of the earliest cutover. No job overwrites or deletes an object that
-	// was written here since then. It is absent if the destination is not protected.
+	// ProtectedSince is the time of the earliest cutover. No job that it binds overwrites or deletes an
+	// object that was written here since then. It is absent if the destination is not protected.
 	ProtectedSince *time.Time `json:"protected_since,omitempty"`
 	Writers        []Writer   `json:"writers"`
 	// Released and ReleasedMoves hold the paths below the location at which a cutover, or the objects that
 	// were moved there, have been released.
 	Released      []string `json:"released,omitempty"`
 	ReleasedMoves []string `json:"released_moves,omitempty"`
+	// ReleasedJobs holds the jobs that wrote here before the cutover, and have been released from it.
+	ReleasedJobs []string `json:"released_jobs,omitempty"`
 }
 
 // Writer is a job that writes, or wrote, to a destination.
@@ -63,12 +65,16 @@ type ReleaseScope struct {
 	Path string
 	// Moved gives up the objects that were moved there, instead of the protection of cutovers.
 	Moved bool
+	// Job, if not "", releases only that job, which wrote there before the cutover. It excludes the other fields.
+	Job string
 }
 
 // Release is like ReleaseDestination, for the given scope.
 func (c *Client) Release(ctx context.Context, id string, scope ReleaseScope) error {
 	path := "/v1/destinations/" + url.PathEscape(id)
-	if scope != (ReleaseScope{}) { // An older node would ignore parameters, and release everything.
+	if scope.Job != "" {
+		path += "/jobs/" + url.PathEscape(scope.Job)
+	} else if scope != (ReleaseScope{}) { // An older node would ignore parameters, and release everything.
 		path += "/part?" + url.Values{"path": {scope.Path}, "moved": {strconv.FormatBool(scope.Moved)}}.Encode()
 	}
 	return c.call(ctx, http.MethodDelete, path, nil, nil, nil)

@@ -26,7 +26,7 @@ type Verdict struct {
 // Doubt is one reason for a negative Verdict.
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
-	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, too_new,
+	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, moving, too_new,
 	// undeleted, undecided, unchecked, check_failed, users and no_leader. Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
@@ -83,7 +83,7 @@ type Location struct {
 // Caveat returns the text of the first reason why a successful pass proves nothing, or "". Reports and
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
-	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
+	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
 		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers)
 	if d != nil {
 		return d.Text

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/remote"
 	places "github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
@@ -89,4 +90,12 @@ func LocateStored(j *fsm.Job) *fsm.Ends {
 		ends.Source.Node = dirs.Node
 	}
 	return ends
+}
+
+// ServerOf returns the fsm.Location.Server of the buckets of a remote, or "" if it has no provider.
+func ServerOf(def *remote.Definition) string {
+	if def.Provider == "" {
+		return ""
+	}
+	return locate(def.Location("bucket", ""), nil, nil).Server
 }

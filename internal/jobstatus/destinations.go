@@ -28,8 +28,10 @@ func Destinations(records []*fsm.Destination, complete func(fsm.Writer) fsm.Writ
 			if !slices.Contains(shown.Writers, writer) {
 				shown.Writers = append(shown.Writers, writer)
 			}
+			shown.ReleasedJobs = append(shown.ReleasedJobs, w.Exempt...)
 			shown.Released, shown.ReleasedMoves = appendPaths(shown.Released, w.Released), appendPaths(shown.ReleasedMoves, w.ReleasedMoves)
 		}
+		shown.ReleasedJobs = slices.Compact(slices.Sorted(slices.Values(shown.ReleasedJobs)))
 		shown.ProtectedSince = TimeOf(since)
 		if shown.Writers != nil {
 			list.Destinations = append(list.Destinations, shown)
@@ -53,7 +55,7 @@ func Release(records []*fsm.Destination, id string, scope client.ReleaseScope) (
 	if i < 0 {
 		return c, false
 	}
-	c = fsm.ReleaseDestination{At: records[i].At, Moves: scope.Moved, Nested: scope.Path != ""}
+	c = fsm.ReleaseDestination{At: records[i].At, Moves: scope.Moved, Nested: scope.Path != "", Job: scope.Job}
 	c.At.Path = slices.Concat(c.At.Path, []byte(scope.Path))
 	return c, true
 }

@@ -100,6 +100,10 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 			return text, message.Join(chooseDialect, makeRelative)
 		}
 		return text, makeRelative
+	case fsm.DoubtMoving:
+		return message.New("doubt.moving", "%s not deleted, because a move to the destination was at work",
+				message.Count(display.Plural(j.Counts.Withheld, "object was", "objects were"))),
+			message.New("remedy.after_move", "run another pass when the move has ended")
 	case fsm.DoubtUnmoved:
 		remedy = message.New("remedy.see_report", "see the reasons in the report, and run another pass")
 		if consultsDialects(j) {
@@ -185,7 +189,7 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 	case code == fsm.DoubtNotCompared, kept && !j.Watching():
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
 	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted,
-		code == fsm.DoubtUndecided, code == fsm.DoubtUsers, kept:
+		code == fsm.DoubtUndecided, code == fsm.DoubtUsers, code == fsm.DoubtMoving, kept:
 		return exitcode.Differs
 	case code == fsm.DoubtCheckFailed:
 		return exitcode.Failed

@@ -88,14 +88,16 @@ func mergeRecords(ctx context.Context, spool record.Spool, list []fsm.Segment) (
 	w := manifest.Writer{Spool: spool}
 	var failed error
 	for _, segment := range list[first:] {
-		// An unreadable segment loses only its evidence.
-		_ = readLines(ctx, spool, segment, func(line []byte) error {
+		unread := readLines(ctx, spool, segment, func(line []byte) error {
 			head, err := record.DecodeHead(line)
 			if err == nil && failed == nil && isEvidence(head.Outcome) {
 				failed = w.Add(ctx, line)
 			}
 			return err
 		})
+		if unread != nil { // It may name moved objects, and may be readable later.
+			return nil, nil //nolint:nilerr // The segments stay as they are.
+		}
 	}
 	if failed == nil {
 		failed = w.Flush(ctx)

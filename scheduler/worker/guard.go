@@ -27,11 +27,18 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	if guard.Selected != nil && opened.Deletes != nil {
 		opened.Deletes.Selected = guard.Selected.KeepReason
 	}
+	if guard.Moving != nil && opened.Deletes != nil {
+		opened.Deletes.Moving = func(key string) bool { return guard.Moving.JobOf(key) != "" }
+		if guard.MovingSince != 0 {
+			opened.Deletes.MovingSince = timeOf(guard.MovingSince).Add(opened.SourceOffset)
+		}
+	}
 	since, keys := guard.Since, guard.Protected
 	if j.ProtectSince != 0 { // The job's own cutover binds it even if the record has been released.
 		since, keys = min(j.ProtectSince, cmp.Or(since, j.ProtectSince)), fsm.Spans{{Job: j.ID}}
 	}
 	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
+	p.earlier = guard.Earlier && j.ProtectSince == 0
 	opened.Authors, opened.Entries, opened.Protection = p, p, p
 	opened.AfterAttempt = j.AfterAttempt
 	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.
@@ -56,9 +63,10 @@ const (
 // protection implements transfer.Protection and transfer.Authors. It reads records only for an object
 // that a cutover or a newer time may keep the job from changing.
 type protection struct {
-	keys  fsm.Spans
-	spool transfer.Spool
-	seed  maphash.Seed
+	keys    fsm.Spans
+	spool   transfer.Spool
+	seed    maphash.Seed
+	earlier bool // see fsm.Guard.Earlier
 
 	mu       sync.Mutex
 	filled   []fsm.Filling
@@ -81,6 +89,7 @@ type filledKey struct {
 	modified int64           // of the source, in Unix nanoseconds
 	etag     uint64          // a hash; 0 if unknown
 	author   transfer.Author // AuthorUnknown if the object was deleted
+	own      bool            // the record is the job's own
 	copyID   string          // for an entry of a history, its ID at the destination
 }
 
@@ -96,9 +105,15 @@ func (p *protection) update(filled []fsm.Filling) {
 // Covers implements transfer.Protection.
 func (p *protection) Covers(key string) bool { return p.keys.JobOf(key) != "" }
 
+// PrecedesCutover implements transfer.EarlierProtection.
+func (p *protection) PrecedesCutover() bool { return p.earlier }
+
 // Filled implements transfer.Protection.
 func (p *protection) Filled(ctx context.Context, key string) (present bool, err error) {
 	err = p.each(ctx, key, "", false, func(k filledKey) bool {
+		if p.earlier && k.own && k.author != transfer.AuthorUnknown {
+			return true // Such a job may restore an object that only it has written.
+		}
 		present = k.author != transfer.AuthorUnknown
 		return false
 	})
@@ -146,7 +161,9 @@ func (p *protection) each(ctx context.Context, key, entry string, own bool, visi
 		if err != nil {
 			return err
 		}
-		if k, known := keys[p.hash(recorded+entry)]; known && !visit(k) {
+		k, known := keys[p.hash(recorded+entry)]
+		k.own = s.of.Own
+		if known && !visit(k) {
 			break
 		}
 	}

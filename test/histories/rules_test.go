@@ -91,7 +91,7 @@ func protectedHistories(w *world) {
 	want["late"] = "a"
 	w.wantContents(want)
 
-	// A job with another source owns the histories that it writes, and no others.
+	// A later job with another source is one of the applications.
 	w.src.name += "-later"
 	must(w.T, w.src.CreateBucket(w.Context(), w.src.name, account.Enabled))
 	w.src.writeAll(map[string]string{"own": "ab", "extended": "a", "shared": "a"})
@@ -99,8 +99,8 @@ func protectedHistories(w *world) {
 	w.src.remove("own", 0)
 	w.run(0, "copy")
 	w.src.writeAll(map[string]string{"own": "-", "extended": "b-c", "shared": "-"})
-	w.run(4, "copy")
-	want["own"], want["extended"] = "ab-", "ab-c"
+	w.run(0, "copy")
+	want["own"], want["extended"], want["shared"] = "ab-", "ab-c", "a-"
 	w.wantContents(want)
 }
 

@@ -27,7 +27,8 @@
 // In TestMigrations, applications go from an old site to a new one: directories, a bucket or a server, with
 // or without versions. Commands run one at a time, as local commands in one state directory or on a node,
 // and no job watches its source. The stories in migration_steps_test.go have moves, waves, rehearsals,
-// rollbacks, later jobs, failed attempts and lost state. Each sequence ends by finishing the migration.
+// rollbacks, later jobs, objects that are read back, new addresses, failed attempts and lost state.
+// Each sequence ends by finishing the migration.
 //
 // One model judges both hosts (migration_rules_test.go), and hostTraits lists their intended differences.
 // It also rejects a conflict or a kept object that no rule explains. The operator (advice_test.go) follows

@@ -51,7 +51,7 @@ func (s *sequence) checkChange(ch change) {
 	s.total.count("checked: " + action)
 	if ch.before != nil {
 		for _, p := range ch.before.protections {
-			if !p.aborted {
+			if !p.aborted && !s.mayBeByApplication(p, ch) {
 				s.fail(action+" after a cutover", "a client wrote %v after the cutover of %s", ch.before, p.job.id)
 			}
 		}
@@ -66,6 +66,19 @@ func (s *sequence) checkChange(ch change) {
 			s.fail("deleted object brought back", "%s copied %v again after its cutover", p.job.id, ch.after)
 		}
 	}
+}
+
+// mayBeByApplication reports whether a job that a cutover does not bind can have made a change: one that has
+// another source, and may not have written there before.
+func (s *sequence) mayBeByApplication(p *protection, ch change) bool {
+	return slices.ContainsFunc(s.configs, func(c *config) bool {
+		earlier := !c.job.ran.IsZero() && latest(c.job.ran, c.job.moved).Before(p.ready)
+		if earlier || c.source == p.selection.source {
+			return false
+		}
+		// If it has deleted the object, any job may have written the key since.
+		return s.mayDelete(c, ch) || ch.after != nil && s.mayWrite(c, ch)
+	})
 }
 
 // possibleAuthors returns the jobs whose options allow a change.
@@ -134,6 +147,9 @@ func (s *sequence) belongsToNeighbor(c *config, ch change) bool {
 		selected = latest(selected, ch.before.written)
 	}
 	return slices.ContainsFunc(s.jobs, func(j *job) bool {
+		if slices.ContainsFunc(s.protections, func(p *protection) bool { return p.job == j }) {
+			return false // Its cutover has given its objects to the applications.
+		}
 		_, under := j.config.destination.keyOf(ch.volume, ch.path)
 		return j != c.job && j.base == nil && !j.removed && j.config.copies() && j.config.source != c.source &&
 			under && !j.ran.IsZero() && j.ran.Before(selected)

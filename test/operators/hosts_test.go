@@ -78,6 +78,10 @@ func (m *world) useHost(onNode bool) {
 		m.host = &cluster{m, local}
 	}
 	m.log("the host is %s, without records", m.host.traits().name)
+	m.viaRemote = !onNode && m.layout != directories && m.seed%4 > 0
+	if m.viaRemote {
+		m.pointRemote("add")
+	}
 }
 
 // machine runs local commands in one state directory.

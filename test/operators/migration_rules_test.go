@@ -39,14 +39,18 @@ func (m *world) dueDeletions(k *task) []string {
 	return slices.DeleteFunc(k.scope(), func(path string) bool {
 		c := k.to.cells[path]
 		return k.verb != "sync" || c.content == "" || k.from.cells[path].content != "" ||
-			c.retired != nil || c.shelved || time.Since(c.changed) < quietPeriod || m.isShared(k, path)
+			c.mayBind(k) || c.shelved || time.Since(c.changed) < quietPeriod || m.isShared(k, path)
 	})
 }
 
 func (m *world) isShared(k *task, path string) bool {
 	for _, other := range m.tasks {
-		same := other.from == k.from && strings.HasPrefix(k.prefix, other.prefix) && other.verb != "move"
-		if other.to == k.to && other.verb != "check" && !same && strings.HasPrefix(path, other.prefix) {
+		same := other.from == k.from && strings.HasPrefix(k.prefix, other.prefix)
+		handedOver := other.switched && k.from == m.other && k.to.cells[path].retired != nil
+		if other.verb == "check" || other.verb == "move" || handedOver {
+			continue
+		}
+		if other.to == k.to && !same && strings.HasPrefix(path, other.prefix) {
 			return m.host.traits().jobsShare
 		}
 	}
@@ -88,6 +92,8 @@ func (m *world) observe(k *task, final bool, run func() outcome) outcome {
 			c.written, c.claimed, c.late, c.damaged = false, false, false, false
 		}
 	}
+	m.noteMoved(k, o)
+	k.ran = k.ran || o.code == exitcode.OK
 	switch {
 	case o.safe && !m.host.traits().resumesAttempt:
 		m.failAfter(o, "pass finishes a migration", "%v", k)
@@ -103,6 +109,60 @@ func (m *world) observe(k *task, final bool, run func() outcome) outcome {
 		}
 	}
 	return o
+}
+
+// binds reports whether a switch binds a job for all objects: it is a migration, or reads the retired source.
+func (c *cell) binds(k *task) bool {
+	return c.retired != nil && (k.verb == "migrate" || k.from == c.retired)
+}
+
+// bindsEarlier reports whether a switch certainly binds a job for the objects that others wrote.
+func (c *cell) bindsEarlier(k *task) bool { return c.earlier[k.route()] == k }
+
+// mayBind reports whether a job may be anything but one of the applications.
+func (c *cell) mayBind(k *task) bool {
+	_, earlier := c.earlier[k.route()]
+	return c.binds(k) || earlier
+}
+
+// isOnlyCopyFor reports whether a job must not replace the content, or delete it if now is "".
+func (c *cell) isOnlyCopyFor(k *task, now string) bool {
+	if !c.moved && (!c.inherited || k.verb == "migrate") {
+		return false
+	}
+	return now == "" || k.verb != "move" && !slices.Contains(c.heldBy, k.from) // A move saves what it replaces.
+}
+
+// noteMoved updates what is known about moved objects after a job has run.
+func (m *world) noteMoved(k *task, o outcome) {
+	for _, path := range pathsUnder(k.prefix) {
+		from, c := k.from.cells[path], k.to.cells[path]
+		equal := c.content != "" && c.content == from.content
+		if equal {
+			c.heldBy = append(c.heldBy, k.from)
+		}
+		if k.verb == "migrate" && from.everShelved {
+			c.everShelved, c.shelved = true, true
+			c.inherited = c.inherited || equal && from.moved && o.code == exitcode.OK
+		}
+	}
+}
+
+// noteEarlier notes the jobs that precede the switch of a path.
+func (m *world) noteEarlier(s *site, path string) {
+	c := s.cells[path]
+	if c.earlier == nil {
+		c.earlier = map[string]*task{}
+	}
+	for _, k := range m.tasks {
+		if k.to != s || c.earlier[k.route()] != nil {
+			continue
+		}
+		c.earlier[k.route()] = nil
+		if k.ran && c.retired == nil {
+			c.earlier[k.route()] = k
+		}
+	}
 }
 
 func (k *task) keepsNewer() bool {
@@ -124,7 +184,7 @@ func (m *world) mayConflict(k *task) bool {
 	return slices.ContainsFunc(k.scope(), func(path string) bool {
 		c := k.to.cells[path]
 		foreign := c.writer != k && (c.content != k.from.cells[path].content || m.versioned && m.history(k.to, path) != nil)
-		return c.retired != nil || k.keepsNewer() && foreign && !c.changed.IsZero()
+		return c.mayBind(k) || k.keepsNewer() && foreign && !c.changed.IsZero()
 	})
 }
 
@@ -132,6 +192,8 @@ func (m *world) mayConflict(k *task) bool {
 // result of newerObjects from before the job ran.
 func (m *world) brokenRule(k *task, s *site, path, now string, newer []string) string {
 	c := s.cells[path]
+	bound := c.binds(k) || c.bindsEarlier(k)
+	claimed := bound && c.claimed
 	sameBucket := func(other string) bool { return m.layout != allBuckets || areaOf(other) == areaOf(path) }
 	switch {
 	case !slices.Contains(k.scope(), path) || k.verb == "check":
@@ -145,13 +207,13 @@ func (m *world) brokenRule(k *task, s *site, path, now string, newer []string) s
 	case now != k.from.cells[path].content || now == "" && k.verb != "sync" && k.verb != "migrate" && k.typed["versions"] == "":
 		return "change that the source does not call for"
 	// To a job without versions, the version that such a deletion uncovers is an object from before the switch.
-	case c.claimed && c.content != "" && (!c.byID || k.verb == "migrate" || k.typed["versions"] != ""):
+	case claimed && c.content != "" && (!c.byID || k.verb == "migrate" || k.typed["versions"] != ""):
 		return "rule 1: an application's write is undone"
-	case c.claimed && c.content == "" && c.filled:
+	case c.claimed && c.content == "" && c.filled && c.binds(k):
 		return "rule 1: an application's deletion is undone"
-	case c.retired != nil && now == "" && (c.retired == k.from || c.origin != k.from):
+	case bound && now == "" && (c.retired == k.from || c.origin != k.from):
 		return "rule 1: a deletion is carried to a switched location"
-	case c.moved && (k.verb != "move" || now == ""): // A move saves the object that it replaces.
+	case c.isOnlyCopyFor(k, now):
 		return "rule 2: a moved object is deleted or replaced"
 	case slices.Contains(newer, path):
 		return "rule 4: a newer object is replaced"
@@ -168,10 +230,18 @@ func (m *world) noteChange(k *task, s *site, path, now string) {
 	was := *s.cells[path]
 	c := &cell{content: now, changed: time.Now(), origin: k.from}
 	c.known = known{writer: k, retired: was.retired, filled: was.retired != nil && now != "", attempted: was.attempted}
-	c.shelved = was.shelved
+	c.everShelved, c.shelved, c.earlier = was.everShelved, was.shelved, was.earlier
+	if was.retired != nil && !was.binds(k) {
+		c.claimed, c.filled = !was.mayBind(k), was.filled && !was.mayBind(k)
+	}
+	foundGone := was.content == "" && time.Since(was.changed) > quietPeriod
+	if foundGone && k.verb == "sync" && k.from == m.other {
+		c.shelved = false
+	}
 	s.cells[path] = c
 	if s == k.from {
-		k.to.cells[path].moved, k.to.cells[path].shelved = true, true
+		to := k.to.cells[path]
+		to.moved, to.everShelved, to.shelved, to.heldBy = true, true, true, nil
 		m.total.count("checked: moved object")
 	} else if was.retired != nil {
 		m.total.count("checked: change at a switched location")
@@ -181,9 +251,14 @@ func (m *world) noteChange(k *task, s *site, path, now string) {
 // noteRelease ends the protection of the paths that a release for a job gives up.
 func (m *world) noteRelease(k *task) {
 	m.total.count("releases")
+	for _, other := range m.tasks {
+		other.switched = false
+	}
 	for _, path := range k.reach() {
 		c := k.to.cells[path]
-		c.known = known{writer: c.writer, moved: c.moved, shelved: c.shelved}
+		c.known = known{
+			writer: c.writer, moved: c.moved, inherited: c.inherited, everShelved: c.everShelved, shelved: c.shelved, heldBy: c.heldBy,
+		}
 	}
 	for _, c := range k.to.cells { // A record forgets its findings and attempts as a whole.
 		c.found, c.attempted, c.late = false, false, false
@@ -205,6 +280,7 @@ func (m *world) checkSuccess(k *task, o outcome) {
 // checkSafe checks that it is safe to switch, and notes that the job's paths are switched.
 func (m *world) checkSafe(k *task, o outcome) {
 	m.total.countVerdict("safe to switch, " + m.host.traits().name)
+	k.switched = true
 	checks := k.advised["migration.check"] != "false"
 	for _, path := range k.scope() {
 		c, want := k.to.cells[path], k.from.cells[path].content
@@ -222,6 +298,7 @@ func (m *world) checkSafe(k *task, o outcome) {
 		if problem != "" {
 			m.failAfter(o, "false verdict: safe to switch", "%s %s", path, problem)
 		}
+		m.noteEarlier(k.to, path)
 		c.retired, c.filled, c.attempted, c.late = k.from, want != "", false, false
 		c.claimed = c.claimed && c.content != ""
 		m.safe[path] = k.to

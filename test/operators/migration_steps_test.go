@@ -49,6 +49,13 @@ var migrationSteps = map[string]func(m *world, prefix string){
 	"gather": func(m *world, p string) { m.run(m.ordinary("move", m.other, p)) },
 	"forget": (*world).removeMoves,
 	"lose":   (*world).loseState,
+
+	"archive":   (*world).archive,
+	"readdress": (*world).readdress,
+	"fetch":     forMoved((*world).fetch),
+	"revise":    forMoved(func(m *world, path string) { m.put(m.other, path, time.Now()) }),
+	"discard":   forMoved(func(m *world, path string) { m.remove(m.other, path) }),
+	"purge":     forMoved(func(m *world, path string) { m.remove(m.next, path) }),
 }
 
 // migrationStories holds the runs of steps of which migrations are made. A story is about one part. A step
@@ -60,7 +67,15 @@ var migrationStories = []string{
 	"gather forget age sync:above import:below",
 	"move:below forget write write copy migrate",
 	"migrate gather:below age finish switch sync",
+	"gather fetch import discard feed age import",
+	"gather fetch import revise import",
+	"gather purge age revise import discard feed age import",
+	"gather readdress age sync:above revise import",
+	"archive finish:above switch:above feed age import readdress import",
+	"archive:above migrate delete finish switch revise import",
 	// Later jobs at a switched location.
+	"finish switch write delete readdress age sync import",
+	"import finish switch write write feed age import",
 	"finish switch write write delete delete:above age sync:below sync:above",
 	"finish switch write delete scribble erase migrate sync:above",
 	"finish switch empty force sync:above",
@@ -175,7 +190,7 @@ func (m *world) noteClient(s *site, path, verb string) {
 	was := *s.cells[path]
 	now := &cell{content: m.read(s, path), changed: time.Now()}
 	now.known = known{retired: was.retired, filled: was.filled, claimed: was.retired != nil, attempted: was.attempted}
-	now.shelved = was.shelved
+	now.everShelved, now.shelved, now.earlier = was.everShelved, was.everShelved, was.earlier
 	if now.content != was.content {
 		s.cells[path] = now
 	}

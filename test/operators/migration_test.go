@@ -45,10 +45,11 @@ type world struct {
 	inWaves   bool        // a migration of one bucket selects it with buckets.include
 	habits    conf.Fields // the keys that the operator gives to every migration
 
-	host     host
-	usedNode bool
-	tasks    map[string]*task // the jobs of the present host, by description
-	serial   int              // the last number in a content or an ID
+	host      host
+	usedNode  bool
+	viaRemote bool             // see remoteName
+	tasks     map[string]*task // the jobs of the present host, by description
+	serial    int              // the last number in a content or an ID
 
 	old, next, other *site            // other is a source that is never migrated
 	live             map[string]*site // by path, the site that applications use
@@ -81,9 +82,17 @@ type known struct {
 	filled  bool  // a job had put an object there at the switch, or has since
 	claimed bool  // the last change is a client's, and followed the switch
 	moved   bool  // the content is the only copy of a moved object
-	shelved bool  // an object was once moved there, so no job deletes the key
-	byID    bool  // the client's last change was a deletion by version ID
-	found   bool  // a check has found the damage
+	// inherited is set if the content is a migration's copy of a moved object.
+	inherited bool
+	// everShelved is set once an object has been moved there, and shelved until a job has found it gone.
+	everShelved, shelved bool
+	// heldBy holds the sources in which a job has found the content since it was moved.
+	heldBy []*site
+	// earlier holds the routes of the jobs that existed at a switch. The value is a job that had certainly
+	// run there before the first one, or nil.
+	earlier map[string]*task
+	byID    bool // the client's last change was a deletion by version ID
+	found   bool // a check has found the damage
 	// attempted is set once an attempt to finish has failed, and late if a client has written since.
 	attempted, late bool
 }
@@ -107,6 +116,7 @@ func newWorld(t *testing.T, seed uint64, n *node, total *totals) *world {
 	m.useHost(m.chance(50))
 	m.log("%s, versioned: %t, in waves: %t", m.layout, m.versioned, m.inWaves)
 	total.count(fmt.Sprintf("sequence: %s, %s, versioned: %t", m.host.traits().name, m.layout, m.versioned))
+	header := len(m.trace)
 	for _, path := range paths {
 		m.live[path] = m.old
 		if !strings.HasSuffix(path, "own") {
@@ -117,7 +127,7 @@ func newWorld(t *testing.T, seed uint64, n *node, total *totals) *world {
 			m.put(m.other, path, m.began.Add(-time.Hour))
 		}
 	}
-	m.trace = m.trace[:2] // Every sequence begins with such writes.
+	m.trace = m.trace[:header] // Every sequence begins with such writes.
 	return m
 }
 
@@ -177,6 +187,9 @@ func (m *world) url(s *site, prefix string) string {
 			prefix = m.name + "-" + prefix
 		}
 	}
+	if m.viaRemote && s == m.next {
+		return remoteName + ":" + prefix
+	}
 	return "s3://" + prefix + "?endpoint=" + s.server.endpoint + "&region=us-east-1&path_style=true"
 }
 
@@ -222,12 +235,17 @@ type task struct {
 	prefix   string
 	typed    conf.Fields // the keys that the operator has chosen
 	advised  conf.Fields // the keys that remedies have set
+	switched bool        // the job has reported that it is safe to switch, and nothing has been released since
+	ran      bool        // a pass has succeeded
 	added    bool        // a node has the job
 }
 
 func (k *task) String() string {
 	return fmt.Sprintf("%s %s/%s to %s %v", k.verb, k.from.name, k.prefix, k.to.name, k.typed)
 }
+
+// route identifies the locations of a job.
+func (k *task) route() string { return k.from.name + "/" + k.prefix }
 
 // task returns the job with the given properties, which is new if the present host has not run it.
 func (m *world) task(verb string, from, to *site, prefix string, typed conf.Fields) *task {

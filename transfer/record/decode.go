@@ -113,6 +113,8 @@ func (s *recordScanner) record(r *Record) bool {
 	s.time(`,"checked_at":"`, &r.CheckedAt)
 	r.Created = s.skip(`,"created":true`)
 	s.field(`,"fingerprint":"`, &r.Fingerprint)
+	s.field(`,"sighting":"`, (*string)(&r.Sighting))
+	s.time(`,"moved_at":"`, &r.MovedAt)
 	if s.skip(`,"refreshed":["tag"]`) {
 		r.Refreshed = []string{"tag"}
 	}

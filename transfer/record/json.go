@@ -16,7 +16,7 @@ import (
 
 // knownFields is the number of Record fields that appendRecord handles. The fast path is disabled
 // if Record has a different number.
-const knownFields = 36
+const knownFields = 38
 
 var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 
@@ -60,6 +60,8 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 	w.time(`,"checked_at":`, r.CheckedAt)
 	w.flag(`,"created":true`, r.Created)
 	w.field(`,"fingerprint":`, r.Fingerprint)
+	w.field(`,"sighting":`, string(r.Sighting))
+	w.time(`,"moved_at":`, r.MovedAt)
 	w.list(`,"refreshed":`, r.Refreshed)
 	w.evidence(r.Evidence)
 	return append(w.b, '}'), w.ok

@@ -115,7 +115,7 @@ func randomRecord(t *testing.T, random *rand.Rand) *Record {
 			continue
 		}
 		switch f := v.Field(i); f.Interface().(type) {
-		case string, Outcome:
+		case string, Outcome, Sighting:
 			f.SetString(text())
 		case int, int64:
 			f.SetInt(random.Int64() >> random.IntN(64))

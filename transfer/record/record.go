@@ -57,6 +57,10 @@ type Record struct {
 	// Fingerprint is set if a move wrote the object and verified it. It identifies the properties that
 	// the source object had.
 	Fingerprint string `json:"fingerprint,omitempty"`
+	// Sighting is set if the record shows what has become of a moved object. MovedAt is then the At of
+	// the move's record.
+	Sighting Sighting  `json:"sighting,omitempty"`
+	MovedAt  time.Time `json:"moved_at,omitzero"`
 	// History is set in the record of a key whose whole history was copied or compared.
 	History *History `json:"history,omitempty"`
 	// Entry is set if Outcome is Version.

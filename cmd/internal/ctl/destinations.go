@@ -38,8 +38,7 @@ func newCtlDestinations(a *app, f *clientFlags) *cobra.Command {
 		Use:   "destinations",
 		Short: "Show which jobs write where, and what is protected",
 		Long: `List the destinations that jobs write to. A destination that has been switched
-belongs to the applications, and an object that has been moved is the only copy.
-Both stay protected from all jobs until you release them.`,
+belongs to the applications, and an object that has been moved is the only copy.`,
 		Example: "  brigade ctl destinations",
 		Args:    term.KnownCommand,
 		RunE:    run(a.listDestinations),
@@ -81,6 +80,9 @@ objects that were moved there instead. The command says what it gives up.`,
 	release.Flags().BoolVarP(&yes, "yes", "y", false, "never prompt")
 	release.Flags().BoolVar(&scope.Moved, "moved", false, "give up the objects that were moved there, instead of the protection of a cutover")
 	release.Flags().Var(term.NonEmpty(&scope.Path), "path", "release only the key `PATH` below the destination, or all keys below a PATH that ends in /")
+	release.Flags().Var(term.NonEmpty(&scope.Job), "job", "release only the job `ID`, which wrote there from another source before the switch")
+	release.MarkFlagsMutuallyExclusive("job", "moved")
+	release.MarkFlagsMutuallyExclusive("job", "path")
 	cmd.AddCommand(release)
 	for _, c := range []*cobra.Command{cmd, release} {
 		c.Flags().BoolVar(&l.local, "local", false, "use the records of this machine's local jobs")
@@ -94,6 +96,9 @@ func releaseRisk(d *client.Destination, scope client.ReleaseScope) string {
 	path := display.Printable(d.Path + scope.Path)
 	moved := slices.ContainsFunc(d.Writers, func(w client.Writer) bool { return w.Moved })
 	switch {
+	case scope.Job != "":
+		return "job " + display.Printable(scope.Job) + " may overwrite or delete what others have written to " + path +
+			", unless it is a migration or reads the old source"
 	case scope.Moved:
 		return "jobs may overwrite or delete the objects that were moved to " + path + ", which have no other copy"
 	case moved:
@@ -116,7 +121,7 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 		d := &list.Destinations[i]
 		since, jobs := "-", make([]string, len(d.Writers))
 		if d.ProtectedSince != nil {
-			since = d.ProtectedSince.Format(time.RFC3339) + display.Printable(except(d.Released))
+			since = d.ProtectedSince.Format(time.RFC3339) + display.Printable(except(slices.Concat(d.Released, d.ReleasedJobs)))
 		}
 		for k, w := range d.Writers {
 			jobs[k] = w.Job
@@ -148,7 +153,7 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 	return a.print(cmd, list, "%s", table.String())
 }
 
-// except describes the released paths within a destination, and returns "" if there are none.
+// except describes the released paths or jobs of a destination, and returns "" if there are none.
 func except(paths []string) string {
 	if len(paths) == 0 {
 		return ""

@@ -71,6 +71,7 @@ type importFlags struct {
 	namesLeftOut  bool             // see warnLeftOut
 	confirmedLock fsm.LockSpec     // the lock that the user has confirmed
 	remedy        string           // the advice for the state in which the pass has left the job; "" if there is none
+	withheld      string           // with --quiet, the line that replaces the report; see noteHeldDeletions
 	noneIncluded  bool             // no key matched the include patterns
 }
 
@@ -325,6 +326,10 @@ func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) err
 	err := (&app{quiet}).runImport(ctx, f, args)
 	var exit *exitcode.Error
 	failed := errors.As(err, &exit) && exit.Err == nil
+	if failed && f.withheld != "" {
+		_, printErr := fmt.Fprintln(a.Out, f.withheld)
+		return errors.Join(err, printErr)
+	}
 	if !asked && (failed || err == nil && f.tool == "" && (f.noneIncluded || missesObjects(f.ended))) {
 		_, printErr := report.WriteTo(a.Out)
 		return errors.Join(err, printErr)

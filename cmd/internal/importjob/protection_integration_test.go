@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -83,11 +82,10 @@ func TestMovedObjectsAreProtectedFromEveryPath(t *testing.T) {
 	replace := []string{"copy", other, filepath.Join(b.Dst, "2019", "c"), "--retries=0"}
 	out, log := b.Run(exitcode.Failed, replace...)
 	wantFile(b, "2019/c/1", "only")
-	advice := regexp.MustCompile(`brigade (ctl destinations release \w+ --moved --path c/1 --yes --local)`).FindStringSubmatch(out + log)
-	if advice == nil {
-		t.Fatalf("the copy printed %s, want it to advise a release", out+log)
+	if strings.Count(out+log, "--backup-dir") != 1 {
+		t.Fatalf("the copy printed %s, want it to advise --backup-dir once", out+log)
 	}
-	b.Run(exitcode.OK, strings.Fields(advice[1])...)
+	b.Run(exitcode.OK, "ctl", "destinations", "release", onlyDestination(b).ID, "--local", "--yes", "--moved", "--path", "c/1")
 	b.Run(exitcode.OK, replace...)
 	wantFile(b, "2019/c/1", "else")
 }
@@ -105,7 +103,7 @@ func TestSwitchedDestinationBelongsToApplications(t *testing.T) {
 		t.Fatalf("a sync from the old source changed the switched destination (%v)", err)
 	}
 
-	// A later job updates and deletes what it wrote, until an application takes the file over.
+	// A later job from another source is one of the applications.
 	from, to := filepath.Join(b.Dir, "reports"), filepath.Join(b.Dst, "reports")
 	for _, name := range []string{"changes", "goes", "taken"} {
 		writeFile(b, filepath.Join(from, name), "monday")
@@ -121,13 +119,13 @@ func TestSwitchedDestinationBelongsToApplications(t *testing.T) {
 	wantFile(b, "reports/goes", "")
 	writeFile(b, filepath.Join(to, "taken"), "friday")
 	writeFile(b, filepath.Join(from, "taken"), "tuesday")
-	syncWithoutLimits(b, exitcode.Differs, from, to)
-	wantFile(b, "reports/taken", "friday")
+	syncWithoutLimits(b, exitcode.OK, from, to)
+	wantFile(b, "reports/taken", "tuesday")
 
-	// Such a job keeps the migrated files that its source lacks, without a conflict.
+	// Such a job also deletes the migrated files that its source lacks.
 	writeFile(b, filepath.Join(b.Dir, "logs", "2"), "new")
 	syncWithoutLimits(b, exitcode.OK, filepath.Join(b.Dir, "logs"), filepath.Join(b.Dst, "logs"))
-	wantFile(b, "logs/1", "old")
+	wantFile(b, "logs/1", "")
 
 	// A release is as narrow as its command.
 	writeFile(b, filepath.Join(b.Dst, "logs", "1"), "application")

@@ -73,6 +73,7 @@ an access key, the provider's default credentials are used.`,
 			if err := flags.Apply(env, def); err != nil {
 				return err
 			}
+			noteAddresses(cmd.Context(), env, def.Name)
 			if err := env.Remotes().Add(cmd.Context(), replace, def); err != nil {
 				return explain(err)
 			}
@@ -114,6 +115,7 @@ one.`,
 			if err := flags.Read(env); err != nil {
 				return err
 			}
+			noteAddresses(cmd.Context(), env, view.Name)
 			err = env.Remotes().Edit(cmd.Context(), view.Name, func(def *remote.Definition) error {
 				before := def.Location("", "")
 				if err := flags.Apply(env, def); err != nil {
@@ -236,6 +238,7 @@ func newRemove(env *cli.Env) *cobra.Command {
 			for _, arg := range args {
 				names = append(names, nameOf(arg))
 			}
+			noteAddresses(cmd.Context(), env, names...)
 			if err := env.Remotes().Remove(cmd.Context(), names...); err != nil {
 				return explain(err)
 			}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +28,8 @@ type Member struct {
 	text    []byte           // the record's file after the last exchange
 	left    bool             // Leave has been called
 	wrote   bool             // an exchange has changed the record
+	killed  map[string]bool  // the result of Record.killedMoves in the last exchange
+	running *os.File         // see markRunning; may be nil
 
 	buckets   map[string]*fsm.Bucket // the Writer.Bucket that each of the job's entries is published with
 	bucketsAt time.Time              // when buckets was last updated
@@ -70,11 +74,20 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 		m.wrote = true
 		return m.Record.keepSegments(ctx, m.Spool, w)
 	}}
-	m.Machine.Read(func(s *fsm.State) { x.own, x.seen = entriesOf(s, m.left), s.SeenEntries() })
+	var migrated []*fsm.Ends
+	m.Machine.Read(func(s *fsm.State) { x.own, x.seen, migrated = entriesOf(s, m.left), s.SeenEntries(), migrations(s) })
+	if leaves {
+		defer m.markStopped()
+	}
 	m.throttleBuckets(x.own)
 	var loads []fsm.LoadedEntry
 	err := m.Record.update(ctx, func(c *contents) (err error) {
-		if bytes.Equal(m.text, m.Record.text) {
+		if err := m.markRunning(ctx, x.own); err != nil {
+			return err
+		}
+		x.killed = m.Record.killedMoves(c)
+		inherited := m.Record.inherit(c, migrated)
+		if !inherited && bytes.Equal(m.text, m.Record.text) && maps.Equal(m.killed, x.killed) {
 			x.settled = m.settled
 		}
 		loads, err = x.run(c)
@@ -100,7 +113,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 	if err != nil {
 		return nil, fmt.Errorf("share the record of destinations: %w", err)
 	}
-	m.settled, m.text = x.own, m.Record.text
+	m.settled, m.text, m.killed = x.own, m.Record.text, x.killed
 	return m.Record.contents.Destinations, nil
 }
 
@@ -132,6 +145,9 @@ func (m *Member) throttleBuckets(own map[string]entry) {
 // job's destination.
 func (m *Member) wants(e *entry) bool {
 	return slices.ContainsFunc(m.scopes, func(l fsm.Location) bool {
+		if e.NamesMoved() && e.Activity == "" && l.Overlaps(&e.Source) { // It shows which objects have left.
+			return true
+		}
 		return l.Overlaps(&e.at) || l.SameBucket(&e.at) && (e.Bucket != nil || e.Protected != 0) ||
 			e.Bucket != nil && (l.Overlaps(&e.Source) || l.SameBucket(&e.Source)) ||
 			e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
@@ -145,16 +161,19 @@ type View struct {
 }
 
 // View returns the record together with the entries in a job's state, without changing either. own is the
-// spool of that state.
-func (r *Record) View(ctx context.Context, state *fsm.Machine, own *spool.Local) (*View, error) {
+// spool of that state, and addresses holds those of the job's remotes.
+func (r *Record) View(ctx context.Context, state *fsm.Machine, own *spool.Local, addresses ...fsm.Address) (*View, error) {
 	if _, err := r.Read(ctx); err != nil {
 		return nil, err
 	}
 	v := &View{Spool: eitherSpool{own, r.segments()}}
 	x := &exchange{wants: func(*entry) bool { return true }, keep: func(*fsm.Writer) error { return nil }}
+	c := new(r.contents)
+	r.carry(c, func(carrier *fsm.Carrier) { carrier.Follow(addresses...) })
+	x.killed = r.killedMoves(c)
 	state.Read(func(s *fsm.State) {
 		x.own, x.seen = entriesOf(s, true), s.SeenEntries()
-		loads, _ := x.run(new(r.contents)) // Only keep could fail.
+		loads, _ := x.run(c) // Only keep could fail.
 		v.Records = s.Destinations()
 		for _, load := range loads {
 			if load.Writer != nil {

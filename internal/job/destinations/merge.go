@@ -59,7 +59,10 @@ func entriesOf(s *fsm.State, ended bool) map[string]entry {
 			} else if w.Left == 0 && w.Brought == 0 { // The job may have taken over another one's baseline.
 				w.Brought, w.Filter = j.Limits.Delete.Brought, j.Limits.Delete.PendingFilter
 			}
-			w.Left, w.Disowned = 1, true
+			if stored.ID == "" && ended || w.Activity == fsm.MoveStopped {
+				w.Activity, w.BusySince = "", 0
+			}
+			w.Left, w.Disowned, w.ActivityIndex = 1, true, 0
 			if !w.Restricts() {
 				w.Filled = nil
 			}
@@ -119,6 +122,7 @@ func bare(w *fsm.Writer) fsm.Writer {
 // withLists returns theirs with the segments of ours, which the record has in other manifests.
 func withLists(theirs fsm.Writer, ours *fsm.Writer) fsm.Writer {
 	theirs.Filled, theirs.Moved, theirs.Unsettled = ours.Filled, nil, nil
+	theirs.Sightings = ours.Sightings
 	if theirs.Moves {
 		theirs.Moved, theirs.Unsettled = ours.Moved, ours.Unsettled
 	}
@@ -136,6 +140,8 @@ type exchange struct {
 	wants func(*entry) bool
 	// settled, if not nil, holds own as it was after the last exchange. Nothing else has changed since.
 	settled map[string]entry
+	// killed holds the result of Record.killedMoves.
+	killed map[string]bool
 	// keep is called with an entry of the job before the record gets it.
 	keep func(*fsm.Writer) error
 }
@@ -188,6 +194,8 @@ func (x *exchange) load(ours, theirs *entry, has bool) (load fsm.LoadedEntry) {
 	w, own := theirs.Writer, has && ours.stored.ID == ""
 	if own {
 		w = withLists(w, &ours.Writer)
+	} else if x.killed[w.ID] {
+		w.Activity, w.BusySince = "", 0
 	}
 	if !has && (!w.Matters() || !x.wants(theirs)) || !w.Matters() && !ours.Matters() {
 		return load
@@ -200,7 +208,7 @@ func (x *exchange) load(ours, theirs *entry, has bool) (load fsm.LoadedEntry) {
 		return load
 	}
 	if own {
-		w.ID, w.Left, w.Disowned = "", ours.stored.Left, ours.stored.Disowned
+		w.ID, w.Left, w.Disowned, w.Sightings = "", ours.stored.Left, ours.stored.Disowned, nil
 		w.Filled, w.Moved, w.Unsettled, w.Moving = nil, nil, nil, w.Moving && w.Left != 0 // See fsm.LoadedEntry.
 	}
 	load.Writer, load.At = &w, theirs.at

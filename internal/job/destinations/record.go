@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -51,6 +52,8 @@ type contents struct {
 	Destinations []*fsm.Destination `json:"destinations"`
 	// Rebuilt describes the entries that were taken from the jobs' states when the record was created.
 	Rebuilt map[string]fsm.Digests `json:"rebuilt,omitempty"`
+	// Addresses is fsm.Carrier.Addresses.
+	Addresses map[string]string `json:"addresses,omitempty"`
 }
 
 // Dir returns the directory that holds the record of a state directory.
@@ -110,13 +113,14 @@ func (r *Record) load() (found bool, err error) {
 	if c.Level > fsm.MaxLevel {
 		return false, fmt.Errorf("%s: %w", r.file(), fsm.ErrNewerLevel)
 	}
+	r.upgrade(&c)
 	r.text, r.contents = text, c
 	return true, nil
 }
 
 // update calls change under the record's lock, and saves the result if it differs.
 func (r *Record) update(ctx context.Context, change func(*contents) error) error {
-	lock, err := r.lock(ctx)
+	lock, err := lockFile(ctx, filepath.Join(Dir(r.StateDir), "lock"))
 	if err != nil {
 		return fmt.Errorf("lock the record of destinations: %w", err)
 	}
@@ -125,11 +129,12 @@ func (r *Record) update(ctx context.Context, change func(*contents) error) error
 	next := r.contents
 	if !found && err == nil {
 		next, err = r.rebuild(ctx)
+		r.upgrade(&next)
 	}
 	if err == nil {
 		err = change(&next)
 	}
-	if err != nil || found && slices.Equal(next.Destinations, r.contents.Destinations) {
+	if err != nil || found && r.isSaved(&next) {
 		return err
 	}
 	next.Level = fsm.MaxLevel
@@ -141,11 +146,18 @@ func (r *Record) update(ctx context.Context, change func(*contents) error) error
 	return nil
 }
 
-func (r *Record) lock(ctx context.Context) (*os.File, error) {
-	if err := os.MkdirAll(Dir(r.StateDir), 0o700); err != nil {
+// isSaved reports whether the record's file has the given contents.
+func (r *Record) isSaved(c *contents) bool {
+	saved := &r.contents
+	return saved.Level >= carryLevel && slices.Equal(c.Destinations, saved.Destinations) && maps.Equal(c.Addresses, saved.Addresses)
+}
+
+// lockFile creates a file if necessary, and waits for its lock.
+func lockFile(ctx context.Context, path string) (*os.File, error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(filepath.Join(Dir(r.StateDir), "lock"), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	for err == nil {
 		if err = fsutil.LockFile(f); err == nil {
 			return f, nil
@@ -169,7 +181,7 @@ func (r *Record) keepSegments(ctx context.Context, from *spool.Local, w *fsm.Wri
 	if err != nil {
 		return err
 	}
-	lists := []*[]fsm.Segment{&w.Filled, &w.Moved, &w.Unsettled}
+	lists := []*[]fsm.Segment{&w.Filled, &w.Moved, &w.Unsettled, &w.Sightings}
 	if w.Found != nil {
 		w.Found = new(*w.Found)
 		lists = append(lists, &w.Found.Failed)

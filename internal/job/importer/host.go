@@ -8,7 +8,6 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/destinations"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -68,18 +67,16 @@ func (im *Importer) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	}
 	work.KeepNewer = work.KeepNewer && !im.opts.Release
 	ends := o.Preflight.Ends
-	if err := im.share(ctx, j, ends); err != nil {
+	view, err := im.loadRecords(ctx, j, ends)
+	if err != nil {
 		return err
 	}
-	view := &destinations.View{Spool: im.engine.spool}
-	im.engine.machine.Read(func(s *fsm.State) { view.Records = s.Destinations() })
-	ends.Moved = im.env.FindMoves(ctx, view.Records, &ends.Destination)
-	if err := im.accountForMoves(ctx, work, ends, view, im.engine.machine); err != nil {
+	if err := im.accountForMoves(ctx, j, work, ends, view, im.engine.machine); err != nil {
 		return err
 	}
 	if remedy := work.OnlyCopyRemedy; remedy != nil {
 		work.OnlyCopyRemedy = func(key string) string {
-			im.releases.Store(remedy(key), nil)
+			im.releases.Store([2]string{j.ID, key}, remedy(key))
 			return remedy(key)
 		}
 	}

@@ -143,7 +143,7 @@ type Importer struct {
 	single atomic.Bool // the source is a single object
 	// afterMove is set if a move has deleted objects from the source of the job.
 	afterMove atomic.Bool
-	// releases holds, as keys, the commands that give up the moved objects which copies would replace.
+	// releases holds, by job and key, the advised release of each moved object that a copy would replace, or "".
 	releases sync.Map
 	hashed   atomic.Bool // the destination hashes objects before it writes them
 }

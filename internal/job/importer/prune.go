@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,10 @@ func (s *States) inspect(ctx context.Context, saved *Saved) {
 		return // It was never used, or its removal was interrupted.
 	}
 	var lacks bool
+	var records []*fsm.Destination
+	if err == nil {
+		records, err = s.record.Read(ctx)
+	}
 	if err == nil {
 		lacks, err = s.record.Lacks(ctx, state)
 	}
@@ -85,7 +90,7 @@ func (s *States) inspect(ctx context.Context, saved *Saved) {
 		}
 		for _, j := range state.AllJobs("") {
 			if saved.Needed == "" {
-				saved.Needed = whyNeeded(j)
+				saved.Needed = cmp.Or(whyNeeded(j), whyBound(records, j))
 			}
 		}
 	})
@@ -109,6 +114,17 @@ func whyNeeded(j *fsm.Job) string {
 		return "its next run must check or repeat some copies"
 	case j.Limits.Delete.Apply && j.Places != nil:
 		return "without it, the next sync could take an unmounted disk for deleted files"
+	}
+	return ""
+}
+
+// whyBound is like whyNeeded for a job that a switch binds only as long as it has its state.
+func whyBound(records []*fsm.Destination, j *fsm.Job) string {
+	if j.Type != fsm.TypeCopy || j.Ends == nil {
+		return ""
+	}
+	if g := fsm.Preview(records, j, j.Ends).Guard; g != nil && g.Earlier {
+		return "without it, the job could overwrite what applications have written since the switch"
 	}
 	return ""
 }

@@ -91,6 +91,28 @@ func (im *Importer) share(ctx context.Context, j *fsm.Job, ends *fsm.Ends) error
 	return nil
 }
 
+// loadRecords gives the job's state the entries that protect its destination, including those of former
+// addresses and paths, and returns them. It sets ends.Moved.
+func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends) (*destinations.View, error) {
+	view := &destinations.View{Spool: im.engine.spool}
+	load := func(carry func(*fsm.Carrier)) error {
+		if err := im.engine.record.Carry(ctx, carry); err != nil {
+			return err
+		}
+		err := im.share(ctx, j, ends)
+		im.engine.machine.Read(func(s *fsm.State) { view.Records = s.Destinations() })
+		return err
+	}
+	if err := load(func(c *fsm.Carrier) { c.Follow(j.Addresses(ends)...) }); err != nil {
+		return nil, err
+	}
+	ends.Moved = im.env.FindMoves(ctx, view.Records, &ends.Destination)
+	if ends.Moved == nil {
+		return view, nil
+	}
+	return view, load(func(c *fsm.Carrier) { c.Relocate(ends) })
+}
+
 // isLocked reports whether a process is using the state of a job.
 func isLocked(dir string) bool {
 	f, err := os.Open(filepath.Join(dir, job.LockName))
@@ -144,14 +166,19 @@ func (l sharingLeader) Sync(ctx context.Context, req protocol.SyncRequest) (prot
 }
 
 // accountForMoves makes a job aware of the objects that have been moved to its destination.
-func (im *Importer) accountForMoves(ctx context.Context, work *transfer.Job, ends *fsm.Ends, v *destinations.View, state *fsm.Machine) error {
+func (im *Importer) accountForMoves(
+	ctx context.Context, j *fsm.Job, work *transfer.Job, ends *fsm.Ends, v *destinations.View, state *fsm.Machine,
+) error {
 	if !moved.Concerns(work) {
 		return nil
 	}
 	var movers []moved.Mover
 	state.Read(func(s *fsm.State) { movers = moved.Movers(v.Records, &ends.Destination, s.Complete) })
-	im.afterMove.Store(slices.ContainsFunc(movers, func(m moved.Mover) bool { return m.Source.Overlaps(&ends.Source) }))
-	return moved.Accounting{Spool: v.Spool, Flags: job.LocalFlags(im.opts.StateDir)}.Account(ctx, work, ends, movers)
+	im.afterMove.Store(slices.ContainsFunc(movers, func(m moved.Mover) bool {
+		return m.BringsTo(&ends.Destination) && m.Source.Overlaps(&ends.Source)
+	}))
+	a := moved.Accounting{Spool: v.Spool, Flags: job.LocalFlags(im.opts.StateDir), Job: j, Level: fsm.MaxLevel}
+	return a.Account(ctx, work, ends, movers)
 }
 
 // release ends the protection that cutovers give the locations that the job's next pass writes to.
@@ -197,7 +224,7 @@ type recordPreview struct {
 }
 
 // load reads the job's state and the record. The caller must hold mu.
-func (p *recordPreview) load(ctx context.Context) (err error) {
+func (p *recordPreview) load(ctx context.Context, addresses []fsm.Address) (err error) {
 	im := p.im
 	p.state, p.view = fsm.NewMachine(), &destinations.View{}
 	if im.pathsErr != nil {
@@ -207,7 +234,7 @@ func (p *recordPreview) load(ctx context.Context) (err error) {
 	if state, _, _ := record.Peek(im.want.ID); state != nil { // The caller reports an unreadable state.
 		p.state = state
 	}
-	view, err := record.View(ctx, p.state, spool.View((&cluster.Dir{Path: im.paths.dir}).Spool()))
+	view, err := record.View(ctx, p.state, spool.View((&cluster.Dir{Path: im.paths.dir}).Spool()), addresses...)
 	p.view = cmp.Or(view, p.view)
 	return err
 }
@@ -216,12 +243,12 @@ func (p *recordPreview) load(ctx context.Context) (err error) {
 func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec fsm.Spec, ends *fsm.Ends) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	text, err := json.Marshal(spec)
 	if p.state == nil {
-		if err := p.load(ctx); err != nil {
+		if err := p.load(ctx, (&fsm.Job{Spec: text}).Addresses(ends)); err != nil {
 			p.im.env.Warnf("the real run may differ: %v", err)
 		}
 	}
-	text, err := json.Marshal(spec)
 	if err != nil || work.Destination == nil {
 		return err
 	}
@@ -257,7 +284,7 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 			return err
 		}
 	}
-	return p.im.accountForMoves(ctx, work, ends, &view, p.state)
+	return p.im.accountForMoves(ctx, &j, work, ends, &view, p.state)
 }
 
 // Destinations is the record of a state directory, for `ctl destinations`.
@@ -293,4 +320,12 @@ func (d *Destinations) Release(ctx context.Context, id string, scope client.Rele
 		return fmt.Errorf("no local destination has the ID %q; %s lists them", id, job.LocalCommand("destinations", d.stateDir))
 	}
 	return d.record.Release(ctx, command)
+}
+
+// NoteAddress notes the present address of a remote, if the record protects anything.
+func (d *Destinations) NoteAddress(ctx context.Context, address fsm.Address) error {
+	if records, err := d.record.Read(ctx); len(records) == 0 || err != nil {
+		return err
+	}
+	return d.record.Carry(ctx, func(c *fsm.Carrier) { c.Follow(address) })
 }

@@ -101,12 +101,23 @@ func (r *Result) NonObjects() int64 {
 	return r.Job.Counts.Vanished + filtered["socket"] + filtered["pipe"] + filtered["device"]
 }
 
+// OnlyCopies returns the number of copies that have failed because a moved object has their key.
+func (r *Result) OnlyCopies() (n int64) {
+	for range r.im.releases.Range {
+		n++
+	}
+	return min(n, r.Job.Counts.Failed)
+}
+
 // MovedReleases returns the commands that give up the moved objects for which copies have failed.
 func (r *Result) MovedReleases() (commands []string) {
-	for command := range r.im.releases.Range {
-		commands = append(commands, command.(string))
+	for _, command := range r.im.releases.Range {
+		if command != "" {
+			commands = append(commands, command.(string))
+		}
 	}
 	slices.Sort(commands)
+	commands = slices.Compact(commands)
 	const limit = 20 // The next run names the others.
 	return commands[:min(len(commands), limit)]
 }

@@ -29,6 +29,11 @@ func EachUnsettled(ctx context.Context, spool record.Spool, list []fsm.Segment, 
 	})
 }
 
+// EachSighting is like EachMoved for the records that have a Sighting. list is a job's fsm.Writer.Sightings.
+func EachSighting(ctx context.Context, spool record.Spool, list []fsm.Segment, visit func(*record.Record) error) error {
+	return eachRecord(ctx, spool, list, `"sighting":"`, visit)
+}
+
 // eachRecord calls visit for the records and entries whose text contains mark.
 func eachRecord(ctx context.Context, spool record.Spool, list []fsm.Segment, mark string, visit func(*record.Record) error) error {
 	in := newReader(spool)

@@ -71,7 +71,7 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	lasts := func(d fsm.Doubt) bool {
 		return slices.Contains([]fsm.Doubt{
 			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
-			fsm.DoubtUsers,
+			fsm.DoubtUsers, fsm.DoubtMoving,
 		}, d)
 	}
 	switch {

@@ -85,7 +85,7 @@ func extras(j *fsm.Job) int64 { return j.Counts.Extra - j.Counts.Deleted }
 
 // conflicts advises about objects that applications may have written.
 func (a *advisor) conflicts() {
-	if a.job.IsMigration() && a.excludeFinished() {
+	if a.job.IsMigration() && a.excludeFinished() || a.releaseJob() {
 		return
 	}
 	switch c := a.job.Cutover(); {
@@ -105,6 +105,32 @@ func (a *advisor) conflicts() {
 	if a.job.IsMigration() {
 		a.expectDeletions()
 	}
+}
+
+// releaseJob advises a job that is bound only because it wrote to the destination before the switch, and
+// reports whether the job is one.
+func (a *advisor) releaseJob() bool {
+	var ids []string
+	for _, part := range a.parts {
+		if part.Guard.ProtectedSince() == 0 {
+			continue
+		}
+		if !part.Guard.Earlier || part.ProtectSince != 0 {
+			return false
+		}
+		for d := range fsm.Overlapping(a.state.Destinations(), &part.Ends.Destination) {
+			if slices.ContainsFunc(d.Writers, func(w fsm.Writer) bool { return w.Protected != 0 }) && !slices.Contains(ids, d.ID()) {
+				ids = append(ids, d.ID())
+			}
+		}
+	}
+	if ids == nil {
+		return false
+	}
+	a.add("this job wrote to the destination before it was switched; if it is still wanted, and may overwrite or delete what others wrote")
+	a.Commands = append(a.Commands, cmdline.New("ctl destinations release", ids...).With("--job", a.job.ID, "--yes"))
+	a.Release = true
+	return true
 }
 
 // releaseRecords adds the command that ends the protection of the parts that differ.

@@ -64,8 +64,8 @@ func TestListingShowsTheLatestObjectOfEachKey(t *testing.T) {
 		data, _ := record.Encode(records)
 		name, _ := spool.Put(t.Context(), data)
 		at := &fsm.Destination{At: fsm.Location{Path: []byte("to/")}}
-		mover := Mover{fsm.Writer{Moved: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}, at}
-		set, err := Accounting{Spool: spool}.load(t.Context(), &at.At, []Mover{mover}, false)
+		mover := Mover{fsm.Writer{Moves: true, Moved: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}, at}
+		set, err := Accounting{Spool: spool}.load(t.Context(), &fsm.Ends{Destination: at.At}, []Mover{mover}, toVerify)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -102,7 +102,7 @@ func TestUnsettledObjectsAreProtected(t *testing.T) {
 	all := []*fsm.Destination{{At: ends.Destination, Writers: []fsm.Writer{w}}}
 	movers := Movers(all, &ends.Destination, func(w fsm.Writer) fsm.Writer { return w })
 	work := &transfer.Job{Type: transfer.TypeCopy}
-	if err := (Accounting{Spool: spool}).Account(t.Context(), work, ends, movers); err != nil || work.OnlyCopy == nil {
+	if err := (Accounting{Spool: spool, Job: &fsm.Job{}}).Account(t.Context(), work, ends, movers); err != nil || work.OnlyCopy == nil {
 		t.Fatalf("Account() = %v, want it to set OnlyCopy", err)
 	}
 	for i, r := range records {

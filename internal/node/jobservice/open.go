@@ -105,15 +105,15 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	}
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, around.Directories, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
-	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends, around.Movers)
+	return svc.accountForMoves(ctx, j, o.Work, o.Preflight.Ends, around.Movers)
 }
 
 // accountForMoves makes a job aware of the objects that the cluster has moved to its destination.
-func (svc *Service) accountForMoves(ctx context.Context, work *transfer.Job, ends *fsm.Ends, movers []moved.Mover) error {
+func (svc *Service) accountForMoves(ctx context.Context, j *fsm.Job, work *transfer.Job, ends *fsm.Ends, movers []moved.Mover) error {
 	if !moved.Concerns(work) {
 		return nil
 	}
-	return moved.Accounting{Spool: svc.Spool}.Account(ctx, work, ends, movers)
+	return moved.Accounting{Spool: svc.Spool, Job: j, Level: svc.Machine.Level()}.Account(ctx, work, ends, movers)
 }
 
 // opposesMove returns the reason why the job id must not move objects between ends, or "". Finished
@@ -150,7 +150,9 @@ func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 			return guard.KeepReason(key)
 		}
 		var jobs []*fsm.Job
-		svc.Machine.Read(func(s *fsm.State) { jobs = s.AllJobs(j.Parent) }) // Siblings never share a destination.
+		svc.Machine.Read(func(s *fsm.State) { // Siblings never share a destination.
+			jobs = slices.DeleteFunc(s.AllJobs(j.Parent), func(other *fsm.Job) bool { return yieldsDestination(s, other) })
+		})
 		ends := map[string]*fsm.Ends{}
 		for _, other := range jobs {
 			ends[other.ID] = job.LocateStored(other)
@@ -161,6 +163,11 @@ func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 		guard, checked = fsm.GuardAmong(id, ends), time.Now()
 		return guard.KeepReason(key)
 	}
+}
+
+// yieldsDestination reports whether a job may let others delete at its destination although it still exists.
+func yieldsDestination(s *fsm.State, j *fsm.Job) bool {
+	return s.Level() >= 5 && (j.Limits.Move || s.Job(j.Root()).Cutover().Ready != 0)
 }
 
 // errMustReopen means that an edit cannot be applied to stores that are already open.

@@ -118,7 +118,7 @@ func (svc *Service) newSurvey(j *conf.Job, sides job.Sides) *plan.Survey {
 				return err
 			}
 			around := svc.surroundingsHere(surroundingsRequest{Ends: *found.Ends})
-			return svc.accountForMoves(ctx, work, found.Ends, around.Movers)
+			return svc.accountForMoves(ctx, &fsm.Job{Type: j.Type, Spec: spec}, work, found.Ends, around.Movers)
 		},
 	}
 }

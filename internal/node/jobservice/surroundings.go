@@ -46,6 +46,9 @@ type surroundingsRequest struct {
 func (svc *Service) surroundingsOf(ctx context.Context, j *fsm.Job, o *job.Opened) (surroundings, error) {
 	req := surroundingsRequest{Job: j.Root(), Ends: *o.Preflight.Ends, Moves: o.Work.Move != nil}
 	if svc.cluster == nil || !svc.cluster.Stateless() {
+		if err := svc.awaitMoves(ctx, j.Guard); err != nil {
+			return surroundings{}, err
+		}
 		return svc.surroundingsHere(req), nil
 	}
 	found, err := svc.surroundingsAtLeader(ctx, req)
@@ -57,6 +60,24 @@ func (svc *Service) surroundingsOf(ctx context.Context, j *fsm.Job, o *job.Opene
 	}
 	svc.cluster.RefreshView(ctx)
 	return found, nil
+}
+
+// awaitMoves waits until this node's replica has the moved objects on which a guard, which may be nil, relies.
+// An assignment can overtake the log.
+func (svc *Service) awaitMoves(ctx context.Context, g *fsm.Guard) error {
+	for g != nil {
+		changed, index := svc.Machine.Changed(), uint64(0)
+		svc.Machine.Read(func(s *fsm.State) { index = s.Index() })
+		if index >= g.MovedAsOf && !svc.Machine.ShowsView() {
+			break
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
 }
 
 // mayReplaceMoved reports whether a job could destroy a moved object if it did not know its key.

@@ -70,6 +70,9 @@ func (svc *Service) Put(old *fsm.Remote, d client.RemoteDefinition) (cmd fsm.Put
 	if !vendorPattern.MatchString(d.Vendor) {
 		return fsm.PutRemote{}, nil, api.InvalidRemote(errors.New("invalid vendor: use up to 32 lowercase letters and digits"))
 	}
+	if svc.Machine.Level() >= 5 {
+		cmd.FormerServer, cmd.Server = job.ServerOf(before), job.ServerOf(def)
+	}
 	changed, err = changedFields(before, def)
 	cmd.Vendor = svc.vendorAfter(old, cmd.Store, d.Vendor)
 	if old != nil && cmd.Vendor != old.Vendor {

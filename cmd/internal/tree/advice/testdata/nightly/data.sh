@@ -4,7 +4,7 @@ code=1 ok sync src/ dst/ $lifted --compare always --stop-after objects=1; given 
 add 'use (--restart) to discard'; omits 'already selected'; undo; again $took --exclude extra; holds dst a.log extra keep.db sub/b.log
 fresh; mkdir dst; touch dst/{x,y}; sleep 3; code=3 ok sync src dst --set delete.max=1; rm -r src; echo x >src
 given 1 sync src dst --set delete.max=1; run 'use (brigade copy)' src dst; holds dst a.log keep.db src sub/b.log x y
-fresh; ok move src dst $now; mkdir other; echo newer text >other/a.log; given 3 copy other dst
+fresh; ok move src dst $now; mkdir other; echo newer text >other/a.log; given 3 migrate other dst --yes --set migration.keep_newer=false --set delete.mode=off
 from moved.go; run 'brigade ctl destinations release [^;)]*'; again; cmp other/a.log dst/a.log
 
 ## two jobs for the same places
