@@ -76,6 +76,7 @@ func (StepCutover) Type() Type        { return 62 }
 func (LocateJob) Type() Type          { return 63 }
 func (ReleaseDestination) Type() Type { return 64 }
 func (SetWait) Type() Type            { return 65 }
+func (SetBucketWait) Type() Type      { return 83 }
 func (PutInvitation) Type() Type      { return 66 }
 func (RevokeInvitation) Type() Type   { return 67 }
 func (RedeemInvitation) Type() Type   { return 68 }
@@ -151,6 +152,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(3, onJob((*State).locateJob)),
 	sinceLevel(3, (*State).releaseDestination),
 	sinceLevel(4, onJob((*State).setWait)),
+	sinceLevel(5, onJob((*State).setBucketWait)),
 	sinceLevel(4, (*State).putInvitation),
 	sinceLevel(4, (*State).revokeInvitation),
 	sinceLevel(4, (*State).redeemInvitation),
@@ -212,6 +214,7 @@ func (c StepCutover) target() (string, []byte)     { return c.Job, c.Nonce }
 func (c CarryEvidence) target() (string, []byte)   { return c.Job, c.Nonce }
 func (c LocateJob) target() (string, []byte)       { return c.Job, c.Nonce }
 func (c SetWait) target() (string, []byte)         { return c.Job, c.Nonce }
+func (c SetBucketWait) target() (string, []byte)   { return c.Job, c.Nonce }
 
 // onJob looks up a command's job and passes it to apply. A job with the same ID but a different
 // nonce does not match.

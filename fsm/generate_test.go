@@ -130,6 +130,12 @@ func (g *generator) noticeCommand(s *State) Command {
 			return SetWait{Job: j.ID, Nonce: j.Nonce, Wait: pick(g, []*Wait{nil, {Cause: cause, Since: g.stamp}})}
 		}
 		alert := &Alert{Condition: pick(g, []Condition{ConditionOK, ConditionBlocked}), Cause: cause}
+		if s.level >= ClusterHealthLevel && g.chance(50) {
+			return pick(g, []Command{
+				SetBucketWait{Job: j.ID, Nonce: j.Nonce, Wait: pick(g, []*Wait{nil, {Cause: cause}})},
+				PostNotice{Kind: "node-dead", Key: "k1", Value: string(alert.Condition), First: true, Alert: alert, At: g.stamp},
+			})
+		}
 		return PostNotice{Kind: "job-stalled", Job: j.ID, Alert: alert, Follows: j.HealthRecord().Alert.Latest(), At: g.stamp}
 	}
 	return PostNotice{

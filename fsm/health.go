@@ -10,8 +10,13 @@ import (
 // HealthLevel is the feature level from which the state stores the Health of jobs.
 const HealthLevel = 4
 
-// Health is the record from which a job's Condition is derived. Only a job that a user submitted has
-// one. It outlives passes, and is immutable. Its times are 0 if the event has not happened.
+// ClusterHealthLevel is the feature level from which the state also stores the Health of nodes and
+// disks, and the waits of single buckets.
+const ClusterHealthLevel = 5
+
+// Health is the record from which a job's Condition is derived. Of jobs, only those that a user
+// submitted have one. It outlives passes, and is immutable. Its times are 0 if the event has not
+// happened. Nodes and disks have one in LastNotified, and use only Alert and Recovered.
 type Health struct {
 	Succeeded int64 `json:"succeeded,omitempty" level:"4"` // end of the last successful pass
 	// Progressed is when a task last committed anything but failures, to the second.
@@ -27,6 +32,9 @@ type Health struct {
 	Failure *Failure   `json:"failure,omitempty" level:"4"` // nil if no pass has failed since the last success
 	Wait    *Wait      `json:"wait,omitempty" level:"4"`    // nil unless the leader has recorded a wait
 	Alert   *OpenAlert `json:"alert,omitempty" level:"4"`   // nil unless a problem has been reported
+
+	// BucketWait is set while some buckets of the current pass are stuck, whatever the others do.
+	BucketWait *Wait `json:"bucket_wait,omitempty" level:"5"`
 }
 
 // Failure describes the passes that have failed since a job's last success.
@@ -52,7 +60,7 @@ type Wait struct {
 	Mark int64 `json:"mark,omitempty" level:"4"`
 }
 
-// OpenAlert records the notices about a job that has not recovered yet.
+// OpenAlert records the notices about a job, node or disk that has not recovered yet.
 type OpenAlert struct {
 	Kinds []string `json:"kinds,omitempty" level:"4"` // the kinds of the notices, sorted
 	At    int64    `json:"at,omitempty" level:"4"`    // time of the latest notice
@@ -233,7 +241,7 @@ func (s *State) recordResumption(job, old *Job, at int64) {
 	if h == nil {
 		return
 	}
-	h.Resumed, h.Wait = at, nil
+	h.Resumed, h.Wait, h.BucketWait = at, nil, nil
 	if job.Incarnation != old.Incarnation {
 		h.Failure, h.Restoring = nil, 0
 	}
@@ -293,7 +301,7 @@ func (s *State) recordFailure(job, old *Job, newPass bool, at int64) {
 	if h.Wait != nil { // A pass that waits and then fails must not restart the time until it is reported.
 		since = h.Wait.Since
 	}
-	h.Wait = nil
+	h.Wait, h.BucketWait = nil, nil
 	if s.awaitsOnlyArchives(job) {
 		h.Restoring = cmp.Or(h.Restoring, at)
 		return
@@ -322,6 +330,7 @@ func (s *State) recordPassEnd(job, old *Job) {
 		s.recordFailure(job, old, old.Ended == 0, job.Finished)
 	} else if h := s.ownHealth(job, old); h != nil {
 		h.Succeeded, h.Failure, h.Wait, h.Restoring = job.Finished, nil, nil, 0
+		h.BucketWait = nil
 	}
 }
 
@@ -347,14 +356,40 @@ type SetWait struct {
 
 func (s *State) setWait(old *Job, c SetWait) error {
 	job := clone(old)
-	h := s.ownHealth(job, old)
-	h.Wait = nil
-	if c.Wait != nil {
-		h.Wait = clone(c.Wait)
-		h.Wait.Cause = c.Wait.Cause.Clipped()
-	}
+	s.ownHealth(job, old).Wait = c.Wait.clipped()
 	s.putJob(job)
 	return nil
+}
+
+// SetBucketWait sets or, if Wait is nil, clears a job's Health.BucketWait. It has no effect unless the
+// job is running.
+type SetBucketWait struct {
+	Job   string `json:"job,omitempty" level:"5"`
+	Nonce []byte `json:"nonce,omitempty" level:"5"`
+	Wait  *Wait  `json:"wait,omitempty" level:"5"`
+}
+
+func (s *State) setBucketWait(old *Job, c SetBucketWait) error {
+	job := clone(old)
+	h := s.ownHealth(job, old)
+	if h == nil {
+		return ErrChildJob
+	}
+	if job.State == Running {
+		h.BucketWait = c.Wait.clipped()
+		s.putJob(job)
+	}
+	return nil
+}
+
+// clipped returns a copy of w within the limits of the state, or nil if w is nil.
+func (w *Wait) clipped() *Wait {
+	if w == nil {
+		return nil
+	}
+	w = clone(w)
+	w.Cause = w.Cause.Clipped()
+	return w
 }
 
 // raiseAlert notes a notice about a problem. The caller must own h.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -31,13 +32,13 @@ type Notice struct {
 	// Told lists the recipients that have received the notice or rejected it permanently.
 	Told []string `json:"told,omitempty"`
 
-	Alert *Alert `json:"alert,omitempty" level:"4"` // set if the leader derived the notice from Job.Health
-	// Closes is set if the job has recovered. It holds the kinds of the notices about the problem.
+	Alert *Alert `json:"alert,omitempty" level:"4"` // set if the leader derived the notice from a Health
+	// Closes is set if the job, node or disk has recovered. It holds the kinds of the notices about the problem.
 	Closes []string `json:"closes,omitempty" level:"4"`
 	Jobs   []string `json:"jobs,omitempty" level:"4"` // IDs of the jobs that cannot continue without Node
 }
 
-// Alert is the condition that a notice reports about its job.
+// Alert is the condition that a notice reports about its job, node or disk.
 type Alert struct {
 	Condition Condition `json:"condition,omitempty" level:"4"`
 	Cause     Cause     `json:"cause,omitzero" level:"4"`
@@ -66,7 +67,8 @@ const OperatorClass = "operator"
 // if the key is new and First is false.
 //
 // A notice with an Alert needs no Key. It opens the alert in the Health of its job, or closes it if
-// the condition is ConditionOK. It is dropped unless Follows equals OpenAlert.Latest.
+// the condition is ConditionOK. It is dropped unless Follows equals OpenAlert.Latest. From
+// ClusterHealthLevel, it may have a Key in place of a job, and then changes LastNotified.Health.
 type PostNotice struct {
 	Kind   string `json:"kind,omitempty"`
 	Key    string `json:"key,omitempty"`
@@ -214,7 +216,7 @@ func (s *State) postNotice(c PostNotice) error {
 		return invalid("notification key, value or node name is too long (lengths %d, %d and %d)", len(c.Key), len(c.Value), len(c.Node))
 	case c.Again < 0:
 		return invalid("notification repeat interval is negative (%d ns)", c.Again)
-	case c.Alert != nil && (c.Job == "" || c.Kind == "" || c.Key != ""):
+	case c.Alert != nil && !s.hasAlertSubject(c):
 		return invalid("an alert needs a job and a kind, and no key")
 	}
 	n := &Notice{Kind: c.Kind, Node: strings.ToValidUTF8(c.Node, "\uFFFD"), Reason: truncate(c.Reason), At: c.At}
@@ -239,12 +241,40 @@ func (s *State) postNotice(c PostNotice) error {
 			return nil
 		}
 		quiet = quiet || !known && !c.First
-		s.setLastNotified(key, LastNotified{value, c.At})
+		now := LastNotified{Value: value, At: c.At}
+		if c.Alert != nil {
+			now.Health = clone(cmp.Or(last.Health, &Health{}))
+			now.Health.recordAlert(n, c.Alert)
+		}
+		s.setLastNotified(key, now)
 	}
 	if !quiet {
 		s.addNotice(n)
 	}
 	return nil
+}
+
+// hasAlertSubject reports whether an alert has a kind, and names exactly one record.
+func (s *State) hasAlertSubject(c PostNotice) bool {
+	switch {
+	case c.Kind == "":
+		return false
+	case c.Job != "":
+		return c.Key == ""
+	}
+	return c.Key != "" && s.level >= ClusterHealthLevel
+}
+
+// recordAlert adds a to the notice n, and opens or closes the record's alert. The caller must own h.
+func (h *Health) recordAlert(n *Notice, a *Alert) {
+	n.Alert = clone(a)
+	n.Alert.Condition, n.Alert.Cause = Condition(truncate(string(a.Condition))), a.Cause.Clipped()
+	switch {
+	case a.Condition != ConditionOK:
+		h.raiseAlert(n.Kind, n.At)
+	case h.Alert != nil: // An alert that was opened below ClusterHealthLevel has no record.
+		n.Closes = h.closeAlert(n.At)
+	}
 }
 
 // postAlert adds the notice n about the health of a job, and notes it in the job's record.
@@ -256,13 +286,9 @@ func (s *State) postAlert(old *Job, n *Notice, c PostNotice) error {
 		return ErrChildJob
 	case c.Follows != h.Alert.Latest(), recovered && h.Alert == nil:
 		return nil
-	case recovered:
-		n.Closes = h.closeAlert(c.At)
-	default:
-		h.raiseAlert(c.Kind, c.At)
 	}
-	n.Alert, n.Next = clone(c.Alert), job.NextAt
-	n.Alert.Condition, n.Alert.Cause = Condition(truncate(string(c.Alert.Condition))), c.Alert.Cause.Clipped()
+	h.recordAlert(n, c.Alert)
+	n.Next = job.NextAt
 	s.putJob(job)
 	s.addNotice(n)
 	return nil
@@ -273,12 +299,25 @@ func (s *State) postAlert(old *Job, n *Notice, c PostNotice) error {
 type LastNotified struct {
 	Value string `json:"v,omitempty"`
 	At    int64  `json:"at"`
+	// Health is nil unless the status was recorded with an Alert.
+	Health *Health `json:"health,omitempty" level:"5"`
 }
 
 // LastNotified returns the most recently recorded status for a key. ok is false if there is none.
 func (s *State) LastNotified(key string) (t LastNotified, ok bool) {
 	t, ok = s.lastNotified[key]
 	return t, ok
+}
+
+// NotifiedSubjects returns the recorded keys that have a prefix, sorted and without the prefix.
+func (s *State) NotifiedSubjects(prefix string) (subjects []string) {
+	for key := range s.lastNotified {
+		if subject, ok := strings.CutPrefix(key, prefix); ok {
+			subjects = append(subjects, subject)
+		}
+	}
+	slices.Sort(subjects)
+	return subjects
 }
 
 // setLastNotified records the status for a key. If there are more than maxNotifiedKeys keys, it
