@@ -85,6 +85,7 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 	lag := lagOf(state, job, record, now)
 	h.Due = cmp.Or(lag.due, passDueAt(job, record))
 	h.Clear = wait == nil && failure == nil && lag.late <= lag.limit/2
+	h.Clear = h.Clear && record.BucketWait == nil
 	byWait := fsm.ConditionOK
 	if wait != nil && passHasWork(job, now) { // The lag decides about changes.
 		byWait = conditionOfWait(job, *wait, stalled, now)
@@ -100,6 +101,8 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 			lag.cause = wait.Cause
 		}
 		return with(fsm.ConditionOverdue, lag.cause, now.Add(-lag.late).UnixNano())
+	case record.BucketWait != nil && job.State == fsm.Running:
+		return with(conditionOfFault(record.BucketWait.Cause.Code), record.BucketWait.Cause, record.BucketWait.Since)
 	case record.Restoring != 0 && now.Sub(time.Unix(0, record.Restoring)) > maxArchivedWait && job.Scheduled():
 		return with(fsm.ConditionOverdue, fsm.Cause{Code: fsm.CauseArchive}, record.Restoring)
 	case runsTooLong(job, record, now):
@@ -191,7 +194,12 @@ func conditionOfWait(job *fsm.Job, w fsm.Wait, stalled time.Duration, now time.T
 	case job.Rests():
 		return fsm.ConditionOverdue
 	}
-	switch w.Cause.Code {
+	return conditionOfFault(w.Cause.Code)
+}
+
+// conditionOfFault returns the condition of a running job that a fault has held up for too long.
+func conditionOfFault(code fsm.CauseCode) fsm.Condition {
+	switch code {
 	case fsm.CauseFileCall, fsm.CauseNoResponse, fsm.CauseObjectsFail, fsm.CauseResending, fsm.CauseBackoff, fsm.CauseUnknown:
 		return fsm.ConditionStalled
 	}

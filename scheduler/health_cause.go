@@ -55,10 +55,15 @@ func (hm *healthMonitor) causeOf(state *fsm.State, job *fsm.Job, now time.Time) 
 	default:
 		chosen = fsm.Cause{Code: fsm.CauseChanges, Detail: job.Watch.Queue.Problem}
 	}
-	if hm.cfg.Standalone && hm.cfg.Called == nil { // A local command has no nodes to tell apart.
-		chosen.Nodes = nil
+	return hm.withoutLocalNode(chosen).Clipped()
+}
+
+// withoutLocalNode removes the node from the cause of a local command, which has no nodes to tell apart.
+func (hm *healthMonitor) withoutLocalNode(cause fsm.Cause) fsm.Cause {
+	if hm.cfg.Standalone && hm.cfg.Called == nil {
+		cause.Nodes = nil
 	}
-	return chosen.Clipped()
+	return cause
 }
 
 // rank orders the causes of a parent's children by how much they explain. A fault in one bucket

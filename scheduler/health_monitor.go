@@ -47,6 +47,8 @@ type healthMemo struct {
 	lasting   bool          // whether the wait has lasted for RecordAfter
 	hang      fsm.Cause     // the latest cause that named a hanging call or request
 	local     *fsm.Wait     // replaces Health.Wait below fsm.HealthLevel
+
+	buckets map[string]*bucketMemo // by child ID, for the running and failed buckets of a parent
 }
 
 // committedProgress holds the values in the state that show that a job has achieved something.
@@ -73,10 +75,18 @@ func (hm *healthMonitor) run(ctx context.Context) {
 		cmds := hm.round()
 		for i, o := range hm.batch.propose(ctx, cmds...) {
 			if o.err != nil && ctx.Err() == nil {
-				hm.cfg.Logger.Warn("cannot record what a job waits for, will retry", "job", cmds[i].(fsm.SetWait).Job, "error", o.err)
+				hm.cfg.Logger.Warn("cannot record what a job waits for, will retry", "job", waitingJob(cmds[i]), "error", o.err)
 			}
 		}
 	}
+}
+
+// waitingJob returns the job that a command of round is about.
+func waitingJob(cmd fsm.Command) string {
+	if c, ok := cmd.(fsm.SetBucketWait); ok {
+		return c.Job
+	}
+	return cmd.(fsm.SetWait).Job
 }
 
 // round observes the active jobs, and returns the commands that bring their records up to date.
@@ -97,6 +107,9 @@ func (hm *healthMonitor) round() (cmds []fsm.Command) {
 			var wait *fsm.Wait
 			if hasWork(job, now) {
 				wait = hm.observe(state, job, record, now)
+				if stuck := hm.observeBuckets(state, job, record, now); stuck != record.BucketWait {
+					cmds = append(cmds, fsm.SetBucketWait{Job: job.ID, Nonce: job.Nonce, Wait: stuck})
+				}
 			}
 			switch {
 			case wait == record.Wait:

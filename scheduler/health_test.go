@@ -225,9 +225,7 @@ func TestJobThatCannotStartNamesItsCause(t *testing.T) {
 
 func TestOutageOfAParentNamesItsBuckets(t *testing.T) {
 	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
-		r.must(fsm.SubmitJob{ID: "p", Nonce: nonceOf("p"), Kind: fsm.TypeCopy, Spec: []byte(`{"buckets":{"all":true}}`)})
-		r.must(fsm.ListBuckets{Job: "p", Nonce: nonceOf("p"), Buckets: []fsm.BucketPair{{Source: "one", Destination: "one"}, {Source: "two", Destination: "two"}}})
-		r.must(fsm.StartPass{Job: "p", Nonce: nonceOf("p"), Pass: 1, Buckets: &fsm.StartBuckets{Count: 2, Parallel: 2}})
+		twoBuckets(r)
 		r.puppet("n", 4).pollFor(testStalled+time.Minute, true, func(req *protocol.SyncRequest) {
 			if len(req.Running) == 2 {
 				req.Outages = silentFor(time.Unix(1, 0), fsm.ChildID("p", "two"))
@@ -294,5 +292,61 @@ func TestBlockedJobDoesNotCountTowardMaxJobs(t *testing.T) {
 		if state := r.job("b").State; state != fsm.Running {
 			t.Errorf("job b is %s beside a blocked job, want it running", state)
 		}
+	})
+}
+
+// twoBuckets starts the parent p with the buckets one and two.
+func twoBuckets(r *rig) {
+	r.must(fsm.SubmitJob{ID: "p", Nonce: nonceOf("p"), Kind: fsm.TypeCopy, Spec: []byte(`{"buckets":{"all":true}}`)})
+	r.must(fsm.ListBuckets{Job: "p", Nonce: nonceOf("p"), Buckets: []fsm.BucketPair{{Source: "one", Destination: "one"}, {Source: "two", Destination: "two"}}})
+	r.must(fsm.StartPass{Job: "p", Nonce: nonceOf("p"), Pass: 1, Buckets: &fsm.StartBuckets{Count: 2, Parallel: 2}})
+}
+
+// listAllBut reports progress for the tasks of all jobs but one, which has an outage.
+func (r *rig) listAllBut(stuck string) func(*protocol.SyncRequest) {
+	return func(req *protocol.SyncRequest) {
+		r.leader.cfg.Machine.Read(func(s *fsm.State) {
+			for i, h := range req.Running {
+				if task := s.Task(h.Task); task != nil && task.Job == stuck {
+					req.Outages = silentFor(time.Unix(1, 0), stuck)
+				} else {
+					req.Running[i].Moved += 100
+				}
+			}
+		})
+	}
+}
+
+func TestStuckBucketIsReportedWhileOthersRun(t *testing.T) {
+	healthBubble(t, fsm.ClusterHealthLevel, func(t *testing.T, r *rig) {
+		twoBuckets(r)
+		p, report := r.puppet("n", 4), r.listAllBut(fsm.ChildID("p", "two"))
+		p.pollFor(testStalled-time.Minute, true, report)
+		r.wantHealth("p", fsm.ConditionOK, "")
+		for range 2 { // The second leader continues the record.
+			p.pollFor(2*time.Minute, true, report)
+			if h := r.wantHealth("p", fsm.ConditionBlocked, fsm.CauseOutage); !slices.Equal(h.Cause.Buckets, []string{"two"}) {
+				t.Errorf("the cause names the buckets %q, want two", h.Cause.Buckets)
+			}
+			r.stop()
+			r.start()
+		}
+		p.pollFor(time.Minute, true, r.listAllBut(""))
+		if h := r.wantHealth("p", fsm.ConditionOK, ""); !h.Clear {
+			t.Errorf("health = %+v, want it to be clear", h)
+		}
+	})
+}
+
+func TestFailedBucketIsReportedButAQueuedOneIsNot(t *testing.T) {
+	healthBubble(t, fsm.ClusterHealthLevel, func(_ *testing.T, r *rig) {
+		twoBuckets(r)
+		p := r.puppet("n", 1)
+		p.pollFor(2*testStalled, true, r.listAllBut(""))
+		r.wantHealth("p", fsm.ConditionOK, "")
+		two := r.job(fsm.ChildID("p", "two"))
+		r.must(fsm.PauseJob{Job: two.ID, Nonce: two.Nonce, Class: "transient", Reason: "the bucket is unavailable"})
+		p.pollFor(testStalled+time.Minute, true, r.listAllBut(""))
+		r.wantHealth("p", fsm.ConditionBlocked, fsm.CauseFailed)
 	})
 }
