@@ -125,18 +125,24 @@ func activityOf(state *fsm.State, n *client.Machine, stores []scheduler.Unreacha
 }
 
 // SetTolerance fills in the voter counts from d.Nodes. voters maps each voter's ID to its health
-// according to gossip. A voter that is suspect, because it did not respond, is also unhealthy.
+// according to gossip. A voter that cannot commit is also unhealthy.
 func SetTolerance(d *client.Machines, voters map[string]bool) {
 	if len(voters) == 0 {
 		return
 	}
 	d.Voters = len(voters)
 	for _, n := range d.Nodes {
-		if voters[n.ID] && (n.State == client.Alive || n.State == client.Draining) {
+		if voters[n.ID] && canCommit(n.State, n.Disk) {
 			d.HealthyVoters++
 		}
 	}
 	d.FailureTolerance = new(max(0, d.HealthyVoters-(d.Voters/2+1)))
+}
+
+// canCommit reports whether a voter can be relied on to store log entries: it responds, and its disk
+// has room.
+func canCommit(state, disk string) bool {
+	return (state == client.Alive || state == client.Draining) && disk != client.DiskLow
 }
 
 // drain returns a handler that drains a node if on is true, and undrains it otherwise.

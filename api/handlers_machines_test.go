@@ -91,12 +91,14 @@ func TestActivityOfNodes(t *testing.T) {
 func TestFailureTolerance(t *testing.T) {
 	nodes := []client.Machine{
 		{ID: "a", State: client.Alive}, {ID: "b", State: client.Draining}, {ID: "c", State: client.Alive}, {ID: "hung", State: client.Suspect},
+		{ID: "full", State: client.Alive, Disk: client.DiskLow},
 	}
 	for _, test := range []struct {
 		voters map[string]bool
 		want   int // -1 means unknown
 	}{
 		{nil, -1},
+		{map[string]bool{"a": true, "b": true, "full": true}, 0},
 		{map[string]bool{"a": true}, 0},
 		{map[string]bool{"a": true, "b": true, "c": true}, 1},
 		{map[string]bool{"a": true, "b": true, "c": false}, 0},
