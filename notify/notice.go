@@ -18,14 +18,17 @@ type Notice struct {
 	Reason string // a single line that explains the cause
 	Job    *Job   // nil if no job is concerned
 
-	Problem   *Problem // set if the notification reports the job's health
-	Recovered bool     // whether the job's problem, reported earlier, has ended
+	Problem   *Problem // set if the notification reports the health of a job, a node or the quorum
+	Recovered bool     // whether a problem, reported earlier, has ended
 	// Dependents holds the IDs of the jobs that cannot continue without Node, or is nil if there are none.
 	// The pointer keeps Notice comparable.
 	Dependents *[]string
+	// Tolerance is the number of further voters that can fail without stopping the cluster, or nil if it
+	// is unknown or of no interest.
+	Tolerance *int
 }
 
-// Problem explains why a job is not healthy.
+// Problem explains why a job or a node is not healthy. Only that of a job has a Remedy.
 type Problem struct {
 	Condition     string    // failing, stalled, blocked or overdue
 	Code          string    // identifies Cause
@@ -64,6 +67,14 @@ type Job struct {
 	Buckets        *Buckets // nil unless the job copies all buckets or handles a bucket's settings
 	// Leftovers holds the list of what the job leaves behind, for each language.
 	Leftovers map[string][]Leftover
+	// KeyEdits has an entry for each side whose credentials may have been rejected.
+	KeyEdits []KeyEdit
+}
+
+// KeyEdit is the command that gives one side of a job new keys.
+type KeyEdit struct {
+	Side    string // source or destination
+	Command string // reads the keys from the variables ACCESS_KEY and SECRET_KEY
 }
 
 // Leftover is a property of objects, buckets or the server that a job leaves behind.
@@ -133,9 +144,13 @@ const (
 	NodeLeft          Kind = "node-left"
 	NodeDead          Kind = "node-dead"
 	NodeBack          Kind = "node-back"
+	NodeRemoved       Kind = "node-removed"  // a node with an open alert is no longer a member
+	NodeRejoined      Kind = "node-rejoined" // after it had left or been removed
 	LeaderChanged     Kind = "leader-changed"
 	NoLeader          Kind = "no-leader"
+	LeaderBack        Kind = "leader-back"
 	DiskLow           Kind = "disk-low"
+	DiskOK            Kind = "disk-ok"
 	Test              Kind = "test"
 )
 
@@ -191,9 +206,13 @@ var kinds = []kindInfo{
 	{NodeLeft, Info, false},
 	{NodeDead, Critical, false},
 	{NodeBack, Info, false},
+	{NodeRemoved, Info, false},
+	{NodeRejoined, Warning, false},
 	{LeaderChanged, Info, false},
 	{NoLeader, Critical, false},
+	{LeaderBack, Info, false},
 	{DiskLow, Critical, false},
+	{DiskOK, Info, false},
 	{Test, Info, false},
 }
 

@@ -61,7 +61,7 @@ type Renderer struct {
 	html    *htmltemplate.Template
 }
 
-// anyProblem names the template of every notification that has a Problem, whatever its kind.
+// anyProblem names the template of every notification that has a Job and a Problem, whatever its kind.
 const anyProblem Kind = "problem"
 
 // NewRenderer returns a Renderer for a cluster. lang must be one of Languages.
@@ -115,7 +115,7 @@ func (r *Renderer) readKind(k Kind) error {
 	}
 	funcs := texttemplate.FuncMap{
 		"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word, "time": formatTime,
-		"outcomes": r.outcomes, "join": strings.Join,
+		"outcomes": r.outcomes, "join": strings.Join, "tolerance": r.tolerance,
 	}
 	if r.subject[k], err = texttemplate.New("subject").Funcs(funcs).Parse(subject); err != nil {
 		return err
@@ -142,6 +142,7 @@ type item struct {
 	Notice      Notice
 	Severity    Severity
 	Title, Lead string
+	shortTitle  string // Title with a long job ID or node name abbreviated
 	Chart       string // name of its chart; empty if there is none
 }
 
@@ -188,14 +189,20 @@ func (r *Renderer) item(n *Notice, i int, m *Message) (item, error) {
 		data.Job = &Job{} // so that job templates can dereference it
 	}
 	template := n.Kind
-	if n.Problem != nil {
+	if n.Problem == nil {
+		data.Problem = &Problem{} // so that node templates can dereference it
+	} else if n.Job != nil {
 		template, data.Problem = anyProblem, new(*n.Problem)
 		data.Problem.Cause = strings.TrimRight(oneLine(n.Problem.Cause, 800), ".")
 	}
-	var title, lead bytes.Buffer
+	var title, short, lead bytes.Buffer
 	if err := r.subject[template].Execute(&title, data); err != nil {
 		return it, fmt.Errorf("render subject: %w", err)
 	}
+	if err := r.subject[template].Execute(&short, withShortNames(data)); err != nil {
+		return it, fmt.Errorf("render subject: %w", err)
+	}
+	it.shortTitle = short.String()
 	if err := r.lead[template].Execute(&lead, data); err != nil {
 		return it, fmt.Errorf("render notification: %w", err)
 	}
@@ -213,14 +220,12 @@ func (r *Renderer) item(n *Notice, i int, m *Message) (item, error) {
 	return it, nil
 }
 
-// subjectOf returns the first notification's title as the subject, prefixed with a count if there
-// are several.
-func (r *Renderer) subjectOf(items []item) string {
-	title := items[0].Title
-	if len(items) > 1 {
-		title = r.wordWith("several", count(int64(len(items)))) + ": " + title
+// tolerance returns a sentence about the cluster's failure tolerance.
+func (r *Renderer) tolerance(voters int) string {
+	if voters == 0 {
+		return r.word("no tolerance")
 	}
-	return oneLine(fmt.Sprintf("[%s] %s", r.cluster.Name, title), 250)
+	return r.wordWith("tolerance", count(int64(voters)))
 }
 
 // messageID derives a deterministic ID from the cluster name and the notifications.

@@ -335,3 +335,37 @@ func TestSubjectsSayWhatHappened(t *testing.T) {
 		}
 	}
 }
+
+func TestSubjectsAreShort(t *testing.T) {
+	for _, lang := range Languages() {
+		for _, kind := range Kinds() {
+			n := example(kind, 1)
+			n.Node, n.Reason = strings.Repeat("n", 63), strings.Repeat("reason ", 50)
+			if n.Job != nil {
+				n.Job.ID, n.Job.Rates = strings.Repeat("j", 63)+"9", nil
+			}
+			for _, m := range []*Message{render(t, lang, n), render(t, lang, n, n)} {
+				if length := len([]rune(m.Subject)); length >= 80 {
+					t.Errorf("the subject %q has %d characters, want fewer than 80", m.Subject, length)
+				}
+			}
+			const want = "j9 succeeded: 12,300,000 copied, 45,000…"
+			if got := render(t, "en", n).Subject; kind == JobDone && !strings.HasSuffix(got, want) {
+				t.Errorf("subject = %q, want it to end with %q", got, want)
+			}
+		}
+	}
+}
+
+func TestNodeAlertSaysOnlyWhatIsKnown(t *testing.T) {
+	for want, n := range map[string]Notice{
+		"is still stopped":       {Kind: NodeDead, Problem: &Problem{Code: "stopped", Reminder: true}},
+		"failure tolerance is 1": {Kind: NodeDead, Tolerance: new(1)},
+		"can stop the cluster":   {Kind: DiskLow, Tolerance: new(0)},
+	} {
+		m := render(t, "en", n)
+		if got := m.Subject + m.Text; !strings.Contains(got, want) || strings.Contains(got, "no data") {
+			t.Errorf("message = %q, want %q and no promise about data", got, want)
+		}
+	}
+}

@@ -42,6 +42,7 @@ type jsonNotice struct {
 	Reminder   bool     `json:"reminder,omitempty"`
 	Recovered  bool     `json:"recovered,omitempty"`
 	Dependents []string `json:"dependent_jobs,omitempty"`
+	Tolerance  *int     `json:"failure_tolerance,omitempty"`
 
 	Buckets        int64           `json:"buckets,omitempty"`
 	FailedBuckets  int64           `json:"failed_buckets,omitempty"`
@@ -64,7 +65,7 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 	for i := range m.Notices {
 		n := &m.Notices[i]
 		one := jsonNotice{ID: n.ID, Kind: n.Kind, Severity: SeverityOf(n.Kind).String(), At: n.At.UTC(), Node: n.Node, Reason: n.Reason}
-		one.Recovered = n.Recovered
+		one.Recovered, one.Tolerance = n.Recovered, n.Tolerance
 		if n.Dependents != nil {
 			one.Dependents = *n.Dependents
 		}

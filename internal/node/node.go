@@ -321,7 +321,7 @@ func (n *node) newServices() {
 	}
 	n.notices.Spool, n.notices.Rates, n.notices.RootHash = r.Spool, n.rates, n.records.RootHash
 	n.notices.Translate = page.TranslateMessage
-	n.notices.Status = r.Leader.Status
+	n.notices.Status, n.notices.Members = r.Leader.Status, n.members
 	sources := metrics.Sources{
 		State: n.machine, Status: r.Leader.Status, Mover: n.engine, DiskLow: n.diskLow.get, Now: time.Now,
 		HasState: n.hasState, Raft: r.Raft.RaftStats, Nodes: n.members.Health, Spool: r.Local,

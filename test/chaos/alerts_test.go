@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
+	"github.com/bucketbrigade/brigade/test/servers"
 )
 
 const (
@@ -38,7 +39,7 @@ func (p *post) owe(a alert) {
 	p.alerts = append(p.alerts, a)
 }
 
-// expect waits until mail is set up, and returns an alert that must arrive from now on.
+// expect waits until mail is set up, and returns an alert that must arrive from now on, or be open.
 func (p *post) expect(t *testing.T, kind notify.Kind, about string) alert {
 	t.Helper()
 	p.awaitEach(t, "the mail settings have arrived", func(ctx context.Context, _ *node, c *caller) error {
@@ -48,9 +49,27 @@ func (p *post) expect(t *testing.T, kind notify.Kind, about string) alert {
 		}
 		return err
 	})
-	a := alert{kind, about, len(p.server.Kept(t))}
+	all := p.server.Kept(t)
+	a := alert{kind, about, len(all)}
+	// After a relapse, the all-clear is held back, and the open alert covers further relapses.
+	if allClear, ok := allClears[kind]; ok {
+		for a.earlier > 0 && !reports(t, all[a.earlier-1], allClear, about) {
+			a.earlier--
+		}
+	}
 	p.owe(a)
 	return a
+}
+
+// allClears maps the alerts about a machine to the notices that end them.
+var allClears = map[notify.Kind]notify.Kind{notify.NodeDead: notify.NodeBack, notify.DiskLow: notify.DiskOK}
+
+// reports returns whether a mail has the given kind, and names a job or machine.
+func reports(t *testing.T, e servers.Envelope, kind notify.Kind, about string) bool {
+	t.Helper()
+	text := bytes.ReplaceAll(e.Message, []byte("=\r\n"), nil) // Quoted-printable text breaks lines anywhere.
+	kinds := strings.Split(e.Header(t, "X-Brigade-Kind"), ", ")
+	return slices.Contains(kinds, string(kind)) && bytes.Contains(text, []byte(about))
 }
 
 // checkArrived returns an error unless the mail server has received the alert.
@@ -58,9 +77,7 @@ func (p *post) checkArrived(t *testing.T, a alert) error {
 	t.Helper()
 	all := p.server.Kept(t)
 	for _, e := range all[a.earlier:] {
-		text := bytes.ReplaceAll(e.Message, []byte("=\r\n"), nil) // Quoted-printable text breaks lines anywhere.
-		kinds := strings.Split(e.Header(t, "X-Brigade-Kind"), ", ")
-		if slices.Contains(kinds, string(a.kind)) && bytes.Contains(text, []byte(a.about)) {
+		if reports(t, e, a.kind, a.about) {
 			return nil
 		}
 	}

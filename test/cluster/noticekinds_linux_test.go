@@ -228,6 +228,24 @@ func (s *scene) nodesComeAndGo(t *testing.T) {
 	away.start(t)
 	s.wants(t, notify.NodeBack, id, "is back")
 	s.waitWhole(t)
+
+	lost := s.addNode(t)
+	lost.start(t)
+	lost.waitSaid(t, "node started")
+	s.waitWhole(t)
+	id = lost.id(t)[:12]
+	s.wants(t, notify.NodeJoined, id)
+	lost.stop(t)
+	s.wants(t, notify.NodeDead, id, "is stopped")
+	s.nodes[0].must(t, "node", "rm", id)
+	s.wants(t, notify.NodeRemoved, id)
+	lost.start(t)
+	s.wants(t, notify.NodeRejoined, id)
+	s.waitWhole(t)
+	lost.must(t, "node", "leave")
+	lost.waitExit(t, 0)
+	s.nodes = s.nodes[:3]
+	s.waitWhole(t)
 }
 
 func (s *scene) diskFills(t *testing.T) {
@@ -236,10 +254,14 @@ func (s *scene) diskFills(t *testing.T) {
 	if err := os.WriteFile(filler, make([]byte, diskLess), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(t, notify.DiskLow, full.id(t)[:12])
+	alarm := s.wants(t, notify.DiskLow, full.id(t)[:12])
+	if want := "failure tolerance is 0"; !strings.Contains(unfolded(&alarm), want) {
+		t.Errorf("the alert lacks %q:\n%s", want, alarm.Message)
+	}
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
+	s.wants(t, notify.DiskOK, full.id(t)[:12])
 	eventually(t, "there is room again, and all three vote", func() bool {
 		m, ok := s.nodes[1].machines(t)
 		voters := 0
@@ -266,4 +288,5 @@ func (s *scene) leadersChange(t *testing.T) {
 	leader.start(t)
 	next.start(t)
 	s.waitWhole(t)
+	s.wants(t, notify.LeaderBack, "has a leader again")
 }

@@ -79,6 +79,11 @@ func TestNoLeaderIsToldOnce(t *testing.T) {
 		c.nodes[i].start(t)
 	}
 	c.waitWhole(t)
+	waitMail(t, m, "leader-back")
+	c.nodes[3].waitSilent(t, m, 7*time.Second)
+	if n := len(about(t, m, "leader-back")); n != 1 {
+		t.Errorf("got %d all-clears, want 1", n)
+	}
 	if n := len(about(t, m, "no-leader")); n != 1 {
 		t.Errorf("%d messages tell that there is no leader", n)
 	}
@@ -126,4 +131,15 @@ func TestNoLeaderAlertAfterRestart(t *testing.T) {
 	if text := unfolded(&e); !strings.Contains(text, id[:12]) {
 		t.Errorf("the alert does not name its sender %s:\n%s", id[:12], text)
 	}
+
+	// Only the sender's disk remembers that an all-clear is owed.
+	eventually(t, "the node has saved its alert", func() bool {
+		_, err := os.Stat(filepath.Join(survivor.data, "no-leader.json"))
+		return err == nil
+	})
+	survivor.proc.Kill()
+	for _, n := range c.nodes[:3] {
+		n.start(t)
+	}
+	waitMail(t, m, "leader-back")
 }

@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -18,17 +21,21 @@ import (
 // noLeaderPath is the peer call that returns a node's noleader.Status.
 const noLeaderPath = "/noleader"
 
+// alarmFile is the name of noleader.Config.File in the data directory.
+const alarmFile = "no-leader.json"
+
 const noLeaderSendTimeout = time.Minute
 
-// WatchForNoLeader sends the no-leader alert whenever it is due, until ctx ends.
+// WatchForNoLeader sends the no-leader alert and its all-clear whenever they are due, until ctx ends.
 func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Members, sender *Sender) {
 	c, clustered := members.(*peers.Cluster)
 	cfg := noleader.Config{
-		Self: r.ID, Logger: r.Logger,
-		Send: func(ctx context.Context, receiver string, since time.Time) error {
-			return sender.sendNoLeaderAlert(ctx, receiver, since, members.Nodes())
+		Self: r.ID, Logger: r.Logger, Now: time.Now, RemindEvery: remindEvery, File: filepath.Join(sender.dir, alarmFile),
+		Send: func(ctx context.Context, receiver string, since time.Time, reminder bool) error {
+			return sender.sendDirectly(ctx, receiver, sender.noLeaderAlert(since, reminder, members.Nodes()))
 		},
-		Peers: func(context.Context) map[string]noleader.Status { return nil },
+		Resolve: newResolver(r, c, sender).resolve,
+		Peers:   func(context.Context) map[string]noleader.Status { return nil },
 		Settings: func() (time.Duration, []string) {
 			p := sender.currentConfig()
 			return p.noLeader, p.receivers()
@@ -63,24 +70,46 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 // election is not enough: if the disks are full, one node after another wins and steps down.
 func leads(r *replica.Replica) bool { return r.LeaderID() == r.ID && r.Leader.Established() }
 
-// sendNoLeaderAlert delivers the alert to one recipient directly, bypassing the outbox.
-func (s *Sender) sendNoLeaderAlert(ctx context.Context, receiver string, since time.Time, nodes []peers.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, noLeaderSendTimeout)
-	defer cancel()
+// noLeaderAlert returns the alert about an outage that began at since.
+func (s *Sender) noLeaderAlert(since time.Time, reminder bool, nodes []peers.Node) notify.Notice {
+	lasted := s.currentConfig().noLeader
+	if reminder {
+		lasted = s.now().Sub(since).Truncate(time.Hour)
+	}
+	return notify.Notice{
+		Kind: notify.NoLeader, At: since.Add(lasted), Node: s.names.Display(s.node),
+		Reason:  fmt.Sprintf("there has been no contact with a leader for %s; %s", lasted, s.describeNodes(nodes)),
+		Problem: &notify.Problem{Condition: string(fsm.ConditionFailing), Since: since, Reminder: reminder},
+	}
+}
+
+// describeNodes counts the permanent nodes that are reachable, and names those with a known problem.
+func (s *Sender) describeNodes(nodes []peers.Node) string {
 	alive, all := 0, 0
-	for _, other := range nodes {
-		if other.State == client.Alive {
-			alive++
+	var problems []string
+	for _, n := range nodes {
+		if n.Temporary || n.State == client.Left {
+			continue
 		}
-		if other.State != client.Left {
-			all++
+		all++
+		switch {
+		case n.State == client.Alive:
+			alive++
+			if n.DiskLow {
+				problems = append(problems, "; "+s.names.Display(n.ID)+" is low on disk space")
+			}
+		case n.Stopped:
+			problems = append(problems, "; "+s.names.Display(n.ID)+" is stopped")
 		}
 	}
-	p := s.currentConfig()
-	err := s.send(ctx, p, receiver, []notify.Notice{{
-		Kind: notify.NoLeader, At: since.Add(p.noLeader), Node: s.names.Display(s.node),
-		Reason: fmt.Sprintf("there has been no contact with a leader for %s; %d of %d nodes reachable", p.noLeader, alive, all),
-	}})
+	return fmt.Sprintf("%d of %d nodes reachable%s", alive, all, strings.Join(problems, ""))
+}
+
+// sendDirectly delivers a notification to one recipient, bypassing the outbox.
+func (s *Sender) sendDirectly(ctx context.Context, receiver string, n notify.Notice) error {
+	ctx, cancel := context.WithTimeout(ctx, noLeaderSendTimeout)
+	defer cancel()
+	err := s.send(ctx, s.currentConfig(), receiver, []notify.Notice{n})
 	s.recordResult(receiver, err)
 	return err
 }
@@ -119,7 +148,7 @@ func noLeaderStatuses(ctx context.Context, c *peers.Cluster) map[string]noleader
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for _, member := range c.Peers() {
-		if member.Self || !member.Alive {
+		if member.Self || !member.Alive || member.Temporary {
 			continue
 		}
 		calls.Go(func() {

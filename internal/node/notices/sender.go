@@ -59,7 +59,10 @@ type Sender struct {
 	// Translate returns a cause or a remedy in the given language.
 	Translate func(lang, text string, coded ...*message.Message) string
 
+	Members peers.Members // supplies the failure tolerance
+
 	names *peers.Names
+	dir   string // the data directory
 
 	problemsMu sync.Mutex
 	problems   map[string]deliveryProblem // the last delivery failure of each failing recipient, by name
@@ -77,7 +80,7 @@ func NewSender(dir *cluster.Dir, machine *fsm.Machine, sealer api.Sealer, names 
 		configCache: configCache{
 			machine: machine, sealer: sealer, node: dir.NodeID, now: time.Now, saved: loadSettings(dir.Path, log),
 		},
-		problems: map[string]deliveryProblem{}, names: names,
+		problems: map[string]deliveryProblem{}, names: names, dir: dir.Path,
 	}
 }
 
@@ -87,7 +90,7 @@ func (s *Sender) Receivers(n *fsm.Notice) []string {
 	p := s.currentConfig()
 	var names []string
 	wants := func(kind string) bool { return p.wants(notify.Kind(kind)) }
-	if wants(n.Kind) || slices.ContainsFunc(n.Closes, wants) {
+	if wants(n.Kind) || slices.ContainsFunc(n.Closes, wants) || endsClusterAlert(n) {
 		names = p.receivers()
 	}
 	if n.Job == "" || p.mailer == nil {
@@ -108,8 +111,11 @@ func (s *Sender) Receivers(n *fsm.Notice) []string {
 	return names
 }
 
-// IsCritical reports whether a notification is exempt from digests and from the hourly limit.
-func IsCritical(n *fsm.Notice) bool { return notify.SeverityOf(notify.Kind(n.Kind)) >= notify.Critical }
+// IsCritical reports whether a notification is exempt from digests and from the hourly limit. The
+// all-clears of the cluster are, so that they arrive in order with its alarms.
+func IsCritical(n *fsm.Notice) bool {
+	return notify.SeverityOf(notify.Kind(n.Kind)) >= notify.Critical || endsClusterAlert(n)
+}
 
 // Window implements scheduler.Notifier.
 func (s *Sender) Window(n *fsm.Notice) time.Duration {
@@ -187,12 +193,15 @@ func (s *Sender) job(n *fsm.Notice) (job *fsm.Job) {
 // notice converts an outbox entry to a notify.Notice, and adds the job's current details.
 func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	out := notify.Notice{ID: n.ID, Kind: notify.Kind(n.Kind), At: time.Unix(0, n.At), Node: n.Node, Reason: fsm.DisplayReason(n.Reason)}
-	out.Recovered = len(n.Closes) > 0
+	out.Recovered = len(n.Closes) > 0 || endsClusterAlert(n)
 	if len(n.Jobs) > 0 {
 		out.Dependents = new(n.Jobs)
 	}
 	if n.Alert != nil && n.Alert.Cause.Code != "" {
 		out.Problem = s.problem(n.Alert)
+	}
+	if s.Members != nil && (out.Kind == notify.NodeDead || out.Kind == notify.DiskLow) {
+		_, out.Tolerance = s.Members.Health()
 	}
 	if n.Job == "" {
 		return out
@@ -211,7 +220,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Succeeded = time.Unix(0, at)
 	}
 	if spec, err := job.DecodeSpec(j); err == nil {
-		out.Job.Source = locationOf(&spec.Source)
+		out.Job.Source, out.Job.KeyEdits = locationOf(&spec.Source), keyEdits(j.ID, &spec.Source, spec.Destination)
 		if spec.Destination != nil {
 			out.Job.Destination = locationOf(spec.Destination)
 		}

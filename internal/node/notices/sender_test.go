@@ -91,6 +91,7 @@ func TestSenderKnowsReceivers(t *testing.T) {
 		{fsm.Notice{Kind: fsm.NoticeJobDone, Job: "gone"}, "mail:ops@test.local", time.Hour},
 		{fsm.Notice{Kind: string(notify.NodeJoined)}, "", time.Hour},
 		{fsm.Notice{Kind: string(notify.JobRecovered), Closes: []string{fsm.NoticeJobFailed}}, "mail:ops@test.local", time.Hour},
+		{fsm.Notice{Kind: string(notify.NodeBack)}, "mail:ops@test.local", 0},
 		{fsm.Notice{Kind: string(notify.JobStalled)}, "mail:ops@test.local", time.Hour},
 		{fsm.Notice{Kind: "of a later version"}, "mail:ops@test.local", 0},
 	} {

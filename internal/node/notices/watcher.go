@@ -12,8 +12,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -31,16 +29,9 @@ const (
 	minForErrorShare = 50 // minimum number of settled objects for a failure ratio alert
 	readyTimeout     = 10 * time.Second
 	keyLeader        = "leader"
-	keyNode          = "node/"
-	keyDisk          = "disk/"
+	keyJob           = "job/"
 	keyCutover       = "cutover/"
 	keyErrors        = "errors/"
-)
-
-// Values that record the last notified condition of a disk.
-const (
-	valueLow    = "low"
-	valueEnough = "enough"
 )
 
 // Sources holds everything that a watcher depends on. All fields are required.
@@ -65,8 +56,8 @@ type watcher struct {
 	firstLeader bool // no earlier leader has been recorded, so existing nodes are not announced
 	leadsSince  time.Time
 	sweptAt     time.Time
-	deadSince   map[string]time.Time // by node ID
-	clearSince  map[string]time.Time // by job ID, for the jobs that are about to recover
+	members     map[string]member    // by node ID
+	clearSince  map[string]time.Time // by key, for the subjects that are about to recover
 }
 
 // Watch runs a watcher for a node until ctx ends.
@@ -117,7 +108,7 @@ func (w *watcher) takeOver(ctx context.Context) error {
 	}
 	_, known := w.lastNotified(keyLeader)
 	w.firstLeader, w.leadsSince = !known, w.Now()
-	w.deadSince, w.clearSince = map[string]time.Time{}, map[string]time.Time{}
+	w.members, w.clearSince = nil, map[string]time.Time{}
 	err := w.Post(ctx, fsm.PostNotice{Kind: string(notify.LeaderChanged), Key: keyLeader, Value: w.Self, Node: w.nodeName(w.Self), Reason: w.addressOf(w.Self)})
 	w.leads = err == nil
 	return err
@@ -127,6 +118,7 @@ func (w *watcher) takeOver(ctx context.Context) error {
 func (w *watcher) nodeName(id string) string {
 	var names peers.Names
 	names.SetMembers(w.Nodes())
+	w.Machine.Read(func(s *fsm.State) { names.SetRecorded(s.NodeNames()) })
 	return names.Display(id)
 }
 
@@ -144,71 +136,6 @@ func (w *watcher) lastNotified(key string) (t fsm.LastNotified, known bool) {
 	return t, known
 }
 
-// watchNodes posts a notification for each node whose condition has changed since the last one.
-func (w *watcher) watchNodes(ctx context.Context) error {
-	var errs []error
-	var timeout time.Duration
-	w.Machine.Read(func(s *fsm.State) { timeout = durationSetting(s.Settings(), settings.NotifyNodeDead, defaultNodeDead) })
-	for _, n := range w.Nodes() {
-		errs = append(errs, w.watchNode(ctx, n, timeout), w.watchDisk(ctx, n))
-	}
-	w.firstLeader = false
-	return errors.Join(errs...)
-}
-
-func (w *watcher) watchNode(ctx context.Context, n peers.Node, timeout time.Duration) error {
-	if n.State != client.Dead {
-		delete(w.deadSince, n.ID)
-	} else if w.deadSince[n.ID].IsZero() {
-		w.deadSince[n.ID] = w.Now()
-	}
-	t, known := w.lastNotified(keyNode + n.ID)
-	kind := notify.Kind("")
-	switch {
-	case n.State == t.Value, n.State != client.Alive && !known:
-		return nil
-	case n.State == client.Alive && t.Value == client.Dead:
-		kind = notify.NodeBack
-	case n.State == client.Alive && !w.firstLeader:
-		kind = notify.NodeJoined
-	case n.State == client.Left:
-		kind = notify.NodeLeft
-	case n.State == client.Dead && w.Now().Sub(w.deadSince[n.ID]) < timeout:
-		return nil
-	case n.State == client.Dead:
-		kind = notify.NodeDead
-	}
-	notice := fsm.PostNotice{
-		Kind: string(kind), Key: keyNode + n.ID, Value: n.State, First: true, Node: w.nodeName(n.ID), Reason: n.Address,
-	}
-	var jobs []string
-	if kind == notify.NodeDead {
-		jobs = w.dependentJobs(n.ID, w.Nodes())
-	}
-	switch {
-	case len(jobs) == 0:
-	case w.Machine.Level() < fsm.HealthLevel:
-		notice.Reason += "; needed by " + strings.Join(jobs, ", ")
-	default:
-		notice.Jobs = &jobs
-	}
-	return w.Post(ctx, notice)
-}
-
-func (w *watcher) watchDisk(ctx context.Context, n peers.Node) error {
-	t, _ := w.lastNotified(keyDisk + n.ID)
-	switch {
-	case n.DiskLow && n.State == client.Alive && t.Value != valueLow:
-		return w.Post(ctx, fsm.PostNotice{
-			Kind: string(notify.DiskLow), Key: keyDisk + n.ID, Value: valueLow, First: true, Node: w.nodeName(n.ID),
-			Reason: "free space is below the required minimum (" + n.Address + ")",
-		})
-	case !n.DiskLow && n.State == client.Alive && t.Value == valueLow:
-		return w.Post(ctx, fsm.PostNotice{Key: keyDisk + n.ID, Value: valueEnough})
-	}
-	return nil
-}
-
 // watchJobs checks the health of jobs, and the failure ratios of those that are running.
 func (w *watcher) watchJobs(ctx context.Context) error {
 	now := w.Now()
@@ -221,7 +148,10 @@ func (w *watcher) watchJobs(ctx context.Context) error {
 		all := s.Active
 		if !upgrading && now.Sub(w.sweptAt).Abs() >= sweepEvery {
 			all, w.sweptAt = s.Jobs, now
-			maps.DeleteFunc(w.clearSince, func(id string, _ time.Time) bool { return s.Job(id) == nil })
+			maps.DeleteFunc(w.clearSince, func(key string, _ time.Time) bool {
+				id, isJob := strings.CutPrefix(key, keyJob)
+				return isJob && s.Job(id) == nil
+			})
 		}
 		for _, j := range all() {
 			if j.Parent == "" {

@@ -113,7 +113,7 @@ func TestWatchOfNodes(t *testing.T) {
 		b.seen[1].DiskLow = true
 		b.wants(time.Hour, "disk-low 333333333333")
 		b.seen[1].DiskLow = false
-		b.wants(10 * time.Second)
+		b.wants(10*time.Second, "disk-ok 333333333333")
 		b.seen[1].DiskLow = true
 		b.wants(10*time.Second, "disk-low 333333333333")
 	})

@@ -139,7 +139,7 @@ func lastAlive(m cluster.Member) time.Time {
 // Nodes returns the current state of every member.
 func (c *Cluster) Nodes() (all []Node) {
 	for _, member := range c.namedMembers() {
-		all = append(all, Node{ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), DiskLow: member.DiskLow,
+		all = append(all, Node{ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), Stopped: member.Stopped, DiskLow: member.DiskLow,
 			Temporary: member.Temporary})
 	}
 	return all

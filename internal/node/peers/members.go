@@ -25,6 +25,7 @@ type Node struct {
 	ID, Address string
 	Name        string // "" if unknown
 	State       string // client.Alive, client.Dead or client.Left
+	Stopped     bool   // whether the node announced a clean shutdown
 	DiskLow     bool
 	Temporary   bool // the node is a temporary worker, so its loss is no failure
 }

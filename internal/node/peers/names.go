@@ -52,8 +52,8 @@ func (n *Names) SetMembers(nodes []Node) {
 	n.members.Store(m)
 }
 
-// setRecorded replaces the names from the replicated state.
-func (n *Names) setRecorded(list []fsm.NodeName) {
+// SetRecorded replaces the names from the replicated state.
+func (n *Names) SetRecorded(list []fsm.NodeName) {
 	if old := n.recorded.Load(); old != nil && slices.Equal(old.list, list) {
 		return
 	}
@@ -159,7 +159,7 @@ func (n *Names) Record(ctx context.Context, r *replica.Replica, members Members)
 	for range tick.Every(ctx, recordNamesEvery) {
 		var recorded []fsm.NodeName
 		r.Machine.Read(func(s *fsm.State) { recorded = s.NodeNames() })
-		n.setRecorded(recorded)
+		n.SetRecorded(recorded)
 		if r.LeaderID() != r.ID || r.Machine.Level() < namesLevel {
 			continue
 		}

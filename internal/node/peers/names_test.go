@@ -32,7 +32,7 @@ func TestFormerMembersKeepTheirNames(t *testing.T) {
 	members := []Node{{ID: "a", Name: "nas-1"}, {ID: "b", Name: "renamed"}, {ID: "c", Name: "reused"}, {ID: "d"}}
 	names := &Names{}
 	names.SetMembers(members)
-	names.setRecorded([]fsm.NodeName{
+	names.SetRecorded([]fsm.NodeName{
 		{ID: "a", Name: "nas-1"}, {ID: "b", Name: "nas-2"}, {ID: "left", Name: "nas-0"}, {ID: "replaced", Name: "reused"},
 	})
 	for id, want := range map[string]string{"b": "renamed", "c": "reused", "d": "d", "left": "nas-0", "replaced": "replaced"} {

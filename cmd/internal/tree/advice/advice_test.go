@@ -12,7 +12,10 @@ package advice
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -135,7 +138,30 @@ func (s scenario) environment(t *testing.T, dir string) []string {
 	if strings.Contains(s.script, "notice.") {
 		writeNotices(t, dir)
 	}
+	if strings.Contains(s.script, "$inbox") {
+		env = append(env, "inbox="+startInbox(t, dir))
+	}
 	return env
+}
+
+// startInbox returns the URL of a webhook that saves the text of each message, which is also that of the
+// email, to the file sent.KIND.
+func startInbox(t *testing.T, dir string) string {
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var m struct {
+			Text    string
+			Notices []struct{ Kind string }
+		}
+		err := json.NewDecoder(r.Body).Decode(&m)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, "sent."+m.Notices[0].Kind), []byte(m.Text), 0o600)
+		}
+		if err != nil {
+			t.Errorf("save a notification: %v", err)
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
 }
 
 // writeNotices renders each kind of notification about the job j and the node "second" to a file

@@ -5,10 +5,15 @@
 // node with the lowest ID that knows the recipient and has not just failed to deliver to it. A node
 // defers only to a peer that responds and offers to send. The alert is therefore never blocked by a
 // new node without settings, a hung node or a node that cannot reach the mail server.
+//
+// Every node that knows of a delivered alert reports it once there is a leader again. The nodes share
+// the alert's ID, so that the leader queues only one all-clear.
 package noleader
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"log/slog"
 	"slices"
 	"sync"
@@ -31,6 +36,10 @@ type Status struct {
 	Offered    []string `json:"offered,omitempty"`   // recipients that the node is about to send to
 	Sending    []string `json:"sending,omitempty"`   // recipients with a message in flight from the node
 	Delivered  []string `json:"delivered,omitempty"` // recipients known to have the alert, from any node
+	// Ages holds the time since each delivery, and Alarm identifies the alert. Releases up to 0.8.0 send
+	// neither.
+	Ages  map[string]time.Duration `json:"ages,omitempty"`
+	Alarm Alarm                    `json:"alarm,omitzero"`
 }
 
 // Config connects an Alerter to its node.
@@ -44,32 +53,45 @@ type Config struct {
 	ConfirmLeader func(ctx context.Context) bool
 	// Send delivers the alert to one recipient. The argument since is the time when the leader was
 	// lost.
-	Send   func(ctx context.Context, receiver string, since time.Time) error
-	Logger *slog.Logger
+	Send func(ctx context.Context, receiver string, since time.Time, reminder bool) error
+	// Resolve has the all-clear for an alert sent. It is retried until it succeeds.
+	Resolve func(ctx context.Context, alarm Alarm) error
+	// File keeps an unresolved alert across restarts, if it can be written. "" means no file.
+	File        string
+	RemindEvery time.Duration
+	Now         func() time.Time
+	Logger      *slog.Logger
 }
 
-// Alerter sends the alert to each recipient once per outage. Status may be called concurrently with Tick.
+// Alerter sends the alert to each recipient once per outage and RemindEvery.
+// Status may be called concurrently with Tick.
 type Alerter struct {
 	cfg     Config
 	sending sync.WaitGroup
 
-	mu     sync.Mutex
-	outage *outage // nil while there is a leader
+	mu         sync.Mutex
+	outage     *outage   // nil while there is a leader
+	unresolved Alarm     // the delivered alert that still needs its all-clear, or the zero value
+	resolveAt  time.Time // earliest time of the next call of Resolve
 }
 
 // outage is one period without a leader.
 type outage struct {
 	since      time.Time
 	logged     bool
+	alarm      Alarm                // zero until this node sends the alert or learns of it
 	deliveries map[string]*delivery // by recipient
 }
 
 // delivery is the progress of the alert towards one recipient.
 type delivery struct {
-	sending, done bool
-	backoff       time.Duration
-	retryAt       time.Time
+	sending  bool
+	remindAt time.Time // zero until the alert has been delivered
+	backoff  time.Duration
+	retryAt  time.Time
 }
+
+func (d *delivery) done(now time.Time) bool { return now.Before(d.remindAt) }
 
 func (o *outage) delivery(receiver string) *delivery {
 	if o.deliveries[receiver] == nil {
@@ -79,7 +101,7 @@ func (o *outage) delivery(receiver string) *delivery {
 }
 
 // New returns an Alerter. It does nothing until Tick is called.
-func New(cfg Config) *Alerter { return &Alerter{cfg: cfg} }
+func New(cfg Config) *Alerter { return &Alerter{cfg: cfg, unresolved: loadAlarm(cfg.File)} }
 
 // Status returns this node's progress in sending the alert, for its peers.
 func (a *Alerter) Status() Status {
@@ -90,19 +112,21 @@ func (a *Alerter) Status() Status {
 	if a.outage == nil {
 		return s
 	}
-	s.Leaderless = true
+	now := a.cfg.Now()
+	s.Leaderless, s.Alarm, s.Ages = true, a.outage.alarm, map[string]time.Duration{}
 	for name, d := range a.outage.deliveries {
-		if d.done {
+		if d.done(now) {
+			s.Ages[name] = a.cfg.RemindEvery - d.remindAt.Sub(now)
 			s.Delivered = append(s.Delivered, name)
 		} else if d.sending {
 			s.Sending = append(s.Sending, name)
 		}
 	}
-	if time.Since(a.outage.since) < timeout-headStart {
+	if now.Sub(a.outage.since) < timeout-headStart {
 		return s
 	}
 	for _, name := range receivers {
-		if d := a.outage.delivery(name); !d.done && !d.sending && !d.retryAt.After(time.Now()) {
+		if d := a.outage.delivery(name); !d.done(now) && !d.sending && !d.retryAt.After(now) {
 			s.Offered = append(s.Offered, name)
 		}
 	}
@@ -116,6 +140,9 @@ func (a *Alerter) Tick(ctx context.Context, hasLeader bool) {
 		hasLeader = a.cfg.ConfirmLeader(ctx)
 	}
 	o := a.overdue(hasLeader)
+	if hasLeader {
+		a.resolve(ctx)
+	}
 	if o == nil {
 		return
 	}
@@ -123,20 +150,50 @@ func (a *Alerter) Tick(ctx context.Context, hasLeader bool) {
 	if len(offered) == 0 {
 		return
 	}
+	asked := a.cfg.Now()
 	peers := a.cfg.Peers(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	for _, peer := range peers {
+		o.alarm = cmp.Or(o.alarm, peer.Alarm)
+	}
 	for _, name := range offered {
 		d, taken := o.delivery(name), false
 		for id, peer := range peers {
-			d.done = d.done || slices.Contains(peer.Delivered, name)
-			taken = taken || slices.Contains(peer.Sending, name) || id < a.cfg.Self && slices.Contains(peer.Offered, name)
+			if slices.Contains(peer.Delivered, name) {
+				a.recordDelivery(o, d, asked.Add(-peer.Ages[name]))
+			}
+			taken = taken || peer.covers(name, id < a.cfg.Self)
 		}
-		if !d.done && !taken {
+		if !taken {
+			a.identify(o)
 			d.sending = true
-			a.sending.Go(func() { a.send(ctx, name, o.since, d) })
+			reminder := !d.remindAt.IsZero()
+			a.sending.Go(func() { a.send(ctx, name, o, reminder) })
 		}
 	}
+}
+
+// covers reports whether a peer takes care of a recipient. Its offer counts only if it has precedence.
+func (s *Status) covers(receiver string, precedes bool) bool {
+	if slices.Contains(s.Delivered, receiver) || slices.Contains(s.Sending, receiver) {
+		return true
+	}
+	return precedes && slices.Contains(s.Offered, receiver)
+}
+
+// identify gives the alert of an outage an ID, unless it has one. The caller must hold mu.
+func (a *Alerter) identify(o *outage) {
+	if o.alarm.ID == "" {
+		o.alarm = Alarm{ID: rand.Text(), Node: a.cfg.Self}
+	}
+}
+
+// recordDelivery notes that some node delivered the alert at the given time. The caller must hold mu.
+func (a *Alerter) recordDelivery(o *outage, d *delivery, at time.Time) {
+	a.identify(o)
+	d.remindAt = at.Add(a.cfg.RemindEvery)
+	a.setUnresolved(o.alarm)
 }
 
 // overdue starts or ends the outage, and returns it if it has lasted long enough for an alert.
@@ -149,9 +206,9 @@ func (a *Alerter) overdue(hasLeader bool) *outage {
 		return nil
 	}
 	if a.outage == nil {
-		a.outage = &outage{since: time.Now(), deliveries: map[string]*delivery{}}
+		a.outage = &outage{since: a.cfg.Now(), deliveries: map[string]*delivery{}}
 	}
-	if time.Since(a.outage.since) < timeout {
+	if a.cfg.Now().Sub(a.outage.since) < timeout {
 		return nil
 	}
 	if !a.outage.logged {
@@ -161,14 +218,18 @@ func (a *Alerter) overdue(hasLeader bool) *outage {
 	return a.outage
 }
 
-func (a *Alerter) send(ctx context.Context, receiver string, since time.Time, d *delivery) {
-	err := a.cfg.Send(ctx, receiver, since)
+func (a *Alerter) send(ctx context.Context, receiver string, o *outage, reminder bool) {
+	err := a.cfg.Send(ctx, receiver, o.since, reminder)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	d.sending, d.done = false, err == nil
+	d := o.delivery(receiver)
+	d.sending = false
+	if err == nil {
+		a.recordDelivery(o, d, a.cfg.Now())
+	}
 	if err != nil && ctx.Err() == nil {
 		d.backoff = min(max(2*d.backoff, minBackoff), maxBackoff)
-		d.retryAt = time.Now().Add(d.backoff)
+		d.retryAt = a.cfg.Now().Add(d.backoff)
 		a.cfg.Logger.Warn("no-leader alert not delivered, will retry", "receiver", receiver, "in", d.backoff, "error", err)
 	}
 }

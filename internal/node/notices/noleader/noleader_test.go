@@ -29,6 +29,7 @@ func play(t *testing.T, peers []*peer) (sent []string) {
 	alive := func(p *peer) bool { return p.diesAfter == 0 || time.Since(start) < p.diesAfter }
 	for _, p := range peers {
 		p.Alerter = New(Config{
+			Now: time.Now, RemindEvery: 24 * time.Hour,
 			Self: p.id, Logger: slog.New(slog.DiscardHandler),
 			Settings: func() (time.Duration, []string) { return time.Minute, p.receivers },
 			Peers: func(context.Context) map[string]Status {
@@ -40,7 +41,7 @@ func play(t *testing.T, peers []*peer) (sent []string) {
 				}
 				return all
 			},
-			Send: func(_ context.Context, receiver string, _ time.Time) error {
+			Send: func(_ context.Context, receiver string, _ time.Time, _ bool) error {
 				<-time.After(3500 * time.Millisecond)
 				if receiver == p.unreachable || !alive(p) {
 					return errors.New("connection refused")
@@ -101,10 +102,12 @@ func TestAlertIsRetriedAndRepeatedForTheNextOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		failures, delivered := 2, 0
 		a := New(Config{
+			Now: time.Now, RemindEvery: 24 * time.Hour,
 			Logger:   slog.New(slog.DiscardHandler),
 			Settings: func() (time.Duration, []string) { return time.Minute, []string{"mail"} },
 			Peers:    func(context.Context) map[string]Status { return nil },
-			Send: func(context.Context, string, time.Time) error {
+			Resolve:  func(context.Context, Alarm) error { return nil },
+			Send: func(context.Context, string, time.Time, bool) error {
 				failures--
 				if failures >= 0 {
 					return errors.New("connection refused")
@@ -132,6 +135,7 @@ func TestAlertIsRetriedAndRepeatedForTheNextOutage(t *testing.T) {
 func TestUnconfirmedLeaderDoesNotEndAnOutage(t *testing.T) {
 	confirmed := false
 	a := New(Config{
+		Now: time.Now, RemindEvery: 24 * time.Hour,
 		Settings:      func() (time.Duration, []string) { return time.Hour, nil },
 		ConfirmLeader: func(context.Context) bool { return confirmed },
 	})
@@ -141,5 +145,39 @@ func TestUnconfirmedLeaderDoesNotEndAnOutage(t *testing.T) {
 		if got := a.Status().Leaderless; got == confirmed {
 			t.Errorf("Leaderless = %v after ConfirmLeader returned %v", got, confirmed)
 		}
+	}
+}
+
+func TestAllClearNeedsEitherTheProcessOrItsDisk(t *testing.T) {
+	for file, restarts := range map[string]bool{"alarm": true, "unwritable/alarm": false} {
+		synctest.Test(t, func(t *testing.T) {
+			attempts := 0
+			cfg := Config{
+				Now: time.Now, RemindEvery: time.Hour, File: t.TempDir() + "/" + file, Logger: slog.New(slog.DiscardHandler),
+				Settings: func() (time.Duration, []string) { return 0, []string{"mail"} },
+				Peers:    func(context.Context) map[string]Status { return nil },
+				Send:     func(context.Context, string, time.Time, bool) error { return nil },
+				Resolve: func(context.Context, Alarm) error {
+					attempts++
+					if attempts == 1 {
+						return errors.New("not the leader")
+					}
+					return nil
+				},
+			}
+			a := New(cfg)
+			a.Tick(t.Context(), false)
+			a.Wait()
+			for range 5 {
+				if restarts {
+					a = New(cfg)
+				}
+				a.Tick(t.Context(), true)
+				<-time.After(minBackoff)
+			}
+			if attempts != 2 {
+				t.Errorf("with the file %s, Resolve was called %d times, want one failure and one success", file, attempts)
+			}
+		})
 	}
 }

@@ -37,6 +37,7 @@ for lang in en zh; do
   for name in error-share job-failed mismatch job-lagging job-overdue job-stalled problem; do
     shown notice.$lang.$name; from $lang/$name.txt; run '`(brigade [^`]*)`' $D; prints 'a.log|failed'
   done
+  shown notice.$lang.job-failed; run '`(brigade ctl retry[^`]*)`' $D; reaches failed
 done
 given 2 logs; run 'brigade ctl errors JOB' $D; prints a.log; run 'brigade ctl history' $D; prints retry
 given 2 retry; rm -r dst/a.log; run 'brigade ctl retry JOB' $D; reaches succeeded; holds dst $all
@@ -49,7 +50,7 @@ for line in 'rm v' clean; do given '[12]' $line; run 'brigade ctl rm JOB' $D; pr
 JOB=many; mkdir many; touch many/{1..30}; ok ctl add many dst --id many --type verify $D; reaches failed
 given 0 ctl status many $D; from ctl/status.go; run 'run (.*) for the full'; prints 30
 JOB=j
-for name in {en,zh}.{job-paused,credential-refused}; do
+for name in {en,zh}.job-paused; do
   ok ctl redo j --paused $D; shown notice.$name; from ${name/./\/}.txt; run '`(brigade ctl continue[^`]*)`' $D; reaches succeeded
 done
 for word in jobs status; do given 2 $word; run 'brigade ctl status' $D; prints succeeded; done

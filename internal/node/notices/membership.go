@@ -1,0 +1,76 @@
+package notices
+
+import (
+	"context"
+	"errors"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/node/peers"
+	"github.com/bucketbrigade/brigade/notify"
+)
+
+// valueGone records that an alert has ended because its node is no longer a member.
+const valueGone = "gone"
+
+// watchMembership announces a node that has joined or left. It also records a clean stop, because the
+// next leader may not have seen it.
+func (w *watcher) watchMembership(ctx context.Context, m member) error {
+	last, known := w.lastNotified(nodePart.prefix + m.ID)
+	post := func(kind notify.Kind, value string) error {
+		return w.Post(ctx, w.nodeNotice(nodePart, m.Node, kind, value))
+	}
+	switch {
+	case m.State == last.Value:
+	case m.State == client.Left && known:
+		if err := w.closeAlerts(ctx, m.Node); err != nil {
+			return err
+		}
+		return post(notify.NodeLeft, client.Left)
+	case m.State == client.Left:
+		return post("", client.Left)
+	case m.State == client.Dead:
+		if m.Stopped && last.Value == client.Alive {
+			return post("", client.Stopped)
+		}
+	case last.Value == client.Dead: // The all-clear will record that the node is alive.
+	case last.Value == client.Left:
+		if w.Now().Sub(m.since) >= gossipSettles {
+			return post(notify.NodeRejoined, client.Alive)
+		}
+	case last.Value == client.Stopped, w.firstLeader:
+		return post("", client.Alive)
+	default:
+		return post(notify.NodeJoined, client.Alive)
+	}
+	return nil
+}
+
+// watchFormerMembers closes the alerts about the nodes that the cluster no longer lists.
+func (w *watcher) watchFormerMembers(ctx context.Context) error {
+	var ids []string
+	w.Machine.Read(func(s *fsm.State) { ids = s.NotifiedSubjects(nodePart.prefix) })
+	var errs []error
+	for _, id := range ids {
+		if _, listed := w.members[id]; !listed {
+			errs = append(errs, w.closeAlerts(ctx, peers.Node{ID: id}))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// closeAlerts ends the open alerts about a former member, with one notification for all of them.
+func (w *watcher) closeAlerts(ctx context.Context, n peers.Node) error {
+	kind := notify.NodeRemoved
+	for _, p := range []part{nodePart, diskPart} {
+		if w.openAlert(p, n.ID) == nil {
+			continue
+		}
+		if err := w.Post(ctx, w.nodeNotice(p, n, kind, valueGone)); err != nil {
+			return err
+		}
+		delete(w.clearSince, p.prefix+n.ID)
+		kind = ""
+	}
+	return nil
+}
