@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
+	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -39,6 +40,9 @@ type node struct {
 	id      string
 	state   string // client.Alive, client.Dead or client.Left
 	working bool   // the node is alive and not draining
+	stopped bool   // the node is dead after a clean stop
+	diskLow bool
+	alerter *noleader.Alerter // of its current process
 	worker  *worker.Worker
 	kill    context.CancelFunc
 }
@@ -63,7 +67,8 @@ type cluster struct {
 	logMu sync.Mutex
 	index uint64 // of the last log entry
 
-	term atomic.Pointer[term] // nil before the first election
+	term     atomic.Pointer[term] // nil before the first election
+	noQuorum bool                 // no node can be elected; only the test's goroutine uses it
 }
 
 func newCluster(clock *clock, stores *stores, logger *slog.Logger, size nodeSize) *cluster {
@@ -87,9 +92,17 @@ func (c *cluster) add() *node {
 	return n
 }
 
+// change runs f, which changes a node.
+func (c *cluster) change(f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f()
+}
+
 func (c *cluster) setState(n *node, state string, working bool) {
 	c.mu.Lock()
 	n.state, n.working = state, working
+	n.stopped = n.stopped && state == client.Dead
 	c.mu.Unlock()
 	if t := c.term.Load(); t == nil || t.ctx.Err() != nil || t.node.state != client.Alive {
 		c.elect()
@@ -107,6 +120,7 @@ func (c *cluster) start(n *node) {
 		Open: from.open, ListBuckets: from.listBuckets, Watch: from.watch, Clock: c.clock, Logger: logger,
 	})
 	n.worker, n.kill = w, kill
+	c.startAlerter(n)
 	c.running.Go(func() {
 		defer kill()
 		_ = w.Run(ctx) // It fails only if the node's next process has superseded this one.
@@ -123,6 +137,7 @@ func (c *cluster) crash(n *node) {
 // stop lets a node's worker release its tasks, and gives the node a new state.
 func (c *cluster) stop(n *node, state string) {
 	w := n.worker
+	c.change(func() { n.stopped = true })
 	c.running.Go(func() {
 		ctx, cancel := context.WithTimeout(c.ctx, drainTimeout)
 		defer cancel()
@@ -140,7 +155,7 @@ func (c *cluster) members() (members []peers.Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, n := range c.nodes {
-		members = append(members, peers.Node{ID: n.id, Name: n.id, Address: n.id, State: n.state})
+		members = append(members, peers.Node{ID: n.id, Name: n.id, Address: n.id, State: n.state, Stopped: n.stopped, DiskLow: n.diskLow})
 	}
 	return members
 }
@@ -175,7 +190,7 @@ func (c *cluster) elect() {
 	}
 	candidates := slices.Concat(c.nodes[first:], c.nodes[:first])
 	i := slices.IndexFunc(candidates, func(n *node) bool { return n.state == client.Alive })
-	if i < 0 {
+	if i < 0 || c.noQuorum {
 		return
 	}
 	t.node = candidates[i]
@@ -295,6 +310,13 @@ func (m *mailbox) Notify(_ context.Context, _ string, delivered []*fsm.Notice) e
 		}
 	}
 	return nil
+}
+
+// add receives a notice that bypasses the outbox.
+func (m *mailbox) add(n *fsm.Notice) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.unread = append(m.unread, n)
 }
 
 // read returns the notices that have arrived since the last call.

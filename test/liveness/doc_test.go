@@ -1,10 +1,12 @@
 // Package liveness tests that work finishes. It simulates several days in the life of a shared
 // cluster, with the real state machine, leader, workers, engine, notification watcher and outbox,
-// and checks three properties:
+// and checks four properties:
 //
 //  1. Isolation: a small healthy job starts and finishes promptly, whatever other jobs wait for.
 //  2. Progress: every object that some eligible node can copy is copied, also after an outage.
 //  3. Reporting: every job without its due success is reported, and no healthy job is.
+//  4. Alarms: each lasting problem of a node, a disk or the quorum causes one alarm, daily reminders
+//     and one all-clear, and a short one causes none (alarms_test.go).
 //
 // A run is a series of episodes (episodes_test.go). Each submits jobs (jobs_test.go), injects faults
 // (faults_test.go) into the stores (stores_test.go) or the cluster (cluster_test.go), and ends them.
@@ -21,7 +23,8 @@
 // hours with the wall clock to be tested here.
 //
 // Raft, gossip and the network between nodes are not simulated: all nodes share one state machine,
-// and any node that is up can lead. Objects have a size but no content, and are never multipart.
+// and any node that is up can lead, unless the test declares the quorum lost.
+// Objects have a size but no content, and are never multipart.
 //
 // # Failures
 //

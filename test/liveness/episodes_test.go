@@ -30,6 +30,36 @@ func (w *world) play() {
 	}
 	w.pass(w.clock.start.Add(minDays * day).Sub(w.clock.Now()))
 	w.await((*job).settled)
+	if w.seed%10 != 0 {
+		w.breakMachines(w.random(-1))
+	}
+}
+
+// breakMachines causes each of machineProblems for a short or a long time. It removes the jobs first,
+// because their ledgers assume a quorum.
+func (w *world) breakMachines(r *rand.Rand) {
+	for _, j := range slices.Clone(w.jobs) {
+		w.remove(j)
+	}
+	for _, i := range r.Perm(len(machineProblems)) {
+		undo := machineProblems[i](w, r)
+		duration := pick(r, 10*time.Second, 5*time.Minute, time.Hour, 27*time.Hour)
+		w.pass(duration / 2)
+		switch r.IntN(3) {
+		case 0:
+			w.changeLeader(r)
+		case 1:
+			if len(w.cluster.working()) > 1 { // Some node must remember a no-leader alarm.
+				w.run(reactionTime)
+				w.restartNode(r)
+			}
+		}
+		w.pass(duration / 2)
+		undo()
+		w.run(2 * reactionTime)
+		w.pass(pick(r, 10*time.Second, 2*time.Hour))
+	}
+	w.pass(time.Hour)
 }
 
 // episode runs new jobs through some faults, waits for their recovery, and removes them.

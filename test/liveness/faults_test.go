@@ -151,6 +151,7 @@ func (w *world) crashNode(r *rand.Rand) func() { return w.crash(w.spareNode(r)) 
 func (w *world) leaveNode(r *rand.Rand) func() {
 	n := w.spareNode(r)
 	w.cluster.stop(n, client.Left)
+	w.departures[n.id]++
 	w.announce(drainTimeout, "%s leaves", n.id)
 	return func() { w.start(n) }
 }
@@ -180,4 +181,45 @@ func (w *world) pauseJob(r *rand.Rand) func() {
 		j.pausedAt = time.Time{}
 		j.sick = j.sick || j.kind == watching || j.kind == polling // It really lags now.
 	}
+}
+
+// machineProblems are the problems of nodes and the quorum. Each returns the function that ends it.
+var machineProblems = []func(*world, *rand.Rand) (undo func()){
+	(*world).crashNode, (*world).loseNode, (*world).stopNode, (*world).fillDisk, (*world).loseQuorum,
+}
+
+func (w *world) loseNode(r *rand.Rand) func() {
+	n := w.spareNode(r)
+	w.crash(n)
+	return func() {
+		w.cluster.setState(n, client.Left, false)
+		w.announce(0, "the operator removes %s", n.id)
+	}
+}
+
+func (w *world) stopNode(r *rand.Rand) func() {
+	n := w.spareNode(r)
+	w.cluster.stop(n, client.Dead)
+	w.announce(electionTime, "%s stops cleanly", n.id)
+	return func() { w.start(n) }
+}
+
+func (w *world) fillDisk(r *rand.Rand) func() {
+	n := pick(r, w.cluster.working()...)
+	set := func(low bool) {
+		w.cluster.change(func() { n.diskLow = low })
+		w.announce(0, "the disk of %s is full: %v", n.id, low)
+	}
+	set(true)
+	return func() { set(false) }
+}
+
+func (w *world) loseQuorum(*rand.Rand) func() {
+	set := func(lost bool) {
+		w.cluster.noQuorum = lost
+		w.cluster.elect()
+		w.announce(electionTime, "the quorum is lost: %v", lost)
+	}
+	set(true)
+	return func() { set(false) }
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/notify"
 )
@@ -37,11 +36,12 @@ const (
 	isolation property = iota
 	progress
 	reporting
+	alarms
 	properties // the number of properties
 )
 
 func (p property) String() string {
-	return [...]string{"property 1 (isolation)", "property 2 (progress)", "property 3 (reporting)"}[p]
+	return [...]string{"property 1 (isolation)", "property 2 (progress)", "property 3 (reporting)", "property 4 (alarms)"}[p]
 }
 
 // checkIsolation ticks until a probe job has succeeded or is late. A second in which another job
@@ -141,17 +141,13 @@ func (w *world) checkReports(j *job) {
 // is a notification above the severity info. One of that severity reports a recovery.
 func (w *world) readNotices() {
 	now := w.clock.Now()
-	if len(w.stores.faults()) > 0 || len(w.cluster.inState(client.Dead)) > 0 {
-		w.faultSeen = now
-	}
 	for _, n := range w.cluster.mailbox.read() {
 		severity := notify.SeverityOf(notify.Kind(n.Kind))
 		w.logf(n.Job, "NOTIFICATION %s (%s) %.200s", n.Kind, severity, strings.TrimSpace(n.Node+" "+n.Reason))
 		i := slices.IndexFunc(w.jobs, func(j *job) bool { return j.id == n.Job })
 		switch {
-		case n.Job == "" && severity > notify.Info && now.Sub(w.faultSeen) > deliverWithin:
-			w.t.Errorf("seed %d violates %v: a healthy cluster sent the alert %s\n%s",
-				w.seed, reporting, n.Kind, w.timelineOf(""))
+		case n.Job == "":
+			w.readClusterNotice(n)
 		case i < 0:
 		case severity > notify.Info:
 			w.checkAlert(w.jobs[i], n)

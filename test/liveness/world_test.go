@@ -10,6 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/notify"
+	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 const (
@@ -52,9 +55,13 @@ type world struct {
 	verbose   bool
 
 	reactsUntil time.Duration // the monotonic time before which nothing is skipped
-	faultSeen   time.Time     // when a store or a node last had a fault
 	probeAlone  time.Duration // how long a probe job takes in an idle cluster
 	violations  map[property]int
+
+	alarms     map[alarmKey]*alarmLedger
+	allClears  map[notify.Kind]int // by the kind of their alarms
+	departures map[string]int      // by node, those whose return has not been reported
+	lastLeader *scheduler.Leader   // at the last tick
 }
 
 // event is an entry of the timeline.
@@ -66,6 +73,7 @@ type event struct {
 
 func newWorld(t *testing.T, seed uint64) *world {
 	w := &world{t: t, seed: seed, clock: &clock{start: time.Now()}, violations: map[property]int{}}
+	w.alarms, w.allClears, w.departures = map[alarmKey]*alarmLedger{}, map[notify.Kind]int{}, map[string]int{}
 	r := w.random(0)
 	w.stores = newStores(w.clock, between(r, 50*time.Millisecond, 200*time.Millisecond))
 	size := nodeSize{tasks: pick(r, 2, 4, 8), requests: pick(r, 16, 32)}
@@ -100,8 +108,8 @@ func (w *world) newLogger() *slog.Logger {
 }
 
 func (w *world) close() {
-	w.t.Logf("%d jobs until %s, of which %v were not skipped",
-		w.submitted, stamp(w.clock.Now()), w.clock.Monotonic().Round(time.Second))
+	w.t.Logf("%d jobs until %s, of which %v were not skipped; closed alarms: %v",
+		w.submitted, stamp(w.clock.Now()), w.clock.Monotonic().Round(time.Second), w.allClears)
 	w.stores.setFaults(nil)
 	w.cluster.close()
 }
@@ -172,6 +180,7 @@ func (w *world) tick() {
 	for _, j := range w.jobs {
 		w.observe(j)
 	}
+	w.observeAlarms()
 	w.readNotices()
 	for _, j := range slices.Clone(w.jobs) {
 		w.checkProgress(j)
@@ -203,15 +212,20 @@ func (w *world) await(done func(*job) bool) {
 	}
 }
 
-// skip moves the wall clock as far toward limit as the jobs allow. It must follow a tick.
+// skip moves the wall clock as far toward limit as the ledgers allow. It must follow a tick.
 func (w *world) skip(limit time.Time) {
-	if w.clock.Monotonic() < w.reactsUntil || w.cluster.leader() == nil {
+	if w.clock.Monotonic() < w.reactsUntil || w.cluster.leader() == nil && !w.cluster.noQuorum {
 		return
 	}
 	now := w.clock.Now()
 	stop := earlier(limit, now.Add(maxSkip))
 	for _, j := range w.jobs {
 		stop = j.nextStop(now, stop)
+	}
+	for _, l := range w.alarms {
+		if due, ok := l.due(); ok {
+			stop = earlier(stop, due)
+		}
 	}
 	if d := stop.Sub(now); d > reactionTime {
 		w.clock.skipped.Add(int64(d))
