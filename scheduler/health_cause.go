@@ -58,7 +58,7 @@ func (hm *healthMonitor) causeOf(state *fsm.State, job *fsm.Job, now time.Time) 
 	return hm.withoutLocalNode(chosen).Clipped()
 }
 
-// withoutLocalNode removes the node from the cause of a local command, which has no nodes to tell apart.
+// withoutLocalNode removes the node from the cause of a local command, which has only one.
 func (hm *healthMonitor) withoutLocalNode(cause fsm.Cause) fsm.Cause {
 	if hm.cfg.Standalone && hm.cfg.Called == nil {
 		cause.Nodes = nil

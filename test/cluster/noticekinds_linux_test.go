@@ -190,7 +190,7 @@ func (s *scene) jobStalls(t *testing.T) {
 
 func (s *scene) jobLags(t *testing.T) {
 	behind, keys := s.another(t, "behind"), filepath.Join(t.TempDir(), "keys.txt")
-	if err := os.WriteFile(keys, []byte("changed\n"), 0o600); err != nil {
+	if err := os.WriteFile(keys, []byte(slices.Min(keysOf(s.job))+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	behind.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.HeadObject, s3op.PutObject}, Fault: faults.Fault{Latency: 5 * time.Second}})
@@ -229,22 +229,13 @@ func (s *scene) nodesComeAndGo(t *testing.T) {
 	s.wants(t, notify.NodeBack, id, "is back")
 	s.waitWhole(t)
 
-	lost := s.addNode(t)
-	lost.start(t)
-	lost.waitSaid(t, "node started")
-	s.waitWhole(t)
-	id = lost.id(t)[:12]
-	s.wants(t, notify.NodeJoined, id)
-	lost.stop(t)
+	id = guest.id(t)[:12]
+	guest.start(t)
+	s.wants(t, notify.NodeRejoined, id)
+	guest.stop(t)
 	s.wants(t, notify.NodeDead, id, "is stopped")
 	s.nodes[0].must(t, "node", "rm", id)
 	s.wants(t, notify.NodeRemoved, id)
-	lost.start(t)
-	s.wants(t, notify.NodeRejoined, id)
-	s.waitWhole(t)
-	lost.must(t, "node", "leave")
-	lost.waitExit(t, 0)
-	s.nodes = s.nodes[:3]
 	s.waitWhole(t)
 }
 

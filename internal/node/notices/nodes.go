@@ -161,7 +161,7 @@ func (w *watcher) watchPart(ctx context.Context, p part, n peers.Node, f finding
 	return w.Post(ctx, alertAtLevel(notice, w.Machine.Level()))
 }
 
-// nodeNotice returns the command that records a value for a part of a node. If kind is "", it notifies nobody.
+// nodeNotice returns the command that records a value for a part of a node. If kind is "", no message is sent.
 func (w *watcher) nodeNotice(p part, n peers.Node, kind notify.Kind, value string) fsm.PostNotice {
 	return fsm.PostNotice{
 		Kind: string(kind), Key: p.prefix + n.ID, Value: value, First: true, Node: w.nodeName(n.ID), Reason: n.Address,

@@ -11,13 +11,14 @@ done
 servers old
 export ACCESS_KEY=$AWS_ACCESS_KEY_ID SECRET_KEY=$AWS_SECRET_ACCESS_KEY EXPIRED=expired-secret INBOX=$inbox
 node; ok ctl set webhook.inbox.url=env:INBOX webhook.inbox.private=true $D
-rejected() { ok ctl continue $JOB $D; eventually '[[ -s sent.credential-refused ]]'; shown sent.credential-refused; rm sent.credential-refused; }
+rejected() { eventually '[[ -s sent.credential-refused ]]'; shown sent.credential-refused; rm sent.credential-refused; }
 resumed() { from $1/credential-refused.txt; run '`(brigade ctl continue[^`]*)`' $D; reaches succeeded; }
-ok ctl remote add nas --endpoint $old $keys $D; ok ctl add src nas:bkt/copy/ --id j --paused --yes $D
-ok ctl remote edit nas --access-key env:ACCESS_KEY --secret-key env:EXPIRED $D; rejected
+ok ctl remote add nas --endpoint $old $keys $D; ok ctl add src nas:bkt/copy/ --id j --yes $D; reaches succeeded
+ok ctl redo j --paused $D; rm .old/bkt/copy/a.log
+ok ctl remote edit nas --access-key env:ACCESS_KEY --secret-key env:EXPIRED $D; ok ctl continue j $D; rejected
 from credentials.go; run '`(brigade ctl remote edit[^`]*)`' $D; resumed en; holds .old/bkt/copy $all
 JOB=own; ok ctl set mail.language=zh $D
-ok ctl add "s3://bkt/copy/?endpoint=$old" dst --id own --set source.access_key=env:ACCESS_KEY --set source.secret_key=env:EXPIRED --paused --yes $D; rejected
+ok ctl add "s3://bkt/copy/?endpoint=$old" dst --id own --set source.access_key=env:ACCESS_KEY --set source.secret_key=env:EXPIRED --yes $D; rejected
 from credentials.go; run '`(brigade ctl edit[^`]*)`' $D; resumed zh; holds dst $all
 
 ## emails about a removed node
