@@ -25,8 +25,8 @@ HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 HAVE_CONDA = $(shell command -v micromamba)
 RELEASE_TOOLS := $(TOOLS)/syft $(TOOLS)/cosign
 INTEGRATION_TOOLS = $(addprefix $(TOOLS)/,gotestsum versitygw fake-gcs-server minio) \
-  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage helm mc rclone-serve)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
-NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,weed kubectl kube-apiserver etcd))
+  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage helm mc minio-2023 rclone-serve)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
+NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,minio-2024 weed kubectl kube-apiserver etcd))
 
 # The property tests take their seed from TEST_SEED, like all others. AWS_CA_BUNDLE would be parsed every
 # time a store is opened; the TLS tests provide their own.
@@ -232,6 +232,12 @@ $(TOOLS)/minio: test/tools/minio/go.mod test/tools/minio/go.sum
 	  echo "building MinIO, a second S3 server for tests (once; three to five minutes)"; \
 	  $(call tool_build,test/tools/minio,github.com/minio/minio); }
 	@touch $@
+
+$(TOOLS)/minio-2023:
+	@test/setup.sh conda minio-server=2023.08.23.10.07.06 minio minio-2023
+
+$(TOOLS)/minio-2024:
+	@test/setup.sh conda minio-server=2024.02.06.21.36.22 minio minio-2024
 
 $(TOOLS)/garage:
 	@test/setup.sh conda garage=2.2.0 garage

@@ -332,6 +332,7 @@ func TestLibrariesHaveOneHome(t *testing.T) {
 		"github.com/parquet-go":            {"internal/job/report", "internal/job/inventory", "internal/leaf/parquetfooter"},
 		"github.com/jedib0t/go-pretty":     {"cmd", "internal/render", "test", "tools"},
 		"github.com/netresearch/go-cron":   {"schedule"},
+		"github.com/secure-io/sio-go":      {"transfer/store/s3"},
 		"github.com/wneessen/go-mail":      {"notify"},
 		"github.com/wcharczuk/go-chart":    {"notify"},
 		"golang.org/x/crypto/ssh":          {"internal/deploy/sshhost", "test"},

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/needs"
@@ -21,6 +22,18 @@ import (
 func StartMinIO(t testing.TB) *S3Server {
 	t.Helper()
 	return startMinIOWith(t)
+}
+
+// The programs of earlier MinIO releases. Only the nightly suite has MinIO2024.
+const (
+	MinIO2023 = "minio-2023" // 2023-08-23
+	MinIO2024 = "minio-2024" // 2024-02-06
+)
+
+// StartOldMinIO is like StartMinIO, for the program of an earlier release.
+func StartOldMinIO(t testing.TB, program string) *S3Server {
+	t.Helper()
+	return startMinIOProgram(t, program, "")
 }
 
 // MinIOKey is the name of the KMS key of a server from StartMinIOWithKMS.
@@ -53,7 +66,7 @@ func StartMinIOWithTLS(t testing.TB, certFile, keyFile string) *S3Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return startMinIOWithCerts(t, certs)
+	return startMinIOProgram(t, "minio", certs)
 }
 
 func kmsVariable() string {
@@ -63,16 +76,16 @@ func kmsVariable() string {
 // startMinIOWith starts MinIO with additional environment variables.
 func startMinIOWith(t testing.TB, env ...string) *S3Server {
 	t.Helper()
-	return startMinIOWithCerts(t, "", env...)
+	return startMinIOProgram(t, "minio", "", env...)
 }
 
-// startMinIOWithCerts is like startMinIOWith. certs is the directory of the certificate, or "" for HTTP.
-func startMinIOWithCerts(t testing.TB, certs string, env ...string) *S3Server {
+// startMinIOProgram is like startMinIOWith. certs is the directory of the certificate, or "" for HTTP.
+func startMinIOProgram(t testing.TB, program, certs string, env ...string) *S3Server {
 	t.Helper()
 	needs.IntegrationTag(t)
-	path, err := findTool("minio", "BRIGADE_MINIO")
+	path, err := findTool(program, "BRIGADE_"+strings.ToUpper(strings.ReplaceAll(program, "-", "_")))
 	if err != nil {
-		needs.Lacks(t, "MinIO (make tools)")
+		needs.Lacks(t, program+" (make tools)")
 	}
 	s := &S3Server{AccessKey: "brigade" + rand.Text()[:8], SecretKey: rand.Text(), Region: "us-east-1", Dir: filepath.Join(t.TempDir(), "data")}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {

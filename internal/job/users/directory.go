@@ -24,6 +24,8 @@ type directory struct {
 
 	external []string        // the names that have policies but no user or group, as with LDAP
 	dangling map[string]bool // the policies that are attached to a name but do not exist
+	abridged []string        // the service accounts whose expiry dates and labels the export omits
+	lacks    string          // a field that decides about access, and that some entry omits; "" for none
 }
 
 // key is a user or a service account.
@@ -105,7 +107,7 @@ type archivedKey struct {
 	SessionPolicy json.RawMessage `json:"sessionPolicy,omitempty"`
 	Name          string          `json:"name,omitempty"`
 	Description   string          `json:"description,omitempty"`
-	Expiration    time.Time       `json:"expiration,omitzero"`
+	Expiration    *time.Time      `json:"expiration,omitzero"`
 }
 
 type archivedGroup struct {
@@ -150,6 +152,27 @@ func (a *archive) unpack(data []byte) error {
 	return nil
 }
 
+// missingField names a field whose absence must not be taken for "no restriction", or returns "".
+// MinIO's exports have always had these fields.
+func (a *archive) missingField() string {
+	for _, u := range a.users {
+		if u.Status == "" {
+			return "the status of a user"
+		}
+	}
+	for _, g := range a.groups {
+		if g.Status == "" {
+			return "the status of a group"
+		}
+	}
+	for _, s := range a.accounts {
+		if s.Status == "" || s.SessionPolicy == nil { // Without a policy, the value is JSON's null.
+			return "the status or the policy of a service account"
+		}
+	}
+	return ""
+}
+
 // parse reads an export. An unknown status counts as disabled.
 func parse(data []byte) (*directory, error) {
 	var a archive
@@ -157,6 +180,7 @@ func parse(data []byte) (*directory, error) {
 		return nil, err
 	}
 	d := newDirectory()
+	d.lacks = a.missingField()
 	for name, text := range a.policies {
 		d.Policies[name] = canonical(text)
 	}
@@ -173,8 +197,10 @@ func parse(data []byte) (*directory, error) {
 			Disabled: off(s.Status), Parent: s.Parent, Inline: canonical(s.SessionPolicy),
 			secret: s.SecretKey, title: s.Name, description: s.Description,
 		}
-		if s.Expiration.Unix() > 0 { // MinIO writes 1970 for "never".
-			k.Expires = s.Expiration.UTC().Truncate(time.Second)
+		if s.Expiration == nil {
+			d.abridged = append(d.abridged, name)
+		} else {
+			k.Expires = expiryOf(*s.Expiration)
 		}
 		d.Keys[name] = k
 	}
@@ -220,7 +246,11 @@ func (d *directory) pack() ([]byte, error) {
 			a.users[name] = archivedKey{SecretKey: k.secret, Status: status[k.Disabled]}
 			a.userMaps[name] = mapping{strings.Join(k.Policies, ",")}
 		} else {
-			a.accounts[name] = archivedKey{k.secret, status[k.Disabled], name, k.Parent, json.RawMessage(k.Inline), k.title, k.description, k.Expires}
+			account := archivedKey{k.secret, status[k.Disabled], name, k.Parent, json.RawMessage(k.Inline), k.title, k.description, nil}
+			if !k.Expires.IsZero() {
+				account.Expiration = &k.Expires
+			}
+			a.accounts[name] = account
 		}
 	}
 	for name, g := range d.Groups {

@@ -58,6 +58,9 @@ func (c *comparison) write(ctx context.Context) error {
 	if len(c.missing.Keys)+len(c.missing.Groups)+len(c.missing.Policies) == 0 {
 		return nil
 	}
+	if err := c.addLabels(ctx); err != nil {
+		return err
+	}
 	rules, keys := c.missing.clone(), newDirectory()
 	keys.Keys = c.missing.Keys
 	maps.DeleteFunc(rules.Keys, func(_ string, k key) bool { return k.Parent != "" })
@@ -102,6 +105,10 @@ func (s Server) setGroupStatus(ctx context.Context, name string, disabled bool) 
 func (c *comparison) confirm(ctx context.Context, written *directory) error {
 	there, err := c.Destination.export(ctx)
 	if err != nil {
+		return err
+	}
+	expires := func(name string) bool { return !written.Keys[name].Expires.IsZero() }
+	if err := c.Destination.addDates(ctx, there, expires); err != nil {
 		return err
 	}
 	var lost []string

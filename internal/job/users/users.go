@@ -6,7 +6,7 @@
 // memory only in the request that imports them.
 //
 // The calls and their behavior are those of MinIO 2025-01-20; see cmd/admin-handlers-users.go and
-// cmd/iam-store.go in https://github.com/minio/minio.
+// cmd/iam-store.go in https://github.com/minio/minio. details.go covers older releases.
 package users
 
 import (
@@ -61,6 +61,8 @@ type comparison struct {
 	missing       *directory // the part of want that must be written
 	left          []string   // describes the identities that are not carried
 	problems      []string
+	outliving     []string // the keys that expire at the source, but later or never at the destination
+	alert         string   // a problem that is listed even after the switch; "" for none
 }
 
 // Survey returns what a migration would carry, what stays behind, and what would keep it from finishing.
@@ -84,12 +86,16 @@ func compare(ctx context.Context, cfg Config) *comparison {
 		}
 		return c
 	}
-	base := decodeBaseline(c.Stored.Baseline).next(c.source, c.Spec.UsersRevoked == fsm.RevokedKeep)
-	c.found.Baseline = base.encode()
+	var datesErr error
 	if c.Spec.Users {
 		c.there, err = c.Destination.export(ctx)
 		c.found.Unsupported = errors.Is(err, errors.ErrUnsupported)
+		if err == nil {
+			datesErr = c.addDates(ctx) // The baseline needs them to tell an expiry from a removal.
+		}
 	}
+	base := decodeBaseline(c.Stored.Baseline).next(c.source, c.Spec.UsersRevoked == fsm.RevokedKeep)
+	c.found.Baseline = base.encode()
 	switch {
 	case !c.Spec.Users || c.found.Unsupported:
 		for name := range c.source.Keys {
@@ -98,9 +104,15 @@ func compare(ctx context.Context, cfg Config) *comparison {
 		c.leaveExternal()
 	case err != nil:
 		c.fail("read the destination's users", err)
+	case c.source.lacks != "":
+		c.fail("read the source's users", errors.New("the export lacks "+c.source.lacks))
+	case datesErr != nil:
+		c.fail("read the expiry dates of service accounts, which this MinIO release does not export", datesErr)
+		c.alert = c.problems[0]
 	default:
 		c.choose(base)
 		c.findClashes()
+		c.reportOutliving()
 		c.findExtra()
 		if err := c.checkReach(ctx); err != nil {
 			c.fail("list the destination's buckets", err)
@@ -120,11 +132,17 @@ func (c *comparison) result() fsm.Users {
 	}
 	u.Missing, u.Left = list(carried, maxList), list(c.left, maxList)
 	u.Problem = strings.Join(c.problems, "; ")
+	if c.Switched && c.alert != "" {
+		u.Left = strings.TrimSuffix(c.alert+"; "+list(c.left, maxList-len(c.alert)), "; ")
+	}
 	if c.Switched && u.Missing != "" {
 		u.Left, u.Missing = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(carried, maxProblemList), "; "), ""
 	}
 	if c.Switched { // The record of the installation stays as it is.
 		u.Keys, u.Revoked, u.Restored, u.Problem, u.Advice = c.Stored.Keys, c.Stored.Revoked, c.Stored.Restored, "", nil
+	}
+	if len(c.outliving) > 0 { // These keys were never verified.
+		u.Keys = max(0, min(u.Keys, c.found.Keys-len(c.outliving)))
 	}
 	return u
 }
@@ -274,6 +292,8 @@ func (c *comparison) findClashes() {
 			c.missing.Keys[name] = k
 		case other.secret != k.secret:
 			clash("key", name, "another secret")
+		case outlives(other.Expires, k.Expires):
+			c.outliving = append(c.outliving, name)
 		case k.equals(other) && slices.Equal(c.there.groupsOf(name), c.want.groupsOf(name)):
 		case k.Parent == "" && other.Parent == "" && contains(c.Stored.Pending, "key", name):
 			c.missing.Keys[name] = k

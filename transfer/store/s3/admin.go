@@ -20,7 +20,7 @@ var _ store.AdminCaller = (*Store)(nil)
 
 // CallAdmin implements store.AdminCaller. The API takes S3's signature for any region (see
 // cmd/admin-router.go and validateAdminSignature in https://github.com/minio/minio). Public clouds are
-// not asked.
+// not asked. Responses about service accounts are returned decrypted.
 func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, error) {
 	unsupported := wire.Permanent(r.Path, "", errors.ErrUnsupported)
 	if v, _ := vendorOf(s.identity.endpoint); v != nil || s.aws || s.cfg.Location.Scheme != "s3" {
@@ -40,6 +40,9 @@ func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, er
 		body, err := wire.ReadDocument(resp)
 		if resp.Header.Get("Etag") != "" { // The response is an object.
 			return nil, unsupported
+		}
+		if err == nil && hasEncryptedResponse(r.Path) {
+			body, err = s.decryptAdminResponse(ctx, r, body)
 		}
 		return body, s.wrap(ctx, r.Path, "", err)
 	}

@@ -63,7 +63,12 @@ func must(t *testing.T, err error) {
 
 func startServer(t *testing.T, buckets ...string) *server {
 	t.Helper()
-	s := &server{S3Server: servers.StartMinIO(t), t: t}
+	return openServer(t, servers.StartMinIO(t), buckets...)
+}
+
+func openServer(t *testing.T, running *servers.S3Server, buckets ...string) *server {
+	t.Helper()
+	s := &server{S3Server: running, t: t}
 	at, err := store.Parse("s3://any?endpoint=" + s.URL)
 	must(t, err)
 	st, err := job.Providers()["s3"].Open(t.Context(), store.Config{
