@@ -277,10 +277,13 @@ func (c *copier) putBy(ctx context.Context, m, declined method) (done bool, err 
 		done = !c.streamsAfter(err)
 		c.serverSide = c.serverSide && done
 	case byStream:
+		if declined&byParts != 0 {
+			return true, c.putStream(ctx)
+		}
+		done, err = c.tryStream(ctx)
 		// The store may turn out to require a checksum up front. A multipart upload can hash each
 		// part before sending it.
-		err = c.putStream(ctx)
-		done = store.ClassOf(err) != store.Permanent || !c.needsSumFirst() || declined&byParts != 0
+		done = done && (store.ClassOf(err) != store.Permanent || !c.needsSumFirst())
 	case byParts:
 		done = c.form.trial.Omit&optMultipart == 0
 		if done {

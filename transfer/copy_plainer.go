@@ -32,6 +32,7 @@ type rejections struct {
 	plainer.Findings
 	accepted atomic.Uint32 // the parts that any successful write had
 	warned   atomic.Bool   // a denied server-side copy has been logged
+	size     sizeLimit
 }
 
 // copyForm holds the optional parts that one copy leaves out.
@@ -41,6 +42,7 @@ type copyForm struct {
 	// recalled holds the parts that were looked up in learned, and skipped those that it rules out.
 	recalled, skipped plainer.Parts
 	copyRejection     error // the reason why the copy is not server-side after all, or nil
+	breaks            int   // the broken attempts to send the object in one request
 }
 
 // write calls attempt until the destination accepts a form of the copy, or no form is left.
@@ -111,7 +113,7 @@ func (c *copier) suspects(err error) plainer.Parts {
 		return sent & optClass
 	case errors.Is(err, store.ErrNoParts):
 		return sent | optMultipart.If(c.src.Size <= maxSinglePut)
-	case !plainer.IsRejection(err):
+	case !plainer.IsRejection(err), isTooLarge(err):
 		return 0
 	case store.IsDenied(err) && c.job.Keep.Tags:
 		return 0 // The permission can be granted, and users' policies may depend on the tags.

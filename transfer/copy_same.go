@@ -71,18 +71,33 @@ func (job *Job) keepsETags() bool {
 }
 
 // partsThreshold returns the size in bytes from which the object is written in parts. To keep its
-// ETag, an object is written in parts exactly if its source was.
+// ETag, an object is written in parts exactly if its source was; but see tryStream.
 func (c *copier) partsThreshold() int64 {
 	keepsETag := c.job.keepsETags()
 	switch {
 	case c.job.PartsFrom > 0:
 	case c.src.Sums.PartsMD5 != "" && (keepsETag || c.job.Histories != nil):
 		return 1 // Equal ETags also let later passes compare two histories by their listings.
-	case c.src.Sums.MD5 != "" && keepsETag && c.job.PartSize == 0:
+	case keepsETag && c.job.PartSize == 0 && c.oneRequestKeepsETag():
 		return maxSinglePut + 1
 	}
 	return c.job.multipartThreshold(&c.engine.Tuning)
 }
+
+// oneRequestKeepsETag reports whether a copy in one request can get the source's ETag.
+func (c *copier) oneRequestKeepsETag() bool {
+	var destination any = c.job.Destination
+	if c.job.Histories != nil {
+		destination = c.job.Histories.Destination
+	}
+	if to, ok := destination.(interface{ HasOpaqueETags() bool }); ok && to.HasOpaqueETags() {
+		return false
+	}
+	return isMD5(c.src.ETag, c.src.Sums.MD5)
+}
+
+// isMD5 reports whether an ETag is the given raw MD5. Azure and Google report an MD5 beside another ETag.
+func isMD5(etag, md5 string) bool { return md5 != "" && store.SumsOfETag(etag).MD5 == md5 }
 
 // lostETag returns a loss if the finished copy dst should have the ETag of src, but has another.
 func (job *Job) lostETag(src, dst *store.Object) []store.Loss {

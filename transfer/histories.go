@@ -357,6 +357,8 @@ type versionEngine struct {
 	earlier  record.Proof  // set once isProven has replaced a comparison
 
 	guard func(context.Context) error // see copyState.guard
+	// breaks is the copyForm.breaks of the version being copied, which gets a new copier after each.
+	breaks int
 }
 
 // SourceError implements history.Engine.
@@ -375,9 +377,12 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	progress := e.trackObject(v.Key, v.Size)
 	c := newCopier(env, v.Object, nil, progress)
 	c.resumed, c.guard, c.form.learned = e.resumed, e.guard, &job.learned.rejections
+	c.form.breaks = e.breaks
 	// Unlike copy, copyVersion neither switches to a newer null version nor deletes a corrupt copy.
 	err := c.copyVersion(ctx)
+	e.breaks = c.form.breaks
 	if err == nil {
+		e.breaks = 0
 		c.checkStoredMetadata(ctx, job)
 	}
 	res := c.result(err)

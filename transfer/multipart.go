@@ -20,6 +20,7 @@ type multipart struct {
 	uploader     store.MultipartUploader
 	serverSideBy store.Copier // set if the parts are copied server-side
 	plan         partPlan
+	smallParts   bool // parts of the source's size are too large for the destination
 	want         checksum.Set
 	opts         store.PutOptions
 
@@ -56,10 +57,12 @@ func (c *copier) putParts(ctx context.Context, to store.MultipartUploader, by st
 	if err := m.prepare(ctx); err != nil {
 		return err
 	}
+	m.avoidOversizeParts()
 	for try := 1; ; try++ {
 		c.attempts.Add(1)
 		err := m.upload(ctx)
 		again := store.ClassOf(err) == store.Mismatch || errors.Is(err, errUploadGone) || errors.Is(err, store.ErrUploadConflict)
+		again = again || m.shrinkParts(err)
 		if !again || m.abortFailed || try == maxRounds {
 			return err
 		}
@@ -96,6 +99,9 @@ func (m *multipart) planNew() (partPlan, error) {
 	}
 	bounds := m.job.partBounds(m.uploader)
 	bounds.reported = m.source.partSize
+	if m.smallParts {
+		bounds.chosen = least
+	}
 	return planParts(&o, &m.engine.Tuning, bounds, least)
 }
 

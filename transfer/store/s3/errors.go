@@ -21,6 +21,10 @@ import (
 // hintRegion is the hint for errors caused by a wrong region.
 const hintRegion = "set region= to the bucket's region"
 
+// hintRequestSize is the hint for content that is rejected with status 413.
+const hintRequestSize = "the server or its proxy limits the size of a request; " +
+	"raise that limit, or set multipart.threshold and multipart.part_size below it"
+
 // ruleOf returns the class and hint for an error code, or false if the HTTP status should decide.
 // It covers the codes at https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html and
 // those of versitygw, MinIO and Ceph.
@@ -137,6 +141,9 @@ func (s *Store) classify(op, key string, r *responseError) *store.Error {
 	rule, known := ruleOf(r.code)
 	if !known {
 		rule = wire.RuleOfStatus(r.status)
+	}
+	if r.status == http.StatusRequestEntityTooLarge && (op == "put" || op == opUploadPart) {
+		rule.Hint = hintRequestSize
 	}
 	rule = s.explainEncryption(op, r, rule)
 	redirected := mayBeMisrouted(r.status) && r.status != http.StatusBadRequest

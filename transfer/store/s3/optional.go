@@ -202,7 +202,7 @@ func isAboutObject(err error) bool {
 		"InvalidURI", "NoSuchKey", "NoSuchUpload":
 		return true
 	}
-	return mentions(err, "x-amz-tagging")
+	return store.StatusOf(err) == http.StatusRequestEntityTooLarge || mentions(err, "x-amz-tagging")
 }
 
 // mentions reports whether the server's message in err contains any of the lower-case words.

@@ -56,6 +56,9 @@ func (s *Store) WantSums() store.SumKinds {
 	}
 }
 
+// HasOpaqueETags reports whether the bucket's ETags are known not to be MD5s, as with KMS.
+func (s *Store) HasOpaqueETags() bool { return s.sums.etagOpaque.Load() }
+
 // setSums adds the headers for the known checksums that the current form of w has.
 func (s *Store) setSums(w *write, h http.Header, body store.Body) {
 	sums := body.Sums
