@@ -170,6 +170,11 @@ func (r *remover) run(ctx context.Context, j *conf.Job) error {
 		if plan.Ambiguous > 0 {
 			r.Warnf("%s", cli.AmbiguousHint(plan.Ambiguous))
 		}
+		if warn := conf.TopLevelWarner(j.PatternSpec(), false, func(text string) { r.Warnf("%s", text) }); warn != nil {
+			for i := range plan.Objects {
+				warn(plan.Objects[i].Key)
+			}
+		}
 		if unreadable > 0 {
 			return &exitcode.Error{Code: exitcode.Failed, Err: errors.New("nothing was deleted, because some entries could not be read")}
 		}

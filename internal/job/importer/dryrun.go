@@ -56,6 +56,7 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 		}
 	}
 	s := im.Survey()
+	s.OnKey = im.warnOfPlanned(s.OnKey)
 	if err == nil {
 		s.Stored = state.Find
 	}

@@ -134,6 +134,10 @@ sleep .3; given '*' sync src dst --exclude deep/** --set delete.max_share=100%; 
 seq 20000 >rules; echo a.log >>rules; given 2 ls src --include-from=rules; echo a.log >list; swap --files-from list; prints '^a.log$'
 truncate -s 2G list; given 2 ls src --files-from=list; echo a.log >list; FILE=list swap '--set .*'; prints '^a.log$'
 
+## patterns for any depth
+given 0 rm src --include **/*.log --dry-run; add '--patterns brigade'; omits 'top level'; prints a.log
+add '--patterns rclone'; omits a.log; prints b.log
+
 ## unknown commands
 for word in list lsf lsl lsjson; do given 2 $word; run 'brigade ls [-a-z ]*LOCATION'; prints keep.db; done
 given 2 lsd; run 'use (.*) to list'; prints '^sub/$'
