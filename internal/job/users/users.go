@@ -91,7 +91,7 @@ func compare(ctx context.Context, cfg Config) *comparison {
 		c.there, err = c.Destination.export(ctx)
 		c.found.Unsupported = errors.Is(err, errors.ErrUnsupported)
 		if err == nil {
-			datesErr = c.addDates(ctx) // The baseline needs them to tell an expiry from a removal.
+			datesErr = c.addDates(ctx) // The baseline needs them to distinguish an expiry from a removal.
 		}
 	}
 	base := decodeBaseline(c.Stored.Baseline).next(c.source, c.Spec.UsersRevoked == fsm.RevokedKeep)
