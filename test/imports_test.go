@@ -352,7 +352,7 @@ func TestLibrariesHaveOneHome(t *testing.T) {
 func TestProvidersImportTheirSDKOnly(t *testing.T) {
 	allowed := map[string][]string{
 		"transfer/store/file":   {"golang.org/x/sys", "golang.org/x/sync", "golang.org/x/text"},
-		"transfer/store/s3":     {"github.com/aws"},
+		"transfer/store/s3":     {"github.com/aws", "github.com/secure-io/sio-go", "golang.org/x/crypto/argon2"},
 		"transfer/store/oss":    {"github.com/aliyun"},
 		"transfer/store/cos":    {"github.com/tencentyun"},
 		"transfer/store/bos":    nil,
