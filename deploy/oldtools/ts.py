@@ -12,12 +12,14 @@ JOB_VERBS = ("rm", "pause", "continue", "redo", "look", "edit")
 VERBS = JOB_VERBS + ("add", "set", "status")
 
 CLUSTER_NOTE = """\
-{list} lists several machines, but this one is not in a cluster, and ts.py start does not form one.
+warning: {list} lists several machines, but this one is not in a cluster, so it runs its jobs alone.
 Form the cluster once; after that, ts.py start works on each machine.
   With SSH:     brigade deploy --hosts {list}
-  Without SSH:  on the first machine:   brigade node start --bind ITS_ADDRESS
+  Without SSH:  on every machine:       ts.py stop
+                on the first machine:   brigade node start --bind ITS_ADDRESS
                 there, for each other:  brigade node invite
                 on each other machine:  brigade node start --join {list}
+A standalone node cannot join, so rename {data} before --join; its jobs stay there.
 To use this machine alone, remove the others from the list.
 """
 
@@ -63,11 +65,7 @@ def start(verb):
     """Starts the deployed node and waits until it is ready."""
     machines = machine_list()
     if machines and not in_cluster():
-        sys.stderr.write(CLUSTER_NOTE.format(list=shlex.quote(machines)))
-        if not os.path.exists(os.path.join(data_dir(), "node.json")):
-            sys.stderr.write("No node was started, because a standalone node cannot join a cluster later.\n")
-            return 1
-        sys.stderr.write("This machine already has a standalone node, which runs its jobs alone.\n")
+        sys.stderr.write(CLUSTER_NOTE.format(list=shlex.quote(machines), data=shlex.quote(data_dir())))
     code = subprocess.call([BRIGADE, "ctl", verb])
     return code or subprocess.call([BRIGADE, "ctl", "status", "--format", "osstransfer"])
 

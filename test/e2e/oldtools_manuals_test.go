@@ -173,21 +173,21 @@ func TestConsoleUsesSSHOnlyIfDeployed(t *testing.T) {
 	in.run(0, "BRIGADE=echo sh console.sh stop", "ctl stop --machine\n")
 }
 
-// TestOsstransferStartWithSeveralMachines checks that ts.py start does not silently make a
-// standalone node on a machine that is meant for a cluster.
+// TestOsstransferStartWithSeveralMachines checks that ts.py start starts a standalone node, with a
+// warning, on a machine that is meant for a cluster.
 func TestOsstransferStartWithSeveralMachines(t *testing.T) {
 	needs.Tool(t, "python3", "python3")
 	busy.Parallel(t)
 	in := install(t, "ts.py")
 	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
-	in.run(1, "python3 ts.py start", "node start --bind", "node invite", "node start --join", "No node was started")
-	in.run(0, "test ! -e data")
+	in.run(0, "python3 ts.py start", "runs its jobs alone", "node invite", "node start --join", "the node has started")
 
 	in.write("machines_ip.cfg", "# this machine\n127.0.0.1\n\n")
-	in.run(0, "python3 ts.py start", "the node has started")
-	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
-	in.run(0, "python3 ts.py start", "node invite", "already has a standalone node", "the node is already running")
+	if out := in.run(0, "python3 ts.py start", "the node is already running"); strings.Contains(out, "node invite") {
+		t.Errorf("ts.py start with one machine printed %q, want no note", out)
+	}
 
+	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
 	in.write("member/cluster.json", "{}")
 	if out := in.run(0, "BRIGADE=echo BRIGADE_DATA=member python3 ts.py start"); !strings.HasPrefix(out, "ctl start\n") {
 		t.Errorf("ts.py start on a member printed %q, want no note", out)

@@ -226,7 +226,8 @@ func legacyDuration(d time.Duration) string {
 }
 
 // osstransferMachines formats nodes as `ts.py status --machine` does. The leader gets the asterisk
-// that marks osstransfer's main machine.
+// that marks osstransfer's main machine. Without a leader no node can work, so all count as closed,
+// which is the only other state that old scripts know.
 func osstransferMachines(m *client.Machines) string {
 	var b strings.Builder
 	for _, n := range m.Nodes {
@@ -240,6 +241,10 @@ func osstransferMachines(m *client.Machines) string {
 		}
 		if n.State != client.Alive && n.State != client.Draining {
 			fmt.Fprintf(&b, "%s%s, s3transfer is closed\n", star, display.Printable(host))
+			continue
+		}
+		if m.Leader == "" || m.Stale {
+			fmt.Fprintf(&b, "%s, s3transfer is closed\n\tthe node runs, but the cluster has no leader\n", display.Printable(host))
 			continue
 		}
 		fmt.Fprintf(&b, "%s%s, s3transfer is ok\n\tmax-worker-num:%d\tactive:%d\tbusy:%d\tready:%d\n", star, display.Printable(host), n.Slots, n.Slots, n.Busy, max(0, n.Slots-n.Busy))

@@ -49,6 +49,16 @@ RunningTasks Progress:
 	}
 }
 
+func TestOsstransferMachinesWithoutALeader(t *testing.T) {
+	const want = "10.0.0.1, s3transfer is closed\n\tthe node runs, but the cluster has no leader\n"
+	for _, m := range []client.Machines{{}, {Leader: "b", Freshness: client.Freshness{Stale: true}}} {
+		m.Nodes = []client.Machine{{ID: "a", Address: "10.0.0.1:7461", State: client.Alive}}
+		if got := osstransferMachines(&m); got != want {
+			t.Errorf("osstransferMachines(%+v) = %q, want %q", m, got, want)
+		}
+	}
+}
+
 // TestOldFormatsInEveryState checks the output of both tools for each state of a job, with and
 // without a schedule.
 func TestOldFormatsInEveryState(t *testing.T) {
