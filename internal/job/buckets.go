@@ -133,7 +133,7 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	}
 	warnings = append(s3.BucketListWarnings(s.Source.At), warnings...)
 	warnings = warnings[:min(len(warnings), fsm.MaxBucketWarnings)]
-	regions, err := a.BucketRegions(ctx, s.Destination, pairs...)
+	regions, err := a.BucketRegions(ctx, s.Destination)
 	if err != nil {
 		return protocol.BucketListing{}, err
 	}

@@ -28,9 +28,6 @@ type Env struct {
 	Remotes Remotes
 	// RejectLookalikes turns the warning about a new local path that looks like a remote into an error.
 	RejectLookalikes bool
-	// Attended is set if a person watches the command. Wrong keys then stop a job for all buckets at once.
-	// Otherwise each bucket fails, with the exit code and the status that scripts expect.
-	Attended bool
 	// BucketLists saves requests when many buckets are set up. It may be nil.
 	BucketLists *BucketListCache
 	// Tiers saves requests when many buckets are surveyed. It may be nil.

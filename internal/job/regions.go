@@ -3,7 +3,6 @@ package job
 import (
 	"context"
 
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/selection"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -20,9 +19,7 @@ func (s *Side) located() store.Location {
 // BucketRegions returns the region of each bucket on the server of a side, or an error if the server is
 // unavailable. The result is empty if regions do not matter to the provider, or if the server refuses to
 // list its buckets: a destination needs that permission only for buckets outside the region of its URL.
-//
-// If the server rejects the keys, CheckKeys tries them on the first of pairs.
-func (a *Env) BucketRegions(ctx context.Context, s *Side, pairs ...fsm.BucketPair) (map[string]string, error) {
+func (a *Env) BucketRegions(ctx context.Context, s *Side) (map[string]string, error) {
 	regions := map[string]string{}
 	if s == nil || s.At.Scheme == "file" {
 		return regions, nil
@@ -30,11 +27,6 @@ func (a *Env) BucketRegions(ctx context.Context, s *Side, pairs ...fsm.BucketPai
 	buckets, err := a.ListBuckets(ctx, s)
 	if err != nil && (store.ClassOf(err).MayPass() || breaker.IsUnreachable(err)) {
 		return nil, s.WrapError(err)
-	}
-	if isWrongKey(err) && len(pairs) > 0 {
-		if err := a.CheckKeys(ctx, s.InBucket(pairs[0].Destination, "")); err != nil {
-			return nil, err
-		}
 	}
 	if a.Stores[s.At.Scheme].LocateRegion == nil {
 		return regions, nil

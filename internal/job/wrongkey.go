@@ -54,13 +54,13 @@ func (s Sides) MarkWrongKey(err error) error {
 
 func isWrongKey(err error) bool { return err != nil && KeyProblem(err.Error()) != "" }
 
-// CheckKeys contacts the servers of the sides, and returns an error if one rejects the keys. It leaves
-// all other problems to the job, and does nothing unless a.Attended is set.
+// CheckKeys contacts the buckets of the sides, and returns an error if one rejects the keys. It leaves
+// all other problems to the job.
 func (a *Env) CheckKeys(ctx context.Context, sides ...*Side) error {
 	ctx, cancel := context.WithTimeout(ctx, keyCheckTimeout)
 	defer cancel()
 	for _, s := range sides {
-		if !a.Attended || a.Stores[s.At.Scheme].ListBuckets == nil {
+		if a.Stores[s.At.Scheme].ListBuckets == nil {
 			continue
 		}
 		if err := a.contact(ctx, s); isWrongKey(err) {
@@ -70,12 +70,8 @@ func (a *Env) CheckKeys(ctx context.Context, sides ...*Side) error {
 	return nil
 }
 
-// contact sends one request to the side's bucket or, if it has none, to its server.
+// contact sends one request to the side's bucket.
 func (a *Env) contact(ctx context.Context, s *Side) error {
-	if s.At.Bucket == "" {
-		_, err := a.ListBuckets(ctx, s)
-		return s.WrapError(err)
-	}
 	nonce, err := NewNonce()
 	if err != nil {
 		return err

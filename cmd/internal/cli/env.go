@@ -26,7 +26,8 @@ type Env struct {
 	Args   []string // the command line without the program name, for hints that repeat it
 	// Warnings receives warnings, even with --quiet. If it is nil, warnings go to Err.
 	Warnings io.Writer
-	// Attended is set if a person reads the output: it goes to a terminal, and is not JSON.
+	// Attended is set if a person reads the output: it goes to a terminal, and is not JSON. It may
+	// change what is printed, but never what a job does, or the exit code.
 	Attended bool
 
 	rcloneConfig string          // the value of --rclone-config
@@ -60,7 +61,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // Jobs returns a new job.Env that uses the command's stores, environment variables and remotes, and
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
-	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes(), Attended: e.Attended}
+	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes()}
 	env.Warnings, env.Notes = hidingWriter{e, cmp.Or(e.Warnings, e.Err, io.Discard)}, hidingWriter{e, cmp.Or(e.Err, io.Discard)}
 	env.BucketLists, env.Tiers = &job.BucketListCache{}, &job.TierCache{}
 	env.Diagnostics = e.diagnostics

@@ -96,8 +96,7 @@ func runNode(cmd *cobra.Command, env *cli.Env, source configSource, cfg *node.Co
 		return exitcode.FatalError(err)
 	}
 	jobs := env.Jobs()
-	jobs.Attended = false // A node behaves the same on a terminal.
-	jobs.Remotes = nil    // those who submit jobs must not use the remotes of the node's user
+	jobs.Remotes = nil // those who submit jobs must not use the remotes of the node's user
 	err := node.Run(cfg, node.Process{
 		Env: jobs, Stderr: env.Err, Stopper: stopper, LoadConfig: source.load, WorkerOnly: env.WorksOnly,
 		WriteTimeout: env.WriteTimeout,

@@ -192,8 +192,12 @@ func (im *Importer) Run(ctx context.Context, ui UI) (ended *fsm.Job, err error) 
 	return im.runUntil(stop, ui)
 }
 
-// CheckKeys calls job.Env.CheckKeys for the source and destination of a copy job.
+// CheckKeys returns the error with which wrong keys would end a copy job, which spares the user a needless
+// question. It skips a job for all buckets, whose buckets fail separately and with another exit code.
 func (im *Importer) CheckKeys(ctx context.Context) error {
+	if im.want.Buckets.All {
+		return nil
+	}
 	return im.env.CheckKeys(ctx, im.sides.Source, im.sides.Destination)
 }
 

@@ -12,7 +12,8 @@ import (
 )
 
 // wrongKeys checks that wrong keys stop each command on a terminal with one line, and that scripts still
-// get the store's error. secret is the file with the correct secret key.
+// get the store's error. Exit codes must not depend on the terminal.
+// secret is the file with the correct secret key.
 func (w *world) wrongKeys(endpoint, accessKey, secret string) {
 	bucket := w.bucket(account.Unversioned, "a")
 	src := w.T.TempDir()
@@ -41,7 +42,10 @@ func (w *world) wrongKeys(endpoint, accessKey, secret string) {
 			"sync SRC bad:BUCKET", "sync SRC bad:BUCKET --watch",
 		}
 		for _, verb := range []string{"migrate", "plan", "copy", "sync --yes", "check", "move", "ctl add"} {
-			lines = append(lines, verb+" SRC bad:BUCKET", verb+" SRC bad: --all-buckets", verb+" bad: DST --all-buckets")
+			lines = append(lines, verb+" SRC bad:BUCKET")
+			if verb != "move" { // It asks its question first.
+				lines = append(lines, verb+" bad: DST --all-buckets")
+			}
 			if verb != "ctl add" {
 				lines = append(lines, verb+" bad:BUCKET DST")
 			}
@@ -53,6 +57,18 @@ func (w *world) wrongKeys(endpoint, accessKey, secret string) {
 		}
 	}
 	output.Contains(w.T, "copy --json", run(exitcode.Fatal, "copy SRC bad:BUCKET --json"), `"class":"auth"`, "destination s3://")
+	for _, terminals := range []term.Terminals{{}, w.App.Terminals} {
+		w.App.Terminals = terminals
+		for verb, code := range map[string]int{
+			"copy": exitcode.Failed, "sync --yes": exitcode.Failed, "move --yes": exitcode.Failed, "check": exitcode.Failed,
+			"migrate --yes": exitcode.Failed, "migrate --dry-run": exitcode.Failed, "plan": exitcode.Fatal, "ctl add": exitcode.Fatal,
+		} {
+			output.Contains(w.T, verb, run(code, verb+" SRC bad: --all-buckets"), " key")
+		}
+		for _, verb := range []string{"copy", "move", "sync --watch"} {
+			run(exitcode.Fatal, verb+" --yes SRC bad:BUCKET")
+		}
+	}
 	w.App.Terminals = term.Terminals{}
 	output.Contains(w.T, "copy in a script", run(exitcode.Failed, "copy SRC bad: --all-buckets"), "destination s3://")
 }
