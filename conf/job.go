@@ -49,6 +49,7 @@ type Job struct {
 	start   position            // position used in errors about missing keys
 	stored  []string            // existing patterns of the job being edited
 
+	presetOptions []string            // the names in SourceOptions that only the preset has set
 	parseWarnings map[string][]string // warnings from parsing each filter list, by dotted path
 }
 

@@ -26,6 +26,10 @@ func isPath(location string) bool {
 	return location != "" && (fileScheme.MatchString(location) || !scheme.MatchString(location))
 }
 
+// PresetSourceOptions returns the URL options, as NAME=VALUE, that the preset gives to the source of a
+// migration between directories.
+func PresetSourceOptions() []string { return []string{"links=keep", "empty_dirs=true"} }
+
 // defaultSourceOption sets an option of the source's URL, unless the URL or a flag has it.
 func (j *Job) defaultSourceOption(name, value string) {
 	_, query, _ := strings.Cut(j.Source.URL, "?")
@@ -35,10 +39,12 @@ func (j *Job) defaultSourceOption(name, value string) {
 	options := map[string]string{name: value}
 	maps.Copy(options, j.SourceOptions)
 	j.SourceOptions = options
+	j.presetOptions = append(slices.Clip(j.presetOptions), name)
 }
 
 // applyPreset gives the keys that were not set explicitly the values of the job's preset. Only those
-// values are stored, so a stored job does not change if a later release changes the preset.
+// values are stored, so a stored job does not change if a later release changes the preset. See also
+// presetAdditions.
 func (j *Job) applyPreset() error { return j.expandPreset(Fields{}) }
 
 // Preset returns the value that the job's preset gives to each key, or would if the key were not set.
@@ -61,8 +67,10 @@ func (j *Job) expandPreset(offered Fields) error {
 	copiesFiles := func() bool { return copies() && files }
 	configures := func() bool { return copies() && j.Buckets.Create && !files }
 	if files {
-		j.defaultSourceOption("links", "keep")
-		j.defaultSourceOption("empty_dirs", "true")
+		for _, option := range PresetSourceOptions() {
+			name, value, _ := strings.Cut(option, "=")
+			j.defaultSourceOption(name, value)
+		}
 	}
 	f := &j.Filter // These keys exclude histories, which a directory does not have anyway.
 	bounded := !f.Since.IsZero() || f.MinSize > 0 || f.MaxSize != nil || f.MinAge != fsm.Age{} || f.MaxAge != fsm.Age{}

@@ -90,9 +90,6 @@ func CompareSpecs(before, now fsm.Spec) []Difference {
 	if before.Preserve.StorageClass == "" && now.Preserve.StorageClass == conf.ClassKeep {
 		now.Preserve.StorageClass = ""
 	}
-	if before.Migration == (fsm.MigrationSpec{}) && before.Buckets.LateSettings == fsm.LateAtCutover {
-		now.Migration = before.Migration
-	}
 	takeLimits(&now, &before)
 	now.Notify = before.Notify
 	return DiffSpecs(before, now)

@@ -457,7 +457,7 @@ func (a *app) prepareJob(ctx context.Context, f *clientFlags, j *conf.Job, plan 
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
-	d := &preparedJob{text: text, sides: ends, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
+	d := &preparedJob{job: j, text: text, sides: ends, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
 	if j.Move.Enabled {
 		d.moveQuestion = cli.MoveQuestion(j, false)
 	}

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -14,6 +15,7 @@ import (
 
 // preparedJob is a job that is ready to be sent to a node.
 type preparedJob struct {
+	job   *conf.Job
 	text  []byte
 	file  string // the job file; "" if the job was given as SRC and DST
 	list  *job.LocalList
@@ -105,7 +107,34 @@ func (d *preparedJob) preview(ctx context.Context, c *client.Client) (p *client.
 		p, err = c.Preview(ctx, text)
 		return err
 	})
-	return p, err
+	if err != nil {
+		return nil, err
+	}
+	if p.Exists && !p.Same && d.job.Preset != "" {
+		// An error leaves the first result valid: the job exists, and cannot be submitted.
+		if again, err := d.previewWithStoredPreset(ctx, c, p.ID); err == nil && again.Same {
+			return again, nil
+		}
+	}
+	return p, nil
+}
+
+// previewWithStoredPreset previews the job without the defaults that its preset has gained since the
+// job with this ID was stored. The node cannot leave them out, because it receives only the values.
+func (d *preparedJob) previewWithStoredPreset(ctx context.Context, c *client.Client, id string) (*client.Preview, error) {
+	stored, err := c.Spec(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	j, sides, err := job.KeepDescribedPreset(d.job, d.sides, stored)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(job.DescribeForNode(j, sides))
+	if err != nil {
+		return nil, fmt.Errorf("encode job: %w", err)
+	}
+	return c.Preview(ctx, text)
 }
 
 // noteDroppedKeys prints a note if the job was submitted without some keys, along with the command

@@ -332,6 +332,9 @@ func (a *app) describeEdited(
 	if err == nil {
 		err = remotes.Expand(j, ends)
 	}
+	if err == nil {
+		j, ends, err = job.KeepDescribedPreset(j, ends, before)
+	}
 	if err != nil {
 		return nil, err
 	}

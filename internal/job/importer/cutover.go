@@ -9,7 +9,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
@@ -89,20 +88,6 @@ func (im *Importer) step(ctx context.Context, step fsm.CutoverStep) error {
 		Job: j.ID, Nonce: j.Nonce, Step: step, Strict: begins && !im.opts.ShortCutover, Again: begins && im.opts.Final,
 	})
 	return cmp.Or(err, im.share(ctx, j, nil))
-}
-
-// addMigrationKeys gives a migration that release 0.7.0 began the keys under migration, without
-// abandoning its pass.
-func (im *Importer) addMigrationKeys(ctx context.Context) error {
-	j := im.engine.job(im.want.ID)
-	if j == nil || !j.IsMigration() {
-		return nil
-	}
-	stored, err := job.DecodeSpec(j)
-	if none := (fsm.MigrationSpec{}); err != nil || stored.Migration != none || im.want.Migration == none {
-		return err
-	}
-	return im.editLive(ctx, j, func(spec *fsm.Spec) { spec.Migration = im.want.Migration })
 }
 
 // declareAttempt begins an attempt to finish before the pass of a final run. Any other run gives up the

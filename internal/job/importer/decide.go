@@ -36,6 +36,9 @@ func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 		return submit, nil
 	}
 	want.Watch, want.Schedule = before.Watch, before.Schedule // They do not affect what a pass copies.
+	if lacksMigrationKeys(&before, &want) {
+		takeMigrationKeys(&before, &want)
+	}
 	diffs := job.CompareSpecs(before, want)
 	for _, d := range diffs {
 		if d.Key == "type" {

@@ -118,6 +118,9 @@ func (im *Importer) begin(ctx context.Context) error {
 	if err := im.planSince(ctx, j); err != nil {
 		return exitcode.FatalError(err)
 	}
+	if err := im.postponeNewDefaults(j, before); err != nil {
+		return exitcode.FatalError(err)
+	}
 	act, diffs := decide(j, before, im.want)
 	if replaced := im.replacedKeys(j, &before); len(replaced) > 0 {
 		act, diffs = edit, append(diffs, replaced...)

@@ -41,6 +41,10 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 		return api.Change{}, api.InvalidJob(given.Fail("id", fmt.Sprintf("is %q, but the ID of job %s cannot be changed", given.ID, j.ID),
 			"the current ID, or a new job submitted with ctl add"))
 	}
+	given, sides, err = job.KeepPreset(given, sides, before)
+	if err != nil {
+		return api.Change{}, err
+	}
 	spec := svc.specOf(given, sides)
 	spec.ID, spec.Source.SingleKey = j.ID, before.Source.SingleKey
 	job.KeepPatterns(&before.Filter, &spec.Filter)

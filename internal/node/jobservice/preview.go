@@ -212,10 +212,18 @@ func (svc *Service) addCandidates(ctx context.Context, p *client.Preview, spec *
 // returns false if the stored job cannot be unsealed.
 func (svc *Service) isSameSpec(known *fsm.Job, j *conf.Job, sides job.Sides) bool {
 	before, spec, err := svc.Unseal(known)
+	if err == nil {
+		j, sides, err = job.KeepPreset(j, sides, spec)
+	}
+	if err != nil {
+		return false
+	}
 	now := job.SpecOf(j, sides)
 	now.Filter.KeysRequired = spec.Filter.KeysRequired // ctl add of release 0.6.0 did not set it
-	return err == nil && len(job.CompareSpecs(spec, now)) == 0 && spec.Limits == now.Limits && slices.Equal(spec.Notify.Mail, now.Notify.Mail) &&
-		sameCredentials(before.Source, sides.Source) && sameCredentials(before.Destination, sides.Destination)
+	if len(job.CompareSpecs(spec, now)) > 0 || spec.Limits != now.Limits || !slices.Equal(spec.Notify.Mail, now.Notify.Mail) {
+		return false
+	}
+	return sameCredentials(before.Source, sides.Source) && sameCredentials(before.Destination, sides.Destination)
 }
 
 func sameCredentials(a, b *job.Side) bool {

@@ -9,7 +9,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
@@ -126,8 +125,7 @@ func (svc *Service) parse(ctx context.Context, text []byte, before *fsm.Spec) (*
 		return nil, job.Sides{}, err
 	}
 	if j.ID == "" {
-		job.SetDefaultID(j, sides)
-		j.ID = "job-" + strings.TrimPrefix(j.ID, "import-")
+		j.ID = svc.defaultID(j, sides)
 	}
 	return j, sides, nil
 }
