@@ -43,6 +43,25 @@ type passProgress struct {
 	flow       protocol.Flow // total bytes observed so far
 	reportedAt time.Duration // when a poll last reported on the job
 	sampledAt  time.Duration
+	polledAt   time.Duration // like reportedAt, but does not advance while no task is running
+}
+
+// minPause is how long no node must report on a job for that time to be left out of its ETA.
+const minPause = 2*protocol.MaxWait + sampleStep
+
+// recordPoll records that a node has reported on the job.
+func (w *passProgress) recordPoll(f protocol.Flow, now time.Duration) {
+	w.detectPause(now)
+	w.flow = protocol.Flow{Sent: w.flow.Sent + max(0, f.Sent), Read: w.flow.Read + max(0, f.Read)}
+	w.reportedAt, w.polledAt = now, now
+}
+
+// detectPause notices that the job has had no running task, because it waited for a node or for
+// other jobs, or because the process was suspended.
+func (w *passProgress) detectPause(now time.Duration) {
+	if now-w.polledAt > minPause {
+		w.estimator.paused = true
+	}
 }
 
 // highWaterMark is the highest progress, in completed objects and their bytes, that has been
@@ -59,8 +78,7 @@ type highWaterMark struct {
 func (pg *progressTracker) recordFlows(s *session, req *protocol.SyncRequest) {
 	add := func(job string, f protocol.Flow) {
 		if memo := pg.memos[job]; memo != nil && memo.current != nil {
-			w := memo.current
-			w.flow, w.reportedAt = protocol.Flow{Sent: w.flow.Sent + max(0, f.Sent), Read: w.flow.Read + max(0, f.Read)}, pg.cfg.Clock.Monotonic()
+			memo.current.recordPoll(f, pg.cfg.Clock.Monotonic())
 		}
 	}
 	pg.cfg.Machine.Read(func(state *fsm.State) {
@@ -87,6 +105,9 @@ func (pg *progressTracker) recordFlows(s *session, req *protocol.SyncRequest) {
 			case req.Level > 0 || t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask || before.Epoch != h.Epoch:
 				// the poll updates the counts even if no bytes were transferred
 				add(t.Job, protocol.Flow{})
+				if job := state.Job(t.Job); job != nil && job.Parent != "" {
+					add(job.Parent, protocol.Flow{})
+				}
 			default:
 				// Level 0 nodes report no flows, and count each byte twice: once read and once
 				// written.
@@ -103,7 +124,7 @@ func (pg *progressTracker) sample(state *fsm.State, job *fsm.Job, now time.Durat
 	}
 	memo := pg.memos.getOrCreate(job.ID)
 	if w := memo.current; w == nil || w.pass != job.Pass {
-		memo.current = &passProgress{pass: job.Pass, reportedAt: now}
+		memo.current = &passProgress{pass: job.Pass, reportedAt: now, polledAt: now}
 	} else if now-w.sampledAt < sampleStep {
 		return
 	}
@@ -119,6 +140,11 @@ func (pg *progressTracker) sample(state *fsm.State, job *fsm.Job, now time.Durat
 // observe passes a reading to the estimator. The reading is timed by the last poll, because with
 // the current time the rate would sag between polls and jump at each one.
 func (w *passProgress) observe(st *Status, now time.Duration) {
+	w.detectPause(now)
+	// After a pause, tasks first recover the work that they had not settled, and Done stands still.
+	if !w.estimator.working && st.Counts.Found() < st.Done.Objects {
+		w.estimator.paused = true
+	}
 	if now-w.reportedAt > protocol.MaxWait+sampleStep {
 		w.reportedAt = now // no task is running
 	}

@@ -31,6 +31,7 @@ type rateEstimator struct {
 	// responding, the rate limit has not changed, and the listing is no longer skipping objects.
 	steady  time.Duration
 	working bool
+	paused  bool          // the job has stood still since the last status
 	before  Work          // work done before the rate became steady
 	flowed  protocol.Flow // bytes transferred before the rate became steady
 	samples []sample
@@ -58,11 +59,13 @@ func (g *rateEstimator) add(at time.Duration, st *Status, flow protocol.Flow) {
 	if len(g.samples) == 0 {
 		g.began, g.before, g.kept = at, st.Done, st.Kept
 	}
-	works := len(st.Outages) == 0 && len(st.Failing) == 0 && (g.working || st.Done != g.before || flow != g.flowed)
+	interrupted := g.paused || len(st.Outages) > 0 || len(st.Failing) > 0
+	started := g.working || st.Done != g.before || flow != g.flowed
+	works := started && !interrupted
 	if !g.working || !works || st.Bandwidth != g.limit || g.listing && skipped != g.skipped {
 		g.steady, g.before, g.flowed = at, st.Done, flow
 	}
-	g.working = works
+	g.working, g.paused = works, false
 	g.keptBytes += max(0, st.Kept-g.kept)
 	g.kept, g.limit, g.skipped, g.listing, g.sends = st.Kept, st.Bandwidth, skipped, !st.ListingDone, flow.Sent > 0
 	if n := len(g.samples); n > 1 && (g.samples[n-1].at-g.samples[n-2].at < sampleStep && g.samples[n-1].at != g.steady || g.samples[n-1].at >= at) {

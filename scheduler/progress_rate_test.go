@@ -146,3 +146,39 @@ func TestGaugeTellsRates(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeLeftLeavesOutPauses(t *testing.T) {
+	for name, sampled := range map[string]bool{"no task runs": true, "the process is suspended": false} {
+		var w passProgress
+		st := Status{ListingDone: true, All: Work{1, 200 * mb}}
+		for second := range 665 {
+			now, works := time.Duration(second)*time.Second, second < 60 || second >= 660
+			if works {
+				st.Done.Bytes += mb
+				w.recordPoll(protocol.Flow{Sent: mb}, now)
+			}
+			if works || sampled {
+				w.observe(&st, now)
+			}
+		}
+		const want = 135 * time.Second
+		if got, ok := w.estimator.timeLeft(&st); !ok || (got-want).Abs() > time.Second {
+			t.Errorf("%s: timeLeft() = %v, %v, want %v", name, got, ok, want)
+		}
+	}
+}
+
+func TestTimeLeftLeavesOutTheRecoveryAfterAPause(t *testing.T) {
+	var w passProgress
+	st := Status{ListingDone: true, All: Work{100, 100 * mb}}
+	for second := range int64(40) {
+		done, now := max(30, second), time.Duration(second)*time.Second
+		st.Counts.Copied, st.Done = second, Work{done, done * mb}
+		w.recordPoll(protocol.Flow{Read: mb}, now)
+		w.observe(&st, now)
+		want := time.Duration(100-second) * time.Second
+		if got, ok := w.estimator.timeLeft(&st); (ok || second > 35) && (got-want).Abs() > time.Second {
+			t.Errorf("after %v, timeLeft() = %v, %v, want %v", now, got, ok, want)
+		}
+	}
+}
