@@ -310,7 +310,24 @@ func (b *Breaker) logOutage(level slog.Level, message string, attrs ...any) {
 	if !b.warned {
 		level = slog.LevelDebug
 	}
-	b.log.With("endpoint", b.Endpoint, "bucket", b.bucket).Log(context.Background(), level, message, attrs...)
+	for _, log := range b.jobLogs() {
+		log.With("endpoint", b.Endpoint, "bucket", b.bucket).Log(context.Background(), level, message, attrs...)
+	}
+}
+
+// jobLogs returns a logger for each job that uses the breaker, or a plain one if there is no such job.
+// The caller must hold b.mu.
+func (b *Breaker) jobLogs() (logs []*slog.Logger) {
+	var jobs []string
+	for _, u := range b.users {
+		if u.Job != "" && !slices.Contains(jobs, u.Job) {
+			jobs, logs = append(jobs, u.Job), append(logs, b.log.With("job", u.Job))
+		}
+	}
+	if len(logs) == 0 {
+		return []*slog.Logger{b.log}
+	}
+	return logs
 }
 
 func (b *Breaker) broadcast() {

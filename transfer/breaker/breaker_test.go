@@ -1,6 +1,8 @@
 package breaker
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,4 +38,16 @@ func TestQueuedCallsOweNoResponse(t *testing.T) {
 		}
 		b.Cancel()
 	})
+}
+
+func TestOutageIsLoggedOnceForEachJob(t *testing.T) {
+	var log strings.Builder
+	b := &Breaker{log: slog.New(slog.NewTextHandler(&log, nil)), warned: true, users: map[any]*user{}}
+	for key, job := range []string{"a", "a", "b"} {
+		b.users[key] = &user{User: User{Job: job}}
+	}
+	b.logOutage(slog.LevelWarn, "down")
+	if got := log.String(); strings.Count(got, "job=a") != 1 || strings.Count(got, "job=b") != 1 {
+		t.Errorf("logOutage wrote\n%swant one line for each of a and b", got)
+	}
 }

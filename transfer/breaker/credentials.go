@@ -42,7 +42,9 @@ func (b *Breaker) recordRenewalProbe(err error) (closed bool) {
 		return false
 	}
 	// Any other error either concerns the endpoint, or is a refusal that the requests must report.
-	b.log.Info("no longer waiting for credentials", "endpoint", b.Endpoint, "after", time.Since(b.openSince).Round(time.Millisecond))
+	for _, log := range b.jobLogs() {
+		log.Info("no longer waiting for credentials", "endpoint", b.Endpoint, "after", time.Since(b.openSince).Round(time.Millisecond))
+	}
 	b.close(time.Now())
 	return true
 }
