@@ -131,7 +131,7 @@ func (b *bootstrap) run(ctx context.Context, n *Node) {
 	for range tick.NowAndEvery(ctx, min(refreshInterval, b.net.conf.Timing.Probe)) {
 		if n.raft.LastIndex() > 0 {
 			if b.net.waitReason.Load() != nil {
-				b.net.log.Info("this node has joined the cluster")
+				b.net.log.Info("this node has received the cluster's log")
 			}
 			return
 		}
@@ -176,8 +176,11 @@ func (b *bootstrap) logWaiting(c Network, members []Member) {
 	}
 }
 
-// Waiting returns the reason why this node has no cluster yet, or "" once it has one.
+// Waiting returns the reason why this node has no cluster yet or is locked out of it, or else "".
 func (n *Node) Waiting() string {
+	if n.LockedOut() {
+		return lockedOutText
+	}
 	if n.net == nil || n.raft.LastIndex() > 0 {
 		return ""
 	}

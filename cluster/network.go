@@ -152,6 +152,10 @@ type network struct {
 
 	unknownCaller unknownCaller
 
+	ports     portResults
+	reachable atomic.Bool // see Node.Reachable
+	lockedOut atomic.Bool // see Node.LockedOut
+
 	draining, leaving, diskLow atomic.Bool // flags that this node announces through gossip
 
 	ctx     context.Context

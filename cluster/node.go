@@ -179,12 +179,15 @@ func (n *Node) join() error {
 	rpc.HandleJSON(n.net.rpc, leavePath, n.serveLeave)
 	rpc.HandleJSON(n.net.rpc, stoppingPath, n.serveStopping)
 	rpc.HandleJSON(n.net.rpc, removePath, n.serveRemove)
+	rpc.HandleJSON(n.net.rpc, portCheckPath, n.net.servePortCheck)
 	n.net.run(func(ctx context.Context) { n.net.duplicates.watch(ctx, n.stuck) })
 	n.net.run(n.refreshLoop)
 	n.net.run(n.net.rejoin)
 	n.net.run(n.net.restoreDisplaced)
 	n.net.run(func(ctx context.Context) { b.run(ctx, n) })
 	n.net.run(n.reconciler.run)
+	n.net.run((&portCheck{node: n, net: n.net}).run)
+	n.net.run(n.watchLockout)
 	return nil
 }
 

@@ -31,6 +31,14 @@ type memberStatus struct {
 	Servers []Server `json:"servers,omitempty"`
 	// Stopping is true once the node has begun to shut down. Releases up to 0.5.0 never set it.
 	Stopping bool `json:"stopping,omitempty"`
+	// Unconfirmed is true until other nodes have reached the node's ports. Releases up to 0.8.0 never
+	// set it.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+}
+
+// mayVote reports whether the node is fit to become a voter.
+func (s memberStatus) mayVote(commit uint64) bool {
+	return s.caughtUp(commit) && !s.Stopping && !s.Unconfirmed
 }
 
 // caughtUp reports whether the node has received the log, except for its newest entries.
@@ -203,7 +211,7 @@ func (r *reconciler) pollNonvoters(ctx context.Context, config []Server) {
 		calls.Go(func() {
 			var status memberStatus
 			err := r.net.rpc.CallJSON(ctx, s.ID, statusPath, struct{}{}, &status)
-			good[i] = err == nil && status.caughtUp(commit) && !status.Stopping
+			good[i] = err == nil && status.mayVote(commit)
 			late[i] = err != nil && ctx.Err() != nil
 		})
 	}
@@ -350,7 +358,10 @@ func (n *Node) configuration() ([]Server, uint64, error) {
 func (n *Node) status(context.Context, struct{}) (memberStatus, error) {
 	servers, err := n.Servers()
 	self, _ := n.net.table.get(n.net.nodeID)
-	return memberStatus{Applied: n.raft.AppliedIndex(), Leader: n.LeaderID(), Servers: servers, Stopping: self.Stopping}, err
+	return memberStatus{
+		Applied: n.raft.AppliedIndex(), Leader: n.LeaderID(), Servers: servers, Stopping: self.Stopping,
+		Unconfirmed: !n.Reachable(),
+	}, err
 }
 
 const (
