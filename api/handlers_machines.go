@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -83,6 +84,10 @@ func (h *machineHandlers) list(ctx context.Context, in *request) (*response, err
 				n.LastSeen = at.UTC()
 			}
 			n.Activity = activityOf(state, n, polls[n.ID].Unreachable, warnings)
+			if blocks := polls[n.ID].Blocks; len(blocks) > 0 {
+				n.Activity = cmp.Or(n.Activity, &client.MachineActivity{})
+				n.Activity.Blocks = blocks
+			}
 		}
 	})
 	if !slices.ContainsFunc(d.Nodes, func(n client.Machine) bool { return n.Busy > 0 }) {

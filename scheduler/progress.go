@@ -141,7 +141,7 @@ func (pg *progressTracker) sample(state *fsm.State, job *fsm.Job, now time.Durat
 // the current time the rate would sag between polls and jump at each one.
 func (w *passProgress) observe(st *Status, now time.Duration) {
 	w.detectPause(now)
-	// After a pause, tasks first recover the work that they had not settled, and Done stands still.
+	// After a pause, tasks first recover the work that they had not settled, and Done does not grow.
 	if !w.estimator.working && st.Counts.Found() < st.Done.Objects {
 		w.estimator.paused = true
 	}

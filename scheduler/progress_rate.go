@@ -31,7 +31,7 @@ type rateEstimator struct {
 	// responding, the rate limit has not changed, and the listing is no longer skipping objects.
 	steady  time.Duration
 	working bool
-	paused  bool          // the job has stood still since the last status
+	paused  bool          // the job has been idle since the last status
 	before  Work          // work done before the rate became steady
 	flowed  protocol.Flow // bytes transferred before the rate became steady
 	samples []sample

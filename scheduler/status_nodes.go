@@ -17,6 +17,7 @@ const maxUnreachable = 10
 type NodeStatus struct {
 	PolledAt    time.Time // zero if the node has not polled this leader
 	Unreachable []UnreachableStore
+	Blocks      []string // the top-level jobs that cannot continue because of the node, sorted
 }
 
 // UnreachableStore is a source or destination that one node cannot use.
@@ -31,8 +32,8 @@ type UnreachableStore struct {
 	LeftOut bool
 }
 
-// NodeStatuses returns the status of each node that has a lease, by node ID. It returns nil if this
-// node is not the leader.
+// NodeStatuses returns the status of each node that has a lease or blocks a job, by node ID. It
+// returns nil if this node is not the leader.
 func (l *Leader) NodeStatuses() map[string]NodeStatus {
 	r := l.established()
 	if r == nil {
@@ -41,6 +42,7 @@ func (l *Leader) NodeStatuses() map[string]NodeStatus {
 	all := r.nodeStatuses()
 	for node, st := range all {
 		st.Unreachable = mergeStores(st.Unreachable)
+		slices.Sort(st.Blocks)
 		all[node] = st
 	}
 	return all
@@ -59,6 +61,16 @@ func (r *leadership) nodeStatuses() map[string]NodeStatus {
 				st.PolledAt = now.Add(s.polledAt - mono)
 			}
 			all[node] = st
+		}
+		for _, job := range state.Active() {
+			if job.Parent != "" {
+				continue
+			}
+			for _, node := range r.health.blockersOf(state, job) {
+				st := all[node]
+				st.Blocks = append(st.Blocks, job.ID)
+				all[node] = st
+			}
 		}
 	})
 	return all
@@ -83,6 +95,9 @@ func (r *leadership) unreachableFrom(state *fsm.State, s *session) (out []Unreac
 		}
 		e := r.preflight.evaluate(job, key, &p.Preflight)
 		if e.verdict != unable || s.hasOutage(job.ID) {
+			continue
+		}
+		if !p.IsOutage() && r.health.isOnOtherMachine(job, e.Side, s.node) {
 			continue
 		}
 		u := UnreachableStore{Jobs: []string{job.Root()}, Side: e.Side, Reason: e.Reason, LeftOut: true}

@@ -22,7 +22,7 @@ type Machines struct {
 	// KeptOut lists the gossip addresses of recently seen nodes that have the same cluster key but
 	// belong to another cluster.
 	KeptOut []string `json:"kept_out,omitempty"`
-	// What the responding node is waiting for, if it has not yet joined a cluster.
+	// What the responding node is waiting for, if it has not yet joined a cluster or is locked out.
 	Waiting string `json:"waiting,omitempty"`
 	// StateUnavailable is set if the responding node has no current state, and therefore does not
 	// know which tasks the nodes hold.
@@ -83,6 +83,9 @@ type Machine struct {
 	Usage *MachineUsage `json:"usage,omitempty"`
 	// Activity is absent if all of its lists are empty.
 	Activity *MachineActivity `json:"activity,omitempty"`
+	// The addresses at which other nodes cannot reach the node, such as 10.0.0.3:7461/tcp, separated by
+	// commas. It is set only if they keep the node from taking part.
+	BlockedPorts string `json:"blocked_ports,omitempty"`
 }
 
 // MachineUsage describes a node's use of its machine in the last few seconds.
@@ -106,6 +109,8 @@ type MachineActivity struct {
 	// Up to ten warnings and errors that the node logged in the last hour, newest first. They require
 	// the role operator.
 	Warnings []MachineWarning `json:"warnings,omitempty"`
+	// IDs of the jobs that cannot continue because of this node, sorted. Only the leader knows them.
+	Blocks []string `json:"blocks,omitempty"`
 }
 
 // UnreachableStore is a source or destination that one node cannot use.
@@ -126,6 +131,14 @@ type MachineWarning struct {
 	Message string    `json:"message"`
 	Job     string    `json:"job,omitempty"`     // ID of the job that it concerns, if any.
 	Details string    `json:"details,omitempty"` // The latest occurrence's attributes, as name=value.
+}
+
+// BlockedJobs returns the IDs of the jobs that cannot continue because of the node.
+func (m Machine) BlockedJobs() []string {
+	if m.Activity == nil {
+		return nil
+	}
+	return m.Activity.Blocks
 }
 
 // Member returns the node in the form used by placement rules.

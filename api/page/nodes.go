@@ -19,7 +19,8 @@ func nodeScreens() []screen {
 			get: askAboutNode("Undrain this node?", "Undrain", "The node accepts tasks again.", false)},
 		{pattern: "/machines/{id}/remove", role: fsm.Admin, post: changeNode(http.MethodDelete, "", "Node removed."),
 			get: askAboutNode("Remove this node?", "Remove",
-				"Remove a node only if it is permanently lost. It loses its membership, and records that no other node has are lost.", true)},
+				"Remove a node only if it is permanently lost. It loses its membership, and records that no other node has are lost. "+
+					"Its machine keeps its access until the cluster key is rotated.", true)},
 	}
 }
 

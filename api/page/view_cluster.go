@@ -62,7 +62,7 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 			d.BytesPerSecond += m.BytesPerSecond
 		}
 		row := machineRow{Machine: m, Called: displayName(all.Nodes, m), Leads: m.ID == all.Leader, Live: live,
-			Look: machineStyle(m.State), Gone: m.State == client.Dead || m.State == client.Stopped}
+			Look: machineStyle(m), Gone: m.State == client.Dead || m.State == client.Stopped}
 		if row.Leads {
 			d.Leader = row.Called
 		}
@@ -100,12 +100,19 @@ func displayName(all []client.Machine, m client.Machine) string {
 	return m.Name
 }
 
-func machineStyle(state string) string {
-	switch state {
+// isAtFault reports whether a node blocks a job, cannot be reached, or has died unexpectedly.
+func isAtFault(m client.Machine) bool {
+	died := m.State == client.Dead && !m.Temporary
+	return died || len(m.BlockedJobs()) > 0 || m.BlockedPorts != ""
+}
+
+func machineStyle(m client.Machine) string {
+	if isAtFault(m) {
+		return jobstatus.ToneFailed
+	}
+	switch m.State {
 	case client.Alive:
 		return jobstatus.ToneDone
-	case client.Dead:
-		return jobstatus.ToneFailed
 	case client.Suspect:
 		return jobstatus.ToneHeld
 	case client.Draining:

@@ -126,15 +126,23 @@ func groupNames() []string {
 // attentionGroup holds the jobs that need someone to act. Each is in another group as well.
 const attentionGroup = "attention"
 
+// standsStill reports whether a job cannot work, even if its pass has started.
+func standsStill(state jobstatus.State, class string) bool {
+	lacksNode := state == jobstatus.Delayed && class == client.PlacementClass
+	return lacksNode || state == jobstatus.Blocked || state == jobstatus.Stalled
+}
+
 func groupOf(j *client.Job) string {
 	switch state := jobstatus.StateOf(j); {
 	case state == jobstatus.Retrying, state == jobstatus.InSync:
 		return string(state)
 	case state == jobstatus.Ready && j.Watching() && j.Watch.InSync:
 		return string(jobstatus.InSync)
+	case j.State != fsm.Failed && standsStill(state, j.Class):
+		return "waiting"
 	case j.State == fsm.Running, j.State == fsm.Paused, j.State == fsm.Failed:
 		return string(j.State)
-	case state == jobstatus.Ready, j.Watch == nil && (state == jobstatus.CuttingOver || state == jobstatus.SafeToSwitch || state == jobstatus.Blocked):
+	case state == jobstatus.Ready, j.Watch == nil && (state == jobstatus.CuttingOver || state == jobstatus.SafeToSwitch):
 		return "waiting"
 	case j.State == fsm.Succeeded, j.State == fsm.Canceled:
 		return "done"

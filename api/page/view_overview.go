@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 const (
@@ -26,6 +27,8 @@ type overview struct {
 	NeedyJobs []jobRow // the first of those jobs
 	BadNodes  []nodeCard
 	Omitted   int // the number of jobs and nodes that count in Attention, but are not listed
+	// Undelivered holds the first recipients whose notifications fail. They count once in Attention.
+	Undelivered []client.NoticeReceiver
 
 	Running, InSync int64
 	BytesPerSecond  float64 // the sum of the running jobs' rates
@@ -61,7 +64,18 @@ func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job, sta
 		}
 	}
 	o.Omitted = o.Attention - len(o.NeedyJobs) - len(o.BadNodes)
+	var notices client.NoticeStatus
+	if !stale && p.get(r, who, "/v1/notices", &notices) == nil { // Only the leader delivers.
+		o.addUndelivered(jobstatus.Undelivered(&notices, time.Now()))
+	}
 	return o
+}
+
+func (o *overview) addUndelivered(failing []client.NoticeReceiver) {
+	if len(failing) > 0 {
+		o.Attention++
+		o.Undelivered = failing[:min(len(failing), maxAttention)]
+	}
 }
 
 func (o *overview) addJobs(jobs []client.Job) {
@@ -92,7 +106,7 @@ func (o *overview) addNodes(all []client.Machine) {
 	})
 	o.Nodes = len(all)
 	for _, m := range all {
-		c := nodeCard{Machine: m, Called: displayName(all, m), Look: machineStyle(m.State)}
+		c := nodeCard{Machine: m, Called: displayName(all, m), Look: machineStyle(m)}
 		c.Gone = m.State != client.Alive && m.State != client.Draining
 		if !c.Gone {
 			o.Alive++
@@ -100,7 +114,7 @@ func (o *overview) addNodes(all []client.Machine) {
 		if len(o.Cards) < maxNodeCards {
 			o.Cards = append(o.Cards, c)
 		}
-		if m.State != client.Dead && (c.Gone || m.Disk == "") {
+		if !isAtFault(m) && (c.Gone || m.Disk == "") {
 			continue
 		}
 		o.Attention++

@@ -40,9 +40,9 @@ type Env struct {
 	Notes    io.Writer // receives the warnings that --quiet suppresses; nil discards them
 
 	// The hooks below are called while a job is opened. Each may be nil.
-	OnFilter      func(*filter.Filter) // receives the job's filter, and may modify it
-	ListWarning   func(string)         // replaces Warnf for warnings about a list at a URL
-	OnListVersion func(string) error   // receives the version of a list at a URL, and may reject it
+	OnFilter      func(*filter.Filter)   // receives the job's filter, and may modify it
+	ListWarning   func(job, text string) // replaces Warnf for warnings about a list at a URL
+	OnListVersion func(string) error     // receives the version of a list at a URL, and may reject it
 }
 
 // Warnf writes a warning about a likely mistake to Warnings.

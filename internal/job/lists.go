@@ -287,7 +287,7 @@ func (a *Env) openList(ctx context.Context, to *keylist.List, list *KeyList, sou
 	for _, warning := range loaded.warnings {
 		warning = store.RedactURLs(list.ref) + ": " + warning
 		if a.ListWarning != nil {
-			a.ListWarning(warning)
+			a.ListWarning(a.jobID, warning)
 		} else {
 			a.Warnf("%s", warning)
 		}

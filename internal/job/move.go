@@ -31,7 +31,7 @@ func (a *Env) warnOfLeftovers() func(key string) {
 				"; if that run was killed, delete them, or run the move again in 20 minutes"
 			a.Warnf("%s", text)
 			if a.Warnings == nil && a.Log != nil { // on a node
-				a.Log.Warn(text)
+				a.jobLog().Warn(text)
 			}
 		})
 	}

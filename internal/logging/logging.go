@@ -21,6 +21,9 @@ type Config struct {
 	// MaxSize is the size in bytes at which the file is rotated. Zero disables rotation.
 	MaxSize  int64
 	MaxFiles int // the number of files to keep, including the current one
+	// Lazy creates the file on the first write, because its directory may not exist yet. It requires
+	// MaxSize.
+	Lazy bool
 	// ReplaceAttr is passed to slog.HandlerOptions. It may be nil.
 	ReplaceAttr func(groups []string, a slog.Attr) slog.Attr
 }
@@ -64,11 +67,15 @@ func (cfg Config) replaceAttr(groups []string, a slog.Attr) slog.Attr {
 }
 
 func openFile(cfg Config) (io.WriteCloser, error) {
+	rotated := &lumberjack.Logger{Filename: cfg.File, MaxSize: int(cfg.MaxSize / SizeUnit), MaxBackups: cfg.MaxFiles - 1}
+	if cfg.Lazy {
+		return rotated, nil
+	}
 	f, err := os.OpenFile(cfg.File, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil || cfg.MaxSize == 0 {
 		return f, err
 	}
-	return &lumberjack.Logger{Filename: cfg.File, MaxSize: int(cfg.MaxSize / SizeUnit), MaxBackups: cfg.MaxFiles - 1}, f.Close()
+	return rotated, f.Close()
 }
 
 // MakePrivate removes the permissions of the group and of others from a regular file. It leaves

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"log/slog"
+	"path/filepath"
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
@@ -21,21 +23,31 @@ type nodeLog struct {
 	names  *peers.Names
 
 	warnings *vitals.Warnings
+	path     string   // of the file; "" if the log goes to stderr
+	console  *console // discards its lines unless Process.Console is set
 }
 
 // openLog opens the configured log, which shows the names of nodes in place of their IDs.
-func openLog(cfg *Config, stderr io.Writer) (*nodeLog, error) {
+// If hasConsole is set, stderr receives only warnings.
+func openLog(cfg *Config, stderr io.Writer, hasConsole bool) (*nodeLog, error) {
 	names := &peers.Names{}
+	path, terminal := cfg.LogFile, newConsole(io.Discard)
+	warnings := &vitals.Warnings{}
+	if hasConsole {
+		path, terminal = cmp.Or(path, filepath.Join(cfg.DataDir, consoleLogName)), newConsole(stderr)
+		warnings.Echo = terminal.warn
+	}
 	l, err := logging.Open(logging.Config{
-		Level: cfg.LogLevel, JSON: cfg.LogJSON, File: cfg.LogFile, MaxSize: cfg.LogMaxSize, MaxFiles: cfg.LogMaxFiles,
-		ReplaceAttr: names.ReplaceAttr,
+		Level: cfg.LogLevel, JSON: cfg.LogJSON, File: path, MaxSize: cfg.LogMaxSize, MaxFiles: cfg.LogMaxFiles,
+		Lazy: path != cfg.LogFile, ReplaceAttr: names.ReplaceAttr,
 	}, stderr)
 	if err != nil {
 		return nil, err
 	}
-	warnings := &vitals.Warnings{}
 	logger := slog.New(warnings.Handler(l.Logger.Handler(), names.ReplaceAttr))
-	return &nodeLog{logger: logger, level: l.Level, file: l.File, names: names, warnings: warnings}, nil
+	return &nodeLog{
+		logger: logger, level: l.Level, file: l.File, names: names, warnings: warnings, path: path, console: terminal,
+	}, nil
 }
 
 // reopen closes the log file, so that the next write opens it again by name. This supports external
@@ -62,6 +74,7 @@ func (n *node) logLeader(ctx context.Context) {
 	for range tick.NowAndEvery(ctx, leaderCheckEvery) {
 		n.log.names.SetMembers(n.members.Nodes())
 		switch now := n.members.Leader(); {
+		case n.replica.Raft.LockedOut(): // The cluster may well have a leader.
 		case now == "" && !warned && time.Since(since) > noLeaderGrace:
 			warned, logged = true, ""
 			n.logger.Warn("no known leader; jobs will wait until a quorum elects one")

@@ -14,7 +14,7 @@ import (
 
 func openTestLog(t *testing.T, stderr io.Writer, cfg *Config) *nodeLog {
 	t.Helper()
-	l, err := openLog(cfg, stderr)
+	l, err := openLog(cfg, stderr, false)
 	if err != nil {
 		t.Fatal(err)
 	}

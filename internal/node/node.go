@@ -67,6 +67,9 @@ type Process struct {
 	Invitation func() (client.Token, error)
 	Remember   func() error   // saves the node's options for its next start; may be nil
 	Announce   func(Overview) // is called once the node has its key, before it starts Raft; may be nil
+	Joined     func()         // is called when a node that was Overview.Joining has joined; may be nil
+	// Console is set if a person reads Stderr. It then receives only warnings, and the log goes to a file.
+	Console bool
 }
 
 // Overview holds the facts that an operator needs when a node starts.
@@ -74,6 +77,7 @@ type Overview struct {
 	URL     string // of the web UI, for a browser on this machine
 	KeyFile string // holds the key that a snapshot cannot be restored without
 	Joining bool   // the node has join addresses, and has not joined a cluster yet
+	LogFile string // "" if the log goes to stderr
 }
 
 // node is one running node.
@@ -121,7 +125,7 @@ type node struct {
 
 // Run runs a node until a signal or the API stops it, or until it fails.
 func Run(cfg *Config, p Process) error {
-	log, err := openLog(cfg, p.Stderr)
+	log, err := openLog(cfg, p.Stderr, p.Console)
 	if err != nil {
 		return err
 	}
@@ -135,7 +139,9 @@ func Run(cfg *Config, p Process) error {
 	if cfg.DumpHeaders {
 		p.Env.Dump = httpdump.New(p.Env.Log.Handler())
 	}
-	p.Env.ListWarning = func(text string) { n.logger.Warn("a list may be parsed incorrectly", "reason", text) }
+	p.Env.ListWarning = func(id, text string) {
+		n.logger.Warn("a list may be parsed incorrectly", "job", id, "reason", text)
+	}
 	listener, err := listenAPI(cfg)
 	if err != nil {
 		return explainRunning(err, cfg.DataDir)
@@ -173,8 +179,9 @@ func (n *node) start(ctx context.Context, listener net.Listener) error {
 	if err := n.openKeys(); err != nil {
 		return err
 	}
+	overview := n.overview()
 	if n.process.Announce != nil {
-		n.process.Announce(n.overview())
+		n.process.Announce(overview)
 	}
 	logLimits(n.logger)
 	access, err := n.openAccess()
@@ -211,6 +218,10 @@ func (n *node) start(ctx context.Context, listener net.Listener) error {
 	}
 	n.logger.Info("node started", "node", cmp.Or(n.cfg.Name, n.dir.NodeID), peers.IDKey, n.dir.NodeID,
 		"data", n.dir.Path, "api", n.address, "version", buildinfo.Version())
+	n.log.console.print("The node started; press Ctrl-C to stop it.")
+	if overview.Joining {
+		n.running.Go(func() { n.announceJoin(n.life) })
+	}
 	return nil
 }
 
@@ -223,6 +234,7 @@ func (n *node) remember() error {
 
 func (n *node) overview() Overview {
 	o := Overview{URL: n.localAddress(), KeyFile: n.cfg.KeyFile, Joining: len(n.cfg.Join) > 0 && !n.dir.HasState()}
+	o.LogFile = n.log.path
 	if !n.cfg.TLS {
 		o.URL = "http://" + o.URL
 	}
@@ -377,8 +389,10 @@ func (n *node) wait(s *process.Stopper) {
 			continue
 		case <-s.Soft.Done():
 			n.logger.Info("stopping: releasing tasks; send another signal to exit immediately")
+			n.log.console.print("Stopping; press Ctrl-C again to exit immediately.")
 		case <-n.stop:
 			n.logger.Info("stopping: releasing tasks")
+			n.log.console.print("Stopping.")
 		case err := <-n.failed:
 			n.fail(err) // Put the error back for drainAndClose.
 		}
@@ -393,6 +407,7 @@ func (n *node) self() client.Machine {
 		BytesPerSecond: n.writeRate.BytesPerSecond(), Version: buildinfo.Version(), Leave: n.activeLeave(),
 		Usage: n.usage.Usage(), Temporary: n.cfg.Temporary,
 	}
+	m.BlockedPorts = n.replica.Raft.BlockedPorts(m.ID)
 	if warnings := n.log.warnings.Recent(); len(warnings) > 0 {
 		m.Activity = &client.MachineActivity{Warnings: warnings}
 	}
@@ -407,10 +422,13 @@ func (n *node) self() client.Machine {
 
 // serviceStatus returns the status to report to systemd. The node is ready once it knows a leader.
 func (n *node) serviceStatus() (ready bool, status string) {
+	if n.replica.Raft.LockedOut() {
+		return false, n.replica.Raft.Waiting()
+	}
 	jobs := 0
 	n.machine.Read(func(s *fsm.State) {
 		for _, job := range s.Jobs() {
-			if job.State == fsm.Running {
+			if job.State == fsm.Running && scheduler.HealthOf(s, job, time.Now()).Condition != fsm.ConditionBlocked {
 				jobs++
 			}
 		}

@@ -196,6 +196,7 @@ func TestNoticesOutliveTheMailServer(t *testing.T) {
 	if first.Receivers[0].Name != "mail:ops@test.local" || !first.Receivers[0].Cluster || first.Dropped != 0 {
 		t.Errorf("notification status = %+v, want the cluster recipient mail:ops@test.local and nothing dropped", first)
 	}
+	c.nodes[1].awaitStatus(t, "cannot be delivered to ops@test.local")
 	m.Start(t)
 	for _, id := range ids {
 		waitMail(t, m, "job-done", "Job "+id+" succeeded")
@@ -205,6 +206,9 @@ func TestNoticesOutliveTheMailServer(t *testing.T) {
 		d, ok := c.nodes[2].notices(t)
 		return ok && d.Receivers[0].Problem == ""
 	})
+	if shown := c.nodes[1].awaitStatus(t, ids[0]); strings.Contains(shown, "deliver") {
+		t.Errorf("ctl status still warns after the delivery:\n%s", shown)
+	}
 	if n := len(m.Kept(t)); n != len(ids) {
 		t.Errorf("%d messages, want %d", n, len(ids))
 	}

@@ -42,6 +42,9 @@ func NewNodeVerb(env *cli.Env, name, short, long, example string, do func(contex
 	return cmd
 }
 
+const keepsAccess = "Its machine keeps its access, and rejoins if it is started, until the cluster key is rotated.\n" +
+	"To see how to rotate the key, run: brigade ctl key rotate"
+
 // NewNodeRemove returns the command that removes a permanently lost node from the cluster.
 func NewNodeRemove(env *cli.Env) *cobra.Command {
 	a := &app{Env: env}
@@ -62,7 +65,7 @@ is down, use the ID.`,
 			if err != nil {
 				return err
 			}
-			return a.print(cmd, left, "node %s removed", args[0])
+			return a.print(cmd, left, "node %s removed\n%s", args[0], keepsAccess)
 		}),
 	}
 	f.register(cmd.Flags())

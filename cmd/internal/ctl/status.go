@@ -31,6 +31,7 @@ type statusFlags struct {
 	jobs, machines, watch bool
 	mail                  bool
 	history               bool // also show the job's throughput history
+	undelivered           bool // also warn of notifications that cannot be delivered
 	id, ip                string
 }
 
@@ -88,6 +89,7 @@ Exit codes when watching a single job (the same as for "brigade import"):
 			if s.ip != "" && (s.id != "" || s.machines || s.jobs || s.mail) {
 				return exitcode.UsageError(errors.New("flag --ip cannot be used with --job, --jobID, --machine or --mail"))
 			}
+			s.undelivered = !term.WantsJSON(cmd) && !s.mail
 			s.history = !term.WantsJSON(cmd) && (!s.watch || a.Terminals.Out)
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *client.Client) error {
 				if !s.watch {
@@ -170,7 +172,7 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 			const note = "the cluster's state is unavailable on this node, so it cannot show which nodes are busy"
 			v.text, v.line = v.text+"\n"+note, v.line+" ("+note+")"
 		}
-		v.text += unreachableLines(machines.Nodes) + warningLines(machines.Nodes, a.Terminals.Out)
+		v.text += faultLines(machines.Nodes) + unreachableLines(machines.Nodes) + warningLines(machines.Nodes, a.Terminals.Out)
 		show(v, machines.Freshness)
 	}
 	if s.ip != "" {
@@ -199,7 +201,11 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		if a.Terminals.Out && len(list.Jobs) > 0 {
 			table = terminalJobTable
 		}
-		show(statusView{list, table(list, a.painter()), jobsLine(list.Jobs), nil}, list.Freshness)
+		v := statusView{list, table(list, a.painter()), jobsLine(list.Jobs), nil}
+		if s.undelivered && !list.Stale { // Only the leader delivers.
+			addUndelivered(ctx, c, &v)
+		}
+		show(v, list.Freshness)
 	}
 	return views, nil
 }
@@ -219,6 +225,11 @@ func (a *app) pastRates(ctx context.Context, c *client.Client, s *statusFlags) [
 
 // painter colors a state name. If color is disabled, it returns the name unchanged.
 type painter func(word string) string
+
+// as returns a text in the color of the given state.
+func (paint painter) as(state, text string) string {
+	return strings.Replace(paint(state), state, text, 1)
+}
 
 // painter returns the painter for standard output.
 func (a *app) painter() painter {

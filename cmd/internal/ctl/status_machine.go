@@ -84,7 +84,7 @@ func machineText(d *machineDocument, paint painter) string {
 	var parts []string
 	for _, n := range d.Nodes {
 		parts = append(parts, machineTable(&client.Machines{Leader: d.Leader, Nodes: []client.Machine{n.Machine}}, paint)+
-			unreachableLines([]client.Machine{n.Machine})+allWarningLines(n.Machine))
+			faultLines([]client.Machine{n.Machine})+unreachableLines([]client.Machine{n.Machine})+allWarningLines(n.Machine))
 		if len(n.Tasks) == 0 {
 			parts = append(parts, "the node has no tasks")
 			continue
@@ -145,7 +145,7 @@ func machineTable(m *client.Machines, paint painter) string {
 			rate = "-"
 		}
 		cpu, memory, disk := usageCells(n.Usage)
-		g.Add(display.Printable(displayName(m.Nodes, n)), display.Printable(n.Address), paint(machineState(n)), role, busy, rate,
+		g.Add(display.Printable(displayName(m.Nodes, n)), display.Printable(n.Address), paint.as(colorState(n), machineState(n)), role, busy, rate,
 			display.Printable(n.Version), cpu, memory, disk, seenCell(n), jobsCell(n))
 	}
 	if m.Waiting != "" && len(m.KeptOut) == 0 {
@@ -192,4 +192,15 @@ func machineState(n client.Machine) string {
 		return n.State
 	}
 	return n.State + ", disk " + display.Printable(n.Disk)
+}
+
+// colorState returns the state in whose color a node is shown.
+func colorState(n client.Machine) string {
+	switch {
+	case len(n.BlockedJobs()) > 0, n.BlockedPorts != "":
+		return client.Dead
+	case n.Temporary && n.State == client.Dead: // It was expected to vanish.
+		return client.Stopped
+	}
+	return n.State
 }

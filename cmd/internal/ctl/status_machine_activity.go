@@ -79,6 +79,23 @@ func sortedByName(nodes []client.Machine) []client.Machine {
 	return slices.SortedStableFunc(slices.Values(nodes), func(a, b client.Machine) int { return cmp.Compare(a.Name, b.Name) })
 }
 
+// faultLines returns a section with the nodes that block jobs or cannot be reached, or "" if there are
+// none.
+func faultLines(nodes []client.Machine) string {
+	var lines []string
+	for _, n := range sortedByName(nodes) {
+		name := display.EscapeControls(displayName(nodes, n))
+		if jobs := n.BlockedJobs(); len(jobs) > 0 {
+			lines = append(lines, wrapEntry(name+" blocks "+display.Plural(int64(len(jobs)), "job", "jobs")+": "+firstNames(jobs)))
+		}
+		if n.BlockedPorts != "" {
+			lines = append(lines, wrapEntry(name+" cannot be reached at "+display.EscapeControls(n.BlockedPorts)+
+				"; check its firewall and its advertised address"))
+		}
+	}
+	return problemSection("needs attention", lines[:min(len(lines), maxProblemLines)], len(lines))
+}
+
 // unreachableLines returns a section with the stores that nodes cannot use, or "" if there are
 // none. Nodes with the same problem share an entry.
 func unreachableLines(nodes []client.Machine) string {

@@ -72,3 +72,14 @@ func TestProblemsOfManyNodesStayShort(t *testing.T) {
 		t.Errorf("problems = %q, want at most 30 lines without control characters", got)
 	}
 }
+
+func TestNodesAtFaultHaveTheColorOfDeadOnes(t *testing.T) {
+	m := &client.Machines{Nodes: []client.Machine{
+		{Name: "n1", State: client.Alive},
+		{Name: "n2", State: client.Stopped, Activity: &client.MachineActivity{Blocks: []string{"photos"}}},
+		{Name: "n3", State: client.Suspect, BlockedPorts: "10.0.0.3:7461/tcp"},
+	}}
+	paint := func(word string) string { return strings.Replace(word, client.Dead, "<dead>", 1) }
+	output.Contains(t, "status", machineTable(m, paint)+faultLines(m.Nodes),
+		" alive ", "<stopped>", "<suspect>", "n2 blocks 1 job: photos", "n3 cannot be reached at 10.0.0.3:7461/tcp")
+}

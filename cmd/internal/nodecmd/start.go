@@ -4,6 +4,8 @@ package nodecmd
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,6 +34,9 @@ func NewStart(env *cli.Env) *cobra.Command {
 standalone, on loopback. With --bind and this machine's IP address, it becomes the first node of a
 cluster, and keeps its jobs. With --join it joins a cluster, and asks for a token from brigade node
 invite.
+
+On a terminal it prints only warnings, and logs to node.log in its data directory, unless you set
+--log-level.
 
 The node remembers its options in its data directory, so later starts need none. New options
 are added to them, but a start with flags and a cluster key file replaces them.
@@ -97,6 +102,7 @@ func runNode(cmd *cobra.Command, env *cli.Env, source configSource, cfg *node.Co
 	}
 	jobs := env.Jobs()
 	jobs.Remotes = nil // those who submit jobs must not use the remotes of the node's user
+	forPeople := !cfg.LogJSON && !term.WantsJSON(cmd)
 	err := node.Run(cfg, node.Process{
 		Env: jobs, Stderr: env.Err, Stopper: stopper, LoadConfig: source.load, WorkerOnly: env.WorksOnly,
 		WriteTimeout: env.WriteTimeout,
@@ -104,15 +110,29 @@ func runNode(cmd *cobra.Command, env *cli.Env, source configSource, cfg *node.Co
 		Invitation: func() (client.Token, error) { return readInvitation(env, cfg.InvitationFile) },
 		Remember:   func() error { return remember.save(cfg.DataDir) },
 		Announce: func(o node.Overview) {
-			if !cfg.LogJSON && !term.WantsJSON(cmd) { // A program reads the output.
+			if forPeople {
 				printOverview(env, cfg, o)
 			}
 		},
+		Joined: func() {
+			if forPeople {
+				fmt.Fprintln(env.Out, "This node has joined the cluster.")
+			}
+		},
+		Console: forPeople && env.Terminals.Err && !asksForLogOnStderr(cfg),
 	})
 	if errors.Is(err, node.ErrAborted) {
 		return &exitcode.Error{Code: exitcode.Interrupted, Err: err}
 	}
 	return exitcode.FatalOrNil(err)
+}
+
+// asksForLogOnStderr reports whether the user has chosen what to log, but no file for it.
+func asksForLogOnStderr(cfg *node.Config) bool {
+	choseLevel := slices.ContainsFunc(cfg.Values, func(v node.ConfigValue) bool {
+		return v.Name == "log-level" && v.Origin != originDefault
+	})
+	return cfg.LogFile == "" && (choseLevel || cfg.DumpHeaders)
 }
 
 // printOverview prints how to use the node that is starting.
@@ -129,6 +149,9 @@ func printOverview(env *cli.Env, cfg *node.Config, o node.Overview) {
 	p.Line("Web UI:      %s (to sign in, run %s)", o.URL, cmdline.New("ctl open").With(data...))
 	p.Line("Add a node:  %s", add)
 	p.Line("Back up:     %s (the key to your snapshots and stored secrets)", display.Printable(o.KeyFile))
+	if o.LogFile != "" {
+		p.Line("Log:         %s", display.Printable(o.LogFile))
+	}
 	if o.Joining {
 		p.Line("Not joined yet: contacting %s", display.Printable(strings.Join(cfg.Join, ", ")))
 	}

@@ -205,7 +205,7 @@ func (im *Importer) runUntil(stop *process.Stopper, ui UI) (ended *fsm.Job, err 
 	im.started = time.Now()
 	im.env.OnFilter, im.env.OnListVersion = im.useFilter, im.checkListVersion
 	var warned sync.Map // A run may open its list several times.
-	im.env.ListWarning = func(text string) {
+	im.env.ListWarning = func(_, text string) {
 		if _, again := warned.LoadOrStore(text, true); !again {
 			im.env.Warnf("%s", text)
 		}

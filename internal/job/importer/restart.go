@@ -123,7 +123,8 @@ func (im *Importer) cleanUpJob(j *fsm.Job) {
 		err = im.cleanDestination(j, spec)
 	}
 	if err != nil {
-		im.engine.log.Warn("could not remove all temporary files and uploads of the previous run from the destination", "error", err)
+		im.engine.log.Warn("could not remove all temporary files and uploads of the previous run from the destination",
+			"job", j.ID, "error", err)
 	}
 }
 

@@ -61,6 +61,9 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 			r.Logger.Warn("cannot save the notification settings, will retry", "error", err)
 		}
 		saveFailed = err != nil
+		if r.Raft.LockedOut() { // The cluster continues without this node.
+			continue
+		}
 		leader := r.LeaderID()
 		alerter.Tick(ctx, leader != "" && leader != r.ID || leads(r))
 	}

@@ -115,6 +115,9 @@ func (c *Cluster) machines(ctx context.Context, q query) []client.Machine {
 		machines[i] = client.Machine{ID: member.ID, Address: member.Peer, State: StateOf(member), Role: role, Version: member.Version,
 			Name: member.Name, API: member.API, SaidBye: member.Stopped, Stateless: stateless, LastSeen: lastAlive(member),
 			Temporary: member.Temporary}
+		if !member.Leaving && !member.Stopped {
+			machines[i].BlockedPorts = c.raft.BlockedPorts(member.ID)
+		}
 		if member.Alive && member.DiskLow {
 			machines[i].Disk = client.DiskLow
 		}
@@ -227,6 +230,7 @@ func (c *Cluster) fetchSelf(ctx context.Context, machine *client.Machine, req se
 	}
 	machine.Slots, machine.BytesPerSecond = self.Slots, self.BytesPerSecond
 	machine.Leave, machine.Labels = self.Leave, self.Labels
+	machine.BlockedPorts = self.BlockedPorts // The node has the results of all its checkers.
 	machine.LastSeen, machine.Usage, machine.Activity = time.Now().UTC(), self.Usage, self.Activity
 	return self.Gone
 }

@@ -26,7 +26,12 @@ const (
 // whether a node or the leader is missing now.
 var contactMessages = []string{
 	"cannot reach the leader", "no known leader", "no other node has responded yet", "this node has not joined yet",
-	// These come from Raft, whose other warnings may concern the disk.
+	"other nodes cannot reach this node",
+}
+
+// raftContactMessages are like contactMessages, but come from Raft, whose other warnings may concern
+// the disk. They name no remedy, so they are not echoed either.
+var raftContactMessages = []string{
 	"failed to appendEntries to", "failed to heartbeat to", "failed to pipeline appendEntries",
 	"failed to start pipeline replication to", "failed to make requestVote RPC", "failed to decode incoming command",
 	"failed to flush response",
@@ -35,6 +40,9 @@ var contactMessages = []string{
 // Warnings holds the latest warnings and errors of a log. Records with the same message and job
 // count as one warning. The zero value is empty, and it is safe for concurrent use.
 type Warnings struct {
+	// Echo receives each warning as it is logged. It may be nil, and must be set before the first use.
+	Echo func(client.MachineWarning)
+
 	mu     sync.Mutex
 	recent []client.MachineWarning // newest first
 }
@@ -99,14 +107,26 @@ func (h *handler) WithGroup(name string) slog.Handler {
 // Handle implements slog.Handler.
 func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
-		if !slices.ContainsFunc(contactMessages, func(start string) bool { return strings.HasPrefix(r.Message, start) }) {
-			h.warnings.add(h.warningOf(r))
-		}
+		h.record(r)
 		if !h.next.Enabled(ctx, r.Level) {
 			return nil
 		}
 	}
 	return h.next.Handle(ctx, r)
+}
+
+func (h *handler) record(r slog.Record) {
+	startsMessage := func(start string) bool { return strings.HasPrefix(r.Message, start) }
+	if slices.ContainsFunc(raftContactMessages, startsMessage) {
+		return
+	}
+	warning := h.warningOf(r)
+	if h.warnings.Echo != nil {
+		h.warnings.Echo(warning)
+	}
+	if !slices.ContainsFunc(contactMessages, startsMessage) {
+		h.warnings.add(warning)
+	}
 }
 
 func (h *handler) warningOf(r slog.Record) client.MachineWarning {

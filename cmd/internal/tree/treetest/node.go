@@ -34,6 +34,8 @@ type Node struct {
 	End  chan int // receives the node's exit code
 	Kill chan os.Signal
 	Wrap []string // command prefix used by Process, if any
+
+	OnTerminal bool // Start presents Log to the node as a terminal
 }
 
 // StartNode starts a node and waits until it is the leader.
@@ -57,6 +59,7 @@ func (n *Node) Start(args ...string) {
 		// The node shares its process with other tests, which can starve it for longer than the default.
 		WriteTimeout: 25 * time.Second, // less than the client's timeout
 	}
+	a.Terminals = term.Terminals{Out: n.OnTerminal, Err: n.OnTerminal}
 	end, kill := n.End, n.Kill
 	go func() {
 		end <- tree.Run(context.Background(), a, append([]string{"node", "start", "--http", "127.0.0.1:0"}, args...))

@@ -73,3 +73,4 @@ ok keygen --add key; await 'rotate .*--switch' ctl key rotate $D; D='--data seco
 given 1 ctl key rotate --switch $D; add '--without [^ ]+'; prints 'old key'
 given 2 ctl key rotate --without second $D; add --finish; prints 'keygen'
 given 1 node leave $D; run 'with (brigade node stop .*)'; code=1 ok ctl status $D
+node; await removed node rm second $D; advice=$out; from ctl/node.go; run 'run: (brigade ctl key rotate.*)'; prints keygen
