@@ -147,8 +147,10 @@ func printOverview(env *cli.Env, cfg *node.Config, o node.Overview) {
 	}
 	p := &render.Printer{W: env.Out} // The node runs even if nobody reads its output.
 	p.Line("Web UI:      %s (to sign in, run %s)", o.URL, cmdline.New("ctl open").With(data...))
-	p.Line("Add a node:  %s", add)
-	p.Line("Back up:     %s (the key to your snapshots and stored secrets)", display.Printable(o.KeyFile))
+	if !cfg.Temporary {
+		p.Line("Add a node:  %s", add)
+		p.Line("Back up:     %s (the key to your snapshots and stored secrets)", display.Printable(o.KeyFile))
+	}
 	if o.LogFile != "" {
 		p.Line("Log:         %s", display.Printable(o.LogFile))
 	}
