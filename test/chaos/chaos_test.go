@@ -78,6 +78,7 @@ func number(t *testing.T, name string, usual uint64) uint64 {
 
 // run plays a plan while operators work, and judges what came of it. It ends at the first finding.
 func run(t *testing.T, p *plan) {
+	p.addWorkerFaults()
 	t.Log(p)
 	w := newWorld(t, p)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -130,6 +131,7 @@ func run(t *testing.T, p *plan) {
 	w.superviseUntil(t, owners.Wait)
 	w.judgePlacement(t)
 	w.mail.judgeAlerts(t)
+	w.judgeWorkers(t)
 	w.removeDestroyed(t)
 	w.judgeNodes(t)
 	judgeLog(t, w.nodes[0])

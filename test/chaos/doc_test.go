@@ -35,6 +35,8 @@
 //   - nodes: Nodes are killed, suspended until their lease expires, wiped, cloned, or run out of
 //     disk space. Each has its own ext4 image, so a simulated power loss drops unsynced writes.
 //     strace makes system calls fail, or kills the node during one.
+//   - temporary worker: Unless the run starts with a release, one more node is a temporary worker.
+//     About every 15 s it is destroyed, with or without SIGTERM, and replaced. No mail may report it.
 //   - shared disk: One job writes to an ext4 image that all nodes share. It loses its unsynced
 //     writes when all nodes lose power at once.
 //   - network: Links are cut in one or both directions, slowed down, or made to flap.

@@ -32,6 +32,7 @@ type node struct {
 	site            string // the value of its label
 	host            *netlab.Host
 	released        bool // it began with the released program
+	temporary       bool // it is a temporary worker
 	disk            *loopdisk.Disk
 	key             string         // file of the cluster key
 	peers           []*netlab.Host // the hosts to join; all nodes share one slice
@@ -74,6 +75,9 @@ func (n *node) start(t *testing.T) {
 		"--bootstrap-expect", fmt.Sprint(len(join)), "--join", strings.Join(join, ","), "--concurrency", "4")
 	if n.program == program { // The release lacks these flags.
 		cmd.Args = append(cmd.Args, "--name", n.machineName(), "--label", "site="+n.site)
+	}
+	if n.temporary {
+		cmd.Args = append(cmd.Args, "--worker")
 	}
 	if !slices.Contains(n.addresses, n.host.Address()) {
 		n.addresses = append(n.addresses, n.host.Address())
@@ -134,7 +138,7 @@ func (n *node) checkAlive(t *testing.T) {
 		said := n.said(t)
 		// A leader of the release takes a late call of a dead process for that of a new one.
 		superseded := n.released && strings.Contains(said, "another process speaks for this node")
-		if !superseded && !n.diedOfInjection(said) {
+		if !superseded && !n.diedOfInjection(said) && !n.joinedTooEarly(said) {
 			t.Errorf(finding+" %s exited unexpectedly: %v\n%s", n.name, n.proc.State(), said)
 		}
 	}

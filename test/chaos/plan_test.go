@@ -80,6 +80,9 @@ func (e event) String() string {
 	if e.do == noMail || e.do == outage || e.do == limited {
 		who = "for all,"
 	}
+	if e.do == reclaimed || e.do == terminated {
+		who = workerName
+	}
 	detail := e.injection
 	if e.setting != "" {
 		detail = e.setting + "=" + strings.Join(e.values, ", then ")

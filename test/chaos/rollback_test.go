@@ -37,6 +37,7 @@ func (w *world) restoreSnapshot(t *testing.T, r *rand.Rand, order []*node) {
 	sleep(t.Context(), time.Duration(r.Int64N(int64(4*time.Second))))
 
 	killTogether(t, order...)
+	w.destroyWorker(t)
 	judgeLog(t, order[0])
 	w.discard(t, order...)
 	w.noteOrphans(t, known)
@@ -84,6 +85,7 @@ func (w *world) recoverRaft(t *testing.T, r *rand.Rand, order []*node) {
 	sleep(t.Context(), time.Duration(r.Int64N(int64(3*time.Second))))
 
 	killTogether(t, order...)
+	w.destroyWorker(t)
 	judgeLog(t, order[1])
 	w.discard(t, order[1:]...)
 	w.recoveries.Add(1)

@@ -35,6 +35,7 @@ type world struct {
 	lab                 *netlab.Lab
 	nodes               []*node // the nodes that should run; only for the goroutine that plays the plan
 	spare               *node   // an empty machine that does not run
+	worker              *node   // a temporary worker; it does not run if the plan starts with the release
 	shared              *sharedDisk
 	storeHost           *netlab.Host
 	cloneHost           *netlab.Host
@@ -74,15 +75,17 @@ const usualLatency = time.Second
 
 func newWorld(t *testing.T, p *plan) *world {
 	t.Helper()
-	w := &world{plan: p, lab: netlab.New(t, p.nodes+3), gateway: servers.StartVersityGW(t), cut: map[int]bool{},
+	w := &world{plan: p, lab: netlab.New(t, p.nodes+4), gateway: servers.StartVersityGW(t), cut: map[int]bool{},
 		calm: make(chan struct{}), upgraded: make(chan struct{}), performed: map[fault]int{},
 		limitChanges: make(chan map[string]string, 3*len(p.events))}
 	w.shared = newSharedDisk(t)
 	machines := newNodes(t, w.lab.Hosts[:p.nodes+1], p.old)
 	w.setNodes(machines[:p.nodes])
 	w.spare, w.storeHost, w.cloneHost = machines[p.nodes], w.lab.Hosts[p.nodes+1], w.lab.Hosts[p.nodes+2]
+	w.worker = newWorker(t, w.lab.Hosts[p.nodes+3], machines[0])
 	if !p.old {
 		close(w.upgraded)
+		w.worker.start(t)
 	}
 	w.sample, w.mail = newSample(t, w.gateway), newPost(t, w)
 	w.direct, w.empty, w.began = w.proxy(t), newBucket(t, w.gateway), time.Now()
@@ -206,7 +209,10 @@ func (w *world) cause(t *testing.T, i int) (heal func()) {
 		}
 	case limited:
 		return w.limit(e)
+	case reclaimed, terminated:
+		return w.reclaimWorker(t, e.do)
 	case outage:
+		w.destroyWorker(t) // It may have the shared disk open.
 		cutPower(t, w.nodes...)
 		w.shared.losePower(t, w.performed[outage]%2 == 1)
 		return func() { w.supervise(t) }
