@@ -120,10 +120,10 @@ func (c *cluster) start(ctx context.Context, o *labOwner) error {
 	}
 	early := c.Nodes - c.Late
 	var addresses []string
-	for _, h := range c.hosts[:early] {
+	for _, h := range c.hosts[:early-c.Workers] {
 		addresses = append(addresses, h.Address())
 	}
-	c.args = []string{"node", "start", "--cluster-key-file", keyFile, "--bootstrap-expect", strconv.Itoa(early), "--join", strings.Join(addresses, ",")}
+	c.args = []string{"node", "start", "--cluster-key-file", keyFile, "--bootstrap-expect", strconv.Itoa(len(addresses)), "--join", strings.Join(addresses, ",")}
 	c.commandLine = c.relative("brigade " + strings.Join(c.args, " "))
 	for _, h := range c.hosts {
 		h.Limit(o, c.Link)
@@ -148,7 +148,11 @@ func (c *cluster) start(ctx context.Context, o *labOwner) error {
 // growTo starts nodes until there are n.
 func (c *cluster) growTo(o *labOwner, n int) error {
 	for len(c.nodes) < n {
-		node, err := startDaemon(c.brigade(len(c.nodes), c.args...))
+		args := slices.Clone(c.args)
+		if len(c.nodes) >= c.Nodes-c.Workers {
+			args = append(args, "--worker")
+		}
+		node, err := startDaemon(c.brigade(len(c.nodes), args...))
 		if err != nil {
 			return err
 		}

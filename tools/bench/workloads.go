@@ -128,6 +128,9 @@ func workloads(scale int) []workload {
 		w := &results.Workload{ID: id, Nodes: 5, Link: 100e6, SlowLink: slow, Late: late}
 		return workload{w, copying, synthetic, synthetic, objects, 0}
 	}
+	clusterSmall := shape{count: 5000, size: 256 << 10}
+	withWorkers := cluster("cluster-workers", clusterSmall, 0, 0)
+	withWorkers.Workers = 2
 	overTLS := func(id string, objects shape) workload {
 		return workload{&results.Workload{ID: id, Sizing: true}, copying, secure, secure, objects, 0}
 	}
@@ -135,7 +138,8 @@ func workloads(scale int) []workload {
 		overTLS("tls-small", small),
 		overTLS("tls-medium", shape{count: 1000, size: 1 << 20}),
 		overTLS("tls-large", shape{count: 2, size: 1 << 30, partSize: cliPartSize}),
-		cluster("cluster-small", shape{count: 5000, size: 256 << 10}, 0, 0),
+		cluster("cluster-small", clusterSmall, 0, 0),
+		withWorkers,
 		cluster("cluster-few", shape{count: 20, size: 50e6}, 0, 0),
 		cluster("cluster-one", shape{count: 1, size: 1500e6, partSize: cliPartSize}, 0, 0),
 		cluster("cluster-slow", shape{count: 500, size: 2 << 20}, 10e6, 0),

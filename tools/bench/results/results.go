@@ -59,6 +59,7 @@ type Workload struct {
 	Link     int64      `json:"link,omitempty"`      // speed of each node's link, in bits per second
 	SlowLink int64      `json:"slow_link,omitempty"` // speed of the last node's link, if it differs
 	Late     int        `json:"late,omitempty"`      // number of nodes that start only after JoinTime
+	Workers  int        `json:"workers,omitempty"`   // number of the nodes that are temporary workers
 	Headline bool       `json:"headline,omitempty"`  // the README shows this workload
 	Sizing   bool       `json:"sizing,omitempty"`    // only Brigade runs this workload, to measure its CPU time
 	Targets  []Target   `json:"targets,omitempty"`

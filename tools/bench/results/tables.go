@@ -212,6 +212,9 @@ func (v view) cluster() string {
 		if w.Late > 0 {
 			nodes = fmt.Sprintf("%d + %d", w.Nodes-w.Late, w.Late)
 		}
+		if w.Workers > 0 {
+			nodes = fmt.Sprintf(v.pick("%d + %d workers", "%d + %d 个临时工作节点"), w.Nodes-w.Workers, w.Workers)
+		}
 		if w.SlowLink > 0 {
 			links += fmt.Sprintf(v.pick(", one at %d", "，其中一个为 %d"), w.SlowLink/1e6)
 		}
