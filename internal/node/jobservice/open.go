@@ -100,7 +100,7 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 		}
 	}
 	o.Work.Traffic = svc.Rates.Track(j, o.Sides)
-	if o.Work.Deletes != nil && svc.Machine.Level() < 3 {
+	if o.Work.Deletes != nil && svc.clusterLevel() < 3 {
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
 	}
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, around.Directories, &o.Preflight.Ends.Destination)
@@ -113,7 +113,14 @@ func (svc *Service) accountForMoves(ctx context.Context, j *fsm.Job, work *trans
 	if !moved.Concerns(work) {
 		return nil
 	}
-	return moved.Accounting{Spool: svc.Spool, Job: j, Level: svc.Machine.Level()}.Account(ctx, work, ends, movers)
+	return moved.Accounting{Spool: svc.Spool, Job: j, Level: svc.clusterLevel()}.Account(ctx, work, ends, movers)
+}
+
+// clusterLevel returns the cluster's feature level. Machine.Level is that of the node's own log, which
+// a stateless node lacks.
+func (svc *Service) clusterLevel() (level int) {
+	svc.Machine.Read(func(s *fsm.State) { level = s.Level() })
+	return level
 }
 
 // opposesMove returns the reason why the job id must not move objects between ends, or "". Finished
