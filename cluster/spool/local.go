@@ -29,10 +29,11 @@ import (
 // MaxSegment is the maximum size of a segment in bytes.
 const MaxSegment = 4 << 20
 
-// The spool rejects new segments when the free disk space is below either limit.
+// The values of Local.Reserve, in bytes. The reserve is for the Raft log and its snapshots, whose size does
+// not depend on that of the disk.
 const (
-	minFreeBytes = 256 << 20
-	minFreeShare = 0.05
+	NodeReserve    = 256 << 20 // for the state of all jobs of a cluster
+	CommandReserve = 64 << 20  // for the state of one local job
 )
 
 // Errors returned by a spool.
@@ -42,6 +43,19 @@ var (
 	ErrCorrupt   = errors.New("content does not match its checksum")
 )
 
+// FullError is the ErrFull of a spool on this machine.
+type FullError struct {
+	Dir           string
+	Free, Reserve uint64 // in bytes
+}
+
+func (e *FullError) Error() string {
+	return fmt.Sprintf("%v: the disk that holds %s has %d MiB free, and Brigade's state needs %d MiB; free some space there",
+		ErrFull, e.Dir, e.Free>>20, e.Reserve>>20)
+}
+
+func (e *FullError) Unwrap() error { return ErrFull }
+
 // IsLost reports whether err means that a segment is missing or corrupt.
 func IsLost(err error) bool { return errors.Is(err, ErrNoSegment) || errors.Is(err, ErrCorrupt) }
 
@@ -50,6 +64,9 @@ func IsLost(err error) bool { return errors.Is(err, ErrNoSegment) || errors.Is(e
 type Local struct {
 	// DiskSpace returns the free and total bytes of the disk at path. Tests may replace it.
 	DiskSpace func(path string) (free, total uint64, err error)
+	// Reserve is the free space in bytes below which new segments are rejected. Open sets it to
+	// NodeReserve. It must not change once the spool is in use.
+	Reserve uint64
 
 	dir string
 	low atomic.Bool // the last result of Low
@@ -70,7 +87,7 @@ func Open(dir string) (*Local, error) {
 	if err := fsutil.MakeDir(dir); err != nil {
 		return nil, fmt.Errorf("open spool: %w", err)
 	}
-	s := &Local{dir: dir, DiskSpace: fsutil.DiskSpace}
+	s := &Local{dir: dir, DiskSpace: fsutil.DiskSpace, Reserve: NodeReserve}
 	if err := fsutil.RemoveUnfinished(dir, "[0-9a-f][0-9a-f]/"+fsutil.TempPrefix+"*"); err != nil {
 		return nil, fmt.Errorf("open spool: %w", err)
 	}
@@ -182,12 +199,12 @@ func (s *Local) has(name [32]byte) bool {
 }
 
 func (s *Local) checkSpace() error {
-	free, total, err := s.DiskSpace(s.dir)
+	free, _, err := s.DiskSpace(s.dir)
 	if err != nil {
 		return err
 	}
-	if isLow(free, total, 1) {
-		return fmt.Errorf("%w: %d of %d bytes free at %s", ErrFull, free, total, s.dir)
+	if free < s.Reserve {
+		return &FullError{Dir: s.dir, Free: free, Reserve: s.Reserve}
 	}
 	return nil
 }
@@ -287,15 +304,10 @@ func (s *Local) path(name [32]byte) string {
 // Otherwise every written or removed segment could flip its state.
 const recoveryFactor = 1.25
 
-// isLow reports whether the free space is below the required minimum, scaled by the given factor.
-func isLow(free, total uint64, times float64) bool {
-	return float64(free) < times*minFreeBytes || float64(free) < times*minFreeShare*float64(total)
-}
-
 // Low reports whether the disk is nearly full. It becomes true when Put would fail with ErrFull,
 // and stays true until the free space has recovered; see recoveryFactor.
 func (s *Local) Low() (bool, error) {
-	free, total, err := s.DiskSpace(s.dir)
+	free, _, err := s.DiskSpace(s.dir)
 	if err != nil {
 		return s.low.Load(), err
 	}
@@ -303,7 +315,7 @@ func (s *Local) Low() (bool, error) {
 	if s.low.Load() {
 		times = recoveryFactor
 	}
-	low := isLow(free, total, times)
+	low := float64(free) < times*float64(s.Reserve)
 	s.low.Store(low)
 	return low, nil
 }

@@ -176,7 +176,7 @@ func TestSpoolFull(t *testing.T) {
 		"plenty":           {100 << 30, 200 << 30, false},
 		"little of little": {300 << 20, 1 << 30, false},
 		"below 256 MiB":    {255 << 20, 1 << 30, true},
-		"below 5 percent":  {40 << 30, 1000 << 30, true},
+		"little of much":   {300 << 20, 1000 << 30, false},
 		"nothing":          {0, 1 << 30, true},
 	}
 	for name, test := range tests {
@@ -246,12 +246,12 @@ func TestDiskIsLowUntilThereIsEnoughAgain(t *testing.T) {
 	free := uint64(total)
 	s.DiskSpace = func(string) (uint64, uint64, error) { return free, total, nil }
 	for _, step := range []struct {
-		gib uint64
+		mib uint64
 		low bool
-	}{{60, false}, {50, false}, {49, true}, {55, true}, {62, true}, {63, false}, {51, false}} {
-		free = step.gib << 30
+	}{{300, false}, {256, false}, {255, true}, {280, true}, {319, true}, {320, false}, {257, false}} {
+		free = step.mib << 20
 		if low, err := s.Low(); err != nil || low != step.low {
-			t.Errorf("%d GiB of 1000 free: low %v, %v", step.gib, low, err)
+			t.Errorf("%d MiB free: low %v, %v", step.mib, low, err)
 		}
 	}
 	free = 0

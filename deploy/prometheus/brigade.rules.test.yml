@@ -213,9 +213,9 @@ tests:
     interval: 1m
     input_series:
       - series: 'brigade_disk_free_bytes{instance="a:7460", cluster="main"}'
-        values: "200x10 80x30 30x80"
+        values: "4294967296x10 1073741824x30 104857600x80"
       - series: 'brigade_disk_size_bytes{instance="a:7460", cluster="main"}'
-        values: "1000x120"
+        values: "1099511627776x120"
       - series: 'brigade_disk_low{instance="a:7460", cluster="main"}'
         values: "0x40 1x80"
       - series: 'brigade_spool_single_copies{instance="a:7460", cluster="main"}'
@@ -237,8 +237,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: main, instance: "a:7460"}
             exp_annotations:
-              summary: "8% of the disk of a:7460 is free"
-              description: "The node releases its tasks when free space falls below 5% or 256 MiB."
+              summary: "1GiB of the disk of a:7460 is free"
+              description: "The node releases its tasks when free space falls below 256 MiB."
       - {eval_time: 40m, alertname: BrigadeDiskLow, exp_alerts: []}
       - eval_time: 45m
         alertname: BrigadeDiskLow

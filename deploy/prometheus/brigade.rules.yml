@@ -160,12 +160,12 @@ groups:
           description: "The node has released its tasks and will not act as leader until space is freed on its data disk."
 
       - alert: BrigadeDiskFilling
-        expr: brigade_disk_free_bytes / brigade_disk_size_bytes < 0.1
+        expr: brigade_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free"
-          description: "The node releases its tasks when free space falls below 5% or 256 MiB."
+          summary: "{{ $value | humanize1024 }}B of the disk of {{ $labels.instance }} is free"
+          description: "The node releases its tasks when free space falls below 256 MiB."
 
       - alert: BrigadeSegmentsUnsafe
         expr: brigade_spool_single_copies > 0 and on (instance) brigade_members{state="alive"} > 1

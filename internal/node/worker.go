@@ -227,7 +227,8 @@ func (n *node) checkDisk() {
 		return
 	}
 	if low {
-		n.logger.Warn("the data directory's disk is nearly full; this node is releasing its tasks and giving up any leadership", "data", n.dir.Path)
+		n.logger.Warn("the data directory's disk is nearly full; this node is releasing its tasks and giving up any leadership "+
+			"until you free space there", "data", n.dir.Path, "reserve_bytes", n.replica.Local.Reserve)
 	} else {
 		n.logger.Info("the data directory's disk has enough free space again", "data", n.dir.Path)
 	}

@@ -37,14 +37,13 @@ func fileSystemOf(ctx context.Context, dir string) (string, error) {
 // dataBytes is the most disk space that the data of a complete run takes.
 const dataBytes = 16e9
 
-// checkFreeSpace returns an error unless dir has room for the given number of bytes. Brigade stops
-// working if less than 5% of its disk is free, so that share does not count.
-func checkFreeSpace(dir string, bytes uint64) error {
+// checkFreeSpace returns an error unless dir has room for the given number of bytes.
+func checkFreeSpace(dir string, needed uint64) error {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
 		return fmt.Errorf("get the free space of %s: %w", dir, err)
 	}
-	free, needed := s.Bavail*uint64(s.Bsize), bytes+s.Blocks*uint64(s.Bsize)/20
+	free := s.Bavail * uint64(s.Bsize)
 	if free < needed {
 		return fmt.Errorf("%s has %s free, but the benchmark needs %s; free some space or use -dir",
 			dir, humanize.Bytes(free), humanize.Bytes(needed))

@@ -182,6 +182,7 @@ func (r *Record) keepSegments(ctx context.Context, from *spool.Local, w *fsm.Wri
 		return err
 	}
 	lists := []*[]fsm.Segment{&w.Filled, &w.Moved, &w.Unsettled, &w.Sightings}
+	to.Reserve = 0 // The job has kept the reserve, and its moved objects must be recorded if at all possible.
 	if w.Found != nil {
 		w.Found = new(*w.Found)
 		lists = append(lists, &w.Found.Failed)

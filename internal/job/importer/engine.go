@@ -58,7 +58,7 @@ type engine struct {
 func (im *Importer) startEngine() error {
 	ctx := im.stop.Hard
 	if err := openRecord(im.env, im.paths).Create(im.stop.Soft); err != nil { // before the state can be discarded
-		return exitcode.FatalError(err)
+		return exitcode.FatalError(explainFullDisk(err, im.paths.dir))
 	}
 	err := im.openEngine(ctx)
 	switch {
@@ -73,7 +73,7 @@ func (im *Importer) startEngine() error {
 		err = fmt.Errorf("%w; use --restart to discard the job's state and restart from scratch", err)
 	}
 	if err != nil {
-		return exitcode.FatalError(err)
+		return exitcode.FatalError(explainFullDisk(err, im.paths.dir))
 	}
 	im.began = im.engine.job(im.want.ID) != nil
 	return nil
@@ -126,7 +126,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	e.worker = worker.New(worker.Config{
 		Node: e.dir.NodeID, Runner: e.copier, Leader: sharingLeader{e.leader, im}, Spool: e.spool, Slots: slots,
 		Logger: logging.Worker.Logger(e.log), Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
-		Ledger: im.openLedger,
+		Ledger: im.openLedger, Unable: e.blame,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	working, cancelWorker := context.WithCancel(life)
@@ -168,7 +168,29 @@ func openState(ctx context.Context, env *job.Env, paths jobPaths, leader schedul
 		return nil, errors.Join(err, e.close())
 	}
 	e.node, e.spool, e.leader, e.replica = r.Raft, r.Local, r.Leader, r
+	e.spool.Reserve = spool.CommandReserve
 	return e, nil
+}
+
+// blame ends the run if the disk of its state is full, because no other attempt or task could succeed. The
+// next run resumes the pass.
+func (e *engine) blame(err error) worker.Blame {
+	if !errors.Is(err, spool.ErrFull) {
+		return worker.BlameTask
+	}
+	e.fail(err)
+	return worker.BlameNode
+}
+
+// explainFullDisk adds the remedy to an error from writing the state in dir, if its disk is full.
+func explainFullDisk(err error, dir string) error {
+	if full, ok := errors.AsType[*spool.FullError](err); ok {
+		return fmt.Errorf("%w, and run the same command again", full)
+	}
+	if !errors.Is(err, syscall.ENOSPC) {
+		return err
+	}
+	return fmt.Errorf("%w; free %d MiB on the disk that holds %s, and run the same command again", err, spool.CommandReserve>>20, dir)
 }
 
 // fail records the first error that stopped the leader or the worker.

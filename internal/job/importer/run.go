@@ -389,7 +389,7 @@ func (im *Importer) wait() (*fsm.Job, error) {
 	}
 	var out *outageError
 	if im.stop.Soft.Err() == nil && !errors.As(err, &out) {
-		return nil, exitcode.FatalError(err)
+		return nil, exitcode.FatalError(explainFullDisk(err, im.paths.dir))
 	}
 	if out != nil { // work that is waiting for the store is left for the next run
 		im.engine.drain(im.stop.Hard)
