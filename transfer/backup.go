@@ -269,12 +269,22 @@ func (job *Job) isBackup(key string) bool {
 type originals struct{ job *Job }
 
 func (o originals) find(key string) (side store.Source, name string) {
-	if !o.job.Filter.Reserves(key) {
+	if !o.job.Filter.Reserves(key) || o.isMovedBackup(key) {
 		return o.job.Source, key
 	}
 	// Directories above the backed-up keys have no original key, so they map to the root.
 	name, _ = record.OriginalKey(key)
 	return o.job.Destination, name
+}
+
+// isMovedBackup reports whether a key in the backup directory comes from the source.
+func (o originals) isMovedBackup(key string) bool {
+	from, hasFiles := o.job.Source.(store.PermissionSource)
+	if !hasFiles || !o.job.Filter.Exempts(key) {
+		return false
+	}
+	_, exists := from.Permissions(key)
+	return exists
 }
 
 // Permissions implements store.PermissionSource.

@@ -496,9 +496,16 @@ func (b *metadataBuilder) owner() (owner store.Owner, ok bool) {
 // keepOwners configures the destination to give directories the same owners as at the source.
 func (job *Job) keepOwners() {
 	from, owned := job.Source.(store.Owned)
-	if to, ok := job.Destination.(store.OwnerKeeper); ok && owned && job.Keep.Owner && to.GivesAway() {
+	to, keeps := job.Destination.(store.OwnerKeeper)
+	if possible := owned && keeps && to.GivesAway(); possible && job.KeepsDirOwners() {
 		to.KeepOwners(from)
 	}
+}
+
+// KeepsDirOwners reports whether new directories get their owners. A move does that unless it accepts the
+// loss: its files arrive only with their owners, who must still be able to reach them.
+func (job *Job) KeepsDirOwners() bool {
+	return job.Keep.Owner || job.Move != nil && !job.Move.Accepts("owner")
 }
 
 // lostFeatures returns a loss for each feature of the source that a finished copy lacks. lost holds the

@@ -32,7 +32,7 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 		return unusable(err)
 	}
 	if j.Child != nil && to.At.Scheme == "file" && j.BucketUnprepared() { // An empty bucket needs a directory too.
-		if err := a.createDestination(ctx, s, j); err != nil {
+		if err := a.createDestination(ctx, s, j, &spec); err != nil {
 			return to.WrapError(err)
 		}
 	}

@@ -2,12 +2,14 @@ package job
 
 import (
 	"bytes"
+	"strings"
 	"sync"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -46,6 +48,13 @@ func MovesObject(j *fsm.Job) bool {
 func IsMovingObject(j *fsm.Job) bool {
 	unfinished := j.State == fsm.Running || j.State == fsm.Paused
 	return MovesObject(j) && unfinished && j.Counts.Copied+j.Counts.Skipped > 0
+}
+
+// isEarlierBackup reports whether a source key holds an object that another job saved before replacing it.
+// That may be its only copy, so a move takes it along. Each pass saves objects in a directory with a name
+// of its own, so such a key cannot collide with the move's backups.
+func isEarlierBackup(key string) bool {
+	return strings.HasPrefix(key, conf.ReplacedDir) || record.IsSaved(key)
 }
 
 // lossRemedies returns the value of MoveOptions.Remedies for an opened move. It omits the settings

@@ -42,6 +42,9 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 	}
 	job.Filter.PassStart = job.PassStart
 	job.Filter.Reserved = []string{spec.Delete.Trash, spec.BackupDir}
+	if spec.Move.Enabled {
+		job.Filter.Unreserved = isEarlierBackup
+	}
 	if spec.VerifyUntil != 0 {
 		job.Filter.Until = time.Unix(0, spec.VerifyUntil)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	places "github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
@@ -51,7 +52,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	if err := checkOverlapHere(sides, spec, nil); err != nil {
 		return err
 	}
-	if err := a.createDestination(ctx, sides, j); err != nil {
+	if err := a.createDestination(ctx, sides, j, &spec); err != nil {
 		return to.WrapError(err)
 	}
 	return files.HoldDestination(ctx, nativePath(to.At.Path), sink, subscribe)
@@ -59,12 +60,13 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 
 // createDestination creates a missing destination directory as the job's first write would. It fails
 // if this node does not see the job's mount, so that the subscription moves to a node that does.
-func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job) error {
+func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job, spec *fsm.Spec) error {
 	recorded, err := places.Read(j.Places)
 	if err != nil {
 		return err
 	}
 	var permissions store.PermissionSource
+	var owners store.Owned
 	if from := sides.Source; from.At.Scheme == "file" {
 		source, err := file.Open(ctx, store.Config{Location: from.At, Role: store.RoleSource, Guard: a.Own})
 		if err != nil {
@@ -72,9 +74,12 @@ func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job) er
 		}
 		defer func() { _ = source.Close() }() // It was only read.
 		permissions, _ = source.(store.PermissionSource)
+		if work := (&transfer.Job{Keep: preserveOf(spec.Preserve), Move: moveOf(spec.Move)}); work.KeepsDirOwners() {
+			owners, _ = source.(store.Owned)
+		}
 	}
 	cfg := store.Config{Location: sides.Destination.At, Role: store.RoleDestination, Guard: a.Own}
-	return file.CreateRoot(ctx, cfg, recorded.Destination, permissions)
+	return file.CreateOwnedRoot(ctx, cfg, recorded.Destination, permissions, owners)
 }
 
 // run subscribes to the kind of events that the job and its source call for. The argument deletes is

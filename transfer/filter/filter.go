@@ -48,6 +48,8 @@ type Filter struct {
 
 	// the job's trash and backup directories, which source keys may not map to; "" is ignored
 	Reserved []string
+	// Unreserved, if not nil, reports whether a source key is selected although it is in Reserved.
+	Unreserved func(key string) bool
 	// Output is the directory of the source that is the job's destination, with a final "/", or "".
 	Output string
 
@@ -116,7 +118,7 @@ func (f *Filter) KeyReason(key string) string {
 		return ""
 	}
 	reason := f.PatternReason(key)
-	if reason == "" && f.Reserves(key) {
+	if reason == "" && f.Reserves(key) && !f.Exempts(key) {
 		return ReservedKey
 	}
 	if reason == "" && f.Output != "" && strings.HasPrefix(key, f.Output) {
@@ -254,6 +256,11 @@ const ReservedKey = "its place at the destination is the job's trash or backup f
 // Reserves reports whether key is in the job's trash or backup directory.
 func (f *Filter) Reserves(key string) bool {
 	return f != nil && slices.ContainsFunc(f.Reserved, func(p string) bool { return p != "" && strings.HasPrefix(key, p) })
+}
+
+// Exempts reports whether Reserved does not exclude a source key.
+func (f *Filter) Exempts(key string) bool {
+	return f != nil && f.Unreserved != nil && f.Unreserved(key)
 }
 
 // SkipsDirectory reports whether the patterns exclude every possible key below dir, which has no

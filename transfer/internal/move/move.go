@@ -77,10 +77,15 @@ func (o *Options) Due(r *record.Record, began time.Time, offset time.Duration) t
 func (o *Options) Rejected(lost []string) []string {
 	return slices.DeleteFunc(slices.Clone(lost), func(line string) bool {
 		// A server hides a header whether or not an object has it, so that is only reported.
-		return record.LossKind(line) == store.LossUnknownHeader || slices.ContainsFunc(o.AcceptLoss, func(accepted string) bool {
-			// Reports have both "xattr" and "xattrs".
-			return accepted == AllLosses || strings.TrimSuffix(accepted, "s") == strings.TrimSuffix(record.LossKind(line), "s")
-		})
+		return record.LossKind(line) == store.LossUnknownHeader || o.Accepts(record.LossKind(line))
+	})
+}
+
+// Accepts reports whether the job accepts a kind of loss.
+func (o *Options) Accepts(kind string) bool {
+	return slices.ContainsFunc(o.AcceptLoss, func(accepted string) bool {
+		// Reports have both "xattr" and "xattrs".
+		return accepted == AllLosses || strings.TrimSuffix(accepted, "s") == strings.TrimSuffix(kind, "s")
 	})
 }
 

@@ -163,7 +163,7 @@ func (d *disk) Owner(key string) (owner store.Owner, ok bool) {
 		return owner, false
 	}
 	look := os.Lstat
-	if d.options.links == linksFollow {
+	if d.options.links == linksFollow || key == "" { // The root is reached through a link.
 		look = os.Stat
 	}
 	info, err := look(d.native(key))

@@ -205,7 +205,15 @@ func (d *disk) below() string {
 // CreateRoot creates the root of a destination if it is missing, with the permissions of the source's
 // root. It fails if the root is not in the same mount as the given directory. Both mount and source
 // may be nil.
-func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource) (err error) {
+func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource) error {
+	return CreateOwnedRoot(ctx, cfg, mount, source, nil)
+}
+
+// CreateOwnedRoot is like CreateRoot. If this process can change owners and owners is not nil, a new root
+// also gets the owner of that store's root.
+func CreateOwnedRoot(
+	ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource, owners store.Owned,
+) (err error) {
 	s, err := Open(ctx, cfg)
 	if err != nil {
 		return err
@@ -221,6 +229,9 @@ func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, so
 	}
 	if source != nil {
 		d.KeepPermissions(source)
+	}
+	if owners != nil && d.GivesAway() {
+		d.KeepOwners(owners)
 	}
 	if _, err := d.makeRoot(); err != nil {
 		return classifyRoot("create", d.path, err)
@@ -239,6 +250,9 @@ func (d *disk) makeBelow() error {
 		return err
 	}
 	if perm, known := d.permissions(""); known {
+		if err := d.giveFolder(d.above.root, rest, ""); err != nil {
+			return err
+		}
 		if err := d.above.root.Chmod(rest, perm|privateFolder); err != nil && !hasNoModes(err) {
 			return err
 		}
