@@ -16,16 +16,41 @@ const (
 )
 
 // defaultDeletes returns the default deletion limits.
-func defaultDeletes() fsm.DeleteSpec { return fsm.DeleteSpec{Max: 1000, MaxShare: "1%"} }
+func defaultDeletes() fsm.DeleteSpec {
+	return fsm.DeleteSpec{Max: fsm.DefaultDeleteMax, MaxShare: fmt.Sprint(fsm.DefaultDeletePercent, "%")}
+}
+
+// MaxDeletions is the largest value of delete.max, which stands for no limit.
+const MaxDeletions int64 = 1 << 53
+
+// HasOwnDeleteLimits reports whether the user has set any deletion limit.
+func (j *Job) HasOwnDeleteLimits() bool {
+	return j.Written("delete.max") || j.Written("delete.max_share") || j.Written("delete.allowance")
+}
+
+// choseDefaultLimits reports whether the user has set deletion limits that equal the defaults. Only
+// delete.strict shows that in a stored job.
+func (j *Job) choseDefaultLimits() bool {
+	percent, _ := ParseShare(j.Delete.MaxShare) // The value was checked when it was assigned.
+	limits := fsm.DeleteLimits{Max: j.Delete.Max, Percent: percent, Allowance: j.Delete.Allowance}
+	return j.HasOwnDeleteLimits() && limits.AreDefault()
+}
+
+// PresetStrict reports whether only the preset has set delete.strict. A cluster below feature level 5
+// runs the job without that key.
+func (j *Job) PresetStrict() bool {
+	return j.written["delete.strict"].origin == "preset "+PresetMigrate
+}
 
 func deleteKeys() []key {
 	return []key{
 		{path: "delete"},
 		defaultedEnumKey("delete.mode", func(j *Job) *string { return &j.Delete.Mode }, DeleteOff, DeletePlan, DeleteApply),
-		markHarmless(fieldKey("delete.max", func(j *Job) *int64 { return &j.Delete.Max }, intRange[int64](1, 1<<53))),
+		markHarmless(fieldKey("delete.max", func(j *Job) *int64 { return &j.Delete.Max }, intRange[int64](1, MaxDeletions))),
 		markHarmless(fieldKey("delete.max_share", func(j *Job) *string { return &j.Delete.MaxShare }, value.share)),
-		markHarmless(fieldKey("delete.allowance", func(j *Job) *int64 { return &j.Delete.Allowance }, intRange[int64](0, 1<<53))),
+		markHarmless(fieldKey("delete.allowance", func(j *Job) *int64 { return &j.Delete.Allowance }, intRange[int64](0, MaxDeletions))),
 		markHarmless(fieldKey("delete.allow_empty", func(j *Job) *bool { return &j.Delete.AllowEmpty }, value.boolean)),
+		markHarmless(fieldKey("delete.strict", func(j *Job) *bool { return &j.Delete.Strict }, value.boolean)),
 		fieldKey("delete.trash", func(j *Job) *string { return &j.Delete.Trash }, value.folder),
 		fieldKey("delete.excluded", func(j *Job) *bool { return &j.Delete.Excluded }, value.boolean),
 		fieldKey("delete.prune_dirs", func(j *Job) *bool { return &j.Delete.PruneDirs }, value.boolean),

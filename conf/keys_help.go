@@ -180,6 +180,8 @@ func KeyHelps() []KeyHelp {
 			"Apply `delete.max_share` only if a pass would delete more than this many objects."},
 		{"delete.allow_empty", "boolean", "false", "", "true",
 			"Delete even if the source, or one of its buckets, has no objects. The limits still apply."},
+		{"delete.strict", "boolean", "false", "", "true",
+			"Apply the default limits to a migration's own copies too. The preset turns this on if you set the limits to their default values."},
 		{"delete.trash", "directory", "", none, ".trash/",
 			"Move deleted objects into this directory, which is relative to the destination."},
 		{"delete.excluded", "boolean", "false", "", "true",

@@ -104,6 +104,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"migration.defer_tags", "true", func() bool { return copies() && !files && !asksRefresh }},
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
+		{"delete.strict", "true", func() bool { return j.Delete.Mode != "" && j.choseDefaultLimits() }},
 	} {
 		if !d.applies() {
 			continue

@@ -12,6 +12,8 @@ type DeleteSpec struct {
 	Allowance int64 `json:"allowance,omitempty" level:"3"`
 	// AllowEmpty lets a pass delete although the source has no objects.
 	AllowEmpty bool `json:"allow_empty,omitempty" level:"4"`
+	// Strict applies the default limits to a migration's own copies too, as any other limits are.
+	Strict bool `json:"strict,omitempty" level:"5"`
 	// Trash is a directory within the destination to which deleted objects are moved.
 	Trash string `json:"trash,omitempty" level:"1"`
 	// Excluded also deletes the destination objects that the job's filters exclude.
@@ -35,6 +37,8 @@ type DeleteLimits struct {
 	Allowance int64 `json:"allowance,omitempty" level:"3"`
 	// AllowEmpty is DeleteSpec.AllowEmpty.
 	AllowEmpty bool `json:"allow_empty,omitempty" level:"4"`
+	// Strict is DeleteSpec.Strict.
+	Strict bool `json:"strict,omitempty" level:"5"`
 	// Brought is the number of objects that earlier passes copied without carrying out their
 	// deletions. It is subtracted from the baseline. Otherwise a job with the wrong source could
 	// fill the destination with its own copies in one pass, and then delete all the original
@@ -90,7 +94,8 @@ func (j *Job) blocked(level int) int64 {
 // A later call creates tasks that retry the keys that failed with BlockedClass.
 func (s *State) beginDeletes(job *Job, at int64) bool {
 	if job.Deleting == 0 {
-		job.RecentDeletions = s.recentDeletions(job, at)
+		recent := s.recentDeletions(job, at)
+		job.RecentDeletions, job.RecentOwnDeletions = recent.all, recent.own
 	}
 	switch {
 	case !job.appliesDeletions():
@@ -106,7 +111,7 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 		at = max(at, job.Retried)
 	}
 	job.Deleting = at
-	job.countDeletions(job.Counts.ToDelete, at)
+	job.countDeletions(deletionCount{job.Counts.ToDelete, job.Counts.OwnToDelete}, at)
 	for _, seg := range job.ToDelete {
 		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Delete: true})
 	}
@@ -189,14 +194,27 @@ func (j *Job) exceededDeleteBound(level int) string {
 	if l.MaxHeld > 0 {
 		held = min(held, max(l.MaxHeld, c.ToDelete))
 	}
+	if j.DeletionsApproved() {
+		return ""
+	}
+	budget := DeleteBudget{l, deletionCount{j.RecentDeletions, j.RecentOwnDeletions}, held + j.RecentDeletions}
+	if j.RecentDeletions > 0 && l.Apply {
+		return budget.ExceededBy(c.ToDelete, c.OwnToDelete)
+	}
+	return budget.exceededWith(deletionCount{c.ToDelete, c.OwnToDelete}, func(_, selected int64) string {
+		return j.exceededInPass(selected, held, level)
+	})
+}
+
+// exceededInPass describes the limit that the deletion of selected objects would exceed, or returns "".
+// The argument held is the baseline.
+func (j *Job) exceededInPass(selected, held int64, level int) string {
+	c, l := j.Counts, j.Limits.Delete
 	switch {
-	case j.DeletionsApproved():
-	case j.RecentDeletions > 0 && l.Apply:
-		return DeleteBudget{l, j.RecentDeletions, held + j.RecentDeletions}.Exceeded(c.ToDelete)
-	case c.ToDelete > l.Max:
-		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.ToDelete, l.Max)
-	case c.ToDelete > l.Allowance && float64(c.ToDelete)*100 > l.Percent*float64(held):
-		why := fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.ToDelete, held, l.Percent)
+	case selected > l.Max:
+		return fmt.Sprintf("%d objects would go, more than delete.max: %d", selected, l.Max)
+	case selected > l.Allowance && float64(selected)*100 > l.Percent*float64(held):
+		why := fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", selected, held, l.Percent)
 		if n := min(l.Brought, c.Held); n > 0 && level >= 2 {
 			why += fmt.Sprintf("; %d more do not count, because they were copied by passes whose deletions were not carried out", n)
 		}

@@ -219,6 +219,8 @@ type Job struct {
 	Deletions []HourCount `json:"deletions,omitempty" level:"2"`
 	// RecentDeletions is the number of earlier deletions that count against this pass's limits.
 	RecentDeletions int64 `json:"recent_deletions,omitempty" level:"2"`
+	// RecentOwnDeletions is the number of the job's own copies among RecentDeletions.
+	RecentOwnDeletions int64 `json:"recent_own_deletions,omitempty" level:"5"`
 	// Live is set if the objects in Counts.Changed are left to the job's watch.
 	Live bool `json:"live,omitempty" level:"2"`
 	// ProtectSince is Cutover.Ready for a pass that started after it, and 0 otherwise.

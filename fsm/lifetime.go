@@ -28,7 +28,7 @@ var lifetimes = [...][]string{
 		"LostRetried", "Relisted", "Unordered", "RestoredPass", "PrevHeld", "Carried", "Ledger", "Tolerated", "Retried",
 		"Retries", "RetryAt", "NextAt", "Held", "PrevListed", "PrevFailed", "Past", "Settled", "Idle", "IdleSince",
 		"TimedFrom", "Reserved", "Awaiting", "LeftBehind", "Workers", "Buckets", "NextBuckets", "Bucket",
-		"ChangeRecords", "RecentDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
+		"ChangeRecords", "RecentDeletions", "RecentOwnDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
 		"FollowedLost", "RefreshesProperties", "PrevDeleted", "BucketRecords", "Grown", "Folders", "AfterAttempt", "InAttempt", "NewestFound",
 	},
 }

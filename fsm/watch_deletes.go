@@ -12,21 +12,23 @@ const deleteWindowHours = 24
 type HourCount struct {
 	Hour    int64 `json:"h,omitempty" level:"2"` // hours since the Unix epoch
 	Objects int64 `json:"n,omitempty" level:"2"`
+	Own     int64 `json:"o,omitempty" level:"5"` // the job's own copies among Objects
 }
 
 func hourOf(at int64) int64 { return at / int64(time.Hour) }
 
 // countDeletions adds n deletions to a watching job's window. The caller must own j.
-func (j *Job) countDeletions(n, at int64) {
-	if n == 0 || !j.Limits.Watch.Enabled() {
+func (j *Job) countDeletions(n deletionCount, at int64) {
+	if n.all == 0 || !j.Limits.Watch.Enabled() {
 		return
 	}
-	now := HourCount{hourOf(at), n}
+	now := HourCount{hourOf(at), n.all, n.own}
 	var kept []HourCount
 	for _, c := range j.Deletions {
 		switch {
 		case c.Hour >= now.Hour: // also after the clock was set back
 			now.Objects += c.Objects
+			now.Own += c.Own
 		case c.Hour >= now.Hour-deleteWindowHours:
 			kept = append(kept, c)
 		default:
@@ -51,31 +53,39 @@ func (s *State) countGrowth(owner *Job, c Counts) {
 
 // recentDeletions returns the number of objects that a watching job has deleted within the window,
 // or that its follower has been allowed to delete.
-func (s *State) recentDeletions(owner *Job, at int64) (n int64) {
+func (s *State) recentDeletions(owner *Job, at int64) (n deletionCount) {
 	if !owner.Limits.Watch.Enabled() {
-		return 0
+		return n
 	}
 	for _, c := range owner.Deletions {
 		if c.Hour >= hourOf(at)-deleteWindowHours {
-			n += c.Objects
+			n = n.plus(deletionCount{c.Objects, c.Own})
 		}
 	}
 	if follower := s.jobs[FollowerID(owner.ID)]; follower != nil {
-		n += follower.Counts.Deleted
+		n = n.plus(deletionCount{follower.Counts.Deleted, follower.Counts.OwnDeleted})
 	}
 	for t := range s.TasksOf(FollowerID(owner.ID)) {
 		if t.Changes != nil && t.Changes.MayDelete {
-			n += t.EndLine - t.Line
+			n = n.plus(t.Changes.deletions(t.EndLine - t.Line))
 		}
 	}
 	return n
 }
 
+// deletions returns the deletions that a task with MayDelete can make for a number of keys.
+func (c *Changes) deletions(keys int64) deletionCount {
+	if c.OnlyOwn {
+		return deletionCount{keys, keys}
+	}
+	return deletionCount{all: keys}
+}
+
 // DeleteBudget decides whether a watching job may delete more objects.
 type DeleteBudget struct {
 	limits   DeleteLimits
-	recent   int64 // deletions within the window
-	baseline int64 // the number of objects that limits.Percent refers to
+	recent   deletionCount // deletions within the window
+	baseline int64         // the number of objects that limits.Percent refers to
 }
 
 // DeleteBudget returns the budget of the owner of a follower. The baseline comes from the last pass
@@ -89,7 +99,7 @@ func (s *State) DeleteBudget(owner *Job, at int64) DeleteBudget {
 	}
 	b := DeleteBudget{limits: s.jobs[owner.Root()].Limits.Delete, recent: s.recentDeletions(owner, at)}
 	// The objects that were deleted within the window existed when it began.
-	b.baseline = held + min(b.recent, deleted)
+	b.baseline = held + min(b.recent.all, deleted)
 	if limits.MaxHeld > 0 {
 		b.baseline = min(b.baseline, limits.MaxHeld)
 	}
@@ -98,8 +108,18 @@ func (s *State) DeleteBudget(owner *Job, at int64) DeleteBudget {
 
 // Exceeded describes the limit that n more deletions would exceed, or returns "" if they are
 // allowed. The text is stored in Job.Reason and must not change.
-func (b DeleteBudget) Exceeded(n int64) string {
-	total := b.recent + n
+func (b DeleteBudget) Exceeded(n int64) string { return b.ExceededBy(n, 0) }
+
+// ExceededBy is like Exceeded, for n objects of which own are the job's own unchanged copies.
+func (b DeleteBudget) ExceededBy(n, own int64) string {
+	return b.exceededWith(deletionCount{n, own}, b.exceededInWindow)
+}
+
+// allows reports whether the given deletions are within the limits.
+func (b DeleteBudget) allows(n deletionCount) bool { return b.ExceededBy(n.all, n.own) == "" }
+
+func (b DeleteBudget) exceededInWindow(recent, more int64) string {
+	total := recent + more
 	switch {
 	case !b.limits.Apply:
 		return "the job is not configured to delete objects"

@@ -50,6 +50,8 @@ type Changes struct {
 	After uint64 `json:"after,omitempty" level:"2"`
 	// MayDelete allows the task to delete the keys that the source does not have.
 	MayDelete bool `json:"may_delete,omitempty" level:"2"`
+	// OnlyOwn restricts MayDelete to the job's own unchanged copies.
+	OnlyOwn bool `json:"only_own,omitempty" level:"5"`
 	// Created is the DispatchChanges.At of the task. It names the directory of the task's backups.
 	Created int64 `json:"created,omitempty" level:"2"`
 }
@@ -114,7 +116,7 @@ func (s *State) dispatchChanges(owner *Job, c DispatchChanges) error {
 		return ErrJobState
 	case follower == nil && len(root.Watch.Followers) >= MaxFollowers:
 		return ErrJobState
-	case c.Changes.MayDelete && s.DeleteBudget(owner, c.At).Exceeded(c.Segment.Lines) != "":
+	case c.Changes.MayDelete && !s.DeleteBudget(owner, c.At).allows(c.Changes.deletions(c.Segment.Lines)):
 		return ErrOutdated
 	}
 	for t := range s.TasksOf(owner.ID) {
@@ -264,7 +266,7 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 	excess := max(0, len(records)-MaxChangeRecords)
 	s.keepMovedChanges(owner, records[:excess])
 	owner.ChangeRecords = records[excess:]
-	owner.countDeletions(old.Counts.Deleted, c.At)
+	owner.countDeletions(deletionCount{old.Counts.Deleted, old.Counts.OwnDeleted}, c.At)
 	s.countGrowth(owner, old.Counts)
 	if s.level >= 3 {
 		owner.Followed += old.Counts.Copied

@@ -26,7 +26,7 @@ func (b *bench) cutover(step CutoverStep, strict bool) StepCutover {
 }
 
 func (b *bench) dispatch(owner, from, to string, deletions int64) DispatchChanges {
-	changes := Changes{KeyRange{[]byte(from), []byte(to)}, b.m.state.LastTask(), deletions > 0, 0}
+	changes := Changes{KeyRange{[]byte(from), []byte(to)}, b.m.state.LastTask(), deletions > 0, false, 0}
 	return DispatchChanges{Job: owner, Nonce: testNonce, Segment: *segment('c', max(deletions, 1)), Changes: changes, At: b.now()}
 }
 

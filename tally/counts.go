@@ -24,6 +24,10 @@ type Counts struct {
 	// those among them that could not be deleted.
 	ToDelete  int64 `json:"do,omitempty" level:"1"`
 	Undeleted int64 `json:"ud,omitempty" level:"1"`
+	// OwnToDelete counts the objects in ToDelete that are a migration's own unchanged copies. OwnDeleted
+	// counts such objects in Deleted, but only for changed keys.
+	OwnToDelete int64 `json:"ot,omitempty" level:"5"`
+	OwnDeleted  int64 `json:"od,omitempty" level:"5"`
 	// Held counts the Copied and Skipped objects that already existed at the destination when the
 	// pass reached them.
 	Held int64 `json:"h,omitempty" level:"1"`
@@ -113,6 +117,8 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Lossy += sign * d.Lossy
 	c.ToDelete += sign * d.ToDelete
 	c.Undeleted += sign * d.Undeleted
+	c.OwnToDelete += sign * d.OwnToDelete
+	c.OwnDeleted += sign * d.OwnDeleted
 	c.Held += sign * d.Held
 	c.Conflicts += sign * d.Conflicts
 	c.Kept += sign * d.Kept
@@ -163,6 +169,8 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Lossy = rest(c.Lossy, d.Lossy)
 	c.ToDelete = rest(c.ToDelete, d.ToDelete)
 	c.Undeleted = rest(c.Undeleted, d.Undeleted)
+	c.OwnToDelete = rest(c.OwnToDelete, d.OwnToDelete)
+	c.OwnDeleted = rest(c.OwnDeleted, d.OwnDeleted)
 	c.Held = rest(c.Held, d.Held)
 	c.Conflicts = rest(c.Conflicts, d.Conflicts)
 	c.Kept = rest(c.Kept, d.Kept)
@@ -208,7 +216,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
-		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.BytesFreed,
+		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.BytesFreed, c.OwnToDelete, c.OwnDeleted,
 	} {
 		if n < low || n > high {
 			return false

@@ -26,6 +26,8 @@ type Changes struct {
 	Created time.Time // when the task was created, by the leader's clock
 	// MayDelete allows the task to delete objects. Otherwise it only marks them for deletion.
 	MayDelete bool
+	// OnlyOwn restricts MayDelete to the job's own unchanged copies, which have wider limits.
+	OnlyOwn bool
 
 	// links replaces the job's tracker, which forgets a file only once it has seen all of its names.
 	links hardlink.Tracker
@@ -332,9 +334,10 @@ func (w *keyWorker) settleUnwanted(ctx context.Context, it *item, excluded *stor
 	}
 	done := w.extraRecord(dst, w.job.changeKeepReason(dst))
 	if done.Record.ToDelete() && excluded != nil {
-		done.Record.Reason = record.ReasonExcludedToDelete
+		done.Record.Reason, done.Record.OwnCopy, done.Counts.OwnToDelete = record.ReasonExcludedToDelete, false, 0
 	}
-	if done.Record.ToDelete() && deletes {
+	permitted := done.Record.OwnCopy || !w.task.Changes.OnlyOwn
+	if done.Record.ToDelete() && deletes && permitted {
 		return w.removeChanged(ctx, dst, done.Record.DeletionCause())
 	}
 	return done, nil
@@ -351,6 +354,9 @@ func (job *Job) changeKeepReason(dst *store.Object) string {
 // removeChanged calls remove, and gives the record a class if the reason to keep the object may pass.
 func (w *keyWorker) removeChanged(ctx context.Context, dst *store.Object, cause string) (*keyResult, error) {
 	done, err := w.remove(ctx, dst, cause, nil)
+	if err == nil && w.task.Changes.OnlyOwn {
+		done.Counts.OwnDeleted = done.Counts.Deleted
+	}
 	if err != nil || done.Record.Outcome != record.Kept {
 		return done, err
 	}

@@ -90,8 +90,15 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	t.job.noteLinked(&s.Record, o)
 	if t.job.deletesExcluded() && t.job.Filter.SkipsKey(o.Key) {
 		s.Record.Reason = record.ReasonExcludedToDelete
+	} else if t.job.isOwnCopy(o) {
+		s.Record.OwnCopy, s.Counts.OwnToDelete = true, 1
 	}
 	return s
+}
+
+// isOwnCopy reports whether the job is a migration that wrote dst, and dst has not changed since.
+func (job *Job) isOwnCopy(dst *store.Object) bool {
+	return job.KeepNewer && job.authorOf(dst) == AuthorJob
 }
 
 // noteLinked adds the ctime of a hard-linked file to the record that selects it for deletion, for

@@ -85,6 +85,7 @@ type Preview struct {
 	Refused  bool   // the copy would fail because the destination cannot store the key
 	Present  bool   // the key exists at both the source and the destination
 	ToDelete bool   // a destination-only object that the job would delete, subject to its deletion limits
+	OwnCopy  bool   // with ToDelete, the object is a migration's own unchanged copy
 	SavedIn  string // the trash or backup directory that would receive the old object; "" for none
 
 	ToMove  bool   // the job would delete the source object once its copy is proven
@@ -371,8 +372,8 @@ func (p *previewer) addExtra(ctx context.Context, o *store.Object, reason string
 			return Preview{Key: o.Key, Size: o.Size, Action: "extra", Reason: "not at the source"}, nil
 		}
 		v, err := p.previewExtra(ctx, o)
-		if v.ToDelete {
-			v.Reason = cmp.Or(reason, v.Reason)
+		if v.ToDelete && reason != "" {
+			v.Reason, v.OwnCopy = reason, false
 		}
 		return v, err
 	})
@@ -390,6 +391,7 @@ func (p *previewer) previewExtra(ctx context.Context, o *store.Object) (Preview,
 		return v, nil
 	}
 	v.ToDelete, v.SavedIn, v.Effort = true, p.job.trash(), p.deleteCost(o)
+	v.OwnCopy = done.Record.OwnCopy
 	v.Kept, err = p.allKept()
 	if v.Kept == "" && err == nil {
 		v.Kept, err = p.whyKept(ctx, o)

@@ -90,6 +90,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 		percent, _ := conf.ParseShare(spec.Delete.MaxShare)
 		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent}
 		limits.Delete.Allowance, limits.Delete.AllowEmpty = spec.Delete.Allowance, spec.Delete.AllowEmpty
+		limits.Delete.Strict = spec.Delete.Strict
 	}
 	// Both were validated at submission. An empty string means no limit.
 	limits.Bandwidth, _ = fsm.ParseBandwidth(spec.Limits.Bandwidth)

@@ -46,6 +46,6 @@ func checkQueue(job *conf.Job, source *Side) error {
 // That includes the delete limits of a watching job, whose passes start at unpredictable times. Each
 // deletion task checks the current limits when it starts.
 func EditableWhileRunning(key string, spec *fsm.Spec) bool {
-	isLimit := key == "delete.max" || key == "delete.max_share" || key == "delete.allowance" || key == "delete.allow_empty"
+	isLimit := slices.Contains([]string{"delete.max", "delete.max_share", "delete.allowance", "delete.allow_empty", "delete.strict"}, key)
 	return conf.IsLive(key) || spec.Watch.Enabled() && isLimit
 }

@@ -53,7 +53,7 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 func clusterCommands(r *migration.Remedy, j *fsm.Job) []cmdline.Command {
 	var spec fsm.Spec
 	_ = json.Unmarshal(j.Spec, &spec) // The state holds only valid specs.
-	commands, set := r.Commands, r.Set
+	commands, set := r.Commands, r.Assignments()
 	if r.Release && spec.Migration.KeepNewer {
 		set = append(slices.Clip(set), "migration.keep_newer=false")
 	}

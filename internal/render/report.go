@@ -513,6 +513,8 @@ func (r *Report) blockedText() string {
 		return ", but kept until a pass is complete"
 	case r.deleteBlocker == "" && r.deletesLater: // Each bucket has its own reason.
 		return ", but not deleted yet"
+	case r.deletesLater && r.Job.Objects.Failed == 0 && r.Job.Objects.Found > r.Job.Objects.Filtered: // The headline has the reason.
+		return ", but not deleted"
 	case r.deleteBlocker == "":
 		return ""
 	}

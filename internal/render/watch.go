@@ -117,7 +117,7 @@ func WatchProblems(w *client.Watch, id string) (lines []string) {
 			" failing and will be retried; fix the cause, or exclude such keys from the job")
 	}
 	if w.Held > 0 {
-		remedy := "raise that limit and run the command again"
+		remedy := "run the command again with a higher --max-delete"
 		if id != "" {
 			remedy = "raise delete.max or delete.max_share with: " + cmdline.New("ctl edit", id).String()
 		}

@@ -32,12 +32,16 @@ type target struct {
 	busy            rangeSet // the keys that other tasks may write
 	room            int      // the number of tasks that may be created
 	deletes         bool     // whether the job applies deletions
+	countsOwn       bool     // whether the feature level allows fsm.Changes.OnlyOwn
 	budget          fsm.DeleteBudget
 }
 
+// isOwnCopy reports whether a key that waits to be deleted counts as the job's own copy.
+func (t *target) isOwnCopy(e *entry) bool { return t.countsOwn && e.own }
+
 func (d *dispatcher) targetOf(bucket string) (t target) {
 	d.read(func(s *fsm.State, root *fsm.Job) {
-		t.owner, t.deletes = root, root.Limits.Delete.Apply
+		t.owner, t.deletes, t.countsOwn = root, root.Limits.Delete.Apply, s.Level() >= 5
 		if root.IsParent() {
 			t.owner = s.Job(fsm.ChildID(root.ID, bucket))
 		}
@@ -137,14 +141,14 @@ func (d *dispatcher) dispatchBucket(ctx context.Context, bucket string, t *targe
 		d.passDeletions[bucket] = p
 		d.queue.forgetExtras(bucket)
 	}
-	lookups, deletions, extras := d.due(bucket, t)
+	lookups, deletions, extras, own := d.due(bucket, t)
 	if t.owner.IsDeleting() { // It is not known yet which of them the pass leaves.
-		deletions, extras = nil, 0
+		deletions, extras, own = nil, 0, 0
 	}
 	if t.follower != nil && t.follower.PausedByError() {
 		blocked.problem = cmp.Or(blocked.problem, inBucket(bucket, t.follower.Reason))
 	}
-	if why := t.budget.Exceeded(extras); why != "" && extras > 0 {
+	if why := t.budget.ExceededBy(extras, own); why != "" && extras > 0 {
 		blocked.held += extras
 		blocked.problem = cmp.Or(blocked.problem, inBucket(bucket, "deletions are on hold: "+why))
 		recent := func(e *entry) bool { return d.Clock.Monotonic()-e.notBefore < recheckHeld }
@@ -153,19 +157,26 @@ func (d *dispatcher) dispatchBucket(ctx context.Context, bucket string, t *targe
 	}
 	safe := d.queue.safeDeletions(bucket, deletions)
 	blocked.waiting += len(deletions) - len(safe)
-	if err := d.createTasks(ctx, t, safe, true); err != nil {
-		return err
+	for _, onlyOwn := range []bool{true, false} {
+		group := slices.DeleteFunc(slices.Clone(safe), func(e *entry) bool { return t.isOwnCopy(e) != onlyOwn })
+		if err := d.createTasks(ctx, t, group, fsm.Changes{MayDelete: true, OnlyOwn: onlyOwn}); err != nil {
+			return err
+		}
 	}
-	return d.createTasks(ctx, t, lookups, false)
+	return d.createTasks(ctx, t, lookups, fsm.Changes{})
 }
 
 // due returns the keys of a bucket that may start an attempt now, oldest first. It also counts all keys
-// that wait for permission to be deleted, so that no part of them slips under a limit.
-func (d *dispatcher) due(bucket string, t *target) (lookups, deletions []*entry, extras int64) {
+// that wait for permission to be deleted, so that the limits apply to all of them, and the job's
+// own copies among them.
+func (d *dispatcher) due(bucket string, t *target) (lookups, deletions []*entry, extras, own int64) {
 	now := d.Clock.Monotonic()
 	for _, e := range d.queue.buckets[bucket] {
 		if e.extra && t.deletes {
 			extras++
+			if t.isOwnCopy(e) {
+				own++
+			}
 		}
 		switch {
 		case e.key == "", e.extra && e.task == "" && !t.deletes: // the bucket itself, or a planned deletion
@@ -183,11 +194,12 @@ func (d *dispatcher) due(bucket string, t *target) (lookups, deletions []*entry,
 	}
 	slices.SortFunc(lookups, order)
 	slices.SortFunc(deletions, order)
-	return lookups, deletions, extras
+	return lookups, deletions, extras, own
 }
 
 // createTasks creates tasks for the first of the given keys, for as long as the target has room.
-func (d *dispatcher) createTasks(ctx context.Context, t *target, entries []*entry, mayDelete bool) error {
+// The argument changes says what the tasks may delete.
+func (d *dispatcher) createTasks(ctx context.Context, t *target, entries []*entry, changes fsm.Changes) error {
 	for chunk := range slices.Chunk(entries, taskKeys) {
 		if t.room <= 0 {
 			break
@@ -197,10 +209,11 @@ func (d *dispatcher) createTasks(ctx context.Context, t *target, entries []*entr
 		if err != nil {
 			return fmt.Errorf("store the keys of a task: %w", err)
 		}
-		keys := fsm.KeyRange{From: []byte(chunk[0].key), To: []byte(store.Next(chunk[len(chunk)-1].key))}
+		changes.After = t.lastTask
+		changes.Keys = fsm.KeyRange{From: []byte(chunk[0].key), To: []byte(store.Next(chunk[len(chunk)-1].key))}
 		err = d.Propose(ctx, fsm.DispatchChanges{
 			Job: t.owner.ID, Nonce: d.nonce, Segment: fsm.Segment{Name: name[:], Lines: int64(len(chunk))},
-			Changes: fsm.Changes{Keys: keys, After: t.lastTask, MayDelete: mayDelete},
+			Changes: changes,
 		})
 		if err != nil {
 			return err
@@ -208,7 +221,7 @@ func (d *dispatcher) createTasks(ctx context.Context, t *target, entries []*entr
 		t.room--
 		task := string(name[:])
 		for _, e := range chunk {
-			e.task, e.extra = task, e.extra && !mayDelete
+			e.task, e.extra = task, e.extra && !changes.MayDelete
 		}
 	}
 	return nil

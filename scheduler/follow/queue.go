@@ -37,6 +37,8 @@ type entry struct {
 	// extra is set if the last attempt, at the monotonic time notBefore, found the key only at the
 	// destination.
 	extra bool
+	// own is set, together with extra, if the object was the job's own unchanged copy.
+	own bool
 	// gone is like extra, but stays set until the key changes again, even if its deletion fails.
 	gone bool
 	// yields is set if deletions must not wait for the key, because its last attempt found that it
@@ -158,7 +160,7 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 		q.fail(bucket, e, r.Class, r.Reason, now)
 	case r.ToDelete():
 		e.extra = e.again.batch == 0
-		e.gone = e.extra
+		e.gone, e.own = e.extra, r.OwnCopy
 		q.requeue(bucket, e, now)
 	default:
 		q.settle(bucket, e)

@@ -39,7 +39,7 @@ func EngineTask(t *fsm.Task) (transfer.Task, error) {
 		task.Segment = seg
 	}
 	if c := t.Changes; c != nil {
-		task.Changes = &transfer.Changes{Created: time.Unix(0, c.Created), MayDelete: c.MayDelete}
+		task.Changes = &transfer.Changes{Created: time.Unix(0, c.Created), MayDelete: c.MayDelete, OnlyOwn: c.OnlyOwn}
 	}
 	for _, u := range t.Uploads {
 		task.Uploads = append(task.Uploads, EngineUpload(u))

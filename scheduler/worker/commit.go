@@ -48,6 +48,9 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		cmd.Lost, cmd.Replaced, cmd.Unread = addedLosses(cmd.Lost, cmd.Replaced), nil, false
 		cmd.Counts.Moved, cmd.Counts.Stayed = cmd.Counts.Moved+cmd.Counts.Stayed, 0
 	}
+	if t.w.level.Load() < 5 {
+		cmd.Counts.OwnToDelete, cmd.Counts.OwnDeleted = 0, 0
+	}
 	err = t.commit(ctx, cmd)
 	// The key ranges are optional, so drop them if very long keys make the command too large.
 	if errors.Is(err, fsm.ErrTooLarge) {

@@ -56,9 +56,10 @@ var samples = map[string][]string{
 	"stop_after.objects":     {"2"},
 	"stop_after.duration":    {"1s"},
 
-	"delete.max":        {"1", "100"},
+	"delete.max":        {"1", "100", "9007199254740992"},
 	"delete.max_share":  {"1%", "100%"},
 	"delete.allowance":  {"0", "2"},
+	"delete.strict":     boolean,
 	"delete.trash":      {".trash/"},
 	"delete.excluded":   boolean,
 	"delete.prune_dirs": boolean,

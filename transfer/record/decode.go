@@ -112,6 +112,7 @@ func (s *recordScanner) record(r *Record) bool {
 	s.time(`,"stored_at":"`, &r.StoredAt)
 	s.time(`,"checked_at":"`, &r.CheckedAt)
 	r.Created = s.skip(`,"created":true`)
+	r.OwnCopy = s.skip(`,"own_copy":true`)
 	s.field(`,"fingerprint":"`, &r.Fingerprint)
 	s.field(`,"sighting":"`, (*string)(&r.Sighting))
 	s.time(`,"moved_at":"`, &r.MovedAt)

@@ -54,6 +54,8 @@ type Record struct {
 	CheckedAt time.Time `json:"checked_at,omitzero"`
 	// Created is set if a move wrote the object to a key that had none.
 	Created bool `json:"created,omitempty"`
+	// OwnCopy is set if an object that is marked for deletion is a migration's own unchanged copy.
+	OwnCopy bool `json:"own_copy,omitempty"`
 	// Fingerprint is set if a move wrote the object and verified it. It identifies the properties that
 	// the source object had.
 	Fingerprint string `json:"fingerprint,omitempty"`

@@ -33,7 +33,7 @@ func (e *Env) CommandWith(extra ...string) string {
 		if name == "--set" {
 			key, _, _ = strings.Cut(value, "=")
 		}
-		if key == "" || !slices.ContainsFunc(extra, func(word string) bool { return strings.HasPrefix(word, key+"=") }) {
+		if key == "" || !setsKey(extra, key) {
 			words = append(words, flag...)
 		}
 	}
@@ -47,10 +47,18 @@ func (e *Env) CommandWith(extra ...string) string {
 	return "this command:\n  " + cmdline.Join(words...)
 }
 
+// setsKey reports whether advised flags give a job key a new value.
+func setsKey(flags []string, key string) bool {
+	if slices.Contains(flags, "--max-delete") && (key == "delete.max" || key == "delete.max_share") {
+		return true
+	}
+	return slices.ContainsFunc(flags, func(word string) bool { return strings.HasPrefix(word, key+"=") })
+}
+
 // flagKeys holds the job keys that advice sets, by the flag that would override a --set.
 var flagKeys = map[string]string{
 	"--min-age": "filter.min_age", "--max-age": "filter.max_age", "--since": "filter.since", "--delete": "delete.mode",
-	"--update": "update", "--versions": "versions", "--compare": "compare",
+	"--update": "update", "--versions": "versions", "--compare": "compare", "--max-delete": "delete.max",
 }
 
 // CanPaste reports whether a command line is safe to print, and works if the user pastes it.

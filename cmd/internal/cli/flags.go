@@ -30,6 +30,8 @@ type JobFlags struct {
 	watch   watchFlag
 	copies  copyFlags
 	move    moveFlags
+
+	maxDelete []string // the values of --max-delete that ExpandMaxDelete has yet to add to Set
 }
 
 // Register adds the flags that are identical in all commands that describe a job.
@@ -39,6 +41,7 @@ func (f *JobFlags) Register(cmd *cobra.Command) {
 	f.registerFilters(cmd)
 	f.rclone.register(cmd)
 	f.keep.register(cmd)
+	f.registerMaxDelete(cmd)
 	f.stops.register(cmd)
 	f.buckets.register(cmd)
 	f.watch.register(cmd)
@@ -55,7 +58,7 @@ func (f *JobFlags) RegisterSet(cmd *cobra.Command) {
 // Apply applies the flags to j and returns any warnings. --set overrides the job file, and a
 // dedicated flag such as --compare overrides --set.
 func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
-	if err := f.checkSpellings(); err != nil {
+	if err := cmp.Or(f.checkSpellings(), f.ExpandMaxDelete()); err != nil {
 		return nil, err
 	}
 	if f.Type != "" && f.Type != fsm.TypeCopy {

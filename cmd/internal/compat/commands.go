@@ -486,6 +486,7 @@ func (l *line) asRclone() error {
 		}
 		l.verb, l.changed = "copy", true // rclone deletes no unlisted object. A listed one that SRC lacks fails the run.
 		l.flags = slices.DeleteFunc(l.flags, func(arg string) bool { return strings.HasPrefix(arg, "--set=delete.") })
+		l.drop("max-delete")
 	}
 	if l.verb == "check" && !l.has("repair") {
 		l.drop("dry-run") // rclone still compares.

@@ -153,6 +153,9 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 			}
 		}
 	}
+	if err := l.adaptMaxDelete(); err != nil {
+		return nil, nil, err
+	}
 	if oneFile && (slices.ContainsFunc(l.flags, changesSelection.MatchString) ||
 		slices.ContainsFunc(strings.Fields("recursive since min-age max-age min-size max-size"), l.has)) {
 		return nil, nil, errors.New("filters do not apply to a single object; omit them")

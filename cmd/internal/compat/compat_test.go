@@ -60,9 +60,9 @@ func TestTranslate(t *testing.T) {
 		"copy a b --ignore-existing --size-only -I":    "copy a b --compare=missing",
 		"copy a b --size-only=false --stats 1s":        "copy a b",
 		"copy a b --max-delete 5":                      "copy a b",
-		"sync a b --max-delete 0":                      "sync a b --set=delete.mode=plan",
+		"sync a b --max-delete 0":                      "sync a b --max-delete 0",
 		"check a b --size-only":                        "check a b --verify=size",
-		"sync a b --max-delete 5":                      "sync a b --set=delete.max=5 --set=delete.max_share=100%",
+		"sync a b --max-delete 5":                      "sync a b --max-delete 5",
 		"copy a b --s3-chunk-size 16M --tpslimit 0":    "copy a b --set=multipart.part_size=16777216",
 		"copy --checkers=1 -- -a b":                    "copy -- -a b",
 		"copy a b --patterns rclone --min-size 1k":     "copy a b --patterns rclone --min-size 1024B",
@@ -103,7 +103,7 @@ func TestTranslate(t *testing.T) {
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
 		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --set=compare=rclone --set=filter.dir_markers=false --patterns rclone --rclone-config=other",
 
-		"delete nas:a --patterns rclone --max-delete 5": "rm nas:a --set=filter.dir_markers=false --patterns rclone --recursive --set=delete.max=5 --set=delete.max_share=100%",
+		"delete nas:a --patterns rclone --max-delete 5": "rm nas:a --set=filter.dir_markers=false --patterns rclone --max-delete 5 --recursive",
 
 		"BRIGADE_PATTERNS=rclone delete nas:a --min-age 1d":                               "rm nas:a --set=filter.dir_markers=false --min-age 1d --recursive",
 		"copy a s3://b --grants read=uri=http://acs.amazonaws.com/groups/global/AllUsers": "copy a s3://b --dst-option=acl=public-read",
@@ -144,7 +144,8 @@ func TestTranslateRejects(t *testing.T) {
 	for line, want := range map[string]string{
 		"sync a b --exclude --dryrun":                             "needs a value",
 		"sync a b --stats --dry-run":                              "needs a value",
-		"sync a b --max-delete":                                   "the value is empty",
+		"sync a b --max-delete":                                   "needs an argument",
+		"sync a b --max-depth":                                    "the value is empty",
 		"sync a b --max-depth 1 --include x":                      "only with excludes",
 		"sync a b --max-depth 1 --delete-excluded":                "deeper objects",
 		"deletefile nas:a --min-age 1d":                           "single object",

@@ -71,21 +71,31 @@ func versionAt(l *line, text string) error {
 	return nil
 }
 
-func maxDelete(l *line, text string) error {
-	n, err := strconv.ParseInt(text, 10, 64)
+// maxDelete handles --max-delete for the commands that do not have that flag.
+func maxDelete(l *line, _ string) error {
 	switch {
-	case err != nil || n < 0:
-		return errors.New("expected the largest number of objects that may be deleted")
 	case l.verb == "move" || l.verb == "moveto" || l.verb == "mv":
 		return errors.New("a move deletes every object that it has copied; select fewer with filters, and preview them with --dry-run")
+	case l.verb == "check" || l.neverDeletes():
+		return nil
+	}
+	return l.errInapplicable()
+}
+
+// adaptMaxDelete handles the uses of Brigade's own --max-delete that come from rclone's scripts, which
+// pass the flag to every command.
+func (l *line) adaptMaxDelete() error {
+	if !l.has("max-delete") {
+		return nil
+	}
+	l.changed = true // rclone's variables may be meant for this line.
+	switch isZero := l.own["max-delete"] == "0"; {
 	case l.neverDeletes():
-	case n == 0 && l.verb == "rm":
-		return errors.New("0 allows no deletion; to see what would be deleted, use --dry-run")
-	case n == 0:
-		l.add("--set=delete.mode=plan")
+		l.drop("max-delete")
+	case isZero && l.verb == "rm":
+		return errors.New("flag --max-delete: 0 allows no deletion; to see what would be deleted, use --dry-run")
+	case isZero:
 		l.remark("--max-delete 0: deletions are only listed, and do not fail the run")
-	default:
-		l.add(fmt.Sprintf("--set=delete.max=%d", n), "--set=delete.max_share=100%")
 	}
 	return nil
 }

@@ -42,6 +42,11 @@ const keysRequired = "filter.keys_required"
 // a preset, for a cluster that is being upgraded. The user did not explicitly ask for the newer keys, so the
 // job can start without them.
 func (d *preparedJob) prepareFallback(j *conf.Job) error {
+	if j.PresetStrict() {
+		if err := d.addFallback([]string{"delete.strict=true"}, []string{"delete.strict"}); err != nil {
+			return err
+		}
+	}
 	var newest []string
 	for _, path := range j.BroughtMD5() {
 		newest = append(newest, path+"=true")

@@ -205,7 +205,7 @@ func TestSyncOfAllBucketsReportsDeleteLimitsByBucket(t *testing.T) {
 	}
 	const sync = "sync old: new: --all-buckets --set delete.max_share=50%"
 	p.prints(exitcode.OK, sync+" -n", "1 object, 4 B would be deleted:\n  aaa/x", "2 selected for deletion, but none")
-	p.prints(exitcode.Failed, sync, "1 of 2 buckets failed", "--set delete.max=2 ")
+	p.prints(exitcode.Failed, sync, "1 of 2 buckets failed", "--max-delete 100")
 	// The objects that the refused pass copied must not make the share look smaller.
 	p.prints(exitcode.OK, sync+" -n", "2 selected for deletion, but none")
 	p.prints(exitcode.OK, sync+" --set buckets.exclude=bbb")

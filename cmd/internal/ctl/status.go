@@ -423,7 +423,7 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
 	}
-	if r := j.Remedy; r != nil && (j.Final != nil || j.Verdict.Find(fsm.DoubtConflicts) != nil) {
+	if r := j.Remedy; r != nil && !hasWatchAdvice(j) {
 		row("remedy", "%s", display.Printable(r.Text+", run "+strings.Join(r.Commands, ", then run ")))
 	}
 	if f := j.Final; f != nil && f.PauseSeconds > 0 {
@@ -609,4 +609,9 @@ func limitLines(l *client.Limits) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%d requests/s across all nodes%s", l.Requests, whose(l.RequestsOf)))
 	}
 	return lines
+}
+
+// hasWatchAdvice reports whether a job's remedy would only repeat the rows about its watch.
+func hasWatchAdvice(j *client.Job) bool {
+	return j.Watch != nil && j.Final == nil && j.Verdict.Find(fsm.DoubtConflicts) == nil
 }

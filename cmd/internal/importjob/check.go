@@ -46,7 +46,7 @@ Exit codes:
   brigade check photos.yaml`,
 	}
 	f := &importFlags{command: checkCommand}
-	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "delete-excluded", "prune-dirs", "trash", "settle", "create-bucket", "watch")
+	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "max-delete", "delete-excluded", "prune-dirs", "trash", "settle", "create-bucket", "watch")
 	cmd.Flags().BoolVar(&f.repair, "repair", false, "copy the missing and different objects again, and verify them")
 	cmd.Flags().BoolVar(&f.oneWay, "one-way", false, "succeed even if some objects exist only at DST")
 	for _, name := range []string{"update", "backup-dir"} {

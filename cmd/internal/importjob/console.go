@@ -105,10 +105,12 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		const text = "objects that were moved to the destination are in the way; if those only copies may be replaced"
 		c.flags.remedy = render.RemedyText(&client.Remedy{Text: text, Commands: commands}) + "\nthen run " + c.commandSetting()
 	}
+	c.noteHeldDeletions(result)
 	c.noteProtected(result)
 	if err := c.print(result, r); err != nil {
 		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))
 	}
+	c.warnReserved(result)
 	c.warnUnmatched(c.flags, r.Unmatched)
 	c.warnAmbiguous(r.Summary.Ambiguous)
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
@@ -215,7 +217,6 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	if !c.flags.json {
 		p := &render.Printer{W: to, Err: r.Write(to), Brief: r.Brief}
 		c.adviseRepair(p, result.Job, result.AfterMove)
-		c.printRaiseLimits(p, result)
 		if c.flags.remedy != "" && !c.flags.migration.final && result.Job.OpenAttempt() == nil {
 			p.Line("\n%s", c.flags.remedy)
 		}

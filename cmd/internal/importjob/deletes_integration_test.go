@@ -122,7 +122,7 @@ func TestWrongSourceStaysRefused(t *testing.T) {
 			for _, more := range [][]string{nil, nil, {"--set", "delete.max_share=2%"}, {"--restart"}} {
 				out, _ := b.Run(exitcode.Failed, append([]string{"import", b.Src, b.Dst, "--delete", "--yes"}, more...)...)
 				output.Contains(t, fmt.Sprintf("pass with %q", more), out, "nothing was deleted: 1 object would be deleted", " of 1 counted object;",
-					"but nothing will be deleted (1 object")
+					"nothing was deleted: 1 object")
 			}
 			b.Run(exitcode.OK, "import", b.Src, b.Dst, "--delete", "--set", "delete.max_share=100%")
 			if _, err := os.Lstat(precious); !os.IsNotExist(err) {

@@ -43,6 +43,7 @@ type migrateFlags struct {
 	withheld bool
 	checked  *bytes.Buffer // the output of the check; nil if none has started
 	stopped  bool          // the user has answered that writes have stopped
+	settled  bool          // settleDeletions has run
 	outlook  *client.Final // what the pass has found out about the last one; nil if nothing
 	// obstacles is the advice to follow before the last pass; "" if there is none.
 	obstacles string
@@ -185,6 +186,12 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err := a.checkUsers(f, p.Users); err != nil {
 		return err
 	}
+	if a.mustSettleDeletions(f, j, p) {
+		if err := a.settleDeletions(ctx, f, j, p); err != nil {
+			return err
+		}
+		return a.migrate(ctx, f, j)
+	}
 	if !m.stopped {
 		if err := a.proposeMigration(ctx, f, j, p); err != nil || f.dryRun {
 			return err
@@ -252,11 +259,12 @@ func (a *app) proposeMigration(ctx context.Context, f *importFlags, j *conf.Job,
 func (a *app) warnExcess(f *importFlags, j *conf.Job, n int64) {
 	switch {
 	case n == 0 || j.Delete.Mode != conf.DeleteApply || j.Watch.Enabled():
+	case f.quiet && f.yes && !f.dryRun: // The line after the pass says the same.
 	case a.excessPrompt(f, j) != nil:
 		a.Warnf("the deletions exceed the limits; if the copy succeeds, the command lists them and asks for your approval")
 	default:
 		a.Warnf("the deletions exceed the limits, so the pass will delete nothing there and fail; if the source is "+
-			"complete, add --set delete.max=%d --set delete.max_share=100%%", n)
+			"complete, add --max-delete %d", max(migration.LastingDeleteMax(n), fsm.WideDeleteAllowance))
 	}
 }
 
@@ -450,6 +458,10 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	}
 	_, _ = a.Out.Write(r.Check) // The lines below return any write error.
 	p := cmp.Or(f.unmuted, a).printer(f)
+	if f.withheld != "" && exitcode.Of(verdict) == exitcode.Failed {
+		f.withheld = "the migration is NOT complete, so do not switch; " + f.withheld
+		return verdict
+	}
 	p.Line("")
 	switch code := exitcode.Of(verdict); {
 	case code == exitcode.OK:
@@ -494,10 +506,13 @@ func (c *console) remedyText(r *migration.Remedy) string {
 	if release := c.releaseRemedy(r); release != nil {
 		return render.RemedyText(release) + "\nthen run " + c.commandSetting()
 	}
-	if r == nil || c.flags.command != migrateCommand {
+	if r == nil || c.flags.command != migrateCommand && !onlyRaisesLimits(r) {
 		return ""
 	}
 	changes := r.Set
+	if r.MaxDelete > 0 {
+		changes = append(slices.Clip(changes), "--max-delete", fmt.Sprint(r.MaxDelete))
+	}
 	if r.Release && !c.flags.migration.release {
 		changes = append([]string{"--release"}, changes...)
 	}

@@ -84,7 +84,7 @@ func TestCopiesOfABusyFirstPassCountTowardTheDeletionLimit(t *testing.T) {
 	writes.Store(0)
 	mustSucceed(t, os.Remove(filepath.Join(b.Src, "d", "1")))
 	aged(t)
-	out, _ := b.Run(exitcode.OK, "migrate", b.Src, b.Dst, "--dry-run")
+	out, _ := b.Run(exitcode.OK, "migrate", b.Src, b.Dst, "--dry-run", "--max-delete", "1%")
 	output.Contains(t, "the plan beyond the limit", out, "plan only", "would be deleted only if you approve")
 	out, _ = b.Run(exitcode.OK, "migrate", b.Src, b.Dst, "--set", "delete.max_share=20%", "--final", "--yes",
 		"-o", filepath.Join(b.Dir, "report.html"))
@@ -173,10 +173,10 @@ func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
 	mustSucceed(t, old.Delete(ctx, "one", "a", ""))
 	mustSucceed(t, old.Delete(ctx, "two", "a", ""))
 	report := filepath.Join(b.Dir, "report.html")
-	final := []string{"migrate", from, to, "--final", "-o", report}
+	final := []string{"migrate", from, to, "--final", "-o", report, "--set", "delete.strict=true"}
 	b.Run(exitcode.Failed, append(final, "--yes")...)
 	planned, log := b.Run(exitcode.OK, append(final, "--dry-run")...)
-	output.Contains(t, "the warning", log, "will delete nothing there and fail", "delete.max=1 ")
+	output.Contains(t, "the warning", log, "will delete nothing there and fail", "--max-delete 1000")
 	result, _ := b.Run(exitcode.Failed, append(final, "--yes")...)
 	const share = "1 object would be deleted, which exceeds the delete.max_share limit of 1% of 2 counted objects; 1 other object would stay"
 	output.Contains(t, "the plan", planned, share,
@@ -185,7 +185,7 @@ func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
 
 	onTerminal(b, strings.NewReader("y\nn\n"))
 	b.Run(exitcode.Failed, final...)
-	onTerminal(b, strings.NewReader("y\ny\ny\n"))
+	onTerminal(b, strings.NewReader("y\ny\ny\ny\n"))
 	out, log = b.Run(exitcode.OK, final...)
 	output.Contains(t, "the plan", out, "1 would be deleted only with your approval (1 of ")
 	output.Contains(t, "the result", out, "keep the source until you have dealt with what stays behind")

@@ -64,6 +64,7 @@ var obstacles = map[string]obstacle{
 		code:  exitcode.Differs, want: "to copy the missing and different objects again",
 	},
 	"too many deletes": {
+		set:   []string{"delete.max_share=1%"},
 		after: func(b *treetest.Bench) { removeFromSource(b, "d/1") },
 		code:  exitcode.Failed, want: "if the source is complete",
 	},

@@ -10,8 +10,10 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
+	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 
 // NewMove returns the `brigade move` command.
@@ -41,7 +43,7 @@ Exit codes:
   brigade move s3://logs /mnt/cold/logs --min-age 90d --every 24h --yes`,
 	}
 	f := &importFlags{command: moveCommand}
-	(&app{env}).runsJob(cmd, f, "type", "settle", "delete-excluded", "trash")
+	(&app{env}).runsJob(cmd, f, "type", "settle", "max-delete", "delete-excluded", "trash")
 	f.RegisterMove(cmd)
 	acceptRecursive(cmd)
 	cmd.Flag("prune-dirs").Usage = "remove the directories in SRC that moving has emptied"
@@ -113,4 +115,13 @@ func (a *app) confirmMove(ctx context.Context, f *importFlags, j *conf.Job, im *
 		return exitcode.FatalError(errors.New("nothing was copied or deleted; --dry-run shows what would be moved"))
 	}
 	return nil
+}
+
+// warnReserved warns about the objects that a move has left in a directory with the name of its backup
+// directory, if --quiet hides the report.
+func (c *console) warnReserved(result *importer.Result) {
+	if n := result.Summary.Filtered[filter.ReservedKey]; n > 0 && c.flags.quiet && result.Job.Limits.Move {
+		c.Warnf("%s not moved, because the source has a directory with the name of the backup directory; "+
+			"choose another backup directory", display.Plural(n, "object was", "objects were"))
+	}
 }

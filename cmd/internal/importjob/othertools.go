@@ -21,27 +21,21 @@ func (f *importFlags) otherTool(j *conf.Job, args []string) string {
 	return j.Filter.Patterns
 }
 
-// hasOwnLimits reports whether the user has set any deletion limit.
-func hasOwnLimits(j *conf.Job) bool {
-	return j.Written("delete.max") || j.Written("delete.max_share") || j.Written("delete.allowance")
-}
-
-// maxDeletions is the largest value of delete.max.
-const maxDeletions = 1 << 53
-
 // liftLimits replaces the default deletion limits for a line of another tool, which has none. Only a
 // deletion of more than 1000 objects and more than half of all objects still needs approval. The keys
 // do not count as written, so the user can give that approval on a terminal.
 func liftLimits(j *conf.Job) {
-	if !hasOwnLimits(j) {
-		j.Delete.Max, j.Delete.MaxShare, j.Delete.Allowance = maxDeletions, "50%", 1000
+	if !j.HasOwnDeleteLimits() {
+		j.Delete.Max, j.Delete.Allowance = conf.MaxDeletions, fsm.WideDeleteAllowance
+		j.Delete.MaxShare = fmt.Sprint(fsm.WideDeletePercent, "%")
 	}
 }
 
 // noteLiftedLimits says that liftLimits has changed the limits in j. The dialect may come from a
 // variable that the user has forgotten.
 func (a *app) noteLiftedLimits(f *importFlags, j *conf.Job) {
-	if f.tool != "" && j.Delete.Max == maxDeletions && !f.json && !f.quiet {
+	lifted := f.tool != "" && j.Delete.Max == conf.MaxDeletions && !j.HasOwnDeleteLimits()
+	if lifted && !f.json && !f.quiet {
 		_, _ = fmt.Fprintf(a.Err, "the default deletion limits are lifted, because the dialect is %s (--patterns or BRIGADE_PATTERNS)\n", f.tool)
 	}
 }

@@ -64,7 +64,7 @@ func TestLiftedLimitsStillStopACatastrophe(t *testing.T) {
 		{"delete", b.Dst, "--patterns", "rclone", "--exclude", "a"},
 	} {
 		out, errs := b.Run(exitcode.Failed, line...)
-		output.Contains(t, fmt.Sprint(line), out+errs, "nothing was deleted", "50%", "--set delete.max=1001")
+		output.Contains(t, fmt.Sprint(line), out+errs, "nothing was deleted", "50%", "--max-delete 6000")
 		out, errs = b.Run(exitcode.OK, slices.Concat(line, []string{"--exclude", "0", "--dry-run"})...)
 		if strings.Contains(out+errs, "delete.max") {
 			t.Errorf("a dry run of %q for 1000 objects names a limit, want none:\n%s%s", line, out, errs)

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -84,7 +85,7 @@ an object that changes in the meantime.
 On a terminal, rm shows the objects and asks for confirmation. --yes skips the
 question. Without a confirmation, nothing is deleted if there are more objects
 than delete.max (1000) or delete.max_share (1% of LOCATION). To raise these
-limits, use --set.
+limits, use --max-delete.
 
 With --patterns rclone, aws or mc, and no limit of your own, these limits are
 lifted: only deleting over 1000 objects and over 50% needs confirmation.
@@ -97,9 +98,9 @@ Exit codes:
   130  interrupted`,
 		Example: `  brigade rm s3://archive/notes.txt
   brigade rm s3://archive/logs --min-age 90d --dry-run
-  brigade rm -r s3://archive/tmp --yes --set delete.max_share=100%`,
+  brigade rm -r s3://archive/tmp --yes --max-delete unlimited`,
 	}
-	r.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"set", "verbose", "dry-run", "yes", "quiet", "src-sse-c-key"}), r.run)
+	r.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"set", "max-delete", "verbose", "dry-run", "yes", "quiet", "src-sse-c-key"}), r.run)
 	cmd.PreRunE = func(*cobra.Command, []string) error { return cmp.Or(r.checkRepeats(), r.takeLimits()) }
 	cmd.Flags().BoolVarP(&r.recursive, "recursive", "r", false, "delete all objects under LOCATION")
 	cmd.Flag("dry-run").Usage = "show what would be deleted, without deleting anything"
@@ -121,6 +122,9 @@ func (r *remover) checkRepeats() error {
 // takeLimits moves the deletion limits from --set to r.limits. It rejects the keys that rm would ignore,
 // such as delete.trash.
 func (r *remover) takeLimits() error {
+	if err := r.flags.ExpandMaxDelete(); err != nil {
+		return exitcode.UsageError(err)
+	}
 	r.limits = conf.New("command line")
 	var rest []string
 	for _, assignment := range r.flags.Set {
@@ -220,7 +224,7 @@ func (r *remover) remove(ctx context.Context, j *conf.Job, at *browse.Location, 
 		}
 	case limit != "":
 		_, _ = fmt.Fprintf(r.Err, "if these objects should be deleted, run %s\n",
-			r.CommandWith("--set", fmt.Sprintf("delete.max=%d", result.Selected), "--set", "delete.max_share=100%"))
+			r.CommandWith("--max-delete", fmt.Sprint(migration.LastingDeleteMax(result.Selected))))
 		return cmp.Or[error](r.printResult(result, ""), &exitcode.Error{Code: exitcode.Failed, Err: fmt.Errorf("nothing was deleted: %s", limit)})
 	}
 	err := at.Remove(ctx, plan, func(o *store.Object, err error) {

@@ -33,8 +33,8 @@ confirmation, after the copying has finished. --yes skips the question.
 
 Nothing is deleted if an object failed, if SRC is empty, or if the deletions
 exceed delete.max (1000 objects) or delete.max_share (1% of DST). To go beyond
-these limits, confirm the list on a terminal, or raise them with --set. Objects
-that the filters exclude are kept.
+these limits, confirm the list on a terminal, or set --max-delete. Objects that
+the filters exclude are kept.
 
 With --patterns rclone, aws or mc, and no limit of your own, these limits are
 lifted: only deleting over 1000 objects and over 50% needs confirmation.
@@ -47,7 +47,7 @@ Exit codes:
   130  interrupted`,
 		Example: `  brigade sync ./photos s3://archive/photos --dry-run
   brigade sync ./photos s3://archive/photos
-  brigade sync ./site s3://www --yes --set delete.max_share=20%
+  brigade sync ./site s3://www --yes --max-delete 500
   brigade sync /data /mnt/backup --trash .trash`,
 	}
 	(&app{env}).runsJob(cmd, &importFlags{command: syncCommand}, "type")
@@ -98,7 +98,7 @@ func (a *app) excessPrompt(f *importFlags, j *conf.Job) func(context.Context, *i
 // mayExceedLimits reports whether the user can approve deletions that exceed the limits. A limit that
 // the user has chosen is final.
 func (a *app) mayExceedLimits(j *conf.Job) bool {
-	if hasOwnLimits(j) || !a.Terminals.Err {
+	if j.HasOwnDeleteLimits() || !a.Terminals.Err {
 		return false
 	}
 	in, err := a.Keyboard()
@@ -153,15 +153,4 @@ func (a *app) ask(ctx context.Context, in io.Reader, question string) (bool, err
 		_, _ = fmt.Fprintln(a.Err)
 		return false, context.Cause(ctx)
 	}
-}
-
-// printRaiseLimits prints the command that carries out deletions that exceeded the limits. That
-// command still cannot delete more objects than this pass selected.
-func (c *console) printRaiseLimits(p *render.Printer, result *importer.Result) {
-	if c.flags.command != syncCommand || result.NeededDeleteMax() == 0 {
-		return
-	}
-	p.Line("")
-	p.Line("if the source is complete and these objects should be deleted, run %s",
-		c.CommandWith("--set", fmt.Sprintf("delete.max=%d", result.NeededDeleteMax()), "--set", "delete.max_share=100%"))
 }

@@ -61,20 +61,13 @@ func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job, im 
 	if j.Delete.Excluded {
 		which += " or that the filters exclude"
 	}
-	limits := fmt.Sprintf("The limits are %s and %s of the destination", display.Plural(j.Delete.Max, "object", "objects"), j.Delete.MaxShare)
-	if n := j.Delete.Allowance; n > 0 {
-		limits = fmt.Sprintf("The limit is the larger of %s and %s of the destination", display.Plural(n, "object", "objects"), j.Delete.MaxShare)
-		if j.Delete.Max < maxDeletions {
-			limits += fmt.Sprintf(", but at most %d,", j.Delete.Max)
-		}
-	}
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
 	if err := im.CheckKeys(stop.Soft); err != nil {
 		return exitcode.FatalError(err)
 	}
 	yes, err := a.ask(stop.Soft, in, fmt.Sprintf("Whenever sync --watch finds destination objects %s,\nit will %s without asking again.\n"+
-		"%s in 24 hours%s. Start?", which, action, limits, scope))
+		"%s in 24 hours%s. Start?", which, action, limitsText(j.Delete), scope))
 	switch {
 	case err != nil:
 		return exitcode.Reported(exitcode.Interrupted)
@@ -82,4 +75,19 @@ func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job, im 
 		return exitcode.FatalError(errors.New("nothing was copied or deleted; brigade copy --watch follows changes without deleting"))
 	}
 	return nil
+}
+
+// limitsText describes the deletion limits, as the start of a sentence.
+func limitsText(d fsm.DeleteSpec) string {
+	switch counted := d.Max < conf.MaxDeletions; {
+	case d.Allowance > 0:
+		text := fmt.Sprintf("The limit is the larger of %s and %s of the destination", display.Plural(d.Allowance, "object", "objects"), d.MaxShare)
+		if counted {
+			text += fmt.Sprintf(", but at most %d,", d.Max)
+		}
+		return text
+	case counted:
+		return fmt.Sprintf("The limits are %s and %s of the destination", display.Plural(d.Max, "object", "objects"), d.MaxShare)
+	}
+	return fmt.Sprintf("The limit is %s of the destination", d.MaxShare)
 }

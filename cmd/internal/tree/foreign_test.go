@@ -14,7 +14,6 @@ func TestForeignFlagsNameTheirEquivalents(t *testing.T) {
 	b := treetest.NewBench(t)
 	for line, want := range map[string]string{
 		"ctl add a b -u":             "unknown shorthand flag: 'u' in -u; use --update",
-		"ctl add a b --max-delete=5": "use --set delete.max=VALUE",
 		"ctl add a b --fast-list":    "omit it",
 		"ctl add a b --acl private":  "add ?acl=VALUE to the location",
 		"copy a b --one-file-system": "mount points",

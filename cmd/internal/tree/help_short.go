@@ -28,7 +28,7 @@ func commonFlags(cmd *cobra.Command) string {
 	case "copy":
 		return transfer + "checksum create-bucket all-buckets watch"
 	case "sync":
-		return transfer + "checksum trash watch yes"
+		return transfer + "checksum max-delete trash watch yes"
 	case "move":
 		return transfer + "min-age prune-dirs watch yes"
 	case "import":
@@ -42,7 +42,7 @@ func commonFlags(cmd *cobra.Command) string {
 	case "plan":
 		return "prices rate verbose include exclude delete all-buckets set"
 	case "ctl add":
-		return "dry-run plan id every watch include exclude bandwidth set yes"
+		return "dry-run plan id every watch include exclude max-delete bandwidth set yes"
 	case "ls":
 		return "long dirs all-buckets " + filters
 	case "size":

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync/atomic"
@@ -123,12 +124,23 @@ func (im *Importer) waitConfirming() (*fsm.Job, error) {
 	}
 }
 
-// NeededDeleteMax returns the delete.max that permits the deletions which only their limits prevented,
-// or 0 if there are none. For a parent, that is the largest number in any bucket.
-func (r *Result) NeededDeleteMax() int64 {
-	var jobs []*fsm.Job
+// HeldDeletions returns why the pass has not deleted what it selected, if nothing else went wrong in it.
+// Otherwise it returns "". For a parent, it gives the reason of the first such bucket.
+func (r *Result) HeldDeletions() string {
+	var reasons []string
 	for _, part := range audit.PartsOf(r.Job, r.im.engine.buckets(r.Job)) {
-		jobs = append(jobs, part.Job)
+		switch j := part.Job; {
+		case j.State != fsm.Failed:
+		case !j.Limits.Delete.Apply, j.Counts.Failed+j.Counts.Changed+j.Counts.Conflicts+j.TasksLost > 0 || j.SparesAll() == "":
+			return ""
+		case r.Job.IsParent():
+			reasons = append(reasons, "nothing was deleted in bucket "+part.Bucket+": "+j.SparesAll())
+		default:
+			reasons = append(reasons, "nothing was deleted: "+j.SparesAll())
+		}
 	}
-	return migration.NeededDeleteMax(jobs)
+	if len(reasons) > 1 {
+		return fmt.Sprintf("%s (%d buckets have such deletions)", reasons[0], len(reasons))
+	}
+	return cmp.Or(reasons...)
 }

@@ -16,6 +16,8 @@ type Remedy struct {
 	// Text states the problems, and ends with the condition under which the remedy is right.
 	Text string
 	Set  []string // the job keys to change, as KEY=VALUE
+	// MaxDelete is the number of deletions that the limits must allow, or 0 if they need no change.
+	MaxDelete int64
 	// Release is set if the remedy gives up objects that applications may have written. That takes the
 	// releases in Commands, and a pass without migration.keep_newer.
 	Release  bool
@@ -63,6 +65,9 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 	if j.IsMigration() || j.Watching() {
 		a.leftOut()
 		a.heldDeletions()
+	} else if n := NeededDeleteMax(a.parts); n > 0 && !a.Release {
+		a.add(excessCondition)
+		a.MaxDelete = LastingDeleteMax(n)
 	}
 	if a.problems == nil && step != Blocked {
 		return nil
@@ -275,6 +280,9 @@ func recentDeletions(j *fsm.Job) (n int64) {
 	return n
 }
 
+// excessCondition is the condition under which the limits should be raised.
+const excessCondition = "if the source is complete and these objects should be deleted"
+
 // emptyListing is a part of the error of a change whose deletion has found the source empty.
 const emptyListing = "the listing is now empty"
 
@@ -318,14 +326,41 @@ func (a *advisor) heldDeletions() {
 	case emptied:
 		a.add("the source, or one of its buckets, is empty; if that is right, and the copies should be deleted too", "delete.allow_empty=true")
 	case held > 0 && !a.Release:
-		a.add("if the source is complete and these objects should be deleted")
+		a.add(excessCondition)
 	}
 	if n := max(held, a.deletions); n > 0 {
-		if n > j.Limits.Delete.Max || !j.Watching() { // The limit of a watching job also applies to later changes.
-			a.Set = append(a.Set, fmt.Sprintf("delete.max=%d", n))
+		a.MaxDelete = LastingDeleteMax(n)
+		if j.IsMigration() { // The limit will also apply to its own copies.
+			a.MaxDelete = max(a.MaxDelete, fsm.WideDeleteAllowance)
 		}
-		a.Set = append(a.Set, "delete.max_share=100%")
+		if limit := j.Limits.Delete.Max; j.Watching() && limit < unlimitedDeletions { // Later changes may need the rest.
+			a.MaxDelete = max(a.MaxDelete, limit)
+		}
 	}
+}
+
+const (
+	unlimitedDeletions = 1 << 53 // the largest value of delete.max
+	minAdvisedMax      = 100
+	deletionsHeadroom  = 5 // how many times more objects a later run may delete
+)
+
+// LastingDeleteMax returns the limit to advise for a run that has to delete n objects. It is a round number
+// with room for later runs, because users put it into their scripts.
+func LastingDeleteMax(n int64) int64 {
+	needed, step := n*deletionsHeadroom, int64(minAdvisedMax)
+	for step*10 < needed {
+		step *= 10
+	}
+	return (needed + step - 1) / step * step
+}
+
+// Assignments returns all job keys that the remedy changes, as KEY=VALUE.
+func (r *Remedy) Assignments() []string {
+	if r.MaxDelete == 0 {
+		return r.Set
+	}
+	return append(slices.Clip(r.Set), fmt.Sprint("delete.max=", r.MaxDelete), "delete.max_share=100%")
 }
 
 // NeededDeleteMax returns the delete.max that permits the deletions which only their limits prevented in

@@ -60,3 +60,11 @@ func TestStricterLocksCanBeAccepted(t *testing.T) {
 		t.Errorf("RemedyFor() = %+v, want only preserve.object_lock=false", r)
 	}
 }
+
+func TestLastingDeleteMax(t *testing.T) {
+	for n, want := range map[int64]int64{1: 100, 20: 100, 21: 200, 200: 1000, 1001: 6000, 123_456: 700_000} {
+		if got := LastingDeleteMax(n); got != want {
+			t.Errorf("LastingDeleteMax(%d) = %d, want %d", n, got, want)
+		}
+	}
+}

@@ -49,6 +49,9 @@ func (d *Deletions) IsZero() bool { return d.counts.ToDelete == 0 && d.Objects =
 
 // visit counts one key from the source or destination.
 func (d *Deletions) visit(k transfer.Preview) {
+	if k.OwnCopy {
+		d.counts.OwnToDelete++
+	}
 	switch {
 	case k.ToDelete && k.Kept != "":
 		d.counts.ToDelete++

@@ -38,6 +38,9 @@ func (svc *Service) specOf(j *conf.Job, sides job.Sides) fsm.Spec {
 		spec.Migration = j.WithoutPresetMigration()
 		j.DropPresetQuestions(&spec.Buckets)
 	}
+	if j.PresetStrict() && svc.Machine.Level() < 5 {
+		spec.Delete.Strict = false
+	}
 	if spec.Source.Remote != "" {
 		spec.Source.RemoteStore = remoteservice.StoreOf(svc.Env.Stores, sides.Source.At)
 	}

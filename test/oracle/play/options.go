@@ -175,6 +175,16 @@ func (w *world) deleteLimits() (share string, allowance int) {
 	return "100%", 0
 }
 
+// deleteLimitFlags returns deleteLimits as flags or, for some seeds, a form of --max-delete that also
+// permits every deletion.
+func (w *world) deleteLimitFlags() []string {
+	if w.Seed%3 == 1 {
+		return []string{"--max-delete=" + []string{"1000", "100%", "unlimited"}[w.Seed/3%3]}
+	}
+	share, allowance := w.deleteLimits()
+	return []string{"--set=delete.max_share=" + share, fmt.Sprint("--set=delete.allowance=", allowance)}
+}
+
 // flags returns the current options as flags of import.
 func (w *world) flags() ([]string, error) {
 	o := w.options
@@ -222,8 +232,7 @@ func (w *world) flags() ([]string, error) {
 		}
 	}
 	if o.has(Delete) {
-		share, allowance := w.deleteLimits()
-		flags = append(flags, "--set=delete.max_share="+share, fmt.Sprint("--set=delete.allowance=", allowance))
+		flags = append(flags, w.deleteLimitFlags()...)
 		add("--delete-excluded", "", DeleteExcluded)
 		add("--prune-dirs", "", PruneDirs)
 	} else if o.has(Trash) {

@@ -116,7 +116,7 @@ AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= given '[12]' ctl edit u $D -f u.yaml; 
 
 ## a migration on a node
 node
-ok ctl add src dst --id j --set preset=migrate --yes $D; reaches succeeded; rm src/a.log; sleep .3
+ok ctl add src dst --id j --set preset=migrate --max-delete 1% --yes $D; reaches succeeded; rm src/a.log; sleep .3
 given '[134]' ctl cutover j --step stopped $D; given 0 ctl status j $D
 from jobstatus/migration.go; run 'brigade ctl edit [^,]*'; from jobstatus/migration.go; run 'brigade ctl cutover [^,]*'; holds dst keep.db sub/b.log
 

@@ -67,6 +67,8 @@ answer=n given 1 move src dst; add --dry-run; prints a.log; holds src $all
 synced='diff -r src dst &>.diff'
 answer=n given 1 sync src dst --watch; stop=$synced code='*' run 'brigade copy --watch' src dst; holds dst $all
 extra; given 2 sync src dst --watch --set delete.max_share=100%; add --dry-run; prints extra; stop=$synced code='*' add --yes; holds dst $all
+fresh; stop='[[ -e dst/a.log ]] && grep -q "in sync" .out && rm -f src/a.log && grep -q "a higher" .out' given '*' sync src dst --watch --yes
+stop=$synced code='*' add 'a higher (--max-delete)' 5; holds dst keep.db sub/b.log
 fresh; given 2 check src dst --repair --set watch=true; stop=$synced code='*' run 'run (.*)' src dst; holds dst $all
 fresh; given 2 copy src dst --watch --min-age 1h; stop=$synced code='*' add '--set .*=1h'; holds dst $all
 fresh; given 0 copy src dst --set schedule.every=1h; rm -r dst; stop=$synced code='*' add --follow; holds dst $all
@@ -81,7 +83,7 @@ fresh; given 2 migrate src dst --yes -o report.html; add --final; test -s report
 given '[12]' migrate src dst --yes --watch; swap 'use (--final)'; prints 'safe to switch'
 fresh; given 0 migrate src dst --yes; add 'finish with (--final)'; prints 'safe to switch'
 fresh; given 2 migrate src dst --final; add --yes; holds dst $all
-extra; given 0 migrate src dst --yes --dry-run; swap 'add (--set .*%)'; holds dst $all
+extra; given 0 migrate src dst --yes --dry-run; swap 'add (--max-delete [0-9]+)'; holds dst $all
 
 ## buckets
 servers old new

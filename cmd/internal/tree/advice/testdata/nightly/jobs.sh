@@ -3,7 +3,7 @@ node
 migration() { JOB=$1; fresh; ok ctl add src $1 --id $1 --set preset=migrate --set retries=0 --yes $D "${@:2}"; reaches succeeded; }
 migration a --set delete.mode=off; touch src/z; mkdir a/z; touch a/z/y; given 3 ctl cutover a --step stopped $D
 from cutover_wait.go; run 'see (brigade ctl errors [^,]*), fix'; prints z; rm -r a/z; again; holds a $all z
-migration b; rm src/a.log; sleep 3; given 3 ctl cutover b --step stopped $D; from cutover_wait.go; run 'see (brigade ctl status [^,]*), fix'; prints delete.max
+migration b --max-delete 1%; rm src/a.log; sleep 3; given 3 ctl cutover b --step stopped $D; from cutover_wait.go; run 'see (brigade ctl status [^,]*), fix'; prints delete.max
 migration c --set versions=current --set compare=mtime; echo A.LOG >c/a.log; touch -r src/a.log c/a.log; given 4 ctl cutover c --step stopped $D
 from cutover_wait.go; run 'see (brigade ctl report [^;]*)'; prints a.log
 migration d; rm src/a.log; sleep 3; ok ctl run d $D; reaches failed; given 0 ctl status d $D
