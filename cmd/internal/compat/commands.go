@@ -112,7 +112,8 @@ func (l *line) chooseCommand() (string, error) {
 			return "", err
 		}
 	} else if l.dialect == "" && l.tool == 0 && slices.Contains([]string{"sync", "move", "moveto"}, l.verb) {
-		if err := l.checkVariables(); err != nil && (l.changed || l.verb != "sync") {
+		mayBeRclones := l.changed || l.verb != "sync" || l.has("max-delete")
+		if err := l.checkVariables(); err != nil && mayBeRclones {
 			return "", err
 		} else if err != nil { // This line has always run.
 			l.warnings = append(l.warnings, err.Error())

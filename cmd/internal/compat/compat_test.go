@@ -60,6 +60,7 @@ func TestTranslate(t *testing.T) {
 		"copy a b --ignore-existing --size-only -I":    "copy a b --compare=missing",
 		"copy a b --size-only=false --stats 1s":        "copy a b",
 		"copy a b --max-delete 5":                      "copy a b",
+		"sync a b --max-delete 5 --set-tag a=b":        "sync a b --max-delete 5 --set-tag a=b",
 		"sync a b --max-delete 0":                      "sync a b --max-delete 0",
 		"check a b --size-only":                        "check a b --verify=size",
 		"sync a b --max-delete 5":                      "sync a b --max-delete 5",

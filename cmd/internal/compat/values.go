@@ -88,7 +88,6 @@ func (l *line) adaptMaxDelete() error {
 	if !l.has("max-delete") {
 		return nil
 	}
-	l.changed = true // rclone's variables may be meant for this line.
 	switch isZero := l.own["max-delete"] == "0"; {
 	case l.neverDeletes():
 		l.drop("max-delete")
