@@ -66,7 +66,7 @@ func TestAdvisedLimitKeepsWorking(t *testing.T) {
 	if d := b.Document(exitcode.OK, append(sync, "--max-delete", "50%")...); d.ID != held.ID || d.Pass != held.Pass+6 {
 		t.Errorf("other limits ran pass %d of %s, want pass %d of %s", d.Pass, d.ID, held.Pass+6, held.ID)
 	}
-	expire(b, "6", "7")
+	removeFromSource(b, "6", "7")
 	line := oneLine(b, exitcode.Failed, append(sync, "--max-delete", "unlimited")...)
 	output.Contains(t, "an empty source", line, "no objects at the source", "delete.allow_empty")
 	wantTree(b, "6", "7")
