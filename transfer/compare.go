@@ -333,7 +333,8 @@ func (t *taskRun) compareContentByStat(
 	// The listings may have been enough for the content, but a list cut does not record that.
 	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found) || t.job.RecordMD5 ||
 		t.job.Compare == "default" && t.provenEarlier(src, &found)
-	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !unverified {
+	listingsSuffice := onlyProperties || t.awaitsSighting(&found)
+	if listingsSuffice && t.objects.compareByRule(src, &found) == compare.Equal && !unverified {
 		return compare.Equal, check, &found, nil
 	}
 	if t.policy.hashesFiles && t.job.stores().HoldsOtherType(src, &found) {

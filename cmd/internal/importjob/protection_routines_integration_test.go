@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -102,7 +103,7 @@ func TestMovedObjectThatWasReadBack(t *testing.T) {
 	}
 }
 
-func TestEqualSizeAndTimeDoNotEndProtection(t *testing.T) {
+func TestEqualSizeDoesNotEndProtection(t *testing.T) {
 	t.Parallel()
 	b := moveBench(t)
 	moveInto(b, b.Dst, "name")
@@ -154,4 +155,28 @@ func TestMovedObjectsStayProtectedAfterAMigration(t *testing.T) {
 	}
 	quietNight(b, data, renamed)
 	wantFile(b, "kept", "only")
+}
+
+func TestDeletionsWaitOnlyWhileAMoveIsAtWork(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Write("kept", "x")
+	writeFile(n.Bench, filepath.Join(n.Dst, "stray"), "x")
+	writeFile(n.Bench, filepath.Join(n.Dir, "inbox", "young"), "x")
+	time.Sleep(300 * time.Millisecond) // Only then is the stray file visibly older than the move.
+	n.Run(exitcode.OK, "ctl", "set", "allow_move=on")
+	n.Run(exitcode.OK, "ctl", "add", filepath.Join(n.Dir, "inbox"), n.Dst, "--id", "m", "--yes",
+		"--set", "move.enabled=true", "--set", "move.min_age=5m")
+	n.Eventually("the move has begun", func() bool { return n.Status("m").Pass == 1 })
+	n.Run(exitcode.OK, "ctl", "add", n.Src, n.Dst, "--id", "s", "--yes", "--set", "delete.mode=apply", "--set", "delete.max_share=100%")
+	if out, log := n.Run(exitcode.Differs, "ctl", "status", "s", "--watch"); !strings.Contains(out+log, "at work") {
+		t.Errorf("ctl status printed %s, want it to name the move as the cause", out+log)
+	}
+	wantFile(n.Bench, "stray", "x")
+
+	n.Run(exitcode.OK, "ctl", "pause", "m")
+	n.Run(exitcode.OK, "ctl", "run", "s")
+	n.Eventually("the second pass has begun", func() bool { return n.Status("s").Pass == 2 })
+	n.Run(exitcode.OK, "ctl", "status", "s", "--watch")
+	wantFile(n.Bench, "stray", "")
 }
