@@ -238,7 +238,20 @@ func jobLine(j *client.Job) string {
 	case render.WaitText(j) != "":
 		line += "; waiting: " + render.WaitText(j)
 	}
-	return line
+	return line + withheldText(j)
+}
+
+// withheldText returns the end of the line of a finished job from which a switch or a move has withheld work, or "".
+func withheldText(j *client.Job) string {
+	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtMoving)
+	if d == nil || !jobstatus.IsOver(j) {
+		return ""
+	}
+	remedy := d.Remedy
+	if r := j.Remedy; r != nil && d.Code == fsm.DoubtConflicts {
+		remedy = r.Text + ", run " + strings.Join(r.Commands, ", then run ")
+	}
+	return display.Printable("; not proven: " + d.Text + "; " + remedy)
 }
 
 // workLine summarizes a job's pass and its watch in one line.
