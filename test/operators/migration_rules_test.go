@@ -4,6 +4,8 @@ package operators
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -37,10 +39,28 @@ func (m *world) run(k *task) {
 // dueDeletions returns the paths that a successful sync must delete.
 func (m *world) dueDeletions(k *task) []string {
 	return slices.DeleteFunc(k.scope(), func(path string) bool {
+		if m.mayBeUnmounted(k, path) {
+			return true
+		}
 		c := k.to.cells[path]
 		return k.verb != "sync" || c.content == "" || k.from.cells[path].content != "" ||
 			c.mayBind(k) || c.shelved || time.Since(c.changed) < quietPeriod || m.isShared(k, path)
 	})
+}
+
+// mayBeUnmounted reports whether the source directory of a path is empty, and has not changed since the object
+// was copied. docs/reference/deletion.md takes that for a disk that is not mounted.
+func (m *world) mayBeUnmounted(k *task, path string) bool {
+	if m.layout != directories {
+		return false
+	}
+	for dir := filepath.Dir(m.url(k.from, path)); ; dir = filepath.Dir(dir) {
+		if info, err := os.Stat(dir); err == nil {
+			entries, err := os.ReadDir(dir)
+			must(m.t, err)
+			return len(entries) == 0 && info.ModTime().Before(k.to.cells[path].changed)
+		}
+	}
 }
 
 func (m *world) isShared(k *task, path string) bool {
