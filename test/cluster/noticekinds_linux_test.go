@@ -195,6 +195,8 @@ func (s *scene) jobLags(t *testing.T) {
 	}
 	behind.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.HeadObject, s3op.PutObject}, Fault: faults.Fault{Latency: 5 * time.Second}})
 	s.nodes[0].must(t, "ctl", "add", behind.telling(t, 100, "watch: {source: webhook, max_lag: 1s}"))
+	leader, _ := s.leader(t)
+	leader.waitSaid(t, "pass started", "job="+behind.id) // An earlier change does not always cause a lag.
 	s.nodes[0].must(t, "ctl", "changes", behind.id, keys)
 	s.wants(t, notify.JobLagging, behind.id)
 	s.nodes[0].must(t, "ctl", "pause", behind.id)
