@@ -15,7 +15,7 @@ import (
 
 // A proxy may limit the size or the duration of a request. Some respond with 413, and others drop the
 // connection or respond with 502 or 504. A copy then falls back on parts of the default size, which
-// changes its ETag.
+// changes its ETag. If those are rejected as too large, it uses parts of Tuning.PartMin.
 
 const (
 	// maxBreaks is the number of broken attempts after which an object is no longer sent in one request.
@@ -103,9 +103,9 @@ func isBroken(err error) bool {
 	return store.ClassOf(err) == store.Transient && !request.IsAborted(err)
 }
 
-// mayShrink reports whether a request of the given size can be replaced by parts of the default size.
+// mayShrink reports whether a request of the given size can be replaced by smaller parts.
 func (c *copier) mayShrink(size int64) bool {
-	if size <= c.engine.Tuning.PartSize || c.src.OneStream {
+	if size <= c.engine.Tuning.PartMin || c.src.OneStream {
 		return false
 	}
 	_, hasParts := c.job.Destination.(store.MultipartUploader)
@@ -182,31 +182,54 @@ func (c *copier) inheritsUpload() bool {
 	return !c.resumed && slices.ContainsFunc(c.task.Uploads, func(u Upload) bool { return u.Key == c.key })
 }
 
-// mayShrinkParts reports whether the upload can use smaller parts than those of plan.
-func (m *multipart) mayShrinkParts(plan partPlan) bool {
-	return m.serverSideBy == nil && !m.smallParts && m.mayShrink(plan.part)
+// smallerPart returns the next value of m.reducedPart that gives smaller requests than plan, or 0 if
+// there is none.
+func (m *multipart) smallerPart(plan partPlan) int64 {
+	if m.serverSideBy != nil || !m.mayShrink(plan.requestSize()) {
+		return 0
+	}
+	tuning, bounds := &m.engine.Tuning, m.job.partBounds(m.uploader)
+	for _, part := range []int64{m.defaultPart(), tuning.PartMin} {
+		bounds.chosen = part
+		if bounds.choose(plan.size, tuning) < plan.requestSize() {
+			return part
+		}
+	}
+	return 0
 }
 
-// avoidOversizeParts selects small parts if the source's are known to be too large.
+// avoidOversizeParts reduces the part size for as long as it is known to be too large.
 func (m *multipart) avoidOversizeParts() {
-	plan, err := m.planNew()
-	m.smallParts = err == nil && m.mayShrinkParts(plan) && m.form.learned.size.excludes(plan.part)
+	for {
+		plan, err := m.planNew()
+		if err != nil {
+			return // The upload reports it.
+		}
+		part := m.smallerPart(plan)
+		if part == 0 || !m.form.learned.size.excludes(plan.requestSize()) {
+			return
+		}
+		m.reducedPart = part
+	}
 }
 
-// shrinkParts reports whether an upload that has ended with err should start over with small parts, and
+// shrinkParts reports whether an upload that has ended with err should start over with smaller parts, and
 // selects them.
 func (m *multipart) shrinkParts(err error) bool {
-	if !m.mayShrinkParts(m.plan) {
+	part := m.smallerPart(m.plan)
+	if part == 0 {
 		return false
 	}
-	limit := &m.form.learned.size
+	limit, size := &m.form.learned.size, m.plan.requestSize()
+	onlyForETag := m.job.keepsETags() && size > m.engine.Tuning.PartSize
 	switch {
 	case err == nil:
-		limit.noteSuccess(m.plan.part)
+		limit.noteSuccess(size)
 	case operationOf(err) != "upload part":
-	case isTooLarge(err), m.job.keepsETags() && isBroken(err):
-		limit.noteFailure(m.plan.part, err)
-		m.smallParts = true
+	case isTooLarge(err), onlyForETag && isBroken(err):
+		limit.noteFailure(size, err)
+		m.reducedPart = part
+		return true
 	}
-	return m.smallParts
+	return false
 }

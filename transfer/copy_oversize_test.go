@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -89,5 +90,46 @@ func TestSizeLimitIsTestedAgain(t *testing.T) {
 	l.noteSuccess(100)
 	if l.excludes(100) {
 		t.Error("excludes(100) = true after such a request has succeeded, want false")
+	}
+}
+
+// limitedRequests is a destination that rejects content of more than limit bytes.
+type limitedRequests struct {
+	memMultipart
+	limit int64
+}
+
+func (s limitedRequests) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
+	if body.Size > s.limit {
+		return store.Object{}, errStatus413
+	}
+	return s.memMultipart.Put(ctx, key, body, opts)
+}
+
+func (s limitedRequests) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
+	if body.Size > s.limit {
+		err := *errStatus413
+		err.Op = "upload part"
+		return store.Part{}, &err
+	}
+	return s.memMultipart.UploadPart(ctx, key, id, n, body)
+}
+
+func TestLimitBelowTheDefaultPartSize(t *testing.T) {
+	for _, size := range []int{80, 100, 500, 1500} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			src, dst := newMemStore(), newMemStore()
+			b := newCopyBench(t, src, limitedRequests{memMultipart{dst}, 40})
+			b.n.Tuning.PartMin = 30
+			var before int
+			for _, key := range []string{"a", "b"} {
+				before = dst.count("create")
+				src.set(key, content(size, 1))
+				b.copied(b.copy(t.Context(), src.listed(key), nil), src, dst, key)
+			}
+			if uploads := dst.count("create") - before; uploads != 1 {
+				t.Errorf("the second copy took %d uploads, want 1", uploads)
+			}
+		})
 	}
 }

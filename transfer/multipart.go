@@ -20,7 +20,7 @@ type multipart struct {
 	uploader     store.MultipartUploader
 	serverSideBy store.Copier // set if the parts are copied server-side
 	plan         partPlan
-	smallParts   bool // parts of the source's size are too large for the destination
+	reducedPart  int64 // the part size in bytes after larger requests have failed; 0 if none has
 	want         checksum.Set
 	opts         store.PutOptions
 
@@ -83,26 +83,34 @@ func (m *multipart) prepare(ctx context.Context) error {
 	return m.source.loadPartSize(ctx)
 }
 
-// planNew plans the parts of a new upload. A part size set by the job takes precedence. Otherwise a
+// defaultPart returns the part size to use if neither the job nor the source determines it. A
 // server-side copy uses large parts. A store that reports QETags gets parts of one QETag block,
-// unless there would be too many, because only then does its hash describe the content.
-func (m *multipart) planNew() (partPlan, error) {
-	least, o := m.engine.Tuning.PartSize, m.src
+// because only then does its hash describe the content.
+func (m *multipart) defaultPart() int64 {
 	switch {
 	case m.serverSideBy != nil:
-		least = m.engine.Tuning.PartMax
+		return m.engine.Tuning.PartMax
 	case reportsQETags(m.job):
-		least, o.Sums.PartsMD5 = checksum.QETagBlock, ""
+		return checksum.QETagBlock
 	case m.needsWholeSum():
 		// Parts wait in memory to be hashed, so smaller parts allow more of them to be in flight.
-		least /= 2
+		return m.engine.Tuning.PartSize / 2
+	}
+	return m.engine.Tuning.PartSize
+}
+
+// planNew plans the parts of a new upload. A part size set by the job takes precedence.
+func (m *multipart) planNew() (partPlan, error) {
+	o := m.src
+	if m.serverSideBy == nil && reportsQETags(m.job) {
+		o.Sums.PartsMD5 = "" // QETag blocks take precedence over the source's parts.
 	}
 	bounds := m.job.partBounds(m.uploader)
 	bounds.reported = m.source.partSize
-	if m.smallParts {
-		bounds.chosen = least
+	if m.reducedPart > 0 {
+		bounds.chosen = m.reducedPart
 	}
-	return planParts(&o, &m.engine.Tuning, bounds, least)
+	return planParts(&o, &m.engine.Tuning, bounds, m.defaultPart())
 }
 
 // layOut initializes the per-part state for a plan.

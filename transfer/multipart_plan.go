@@ -28,6 +28,9 @@ func (p *partPlan) span(i int) (off, length int64) {
 	return off, min(p.part, p.size-off)
 }
 
+// requestSize returns the length in bytes of the largest part.
+func (p *partPlan) requestSize() int64 { return min(p.part, p.size) }
+
 // partBounds holds a destination's limits on parts, and the part sizes of the job and the source.
 type partBounds struct {
 	minSize, maxSize int64
