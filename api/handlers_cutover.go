@@ -37,7 +37,7 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 		return nil, err
 	}
 	cmd := fsm.StepCutover{Job: job.ID, Nonce: job.Nonce, Step: fsm.CutoverStep(body.Step), Strict: body.Strict}
-	cmd.Again = body.Step == client.StepStopped && migration.Next(job) == migration.Blocked
+	cmd.Again = body.Step == client.StepStopped && migration.NeedsNewAttempt(job)
 	if err := h.proposer.propose(ctx, in, "cutover-"+body.Step, job.ID, cmd); err != nil {
 		return nil, err
 	}

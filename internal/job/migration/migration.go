@@ -56,6 +56,13 @@ func Next(j *fsm.Job) Step {
 	return Protect
 }
 
+// NeedsNewAttempt reports whether an operator who repeats the cutover begins another attempt instead of
+// joining the current one. The users are surveyed only before a pass, so a problem with them will block the
+// attempt when its pass ends, even if the cause has been fixed since.
+func NeedsNewAttempt(j *fsm.Job) bool {
+	return Next(j) == Blocked || j.OpenAttempt() != nil && j.UsersProblem() != ""
+}
+
 // obstacles returns the doubts that keep a job that does not watch from being finished. If a check
 // compares all objects, it decides about those that the job's options have kept or skipped.
 func obstacles(j *fsm.Job) []fsm.Doubt {

@@ -55,3 +55,23 @@ func TestNext(t *testing.T) {
 		}
 	}
 }
+
+func TestNeedsNewAttempt(t *testing.T) {
+	for name, c := range map[string]struct {
+		state fsm.JobState
+		users fsm.Users
+		want  bool
+	}{
+		"running":                         {fsm.Running, fsm.Users{Attempt: began}, false},
+		"failed":                          {fsm.Failed, fsm.Users{Attempt: began}, true},
+		"running with a problem":          {fsm.Running, fsm.Users{Attempt: began, Problem: "denied"}, true},
+		"a problem of an earlier attempt": {fsm.Running, fsm.Users{Attempt: began - 1, Problem: "denied"}, false},
+	} {
+		j := afterLastPass()
+		j.Spec, j.Buckets = []byte(`{"migration":{"users":true}}`), &fsm.Buckets{}
+		j.State, j.Users = c.state, &c.users
+		if got := NeedsNewAttempt(j); got != c.want {
+			t.Errorf("%s: NeedsNewAttempt() = %v, want %v", name, got, c.want)
+		}
+	}
+}
