@@ -1,9 +1,15 @@
 package leftbehind
 
 import (
+	"strings"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 )
+
+// ExpirySeparator ends the names in fsm.Users.Left if a warning about the expiry dates of carried keys
+// follows them. The names contain only printable characters.
+const ExpirySeparator = "\n"
 
 // usersCauses replaces the texts of causes for CodeUsers.
 var usersCauses = map[string]struct{ reason, remedy text }{
@@ -16,6 +22,10 @@ var usersCauses = map[string]struct{ reason, remedy text }{
 		text{"create the ones that you need at the destination", "请按需在目标端手动创建"},
 	},
 	CauseManual: {text{"these are not carried", "以下各项不会迁移"}, causes[CauseManual].remedy},
+	CauseDiffers: {
+		text{"carried keys may STILL WORK after their expiry dates", "已迁移的密钥在到期后可能仍然有效"},
+		text{"correct or remove them at the destination", "请在目标端更正或删除它们"},
+	},
 	CausePending: {
 		text{"wait for the last pass", "等待最后一轮"},
 		text{"the cutover or --final creates and verifies them", "将由 --final 或割接创建并验证"},
@@ -64,8 +74,9 @@ func usersEntries(spec *fsm.Spec, facts []Facts) (list []client.Leftover) {
 	case u.Unsupported:
 		left = CauseUnsupported
 	}
+	names, expiry, _ := strings.Cut(u.Left, ExpirySeparator)
 	for cause, detail := range map[string]string{
-		left: u.Left, CausePending: u.Missing, CauseFailed: u.Problem,
+		left: names, CauseDiffers: expiry, CausePending: u.Missing, CauseFailed: u.Problem,
 		CauseStopsWrites: u.Revoked, CauseAdapted: u.Restored, CauseOnlyDestination: u.Extra,
 	} {
 		if detail != "" {

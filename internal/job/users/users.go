@@ -21,6 +21,7 @@ import (
 	"unicode"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -62,7 +63,7 @@ type comparison struct {
 	left          []string   // describes the identities that are not carried
 	problems      []string
 	outliving     []string // the keys that expire at the source, but later or never at the destination
-	alert         string   // a problem that is listed even after the switch; "" for none
+	alert         string   // a problem with expiry dates, which is listed even after the switch; "" for none
 }
 
 // Survey returns what a migration would carry, what stays behind, and what would keep it from finishing.
@@ -132,11 +133,15 @@ func (c *comparison) result() fsm.Users {
 	}
 	u.Missing, u.Left = list(carried, maxList), list(c.left, maxList)
 	u.Problem = strings.Join(c.problems, "; ")
-	if c.Switched && c.alert != "" {
-		u.Left = strings.TrimSuffix(c.alert+"; "+list(c.left, maxList-len(c.alert)), "; ")
+	alerts := c.Switched && c.alert != ""
+	if alerts {
+		u.Left = list(c.left, maxList-len(c.alert))
 	}
 	if c.Switched && u.Missing != "" {
 		u.Left, u.Missing = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(carried, maxProblemList), "; "), ""
+	}
+	if alerts {
+		u.Left += leftbehind.ExpirySeparator + c.alert
 	}
 	if c.Switched { // The record of the installation stays as it is.
 		u.Keys, u.Revoked, u.Restored, u.Problem, u.Advice = c.Stored.Keys, c.Stored.Revoked, c.Stored.Restored, "", nil

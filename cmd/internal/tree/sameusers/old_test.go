@@ -55,6 +55,7 @@ func testOldRelease(t *testing.T, program string) {
 
 		to.addAccount("contractor", "app", "") // as 0.8.0 created it
 		output.Contains(t, "migrate --final after the switch", finish(b, exitcode.OK),
+			"STILL WORK after their expiry dates", "remove them at the destination keys expire at the source",
 			"never at the destination: contractor ("+details.Expiration, "before the switch: 10 access keys")
 		output.Contains(t, "the problem before a switch", users.Survey(t.Context(), config(from, to)).Problem,
 			"never at the destination: contractor")
