@@ -42,6 +42,20 @@ type Ends struct {
 	Inode string `json:"inode,omitempty" level:"3"`
 	// Moved holds the protected directories that have been moved to a path that overlaps Destination.
 	Moved []Move `json:"moved,omitempty" level:"3"`
+	// SourceInode is like Inode, for a source directory.
+	SourceInode string `json:"source_inode,omitempty" level:"5"`
+	// RetiredInode is the Writer.SourceInode of a retired directory that contains the source, or "".
+	RetiredInode string `json:"retired_inode,omitempty" level:"5"`
+}
+
+// At returns the ends without the fields that a feature level lacks. e may be nil.
+func (e *Ends) At(level int) *Ends {
+	if e == nil || level >= 5 {
+		return e
+	}
+	e = clone(e)
+	e.SourceInode, e.RetiredInode = "", ""
+	return e
 }
 
 func (e *Ends) check() error {
@@ -50,6 +64,9 @@ func (e *Ends) check() error {
 	}
 	if len(e.Moved) > MaxMoves || len(e.Inode) > maxName || slices.ContainsFunc(e.Moved, func(m Move) bool { return max(len(m.From), len(m.To)) > 2*maxKey }) {
 		return invalid("a job has too many moved directories, or their paths are too long")
+	}
+	if max(len(e.SourceInode), len(e.RetiredInode)) > maxName {
+		return invalid("the identity of a job's source is too long")
 	}
 	for _, l := range []*Location{&e.Source, &e.Destination} {
 		if len(l.Path) > 2*maxKey || max(len(l.Server), len(l.Machine), len(l.View), len(l.Node), len(l.Volume)) > maxKey {
@@ -150,15 +167,17 @@ type Writer struct {
 	Exempt []string `json:"exempt,omitempty" level:"5"`
 	// Waves holds the later cutovers that have extended Protected, oldest first.
 	Waves []Wave `json:"waves,omitempty" level:"5"`
-	// Aliases holds further values of Source.Server, at which a remote has pointed since the cutover.
+	// Aliases holds further values of Source.Server, at which its remotes have pointed.
 	Aliases []string `json:"aliases,omitempty" level:"5"`
+	// SourceInode is the Ends.SourceInode with which the job set Protected.
+	SourceInode string `json:"source_inode,omitempty" level:"5"`
 	// Origin identifies the entry that a Carrier has copied, and is "" unless this entry is such a copy.
 	Origin string `json:"origin,omitempty" level:"5"`
 	// Via holds the locations from which a copy has come.
 	Via []Location `json:"via,omitempty" level:"5"`
 	// Within is set in a copy of a part of an entry. The key K here is Within+K in its records.
 	Within []byte `json:"within,omitempty" level:"5"`
-	// Earlier holds, in a copy, the sources of the jobs that wrote to the location before the cutover.
+	// Earlier holds the sources of jobs that wrote to any address of the location before the cutover.
 	Earlier []Location `json:"earlier,omitempty" level:"5"`
 }
 

@@ -33,12 +33,13 @@ func (w *Writer) CameFrom(l *Location) bool {
 	return slices.ContainsFunc(w.Via, func(via Location) bool { return via.Overlaps(l) })
 }
 
-// Carrier copies entries between the records of a cluster or a state directory. Its methods replace Records
-// and Addresses instead of modifying them.
+// Carrier copies entries between the records of a cluster or a state directory. Its methods replace Records,
+// Addresses and Links instead of modifying them.
 type Carrier struct {
 	Records   []*Destination
 	Addresses map[string]string // the last known server of each remote
-	Index     uint64            // the Writer.Left of new copies
+	Links     Links
+	Index     uint64 // the Writer.Left of new copies
 	// Complete is State.Complete.
 	Complete func(Writer) Writer
 	// Jobs returns all jobs. It may be slow.
@@ -83,6 +84,13 @@ func (c *Carrier) Inherit(from, to *Location) {
 	if !isDirectory(from.Path) || !isDirectory(to.Path) || from.Is(to) {
 		return
 	}
+	c.inherit(from, to)
+	for _, at := range atPeers(c.peers(to.Server), to, from) {
+		c.inherit(from, at)
+	}
+}
+
+func (c *Carrier) inherit(from, to *Location) {
 	for d := range Overlapping(c.Records, from) {
 		for _, w := range d.Writers {
 			// If one location contains the other, the copies must not be copied again.
@@ -113,8 +121,9 @@ func (c *Carrier) Follow(addresses ...Address) {
 			continue
 		}
 		if was != "" {
-			c.addAlias(was, a.Server)
 			c.copyServer(was, a.Server)
+			c.Links = c.Links.with(AddressChange{a.Remote, was, a.Server})
+			c.Mirror()
 		}
 		c.Addresses = cloneMap(c.Addresses)
 		if len(c.Addresses) >= maxAddresses {
@@ -140,26 +149,9 @@ func (c *Carrier) forgetUnusedAddresses() {
 // sourceServers returns all known addresses of w's source.
 func (w *Writer) sourceServers() []string { return append(slices.Clip(w.Aliases), w.Source.Server) }
 
-// addAlias gives the retired sources on the server was the further address now.
-func (c *Carrier) addAlias(was, now string) {
-	for _, d := range c.Records {
-		if d.At.Server == now { // The remote has been pointed at the migration's destination.
-			continue
-		}
-		writers := slices.Clone(d.Writers)
-		for i := range writers {
-			w := &writers[i]
-			known := w.sourceServers()
-			if w.Protected != 0 && slices.Contains(known, was) && !slices.Contains(known, now) {
-				w.Aliases = append(slices.Clip(w.Aliases), now)
-			}
-		}
-		c.store(&d.At, writers)
-	}
-}
-
 // copyServer copies the switches and the moved objects on one server to the same paths on another.
 func (c *Carrier) copyServer(was, now string) {
+	linked := slices.Contains(c.peers(was), now)
 	for _, d := range c.Records {
 		if d.At.Server != was {
 			continue
@@ -167,6 +159,10 @@ func (c *Carrier) copyServer(was, now string) {
 		to := &Location{Server: now, Path: d.At.Path}
 		for _, w := range d.Writers {
 			w = c.Complete(w)
+			returns := slices.ContainsFunc(w.Via, func(via Location) bool { return via.Is(to) })
+			if returns || linked && w.Origin == "" { // Another copy would undo a release.
+				w.Protected, w.Moves, w.Moved, w.Unsettled = 0, false, nil, nil
+			}
 			c.copyMoves(d, w, &d.At, to)
 			c.copySwitch(d, w, to)
 		}
@@ -196,8 +192,9 @@ func (c *Carrier) copySwitch(d *Destination, w Writer, to *Location) {
 		return
 	}
 	copied := Writer{
-		Job: w.Job, Source: w.Source, Origin: w.switchOrigin(d), Aliases: w.Aliases, Earlier: c.earlierSources(d, &w),
+		Job: w.Job, Source: w.Source, Origin: w.switchOrigin(d), Aliases: w.Aliases, Earlier: c.earlierSources(&d.At, &w),
 		Protected: w.Protected, Filled: w.Filled, Released: w.Released, Only: w.Only, Selection: w.Selection,
+		SourceInode: w.SourceInode,
 	}
 	if w.Source.Server == d.At.Server { // The migration stayed within the server.
 		copied.Source.Server, copied.Aliases = to.Server, w.sourceServers()
@@ -205,14 +202,14 @@ func (c *Carrier) copySwitch(d *Destination, w Writer, to *Location) {
 	c.put(&w, copied, &d.At, to)
 }
 
-// earlierSources returns the Writer.Earlier for a copy of the entry w of d.
-func (c *Carrier) earlierSources(d *Destination, w *Writer) []Location {
+// earlierSources returns w.Earlier with the sources of the jobs that wrote to a location before the switch in w.
+func (c *Carrier) earlierSources(at *Location, w *Writer) []Location {
 	sources := slices.Clone(w.Earlier)
 	for _, job := range c.Jobs() {
-		if !job.writes() || !job.Ends.Destination.Overlaps(&d.At) {
+		if !job.writes() || !job.Ends.Destination.Overlaps(at) {
 			continue
 		}
-		switch r := w.relationTo(job, &d.At); {
+		switch r := w.relationTo(job, at); {
 		case r.binding() == boundForOthers:
 			sources = withLocations(sources, job.Ends.Source)
 		case r.exempt:
@@ -265,6 +262,8 @@ func (w *Writer) refresh(copied *Writer, direct bool) {
 		w.Sightings = copied.Sightings
 	}
 	switch {
+	case direct && copied.Protected != 0:
+		w.Filled, w.Only, w.Released, w.Earlier = copied.Filled, copied.Only, copied.Released, copied.Earlier
 	case !copied.Moves:
 	case direct:
 		w.Moves, w.Moved, w.Unsettled = true, copied.Moved, copied.Unsettled
@@ -303,10 +302,11 @@ func (s *State) carry(change func(*Carrier)) {
 	if s.level < 5 || len(s.seenEntries) > 0 {
 		return
 	}
-	c := &Carrier{Records: s.destinations, Addresses: s.addresses, Index: s.index, Complete: s.Complete}
+	c := &Carrier{Records: s.destinations, Addresses: s.addresses, Links: s.links, Index: s.index, Complete: s.Complete}
 	c.Jobs = sync.OnceValue(func() []*Job { return s.AllJobs("") })
 	change(c)
-	s.destinations, s.addresses = c.Records, c.Addresses
+	c.Mirror()
+	s.destinations, s.addresses, s.links = c.Records, c.Addresses, c.Links
 	for i := range c.changed {
 		s.admitAround(&c.changed[i])
 	}

@@ -62,14 +62,19 @@ func (s *State) updateMovers() {
 // namesAllMoved reports whether w is a move whose objects need no protection beyond its records. That is
 // not known of a job that has become an ordinary copy, or that expired before it kept such records.
 func (w *Writer) namesAllMoved() bool {
-	return w.Disowned || w.Activity != "" || w.Left != 0 && w.NamesMoved()
+	isMove := w.Activity != ""
+	leftRecords := w.Left != 0 && w.NamesMoved()
+	return w.Disowned || isMove || leftRecords
 }
 
 // waitsForMove reports whether a job must not delete at the destination of a move. Each change of a guard
 // restarts the job's tasks, so a job does not follow the pauses between the events of a watching move if
 // it watches too, or if its pass has already had to wait.
 func waitsForMove(activity Activity, watches, waited bool) bool {
-	return activity == MoveBusy || activity == MoveIdle && (watches || waited)
+	if activity == MoveIdle {
+		return watches || waited
+	}
+	return activity == MoveBusy
 }
 
 // addMoves adds the restrictions that come from the objects that another job has moved. w is its entry in d.

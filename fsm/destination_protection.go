@@ -33,6 +33,7 @@ func (s *State) protect(root *Job, was, since int64) {
 					w.Filled = nil
 				}
 				w.Protected, w.Attempted, w.Only, w.Selection = since, 0, only, selection
+				w.SourceInode = job.Ends.SourceInode
 				w.Filled = slices.Concat(w.Filled, job.records())
 			case s.level < 4 || w.Protected == was:
 				w.endSwitch()
@@ -285,7 +286,7 @@ func (s *State) carryProtection(path []byte, to *Location) {
 				continue
 			}
 			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
-			carried.Exempt, carried.Aliases = w.Exempt, w.Aliases
+			carried.Exempt, carried.Aliases, carried.SourceInode = w.Exempt, w.Aliases, w.SourceInode
 			if len(d.At.Path) >= len(path) {
 				carried.Filled, carried.Released, carried.Only = w.Filled, w.Released, w.Only
 			}

@@ -46,7 +46,7 @@ func (r relation) binding() binding {
 // relationTo returns the relation of a located job to the switch in w, whose record is at the given location.
 func (w *Writer) relationTo(job *Job, at *Location) relation {
 	return relation{
-		readsRetired: w.is(job.ID) || w.retires(&job.Ends.Source, at),
+		readsRetired: w.is(job.ID) || w.retires(&job.Ends.Source, at) || w.retiresDirectory(job.Ends, at),
 		migration:    job.IsMigration(),
 		readsFormer:  w.CameFrom(&job.Ends.Source),
 		wroteBefore:  w.precededBy(job),
@@ -72,15 +72,35 @@ func (w *Writer) retires(source, at *Location) bool {
 	return source.Overlaps(&retired)
 }
 
+// retiresDirectory is like retires, but recognizes a directory that has been renamed.
+func (w *Writer) retiresDirectory(ends *Ends, at *Location) bool {
+	if w.SourceInode == "" || at.contains(&ends.Source) {
+		return false
+	}
+	return w.SourceInode == ends.SourceInode || w.SourceInode == ends.RetiredInode
+}
+
+// RetiredInodes returns the Writer.SourceInode of the switches that overlap a location.
+func RetiredInodes(records []*Destination, at *Location) (inodes []string) {
+	for d := range Overlapping(records, at) {
+		for i := range d.Writers {
+			if inode := d.Writers[i].SourceInode; inode != "" {
+				inodes = append(inodes, inode)
+			}
+		}
+	}
+	return inodes
+}
+
 // precededBy reports whether a job wrote to the location before the switch in w.
 func (w *Writer) precededBy(job *Job) bool {
 	switch {
 	case w.Source.Server == "": // A file of release 0.7.0 names no source, so any job may read it.
 		return true
-	case w.Origin != "": // At another address, the same command is a new job.
-		return slices.ContainsFunc(w.Earlier, func(l Location) bool { return l.Is(&job.Ends.Source) })
+	case slices.ContainsFunc(w.Earlier, func(l Location) bool { return l.Is(&job.Ends.Source) }):
+		return true // At another address, the same command is a new job.
 	}
-	return cmp.Or(job.Arrived, job.Submitted) < w.Protected
+	return w.Origin == "" && cmp.Or(job.Arrived, job.Submitted) < w.Protected
 }
 
 // arrivesAt reports whether a pass with the given ends is the job's first at that destination. A directory
@@ -155,6 +175,6 @@ func (w *Writer) handedOver(job *Job, at *Location) (parts Paths, all bool) {
 
 // endSwitch removes the protection of a cutover.
 func (w *Writer) endSwitch() {
-	w.Protected, w.Released, w.Only, w.Selection = 0, nil, nil, ""
+	w.Protected, w.Released, w.Only, w.Selection, w.SourceInode = 0, nil, nil, "", ""
 	w.Exempt, w.Aliases, w.Earlier, w.Waves = nil, nil, nil, nil
 }

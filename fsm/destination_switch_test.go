@@ -180,3 +180,26 @@ func TestPassWithConflictsVouchesForNoTimes(t *testing.T) {
 		}
 	}
 }
+
+func TestRetiresDirectory(t *testing.T) {
+	at, renamed := onServer("file", "/data/new/"), onServer("file", "/data.old/")
+	for name, c := range map[string]struct {
+		inode string
+		ends  Ends
+		want  bool
+	}{
+		"renamed":                {"1", Ends{Source: renamed, SourceInode: "1"}, true},
+		"a part of it":           {"1", Ends{Source: renamed, SourceInode: "2", RetiredInode: "1"}, true},
+		"another directory":      {"1", Ends{Source: renamed, SourceInode: "2"}, false},
+		"no identities":          {"", Ends{Source: renamed}, false},
+		"the destination within": {"1", Ends{Source: at, RetiredInode: "1"}, false},
+	} {
+		w := Writer{SourceInode: c.inode}
+		if got := w.retiresDirectory(&c.ends, &at); got != c.want {
+			t.Errorf("%s: retiresDirectory() = %t, want %t", name, got, c.want)
+		}
+		if err := checkCommandLevel(4, StartPass{Ends: c.ends.At(4)}); err != nil {
+			t.Errorf("%s: level 4 rejects At(4): %v", name, err)
+		}
+	}
+}

@@ -158,8 +158,10 @@ func (s *State) apply(c Command) error {
 		return s.applyOnce(c)
 	}
 	s.changedMovers = nil // Restoring a snapshot stores jobs too.
+	records := s.destinations
 	err := commands[c.Type()].apply(s, c)
 	s.reconcileFamilies(c)
 	s.updateMovers()
+	s.mirrorChanges(records)
 	return err
 }

@@ -43,6 +43,7 @@ type snapshotHeader struct {
 	Remotes      map[string]*Remote `json:"remotes,omitempty" level:"2"`
 	Destinations []*Destination     `json:"destinations,omitempty" level:"3"`
 	Addresses    map[string]string  `json:"addresses,omitempty" level:"5"`
+	Links        Links              `json:"links,omitzero" level:"5"`
 
 	Invitations    []*Invitation `json:"invitations,omitempty" level:"4"`
 	AuthorityChain [][]byte      `json:"authority_chain,omitempty" level:"4"`
@@ -72,7 +73,7 @@ func (s *State) snapshot() *snapshot {
 			Tokens: s.tokens, History: s.history, LastEvent: s.lastEvent, Idempotency: s.idempotency,
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, LastNotified: s.lastNotified,
 			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations, Addresses: s.addresses,
-			Invitations: s.invitations, AuthorityChain: s.authorityChain, SeenEntries: s.seenEntries,
+			Invitations: s.invitations, AuthorityChain: s.authorityChain, SeenEntries: s.seenEntries, Links: s.links,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
 	}
@@ -148,7 +149,7 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
 	s.keys, s.nodeNames, s.remotes, s.destinations = h.Keys, h.NodeNames, h.Remotes, h.Destinations
-	s.seenEntries, s.addresses = h.SeenEntries, h.Addresses
+	s.seenEntries, s.addresses, s.links = h.SeenEntries, h.Addresses, h.Links
 	if slices.Contains(h.Invitations, nil) {
 		return nil, fmt.Errorf("read header: %w: an invitation is empty", ErrInvalid)
 	}

@@ -28,6 +28,7 @@ type State struct {
 	destinations destinations
 	seenEntries  map[string]Digests // copied on write; see LoadDestinations
 	addresses    map[string]string  // copied on write; see Carrier
+	links        Links
 
 	changedMovers []string // the moves that the current command has changed; see updateMovers
 

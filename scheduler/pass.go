@@ -252,7 +252,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 			start.LeftBehind = passed.LeftBehind.Names()
 		}
 		if state.Level() >= 3 {
-			start.Ends, start.Survey = passed.ResolvedEnds(), passed.Survey.At(state.Level())
+			start.Ends, start.Survey = passed.ResolvedEnds().At(state.Level()), passed.Survey.At(state.Level())
 		}
 		return start
 	}

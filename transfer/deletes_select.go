@@ -169,7 +169,7 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 	if !t.needsStat(o) {
 		return "", nil
 	}
-	if t.keptByCutover(o) { // An object that no job put there is an application's, and no conflict.
+	if t.keptByCutover(o) { // An object that no job put there is an application's; see keepReason.
 		if err := t.checkFilled(ctx, o.Key); !errors.Is(err, errConflict) {
 			return "", err
 		}
@@ -241,7 +241,7 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	}
 	preserved := e.preserves(o)
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
-	case preserved && (!e.protectsKey(o.Key) || e.job.precedesCutover()):
+	case preserved && (!e.protectsKey(o.Key) || e.job.reportsKept()):
 		return record.ReasonConflict
 	case preserved && e.followsCutover(o):
 		return "it was written since the cutover"

@@ -30,17 +30,16 @@ type Protection interface {
 	Filled(ctx context.Context, key string) (bool, error)
 }
 
-// EarlierProtection is a Protection that reports why it binds the job.
-type EarlierProtection interface {
-	// PrecedesCutover reports whether the job is bound only because it wrote there before the cutovers.
-	PrecedesCutover() bool
+// ReportingProtection is a Protection that decides how a job reports the objects that it may not delete.
+type ReportingProtection interface {
+	// ReportsKept reports whether each of them is a conflict. That is not so for a migration, which expects
+	// the applications to add objects.
+	ReportsKept() bool
 }
 
-// precedesCutover reports whether the job may be one of the applications. Every object that the cutover keeps
-// it from deleting is then a conflict.
-func (job *Job) precedesCutover() bool {
-	p, ok := job.Protection.(EarlierProtection)
-	return ok && p.PrecedesCutover()
+func (job *Job) reportsKept() bool {
+	p, ok := job.Protection.(ReportingProtection)
+	return ok && p.ReportsKept()
 }
 
 // Author says how a destination object relates to a job. The values are ordered.

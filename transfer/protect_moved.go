@@ -120,6 +120,8 @@ func (r *replacer) sighting(res *Result) record.Sighting {
 		return ""
 	case r.seen == nil && !res.Found:
 		return record.SightingGone
+	case r.saved != "" && r.job.isOnlyCopy(r.seen): // The moved object is now in the backup directory.
+		return record.SightingGone
 	}
 	return record.SightingHeld
 }

@@ -54,6 +54,9 @@ func digestOf(text string) string {
 // ends returns the locations of the opened stores.
 func (s *OpenedSides) ends() *fsm.Ends {
 	ends := &fsm.Ends{Source: locate(s.source.at, s.source.Place, s.source.single)}
+	if s.source.single == nil {
+		ends.SourceInode = inodeOf(s.source.Place)
+	}
 	if d := s.Destination; d != nil {
 		key := s.source.single
 		if s.name != "" {

@@ -46,6 +46,21 @@ func (a *Env) FindMoves(ctx context.Context, records []*fsm.Destination, own *fs
 	return moves
 }
 
+// FindRetired returns the value of fsm.Ends.RetiredInode for a source on this machine. inodes is the result
+// of fsm.RetiredInodes for the job's destination.
+func (a *Env) FindRetired(ctx context.Context, inodes []string, source *fsm.Location) string {
+	if source.Server != "file" || len(inodes) == 0 {
+		return ""
+	}
+	ancestors := a.ancestorsByInode(ctx, path.Dir(string(source.Path)))
+	for _, inode := range inodes {
+		if ancestors[inode] != "" {
+			return inode
+		}
+	}
+	return ""
+}
+
 // ancestorsByInode returns the paths of a directory and of those above it.
 func (a *Env) ancestorsByInode(ctx context.Context, dir string) map[string]string {
 	paths := map[string]string{}

@@ -39,6 +39,7 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	}
 	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
 	p.earlier = guard.Earlier && j.ProtectSince == 0
+	p.forgotten = guard.Retired && j.ProtectSince == 0 && !j.IsMigration()
 	opened.Authors, opened.Entries, opened.Protection = p, p, p
 	opened.AfterAttempt = j.AfterAttempt
 	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.
@@ -67,6 +68,8 @@ type protection struct {
 	spool   transfer.Spool
 	seed    maphash.Seed
 	earlier bool // see fsm.Guard.Earlier
+	// forgotten is set if the job reads a retired source, and has no part in the migration.
+	forgotten bool
 
 	mu       sync.Mutex
 	filled   []fsm.Filling
@@ -105,8 +108,8 @@ func (p *protection) update(filled []fsm.Filling) {
 // Covers implements transfer.Protection.
 func (p *protection) Covers(key string) bool { return p.keys.JobOf(key) != "" }
 
-// PrecedesCutover implements transfer.EarlierProtection.
-func (p *protection) PrecedesCutover() bool { return p.earlier }
+// ReportsKept implements transfer.ReportingProtection.
+func (p *protection) ReportsKept() bool { return p.earlier || p.forgotten }
 
 // Filled implements transfer.Protection.
 func (p *protection) Filled(ctx context.Context, key string) (present bool, err error) {

@@ -42,6 +42,7 @@
 //	remote [-own] NAME...   adds remotes, each on another server, with the empty bucket $BUCKET;
 //	                        other stories share the servers, unless -own is given
 //	new-address NAME        gives the server another port, and runs "remote edit"
+//	second-address NAME     does the same, but leaves the former port open
 //	new-key NAME            creates a key, runs "remote edit", and revokes the last such key
 //	repoint NAME OTHER      runs "remote edit" to point NAME at the server of OTHER
 //	disk DIR                mounts an empty disk of 100 GiB

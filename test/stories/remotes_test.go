@@ -132,6 +132,12 @@ func (s *story) newAddress(args []string) {
 	s.saveRemote("edit", args[0], r)
 }
 
+func (s *story) secondAddress(args []string) {
+	r := *s.remoteNamed(args[0]) // Other remotes may share the original.
+	r.proxy = s.startProxy(r.server)
+	s.saveRemote("edit", args[0], &r)
+}
+
 func (s *story) newKey(args []string) {
 	r := s.remoteNamed(args[0])
 	previous := r.key.AccessKey

@@ -180,10 +180,25 @@ func (a *app) editRemote(ctx context.Context, c *client.Client, name string, fla
 			return nil, err
 		}
 		edited, err := c.EditRemote(ctx, before.Revision, job.RemoteDocument(*def))
+		if err == nil {
+			a.warnOfStrandedJobs(before, edited)
+		}
 		if !hasCode(err, client.CodeOutdated) || attempt == editAttempts {
 			return edited, err
 		}
 	}
+}
+
+// warnOfStrandedJobs names the finished jobs that an edit has left without their remote.
+func (a *app) warnOfStrandedJobs(before, edited *client.Remote) {
+	if len(before.Jobs) == 0 || len(edited.Jobs) > 0 {
+		return
+	}
+	ids := make([]string, len(before.Jobs))
+	for i, j := range before.Jobs {
+		ids[i] = display.Printable(j.ID)
+	}
+	a.Warnf("these finished jobs keep the former address, so only new jobs can repeat their work: %s", strings.Join(ids, ", "))
 }
 
 // printEditedRemote prints which settings changed, followed by hints about the remote's jobs.

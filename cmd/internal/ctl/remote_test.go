@@ -227,7 +227,8 @@ func TestJobNeverFollowsItsRemoteToAnotherStore(t *testing.T) {
 		_, errs = b.Run(exitcode.Usage, "ctl", "remote", "edit", "nas", flag, elsewhere.url)
 		output.Contains(t, flag+" without the secrets", errs, "specify the remote's secrets again")
 	}
-	b.withKey(exitcode.OK, secondKey, "ctl", "remote", "edit", "nas", "--endpoint", elsewhere.url)
+	_, errs = b.withKey(exitcode.OK, secondKey, "ctl", "remote", "edit", "nas", "--endpoint", elsewhere.url)
+	output.Contains(t, "ctl remote edit", errs, "keep the former address", ": in\n")
 	out, _ = b.Run(exitcode.OK, "ctl", "edit", "in", "--set", "priority=4")
 	output.Contains(t, "ctl edit after the move", out, "in updated: priority\n")
 	_, errs = b.Run(exitcode.Fatal, "ctl", "edit", "in", "--set", "destination.url=nas:bucket/in/", "--yes")

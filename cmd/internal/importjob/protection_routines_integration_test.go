@@ -97,7 +97,9 @@ func TestMovedObjectThatWasReadBack(t *testing.T) {
 	wantFile(b, "reused", "only")
 	quietNight(b, b.Src, b.Dst, flags...)
 	wantFile(b, "reused", "unrelated")
+	deleteFile(b, b.Src, "reused")
 	quietNight(b, b.Src, b.Dst)
+	wantFile(b, "reused", "") // The moved file has left for the backup directory.
 	if saved, _ := filepath.Glob(filepath.Join(b.Dst, flags[1], "*", "*")); len(saved) != 2 {
 		t.Errorf("the backup directory has %q, want the two moved files", saved)
 	}
@@ -179,4 +181,17 @@ func TestDeletionsWaitOnlyWhileAMoveIsAtWork(t *testing.T) {
 	n.Eventually("the second pass has begun", func() bool { return n.Status("s").Pass == 2 })
 	n.Run(exitcode.OK, "ctl", "status", "s", "--watch")
 	wantFile(n.Bench, "stray", "")
+}
+
+func TestOnlyAMigrationExpectsTheObjectsOfApplications(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	finish(b, exitcode.OK)
+	writeFile(b, filepath.Join(b.Dst, "added"), "application")
+	b.Run(exitcode.OK, migration(b, "--yes")...)
+	release := withheldNight(b, exitcode.Differs, b.Src, b.Dst, "run brigade ")
+	wantFile(b, "added", "application")
+	b.Run(exitcode.OK, release...)
+	quietNight(b, b.Src, b.Dst)
+	wantFile(b, "added", "")
 }

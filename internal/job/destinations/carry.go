@@ -16,11 +16,12 @@ const carryLevel = 5
 // carry lets a function copy entries of c.
 func (r *Record) carry(c *contents, change func(*fsm.Carrier)) {
 	carrier := &fsm.Carrier{
-		Records: c.Destinations, Addresses: c.Addresses, Index: 1,
+		Records: c.Destinations, Addresses: c.Addresses, Links: c.Links, Index: 1,
 		Complete: func(w fsm.Writer) fsm.Writer { return w }, Jobs: sync.OnceValue(r.jobs),
 	}
 	change(carrier)
-	c.Destinations, c.Addresses = carrier.Records, carrier.Addresses
+	carrier.Mirror()
+	c.Destinations, c.Addresses, c.Links = carrier.Records, carrier.Addresses, carrier.Links
 }
 
 // upgrade makes the copies that a record lacks if an earlier release wrote it, or if it has been rebuilt.
@@ -81,5 +82,12 @@ func (r *Record) inherit(c *contents, migrated []*fsm.Ends) (changed bool) {
 			carrier.Inherit(&ends.Source, &ends.Destination)
 		}
 	})
+	return !slices.Equal(before, c.Destinations)
+}
+
+// mirror copies the entries to the other addresses of their servers, and reports whether that has changed c.
+func (r *Record) mirror(c *contents) (changed bool) {
+	before := c.Destinations
+	r.carry(c, func(*fsm.Carrier) {})
 	return !slices.Equal(before, c.Destinations)
 }

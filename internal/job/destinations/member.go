@@ -81,6 +81,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 	}
 	m.throttleBuckets(x.own)
 	var loads []fsm.LoadedEntry
+	var mirrored bool
 	err := m.Record.update(ctx, func(c *contents) (err error) {
 		if err := m.markRunning(ctx, x.own); err != nil {
 			return err
@@ -91,6 +92,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 			x.settled = m.settled
 		}
 		loads, err = x.run(c)
+		mirrored = m.Record.mirror(c)
 		for _, load := range loads {
 			if load.Writer != nil && err == nil {
 				err = copySegments(ctx, m.Record.segments(), m.Spool, load.Writer.Segments())
@@ -114,6 +116,9 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 		return nil, fmt.Errorf("share the record of destinations: %w", err)
 	}
 	m.settled, m.text, m.killed = x.own, m.Record.text, x.killed
+	if mirrored { // The state has not seen those changes.
+		m.settled = nil
+	}
 	return m.Record.contents.Destinations, nil
 }
 

@@ -54,6 +54,7 @@ type contents struct {
 	Rebuilt map[string]fsm.Digests `json:"rebuilt,omitempty"`
 	// Addresses is fsm.Carrier.Addresses.
 	Addresses map[string]string `json:"addresses,omitempty"`
+	Links     fsm.Links         `json:"links,omitzero"`
 }
 
 // Dir returns the directory that holds the record of a state directory.
@@ -149,7 +150,8 @@ func (r *Record) update(ctx context.Context, change func(*contents) error) error
 // isSaved reports whether the record's file has the given contents.
 func (r *Record) isSaved(c *contents) bool {
 	saved := &r.contents
-	return saved.Level >= carryLevel && slices.Equal(c.Destinations, saved.Destinations) && maps.Equal(c.Addresses, saved.Addresses)
+	sameAddresses := maps.Equal(c.Addresses, saved.Addresses) && c.Links.Equal(saved.Links)
+	return saved.Level >= carryLevel && slices.Equal(c.Destinations, saved.Destinations) && sameAddresses
 }
 
 // lockFile creates a file if necessary, and waits for its lock.

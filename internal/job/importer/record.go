@@ -92,7 +92,7 @@ func (im *Importer) share(ctx context.Context, j *fsm.Job, ends *fsm.Ends) error
 }
 
 // loadRecords gives the job's state the entries that protect its destination, including those of former
-// addresses and paths, and returns them. It sets ends.Moved.
+// addresses and paths, and returns them. It sets ends.Moved and ends.RetiredInode.
 func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends) (*destinations.View, error) {
 	view := &destinations.View{Spool: im.engine.spool}
 	load := func(carry func(*fsm.Carrier)) error {
@@ -106,6 +106,7 @@ func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends)
 	if err := load(func(c *fsm.Carrier) { c.Follow(j.Addresses(ends)...) }); err != nil {
 		return nil, err
 	}
+	ends.RetiredInode = im.env.FindRetired(ctx, fsm.RetiredInodes(view.Records, &ends.Destination), &ends.Source)
 	ends.Moved = im.env.FindMoves(ctx, view.Records, &ends.Destination)
 	if ends.Moved == nil {
 		return view, nil
@@ -264,6 +265,7 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 		work.LastPass, work.Pass = true, j.Pass+1
 	}
 	j.Type, j.Spec, j.ProtectSince = spec.Type, text, 0
+	ends.RetiredInode = p.im.env.FindRetired(ctx, fsm.RetiredInodes(view.Records, &ends.Destination), &ends.Source)
 	next := fsm.Preview(view.Records, &j, ends)
 	if since := next.Guard.ProtectedSince(); since != 0 {
 		p.since = min(since, cmp.Or(p.since, since))

@@ -110,5 +110,11 @@ func (s *set) keepReason(key string) string {
 // ETags can change while the content stays, so only another size rules that out.
 func (s *set) mayBe(o *store.Object) bool {
 	was, found := s.find(o.Key)
-	return found && was.Kind != store.KindDir && (was.Size == o.Size || was.Kind == store.KindSymlink)
+	switch {
+	case !found, was.Kind == store.KindDir:
+		return false
+	case was.Kind == store.KindSymlink: // Its size depends on the store.
+		return true
+	}
+	return was.Size == o.Size
 }

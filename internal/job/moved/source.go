@@ -83,8 +83,12 @@ func (l *lister) Next(ctx context.Context) (merged []store.Object, err error) {
 	}
 	moved := l.source.moved.from(l.from)
 	lastBlock := len(moved) == 0
-	// Stop when either side may have more objects that are not at hand.
-	for (len(l.page) > 0 || l.ended) && (len(moved) > 0 || lastBlock) && len(l.page)+len(moved) > 0 {
+	for len(l.page)+len(moved) > 0 {
+		needsPage := len(l.page) == 0 && !l.ended
+		needsBlock := len(moved) == 0 && !lastBlock
+		if needsPage || needsBlock {
+			break
+		}
 		if len(l.page) == 0 || len(moved) > 0 && moved[0].Key < l.page[0].Key {
 			merged, moved = append(merged, moved[0]), moved[1:]
 			continue

@@ -104,6 +104,7 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
 	}
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, around.Directories, &o.Preflight.Ends.Destination)
+	o.Preflight.Ends.RetiredInode = svc.Env.FindRetired(ctx, around.Retired, &o.Preflight.Ends.Source)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
 	return svc.accountForMoves(ctx, j, o.Work, o.Preflight.Ends, around.Movers)
 }

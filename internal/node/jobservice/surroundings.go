@@ -26,6 +26,8 @@ const (
 // surroundings holds the facts about other jobs that a job must respect, apart from its fsm.Guard.
 // Adopt must not read other jobs from the state, because a stateless node would find none.
 type surroundings struct {
+	// Retired is the result of fsm.RetiredInodes.
+	Retired []string `json:"retired,omitempty"`
 	// Opposed is the reason why the job must not move objects, or "".
 	Opposed string `json:"opposed,omitempty"`
 	// Movers holds the jobs that have moved objects to the destination.
@@ -121,6 +123,7 @@ func (svc *Service) surroundingsHere(req surroundingsRequest) (found surrounding
 	}
 	svc.Machine.Read(func(s *fsm.State) {
 		found.Movers = moved.Movers(s.Destinations(), &req.Ends.Destination, s.Complete)
+		found.Retired = fsm.RetiredInodes(s.Destinations(), &req.Ends.Destination)
 		if req.Ends.Destination.Server == "file" {
 			found.Directories = protectedDirectories(s.Destinations())
 		}
