@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Two addresses of one remote may be the same server, and jobs may go on using both. A switch or a move that
+// Two addresses of one remote may be the same server, and jobs may keep using both. A switch or a move that
 // is recorded at either is therefore mirrored at the other, unless a migration has shown them to differ.
 
 // maxAddressChanges is the maximum length of Links.Changes. The oldest are forgotten first.

@@ -39,7 +39,9 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	}
 	p := &protection{keys: keys, spool: spool, filled: j.Filled, seed: maphash.MakeSeed()}
 	p.earlier = guard.Earlier && j.ProtectSince == 0
-	p.forgotten = guard.Retired && j.ProtectSince == 0 && !j.IsMigration()
+	// A local sync shares its job with a migration between the same ends, so ProtectSince alone is not enough.
+	ranCutover := j.ProtectSince != 0 && j.Limits.Watch.Enabled()
+	p.forgotten = guard.Retired && !ranCutover && !j.IsMigration()
 	opened.Authors, opened.Entries, opened.Protection = p, p, p
 	opened.AfterAttempt = j.AfterAttempt
 	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.

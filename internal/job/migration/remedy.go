@@ -103,7 +103,7 @@ func (a *advisor) conflicts() {
 	}
 	text := "applications may have written or deleted the objects that differ; if they use the destination, leave it as it is; "
 	if a.Commands != nil {
-		text += "a release also lets other jobs change them; "
+		text += "a release also ends the protection of the other objects there; "
 	}
 	a.add(text + "if it has nothing that you need, and those changes may be overwritten or deleted")
 	a.Release = true
