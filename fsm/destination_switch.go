@@ -165,9 +165,16 @@ func (g *Guard) addSwitch(job *Job, d *Destination, w *Writer, level int) {
 }
 
 // handedOver returns the parts of w's destination whose objects no longer belong to w's job, because its
-// switch has given them to the applications, of which job is one. all is set for the whole destination.
+// switch has given them to the applications, as far as job is concerned.
+// all is set for the whole destination.
 func (w *Writer) handedOver(job *Job, at *Location) (parts Paths, all bool) {
-	if w.Protected == 0 || w.relationTo(job, at).binding() == boundFully {
+	if w.Protected == 0 {
+		return nil, false
+	}
+	r := w.relationTo(job, at)
+	// The switch already stops the deletions of a forgotten job and, unlike Guard.Shared, reports them.
+	stoppedBySwitch := r.readsRetired && !r.migration && w.Released == nil
+	if r.binding() == boundFully && !stoppedBySwitch {
 		return nil, false
 	}
 	return w.Only, w.Only == nil
