@@ -83,7 +83,7 @@ func check(t *testing.T, f *conf.Foreign) string {
 	}
 	options := cmp.Options{cmp.FilterPath(func(p cmp.Path) bool { return strings.HasSuffix(p.String(), "Key") }, cmp.Ignore()),
 		cmp.FilterPath(func(p cmp.Path) bool {
-			ignored := []string{"written", "start", "stored", "parseWarnings", "Notes"}
+			ignored := []string{"written", "start", "stored", "parseWarnings", "presetOptions", "Notes"}
 			return slices.Contains(ignored, p.String()) || strings.HasSuffix(p.String(), "SessionToken")
 		}, cmp.Ignore())}
 	if diff := cmp.Diff(j, again, options); diff != "" {

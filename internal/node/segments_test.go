@@ -104,7 +104,7 @@ func TestSegmentsOfNodesWithoutTheState(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.Raft.Shutdown(context.Background()) })
-	m := peers.NewCluster(r, &peers.Names{}, n.self)
+	m := peers.NewCluster(r, &peers.Names{}, func() client.Machine { return client.Machine{ID: dir.NodeID} })
 	var used map[[32]byte]bool
 	eventually(t, "the leader tells what is in use", func() bool {
 		used, err = m.UsedSegments(t.Context())
