@@ -201,7 +201,7 @@ func TestBrokenBucketsMakeRoom(t *testing.T) {
 	}
 }
 
-func TestPassesAndBucketsWaitForAStoreThatWasReached(t *testing.T) {
+func TestHeavyPassesAndBucketsWaitForAStoreThatWasReached(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.submitParent(40, fsm.JobLimits{Schedule: fsm.Schedule{Every: int64(10 * time.Minute)}})
 		n := r.node("n", 8, (&engine{keys: 1, pause: time.Second}).on("n"))

@@ -174,9 +174,9 @@ func (r *rig) eventuallyWithin(d time.Duration, what string, cond func() bool) {
 	r.t.Fatalf("after %v: not %s", d, what)
 }
 
-// TestFasterNodesGetMore: nodes get work by their speed, and the end does not wait for the slowest, be the tasks many or as few
+// TestHeavyFasterNodesGetMore: nodes get work by their speed, and the end does not wait for the slowest, be the tasks many or as few
 // as there are slots.
-func TestFasterNodesGetMore(t *testing.T) {
+func TestHeavyFasterNodesGetMore(t *testing.T) {
 	for name, l := range map[string]load{"many tasks": {200, 20, 10 * mib}, "a task for each slot": {6, 600, 10 * mib}} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {

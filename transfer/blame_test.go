@@ -83,7 +83,7 @@ func (b *bench) checkReleased() {
 	}
 }
 
-func TestSickPrefixFailsOnlyItsObjects(t *testing.T) {
+func TestHeavySickPrefixFailsOnlyItsObjects(t *testing.T) {
 	for name, how := range map[string]fault{"500": broken, "hanging": hanging, "503": unavailable} {
 		for _, op := range []string{"open", "put"} {
 			for _, sick := range [][]string{{"a/"}, {"b/"}, {"a/", "c/"}, {"b/01"}, {"b/0150"}} {
@@ -135,7 +135,7 @@ func TestHangingPartsKeepNoSlots(t *testing.T) {
 	})
 }
 
-func TestHangingObjectsKeepNoMemory(t *testing.T) {
+func TestHeavyHangingObjectsKeepNoMemory(t *testing.T) {
 	for _, op := range []string{"open", "put"} {
 		synctest.Test(t, func(t *testing.T) {
 			src, dst := newMemStore(), newMemStore()
