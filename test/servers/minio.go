@@ -85,7 +85,7 @@ func startMinIOProgram(t testing.TB, program, certs string, env ...string) *S3Se
 	needs.IntegrationTag(t)
 	path, err := findTool(program, "BRIGADE_"+strings.ToUpper(strings.ReplaceAll(program, "-", "_")))
 	if err != nil {
-		needs.Lacks(t, program+" (make tools)")
+		needs.Lacks(t, "%s (make tools)", program)
 	}
 	s := &S3Server{AccessKey: "brigade" + rand.Text()[:8], SecretKey: rand.Text(), Region: "us-east-1", Dir: filepath.Join(t.TempDir(), "data")}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {

@@ -35,6 +35,7 @@ func sampleValues() map[string]sampleValue {
 		"log-max-size": same("1MiB", "2MiB"), "log-max-files": same("2", "3"), "stop-timeout": same("5s", "1m"), "core-dumps": same("true", "false"),
 		"metrics-open": same("true", "false"), "paths": same("/srv/a", "/srv/a,/srv/b"), "token-hosts": same("a.example", ".b.example"),
 		"invitation-file": same("/i/a", "/i/b"), "dump": same("headers", "none"), "label": same("site=a", "disk=ssd,site=b"),
+		"worker": same("true", "false"),
 	}
 }
 
@@ -70,6 +71,9 @@ func TestEveryFlagThreeWays(t *testing.T) {
 				text := fmt.Sprintf("%s: %q\n", strings.ReplaceAll(name, "-", "_"), value)
 				if name != "cluster-key-file" {
 					text += "cluster-key-file: /k\n"
+				}
+				if name == "worker" {
+					text += "join: 127.0.0.1\n"
 				}
 				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 					t.Fatal(err)
