@@ -38,11 +38,14 @@ func (l *storeLink) Run(ctx context.Context, job *transfer.Job, task transfer.Ta
 		defer l.mu.Unlock()
 		l.waiting[job.ID] += n
 	}
-	for task.Kind != transfer.Scan && l.down(job.ID) && ctx.Err() == nil {
+	if task.Kind != transfer.Scan && l.down(job.ID) {
+		// The task counts for the whole wait. A report that fell into a gap would end the outage.
 		count(1)
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		for l.down(job.ID) && ctx.Err() == nil {
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+			}
 		}
 		count(-1)
 	}
