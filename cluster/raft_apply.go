@@ -180,7 +180,30 @@ func (p *pendingOps) stuck(now time.Time, limit time.Duration) []error {
 	return errs
 }
 
-// startWatchdog starts a goroutine that reports hung operations to OnStuck.
+// resetTimers makes stuck measure the operations in flight from now.
+func (p *pendingOps) resetTimers(now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for op := range p.ops {
+		op.since = now
+	}
+}
+
+// waitsForQuorum reports whether this node is a working leader whose followers have not accepted
+// the entry that it stored at index. The verification writes nothing, but it passes through Raft's
+// main loop, so it times out if this node's own disk blocks that loop.
+func (n *Node) waitsForQuorum(ctx context.Context, index uint64, timeout time.Duration) bool {
+	if n.raft.CommitIndex() >= index {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	_, err := await(ctx, n, "verification", n.raft.VerifyLeader)
+	return err == nil
+}
+
+// startWatchdog starts a goroutine that reports hung operations to OnStuck. Time spent waiting for
+// other voters does not count, because exiting would only cost the cluster a healthy voter.
 func (n *Node) startWatchdog(c Config) {
 	ctx, stop := context.WithCancel(context.Background())
 	n.stop = stop
@@ -192,7 +215,13 @@ func (n *Node) startWatchdog(c Config) {
 		limit = defaultStuckAfter
 	}
 	n.watchdog.Go(func() {
-		for now := range tick.Every(ctx, max(limit/8, time.Millisecond)) {
+		interval := max(limit/8, time.Millisecond)
+		var stored uint64 // the log's last index at the previous tick
+		for now := range tick.Every(ctx, interval) {
+			if n.IsLeader() && n.waitsForQuorum(ctx, stored, interval) {
+				n.pending.resetTimers(time.Now())
+			}
+			stored = n.raft.LastIndex()
 			for _, err := range n.pending.stuck(now, limit) {
 				c.OnStuck(err)
 			}
