@@ -6,6 +6,8 @@
 #   setup.sh conda PACKAGE PROGRAM [NAME]
 #                      copies a program from conda-forge to bin/tools; fails without micromamba
 #   setup.sh install   installs every Debian package that the tests can use (run it as root)
+#   setup.sh install integration
+#                      leaves out the applications that only the nightly suite runs
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -82,6 +84,17 @@ swift-container-server  swift-container         Swift
 swift-object-server     swift-object            Swift
 memcached               memcached               Swift
 wine                    wine                    the Windows build
+haproxy                 haproxy                 the gate in deploy/haproxy
+socat                   socat                   the gate in deploy/haproxy
+shellcheck              shellcheck              the scripts in deploy/haproxy
+restic                  restic                  an application that is migrated
+s3fs                    s3fs                    an application that is migrated
+END
+  [[ $suite == integration ]] || cat <<'END'
+s3cmd                   s3cmd                   an application that is migrated
+docker-registry         docker-registry         an application that is migrated
+skopeo                  skopeo                  the registry's client
+pgbackrest              pgbackrest              an application that is migrated
 END
 }
 
@@ -93,10 +106,12 @@ missing_packages() {
   [[ -e /usr/include/stdlib.h ]] || echo libc6-dev
   [[ -e /etc/ssl/certs/ca-certificates.crt ]] || echo ca-certificates
   /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || python3 -c 'import aiosmtpd' 2>/dev/null || echo python3-aiosmtpd
+  # PostgreSQL, which pgBackRest backs up, is not on PATH.
+  [[ $suite == integration ]] || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || echo postgresql
 }
 
 install_packages() {
-  local packages package policy=/usr/sbin/policy-rc.d
+  local suite=$1 packages package policy=/usr/sbin/policy-rc.d
   mapfile -t packages < <(missing_packages)
   ((${#packages[@]})) || return 0
   command -v apt-get >/dev/null || die "this is not a Debian system: install the equivalents of ${packages[*]}"
@@ -117,6 +132,7 @@ install_packages() {
       exim4-daemon-light) disable exim4 ;;
       openssh-server) disable ssh ;;
       prometheus | prometheus-alertmanager | memcached | swift-*) disable "$package" ;;
+      haproxy | docker-registry | postgresql) disable "$package" ;;
     esac
   done
 }
@@ -129,6 +145,6 @@ case ${1:-} in
   go) check_go ;;
   npm) install_npm "$2" ;;
   conda) install_conda "${@:2}" ;;
-  install) install_packages ;;
-  *) die "usage: setup.sh go | npm DIR | conda PACKAGE PROGRAM [NAME] | install" ;;
+  install) install_packages "${2:-nightly}" ;;
+  *) die "usage: setup.sh go | npm DIR | conda PACKAGE PROGRAM [NAME] | install [integration]" ;;
 esac

@@ -191,6 +191,7 @@ rgw data = %[1]s
 rgw frontends = beast endpoint=%[5]s
 rgw thread pool size = 32
 `, s.Dir, monitor, s.mkdir("mon"), s.mkdir("osd"), s.address())
+	s.AdminEnv = []string{"CEPH_CONF=" + conf}
 	s.run(mon, "-c", conf, "-i", "a", "--mkfs", "--public-addr", monitor)
 	s.start(nil, mon, "-c", conf, "-i", "a", "-f")
 	s.run(python, needs.Tool(t, "ceph", "ceph-common"), "-c", conf, "osd", "create")
@@ -232,6 +233,7 @@ rpc_secret = "%[4]x"
 s3_region = %[5]q
 api_bind_addr = %[6]q
 `, s.mkdir("meta"), s.mkdir("data"), s.port(), (rand.Text() + rand.Text())[:32], s.Region, s.address())
+	s.AdminEnv = []string{"GARAGE_CONFIG_FILE=" + conf}
 	s.start(nil, garage, "-c", conf, "server")
 	s.await(func(ctx context.Context) error { return exec.CommandContext(ctx, garage, "-c", conf, "status").Run() })
 	node, _, _ := strings.Cut(s.run(garage, "-c", conf, "node", "id", "-q"), "@")
@@ -256,9 +258,10 @@ func StartSeaweedFS(t testing.TB) *S3Server {
 		"-master.raftHashicorp", "-master.electionTimeout=1s", "-master.volumeSizeLimitMB=256", "-volume.max=500",
 		"-filer.localSocket=", "-s3", "-s3.config=" + users, "-s3.port=" + port, "-s3.port.iceberg=0",
 	}
-	for _, flag := range []string{
-		"master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc",
-	} {
+	master, masterGRPC := s.port(), s.port()
+	s.AdminEnv = []string{fmt.Sprintf("SHELL_MASTER=127.0.0.1:%d.%d", master, masterGRPC)}
+	args = append(args, fmt.Sprint("-master.port=", master), fmt.Sprint("-master.port.grpc=", masterGRPC))
+	for _, flag := range []string{"volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"} {
 		args = append(args, fmt.Sprintf("-%s=%d", flag, s.port()))
 	}
 	s.start(nil, weed, args...)

@@ -113,10 +113,7 @@ func (s *S3Server) startMinIO(path, certs string, more ...string) error {
 	if certs == "" {
 		url, certs = "http://"+addr, filepath.Join(home, "certs")
 	}
-	env := []string{
-		"HOME=" + home, "MINIO_ROOT_USER=" + s.AccessKey, "MINIO_ROOT_PASSWORD=" + s.SecretKey,
-		"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off",
-	}
+	env := append(s.minioVariables(), "HOME="+home)
 	p, err := startProcess(path, []string{"server", s.Dir, "--address", addr, "--quiet", "--certs-dir", certs}, append(env, more...))
 	if err != nil {
 		return err
@@ -126,6 +123,14 @@ func (s *S3Server) startMinIO(path, certs string, more ...string) error {
 	}
 	s.URL, s.process = url, p
 	return nil
+}
+
+// minioVariables returns the environment that sets MinIO's root keys and keeps it off the internet.
+func (s *S3Server) minioVariables() []string {
+	return []string{
+		"MINIO_ROOT_USER=" + s.AccessKey, "MINIO_ROOT_PASSWORD=" + s.SecretKey,
+		"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off",
+	}
 }
 
 // RunMinIO starts MinIO with the given root keys, and with its data below dir. The caller must stop it.

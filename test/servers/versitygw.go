@@ -32,7 +32,10 @@ type S3Server struct {
 	// StrayChunks is set if the server may send a last chunk after a response without a body, which
 	// breaks the next request on that connection.
 	StrayChunks bool
-	process     *process
+	// AdminEnv holds the environment variables that point the admin command of Ceph, Garage,
+	// SeaweedFS or versitygw at this server.
+	AdminEnv []string
+	process  *process
 }
 
 // S3Options configures an S3 server. The zero value selects the defaults.
@@ -136,6 +139,7 @@ func (s *S3Server) start(path, iam, versions string, opts S3Options) error {
 		return errors.Join(err, p.stop())
 	}
 	s.URL, s.process = url, p
+	s.AdminEnv = []string{"ADMIN_ENDPOINT_URL=" + url, "ADMIN_ACCESS_KEY=" + s.AccessKey, "ADMIN_SECRET_KEY=" + s.SecretKey}
 	return nil
 }
 
