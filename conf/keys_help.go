@@ -266,6 +266,8 @@ func KeyHelps() []KeyHelp {
 		{"migration.keep_newer", "boolean", "false", "", "true",
 			"Keep a differing destination object that is newer than its source and that the job did not write, and report " +
 				"it as a conflict."},
+		{"migration.allow_empty", "boolean", "false", "", "true",
+			"Let a migration finish although no run has found an object in its source folder."},
 		{"migration.check", "boolean", "false", "", "true",
 			"Compare both sides with a verify job before a migration reports that it is safe to switch. Writes must " +
 				"stay stopped meanwhile."},

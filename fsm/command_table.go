@@ -77,6 +77,7 @@ func (LocateJob) Type() Type          { return 63 }
 func (ReleaseDestination) Type() Type { return 64 }
 func (SetWait) Type() Type            { return 65 }
 func (SetBucketWait) Type() Type      { return 83 }
+func (SetStepFailure) Type() Type     { return 86 }
 func (PutInvitation) Type() Type      { return 66 }
 func (RevokeInvitation) Type() Type   { return 67 }
 func (RedeemInvitation) Type() Type   { return 68 }
@@ -153,6 +154,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(3, (*State).releaseDestination),
 	sinceLevel(4, onJob((*State).setWait)),
 	sinceLevel(5, onJob((*State).setBucketWait)),
+	sinceLevel(5, onJob((*State).setStepFailure)),
 	sinceLevel(4, (*State).putInvitation),
 	sinceLevel(4, (*State).revokeInvitation),
 	sinceLevel(4, (*State).redeemInvitation),

@@ -92,6 +92,7 @@ func everyCommand() []Command {
 		PostNotice{Kind: "k", Key: "y", Value: "v", Again: 1, First: true, Job: "j", Node: "n", Reason: "r", At: 2,
 			Alert: &Alert{Condition: ConditionBlocked}, Follows: 1, Jobs: &[]string{"j"}},
 		SetBucketWait{Job: "j", Nonce: testNonce, Wait: &Wait{Cause: Cause{Code: CauseOutage, Buckets: []string{"b"}}}},
+		SetStepFailure{Job: "j", Nonce: testNonce, Failure: &StepFailure{Attempt: 1, Since: 2, At: 3, Error: "e"}},
 		SetWait{Job: "j", Nonce: testNonce, Wait: &Wait{Cause: Cause{Code: CauseOutage, Nodes: []NodeName{{"n", "nas-1"}}}, Since: 1}},
 		AckNotices{IDs: []uint64{1}, Receivers: []string{"r"}, Final: true},
 		RaiseLevel{Level: MaxLevel},

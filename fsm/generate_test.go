@@ -133,6 +133,7 @@ func (g *generator) noticeCommand(s *State) Command {
 		if s.level >= ClusterHealthLevel && g.chance(50) {
 			return pick(g, []Command{
 				SetBucketWait{Job: j.ID, Nonce: j.Nonce, Wait: pick(g, []*Wait{nil, {Cause: cause}})},
+				SetStepFailure{Job: j.ID, Nonce: j.Nonce, Failure: pick(g, []*StepFailure{nil, {Error: "e"}})},
 				PostNotice{Kind: "node-dead", Key: "k1", Value: string(alert.Condition), First: true, Alert: alert, At: g.stamp},
 			})
 		}

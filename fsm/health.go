@@ -35,6 +35,8 @@ type Health struct {
 
 	// BucketWait is set while some buckets of the current pass are stuck, whatever the others do.
 	BucketWait *Wait `json:"bucket_wait,omitempty" level:"5"`
+	// StepFailure may belong to an earlier attempt; see Job.FailingStep.
+	StepFailure *StepFailure `json:"step_failure,omitempty" level:"5"`
 }
 
 // Failure describes the passes that have failed since a job's last success.
@@ -113,6 +115,7 @@ const (
 	CauseObjectsFail CauseCode = "objects_fail" // all recent objects have failed
 	CauseResending   CauseCode = "resending"    // data is transferred, but none of it is new
 	CauseBackoff     CauseCode = "backoff"      // failed tasks wait for their next attempt
+	CauseCutoverStep CauseCode = "cutover_step" // see Job.FailingStep
 	CauseUnknown     CauseCode = "unknown"
 )
 

@@ -40,13 +40,14 @@ const (
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
 	// DoubtMoving means that objects were not deleted, because a move to the destination was at work.
 	DoubtMoving Doubt = "moving"
-	// The next six doubts apply only to an attempt to finish a migration.
+	// The next seven doubts apply only to an attempt to finish a migration.
 	DoubtTooNew      Doubt = "too_new"      // see Job.AgeLimits
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
 	DoubtUndecided   Doubt = "undecided"    // see Bucket.Undecided
 	DoubtUnchecked   Doubt = "unchecked"    // the check has yet to pass, or the users to be installed
 	DoubtCheckFailed Doubt = "check_failed" // the check could not compare all objects
 	DoubtUsers       Doubt = "users"        // see Job.UsersProblem
+	DoubtNoObjects   Doubt = "no_objects"   // see Job.SourceMayBeMistyped
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
 	DoubtNoLeader Doubt = "no_leader"
 )
@@ -102,6 +103,7 @@ func (j *Job) Verdict() Verdict {
 	if a := j.OpenAttempt(); a != nil {
 		doubt(DoubtTooNew, len(j.AgeLimits()) > 0)
 		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
+		doubt(DoubtNoObjects, j.SourceMayBeMistyped())
 		doubt(DoubtUnchecked, j.awaitsCheck(a) || j.awaitsUsers() && j.UsersProblem() == "")
 	}
 	undecided := j.Bucket != nil && j.Bucket.Undecided || j.Buckets != nil && j.Buckets.Undecided > 0

@@ -67,6 +67,8 @@ type Job struct {
 	Buckets        *Buckets // nil unless the job copies all buckets or handles a bucket's settings
 	// Leftovers holds the list of what the job leaves behind, for each language.
 	Leftovers map[string][]Leftover
+	// Obstacles describes what keeps a migration from finishing, in the language of the message.
+	Obstacles []string
 	// KeyEdits has an entry for each side whose credentials may have been rejected.
 	KeyEdits []KeyEdit
 }

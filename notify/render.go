@@ -127,6 +127,7 @@ func (r *Renderer) readKind(k Kind) error {
 func (r *Renderer) readLayouts() error {
 	funcs := map[string]any{
 		"word": r.word, "wordOf": r.wordWith, "time": formatTime, "facts": r.facts, "totals": r.totals, "buckets": r.buckets, "count": count, "clip": clip.Runes, "color": color,
+		"obstacles": obstacles,
 		"leftovers": r.leftovers, "pad": runewidth.FillRight, "right": runewidth.FillLeft, "code": code,
 	}
 	var err error
@@ -357,6 +358,14 @@ func (r *Renderer) buckets(b *Buckets) []row {
 		}
 	}
 	return rows
+}
+
+// obstacles returns one line for each obstacle of a migration.
+func obstacles(j *Job) (lines []string) {
+	for _, text := range j.Obstacles {
+		lines = append(lines, oneLine(text, 1000))
+	}
+	return lines
 }
 
 // leftovers returns the table rows for the list of what a job leaves behind.

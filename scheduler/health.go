@@ -17,6 +17,9 @@ const (
 	// maxPatience is the longest that a job may wait for its turn before it is overdue, and the
 	// shortest that a scheduled pass may run.
 	maxPatience = 24 * time.Hour
+	// stepGracePeriod is how long a step of a migration may fail before the job is blocked. It is short,
+	// because writes are stopped.
+	stepGracePeriod = 5 * time.Second
 )
 
 // Health is a job's condition, and the facts behind it. Its times are in Unix nanoseconds, and are 0
@@ -77,6 +80,9 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 		return h
 	case job.Rests() && !job.Scheduled() && job.RetryAt == 0 && job.Differences() > 0:
 		return h // The comparison is complete, and the differences are its result.
+	}
+	if f := job.FailingStep(); f != nil && now.Sub(time.Unix(0, f.Since)) >= stepGracePeriod {
+		return with(fsm.ConditionBlocked, fsm.Cause{Code: fsm.CauseCutoverStep, Detail: f.Error}, f.Since)
 	}
 	stalled, wait, failure := StalledAfter(state), record.Wait, record.Failure
 	if !hasWork(job, now) {

@@ -16,6 +16,8 @@ type Leftover struct {
 	// the same code and cause.
 	MoreBuckets int64 `json:"more_buckets,omitempty"`
 	Count       int64 `json:"count,omitempty"` // Number of objects affected; absent if it is not known.
+	// Blocks is set if a migration does not finish until the cause is removed or accepted.
+	Blocks bool `json:"blocks,omitempty"`
 
 	What   string `json:"what"`   // The property, in English.
 	Reason string `json:"reason"` // The cause, in English.

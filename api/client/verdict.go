@@ -27,7 +27,8 @@ type Verdict struct {
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
 	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, moving, too_new,
-	// undeleted, undecided, unchecked, check_failed, users and no_leader. Later releases may add more.
+	// undeleted, undecided, unchecked, check_failed, users, no_objects and no_leader.
+	// Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
@@ -57,6 +58,18 @@ type Final struct {
 	PauseSeconds int64 `json:"pause_seconds,omitempty"`
 	// Denied describes up to 20 requests that the last pass may need, and that a store denies.
 	Denied []string `json:"denied,omitempty"`
+	// Obstacles lists what is known to keep the migration from finishing. Writes should not be stopped while
+	// there is one. Job.Remedy has the way out.
+	Obstacles []Obstacle `json:"obstacles,omitempty"`
+}
+
+// Obstacle is a reason why a migration cannot finish, and that waiting does not end.
+type Obstacle struct {
+	// Code is one of no_objects, denied, users, undecided, conflicts, kept_by_option, kept_by_patterns,
+	// too_new and undeleted. A Doubt with the same code has the same cause. Later releases may add more.
+	Code    fsm.Doubt `json:"code"`
+	Text    string    `json:"text"`
+	Message *Message  `json:"message,omitempty"` // Text as a code with arguments.
 }
 
 // Find returns the first reason that has one of the codes, or nil. v may be nil.
@@ -84,7 +97,7 @@ type Location struct {
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
 	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers)
+		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtNoObjects)
 	if d != nil {
 		return d.Text
 	}

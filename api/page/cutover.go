@@ -16,11 +16,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
-const (
-	cutoverMaxLag = 10 * time.Second // the lag above which the page advises against stopping writes
-	// lateEventDelay is how long after writes have stopped their events are still expected.
-	lateEventDelay = 3 * time.Second
-)
+// lateEventDelay is how long after writes have stopped their events are still expected.
+const lateEventDelay = 3 * time.Second
 
 func cutoverScreens() []screen {
 	return []screen{
@@ -68,9 +65,10 @@ func (r jobRow) Waiting() []client.Leftover {
 	return slices.DeleteFunc(slices.Clone(r.Leftovers), func(l client.Leftover) bool { return l.Cause != leftbehind.CausePending })
 }
 
-// Behind returns the job's leftovers without the settings that wait, and the deletions that are held.
+// Behind returns the job's leftovers without the obstacles, the settings that wait, and the held deletions.
 func (r jobRow) Behind() []client.Leftover {
-	return slices.DeleteFunc(slices.Clone(r.Leftovers), func(l client.Leftover) bool {
+	_, others := leftbehind.Blocking(r.Leftovers)
+	return slices.DeleteFunc(others, func(l client.Leftover) bool {
 		held := exceedsDeleteLimit(r.Reason) || slices.ContainsFunc(failedBuckets(r.Job), func(b client.Bucket) bool {
 			return b.Name == l.Bucket && exceedsDeleteLimit(b.Reason)
 		})
@@ -114,53 +112,69 @@ func showCutover(x *exchange) error {
 // cutoverObstacle describes what the cutover of a watching job is waiting for. It returns "" if the
 // next step is the operator's. detail is a message from the API.
 func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
-	switch w := j.Watch; {
-	case w.Stage() == client.CutoverReady && !w.Cutover.Withdrawn, w.Stage() == client.CutoverDone:
-		return "", ""
-	case j.State == fsm.Paused, j.State == fsm.Canceled, j.Class == fsm.WindowClass, j.Class == client.PlacementClass:
+	delay := migration.DelayOf(j, migration.DefaultMaxLag)
+	switch delay {
+	case migration.DelayPaused, migration.DelayWindow, migration.DelayPlacement:
 		return x.t("The job is not running."), j.Reason
-	case len(j.Outages) > 0:
+	case migration.DelayOutage:
 		return x.t("A store is not responding."), j.Outages[0].Reason
-	case j.AwaitedRepair != "":
+	case migration.DelayRepair:
 		return x.t("Waiting for the repair %s. Let it finish, or cancel or remove it.", j.AwaitedRepair), ""
-	case j.AwaitedWriter != "" && j.Watch.Stage() != client.CutoverReady:
+	case migration.DelayWriter:
 		return x.t("Waiting for job %s, which writes to the same destination. Let it finish, or pause it.", j.AwaitedWriter), ""
-	case w.Problem != "":
-		return x.t("Some changes cannot be applied."), w.Problem
-	case j.State == fsm.Failed:
+	case migration.DelayStuck:
+		return x.t("Some changes cannot be applied."), j.Watch.Problem
+	case migration.DelayFailedPass:
 		return x.t("The last pass failed. Fix the cause, then retry on the job's page."), j.Reason
-	case j.State == fsm.Pending, j.State == fsm.Running:
+	case migration.DelayPass:
 		return x.t("Waiting for a full pass to finish. Objects so far: %s.", formatCount(j.Objects.Found)), ""
+	case migration.NoDelay:
+		if j.Watch.Cutover != nil {
+			return "", ""
+		}
 	}
 	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns); d != nil {
 		return x.t("Some objects differ from the source, and were kept."), doubtText(x.lang, d)
 	}
-	if d := jobstatus.LastingDoubt(j); d != nil && j.Watch.Cutover != nil && j.Watch.Gap == nil {
-		return x.t("The cutover cannot continue. Fix the cause, then try again."), doubtText(x.lang, d)
+	if cause := blockingCause(x.lang, j, delay); cause != "" {
+		return x.t("The cutover cannot continue. Fix the cause, then try again."), cause
 	}
-	if problem := leftbehind.UsersProblem(j.Leftovers); problem != "" && j.Remedy != nil {
-		return x.t("The cutover cannot continue. Fix the cause, then try again."), problem
+	return waitText(x, j, delay)
+}
+
+// blockingCause describes why a cutover needs the operator's help, or returns "".
+func blockingCause(lang string, j *client.Job, delay migration.Delay) string {
+	doubt, obstacles := jobstatus.LastingDoubt(j), migration.ObstaclesOf(j)
+	switch {
+	case delay == migration.DelayStep:
+		return TranslateMessage(lang, j.Health.Cause.Text, j.Health.Cause.Message)
+	case delay == migration.DelayDifferences:
+		return doubtText(lang, migration.Differences(j))
+	case delay == migration.DelayGap: // The next pass may remove the cause.
+	case doubt != nil && j.Watch.Cutover != nil:
+		return doubtText(lang, doubt)
+	case obstacles != nil:
+		return TranslateMessage(lang, obstacles[0].Text, obstacles[0].Message)
 	}
-	if j.Final != nil && j.Final.Step == string(migration.Check) {
-		return x.t("Waiting for job %s, which checks all objects.", j.Final.Check), ""
-	}
-	return watchObstacle(x, j.Watch)
+	return ""
 }
 
 func doubtText(lang string, d *client.Doubt) string {
 	return TranslateMessage(lang, d.Text+"; "+d.Remedy, message.Join(d.Message, d.RemedyMessage))
 }
 
-func watchObstacle(x *exchange, w *client.Watch) (text, detail string) {
-	begun := w.Cutover != nil
-	switch {
-	case !begun && (w.State == client.WatchConnecting || w.State == client.WatchDown):
+// waitText describes the delays that are a normal part of a cutover.
+func waitText(x *exchange, j *client.Job, delay migration.Delay) (text, detail string) {
+	switch w := j.Watch; delay {
+	case migration.DelayCheck:
+		return x.t("Waiting for job %s, which checks all objects.", j.Final.Check), ""
+	case migration.DelayFeed:
 		return x.t("Waiting for the subscription to events."), w.Detail
-	case w.Gap != nil && (begun || w.State != client.WatchPolling || w.LastFullPass == nil):
+	case migration.DelayGap:
 		return x.t("Waiting for a full pass to start."), w.Gap.Reason
-	case w.Lag() > cutoverMaxLag, begun && w.Backlog > 0:
+	case migration.DelayBacklog:
 		return x.t("Waiting for pending changes: %s.", formatCount(w.Backlog)), ""
-	case begun:
+	case migration.DelayQuiet:
 		return x.t("Checking that no more changes arrive."), ""
 	}
 	return "", ""

@@ -43,6 +43,7 @@ type planStep struct {
 	Migrates        bool
 	WaitsForCutover bool               // some bucket settings are installed only by a cutover
 	Behind          []leftbehind.Group // what stays behind, in the form's terms
+	Obstacles       []leftbehind.Group // what would keep a migration from finishing
 }
 
 // planRow is one row of a plan's table.
@@ -199,15 +200,19 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 		return err
 	}
 	shown, _ := f.holdSecrets(heldField, f.jobValues(), f.isSecret)
+	blocking, behind := leftbehind.Blocking(run.Plan.Leftovers)
 	step := &planStep{
 		Plan: run.Plan, From: shown["source.url"], To: shown["destination.url"], File: file,
 		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
 		DeletionLimits:  f.deletionLimits(),
 		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover,
-		Behind:          leftbehind.Rows(run.Plan.Leftovers, f.lang),
+		Behind:          leftbehind.Rows(behind, f.lang),
+		Obstacles:       leftbehind.Rows(blocking, f.lang),
 	}
-	for i := range step.Behind {
-		step.Behind[i].Remedy = f.nameControls(step.Behind[i].Remedy)
+	for _, rows := range [][]leftbehind.Group{step.Behind, step.Obstacles} {
+		for i := range rows {
+			rows[i].Remedy = f.nameControls(rows[i].Remedy)
+		}
 	}
 	f.explainWarnings(step)
 	if err := f.warnOfOtherNode(step, planned.Job); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
@@ -64,17 +65,27 @@ func problemsOf(j *client.Job) (all []problem) {
 			Message: d.Message, AdviceMessage: d.RemedyMessage,
 		})
 	}
-	if j.Final != nil && len(j.Final.Denied) > 0 {
-		all = append(all, problem{
-			Title: say("The last pass may lack a permission"), Cause: strings.Join(j.Final.Denied, "; "),
-			Remedy: say("Allow these requests before you stop writes."),
-		})
-	}
+	all = append(all, obstacleProblems(j)...)
 	if h := j.Health; h.Sick() && h.Cause != nil && !hasOwnProblem(j, h.Cause.Code) {
 		all = append(all, problem{
 			Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy,
 			Message: h.Cause.Message, AdviceMessage: h.Cause.RemedyMessage,
 		})
+	}
+	return all
+}
+
+// obstacleProblems returns the obstacles of a migration. The job's remedy covers all of them, so only the
+// last one shows it.
+func obstacleProblems(j *client.Job) (all []problem) {
+	for _, o := range migration.Beyond(j.Verdict, migration.ObstaclesOf(j)) {
+		all = append(all, problem{
+			Title: say("Obstacle to the switch"), Cause: o.Text, Message: o.Message, Link: "edit",
+			Remedy: say("Remove the cause and run another pass before you stop writes."),
+		})
+	}
+	if r := j.Remedy; r != nil && all != nil {
+		all[len(all)-1].Advice = r.Text + ", run " + strings.Join(r.Commands, ", then run ")
 	}
 	return all
 }

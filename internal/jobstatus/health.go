@@ -48,6 +48,8 @@ var causeWords = map[fsm.CauseCode]struct{ text, remedy *message.Message }{
 		message.New("cause.resending.remedy", "look in those nodes' logs for the error that interrupts the copies")},
 	fsm.CauseBackoff: {message.New("cause.backoff", "failed tasks are waiting for their next attempt"),
 		message.New("cause.backoff.remedy", "look in the leader's log for their errors")},
+	fsm.CauseCutoverStep: {message.New("cause.cutover_step", "a step of the cutover keeps failing"),
+		message.New("cause.cutover_step.remedy", "fix the error, and the step is repeated; or abort the cutover, and resume writes")},
 	fsm.CauseUnknown: {message.New("cause.unknown", "the job makes no progress"),
 		message.New("cause.unknown.remedy", "look in the logs of the leader and the nodes, or pause and resume the job")},
 

@@ -14,9 +14,8 @@ import (
 // AddMigration sets the fields Final and Remedy of the document of a cluster's job.
 func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 	r := migration.RemedyFor(s, j)
-	awaitsCutover := j.Rests() && j.OpenAttempt() == nil && j.Cutover().Stopped+j.Cutover().Ready == 0
-	if r == nil && awaitsCutover && j.Users != nil && j.Users.Problem != "" && j.CarriesUsers() {
-		r = migration.Obstacles(j, s.Children(j.ID))
+	if r == nil && j.Rests() && j.AwaitsPause() {
+		r = migration.Preparation(s, j)
 	}
 	if r != nil {
 		d.Remedy = &client.Remedy{Text: r.Text}
@@ -29,7 +28,7 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 	}
 	step := migration.Next(j)
 	d.Final = cmp.Or(migration.Outlook(j, s.Children(j.ID)), &client.Final{})
-	d.Final.Step = string(step)
+	d.Final.Step, d.Final.Obstacles = string(step), migration.Readiness(j, s.Children(j.ID))
 	if j.NeedsCheck() {
 		d.Final.Check = fsm.CheckID(j.ID)
 	}
@@ -47,6 +46,11 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 	}
 	d.Final.Cutover = cutoverOf(c)
 	d.Final.Cutover.Withdrawn = c.Stage == fsm.CutoverReady && step != migration.Done && !d.Verdict.Proven
+}
+
+// Obstacles returns the obstacles of a migration. buckets is the result of BucketsOf.
+func Obstacles(j *fsm.Job, buckets []BucketJob) []client.Obstacle {
+	return migration.Readiness(j, childrenOf(buckets))
 }
 
 // clusterCommands returns the commands that apply a remedy to a cluster's job, and run the job again.

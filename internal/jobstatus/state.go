@@ -65,12 +65,11 @@ func StateOf(j *client.Job) State {
 	caughtUp := state == Succeeded || state == InSync || state == Applying || state == Polling
 	switch f := j.Final; {
 	case !caughtUp || f == nil || f.Cutover != nil:
-	case j.Remedy != nil:
+		return state
+	case migration.ObstaclesOf(j) != nil, j.Remedy != nil:
 		return Blocked
-	case len(f.Denied) == 0:
-		return Ready
 	}
-	return state
+	return Ready
 }
 
 // workState is like StateOf, but ignores that a migration awaits its cutover.
@@ -139,7 +138,7 @@ func cutoverState(j *client.Job) State {
 		return SafeToSwitch
 	case c.Stage == client.CutoverReady:
 		return DoNotSwitch
-	case LastingDoubt(j) != nil:
+	case LastingDoubt(j) != nil, migration.StepFails(j):
 		return Blocked
 	}
 	return CuttingOver
@@ -168,7 +167,8 @@ func LastingDoubt(j *client.Job) *client.Doubt {
 	codes := []fsm.Doubt{fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns}
 	// A running pass may resolve the following, and a watching job starts one automatically.
 	if j.State != fsm.Running && j.State != fsm.Pending {
-		codes = append(codes, fsm.DoubtDifferences, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed, fsm.DoubtUsers)
+		codes = append(codes, fsm.DoubtDifferences, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
+			fsm.DoubtCheckFailed, fsm.DoubtUsers, fsm.DoubtNoObjects)
 		if !j.Watching() {
 			codes = append(codes, fsm.DoubtOutdated, fsm.DoubtUnmoved, fsm.DoubtFailed)
 		}

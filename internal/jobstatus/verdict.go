@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
@@ -125,6 +126,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 			message.New("remedy.remove_job", "remove that job")
 	case fsm.DoubtUnchecked:
 		return message.New("doubt.unchecked", "the check has yet to finish"), message.New("remedy.wait", "wait for it")
+	case fsm.DoubtNoObjects:
+		return migration.NoObjects(j), message.New("remedy.check_folder", "check its name, and that it is mounted")
 	case fsm.DoubtUsers:
 		return message.New("doubt.users", "the users are not ready: %s", message.Stored(j.UsersProblem())),
 			message.New("remedy.fix", "fix the cause")
@@ -190,6 +193,8 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
 	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted,
 		code == fsm.DoubtUndecided, code == fsm.DoubtUsers, code == fsm.DoubtMoving, kept:
+		return exitcode.Differs
+	case code == fsm.DoubtNoObjects:
 		return exitcode.Differs
 	case code == fsm.DoubtCheckFailed:
 		return exitcode.Failed

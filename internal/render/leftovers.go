@@ -45,6 +45,8 @@ func groupText(g *leftbehind.Group) string {
 // settings that only wait for the last pass get a heading of their own, and what was not checked
 // gets one line.
 func PrintLeftovers(p *Printer, list []client.Leftover) {
+	blocking, list := leftbehind.Blocking(list)
+	printLeftoversUnder(p, "obstacles to the switch:", blocking)
 	unchecked, list := leftbehind.Unchecked(list)
 	var pending, behind []client.Leftover
 	for _, l := range list {

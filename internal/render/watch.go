@@ -211,7 +211,8 @@ func JobStateText(j *client.Job) string {
 // shows, and that do not end automatically.
 var lastingDoubts = []fsm.Doubt{
 	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-	fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed, fsm.DoubtUsers, fsm.DoubtNoLeader,
+	fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed, fsm.DoubtUsers,
+	fsm.DoubtNoObjects, fsm.DoubtNoLeader,
 }
 
 // VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.

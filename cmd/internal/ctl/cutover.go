@@ -79,7 +79,7 @@ Exit codes:
 	set := cmd.Flags()
 	set.StringVar(&flags.step, "step", "", "take one `STEP` without questions: wait, stopped, switched or abort")
 	set.BoolVar(&flags.strict, "strict", false, "run the final comparison before the switch, while writes are stopped")
-	set.DurationVar(&flags.maxLag, "max-lag", 5*time.Second, "wait until the lag is at most `DURATION` before writes are stopped")
+	set.DurationVar(&flags.maxLag, "max-lag", migration.DefaultMaxLag, "wait until the lag is at most `DURATION` before writes are stopped")
 	set.DurationVar(&flags.timeout, "timeout", 0, "stop waiting for a step after `DURATION`; the cutover continues (default: never)")
 	set.StringVarP(&flags.report.file, "output", "o", "", "write the signed report to `FILE` (default: JOB-cutover.csv)")
 	set.StringVar(&flags.report.format, "format", "",
@@ -234,14 +234,13 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 	}
 	err := co.await(ctx, func() (string, error) {
 		switch j := co.job; {
-		case !co.unwatched:
-			return lagObstacle(j, co.flags.maxLag), nil
 		case j.Watch.Cutover != nil:
-			return "", nil
-		case j.State == fsm.Failed && j.NextPassAt == nil:
+		case co.unwatched && j.State == fsm.Failed && j.NextPassAt == nil:
 			return "", comparisonError(j)
+		case migration.ObstaclesOf(j) != nil && j.NextPassAt != nil && !j.NextPassAt.After(time.Now()):
+			return "a full pass is about to start", nil // It may find that the obstacles are gone.
 		}
-		return cmp.Or(jobObstacle(co.job), passObstacle(co.job)), nil
+		return lagObstacle(co.job, co.flags.maxLag), nil
 	})
 	if err != nil {
 		return err
@@ -255,17 +254,14 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		co.say("the cutover of job %s has already begun, and is %s", co.id, display.Printable(w.Stage()))
 		return nil
 	}
-	if co.job.Remedy != nil && leftbehind.UsersProblem(co.job.Leftovers) != "" {
-		return &exitcode.Error{Code: exitcode.Differs, Err: errors.New("do not stop writes yet: the cutover could not carry the users")}
+	if err := obstaclesError(co.job); err != nil {
+		return err
 	}
 	checks := co.job.Final != nil && co.job.Final.Check != ""
 	if checks {
 		co.say("writes must stay stopped for a full pass and a check of all objects; migration.check=false turns the check off")
 	}
 	final := cmp.Or(co.job.Final, &client.Final{})
-	for _, denied := range final.Denied {
-		co.say("%s", render.DeniedText(denied))
-	}
 	switch last := w.LastFullPass; {
 	case !co.flags.strict && !checks && w.State != client.WatchPolling:
 	case final.PauseSeconds > 0:

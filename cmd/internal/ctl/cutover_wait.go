@@ -88,10 +88,10 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 			return "", comparisonError(j)
 		case finalStep(j) == migration.Blocked:
 			return "", blockedError(j)
-		case finalStep(j) == migration.Check:
-			return cmp.Or(jobObstacle(j), "the check is running: see "+co.app.command("status", j.Final.Check).String()), nil
+		case co.unwatched && migration.DelayOf(j, 0) == migration.DelayQuiet:
+			return "the next step is about to start", nil
 		case co.unwatched:
-			return cmp.Or(jobObstacle(j), passObstacle(j), "the next step is about to start"), nil
+			return cutoverObstacle(j), nil
 		}
 		if err := differencesError(j); err != nil {
 			return "", err
@@ -226,41 +226,16 @@ func (l *waitLog) show(text string) {
 // lagObstacle says why writes should not be stopped yet, or returns "" if they can be. Anything that
 // would prolong the draining counts.
 func lagObstacle(j *client.Job, maxLag time.Duration) string {
-	w := j.Watch
-	if w.Cutover != nil {
+	if j.Watch.Cutover != nil {
 		return ""
 	}
-	if text := cmp.Or(jobObstacle(j), passObstacle(j)); text != "" {
-		return text
-	}
-	switch {
-	case w.State == client.WatchConnecting || w.State == client.WatchDown:
-		return "the job has no subscription to events: " + cmp.Or(strings.Join(render.FeedAdvice(w), " "), "connecting")
-	case w.Gap != nil && (w.State != client.WatchPolling || w.LastFullPass == nil):
-		return "a full pass is needed: " + render.GapText(w)
-	case len(render.VerdictLines(j)) > 0:
-		return "objects differ: " + render.VerdictLines(j)[0]
-	case w.Lag() > maxLag:
-		return fmt.Sprintf("the lag is above %v: %s", maxLag, render.BacklogText(w))
-	}
-	return ""
+	return delayText(j, maxLag)
 }
 
 // cutoverObstacle says why a cutover has not reached its next stage.
 func cutoverObstacle(j *client.Job) string {
 	w, c := j.Watch, j.Watch.Cutover
-	text := cmp.Or(jobObstacle(j), passObstacle(j))
-	switch {
-	case text != "":
-	case c.Stage == client.CutoverComparing && w.Gap != nil:
-		text = "the final comparison is about to start"
-	case w.Gap != nil:
-		text = "a full pass is needed: " + render.GapText(w)
-	case w.Backlog > 0:
-		text = "applying the last changes: " + render.BacklogText(w)
-	default:
-		text = "checking that no more changes arrive"
-	}
+	text := cmp.Or(delayText(j, 0), "the next step is about to start")
 	if c.ReadyAt == nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > eventDelay {
 		return fmt.Sprintf("writes may still be arriving at the source: the latest change came %v after you confirmed that they had stopped; %s",
 			display.RoundDuration(w.LastChangeAt.Sub(*c.StoppedAt)), text)
@@ -268,26 +243,60 @@ func cutoverObstacle(j *client.Job) string {
 	return text
 }
 
-// jobObstacle says why a job cannot work, or returns "" if it can.
-func jobObstacle(j *client.Job) string {
-	problems := render.WatchProblems(j.Watch, j.ID)
-	switch {
-	case j.State == fsm.Paused:
+// delayText describes the result of migration.DelayOf. It returns "" if there is no delay.
+func delayText(j *client.Job, maxLag time.Duration) string {
+	w := j.Watch
+	switch migration.DelayOf(j, maxLag) {
+	case migration.DelayPaused:
 		return "the job " + render.StateSentence(j.State, j.Reason) + "; resume it with " + cmdline.New("ctl continue", j.ID).String()
-	case j.Class == fsm.WindowClass:
+	case migration.DelayWindow:
 		return "the job is " + display.Printable(j.Reason) + "; change the window with " + cmdline.New("ctl edit", j.ID).String()
-	case j.Class == client.PlacementClass:
+	case migration.DelayPlacement:
 		return "no node can run the job: " + display.Printable(j.Reason)
-	case len(j.Outages) > 0:
+	case migration.DelayOutage:
 		return "a store is unavailable: " + waitsFor(j)
-	case j.AwaitedRepair != "":
+	case migration.DelayRepair:
 		return "a repair has not finished: let job " + j.AwaitedRepair + " finish, or cancel or remove it"
-	case j.AwaitedWriter != "" && (j.Watch.Cutover == nil || j.Watch.Cutover.ReadyAt == nil):
+	case migration.DelayWriter:
 		return "another job is writing to the destination: let job " + j.AwaitedWriter + " finish, or pause it"
-	case len(problems) > 0:
-		return "some changes cannot be applied: " + strings.Join(problems, "; ")
+	case migration.DelayStuck:
+		return "some changes cannot be applied: " + strings.Join(render.WatchProblems(w, j.ID), "; ")
+	case migration.DelayStep:
+		return display.Printable(j.Health.Cause.Text + "; " + j.Health.Cause.Remedy)
+	case migration.DelayFailedPass, migration.DelayPass:
+		return passObstacle(j)
+	case migration.DelayCheck:
+		return "the check is running: see " + cmdline.New("ctl status", j.Final.Check).String()
+	case migration.DelayFeed:
+		return "the job has no subscription to events: " + cmp.Or(strings.Join(render.FeedAdvice(w), " "), "connecting")
+	case migration.DelayGap:
+		if w.Stage() == client.CutoverComparing {
+			return "the final comparison is about to start"
+		}
+		return "a full pass is needed: " + render.GapText(w)
+	case migration.DelayDifferences:
+		return "objects differ: " + render.DoubtText(migration.Differences(j))
+	case migration.DelayBacklog:
+		if w.Cutover != nil {
+			return "applying the last changes: " + render.BacklogText(w)
+		}
+		return fmt.Sprintf("the lag is above %v: %s", maxLag, render.BacklogText(w))
+	case migration.DelayQuiet:
+		return "checking that no more changes arrive"
 	}
 	return ""
+}
+
+// obstaclesError returns an error if a migration has obstacles, so that writes should not be stopped.
+func obstaclesError(j *client.Job) error {
+	var texts []string
+	for _, o := range migration.ObstaclesOf(j) {
+		texts = append(texts, display.Printable(o.Text))
+	}
+	if texts == nil {
+		return nil
+	}
+	return &exitcode.Error{Code: exitcode.Differs, Err: errors.New("do not stop writes yet: " + strings.Join(texts, "; "))}
 }
 
 // passObstacle describes a pass that has not succeeded, or returns "" if there is none.

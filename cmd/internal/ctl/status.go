@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -423,14 +424,14 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
 	}
+	for _, o := range migration.Beyond(j.Verdict, migration.ObstaclesOf(j)) {
+		row("obstacle", "%s", display.Printable(o.Text))
+	}
 	if r := j.Remedy; r != nil && !hasWatchAdvice(j) {
 		row("remedy", "%s", display.Printable(r.Text+", run "+strings.Join(r.Commands, ", then run ")))
 	}
 	if f := j.Final; f != nil && f.PauseSeconds > 0 {
 		row("cutover", "%s", render.PauseText(f))
-		for _, denied := range f.Denied {
-			row("denied", "%s", render.DeniedText(denied))
-		}
 	}
 	if text := render.OtherWritersText(j); text != "" {
 		row("shared", "%s", text)

@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -132,12 +131,6 @@ func TestStatesAgreeDuringAMigration(t *testing.T) {
 
 func TestStatesAgreeWithoutAWatch(t *testing.T) {
 	s := newSurfaces(t)
-	s.Put = func(_ context.Context, key string) error {
-		if key == "slow" { // The email about a cutover of less than a second can take a minute.
-			time.Sleep(2 * time.Second)
-		}
-		return nil
-	}
 	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate"))
 	s.wantMail(1, "Job photos is ready for the cutover", "ready for the cutover")
 	s.wantState("ready for the cutover")
@@ -146,10 +139,28 @@ func TestStatesAgreeWithoutAWatch(t *testing.T) {
 	piped, _ := s.Run(exitcode.OK, "ctl", "status")
 	output.Contains(t, "list for scripts", piped, "succeeded")
 
-	s.Write("slow", "for the last pass")
 	s.Run(exitcode.OK, "ctl", "cutover", "photos", "--step", "stopped")
 	s.wantMail(2, "Job photos: safe to switch", "safe to switch")
 	s.wantState("safe to switch")
+}
+
+func TestStatesAgreeAboutAnObstacle(t *testing.T) {
+	const obstacle = "no run has found an object"
+	s := newSurfaces(t)
+	s.Src = t.TempDir()
+	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate"))
+	s.wantMail(1, "Job photos is blocked", "blocked")
+	s.wantState("blocked")
+	output.Contains(t, "the email", string(s.mail.Kept(t)[0].Message), "Obstacles to the switch", obstacle)
+	output.Contains(t, "ctl status", s.terminal("status", "photos"), "obstacle "+obstacle, "migration.allow_empty=true")
+	output.Contains(t, "the job's page", s.page(http.MethodGet, "/jobs/photos", nil), "Obstacle to the switch", obstacle)
+	output.Contains(t, "the cutover page", s.page(http.MethodGet, "/jobs/photos/cutover", nil), "Do not stop writes", obstacle)
+	output.Contains(t, "the report", s.page(http.MethodGet, "/jobs/photos/report.html", nil), "An obstacle keeps", obstacle)
+	_, log := s.Run(exitcode.Differs, "ctl", "cutover", "photos", "--step", "wait")
+	output.Contains(t, "--step wait", log, "do not stop writes yet: "+obstacle)
+	if j := s.Status("photos"); j.State != fsm.Succeeded || j.Final.Obstacles[0].Code != fsm.DoubtNoObjects {
+		t.Errorf("the API has the state %s and %+v, want succeeded and no_objects", j.State, j.Final.Obstacles)
+	}
 }
 
 func TestStatesAgreeAfterAPause(t *testing.T) {

@@ -278,7 +278,7 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 		return a.newCheck(ctx, f, check)
 	}
 	if f.command == migrateCommand && !f.json && a.Interactive() {
-		opts.Cutover = &cutoverConsole{a, f.stateDir, f.migration.strict}
+		opts.Cutover = &cutoverConsole{console: &console{a, f}}
 		opts.ShortCutover = !f.migration.strict
 	}
 	return importer.New(ctx, env, j, opts)

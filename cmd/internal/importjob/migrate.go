@@ -225,7 +225,7 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 			"for the check and the signed report, repeat the command with --final instead of --watch")
 	case err == nil && f.ended.Cutover().Stage != fsm.CutoverDone:
 		text := "do not switch yet: stop all writes to the source, and then finish with --final"
-		if m.outlook != nil {
+		if m.outlook != nil && m.outlook.PauseSeconds > 0 {
 			text += "\n" + render.PauseText(m.outlook)
 		}
 		if m.obstacles == "" || !a.printer(f).Brief { // Scripts may look for the text.
@@ -548,19 +548,32 @@ func (a *app) commandSetting(changes ...string) string {
 
 // cutoverConsole implements importer.CutoverUI on the terminal.
 type cutoverConsole struct {
-	*app
-	stateDir string
-	strict   bool
+	*console
+	// confirmed is closed when the latest question has been answered. It is nil before the first one.
+	confirmed chan struct{}
+}
+
+// Blocked implements importer.CutoverUI.
+func (c *cutoverConsole) Blocked(obstacles []client.Obstacle, remedy *migration.Remedy) {
+	p := &render.Printer{W: c.Err}
+	p.Line("\nDo not stop writes yet. The migration cannot finish:")
+	for _, o := range obstacles {
+		p.Line("  %s", display.Printable(o.Text))
+	}
+	p.Line("Changes are still being copied. Interrupt this command before you apply the remedy.")
+	if text := c.remedyText(remedy); text != "" {
+		p.Line("%s", text)
+	}
 }
 
 // Ask implements importer.CutoverUI.
 func (c *cutoverConsole) Ask(id string, step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{} {
 	p := &render.Printer{W: c.Err}
 	p.Line("")
-	render.PrintLeftovers(p, leftbehind.WithReport(leftovers, cli.LocalJobCommand("report", id, c.stateDir)))
+	render.PrintLeftovers(p, leftbehind.WithReport(leftovers, cli.LocalJobCommand("report", id, c.flags.stateDir)))
 	if step == fsm.StepStopped {
 		switch {
-		case !c.strict:
+		case !c.flags.migration.strict:
 			p.Line("The destination has caught up. Writes must stay stopped while the last changes are applied.")
 		case final != nil:
 			p.Line("The destination has caught up; %s.", render.PauseText(final))
@@ -571,7 +584,20 @@ func (c *cutoverConsole) Ask(id string, step fsm.CutoverStep, leftovers []client
 	} else {
 		p.Line(`It is safe to switch. Point your applications at the destination, and then type "yes".`)
 	}
+	return c.awaitYes()
+}
+
+// awaitYes returns a channel that is closed when the user types "yes".
+func (c *cutoverConsole) awaitYes() <-chan struct{} {
+	select {
+	case <-c.confirmed:
+	default:
+		if c.confirmed != nil { // An obstacle has withdrawn a question, whose read is still pending.
+			return c.confirmed
+		}
+	}
 	confirmed := make(chan struct{})
+	c.confirmed = confirmed
 	go func() { // A read from the terminal cannot be canceled, so it is abandoned if the run ends.
 		if term.AwaitYes(c.In) {
 			close(confirmed)

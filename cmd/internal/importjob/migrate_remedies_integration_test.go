@@ -3,6 +3,7 @@
 package importjob_test
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -71,6 +72,10 @@ var obstacles = map[string]obstacle{
 	"an emptied source": {
 		after: func(b *treetest.Bench) { mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d"))) },
 		code:  exitcode.Failed, want: "is empty; if that is right",
+	},
+	"a folder that never had objects": {
+		before: func(b *treetest.Bench) { mustSucceed(b.T, os.RemoveAll(filepath.Join(b.Src, "d"))) },
+		code:   exitcode.Differs, want: "no run has found an object",
 	},
 	"an age filter": {
 		set:   []string{"versions=current", "filter.min_age=1h"},
@@ -258,4 +263,30 @@ func TestGuidedCutoverEndsAtADamagedCopy(t *testing.T) {
 	onTerminal(b, strings.NewReader("yes\n"))
 	out, _ := b.Run(exitcode.Differs, migration(b, current, byTime, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
 	output.Contains(t, "migrate --watch", out, "NOT complete", "to copy the missing and different objects again")
+}
+
+// interrupter is a terminal on which the user presses Ctrl-C at the first advice about stopping writes.
+type interrupter struct {
+	io.Writer
+	signals chan<- os.Signal
+}
+
+func (w interrupter) Write(p []byte) (int, error) {
+	if text := string(p); strings.Contains(text, "Do not stop writes") || strings.Contains(text, "When you are ready") {
+		w.signals <- os.Interrupt
+	}
+	return w.Writer.Write(p)
+}
+
+func TestGuidedCutoverDoesNotAskDespiteAnObstacle(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.App.TimeScale, b.Src = patientStop, t.TempDir()
+	onTerminal(b, strings.NewReader(""))
+	b.App.Err = interrupter{b.App.Err, b.Signals}
+	_, log := b.Run(exitcode.OK, migration(b, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
+	output.Contains(t, "migrate --watch", log, "Do not stop writes", "no run has found an object", "migration.allow_empty=true")
+	if strings.Contains(log, "When you are ready") {
+		t.Errorf("migrate --watch printed %s, want no request to stop writes", log)
+	}
 }

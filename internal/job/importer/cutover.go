@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -22,12 +23,14 @@ import (
 // (Options.Cutover). Either way package migration decides the steps, as it does for a node, and the record
 // then protects what applications write to the destination.
 
-// CutoverUI guides the user through the cutover of a watching run. Its method is not called
+// CutoverUI guides the user through the cutover of a watching run. Its methods are not called
 // concurrently with those of WatchUI.
 type CutoverUI interface {
 	// Ask asks the user to take fsm.StepStopped or fsm.StepSwitched for job id. It returns a channel that is
 	// closed when the user confirms the step. leftovers lists what stays behind, and final describes the pause.
 	Ask(id string, step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{}
+	// Blocked tells the user not to stop writes. remedy may be nil.
+	Blocked(obstacles []client.Obstacle, remedy *migration.Remedy)
 }
 
 // Migration is the plan of a migration's next run.
@@ -104,35 +107,51 @@ func (im *Importer) declareAttempt(ctx context.Context) error {
 
 // finish takes the steps that follow j's pass, and returns the job to report. If it has had to start
 // another pass, it returns nil.
-func (im *Importer) finish(j *fsm.Job) (_ *fsm.Job, err error) {
+func (im *Importer) finish(j *fsm.Job) (*fsm.Job, error) {
 	for ; im.opts.Final; j = im.engine.job(j.ID) {
-		switch migration.Next(j) {
-		case migration.Pass:
-			return nil, exitcode.FatalOrNil(im.startPass(im.stop.Soft))
-		case migration.Check:
-			if err = im.runCheck(j); err != nil {
-				return nil, cmp.Or(exitcode.FatalOrNil(im.ui.Stopped(j)), err)
-			}
-		case migration.Users:
-			if err = im.installUsers(j); err != nil {
-				return nil, err
-			}
-		case migration.Protect:
-			if j.Cutover().Ready == 0 { // Its writes must not look like an application's.
-				awaitQuiet(im.stop.Soft, j)
-			}
-			if err = im.step(im.stop.Hard, fsm.StepFinal); err != nil {
-				return nil, exitcode.FatalError(fmt.Errorf("protect the destination: %w", err))
-			}
+		step, err := im.takeStep(j)
+		if err != nil && step == migration.Check {
+			err = cmp.Or(exitcode.FatalOrNil(im.ui.Stopped(j)), err)
+		}
+		if err != nil || step == migration.Pass {
+			return nil, err
+		}
+		switch step {
 		case migration.Settings:
-			if _, err = im.wait(); err != nil {
+			if _, err := im.wait(); err != nil {
 				return nil, err
 			}
-		default:
+		case migration.None, migration.Wait, migration.Done, migration.Blocked:
 			return j, nil
 		}
 	}
 	return j, nil
+}
+
+// takeStep takes the step of j's attempt that is due.
+func (im *Importer) takeStep(j *fsm.Job) (migration.Step, error) {
+	executor := migration.Executor{Host: migrationHost{im}, Quiet: follow.QuietPeriod}
+	step, err := executor.Take(im.stop.Soft, j)
+	return step, im.stop.WrapError(exitcode.FatalOrNil(err))
+}
+
+// migrationHost implements migration.Host for a local run.
+type migrationHost struct{ im *Importer }
+
+func (h migrationHost) StartPass(ctx context.Context, _ *fsm.Job) error { return h.im.startPass(ctx) }
+
+func (h migrationHost) Check(_ context.Context, j *fsm.Job) error { return h.im.runCheck(j) }
+
+func (h migrationHost) InstallUsers(ctx context.Context, j *fsm.Job) error {
+	return h.im.env.InstallUsers(ctx, h.im, j, h.im.engine.children(j), h.im.engine.propose)
+}
+
+// Propose also shares the command's effect with other jobs. A first signal does not separate the two.
+func (h migrationHost) Propose(_ context.Context, cmd fsm.Command) error {
+	im := h.im
+	j := im.engine.job(im.want.ID)
+	err := im.engine.propose(im.stop.Hard, cmd)
+	return cmp.Or(err, im.share(im.stop.Hard, j, nil))
 }
 
 // runCheck runs the check of j's attempt as a job with a state of its own, and stores its result. It
@@ -157,17 +176,11 @@ func (im *Importer) runCheck(j *fsm.Job) error {
 	return exitcode.FatalOrNil(im.engine.propose(im.stop.Hard, result))
 }
 
-// installUsers takes the step migration.Users.
-func (im *Importer) installUsers(j *fsm.Job) error {
-	err := im.env.InstallUsers(im.stop.Soft, im, j, im.engine.children(j), im.engine.propose)
-	return im.stop.WrapError(exitcode.FatalOrNil(err))
-}
-
 // awaitQuiet waits until stores, which report whole seconds, show all of a job's writes as past.
 func awaitQuiet(ctx context.Context, j *fsm.Job) {
 	wait := follow.QuietPeriod
 	if j.Rests() && !j.Limits.Watch.Enabled() {
-		wait = min(wait, time.Until(migration.LastWrite(j).Add(wait)))
+		wait = migration.QuietIn(migration.LastWrite(j), time.Now(), wait)
 	}
 	select {
 	case <-time.After(wait):
@@ -181,23 +194,42 @@ func (e *engine) children(j *fsm.Job) (children []*fsm.Job) {
 	return children
 }
 
-// guide asks for the next step of the cutover once that step is due.
+// guide takes the next step of the cutover, or asks the user to take it.
 func (w *watchRun) guide(j *fsm.Job) error {
-	switch migration.Next(j) {
-	case migration.Check:
-		return w.runCheck(j)
-	case migration.Users:
-		return w.installUsers(j)
+	if _, err := w.takeStep(j); err != nil || w.opts.Cutover == nil {
+		return err
 	}
-	c := j.Cutover()
+	return w.prompt(j)
+}
+
+// mayStopWrites reports whether a job is ready for its cutover. It shows any new obstacles to the user.
+func (w *watchRun) mayStopWrites(j *fsm.Job) bool {
+	if j.State != fsm.Waiting {
+		return false
+	}
+	obstacles := migration.Readiness(j, w.engine.children(j))
+	if obstacles == nil {
+		return migration.DelayOf(new(jobstatus.NewJob(j)), migration.DefaultMaxLag) == migration.NoDelay
+	}
+	if !slices.EqualFunc(obstacles, w.obstacles, func(a, b client.Obstacle) bool { return a.Code == b.Code }) {
+		var remedy *migration.Remedy
+		w.engine.machine.Read(func(s *fsm.State) { remedy = cmp.Or(migration.Preparation(s, j), migration.RemedyFor(s, j)) })
+		w.opts.Cutover.Blocked(obstacles, remedy)
+		w.obstacles, w.asked, w.confirmed = obstacles, "", nil
+	}
+	return false
+}
+
+// prompt asks the user for the next step of the cutover once that step is due.
+func (w *watchRun) prompt(j *fsm.Job) error {
 	var due fsm.CutoverStep
-	switch polling := j.Watch.Feed.State == fsm.FeedPolling; {
-	case c.Stage == "" && j.State == fsm.Waiting && (j.InSync() || polling):
-		due = fsm.StepStopped
-	case c.Stage == fsm.CutoverReady && j.Verdict().Proven():
+	switch stage := j.Cutover().Stage; {
+	case stage == "" && w.mayStopWrites(j):
+		due, w.obstacles = fsm.StepStopped, nil
+	case stage == fsm.CutoverReady && j.Verdict().Proven():
 		due = fsm.StepSwitched
 	}
-	if w.opts.Cutover == nil || due == "" || due == w.asked {
+	if due == "" || due == w.asked {
 		return nil
 	}
 	if due == fsm.StepSwitched {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -39,7 +40,7 @@ type Result struct {
 	Leftovers []client.Leftover // the complete list of what the job leaves behind
 	// Remedy is the way out if the job cannot reach its goal as it is. It is nil if none is known.
 	Remedy *migration.Remedy
-	// Final is the outlook on a migration's last pass. It is nil for other jobs, and once writes have stopped.
+	// Final holds the outlook on a migration's last pass, and its obstacles. It is nil if there is neither.
 	Final *client.Final
 	// Obstacles is the remedy that a migration needs before its last pass, or nil.
 	Obstacles *migration.Remedy
@@ -55,9 +56,15 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	}
 	ctx, spool := im.stop.Hard, im.engine.spool
 	buckets := im.engine.buckets(j)
-	im.engine.machine.Read(func(s *fsm.State) { r.Remedy = migration.RemedyFor(s, j) })
+	im.engine.machine.Read(func(s *fsm.State) {
+		r.Remedy, r.Obstacles = migration.RemedyFor(s, j), migration.Preparation(s, j)
+	})
 	children := im.engine.children(j)
-	r.Final, r.Obstacles = migration.Outlook(j, children), migration.Obstacles(j, children)
+	r.Final = migration.Outlook(j, children)
+	if obstacles := migration.Readiness(j, children); obstacles != nil {
+		r.Final = cmp.Or(r.Final, &client.Final{})
+		r.Final.Obstacles = obstacles
+	}
 	for _, part := range audit.PartsOf(j, buckets) {
 		im.warnUnordered(part.Job)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -82,8 +83,9 @@ type watchRun struct {
 	lastStats    audit.RunStats // of the pass in reported
 	hideProgress func()
 
-	asked     fsm.CutoverStep // the last step that the user was asked to take; "" if none
-	confirmed <-chan struct{} // closed when the user confirms that step; nil once it has been taken
+	asked     fsm.CutoverStep   // the last step that the user was asked to take; "" if none
+	confirmed <-chan struct{}   // closed when the user confirms that step; nil once it has been taken
+	obstacles []client.Obstacle // those that the user was shown last
 }
 
 // passEnd identifies the end of a pass, of one of its retries, or of an attempt to start the next.

@@ -38,7 +38,13 @@ type Facts struct {
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
 func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
 	spec, buckets := gather(job, children)
-	return WithReport(List(spec, append(buckets, Facts{Users: job.Users})...), cmdline.New("ctl report", job.Root()).String())
+	list := List(spec, append(buckets, Facts{Users: job.Users})...)
+	if !job.AwaitsSwitch() {
+		for i := range list {
+			list[i].Blocks = false
+		}
+	}
+	return WithReport(list, cmdline.New("ctl report", job.Root()).String())
 }
 
 // WithReport returns a copy of list whose remedies quote the given command for the job's records.
@@ -217,6 +223,7 @@ func (b *builder) addSettings() {
 	}
 	for _, s := range b.Settings {
 		e := client.Leftover{Code: "bucket." + s.Name}
+		e.Blocks = OpenQuestion(b.spec.Buckets, []fsm.BucketSetting{s}) != nil
 		if strings.Contains(s.Reason, Reason(CauseDeniesWrites)) {
 			b.add(client.Leftover{Code: e.Code, Cause: CauseDeniesWrites})
 		}
@@ -236,6 +243,18 @@ func (b *builder) addSettings() {
 		}
 		b.add(e)
 	}
+}
+
+// Blocking splits a list into the entries that keep a migration from finishing, and the others.
+func Blocking(list []client.Leftover) (blocking, others []client.Leftover) {
+	for _, e := range list {
+		if e.Blocks {
+			blocking = append(blocking, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return blocking, others
 }
 
 // HasPending reports whether a setting in the list waits for the last pass.

@@ -80,7 +80,8 @@ func usersEntries(spec *fsm.Spec, facts []Facts) (list []client.Leftover) {
 		CauseStopsWrites: u.Revoked, CauseAdapted: u.Restored, CauseOnlyDestination: u.Extra,
 	} {
 		if detail != "" {
-			list = append(list, client.Leftover{Code: CodeUsers, Cause: cause, Detail: detail})
+			blocks := cause == CauseFailed && spec.Migration.Users
+			list = append(list, client.Leftover{Code: CodeUsers, Cause: cause, Detail: detail, Blocks: blocks})
 		}
 	}
 	return list

@@ -1,7 +1,7 @@
 // Package migration decides how a migration is finished: by a last pass, a check, the protection of the
-// destination, and the bucket settings that have waited for it. Next derives the step that is due from the
-// stored job, and RemedyFor finds the way out of a state that blocks it. The importer and the node carry
-// the steps out. Commands and pages only ask and display.
+// destination, and the bucket settings that have waited for it. Readiness and DelayOf decide whether writes
+// may be stopped. Next derives the step that is due from the stored job, an Executor takes it, and RemedyFor
+// finds the way out of a state that blocks it. Commands and pages only ask and display.
 package migration
 
 import (
@@ -38,7 +38,7 @@ func Next(j *fsm.Job) Step {
 		return Blocked
 	case a == nil && !j.Rests():
 		return Settings
-	case a == nil && len(obstacles(j)) > 0:
+	case a == nil && len(blockingDoubts(j)) > 0:
 		return Blocked
 	case a == nil:
 		return Done
@@ -48,7 +48,7 @@ func Next(j *fsm.Job) Step {
 		return nextWatched(j, a)
 	case j.Pass < a.Pass && !a.Stalled:
 		return Pass
-	case j.Pass < a.Pass || len(obstacles(j)) > 0:
+	case j.Pass < a.Pass || len(blockingDoubts(j)) > 0:
 		return Blocked
 	case slices.Contains(j.Verdict().Doubts, fsm.DoubtUnchecked):
 		return checkOrUsers(j)
@@ -63,9 +63,9 @@ func NeedsNewAttempt(j *fsm.Job) bool {
 	return Next(j) == Blocked || j.OpenAttempt() != nil && j.UsersProblem() != ""
 }
 
-// obstacles returns the doubts that keep a job that does not watch from being finished. If a check
+// blockingDoubts returns the doubts that keep a job that does not watch from being finished. If a check
 // compares all objects, it decides about those that the job's options have kept or skipped.
-func obstacles(j *fsm.Job) []fsm.Doubt {
+func blockingDoubts(j *fsm.Job) []fsm.Doubt {
 	return slices.DeleteFunc(j.Verdict().Doubts, func(d fsm.Doubt) bool {
 		byOption := d == fsm.DoubtNotCompared || d == fsm.DoubtKeptByOption || d == fsm.DoubtKeptByPatterns
 		return d == fsm.DoubtUnchecked || byOption && j.NeedsCheck()
@@ -78,7 +78,7 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	lasts := func(d fsm.Doubt) bool {
 		return slices.Contains([]fsm.Doubt{
 			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
-			fsm.DoubtUsers, fsm.DoubtMoving,
+			fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtNoObjects,
 		}, d)
 	}
 	switch {

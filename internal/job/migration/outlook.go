@@ -2,7 +2,6 @@ package migration
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -23,7 +22,7 @@ func Outlook(j *fsm.Job, children []*fsm.Job) *client.Final {
 	var final client.Final
 	var listing, details time.Duration
 	for _, part := range append([]*fsm.Job{j}, children...) {
-		if part.Bucket == nil || part.Bucket.Outlook == nil {
+		if part.Bucket == nil || part.Bucket.Outlook == nil || !isSelected(part) {
 			continue
 		}
 		o := part.Bucket.Outlook
@@ -44,24 +43,6 @@ func Outlook(j *fsm.Job, children []*fsm.Job) *client.Final {
 	}
 	final.PauseSeconds = int64((fixedPause + listing + details).Round(time.Second) / time.Second)
 	return &final
-}
-
-// Obstacles returns the remedy for the settings, permissions and users that are already known to be in
-// the way of a migration's last pass, or nil if there are none.
-func Obstacles(j *fsm.Job, children []*fsm.Job) *Remedy {
-	a := &advisor{spec: specOf(j), parts: append([]*fsm.Job{j}, children...), doubts: []fsm.Doubt{fsm.DoubtUndecided}}
-	if final := Outlook(j, children); final != nil && len(final.Denied) > 0 {
-		a.add("a store denies requests that the last pass may need; when you have allowed them")
-	}
-	if u := j.Users; u != nil && u.Problem != "" && j.CarriesUsers() {
-		a.add(UsersAdvice(u.Problem, u.Advice), u.Advice...)
-	}
-	a.bucketSettings()
-	if a.problems == nil {
-		return nil
-	}
-	a.Text = strings.Join(a.problems, "; ")
-	return &a.Remedy
 }
 
 // LastWrite returns the end of the latest pass that may have written objects, or the zero time if there is

@@ -43,10 +43,9 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 	if j.Type != fsm.TypeCopy || j.Parent != "" || step != Blocked && (!j.Rests() || step != None && !j.Watching()) {
 		return nil
 	}
-	a := &advisor{state: s, job: j, spec: specOf(j), parts: []*fsm.Job{j}, doubts: j.Verdict().Doubts}
-	if j.IsParent() {
-		a.parts = s.Children(j.ID)
-	}
+	a := newAdvisor(s, j)
+	a.doubts = j.Verdict().Doubts
+	a.noObjects()
 	switch {
 	case j.State == fsm.Paused:
 		a.Commands = append(a.Commands, cmdline.New("ctl continue", j.ID))
@@ -74,6 +73,22 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 	}
 	a.Text = cmp.Or(strings.Join(a.problems, "; "), "when the cause has been fixed")
 	return &a.Remedy
+}
+
+func newAdvisor(s *fsm.State, j *fsm.Job) *advisor {
+	a := &advisor{state: s, job: j, spec: specOf(j), parts: []*fsm.Job{j}}
+	if j.IsParent() {
+		a.parts = s.Children(j.ID)
+	}
+	return a
+}
+
+// noObjects advises about a source folder that may be mistyped.
+func (a *advisor) noObjects() {
+	if a.has(fsm.DoubtNoObjects) {
+		a.add(NoObjects(a.job).Text+"; check its name, and that it is mounted; if it is meant to be empty",
+			"migration.allow_empty=true")
+	}
 }
 
 func (a *advisor) has(d fsm.Doubt) bool { return slices.Contains(a.doubts, d) }
@@ -235,6 +250,11 @@ func (a *advisor) leftOut() {
 		}
 		a.expectDeletions()
 	}
+	a.trials()
+}
+
+// trials advises about finished jobs that keep the job from deleting.
+func (a *advisor) trials() {
 	if !a.has(fsm.DoubtUndeleted) {
 		return
 	}

@@ -39,7 +39,7 @@ func (a *advisor) bucketSettings() {
 
 // users repeats the advice about users that cannot be installed.
 func (a *advisor) users() {
-	if problem := a.job.UsersProblem(); problem != "" && a.job.OpenAttempt() != nil {
+	if problem := usersProblem(a.job); problem != "" && a.has(fsm.DoubtUsers) {
 		a.add(UsersAdvice(problem, a.job.Users.Advice), a.job.Users.Advice...)
 	}
 }

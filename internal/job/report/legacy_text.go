@@ -5,6 +5,7 @@ import "github.com/bucketbrigade/brigade/internal/job/leftbehind"
 // legacyConcernTexts is concernTexts as of release 0.7.0. It must not change; see legacy.go.
 var legacyConcernTexts = map[string]phrase{
 	"doubt":       {"The copy is not proven.", "复制结果尚未得到证明。"},
+	"obstacle":    {"An obstacle keeps the migration from finishing.", "存在障碍，迁移无法完成。"},
 	"canceled":    {"The job was canceled.", "任务已取消。"},
 	"paused":      {"The job is paused.", "任务已暂停。"},
 	"differences": {"A comparison found differences.", "比较时发现了差异。"},

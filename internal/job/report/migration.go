@@ -133,7 +133,8 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 		VerifiedKeys: int64(j.VerifiedKeys()), LocalFlags: localFlags,
 	}
 	records := cmdline.New("ctl report", j.Root()).With(localFlags...)
-	m.Leftovers = leftoversOf(leftbehind.WithReport(jobstatus.Leftovers(j, buckets), records.String()))
+	_, behind := leftbehind.Blocking(jobstatus.Leftovers(j, buckets))
+	m.Leftovers = leftoversOf(leftbehind.WithReport(behind, records.String()))
 	m.Began, m.Ended = periodOf(j, &m.Totals)
 	if check != nil && check.At.After(m.Ended) {
 		m.Ended = check.At
@@ -150,6 +151,11 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	s.Migration, s.Layout = m, migrationLayout
 
 	obstacles := s.obstacles(verdict)
+	for _, o := range jobstatus.Obstacles(j, buckets) {
+		if verdict.Find(o.Code) == nil || o.Code == fsm.DoubtUndecided { // That doubt names no bucket.
+			obstacles = append(obstacles, Concern{Code: "obstacle", Detail: clip.Runes(o.Text, maxText)})
+		}
+	}
 	m.Concerns = slices.Concat(obstacles, risksOf(j, buckets), s.reservations(j, &spec))
 	m.AsOf = m.Compared
 	if ready := timeOf(cutover.Ready); ready.After(m.AsOf) {
@@ -198,6 +204,8 @@ func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
 			if check := s.Migration.Check; check != nil && !check.Passed {
 				continue // It is added below.
 			}
+		case fsm.DoubtNoObjects, fsm.DoubtUsers:
+			next = Concern{Code: "obstacle", Detail: doubt.Text}
 		case fsm.DoubtGap, fsm.DoubtStuck:
 			next.Detail = doubt.Text
 		default:

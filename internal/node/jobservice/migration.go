@@ -22,6 +22,7 @@ func (svc *Service) RunMigrations(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	var busy sync.Map // by job ID; reading the records of one check must not delay other jobs
+	executor := migration.Executor{Host: migrationHost{svc}, Quiet: follow.QuietPeriod}
 	for range svc.Replica.LeaderTicks(ctx, migrationsEvery) {
 		var due []*fsm.Job
 		svc.Machine.Read(func(s *fsm.State) {
@@ -40,7 +41,7 @@ func (svc *Service) RunMigrations(ctx context.Context) {
 			}
 			running.Go(func() {
 				defer busy.Delete(j.ID)
-				if err := svc.takeStep(ctx, j); err != nil && ctx.Err() == nil {
+				if _, err := executor.Take(ctx, j); err != nil && ctx.Err() == nil {
 					svc.Replica.Logger.Debug("cannot take the next step of a migration, will retry", "job", j.ID, "error", err)
 				}
 			})
@@ -48,24 +49,23 @@ func (svc *Service) RunMigrations(ctx context.Context) {
 	}
 }
 
-func (svc *Service) takeStep(ctx context.Context, j *fsm.Job) error {
-	// Stores report whole seconds. A pass deletes no object that looks as new as the pass, and the job's
-	// writes must not look like an application's.
-	since := time.Since(migration.LastWrite(j))
-	quiet := since >= follow.QuietPeriod || since < -time.Second
-	switch step := migration.Next(j); {
-	case step == migration.Pass && quiet:
-		return svc.Replica.Propose(ctx, fsm.PlanPass{Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, Now: true})
-	case step == migration.Check:
-		return svc.check(ctx, j)
-	case step == migration.Users:
-		var children []*fsm.Job
-		svc.Machine.Read(func(s *fsm.State) { children = s.Children(j.ID) })
-		return svc.Env.InstallUsers(ctx, svc, j, children, svc.Replica.Propose)
-	case step == migration.Protect && quiet:
-		return svc.Replica.Propose(ctx, fsm.StepCutover{Job: j.ID, Nonce: j.Nonce, Step: fsm.StepFinal, Attempt: j.Attempt.Began})
-	}
-	return nil
+// migrationHost implements migration.Host for the leader.
+type migrationHost struct{ svc *Service }
+
+func (h migrationHost) StartPass(ctx context.Context, j *fsm.Job) error {
+	return h.Propose(ctx, fsm.PlanPass{Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, Now: true})
+}
+
+func (h migrationHost) Check(ctx context.Context, j *fsm.Job) error { return h.svc.check(ctx, j) }
+
+func (h migrationHost) InstallUsers(ctx context.Context, j *fsm.Job) error {
+	var children []*fsm.Job
+	h.svc.Machine.Read(func(s *fsm.State) { children = s.Children(j.ID) })
+	return h.svc.Env.InstallUsers(ctx, h.svc, j, children, h.Propose)
+}
+
+func (h migrationHost) Propose(ctx context.Context, cmd fsm.Command) error {
+	return h.svc.Replica.Propose(ctx, cmd)
 }
 
 // check replaces the verify job of an earlier pass, and stores the result of the new one once it has ended.

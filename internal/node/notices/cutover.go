@@ -3,6 +3,7 @@ package notices
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"time"
 
@@ -36,6 +37,25 @@ func isCutoverStep(n *fsm.Notice, j *fsm.Job) bool {
 	return j.Derived != nil && j.ID == fsm.CheckID(j.Derived.Job)
 }
 
+// cutoverKey returns the key and value that record the announcement of a job's latest attempt.
+func cutoverKey(job *fsm.Job) (key, value string) {
+	return keyCutover + job.ID + "/" + hex.EncodeToString(job.Nonce), fmt.Sprint(job.Attempt.Began)
+}
+
+// watchEndedCutovers calls watchCutover for the unannounced attempts of jobs that are no longer active. An
+// attempt can begin and end between two checks, and writes stay stopped until its reader has heard of it.
+func (w *watcher) watchEndedCutovers(ctx context.Context) (err error) {
+	var jobs []*fsm.Job
+	w.Machine.Read(func(s *fsm.State) { jobs = s.EndedAttempts() })
+	for _, job := range jobs {
+		key, value := cutoverKey(job)
+		if last, _ := w.lastNotified(key); last.Value != value && job.State == fsm.Succeeded {
+			err = errors.Join(err, w.watchCutover(ctx, job))
+		}
+	}
+	return err
+}
+
 // watchCutover posts a notification when it becomes safe to switch, and when that is withdrawn. Jobs have
 // attempts only at a feature level at which all nodes know the kind.
 func (w *watcher) watchCutover(ctx context.Context, job *fsm.Job) error {
@@ -50,13 +70,10 @@ func (w *watcher) watchCutover(ctx context.Context, job *fsm.Job) error {
 	if !ok {
 		return nil
 	}
-	key, value := keyCutover+job.ID+"/"+hex.EncodeToString(job.Nonce), fmt.Sprint(job.Attempt.Began)
+	key, value := cutoverKey(job)
 	last, _ := w.lastNotified(key)
 	announced := last.Value == value
 	switch state := jobstatus.StateOf(documentOf(w.Machine, st)); {
-	case state == jobstatus.CuttingOver && !job.Watching():
-		w.sweptAt = time.Time{} // Once the job is done, only a sweep finds it.
-		return nil
 	case state == jobstatus.DoNotSwitch && announced:
 		value = "withdrawn"
 	case announced, state != jobstatus.SafeToSwitch && state != jobstatus.CutOver:

@@ -242,6 +242,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	s.machine.Read(func(state *fsm.State) { buckets = jobstatus.BucketsOf(state, j) })
 	out.Job.Failures, out.Job.Buckets = s.failures(ctx, j, buckets), bucketsOf(j, buckets)
 	out.Job.Leftovers = leftoversOf(j, buckets)
+	out.Job.Obstacles = s.obstacles(j, buckets)
 	if s.RootHash != nil && !out.Job.Ended.IsZero() {
 		out.Job.Root, out.Job.SignedBy, out.Job.MissingRecords = s.RootHash(ctx, j)
 	}
@@ -298,9 +299,21 @@ func (s *Sender) problem(a *fsm.Alert) *notify.Problem {
 	return p
 }
 
+// obstacles describes a migration's obstacles, in the language of the cluster's messages.
+func (s *Sender) obstacles(j *fsm.Job, buckets []jobstatus.BucketJob) (texts []string) {
+	for _, o := range jobstatus.Obstacles(j, buckets) {
+		if s.Translate != nil {
+			o.Text = s.Translate(s.currentConfig().language, o.Text, o.Message)
+		}
+		texts = append(texts, o.Text)
+	}
+	return texts
+}
+
 // leftoversOf returns the list of what a job leaves behind, in each language of notifications.
 func leftoversOf(j *fsm.Job, buckets []jobstatus.BucketJob) map[string][]notify.Leftover {
-	list := leftbehind.Shorten(jobstatus.Leftovers(j, buckets))
+	_, list := leftbehind.Blocking(jobstatus.Leftovers(j, buckets))
+	list = leftbehind.Shorten(list)
 	list = slices.DeleteFunc(list, func(l client.Leftover) bool { return l.Cause == leftbehind.CausePending })
 	byLanguage := map[string][]notify.Leftover{}
 	for _, lang := range notify.Languages() {

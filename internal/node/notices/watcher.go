@@ -95,7 +95,7 @@ func (w *watcher) lead(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(w.watchNodes(ctx), w.watchJobs(ctx))
+	return errors.Join(w.watchNodes(ctx), w.watchJobs(ctx), w.watchEndedCutovers(ctx))
 }
 
 // takeOver prepares the watcher after this node becomes the leader. It relies on the state for the

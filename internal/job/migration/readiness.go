@@ -1,0 +1,162 @@
+package migration
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
+)
+
+// Denied is the code of the obstacle for client.Final.Denied. It never becomes a doubt of the verdict,
+// because an operator who stops writes anyway may find that the last pass needs none of those requests.
+const Denied fsm.Doubt = "denied"
+
+// maxUndecided is the number of buckets that are named as obstacles because of their policies.
+const maxUndecided = 10
+
+// Readiness returns the obstacles that are known to keep a migration from finishing. Writes may be stopped
+// if there are none, and DelayOf finds nothing to wait for. children holds the jobs of a parent's buckets.
+func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
+	if j.Parent != "" || !j.AwaitsSwitch() {
+		return nil
+	}
+	add := func(code fsm.Doubt, m *message.Message) { all = append(all, newObstacle(code, m)) }
+	if j.SourceMayBeMistyped() {
+		add(fsm.DoubtNoObjects, NoObjects(j))
+	}
+	if final := Outlook(j, children); final != nil {
+		all = append(all, deniedObstacles(final.Denied)...)
+	}
+	if problem := usersProblem(j); problem != "" {
+		all = append(all, usersObstacle(problem))
+	}
+	all = append(all, undecidedObstacles(j, children)...)
+	for _, d := range j.Verdict().Doubts {
+		switch d {
+		case fsm.DoubtConflicts:
+			add(d, message.New("obstacle.conflicts", "applications may have changed objects at the destination"))
+		case fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns:
+			add(d, message.New("obstacle.kept", "the job's options keep objects that differ from the source"))
+		}
+	}
+	if skipsLastChanges(j) {
+		add(fsm.DoubtTooNew, message.New("obstacle.too_new", "filter.min_age would leave the newest objects behind"))
+	}
+	if j.Proof != nil && j.Proof.Trial != nil {
+		add(fsm.DoubtUndeleted, message.New("obstacle.undeleted",
+			"job %s keeps this one from deleting objects that the source no longer has", j.Proof.Trial.Job))
+	}
+	return all
+}
+
+// ObstaclesOf returns the result of Readiness from a job's document. For a node that is too old to publish
+// it, it returns the obstacles that other fields show.
+func ObstaclesOf(j *client.Job) []client.Obstacle {
+	switch {
+	case j.Final == nil:
+		return nil
+	case j.Final.Obstacles != nil:
+		return j.Final.Obstacles
+	}
+	all := deniedObstacles(j.Final.Denied)
+	if problem := leftbehind.UsersProblem(j.Leftovers); problem != "" && j.Remedy != nil {
+		all = append(all, usersObstacle(problem))
+	}
+	return all
+}
+
+// Beyond returns the obstacles that a verdict, which may be nil, does not state itself.
+func Beyond(v *client.Verdict, obstacles []client.Obstacle) []client.Obstacle {
+	return slices.DeleteFunc(slices.Clone(obstacles), func(o client.Obstacle) bool { return v.Find(o.Code) != nil })
+}
+
+// Preparation returns the remedy for the obstacles of Readiness, or nil if there are none. It leaves
+// conflicts to RemedyFor, which advises about them at any time.
+func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
+	a := newAdvisor(s, j)
+	for _, o := range Readiness(j, s.Children(j.ID)) {
+		a.doubts = append(a.doubts, o.Code)
+	}
+	if a.doubts == nil {
+		return nil
+	}
+	a.noObjects()
+	if a.has(Denied) {
+		a.add("a store denies requests that the last pass may need; when you have allowed them")
+	}
+	a.users()
+	a.bucketSettings()
+	a.keptByOption()
+	if a.has(fsm.DoubtTooNew) {
+		a.add("to copy the newest objects too", "filter.min_age=off")
+	}
+	a.trials()
+	if a.deletions > 0 {
+		a.heldDeletions()
+	}
+	if a.problems == nil {
+		return nil
+	}
+	a.Text = strings.Join(a.problems, "; ")
+	return &a.Remedy
+}
+
+// NoObjects describes a job for which SourceMayBeMistyped is true.
+func NoObjects(j *fsm.Job) *message.Message {
+	folder := strings.ToValidUTF8(string(j.Ends.Source.Path), "\uFFFD")
+	return message.New("obstacle.no_objects", "no run has found an object in the source folder %s", folder)
+}
+
+// skipsLastChanges reports whether the job's cutover would be rejected with fsm.ErrCutoverMinAge. With a
+// job that does not watch, the operator can wait until the objects are old enough.
+func skipsLastChanges(j *fsm.Job) bool { return j.Watching() && j.HasRelativeMinAge() }
+
+// usersProblem returns why the users cannot be installed, or "". An attempt surveys them again, so an
+// earlier finding no longer counts once one has begun.
+func usersProblem(j *fsm.Job) string {
+	switch {
+	case j.OpenAttempt() != nil:
+		return j.UsersProblem()
+	case j.Users != nil && j.CarriesUsers():
+		return j.Users.Problem
+	}
+	return ""
+}
+
+func newObstacle(code fsm.Doubt, m *message.Message) client.Obstacle {
+	return client.Obstacle{Code: code, Text: m.Text, Message: m}
+}
+
+func usersObstacle(problem string) client.Obstacle {
+	return newObstacle(fsm.DoubtUsers, message.New("obstacle.users", "the users cannot be carried: %s", message.Stored(problem)))
+}
+
+func deniedObstacles(requests []string) (all []client.Obstacle) {
+	for _, request := range requests {
+		m := message.New("obstacle.denied", "the last pass may lack a permission: %s", message.Stored(request))
+		all = append(all, newObstacle(Denied, m))
+	}
+	return all
+}
+
+// undecidedObstacles returns an obstacle for each of the first buckets whose policy needs a decision.
+func undecidedObstacles(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
+	spec := specOf(j).Buckets
+	for _, part := range append([]*fsm.Job{j}, children...) {
+		if part.Bucket == nil || part.Ends == nil || !isSelected(part) {
+			continue
+		}
+		if q := leftbehind.OpenQuestion(spec, part.Bucket.Settings); q != nil && len(all) < maxUndecided {
+			m := message.New("obstacle.undecided", "the policy of bucket %s needs a decision: %s",
+				part.Ends.Destination.BucketName(), message.Stored(q.Problem))
+			all = append(all, newObstacle(fsm.DoubtUndecided, m))
+		}
+	}
+	return all
+}
+
+// isSelected reports whether a job or one of its buckets takes part in the current pass.
+func isSelected(part *fsm.Job) bool { return part.Child == nil || part.Child.Listed() }
