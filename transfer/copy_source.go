@@ -287,6 +287,7 @@ func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool,
 	}
 	r, now, err := s.open(ctx, 0, int64(len(content)))
 	if err != nil {
+		s.requests.Refund(int64(len(content)))
 		return false, err
 	}
 	defer r.Close()

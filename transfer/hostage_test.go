@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -89,6 +91,33 @@ func TestCopyByTheStoreIsNotLimited(t *testing.T) {
 		}
 		if d := time.Since(began); d > time.Second || b.totals.Copied != 50 || lease.limiter.Used() > 0 {
 			t.Errorf("%d objects took %v and %d bytes of the limit", b.totals.Copied, d, lease.limiter.Used())
+		}
+	})
+}
+
+// reluctantStore rejects its first three reads.
+type reluctantStore struct {
+	*memStore
+	reads atomic.Int64
+}
+
+func (s *reluctantStore) Open(ctx context.Context, key string, opts store.OpenOptions) (io.ReadCloser, store.Object, error) {
+	if s.reads.Add(1) <= 3 {
+		return nil, store.Object{}, &store.Error{Op: "open", Key: key, Class: store.Transient, Err: errors.New("try again")}
+	}
+	return s.memStore.Open(ctx, key, opts)
+}
+
+func TestRejectedReadsUseNoBandwidth(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const size = 1000
+		b := newBench(t, &reluctantStore{memStore: manyObjects(1, size)}, newMemStore())
+		lease, task := &limitLease{limiter: limit.NewLimiter(size)}, Task{ID: 1, Kind: Range}
+		if err := b.n.Run(t.Context(), b.job, task, lease, &benchLedger{bench: b, task: &task}); err != nil {
+			t.Fatal(err)
+		}
+		if used := lease.limiter.Used(); b.totals.Copied != 1 || used != size {
+			t.Errorf("copied %d objects with %d bytes of the limit, want 1 with %d", b.totals.Copied, used, size)
 		}
 	})
 }

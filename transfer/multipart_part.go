@@ -208,6 +208,9 @@ func (s partSender) read(ctx context.Context, content []byte, want checksum.Set)
 	off, length := s.plan.span(s.index)
 	r, _, err := s.source.open(ctx, off, length)
 	if err != nil {
+		if !request.IsStale(err) { // The next attempt after a stale connection is free.
+			s.requests.Refund(length)
+		}
 		return store.Checksums{}, err
 	}
 	defer r.Close()

@@ -33,6 +33,14 @@ func (c Client) Pay(ctx context.Context, n int64) error {
 	return l.Take(ctx, c.task.lease, n)
 }
 
+// Refund returns n bytes that were paid for, but that the source refused to send. Otherwise the retries
+// in a broken bucket would use up the limit that it shares with the job's other buckets.
+func (c Client) Refund(n int64) {
+	if l := limiterOf(c.task.lease); l.Limited() {
+		l.Refund(n)
+	}
+}
+
 // PayPiece calls Pay for the next piece of a stream that has up to n bytes ready, and returns the
 // size of that piece.
 func (c Client) PayPiece(ctx context.Context, n int64) (int64, error) {
