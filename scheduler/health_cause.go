@@ -200,11 +200,14 @@ func (hm *healthMonitor) quietCause(job *fsm.Job, memo *healthMemo, nodes []fsm.
 	limited := slices.ContainsFunc(nodes, func(n fsm.NodeName) bool {
 		return hm.sessions[n.ID].bottlenecks[job.ID].Cause == request.ByLimit
 	})
+	troubled := hm.troubledNodes(job, nodes)
 	switch stuck := hm.stuckNodes(job); {
 	case len(stuck) > 0:
 		return hm.fileCause(job, "", stuck)
 	case memo.moved >= minResent:
 		return fsm.Cause{Code: fsm.CauseResending, Nodes: nodes}
+	case limited && len(troubled) > 0: // The requests that get past the limit hang or fail.
+		return hm.hangCause(job, troubled)
 	case limited:
 		return fsm.Cause{Code: fsm.CauseRateLimit}
 	case job.Awaited() > 0 && job.Retried != 0:
@@ -213,6 +216,16 @@ func (hm *healthMonitor) quietCause(job *fsm.Job, memo *healthMemo, nodes []fsm.
 		return memo.hang
 	}
 	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "its tasks are running, but report no progress", Nodes: nodes}
+}
+
+// troubledNodes returns those of the given nodes on which the requests for one of a job's keys hang or fail.
+func (hm *healthMonitor) troubledNodes(job *fsm.Job, nodes []fsm.NodeName) (troubled []string) {
+	for _, n := range nodes {
+		if hm.sessions[n.ID].troubles[job.ID].Key != "" {
+			troubled = append(troubled, n.ID)
+		}
+	}
+	return troubled
 }
 
 // stuckNodes returns the nodes on which a task of the job does not stop although it has lost its lease.

@@ -350,3 +350,22 @@ func TestFailedBucketIsReportedButAQueuedOneIsNot(t *testing.T) {
 		r.wantHealth("p", fsm.ConditionBlocked, fsm.CauseFailed)
 	})
 }
+
+// The buckets share the job's limit, so a bucket whose requests fail also has it as its bottleneck.
+func TestRateLimitDoesNotExcuseAFailingBucket(t *testing.T) {
+	healthBubble(t, fsm.ClusterHealthLevel, func(_ *testing.T, r *rig) {
+		twoBuckets(r)
+		p, stuck := r.puppet("n", 4), fsm.ChildID("p", "two")
+		var troubles map[string]transfer.Trouble
+		report := func(req *protocol.SyncRequest) {
+			r.listAllBut(stuck)(req)
+			req.Outages, req.Troubles = nil, troubles
+			req.Bottlenecks = map[string]request.Bottleneck{stuck: {Cause: request.ByLimit, Limit: "bandwidth", LimitOf: "job"}}
+		}
+		p.pollFor(testStalled+time.Minute, true, report)
+		r.wantHealth("p", fsm.ConditionOK, "")
+		troubles = map[string]transfer.Trouble{stuck: {Side: "source", Key: "a"}}
+		p.pollFor(testStalled+time.Minute, true, report)
+		r.wantHealth("p", fsm.ConditionStalled, fsm.CauseNoResponse)
+	})
+}
