@@ -298,13 +298,13 @@ func (p *plan) stepDown() bool {
 // never both in one plan. A failed voter is demoted before its replacement is promoted, because the
 // quorum size would otherwise grow first.
 //
-// Only running nodes raise the target, and a dead node lowers it only after FailedVoter. A joining
+// Only nodes that could vote raise the target, and a dead node lowers it only after FailedVoter. A joining
 // node already counts as a member. Replacing or restarting machines therefore does not change the
 // number of voters.
 func (p *plan) adjustVoters() {
 	staying := func(s Server) bool { return !p.health[s.ID].Left }
 	voters := p.count(func(s Server) bool { return s.Voter && staying(s) })
-	running := p.count(func(s Server) bool { return p.health[s.ID].steady() })
+	running := p.count(p.couldVote)
 	members := p.count(func(s Server) bool { return staying(s) && !p.failedSpare(s) })
 	members += p.countNodes(func(st NodeHealth) bool { return st.Joining && p.isSuccessor(st) })
 	odd := voters + 1 - voters%2
@@ -319,6 +319,13 @@ func (p *plan) adjustVoters() {
 	default:
 		p.replace()
 	}
+}
+
+// couldVote reports whether a server is running and has the log. A non-voter that the others cannot
+// reach never counts as caught up.
+func (p *plan) couldVote(s Server) bool {
+	st := p.health[s.ID]
+	return st.steady() && (s.Voter || !st.CaughtUp.IsZero())
 }
 
 // spares returns the non-voters that are fit for promotion, best first.
