@@ -45,6 +45,7 @@ type gossip struct {
 	left      bool
 	announced nodeMeta // the decoded form of meta
 
+	failed   atomic.Bool // see Node.MarkFailed
 	meta     atomic.Pointer[[]byte]
 	updateMu sync.Mutex // serializes calls to UpdateNode
 }
@@ -220,7 +221,9 @@ func (g *gossip) stop() error {
 	if g.list = nil; list == nil {
 		return nil
 	}
-	g.announceStopped(list)
+	if !g.failed.Load() {
+		g.announceStopped(list)
+	}
 	if err := list.Leave(leaveTimeout); err != nil {
 		// The other nodes will detect the shutdown anyway.
 		g.logger.Debug("cannot announce this node's shutdown", "reason", err)

@@ -52,6 +52,9 @@ type Member struct {
 	Stopped bool `json:"stopped,omitempty"`
 	// Stopping is true from the moment the node begins to shut down until it starts again.
 	Stopping bool `json:"stopping,omitempty"`
+	// Unobserved is true if the node was alive when this one was last stopped, and has not been seen
+	// since. It may have been stopped too, as when a whole cluster is restarted.
+	Unobserved bool `json:"unobserved,omitempty"`
 	// Former is set if the node's cluster was created by a recovery. It holds the old cluster's ID.
 	Former string `json:"-"`
 	// Since is the time at which this node last saw Alive change.
@@ -195,6 +198,7 @@ func (t *memberTable) markDead(nodeID string, start uint64, now time.Time) {
 	t.update(nodeID, func(m *Member) {
 		if m.Start == start && m.Alive {
 			m.Alive, m.Since, m.Term = false, now, 0
+			m.Stopped = m.Stopped || m.Stopping // The last announcement may have been lost.
 		}
 	})
 }

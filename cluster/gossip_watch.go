@@ -128,6 +128,7 @@ func (n *network) dropForeignMembers(cluster string) {
 // refreshLoop periodically calls refreshSelf and saves the members' addresses.
 func (n *Node) refreshLoop(ctx context.Context) {
 	var kept []Member
+	failing := false
 	for range tick.Every(ctx, min(refreshInterval, n.net.conf.Timing.Probe/2)) {
 		n.net.forgetVanished(time.Now())
 		err := n.refreshSelf()
@@ -140,9 +141,27 @@ func (n *Node) refreshLoop(ctx context.Context) {
 				kept = all
 			}
 		}
-		if err != nil {
-			n.net.log.Error("cannot update cluster membership information", "error", err)
+		if err != nil && !failing {
+			n.net.log.Error("cannot update cluster membership information, will retry", "error", err)
 		}
+		failing = err != nil
+	}
+	if !n.net.gossip.failed.Load() {
+		n.net.saveMembersAtStop()
+	}
+}
+
+// saveMembersAtStop also records which members outlive this process, so that the next one gives them
+// time to boot.
+func (n *network) saveMembersAtStop() {
+	all := n.addresses()
+	for i, saved := range all {
+		if m, _ := n.table.get(saved.ID); m.Alive {
+			all[i].Stopped, all[i].Unobserved = m.Stopped || m.Stopping, true
+		}
+	}
+	if err := n.saveMembers(all); err != nil {
+		n.log.Debug("cannot save the members", "error", err)
 	}
 }
 
@@ -156,7 +175,7 @@ func (n *network) addresses() []Member {
 			since = time.Time{}
 		}
 		all[i] = Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level,
-			Name: m.Name, Temporary: m.Temporary, Since: since}
+			Name: m.Name, Temporary: m.Temporary, Stopped: m.Stopped, Unobserved: m.Unobserved, Since: since}
 	}
 	return all
 }
@@ -205,7 +224,7 @@ func (n *network) loadMembers() error {
 		}
 		// Without a quorum the state is not loaded, so this file is the only source of names.
 		last := Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level,
-			Name: m.Name, Temporary: m.Temporary}
+			Name: m.Name, Temporary: m.Temporary, Stopped: m.Stopped, Unobserved: m.Unobserved}
 		n.table.put(last, orNow(m.Since, now))
 	}
 	return nil

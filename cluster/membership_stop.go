@@ -128,6 +128,14 @@ func (n *network) markStopping(id string) {
 	n.table.update(id, func(m *Member) { m.Stopping = true })
 }
 
+// MarkFailed records that this node is about to shut down because of an error. The other nodes then
+// treat it as dead, instead of waiting for the end of a reboot.
+func (n *Node) MarkFailed() {
+	if n.net != nil {
+		n.net.gossip.failed.Store(true)
+	}
+}
+
 // mayHaveSuccessor estimates, without asking the leader, whether this node's vote can be moved.
 func (n *Node) mayHaveSuccessor() bool {
 	voters := n.VoterHealth()

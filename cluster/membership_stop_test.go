@@ -273,3 +273,35 @@ func TestUnreachableVoterIsReplaced(t *testing.T) {
 		return voters["d"] && !votes
 	})
 }
+
+func TestRestartedNodeRemembersHowOthersEnded(t *testing.T) {
+	busy.Parallel(t)
+	c := newTestCluster(t)
+	formUnhurried(c, 4)
+	stops, fails, observer, outlives := c.nodes[0], c.nodes[1], c.nodes[2], c.nodes[3]
+	stopsID, failsID, outlivesID := stops.net.nodeID, fails.net.nodeID, outlives.net.nodeID
+	seen := func(id string) Member {
+		m, _ := observer.net.table.get(id)
+		return m
+	}
+	stops.net.markStopping(stopsID)
+	eventually(t, "the stop is announced", func() bool { return seen(stopsID).Stopping })
+	c.stop(stops)
+	fails.MarkFailed()
+	c.stop(fails)
+	eventually(t, "two nodes are down", func() bool {
+		return !seen(stopsID).Alive && !seen(failsID).Alive && seen(outlivesID).Alive
+	})
+	c.stop(observer)
+	c.stop(outlives)
+	c.start(observer)
+	if m := seen(stopsID); !m.Stopped {
+		t.Errorf("the node that stopped is %+v, want Stopped", m)
+	}
+	if m := seen(failsID); m.Stopped || m.Unobserved {
+		t.Errorf("the node that failed is %+v, want neither Stopped nor Unobserved", m)
+	}
+	if m := seen(outlivesID); m.Stopped || !m.Unobserved {
+		t.Errorf("the node that stopped last is %+v, want only Unobserved", m)
+	}
+}

@@ -16,7 +16,7 @@ func (m Member) holdsSegments(cluster string) bool {
 }
 
 // forgetVanished removes the temporary nodes that no longer count as members. A node that was only
-// cut off joins again by itself.
+// cut off rejoins automatically.
 func (n *network) forgetVanished(now time.Time) {
 	for _, m := range n.table.removeVanished(now, n.conf.Timing.FailedVoter) {
 		n.rpc.Drop(m.ID)

@@ -73,6 +73,8 @@ func (n *node) drainAndClose(ctx context.Context, err error) error {
 	}
 	if err == nil {
 		n.drain(ctx)
+	} else if n.replica != nil {
+		n.replica.Raft.MarkFailed()
 	}
 	return errors.Join(err, n.close())
 }

@@ -3,6 +3,7 @@ package notices
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -44,6 +45,13 @@ func (w *watcher) watchMembership(ctx context.Context, m member) error {
 		return post(notify.NodeJoined, client.Alive)
 	}
 	return nil
+}
+
+// hasUnrecordedRemoval reports whether a node was removed after its record last changed. A supervisor
+// may restart a removed node before the watcher has seen that it left.
+func (w *watcher) hasUnrecordedRemoval(n peers.Node) bool {
+	last, _ := w.lastNotified(nodePart.prefix + n.ID)
+	return last.Value != client.Left && n.RemovedAt.After(time.Unix(0, last.At))
 }
 
 // watchFormerMembers closes the alerts about the nodes that the cluster no longer lists.

@@ -80,6 +80,9 @@ func (w *watcher) watchNodes(ctx context.Context) error {
 		if n.Temporary {
 			continue
 		}
+		if w.hasUnrecordedRemoval(n) {
+			n.State = client.Left
+		}
 		m := member{n, w.Now()}
 		if earlier[n.ID].State == n.State {
 			m.since = earlier[n.ID].since
@@ -104,17 +107,26 @@ func (w *watcher) assessNode(m member, delays nodeDelays) finding {
 	last, _ := w.lastNotified(nodePart.prefix + m.ID)
 	switch last.Value {
 	case client.Stopped:
-		lasts := w.Now().Sub(time.Unix(0, last.At)) >= delays.stopped
-		if lasts || slices.ContainsFunc(w.dependentJobs(m.ID, w.Nodes()), w.waitsForNode) {
+		if !w.mayBeRebooting(m.ID, time.Unix(0, last.At), delays) {
 			return finding{cause: causeStopped, reason: m.Address}
 		}
 	case client.Alive, client.Dead: // Any other node is no member, although this leader still lists it.
 		if m.Stopped {
 			return finding{cause: causeStopped, reason: m.Address}
 		}
-		return finding{cause: causeUnreachable, reason: m.Address}
+		if !m.Unobserved || !w.mayBeRebooting(m.ID, m.since, delays) {
+			return finding{cause: causeUnreachable, reason: m.Address}
+		}
 	}
 	return finding{}
+}
+
+// mayBeRebooting reports whether a node that has been down since the given time gets more time to return.
+func (w *watcher) mayBeRebooting(id string, since time.Time, delays nodeDelays) bool {
+	if w.Now().Sub(since) >= delays.stopped {
+		return false
+	}
+	return !slices.ContainsFunc(w.dependentJobs(id, w.Nodes()), w.waitsForNode)
 }
 
 // assessDisk returns the health of a node's disk, which is known only while the node is alive.

@@ -133,3 +133,21 @@ func TestRelapsingNodeDoesNotFlap(t *testing.T) {
 		b.wantsMail(5*time.Minute, "node-back closes node-dead")
 	})
 }
+
+func TestNodeMayBootLateAfterAllHaveStopped(t *testing.T) {
+	watchingNode(t, func(b *watcherBench, n *peers.Node) {
+		b.changeLeader()
+		n.State, n.Unobserved = client.Dead, true
+		b.wants(9 * time.Minute)
+		b.wants(2*time.Minute, otherDead)
+	})
+}
+
+func TestReturnRightAfterARemovalIsReported(t *testing.T) {
+	watchingNode(t, func(b *watcherBench, n *peers.Node) {
+		n.State = client.Dead
+		b.wants(10 * time.Second)
+		n.State, n.RemovedAt = client.Alive, b.Now()
+		b.wants(time.Hour, "node-left 333333333333", "node-rejoined 333333333333")
+	})
+}

@@ -31,12 +31,15 @@ type Cluster struct {
 	inUse   segmentsInUse
 
 	contacts contacts
+
+	removedMu sync.Mutex
+	removed   map[string]time.Time // by node ID; see Node.RemovedAt
 }
 
 // NewCluster returns the membership of a replica that has a network, and starts to serve the other
 // nodes' calls. The function self describes this node.
 func NewCluster(r *replica.Replica, names *Names, self func() client.Machine) *Cluster {
-	c := &Cluster{Names: names, replica: r, raft: r.Raft, log: r.Logger, self: self}
+	c := &Cluster{Names: names, replica: r, raft: r.Raft, log: r.Logger, self: self, removed: map[string]time.Time{}}
 	c.Handle(syncPath, c.serveSync)
 	c.Handle(selfPath, c.serveSelf)
 	c.raft.Handle("GET "+viewPath, c.serveStateless(c.encodeView))
@@ -142,10 +145,24 @@ func lastAlive(m cluster.Member) time.Time {
 // Nodes returns the current state of every member.
 func (c *Cluster) Nodes() (all []Node) {
 	for _, member := range c.namedMembers() {
-		all = append(all, Node{ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), Stopped: member.Stopped, DiskLow: member.DiskLow,
-			Temporary: member.Temporary})
+		all = append(all, Node{
+			ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), Temporary: member.Temporary,
+			Stopped: member.Stopped, Unobserved: member.Unobserved, DiskLow: member.DiskLow, RemovedAt: c.removedAt(member.ID),
+		})
 	}
 	return all
+}
+
+func (c *Cluster) removedAt(id string) time.Time {
+	c.removedMu.Lock()
+	defer c.removedMu.Unlock()
+	return c.removed[id]
+}
+
+func (c *Cluster) noteRemoval(id string, at time.Time) {
+	c.removedMu.Lock()
+	defer c.removedMu.Unlock()
+	c.removed[id] = at
 }
 
 // namedMembers returns the members that gossip knows, followed by the other members in Raft's
@@ -322,8 +339,11 @@ func (c *Cluster) MayLeave() error {
 
 // RemoveMachine removes a permanently lost node from the cluster.
 func (c *Cluster) RemoveMachine(ctx context.Context, id string) error {
-	name := c.Names.Display(id)
+	name, began := c.Names.Display(id), time.Now()
 	err := c.raft.RemoveMember(ctx, id)
+	if err == nil {
+		c.noteRemoval(id, began)
+	}
 	reject := func(status int, code, detail string) error {
 		return &client.Problem{Type: "urn:brigade:problem:" + code, Title: "cannot remove the node", Status: status, Detail: detail}
 	}

@@ -28,6 +28,9 @@ type Node struct {
 	Stopped     bool   // whether the node announced a clean shutdown
 	DiskLow     bool
 	Temporary   bool // the node is a temporary worker, so its loss is no failure
+	Unobserved  bool // see cluster.Member.Unobserved
+	// RemovedAt is when this process last removed the node from the cluster, or zero if it never did.
+	RemovedAt time.Time
 }
 
 // Members is the membership of a cluster. It is implemented by Standalone and Cluster.
