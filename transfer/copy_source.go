@@ -409,6 +409,9 @@ func (s sourceReader) statSameVersion(ctx context.Context) (store.Object, error)
 // regardless of the job's verify option. A move needs it for the record of a multipart upload,
 // because the MD5s of parts cannot be combined.
 func (s sourceReader) addConfirmSum(w checksum.Set) checksum.Set {
+	if s.src.Size == store.UnknownSize && !w.IsEmpty() {
+		w.CRC64NVME = true // A stream cannot be read again, so a read-back needs a checksum of all of it.
+	}
 	w.CRC64NVME = w.CRC64NVME || s.changes.needsHash() ||
 		s.job.Move != nil && s.src.Size >= s.job.multipartThreshold(&s.engine.Tuning)
 	return w

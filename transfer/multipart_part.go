@@ -164,15 +164,19 @@ func (s partSender) sendFromMemory(ctx context.Context, content []byte) error {
 	if !want.CRC64NVME {
 		sums.CRC64NVME = "" // only the whole-object hash needed it
 	}
-	if want.MD5 && s.mayDeferMD5() {
-		err = s.uploadThenHash(ctx, content, sums)
-	} else {
-		err = s.uploadWithSums(ctx, content, sums.Merge(checksum.Sum(checksum.Set{MD5: want.MD5}, content)))
-	}
+	err = s.uploadFromMemory(ctx, content, sums, want.MD5)
 	// Release the bandwidth now, because the whole-object hash may be waiting for a part that needs
 	// it.
 	end()
 	return added(err)
+}
+
+// uploadFromMemory sends the part. sums holds its checksums except the MD5, which is computed if withMD5 is set.
+func (s partSender) uploadFromMemory(ctx context.Context, content []byte, sums store.Checksums, withMD5 bool) error {
+	if withMD5 && s.mayDeferMD5() {
+		return s.uploadThenHash(ctx, content, sums)
+	}
+	return s.uploadWithSums(ctx, content, sums.Merge(checksum.Sum(checksum.Set{MD5: withMD5}, content)))
 }
 
 // uploadWithSums sends the part with its checksums. If the response has a different type of checksum,
@@ -257,11 +261,16 @@ func (s partSender) streamWithSum(ctx context.Context, announced bool) error {
 // streamAttempt makes one attempt to stream the part. The argument known holds the checksums to
 // send with the request.
 func (s partSender) streamAttempt(ctx context.Context, known store.Checksums) error {
+	off, length := s.plan.span(s.index)
+	return s.streamRange(ctx, off, length, known)
+}
+
+// streamRange is streamAttempt for a part with the given offset and length.
+func (s partSender) streamRange(ctx context.Context, off, length int64, known store.Checksums) error {
 	sum, err := s.awaitTurn(ctx)
 	if err != nil {
 		return err
 	}
-	off, length := s.plan.span(s.index)
 	want := s.wantInOrder(s.want)
 	b, err := s.source.newBody(ctx, off, length, func(*store.Object) checksum.Set { return want }, func(_ context.Context, read store.Checksums) error {
 		return s.whole.add(s.index, sum, read.CRC64NVME)

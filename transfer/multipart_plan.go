@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/streamparts"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -20,10 +21,16 @@ type partPlan struct {
 	// sameParts is true if the source was uploaded with the same part size, so that the multipart
 	// ETags of the source and destination can be compared.
 	sameParts bool
+	// growth gives the sizes of the parts of a stream, which may differ. It is nil for a copy.
+	growth *streamparts.Schedule
 }
 
 // span returns the offset and length of part i, which is zero-based.
 func (p *partPlan) span(i int) (off, length int64) {
+	if p.growth != nil {
+		off = p.growth.Offset(i)
+		return off, min(p.growth.Size(i), p.size-off)
+	}
 	off = int64(i) * p.part
 	return off, min(p.part, p.size-off)
 }

@@ -50,7 +50,7 @@ func TestPlanParts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(partPlan{tc.size, tc.part, tc.n, tc.same}, plan, cmp.AllowUnexported(partPlan{})); diff != "" {
+			if diff := cmp.Diff(partPlan{tc.size, tc.part, tc.n, tc.same, nil}, plan, cmp.AllowUnexported(partPlan{})); diff != "" {
 				t.Errorf("part plan mismatch (-want +got):\n%s", diff)
 			}
 			off, length := plan.span(plan.n - 1)

@@ -80,13 +80,13 @@ func TestPlanChosenParts(t *testing.T) {
 		chosen int64
 		want   partPlan
 	}{
-		{"as chosen", 1000 * mib, 0, 50 * mib, partPlan{1000 * mib, 50 * mib, 20, false}},
-		{"too many", 600_000 * mib, 0, 50 * mib, partPlan{600_000 * mib, 60 * mib, 10_000, false}},
-		{"the source's own", 1000 * mib, 63, 16 * mib, partPlan{1000 * mib, 16 * mib, 63, true}},
-		{"others than the source's", 1000 * mib, 63, 50 * mib, partPlan{1000 * mib, 50 * mib, 20, false}},
-		{"perhaps the source's", 100 * mib, 2, 64 * mib, partPlan{100 * mib, 64 * mib, 2, false}},
-		{"one part on both sides", 70 * mib, 1, 100 * mib, partPlan{70 * mib, 70 * mib, 1, true}},
-		{"one part at the source", 70 * mib, 1, 50 * mib, partPlan{70 * mib, 50 * mib, 2, false}},
+		{"as chosen", 1000 * mib, 0, 50 * mib, partPlan{1000 * mib, 50 * mib, 20, false, nil}},
+		{"too many", 600_000 * mib, 0, 50 * mib, partPlan{600_000 * mib, 60 * mib, 10_000, false, nil}},
+		{"the source's own", 1000 * mib, 63, 16 * mib, partPlan{1000 * mib, 16 * mib, 63, true, nil}},
+		{"others than the source's", 1000 * mib, 63, 50 * mib, partPlan{1000 * mib, 50 * mib, 20, false, nil}},
+		{"perhaps the source's", 100 * mib, 2, 64 * mib, partPlan{100 * mib, 64 * mib, 2, false, nil}},
+		{"one part on both sides", 70 * mib, 1, 100 * mib, partPlan{70 * mib, 70 * mib, 1, true, nil}},
+		{"one part at the source", 70 * mib, 1, 50 * mib, partPlan{70 * mib, 50 * mib, 2, false, nil}},
 	} {
 		o := store.Object{Size: tc.size}
 		if tc.parts > 0 {

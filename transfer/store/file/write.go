@@ -155,7 +155,7 @@ func (d *disk) fillFile(ctx context.Context, f *rawFile, key string, body store.
 	return d.copyBody(ctx, io.NewOffsetWriter(content, 0), key, body)
 }
 
-// copyBody writes body to f, and fails unless it has exactly body.Size bytes.
+// copyBody writes body to f, and fails unless it has exactly body.Size bytes or its size is unknown.
 func (d *disk) copyBody(ctx context.Context, f io.Writer, key string, body store.Body) error {
 	switch {
 	case body.Bytes != nil && int64(len(body.Bytes)) != body.Size:
@@ -166,8 +166,25 @@ func (d *disk) copyBody(ctx context.Context, f io.Writer, key string, body store
 		return wrongSize(key, "no content", body.Size)
 	case body.Reader == nil:
 		return nil
+	case body.Size == store.UnknownSize:
+		return d.copyToEnd(ctx, f, key, body.Reader)
 	}
 	return d.copyStream(ctx, f, key, body.Reader, body.Size)
+}
+
+// copyToEnd copies r to f until r ends.
+func (d *disk) copyToEnd(ctx context.Context, f io.Writer, key string, r io.Reader) error {
+	buf := d.buffers.Get().(*[]byte)
+	defer d.buffers.Put(buf)
+	for {
+		n, readErr := r.Read(*buf)
+		if readErr != nil && readErr != io.EOF {
+			return readErr
+		}
+		if err := writeAll(ctx, f, key, (*buf)[:n]); err != nil || readErr == io.EOF {
+			return err
+		}
+	}
 }
 
 // copyStream copies size bytes from r to f. It fills a whole buffer before each write, however

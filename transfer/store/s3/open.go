@@ -65,7 +65,8 @@ type Store struct {
 	// conditions tracks whether the endpoint supports conditional writes.
 	conditions conditions
 	noted      notedWorkarounds
-	maxParts   int // the maximum number of parts per upload
+	maxParts   int  // the maximum number of parts per upload
+	equalParts bool // see vendor.equalParts
 	trials     trialState
 
 	anonymous, requesterPays bool
@@ -202,6 +203,7 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 	s.offered = s.classes.all()
 	if v, _ := vendorOf(endpoint); v != nil {
 		s.reads.gzip.Store(v.unpacks)
+		s.equalParts = v.equalParts
 		if v.maxParts > 0 {
 			s.maxParts = v.maxParts
 		}

@@ -11,6 +11,8 @@ type vendor struct {
 	region string // the signing region, if the host names do not contain it
 	// maxParts is the maximum number of parts per upload. 0 means Amazon's limit of 10,000.
 	maxParts int
+	// equalParts is set if all parts of an upload except the last must have the same size.
+	equalParts bool
 	// unpacks is set if the server decompresses gzip-encoded objects for clients that do not accept
 	// gzip.
 	unpacks bool
@@ -36,7 +38,7 @@ var vendors = [...]vendor{
 	{name: "Backblaze B2", hosts: []string{"s3.*.backblazeb2.com"}, source: "https://www.backblaze.com/docs/cloud-storage-call-the-s3-compatible-api"},
 	{
 		name: "Cloudflare R2", hosts: []string{"*.r2.cloudflarestorage.com", "*.eu.r2.cloudflarestorage.com", "*.fedramp.r2.cloudflarestorage.com"},
-		region: "auto", unpacks: true, source: "https://developers.cloudflare.com/r2/api/s3/api/",
+		region: "auto", unpacks: true, equalParts: true, source: "https://developers.cloudflare.com/r2/api/s3/api/",
 	},
 	{name: "Wasabi", hosts: []string{"s3.wasabisys.com"}, region: "us-east-1", source: rcloneTable + "/Wasabi.yaml"},
 	{name: "Wasabi", hosts: []string{"s3.*.wasabisys.com"}, source: "https://docs.wasabi.com/docs/what-are-the-service-urls-for-wasabis-different-storage-regions"},

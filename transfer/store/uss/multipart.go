@@ -36,6 +36,9 @@ const (
 // PartUnit implements store.PartUnit.
 func (s *Store) PartUnit() int64 { return partUnit }
 
+// NeedsEqualParts returns true, because the part size is fixed when an upload is created.
+func (s *Store) NeedsEqualParts() bool { return true }
+
 // CreateUpload implements store.MultipartUploader. If opts.PartSize is 0, the part size is 1 MiB.
 func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOptions) (string, error) {
 	const op = "create upload"
