@@ -39,7 +39,7 @@ type dataset struct {
 // dataset returns the source objects of a workload, and creates them on first use.
 func (b *bench) dataset(ctx context.Context, w workload) (*dataset, error) {
 	d := &dataset{datasetID: datasetID{w.shape, w.from}, dir: filepath.Join(b.dir, fmt.Sprintf("source-%d", len(b.datasets)+1))}
-	if w.operation != copying {
+	if !w.transfers() {
 		return d, nil
 	}
 	if known, ok := b.datasets[d.datasetID]; ok {

@@ -41,6 +41,9 @@ func (p program) supports(w workload) bool {
 	if w.operation == finishing || p.name == results.EqualBuckets {
 		return w.operation == finishing && (p.name == results.Brigade || p.name == results.EqualBuckets)
 	}
+	if w.operation == streaming {
+		return p.streams()
+	}
 	if w.isNightly() {
 		return p.name == results.Brigade || p.name == results.Rclone
 	}
@@ -173,6 +176,9 @@ func brigadeCommand(t *trial) (command, error) {
 			args = append(args, s.address(brigadeURL(s.Endpoint, s.Bucket)))
 		}
 	}
+	if t.operation == streaming {
+		return t.piped(env, "rcat", fmt.Sprintf("s3://%s?endpoint=%s&region=%s", t.streamTarget(), t.destination.Endpoint, region))
+	}
 	return t.invoke(env, args...)
 }
 
@@ -187,7 +193,7 @@ func rcloneCommand(t *trial) (command, error) {
 			continue
 		}
 		prefix, provider := "RCLONE_CONFIG_"+name+"_", "Other"
-		if t.from == minio {
+		if t.from == minio || t.to == minio {
 			provider = "Minio"
 		}
 		env = append(env, prefix+"TYPE=s3", prefix+"PROVIDER="+provider, prefix+"ENDPOINT="+s.Endpoint, prefix+"REGION="+region,
@@ -197,6 +203,8 @@ func rcloneCommand(t *trial) (command, error) {
 	switch t.operation {
 	case listing:
 		return t.invoke(env, "lsf", "-R", "--fast-list", "--format", "ps", from)
+	case streaming:
+		return t.piped(env, "rcat", "dst:"+t.streamTarget())
 	case comparing:
 		return t.invoke(env, "check", "--size-only", "--fast-list", from, to)
 	}
@@ -238,6 +246,9 @@ func mcCommand(t *trial) (command, error) {
 	from := t.source.address("src/" + t.source.Bucket)
 	if t.operation == listing {
 		return t.invoke(env, "--quiet", "ls", "--recursive", from)
+	}
+	if t.operation == streaming {
+		return t.piped(env, "--quiet", "pipe", "dst/"+t.streamTarget())
 	}
 	return t.invoke(env, "--quiet", "mirror", from, t.destination.address("dst/"+t.destination.Bucket))
 }

@@ -88,6 +88,11 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 		}
 		return s, os.Mkdir(dir, 0o755)
 	case w.to == minio:
+		if w.from != minio { // Otherwise both servers use the source's certificate.
+			if err := writeCertificate(certificatePath(d)); err != nil {
+				return nil, err
+			}
+		}
 		s, err := startMinIO(ctx, dir, d)
 		if err != nil {
 			return nil, err

@@ -86,7 +86,7 @@ func (t *trial) runProgram(ctx context.Context) (run results.Run, lines int, err
 		return run, 0, err
 	}
 	c.env = append(c.env, environment(t.dir)...)
-	if t.from == minio {
+	if t.from == minio || t.to == minio {
 		c.env = append(c.env, "SSL_CERT_FILE="+certificatePath(t.data))
 	}
 	if certificate := t.source.certificate; certificate != nil { // all synthetic servers have the same one

@@ -24,6 +24,7 @@ const (
 	listing             // print the keys
 	comparing           // compare two buckets that are already equal
 	finishing           // finish the migration of a bucket that has not changed since the first run
+	streaming           // upload one object from standard input
 	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
 	rerunning           // sync twice after copying a tree
 	sizing              // count the files of a tree
@@ -72,6 +73,9 @@ type workload struct {
 // small reports whether the workload consists of many objects of less than 1 MiB.
 func (w workload) small() bool { return w.shape.size < 1<<20 }
 
+// transfers reports whether the workload needs the content of its objects, and not just their keys.
+func (w workload) transfers() bool { return w.operation == copying || w.operation == streaming }
+
 // cliPartSize is the default part size of the AWS CLI
 // (https://docs.aws.amazon.com/cli/latest/topic/s3-config.html#multipart-chunksize).
 const cliPartSize = 8 << 20
@@ -119,6 +123,7 @@ func workloads(scale int) []workload {
 		{row("s3-s3-far-medium", rclone(1.1)), copying, synthetic, synthetic, shape{count: 500, size: 2 << 20}, far},
 		{row("s3-s3-far-large", rclone(3.8)), copying, synthetic, synthetic, shape{count: 1, size: 2 << 30}, far},
 		{row("minio-minio-large", rclone(1.2)), copying, minio, minio, parted, 0},
+		{row("pipe-minio", rclone(1), results.Target{Program: results.MC, Speed: 1}), streaming, disk, minio, shape{count: 1, size: 2 << 30}, 0},
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
 		{headline("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
@@ -167,6 +172,8 @@ func (w workload) describeRoute() results.Text {
 		return text("List a bucket", "列举存储桶")
 	case comparing:
 		return text("Compare two equal buckets", "比较两个相同的存储桶")
+	case streaming:
+		return text("Standard input to MinIO over TLS", "标准输入到 MinIO（TLS）")
 	case finishing:
 		return text("Finish an unchanged migration", "完成没有变更的迁移")
 	}
@@ -188,7 +195,7 @@ func (w workload) describeData() results.Text {
 	switch {
 	case w.shape.count == 0:
 		t = text("Go source tree", "Go 源码树")
-	case w.operation != copying:
+	case !w.transfers():
 		t = text(count+" keys", count+" 个键")
 	case w.shape.zipf:
 		t = text(strings.Replace(objects, "×", "objects of 1 KiB to", 1), strings.Replace(objects, "×", "个对象，1 KiB 至", 1))
