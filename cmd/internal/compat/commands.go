@@ -119,6 +119,12 @@ func (l *line) chooseCommand() (string, error) {
 			l.warnings = append(l.warnings, err.Error())
 		}
 	}
+	if l.readsStdin() {
+		return l.fromStdin()
+	}
+	if l.writesStdout() {
+		return l.toStdout()
+	}
 	if l.tool == MC {
 		if err := l.asMC(); err != nil {
 			return "", err
@@ -381,12 +387,8 @@ func (l *line) oneObject() (string, error) {
 	switch {
 	case slices.ContainsFunc([]string{"include", "exclude", "min-age", "max-age"}, l.has):
 		return "", errors.New("filters do not apply to a single object; omit them, or name its directory and add --recursive")
-	case src == "-":
-		return "", errors.New("standard input cannot be copied, because a copy is verified against its source; write it to a file first")
-	case dst == "-" && l.verb == "cp":
-		l.places, l.compare = l.places[:1], ""
-		l.remove("--set=preserve.storage_class=default")
-		return "cat", nil
+	case src == stdio:
+		return "", errors.New("standard input can be copied, but not moved")
 	case isDirectory(src):
 		return "", fmt.Errorf("SRC is a directory; add --recursive to %s everything in it", map[string]string{"cp": "copy", "mv": "move"}[l.verb])
 	case isDirectory(dst):

@@ -114,6 +114,7 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 		return args, nil, err
 	}
 	l.findTool(rest)
+	l.findStdin(rest)
 	if err := l.parse(rest); err != nil {
 		return nil, nil, err
 	}
@@ -208,6 +209,7 @@ func references() map[string]string {
 	for _, name := range []string{"copy", "copyto", "sync", "move", "moveto", "check", "cat", "rm", "ls", "size", "import", "plan", "migrate"} {
 		all[name] = name
 	}
+	all["rcat"], all["pipe"] = "rcat", "rcat"
 	return all
 }
 
@@ -233,7 +235,7 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 		case l.tool == AWS && !slices.Contains([]string{"cp", "sync", "mv", "rm"}, word):
 			return nil, errS3Command
 		default:
-			if word == "mirror" {
+			if word == "mirror" || word == "pipe" {
 				l.tool = MC
 			}
 			l.verb, l.reference = word, l.lookup(references()[word])

@@ -175,6 +175,8 @@ func Flags() []Flag {
 		works(Rclone, "--s3-upload-cutoff=", "--set multipart.threshold=VALUE").by(sizeKey("multipart.threshold")),
 		works(Rclone, "--s3-use-multipart-uploads=", "--set multipart.threshold=5GiB").by(multipartUploads),
 		works(MC, "--legal-hold=", "--legal-hold").by(legalHold).shadowing(),
+		works(MC, "--part-size=", "--set=multipart.part_size=VALUE"),
+		works(MC, "--concurrent=", "--concurrency=VALUE"),
 		works(MC, "--disable-multipart", "--set multipart.threshold=5GiB"),
 		works(AWS, "--grants=", "DST?acl=public-read").by(grants).warns("the ACL is public-read, which also gives the owner full control"),
 		rejected(AWS, "--website-redirect=", "redirects can only be copied; use --set preserve.redirects=true"),

@@ -1,5 +1,5 @@
 // Package importjob implements the commands that work on this machine: import, its front ends copy,
-// move, sync, check and migrate, and plan, ls, size, cat and rm. It holds their flags, prompts, progress
+// move, sync, check and migrate, and plan, ls, size, cat, rcat and rm. It holds their flags, prompts, progress
 // display and reports. The work is done in the packages importer, plan and browse under internal/job.
 package importjob
 
@@ -265,10 +265,7 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
 		ConfirmExcess: a.excessPrompt(f, j),
 		Repeats:       f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
-		Limits: machine.Limits{
-			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
-			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,
-		},
+		Limits: f.limits(),
 	})
 	if j.Watch.Enabled() {
 		opts.Watch, opts.ConfirmDeletions = newWatchConsole(&console{a, f}), nil
@@ -282,6 +279,14 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 		opts.ShortCutover = !f.migration.strict
 	}
 	return importer.New(ctx, env, j, opts)
+}
+
+// limits returns the resources that the validated flags allow.
+func (f *importFlags) limits() machine.Limits {
+	return machine.Limits{
+		Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
+		Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,
+	}
 }
 
 // dryRun prints what a job of the given type would do.

@@ -201,8 +201,6 @@ func commandHints() map[string]string {
 		"listremotes": "use brigade remote list to list the remotes",
 		"bisync":      "Brigade copies in one direction only; see brigade sync --help",
 		"mount":       "Brigade cannot mount a store; use brigade copy --watch to keep a local copy",
-		"rcat":        "standard input cannot be copied; write it to a file, and use brigade copyto",
-		"pipe":        "standard input cannot be copied; write it to a file, and use brigade copyto",
 
 		// These exist as subcommands of ctl, but were typed without "ctl".
 		"submit": "use brigade ctl add JOBFILE to submit a job to a cluster, or brigade import JOBFILE to run it on this machine",

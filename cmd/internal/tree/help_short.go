@@ -39,6 +39,8 @@ func commonFlags(cmd *cobra.Command) string {
 		return "repair one-way checksum verify verbose include exclude all-buckets bandwidth"
 	case "copyto", "moveto":
 		return "dry-run verbose checksum update backup-dir content-type create-bucket bandwidth"
+	case "rcat":
+		return "expected-size allow-empty progress content-type create-bucket bandwidth memory"
 	case "plan":
 		return "prices rate verbose include exclude delete all-buckets set"
 	case "ctl add":

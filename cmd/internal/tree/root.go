@@ -68,7 +68,8 @@ Exit codes:
 	addGroup(root, "objects", "Copy, compare and list:",
 		importjob.NewCopy(a), importjob.NewCopyTo(a), importjob.NewMove(a), importjob.NewMoveTo(a),
 		importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
-		importjob.NewList(a), importjob.NewSize(a), importjob.NewCat(a), importjob.NewRemove(a), remotecmd.New(a))
+		importjob.NewList(a), importjob.NewSize(a), importjob.NewCat(a), importjob.NewRcat(a),
+		importjob.NewRemove(a), remotecmd.New(a))
 	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a),
 		importjob.NewState(a))
 	addGroup(root, "cluster", "Clusters:",

@@ -166,7 +166,7 @@ func (a Accounting) protect(work *transfer.Job, ends *fsm.Ends, moved *set) {
 		switch {
 		case work.Histories != nil: // The objects remain as older versions, so one release may cover all.
 			return a.release(moved.moverOf(key), string(own.Path))
-		case migrates:
+		case migrates, work.IsStream():
 			return a.release(moved.moverOf(key), directory(own)+key)
 		}
 		return "" // A backup directory serves all keys. Releasing them all would let a sync delete the others.

@@ -144,7 +144,6 @@ given 2 lsd; run 'use (.*) to list'; prints '^sub/$'
 given 2 du; run 'use (.*) to add'; prints '3 objects'
 given 2 ctl mirror; run 'use (.*) to make'; holds dst $all
 given 2 diff; rm dst/a.log; code=4 run 'use (.*) to compare'; prints a.log
-given 2 rcat; run 'use (.*)' src/a.log dst/a.log; holds dst $all
 fresh; given 2 remove; LOCATION=src/a.log run 'brigade rm LOCATION'; holds src keep.db sub/b.log
 given 2 purge; answer=y run 'use (.*) to delete'; holds src
 fresh; given 2 mount; stop='diff -r src dst &>.diff' code='*' run 'use (.*) to keep' src dst; holds dst $all

@@ -1,0 +1,68 @@
+package compat
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// This file turns the lines that read standard input into rcat, and those that write standard output into
+// cat. While it is translated, a line of rcat has the places of "cp - DST", so that flags find an upload.
+
+// stdio is the location that stands for standard input or output.
+const stdio = "-"
+
+func (l *line) acceptsStdio() bool { return l.verb == "cp" || l.verb == "copyto" }
+
+func (l *line) readsStdin() bool { return l.reference.Name() == "rcat" }
+
+func (l *line) writesStdout() bool {
+	return l.acceptsStdio() && len(l.places) == 2 && l.places[1] == stdio
+}
+
+// findStdin makes the flags of rcat apply to a line whose source is standard input.
+func (l *line) findStdin(args []string) {
+	if !l.acceptsStdio() {
+		if l.readsStdin() {
+			l.places = []string{stdio}
+		}
+		return
+	}
+	// Only a parser can tell "-" as a location from "-" as the value of a flag.
+	trial := newLine(l.root, l.Env)
+	trial.verb, trial.tool, trial.reference = l.verb, l.tool, l.lookup("rcat")
+	_ = trial.parse(args) // The real parse reports any error.
+	if len(trial.places) == 0 || trial.places[0] != stdio {
+		return
+	}
+	if i := slices.Index(args, stdio); i == 0 || !l.takesValue(args[i-1]) {
+		l.reference, l.changed = trial.reference, true
+	}
+}
+
+// fromStdin returns the command for a line that reads standard input.
+func (l *line) fromStdin() (string, error) {
+	switch {
+	case len(l.places) != 2:
+		return "", fmt.Errorf("a stream needs 1 destination, got %d", len(l.places)-1)
+	case l.places[1] == stdio:
+		return "", errors.New("a stream needs an object or a file as its destination")
+	case l.compare == "missing":
+		return "", errors.New("a stream always replaces an existing object; omit the flag that skips existing objects")
+	}
+	if l.tool&(Rclone|AWS) != 0 && !isLocal(l.places[1]) {
+		l.setDefault("preserve.media_types=" + l.tool.dialect())
+	}
+	l.places, l.compare = l.places[1:], ""
+	return "rcat", nil
+}
+
+// toStdout returns the command for a line that writes standard output.
+func (l *line) toStdout() (string, error) {
+	if l.has("recursive") {
+		return "", errors.New("only a single object can be written to standard output")
+	}
+	l.places, l.compare, l.changed = l.places[:1], "", true
+	l.drop("verbose", "yes")
+	return "cat", nil
+}

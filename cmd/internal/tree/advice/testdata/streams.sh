@@ -1,0 +1,19 @@
+## streams
+servers old
+given 1 rcat old:bkt/a.log </dev/null; cmp .old/bkt/a.log src/a.log; add --allow-empty </dev/null; [[ ! -s .old/bkt/a.log ]]
+given 1 rcat old:new/x <src/a.log; add --create-bucket <src/a.log; cmp .old/new/x src/a.log
+given 1 rcat old:new/x --expected-size 1TiB --memory 8MiB <src/keep.db; undo 2; add --memory 256MiB <src/keep.db
+cmp .old/new/x src/keep.db
+
+## streams and moved objects
+servers old
+echo new >input
+for to in dst old:bkt/moved; do
+  fresh; ok move src $to $now --yes --accept-loss all
+  if [[ $to == dst ]]; then mv dst renamed; to=renamed; fi
+  for night in 1 2; do ok rcat $to/other <input; done
+  given 1 rcat $to/keep.db <input; ok cat $to/keep.db; prints keep.db
+done
+from moved.go; run 'run (brigade .*)'
+for night in 1 2; do again <input; done
+ok cat $to/keep.db; prints new; given 1 rcat $to/a.log <input
