@@ -79,9 +79,18 @@ type editPreviewer interface {
 	PreviewEdit(ctx context.Context, id string, description []byte) (*client.Preview, error)
 }
 
+// sourcePreviewer is an optional extension of Jobs.
+type sourcePreviewer interface {
+	// PreviewSource reports whether the source bucket of a job is missing.
+	PreviewSource(ctx context.Context, description []byte) (*client.Preview, error)
+}
+
 func (h *previewHandler) previewHere(ctx context.Context, in *request) (*client.Preview, error) {
 	if edits, ok := h.jobs.(editPreviewer); ok && in.URL.Query().Has("edit") {
 		return edits.PreviewEdit(ctx, in.URL.Query().Get("edit"), in.body)
+	}
+	if sources, ok := h.jobs.(sourcePreviewer); ok && in.URL.Query().Get("source") == "true" {
+		return sources.PreviewSource(ctx, in.body)
 	}
 	return h.jobs.Preview(ctx, in.body)
 }

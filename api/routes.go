@@ -107,6 +107,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			Returns(client.Edited{}).Errors(missing, conflict, preconditionFailed, preconditionRequired)},
 		{"POST /v1/preview", atNode, fsm.Operator, h.preview.preview, op("previewJob", "Check a job and list the objects already at its destination, without submitting it").
 			Param("edit", "query", "string", "The ID of an existing job. The body is then its edited configuration, which may have masked secrets.").
+			Param("source", "query", "boolean", "Check whether the source bucket exists, instead of listing the destination.").
 			Body(JobDescription{}, wire.MediaJSON, wire.MediaYAML).Returns(client.Preview{})},
 		{segmentsPattern, atNode, fsm.Operator, h.jobs.putSegment, op("putSegment", "Upload part of a list; it is deleted unless a job refers to it within an hour").
 			Body(openapi.Binary(""), wire.MediaBytes).Returns(client.Stored{}).Errors(missing)},

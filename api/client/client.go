@@ -33,6 +33,8 @@ type Client struct {
 	// Version is the calling program's version. A node mentions it in some errors if it differs
 	// from the node's own.
 	Version string
+	// Waits, if not nil, is told when the client waits for the node.
+	Waits WaitObserver
 
 	base  string
 	token Token
@@ -41,6 +43,12 @@ type Client struct {
 	// authority is the hash of the CA that signed the most recent server certificate. It starts as
 	// the CA in the token.
 	authority atomic.Pointer[[auth.AuthoritySize]byte]
+}
+
+// WaitObserver observes the time that a Client spends waiting for responses.
+type WaitObserver interface {
+	// Await is called before a request is sent to host, and done when it has a response or has failed.
+	Await(host string) (done func(responded bool))
 }
 
 // NewClient returns a client for the node at addr, which is host:port or an http or https URL.
@@ -144,7 +152,12 @@ func (c *Client) attempt(ctx context.Context, method, path string, header http.H
 	if err != nil {
 		return nil, 0, err
 	}
+	done := func(bool) {}
+	if c.Waits != nil {
+		done = c.Waits.Await(r.URL.Host)
+	}
 	resp, err := c.http.Do(r)
+	done(err == nil)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, 0, context.Cause(ctx)

@@ -427,6 +427,8 @@ type Preview struct {
 	First   []ObjectKey `json:"first,omitempty"`
 	// Number of destination buckets that are missing, and that the job would create.
 	CreateBuckets int64 `json:"create_buckets,omitempty"`
+	// Whether the source bucket does not exist. It is checked only with the parameter source.
+	SourceMissing bool `json:"source_missing,omitempty"`
 	// Whether the destination is a local path, which may differ between nodes.
 	Local   bool   `json:"local,omitempty"`
 	Problem string `json:"problem,omitempty"` // Why no node could list the destination.
@@ -473,6 +475,13 @@ func (c *Client) Submit(ctx context.Context, description, nonce []byte) (string,
 func (c *Client) Preview(ctx context.Context, description []byte) (*Preview, error) {
 	var d Preview
 	return &d, c.call(ctx, http.MethodPost, "/v1/preview", http.Header{"Content-Type": {wire.MediaJSON}}, description, &d)
+}
+
+// PreviewSource is like Preview, but checks only whether the source bucket exists. Releases up to 0.8.0
+// never report that it is missing.
+func (c *Client) PreviewSource(ctx context.Context, description []byte) (*Preview, error) {
+	var d Preview
+	return &d, c.call(ctx, http.MethodPost, "/v1/preview?source=true", http.Header{"Content-Type": {wire.MediaJSON}}, description, &d)
 }
 
 // PreviewEdit is like Preview, for the edited configuration of an existing job, which may have masked

@@ -3,8 +3,10 @@ package job
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/silence"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/httpdump"
@@ -13,8 +15,9 @@ import (
 // Diagnostics determines where the stores of an Env report their requests. The zero value reports
 // nothing.
 type Diagnostics struct {
-	Log  *slog.Logger     // receives failed attempts at debug level; may be nil
-	Dump *httpdump.Dumper // receives the headers of every request; may be nil
+	Log     *slog.Logger     // receives failed attempts at debug level; may be nil
+	Dump    *httpdump.Dumper // receives the headers of every request; may be nil
+	Silence *silence.Monitor // watches every request; may be nil
 	// Warn receives the warnings of stores and of work outside a task if Log is nil. It may be nil.
 	Warn func(message string)
 	// ThrottleTimeout is how long work outside a task waits for a store that throttles it; see
@@ -37,7 +40,21 @@ func (d Diagnostics) StoreDiagnostics(cfg store.Config) store.Diagnostics {
 	if d.Dump != nil {
 		out.Tracer = d.Dump.Tracer(cfg.Location, append(d.jobAttrs(), slog.String("side", string(cfg.Role)))...)
 	}
+	if d.Silence != nil {
+		out.Tracer = watchedTracer{d.Silence, out}
+	}
 	return out
+}
+
+// watchedTracer shows each request to a monitor, and to the Tracer of inner if there is one.
+type watchedTracer struct {
+	monitor *silence.Monitor
+	inner   store.Diagnostics
+}
+
+// Trace implements store.Tracer.
+func (t watchedTracer) Trace(next http.RoundTripper, req *http.Request) (*http.Response, error) {
+	return t.monitor.Trace(t.inner.Traced(next), req)
 }
 
 func (d Diagnostics) jobAttrs() []slog.Attr {

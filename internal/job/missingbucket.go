@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
@@ -40,6 +41,13 @@ func (a *Env) OpenBeforeCreation(ctx context.Context, s Sides, nonce string, con
 	}
 	open.Destination = &OpenedSide{Store: st, Bucket: survey.MissingBucket(st), retry: a.retry, unlisted: true}
 	return open, nil
+}
+
+// LacksBucket reports whether the server of a side promptly states that its bucket does not exist.
+func (a *Env) LacksBucket(ctx context.Context, s *Side) bool {
+	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
+	defer cancel()
+	return s.At.Bucket != "" && isMissingBucket(a.contact(ctx, s))
 }
 
 // isMissingBucket reports whether the check of a store failed because its bucket does not exist.

@@ -129,7 +129,9 @@ func (s subscription) followFiles(ctx context.Context, deletes bool) error {
 func (s subscription) storeConfig(concurrency int) store.Config {
 	cfg := s.source.Config()
 	cfg.Guard, cfg.Concurrency, cfg.Endpoint = s.env.Own, concurrency, s.source.endpoint()
-	cfg.Diagnostics = s.env.StoreDiagnostics(cfg)
+	diagnostics := s.env.Diagnostics
+	diagnostics.Silence = nil // A subscription is silent until something changes.
+	cfg.Diagnostics = diagnostics.StoreDiagnostics(cfg)
 	return cfg
 }
 

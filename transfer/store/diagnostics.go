@@ -16,8 +16,16 @@ type Diagnostics struct {
 
 // Tracer records HTTP requests and their responses.
 type Tracer interface {
-	// Trace sends req with next and returns the result unchanged. It must not read either body.
+	// Trace sends req with next and returns the result. It may wrap the bodies, but must not read them.
 	Trace(next http.RoundTripper, req *http.Request) (*http.Response, error)
+}
+
+// RoundTrip is like Traced(next).RoundTrip(req), but allocates nothing.
+func (d Diagnostics) RoundTrip(next http.RoundTripper, req *http.Request) (*http.Response, error) {
+	if d.Tracer == nil {
+		return next.RoundTrip(req)
+	}
+	return d.Tracer.Trace(next, req)
 }
 
 // Traced returns a RoundTripper that sends requests with next and shows them to d.Tracer.

@@ -285,6 +285,12 @@ type ListObserver interface {
 // set. It is stored in records, so it must not change.
 const ReasonSymlink = "symlink"
 
+// The Reasons of symbolic links that cannot be followed. They are stored in records too.
+const (
+	ReasonBrokenLink = "broken symlink"
+	ReasonLinkLoop   = "symlink loop"
+)
+
 // OpenOptions selects the range and version that Open reads.
 type OpenOptions struct {
 	Offset  int64  // the offset of the first byte

@@ -33,7 +33,7 @@ type Env struct {
 	rcloneConfig string          // the value of --rclone-config
 	secrets      *redact.Secrets // nil if the command line has none
 
-	// The fields below are set by WithLog.
+	// The fields below are set by WithLog and WatchServers.
 	Overlay     *term.Overlay // prints lines above the progress bar
 	diagnostics job.Diagnostics
 	logFile     string // jobs must not copy, overwrite or delete it; "" if there is none

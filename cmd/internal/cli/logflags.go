@@ -70,7 +70,7 @@ func (f LogFlags) Config() (c logging.Config, err error) {
 // flags, there is a log only if BRIGADE_LOG is set and quiet is false.
 func (e *Env) WithLog(f LogFlags, quiet bool, run func(*Env) error) error {
 	env := e.With(func(*term.App) {})
-	env.Overlay = new(term.Overlay)
+	env.Overlay = cmp.Or(e.Overlay, new(term.Overlay))
 	fromEnv := e.Getenv("BRIGADE_LOG")
 	if fromEnv != "" && new(slog.Level).UnmarshalText([]byte(fromEnv)) != nil {
 		return exitcode.UsageError(fmt.Errorf("environment: BRIGADE_LOG: invalid log level %q; allowed: debug, info, warn, error", fromEnv))

@@ -221,7 +221,6 @@ func Flags() []Flag {
 		works(Rclone, "--max-transfer=", "--stop-after bytes=VALUE").by(maxTransfer),
 		rejected(Rclone, "--bwlimit-file=", "only the whole job can be limited; use --bwlimit"),
 		works(Rclone, "--order-by=", "").warns("objects are copied in the order of their keys"),
-		rejected(Rclone, "--error-on-no-transfer", "the exit code does not depend on it; read the counts from --json"),
 		rejected(Rclone, "--rc --rc-addr= --rc-no-auth --rc-user= --rc-pass= --rc-web-gui --rc-enable-metrics --metrics-addr=",
 			"there is no remote control; run the job on a node (brigade node start)"),
 		rejected(MC, "--monitoring-address=", "only nodes serve metrics; run the job on a node (brigade node start)"),

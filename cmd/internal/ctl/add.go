@@ -288,6 +288,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 			a.Warnf("no live node matches the placement of %s, so the job will wait for one; its destination was not "+
 				"checked for existing objects", p.ID)
 		}
+		if err := a.confirmSource(ctx, c, d); err != nil {
+			return err
+		}
 		if err := a.confirmExisting(cmd, p, submitVerb); err != nil {
 			return err
 		}

@@ -70,6 +70,9 @@ func (a *app) withClient(parent context.Context, f *clientFlags, do func(context
 	if err != nil {
 		return err
 	}
+	if monitor := a.Silence(); monitor != nil {
+		c.Waits = monitor
+	}
 	a.warnOfOpenToken(found.tokenFile)
 	a.node = f.words()
 	defer func() { err = a.errorOnNode(err) }()

@@ -94,6 +94,9 @@ func (a *app) runsRename(cmd *cobra.Command, f *importFlags, omit ...string) {
 func (a *app) runsJob(cmd *cobra.Command, f *importFlags, omit ...string) {
 	f.registerSome(a.Env, cmd, func(name string) bool { return !slices.Contains(omit, name) })
 	cmd.Flag("verify").Usage = "verification `MODE`: none, size or checksum (default)"
+	if slices.Contains([]string{copyCommand, moveCommand, syncCommand}, f.command) {
+		cmd.Flags().BoolVar(&f.needsTransfer, "error-on-no-transfer", false, "exit with 9 instead of 0 if no object was copied")
+	}
 	cmd.Args = term.ArgCount(1, 2)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return a.execute(cmd, f, args) }
 }

@@ -6,6 +6,7 @@ package importjob
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,7 @@ type importFlags struct {
 	memory, stateDir                  string
 	dryRun, restart, yes, quiet, json bool
 	progress                          bool // show progress even with --quiet or --json
+	needsTransfer                     bool // --error-on-no-transfer
 	follow, settle                    bool
 	every                             time.Duration // delay between passes
 	outageTimeout                     time.Duration
@@ -196,6 +198,9 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	if err != nil {
 		return err
 	}
+	if f.needsTransfer && (f.repeats() || j.Watch.Enabled()) {
+		return exitcode.BadFlag("error-on-no-transfer", "does not apply to a job that repeats or watches")
+	}
 	f.takeSchedule(j)
 	if f.dryRun {
 		j.Watch = fsm.WatchSpec{} // A dry run previews the first pass.
@@ -242,7 +247,8 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return err
 	}
 	f.ended, err = im.Run(ctx, &console{a, f})
-	return err
+	a.noteMisses(ctx, f, im, f.mayBeMistyped(err))
+	return cmp.Or(err, f.checkTransferred(im.Copied()))
 }
 
 // confirmLock asks once for each command, however many passes it runs.
@@ -305,11 +311,12 @@ func (a *app) dryRun(ctx context.Context, f *importFlags, im *importer.Importer,
 	}
 	a.warnUnmatched(f, p.Unmatched)
 	a.warnAmbiguous(p.Ambiguous)
+	a.noteMisses(ctx, f, im, p.Objects.Listed == 0)
 	leftOut := a.warnLeftOut(f, p.Objects.Missing, p.Symlinks)
 	if err == nil && (leftOut || p.FailingBuckets() > 0 || p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed) {
 		return exitcode.Reported(exitcode.Failed) // the real run would fail too
 	}
-	return err
+	return cmp.Or(err, f.checkTransferred(p.Objects.Copy))
 }
 
 // defaultOutageTimeout is the default of --patience.
@@ -330,7 +337,7 @@ func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) err
 	quiet.Warnings, f.unmuted = a.Err, a
 	err := (&app{quiet}).runImport(ctx, f, args)
 	var exit *exitcode.Error
-	failed := errors.As(err, &exit) && exit.Err == nil
+	failed := errors.As(err, &exit) && exit.Err == nil && exit.Code != exitcode.NoTransfer
 	if failed && f.withheld != "" {
 		_, printErr := fmt.Fprintln(a.Out, f.withheld)
 		return errors.Join(err, printErr)

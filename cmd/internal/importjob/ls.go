@@ -179,7 +179,11 @@ func (b *browser) open(ctx context.Context, j *conf.Job, service *job.Side, read
 	visit := func(bucket string, at *browse.Location) error {
 		defer func() { _ = at.Close() }() // nothing was written
 		at.Unreadable = func(key string, err error) { unreadable(audit.KeyInBucket(bucket, key), err) }
-		return read(bucket, at)
+		err := read(bucket, at)
+		if at.IsEmpty() || errors.Is(err, browse.ErrNotObject) {
+			b.suggestSource(ctx, &b.flags, at.Source())
+		}
+		return err
 	}
 	if service == nil {
 		at, err := browse.Open(ctx, env, j, b.dirs)

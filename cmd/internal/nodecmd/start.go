@@ -102,6 +102,7 @@ func runNode(cmd *cobra.Command, env *cli.Env, source configSource, cfg *node.Co
 	}
 	jobs := env.Jobs()
 	jobs.Remotes = nil // those who submit jobs must not use the remotes of the node's user
+	jobs.Silence = nil // a node logs outages instead
 	forPeople := !cfg.LogJSON && !term.WantsJSON(cmd)
 	err := node.Run(cfg, node.Process{
 		Env: jobs, Stderr: env.Err, Stopper: stopper, LoadConfig: source.load, WorkerOnly: env.WorksOnly,

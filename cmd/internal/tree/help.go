@@ -29,7 +29,7 @@ func Topics() []Topic {
 		{"Common flags", "dry-run verbose quiet progress yes set"},
 		{"Selecting objects", "include exclude include-from exclude-from filter filter-from patterns ignore-case exclude-if-present " +
 			"files-from since min-age max-age min-size max-size links copy-links empty-dirs"},
-		{"Comparing and verifying", "compare checksum update verify"},
+		{"Comparing and verifying", "compare checksum update verify error-on-no-transfer"},
 		{"Deleting and overwriting", "delete max-delete delete-excluded prune-dirs trash backup-dir move overwrite accept-loss move-min-age handoff"},
 		{"Headers, tags and locks", "cache-control content-type content-disposition content-encoding content-language expires header " +
 			"set-metadata set-tag lock-mode lock-until legal-hold"},

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
@@ -67,6 +69,8 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	a.NoteSecrets(args)
 	defer term.BeginCompletion(args)()
 	root := New(a)
+	watchServers(a, root, args)
+	defer a.IgnoreServers()
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
@@ -104,6 +108,21 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 		_ = a.PrintJSON(document) // the exit code still reports the failure
 	}
 	return exit.Code
+}
+
+// watchServers makes a command name the servers that keep it waiting, unless it is quiet or prints JSON.
+// The translation of a line may send requests before its flags are parsed.
+func watchServers(a *cli.Env, root *cobra.Command, args []string) {
+	isQuiet := func(arg string) bool { return slices.Contains([]string{"-q", "--quiet", "--only-show-errors"}, arg) }
+	if wantsJSON(args) || slices.ContainsFunc(args, isQuiet) {
+		return
+	}
+	a.WatchServers()
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+		if quiet, _ := cmd.Flags().GetBool("quiet"); quiet { // Not every command has the flag.
+			a.IgnoreServers()
+		}
+	}
 }
 
 // Refusal is the JSON document that a command prints with --json when it fails before producing any

@@ -33,6 +33,7 @@ type Location struct {
 	env    *job.Env
 	source *job.Side
 	nonce  string
+	empty  bool         // see IsEmpty
 	sorted store.Source // the source opened with list_order=none; nil unless it listed out of order
 }
 
@@ -97,6 +98,9 @@ func (l *Location) Objects(ctx context.Context, visit func(*store.Object) error)
 	})
 }
 
+// IsEmpty reports whether the location has been listed, and had no entries.
+func (l *Location) IsEmpty() bool { return l.empty }
+
 // everything calls visit once for each entry, even if the store lists its keys out of order.
 func (l *Location) everything(ctx context.Context, visit func(*store.Object) error) error {
 	var last *string
@@ -105,6 +109,7 @@ func (l *Location) everything(ctx context.Context, visit func(*store.Object) err
 		return visit(o)
 	}
 	err := l.entries(ctx, "", track)
+	l.empty = err == nil && last == nil
 	if l.work.Order.Side(err) == "" {
 		return err
 	}

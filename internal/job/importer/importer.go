@@ -136,6 +136,8 @@ type Importer struct {
 
 	unordered []string // the sides whose listing order the user has been warned about
 
+	broken brokenLinks
+
 	caughtUp chan change.Sink // see observedSink
 
 	filter atomic.Pointer[filter.Filter] // the filter of the current pass
@@ -174,6 +176,9 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 		return nil, err
 	}
 	im := &Importer{env: env, opts: opts, job: j, check: check, sides: ends, want: job.SpecOf(j, ends), list: list}
+	if ends.Source.At.Options.Get("links") == "follow" {
+		im.broken.observe(&im.opts)
+	}
 	im.caughtUp = make(chan change.Sink)
 	im.gate.enabled = opts.ConfirmDeletions != nil
 	im.paths, im.pathsErr = pathsOf(env, opts.StateDir, j.ID)
@@ -190,6 +195,19 @@ func (im *Importer) Run(ctx context.Context, ui UI) (ended *fsm.Job, err error) 
 	stop := process.WatchSignals(ctx, im.opts.Signals)
 	defer stop.Close()
 	return im.runUntil(stop, ui)
+}
+
+// Source returns the job's source.
+func (im *Importer) Source() *job.Side { return im.sides.Source }
+
+// Copied returns the number of objects copied in the passes that Run has finished.
+func (im *Importer) Copied() (n int64) {
+	for _, j := range []*fsm.Job{im.outdated.Load(), im.ended} {
+		if j != nil {
+			n += j.Counts.Copied
+		}
+	}
+	return n
 }
 
 // CheckKeys returns the error with which wrong keys would end a copy job, which spares the user a needless

@@ -13,6 +13,7 @@ const (
 	Usage       = 2   // invalid command line, job file or URL
 	Failed      = 3   // the job finished, but some objects failed
 	Differs     = 4   // a verify job found differences, or a cutover found conflicts
+	NoTransfer  = 9   // with --error-on-no-transfer, a successful run copied nothing; rclone uses the same code
 	Interrupted = 130 // stopped by a signal; running the same command resumes
 )
 

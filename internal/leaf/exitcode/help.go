@@ -16,6 +16,7 @@ func Helps() []Help {
 		{Usage, "The command line, the job file or a URL is invalid.", "Correct it."},
 		{Failed, "The job finished, but some objects failed.", "Read the report, fix the cause and run the job again."},
 		{Differs, "Verification found differences, or a cutover found conflicts.", "Read the report, and repair the objects that it lists."},
+		{NoTransfer, "The job succeeded but copied nothing, and the command line asked to treat that as an error.", ""},
 		{Interrupted, "The command was interrupted.", "Run it again to resume."},
 	}
 }

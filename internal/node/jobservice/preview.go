@@ -53,6 +53,17 @@ func (svc *Service) Preview(ctx context.Context, text []byte) (*client.Preview, 
 	return p, nil
 }
 
+// PreviewSource reports whether the source bucket of a job is missing. A node that the job's placement
+// excludes does not contact the store.
+func (svc *Service) PreviewSource(ctx context.Context, text []byte) (*client.Preview, error) {
+	j, sides, err := svc.parse(ctx, text, nil)
+	if err != nil {
+		return nil, api.InvalidJob(err)
+	}
+	eligible := placement.Rule(j.Placement).Allows(svc.Self)
+	return &client.Preview{ID: j.ID, SourceMissing: eligible && svc.Env.LacksBucket(ctx, sides.Source)}, nil
+}
+
 // PreviewEdit is like Preview, for the destination that an existing job would have after an edit.
 func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*client.Preview, error) {
 	var edited fsm.Job

@@ -591,7 +591,7 @@ func (l *lister) describe(f *frame, name string) statResult {
 	case isAbsent(err) || errors.Is(err, errIsDir) && !f.within(info):
 		return statResult{gone: true}
 	case errors.Is(err, errIsDir):
-		return statResult{object: skippedObject(key, info, "symlink loop")}
+		return statResult{object: skippedObject(key, info, store.ReasonLinkLoop)}
 	case err == nil && store.IsLeftAlone(o.Reason) && l.d.role == store.RoleDestination:
 		return statResult{gone: true}
 	}

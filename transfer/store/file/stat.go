@@ -72,9 +72,9 @@ func (d *disk) statLink(dir *os.Root, key, name string, info fs.FileInfo) (store
 		target, err := os.Stat(d.native(key))
 		switch {
 		case isAbsent(err):
-			return skippedObject(key, info, "broken symlink"), info, nil
+			return skippedObject(key, info, store.ReasonBrokenLink), info, nil
 		case errors.Is(err, syscall.ELOOP):
-			return skippedObject(key, info, "symlink loop"), info, nil
+			return skippedObject(key, info, store.ReasonLinkLoop), info, nil
 		case err != nil:
 			return store.Object{}, info, err
 		}

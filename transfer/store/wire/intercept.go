@@ -23,7 +23,7 @@ func (c *Client) roundTrip(req *http.Request) (*http.Response, error) {
 	ctx := req.Context()
 	intercept, ok := ctx.Value(interceptorKey{}).(Interceptor)
 	if !ok && c.direct != nil { // an Interceptor may need the hooks that only net/http calls
-		return c.Diagnostics.Traced(c.direct).RoundTrip(req)
+		return c.Diagnostics.RoundTrip(c.direct, req)
 	}
 	next := c.Diagnostics.Traced(c.Transport)
 	if !ok || ctx.Value(credentialsKey{}) != nil {

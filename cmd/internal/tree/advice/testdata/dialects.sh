@@ -80,7 +80,6 @@ fresh; ln src/a.log src/link; given 2 copy src dst -H; swap 'use (.*)'; test dst
 fresh; setfattr -n user.k -v v src/a.log; given 2 copy src dst -X; swap 'use (.*)'; getfattr -n user.k dst/a.log >.out
 fresh; ((UID)) || chown 4321 src/a.log; given 0 copy src dst -M --dry-run; swap 'need (.*)'; test $(stat -c %u src/a.log) = $(stat -c %u dst/a.log)
 fresh; given 2 copy src dst --bwlimit-file=1M; swap 'use (.*)' 1M; holds dst $all
-given 2 copy src dst --error-on-no-transfer; swap --json; prints '"copied":0'
 given 2 copy src dst --log-level debug --syslog; swap --log-file log; test -s log
 fresh; given 2 mirror ./src ./dst --exclude-storageclass=GLACIER; swap 'use (.*)'; holds dst $all
 # Commands that lack the remedy must not advise it.
