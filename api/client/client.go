@@ -33,7 +33,7 @@ type Client struct {
 	// Version is the calling program's version. A node mentions it in some errors if it differs
 	// from the node's own.
 	Version string
-	// Waits, if not nil, is told when the client waits for the node.
+	// Waits, if not nil, is notified when the client waits for the node.
 	Waits WaitObserver
 
 	base  string

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // This file turns the lines that read standard input into rcat, and those that write standard output into
@@ -28,7 +29,7 @@ func (l *line) findStdin(args []string) {
 		}
 		return
 	}
-	// Only a parser can tell "-" as a location from "-" as the value of a flag.
+	// Only a parser can distinguish "-" as a location from "-" as the value of a flag.
 	trial := newLine(l.root, l.Env)
 	trial.verb, trial.tool, trial.reference = l.verb, l.tool, l.lookup("rcat")
 	_ = trial.parse(args) // The real parse reports any error.
@@ -47,6 +48,8 @@ func (l *line) fromStdin() (string, error) {
 		return "", fmt.Errorf("a stream needs 1 destination, got %d", len(l.places)-1)
 	case l.places[1] == stdio:
 		return "", errors.New("a stream needs an object or a file as its destination")
+	case l.tool == MC && l.startsWithAlias(l.places[1]):
+		return "", errors.New("the alias is not a remote; define a remote for it, or start a local path with ./")
 	case l.compare == "missing":
 		return "", errors.New("a stream always replaces an existing object; omit the flag that skips existing objects")
 	}
@@ -55,6 +58,13 @@ func (l *line) fromStdin() (string, error) {
 	}
 	l.places, l.compare = l.places[1:], ""
 	return "rcat", nil
+}
+
+// startsWithAlias reports whether mc would take a local path for a location on a server. A stream that
+// went to a file by mistake could not be sent again.
+func (l *line) startsWithAlias(place string) bool {
+	name, _, _ := strings.Cut(place, "/")
+	return l.isAlias(name) || l.Getenv("MC_HOST_"+name) != ""
 }
 
 // toStdout returns the command for a line that writes standard output.

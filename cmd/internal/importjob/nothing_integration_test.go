@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/silence"
 	"github.com/bucketbrigade/brigade/test/output"
@@ -109,6 +110,7 @@ func TestNothingHeard(t *testing.T) {
 func TestNothingBehindALink(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers() // The bench's file system has no option for links.
 	if err := os.Symlink("gone", filepath.Join(b.Src, "latest")); err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ type streamer struct {
 // streamResult is the JSON output of `brigade rcat`.
 type streamResult struct {
 	DryRun     bool              `json:"dry_run,omitempty"`
-	Object     string            `json:"object"`
+	Object     string            `json:"-"`
 	Bytes      int64             `json:"bytes"`
 	ETag       string            `json:"etag,omitempty"`
 	Checksums  map[string]string `json:"checksums,omitempty"`

@@ -50,6 +50,8 @@ func TestStreamToAFile(t *testing.T) {
 		}
 	}
 	b.Run(exitcode.Usage, "rcat", b.Dst)
+	b.Env["MC_HOST_m"] = "http://access:secret@" + treetest.ClosedPort(t) // A remote needs a longer name.
+	b.Run(exitcode.Usage, "pipe", "m/bucket/key", "--dry-run")
 	if entries, err := os.ReadDir(b.Dst); len(entries) != 1 {
 		t.Errorf("the directory holds %v, %v, want one file", entries, err)
 	}
@@ -81,13 +83,13 @@ func TestStreamPastItsLimit(t *testing.T) {
 		_, stderr := b.Run(code, append([]string{"rcat", "s3://bucket/key?region=us-east-1&endpoint=" + server.URL}, flags...)...)
 		return stderr
 	}
-	const small = "--set=multipart.part_size=1MiB"
-	output.Contains(t, "stderr", rcat(exitcode.Fatal, 2<<20+1, small), "2097152 bytes", "--expected-size")
+	const small = "--set=multipart.part_size=5MiB"
+	output.Contains(t, "stderr", rcat(exitcode.Fatal, 10<<20+1, small), "10485760 bytes", "--expected-size")
 	if sent := bucket.Stats().Requests; sent["AbortMultipartUpload"] != 1 || sent["CompleteMultipartUpload"] != 0 {
 		t.Errorf("the server received %v, want an abort and no completion", sent)
 	}
-	rcat(exitcode.OK, 2<<20, small)
-	rcat(exitcode.OK, 2<<20+1, small, "--expected-size=2MiB")
+	rcat(exitcode.OK, 10<<20, small)
+	rcat(exitcode.OK, 10<<20+1, small, "--expected-size=10MiB")
 	output.Contains(t, "stderr", rcat(exitcode.Fatal, 17<<20, "--memory=8MiB"), "--memory")
 	rcat(exitcode.OK, 17<<20, "--memory=9MiB") // The second part is larger than the first.
 }

@@ -10,7 +10,6 @@ servers old
 echo new >input
 for to in dst old:bkt/moved; do
   fresh; ok move src $to $now --yes --accept-loss all
-  if [[ $to == dst ]]; then mv dst renamed; to=renamed; fi
   for night in 1 2; do ok rcat $to/other <input; done
   given 1 rcat $to/keep.db <input; ok cat $to/keep.db; prints keep.db
 done
