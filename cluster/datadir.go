@@ -70,6 +70,9 @@ func (d *Dir) Raft() string { return filepath.Join(d.Path, "raft") }
 // Spool returns the directory that holds the segments.
 func (d *Dir) Spool() string { return filepath.Join(d.Path, "spool") }
 
+// Journal returns the directory in which tasks note the writes that they have not committed yet.
+func (d *Dir) Journal() string { return filepath.Join(d.Path, "journal") }
+
 // Close releases the lock. It leaves the lock file in place, because removing it would let two
 // processes lock different files with the same name.
 func (d *Dir) Close() error {

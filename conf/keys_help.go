@@ -273,7 +273,7 @@ func KeyHelps() []KeyHelp {
 				"stay stopped meanwhile."},
 		{"migration.same_objects", "boolean", "false", "", "true",
 			"Between buckets, keep the parts of each object, and so its ETag. On MinIO, also keep its Last-Modified " +
-				"time. List the values that change."},
+				"time. List the values that change. Also mirror folder objects and links."},
 		{"migration.users", "boolean", "false", "", "true",
 			"Carry the users, groups, policies and service accounts of a MinIO server when the migration is finished. " +
 				"In a cluster, only an admin can set it."},

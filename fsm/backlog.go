@@ -107,7 +107,7 @@ func (j *Job) NextWindow() (start, end, wrote int64) { return j.passWindow(MaxLe
 // leftConflicts reports whether the pass has kept objects that differ from their sources. Their times look like
 // those of good copies, so a pass that a release has unbound would skip them. Histories are always compared.
 func (j *Job) leftConflicts() bool {
-	return j.Counts.Conflicts > j.Counts.ExtraConflicts && string(objectOf(j.Spec)["versions"]) != `"all"`
+	return j.Counts.Conflicts > j.Counts.ExtraConflicts && j.Survey.PassMode() != ModeHistories
 }
 
 // passWindow returns the values of PrevStart, PrevEnd and PrevWrote for the job's next pass: the

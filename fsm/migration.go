@@ -77,6 +77,11 @@ func (j *Job) AwaitsPause() bool {
 // NeedsCheck returns the job's MigrationSpec.Check.
 func (j *Job) NeedsCheck() bool { return objectOf(objectOf(j.Spec)["migration"])["check"] != nil }
 
+// KeepsSameObjects returns the job's MigrationSpec.SameObjects.
+func (j *Job) KeepsSameObjects() bool {
+	return objectOf(objectOf(j.Spec)["migration"])["same_objects"] != nil
+}
+
 // OpenAttempt returns the attempt that has been neither completed nor given up, or nil.
 func (j *Job) OpenAttempt() *Attempt {
 	a, c := j.Attempt, j.Cutover()

@@ -165,6 +165,7 @@ func mayImport() []importRule {
 		{"transfer/internal/verify", []string{
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/internal/proof", "transfer/record", "transfer/store",
 		}},
+		{"transfer/internal/journal", nil},
 		{"transfer/bundle", nil},
 		{"transfer/workpool", nil},
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
@@ -175,6 +176,7 @@ func mayImport() []importRule {
 			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 			"transfer/internal/plainer", "transfer/internal/streamparts",
+			"transfer/internal/journal",
 			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
 		{"cluster/keyring", nil},

@@ -190,7 +190,7 @@ func (t *taskRun) findEarlierBackup(ctx context.Context, prefix, key string) (fo
 // checkRemovable finds that the object no longer exists or must be kept, toTrash copies nothing and
 // sets gone or why, respectively.
 func (w *keyWorker) toTrash(ctx context.Context, listed *store.Object) (folder string, gone bool, why string, err error) {
-	trash := w.job.trash()
+	trash := w.job.trashFor(listed)
 	if trash == "" {
 		return "", false, "", nil
 	}

@@ -249,18 +249,27 @@ func (e *taskEnv) comparesHeaders(src, dst *store.Object) bool {
 
 // mayHaveNewHeaders reports whether the job refreshes headers, and those of either object may have changed.
 func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
-	if !e.policy.refreshesHeaders || src.Kind != store.KindObject {
+	switch {
+	case e.refreshesFolder(src):
+		return e.job.hasOldStamp(src, dst) || e.folderMayDiffer(src, dst)
+	case !e.policy.refreshesHeaders || src.Kind != store.KindObject:
 		return false
+	case e.job.PropertiesDue, e.job.writtenSinceLastPass(src), e.lacksHeaderEvidence(src, dst):
+		return true
 	}
-	// A write during the copy is older than the copy, but not older than the pass that made it.
-	sinceLastPass := !e.job.PrevStart.IsZero() && !src.ModTime.Before(e.job.PrevStart.Add(-clockSlack))
 	sinceCopy := !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew - clockSlack))
 	if e.job.Same.Stamps && hasStamp(src, dst) {
 		sinceCopy = e.job.PrevStart.IsZero() && !e.job.isOfUpload(src, dst)
 	} else if e.policy.provesCopies && e.changedSinceRecorded(src, dst) {
 		return true // A rehearsal may have written the same content to the destination, with other headers.
 	}
-	return e.job.PropertiesDue || sinceLastPass || sinceCopy && !e.provenEarlier(src, dst)
+	return sinceCopy && !e.provenEarlier(src, dst)
+}
+
+// writtenSinceLastPass reports whether src may have been written since the previous pass began. A write
+// during a copy is older than the copy, but not older than the pass that made it.
+func (job *Job) writtenSinceLastPass(src *store.Object) bool {
+	return !job.PrevStart.IsZero() && !src.ModTime.Before(job.PrevStart.Add(-clockSlack))
 }
 
 // checksExisting reports whether an existing copy of src must have the requested values. With
@@ -280,6 +289,9 @@ func (e *taskEnv) rewritesExisting(src *store.Object) bool {
 
 // compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.
 func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, *store.Object, error) {
+	if t.refreshesFolder(src) {
+		return t.compareFolders(ctx, src)
+	}
 	v, check, now, err := t.compareContentByStat(ctx, src, dst)
 	if err == nil && v == compare.Differs && t.job.Compare == "rclone" && check.by == "" && check.note == "" {
 		v, check, err = t.compareTouched(ctx, src, now)

@@ -134,8 +134,9 @@ func (t *taskRun) compareTouched(ctx context.Context, src, dst *store.Object) (c
 // compareHeaders completes the comparison of two objects with equal content. It stats those that
 // come from a listing, and adds its findings to check.
 func (t *taskRun) compareHeaders(ctx context.Context, src, dst *store.Object, check *contentCheck) (compare.Result, error) {
-	if src.Kind != store.KindObject || dst.Kind != store.KindObject || src.Size != dst.Size {
-		return compare.Equal, nil // Directory markers and links have rules of their own.
+	hasHeaders := src.Kind == store.KindObject || t.refreshesFolder(src)
+	if !hasHeaders || src.Kind != dst.Kind || src.Size != dst.Size {
+		return compare.Equal, nil // Directories and links have rules of their own.
 	}
 	from, to := *src, *dst
 	var err error
@@ -175,6 +176,9 @@ func (job *Job) staleHeaders(src, dst *store.Object) []string {
 	want := all
 	if adapter, ok := job.Destination.(store.MetadataAdapter); ok {
 		want, _ = adapter.Fit(want)
+	}
+	if job.Metadata && job.Same.Wanted {
+		found = append(found, ownedMetadataDiffs(want.User, dst.Meta.User)...)
 	}
 	if job.Metadata {
 		// Stores add a Content-Type to objects without one, so only the other headers can be surplus.

@@ -537,6 +537,7 @@ func (e *taskEnv) releaseContent(content []byte) {
 // putBytes writes content that is in memory.
 func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checksums, opts store.PutOptions) error {
 	c.res.How, c.res.Sums = "put", sums
+	c.noteContent(sums.MD5)
 	return c.requests.Retry(ctx, c.requests.PayOnRetry(ctx, len(content), func() error {
 		if err := c.checkGuard(ctx); err != nil {
 			return err

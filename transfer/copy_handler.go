@@ -201,6 +201,7 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 
 // finishCopy settles the outcome of a copy.
 func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Result) (*keyResult, error) {
+	c.noteResult(res)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -433,6 +434,9 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 	// With the option sse, the encryption that counts is not the source's.
 	if check.headers != nil && store.WritePolicyOf(w.job.Destination).Options.SSE == "" {
 		r.Refreshed, r.Lost = slices.Clip(headerLosses), record.MergeLosses(r.Lost, record.LossLines(check.headers.lost))
+	}
+	if check.headers != nil && w.job.Same.Wanted {
+		r.NoteEqualHeaders()
 	}
 	return done
 }

@@ -78,6 +78,7 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 	b.withXattrs(&opts)
 	opts.Meta = b.adapt(opts.Meta)
 	b.written = opts.Meta
+	b.noteIntent(b.src.ETag, opts.ModTime)
 	return opts
 }
 
@@ -755,9 +756,12 @@ const reasonDropped = "the destination accepted it, but dropped or changed it"
 // If it cannot read the object back, it reports nothing, and a later object tries again.
 func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *storedProperties) (lost []store.Loss) {
 	var stored map[store.Loss]string
-	read := false
+	read, how := false, b.res.How
+	if b.src.Kind == store.KindDir { // A server with real directories keeps fewer of their properties.
+		how = "folder"
+	}
 	eachProperty(&b.written, func(what, name, value string) {
-		p, loss := property{b.res.How, what, name, isUnusual(value)}, store.Loss{What: what, Name: name}
+		p, loss := property{how, what, name, isUnusual(value)}, store.Loss{What: what, Name: name}
 		kept, known := learned.get(p)
 		if !known && !read {
 			stored, read = b.readStored(ctx), true

@@ -15,6 +15,8 @@ import (
 // Other clients' writes still have their real times, so the rules that protect them are unaffected.
 // Only the job's own writes look older than they are; see mayHaveStamped.
 
+const uploadTimeLoss = "upload time" // the store.Loss.What of Last-Modified
+
 // Sameness selects the values that a store normally assigns itself, and that a copy keeps.
 type Sameness struct {
 	// Wanted is set if copies keep their ETags where possible, and any change is reported.
@@ -22,6 +24,10 @@ type Sameness struct {
 	// Stamps is set if copies are written with the upload times of their sources. The destination must
 	// have no versions, because MinIO takes the one with the latest time for the current one.
 	Stamps bool
+	// VersionStamps is like Stamps for a job with histories, but is only an expectation.
+	VersionStamps bool
+	// AllKinds is set if folder objects and symbolic links are compared and deleted like other objects.
+	AllKinds bool
 }
 
 // ConfirmStamps asks the destination whether it honors stamps, and turns them off if it does not.
@@ -37,7 +43,7 @@ func (job *Job) ConfirmStamps(ctx context.Context) {
 
 // resetsUploadTimes reports whether the job should keep upload times, but cannot.
 func (job *Job) resetsUploadTimes() bool {
-	return job.Same.Wanted && !job.Same.Stamps && job.Histories == nil
+	return job.Same.Wanted && !job.Same.Stamps && !job.Same.VersionStamps
 }
 
 // hasStamp reports whether dst has the upload time of src. A Stat reports only whole seconds.
@@ -111,12 +117,13 @@ func (job *Job) lostETag(src, dst *store.Object) []store.Loss {
 // from the source's. Such a copy comes from another program or an earlier release, and is not replaced.
 func (e *taskEnv) noteChangedValues(r *record.Record, src, dst *store.Object) {
 	job := e.job
-	if !e.policy.listsChangedValues || dst == nil || src.Kind != store.KindObject {
+	hasTime := src.Kind == store.KindObject || src.Kind == store.KindDir
+	if !e.policy.listsChangedValues || dst == nil || !hasTime {
 		return
 	}
 	lost := job.lostETag(src, dst)
 	if job.Same.Stamps && src.ModTime.Unix() > 0 && !dst.ModTime.IsZero() && !hasStamp(src, dst) {
-		lost = append(lost, store.Loss{What: "upload time", Reason: "the copy already existed with another one"})
+		lost = append(lost, store.Loss{What: uploadTimeLoss, Reason: "the copy already existed with another one"})
 	}
 	r.Lost = record.LossLines(lost)
 }

@@ -90,15 +90,28 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	t.job.noteLinked(&s.Record, o)
 	if t.job.deletesExcluded() && t.job.Filter.SkipsKey(o.Key) {
 		s.Record.Reason = record.ReasonExcludedToDelete
-	} else if t.job.isOwnCopy(o) {
+	} else if t.isOwnCopy(o) {
 		s.Record.OwnCopy, s.Counts.OwnToDelete = true, 1
 	}
 	return s
 }
 
-// isOwnCopy reports whether the job is a migration that wrote dst, and dst has not changed since.
-func (job *Job) isOwnCopy(dst *store.Object) bool {
-	return job.KeepNewer && job.authorOf(dst) == AuthorJob
+// isOwnCopy reports whether the job is a migration, and dst is an unchanged copy from its source.
+func (e *taskEnv) isOwnCopy(dst *store.Object) bool {
+	if !e.job.KeepNewer {
+		return false
+	}
+	trustsEqual := e.job.Compare == "default" && !e.job.Carried.Differs(dst.Key)
+	return countsAsOwn(e.writerOf(dst), dst.Kind, trustsEqual)
+}
+
+// countsAsOwn reports whether an object with the given author counts as the job's copy. A job only finds
+// its copies equal once it has lost their records, as after a kill or at a server's new address.
+func countsAsOwn(author Author, kind store.Kind, trustsEqual bool) bool {
+	if kind == store.KindDir { // Its time may be that of a real directory.
+		return author != AuthorUnknown
+	}
+	return author == AuthorJob || author == AuthorEqual && trustsEqual
 }
 
 // noteLinked adds the ctime of a hard-linked file to the record that selects it for deletion, for
@@ -113,7 +126,10 @@ func (job *Job) noteLinked(r *record.Record, o *store.Object) {
 // backups and temporary objects do not count. A verify job treats such a key as a difference, so it
 // also ignores keys that its patterns, its time and age limits or its maximum size exclude.
 func (job *Job) isExtra(p listing.Pair) bool {
-	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) || store.IsTemporary(p.Dst.Key) {
+	if p.Src != nil || p.Dst.Kind == store.KindDir && !job.isMirroredFolder(p.Dst) {
+		return false
+	}
+	if job.isBackup(p.Dst.Key) || store.IsTemporary(p.Dst.Key) {
 		return false
 	}
 	if p.Dst.Key == "" && p.Dst.Size == 0 { // the destination's own marker, in a listing of histories
@@ -233,6 +249,8 @@ func (t *taskRun) settleExtra(ctx context.Context, o *store.Object) (*keyResult,
 // clock that ticks every few milliseconds, and a store's clock is measured over the network.
 const arrivalSlack = 200 * time.Millisecond
 
+const reasonRecent = "it was written during this pass or just before it began"
+
 // keepReason returns the reason why a destination-only object must not be deleted, or "" if there
 // is none. It uses only the object's listing entry, and sends no requests.
 func (e *taskEnv) keepReason(o *store.Object) string {
@@ -241,6 +259,8 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	}
 	preserved := e.preserves(o)
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
+	case preserved && !e.protectsKey(o.Key) && e.job.mayBeFollowersCopy(o):
+		return reasonRecent
 	case preserved && (!e.protectsKey(o.Key) || e.job.reportsKept()):
 		return record.ReasonConflict
 	case preserved && e.followsCutover(o):
@@ -250,8 +270,8 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	case e.job.Follower: // an object may be created and deleted within a second
 	case !known:
 		return "the destination does not report when it was written"
-	case written:
-		return "it was written during this pass or just before it began"
+	case written && !e.isOwnCopy(o):
+		return reasonRecent
 	}
 	if e.job.Deletes.waitsForMove(o.Key) {
 		return reasonMoving
@@ -272,7 +292,7 @@ func (job *Job) scopeReason(o *store.Object) string {
 		return o.Err.Error()
 	case o.Err != nil || o.Kind == store.KindSkipped:
 		return "it is unreadable or not a regular object"
-	case o.Kind == store.KindSymlink:
+	case o.Kind == store.KindSymlink && !job.Same.AllKinds:
 		return "it is a symbolic link"
 	case a.HasDirectories() && proof.IsMarkerWithContent(o): // a file system does not list its directories
 		return "it is a directory marker"

@@ -128,7 +128,7 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 	p := listing.NewPager(t.requests.Source(), store.ListOptions{First: 1})
 	defer p.Close()
 	o, err := p.Peek(ctx)
-	for err == nil && o != nil && (o.Kind == store.KindDir || o.Size == 0 && strings.HasSuffix(o.Key, "/")) {
+	for err == nil && o != nil && (o.Kind == store.KindDir || isFolderKey(o)) {
 		p.Take()
 		o, err = p.Peek(ctx)
 	}
@@ -150,6 +150,10 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 // be nil if the task has no batches.
 func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause string, waits func()) (*keyResult, error) {
 	asked := w.task.Takeover // the task's previous owner may have deleted it
+	if isFolderKey(listed) && w.job.Same.AllKinds {
+		asked = true // It may have been pruned after its last object.
+	}
+	w.noteDeletion(listed.Key)
 	prunes := true
 	saved, gone, why, err := w.toTrash(ctx, listed)
 	if !gone && why == "" && err == nil {
@@ -192,6 +196,9 @@ func (t *taskRun) deleteOnce(ctx context.Context, listed *store.Object) error {
 	if t.job.Histories != nil {
 		return t.currentDestination().DeleteOnce(ctx, listed.Key, "")
 	}
+	if isFolderKey(listed) { // Its ETag shows nothing, and servers report several.
+		return t.requests.Destination().DeleteOnce(ctx, listed.Key, "")
+	}
 	return t.requests.Destination().DeleteOnce(ctx, listed.Key, listed.ETag)
 }
 
@@ -217,7 +224,7 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 		s.Counts.Undeleted = 1
 	case m.gone && !m.asked:
 		r.Outcome, r.Reason = record.Kept, "it was already deleted by another client"
-	case m.gone && w.job.trash() != "" && m.saved == "":
+	case m.gone && w.job.trashFor(listed) != "" && m.saved == "":
 		r.Outcome, r.Reason = record.Deleted, m.cause+"; there is no copy in "+w.job.trash()+
 			" because it was deleted before the job used that trash directory, or by another client"
 		s.Counts.Deleted = 1
@@ -343,6 +350,9 @@ func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now 
 func (t *taskRun) changeReason(now, listed *store.Object) (why string) {
 	if t.task.Spares != "" {
 		return t.task.Spares
+	}
+	if now.Kind == store.KindDir && isFolderKey(listed) { // Its time may change as the objects in it are deleted.
+		now.ETag, now.ModTime = listed.ETag, listed.ModTime
 	}
 	if now.Size != listed.Size || now.ETag != listed.ETag || !t.job.hasListedTime(now, listed) {
 		why = record.CodeKeptChanged.Text()

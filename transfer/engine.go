@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/journal"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -57,6 +58,7 @@ type Engine struct {
 
 	concurrency int64 // the initial size of Slots
 	hub         request.Hub
+	journal     journal.Journal
 }
 
 // NewEngine returns an engine that allows at most concurrency requests in flight and memory bytes
@@ -321,8 +323,9 @@ type taskEnv struct {
 	task      *Task
 	lease     Lease
 	committer Committer
-	requests  request.Client // all requests to the job's stores go through this client
-	ledger    LedgerCursor   // nil if the job has no ledger
+	requests  request.Client  // all requests to the job's stores go through this client
+	ledger    LedgerCursor    // nil if the job has no ledger
+	notes     *journal.Writer // nil outside a task
 }
 
 // newEnv returns the environment of a task. requests must be a client for the job's stores.
@@ -390,7 +393,13 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 	requests, release := e.hub.Open(e.requestConfig(), described, lease)
 	defer release()
 	began := time.Now()
-	err := newTaskRun(e.newEnv(job, &task, lease, committer, requests).withLedger(ctx)).run(ctx)
+	env := e.newEnv(job, &task, lease, committer, requests).withLedger(ctx)
+	env.notes = e.journal.NewWriter()
+	defer env.notes.Close()
+	err := newTaskRun(env).run(ctx)
+	if err != nil {
+		env.notes.Keep()
+	}
 	if request.IsUnavailable(err) && requests.HadOutage(began) {
 		// an outage is not the task's fault; it resumes later
 		return fmt.Errorf("%w: %w", ErrStopped, err)

@@ -86,7 +86,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	defer replay.Close()
 	engine.taskRun = w.with(w.requests.WithReservation(it.reservation))
 	engine.progress, engine.guard = it.progress, replay.CheckUnwritten
-	engine.src, engine.dst = it.src, it.dst
+	engine.src, engine.dst, engine.hasEvent = it.src, it.dst, w.task.Changes != nil && !it.sampled
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	if w.policy.comparesTags || w.inspectsCopies() {
 		replay.RefreshListed = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
@@ -136,6 +136,12 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		w.job.sight(done, sighting)
 		if done.Record.Outcome == record.Skipped {
 			done.Record.CheckedAt = engine.earlier.At
+		}
+		if res.Written > 0 {
+			w.noteWrite(&res.Destination, 0)
+		}
+		if engine.audited != nil {
+			done.Record.NoteEqualHeaders()
 		}
 		if engine.retagged {
 			done.Record.Reason = record.JoinReasons(done.Record.Reason, reasonRetagged)
@@ -210,6 +216,9 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	}
 	if res.ETagMismatch {
 		r.Reason = record.JoinReasons(r.Reason, "in at least one version, "+record.ETagMismatchMark)
+	}
+	if res.TimesDiffer && t.job.Same.VersionStamps { // Without stamps, the whole bucket is listed.
+		res.Lost = record.MergeLosses(res.Lost, record.LossLines([]store.Loss{{What: uploadTimeLoss, Reason: "the copy has another one"}}))
 	}
 	if len(res.Lost) > 0 {
 		r.Lost, c.Lossy = res.Lost, 1
@@ -355,6 +364,9 @@ type versionEngine struct {
 
 	src, dst *store.Object // the listing entries of the two histories; may be nil
 	earlier  record.Proof  // set once isProven has replaced a comparison
+	hasEvent bool          // the source has reported a write to the key
+	// audited holds the result of Audit for the source's current version, by the IDs of the pair.
+	audited map[[2]string][]store.Loss
 
 	guard func(context.Context) error // see copyState.guard
 	// breaks is the copyForm.breaks of the version being copied, which gets a new copier after each.

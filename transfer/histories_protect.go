@@ -49,6 +49,8 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 		return nil
 	case keeps && job.AfterAttempt && job.writtenSinceAttempt(&current.Object) && !t.resumesHistory(src.Key):
 		return errConflict
+	case r.RepairsHeaders():
+		return nil
 	}
 	if !keeps { // Without records, an entry is known only if the previous pass has accepted it.
 		return r.CheckNewer(ctx, r.Offered)

@@ -59,10 +59,15 @@ func (e *taskEnv) ledgerQuery(src, dst *store.Object) *record.Record {
 	if e.ledger == nil || dst == nil || src.Kind != store.KindObject || dst.Kind != store.KindObject {
 		return nil
 	}
+	return e.job.versionsRecord(src, dst)
+}
+
+// versionsRecord returns a record that names the versions of two objects.
+func (job *Job) versionsRecord(src, dst *store.Object) *record.Record {
 	now := record.Record{Size: src.Size, ModTime: record.ValidTime(src.ModTime), Version: src.ETag}
 	now.SetKey(src.Key)
-	e.job.noteVersions(&now, src, dst)
-	if e.job.Histories != nil {
+	job.noteVersions(&now, src, dst)
+	if job.Histories != nil {
 		now.History = &record.History{}
 	}
 	return &now
@@ -86,7 +91,16 @@ func (e *taskEnv) lacksProof(src, dst *store.Object) bool {
 
 // provesContent reports whether equal times are not enough for two objects.
 func (e *taskEnv) provesContent(src, dst *store.Object) bool {
-	return e.policy.provesCopies && src.Kind == store.KindObject && dst.Kind == store.KindObject && src.Size > 0
+	hasContent := src.Kind == store.KindObject && dst.Kind == store.KindObject && src.Size > 0
+	return hasContent && (e.policy.provesCopies || e.isUnaccounted(dst))
+}
+
+// isUnaccounted reports whether the earlier passes of a migration have neither written dst nor found it equal.
+// One of them may have found a difference, which a weaker value of Job.Verify must not hide.
+func (e *taskEnv) isUnaccounted(dst *store.Object) bool {
+	weakened := e.job.Compare == "default" && e.job.Verify != "checksum"
+	hasRecords := e.policy.keepsNewer && !e.job.Accounted.IsZero()
+	return weakened && hasRecords && e.job.authorOf(dst) < AuthorEqual
 }
 
 // compareAndProve is like compareObjects, but also compares the content of objects that seem equal,

@@ -91,8 +91,9 @@ func (e *taskEnv) preserves(dst *store.Object) bool {
 	case !e.policy.keepsNewer:
 		return false
 	}
-	accounted := !e.job.Accounted.IsZero() && dst.Kind != store.KindDir && storedAt(dst).After(e.job.Accounted)
-	return (accounted || e.job.writtenSinceAttempt(dst)) && e.job.authorOf(dst) == AuthorUnknown
+	isObject := dst.Kind != store.KindDir || e.job.isMirroredFolder(dst)
+	accounted := !e.job.Accounted.IsZero() && isObject && storedAt(dst).After(e.job.Accounted)
+	return (accounted || e.job.writtenSinceAttempt(dst)) && e.writerOf(dst) == AuthorUnknown
 }
 
 func (job *Job) writtenSinceAttempt(dst *store.Object) bool {
@@ -127,7 +128,8 @@ func (t *taskRun) checkForeign(ctx context.Context, src, listed *store.Object, f
 	if dst == nil || listed == nil && !t.mayBeForeign(src, dst) {
 		return err
 	}
-	if t.job.authorOf(dst) == AuthorJob || t.job.failedItsCheck(dst, failed) && !t.job.Carried.Differs(src.Key) {
+	rejected := t.job.Carried.Differs(src.Key)
+	if t.isOwnCopy(dst) || t.job.failedItsCheck(dst, failed) && !rejected {
 		return nil
 	}
 	now, err := t.statCopySource(ctx, src)
@@ -213,7 +215,7 @@ func (e *taskEnv) checkFilled(ctx context.Context, key string) error {
 		return nil
 	}
 	filled, err := e.job.Protection.Filled(ctx, key)
-	if filled {
+	if filled && (e.protectsKey(key) || !e.mayHaveDeleted(key)) {
 		return errConflict
 	}
 	return err

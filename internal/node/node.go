@@ -319,6 +319,7 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 func (n *node) newServices() {
 	r := n.replica
 	n.engine = machine.NewEngine(r.ID, r.Spool, logging.Job.Logger(n.logger), n.cfg.Limits)
+	n.engine.SetJournalDir(n.dir.Journal())
 	n.engine.Watcher = n.metrics
 	n.worker = newWorkerLoop(n)
 	n.remotes = &remoteservice.Service{Node: r.ID, Env: n.process.Env, Sealer: n.sealer, Machine: n.machine}

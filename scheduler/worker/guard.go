@@ -135,8 +135,10 @@ func (p *protection) AuthorOf(dst *store.Object, stored time.Time) (author trans
 	defer cancel()
 	_ = p.each(ctx, dst.Key, "", true, func(k filledKey) bool {
 		hasETags := k.etag != 0 && dst.ETag != ""
+		// In a bucket, a link has the size of its target.
+		sameSize := k.size == dst.Size || dst.Kind == store.KindSymlink && k.size == int64(len(dst.Target))
 		switch {
-		case k.size != dst.Size && k.size >= 0, hasETags && k.etag != p.hash(dst.ETag):
+		case !sameSize && k.size >= 0, hasETags && k.etag != p.hash(dst.ETag):
 		case k.stored == 0 && hasETags && k.author == transfer.AuthorJob, record.SameTime(time.Unix(0, k.stored), stored):
 			author = max(author, k.author)
 		case hasETags, dst.ETag == "" && record.SameTime(time.Unix(0, k.modified), dst.ModTime):
@@ -244,6 +246,9 @@ func (p *protection) describe(r *record.Record) filledKey {
 	h := r.History
 	if h != nil {
 		k.size = -1
+	}
+	if r.IsFolder() && k.etag == 0 { // The record of a skipped object omits an ETag that both sides have.
+		k.etag = p.hash(r.Version)
 	}
 	switch {
 	case r.Outcome == record.Deleted:

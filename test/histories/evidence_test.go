@@ -47,16 +47,22 @@ func (w *world) localMigrator(flags ...string) migrator {
 	}}
 }
 
-func (w *world) nodeMigrator(flags ...string) migrator {
+// startNode starts a node, and returns a function that runs brigade ctl for it.
+func (w *world) startNode() func(args ...string) ([]byte, error) {
 	ports, err := driver.ReservePorts()
 	must(w.T, err)
 	data := filepath.Join(w.TempDir(), "node")
 	node, err := driver.StartLogged(w.program.Command(w.Context(), ports.NodeArgs(data)...), data+".log")
 	must(w.T, err)
 	w.Cleanup(node.Kill)
-	ctl := func(args ...string) ([]byte, error) {
+	return func(args ...string) ([]byte, error) {
 		return w.program.Output(w.Context(), slices.Concat([]string{"ctl"}, args, []string{"--data", data})...)
 	}
+}
+
+func (w *world) nodeMigrator(flags ...string) migrator {
+	ctl := w.startNode()
+	var err error
 	var job client.Job
 	await := func(what string, done func() bool) {
 		for began := time.Now(); !done(); time.Sleep(50 * time.Millisecond) {

@@ -66,6 +66,7 @@ type aligner struct {
 func (r *Replay) align(ctx context.Context) (Pending, error) {
 	r.log.Discard()
 	r.log, r.tail, r.stale, r.mismatch = newLog(), tail{}, nil, ""
+	r.staleHeaders = false
 	a := &aligner{Replay: r}
 	expired, err := a.countExpired(ctx)
 	if err != nil {
@@ -174,8 +175,16 @@ func (a *aligner) find(ctx context.Context, isCopy func(*store.Version) (bool, e
 func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	s, d := src.entry, dst.entry
 	same, err := a.matches(ctx, s, d)
-	if same && s.Latest && d.Latest {
+	current := s.Latest && d.Latest
+	if same && current {
 		same, err = a.mayBeCurrent(ctx, s, d)
+	}
+	var lost []string
+	if same && err == nil {
+		lost, err = a.audit(ctx, s, d)
+	}
+	if current && len(lost) > 0 {
+		same, a.staleHeaders = false, true
 	}
 	switch {
 	case err != nil:
@@ -183,7 +192,7 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	case same && (d.Latest || !s.Latest):
 		entry := newEntry(record.EntryPresent, s, d)
 		if !s.Marker {
-			entry.Sent = a.equalBy
+			entry.Sent, entry.Lost = a.equalBy, lost
 		}
 		a.visible = !s.Marker
 		src.next()
@@ -216,7 +225,8 @@ func (a *aligner) countPending(ctx context.Context, src *cursor) (p Pending, err
 	}
 	p.Stale = len(a.stale) > 0 && !a.hasStrays
 	p.Optional = p.Versions == 0 && a.tail.mayOmitMarker()
-	if p.Any() && !p.Optional && a.isFlatFolder() {
+	onlyStateCounts := a.isFlatFolder() && !a.staleHeaders
+	if p.Any() && !p.Optional && onlyStateCounts {
 		p.Optional, err = a.hasFolderState(ctx)
 	}
 	return p, err

@@ -85,6 +85,8 @@ type Replay struct {
 	// copy. It is "" if there is none.
 	mismatch string
 	written  *record.Record // the entry of the latest write; nil if there was none
+	// staleHeaders is set if only an Auditor has rejected the destination's current version.
+	staleHeaders bool
 }
 
 // Pending describes the newest entries of the source, which must be appended at the destination.
@@ -219,6 +221,7 @@ type Result struct {
 	// at the destination. Each is "" if any of those versions had no such check.
 	SourceChecked, SentChecked string
 	ETagMismatch               bool     // a copied version does not match the source's multipart ETag
+	TimesDiffer                bool     // a version has another upload time than its source
 	Lost                       []string // the distinct losses of the versions
 	Entries                    *Log     // must be drained or discarded
 }
@@ -320,6 +323,7 @@ func (res *Result) count(r *record.Record) {
 
 func (res *Result) countVersion(r *record.Record, copied bool) {
 	res.Versions++
+	res.TimesDiffer = res.TimesDiffer || hasOtherTime(r.Entry)
 	if r.Entry.Lock != nil {
 		res.Locked++
 	}

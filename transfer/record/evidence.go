@@ -1,6 +1,7 @@
 package record
 
 import (
+	"slices"
 	"strconv"
 	"time"
 )
@@ -103,3 +104,17 @@ func (w *recordWriter) evidence(e *Evidence) {
 func SameTime(a, b time.Time) bool {
 	return a.Equal(b) || (a.Nanosecond() == 0 || b.Nanosecond() == 0) && a.Sub(b).Abs() < time.Second
 }
+
+// allHeaders is in Record.Refreshed if the headers and the user metadata need no further comparison. It is
+// not a kind of loss.
+const allHeaders = "all headers"
+
+// NoteEqualHeaders records that the headers and the user metadata of the two objects have been compared.
+func (r *Record) NoteEqualHeaders() {
+	if !r.HasEqualHeaders() {
+		r.Refreshed = append(slices.Clip(r.Refreshed), allHeaders)
+	}
+}
+
+// HasEqualHeaders reports whether NoteEqualHeaders has been called.
+func (r *Record) HasEqualHeaders() bool { return slices.Contains(r.Refreshed, allHeaders) }

@@ -77,3 +77,27 @@ func TestMigrateGivesNoPrivilegesToAFileThatItDidNotWrite(t *testing.T) {
 		t.Errorf("the copy is %v (%v), want a new file with the setuid bit", info, err)
 	}
 }
+
+func TestMigrateDeletesLinksButNotTheirTargets(t *testing.T) {
+	t.Parallel()
+	for _, flags := range [][]string{nil, {"--set", "delete.trash=trash/"}} {
+		b := treetest.NewBench(t)
+		links := map[string]string{"to-file": "d/1", "to-directory": "d", "dangling": "missing"}
+		for name, target := range links {
+			mustSucceed(t, os.Symlink(target, filepath.Join(b.Src, name)))
+		}
+		line := append([]string{"migrate", b.Src, b.Dst, "--yes"}, flags...)
+		b.Run(exitcode.OK, line...)
+		for name := range links {
+			removeFromSource(b, name)
+		}
+		b.Run(exitcode.OK, append(line, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
+		for name := range links {
+			if _, err := os.Lstat(filepath.Join(b.Dst, name)); err == nil {
+				t.Errorf("migrate --final %v left the link %s, want it deleted", flags, name)
+			}
+		}
+		_, err := os.Stat(filepath.Join(b.Dst, "d/1"))
+		mustSucceed(t, err)
+	}
+}

@@ -118,6 +118,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		slots = min(max(im.opts.Limits.Concurrency, slots), 2*slots)
 	}
 	e.copier = machine.NewEngine(e.dir.NodeID, e.spool, logging.Job.Logger(e.log), im.opts.Limits)
+	e.copier.SetJournalDir(e.dir.Journal())
 	e.copier.OnSettled = im.warnOfSettled(e.withBuckets(im.opts.OnSettled))
 	e.copier.Active = &transfer.ActiveObjects{}
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy

@@ -175,6 +175,21 @@ func (e entry) describes(now *record.Record) bool {
 	return sameSource(was, now) && sameCopy(was, now)
 }
 
+// knowsHeaders reports whether the headers of the two versions in a later record have been copied or compared.
+func (e entry) knowsHeaders(now *record.Record) bool {
+	if !e.describes(now) || !sameSource(e.seen, now) || !sameCopy(e.seen, now) {
+		return false
+	}
+	return e.seen.Outcome == record.Copied || e.evidenceCoversHeaders() || e.seen.HasEqualHeaders()
+}
+
+// evidenceCoversHeaders reports whether e has evidence that any write would have ended. That of a folder
+// object outlasts a write.
+func (e entry) evidenceCoversHeaders() bool {
+	isFolderObject := e.seen.IsFolder() && e.seen.Version != ""
+	return e.evidence != nil && !isFolderObject
+}
+
 // sameSource reports whether two records name the same source object. A file whose ctime was not
 // recorded, as in release 0.5.0, looks like any other with the same size and mtime.
 func sameSource(was, now *record.Record) bool {

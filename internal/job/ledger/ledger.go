@@ -103,6 +103,14 @@ func (c *cursor) Outdated(now *record.Record) bool {
 	return e.seen != nil && !now.StoredAt.IsZero() && !e.describes(now)
 }
 
+// KnowsHeaders reports whether an earlier pass has copied or compared the headers of the two versions that
+// now names.
+func (c *cursor) KnowsHeaders(now *record.Record) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.find(now.RawKey(), &c.scratch).knowsHeaders(now)
+}
+
 // Advance implements transfer.LedgerCursor.
 func (c *cursor) Advance(key string) {
 	c.mu.Lock()
@@ -123,6 +131,9 @@ func (c *cursor) Join(r *record.Record) (replaced []string, complete bool) {
 	r.Lost = now.lost
 	if now.seen != r || !isUnchanged(r) {
 		return was.lost, !c.unread
+	}
+	if !now.evidenceCoversHeaders() && was.knowsHeaders(r) {
+		r.NoteEqualHeaders()
 	}
 	if e := now.evidence; e != nil {
 		e.Lost, e.BeforeRestart = now.lost, e.BeforeRestart || now.incarnation != c.incarnation

@@ -111,6 +111,7 @@ func MakeCheck(spec *fsm.Spec, j *fsm.Job) {
 	// pass of a watching job may have been earlier.
 	spec.Preserve.Tags = false
 	spec.Preserve.ObjectLock = spec.Preserve.ObjectLock && (j.Lost[stricterLock] > 0 || j.Limits.Watch.Enabled())
+	spec.Migration.SameObjects = j.KeepsSameObjects() // A stale folder object is a difference too.
 	if j.Check.StricterThan(spec.Verify) {
 		spec.Verify = j.Check.Verify
 	}

@@ -74,11 +74,13 @@ func newMove(t *testing.T, seed uint64, dst *servers.S3Server) *move {
 func (m *move) play() {
 	must(m.t, m.src.Fill(m.t.Context(), m.plan))
 	m.rewrite("text/plain")
+	m.writeFolders("755", "any/", "kept/", "removed/")
 	m.createSomeBuckets()
 	before := m.inspect(m.dst)
 	m.run()
 	m.changeSource()
 	m.rewrite("image/png")
+	m.writeFolders("700", "kept/")
 	out := m.run("--final", "-o", filepath.Join(m.t.TempDir(), "report.html"))
 	var result migration.Result
 	if err := json.Unmarshal([]byte(out), &result); err != nil || !result.SafeToSwitch {
@@ -121,6 +123,11 @@ func (m *move) createSomeBuckets() {
 			continue
 		}
 		must(m.t, m.dst.VarySettings(m.t.Context(), name, kind, m.rand))
+		// Another program has copied an object without its metadata.
+		_, err := m.src.Put(m.t.Context(), name, "early", account.Object{ContentType: "text/plain", Metadata: map[string]string{"a": "b"}})
+		must(m.t, err)
+		_, err = m.dst.Put(m.t.Context(), name, "early", account.Object{ContentType: "text/plain"})
+		must(m.t, err)
 	}
 }
 
@@ -130,6 +137,17 @@ func (m *move) rewrite(contentType string) {
 	for i := range m.plan.Buckets {
 		_, err := m.src.Put(m.t.Context(), m.plan.Name(i), "same", account.Object{Data: []byte("same"), ContentType: contentType})
 		must(m.t, err)
+	}
+}
+
+// writeFolders gives each bucket folder objects with a mode, as s3fs does.
+func (m *move) writeFolders(mode string, keys ...string) {
+	folder := account.Object{ContentType: "application/x-directory", Metadata: map[string]string{"mode": mode}}
+	for i := range m.plan.Buckets {
+		for _, key := range keys {
+			_, err := m.src.Put(m.t.Context(), m.plan.Name(i), key, folder)
+			must(m.t, err)
+		}
 	}
 }
 
@@ -144,7 +162,7 @@ func (m *move) changeSource() {
 			latest := keys[key][len(keys[key])-1]
 			switch choice := r.IntN(6); {
 			case latest.Marker:
-			case choice == 0:
+			case choice == 0, key == "removed/":
 				must(m.t, m.src.Delete(ctx, name, key, ""))
 			case choice == 1:
 				must(m.t, m.src.SetTags(ctx, name, key, account.RuleTag, pick(r, account.RuleValue, "closed")))

@@ -154,9 +154,17 @@ func (a *auditor) auditKey(key string, source, copies []account.Version) {
 	}
 	for i, want := range source {
 		if !want.Marker {
+			a.auditTime(key, want.Modified, copies[i].Modified)
 			a.auditLock(key, want.Lock, copies[i].Lock)
 			a.auditRules(key, want, copies[i])
 		}
+	}
+}
+
+// auditTime compares two values of Last-Modified, which has whole seconds.
+func (a *auditor) auditTime(key string, want, got time.Time) {
+	if want.Unix() != got.Unix() {
+		a.announce("object.upload_time", key, got, want)
 	}
 }
 

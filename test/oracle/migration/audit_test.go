@@ -31,6 +31,8 @@ func TestAuditFindsEachDifference(t *testing.T) {
 		{"object.surplus", func(b bucket, _ *account.Version) { b.Keys["k"] = append([]account.Version{{}}, b.Keys["k"]...) }, Announces},
 		{"object.tags", func(_ bucket, v *account.Version) { v.Tags = map[string]string{"a": "b"} }, Announces},
 		{"object.header", func(_ bucket, v *account.Version) { v.Headers.Language = "de" }, Announces},
+		{"object.upload_time", func(_ bucket, v *account.Version) { v.Modified = until }, Announces},
+		{"object.markers", func(b bucket, _ *account.Version) { b.Keys["dir/"] = []account.Version{{}} }, Delivers},
 		{"object.redirects", func(_ bucket, v *account.Version) { v.Redirect = "/a" }, Announces},
 		{"object.encryption", func(_ bucket, v *account.Version) { v.Encryption = "AES256" }, Announces},
 		{"object.legal_hold", func(_ bucket, v *account.Version) { v.Lock.LegalHold = false }, Announces},

@@ -1,0 +1,80 @@
+package transfer
+
+import (
+	"context"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A folder object is an empty object whose key ends in a slash. Most jobs only create those that are
+// missing. Clients such as s3fs keep a directory's mode and owner there, so a migration between buckets
+// also updates and deletes them.
+
+// mirrorsFolders reports whether the job treats folder objects like other objects.
+func (job *Job) mirrorsFolders() bool {
+	betweenBuckets := !job.hasDirectories() && !job.Source.Abilities().HasDirectories()
+	return job.Same.AllKinds && betweenBuckets
+}
+
+// isMirroredFolder reports whether the destination entry o is a folder object that the job may delete.
+func (job *Job) isMirroredFolder(o *store.Object) bool {
+	if !isFolderObject(o) || !job.mirrorsFolders() {
+		return false
+	}
+	return job.Filter == nil || !job.Filter.NoDirMarkers
+}
+
+// isFolderObject reports whether a client has written the directory entry o, which is not the root. A server
+// with real directories may also list those that it has created itself, but without a proper ETag.
+func isFolderObject(o *store.Object) bool {
+	if o.Kind != store.KindDir || o.Key == "" || strings.HasSuffix(o.ETag, "-0") {
+		return false
+	}
+	return o.ETag != "" || o.Meta != nil // A Stat of an encrypted folder has no ETag on MinIO.
+}
+
+// refreshesFolder reports whether src is a folder object whose headers the job keeps up to date.
+func (e *taskEnv) refreshesFolder(src *store.Object) bool {
+	return src.Kind == store.KindDir && e.policy.refreshesHeaders && e.job.mirrorsFolders()
+}
+
+// folderMayDiffer reports whether two folder objects, or their histories, need a comparison of headers.
+func (e *taskEnv) folderMayDiffer(src, dst *store.Object) bool {
+	job := e.job
+	switch {
+	case job.Follower || job.isOfUpload(src, dst): // The key of an event is compared in any case.
+		return false
+	case e.protectsKey(src.Key): // Only a late write counts, because applications change the copy.
+		return src.ModTime.After(dst.ModTime.Add(max(-job.Skew-skewNoise, 0)))
+	}
+	return job.writtenSinceLastPass(src) || e.lacksHeaderEvidence(src, dst)
+}
+
+// compareFolders is compareByStat for a folder object.
+func (t *taskRun) compareFolders(ctx context.Context, src *store.Object) (compare.Result, contentCheck, *store.Object, error) {
+	var check contentCheck
+	now, err := t.statDestination(ctx, src.Key)
+	switch {
+	case err != nil:
+		return compare.Undecided, check, nil, err
+	case now == nil:
+		return compare.Absent, check, nil, nil
+	case now.Kind != store.KindDir, t.job.hasOldStamp(src, now):
+		return compare.Differs, check, now, nil
+	}
+	v, err := t.compareHeaders(ctx, src, now, &check)
+	return v, check, now, err
+}
+
+// isFolderKey reports whether o has the key and the size of a folder object. Records do not keep the kind.
+func isFolderKey(o *store.Object) bool { return o.Size == 0 && strings.HasSuffix(o.Key, "/") }
+
+// trashFor returns the trash directory for o, or "" if o is deleted without a copy.
+func (job *Job) trashFor(o *store.Object) string {
+	if isFolderKey(o) {
+		return ""
+	}
+	return job.trash()
+}
