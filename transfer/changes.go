@@ -315,11 +315,15 @@ func (w *keyWorker) settleUnwanted(ctx context.Context, it *item, excluded *stor
 	if err != nil {
 		return w.settleError(ctx, it.src, err)
 	}
+	pair, err := w.unlistedPair(ctx, dst)
+	if err != nil && store.ClassOf(err) != store.NotFound { // A directory may just have been pruned.
+		return w.settleError(ctx, it.src, err)
+	}
 	deletes := w.task.Changes.MayDelete && w.job.Deletes.applied()
 	switch {
 	case dst == nil && deletes && w.task.Takeover: // count the deletion of the previous owner
 		return w.removeChanged(ctx, it.src, "not at the source")
-	case dst != nil && w.job.isExtra(listing.Pair{Dst: dst}):
+	case dst != nil && w.job.isExtra(pair):
 	case excluded != nil:
 		return w.settle(excluded, record.Filtered, w.job.excludeReason(excluded)), nil
 	default:

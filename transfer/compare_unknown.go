@@ -54,7 +54,8 @@ func (job *Job) auditsHistories() bool { return job.Same.Wanted && job.Keep.Refr
 
 // Audit implements history.Auditor.
 func (e *versionEngine) Audit(ctx context.Context, src, dst *store.Version) (lost []store.Loss, err error) {
-	if !e.job.auditsHistories() || !e.doubtsHeaders(src, dst) {
+	surveysLocks := e.src == nil
+	if surveysLocks || !e.job.auditsHistories() || !e.doubtsHeaders(src, dst) {
 		return nil, nil
 	}
 	pair := [2]string{src.ID, dst.ID}

@@ -122,11 +122,11 @@ func (job *Job) noteLinked(r *record.Record, o *store.Object) {
 	}
 }
 
-// isExtra reports whether p is a key that exists only at the destination. File system directories,
+// isExtra reports whether p is a key that exists only at the destination. Most directories,
 // backups and temporary objects do not count. A verify job treats such a key as a difference, so it
 // also ignores keys that its patterns, its time and age limits or its maximum size exclude.
 func (job *Job) isExtra(p listing.Pair) bool {
-	if p.Src != nil || p.Dst.Kind == store.KindDir && !job.isMirroredFolder(p.Dst) {
+	if p.Src != nil || p.Dst.Kind == store.KindDir && !job.isStaleFolder(p) {
 		return false
 	}
 	if job.isBackup(p.Dst.Key) || store.IsTemporary(p.Dst.Key) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -20,10 +21,30 @@ func (job *Job) mirrorsFolders() bool {
 
 // isMirroredFolder reports whether the destination entry o is a folder object that the job may delete.
 func (job *Job) isMirroredFolder(o *store.Object) bool {
-	if !isFolderObject(o) || !job.mirrorsFolders() {
+	return isFolderObject(o) && job.mirrorsFolders()
+}
+
+// isStaleFolder reports whether a directory entry that only the destination lists is a difference. A real
+// directory is one only if the job has copied it while it was empty. Pruning removes the others.
+func (job *Job) isStaleFolder(p listing.Pair) bool {
+	switch {
+	case !job.Same.AllKinds, job.Filter != nil && job.Filter.NoDirMarkers:
 		return false
+	case job.hasDirectories():
+		return p.EmptyDir && job.authorOf(p.Dst) != AuthorUnknown
 	}
-	return job.Filter == nil || !job.Filter.NoDirMarkers
+	return job.isMirroredFolder(p.Dst)
+}
+
+// unlistedPair returns the pair that listings would yield for an entry that only the destination has.
+// dst may be nil.
+func (t *taskRun) unlistedPair(ctx context.Context, dst *store.Object) (p listing.Pair, err error) {
+	p.Dst = dst
+	isDirectory := dst != nil && dst.Kind == store.KindDir && t.job.hasDirectories()
+	if isDirectory && t.job.Same.AllKinds {
+		p.EmptyDir, err = t.isEmptied(ctx, dst.Key)
+	}
+	return p, err
 }
 
 // isFolderObject reports whether a client has written the directory entry o, which is not the root. A server

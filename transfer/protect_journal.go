@@ -65,7 +65,7 @@ func (c *copier) noteResult(res *Result) {
 	switch {
 	case !c.keepsJournal() || res.Attempts == 0:
 	case res.Err != nil:
-		c.notes.Keep() // The write may have taken effect, but its record will not say so.
+		c.notes.Keep() // The write may have taken effect, although its record shows a failure.
 	default:
 		dst := res.Destination
 		dst.Key = c.key

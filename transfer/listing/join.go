@@ -3,6 +3,7 @@ package listing
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -10,6 +11,8 @@ import (
 // Pair holds the source and destination listing entries for one key. One of them may be nil.
 type Pair struct {
 	Src, Dst *store.Object
+	// EmptyDir is set if Dst is a directory of a file system, and neither side has any other key in it.
+	EmptyDir bool
 }
 
 // Key returns the key of the pair.
@@ -61,7 +64,22 @@ func (j *Joiner) Next(ctx context.Context) (p Pair, ok bool, err error) {
 	if p.Src != nil || p.Dst != nil {
 		j.Passed = p.Key()
 	}
+	if p.Src == nil && p.Dst != nil {
+		if p.EmptyDir, err = j.isEmptyDir(ctx, p.Dst); err != nil {
+			return Pair{}, false, fmt.Errorf("destination: %w", err)
+		}
+	}
 	return p, p.Src != nil || p.Dst != nil, nil
+}
+
+// isEmptyDir returns Pair.EmptyDir for the destination-only entry that has just been taken.
+func (j *Joiner) isEmptyDir(ctx context.Context, dst *store.Object) (bool, error) {
+	name := strings.TrimSuffix(dst.Key, "/")
+	if dst.Kind != store.KindDir || !j.Dst.Source.Raw.Abilities().HasDirectories() || j.Src.MayHaveKeysBelow(name) {
+		return false, nil
+	}
+	_, err := j.Dst.Peek(ctx)
+	return !j.Dst.MayHaveKeysBelow(name), err
 }
 
 // start reads the first pages of two servers at the same time. Their listers prefetch the later ones.

@@ -82,6 +82,7 @@ func TestMigrateDeletesLinksButNotTheirTargets(t *testing.T) {
 	t.Parallel()
 	for _, flags := range [][]string{nil, {"--set", "delete.trash=trash/"}} {
 		b := treetest.NewBench(t)
+		b.App.Stores = job.Providers()
 		links := map[string]string{"to-file": "d/1", "to-directory": "d", "dangling": "missing"}
 		for name, target := range links {
 			mustSucceed(t, os.Symlink(target, filepath.Join(b.Src, name)))
@@ -89,6 +90,8 @@ func TestMigrateDeletesLinksButNotTheirTargets(t *testing.T) {
 		line := append([]string{"migrate", b.Src, b.Dst, "--yes"}, flags...)
 		b.Run(exitcode.OK, line...)
 		for name := range links {
+			_, err := os.Readlink(filepath.Join(b.Dst, name))
+			mustSucceed(t, err)
 			removeFromSource(b, name)
 		}
 		b.Run(exitcode.OK, append(line, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
@@ -99,5 +102,24 @@ func TestMigrateDeletesLinksButNotTheirTargets(t *testing.T) {
 		}
 		_, err := os.Stat(filepath.Join(b.Dst, "d/1"))
 		mustSucceed(t, err)
+	}
+}
+
+func TestMigrateDeletesTheEmptyDirectoriesThatItCopied(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers()
+	for _, name := range []string{"filled", "kept", "removed/inner", "z"} {
+		mustSucceed(t, os.MkdirAll(filepath.Join(b.Src, name), 0o700))
+	}
+	b.Run(exitcode.OK, "migrate", b.Src, b.Dst, "--yes")
+	b.Write("filled/file", "text")
+	removeFromSource(b, "removed/inner", "removed", "z")
+	mustSucceed(t, os.Mkdir(filepath.Join(b.Dst, "lost+found"), 0o700))
+	b.Run(exitcode.OK, "migrate", b.Src, b.Dst, "--yes", "--final", "-o", filepath.Join(b.Dir, "report.html"))
+	for name, want := range map[string]bool{"filled/file": true, "kept": true, "lost+found": true, "removed": false, "z": false} {
+		if _, err := os.Stat(filepath.Join(b.Dst, name)); (err == nil) != want {
+			t.Errorf("Stat(%q) at the destination returned %v, want it to exist: %t", name, err, want)
+		}
 	}
 }

@@ -172,6 +172,9 @@ func (b *builder) addFeatures() {
 	for _, name := range b.Features {
 		code := objectCode(name)
 		b.add(client.Leftover{Code: code, Cause: b.objectCause(code)})
+		if code == codeUploadTime && b.Survey.PassMode() == fsm.ModeHistories { // A server keeps both or neither.
+			b.add(client.Leftover{Code: codeVersionID, Cause: CauseUnsupported})
+		}
 	}
 }
 

@@ -29,6 +29,7 @@ const (
 	codeStricterLock = "object.lock"
 	codeMarkers      = "object.markers"
 	codeUploadTime   = "object.upload_time"
+	codeVersionID    = "object.version_id"
 
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
@@ -103,6 +104,7 @@ var properties = map[string]struct {
 	"object.mtime":                  {name: text{"modification times", "修改时间"}},
 	"object.etag":                   {name: text{"ETags", "ETag"}},
 	codeUploadTime:                  {name: text{"Last-Modified times", "Last-Modified 时间"}},
+	codeVersionID:                   {name: text{"version IDs", "版本 ID"}},
 	"object.storage_class":          {name: text{"storage classes", "存储类型"}},
 	"object.access":                 {name: text{"object ACLs", "对象 ACL"}},
 	"object.owner":                  {name: text{"owners", "属主"}},

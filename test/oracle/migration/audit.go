@@ -155,6 +155,7 @@ func (a *auditor) auditKey(key string, source, copies []account.Version) {
 	for i, want := range source {
 		if !want.Marker {
 			a.auditTime(key, want.Modified, copies[i].Modified)
+			a.auditID(key, want.ID, copies[i].ID)
 			a.auditLock(key, want.Lock, copies[i].Lock)
 			a.auditRules(key, want, copies[i])
 		}
@@ -165,6 +166,15 @@ func (a *auditor) auditKey(key string, source, copies []account.Version) {
 func (a *auditor) auditTime(key string, want, got time.Time) {
 	if want.Unix() != got.Unix() {
 		a.announce("object.upload_time", key, got, want)
+	}
+}
+
+// auditID compares two version IDs. They cannot be kept without versions, or if a copy has another time.
+func (a *auditor) auditID(key, want, got string) {
+	hasID := want != "" && want != "null"
+	explained := a.listed("object.versions") || slices.Contains(a.leftovers, Leftover{"object.upload_time", "not_stored", a.name})
+	if hasID && want != got && !explained {
+		a.announce("object.version_id", key, got, want)
 	}
 }
 
