@@ -65,6 +65,7 @@ func wantedRoles() map[string]fsm.Role {
 		"GET /v1/destinations": v, "DELETE /v1/destinations/{id}": o, "DELETE /v1/destinations/{id}/part": o,
 		"DELETE /v1/destinations/{id}/jobs/{name}": o,
 		"POST /v1/jobs/{id}/cutover":               o, "POST /v1/jobs/{id}/losses": rolePeer,
+		"POST /v1/jobs/{id}/gate": o, "POST /v1/jobs/{id}/gate/inspection": o,
 		"GET /v1/notices": v, "POST /v1/notices/test": a,
 		"POST /v1/history": rolePeer, "GET /v1/index": rolePeer,
 		"GET /v1/invitations": a, "POST /v1/invitations": a, "DELETE /v1/invitations/{id}": a, "POST /v1/redemptions": rolePeer,

@@ -64,6 +64,8 @@ func checkCutoverStep(job *fsm.Job, s client.CutoverStep, level int) error {
 	case s.Step == client.StepStopped && c.Switched != 0:
 		return jobStateProblem("job %q has been cut over already, and has ignored its source since; "+
 			"to cut over again, release its destination (brigade ctl destinations) and submit a new job", job.ID)
+	case s.Step == client.StepStopped && c.Gated():
+		return jobStateProblem("job %q is being switched through a gate; repeat the command that began that, or abort the cutover", job.ID)
 	case s.Step == client.StepSwitched && c.Stage == "":
 		return jobStateProblem("the cutover of job %q has not begun; stop writes to the source and take the step stopped first", job.ID)
 	case s.Step == client.StepSwitched && c.Ready == 0:

@@ -161,7 +161,7 @@ func stampAt(cmd fsm.Command, at int64) fsm.Command {
 	case fsm.StepCutover:
 		c.At = at
 		return c
-	case fsm.PutInvitation, fsm.RedeemInvitation:
+	case fsm.PutInvitation, fsm.RedeemInvitation, fsm.StepGate:
 		return fsm.Stamp(c, at)
 	case fsm.PutToken:
 		c.At = at

@@ -14,7 +14,8 @@ import (
 // TestWritesOnce sends every request that changes something twice.
 func TestWritesOnce(t *testing.T) {
 	seen := map[string]bool{"POST /v1/preview": true, "PUT /v1/segments": true, "POST /v1/links": true, // these change nothing in the state
-		"POST /v1/convert": true, "POST /v1/browse": true, "POST /v1/plan": true, // nor do these
+		"POST /v1/jobs/{id}/gate/inspection": true,
+		"POST /v1/convert":                   true, "POST /v1/browse": true, "POST /v1/plan": true, // nor do these
 		"POST /v1/plans": true, "DELETE /v1/plans/{id}": true, "POST /v1/remote-test": true,
 		"POST /v1/jobs/{id}/changes": true, eventsPattern: true, // repeating a change is harmless
 		"DELETE /v1/token": true} // and whoever asked for this has no token to ask again
@@ -42,6 +43,7 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs/{id}/deletions", "/v1/jobs/d/deletions", "", ""},
 		{"POST /v1/jobs/{id}/run", "/v1/jobs/j/run", "", fsm.Succeeded},
 		{"POST /v1/jobs/{id}/cutover", "/v1/jobs/w/cutover", `{"step":"stopped"}`, ""},
+		{"POST /v1/jobs/{id}/gate", "/v1/jobs/w/gate", `{"step":"compare"}`, ""},
 		{"DELETE /v1/destinations/{id}", "/v1/destinations/ID", "", ""},
 		{"DELETE /v1/destinations/{id}/part", "/v1/destinations/ID/part?path=a/", "", ""},
 		{"DELETE /v1/destinations/{id}/jobs/{name}", "/v1/destinations/ID/jobs/j", "", ""},
@@ -75,6 +77,10 @@ func TestWritesOnce(t *testing.T) {
 			}
 			if strings.HasSuffix(test.path, "/cutover") {
 				b.addWatching(testNonce)
+			}
+			if strings.HasSuffix(test.path, "/gate") {
+				b.addWatching(testNonce)
+				b.must(fsm.RaiseLevel{Level: 5})
 			}
 			if strings.HasPrefix(test.path, invitationsPath) {
 				if id := b.invite("").ID; strings.HasSuffix(test.path, "/") {

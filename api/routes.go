@@ -215,6 +215,12 @@ func (h *handlers) watchRoutes() []route {
 			op("addLoss", "Record the events that another node has lost").Body(loss{}).Returns(client.Receipt{})},
 		{"POST /v1/jobs/{id}/cutover", atLeader, fsm.Operator, h.jobs.cutover,
 			withInstance(op("stepCutover", "Take one step of a watching job's cutover")).Body(client.CutoverStep{}).Returns(client.Job{}).Errors(missing, conflict)},
+		{"POST /v1/jobs/{id}/gate", atLeader, fsm.Operator, h.jobs.stepGate,
+			withInstance(op("stepGate", "Record one step of a switch through a gate")).
+				Body(client.GateStep{}).Returns(client.Job{}).Errors(missing, conflict)},
+		{"POST /v1/jobs/{id}/gate/inspection", atLeader, fsm.Operator, h.jobs.inspectGate,
+			withInstance(op("inspectGate", "Examine a job's servers for a switch through a gate")).
+				Body(client.GateQuery{}).Returns(client.GateFindings{}).Errors(missing, conflict)},
 	}
 }
 
@@ -235,7 +241,7 @@ type JobDescription map[string]any
 // descriptions in the OpenAPI document.
 //
 //go:embed client/actions.go client/health.go
-//go:embed client/invitations.go
+//go:embed client/invitations.go client/gate.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
 //go:embed client/changes.go client/destinations.go client/drafts.go client/leftovers.go client/verdict.go client/watch.go

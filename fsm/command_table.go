@@ -72,6 +72,7 @@ func (QueueChanges) Type() Type       { return 58 }
 func (TrimChanges) Type() Type        { return 59 }
 func (DispatchChanges) Type() Type    { return 60 }
 func (CollectChanges) Type() Type     { return 61 }
+func (StepGate) Type() Type           { return 89 }
 func (StepCutover) Type() Type        { return 62 }
 func (LocateJob) Type() Type          { return 63 }
 func (ReleaseDestination) Type() Type { return 64 }
@@ -150,6 +151,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(2, onJob((*State).dispatchChanges)),
 	sinceLevel(2, onJob((*State).collectChanges)),
 	sinceLevel(2, onJob((*State).stepCutover)),
+	sinceLevel(5, onJob((*State).stepGate)),
 	sinceLevel(3, onJob((*State).locateJob)),
 	sinceLevel(3, (*State).releaseDestination),
 	sinceLevel(4, onJob((*State).setWait)),

@@ -57,6 +57,7 @@ func everyCommand() []Command {
 		DispatchChanges{Job: "j", Nonce: testNonce, Segment: *segment('c', 1), Changes: Changes{KeyRange{[]byte("a"), []byte("b")}, 2, true, false, 0}, At: 3},
 		CollectChanges{Job: "j", Nonce: testNonce, Count: 1, First: []byte("f"), Merge: &MergeRecords{2, []byte("g"), []Segment{*segment('m', 3)}}, Retire: true, At: 4},
 		StepCutover{Job: "j", Nonce: testNonce, Step: StepStopped, Strict: true, At: 1, Again: true, Attempt: 2},
+		StepGate{Job: "j", Nonce: testNonce, Step: GatePrepare, Gate: Gate{Attempt: "a", Servers: []string{"s3 gate"}}, At: 1},
 		SetUsers{Job: "j", Nonce: testNonce, Revision: 1, Users: Users{Attempt: 2, Installed: true, Created: []byte{3}}},
 		RecordCheck{Job: "j", Nonce: testNonce, Check: Check{Job: "c", At: 1, Attempt: 2, Pass: 3, Wrong: 4, Compared: Compared{Content: 5}}},
 		RemoveJob{Job: "j", Nonce: testNonce, Automatic: true},

@@ -106,6 +106,9 @@ func (j *Job) FailedCheck() *Check {
 
 // awaitsCheck reports whether the open attempt a still needs a check of the current pass.
 func (j *Job) awaitsCheck(a *Attempt) bool {
+	if j.Cutover().Gated() { // A check needs a source that does not change.
+		return false
+	}
 	c := j.Check
 	return j.NeedsCheck() && (c == nil || c.Attempt != a.Began || c.Passed && c.Pass != j.Pass)
 }
@@ -192,9 +195,11 @@ func (s *State) markAttempt(root *Job, step CutoverStep) {
 	}
 }
 
-// noteAttempt adds the open attempt of a job or its parent, if there is one, to the job's entry.
+// noteAttempt adds the open attempt of a job or its parent, if there is one, to the job's entry. Behind
+// a gate, applications cannot switch early, so their changes at the source must not become conflicts.
 func (s *State) noteAttempt(job *Job) {
-	if a := s.jobs[job.Root()].OpenAttempt(); a != nil {
+	root := s.jobs[job.Root()]
+	if a := root.OpenAttempt(); a != nil && !root.Cutover().Gated() {
 		s.updateWriter(job, func(w *Writer) {
 			if w.Protected == 0 || w.Only != nil {
 				w.Attempted = earliest(w.Attempted, a.Began)

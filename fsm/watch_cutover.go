@@ -30,6 +30,9 @@ type Cutover struct {
 	// Installs is set once a migration that is not strict has drained, and has reopened its latest pass
 	// to install the late settings before the switch.
 	Installs bool `json:"installs,omitempty" level:"4"`
+	// Gate is set if a gate holds the writes. Until it does, Stopped is the start of the attempt. Ready is
+	// then the decision to switch, which is kept until the gate has confirmed or rejected it.
+	Gate *Gate `json:"gate,omitempty" level:"5"`
 }
 
 // CutoverStep is an event that advances a cutover.
@@ -97,6 +100,8 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		return ErrCutoverMinAge
 	case c.At <= 0:
 		return invalid("a cutover step needs a time")
+	case c.Step == StepDrained && was.Gated():
+		return s.noteGateDrained(old, c.At)
 	}
 	job := old.withOwnWatch()
 	switch {
@@ -118,13 +123,18 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	case c.Step == StepSwitched && was.Stage == CutoverReady:
 		job.confirmSwitch(c.At, s.level)
 	case c.Step == StepAbort && was.Switched == 0:
-		job.Watch.Cutover, job.Attempt = Cutover{}, nil
-		if job.Watch.Feed.State != FeedLive || was.Ready != 0 { // Others may have written to the destination.
-			job.openGap("the cutover was aborted", c.At)
-		}
+		job.abortCutover(c.At)
 	default:
 		return ErrJobState
 	}
+	s.storeCutover(job, was)
+	s.markAttempt(job, c.Step)
+	s.markFamily(job.ID, false)
+	return nil
+}
+
+// storeCutover stores a job whose cutover has changed, and begins or ends the protection of its destination.
+func (s *State) storeCutover(job *Job, was Cutover) {
 	if was.Ready == 0 && job.Cutover().Ready != 0 {
 		s.expireRepairs(job)
 	}
@@ -132,9 +142,14 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	if ready := job.Cutover().Ready; ready != was.Ready {
 		s.protect(job, was.Ready, ready)
 	}
-	s.markAttempt(job, c.Step)
-	s.markFamily(job.ID, false)
-	return nil
+}
+
+// abortCutover makes the job follow changes again. The caller must own j and j.Watch.
+func (j *Job) abortCutover(at int64) {
+	if j.Watch.Feed.State != FeedLive || j.Cutover().Ready != 0 { // Others may have written to the destination.
+		j.openGap("the cutover was aborted", at)
+	}
+	j.Watch.Cutover, j.Attempt = Cutover{}, nil
 }
 
 // A job that does not watch its source can be cut over too: the operator stops writes and runs a last
@@ -253,7 +268,8 @@ func (j *Job) AwaitsLastEvents() bool {
 func (j *Job) inLastPass(level int) bool {
 	if j.Limits.Watch.Enabled() {
 		c := j.Cutover()
-		return c.Stage == CutoverComparing || c.Stage == CutoverDone || c.Stage == CutoverDraining && c.Installs
+		installs := c.Stage == CutoverPreparing || c.Stage == CutoverDraining && c.Installs
+		return c.Stage == CutoverComparing || c.Stage == CutoverDone || installs
 	}
 	if bucketsOf(j.Spec).LateSettings == LateAtCutover {
 		return j.Cutover().Ready != 0 && (level < 4 || j.Completed())

@@ -40,6 +40,10 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 		}
 		return RecordCheck{Job: "p", Nonce: testNonce, Check: Check{Attempt: a.Began, Pass: p.Pass, Passed: rnd.IntN(2) == 0}}
 	}
+	if s.level >= 5 && rnd.IntN(6) == 0 {
+		steps := []GateStep{GateCompare, GatePrepare, GateHeld, GateDecide, GateSwitched, GateAbort, GateLapsed}
+		return StepGate{Job: "p", Nonce: testNonce, Step: steps[rnd.IntN(len(steps))], Gate: Gate{Attempt: "a"}}
+	}
 	bucket := []string{"a", "a", "b"}[rnd.IntN(3)]
 	start := StartPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass + 1, Buckets: &StartBuckets{Count: 1, Parallel: 1}}
 	if s.level >= 3 {
@@ -74,7 +78,7 @@ func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
 		rnd, b := rand.New(rand.NewPCG(seed, 0)), watching(t, seed%2 == 0)
 		for step := range 400 {
 			if step == 100*int(seed%5) { // never for a fifth of the seeds
-				b.must(RaiseLevel{Level: 3 + int(seed%4/2)})
+				b.must(RaiseLevel{Level: 3 + int(seed%6/2)})
 			}
 			c, before := Stamp(b.randomWatchCommand(rnd), b.now()), b.encoded()
 			if b.apply(c).Err == nil {

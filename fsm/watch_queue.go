@@ -82,6 +82,9 @@ func (s *State) queueChanges(old *Job, c QueueChanges) error {
 			w.Received, w.LastChange = w.Received+c.Batches[i].Segment.Lines, c.At
 		}
 	}
+	if len(c.Batches) > 0 && w.Cutover.Holding() {
+		w.Cutover.Drained = 0
+	}
 	if len(c.Batches) > 0 && !old.Following() { // Only a pass may write now.
 		w.Batches, w.Queue = nil, QueueSummary{}
 		job.openGap("the source changed after it was safe to switch", c.At)

@@ -151,6 +151,7 @@ func TestCutoverRejectsARelativeMinAge(t *testing.T) {
 }
 
 var watchTypes = []Type{
+	StepGate{}.Type(),
 	SetFeed{}.Type(), QueueChanges{}.Type(), TrimChanges{}.Type(), DispatchChanges{}.Type(), CollectChanges{}.Type(), StepCutover{}.Type(),
 	LocateJob{}.Type(), ReleaseDestination{}.Type(), LoadDestinations{}.Type(), RecordCheck{}.Type(), SetUsers{}.Type(),
 }

@@ -40,6 +40,7 @@ func (sv *syncServer) maxWait(s *session) time.Duration {
 	defer sv.mu.Unlock()
 	wait := protocol.MaxWait
 	sv.cfg.Machine.Read(func(state *fsm.State) {
+		wait = feedPollWait(state, s)
 		if sv.balancer.needsReports(state, s) {
 			wait = min(wait, reportEvery+4*roundDelay(len(sv.sessions), state.CountActive()))
 		}

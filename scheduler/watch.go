@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
@@ -63,4 +64,15 @@ func (sv *syncServer) reviewFeeds(state *fsm.State, s *session) (start []fsm.Job
 		}
 	}
 	return start, stop
+}
+
+// feedPollWait returns how long the subscriptions of a node allow its poll to wait. The caller must hold mu.
+func feedPollWait(state *fsm.State, s *session) time.Duration {
+	wait := protocol.MaxWait
+	for _, f := range s.feeds {
+		if job := state.Job(f.Job); job != nil {
+			wait = min(wait, follow.PollWait(job))
+		}
+	}
+	return wait
 }

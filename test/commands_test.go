@@ -18,7 +18,7 @@ func commandImports() map[string][]string {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/snapshot",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
-			"internal/job/leftbehind", "internal/job/migration",
+			"internal/job/leftbehind", "internal/job/migration", "internal/job/switchover", "cmd/internal/switchwith",
 		},
 	}
 }
@@ -35,7 +35,7 @@ func applicationLayers() [][]string {
 
 		{"internal/jobstatus"},
 
-		{"internal/job/inventory"},
+		{"internal/job/inventory", "internal/job/switchover"},
 
 		{"internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
 			"internal/job/bucketsetup/setting", "internal/job/selection"},
@@ -64,7 +64,7 @@ func applicationLayers() [][]string {
 
 		{"cmd/internal/term", "internal/render"},
 
-		{"cmd/internal/cli", "internal/render/plantext"},
+		{"cmd/internal/cli", "cmd/internal/switchwith", "internal/render/plantext"},
 
 		{"cmd/internal/compat", "cmd/internal/importjob", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd"},
 

@@ -105,7 +105,7 @@ const (
 // Cutover is the progress of the switch from a job's source to its destination. Each time is absent
 // until that step has been taken.
 type Cutover struct {
-	Stage     string     `json:"stage"`                // One of draining, ready, comparing and done.
+	Stage     string     `json:"stage"`                // One of preparing, draining, ready, comparing and done.
 	Strict    bool       `json:"strict"`               // Whether the final comparison precedes the switch.
 	StoppedAt *time.Time `json:"stopped_at,omitempty"` // When the operator confirmed that writes had stopped.
 	DrainedAt *time.Time `json:"drained_at,omitempty"` // When the last changes had been applied.
@@ -116,4 +116,8 @@ type Cutover struct {
 	Withdrawn  bool       `json:"withdrawn,omitempty"`
 	SwitchedAt *time.Time `json:"switched_at,omitempty"` // When the operator confirmed the switch.
 	DoneAt     *time.Time `json:"done_at,omitempty"`
+	// GateAttempt is the GateStep.Attempt of a switch through a gate. The stage ready then means that the
+	// decision to switch is stored, and that the gate has yet to confirm it.
+	GateAttempt string `json:"gate_attempt,omitempty"`
+	Prepared    bool   `json:"prepared,omitempty"` // Whether the stage preparing is complete, so that the hold can begin.
 }

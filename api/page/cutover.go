@@ -98,6 +98,7 @@ func showCutover(x *exchange) error {
 		if c := w.Cutover; c != nil {
 			d.Cutover = *c
 			d.LateWrites = c.StoppedAt != nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > lateEventDelay
+			d.LateWrites = d.LateWrites && c.Stage != client.CutoverPreparing
 		}
 	} else if f := j.Final; f != nil { // Its cutover has the same steps as that of a job that repeats passes.
 		polling := *j

@@ -26,6 +26,9 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 	if w.Cutover.Stage == fsm.CutoverReady {
 		d.Cutover.Withdrawn = !job.Verdict().Proven()
 	}
+	if w.Cutover.Gated() {
+		d.Cutover.GateAttempt, d.Cutover.Prepared = w.Cutover.Gate.Attempt, job.Prepared()
+	}
 	if w.Outdated != nil {
 		d.Outdated = w.Outdated.Reason
 	}

@@ -134,6 +134,8 @@ func watchState(j *client.Job) State {
 // cutoverState returns the state of a watching job during its cutover.
 func cutoverState(j *client.Job) State {
 	switch c := j.Watch.Cutover; {
+	case c.Stage == client.CutoverReady && c.GateAttempt != "": // Only the gate knows whether the hold has lasted.
+		return CuttingOver
 	case c.Stage == client.CutoverReady && Proven(j) && !c.Withdrawn:
 		return SafeToSwitch
 	case c.Stage == client.CutoverReady:

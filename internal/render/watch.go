@@ -170,9 +170,14 @@ func ChangesText(w *client.Watch) string {
 // CutoverText describes the stage of a cutover.
 func CutoverText(c *client.Cutover) string {
 	switch c.Stage {
+	case client.CutoverPreparing:
+		return "preparing to switch through a gate; applications still use the source"
 	case client.CutoverDraining:
 		return "draining the last changes; do not switch yet"
 	case client.CutoverReady:
+		if c.GateAttempt != "" {
+			return "the gate is being switched; if that command has ended, run it again"
+		}
 		if c.Withdrawn {
 			return "no longer proven; do not switch unless applications use the destination already"
 		}

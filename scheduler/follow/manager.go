@@ -16,7 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/shortlived"
-	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -186,16 +185,23 @@ func (e *jobEnv) openGap(ctx context.Context, reason string) error {
 	return e.Propose(ctx, fsm.QueueChanges{Job: e.id, Nonce: e.nonce, Gap: reason})
 }
 
-// repeat calls round once per roundInterval until ctx is canceled. It logs the first of consecutive
-// errors.
+// repeat calls round once per roundInterval until ctx is canceled, and once per holdInterval during a
+// hold. It logs the first of consecutive errors.
 func (e *jobEnv) repeat(ctx context.Context, round func(context.Context) error) {
 	failing := false
-	for range tick.NowAndEvery(ctx, roundInterval) {
+	for ctx.Err() == nil {
+		began, interval := time.Now(), roundInterval
 		err := round(ctx)
 		if err != nil && !failing && ctx.Err() == nil && !isOutdated(err) {
 			e.Logger.Warn("cannot process the job's changes, will retry", "job", e.id, "error", err)
 		}
 		failing = err != nil
+		e.read(func(_ *fsm.State, job *fsm.Job) {
+			if job.Cutover().Holding() {
+				interval = holdInterval
+			}
+		})
+		sleep(ctx, interval-time.Since(began))
 	}
 }
 

@@ -58,6 +58,7 @@ type supervisor struct {
 	quietSince time.Duration // since when the job has been drained
 	activity   [3]uint64     // changes with every batch, pass and cutover step
 	sampled    [3]uint64     // identifies the last change, pass and cutover before the latest sample
+	hold       hold
 }
 
 func newSupervisor(env *jobEnv) *supervisor {
@@ -241,6 +242,9 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 // endDraining advances a cutover once a sample has confirmed the destination, the job has been drained
 // for QuietPeriod, and its subscription has proved that it is still working.
 func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
+	if job.Cutover().Gated() {
+		return sv.superviseGate(ctx, job, nodes, drained)
+	}
 	w, now := job.Watch, sv.Clock.Monotonic()
 	activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}
 	if w.Cutover.Installs && job.State == fsm.Running && w.Gap == nil && len(w.Batches) == 0 && activity == sv.activity {
@@ -260,12 +264,7 @@ func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Nod
 		}
 		return err
 	}
-	confirms := func(n Node) bool {
-		return slices.ContainsFunc(n.Feeds, func(f protocol.RunningFeed) bool {
-			return f.FeedID == protocol.FeedOf(job) && f.Idle && n.PolledAt-f.Behind >= sv.quietSince
-		})
-	}
-	if now-sv.quietSince < QuietPeriod || w.Feed.State == fsm.FeedLive && !slices.ContainsFunc(nodes, confirms) {
+	if now-sv.quietSince < QuietPeriod || w.Feed.State == fsm.FeedLive && !feedCaughtUp(job, nodes, sv.quietSince) {
 		return nil
 	}
 	return sv.Propose(ctx, fsm.StepCutover{Job: sv.id, Nonce: sv.nonce, Step: fsm.StepDrained})

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/switchwith"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
@@ -33,6 +34,7 @@ type cutoverFlags struct {
 	strict, yes     bool
 	maxLag, timeout time.Duration
 	report          reportOutput
+	gate            switchwith.Flags
 }
 
 func newCtlCutover(a *app, f *clientFlags) *cobra.Command {
@@ -84,7 +86,8 @@ Exit codes:
 	set.StringVarP(&flags.report.file, "output", "o", "", "write the signed report to `FILE` (default: JOB-cutover.csv)")
 	set.StringVar(&flags.report.format, "format", "",
 		"`FORMAT` of the output file: "+strings.Join(report.Formats(), ", ")+" (default: from the file extension)")
-	set.BoolVar(&flags.yes, "yes", false, "with --step abort, abort even if it was already safe to switch")
+	set.BoolVar(&flags.yes, "yes", false, "with --step abort, abort even if it was already safe to switch; with --switch-with, do not ask")
+	flags.gate.Register(set)
 	term.CompleteFlag(cmd, "step", term.OneOf(cutoverSteps...))
 	flags.report.registerLang(cmd)
 	term.CompleteFlag(cmd, "format", term.OneOf(report.Formats()...))
@@ -93,12 +96,17 @@ Exit codes:
 
 // check validates the flags and chooses the report's file.
 func (f *cutoverFlags) check(id string, interactive bool) error {
-	switch {
+	if err := f.gate.Check(f.yes || interactive); err != nil {
+		return err
+	}
+	switch gated := f.gate.Enabled(); {
+	case gated && (f.step != "" || f.strict):
+		return exitcode.UsageError(errors.New("flag --switch-with cannot be used with --step or --strict"))
 	case f.step != "" && !slices.Contains(cutoverSteps, f.step):
 		return exitcode.BadFlag("step", "unknown step %q; allowed: %s", f.step, strings.Join(cutoverSteps, ", "))
-	case f.yes && f.step != client.StepAbort:
+	case f.yes && f.step != client.StepAbort && !gated:
 		return exitcode.BadFlag("yes", "requires --step abort; confirm that writes have stopped with --step stopped")
-	case f.step == "" && !interactive:
+	case f.step == "" && !interactive && !gated:
 		return exitcode.UsageError(errors.New("cannot ask whether writes have stopped without a terminal; " +
 			"use --step wait, --step stopped and --step switched"))
 	case f.timeout < 0:
@@ -196,6 +204,12 @@ func (co *cutover) confirm(ctx context.Context, question, declined string) error
 
 // guide takes the remaining steps, and asks before each one that needs the operator.
 func (co *cutover) guide(ctx context.Context) error {
+	if co.flags.gate.Enabled() {
+		return co.switchThroughGate(ctx)
+	}
+	if c := co.job.Watch.Cutover; c != nil && c.GateAttempt != "" && !co.switched() {
+		return errors.New("the job is being switched through a gate; repeat the command that began that")
+	}
 	if co.job.Watch.Stage() == "" {
 		if err := co.awaitSmallLag(ctx); err != nil {
 			return err

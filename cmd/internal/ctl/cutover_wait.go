@@ -51,7 +51,7 @@ func (co *cutover) setStatus(j *client.Job) error {
 	case j.Parent != "":
 		return fmt.Errorf("job %s is one bucket of job %s; cut over that job instead", j.ID, j.Parent)
 	case j.Watch == nil && j.Final == nil:
-		return fmt.Errorf("job %s does not follow changes; enable that with %s", j.ID, co.app.command("edit", j.ID).With("--set", "watch=true"))
+		return co.unwatchedError()
 	case j.State == fsm.Canceled:
 		return fmt.Errorf("job %s has been canceled", j.ID)
 	}
@@ -60,6 +60,10 @@ func (co *cutover) setStatus(j *client.Job) error {
 		j.Watch = &client.Watch{State: client.WatchPolling, Cutover: j.Final.Cutover}
 	}
 	return nil
+}
+
+func (co *cutover) unwatchedError() error {
+	return fmt.Errorf("job %s does not follow changes; enable that with %s", co.id, co.app.command("edit", co.id).With("--set", "watch=true"))
 }
 
 // advance takes a step and waits until the cutover has reached its goal. A comparison that had

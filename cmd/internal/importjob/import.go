@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/job/switchover"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/machine"
@@ -280,7 +281,11 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 	opts.NewCheck = func(ctx context.Context, check *conf.Job) (*importer.Importer, importer.UI, error) {
 		return a.newCheck(ctx, f, check)
 	}
-	if f.command == migrateCommand && !f.json && a.Interactive() {
+	if gate := &f.migration.gate; gate.Enabled() {
+		opts.NewSwitch = func(host switchover.Host) *switchover.Switch {
+			return gate.New(a.App, host, &gateConsole{cmp.Or(f.unmuted, a), f})
+		}
+	} else if f.command == migrateCommand && !f.json && a.Interactive() {
 		opts.Cutover = &cutoverConsole{console: &console{a, f}}
 		opts.ShortCutover = !f.migration.strict
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/cmd/internal/switchwith"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -37,6 +38,7 @@ import (
 type migrateFlags struct {
 	final, release bool
 	strict, users  bool
+	gate           switchwith.Flags
 	report         string // the file of the signed report; "" for a name with the time
 	lang           string // the language of the report; "" means English
 	// withheld is set if the last pass left out a public policy because of retained data.
@@ -89,6 +91,7 @@ Exit codes:
 	fs.BoolVar(&f.migration.users, "users", false, "carry the users, groups, policies and service accounts from one MinIO server to another")
 	fs.VarP(term.NonEmpty(&f.migration.report), "output", "o", "write the signed report to `FILE` (default: migration-TIME.html)")
 	fs.StringVar(&f.migration.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
+	f.migration.gate.Register(fs)
 	term.CompleteFlag(cmd, "lang", term.OneOf(report.Languages()...))
 	cmd.Flag("dry-run").Usage = "show the plan, without writing anything"
 	cmd.Flag("prune-dirs").DefValue = "true"
@@ -98,6 +101,8 @@ Exit codes:
 // configure turns j, to which the other flags have been applied, into a migration.
 func (m *migrateFlags) configure(j *conf.Job) error {
 	switch {
+	case m.gate.Enabled() && !j.Watch.Enabled():
+		return errors.New("flag --switch-with requires --watch")
 	case j.Type != fsm.TypeCopy:
 		return errors.New("migrate always runs a job of type copy; use brigade import for other types")
 	case !j.Schedule.IsZero() && !j.Watch.Enabled():
@@ -113,7 +118,7 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 	case m.lang != "" && !slices.Contains(report.Languages(), m.lang):
 		return fmt.Errorf("flag --lang: unknown language %q; allowed: %s", m.lang, strings.Join(report.Languages(), ", "))
 	}
-	if !m.strict {
+	if !m.strict || m.gate.Enabled() && !j.Written("migration.check") {
 		if err := j.SetFlag("strict", "migration.check", "false"); err != nil {
 			return err
 		}
@@ -162,7 +167,11 @@ type MigrationResult struct {
 // migrate plans a migration, asks for confirmation and runs it.
 func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	m := &f.migration
-	if !f.dryRun && (m.final || j.Watch.Enabled() && a.Interactive()) {
+	if err := m.gate.Check(f.yes || f.dryRun || a.Interactive()); err != nil {
+		return err
+	}
+	cutsOver := m.gate.Enabled() || j.Watch.Enabled() && a.Interactive()
+	if !f.dryRun && (m.final || cutsOver) {
 		if err := m.checkReport(); err != nil {
 			return err
 		}
@@ -170,6 +179,15 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	im, err := a.newImporter(ctx, f, j)
 	if err != nil {
 		return err
+	}
+	if m.gate.Enabled() {
+		resumes, err := im.AdmitSwitch(ctx)
+		if err != nil {
+			return err
+		}
+		if resumes && !f.dryRun {
+			return a.runMigration(ctx, f, j, im)
+		}
 	}
 	if m.final && !f.yes && !f.dryRun && !m.stopped && a.Interactive() {
 		(&console{a, f}).Notef("making the plan; applications can keep writing until you are asked whether they have stopped")
@@ -201,6 +219,12 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 			return a.migrate(ctx, f, j)
 		}
 	}
+	return a.runMigration(ctx, f, j, im)
+}
+
+// runMigration runs a migration whose plan has been confirmed, and reports its outcome.
+func (a *app) runMigration(ctx context.Context, f *importFlags, j *conf.Job, im *importer.Importer) (err error) {
+	m := &f.migration
 	if err := im.MakeStateDir(); err != nil {
 		return err
 	}
@@ -217,6 +241,8 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return exitcode.FatalError(fmt.Errorf("%w; to copy the newest objects too, run %s", err, a.commandSetting("filter.min_age=off")))
 	case m.final && (f.ended == nil || !f.ended.Rests() || code == exitcode.Fatal || code == exitcode.Interrupted):
 		return a.printResult(f, &result, err)
+	case f.ended == nil && im.SwitchRemedy() != nil && (code == exitcode.Differs || code == exitcode.Failed):
+		return &exitcode.Error{Code: code, Err: fmt.Errorf("%w\n%s", err, ui.remedyText(im.SwitchRemedy()))}
 	case f.ended == nil || code == exitcode.Fatal:
 	case m.final, j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone, err != nil && migration.Next(f.ended) == migration.Blocked:
 		return a.reportMigration(ctx, f, &result, err)
@@ -466,6 +492,9 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	switch code := exitcode.Of(verdict); {
 	case code == exitcode.OK:
 		text := "the migration is complete, and it is safe to switch to the destination"
+		if f.migration.gate.Enabled() {
+			text = "the migration is complete, and applications use the destination"
+		}
 		if note := usersNote(f.ended); note != "" && p.Brief {
 			text += "; " + note
 		} else if note != "" {

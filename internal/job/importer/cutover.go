@@ -247,6 +247,9 @@ func (w *watchRun) prompt(j *fsm.Job) error {
 // failed objects is repeated instead.
 func (w *watchRun) cutoverEnded() bool {
 	j := w.engine.job(w.want.ID)
+	if w.switcher != nil { // The switch reports its obstacles itself.
+		return j.Cutover().Stage == fsm.CutoverDone && j.Rests()
+	}
 	blocked := migration.Next(j) == migration.Blocked && j.Counts.Failed+j.Counts.Changed+j.TasksLost == 0 && j.Class == ""
 	return blocked || w.asked == fsm.StepSwitched && j.Cutover().Stage == fsm.CutoverDone
 }

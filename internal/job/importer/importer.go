@@ -20,6 +20,8 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
+	"github.com/bucketbrigade/brigade/internal/job/switchover"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -65,6 +67,8 @@ type Options struct {
 	Cutover CutoverUI
 	// ShortCutover makes that cutover compare after the switch, instead of being strict.
 	ShortCutover bool
+	// NewSwitch, if not nil, makes a watching run end with a switch through a gate. Cutover must then be nil.
+	NewSwitch func(switchover.Host) *switchover.Switch
 
 	ArchivedEvery time.Duration // see scheduler.LeaderConfig; 0 means its default
 	RetryAfter    time.Duration // see scheduler.LeaderConfig; 0 means its default
@@ -139,6 +143,9 @@ type Importer struct {
 	broken brokenLinks
 
 	caughtUp chan change.Sink // see observedSink
+
+	switcher     *switchover.Switch // nil without Options.NewSwitch
+	switchRemedy *migration.Remedy  // for the job as the switch last saw it
 
 	filter atomic.Pointer[filter.Filter] // the filter of the current pass
 	gate   deleteGate

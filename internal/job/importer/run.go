@@ -42,6 +42,10 @@ func (im *Importer) run() (err error) {
 		}
 	}()
 	im.markRun()
+	switched, err := im.recoverSwitch(im.stop.Soft)
+	if err != nil {
+		return err
+	}
 	if err := im.endEarlierWatch(im.stop.Soft); err != nil {
 		return exitcode.FatalError(err)
 	}
@@ -51,7 +55,8 @@ func (im *Importer) run() (err error) {
 		}
 	}
 	// The record keeps protecting the destination of a job that watches again.
-	if j := im.engine.job(im.want.ID); j != nil && j.Cutover().Ready != 0 && (im.opts.Release || im.want.Watch.Enabled()) {
+	startsOver := im.opts.Release || im.want.Watch.Enabled() && !switched
+	if j := im.engine.job(im.want.ID); j != nil && j.Cutover().Ready != 0 && startsOver {
 		if err := im.step(im.stop.Soft, fsm.StepRelease); err != nil {
 			return exitcode.FatalError(err)
 		}

@@ -82,6 +82,7 @@ type watchRun struct {
 	reported     passEnd        // zero until the first pass has ended
 	lastStats    audit.RunStats // of the pass in reported
 	hideProgress func()
+	switchFailed chan error // see startSwitch; nil if no switch is running
 
 	asked     fsm.CutoverStep   // the last step that the user was asked to take; "" if none
 	confirmed <-chan struct{}   // closed when the user confirms that step; nil once it has been taken
@@ -115,9 +116,17 @@ func (im *Importer) watch() error {
 	})
 	defer stopSweeping()
 
+	stopSwitch := w.startSwitch()
 	err := w.follow()
+	stopSwitch()
+	if err == nil && w.switcher != nil && !w.cutoverEnded() {
+		err = w.interruptedSwitch()
+	}
 	w.hideProgress()
 	if err != nil {
+		if w.switcher != nil { // The last pass says nothing about the switch.
+			w.ended = nil
+		}
 		im.engine.drain(im.stop.Hard)
 		return err
 	}
@@ -173,6 +182,8 @@ func (w *watchRun) follow() error {
 			}
 		case <-ticker.C:
 			outages = w.outages()
+		case err := <-w.switchFailed:
+			return err
 		case err := <-w.engine.failed:
 			return exitcode.FatalError(err)
 		case <-w.stop.Soft.Done():

@@ -88,6 +88,8 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	case j.Watch.Gap != nil, c.Strict && (c.Stage == fsm.CutoverDraining || j.Watch.LastChange > c.Drained):
 	case slices.ContainsFunc(doubts, lasts):
 		return Blocked
+	case c.Stage == fsm.CutoverPreparing && j.UsersAreNext(): // Changes keep arriving until the hold.
+		return Users
 	case slices.Equal(doubts, []fsm.Doubt{fsm.DoubtUnchecked}):
 		return checkOrUsers(j)
 	}

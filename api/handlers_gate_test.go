@@ -1,0 +1,40 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func (*bench) InspectGate(context.Context, *fsm.Job, client.GateQuery) (*client.GateFindings, error) {
+	return &client.GateFindings{Partial: "it selects buckets"}, nil
+}
+
+func TestGateRequestsAreValidated(t *testing.T) {
+	b := newBench(t)
+	b.addWatching(testNonce)
+	rejects := func(step, want string) {
+		t.Helper()
+		_, err := b.client.StepGate(t.Context(), "w", client.GateStep{Step: step, Attempt: "a"})
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("StepGate(%s) = %v, want %q", step, err, want)
+		}
+	}
+	rejects("compare", "all nodes have been upgraded")
+	b.must(fsm.RaiseLevel{Level: 5})
+	rejects("drained", "unknown step")
+	rejects("prepare", "cannot take the step")
+	rejects("decide", "cannot take the step")
+	for want, query := range map[string]client.GateQuery{
+		"unknown subject": {Subject: "keys"},
+		"at most 16":      {Subject: client.GateScope, Addresses: make([]string, 17)},
+	} {
+		if _, err := b.client.InspectGate(t.Context(), "w", query); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("InspectGate(%+v) = %v, want %q", query, err, want)
+		}
+	}
+}
