@@ -120,7 +120,11 @@ func (c *Client) ReadBucket(ctx context.Context, name string) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := c.List(ctx, name)
+	list := c.List
+	if c.server.VersionsOmitFolders && settings[Versioning] == "" {
+		list = c.listCurrent
+	}
+	keys, err := list(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -249,6 +249,7 @@ api_bind_addr = %[6]q
 func StartSeaweedFS(t testing.TB) *S3Server {
 	t.Helper()
 	s := newSite(t)
+	s.VersionsOmitFolders = true
 	weed := s.tool("weed")
 	users := s.write("users.json", `{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}],
 	"actions": ["Admin", "Read", "Write", "List", "Tagging"]}]}`, s.AccessKey, s.SecretKey)
@@ -259,7 +260,7 @@ func StartSeaweedFS(t testing.TB) *S3Server {
 		"-filer.localSocket=", "-s3", "-s3.config=" + users, "-s3.port=" + port, "-s3.port.iceberg=0",
 	}
 	master, masterGRPC := s.port(), s.port()
-	s.AdminEnv = []string{fmt.Sprintf("SHELL_MASTER=127.0.0.1:%d.%d", master, masterGRPC)}
+	s.AdminEnv = []string{fmt.Sprintf("MASTER_ADDRESS=127.0.0.1:%d.%d", master, masterGRPC)}
 	args = append(args, fmt.Sprint("-master.port=", master), fmt.Sprint("-master.port.grpc=", masterGRPC))
 	for _, flag := range []string{"volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"} {
 		args = append(args, fmt.Sprintf("-%s=%d", flag, s.port()))

@@ -32,8 +32,10 @@ type S3Server struct {
 	// StrayChunks is set if the server may send a last chunk after a response without a body, which
 	// breaks the next request on that connection.
 	StrayChunks bool
-	// AdminEnv holds the environment variables that point the admin command of Ceph, Garage,
-	// SeaweedFS or versitygw at this server.
+	// VersionsOmitFolders is set if the server leaves folder objects out of a listing of versions.
+	VersionsOmitFolders bool
+	// AdminEnv holds the environment variables that point the admin command of Ceph, Garage or
+	// versitygw at this server. For SeaweedFS, MASTER_ADDRESS is the value of weed's flag -master.
 	AdminEnv []string
 	process  *process
 }
