@@ -95,6 +95,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	job.InAttempt = s.level >= 4 && s.jobs[old.Root()].OpenAttempt() != nil
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	job.ProtectSince, job.AfterAttempt = s.jobs[old.Root()].Cutover().Ready, old.followsAttempt()
+	job.FollowsSwitch = s.expectsApplications(s.jobs[old.Root()])
 	if old.Parent != "" {
 		job.Child = &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
 	}

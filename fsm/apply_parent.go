@@ -99,6 +99,7 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	}
 	job.PassClock, job.Past, job.Settled = c.At, old.pastPasses(), old.Settled
 	job.Buckets, job.ProtectSince = &Buckets{Parallel: c.Buckets.Parallel}, old.Cutover().Ready
+	job.FollowsSwitch = s.expectsApplications(old)
 	for _, warning := range c.Buckets.Warnings {
 		job.Buckets.Warnings = append(job.Buckets.Warnings, truncate(warning))
 	}

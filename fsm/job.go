@@ -225,6 +225,8 @@ type Job struct {
 	Live bool `json:"live,omitempty" level:"2"`
 	// ProtectSince is Cutover.Ready for a pass that started after it, and 0 otherwise.
 	ProtectSince int64 `json:"protect_since,omitempty" level:"2"`
+	// FollowsSwitch is set if the pass takes the applications' changes at the destination as normal.
+	FollowsSwitch bool `json:"follows_switch,omitempty" level:"5"`
 	// Derived is set for a job that verifies or repairs another job.
 	Derived *Derived `json:"derived,omitempty" level:"2"`
 

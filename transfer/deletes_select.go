@@ -55,6 +55,9 @@ func (d *Deletes) applied() bool { return d != nil && d.Apply }
 // staysFor is the prefix of the reason recorded for a destination-only object that is not deleted.
 var staysFor = record.CodeNotSelected.Text()
 
+// reasonApplications is why an object that an application has created is not deleted.
+const reasonApplications = "it was written since the cutover"
+
 // maxExtraStats is the number of destination-only objects that a scan examines concurrently.
 const maxExtraStats = 16
 
@@ -65,7 +68,7 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	s := &keyResult{Record: t.record(o), Counts: Counts{Extra: 1}}
 	s.Record.Outcome = record.Extra
 	t.job.sight(s, record.SightingDropped)
-	if !o.Deleted && t.followsCutover(o) { // A new delete marker may hide old versions.
+	if !o.Deleted && t.followsCutover(o) || found == reasonApplications { // A new delete marker may hide old versions.
 		s.Counts.ExtraNew = 1
 	}
 	if !t.job.selectsDeletions() {
@@ -182,6 +185,9 @@ func (job *Job) keepReasonByRecordedTime(o *store.Object) string {
 // sends a request only if needsStat is true. An object that cannot be examined is kept. statExtra returns an error only if
 // the task must end.
 func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error) {
+	if t.isApplicationsKey(ctx, o) {
+		return reasonApplications, nil
+	}
 	if !t.needsStat(o) {
 		return "", nil
 	}
@@ -264,7 +270,7 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	case preserved && (!e.protectsKey(o.Key) || e.job.reportsKept()):
 		return record.ReasonConflict
 	case preserved && e.followsCutover(o):
-		return "it was written since the cutover"
+		return reasonApplications
 	case preserved:
 		return "the destination belongs to applications since the cutover"
 	case e.job.Follower: // an object may be created and deleted within a second

@@ -56,6 +56,9 @@ func (t *taskRun) newKeyHandler() handler.Handler {
 	default:
 		h = passHandler{t.objects}
 	}
+	if records, ok := t.job.Protection.(SwitchedProtection); ok {
+		h = switchedHandler{h, records}
+	}
 	h = archivedHandler{h}
 	if t.job.Move != nil {
 		h = t.beforeMove(h)

@@ -746,7 +746,7 @@ func (w *keyWorker) keptResult(ctx context.Context, it *item) *Result {
 // settleWithoutRequests settles a key if that takes no request, and returns nil otherwise.
 func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 	switch {
-	case it.toDelete, it.src == nil && p.needsStat(it.dst):
+	case it.toDelete, it.src == nil && (p.needsStat(it.dst) || p.job.followsSwitch()):
 		return nil
 	case it.src == nil:
 		return p.extraRecord(it.dst, "")

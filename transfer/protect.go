@@ -167,18 +167,21 @@ func (e *taskEnv) timeProtector() func(time.Time) bool {
 }
 
 // mayConflict reports whether dst is new, and its listing does not prove that it equals src.
+// After a switch, an equal object is examined too, because the evidence of the copy no longer covers it.
 func (e *taskEnv) mayConflict(src, dst *store.Object) bool {
 	if !e.followsCutover(dst) || e.job.Compare == "missing" {
 		return false
 	}
 	equal, _, _ := src.Sums.Match(dst.Sums)
-	return !equal && e.job.authorOf(dst) < AuthorEqual
+	return (!equal || e.job.followsSwitch()) && e.job.authorOf(dst) < AuthorEqual
 }
 
 // checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or
 // errConflict, or the error that prevented the comparison.
 func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Object) error {
-	if !t.protects(dst) {
+	// A new object may resemble one of the job's earlier copies, but nothing that has arrived needs another.
+	redundant := t.followsCutover(dst) && t.job.hasArrived(ctx, &c.src)
+	if !t.protects(dst) && !redundant {
 		return nil
 	}
 	src, err := c.source.with(t.requests).stat(ctx)

@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // Report holds the data for the summary that is printed at the end of a run.
@@ -193,6 +194,8 @@ func (r *Report) headline() string {
 		return pass + " finished, nothing matched: the source has no objects"
 	case r.caveats() != "" && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
 		return pass + " finished, but " + r.caveats()
+	case r.Summary != nil && r.Summary.Filtered[record.ReasonSuperseded] > 0 && r.Job.State != fsm.Failed:
+		return pass + " finished, every object is accounted for"
 	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0 && r.Job.State != fsm.Failed:
 		return pass + " finished, nothing matched: " + allLeftOut(c.Filtered)
 	case c.Failed > 0 || r.Job.Tasks.Failed > 0:

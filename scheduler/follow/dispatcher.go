@@ -185,7 +185,7 @@ func (d *dispatcher) collect(ctx context.Context, f *followerView, crowded bool)
 		}
 		d.queue.sampleDiffers = false
 	}
-	cmd.Merge, err = mergeRecords(ctx, d.Spool, f.owner.ChangeRecords)
+	cmd.Merge, err = mergeRecords(ctx, d.Spool, f.owner)
 	if err != nil {
 		return err
 	}

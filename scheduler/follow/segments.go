@@ -77,7 +77,8 @@ const (
 // mergeRecords combines the small segments at the end of a job's ChangeRecords, so that the bounded
 // list holds many records. It returns nil if there are too few. Records that prove nothing are
 // dropped, because a failing key would otherwise displace all others.
-func mergeRecords(ctx context.Context, spool record.Spool, list []fsm.Segment) (*fsm.MergeRecords, error) {
+func mergeRecords(ctx context.Context, spool record.Spool, owner *fsm.Job) (*fsm.MergeRecords, error) {
+	list := owner.ChangeRecords
 	first := len(list)
 	for first > 0 && !list[first-1].Manifest && list[first-1].Lines < smallSegment {
 		first--
@@ -85,12 +86,12 @@ func mergeRecords(ctx context.Context, spool record.Spool, list []fsm.Segment) (
 	if len(list)-first < mergeSegments {
 		return nil, nil
 	}
-	w := manifest.Writer{Spool: spool}
+	w, migrates := manifest.Writer{Spool: spool}, owner.IsMigration()
 	var failed error
 	for _, segment := range list[first:] {
 		unread := readLines(ctx, spool, segment, func(line []byte) error {
 			head, err := record.DecodeHead(line)
-			if err == nil && failed == nil && isEvidence(head.Outcome) {
+			if err == nil && failed == nil && isEvidence(head.Outcome, migrates) {
 				failed = w.Add(ctx, line)
 			}
 			return err
@@ -105,6 +106,9 @@ func mergeRecords(ctx context.Context, spool record.Spool, list []fsm.Segment) (
 	return &fsm.MergeRecords{Count: len(list) - first, First: list[first].Name, Into: w.List}, failed
 }
 
-func isEvidence(o record.Outcome) bool {
+func isEvidence(o record.Outcome, migrates bool) bool {
+	if o == record.Skipped { // If the record of the copy was lost, only this one keeps a later deletion from being undone.
+		return migrates
+	}
 	return o == record.Copied || o == record.Deleted || o == record.Version || o == record.Moved
 }

@@ -43,6 +43,9 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	ranCutover := j.ProtectSince != 0 && j.Limits.Watch.Enabled()
 	p.forgotten = guard.Retired && !ranCutover && !j.IsMigration()
 	opened.Authors, opened.Entries, opened.Protection = p, p, p
+	if j.FollowsSwitch && !j.IsFollower() {
+		p.switched, opened.Protection = true, switchedProtection{p}
+	}
 	opened.AfterAttempt = j.AfterAttempt
 	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.
 		opened.Accounted = timeOf(guard.Accounted)
@@ -61,6 +64,9 @@ const (
 	maxCachedKeys = 1 << 19
 	// lookupTimeout limits the time for reading the records that show the author of one object.
 	lookupTimeout = time.Minute
+	// copyName is the suffix under which a copy stays cached if its segment later skips the key. The record of
+	// a skipped change does not show who wrote the object.
+	copyName = "\x00copy"
 )
 
 // protection implements transfer.Protection and transfer.Authors. It reads records only for an object
@@ -72,6 +78,7 @@ type protection struct {
 	earlier bool // see fsm.Guard.Earlier
 	// forgotten is set if the job reads a retired source, and has no part in the migration.
 	forgotten bool
+	switched  bool // see fsm.Job.FollowsSwitch
 
 	mu       sync.Mutex
 	filled   []fsm.Filling
@@ -96,6 +103,8 @@ type filledKey struct {
 	author   transfer.Author // AuthorUnknown if the object was deleted
 	own      bool            // the record is the job's own
 	copyID   string          // for an entry of a history, its ID at the destination
+	source   uint64          // a hash of the source's ETag; 0 if unknown
+	at       int64           // when the record was made, in Unix nanoseconds
 }
 
 // update replaces the records with those of a later assignment. A watching job adds to them.
@@ -173,6 +182,11 @@ func (p *protection) each(ctx context.Context, key, entry string, own bool, visi
 		if known && !visit(k) {
 			break
 		}
+		k, known = keys[p.hash(recorded+entry+copyName)]
+		k.own = s.of.Own
+		if known && !visit(k) {
+			break
+		}
 	}
 	return nil
 }
@@ -227,9 +241,16 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 			return nil, err
 		}
 		if r.Outcome == record.Copied || r.Outcome == record.Skipped || r.Outcome == record.Deleted {
-			keys[p.hash(r.RawKey())] = p.describe(r)
+			name := p.hash(r.RawKey())
+			if earlier := keys[name]; r.Outcome == record.Skipped && earlier.author == transfer.AuthorJob {
+				keys[p.hash(r.RawKey()+copyName)] = earlier
+			}
+			keys[name] = p.describe(r)
 		}
 		p.addEntry(keys, r)
+		if p.switched {
+			p.addAfterSwitch(keys, r)
+		}
 	}
 	if p.cache == nil || p.cached > maxCachedKeys {
 		p.cache, p.cached = map[string]map[uint64]filledKey{}, 0

@@ -15,6 +15,8 @@ const (
 	// ReasonConflict is for a filtered object that a pass did not copy, because a different object
 	// was written at the destination since the cutover.
 	ReasonConflict = "conflict: possibly written at the destination since the cutover, and kept"
+	// ReasonSuperseded is for a filtered object whose copy an application has replaced or deleted.
+	ReasonSuperseded = "migrated, and then changed or deleted at the destination after the switch"
 	// Unrequested is part of the reason for an object that lacks a value of the job keys set or object_lock.
 	Unrequested = ", but the job requests "
 	// ReasonKeptNewer is for a filtered object that a job with update did not overwrite.
@@ -65,6 +67,7 @@ const (
 	CodeSaved                        // see SavedMark; the directory follows
 	CodeDamagedRemoved               // the copy was corrupt, and was deleted
 	CodeDamagedKept                  // the copy may be corrupt, and was not deleted
+	CodeSuperseded                   // see ReasonSuperseded
 )
 
 // position is where the text of a code appears in a reason.
@@ -101,6 +104,7 @@ var reasons = [...]struct {
 	CodeSaved:          {anywhere, SavedMark},
 	CodeDamagedRemoved: {anywhere, "what arrived was wrong, and was removed"},
 	CodeDamagedKept:    {anywhere, "the copy failed its check and may be damaged, but was kept"},
+	CodeSuperseded:     {whole, ReasonSuperseded},
 }
 
 // Text returns the text that a record stores for c.

@@ -104,6 +104,9 @@ func (co *cutover) writeReport(ctx context.Context) error {
 	if s, err := seal.Open(); err == nil && s.Migration != nil && s.Migration.VerifiedKeys > 0 {
 		co.say("%s", render.VerifiedKeysText(s.Migration.VerifiedKeys))
 	}
+	if s, err := seal.Open(); err == nil && s.LateCopiesText() != "" {
+		co.say("%s", s.LateCopiesText())
+	}
 	co.say("wrote %s with %s, signed by %s", to.file, display.Plural(done.Records, "record", "records"), done.Fingerprint)
 	return done.checkComplete()
 }

@@ -251,6 +251,9 @@ func (a *app) runMigration(ctx context.Context, f *importFlags, j *conf.Job, im 
 			"for the check and the signed report, repeat the command with --final instead of --watch")
 	case err == nil && f.ended.Cutover().Stage != fsm.CutoverDone:
 		text := "do not switch yet: stop all writes to the source, and then finish with --final"
+		if m.obstacles != "" {
+			text = "do not switch yet: an obstacle keeps the migration from finishing"
+		}
 		if m.outlook != nil && m.outlook.PauseSeconds > 0 {
 			text += "\n" + render.PauseText(m.outlook)
 		}
@@ -447,6 +450,9 @@ func (a *app) reportMigration(ctx context.Context, f *importFlags, result *Migra
 		statement, err := seal.Open()
 		if err == nil {
 			result.keepSource = keepSourceAdvice(statement.Migration)
+			if text := statement.LateCopiesText(); text != "" && state.Job.FollowsSwitch {
+				a.Warnf("%s", text)
+			}
 		}
 		return err
 	})
@@ -492,7 +498,7 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	switch code := exitcode.Of(verdict); {
 	case code == exitcode.OK:
 		text := "the migration is complete, and it is safe to switch to the destination"
-		if f.migration.gate.Enabled() {
+		if f.migration.gate.Enabled() || f.ended != nil && f.ended.FollowsSwitch {
 			text = "the migration is complete, and applications use the destination"
 		}
 		if note := usersNote(f.ended); note != "" && p.Brief {
@@ -507,6 +513,9 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		if f.migration.withheld {
 			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")
 		}
+	case code == exitcode.Differs && f.ended.FollowsSwitch && f.ended.Counts.Conflicts > 0:
+		p.Line("the switch is complete, but the source may have changes that could not be copied safely; " +
+			"keep it until you have reviewed the conflicts")
 	case code == exitcode.Differs && f.ended.ProtectSince != 0 && f.ended.UsersProblem() == "" &&
 		!slices.Contains(f.ended.Verdict().Doubts, fsm.DoubtUndecided):
 		p.Line("the destination differs from the source, which is expected if applications have switched")

@@ -29,7 +29,7 @@ type CutoverUI interface {
 	// Ask asks the user to take fsm.StepStopped or fsm.StepSwitched for job id. It returns a channel that is
 	// closed when the user confirms the step. leftovers lists what stays behind, and final describes the pause.
 	Ask(id string, step fsm.CutoverStep, leftovers []client.Leftover, final *client.Final) <-chan struct{}
-	// Blocked tells the user not to stop writes. remedy may be nil.
+	// Blocked warns the user not to stop writes. remedy may be nil.
 	Blocked(obstacles []client.Obstacle, remedy *migration.Remedy)
 }
 

@@ -95,7 +95,7 @@ func (e Executor) record(ctx context.Context, j *fsm.Job, step Step, err error) 
 // that looks as new as the pass, and a new protection must not take those writes for an application's.
 func needsQuiet(step Step, protected bool) bool { return step == Pass || step == Protect && !protected }
 
-// QuietIn returns how much of a quiet period remains after the last write. A write that lies in the future
+// QuietIn returns how much of a quiet period remains after the last write. A write that is in the future
 // was timed by another clock, and is not waited for.
 func QuietIn(lastWrite, now time.Time, quiet time.Duration) time.Duration {
 	since := now.Sub(lastWrite)

@@ -23,6 +23,9 @@ func (s *Statement) Verified(lang string) string {
 	switch {
 	case s.Migration.Answer == AnswerNo: // Objects may be missing from the counts, or have changed.
 		return v.T("The migration is not complete", "迁移尚未完成")
+	case s.Proof.Superseded > 0 && proven == all:
+		return v.T("$1 {object|objects} verified, and $2 more changed by applications since the switch",
+			"$1 个对象已校验，另有 $2 个在切换后被应用修改", all, s.Proof.Superseded)
 	case all == 0:
 		return v.T("No objects to verify", "没有需要校验的对象")
 	case proven < all:

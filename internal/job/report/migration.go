@@ -173,6 +173,19 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	}
 }
 
+// lateCopies is the code of the concern for fsm.Job.LateCopies.
+const lateCopies = "late_copies"
+
+// LateCopiesText returns the warning about writes that the destination lacked at the switch, or "".
+func (s *Statement) LateCopiesText() string {
+	for _, c := range cmp.Or(s.Migration, &Migration{}).Concerns {
+		if c.Code == lateCopies {
+			return s.Describe(c, English)
+		}
+	}
+	return ""
+}
+
 // concerns collects the concerns that apply.
 type concerns []Concern
 
@@ -229,14 +242,12 @@ func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
 // reservations returns the concerns that an operator may decide to accept.
 func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 	m, p := s.Migration, s.Proof
-	if ready := j.Cutover().Ready; ready != 0 && j.Started > ready {
-		c.count("late_copies", j.Counts.Copied)
-	}
+	c.count(lateCopies, j.LateCopies())
 	c.count("left_out", p.LeftOut)
 	selects := !reflect.ValueOf(spec.Filter).IsZero() || len(spec.Buckets.Include)+len(spec.Buckets.Exclude) > 0
 	c.flag("selection", selects)
 	c.flag("point_in_time", spec.At != 0)
-	c.flag("no_objects", p.Arrived()+p.Missing+p.LeftOut == 0)
+	c.flag("no_objects", p.Arrived()+p.Missing+p.LeftOut+p.Superseded == 0)
 	c.flag("empty_dirs", j.Counts.EmptyDirs > 0)
 	if p.unproven() > 0 && !m.AllChecked {
 		c = append(c, s.unprovenConcern())
@@ -247,7 +258,11 @@ func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 	if !slices.ContainsFunc(m.Leftovers, func(l Leftover) bool { return l.Count > 0 && l.Cause != leftbehind.CauseRetained }) {
 		c.count("lossy", p.Lossy+s.Sums.Outcomes[string(record.Incomplete)].Objects)
 	}
-	c.count("extra", j.Counts.Extra-j.Counts.Deleted)
+	extra := j.Counts.Extra - j.Counts.Deleted
+	if j.FollowsSwitch {
+		extra -= j.Counts.ExtraNew
+	}
+	c.count("extra", extra)
 	return c
 }
 

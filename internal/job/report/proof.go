@@ -7,7 +7,7 @@ import (
 )
 
 // Proof counts the source objects of a copy job by what is known about their copies, whichever pass
-// made them. Each object is in one of the counts from ReadBack to LeftOut.
+// made them. Each object is in one of the counts from ReadBack to Superseded.
 type Proof struct {
 	ReadBack int64 `json:"read_back,omitempty"` // the copy was read, and matches
 	Checksum int64 `json:"checksum,omitempty"`  // the destination confirmed a checksum
@@ -19,6 +19,8 @@ type Proof struct {
 
 	Missing int64 `json:"missing,omitempty"`  // failed, kept changing, or is in conflict
 	LeftOut int64 `json:"left_out,omitempty"` // filtered, with no record of a copy
+	// Superseded counts the objects whose copies applications have changed or deleted since the switch.
+	Superseded int64 `json:"superseded,omitempty"`
 
 	// The following fields are totals of the objects that Arrived counts.
 	Bytes    int64 `json:"bytes,omitempty"`
@@ -38,7 +40,7 @@ func (p Proof) unproven() int64 { return p.Arrived() - p.Proven() }
 func (p *Proof) merge(q Proof) {
 	*p = Proof{
 		p.ReadBack + q.ReadBack, p.Checksum + q.Checksum, p.Empty + q.Empty, p.Hashed + q.Hashed, p.Unchecked + q.Unchecked,
-		p.Existing + q.Existing, p.Missing + q.Missing, p.LeftOut + q.LeftOut,
+		p.Existing + q.Existing, p.Missing + q.Missing, p.LeftOut + q.LeftOut, p.Superseded + q.Superseded,
 		p.Bytes + q.Bytes, p.Versions + q.Versions, p.Lossy + q.Lossy,
 	}
 }
@@ -54,6 +56,10 @@ func (p *Proof) add(r record.Group) {
 	case record.Filtered:
 		if r.IsConflict() {
 			p.Missing += r.Count
+			return
+		}
+		if r.Has(record.CodeSuperseded) {
+			p.Superseded += r.Count
 			return
 		}
 		if r.Evidence == nil {

@@ -1,0 +1,29 @@
+package fsm
+
+// expectsApplications reports whether a pass that starts now compares both sides after a confirmed switch,
+// and takes the applications' changes at the destination as normal. Other jobs report those as conflicts.
+func (s *State) expectsApplications(root *Job) bool {
+	c := root.Cutover()
+	switch {
+	case s.level < 5, c.Switched == 0, root.OpenAttempt() != nil:
+		return false
+	case !root.Limits.Watch.Enabled(): // A later local command has taken over the job's state.
+		return false
+	}
+	return root.IsMigration() || c.Gated()
+}
+
+// LateCopies returns the number of objects that the job's recent passes have copied since it became safe to
+// switch. Each is a write that reached only the source, or whose event was lost.
+func (j *Job) LateCopies() (n int64) {
+	ready := j.Cutover().Ready
+	if ready == 0 || j.Started <= ready {
+		return 0
+	}
+	for _, pass := range j.Past {
+		if j.FollowsSwitch && pass.Started > ready {
+			n += pass.Copied
+		}
+	}
+	return n + j.Counts.Copied
+}
