@@ -235,3 +235,19 @@ func TestDeadNodeNamesTheJobsThatNeedIt(t *testing.T) {
 		})
 	}
 }
+
+func TestFailingStepOfACutoverIsReported(t *testing.T) {
+	watching(t, func(t *testing.T, b *watcherBench) {
+		b.repeating(fsm.MaxLevel)
+		b.wantsMail(time.Minute)
+		now := time.Now().UnixNano()
+		b.must(fsm.StepCutover{Job: "j", Nonce: jobNonce, Step: fsm.StepStopped, At: now},
+			fsm.SetStepFailure{Job: "j", Nonce: jobNonce, Failure: &fsm.StepFailure{Attempt: now, Since: now, Error: "disk full"}})
+		b.wantsMail(2 * time.Second)
+		if mail := b.mail(10 * time.Second); len(mail) != 1 || !strings.Contains(mail[0].Reason, "disk full") {
+			t.Errorf("the notices are %+v, want one with the step's error", mail)
+		}
+		b.must(fsm.SetStepFailure{Job: "j", Nonce: jobNonce})
+		b.wantsMail(5*time.Minute, "job-recovered closes job-stalled")
+	})
+}
