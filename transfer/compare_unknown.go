@@ -28,7 +28,7 @@ type headerLedger interface {
 func (e *taskEnv) lacksHeaderEvidence(src, dst *store.Object) bool {
 	job := e.job
 	switch {
-	case !job.Same.Wanted, job.Follower, e.protectsKey(src.Key):
+	case !e.policy.auditsCopies, e.protectsKey(src.Key):
 		return false
 	case job.isOfUpload(src, dst): // Only a migration or the server's replication keeps the exact time.
 		return false

@@ -265,7 +265,7 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	}
 	preserved := e.preserves(o)
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
-	case preserved && !e.protectsKey(o.Key) && e.job.mayBeFollowersCopy(o):
+	case preserved && !e.protectsKey(o.Key) && e.mayBeFollowersCopy(o):
 		return reasonRecent
 	case preserved && (!e.protectsKey(o.Key) || e.job.reportsKept()):
 		return record.ReasonConflict

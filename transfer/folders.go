@@ -65,7 +65,7 @@ func (e *taskEnv) refreshesFolder(src *store.Object) bool {
 func (e *taskEnv) folderMayDiffer(src, dst *store.Object) bool {
 	job := e.job
 	switch {
-	case job.Follower || job.isOfUpload(src, dst): // The key of an event is compared in any case.
+	case !e.policy.auditsCopies || job.isOfUpload(src, dst):
 		return false
 	case e.protectsKey(src.Key): // Only a late write counts, because applications change the copy.
 		return src.ModTime.After(dst.ModTime.Add(max(-job.Skew-skewNoise, 0)))

@@ -56,7 +56,9 @@ func TestMayBeFollowersCopy(t *testing.T) {
 		"follower":      {&Job{Watched: true, Follower: true}, false},
 		"not watching":  {&Job{}, false},
 	} {
-		if got := c.job.mayBeFollowersCopy(dst); got != c.want {
+		var env taskEnv
+		env.setJob(c.job)
+		if got := env.mayBeFollowersCopy(dst); got != c.want {
 			t.Errorf("%s: mayBeFollowersCopy() = %t, want %t", name, got, c.want)
 		}
 	}

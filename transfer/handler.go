@@ -123,6 +123,10 @@ type policy struct {
 	defersLosses       bool // no ledger shows which losses of skipped objects are new, so the next pass counts them
 	listsChangedValues bool // another ETag or upload time of a skipped object is a loss
 
+	auditsCopies   bool // see lacksHeaderEvidence
+	notesDeletions bool // see noteDeletion
+	besideFollower bool // a follower may copy keys while the pass lists them
+
 	expectsChanges bool // a source object that changes is seen again later, so it has not failed
 	heldIfRecent   bool // an object that was written since the pass began still counts as held
 	timesFromStat  bool // a copy may have got its time from a Stat, which is less precise than a listing
@@ -162,6 +166,10 @@ func (job *Job) choosePolicy() policy {
 		recoversLosses:     copies,
 		defersLosses:       job.Follower && job.Move == nil,
 		listsChangedValues: updates && job.Same.Wanted && job.Histories == nil,
+
+		auditsCopies:   job.Same.Wanted && !job.Follower, // The key of an event is compared in any case.
+		notesDeletions: !job.Follower,
+		besideFollower: job.Watched && !job.Follower && !job.LastPass,
 
 		expectsChanges: job.Watched,
 		heldIfRecent:   job.Follower, // It counts its additions that way.

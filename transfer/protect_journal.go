@@ -75,7 +75,7 @@ func (c *copier) noteResult(res *Result) {
 
 // noteDeletion is called before a pass deletes a key. Only checkFilled needs the note.
 func (e *taskEnv) noteDeletion(key string) {
-	if e.keepsJournal() && !e.job.Follower {
+	if e.keepsJournal() && e.policy.notesDeletions {
 		e.notes.Note(e.job.deletionID(key, e.job.Pass), e.engine.Now())
 	}
 }
@@ -103,7 +103,6 @@ func (e *taskEnv) writerOf(dst *store.Object) Author {
 
 // mayBeFollowersCopy reports whether a follower on another node may have written dst since the pass began.
 // The next pass has the follower's records, and the last one begins when the follower is idle.
-func (job *Job) mayBeFollowersCopy(dst *store.Object) bool {
-	besideFollower := job.Watched && !job.Follower && !job.LastPass
-	return besideFollower && job.writtenThisPass(dst)
+func (e *taskEnv) mayBeFollowersCopy(dst *store.Object) bool {
+	return e.policy.besideFollower && e.job.writtenThisPass(dst)
 }

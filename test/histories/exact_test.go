@@ -233,6 +233,10 @@ func killedFinal(w *world) {
 
 // followersCopy makes a pass list the copy of a short-lived object, which a follower has not committed.
 func followersCopy(w *world) {
+	// If most keys needed work, the scan would leave them to a task that waits for the follower.
+	for _, key := range strings.Fields("file m n o p q r s") {
+		w.src.putAged(key, account.Object{Data: []byte("a")}, time.Hour)
+	}
 	ctl, report := w.watch()
 	// The follower cannot commit the lock while the key before it is blocked.
 	w.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.HeadObject}, Key: "blocked", Fault: faults.Fault{Until: w.Context().Done()}})

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
@@ -162,6 +163,7 @@ func (m *move) changeSource() {
 			latest := keys[key][len(keys[key])-1]
 			switch choice := r.IntN(6); {
 			case latest.Marker:
+			case kind == account.Locked && strings.HasSuffix(key, "/"): // MinIO has no delete markers for folders.
 			case choice == 0, key == "removed/":
 				must(m.t, m.src.Delete(ctx, name, key, ""))
 			case choice == 1:
