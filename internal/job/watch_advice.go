@@ -57,7 +57,7 @@ In a cluster, switch the job to the webhook and create its TOKEN:
 	adviceKeys = "Brigade cannot subscribe to the events of this source, but you can submit the changed keys" + stepsWebhook + stepsKeys
 )
 
-// eventAdvice explains how to get events from a source. The argument server is the Server header of
+// eventAdvice explains how to get events from a source. The argument server names the software of
 // an S3 server, or "".
 func eventAdvice(id string, at store.Location, server string) string {
 	text := adviceKeys

@@ -91,6 +91,8 @@ func (m *meter) rewrite(resp *http.Response) error {
 	m.mu.Unlock()
 	if hidden == listedMetadata {
 		resp.Header.Set("Server", "other")
+		resp.Header.Del("X-Amz-Request-Id")
+		resp.Header.Del("X-Xss-Protection")
 	}
 	if hidden == nil || !resp.Request.URL.Query().Has("metadata") {
 		return nil

@@ -39,6 +39,9 @@ func NewKeys(s store.VersionSource) *Keys {
 	return &Keys{Source: s, versioned: s, young: map[string]*versions.History{}}
 }
 
+// Underlying returns the store, which is to blame if a listing of k is out of order.
+func (k *Keys) Underlying() store.Source { return k.Source }
+
 // Stat implements store.Source.
 func (k *Keys) Stat(ctx context.Context, key string) (store.Object, error) {
 	h, err := versions.Read(ctx, k.versioned, key, versions.Options{})

@@ -20,11 +20,18 @@ func (e *orderError) Unwrap() error { return e.err }
 
 // attribute wraps err in an orderError if it reports a listing that is out of order.
 func (p *Pager) attribute(err error) error {
-	if errors.Is(err, store.ErrListOrder) {
-		return &orderError{p.Source.Raw, err}
+	if !errors.Is(err, store.ErrListOrder) {
+		return err
 	}
-	return err
+	listed := p.Source.Raw
+	if v, ok := listed.(view); ok {
+		listed = v.Underlying()
+	}
+	return &orderError{listed, err}
 }
+
+// view is a source that a task derives from the listings of one of the job's stores.
+type view interface{ Underlying() store.Source }
 
 // Fallback holds the stores of a job that may be switched to list_order=none if they list out of
 // order. The zero value allows no switch, so that such a listing is an error.

@@ -14,3 +14,29 @@ func MayIgnoreHeaders(s Source) bool {
 	c, ok := s.(Compatible)
 	return ok && c.MayIgnoreHeaders()
 }
+
+// The results of Recognizer.Software on which behavior depends.
+const (
+	SoftwareMinIO     = "MinIO"
+	SoftwareSeaweedFS = "SeaweedFS"
+)
+
+// Recognizer is a store that recognizes its server's software from earlier responses.
+type Recognizer interface {
+	// Software returns the name of the software behind any proxy, or "" if it is unknown.
+	Software() string
+}
+
+// SoftwareOf is like Recognizer.Software, and returns "" for other stores.
+func SoftwareOf(s Source) string {
+	if r, ok := s.(Recognizer); ok {
+		return r.Software()
+	}
+	return ""
+}
+
+// LacksTagging reports whether a store's server has responded that it does not implement object tags.
+func LacksTagging(s Source) bool {
+	t, ok := s.(interface{ LacksTagging() bool })
+	return ok && t.LacksTagging()
+}

@@ -250,8 +250,7 @@ func (c *client) statFolder(ctx context.Context, key string) (*store.Object, err
 	if store.ClassOf(err) == store.NotFound {
 		return nil, nil
 	}
-	// SeaweedFS also finds a directory that only holds other keys, with the ETag of an upload without parts.
-	if err != nil || o.Size != 0 || strings.Contains(o.ETag, "-0") {
+	if err != nil || o.Size != 0 {
 		return nil, err
 	}
 	return &o, nil

@@ -63,7 +63,8 @@ func (s *setup) withheld(ctx context.Context, name string, rule, installed setti
 		c.locksLost, c.versionsLost, err = s.lostProtection(ctx)
 	case name == fsm.SettingPolicy:
 		c.retains = s.unpublished().Any()
-		c.otherServer = serverOf(s.Source) == "" || serverOf(s.Source) != serverOf(s.Destination)
+		software := store.SoftwareOf(s.Source.Store)
+		c.otherServer = software == "" || software != store.SoftwareOf(s.Destination.Store)
 		c.saveDirs, err = s.saveDirs(ctx)
 	}
 	return withhold(name, rule, c), err
@@ -92,14 +93,6 @@ func exceeds(name string, rule, source setting.Value, scope string) bool {
 
 // awaitsCutover reports whether the job's late settings belong to its cutover.
 func (s *setup) awaitsCutover() bool { return s.Spec.Buckets.LateSettings == fsm.LateAtCutover }
-
-// serverOf returns the name that a side's server gives itself, or "".
-func serverOf(side Side) string {
-	if named, ok := side.Store.(interface{ ServerName() string }); ok {
-		return named.ServerName()
-	}
-	return ""
-}
 
 // tagsCurrent reports whether every copy has the source's current tags once the pass has succeeded.
 // The pass must either compare the tags of all objects, or be the one that copies them all.

@@ -20,10 +20,10 @@ var _ store.AdminCaller = (*Store)(nil)
 
 // CallAdmin implements store.AdminCaller. The API takes S3's signature for any region (see
 // cmd/admin-router.go and validateAdminSignature in https://github.com/minio/minio). Public clouds are
-// not asked. Responses about service accounts are returned decrypted.
+// not asked. Bodies about service accounts are encrypted and decrypted here.
 func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, error) {
 	unsupported := wire.Permanent(r.Path, "", errors.ErrUnsupported)
-	if v, _ := vendorOf(s.identity.endpoint); v != nil || s.aws || s.cfg.Location.Scheme != "s3" {
+	if s.isPublicCloud() {
 		return nil, unsupported
 	}
 	req, err := s.newAdminRequest(ctx, r)
@@ -53,7 +53,7 @@ func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, er
 		refused.code, refused.message = doc.Code, doc.Message
 	}
 	e := s.classify(r.Path, "", refused)
-	isMinIO := doc.Code != "" || strings.HasPrefix(cmp.Or(s.ServerName(), resp.Header.Get("Server")), "MinIO")
+	isMinIO := doc.Code != "" || softwareOf(resp.Header) == store.SoftwareMinIO
 	switch {
 	case refused.status == http.StatusUpgradeRequired, refused.status == http.StatusNotImplemented,
 		!isMinIO && refused.status < http.StatusInternalServerError && !e.Class.MayPass():
@@ -65,21 +65,39 @@ func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, er
 }
 
 func (s *Store) newAdminRequest(ctx context.Context, r store.AdminRequest) (*http.Request, error) {
+	u, err := s.serverURL("minio/admin/v3/"+r.Path, strings.ReplaceAll(r.Query.Encode(), "+", "%20"))
+	if err == nil && hasEncryptedRequest(r.Path) {
+		r.Body, err = s.encryptAdminRequest(ctx, r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	method := cmp.Or(r.Method, http.MethodGet)
+	if r.As != (store.Credentials{}) {
+		return s.signAs(r.As, method, u, r.Body), nil
+	}
+	via := &route{host: u.Host, signer: signer{region: s.currentRegion()}}
+	return s.sign(ctx, request{method: method, document: r.Body}, u, via)
+}
+
+// serverURL returns the URL of a path below the endpoint. query must be encoded.
+func (s *Store) serverURL(path, query string) (*url.URL, error) {
 	u, err := url.Parse(s.identity.endpoint)
 	if err != nil {
 		return nil, err
 	}
-	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "/")+"/minio/admin/v3/"+r.Path, ""
-	u.RawQuery = strings.ReplaceAll(r.Query.Encode(), "+", "%20")
-	method, via := cmp.Or(r.Method, http.MethodGet), &route{host: u.Host, signer: signer{region: s.currentRegion()}}
-	if r.As == (store.Credentials{}) {
-		return s.sign(ctx, request{method: method, document: r.Body}, u, via)
-	}
+	u.Path, u.RawPath, u.RawQuery = strings.TrimSuffix(u.Path, "/")+"/"+path, "", query
+	return u, nil
+}
+
+// signAs returns a request that is signed with other credentials than the store's.
+func (s *Store) signAs(as store.Credentials, method string, u *url.URL, body []byte) *http.Request {
 	req := wire.NewRequest(method, u, http.Header{})
-	if len(r.Body) > 0 {
-		wire.AttachDocument(req, r.Body)
+	if len(body) > 0 {
+		wire.AttachDocument(req, body)
 	}
-	via.signer.sign(req, aws.Credentials{AccessKeyID: r.As.AccessKey, SecretAccessKey: r.As.SecretKey}, s.now())
+	other := signer{region: s.currentRegion()}
+	other.sign(req, aws.Credentials{AccessKeyID: as.AccessKey, SecretAccessKey: as.SecretKey}, s.now())
 	wire.SetUserAgent(req)
-	return req, nil
+	return req
 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"crypto/pbkdf2"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/secure-io/sio-go"
 	"golang.org/x/crypto/argon2"
@@ -15,7 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// MinIO encrypts some admin responses with the caller's secret key. Such a body has a salt, one byte for
+// MinIO encrypts some admin bodies with the caller's secret key. Such a body has a salt, one byte for
 // the cipher suite, a nonce and a sio stream; see EncryptData in https://github.com/minio/madmin-go.
 const (
 	adminSaltSize, adminNonceSize, adminKeySize = 32, 8, 32
@@ -30,16 +32,44 @@ func hasEncryptedResponse(path string) bool {
 	return path == "info-service-account" || path == "list-service-accounts"
 }
 
-// decryptAdminResponse returns the plain text of the response to r.
+func hasEncryptedRequest(path string) bool { return path == "update-service-account" }
+
+// adminSecret returns the secret key that signs r.
+func (s *Store) adminSecret(ctx context.Context, r store.AdminRequest) (string, error) {
+	if r.As.SecretKey != "" || s.anonymous {
+		return r.As.SecretKey, nil
+	}
+	creds, err := s.creds.Retrieve(ctx)
+	return creds.SecretAccessKey, err
+}
+
+// encryptAdminRequest returns the body to send for r.
+func (s *Store) encryptAdminRequest(ctx context.Context, r store.AdminRequest) ([]byte, error) {
+	secret, err := s.adminSecret(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	random := make([]byte, adminSaltSize+adminNonceSize)
+	_, _ = rand.Read(random) // never fails
+	salt, nonce := random[:adminSaltSize], random[adminSaltSize:]
+	key, err := deriveAdminKey(suiteArgonAES, secret, salt)
+	if err != nil {
+		return nil, err
+	}
+	stream, err := sio.AES_256_GCM.Stream(key)
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := io.ReadAll(stream.EncryptReader(bytes.NewReader(r.Body), nonce, nil))
+	return slices.Concat(salt, []byte{suiteArgonAES}, nonce, sealed), err
+}
+
+// decryptAdminResponse returns the plain text of the response to r. If the keys have just been renewed,
+// it fails, and the caller retries.
 func (s *Store) decryptAdminResponse(ctx context.Context, r store.AdminRequest, body []byte) ([]byte, error) {
-	secret := r.As.SecretKey
-	if secret == "" && !s.anonymous {
-		// If the keys have just been renewed, decryption fails, and the caller retries.
-		creds, err := s.creds.Retrieve(ctx)
-		if err != nil {
-			return nil, err
-		}
-		secret = creds.SecretAccessKey
+	secret, err := s.adminSecret(ctx, r)
+	if err != nil {
+		return nil, err
 	}
 	text, err := decryptAdminBody(secret, body)
 	if err != nil {

@@ -63,7 +63,7 @@ func (s *Store) ReadConfig(ctx context.Context, name store.BucketConfig) ([]byte
 // PublicByACL implements store.PublicInspector. MinIO has no ACLs, and responds with a fixed one
 // (cmd/acl-handlers.go in https://github.com/minio/minio).
 func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
-	if s.ServerName() == "MinIO" {
+	if s.isMinIO() {
 		return false, nil
 	}
 	document, err := s.ReadConfig(ctx, "acl")

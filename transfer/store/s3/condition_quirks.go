@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -36,7 +37,7 @@ type conditionUse struct {
 type sentCondition struct {
 	store.Condition
 	spelling spelling
-	// overMarker is set if Condition replaces Absent, because of the key's delete marker.
+	// overMarker is set if Condition replaces Absent, because of the key's delete marker or directory.
 	overMarker bool
 }
 
@@ -158,12 +159,14 @@ func (s *Store) isAbsent(ctx context.Context, op, key string) bool {
 // compares If-Match with the ETag of the deleted version, which still rejects the write if another
 // client has stored different content. The condition is dropped only if that ETag is unavailable or
 // was rejected too, and the key did not exist an instant earlier.
+//
+// SeaweedFS rejects If-None-Match for a missing folder object if there are keys below it.
 func (s *Store) nextAbsentForm(ctx context.Context, op, key string, rejected sentCondition, proven bool) (sentCondition, bool) {
 	next := sentCondition{overMarker: true}
 	if !s.isAbsent(ctx, op, key) {
 		return next, false
 	}
-	if rejected.overMarker {
+	if rejected.overMarker || strings.HasSuffix(s.prefix+key, "/") {
 		return next, true
 	}
 	etag, marked, err := s.deletedVersion(ctx, key)

@@ -24,7 +24,7 @@ func (s *Store) CanBatchDelete(key string) bool {
 	// XML cannot carry most control characters, and a server may clean up a path or trim its spaces.
 	plain := fs.ValidPath(full) && full != "." && strings.TrimSpace(full) == full &&
 		!strings.ContainsFunc(full, func(r rune) bool { return !unicode.IsPrint(r) || r == '\\' || r == unicode.ReplacementChar })
-	return plain && (s.aws || s.ServerName() == "MinIO")
+	return plain && (s.aws || s.isMinIO())
 }
 
 // DeleteBatch implements store.BatchDeleter

@@ -14,7 +14,7 @@ import (
 func TestCanBatchDelete(t *testing.T) {
 	s := openFake(t, "", func(http.ResponseWriter, *http.Request) {})
 	for server, want := range map[string]bool{"MinIO": true, "VERSITYGW": false, "": false} {
-		s.server.Store(&server)
+		s.server.Store(&serverFacts{software: server})
 		if got := s.CanBatchDelete("a"); got != want {
 			t.Errorf("CanBatchDelete on the server %q = %v, want %v", server, got, want)
 		}

@@ -16,7 +16,7 @@ const listenTimeout = 15 * time.Second
 
 // NoStreamError is returned by Listen if the server does not offer MinIO's stream of events.
 type NoStreamError struct {
-	// Server is the response's Server header. It is "AmazonS3" for Amazon, which is not asked.
+	// Server names the server's software, if that is known. It is "AmazonS3" for Amazon, which is not asked.
 	Server string
 	// Denied is set if the server is MinIO, and the credentials lack the permission to listen.
 	Denied bool
@@ -53,7 +53,7 @@ func Listen(ctx context.Context, cfg store.Config) (io.ReadCloser, error) {
 	case !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream"):
 		// The content type identifies the stream even if a proxy replaces the Server header.
 		resp.Body.Close()
-		return nil, &NoStreamError{Server: resp.Header.Get("Server")}
+		return nil, &NoStreamError{Server: softwareOf(resp.Header)}
 	}
 	return resp.Body, nil
 }
@@ -82,8 +82,8 @@ func (s *Store) listenQuery() string {
 
 // listenError distinguishes a server without a stream from a failure that is worth a retry.
 func listenError(r *responseError, classified *store.Error) error {
-	server := r.header.Get("Server")
-	isMinIO := strings.HasPrefix(server, "MinIO")
+	server := softwareOf(r.header)
+	isMinIO := server == store.SoftwareMinIO
 	switch {
 	case isMinIO && r.code == "AccessDenied":
 		return &NoStreamError{Server: server, Denied: true}

@@ -143,6 +143,7 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 	if !unsupported && (!plainer.IsInvalid(err) || s.knowsTagging.Load()) {
 		return nil, err
 	}
+	s.refusesTagging.CompareAndSwap(false, unsupported)
 	resp, refused, err := s.exchangeDecrypting(ctx, request{op: "count tags", method: http.MethodHead, key: key})
 	switch {
 	case refused != nil && refused.isUnsupported():

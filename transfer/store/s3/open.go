@@ -52,7 +52,7 @@ type Store struct {
 	route atomic.Pointer[route]
 	// routeChecked is set once a response has confirmed the route, or would have corrected it.
 	routeChecked atomic.Bool
-	server       atomic.Pointer[string] // the Server header of the first response
+	server       atomic.Pointer[serverFacts] // nil before the first response
 
 	base   url.URL // the bucket's URL in the configured region
 	client *wire.Client
@@ -90,6 +90,8 @@ type Store struct {
 	wroteEncrypted, wroteKMS atomic.Bool
 	// customerKey holds the headers for SSE-C, or is nil.
 	customerKey http.Header
+	// refusesTagging is set once the server has rejected GetObjectTagging as unsupported.
+	refusesTagging atomic.Bool
 	// knowsTagging is set once the server has shown that it does not ignore the query "tagging".
 	knowsTagging atomic.Bool
 
@@ -355,23 +357,15 @@ func (s *Store) AssumeSingle() (key string) {
 	return key
 }
 
-// ServerName returns the Server header of the first response, or "".
-func (s *Store) ServerName() string {
-	if name := s.server.Load(); name != nil {
-		return *name
-	}
-	return ""
-}
-
 // Hides implements store.KeyHider. Only a write that hides an object could detect this behavior, so
-// it is recognized by the server's name. MinIO lists it among its limits
+// it follows from the server's software. MinIO lists it among its limits
 // (https://min.io/docs/minio/linux/operations/concepts/thresholds.html#conflicting-objects), and
 // test/interop observes it on both servers.
 func (s *Store) Hides() store.Hiding {
-	switch server := s.ServerName(); {
-	case strings.HasPrefix(server, "MinIO"):
+	switch s.Software() {
+	case store.SoftwareMinIO:
 		return store.HidesChildren
-	case strings.HasPrefix(server, "SeaweedFS"):
+	case store.SoftwareSeaweedFS:
 		return store.HidesParent
 	}
 	return store.HidesNothing

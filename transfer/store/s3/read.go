@@ -33,6 +33,9 @@ func (s *Store) head(ctx context.Context, op, key, ifMatch string) (store.Object
 		return store.Object{}, err
 	}
 	o := s.objectOf(key, resp.Header, resp.ContentLength)
+	if isImplicitFolder(s.prefix+key, o.ETag) {
+		return store.Object{}, s.classify(op, key, &responseError{status: http.StatusNotFound, header: resp.Header})
+	}
 	o.Archived = isArchived(resp.Header, o.Meta.Class)
 	return o, nil
 }

@@ -85,12 +85,6 @@ func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *respo
 	}
 }
 
-func (s *Store) noteServer(h http.Header) {
-	if s.server.Load() == nil {
-		s.server.Store(new(h.Get("Server")))
-	}
-}
-
 func (s *Store) newRequest(ctx context.Context, r request, via *route) (*http.Request, error) {
 	u := s.base
 	u.RawQuery = r.query

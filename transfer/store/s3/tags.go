@@ -18,7 +18,10 @@ const opSetTags = "set tags"
 
 // StatCountsTags implements store.TagCounter. Amazon omits the count if the caller may not read
 // tags, and many other servers always do.
-func (s *Store) StatCountsTags() bool { return s.ServerName() == "MinIO" }
+func (s *Store) StatCountsTags() bool { return s.isMinIO() }
+
+// LacksTagging serves store.LacksTagging.
+func (s *Store) LacksTagging() bool { return s.refusesTagging.Load() && !s.knowsTagging.Load() }
 
 // SetTags implements store.TagWriter
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectTagging.html).

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -39,12 +38,9 @@ const (
 // stampProbeKey is the key of the upload that CanStamp tries to start.
 const stampProbeKey = ".brigade-version-probe"
 
-// MayStamp reports whether the server is MinIO, or a proxy that hides the name of the server behind
-// it. It sends no requests.
-func (s *Store) MayStamp() bool {
-	name, _, _ := strings.Cut(s.ServerName(), "/")
-	return slices.Contains([]string{"MinIO", "nginx", "openresty", "envoy"}, name)
-}
+// MayStamp reports whether the server responds like MinIO, so that CanStamp is worth its request. It
+// sends none itself.
+func (s *Store) MayStamp() bool { return s.isMinIO() || s.serverFacts().resemblesMinIO }
 
 // CanStamp implements store.VersionStamper. It starts a multipart upload with an invalid time. A
 // server that honors stamps rejects the request and names the header. Any other server starts the
