@@ -284,6 +284,9 @@ func KeyHelps() []KeyHelp {
 				"or their present ones (`keep`). With `ask`, such keys keep the migration from finishing."},
 		{"migration.users_other_buckets", "boolean", "false", "", "true",
 			"Carry keys whose policies reach destination buckets outside the migration, or apply differently to renamed buckets."},
+		{"migration.users_root_keys", "", "ask", "", "carry",
+			"Whether access keys of the source's root user that would gain access at the destination are carried or left behind. " +
+				"With `ask`, such keys keep the migration from finishing. Keys that gain nothing are always carried."},
 		{"unsupported", "", "fail", "", "skip",
 			"What happens if one side does not support the versions, locks or tags that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},

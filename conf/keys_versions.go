@@ -23,6 +23,8 @@ func versionKeys() []key {
 		markHarmless(defaultedEnumKey("migration.users_revoked", func(j *Job) *string { return &j.Migration.UsersRevoked },
 			fsm.Ask, fsm.RevokedRestore, fsm.RevokedKeep)),
 		markHarmless(fieldKey("migration.users_other_buckets", func(j *Job) *bool { return &j.Migration.UsersOtherBuckets }, value.boolean)),
+		markHarmless(defaultedEnumKey("migration.users_root_keys", func(j *Job) *string { return &j.Migration.UsersRootKeys },
+			fsm.Ask, fsm.RootKeysCarry, fsm.RootKeysLeave)),
 		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),
 		// A pass that is resumed or retried must not mix two points in time.
 		markIdentity(fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime)),

@@ -145,6 +145,7 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 
 		Users: j.Migration.Users, UsersExclude: j.Migration.UsersExclude,
 		UsersRevoked: j.Migration.UsersRevoked, UsersOtherBuckets: j.Migration.UsersOtherBuckets,
+		UsersRootKeys: j.Migration.UsersRootKeys,
 	}
 }
 

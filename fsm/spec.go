@@ -99,6 +99,8 @@ type MigrationSpec struct {
 	UsersRevoked string `json:"users_revoked,omitempty" level:"4"`
 	// UsersOtherBuckets accepts policies that reach other buckets at the destination than at the source.
 	UsersOtherBuckets bool `json:"users_other_buckets,omitempty" level:"4"`
+	// UsersRootKeys is RootKeysCarry, RootKeysLeave or "".
+	UsersRootKeys string `json:"users_root_keys,omitempty" level:"5"`
 }
 
 // Side is a source or destination.

@@ -14,6 +14,7 @@ const (
 	SettingQuota         = "quota"        // MinIO's limit on the size of a bucket
 	SettingTiers         = "tiers"        // the storage tiers of a MinIO server
 	SettingPublicACL     = "public_acl"   // set if the bucket's ACL gives anyone access
+	SettingLocalName     = "local_name"   // set if only the job's key finds the bucket by its name
 	SettingBlocksSSEC    = "blocks_sse_c" // set if the bucket rejects encryption with customer-provided keys
 )
 

@@ -1,9 +1,18 @@
 package fsm
 
+import "strings"
+
 // The values of MigrationSpec.UsersRevoked. With "", a migration does not finish until one is chosen.
 const (
 	RevokedRestore = "restore" // install the rights that keys had before they lost write access
 	RevokedKeep    = "keep"    // install their present rights
+)
+
+// The values of MigrationSpec.UsersRootKeys, which concerns the access keys of the source's root user that
+// would gain access at the destination. With "", such keys keep a migration from finishing.
+const (
+	RootKeysCarry = "carry"
+	RootKeysLeave = "leave"
 )
 
 // MaxUsersBaseline is the maximum length of Users.Baseline in bytes.
@@ -27,6 +36,12 @@ type Users struct {
 	Revoked  string `json:"revoked,omitempty" level:"4"`  // keys carried without their earlier write access
 	Restored string `json:"restored,omitempty" level:"4"` // keys carried with their earlier rights
 	Extra    string `json:"extra,omitempty" level:"4"`    // keys with access that only the destination has
+	// NoAccess names the keys that cannot use their buckets at a destination that lacks the admin API.
+	NoAccess string `json:"no_access,omitempty" level:"5"`
+	// RootKeys names the keys that wait for MigrationSpec.UsersRootKeys, with the access that each would gain.
+	RootKeys string `json:"root_keys,omitempty" level:"5"`
+	// Expiry warns after the switch that carried keys may stay valid for too long.
+	Expiry string `json:"expiry,omitempty" level:"5"`
 	// Problem describes what keeps the migration from finishing, and the remedies. Advice holds those that
 	// are assignments of job keys.
 	Problem string   `json:"problem,omitempty" level:"4"`
@@ -38,6 +53,23 @@ type Users struct {
 	// the latest installation. Only SetUsers changes them.
 	Pending []byte `json:"pending,omitempty" level:"4"`
 	Created []byte `json:"created,omitempty" level:"4"`
+}
+
+// AtLevel returns the record in the form that a feature level can store, which is nil below level 4.
+// u may be nil.
+func (u *Users) AtLevel(level int) *Users {
+	switch {
+	case u == nil || level < 4:
+		return nil
+	case level >= 5:
+		return u
+	}
+	older := *u
+	if u.Expiry != "" {
+		older.Left = strings.TrimPrefix(u.Left+"; "+u.Expiry, "; ")
+	}
+	older.NoAccess, older.RootKeys, older.Expiry = "", "", "" // Left and Problem name those keys too.
+	return &older
 }
 
 // CarriesUsers returns the job's MigrationSpec.Users, which applies only to a parent.

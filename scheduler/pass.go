@@ -238,9 +238,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		return nil
 	case passed != nil && job.IsParent():
 		listing := *cmp.Or(passed.Listing, &protocol.BucketListing{})
-		if state.Level() < 4 {
-			listing.Users = nil
-		}
+		listing.Users = listing.Users.AtLevel(state.Level())
 		return ctl.parents.command(ctx, job, listing, stamp)
 	case passed != nil && job.State != fsm.Running:
 		start := fsm.StartPass{

@@ -85,9 +85,9 @@ func oldestActiveUpload(ctx context.Context, bucket *s3.Store, maxAge time.Durat
 func (a *Env) whyUploadsAreUnlisted(ctx context.Context, source *Side) string {
 	ctx, cancel := context.WithTimeout(ctx, serverInfoTimeout)
 	defer cancel()
-	admin, closeStore := a.openAdmin(ctx, source)
-	defer closeStore()
-	body, err := admin(ctx, store.AdminRequest{Path: "info", Action: "admin:ServerInfo"})
+	server := a.openServer(ctx, source)
+	defer server.close()
+	body, err := server.callAdmin(ctx, store.AdminRequest{Path: "info", Action: "admin:ServerInfo"})
 	var info struct{ Servers []struct{ Version string } }
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):

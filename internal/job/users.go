@@ -45,7 +45,13 @@ func (a *Env) InstallUsers(ctx context.Context, host Host, j *fsm.Job, children 
 	defer closeStores()
 	return users.Install(ctx, cfg, func(u fsm.Users) error {
 		u.Attempt = j.Attempt.Began
-		return propose(ctx, fsm.SetUsers{Job: j.ID, Nonce: j.Nonce, Revision: j.Revision, Users: u})
+		command := fsm.SetUsers{Job: j.ID, Nonce: j.Nonce, Revision: j.Revision, Users: u}
+		err := propose(ctx, command)
+		if errors.Is(err, fsm.ErrLevel) { // The cluster is being upgraded.
+			command.Users = *u.AtLevel(4)
+			return propose(ctx, command)
+		}
+		return err
 	})
 }
 
@@ -57,33 +63,56 @@ func (a *Env) usersConfig(ctx context.Context, s Sides, spec fsm.Spec, opts User
 	if j := opts.Stored; j != nil && j.Users != nil {
 		cfg.Stored, cfg.Switched = *j.Users, j.Users.Ever && j.Cutover().Ready != 0 && !opts.Released
 	}
-	var closeSource, closeDestination func()
-	cfg.Source, closeSource = a.openAdmin(ctx, s.Source)
-	cfg.Destination, closeDestination = a.openAdmin(ctx, s.Destination)
-	return cfg, func() { closeSource(); closeDestination() }
+	source, destination := a.openServer(ctx, s.Source), a.openServer(ctx, s.Destination)
+	cfg.Source, cfg.Destination = source.callAdmin, destination.callAdmin
+	cfg.TrySource, cfg.TryDestination = source.tryKey, destination.tryKey
+	return cfg, func() { source.close(); destination.close() }
 }
 
-// openAdmin opens the admin API of a whole server. If that fails, every request returns the error.
-func (a *Env) openAdmin(ctx context.Context, s *Side) (_ users.Server, closeStore func()) {
-	var st store.Destination
-	var err error
-	closeStore = func() {}
-	if s.At.Scheme == "s3" {
-		cfg := s.InBucket(anyBucket, "").Config()
-		cfg.Concurrency, cfg.Endpoint = users.Concurrency, s.endpoint()
-		if st, err = a.openStore(ctx, cfg); err == nil {
-			closeStore = func() { _ = st.Close() } // no object was written
-		}
+// serverClient sends and retries the requests that concern a whole server.
+type serverClient struct {
+	env   *Env
+	store store.Destination // nil unless the server has the S3 API
+	err   error             // the error of opening the store, which every request returns
+}
+
+func (a *Env) openServer(ctx context.Context, s *Side) serverClient {
+	if s.At.Scheme != "s3" {
+		return serverClient{}
 	}
-	return func(ctx context.Context, r store.AdminRequest) (body []byte, _ error) {
-		caller, ok := st.(store.AdminCaller)
-		if err != nil || !ok {
-			return nil, cmp.Or(err, errors.ErrUnsupported)
-		}
-		failure := a.retry(ctx, func() (err error) {
-			body, err = caller.CallAdmin(ctx, r)
+	cfg := s.InBucket(anyBucket, "").Config()
+	cfg.Concurrency, cfg.Endpoint = users.Concurrency, s.endpoint()
+	opened, err := a.openStore(ctx, cfg)
+	if err != nil {
+		return serverClient{err: err}
+	}
+	return serverClient{env: a, store: opened}
+}
+
+func (c serverClient) close() {
+	if c.store != nil {
+		_ = c.store.Close() // no object was written
+	}
+}
+
+func (c serverClient) callAdmin(ctx context.Context, r store.AdminRequest) (body []byte, err error) {
+	caller, ok := c.store.(store.AdminCaller)
+	if !ok {
+		return nil, cmp.Or(c.err, errors.ErrUnsupported)
+	}
+	err = c.env.retry(ctx, func() (err error) {
+		body, err = caller.CallAdmin(ctx, r)
+		return err
+	})
+	return body, err
+}
+
+func (c serverClient) tryKey(ctx context.Context, trial store.KeyTrial) (result store.KeyResult) {
+	if tester, ok := c.store.(store.AccessTester); ok {
+		_ = c.env.retry(ctx, func() (err error) { // A failed trial is inconclusive.
+			result, err = tester.TryKey(ctx, trial)
 			return err
 		})
-		return body, failure
-	}, closeStore
+	}
+	return result
 }

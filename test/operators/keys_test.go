@@ -169,6 +169,7 @@ var leftOut = map[string]string{
 
 	"migration.users":               noAdminAPI,
 	"migration.users_exclude":       noAdminAPI,
+	"migration.users_root_keys":     noAdminAPI,
 	"migration.users_revoked":       noAdminAPI,
 	"migration.users_other_buckets": noAdminAPI,
 }

@@ -201,6 +201,12 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	} else if answered {
 		return a.migrate(ctx, f, j)
 	}
+	if a.asksAboutRootKeys(f, p.Users) {
+		if err := a.askAboutRootKeys(ctx, j, p.Users); err != nil {
+			return err
+		}
+		return a.migrate(ctx, f, j)
+	}
 	if err := a.checkUsers(f, p.Users); err != nil {
 		return err
 	}

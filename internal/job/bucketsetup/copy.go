@@ -357,6 +357,9 @@ func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.Bucke
 		if interrupts(err) || store.IsDenied(err) || fixable || old.IsSet() {
 			return c.failed(rejected, err)
 		}
+		if store.StatusOf(err) == http.StatusNotImplemented {
+			return c.unsupported(reasonOf(leftbehind.ReasonNotImplemented, err)), nil
+		}
 		return c.unsupported(reasonOf(rejected, err)), nil
 	}
 	got, err := c.readBack(ctx, old)

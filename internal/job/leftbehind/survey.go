@@ -54,6 +54,9 @@ func (b *builder) addUncopied(source, destination map[string]fsm.Fact) {
 	case source[acl] == fsm.FactAbsent && published && !b.Survey.Source.Public:
 		b.add(client.Leftover{Code: CodePublicACL, Cause: CauseOnlyDestination})
 	}
+	if destination[fsm.SettingLocalName] == fsm.FactSet {
+		b.add(client.Leftover{Code: codeBucketNames, Cause: CauseNoAccess})
+	}
 	// No request shows whether applications will send their own keys, and few do.
 	if destination[fsm.SettingBlocksSSEC] == fsm.FactSet && source[fsm.SettingBlocksSSEC] != fsm.FactSet && b.Bucket != "" {
 		b.add(client.Leftover{Code: codeCustomerKeys, Cause: CauseUnknown})

@@ -39,6 +39,8 @@ const (
 	CodeUsers  = "server.users"
 	CodeQuotas = "server.quotas"
 	CodeTiers  = "server.tiers"
+
+	codeBucketNames = "server.bucket_names"
 )
 
 // The causes of client.Leftover. Scripts rely on them.
@@ -59,6 +61,7 @@ const (
 	CauseRetained        = "retained"          // the destination holds data that the source no longer has
 	CauseLeftInForce     = "left_in_force"     // the job wrote a rule, and no longer keeps it up to date
 	CauseStopsWrites     = "stops_writes"      // the source's policy has been changed to take write access away
+	CauseNoAccess        = "no_access"         // applications cannot use the destination yet
 	CauseDeniesWrites    = "denies_writes"     // the installed policy denies someone all writes
 
 	// The following causes withhold a rule that would do more than it does at the source.
@@ -139,6 +142,8 @@ var properties = map[string]struct {
 	CodeUsers:  {name: text{"users, access keys and their policies", "用户、访问密钥及其策略"}},
 	CodeQuotas: {name: text{"quotas", "配额"}},
 	CodeTiers:  {name: text{"storage tiers", "存储分层"}},
+
+	codeBucketNames: {name: text{"access for other keys", "其他密钥的访问权限"}},
 }
 
 var setByHand = text{"set it at the destination yourself", "请在目标端手动设置"}
@@ -194,6 +199,13 @@ var causes = map[string]struct{ reason, remedy text }{
 	CausePending: {
 		text{"waits for the last pass", "等待最后一轮"},
 		text{"the last pass, or the final comparison of a cutover, installs it", "将由最后一轮或割接的最终比较写入"},
+	},
+	CauseNoAccess: {
+		text{"on Garage, only Brigade's key sees the buckets that it creates", "在 Garage 上，只有 Brigade 的密钥能看到它创建的存储桶"},
+		text{
+			"name each bucket with `garage bucket alias`, and grant access with `garage bucket allow`",
+			"请用 `garage bucket alias` 为每个存储桶命名，并用 `garage bucket allow` 授权",
+		},
 	},
 	CauseAdapted: {text{"copied with a change", "复制时有所调整"}, text{"check that the change suits you", "请确认该调整符合需要"}},
 	CauseDiffers: {text{"differs from the source's", "与源端不同"}, setByHand},
@@ -314,6 +326,9 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 // Reason returns the text that the state stores as the reason of a setting that was not copied.
 func Reason(cause string) string { return causes[cause].reason.en }
 
+// ReasonNotImplemented starts the stored reason of a setting that the destination has rejected with status 501.
+const ReasonNotImplemented = "the destination does not implement it"
+
 // storedReasons maps the start of a stored reason to its cause. Earlier releases stored some of these
 // texts, so none can be removed.
 var storedReasons = []struct {
@@ -335,6 +350,7 @@ var storedReasons = []struct {
 	{"it was changed during the migration", CauseStopsWrites, false},
 	{"servers differ on whether", CauseServersDiffer, false},
 	{"the job copies to another prefix", CauseOtherPrefix, false},
+	{ReasonNotImplemented, CauseUnsupported, true},
 	{"not supported for", CauseUnsupported, true},
 	{"the destination accepted it, but", CauseUnsupported, true},
 	{"cannot read it at the destination", CauseFailed, true}, // The source is known to have it.

@@ -1,15 +1,9 @@
 package leftbehind
 
 import (
-	"strings"
-
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 )
-
-// ExpirySeparator ends the names in fsm.Users.Left if a warning about the expiry dates of carried keys
-// follows them. The names contain only printable characters.
-const ExpirySeparator = "\n"
 
 // usersCauses replaces the texts of causes for CodeUsers.
 var usersCauses = map[string]struct{ reason, remedy text }{
@@ -20,6 +14,10 @@ var usersCauses = map[string]struct{ reason, remedy text }{
 	CauseUnsupported: {
 		text{"the destination lacks MinIO's admin API", "目标端没有 MinIO 的管理 API"},
 		text{"create the ones that you need at the destination", "请按需在目标端手动创建"},
+	},
+	CauseNoAccess: {
+		text{"these keys cannot use their buckets at the destination yet", "这些密钥在目标端还无法使用各自的存储桶"},
+		text{"grant the access there, or give the applications new keys, before you switch", "请在切换前于目标端授权，或为应用换用新密钥"},
 	},
 	CauseManual: {text{"these are not carried", "以下各项不会迁移"}, causes[CauseManual].remedy},
 	CauseDiffers: {
@@ -74,9 +72,8 @@ func usersEntries(spec *fsm.Spec, facts []Facts) (list []client.Leftover) {
 	case u.Unsupported:
 		left = CauseUnsupported
 	}
-	names, expiry, _ := strings.Cut(u.Left, ExpirySeparator)
 	for cause, detail := range map[string]string{
-		left: names, CauseDiffers: expiry, CausePending: u.Missing, CauseFailed: u.Problem,
+		left: u.Left, CauseDiffers: u.Expiry, CauseNoAccess: u.NoAccess, CausePending: u.Missing, CauseFailed: u.Problem,
 		CauseStopsWrites: u.Revoked, CauseAdapted: u.Restored, CauseOnlyDestination: u.Extra,
 	} {
 		if detail != "" {

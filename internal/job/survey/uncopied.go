@@ -24,19 +24,28 @@ func (p Pair) uncopied(ctx context.Context, spec *fsm.Spec) (source, destination
 	if !p.Source.Handles(fsm.SettingNotifications) {
 		source[fsm.SettingNotifications], source[fsm.SettingReplication] = fsm.FactUnknown, fsm.FactUnknown
 	}
-	if !isMinIO(p.Source.store) {
+	migrates := spec.Buckets.LateSettings == fsm.LateAtCutover
+	if migrates && p.Destination.hasLocalName(ctx) {
+		destination[fsm.SettingLocalName] = fsm.FactSet
+	}
+	parent, _, wholeServer := strings.Cut(spec.ID, fsm.ChildSeparator)
+	thorough := migrates && wholeServer
+	if !p.Source.mayHaveAdminAPI(thorough) {
+		return source, destination, nil
+	}
+	quota := p.Source.quota(ctx, from.Bucket)
+	if quota == fsm.FactUnknown && store.SoftwareOf(p.Source.store) == "" {
 		return source, destination, nil
 	}
 	to, _ := store.Parse(spec.Destination.URL) // The store is open.
-	source[fsm.SettingQuota] = p.Source.quota(ctx, from.Bucket)
-	if source[fsm.SettingQuota] == fsm.FactSet && isMinIO(p.Destination.store) {
+	source[fsm.SettingQuota] = quota
+	if quota == fsm.FactSet && p.Destination.mayHaveAdminAPI(thorough) {
 		destination[fsm.SettingQuota] = p.Destination.quota(ctx, to.Bucket)
 	}
-	parent, _, wholeServer := strings.Cut(spec.ID, fsm.ChildSeparator)
 	if wholeServer {
 		source[fsm.SettingTiers], tiers = p.Source.tiers(ctx, parent+" from "+from.Endpoint())
 	}
-	if len(tiers) > 0 && isMinIO(p.Destination.store) {
+	if len(tiers) > 0 && p.Destination.mayHaveAdminAPI(thorough) {
 		_, present := p.Destination.tiers(ctx, parent+" to "+to.Endpoint())
 		tiers = slices.DeleteFunc(slices.Clone(tiers), func(name string) bool { return slices.Contains(present, name) })
 		if len(tiers) == 0 {
@@ -85,10 +94,21 @@ func (b *Bucket) quota(ctx context.Context, name string) fsm.Fact {
 	})
 }
 
-// isMinIO reports whether a store's server has named itself MinIO.
-func isMinIO(s store.Source) bool {
-	named, ok := s.(interface{ ServerName() string })
-	return ok && strings.HasPrefix(named.ServerName(), "MinIO")
+// mayHaveAdminAPI reports whether to try MinIO's admin API. Only a thorough survey spends a request on
+// a server whose software is unknown.
+func (b *Bucket) mayHaveAdminAPI(thorough bool) bool {
+	software := store.SoftwareOf(b.store)
+	return software == store.SoftwareMinIO || software == "" && thorough
+}
+
+// hasLocalName reports whether other keys than the job's are known not to find the bucket.
+func (b *Bucket) hasLocalName(ctx context.Context) bool {
+	tester, ok := b.store.(store.AccessTester)
+	if !ok {
+		return false
+	}
+	local, err := tester.HasLocalName(ctx)
+	return err == nil && local
 }
 
 // callAdmin decodes the response to an admin request into doc.

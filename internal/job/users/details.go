@@ -104,8 +104,9 @@ func (s Server) addDates(ctx context.Context, d *directory, needed func(name str
 // addDates completes both exports for the service accounts that may be carried.
 func (c *comparison) addDates(ctx context.Context) error {
 	mayBeCarried := func(name string) bool {
-		owner := c.source.Keys[name].Parent
-		return c.source.has(owner) && !c.excludes(owner) && !c.excludes(name)
+		k := c.source.Keys[name]
+		hasOwner := k.OfRoot || c.source.has(k.Parent)
+		return hasOwner && !c.excludes(k.Parent) && !c.excludes(name)
 	}
 	if err := c.Source.addDates(ctx, c.source, mayBeCarried); err != nil {
 		return fmt.Errorf("source: %w", err)

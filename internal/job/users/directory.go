@@ -22,10 +22,11 @@ type directory struct {
 	Groups   map[string]group
 	Policies map[string]policy
 
-	external []string        // the names that have policies but no user or group, as with LDAP
-	dangling map[string]bool // the policies that are attached to a name but do not exist
-	abridged []string        // the service accounts whose expiry dates and labels the export omits
-	lacks    string          // a field that decides about access, and that some entry omits; "" for none
+	external  []string        // the names that have policies but no user or group, as with LDAP
+	dangling  map[string]bool // the policies that are attached to a name but do not exist
+	federated map[string]bool // the owners of service accounts that came from an identity provider
+	abridged  []string        // the service accounts whose expiry dates and labels the export omits
+	lacks     string          // a field that decides about access, and that some entry omits; "" for none
 }
 
 // key is a user or a service account.
@@ -33,6 +34,7 @@ type key struct {
 	Disabled bool      `json:",omitempty"`
 	Policies []string  `json:",omitempty"` // of a user, sorted
 	Parent   string    `json:",omitempty"` // the owner of a service account; "" for a user
+	OfRoot   bool      `json:",omitempty"` // Parent is the root user; set only for keys of the source
 	Inline   policy    `json:",omitempty"` // limits a service account; "" if it has the rights of its parent
 	Expires  time.Time `json:",omitzero"`
 
@@ -44,6 +46,12 @@ func (k *key) equals(other key) bool {
 	return k.secret == other.secret && k.Disabled == other.Disabled && k.Parent == other.Parent &&
 		k.Inline == other.Inline && k.Expires.Equal(other.Expires) && slices.Equal(k.Policies, other.Policies)
 }
+
+// expiresSoon reports whether the key has expired, or expires too soon to be created.
+func (k *key) expiresSoon() bool { return !k.Expires.IsZero() && time.Until(k.Expires) < minLifetime }
+
+// isDisabledAccount reports whether k is a disabled service account, which an import would enable.
+func (k *key) isDisabledAccount() bool { return k.Parent != "" && k.Disabled }
 
 type group struct {
 	Disabled bool     `json:",omitempty"`
@@ -108,6 +116,7 @@ type archivedKey struct {
 	Name          string          `json:"name,omitempty"`
 	Description   string          `json:"description,omitempty"`
 	Expiration    *time.Time      `json:"expiration,omitzero"`
+	Claims        map[string]any  `json:"claims,omitempty"`
 }
 
 type archivedGroup struct {
@@ -180,7 +189,7 @@ func parse(data []byte) (*directory, error) {
 		return nil, err
 	}
 	d := newDirectory()
-	d.lacks = a.missingField()
+	d.lacks, d.federated = a.missingField(), map[string]bool{}
 	for name, text := range a.policies {
 		d.Policies[name] = canonical(text)
 	}
@@ -196,6 +205,9 @@ func parse(data []byte) (*directory, error) {
 		k := key{
 			Disabled: off(s.Status), Parent: s.Parent, Inline: canonical(s.SessionPolicy),
 			secret: s.SecretKey, title: s.Name, description: s.Description,
+		}
+		if s.Claims["sub"] != nil || s.Claims["roleArn"] != nil || s.Claims["ldapUser"] != nil {
+			d.federated[s.Parent] = true
 		}
 		if s.Expiration == nil {
 			d.abridged = append(d.abridged, name)
@@ -246,7 +258,7 @@ func (d *directory) pack() ([]byte, error) {
 			a.users[name] = archivedKey{SecretKey: k.secret, Status: status[k.Disabled]}
 			a.userMaps[name] = mapping{strings.Join(k.Policies, ",")}
 		} else {
-			account := archivedKey{k.secret, status[k.Disabled], name, k.Parent, json.RawMessage(k.Inline), k.title, k.description, nil}
+			account := archivedKey{k.secret, status[k.Disabled], name, k.Parent, json.RawMessage(k.Inline), k.title, k.description, nil, nil}
 			if !k.Expires.IsZero() {
 				account.Expiration = &k.Expires
 			}

@@ -3,6 +3,7 @@ package users
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -81,10 +82,48 @@ func (c *comparison) write(ctx context.Context) error {
 	if err := c.confirm(ctx, rules); err != nil {
 		return err
 	}
-	if err := c.Destination.load(ctx, keys); err != nil {
+	if err := c.Destination.loadKeys(ctx, keys); err != nil {
 		return err
 	}
 	return c.confirm(ctx, keys)
+}
+
+// loadKeys is like load, but keeps service accounts disabled. An import enables them, so they get a random
+// secret at first. One update then sets both the status and the real secret.
+func (s Server) loadKeys(ctx context.Context, d *directory) error {
+	imported := d.clone()
+	var disabled []string
+	for name, k := range d.Keys {
+		if k.isDisabledAccount() {
+			k.secret, k.Disabled = rand.Text(), false
+			imported.Keys[name], disabled = k, append(disabled, name)
+		}
+	}
+	if err := s.load(ctx, imported); err != nil {
+		return err
+	}
+	for _, name := range disabled {
+		if err := s.disableAccount(ctx, name, d.Keys[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s Server) disableAccount(ctx context.Context, name string, k key) error {
+	body, err := json.Marshal(struct {
+		Status string          `json:"newStatus"`
+		Secret string          `json:"newSecretKey"`
+		Policy json.RawMessage `json:"newPolicy,omitempty"` // An update without it would remove the policy.
+	}{"off", k.secret, json.RawMessage(k.Inline)})
+	if err != nil {
+		return fmt.Errorf("cannot encode the key %q", name)
+	}
+	_, err = s(ctx, store.AdminRequest{
+		Method: http.MethodPost, Path: "update-service-account", Query: url.Values{"accessKey": {name}},
+		Body: body, Action: "admin:UpdateServiceAccount",
+	})
+	return err
 }
 
 func (s Server) load(ctx context.Context, d *directory) error {

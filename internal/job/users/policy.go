@@ -9,6 +9,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // This file reads policies only to decide what to ask the operator. The servers decide about access.
@@ -96,8 +99,23 @@ type rights struct {
 	disabledGroups []string      // MinIO denies their members everything
 }
 
+// rootRights returns the rights of an enabled key of root, whatever that user's name is.
+func rootRights(inline policy) rights {
+	r := rights{user: "*", layers: [][]statement{{{Effect: "Allow", Action: []string{"*"}}}}}
+	if inline != "" {
+		r.layers = append(r.layers, inline.statements())
+	}
+	return r
+}
+
 func (d *directory) rightsOf(name string) (r rights) {
 	k, exists := d.Keys[name]
+	switch {
+	case k.OfRoot && k.Disabled:
+		return r
+	case k.OfRoot:
+		return rootRights(k.Inline)
+	}
 	r.user = cmp.Or(k.Parent, name)
 	owner := d.Keys[r.user]
 	if !exists || k.Disabled || owner.Disabled {
@@ -181,4 +199,24 @@ func (r rights) reach(bucket string) (matches []bool, reaches bool) {
 		reaches = reaches && allows
 	}
 	return matches, reaches
+}
+
+// reachedAmong returns the names of the buckets to which the key may have access.
+func (r rights) reachedAmong(buckets []store.Bucket) (names []string) {
+	for _, b := range buckets {
+		if _, reaches := r.reach(b.Name); reaches {
+			names = append(names, b.Name)
+		}
+	}
+	return names
+}
+
+// changesWithName reports whether the key's policies treat a bucket differently under its new name.
+func (r rights) changesWithName(p fsm.BucketPair) bool {
+	if p.Source == p.Destination {
+		return false
+	}
+	before, had := r.reach(p.Source)
+	after, has := r.reach(p.Destination)
+	return (had || has) && !slices.Equal(before, after)
 }

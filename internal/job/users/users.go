@@ -21,7 +21,6 @@ import (
 	"unicode"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -51,6 +50,8 @@ type Config struct {
 	Buckets []fsm.BucketPair // the buckets of the migration
 	// ListBuckets lists the buckets of the destination.
 	ListBuckets func(context.Context) ([]store.Bucket, error)
+	// TrySource and TryDestination are used if the destination lacks the admin API.
+	TrySource, TryDestination Tester
 }
 
 // comparison is the result of comparing the two servers.
@@ -58,9 +59,11 @@ type comparison struct {
 	Config
 	found         fsm.Users
 	source, there *directory
-	want          *directory // what the destination should have
-	missing       *directory // the part of want that must be written
-	left          []string   // describes the identities that are not carried
+	want          *directory   // what the destination should have
+	missing       *directory   // the part of want that must be written
+	left          []string     // describes the identities that are not carried
+	sourceRoot    string       // the name of the source's root user; "" unless it has keys
+	around        surroundings // zero unless keys of root may be carried
 	problems      []string
 	outliving     []string // the keys that expire at the source, but later or never at the destination
 	alert         string   // a problem with expiry dates, which is listed even after the switch; "" for none
@@ -87,17 +90,25 @@ func compare(ctx context.Context, cfg Config) *comparison {
 		}
 		return c
 	}
+	if err := c.markRootKeys(ctx); err != nil && c.Spec.Users {
+		c.fail("identify the source's root user", err)
+		return c
+	}
 	var datesErr error
 	if c.Spec.Users {
 		c.there, err = c.Destination.export(ctx)
 		c.found.Unsupported = errors.Is(err, errors.ErrUnsupported)
 		if err == nil {
 			datesErr = c.addDates(ctx) // The baseline needs them to distinguish an expiry from a removal.
+			err = c.surveyForRootKeys(ctx)
 		}
 	}
 	base := decodeBaseline(c.Stored.Baseline).next(c.source, c.Spec.UsersRevoked == fsm.RevokedKeep)
 	c.found.Baseline = base.encode()
 	switch {
+	case c.found.Unsupported && !c.Plan:
+		c.tryKeys(ctx, base)
+		c.leaveExternal()
 	case !c.Spec.Users || c.found.Unsupported:
 		for name := range c.source.Keys {
 			c.left = append(c.left, c.source.describe(name))
@@ -133,15 +144,11 @@ func (c *comparison) result() fsm.Users {
 	}
 	u.Missing, u.Left = list(carried, maxList), list(c.left, maxList)
 	u.Problem = strings.Join(c.problems, "; ")
-	alerts := c.Switched && c.alert != ""
-	if alerts {
-		u.Left = list(c.left, maxList-len(c.alert))
+	if c.Switched && c.alert != "" {
+		u.Left, u.Expiry = list(c.left, maxList-len(c.alert)), c.alert
 	}
 	if c.Switched && u.Missing != "" {
 		u.Left, u.Missing = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(carried, maxProblemList), "; "), ""
-	}
-	if alerts {
-		u.Left += leftbehind.ExpirySeparator + c.alert
 	}
 	if c.Switched { // The record of the installation stays as it is.
 		u.Keys, u.Revoked, u.Restored, u.Problem, u.Advice = c.Stored.Keys, c.Stored.Revoked, c.Stored.Restored, "", nil
@@ -189,12 +196,15 @@ func (c *comparison) choose(base baseline) {
 	for name, k := range from.Keys {
 		other, exists := c.there.Keys[name]
 		owner, owned := from.Keys[k.Parent]
+		hasOwner := k.OfRoot || owned && owner.Parent == ""
 		var why string
 		switch {
 		case c.excludes(name) || c.excludes(k.Parent):
 			why = "excluded"
-		case k.Parent != "" && (!owned || owner.Parent != ""):
-			why = "its owner is root, or an LDAP or OpenID identity"
+		case name == siteReplicator:
+			why = "it belongs to site replication"
+		case k.Parent != "" && !hasOwner:
+			why = "its owner is an LDAP or OpenID identity, or cannot sign in"
 		case !sameRights(base.directory, c.source, name):
 			revoked = append(revoked, name)
 		}
@@ -203,9 +213,9 @@ func (c *comparison) choose(base baseline) {
 			delete(c.want.Keys, name)
 			continue
 		case why != "" || exists: // findClashes compares an existing key.
-		case k.Parent != "" && k.Disabled:
+		case k.isDisabledAccount() && !(k.OfRoot && c.around.root.own): // The job may edit its own account's keys.
 			why = "an import would enable it"
-		case !k.Expires.IsZero() && time.Until(k.Expires) < minLifetime:
+		case k.expiresSoon():
 			why = "it expires within minutes"
 		}
 		if why != "" {
@@ -213,6 +223,7 @@ func (c *comparison) choose(base baseline) {
 			c.left = append(c.left, from.describe(name)+": "+why)
 		}
 	}
+	c.chooseRootKeys()
 	c.leaveExternal()
 	c.nameRevoked(base, revoked)
 	if c.found.Baseline == nil {
@@ -295,6 +306,8 @@ func (c *comparison) findClashes() {
 			clash("key", name, "the name has policies or keys")
 		case !exists:
 			c.missing.Keys[name] = k
+		case k.isDisabledAccount() && !other.Disabled && contains(c.Stored.Pending, "key", name): // See loadKeys.
+			c.missing.Keys[name] = k
 		case other.secret != k.secret:
 			clash("key", name, "another secret")
 		case outlives(other.Expires, k.Expires):
@@ -346,27 +359,16 @@ func (c *comparison) checkReach(ctx context.Context) error {
 	if c.Spec.UsersOtherBuckets || len(c.missing.Keys) == 0 {
 		return nil
 	}
-	others, err := c.ListBuckets(ctx)
-	others = slices.DeleteFunc(others, func(b store.Bucket) bool {
-		return slices.ContainsFunc(c.Buckets, func(p fsm.BucketPair) bool { return p.Destination == b.Name })
-	})
+	others, err := c.otherBuckets(ctx)
 	var names []string
-	for name := range c.missing.Keys {
+	for name, k := range c.missing.Keys {
+		if k.OfRoot { // chooseRootKeys has decided.
+			continue
+		}
 		r := c.want.rightsOf(name)
-		other := slices.IndexFunc(others, func(b store.Bucket) bool {
-			_, reaches := r.reach(b.Name)
-			return reaches
-		})
-		renamed := slices.IndexFunc(c.Buckets, func(p fsm.BucketPair) bool {
-			if p.Source == p.Destination {
-				return false
-			}
-			before, had := r.reach(p.Source)
-			after, has := r.reach(p.Destination)
-			return (had || has) && !slices.Equal(before, after)
-		})
-		if other >= 0 {
-			names = append(names, name+" ("+others[other].Name+")")
+		renamed := slices.IndexFunc(c.Buckets, r.changesWithName)
+		if reached := r.reachedAmong(others); reached != nil {
+			names = append(names, name+" ("+reached[0]+")")
 		} else if renamed >= 0 {
 			names = append(names, name+" ("+c.Buckets[renamed].Source+" becomes "+c.Buckets[renamed].Destination+")")
 		}
@@ -374,6 +376,14 @@ func (c *comparison) checkReach(ctx context.Context) error {
 	c.refuse(names, "policies would reach buckets outside this migration, or apply differently to renamed ones: %s; accept that "+
 		"with migration.users_other_buckets=true, or list the users in migration.users_exclude", "migration.users_other_buckets=true")
 	return err
+}
+
+// otherBuckets returns the destination's buckets outside the migration.
+func (c *comparison) otherBuckets(ctx context.Context) ([]store.Bucket, error) {
+	all, err := c.ListBuckets(ctx)
+	return slices.DeleteFunc(all, func(b store.Bucket) bool {
+		return slices.ContainsFunc(c.Buckets, func(p fsm.BucketPair) bool { return p.Destination == b.Name })
+	}), err
 }
 
 // list joins sorted names, and counts those that do not fit in limit bytes. It replaces the characters that

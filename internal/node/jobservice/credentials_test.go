@@ -202,7 +202,8 @@ func TestJobKeysAreJudged(t *testing.T) {
 	directs = append(directs, "buckets.include", "buckets.exclude", "buckets.rename") // see widenedSelection
 	directs = append(directs, "watch.queue")                                          // see ChangedCredentialTarget
 	// See checkMayCarryUsers.
-	directs = append(directs, "migration.users", "migration.users_exclude", "migration.users_revoked", "migration.users_other_buckets")
+	directs = append(directs, "migration.users", "migration.users_exclude", "migration.users_revoked", "migration.users_other_buckets",
+		"migration.users_root_keys")
 	harmless := []string{
 		"id", "type", "filter.include", "filter.exclude", "filter.since", "filter.min_size", "compare", "verify", "verify_until", "task.objects", "task.bytes",
 		"preserve.metadata", "preserve.tags", "preserve.acl", "preserve.storage_class", "preserve.encryption", "preserve.mtime", "preserve.md5",

@@ -97,12 +97,12 @@ func TestApplicationChangesOnlyTheAddress(t *testing.T) {
 	worksAt := startApplication(t, from)
 	output.Contains(t, "the plan without --users", migrate(b, exitcode.OK, "--dry-run"), "app (photos)", "member (group team: photos)", "add --users")
 	output.Contains(t, "the plan", migrate(b, exitcode.OK, "--users", "--dry-run"),
-		"app-key (key of app)", "app-off (key of app, disabled): an import would enable it", "its owner is root")
+		"app-key (key of app)", "app-off (key of app, disabled): an import would enable it", "root-key (key of ")
 	migrate(b, exitcode.OK, "--users", "--dump", "headers")
 	to.wantAccess(map[string]string{"app": "", "app-key": ""})
 
-	output.Contains(t, "migrate --final", finish(b, exitcode.OK, "--dump", "headers"), "safe to switch", "both servers before the switch: 10 access keys", "import-iam")
-	output.Contains(t, "the report", readReport(b), "10 access keys verified on both servers")
+	output.Contains(t, "migrate --final", finish(b, exitcode.OK, "--dump", "headers"), "safe to switch", "both servers before the switch: 11 access keys", "import-iam")
+	output.Contains(t, "the report", readReport(b), "11 access keys verified on both servers")
 	to.wantAccess(access)
 	worksAt(to)
 
@@ -143,6 +143,7 @@ func cutOverOnANode(t *testing.T, assignment string) {
 	refused("ctl", "edit", "m", "--set", "migration.users=true")
 	n.Run(exitcode.OK, "ctl", "edit", "m", "--set", "migration.users=true")
 	refused("ctl", "edit", "m", "--set", "migration.users_other_buckets=true")
+	refused("ctl", "edit", "m", "--set", "migration.users_root_keys=carry")
 	n.Reaches("m", fsm.Waiting)
 	to.wantAccess(map[string]string{"app": ""})
 
@@ -233,7 +234,7 @@ func TestObstaclesAreFoundEarlyAndHaveRemedies(t *testing.T) {
 	to.addPolicy("no-uploads", photosPolicy("Deny", "s3:PutObject"))
 	to.call(http.MethodPut, "update-group-members", "", []byte(`{"group":"team","members":["twin"],"isRemove":true}`))
 	to.call(http.MethodPut, "update-group-members", "", []byte(`{"group":"team","isRemove":true}`))
-	remedies := []string{"--set", "migration.users_revoked=restore", "--set", "migration.users_exclude=twin"}
+	remedies := []string{"--set", "migration.users_revoked=restore", "--set", "migration.users_exclude=twin,root-key"}
 	output.Contains(t, "migrate --final", finish(b, exitcode.OK, remedies...), "twin (photos): excluded", "backup: removed at the source")
 	to.wantAccess(map[string]string{"app": "rw", "member": "rw", "intern": "r", "former": "", "twin": "", "backup": ""})
 
@@ -280,5 +281,6 @@ func TestOtherDestinationGetsAList(t *testing.T) {
 	b, from := treetest.NewBench(t), startServer(t, "photos")
 	addRemotes(b, "remote", from.S3Server, servers.StartVersityGW(t))
 	from.addUser("app", "readwrite")
-	output.Contains(t, "migrate --final", finish(b, exitcode.OK), "lacks MinIO's admin API", "app (readwrite)")
+	output.Contains(t, "migrate --final", finish(b, exitcode.OK), "lacks MinIO's admin API", "app (readwrite)",
+		"app (cannot sign in; needs photos)")
 }

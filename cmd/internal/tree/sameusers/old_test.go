@@ -48,7 +48,7 @@ func testOldRelease(t *testing.T, program string) {
 		b, from, to := treetest.NewBench(t), openServer(t, servers.StartOldMinIO(t, program), "photos"), startServer(t)
 		addRemotes(b, "remote", from.S3Server, to.S3Server)
 		access, details := from.populate(), from.addContractor()
-		output.Contains(t, "migrate --final", finish(b, exitcode.OK), "before the switch: 11 access keys")
+		output.Contains(t, "migrate --final", finish(b, exitcode.OK), "before the switch: 12 access keys")
 		to.wantAccess(access)
 		to.wantDetails("contractor", details)
 		to.wantDetails("app-key", accountDetails{Name: "uploader"})
@@ -56,9 +56,12 @@ func testOldRelease(t *testing.T, program string) {
 		to.addAccount("contractor", "app", "") // as 0.8.0 created it
 		output.Contains(t, "migrate --final after the switch", finish(b, exitcode.OK),
 			"STILL WORK after their expiry dates", "remove them at the destination keys expire at the source",
-			"never at the destination: contractor ("+details.Expiration, "before the switch: 10 access keys")
+			"never at the destination: contractor ("+details.Expiration, "before the switch: 11 access keys")
 		output.Contains(t, "the problem before a switch", users.Survey(t.Context(), config(from, to)).Problem,
 			"never at the destination: contractor")
+	})
+	t.Run("with keys of root", func(t *testing.T) {
+		testLimitsOfRootKeys(t, openServer(t, servers.StartOldMinIO(t, program), "photos"))
 	})
 	t.Run("on both sides, at first without the permission", func(t *testing.T) {
 		from, to := openServer(t, servers.StartOldMinIO(t, program), "photos"), openServer(t, servers.StartOldMinIO(t, program), "photos")

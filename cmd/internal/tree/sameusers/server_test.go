@@ -183,7 +183,6 @@ func (s *server) populate() map[string]string {
 		"app-expiring": "rw", "app-off": "", "idle-key": "", "root-key": "rw",
 	}
 	s.wantAccess(access)
-	access["root-key"] = "" // It stays behind.
 	return access
 }
 
