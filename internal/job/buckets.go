@@ -25,7 +25,7 @@ const anyBucket = "bucket-1250000000"
 const NotBuckets = "only subdirectories become buckets; other entries at the top of the source are left out"
 
 // validateSide checks the location of a job's source or destination. With buckets.all, that must
-// be a whole server or a directory.
+// be a whole server or a directory. The destination may also be a bucket.
 func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) error {
 	if !job.Buckets.All {
 		err := a.Stores.Validate(at)
@@ -36,7 +36,7 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 	}
 	provider, known := a.Stores[at.Scheme]
 	switch {
-	case at.Scheme == "file":
+	case at.Scheme == "file", role == store.RoleDestination && at.Bucket != "":
 		return a.Stores.Validate(at)
 	case at.Scheme == store.ListScheme:
 		return errors.New("buckets.all (--all-buckets) requires an object store, such as REMOTE: or s3://?endpoint=HOST")
@@ -54,13 +54,17 @@ func (s Sides) sameServer() bool {
 	if s.Destination == nil || s.Destination.At.Scheme == "file" || s.Source.At.Scheme == "file" {
 		return false
 	}
-	both := s.Bucket(fsm.BucketPair{Source: anyBucket, Destination: anyBucket})
-	return Providers().SameBucket(s3.Place(both.Source.At), s3.Place(both.Destination.At))
+	source, destination := s.Source.At, s.Destination.At
+	source.Bucket, destination.Bucket = anyBucket, anyBucket
+	return Providers().SameBucket(s3.Place(source), s3.Place(destination))
 }
 
 // checkServers rejects a job with buckets.all that could only copy each bucket onto itself, or
 // that has no server.
 func checkServers(job *conf.Job, s Sides) error {
+	if s.sharesBucket() {
+		return checkSharedBucket(job, s)
+	}
 	if fromDisk := s.Source.At.Scheme == "file"; fromDisk && s.Destination.At.Scheme == "file" {
 		return exitcode.UsageError(job.Fail("buckets.all", "requires an object store as the source or the destination", ""))
 	} else if fromDisk && job.Watch.Enabled() {
@@ -83,13 +87,16 @@ func (s Sides) Bucket(pair fsm.BucketPair) Sides {
 	return s
 }
 
-// InBucket returns one bucket of a server, or the subdirectory for that bucket of a directory. The
-// region is "" if it is unknown.
+// InBucket returns one bucket of a server, or the subdirectory for that bucket of a directory or of a
+// shared bucket. The region is "" if it is unknown.
 func (s *Side) InBucket(bucket, region string) *Side {
 	side := *s
-	if side.At.Scheme == "file" {
+	switch {
+	case side.At.Scheme == "file":
 		side.At.Path = path.Join(side.At.Path, bucket)
-	} else {
+	case side.At.Bucket != "":
+		side.At.Path = AsPrefix(side.At).Path + bucket
+	default:
 		side.At.Bucket, side.Region = bucket, region
 	}
 	return &side
@@ -122,11 +129,17 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(err)
 	}
-	pairs, warnings, err := selection.Select(listed, spec.Buckets, s.sameServer())
+	if s.sharesBucket() && s.sameServer() { // Its exclusion is no typo, even if it does not exist yet.
+		listed = append(listed, store.Bucket{Name: s.Destination.At.Bucket})
+	}
+	pairs, warnings, err := selection.Select(listed, spec.Buckets, s.sameServer() && !s.sharesBucket())
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(&store.Error{Op: "select buckets", Class: store.Misconfigured, Err: err})
 	}
 	warnings = append(warnings, conf.BucketPatternWarnings(spec.Filter, pairs)...)
+	if s.sharesBucket() && s.sameServer() && s.Destination.At.Path != "" {
+		warnings = append(warnings, fmt.Sprintf("bucket %s holds the destination, so it is not copied", s.Destination.At.Bucket))
+	}
 	others = slices.DeleteFunc(others, func(name string) bool { return !spec.Buckets.Selects(name) })
 	if len(others) > 0 {
 		warnings = slices.Insert(warnings, 0, fmt.Sprintf("%s: %d, such as %.80q", NotBuckets, len(others), slices.Min(others)))

@@ -21,7 +21,7 @@ func (s *Side) located() store.Location {
 // list its buckets: a destination needs that permission only for buckets outside the region of its URL.
 func (a *Env) BucketRegions(ctx context.Context, s *Side) (map[string]string, error) {
 	regions := map[string]string{}
-	if s == nil || s.At.Scheme == "file" {
+	if s == nil || s.At.Scheme == "file" || s.At.Bucket != "" {
 		return regions, nil
 	}
 	buckets, err := a.ListBuckets(ctx, s)

@@ -57,7 +57,7 @@ func (a *Env) remoteLookalike(text string, at store.Location) string {
 	case hint != "":
 		return hint
 	case name == "" || strings.Contains(name, ","):
-		return "rclone's connection strings are not supported"
+		return "rclone's connection strings are not supported here"
 	case remote.CheckName(name) != nil:
 		return fmt.Sprintf("a remote cannot be named %q", name)
 	}

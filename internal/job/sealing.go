@@ -39,9 +39,9 @@ type Sealing struct {
 }
 
 // SealingOf returns the Sealing for one side of a stored job. A child has its parent's ciphertexts,
-// which are bound to the parent and to no bucket.
+// which are bound to the parent and to no bucket, unless each child has a prefix in a shared one.
 func SealingOf(sealer *keyring.Sealer, j *fsm.Job, side *Side) Sealing {
-	if j.Child != nil {
+	if j.Child != nil && side.At.Path == "" {
 		server := *side
 		server.At.Bucket, side = "", &server
 	}

@@ -148,7 +148,7 @@ func (a *Env) sideOf(job *conf.Job, role store.Role, c conf.Side, prefix string,
 func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix string, credentials CredentialSource) (*Side, error) {
 	key := string(role) + ".url"
 	if isConnectionString(c.URL) {
-		const problem = "connection strings and secrets are not supported in a location; " +
+		const problem = "connection strings and secrets are not supported in this location; " +
 			"use brigade remote add, or write ./ before a path"
 		return nil, exitcode.UsageError(job.Fail(key, problem, ""))
 	}

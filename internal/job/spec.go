@@ -55,6 +55,10 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 			spec.Destination.SingleKey = &name
 		}
 		spec.Destination.Subdirs = spec.Buckets.All && s.Destination.At.Scheme == "file"
+		if spec.Buckets.All && s.sharesBucket() {
+			spec.Destination.Subdirs = true
+			spec.Buckets = sharedBucketSpec(spec.Buckets, s.Destination.At.Bucket, s.sameServer())
+		}
 	}
 	return spec
 }

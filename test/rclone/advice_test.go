@@ -12,8 +12,7 @@ var (
 	advisedCommand = regexp.MustCompile(`(?m)^  brigade (.*)$`)
 	advisedFlag    = regexp.MustCompile(`(?:add|with|with a final|use|pass) (--(?:exclude|filter) '[^']*'|--[a-z-]+|-r)`)
 	advisedVerb    = regexp.MustCompile(`use brigade (copy|move)\b`)
-	refusedFlag    = regexp.MustCompile(`flag (--[a-z0-9-]+).*(omit (it|the flag)|credentials in a remote)`)
-	connection     = regexp.MustCompile(`^.*\$SECRET:`)
+	refusedFlag    = regexp.MustCompile(`flag (--[a-z0-9-]+).*omit (it|the flag)`)
 )
 
 // followAdvice changes a line as Brigade's last message says. It returns nil if that has no advice.
@@ -22,10 +21,6 @@ func (c *comparison) followAdvice(args []string) []string {
 	message := c.ours.stderr[max(strings.LastIndex(c.ours.stderr, "brigade: "), 0):]
 	if m := advisedCommand.FindStringSubmatch(message); m != nil {
 		return splitWords(m[1])
-	}
-	if i := slices.IndexFunc(args, connection.MatchString); i >= 0 && strings.Contains(message, "brigade remote") {
-		args[i] = connection.ReplaceAllString(args[i], "nas:")
-		return args
 	}
 	if m := refusedFlag.FindStringSubmatch(message); m != nil {
 		c.reworded = c.reworded || m[1] == "--size-only" || m[1] == "--delete-excluded"
@@ -36,7 +31,7 @@ func (c *comparison) followAdvice(args []string) []string {
 		return replace(args, `^dst\b`, "./dst")
 	case strings.Contains(message, "add a bucket"), strings.Contains(message, "the bucket is missing after"):
 		c.reworded = true
-		return replace(replace(args, `^(nas|far):/?$`, "$1:one"), `^(nas|far)/?$`, "$1/one")
+		return replace(replace(args, `^((?:nas|far|:s3)(?:,.*)?):/?$`, "$1:one"), `^(nas|far)/?$`, "$1/one")
 	case strings.Contains(message, "omit --delete-excluded"):
 		return withoutFlag(args, "--delete-excluded")
 	case strings.Contains(message, "omit them"), strings.Contains(message, "omit the list"):
@@ -63,7 +58,7 @@ func (c *comparison) followAdvice(args []string) []string {
 // lastPlace returns the index of DST.
 func lastPlace(args []string) (last int) {
 	for i, arg := range args {
-		if regexp.MustCompile(`^(nas|far|s3:|\$PWD|\./|\.$|src|dst)`).MatchString(arg) {
+		if regexp.MustCompile(`^(nas|far|:?s3[:,]|\$PWD|\./|\.$|src|dst)`).MatchString(arg) {
 			last = i
 		}
 	}

@@ -79,6 +79,9 @@ func (c *comparison) compare() string {
 		time.Sleep(250 * time.Millisecond) // Brigade keeps the files that were created just before it started.
 	}
 	args := c.args
+	if c.ownArgs != nil {
+		args = c.ownArgs
+	}
 	if c.moves() {
 		args = append(slices.Clone(args), "--move-min-age=0s") // only to save time
 	}
@@ -116,10 +119,19 @@ func (c *comparison) accepted() bool {
 	if c.verb == "check" {
 		return c.theirs.code == 0 || c.theirs.code == 1 && !strings.Contains(c.theirs.stderr, "CRITICAL")
 	}
-	return c.theirs.code == 0
+	return c.theirs.code == 0 || c.reportsNothingDone()
+}
+
+// reportsNothingDone reports whether the tool's exit code is an answer that scripts test for.
+func (c *comparison) reportsNothingDone() bool {
+	const noTransfer = 9 // rclone's code for --error-on-no-transfer
+	return c.theirs.code == noTransfer || c.theirs.code == 1 && (c.verb == "ls" || c.verb == "mb")
 }
 
 func (c *comparison) isRefusal() bool {
+	if c.reportsNothingDone() && c.ours.code == 1 {
+		return false
+	}
 	return (c.ours.code == 1 || c.ours.code == 2) && maps.Equal(c.ours.after, c.before)
 }
 
@@ -173,6 +185,10 @@ func body(entry string) string {
 func (c *comparison) explain() string {
 	if c.verb == "cat" && c.ours.stdout != c.before[c.src] {
 		c.fail("the output is not the object")
+	}
+	countsMarker := c.has("--summarize") && c.before.has(c.src+"/")
+	if c.printsResult() && !countsMarker && !slices.Equal(resultLines(c.ours.stdout), resultLines(c.theirs.stdout)) {
+		c.fail("the outputs differ")
 	}
 	paths := differing(c.theirs.after, c.ours.after)
 	if (c.theirs.code == 0) != (c.ours.code == 0) {

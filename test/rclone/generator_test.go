@@ -18,6 +18,7 @@ type sample struct {
 	tool, verb string
 	src, dst   string // paths as in a state, without a final slash; dst is "" if the verb has one location
 	args       []string
+	ownArgs    []string // Brigade's line, if it differs from args
 	contents   map[string]version
 }
 
@@ -50,18 +51,21 @@ var flagGroups = []struct {
 		"--filter=+␣/sub/** --filter=-␣**|--exclude-from=../patterns|--include-from=../patterns|--filter-from=../rules|" +
 		"3×--files-from=../names|--files-from-raw=../names|--max-depth=1|--max-depth=2|--min-size=1B|--max-size=30B|" +
 		"--min-age=5d|--max-age=5d --use-server-modtime|--exclude-if-present=.keep"},
-	{"rclone", "copy sync move copyto moveto", 30, "--checksum|-c|--size-only|--ignore-existing|--update|-u|--ignore-times"},
+	{"rclone", "copy sync move copyto moveto", 30, "--checksum|-c|--size-only|--ignore-existing|--update|-u|--ignore-times|--checksum --size-only"},
 	{"rclone", "copy sync move copyto moveto", 15, "--header-upload=Cache-Control:␣no-cache|--s3-storage-class=REDUCED_REDUNDANCY|" +
 		"--metadata|--s3-acl=private|--inplace|--no-traverse|--s3-no-check-bucket"},
 	{"rclone", "copy sync move", 10, "--create-empty-src-dirs"},
 	{"rclone", "sync", 25, "--delete-excluded|--delete-after|--delete-during|--max-delete=100|--track-renames"},
+	{"rclone", "copy", 5, "--delete-excluded"},
 	{"rclone", "move", 30, "--delete-empty-src-dirs"},
 	{"rclone", "delete", 15, "--rmdirs"},
 	{"rclone", "check", 50, "--one-way|--size-only|--download"},
 	{"rclone", "", 40, "--transfers=2|--checkers=4|--fast-list|--bwlimit=10M|--retries=1|--s3-chunk-size=8M|--timeout=1m|" +
 		"--s3-use-multipart-etag=true|--s3-use-multipart-uploads=true|--max-connections=8|--tpslimit=500|--log-file=../log"},
 	{"rclone", "", 45, "3×-q|3×--quiet|2×-v|-vv|-P|--log-level=INFO|--stats=1m --stats-one-line|--dry-run|-n"},
-	{"rclone", "", 1, "--s3-secret-access-key=$SECRET"},
+	{"rclone", "", 10, "--s3-provider=Minio|--s3-region=us-east-1|--s3-force-path-style|--no-check-certificate|--log-format=date,time"},
+	{"rclone", "delete deletefile cat", 15, "--checksum|--s3-acl=private|--size-only"},
+	{"rclone", "copy sync move copyto", 8, "--error-on-no-transfer"},
 
 	{"aws", "", 40, "2×--exclude=*.log|--exclude=sub/*|--exclude=*/deep/*|2×--exclude=* --include=*.txt|--include=*.txt|" +
 		"--exclude=[ab].*|--exclude=sub"},
@@ -70,7 +74,7 @@ var flagGroups = []struct {
 	{"aws", "sync cp mv", 25, "--cache-control=no-cache|--metadata=team=red|--storage-class=REDUCED_REDUNDANCY|--acl=private|" +
 		"--no-follow-symlinks|--no-progress|--checksum-algorithm=CRC32"},
 	{"aws", "", 40, "2×--quiet|2×--only-show-errors|--dryrun"},
-	{"aws", "", 20, "--region=us-east-1|--cli-read-timeout=90|--output=json"},
+	{"aws", "", 20, "--region=us-east-1|--cli-read-timeout=90|--output=json|--no-verify-ssl"},
 	{"aws", "", 100, "--endpoint-url=$URL"}, // Older versions ignore the variable.
 
 	{"mc", "mirror", 60, "--overwrite"},
@@ -81,7 +85,7 @@ var flagGroups = []struct {
 	{"mc", "mirror cp mv", 25, "--attr=team=red|--storage-class=REDUCED_REDUNDANCY|--preserve|-a|--disable-multipart|--limit-upload=10MiB"},
 	{"mc", "mirror rm", 8, "--dry-run"},
 	{"mc", "rm", 85, "--force"},
-	{"mc", "", 40, "2×--quiet|2×-q|--no-color|--disable-pager"},
+	{"mc", "", 40, "2×--quiet|2×-q|--no-color|--disable-pager|--insecure"},
 }
 
 var filterFlag = regexp.MustCompile(`^--(include|exclude|filter|files-from|m..-(age|size|depth)|.*-than)`)
@@ -95,6 +99,7 @@ var globalFlags = map[string][]string{
 type generator struct {
 	*rand.Rand
 	sample
+	remoteFlags []string // the flags that the spelled locations need
 }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
@@ -116,6 +121,10 @@ func (g *generator) pick(choices string) string {
 func generate(seed uint64) *sample {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
 	g.tool = g.pick("10×rclone|7×mc|3×aws")
+	if g.chance(22) {
+		g.generateOther()
+		return &g.sample
+	}
 	g.verb = g.pick(verbs[g.tool])
 	single := g.chance(map[string]int{
 		"copyto": 90, "moveto": 90, "deletefile": 90, "cat": 100, "cp": 35, "mv": 35, "rm": 35,
@@ -138,7 +147,10 @@ func generate(seed uint64) *sample {
 			}
 		}
 	}
-	g.arrange(places, flags)
+	g.arrange(places, append(flags, g.remoteFlags...))
+	if g.verb == "copy" && !single && g.chance(30) {
+		g.addWildcard(places[0])
+	}
 	return &g.sample
 }
 
@@ -234,8 +246,8 @@ func (g *generator) spell(place string, slash bool) string {
 		place = g.pick("|./|$PWD/") + rest
 	case g.tool == "aws":
 		place = "s3://" + rest
-	case g.tool == "rclone" && top == "nas" && g.chance(1):
-		place = g.pick(`nas|:s3,provider=Minio,endpoint="$URL"`) + ",access_key_id=$KEY,secret_access_key=$SECRET:" + rest
+	case g.tool == "rclone" && top == "nas" && g.chance(20):
+		place = g.spellRemote() + rest
 	case g.tool == "rclone":
 		place = top + g.pick("15×:|:/") + rest
 	}
@@ -243,6 +255,19 @@ func (g *generator) spell(place string, slash bool) string {
 		place += "/"
 	}
 	return place
+}
+
+// spellRemote returns a connection string for nas.
+func (g *generator) spellRemote() string {
+	switch {
+	case within(g.src, "nas") && within(g.dst, "nas"): // rclone would not see that the locations overlap.
+		return "nas:"
+	case within(g.dst, "far") || g.chance(50): // Flags would apply to that remote too.
+		return g.pick(`nas|:s3,provider=Minio,endpoint="$URL"`) + ",access_key_id=$KEY,secret_access_key='$SECRET':"
+	}
+	keys := g.pick("--s3-env-auth|--s3-access-key-id=$KEY --s3-secret-access-key=$SECRET")
+	g.remoteFlags = strings.Fields("--s3-provider=Minio --s3-endpoint=$URL " + keys)
+	return ":s3:"
 }
 
 // arrange puts each choice of flags before the verb, or before, between or after the locations.

@@ -125,8 +125,12 @@ func (s script) check(t *testing.T, w *world, env []string) {
 	theirs := w.newTrial(t)
 	ours.env, theirs.env = env, env
 	if s.outcome != "rejected" && w.programs[tool] != "" {
+		theirLine := strings.Replace(s.line, " --watch", "", 1)
+		if strings.HasPrefix(rest, "s3 sync") { // Current versions reject this flag.
+			theirLine = strings.Replace(theirLine, " --recursive", "", 1)
+		}
 		// Without --overwrite, mc fails for each object that it leaves alone.
-		stdout, stderr, code := theirs.fillForScripts().run(strings.Replace(s.line, " --watch", "", 1))
+		stdout, stderr, code := theirs.fillForScripts().run(theirLine)
 		if want = theirs.everything(headers); maps.Equal(want, before) && !strings.HasPrefix(rest, "check") {
 			t.Fatalf("%s exited with code %d and changed nothing:\n%s%s", s.line, code, stdout, stderr)
 		}

@@ -240,6 +240,7 @@ func (s *stage) run(t *testing.T, program string, args []string, env ...string) 
 	}
 	var stdout, stderr strings.Builder
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = s.dir+"/disk", slices.Concat(s.env, env), &stdout, &stderr
+	cmd.Stdin = strings.NewReader(standardInput)
 	line := program + " " + strings.Join(args, " ")
 	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
 		t.Fatalf("%s did not finish: %v\n%s%s", line, err, &stdout, &stderr)

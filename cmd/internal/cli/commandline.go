@@ -41,7 +41,7 @@ func (e *Env) CommandWith(extra ...string) string {
 	if slices.ContainsFunc(words, inheritedInput.MatchString) {
 		return "the same command with " + cmdline.Join(extra...) + ", and give it the same input again"
 	}
-	if slices.ContainsFunc(words, mustNotPrint) {
+	if slices.ContainsFunc(words, mustNotPrint) || len(e.inline) > 0 { // Such a remote ends with the command.
 		return "the same command with " + cmdline.Join(extra...)
 	}
 	return "this command:\n  " + cmdline.Join(words...)
@@ -62,7 +62,10 @@ var flagKeys = map[string]string{
 }
 
 // CanPaste reports whether a command line is safe to print, and works if the user pastes it.
-func CanPaste(args []string) bool {
+func (e *Env) CanPaste(args []string) bool {
+	if e.secrets != nil {
+		return false
+	}
 	return !slices.ContainsFunc(args, mustNotPrint) && !slices.ContainsFunc(args, inheritedInput.MatchString)
 }
 

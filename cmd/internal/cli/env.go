@@ -30,8 +30,9 @@ type Env struct {
 	// change what is printed, but never what a job does, or the exit code.
 	Attended bool
 
-	rcloneConfig string          // the value of --rclone-config
-	secrets      *redact.Secrets // nil if the command line has none
+	rcloneConfig string               // the value of --rclone-config
+	secrets      *redact.Secrets      // nil if the command line has none
+	inline       []*remote.Definition // the remotes that the command line defines
 
 	// The fields below are set by WithLog and WatchServers.
 	Overlay     *term.Overlay // prints lines above the progress bar

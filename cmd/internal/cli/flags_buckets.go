@@ -14,7 +14,7 @@ type bucketFlags struct{ flags *pflag.FlagSet }
 // register adds the flags to cmd.
 func (b *bucketFlags) register(cmd *cobra.Command) {
 	b.flags = cmd.Flags()
-	b.flags.Bool("all-buckets", false, "process every bucket of SRC; each side is a server, or a directory with one subdirectory per bucket")
+	b.flags.Bool("all-buckets", false, "process every bucket of SRC; each side is a server, or a folder with one subfolder per bucket")
 	b.flags.Bool("create-bucket", false, "create the destination bucket if it is missing (the default with --all-buckets)")
 	b.flags.String("versions", "", "`WHICH` versions of each object to process: current (default) or all")
 	b.flags.String("at", "", "read a versioned bucket as it was at `TIME`, such as 2026-01-31T12:00:00Z")

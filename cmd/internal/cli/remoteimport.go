@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +18,9 @@ import (
 
 // RemoteImport holds the flags that name another tool's configuration file.
 type RemoteImport struct {
-	files map[foreign.Tool]*string
+	files      map[foreign.Tool]*string
+	b2Endpoint string
+	typed      string // the name that Env.DefineRemote has returned for the remote to store
 }
 
 // Register adds the flags to cmd.
@@ -32,6 +35,9 @@ func (f *RemoteImport) Register(cmd *cobra.Command) {
 		f.files[tool] = new(string)
 		cmd.Flags().Var(term.NonEmpty(f.files[tool]), string(tool), usage)
 	}
+	cmd.Flags().Var(term.NonEmpty(&f.b2Endpoint), "endpoint", "the S3 endpoint `URL` for rclone's remotes of type b2")
+	cmd.Flags().StringVar(&f.typed, "typed", "", "store the remote `NAME` that the command line defines")
+	cmd.Flag("typed").Hidden = true
 }
 
 // Given reports whether a flag names a file.
@@ -47,6 +53,13 @@ func (f *RemoteImport) Given() bool {
 // Read returns the definitions of the named remotes, and prints warnings about settings that are
 // left out. A name may have the form OLD=NEW.
 func (f *RemoteImport) Read(env *Env, names []string) ([]*remote.Definition, error) {
+	if def := findRemote(env.inline, f.typed); def != nil && len(names) == 1 {
+		def.Name = names[0]
+		if old, _ := env.Remotes().Lookup(def.Name); old != nil && old.Endpoint == def.Endpoint && def.CA == "" {
+			def.CA, def.Fingerprint = old.CA, old.Fingerprint // A script defines its remote again in every run.
+		}
+		return []*remote.Definition{def}, nil
+	}
 	var given []foreign.Tool
 	for tool, path := range f.files {
 		if *path != "" {
@@ -77,6 +90,7 @@ func (f *RemoteImport) Read(env *Env, names []string) ([]*remote.Definition, err
 	}
 	if given[0] == foreign.Rclone {
 		config.Override(env.variables())
+		config.UseB2Endpoint(f.b2Endpoint)
 	}
 	if len(names) == 0 {
 		return nil, exitcode.UsageError(fmt.Errorf("name the remotes to import; %s", config.Summary()))
@@ -84,6 +98,10 @@ func (f *RemoteImport) Read(env *Env, names []string) ([]*remote.Definition, err
 	defs, warnings, err := config.Import(env.Stores, names...)
 	if err != nil {
 		return nil, exitcode.UsageError(fmt.Errorf("%w; nothing was imported", err))
+	}
+	usesEndpoint := func(d *remote.Definition) bool { return d.Endpoint == f.b2Endpoint }
+	if f.b2Endpoint != "" && !slices.ContainsFunc(defs, usesEndpoint) {
+		return nil, exitcode.BadFlag("endpoint", "applies only to rclone's remotes of type b2")
 	}
 	for _, warning := range warnings {
 		env.Warnf("%s", warning)

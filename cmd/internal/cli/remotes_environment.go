@@ -16,10 +16,13 @@ type UserRemotes struct {
 	file      remote.File
 	variables foreign.Environment
 	stores    store.Registry
+	inline    []*remote.Definition // see Env.DefineRemote
 }
 
 // UserRemotes returns the remotes that locations can name.
-func (e *Env) UserRemotes() UserRemotes { return UserRemotes{e.Remotes(), e.variables(), e.Stores} }
+func (e *Env) UserRemotes() UserRemotes {
+	return UserRemotes{e.Remotes(), e.variables(), e.Stores, e.inline}
+}
 
 func (e *Env) variables() foreign.Environment {
 	if e.Environ == nil {
@@ -30,6 +33,9 @@ func (e *Env) variables() foreign.Environment {
 
 // Lookup implements job.Remotes.
 func (r UserRemotes) Lookup(name string) (*remote.Definition, error) {
+	if def := findRemote(r.inline, name); def != nil {
+		return def, nil
+	}
 	def, err := r.file.Lookup(name)
 	if def == nil && err == nil {
 		def, _, err = r.variables.Lookup(r.stores, name)
@@ -40,6 +46,9 @@ func (r UserRemotes) Lookup(name string) (*remote.Definition, error) {
 // Names implements job.Remotes.
 func (r UserRemotes) Names() ([]string, error) {
 	names, err := r.file.Names()
+	for _, def := range r.inline {
+		names = append(names, def.Name)
+	}
 	return slices.Compact(slices.Sorted(slices.Values(append(names, r.variables.Names()...)))), err
 }
 

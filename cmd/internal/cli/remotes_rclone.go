@@ -22,6 +22,18 @@ func (e *Env) RegisterRcloneConfig(cmd *cobra.Command) {
 	cmd.Flag("rclone-config").Hidden = true
 }
 
+// RegisterTrustBundle adds the hidden flag that --ca-bundle and --ca-cert are translated to. All stores
+// read the variable that it sets.
+func RegisterTrustBundle(cmd *cobra.Command) {
+	cmd.Flags().Func("trust-bundle", "trust the certificates in `FILE`", func(path string) error {
+		if _, err := remote.ReadPEM(path); err != nil {
+			return err
+		}
+		return os.Setenv("AWS_CA_BUNDLE", path)
+	})
+	cmd.Flag("trust-bundle").Hidden = true
+}
+
 // jobRemotes returns the remotes that the locations of a job can name.
 func (e *Env) jobRemotes() job.Remotes {
 	if e.rcloneConfig == "" {
@@ -54,9 +66,19 @@ func (r rcloneRemotes) read() (*foreign.Config, error) {
 	return config, err
 }
 
+// readFor is like read, and completes the named remote from an earlier import.
+func (r rcloneRemotes) readFor(name string) (*foreign.Config, error) {
+	config, err := r.read()
+	if err == nil {
+		imported, _ := r.file.Lookup(name) // Without it, the import says what is missing.
+		config.RecallB2Endpoint(imported)
+	}
+	return config, err
+}
+
 // find returns a remote in the file, or nil if the file has none with that name.
 func (r rcloneRemotes) find(name string) (def *remote.Definition, warnings []string, err error) {
-	config, err := r.read()
+	config, err := r.readFor(name)
 	if err != nil || !slices.Contains(config.Names(), name) {
 		return nil, nil, err
 	}
@@ -69,6 +91,9 @@ func (r rcloneRemotes) find(name string) (def *remote.Definition, warnings []str
 
 // Lookup implements job.Remotes.
 func (r rcloneRemotes) Lookup(name string) (*remote.Definition, error) {
+	if def := findRemote(r.inline, name); def != nil { // As in rclone, it needs no file.
+		return def, nil
+	}
 	if def, _, err := r.find(name); def != nil || err != nil {
 		return def, err
 	}
@@ -95,7 +120,7 @@ func (r rcloneRemotes) Warnings(name string) []string {
 // ImportAdvice implements job.RemoteAdviser for the configuration file that rclone would read.
 func (r UserRemotes) ImportAdvice(name string) string {
 	theirs := rcloneRemotes{r, r.variables.RcloneConfigPath()}
-	config, err := theirs.read()
+	config, err := theirs.readFor(name)
 	if err != nil || !slices.Contains(config.Names(), name) {
 		return ""
 	}
@@ -111,7 +136,7 @@ func (r UserRemotes) ImportAdvice(name string) string {
 // in the file that Brigade cannot import. It returns "" otherwise, or if the file cannot be read.
 func (e *Env) RcloneDisagrees(name string) (file string) {
 	theirs := rcloneRemotes{e.UserRemotes(), e.variables().RcloneConfigPath()}
-	config, err := theirs.read()
+	config, err := theirs.readFor(name)
 	if err != nil || !slices.Contains(config.Names(), name) {
 		return ""
 	}

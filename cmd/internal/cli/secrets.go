@@ -10,8 +10,8 @@ import (
 )
 
 // secretName matches the end of the name of a flag, option, job key or header whose value is a secret.
-const secretName = `(?:secret|(?:secret|secret.?access|account|api|customer|sse.c|source|encrypt).?key(?:.base64)?|` +
-	`token|pass|password|\bsig|signature|sas.url|authorization|cookie)`
+const secretName = `(?:secret|(?:secret|secret.?access|account|api|customer|sse.c|source|encrypt|azureblob|b2).?key(?:.base64)?|` +
+	`token|pass|password|\bsig|signature|sas.url|connection.string|account.credentials|external.id|authorization|cookie)`
 
 // secretForms match the secrets in a command line whose arguments each follow a NUL. The only group is the value.
 var secretForms = sync.OnceValue(func() (all []*regexp.Regexp) {
@@ -26,8 +26,8 @@ var secretForms = sync.OnceValue(func() (all []*regexp.Regexp) {
 	return all
 })
 
-// NoteSecrets makes the environment hide the secrets in a command line from its messages. Brigade accepts
-// hardly any there, but the error that rejects one may quote it.
+// NoteSecrets makes the environment hide the secrets in a command line from its messages. An error that
+// rejects an argument may quote it.
 func (e *Env) NoteSecrets(args []string) {
 	var values []string
 	line := "\x00" + strings.Join(args, "\x00")

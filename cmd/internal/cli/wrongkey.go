@@ -27,7 +27,7 @@ func (e *Env) wrongKeyText(name, problem string, inCluster bool) string {
 	if inCluster {
 		edit = cmdline.New("ctl remote edit", name).With("--access-key", "KEY")
 	} else if stored, _ := e.Remotes().Names(); !slices.Contains(stored, name) {
-		return fmt.Sprintf("remote %s: %s; correct it in the variables or the file that define the remote", name, problem)
+		return fmt.Sprintf("remote %s: %s; correct it in the arguments, the variables or the file that define the remote", name, problem)
 	}
 	return fmt.Sprintf("remote %s: %s; to enter the keys again, run %s", name, problem, edit)
 }

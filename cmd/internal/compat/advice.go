@@ -23,7 +23,7 @@ func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 		return nil
 	}
 	l.findTool(rest)
-	if l.parse(rest) != nil || len(l.places) == 0 || slices.ContainsFunc(l.flags, changesSelection.MatchString) {
+	if l.parse(rest) != nil || len(l.places) == 0 {
 		return nil
 	}
 	at := slices.Index(typed, l.places[0])
@@ -31,41 +31,9 @@ func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 	if at < 0 || dir == "" || slices.Contains(typed, "--") || strings.Contains(strings.Join(l.places[1:], ""), "*") {
 		return nil
 	}
-	var flags []string
-	switch {
-	case pattern == "*" && (l.has("recursive") || l.verb != "rm" && l.verb != "mv"):
-	case strings.ContainsAny(pattern, `\!^`) || strings.Contains(pattern, "**") || strings.HasSuffix(pattern, "/"):
+	flags, ok := l.wildcardFilters(pattern)
+	if !ok || l.tool&(AWS|MC) != 0 && slices.Contains(flags, Rclone.dialect()) { // Typed, that flag would mean more.
 		return nil
-	case l.tool&(AWS|MC) == 0:
-		if strings.Contains(pattern, ",") && !strings.Contains(pattern, "{") { // Brigade would split it.
-			return nil
-		}
-		flags = []string{"--include", "/" + pattern}
-		if l.readsFolders() {
-			flags = append(flags, "--include", "/"+pattern+"/**")
-		}
-	case strings.Contains(pattern, "{") || l.tool == MC && strings.Contains(pattern, "["):
-		return nil
-	default: // All keys start out included, and * matches slashes.
-		deeper := strings.Repeat("*/", strings.Count(pattern, "/")+1) + "*"
-		flags = []string{"--exclude", "*", "--include", pattern, "--exclude", deeper}
-		if l.readsFolders() {
-			flags = append(flags, "--include", pattern+"/*")
-			if at := strings.Index(strings.TrimSuffix(pattern, "*"), "*"); at >= 0 { // It would match deeper folders.
-				flags = append(flags, "--exclude", pattern[:at]+"*/"+pattern[at:]+"/*")
-			}
-		}
-	}
-	if l.dialect != "" && l.takesDialectFromVariable() {
-		flags = append(flags, "--patterns", l.dialect)
-	} else if l.dialect != "" && !l.has("patterns") || l.tool != 0 && l.dialect != "" && l.dialect != l.tool.dialect() {
-		return nil // The patterns are not those of l.tool.
-	}
-	if !l.has("recursive") && (l.verb == "mv" || l.likeAWS() && (l.verb == "cp" || l.verb == "rm")) {
-		flags = append(flags, "--recursive")
-	}
-	if l.tool == MC && l.verb == "rm" && !l.has("recursive") && !l.seen["--force"] {
-		flags = append(flags, "--force") // mc requires it with --recursive.
 	}
 	advised := slices.Concat(typed[:at], []string{dir}, typed[at+1:], flags)
 	if _, _, err := Translate(root, env, advised); err != nil {
@@ -76,15 +44,12 @@ func WithoutWildcard(root *cobra.Command, env Env, typed []string) []string {
 
 // readsFolders reports whether the line descends into folders, and deletes nothing.
 func (l *line) readsFolders() bool {
-	if l.has("delete") || l.has("move") || l.seen["--remove"] || slices.ContainsFunc(l.flags, setsDeletion.MatchString) {
-		return false
-	}
-	return l.verb == "cp" && (l.has("recursive") || l.tool&(AWS|MC) == 0) || l.verb == "sync" && l.likeAWS() ||
-		slices.Contains([]string{"copy", "mirror", "check", "ls", "size"}, l.verb)
+	copiesOneLevel := l.verb == "cp" && !l.has("recursive") && l.tool&(AWS|MC) != 0
+	return l.deletesNothing() && !copiesOneLevel
 }
 
 // setsDeletion matches the job keys with which a copy could delete.
-var setsDeletion = regexp.MustCompile(`^(--set=)?(delete|move|type)\b`)
+var setsDeletion = regexp.MustCompile(`^(--set=)?(delete|move|type|preset)\b`)
 
 // changesSelection matches the arguments with which another filter could select or delete more.
 var changesSelection = regexp.MustCompile(`^(-f|--(include|exclude|filter|files-from|delete-excluded))|^(--set=)?(filter\.|delete\.excluded)`)

@@ -27,7 +27,7 @@ func isLocal(place string) bool {
 
 // isJobFile reports whether the only argument is a job file.
 func (l *line) isJobFile() bool {
-	return len(l.places) == 1 && isLocal(l.places[0]) && !slices.Contains([]string{"cat", "rm", "ls", "size"}, l.verb)
+	return len(l.places) == 1 && isLocal(l.places[0]) && !slices.Contains([]string{"cat", "rm", "purge", "mkdir", "mb", listVerb, "ls", "size"}, l.verb)
 }
 
 // urlOptions matches the start of the options that a user has added to a URL of aws-cli.
@@ -70,12 +70,12 @@ var setsBuckets = regexp.MustCompile(`^(--set=|--)?(buckets\.all|preset)`)
 func (l *line) selectBuckets() error {
 	if l.tool&(Rclone|MC) == 0 || !slices.ContainsFunc(l.places, isServer) || l.has("all-buckets") ||
 		slices.ContainsFunc(l.flags, setsBuckets.MatchString) ||
-		slices.Contains([]string{"ls", "size", "import", "plan", "migrate"}, l.verb) {
+		slices.Contains([]string{"ls", listVerb, "size", "import", "plan", "migrate"}, l.verb) {
 		return nil
 	}
 	hasTrees := slices.Contains([]string{"copy", "sync", "move", "mirror", "check"}, l.verb)
-	if !hasTrees || len(l.places) != 2 ||
-		slices.ContainsFunc(l.places, func(place string) bool { return !isServer(place) && !isLocal(place) }) {
+	fromBucket := !isServer(l.places[0]) && !isLocal(l.places[0])
+	if !hasTrees || len(l.places) != 2 || fromBucket {
 		return errors.New("a location names a whole server; add a bucket to it, and repeat the command for each bucket")
 	}
 	if slices.ContainsFunc(l.flags, changesSelection.MatchString) {
@@ -210,7 +210,7 @@ func (l *line) checkAges() error {
 	if applies && l.verb == "sync" {
 		l.remark("unlike rclone, sync keeps the copy of an object that the age limit excludes at the source")
 	}
-	if !applies || l.seen["--use-server-modtime"] || len(l.places) == 0 || slices.Contains([]string{"ls", "size", "check", "plan"}, l.verb) {
+	if !applies || l.seen["--use-server-modtime"] || len(l.places) == 0 || slices.Contains([]string{"ls", listVerb, "size", "check", "plan"}, l.verb) {
 		return nil
 	}
 	deletesInBucket := len(l.places) == 2 && !isLocal(l.places[1]) && (l.verb == "sync" || l.has("delete"))
@@ -245,6 +245,7 @@ func (l *line) useRcloneConfig() error {
 		if !isRef {
 			continue
 		}
+		ref.Name = cmp.Or(l.bases[ref.Name], ref.Name)
 		file = l.RcloneDisagrees(ref.Name)
 		if file == "" && l.isFor(Rclone) {
 			if err := l.checkRcloneSettings(ref.Name, i == 1 && l.verb != "check"); err != nil {
@@ -271,11 +272,7 @@ func (l *line) checkRcloneSettings(name string, written bool) error {
 		return fmt.Errorf("remote %s has another value for %s in rclone's configuration than in Brigade; "+
 			"import it again, or add %s to use Brigade's", name, changed, cmdline.Join("--config", ""))
 	}
-	for _, warning := range warnings {
-		if !slices.Contains(l.warnings, warning) {
-			l.warnings = append(l.warnings, warning)
-		}
-	}
+	l.warnOnce(warnings)
 	return nil
 }
 
@@ -322,7 +319,7 @@ func (l *line) isForeignCommand() bool {
 
 // choosePatterns gives the patterns the meaning that they have in the tool whose command was typed.
 func (l *line) choosePatterns() {
-	if l.isForeignCommand() && l.dialect == "" {
+	if l.isForeignCommand() && l.dialect == "" && !l.has("patterns") {
 		l.add("--patterns=" + l.tool.dialect())
 	}
 }
@@ -494,8 +491,10 @@ func (l *line) asRclone() error {
 	if l.verb == "check" && !l.has("repair") {
 		l.drop("dry-run") // rclone still compares.
 	}
-	if verb, renames := strings.CutSuffix(l.verb, "to"); renames && len(l.places) == 2 && isDirectory(l.places[0]) {
-		l.verb, l.changed = verb, true
+	l.dropOverruled()
+	l.chooseRate()
+	if err := l.renameFolder(); err != nil {
+		return err
 	}
 	moves := l.verb == "move" || l.verb == "moveto"
 	if moves && l.seen["--size-only"] {
@@ -514,29 +513,6 @@ func (l *line) asRclone() error {
 	}
 	if moves && !l.has("overwrite") {
 		l.add("--overwrite")
-	}
-	return nil
-}
-
-// checkVariables rejects a variable such as RCLONE_DRY_RUN or RCLONE_EXCLUDE, with which rclone would
-// write or delete less.
-func (l *line) checkVariables() error {
-	names := strings.Fields("dry-run include exclude include-from exclude-from exclude-if-present filter filter-from files-from " +
-		"min-age max-age min-size max-size update backup-dir checksum ignore-case")
-	for name, rows := range l.table {
-		// The remotes account for RCLONE_CONFIG and for their own settings.
-		ofRemote := name == "--config" || strings.HasPrefix(name, "--s3-") && !strings.HasPrefix(name, "--s3-version")
-		matters := func(s spelling) bool { return s.Tools&Rclone != 0 && s.Kind != Harmless && !s.shadows }
-		if !ofRemote && slices.ContainsFunc(rows, matters) {
-			names = append(names, flagName(name))
-		}
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		variable := "RCLONE_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
-		if value := l.Getenv(variable); value != "" && value != "false" {
-			return fmt.Errorf("environment: %s is set, but Brigade does not read rclone's flags from variables; unset it, and pass the flag instead", variable)
-		}
 	}
 	return nil
 }

@@ -6,6 +6,7 @@
 package compat
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/bucketbrigade/brigade/internal/remote/foreign"
 )
 
 // Env holds the facts that a translation depends on, apart from the local file system.
@@ -22,6 +25,8 @@ type Env struct {
 	IsRemote func(name string) bool
 	// Aliases returns the aliases that have credentials in mc's configuration.
 	Aliases func() []string
+	// Define adds a remote for the duration of the command, and returns its name.
+	Define func(foreign.Inline) (name string, warnings []string, err error)
 	// Exists reports whether a location is an object or, with a final slash, a folder. It may send requests.
 	Exists func(location string) (bool, error)
 	// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file
@@ -56,6 +61,11 @@ type line struct {
 	classGiven bool
 	warnings   []string
 	changed    bool // whether the result differs from the input
+	// respelled is set if the result differs in a way that says nothing about the line's tool.
+	respelled  bool
+	hasUnknown bool              // whether a flag is neither Brigade's nor in the table
+	bases      map[string]string // the remote that each temporary remote modifies, or ""
+	variables  []string          // the flags whose values have been read from rclone's variables
 }
 
 // use is one occurrence of a flag from the table.
@@ -77,7 +87,7 @@ func Translate(root *cobra.Command, env Env, args []string) (translated, warning
 func Repeatable(root *cobra.Command, env Env, translated []string) []string {
 	l := newLine(root, env)
 	again, _, err := l.translate(translated)
-	if l.reference == nil {
+	if l.reference == nil || l.verb == submitVerb {
 		return translated
 	}
 	var extra []string
@@ -105,16 +115,22 @@ func (l *line) takesDialectFromVariable() bool {
 }
 
 func newLine(root *cobra.Command, env Env) *line {
-	return &line{Env: env, root: root, table: spellings(), own: map[string]string{}, seen: map[string]bool{}}
+	return &line{Env: env, root: root, table: spellings(), own: map[string]string{}, seen: map[string]bool{}, bases: map[string]string{}}
 }
 
 func (l *line) translate(args []string) (translated, warnings []string, err error) {
 	rest, err := l.findCommand(args)
-	if l.reference == nil || err != nil {
+	if err != nil {
 		return args, nil, err
+	}
+	if l.reference == nil {
+		return l.translateOther(args, rest)
 	}
 	l.findTool(rest)
 	l.findStdin(rest)
+	if style := l.chooseListing(rest); style != "" {
+		l.add("--style=" + style)
+	}
 	if err := l.parse(rest); err != nil {
 		return nil, nil, err
 	}
@@ -139,22 +155,8 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 	if l.has("translated") {
 		return args, nil, nil
 	}
-	if err := l.translatePlaces(); err != nil {
-		return nil, nil, err
-	}
-	added := map[string]string{} // the foreign flag that added each of Brigade's flags
-	for _, u := range l.foreign {
-		n := len(l.flags)
-		if err := l.apply(u); err != nil {
-			return nil, nil, fmt.Errorf("flag %s: %w", u.name, err)
-		}
-		for _, arg := range l.flags[n:] {
-			if strings.HasPrefix(arg, "--") {
-				added[flagName(arg)] = u.name
-			}
-		}
-	}
-	if err := l.adaptMaxDelete(); err != nil {
+	added, err := l.resolve()
+	if err != nil {
 		return nil, nil, err
 	}
 	if oneFile && (slices.ContainsFunc(l.flags, changesSelection.MatchString) ||
@@ -170,24 +172,101 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 	if name == "move" && l.seen["--create-empty-src-dirs"] && !l.seen["--delete-empty-src-dirs"] && !l.has("prune-dirs") {
 		l.setDefault("move.empty_dirs=keep") // rclone copies them, and leaves them at the source.
 	}
-	if !l.changed && name == l.verb {
+	if !l.changed && !l.respelled && name == l.verb {
 		if args[0] != name { // The parser knows a command's flags only after its name.
 			args = slices.Concat([]string{name}, rest)
 		}
 		return args, l.warnings, nil
 	}
-	for _, arg := range l.flags {
-		if from := added[flagName(arg)]; from != "" && l.lookup(name).Flag(flagName(arg)) == nil {
-			return nil, nil, fmt.Errorf("flag %s does not apply to %s; omit it", from, l.lookup(name).CommandPath())
-		}
+	if err := l.checkAdded(added, l.lookup(name)); err != nil {
+		return nil, nil, err
 	}
 	if l.compare != "" && !l.has("compare") {
 		l.add("--compare=" + l.compare)
 	}
-	if slices.ContainsFunc(l.places, isFlag) {
-		return slices.Concat([]string{name}, l.flags, []string{"--"}, l.places), l.warnings, nil
+	return append([]string{name}, l.arguments()...), l.warnings, nil
+}
+
+// translateOther translates the commands that neither copy nor list on this machine.
+func (l *line) translateOther(args, rest []string) (translated, warnings []string, err error) {
+	if configures(l.verb) {
+		translated, err = l.configure(rest)
+		if translated == nil {
+			translated = []string{l.verb} // The parser's error must not quote an argument.
+		}
+		return translated, l.warnings, err
 	}
-	return slices.Concat([]string{name}, l.places, l.flags), l.warnings, nil
+	if cmd, rest, err := l.root.Find(args); err == nil && cmd.Name() == submitVerb && cmd.Parent().Name() == "ctl" {
+		cmd.InitDefaultHelpFlag()
+		l.reference = cmd
+		return l.translateSubmission(args, rest)
+	}
+	return args, nil, nil
+}
+
+// resolve turns the locations, variables and foreign flags into Brigade's. Its result is that of applyForeign.
+func (l *line) resolve() (added map[string]string, err error) {
+	l.listingPlace()
+	for _, step := range []func() error{l.readVariables, l.prepareLookups, l.defineRemotes, l.translatePlaces, l.resolveSynonym} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	if added, err = l.applyForeign(); err != nil {
+		return nil, err
+	}
+	if err := l.adaptMaxDelete(); err != nil {
+		return nil, err
+	}
+	return added, l.expandWildcard()
+}
+
+// prepareLookups sets the flags that Define and Exists depend on, because they run before the parser.
+func (l *line) prepareLookups() error {
+	for _, u := range l.foreign {
+		if flagName(u.Equivalent) != "trust-bundle" {
+			continue
+		}
+		if err := l.reference.Flag("trust-bundle").Value.Set(u.value); err != nil {
+			return fmt.Errorf("flag %s: %w", u.name, err)
+		}
+	}
+	return l.reference.Flag("rclone-config").Value.Set(l.rcloneFile())
+}
+
+// applyForeign adds the equivalents of the foreign flags, and returns the name of the one that added each.
+func (l *line) applyForeign() (added map[string]string, err error) {
+	added = map[string]string{}
+	for _, u := range l.foreign {
+		n := len(l.flags)
+		if err := l.apply(u); err != nil {
+			return nil, fmt.Errorf("flag %s: %w", u.name, err)
+		}
+		for _, arg := range l.flags[n:] {
+			if strings.HasPrefix(arg, "--") {
+				added[flagName(arg)] = u.name
+			}
+		}
+	}
+	return added, nil
+}
+
+// checkAdded rejects a foreign flag whose equivalent the command lacks.
+func (l *line) checkAdded(added map[string]string, cmd *cobra.Command) error {
+	for _, arg := range l.flags {
+		if from := added[flagName(arg)]; from != "" && cmd.Flag(flagName(arg)) == nil {
+			return fmt.Errorf("flag %s does not apply to %s; omit it", from, cmd.CommandPath())
+		}
+	}
+	return nil
+}
+
+// arguments returns the words that follow the command.
+func (l *line) arguments() []string {
+	if slices.ContainsFunc(l.places, isFlag) {
+		return slices.Concat(l.flags, []string{"--"}, l.places)
+	}
+	return slices.Concat(l.places, l.flags)
 }
 
 func isFlag(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
@@ -210,11 +289,15 @@ func references() map[string]string {
 		all[name] = name
 	}
 	all["rcat"], all["pipe"] = "rcat", "rcat"
+	for _, name := range []string{listVerb, "lsd", "lsl", "lsjson", "du"} {
+		all[name] = listVerb
+	}
+	all["purge"], all["mkdir"], all["mb"] = "rm", "mkdir", "mkdir"
 	return all
 }
 
 // IsCommand reports whether Translate knows a word as a command.
-func IsCommand(word string) bool { return word == "s3" || references()[word] != "" }
+func IsCommand(word string) bool { return word == "s3" || configures(word) || references()[word] != "" }
 
 // findCommand sets l.verb and l.reference, unless the command is not one to translate. It returns the
 // other arguments. All three tools accept flags before the command.
@@ -232,10 +315,10 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 			rest, i = append(rest, args[i:i+n]...), i+n-1
 		case word == "s3" && l.tool == 0:
 			l.tool, l.prefixed, l.changed = AWS, true, true
-		case l.tool == AWS && !slices.Contains([]string{"cp", "sync", "mv", "rm"}, word):
+		case l.tool == AWS && !slices.Contains([]string{"cp", "sync", "mv", "rm", "ls", "mb"}, word):
 			return nil, errS3Command
 		default:
-			if word == "mirror" || word == "pipe" {
+			if slices.Contains([]string{"mirror", "pipe", "mb"}, word) && !l.prefixed {
 				l.tool = MC
 			}
 			l.verb, l.reference = word, l.lookup(references()[word])
@@ -248,7 +331,7 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 	return nil, nil
 }
 
-var errS3Command = errors.New("only cp, sync, mv and rm can follow s3; to list objects, use brigade ls or brigade size")
+var errS3Command = errors.New("only cp, sync, mv, rm, ls and mb can follow s3")
 
 var errDeleteCommand = errors.New("delete is rclone's command, and needs --patterns rclone, which lifts the default deletion limits; " +
 	"otherwise use brigade rm -r LOCATION to delete objects, or brigade ctl rm JOB to remove a job")
@@ -296,6 +379,9 @@ func (l *line) findTool(args []string) {
 // row returns the row for a flag, or nil if the flag is Brigade's own or unknown.
 func (l *line) row(name string) (*spelling, error) {
 	own, rows := l.ownFlag(name) != nil, l.table[name]
+	if own && l.verb == submitVerb {
+		return nil, nil
+	}
 	for _, row := range rows {
 		if row.Tools&l.tool != 0 && (row.shadows || !own) {
 			return &row, nil
@@ -345,6 +431,10 @@ func (l *line) parse(args []string) error {
 			}
 			value, words, args = args[0], append(words, args[0]), args[1:]
 		}
+		if l.isIdle(name) {
+			l.respelled = true
+			continue
+		}
 		if row != nil {
 			if err := l.addForeign(use{*row, value}, joined); err != nil {
 				return fmt.Errorf("flag %s: %w", name, err)
@@ -367,6 +457,7 @@ func (l *line) parse(args []string) error {
 // checkUnknown rejects a flag that no tool has in a line that is about to be rearranged, because
 // its value would be taken for a location. In other lines, the flag parser reports it.
 func (l *line) checkUnknown(name string) error {
+	l.hasUnknown = true
 	if strings.HasPrefix(name, "--") && (name != "--dry-run" || l.verb != "cat") && (l.changed || l.verb == "mirror" || l.verb == "mv") {
 		return &UnknownFlagError{Command: l.reference, Name: name}
 	}
@@ -402,6 +493,10 @@ func (l *line) addForeign(u use, joined bool) error {
 	l.changed = true
 	switch {
 	case u.Kind == Harmless:
+	case u.ofRemote && !u.valued:
+		u.value = cmp.Or(u.value, "true")
+	case u.name == "--s3-region" && u.value == "": // Most servers have none.
+		return nil
 	case u.optional != nil && u.value == "":
 		u.value = u.optional[0]
 	case u.optional != nil && !slices.Contains(u.optional, u.value):

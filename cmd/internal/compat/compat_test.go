@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/internal/remote/foreign"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/seeds"
 )
@@ -25,6 +26,7 @@ func splitLine(line string) (compat.Env, []string) {
 	return compat.Env{
 		Getenv:          func(name string) string { return variables[name] },
 		IsRemote:        func(name string) bool { return name == "nas" || name == "old" },
+		Define:          func(in foreign.Inline) (string, []string, error) { return in.Base + in.Type + "-tmp", nil, nil },
 		Aliases:         func() []string { return []string{"unimported"} },
 		Exists:          func(place string) (bool, error) { return place == "nas:b/dir/" || place == "nas:b/object", nil },
 		RcloneDisagrees: func(name string) string { return map[string]string{"old": "rclone.conf"}[name] },
@@ -55,6 +57,29 @@ func TestTranslate(t *testing.T) {
 		"sync -vn a --exclude x b": "sync -vn a --exclude x b",
 		"cp -r a b/":               "cp -r a b/",
 		"ctl add a b --size-only":  "ctl add a b --size-only",
+
+		"sync a b --recursive --cache-control x":     "sync a b --cache-control x",
+		"copy a :s3:b --s3-env-auth":                 "copy a s3-tmp:b",
+		"import a :s3:b":                             "import a :s3:b",
+		"copy s3a://b/c :local:/d":                   "copy s3://b/c /d",
+		"copy a nas,storage_class=X:b":               "copy a nas-tmp:b --set=preserve.storage_class=X",
+		"ctl add a nas:b --size-only --fast-list -u": "ctl add a nas:b --set=compare=size --update",
+		"purge nas:b/dir":                            "rm nas:b/dir/ --recursive",
+		"s3 ls b/dir/pre":                            "lsf s3://b/dir/ --style=aws --key-prefix=pre --patterns=aws",
+		"copy nas:b/* c --exclude x":                 "copy nas:b/ c --exclude x",
+		"copy nas:b/*.a c --include x":               "copy nas:b/*.a c --include x",
+		"copy nas:b/* c --delete":                    "copy nas:b/* c --delete",
+		"copy nas:b/* c --set preset=migrate":        "copy nas:b/* c --set preset=migrate",
+		"ctl add nas:b/* c --move":                   "ctl add nas:b/* c --move",
+		"sync nas:b/* c":                             "sync nas:b/* c",
+		"move nas:b/* c":                             "move nas:b/* c",
+		"rm -r nas:b/*":                              "rm -r nas:b/*",
+
+		"s3 rm s3://b/c --endpoint http://h":                                "rm s3://b/c?endpoint=http://h --patterns=aws",
+		"BRIGADE_PATTERNS=rclone copy a b -c --size-only --delete-excluded": "copy a b --compare=size",
+		"BRIGADE_PATTERNS=rclone copyto nas:b/dir c --bwlimit 1M:2M":        "copy nas:b/dir c --set=compare=rclone --set=filter.dir_markers=false --bwlimit=2M",
+		"RCLONE_DRY_RUN=true sync a b --patterns rclone":                    "sync a b --patterns rclone --dry-run=true",
+		"RCLONE_MAX_DELETE=1 sync a b --patterns rclone":                    "sync a b --patterns rclone --max-delete=1",
 
 		"--config f copy a nas:b -vu --fast-list":      "copy a nas:b -v --rclone-config=f --update",
 		"copy a b --ignore-existing --size-only -I":    "copy a b --compare=missing",
@@ -165,11 +190,16 @@ func TestTranslateRejects(t *testing.T) {
 		"copy a nas:b --endpoint-url http://h":                    "only to s3:// URLs",
 		"copy job.yaml --profile p":                               "job file",
 		"copy a s3://b --sse-c-key SECRET":                        "fileb://PATH",
-		"copy a b --s3-secret-access-key=SECRET":                  "brigade remote add",
 		"sync a b --patterns rclone --backup-dir old":             "outside DST",
-		"RCLONE_DRY_RUN=true sync a b --patterns rclone":          "RCLONE_DRY_RUN",
-		"RCLONE_MAX_DELETE=1 sync a b --patterns rclone":          "RCLONE_MAX_DELETE",
 		"RCLONE_EXCLUDE=x sync a b --fast-list":                   "RCLONE_EXCLUDE",
+		"RCLONE_EXCLUDE=x,y sync a b --patterns rclone":           "RCLONE_EXCLUDE",
+		"RCLONE_EXCLUDE=x sync a b --patterns rclone --exclude y": "RCLONE_EXCLUDE",
+		"copy a s3://b --s3-secret-access-key=SECRET":             "does not apply to a URL",
+		"copy a :s3,secret_access_key='SECRET:b":                  "invalid connection string",
+		"ctl add a :s3,profile=p:b":                               "cannot carry",
+		"alias set nas http://h SECRET":                           "two keys",
+		"purge compat_test.go":                                    "not a directory",
+		"s3 rb s3://b":                                            "can follow s3",
 		"s3 mv . s3://b":                                          "add --recursive",
 		"s3 rm s3://b/x --exclude y":                              "need --recursive",
 		"s3 mv - s3://b/x":                                        "standard input",
@@ -188,7 +218,6 @@ func TestTranslateRejects(t *testing.T) {
 		"delete nas:a --patterns aws":                             "needs --patterns rclone",
 		"delete nas:a --patterns rclone --max-age 1d":             "--use-server-modtime",
 		"s3 cp a s3://b --grants full=id=1":                       "bucket policy",
-		"s3 ls":                                                   "brigade ls",
 		"s3 sync a s3://b --unheard-of x":                         "unknown flag: --unheard-of",
 		"mirror --remove /a minio/b":                              "no remote is named minio",
 		"ls a --dryrun":                                           "does not apply",

@@ -17,7 +17,7 @@ import (
 // namesAlias reports whether a command that mc also has is given a location of the form ALIAS/BUCKET,
 // which is not an existing path.
 func (l *line) namesAlias(args []string) bool {
-	if !slices.Contains([]string{"cp", "mv", "rm", "cat"}, l.verb) {
+	if !slices.Contains([]string{"cp", "mv", "ls", "du", "mkdir", "rm", "cat"}, l.verb) {
 		return false
 	}
 	places := 0
@@ -44,6 +44,7 @@ func (l *line) isAlias(name string) bool { return slices.Contains(l.Aliases(), n
 func (l *line) aliasPlace(place string) (string, error) {
 	name, rest, _ := strings.Cut(place, "/")
 	if !isLocal(place) || remote.CheckName(name) != nil {
+		l.warnOfAlias(place)
 		return place, nil
 	}
 	if l.IsRemote(name) {
@@ -65,10 +66,13 @@ func (l *line) aliasPlace(place string) (string, error) {
 // warnOfAlias warns about a local path that may start with an alias that has not been imported.
 func (l *line) warnOfAlias(place string) {
 	name, rest, _ := strings.Cut(place, "/")
-	if rest == "" || remote.CheckName(name) != nil || l.isJobFile() {
+	unusable := len(name) == 1 && l.startsWithAlias(place) // No remote can have such a name.
+	mayBeAlias := unusable || remote.CheckName(name) == nil
+	if rest == "" || !mayBeAlias || l.isJobFile() {
 		return
 	}
-	if (l.isAlias(name) || l.verb == "mirror" && !l.has("quiet")) && !l.IsRemote(name) {
+	suspect := l.startsWithAlias(place) || l.verb == "mirror" && !l.has("quiet")
+	if suspect && !l.IsRemote(name) {
 		l.warnings = append(l.warnings, fmt.Sprintf("no remote is named %s, so %s is a local path; start it with ./ to confirm this", name, place))
 	}
 }
@@ -107,6 +111,44 @@ func (l *line) asMC() (err error) {
 		l.places[1] = strings.TrimSuffix(dst, "/") + "/" + options
 	case !strings.HasSuffix(src, "/") && strings.Trim(baseName(src, dst), ".") != "":
 		l.places[1] = strings.TrimSuffix(dst, "/") + "/" + baseName(src, dst) + "/" + options
+	}
+	return err
+}
+
+// excludeBuckets translates all occurrences of a flag to one job key.
+func excludeBuckets(l *line, _ string) error {
+	var patterns []string
+	for _, u := range l.foreign {
+		if u.name == "--exclude-bucket" {
+			patterns = append(patterns, u.value)
+		}
+	}
+	l.setDefault("buckets.exclude=" + strings.Join(patterns, ","))
+	return nil
+}
+
+// encryptPrefix translates mc's ALIAS/PREFIX or, for KMS, ALIAS/PREFIX=KEY.
+func encryptPrefix(algorithm string) func(*line, string) error {
+	return func(l *line, text string) error {
+		prefix, key := text, ""
+		if algorithm != "AES256" {
+			prefix, key, _ = strings.Cut(text, "=")
+		}
+		coversDestination := len(l.places) == 2 && strings.HasPrefix(strings.Replace(l.places[1], ":", "/", 1)+"/", prefix)
+		if !coversDestination || strings.Contains(key, ",") {
+			return errors.New("only all of DST can be encrypted; use --sse or --sse-kms-key-id")
+		}
+		if key != "" {
+			l.add("--dst-option=sse_kms_key_id=" + key)
+		}
+		return writeOption("sse")(l, algorithm)
+	}
+}
+
+// bucketRegion handles mc's --region, which applies only to new buckets.
+func bucketRegion(l *line, region string) (err error) {
+	for i := 0; l.verb == "mkdir" && i < len(l.places) && err == nil; i++ {
+		l.places[i], err = l.defineRemote(l.places[i], map[string]string{"s3-region": region}, false)
 	}
 	return err
 }

@@ -55,6 +55,8 @@ type Flag struct {
 	// shadows is set if Brigade has a flag of this name with another meaning. The row then applies
 	// only to a command line that is known to be the tool's.
 	shadows bool
+	// ofRemote is set for a setting of rclone's remotes; see defineRemotes.
+	ofRemote bool
 }
 
 func works(tools Tools, names, equivalent string) Flag {
@@ -68,6 +70,18 @@ func harmless(tools Tools, names, reason string) Flag {
 func rejected(tools Tools, names, advice string) Flag {
 	return Flag{Tools: tools, Kind: Rejected, Names: names, Text: advice}
 }
+
+// setting returns a row for settings of rclone's remotes. option is the equivalent in a URL, or "".
+func setting(names, option string) Flag {
+	f := works(Rclone, names, "").by(remoteSetting(option))
+	f.ofRemote = true
+	if option != "" {
+		f.Equivalent = "?" + option + "=VALUE"
+	}
+	return f
+}
+
+const stillChecked = "certificates are still checked; if the server's is rejected, give a remote that certificate or its fingerprint"
 
 func (f Flag) by(apply func(*line, string) error) Flag { f.apply = apply; return f }
 func (f Flag) warns(text string) Flag                  { f.Text = text; return f }
@@ -84,7 +98,6 @@ func Flags() []Flag {
 		retried  = "Brigade has its own timeouts and retries"
 		printing = "it affects only what is printed"
 		already  = "Brigade does this already"
-		noSecret = "other users can read a command line; put the credentials in a remote (brigade remote add) or in the environment"
 	)
 	return []Flag{
 		// Comparing.
@@ -110,19 +123,21 @@ func Flags() []Flag {
 		works(MC, "--fake", "--dry-run"),
 		works(MC, "--older-than=", "--min-age=VALUE").by(ageFlag("--min-age")),
 		works(MC, "--newer-than=", "--max-age=VALUE").by(ageFlag("--max-age")),
+		works(MC, "-r", "--recursive"),
+		works(MC, "--rewind=", "--at=VALUE").by(versionAt),
 		works(Rclone, "--s3-version-at=", "--at=VALUE").by(versionAt),
 		works(AWS, "--follow-symlinks", "--copy-links"),
 		works(Rclone|AWS, "--skip-links --no-follow-symlinks", "--links=skip"),
 		works(Rclone, "--create-empty-src-dirs", "--empty-dirs"),
+		harmless(Rclone|AWS|MC, "--recursive", "sync, check and size always include subdirectories"),
 		works(MC, "-w", "--watch"),
-		rejected(AWS, "--recursive", "omit it, because subdirectories are always included; aws s3 sync rejects it too"),
 		works(Rclone, "--max-depth=", "--filter '- /*/**'").by(maxDepth),
 		rejected(Rclone, "--one-file-system -x", "mount points are not treated specially; name them with --exclude"),
 		works(Rclone, "--files-from-raw=", "--files-from=VALUE --raw-names"),
 		rejected(Rclone, "--metadata-include= --metadata-exclude= --metadata-filter= --metadata-include-from= --metadata-exclude-from= "+
 			"--metadata-filter-from= --hash-filter=", "filters see only keys, sizes and times; list the keys with --files-from"),
-		rejected(Rclone|MC, "--s3-versions --s3-version-deleted --rewind= --version-id= --vid=", "versions are not listed as files; use --versions all, or --at TIME"),
-		rejected(MC, "--exclude-bucket=", "use --all-buckets with --set buckets.exclude=PATTERN"),
+		rejected(Rclone|MC, "--s3-versions --s3-version-deleted --version-id= --vid=", "versions are not listed as files; use --versions all, or --at TIME"),
+		works(MC, "--exclude-bucket=", "--set buckets.exclude=VALUE").by(excludeBuckets),
 		rejected(MC, "--exclude-storageclass=", "filters cannot see the storage class; to skip archived objects, use --set archived=skip"),
 		rejected(MC, "--active-active --multi-master", "Brigade copies in one direction only; use the server's replication"),
 		rejected(Rclone, "--head= --tail= --offset= --count=", "cat reads the whole object, to verify it; pipe its output to head -c or tail -c"),
@@ -139,7 +154,9 @@ func Flags() []Flag {
 		works(Rclone, "--track-renames --track-renames-strategy=", "").warns("renamed objects are copied again, and their old names deleted"),
 		works(Rclone, "--ignore-errors", "").warns("nothing is deleted if an object fails"),
 		works(Rclone, "--rmdirs", "").warns("rm leaves directories in place"),
-		rejected(MC, "--incomplete --non-current --bypass --dangerous --stdin", "rm deletes only the current objects of one location; use mc for this"),
+		works(Rclone, "--b2-hard-delete", "").warns("deleted objects stay as hidden versions until a lifecycle rule removes them"),
+		harmless(MC, "--dangerous", "rm never accepts a whole server"),
+		rejected(MC, "--incomplete --non-current --bypass --stdin", "rm deletes only the current objects of one location; use mc for this"),
 		rejected(Rclone, "--max-delete-size=", "deletions are limited by number; use --max-delete"),
 		rejected(Rclone, "--suffix= --suffix-keep-extension", "saved objects keep their names; use --set backup_dir=DIR, which has a directory for each run"),
 		rejected(Rclone, "--interactive -i", "there is no question for each object; use --dry-run, or confirm the deletions on a terminal"),
@@ -157,7 +174,8 @@ func Flags() []Flag {
 		works(AWS, "--sse-c --sse-c-copy-source", "").by(customerAlgorithm).accepts("AES256"),
 		rejected(Rclone|MC, "--s3-sse-customer-algorithm= --s3-sse-customer-key= --s3-sse-customer-key-base64= --s3-sse-customer-key-md5= "+
 			"--enc-c= --encrypt-key=", "other users can read a command line; use --src-sse-c-key or --dst-sse-c-key with file:PATH or env:NAME"),
-		rejected(MC, "--enc-s3= --enc-kms= --encrypt=", "encryption is not chosen by prefix; use --sse or --sse-kms-key-id"),
+		works(MC, "--enc-s3= --encrypt=", "DST?sse=AES256").by(encryptPrefix("AES256")),
+		works(MC, "--enc-kms=", "DST?sse_kms_key_id=KEY").by(encryptPrefix("aws:kms")),
 		works(Rclone, "--header-upload=", "--header=VALUE"),
 		works(Rclone, "--metadata-set=", "--set-metadata=VALUE").by(metadataSet),
 		works(AWS, "--metadata=", "--set-metadata NAME=VALUE").by(awsMetadata),
@@ -181,38 +199,45 @@ func Flags() []Flag {
 		works(AWS, "--grants=", "DST?acl=public-read").by(grants).warns("the ACL is public-read, which also gives the owner full control"),
 		rejected(AWS, "--website-redirect=", "redirects can only be copied; use --set preserve.redirects=true"),
 		works(AWS, "--checksum-algorithm=", "").by(notInDownload).warns("Brigade chooses the checksum that it verifies with"),
-		rejected(MC, "--checksum=", "Brigade chooses the checksum that it verifies with; omit it").shadowing(),
+		works(MC, "--checksum=", "").warns("Brigade chooses the checksum that it verifies with").shadowing(),
 		works(Rclone, "--inplace", "").warns("files are always replaced atomically, so their other hard links keep the old content"),
 		rejected(Rclone, "--name-transform= --metadata-mapper= --s3-encoding= --local-encoding= --local-unicode-normalization --local-no-set-modtime "+
 			"--s3-no-system-metadata", "names and properties are copied as they are; omit it"),
 		rejected(Rclone, "--s3-decompress", "content is never changed; omit it, and decompress the copies"),
-		rejected(Rclone, "--hard-links -H", "use --set preserve.hard_links=true"),
-		rejected(Rclone, "--xattrs -X --acls -A", "use --set preserve.xattrs=true"),
+		works(Rclone, "--hard-links -H", "--set=preserve.hard_links=true"),
+		works(Rclone, "--xattrs -X --acls -A", "--set=preserve.xattrs=true"),
 
 		// Connecting.
 		works(AWS, "--endpoint-url=", "?endpoint=VALUE").by(urlOption("endpoint")),
+		works(AWS, "--endpoint=", "?endpoint=VALUE").by(urlOption("endpoint")).shadowing(), // a common abbreviation
 		works(AWS, "--region=", "?region=VALUE").by(urlOption("region")),
 		works(AWS, "--source-region=", "SRC?region=VALUE").by(sourceRegion),
 		works(AWS, "--profile=", "?profile=VALUE").by(urlOption("profile")),
 		works(AWS, "--no-sign-request", "?anonymous=true").by(urlSwitch("anonymous")),
 		works(AWS, "--request-payer", "?requester_pays=true").by(urlSwitch("requester_pays")).accepts("requester"),
-		works(Rclone, "--s3-endpoint=", "?endpoint=VALUE").by(urlOption("endpoint")),
-		works(Rclone, "--s3-region=", "?region=VALUE").by(urlOption("region")),
-		works(Rclone, "--s3-profile=", "?profile=VALUE").by(urlOption("profile")),
-		works(Rclone, "--s3-requester-pays", "?requester_pays=true").by(urlSwitch("requester_pays")),
 		works(Rclone, "--config=", "--rclone-config=VALUE"),
-		harmless(MC, "--region=", "it applies only to new buckets, which get the region of the remote"),
+		works(MC, "--region=", "").by(bucketRegion),
 		rejected(MC, "--config-dir= -C=", "import the aliases once with brigade remote import --mc"),
-		rejected(Rclone, "--s3-access-key-id= --s3-secret-access-key= --s3-session-token=", noSecret),
-		rejected(Rclone, "--s3-provider= --s3-env-auth --s3-force-path-style --s3-location-constraint= --s3-shared-credentials-file= "+
-			"--s3-use-accelerate-endpoint --s3-v2-auth --ca-cert= --client-cert= --client-key= --client-pass= --http-proxy= "+
-			"--s3-use-dual-stack --s3-role-arn= --s3-role-external-id= --s3-role-session-name=",
+		setting("--s3-endpoint=", "endpoint"),
+		setting("--s3-region=", "region"),
+		setting("--s3-profile=", "profile"),
+		setting("--s3-requester-pays", "requester_pays"),
+		setting("--s3-force-path-style", "path_style"),
+		setting("--s3-provider= --s3-env-auth --s3-location-constraint=", "").by(nil), // A URL needs none of them.
+		setting("--s3-access-key-id= --s3-secret-access-key= --s3-session-token= --s3-role-arn= --s3-role-external-id= "+
+			"--s3-role-session-name= --client-cert= --client-key= --http-proxy= --b2-account= --b2-key= --b2-endpoint= "+
+			"--azureblob-account= --azureblob-key= --azureblob-sas-url= --azureblob-connection-string= --azureblob-endpoint= "+
+			"--azureblob-env-auth --azureblob-use-msi --gcs-service-account-file= --gcs-service-account-credentials= "+
+			"--gcs-access-token= --gcs-env-auth --gcs-anonymous --gcs-endpoint= --gcs-user-project=", ""),
+		rejected(Rclone, "--s3-shared-credentials-file= --s3-use-accelerate-endpoint --s3-v2-auth --client-pass= --s3-use-dual-stack",
 			"this is a setting of the remote; see brigade remote add"),
-		rejected(AWS, "--ca-bundle=", "set AWS_CA_BUNDLE instead"),
-		rejected(Rclone|AWS|MC, "--no-check-certificate --no-verify-ssl --insecure",
-			"certificates are always checked; give a remote the server's certificate or fingerprint (brigade remote add)"),
+		works(Rclone, "--ca-cert=", "--trust-bundle=VALUE"),
+		works(AWS, "--ca-bundle=", "--trust-bundle=VALUE"),
+		works(Rclone|AWS|MC, "--no-check-certificate --no-verify-ssl --insecure", "").warns(stillChecked),
+		works(Rclone, "--user-agent=", "").warns("requests name Brigade as their user agent"),
+		works(Rclone, "--s3-bucket-acl=", "").warns("new buckets are always private"),
 		rejected(Rclone, "--password-command=", "encrypted configurations cannot be read; import the output of rclone config show with brigade remote import"),
-		rejected(Rclone|MC, "--header-download= --user-agent= --bind= --dscp= --s3-download-url= --custom-header= --resolve=", "requests cannot be customized; omit it"),
+		rejected(Rclone|MC, "--header-download= --bind= --dscp= --s3-download-url= --custom-header= --resolve=", "requests cannot be customized; omit it"),
 
 		// Limits.
 		works(Rclone, "--tpslimit=", "--set limits.requests=VALUE").by(requestLimit),
@@ -227,6 +252,7 @@ func Flags() []Flag {
 
 		// Logging.
 		works(Rclone, "--log-level=", "--log-level=VALUE").by(logLevel).shadowing(),
+		works(Rclone, "--log-format=", "--log-format text").by(logFormat).shadowing(),
 		works(Rclone, "--use-json-log", "--log-format json"),
 		works(Rclone, "--dump-headers", "--dump headers"),
 		works(AWS, "--only-show-errors", "--quiet"),
@@ -239,7 +265,8 @@ func Flags() []Flag {
 			"--s3-upload-concurrency= --s3-copy-cutoff= --s3-max-upload-parts= --s3-list-chunk= --s3-list-version= --s3-disable-http2 "+
 			"--disable-http2 --server-side-across-configs --b2-chunk-size= --azureblob-chunk-size= --azureblob-upload-concurrency= "+
 			"--cache-dir= --temp-dir= --max-connections= --max-buffer-memory= --list-cutoff= --streaming-upload-cutoff= "+
-			"--disable-http-keep-alives --local-no-preallocate --local-no-sparse --local-no-clone --partial-suffix=", tuned),
+			"--disable-http-keep-alives --local-no-preallocate --local-no-sparse --local-no-clone --partial-suffix= --disable= "+
+			"--b2-upload-cutoff= --b2-upload-concurrency= --b2-copy-cutoff= --azureblob-upload-cutoff= --azureblob-list-chunk=", tuned),
 		harmless(Rclone, "--s3-use-multipart-etag= --s3-use-already-exists= --s3-use-unsigned-payload= --s3-use-presigned-request "+
 			"--s3-use-accept-encoding-gzip= --s3-sign-accept-encoding= --s3-might-gzip= --s3-use-x-id= --s3-list-url-encode= "+
 			"--s3-use-data-integrity-protections= --s3-leave-parts-on-error", "Brigade adapts its requests to the server itself"),
@@ -250,16 +277,18 @@ func Flags() []Flag {
 		harmless(AWS, "--cli-read-timeout= --cli-connect-timeout=", retried),
 		harmless(MC, "--retry --skip-errors", retried),
 		harmless(Rclone, "--stats= --stats-one-line --stats-one-line-date --stats-one-line-date-format= --stats-log-level= --stats-unit= "+
-			"--stats-file-name-length= --human-readable --progress-terminal-title --no-console --auto-confirm --ask-password", printing),
-		harmless(AWS, "--no-progress --progress-frequency= --progress-multiline --output= --no-cli-pager", printing),
+			"--stats-file-name-length= --human-readable --progress-terminal-title --no-console --auto-confirm --ask-password "+
+			"--no-modtime --no-mimetype", printing),
+		harmless(AWS, "--no-progress --progress-frequency= --progress-multiline --output= --no-cli-pager --no-cli-auto-prompt", printing),
 		harmless(Rclone|AWS, "--color=", printing),
 		harmless(MC, "--no-color --summary --disable-pager --dp", printing),
 		harmless(Rclone, "--s3-no-check-bucket --gcs-no-check-bucket --gcs-bucket-policy-only --no-update-modtime "+
 			"--no-update-dir-modtime --no-gzip-encoding --no-unicode-normalization -R", already),
 		harmless(AWS, "--force-glacier-transfer --validate-same-s3-paths --checksum-mode=", already),
-		harmless(Rclone, "--ignore-checksum --s3-disable-checksum --s3-no-head --s3-no-head-object --local-no-check-updated",
+		harmless(Rclone, "--ignore-checksum --s3-disable-checksum --s3-no-head --s3-no-head-object --local-no-check-updated "+
+			"--b2-disable-checksum --azureblob-disable-checksum --azureblob-no-head-object --azureblob-no-check-container",
 			"it only skips a check; Brigade still verifies each copy"),
-		harmless(MC, "--md5", already),
+		harmless(MC, "--md5 --continue", already),
 		harmless(Rclone, "--drive-chunk-size= --drive-upload-cutoff= --drive-pacer-min-sleep= --drive-pacer-burst= --drive-use-trash "+
 			"--drive-stop-on-upload-limit --drive-acknowledge-abuse --drive-server-side-across-configs --drive-shared-with-me "+
 			"--drive-skip-gdocs --drive-root-folder-id= --drive-service-account-file= --onedrive-chunk-size= --dropbox-chunk-size=",

@@ -25,7 +25,7 @@ func compareBy(mode string) func(*line, string) error {
 		switch given, ok := l.own["compare"]; {
 		case l.verb == "check" && mode == "size":
 			l.add("--verify=size")
-		case l.reference.Flag("compare") == nil:
+		case l.reference.Flag("compare") == nil && l.verb != submitVerb:
 			return l.errInapplicable()
 		case ok && given != mode:
 			return errors.New("it conflicts with --compare; give only one of them")
@@ -45,7 +45,7 @@ func overwrite(l *line, _ string) error {
 }
 
 func immutable(l *line, _ string) error {
-	if l.verb == "sync" || l.verb == "move" || l.verb == "moveto" || l.has("delete") {
+	if slices.Contains([]string{"sync", "move", "moveto"}, l.verb) || l.has("delete") || l.has("move") {
 		return errors.New("a changed object would not stop the deletions, as it does in rclone; run brigade check first, or use brigade copy")
 	}
 	return compareBy("missing")(l, "")
@@ -61,7 +61,7 @@ func combined(l *line, file string) error {
 
 // versionAt converts a time. As in rclone, one without a zone is in local time.
 func versionAt(l *line, text string) error {
-	for _, layout := range []string{"2006-01-02T15:04:05", time.DateTime, time.DateOnly} {
+	for _, layout := range []string{"2006-01-02T15:04:05", time.DateTime, time.DateOnly, "2006.01.02", "2006.01.02T15:04", "2006.01.02T15:04:05"} {
 		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
 			text = at.Format(time.RFC3339)
 		}
@@ -408,5 +408,15 @@ func logLevel(l *line, level string) error {
 		level = "warn"
 	}
 	l.add("--log-level=" + level)
+	return nil
+}
+
+// logFormat keeps Brigade's formats. rclone's other values only choose the fields of a line.
+func logFormat(l *line, fields string) error {
+	format := "text"
+	if slices.Contains(strings.Split(strings.ToLower(fields), ","), "json") {
+		format = "json"
+	}
+	l.add("--log-format=" + format)
 	return nil
 }

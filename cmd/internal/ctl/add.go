@@ -150,6 +150,7 @@ Exit codes:
 	cmd.Flags().Var(term.NonEmpty(&own.Bandwidth), "bandwidth", "limit the job to `RATE` bytes per second across all nodes, such as 10M")
 	cmd.Flags().Var(term.NonEmpty(&own.Every), "every", "start a new pass `INTERVAL` after each pass ends, such as 24h")
 	own.Register(cmd)
+	own.RegisterDestinationOptions(cmd)
 	cmd.Flags().Bool("move", false, "delete each object in SRC once its copy is proven; requires the setting allow_move")
 	own.RegisterMove(cmd)
 	return cmd

@@ -81,7 +81,7 @@ func TestWildcardsInSource(t *testing.T) {
 	t.Parallel()
 	b := withBucket(t)
 	for _, name := range []string{"{a,b}.jpg", "[0-9]", "＊.jpg", "5* hotels"} {
-		_, errs := b.Run(exitcode.Usage, "import", "--dry-run", "s3://bkt/"+name, b.Dst)
+		_, errs := b.Run(exitcode.Usage, "import", "--dry-run", "--delete", "s3://bkt/"+name, b.Dst) // A copy expands a *.
 		output.Contains(t, name, errs, store.NoWildcards)
 		b.Run(exitcode.OK, "import", "--dry-run", filepath.Join(b.Src, "d"), "s3://bkt/"+name)
 		b.Write(name+"/a", "content")

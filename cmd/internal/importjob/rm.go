@@ -158,6 +158,9 @@ func (r *remover) run(ctx context.Context, j *conf.Job) error {
 			return name != "patterns" && name != "ignore-case" && r.flags.changed(name)
 		})
 		if !at.IsObject() && !r.recursive && !filtered {
+			if r.flags.tool == conf.DialectAWS && isAbsent(ctx, at) { // Scripts rely on its success.
+				return r.printResult(removalResult{DryRun: r.flags.dryRun}, "no object has this name, so nothing was deleted")
+			}
 			return fmt.Errorf("%w; to delete the objects in a directory, add -r or a filter", browse.ErrNotObject)
 		}
 		warn := at.Unreadable
@@ -188,6 +191,11 @@ func (r *remover) run(ctx context.Context, j *conf.Job) error {
 		return fmt.Errorf("%w; to remove a job, use brigade ctl rm JOB", err)
 	}
 	return err
+}
+
+// isAbsent reports whether a location in a bucket is known to have no objects.
+func isAbsent(ctx context.Context, at *browse.Location) bool {
+	return at.Place().Bucket != "" && at.Objects(ctx, func(*store.Object) error { return errFound }) == nil
 }
 
 // remove carries out or previews a removal, if the limits or the user allow it.

@@ -143,7 +143,8 @@ one.`,
 }
 
 func newList(env *cli.Env) *cobra.Command {
-	return &cobra.Command{
+	var onlyNames bool
+	cmd := &cobra.Command{
 		Use:               "list",
 		Aliases:           []string{"ls"},
 		Short:             "List the remotes",
@@ -157,12 +158,21 @@ func newList(env *cli.Env) *cobra.Command {
 			switch {
 			case err != nil:
 				return exitcode.FatalError(err)
+			case onlyNames:
+				out := &render.Printer{W: env.Out}
+				for _, view := range views {
+					out.Line("%s:", view.Name)
+				}
+				return out.Err
 			case term.WantsJSON(cmd) || len(views) == 0:
 				return confirm(env, cmd, map[string]any{"remotes": views}, "no remotes; add one with brigade remote add")
 			}
 			return render.Remotes(env.Out, views, func(v remote.View) string { return endpointOf(cmd.Context(), env, v) })
 		},
 	}
+	cmd.Flags().BoolVar(&onlyNames, "names", false, "print only the names, as rclone's listremotes does")
+	cmd.Flag("names").Hidden = true
+	return cmd
 }
 
 // configOf returns the configuration with which this machine opens a remote's stores. It lacks the

@@ -390,8 +390,7 @@ func TestNewPathThatLooksLikeARemote(t *testing.T) {
 	b.Run(exitcode.OK, "remote", "add", "r1", "--endpoint", "http://127.0.0.1:1")
 	for path, why := range map[string]string{
 		"my ceph:bk1/x/":   `a remote cannot be named "my ceph"`,
-		":s3:bk1":          "connection strings",
-		"r1,key=TOKEN:bk1": "connection strings",
+		"r2,key=TOKEN:bk1": "connection strings",
 		"存储:bk1":           "no remote is named 存储",
 		"r1：bk1":           "full-width",
 		"r1：照片":            "full-width",
@@ -399,7 +398,7 @@ func TestNewPathThatLooksLikeARemote(t *testing.T) {
 		for _, args := range [][]string{{"copy", b.Src}, {"sync", b.Src}, {"check", b.Src}, {"ls"}, {"size"}} {
 			_, errs := b.Run(exitcode.Usage, append(args, path)...)
 			output.Contains(t, args[0], errs, why, "write ./")
-			if strings.Contains(errs, "TOKEN") || strings.Contains(errs, "./r1,") {
+			if strings.Contains(errs, "TOKEN") || strings.Contains(errs, "./r2,") {
 				t.Errorf("%s printed %q, want no value from the connection string and no shortened path", args[0], errs)
 			}
 		}

@@ -60,7 +60,7 @@ func compatEnv(a *cli.Env) compat.Env {
 	}
 	return compat.Env{
 		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
-		Aliases: a.AliasesOfMC, Exists: func(location string) (bool, error) { return importjob.Exists(a, location) },
+		Define: a.DefineRemote, Aliases: a.AliasesOfMC, Exists: func(location string) (bool, error) { return importjob.Exists(a, location) },
 	}
 }
 

@@ -13,12 +13,12 @@ func TestForeignFlagsNameTheirEquivalents(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	for line, want := range map[string]string{
-		"ctl add a b -u":             "unknown shorthand flag: 'u' in -u; use --update",
-		"ctl add a b --fast-list":    "omit it",
-		"ctl add a b --acl private":  "add ?acl=VALUE to the location",
-		"copy a b --one-file-system": "mount points",
-		"version --size-only":        "unknown flag: --size-only; see",
-		"lsd a":                      "brigade ls --dirs",
+		"ctl add a.yaml -u":            "unknown shorthand flag: 'u' in -u; use --update",
+		"ctl add a.yaml --fast-list":   "omit it",
+		"ctl add a.yaml --acl private": "add ?acl=VALUE to the location",
+		"copy a b --one-file-system":   "mount points",
+		"version --size-only":          "unknown flag: --size-only; see",
+		"diff a b":                     "brigade check",
 	} {
 		_, stderr := b.Run(exitcode.Usage, strings.Fields(line)...)
 		output.Contains(t, line, stderr, want)

@@ -47,6 +47,8 @@ func commonFlags(cmd *cobra.Command) string {
 		return "dry-run plan id every watch include exclude max-delete bandwidth set yes"
 	case "ls":
 		return "long dirs all-buckets " + filters
+	case "lsf":
+		return "recursive files-only dirs-only format " + filters
 	case "size":
 		return "all-buckets " + filters
 	case "rm":

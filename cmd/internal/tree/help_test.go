@@ -75,7 +75,7 @@ func TestOnlyCloseCommandsAreSuggested(t *testing.T) {
 		"touch":                `unknown command "touch"; see`,
 		"tree":                 `unknown command "tree"; see`,
 		"rb":                   `unknown command "rb"; see`,
-		"purge a --fast-list":  "brigade rm -r",
+		"diff a --fast-list":   "brigade check",
 	} {
 		_, stderr := b.Run(exitcode.Usage, strings.Fields(line)...)
 		output.Contains(t, line, stderr, want)

@@ -117,7 +117,7 @@ func TestOldNames(t *testing.T) {
 // TestWordsOfOthers: a verb that people know from elsewhere is answered with the one that does it here, and that one exists.
 func TestWordsOfOthers(t *testing.T) {
 	t.Parallel()
-	for _, line := range [][]string{{"submit"}, {"ctl", "resume", "photos"}, {"start"}, {"node", "remove"}, {"verify", "a", "b"}, {"lsd"}, {"ctl", "cp"}, {"node", "deploy"}} {
+	for _, line := range [][]string{{"submit"}, {"ctl", "resume", "photos"}, {"start"}, {"node", "remove"}, {"verify", "a", "b"}, {"diff"}, {"ctl", "cp"}, {"node", "deploy"}} {
 		b := treetest.NewBench(t)
 		_, errs := b.Run(exitcode.Usage, line...)
 		output.Contains(t, strings.Join(line, " "), errs, "unknown command", "brigade ")

@@ -69,7 +69,7 @@ Exit codes:
 		importjob.NewCopy(a), importjob.NewCopyTo(a), importjob.NewMove(a), importjob.NewMoveTo(a),
 		importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
 		importjob.NewList(a), importjob.NewSize(a), importjob.NewCat(a), importjob.NewRcat(a),
-		importjob.NewRemove(a), remotecmd.New(a))
+		importjob.NewRemove(a), importjob.NewMakeDir(a), importjob.NewForeignList(a), remotecmd.New(a))
 	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a),
 		importjob.NewState(a))
 	addGroup(root, "cluster", "Clusters:",
@@ -80,6 +80,7 @@ Exit codes:
 	for _, cmd := range root.Commands() {
 		if compat.IsCommand(cmd.Name()) {
 			a.RegisterRcloneConfig(cmd)
+			cli.RegisterTrustBundle(cmd)
 			cmd.Flags().Bool("translated", false, "do not read the command line as that of another tool")
 			cmd.Flag("translated").Hidden = true
 		}

@@ -58,6 +58,7 @@ func Main(version string) {
 
 // Run executes one command line and returns the exit code.
 func Run(ctx context.Context, a *cli.Env, args []string) int {
+	original := a
 	out := &writeTracker{Writer: a.Out}
 	json := wantsJSON(args)
 	if json {
@@ -74,6 +75,9 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
+	if lines := compat.Split(root, compatEnv(a), args); lines != nil {
+		return runEach(ctx, original, lines)
+	}
 	typed := args
 	args, err := translateArgs(a, root, typed)
 	if err == nil {
@@ -98,7 +102,7 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	}
 	message := display.EscapeControls(display.OneLine(exit.Err.Error()))
 	if strings.Contains(message, store.NoWildcards) {
-		if line := compat.WithoutWildcard(root, compatEnv(a), typed); line != nil && cli.CanPaste(line) {
+		if line := compat.WithoutWildcard(root, compatEnv(a), typed); line != nil && a.CanPaste(line) {
 			message += "; for the objects that match, run: " + cmdline.New("").With(line...).String()
 		}
 	}
@@ -123,6 +127,18 @@ func watchServers(a *cli.Env, root *cobra.Command, args []string) {
 			a.IgnoreServers()
 		}
 	}
+}
+
+// runEach runs several command lines, and returns the highest exit code. A failure affects only its own
+// line, but an interruption ends them all.
+func runEach(ctx context.Context, a *cli.Env, lines [][]string) (code int) {
+	for _, line := range lines {
+		code = max(code, Run(ctx, a, line))
+		if code == exitcode.Interrupted {
+			break
+		}
+	}
+	return code
 }
 
 // Refusal is the JSON document that a command prints with --json when it fails before producing any

@@ -145,13 +145,29 @@ var errSkip = errors.New("skip the rest of the directory")
 // that passes the filter. The name ends in a slash. The contents of large directories are skipped
 // if the store can start a listing at any key.
 func (l *Location) Directories(ctx context.Context, visit func(name string) error) error {
+	return l.Children(ctx, "", visit, nil)
+}
+
+// Children is like Directories for the names that start with prefix. It also calls visitObject, unless
+// that is nil, for each selected object directly below the location.
+func (l *Location) Children(ctx context.Context, prefix string, visit func(name string) error, visitObject func(*store.Object) error) error {
 	can := l.work.Source.Abilities()
 	ordered := can.Order == store.OrderBytes && l.work.List == nil
 	canSkip := ordered && can.CanSeek()
 	seen, from, repeats := map[string]bool{}, "", 0
+	if canSkip {
+		from = prefix
+	}
 	for {
 		err := l.entries(ctx, from, func(o *store.Object) error {
+			if !strings.HasPrefix(o.Key, prefix) {
+				return pastPrefix(canSkip, o.Key, prefix)
+			}
 			name := o.Key[:strings.IndexByte(o.Key, '/')+1]
+			isObject := name == "" && visitObject != nil && o.Kind != store.KindSkipped
+			if isObject {
+				name = o.Key
+			}
 			if seen[name] {
 				repeats++
 				if behind := name + "\U0010FFFF"; canSkip && repeats >= skipAfter && o.Key < behind {
@@ -167,8 +183,14 @@ func (l *Location) Directories(ctx context.Context, visit func(name string) erro
 				clear(seen) // The keys of a directory are adjacent.
 			}
 			seen[name], repeats = true, 0
+			if isObject {
+				return visitObject(o)
+			}
 			return visit(name)
 		})
+		if errors.Is(err, errPastPrefix) {
+			return nil
+		}
 		if l.work.Order.Side(err) != "" {
 			if err := l.switchOrder(ctx); err != nil {
 				return err
@@ -179,6 +201,50 @@ func (l *Location) Directories(ctx context.Context, visit func(name string) erro
 		}
 	}
 }
+
+var errPastPrefix = errors.New("no later key has the prefix")
+
+// pastPrefix returns errPastPrefix if a key without the prefix shows that a listing can end.
+func pastPrefix(ordered bool, key, prefix string) error {
+	if ordered && key > prefix {
+		return errPastPrefix
+	}
+	return nil
+}
+
+// ObjectsWithPrefix is like Objects for the keys that start with prefix.
+func (l *Location) ObjectsWithPrefix(ctx context.Context, prefix string, visit func(*store.Object) error) error {
+	can := l.work.Source.Abilities()
+	seeks := can.Order == store.OrderBytes && can.CanSeek() && l.work.List == nil
+	visited := false
+	if seeks && prefix != "" {
+		err := l.entries(ctx, prefix, func(o *store.Object) error {
+			if !strings.HasPrefix(o.Key, prefix) {
+				return pastPrefix(true, o.Key, prefix)
+			}
+			if !l.selects(o) || o.Kind == store.KindSkipped {
+				return nil
+			}
+			visited = true
+			return visit(o)
+		})
+		if errors.Is(err, errPastPrefix) {
+			return nil
+		}
+		if visited || l.work.Order.Side(err) == "" {
+			return err
+		}
+	}
+	return l.Objects(ctx, func(o *store.Object) error {
+		if !strings.HasPrefix(o.Key, prefix) {
+			return nil
+		}
+		return visit(o)
+	})
+}
+
+// Place returns the bucket and the path that were opened.
+func (l *Location) Place() store.Location { return l.source.At }
 
 // entries calls visit for each entry of the location, without filtering. A listing starts at the
 // key from.

@@ -60,6 +60,9 @@ func (svc *Service) listDestinations(ctx context.Context, sides job.Sides, spec 
 		mergePreview(p, &found[i], pair.Destination)
 	}
 	p.More = p.More && p.Objects > 0
+	if sides.Destination.At.Bucket != "" { // All children share it.
+		p.CreateBuckets = min(p.CreateBuckets, 1)
+	}
 	if ctx.Err() != nil {
 		return fmt.Errorf("checking %s took longer than %v; brigade plan has no time limit",
 			display.Plural(int64(len(found)), "bucket", "buckets"), previewTimeout)

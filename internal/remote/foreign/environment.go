@@ -27,6 +27,7 @@ const (
 // remotes of that type.
 var backendPrefixes = map[string]string{
 	"s3": "RCLONE_S3_", "azureblob": "RCLONE_AZUREBLOB_", "gcs": "RCLONE_GCS_", "google cloud storage": "RCLONE_GCS_",
+	"b2": "RCLONE_B2_",
 }
 
 // Environment maps the names of environment variables to their values. rclone and mc accept remotes

@@ -30,10 +30,11 @@ const (
 
 // Config is the parsed configuration file of a tool.
 type Config struct {
-	path      string
-	sections  map[string]*section // by the name under which they can be imported
-	translate func(*translation)
-	env       Environment // overrides the file; nil unless the tool is rclone
+	path       string
+	sections   map[string]*section // by the name under which they can be imported
+	translate  func(*translation)
+	env        Environment // overrides the file; nil unless the tool is rclone
+	b2Endpoint string      // see UseB2Endpoint
 }
 
 // Override makes rclone's environment variables take precedence over its file, as they do in rclone.

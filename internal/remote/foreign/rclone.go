@@ -31,6 +31,8 @@ func translateRclone(t *translation) {
 	switch kind := strings.ToLower(t.text("type")); kind {
 	case "s3":
 		translateRcloneS3(t)
+	case "b2":
+		translateRcloneB2(t)
 	case "azureblob":
 		translateRcloneAzure(t)
 	case "google cloud storage", "gcs":
@@ -78,7 +80,7 @@ func unsupportedType(kind string) string {
 		return "a " + kind + " remote only wraps another remote; import that one"
 	case "union", "combine":
 		return "a " + kind + " remote merges several remotes; import each of them"
-	case "b2", "qingstor", "storj", "tardigrade", "swift", "oracleobjectstorage", "oos":
+	case "qingstor", "storj", "tardigrade", "swift", "oracleobjectstorage", "oos":
 		return "Brigade does not support the " + kind + " API; add the service's S3-compatible endpoint with brigade remote add"
 	case "local":
 		return "a local remote is not needed; use the path itself"
@@ -88,7 +90,7 @@ func unsupportedType(kind string) string {
 	if !regexp.MustCompile(`^[a-z0-9 ]{1,16}$`).MatchString(kind) {
 		kind = "such"
 	}
-	return "Brigade does not support " + kind + " remotes; it imports s3, azureblob and google cloud storage"
+	return "Brigade does not support " + kind + " remotes; it imports s3, b2, azureblob and google cloud storage"
 }
 
 // translateOverrides translates the global flags that a remote can set since rclone 1.71.

@@ -11,6 +11,7 @@ type section struct {
 	repeated int // the line of a second section with the same name; 0 if there is none
 	settings map[string]setting
 	base     *section // supplies the settings that this section lacks; may be nil
+	origin   string   // names a section that has no line; "" means the environment
 }
 
 // setting is one value in a section.

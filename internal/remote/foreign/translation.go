@@ -44,7 +44,7 @@ func (t *translation) describe(key, format string, args ...any) error {
 	s, text := t.section.settings[key], t.name+": "+fmt.Sprintf(format, args...)
 	line := cmp.Or(s.line, t.section.line)
 	if s.variable != "" || line == 0 {
-		return errors.New(cmp.Or(s.variable, "environment") + ": " + text)
+		return errors.New(cmp.Or(s.variable, t.section.origin, "environment") + ": " + text)
 	}
 	return t.config.errorAt(line, "%s", text)
 }

@@ -156,19 +156,14 @@ func (w *world) protection() {
 	}
 }
 
-// wildcards follows the advice for a wildcard that matches a folder.
+// wildcards copies with a wildcard that matches a folder.
 func (w *world) wildcards() {
-	src := w.bucket(account.Unversioned, "2024-01/a", "2024.txt", "old/2024-01/b")
-	for _, verb := range []string{"copy", "copy --patterns rclone", "s3 cp --recursive", "s3 sync"} {
-		for pattern, want := range map[string]string{"2024*": "2024-01/a 2024.txt", "*-01": "2024-01/a"} {
+	src := w.bucket(account.Unversioned, "2024-01/a", "2024-01/d/e/f", "2024.txt", "old/2024-01/b")
+	for _, verb := range []string{"copy", "copy --patterns rclone", "s3 cp --recursive", "s3 sync", "ctl add"} {
+		for pattern, want := range map[string]string{"2024*": "2024-01/a 2024-01/d/e/f 2024.txt", "*-01": "2024-01/a 2024-01/d/e/f"} {
 			dst := w.bucket(account.Unversioned)
-			_, errs := w.Run(exitcode.Usage, append(strings.Fields(verb), "nas:"+src+"/"+pattern, "nas:"+dst)...)
-			_, advice, found := strings.Cut(errs, "run: brigade ")
-			if !found {
-				w.T.Fatalf("%s of %s printed %q, want a command", verb, pattern, errs)
-			}
-			w.run("%s", strings.ReplaceAll(advice, "'", ""))
-			w.wantKeys(advice, dst, want)
+			w.wantMatched(w.run("%s nas:%s/%s nas:%s", verb, src, pattern, dst))
+			w.wantKeys(verb+" "+pattern, dst, want)
 		}
 	}
 }

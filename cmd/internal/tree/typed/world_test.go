@@ -35,6 +35,8 @@ func TestRulesOnMinIO(t *testing.T) {
 	for name, rule := range map[string]func(){
 		"marker": w.ownMarker, "quiet": w.quiet, "options": w.options, "exclusions": w.exclusions, "export": w.export,
 		"protection": w.protection, "wildcards": w.wildcards, "keys": func() { w.wrongKeys(server.URL, server.AccessKey, secret) },
+		"remotes": func() { w.typedRemotes(server) }, "star": w.literalStar,
+		"shared": func() { w.sharedBucket(server.URL, server.AccessKey, secret) },
 	} {
 		t.Run(name, func(sub *testing.T) {
 			w.T = sub

@@ -11,12 +11,13 @@ for line in "s3 mv s3://bkt/*.log dst/ $at" 'move old:bkt/*.log dst'; do
   fill; given 2 $line $now --accept-loss all; run "$command"; holds .old/bkt keep.db sub/b.log; holds dst a.log
 done
 fill
-for line in "s3 cp s3://bkt/*.log dst/ $at" "s3 sync s3://bkt/*.log dst --delete $at" 'mirror old/bkt/*.log ./dst --remove' \
-  'sync old:bkt/{a,b}.log dst' 'sync src/*.log dst --patterns rclone' 's3 sync src/*.log dst --delete' 's3 cp src/*.log dst/'; do
+for line in "s3 sync s3://bkt/*.log dst --delete $at" 'mirror old/bkt/*.log ./dst --remove' \
+  'sync old:bkt/{a,b}.log dst' 'sync src/*.log dst --patterns rclone' 's3 sync src/*.log dst --delete'; do
   fresh; mkdir dst; touch dst/mine; given '[12]' $line; run "$command"; holds dst a.log mine
 done
-fresh; given 2 copy old:bkt/* dst; run "$command"; holds dst $all
-given 2 ls old:bkt/*.log; run "$command"; prints '^a.log$'
+for line in "s3 cp s3://bkt/*.log dst/ $at" 's3 cp src/*.log dst/' 'cp old/bkt/*.log ./dst'; do fresh; ok $line; holds dst a.log; done
+fresh; ok copy old:bkt/* dst; holds dst $all
+ok ls old:bkt/*.log; prints '^a.log$'
 # No command is advised if it could select more, or would show a secret.
 for line in "s3 rm s3://bkt/*.log --recursive --include keep.db $at" 'sync old:bkt/*.log dst --delete-excluded --min-size 1' 'rm old:b*' 'deletefile old:bkt/*.log' \
   "ls s3://bkt/*.log?endpoint=$old --set source.access_key=advice --set source.secret_key=never-print-this"; do
@@ -46,7 +47,6 @@ given 2 s3 rm src --exclude *.db; add --recursive; holds src keep.db
 extra; given 0 sync src dst --patterns aws --no-follow-symlinks; add --delete; holds dst $all
 fresh; given 2 s3 cp src dst; add --recursive; holds dst $all
 fresh; given 2 s3 cp src dst --exclude *.log; add --recursive; holds dst keep.db
-given 2 s3 ls src; run 'brigade ls' src; prints keep.db; run 'brigade size' src; prints '3 objects'
 given 2 delete src --include *.log; add '--patterns rclone'; holds src keep.db
 fresh; given 2 copy src dst --metadata; add '--patterns rclone'; holds dst $all
 given 2 copy src dst --exclude; run 'see (.*)'; prints --exclude
@@ -76,15 +76,15 @@ extra; given 2 sync src dst --patterns rclone --max-depth 1 --delete-excluded; t
 given 2 ls src --bwlimit-file=1M; swap 'use (.*)' 1M; prints keep.db
 extra; given 2 sync src dst -i; swap --dry-run; test -f dst/extra
 given 2 sync src dst --max-delete-size=1M; swap 'use (--max-delete)' 1; holds dst $all
-fresh; ln src/a.log src/link; given 2 copy src dst -H; swap 'use (.*)'; test dst/a.log -ef dst/link
-fresh; setfattr -n user.k -v v src/a.log; given 2 copy src dst -X; swap 'use (.*)'; getfattr -n user.k dst/a.log >.out
+fresh; ln src/a.log src/link; ok copy src dst -H; test dst/a.log -ef dst/link
+fresh; setfattr -n user.k -v v src/a.log; ok copy src dst -X; getfattr -n user.k dst/a.log >.out
 fresh; ((UID)) || chown 4321 src/a.log; given 0 copy src dst -M --dry-run; swap 'need (.*)'; test $(stat -c %u src/a.log) = $(stat -c %u dst/a.log)
 fresh; given 2 copy src dst --bwlimit-file=1M; swap 'use (.*)' 1M; holds dst $all
 given 2 copy src dst --log-level debug --syslog; swap --log-file log; test -s log
 fresh; given 2 mirror ./src ./dst --exclude-storageclass=GLACIER; swap 'use (.*)'; holds dst $all
 # Commands that lack the remedy must not advise it.
 for line in 'move src dst --max-delete-size=1M' 'move src dst --s3-versions' 'check src dst --ignore-size' 'rm src --suffix=.old' \
-  'copyto src/a.log b -x' 'ctl add src dst --ignore-size'; do
+  'copyto src/a.log b -x'; do
   given 2 $line; prints 'no equivalent'
 done
 
@@ -96,12 +96,13 @@ given 2 copy src old:bkt/1 --metadata-set=k=v; swap 'use (.*)' k=v; has 1/a.log 
 given 2 mirror ./src old/bkt/2 --attr='k="v"'; swap --set-metadata k=v; has 2/a.log 'meta-k: v'
 given 2 mirror ./src old/bkt/3 --attr=x-amz-storage-class=STANDARD; swap 'acl, (--storage-class)' STANDARD; holds .old/bkt/3 $all
 given 2 s3 cp src/a.log s3://bkt/4/ $at --grants=full=id=1; swap 'use (--acl)' private --dump headers; prints 'Acl=private'
-given 2 mirror ./src old/bkt/5 --enc-s3=old/bkt; code='*' swap 'use (--sse)' --dump headers; prints 'Encryption=AES256'
+code='*' ok mirror ./src old/bkt/7 --enc-s3=old/bkt --dump headers; prints 'Encryption=AES256'
+given 2 mirror ./src old/bkt/5 --enc-s3=old/bkt/5/sub; code='*' swap 'use (--sse)' --dump headers; prints 'Encryption=AES256'
 given 2 s3 sync s3://bkt/1 s3://bkt/6 $at --website-redirect=/x; swap 'use (.*)'; holds .old/bkt/6 $all
 given 0 copy old:bkt/1 dst --patterns rclone --min-age 1d; add --use-server-modtime; omits 'to confirm'; holds dst
 fresh; given 2 copy old:bkt/1 dst --patterns rclone --max-age 1d; add --use-server-modtime; holds dst $all
 s3 -X PUT $old/other; s3 -T src/a.log $old/other/
-fresh; given 2 mirror old ./dst --exclude-bucket=bkt; take 'use (--all-buckets)'; PATTERN=bkt swap '--set .*' --all-buckets; holds dst other/a.log
+fresh; ok mirror old ./dst --exclude-bucket=bkt; holds dst other/a.log
 fresh; given 2 mirror old ./dst --exclude=bkt/*/*; swap --all-buckets --exclude */*; holds dst bkt/a.log bkt/keep.db other/a.log
 given 2 rm -r old/other; add --force; holds .old/other
 s3 -X PUT -H x-amz-bucket-object-lock-enabled:true $old/locked
@@ -138,13 +139,10 @@ given 0 rm src --include **/*.log --dry-run; add '--patterns brigade'; omits 'to
 add '--patterns rclone'; omits a.log; prints b.log
 
 ## unknown commands
-for word in list lsf lsl lsjson; do given 2 $word; run 'brigade ls [-a-z ]*LOCATION'; prints keep.db; done
-given 2 lsd; run 'use (.*) to list'; prints '^sub/$'
-given 2 du; run 'use (.*) to add'; prints '3 objects'
+given 2 list; run 'brigade ls LOCATION'; prints keep.db
 given 2 ctl mirror; run 'use (.*) to make'; holds dst $all
 given 2 diff; rm dst/a.log; code=4 run 'use (.*) to compare'; prints a.log
 fresh; given 2 remove; LOCATION=src/a.log run 'brigade rm LOCATION'; holds src keep.db sub/b.log
-given 2 purge; answer=y run 'use (.*) to delete'; holds src
 fresh; given 2 mount; stop='diff -r src dst &>.diff' code='*' run 'use (.*) to keep' src dst; holds dst $all
 for line in bisync xyzzy 'ls a b' 'ctl set x' 'ctl set a=b x' 'ctl set mail.password x' 'ctl set mail.password:x' 'remote edit x'; do
   given '[12]' $line; run 'see (.* --help)'; prints Usage

@@ -88,7 +88,6 @@ extra; given 0 migrate src dst --yes --dry-run; swap 'add (--max-delete [0-9]+)'
 ## buckets
 servers old new
 given 1 copy src new:one; add --create-bucket; holds .new/one $all
-for word in mkdir mb; do given 2 $word; run 'brigade copy --create-bucket' src new:by-$word; holds .new/by-$word $all; done
 for line in old: "s3://?endpoint=$old"; do fresh; given 2 copy $line dst; add --all-buckets; holds dst/bkt $all; done
 fresh; given 2 copy old: dst --set buckets.include=bkt; add --all-buckets; holds dst/bkt $all
 touch dst/bkt/x; sleep 3; answer=y given '[12]' sync old: dst --all-buckets --set delete.max_share=100%; add --dry-run; test -f dst/bkt/x
@@ -125,9 +124,9 @@ shown r.html; from report/page.html; run 'brigade verify-report' r.html; prints 
 servers old tls
 new="--endpoint $old $keys"
 works() { ok ls $1:bkt; prints keep.db; }
-for line in listremotes 'remote show xx' 'ls old：bkt'; do given '[12]' $line; run 'brigade remote list'; prints old; done
+for line in 'remote show xx' 'ls old：bkt'; do given '[12]' $line; run 'brigade remote list'; prints old; done
 n=0
-for line in config 'ls src --s3-access-key-id=x' 'ls src --s3-provider=Minio' 'ctl add src dst --endpoint-url=x'; do
+for line in config 'ls src --s3-v2-auth' 'ctl add job.yaml --endpoint-url=x'; do
   given 2 $line; run 'brigade remote add' r$((++n)) $new; works r$n
 done
 given '[12]' remote add old $new; add --replace; works old
@@ -144,7 +143,8 @@ given 1 ls tls:; take '--fingerprint sha256:[0-9a-f]+'; ok remote edit tls $took
 take --ca-file; ok remote add ca --endpoint $tls $keys $took $certificate; ok ls ca:
 ok remote edit tls --fingerprint $(printf %064d 1) --keep-credentials; given 1 ls tls:; take --fingerprint
 ok remote edit tls $took $pin --keep-credentials; ok ls tls:
-given 2 ls src --insecure; run 'brigade remote add' pinned --endpoint $tls $keys --fingerprint $pin; ok ls pinned:
+given 1 ls :s3,env_auth,endpoint=$tls: --no-check-certificate; prints 'still checked'
+ok ls :s3,env_auth,endpoint=$tls: --ca-cert $certificate; ok s3 ls --endpoint-url $tls --ca-bundle $certificate
 rm -r config; given 0 remote list; run 'brigade remote add' old $new; works old
 echo "$AWS_SECRET_ACCESS_KEY" | ok remote add stored --endpoint $old --access-key advice --secret-key -
 find config -type f ! -name '*key*' -exec sed -i "s|$old|http://$FREE1|" {} +
@@ -163,7 +163,9 @@ section bb $old 'directory_markers = true'; given '*' remote import --rclone rcl
 test -d .old/bkt/empty
 section cc $tls 'global.no_check_certificate = true'; given '*' remote import --rclone rclone.conf cc; NAME=cc FILE=$certificate run 'brigade remote edit .*FILE'; ok ls cc:
 section dd http://$FREE1 'use_dual_stack = true'; given '*' remote import --rclone rclone.conf dd; NAME=dd URL=$old run 'brigade remote edit .*'; works dd
-printf '[ee]\ntype = b2\n' >rclone.conf; given '*' remote import --rclone rclone.conf ee; run 'brigade remote add' ee --endpoint $old $keys; works ee
+printf '%s\n' '[ee]' 'type = b2' 'account = advice' 'key = never-print-this' >rclone.conf
+given 2 remote import --rclone rclone.conf ee; URL=$old add '--endpoint URL'; works ee; RCLONE_CONFIG=rclone.conf ok ls ee:bkt --patterns rclone
+printf '[sw]\ntype = swift\n' >rclone.conf; given 2 remote import --rclone rclone.conf sw; run 'brigade remote add' sw --endpoint $old $keys; works sw
 section ff $old 'session_token = env:x'; given '*' remote import --rclone rclone.conf ff; run 'brigade remote add' ff --endpoint $old $keys; works ff
 ok remote add gg --endpoint http://$FREE1 $keys; section gg $old; RCLONE_CONFIG=rclone.conf given 2 rm gg:bkt/a.log; add 'add (--config [^ ]+)'
 holds .old/bkt keep.db sub/b.log
@@ -213,7 +215,7 @@ grep -rq $(md5sum <src/a.log | cut -c-32) lists
 
 ## unusual locations
 servers old
-given 2 ls ":s3,secret_access_key=never-print-this:bkt"; run 'brigade remote add' typed --endpoint $old $keys; ok ls typed:bkt; prints keep.db
+given 2 ls "typed,secret_access_key=never-print-this:bkt"; run 'brigade remote add' typed --endpoint $old $keys; ok ls typed:bkt; prints keep.db
 ok remote add proxied --endpoint $old $keys --proxy http://$FREE1; given 1 copy proxied:bkt dst --patience 0s; take --proxy
 ok remote edit proxied $took none --keep-credentials; again; holds dst $all
 echo x | ok remote add stored --endpoint $old --access-key advice --secret-key -
