@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -156,7 +157,7 @@ func (l *Location) Children(ctx context.Context, prefix string, visit func(name 
 	canSkip := ordered && can.CanSeek()
 	seen, from, repeats := map[string]bool{}, "", 0
 	if canSkip {
-		from = prefix
+		from = startBefore(prefix)
 	}
 	for {
 		err := l.entries(ctx, from, func(o *store.Object) error {
@@ -202,6 +203,17 @@ func (l *Location) Children(ctx context.Context, prefix string, visit func(name 
 	}
 }
 
+// startBefore returns the start of a listing that includes the key prefix itself. A store can only start
+// after a key.
+func startBefore(prefix string) string {
+	_, size := utf8.DecodeLastRuneInString(prefix)
+	before := strings.TrimRight(prefix[:len(prefix)-size], ".") // Some servers reject the name ".".
+	if before == "" {
+		return ""
+	}
+	return store.Next(before)
+}
+
 var errPastPrefix = errors.New("no later key has the prefix")
 
 // pastPrefix returns errPastPrefix if a key without the prefix shows that a listing can end.
@@ -218,7 +230,7 @@ func (l *Location) ObjectsWithPrefix(ctx context.Context, prefix string, visit f
 	seeks := can.Order == store.OrderBytes && can.CanSeek() && l.work.List == nil
 	visited := false
 	if seeks && prefix != "" {
-		err := l.entries(ctx, prefix, func(o *store.Object) error {
+		err := l.entries(ctx, startBefore(prefix), func(o *store.Object) error {
 			if !strings.HasPrefix(o.Key, prefix) {
 				return pastPrefix(true, o.Key, prefix)
 			}

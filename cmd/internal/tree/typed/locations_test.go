@@ -96,3 +96,14 @@ func (w *world) literalStar() {
 		w.wantKeys("a copy of "+name, dst, want)
 	}
 }
+
+// listedByName lists an object by its whole name, as scripts do to test whether it exists.
+func (w *world) listedByName() {
+	src := w.bucket(account.Unversioned, "d/a.txt", "d/b.txt", "d/c.txt")
+	for _, line := range []string{"ls nas/%s/d/b.txt", "s3 ls nas:%s/d/b.txt", "s3 ls --recursive nas:%s/d/b.txt"} {
+		if out := w.run(line, src); !strings.Contains(out, "b.txt") || strings.Count(out, ".txt") != 1 {
+			w.T.Errorf("%s printed %q, want only b.txt", line, out)
+		}
+	}
+	w.Run(exitcode.Fatal, "s3", "ls", "nas:"+src+"/d/none")
+}

@@ -35,7 +35,7 @@ func TestRulesOnMinIO(t *testing.T) {
 	for name, rule := range map[string]func(){
 		"marker": w.ownMarker, "quiet": w.quiet, "options": w.options, "exclusions": w.exclusions, "export": w.export,
 		"protection": w.protection, "wildcards": w.wildcards, "keys": func() { w.wrongKeys(server.URL, server.AccessKey, secret) },
-		"remotes": func() { w.typedRemotes(server) }, "star": w.literalStar,
+		"remotes": func() { w.typedRemotes(server) }, "star": w.literalStar, "listed": w.listedByName,
 		"shared": func() { w.sharedBucket(server.URL, server.AccessKey, secret) },
 	} {
 		t.Run(name, func(sub *testing.T) {
