@@ -1050,7 +1050,7 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 		})
 	}
 	for try := 1; len(missing) > 0 && try <= listingTries; try++ {
-		if try > 1 {
+		if try > 1 && !p.job.Order.SwitchIfKnown() {
 			if err := p.engine.Sleep(ctx, time.Duration(try-1)*listing.LagPause); err != nil {
 				return err
 			}

@@ -72,11 +72,18 @@ func (f *Fallback) SwitchToStat(err error) bool {
 // IsUnordered reports whether the destination lists out of order, which would explain an object that
 // exists but is missing from a partial listing. It calls Probe, unless an earlier call has done so.
 func (f *Fallback) IsUnordered(ctx context.Context, destination request.Store) bool {
-	if !f.probed.Load() {
+	if !f.SwitchIfKnown() && !f.probed.Load() {
 		f.Probe(ctx, destination)
 		f.probed.Store(ctx.Err() == nil)
 	}
 	return f.ConfirmsByStat()
+}
+
+// SwitchIfKnown makes ConfirmsByStat true if the destination's partial listings are known to omit keys,
+// and reports whether that is a change. SeaweedFS skips all of "a/" when it lists after "a", which a
+// listing from the start does not reveal.
+func (f *Fallback) SwitchIfKnown() bool {
+	return store.SoftwareOf(f.Destination) == store.SoftwareSeaweedFS && !f.confirmsByStat.Swap(true)
 }
 
 // maxProbed is the number of keys after which Probe assumes that a listing is in order.

@@ -34,6 +34,9 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 		return store.Object{}, err
 	}
 	s.noteEncryption(resp.Header)
+	if err := s.checkFolderKept(ctx, op, key); err != nil {
+		return store.Object{}, err
+	}
 	return store.Object{
 		Key: key, Kind: wire.KindOf(s.prefix+key, body.Size), Size: body.Size,
 		ETag: wire.Unquote(resp.Header.Get("Etag")), Sums: s.sumsOf(resp.Header),
