@@ -116,6 +116,8 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 	switch {
 	case !c.want.IsSet() && c.change == "":
 		return fsm.BucketSetting{}
+	case !c.isOwn() && c.name == fsm.SettingEncryption && c.change != "": // It has SSE-S3 in place of KMS.
+		v.Outcome, v.Digest = fsm.OutcomeAdapted, ""
 	case !c.isOwn():
 		v.Outcome, v.Digest = fsm.OutcomeSame, ""
 	case c.change != "":
