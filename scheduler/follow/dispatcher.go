@@ -133,6 +133,9 @@ func (d *dispatcher) advance(ctx context.Context, job *fsm.Job, followers []foll
 		d.revision, d.stage = job.Revision, job.Cutover().Stage
 		d.queue.retryNow()
 	}
+	if job.Cutover().Holding() { // They have stopped changing, and applications are waiting.
+		d.queue.retryChanged()
+	}
 	if job.Rests() && job.Finished != d.finished {
 		// Someone may have deleted the held keys, and run a pass to confirm that.
 		d.finished = job.Finished

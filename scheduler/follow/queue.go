@@ -150,6 +150,9 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 	case r.Outcome == record.Changed && e.again.batch != 0:
 		e.extra = false
 		q.requeue(bucket, e, now+minRetry)
+	case r.Outcome == record.Kept && r.Class == string(store.Changed) && e.retries == 0:
+		e.retries, e.extra, e.gone = 1, false, false // The key was written again just before its deletion.
+		q.requeue(bucket, e, now)
 	case r.Outcome == record.Changed:
 		q.fail(bucket, e, "", r.Reason, now)
 	case r.Outcome == record.Unmoved && e.again.batch != 0: // The newer change explains it.
@@ -183,6 +186,17 @@ func (q *queue) retryNow() {
 	for _, keys := range q.buckets {
 		for _, e := range keys {
 			e.notBefore, e.retries = 0, 0
+		}
+	}
+}
+
+// retryChanged ends the backoff of the keys that only changed while they were read.
+func (q *queue) retryChanged() {
+	for _, keys := range q.buckets {
+		for _, e := range keys {
+			if e.yields && e.class == "" {
+				e.notBefore = 0
+			}
 		}
 	}
 }

@@ -30,3 +30,15 @@ func TestKeyIsPendingUntilItIsMoved(t *testing.T) {
 		}
 	}
 }
+
+func TestRecreatedKeyFailsOnlyTheSecondTime(t *testing.T) {
+	q := newQueue()
+	q.add(1, &batchLine{Key: []byte("k")})
+	for want := range int64(2) {
+		q.entryOf("", "k").task = "delete"
+		q.applyRecord("", &record.Record{Key: "k", Outcome: record.Kept, Class: "changed", Reason: "it exists at the source"}, 0)
+		if got := q.summary(); got.Keys != 1 || got.Failing != want {
+			t.Errorf("summary() = %+v, want one key, and %d failing", got, want)
+		}
+	}
+}

@@ -189,6 +189,8 @@ func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 	case gap == nil:
 		sv.forgiven = 0
 		return nil
+	case job.Cutover().Holding() && time.Duration(sv.now()-gap.Since) < minPassDelay:
+		return nil // The command is about to abort, and a pass that starts without a feed would be repeated.
 	case job.RetryAt != 0 && gap.Pass <= job.Pass && job.Cutover().Stage == "" && job.Watch.Feed.State == fsm.FeedLive:
 		return nil // the retry can close the gap without listing
 	case !urgent && now-sv.restingSince < passDelay(job, gap.Failures-sv.forgiven):

@@ -219,6 +219,10 @@ func (w *watchRun) reportPass(j *fsm.Job) error {
 	if !paused && (!j.Rests() || end == w.reported) {
 		return nil
 	}
+	if j.Cutover().Gated() && j.State == fsm.Waiting && j.Pass == w.reported.pass { // It has only installed settings.
+		w.reported, w.ended = end, j
+		return nil
+	}
 	w.hideProgress()
 	defer w.engine.replica.Hold()() // The next pass may start, which releases this one's records.
 	w.lastStats = w.statsSince(w.pass, j)

@@ -43,8 +43,8 @@ func (s *Switch) Admit(ctx context.Context) error {
 func (s *Switch) admitKeys(leftovers []client.Leftover) error {
 	for _, l := range leftovers {
 		if l.Code == leftbehind.CodeUsers && locksOut(l.Cause) && !s.Partial {
-			return exitcode.UsageError(fmt.Errorf("the destination may reject the keys of applications (%s); carry or test them with "+
-				"migration.users=true, or add --switch-partial", display.Printable(l.Detail)))
+			return exitcode.UsageError(fmt.Errorf("the destination may reject these keys: %s; give them access there, "+
+				"which migration.users=true does or checks, or add --switch-partial", display.Printable(l.Detail)))
 		}
 	}
 	return nil
