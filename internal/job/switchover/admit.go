@@ -50,7 +50,9 @@ func (s *Switch) admitKeys(leftovers []client.Leftover) error {
 	return nil
 }
 
-func locksOut(cause string) bool { return cause == leftbehind.CauseNotRequested }
+func locksOut(cause string) bool {
+	return cause == leftbehind.CauseNotRequested || cause == leftbehind.CauseNoAccess
+}
 
 func throughGateError(side string) error {
 	return exitcode.UsageError(fmt.Errorf("the job reaches its %s through the gate; give it that server's own address",

@@ -160,6 +160,7 @@ func TestAddressesIn(t *testing.T) {
 func TestAdmitKeys(t *testing.T) {
 	for cause, want := range map[string]int{
 		leftbehind.CauseNotRequested: exitcode.Usage,
+		leftbehind.CauseNoAccess:     exitcode.Usage,
 		leftbehind.CausePending:      exitcode.OK,
 		leftbehind.CauseUnsupported:  exitcode.OK,
 	} {
