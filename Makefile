@@ -154,6 +154,7 @@ lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## 
 	GOGC=400 GOMEMLIMIT=6GiB $(TOOLS)/golangci-lint run ./...
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
 	$(TOOLS)/actionlint
+	shellcheck deploy/haproxy/haproxy-switch*
 	go mod tidy -diff
 
 apidiff: go-check $(TOOLS)/apidiff

@@ -26,6 +26,8 @@ contents:
   - {src: "${STAGE}/completion/zsh", dst: /usr/share/zsh/vendor-completions/_brigade, file_info: {mode: 0644}, expand: true, packager: deb}
   - {src: "${STAGE}/completion/zsh", dst: /usr/share/zsh/site-functions/_brigade, file_info: {mode: 0644}, expand: true, packager: rpm}
   - {src: "deploy/oldtools/*", dst: /usr/share/brigade/oldtools/, file_info: {mode: 0755}}
+  - {src: "deploy/haproxy/haproxy-switch*", dst: /usr/share/brigade/haproxy/, file_info: {mode: 0755}}
+  - {src: "deploy/haproxy/*.*", dst: /usr/share/brigade/haproxy/, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/brigade/copyright, file_info: {mode: 0644}}
 scripts:
   postinstall: deploy/packages/postinstall.sh

@@ -54,7 +54,11 @@ func (m *maker) entries(top, program string) (all []entry, err error) {
 	if err != nil {
 		return nil, err
 	}
-	files = append(files, old...)
+	gate, err := filepath.Glob("deploy/haproxy/*")
+	if err != nil {
+		return nil, err
+	}
+	files = slices.Concat(files, old, gate)
 	for _, file := range files {
 		content, err := os.ReadFile(file)
 		if err != nil {
@@ -66,6 +70,12 @@ func (m *maker) entries(top, program string) (all []entry, err error) {
 		}
 		if slices.Contains(old, file) {
 			e.name = top + "/oldtools/" + filepath.Base(file)
+		}
+		if slices.Contains(gate, file) {
+			e.name = top + "/haproxy/" + filepath.Base(file)
+			if filepath.Ext(file) == "" {
+				e.mode = 0o755
+			}
 		}
 		if file == program || slices.Contains(old, file) {
 			e.mode = 0o755

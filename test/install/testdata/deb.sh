@@ -12,6 +12,7 @@ fail() { echo "$*" >&2; cat /node.log >&2 || true; exit 1; }
 rm -f /var/lib/man-db/auto-update # Otherwise dpkg has all manual pages indexed twice, which takes seconds.
 dpkg --install /brigade.deb
 test -s /usr/share/man/man1/brigade-import.1.gz || test -s /usr/share/man/man1/brigade-import.1 || fail "no manual page"
+test -x /usr/share/brigade/haproxy/haproxy-switch -a -s /usr/share/brigade/haproxy/brigade-gate.lua || fail "no gate for HAProxy"
 test -s /usr/share/bash-completion/completions/brigade || fail "no completion"
 grep -q '^ExecStart=/usr/bin/brigade node start --config /etc/brigade/node.yaml$' /usr/lib/systemd/system/brigade.service || fail "the unit starts something else"
 
