@@ -33,7 +33,7 @@ func (w *watcher) watchHealth(ctx context.Context, h jobHealth, hold time.Durati
 		key: keyJob + h.job.ID, alert: alert, sick: h.Sick(), news: isNews(h.Condition, record), clear: h.Clear,
 		hold: hold, relapseHold: fsm.RelapsePeriod,
 	})
-	ended := h.job.State.Ended(h.job.RetryAt != 0) && !h.job.Scheduled()
+	ended := h.job.State.Ended(h.job.RetryAt != 0) && !h.job.Scheduled() && h.job.FailingStep() == nil
 	switch {
 	case next == stepNone:
 		return nil

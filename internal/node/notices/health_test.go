@@ -238,6 +238,10 @@ func TestDeadNodeNamesTheJobsThatNeedIt(t *testing.T) {
 
 func TestFailingStepOfACutoverIsReported(t *testing.T) {
 	watching(t, func(t *testing.T, b *watcherBench) {
+		b.Status = func(id string) (st scheduler.Status, _ bool) {
+			b.Machine.Read(func(s *fsm.State) { st.Job = s.Job(id) })
+			return st, st.Job != nil
+		}
 		b.repeating(fsm.MaxLevel)
 		b.wantsMail(time.Minute)
 		now := time.Now().UnixNano()
