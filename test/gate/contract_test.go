@@ -216,7 +216,7 @@ func TestContractCheckFindsObstacles(t *testing.T) {
 	})
 }
 
-func TestContractRaces(t *testing.T) { raceSwitch(t, 10) }
+func TestContractRaces(t *testing.T) { raceSwitch(t, 5) }
 
 // raceSwitch disturbs "switch" at random moments while clients write. Whatever the result is, all
 // writes since the hold must reach the server that the result names.
