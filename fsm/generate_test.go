@@ -48,6 +48,9 @@ func (g *generator) one(s *State) Command {
 	if g.chance(5) {
 		return g.clusterCommand(s)
 	}
+	if s.level >= ClusterHealthLevel && g.chance(2) {
+		return g.healthCommand(pick(g, s.Jobs()))
+	}
 	if g.chance(2) {
 		return g.fixPlaces(pick(g, s.Jobs()))
 	}
@@ -119,6 +122,14 @@ func (g *generator) invitationCommand() Command {
 	return RedeemInvitation{ID: id, Hash: digest(pick(g, []int{1, 2})), Claim: digest(4), At: g.stamp}
 }
 
+// healthCommand sets or clears a part of a job's health record.
+func (g *generator) healthCommand(j *Job) Command {
+	return pick(g, []Command{
+		SetBucketWait{Job: j.ID, Nonce: j.Nonce, Wait: pick(g, []*Wait{nil, {Cause: Cause{Code: CauseOutage}}})},
+		SetStepFailure{Job: j.ID, Nonce: j.Nonce, Failure: pick(g, []*StepFailure{nil, {Error: "e"}})},
+	})
+}
+
 // noticeCommand posts and acknowledges.
 func (g *generator) noticeCommand(s *State) Command {
 	if waiting := s.Notices(); len(waiting) > 0 && g.chance(60) {
@@ -131,11 +142,7 @@ func (g *generator) noticeCommand(s *State) Command {
 		}
 		alert := &Alert{Condition: pick(g, []Condition{ConditionOK, ConditionBlocked}), Cause: cause}
 		if s.level >= ClusterHealthLevel && g.chance(50) {
-			return pick(g, []Command{
-				SetBucketWait{Job: j.ID, Nonce: j.Nonce, Wait: pick(g, []*Wait{nil, {Cause: cause}})},
-				SetStepFailure{Job: j.ID, Nonce: j.Nonce, Failure: pick(g, []*StepFailure{nil, {Error: "e"}})},
-				PostNotice{Kind: "node-dead", Key: "k1", Value: string(alert.Condition), First: true, Alert: alert, At: g.stamp},
-			})
+			return PostNotice{Kind: "node-dead", Key: "k1", Value: string(alert.Condition), First: true, Alert: alert, At: g.stamp}
 		}
 		return PostNotice{Kind: "job-stalled", Job: j.ID, Alert: alert, Follows: j.HealthRecord().Alert.Latest(), At: g.stamp}
 	}
