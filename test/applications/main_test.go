@@ -17,7 +17,7 @@ import (
 )
 
 // timeout bounds each step. It is generous because test machines are often overloaded.
-const timeout = 5 * time.Minute
+const timeout = 10 * time.Minute
 
 // brigade is the path of the program under test.
 var brigade string

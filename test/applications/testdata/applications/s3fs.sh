@@ -1,6 +1,10 @@
 # s3fs holds a copy of a tree. It keeps modes, owners and times in the metadata of objects, and those
 # of directories in folder objects.
 
+# SeaweedFS stores no metadata for folder objects. If the report says so, the directories must still
+# exist, but their times, modes and owners may differ, and setting them may fail.
+lacks_folder_metadata() { [[ $PRODUCT == SeaweedFS && ,$LEFTOVERS, == *,object.metadata,* ]]; }
+
 connect() {
   if [[ -v daemon ]]; then
     umount mount
@@ -31,15 +35,14 @@ write() {
     chmod 700 tree/private
     rm -rf tree/old
   fi
-  rsync -a --delete tree mount/
+  # Exit code 23 means a partial transfer. The next check shows whether anything else is missing.
+  rsync -a --delete tree mount/ || { (($? == 23)) && lacks_folder_metadata; } || false
 }
 
 check() {
   connect # A new mount has no cache.
   rsync -anci --delete tree mount/ >differences
-  # SeaweedFS stores no metadata for folder objects. If the report says so, the directories must still
-  # exist, but their times, modes and owners may differ.
-  if [[ $PRODUCT == SeaweedFS && ,$LEFTOVERS, == *,object.metadata,* ]]; then
+  if lacks_folder_metadata; then
     sed -i '/^\.d/d' differences
   fi
   forbid . differences
