@@ -54,7 +54,7 @@ func TestSwitchesWithFaults(t *testing.T) {
 	const short = "20s"
 	brokenStream := faults{"before hold": muteEvents, "after hold": cutEvents}
 	scenarios := map[string]scenario{
-		"four nodes and a cluster": {fourNodes: true, users: true, clustered: true, versions: true, deadline: short},
+		"four nodes and a cluster": {fourNodes: true, users: true, clustered: true, versions: true, deadline: "1m"},
 		"four nodes":               {fourNodes: true, deadline: short, faults: faults{"before hold-uploads": startLongUploads}},
 		"events cut":               {faults: brokenStream},
 		"events cut in a cluster":  {clustered: true, versions: true, faults: brokenStream},

@@ -58,7 +58,7 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 func (s *Switch) openUpload(ctx context.Context, since time.Time) (string, error) {
 	found, err := s.Host.Inspect(ctx, client.GateQuery{Subject: client.GateUploads, MaxAgeSeconds: time.Since(since).Seconds()})
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("list the open multipart uploads: %w", err)
 	}
 	return found.Upload, nil
 }
