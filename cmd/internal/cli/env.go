@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -33,6 +34,7 @@ type Env struct {
 	rcloneConfig string               // the value of --rclone-config
 	secrets      *redact.Secrets      // nil if the command line has none
 	inline       []*remote.Definition // the remotes that the command line defines
+	warned       *sync.Map            // the warnings printed so far; nil without WarnOnce
 
 	// The fields below are set by WithLog and WatchServers.
 	Overlay     *term.Overlay // prints lines above the progress bar
@@ -63,7 +65,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
 	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes()}
-	env.Warnings, env.Notes = hidingWriter{e, cmp.Or(e.Warnings, e.Err, io.Discard)}, hidingWriter{e, cmp.Or(e.Err, io.Discard)}
+	env.Warnings, env.Notes = hidingWriter{e, e.warningWriter()}, hidingWriter{e, cmp.Or(e.Err, io.Discard)}
 	env.BucketLists, env.Tiers = &job.BucketListCache{}, &job.TierCache{}
 	env.Diagnostics = e.diagnostics
 	env.Warn = func(message string) { env.Warnf("%s", message) }

@@ -33,7 +33,8 @@ func (e *Env) NoteSecrets(args []string) {
 	line := "\x00" + strings.Join(args, "\x00")
 	for _, form := range secretForms() {
 		for _, m := range form.FindAllStringSubmatch(line, -1) {
-			if !strings.HasPrefix(m[1], "env:") && !strings.HasPrefix(m[1], "file:") {
+			isScheme := m[1] == "http" || m[1] == "https" // Other matches cover the rest of a SAS URL.
+			if !isScheme && !strings.HasPrefix(m[1], "env:") && !strings.HasPrefix(m[1], "file:") {
 				values = append(values, m[1])
 			}
 		}

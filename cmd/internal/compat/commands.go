@@ -125,6 +125,9 @@ func (l *line) chooseCommand() (string, error) {
 	if l.writesStdout() {
 		return l.toStdout()
 	}
+	if l.misusesStdio() {
+		return "", errors.New("only cp and copyto accept - for standard input or output")
+	}
 	if l.tool == MC {
 		if err := l.asMC(); err != nil {
 			return "", err

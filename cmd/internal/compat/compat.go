@@ -126,6 +126,9 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 	if l.reference == nil {
 		return l.translateOther(args, rest)
 	}
+	if err := l.checkQuery(rest); err != nil {
+		return nil, nil, err
+	}
 	l.findTool(rest)
 	l.findStdin(rest)
 	if style := l.chooseListing(rest); style != "" {
@@ -289,7 +292,7 @@ func references() map[string]string {
 		all[name] = name
 	}
 	all["rcat"], all["pipe"] = "rcat", "rcat"
-	for _, name := range []string{listVerb, "lsd", "lsl", "lsjson", "du"} {
+	for _, name := range []string{listVerb, "lsd", "lsl", "lsjson", "du", "find", "stat"} {
 		all[name] = listVerb
 	}
 	all["purge"], all["mkdir"], all["mb"] = "rm", "mkdir", "mkdir"
@@ -331,7 +334,7 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 	return nil, nil
 }
 
-var errS3Command = errors.New("only cp, sync, mv, rm, ls and mb can follow s3")
+var errS3Command = errors.New("only cp, sync, mv, rm, ls and mb can follow s3; keep aws-cli for presign, rb and website")
 
 var errDeleteCommand = errors.New("delete is rclone's command, and needs --patterns rclone, which lifts the default deletion limits; " +
 	"otherwise use brigade rm -r LOCATION to delete objects, or brigade ctl rm JOB to remove a job")

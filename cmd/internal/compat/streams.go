@@ -3,6 +3,7 @@ package compat
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 )
@@ -12,6 +13,25 @@ import (
 
 // stdio is the location that stands for standard input or output.
 const stdio = "-"
+
+var errStreamReplaces = errors.New("a stream always replaces an existing object; " +
+	"to keep that object, write the input to a file, and copy the file with the same flags")
+
+// isPipedStdin reports whether a path names standard input, and that is a pipe. A redirected file can be
+// copied like any other.
+func isPipedStdin(place string) bool {
+	if place != "/dev/stdin" {
+		return false
+	}
+	info, err := os.Stat(place)
+	return err == nil && info.Mode()&os.ModeNamedPipe != 0
+}
+
+// misusesStdio reports whether a command that has no streams is given one.
+func (l *line) misusesStdio() bool {
+	transfers := slices.Contains([]string{"copy", "sync", "move", "moveto"}, l.verb)
+	return transfers && !l.hasUnknown && slices.Contains(l.places, stdio)
+}
 
 func (l *line) acceptsStdio() bool { return l.verb == "cp" || l.verb == "copyto" }
 
@@ -33,10 +53,10 @@ func (l *line) findStdin(args []string) {
 	trial := newLine(l.root, l.Env)
 	trial.verb, trial.tool, trial.reference = l.verb, l.tool, l.lookup("rcat")
 	_ = trial.parse(args) // The real parse reports any error.
-	if len(trial.places) == 0 || trial.places[0] != stdio {
+	if len(trial.places) == 0 || trial.places[0] != stdio && !isPipedStdin(trial.places[0]) {
 		return
 	}
-	if i := slices.Index(args, stdio); i == 0 || !l.takesValue(args[i-1]) {
+	if i := slices.Index(args, trial.places[0]); i == 0 || !l.takesValue(args[i-1]) {
 		l.reference, l.changed = trial.reference, true
 	}
 }
@@ -51,7 +71,7 @@ func (l *line) fromStdin() (string, error) {
 	case l.tool == MC && l.startsWithAlias(l.places[1]):
 		return "", errors.New("the alias is not a remote; define a remote for it, or start a local path with ./")
 	case l.compare == "missing":
-		return "", errors.New("a stream always replaces an existing object; omit the flag that skips existing objects")
+		return "", errStreamReplaces
 	}
 	if l.tool&(Rclone|AWS) != 0 && !isLocal(l.places[1]) {
 		l.setDefault("preserve.media_types=" + l.tool.dialect())

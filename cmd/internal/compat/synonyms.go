@@ -21,7 +21,7 @@ func (l *line) chooseListing(args []string) (style string) {
 		style = "aws"
 	case l.verb == "ls" && l.dialect == "" && l.namesAlias(args):
 		style = "mc"
-	case slices.Contains([]string{"lsd", "lsl", "lsjson", "du"}, l.verb):
+	case slices.Contains([]string{"lsd", "lsl", "lsjson", "du", "find", "stat"}, l.verb):
 		style = l.verb
 	default:
 		return ""
@@ -79,11 +79,17 @@ func (l *line) resolveSynonym() error {
 	switch l.verb {
 	case listVerb:
 		l.choosePatterns()
+		if isQuery(l.own["style"]) {
+			return l.queryPlace()
+		}
 		return l.listLikeMC()
 	case "purge":
 		return l.purge()
 	case "mb":
 		l.verb, l.changed = "mkdir", true
+		if l.prefixed {
+			l.add("--aws-output")
+		}
 		if !l.has("ignore-existing") {
 			l.add("--ignore-existing=false")
 		}

@@ -25,6 +25,8 @@ func compareBy(mode string) func(*line, string) error {
 		switch given, ok := l.own["compare"]; {
 		case l.verb == "check" && mode == "size":
 			l.add("--verify=size")
+		case l.readsStdin() && mode == "missing":
+			return errStreamReplaces
 		case l.reference.Flag("compare") == nil && l.verb != submitVerb:
 			return l.errInapplicable()
 		case ok && given != mode:

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/browse"
-	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -22,6 +22,7 @@ import (
 type foreignLister struct {
 	browser
 	listStyle
+	query                          mcQuery
 	recursive, filesOnly, dirsOnly bool
 	maxDepth                       int    // the number of levels to list; negative means all
 	prefix                         string // only keys that start with it are listed
@@ -39,7 +40,7 @@ func NewForeignList(env *cli.Env) *cobra.Command {
 	}
 	l.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"links", "copy-links", "at", "set"}), l.run)
 	fs := cmd.Flags()
-	fs.StringVar(&l.style, "style", "lsf", "the `COMMAND` to imitate: lsf, lsd, lsl, lsjson, aws, mc or du")
+	fs.StringVar(&l.style, "style", "lsf", "the `COMMAND` to imitate: lsf, lsd, lsl, lsjson, aws, mc, du, find or stat")
 	fs.StringVar(&l.prefix, "key-prefix", "", "list only the names that start with `TEXT`")
 	fs.BoolVarP(&l.recursive, "recursive", "R", false, "include subdirectories")
 	fs.IntVar(&l.maxDepth, "max-depth", 0, "list `N` levels")
@@ -49,12 +50,20 @@ func NewForeignList(env *cli.Env) *cobra.Command {
 	fs.StringVarP(&l.separator, "separator", "s", ";", "the `TEXT` between those columns")
 	fs.BoolVar(&l.human, "human-readable", false, "print the sizes of aws-cli with units")
 	fs.BoolVar(&l.summarize, "summarize", false, "also print the totals")
+	fs.StringVar(&l.query.location, "shown-as", "", "the `NAME` of the location in find and stat")
+	fs.Var(term.NonEmpty(&l.query.pattern), "name", "the `PATTERN` of the names that find selects")
+	fs.StringVar(&l.query.template, "print", "{}", "the `TEXT` that find prints for each object")
 	return cmd
 }
 
 // applyStyle checks the flags, and sets those that the style implies.
 func (l *foreignLister) applyStyle() error {
+	if l.style != "find" && (l.flags.changed("name") || l.flags.changed("print")) {
+		return exitcode.UsageError(errors.New("only find takes a name pattern or a template"))
+	}
 	switch l.style {
+	case "find", "stat":
+		return l.query.validate()
 	case "lsf", "lsjson":
 	case "lsd":
 		l.dirsOnly = true
@@ -111,6 +120,12 @@ func (l *foreignLister) listBuckets(ctx context.Context, service *job.Side) erro
 
 // walk lists a location. bucket is its name in the listing of a whole server, and otherwise "".
 func (l *foreignLister) walk(ctx context.Context, bucket string, at *browse.Location) error {
+	switch l.style {
+	case "find":
+		return l.query.find(ctx, at, l.out)
+	case "stat":
+		return l.query.stat(ctx, at, l.out, l.flags.json)
+	}
 	above := ""
 	if bucket != "" {
 		above = bucket + "/"
@@ -156,8 +171,8 @@ func (l *foreignLister) show(e foreignEntry) error {
 	if unwanted || tooDeep {
 		return nil
 	}
-	if l.style != "lsjson" && !l.asJSON { // A name must not forge a line or a terminal escape.
-		e.name = display.EscapeControls(strings.ReplaceAll(e.name, "\n", "␊"))
+	if l.style != "lsjson" && !l.asJSON {
+		e.name = singleLine(e.name)
 	}
 	_, err := l.out.WriteString(l.line(e))
 	return err

@@ -166,6 +166,9 @@ type MigrationResult struct {
 
 // migrate plans a migration, asks for confirmation and runs it.
 func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
+	if !j.Watch.Enabled() { // In a watch, a repeated warning reports a new event.
+		a.WarnOnce()
+	}
 	m := &f.migration
 	if err := m.gate.Check(f.yes || f.dryRun || a.Interactive()); err != nil {
 		return err

@@ -24,6 +24,7 @@ type maker struct {
 	flags          importFlags
 	bucket         job.NewBucket
 	ignoreExisting bool
+	awsOutput      bool
 }
 
 // madeLocation is the JSON output of `brigade mkdir` for one location.
@@ -56,7 +57,8 @@ buckets are private. Folders in a bucket need not be created.`,
 	cmd.Flags().BoolVarP(&m.ignoreExisting, "ignore-existing", "p", true, "succeed if the bucket exists")
 	cmd.Flags().BoolVarP(&m.bucket.ObjectLock, "with-lock", "l", false, "enable Object Lock in a new bucket")
 	cmd.Flags().BoolVar(&m.bucket.Versioning, "with-versioning", false, "enable versioning in a new bucket")
-	for _, name := range []string{"ignore-existing", "patterns", "dry-run"} { // These serve other tools' scripts.
+	cmd.Flags().BoolVar(&m.awsOutput, "aws-output", false, "print the result as aws-cli does")
+	for _, name := range []string{"ignore-existing", "aws-output", "patterns", "dry-run"} { // These serve other tools' scripts.
 		cmd.Flag(name).Hidden = true
 	}
 	return cmd
@@ -100,7 +102,10 @@ func (m *maker) create(ctx context.Context, a *app, location string) error {
 	switch {
 	case m.flags.json:
 		return a.PrintJSON(made)
-	case made.Created && !m.flags.quiet:
+	case !made.Created || m.flags.quiet:
+	case m.awsOutput:
+		_, err = fmt.Fprintln(a.Out, "make_bucket:", display.Printable(side.At.Bucket))
+	default:
 		_, err = fmt.Fprintln(a.Out, "created", display.Printable(made.Location))
 	}
 	return err

@@ -193,6 +193,9 @@ func commandHints() map[string]string {
 		"bisync": "Brigade copies in one direction only; see brigade sync --help",
 		"mount":  "Brigade cannot mount a store; use brigade copy --watch to keep a local copy",
 
+		"anonymous": "Brigade does not edit bucket policies; keep mc for that",
+		"share":     "Brigade does not presign URLs; keep mc for that",
+
 		// These exist as subcommands of ctl, but were typed without "ctl".
 		"submit": "use brigade ctl add JOBFILE to submit a job to a cluster, or brigade import JOBFILE to run it on this machine",
 		"clean":  "use brigade ctl rm JOB to remove a job",

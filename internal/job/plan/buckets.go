@@ -46,7 +46,7 @@ type Bucket struct {
 type BucketPlan struct {
 	// Buckets lists the selected buckets of a job with buckets.all, ordered by name.
 	Buckets []Bucket `json:"buckets,omitempty"`
-	// CreateBucket is the destination bucket that a single-bucket job would create, or "".
+	// CreateBucket is the destination bucket that the job names and would create, or "".
 	CreateBucket string `json:"create_bucket,omitempty"`
 	// BucketNotes is Bucket.Notes for a single-bucket job.
 	BucketNotes    []string           `json:"bucket_notes,omitempty"`
@@ -121,7 +121,13 @@ func surveyBuckets[T any](
 			return context.Cause(ctx)
 		})
 	}
-	return buckets, results, exitcode.FatalOrNil(group.Wait())
+	err = group.Wait()
+	for i := range buckets {
+		if buckets[i].Create && s.Sides.Destination.At.Bucket != "" { // All sources share this bucket.
+			buckets[i].Create, s.creates = false, s.Sides.Destination.At.Bucket
+		}
+	}
+	return buckets, results, exitcode.FatalOrNil(err)
 }
 
 // child returns the survey of one bucket. It holds output while it prints, and calls fail if

@@ -20,7 +20,7 @@ func (s *Survey) DryRunBuckets(ctx context.Context, prepare func(*Survey, fsm.Sp
 	if err != nil {
 		return nil, stop.WrapError(err)
 	}
-	total := &DryRun{ID: s.Job.ID, DryRun: true, First: []Key{}, BucketPlan: BucketPlan{Buckets: buckets}}
+	total := &DryRun{ID: s.Job.ID, DryRun: true, First: []Key{}, BucketPlan: BucketPlan{Buckets: buckets, CreateBucket: s.creates}}
 	for i, p := range results {
 		if p == nil {
 			continue

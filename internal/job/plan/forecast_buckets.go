@@ -28,6 +28,7 @@ func (s *Survey) forecastBuckets(ctx context.Context, c capacity) (*forecaster, 
 		return nil, stop.WrapError(err)
 	}
 	total := s.newForecaster(c)
+	total.CreateBucket = s.creates
 	defer total.names.Discard()
 	total.Buckets = buckets
 	for i, f := range results {

@@ -36,6 +36,7 @@ func TestRulesOnMinIO(t *testing.T) {
 		"marker": w.ownMarker, "quiet": w.quiet, "options": w.options, "exclusions": w.exclusions, "export": w.export,
 		"protection": w.protection, "wildcards": w.wildcards, "keys": func() { w.wrongKeys(server.URL, server.AccessKey, secret) },
 		"remotes": func() { w.typedRemotes(server) }, "star": w.literalStar, "listed": w.listedByName,
+		"queries": w.queries, "refusals": w.refusals, "once": func() { w.saidOnce(server.URL) }, "scheme": w.schemeIsNoSecret,
 		"shared": func() { w.sharedBucket(server.URL, server.AccessKey, secret) },
 	} {
 		t.Run(name, func(sub *testing.T) {

@@ -4,6 +4,9 @@ given 1 rcat old:bkt/a.log </dev/null; cmp .old/bkt/a.log src/a.log; add --allow
 given 1 rcat old:new/x <src/a.log; add --create-bucket <src/a.log; cmp .old/new/x src/a.log
 given 1 rcat old:new/x --expected-size 1TiB --memory 8MiB <src/keep.db; undo 2; add --memory 256MiB <src/keep.db
 cmp .old/new/x src/keep.db
+echo piped | ok copyto /dev/stdin old:new/x; ok cat old:new/x; prints piped
+given 2 copyto - old:new/x --ignore-existing <src/a.log; take 'write the input to a file'
+ok copyto src/a.log old:new/x --ignore-existing; ok cat old:new/x; prints piped
 
 ## streams and moved objects
 servers old
