@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
@@ -55,7 +56,11 @@ func (job *Job) auditsHistories() bool { return job.Same.Wanted && job.Keep.Refr
 // Audit implements history.Auditor.
 func (e *versionEngine) Audit(ctx context.Context, src, dst *store.Version) (lost []store.Loss, err error) {
 	surveysLocks := e.src == nil
-	if surveysLocks || !e.job.auditsHistories() || !e.doubtsHeaders(src, dst) {
+	if surveysLocks || !e.job.auditsHistories() {
+		return nil, nil
+	}
+	e.otherClasses = record.MergeLosses(e.otherClasses, record.LossLines(e.job.lostClass(&src.Object, &dst.Object)))
+	if !e.doubtsHeaders(src, dst) {
 		return nil, nil
 	}
 	pair := [2]string{src.ID, dst.ID}
@@ -77,19 +82,29 @@ func (e *versionEngine) Audit(ctx context.Context, src, dst *store.Version) (los
 	return lost, nil
 }
 
-// doubtsHeaders reports whether two versions with equal content and no common ID may have other headers.
+// doubtsHeaders reports whether two versions that are passed to Audit may have other headers.
 func (e *versionEngine) doubtsHeaders(src, dst *store.Version) bool {
 	listed := cmp.Or(e.dst, &dst.Object)
 	rewritable := src.ID == store.NullVersion || dst.ID == store.NullVersion
 	switch {
 	case src.ModTime.Nanosecond() != 0 && src.ModTime.Equal(dst.ModTime): // See isOfUpload.
 		return false
+	case src.ID == dst.ID && !rewritable: // The source has been rewritten in place.
+		return true
 	case rewritable && e.hasEvent:
 		return src.Latest
 	case rewritable && strings.HasSuffix(src.Key, "/"):
 		return e.folderMayDiffer(e.src, listed)
+	case src.Latest && mayPostdateCopy(src.ModTime, dst.ModTime, e.job.Skew): // Even an own copy may be outdated.
+		return e.lacksHeaderEvidence(e.src, listed)
 	}
 	return e.lacksHeaderEvidence(e.src, listed) && !e.job.hasRecorded(dst, true)
+}
+
+// mayPostdateCopy reports whether a version may have been written after its copy. skew is the destination's
+// clock minus the source's.
+func mayPostdateCopy(written, copied time.Time, skew time.Duration) bool {
+	return written.Add(skew + skewNoise).After(copied)
 }
 
 // unequalProperties returns the kinds of properties in which an existing copy differs from a new one.

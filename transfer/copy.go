@@ -366,6 +366,7 @@ func (c *copier) result(err error) Result {
 		r.Lost = append(r.Lost, c.meta.lostOwner()...)
 		r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
 		r.Lost = append(r.Lost, c.job.lostETag(&c.src, &r.Destination)...)
+		r.Lost = append(r.Lost, c.job.lostChecksum(&c.src, &r.Destination)...)
 		r.Lost = append(r.Lost, c.meta.lostEncryption()...)
 		r.Lost = append(r.Lost, c.meta.lostXattrs()...)
 		// Put these losses first, because a record holds at most MaxLosses.

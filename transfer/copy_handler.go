@@ -222,6 +222,9 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 		return w.refresh(ctx, it, done)
 	}
 	if done.Record.Outcome == record.Copied {
+		if err := w.retagReplacedFolder(ctx, it, &done.Record); err != nil {
+			return w.settleError(ctx, it.src, err)
+		}
 		if err := w.refreshAccess(ctx, it.src, res, &done.Record); err != nil {
 			return w.settleError(ctx, it.src, err)
 		}

@@ -760,7 +760,7 @@ func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *stored
 	if b.src.Kind == store.KindDir { // A server with real directories keeps fewer of their properties.
 		how = "folder"
 	}
-	eachProperty(&b.written, func(what, name, value string) {
+	check := func(what, name, value string) {
 		p, loss := property{how, what, name, isUnusual(value)}, store.Loss{What: what, Name: name}
 		kept, known := learned.get(p)
 		if !known && !read {
@@ -775,7 +775,12 @@ func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *stored
 			loss.Reason = reasonDropped
 			lost = append(lost, loss)
 		}
-	})
+	}
+	eachProperty(&b.written, check)
+	if b.job.Same.Wanted && isFolderKey(&b.src) && b.written.ContentType != "" {
+		how = "folder of type " + b.written.ContentType // versitygw reports one type for all folders.
+		check("header", "Content-Type", b.written.ContentType)
+	}
 	slices.SortFunc(lost, func(a, b store.Loss) int { return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Name, b.Name)) })
 	return lost
 }
@@ -808,7 +813,7 @@ func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string 
 			return nil
 		}
 	}
-	values := map[store.Loss]string{}
+	values := map[store.Loss]string{{What: "header", Name: "Content-Type"}: m.ContentType}
 	eachProperty(&b.written, func(what, name, value string) {
 		if what == "header" && m.MayHave(name, value) {
 			values[store.Loss{What: what, Name: name}] = value

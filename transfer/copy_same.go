@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -113,7 +114,38 @@ func (job *Job) lostETag(src, dst *store.Object) []store.Loss {
 	return []store.Loss{{What: "etag", Reason: "the destination assigned another one"}}
 }
 
-// noteChangedValues adds the ETag and the upload time of a skipped object to its losses if they differ
+// lostChecksum returns a loss if a client has stored a SHA checksum with src that the finished copy dst lacks.
+// CRCs do not count, because SDKs and servers add them unasked.
+func (job *Job) lostChecksum(src, dst *store.Object) []store.Loss {
+	const reason = "the copy is stored with another kind of checksum"
+	switch {
+	case !job.keepsETags(), job.Source.Abilities().Scheme != "s3":
+	case src.Sums.SHA256 != "" && dst.Sums.SHA256 == "":
+		return []store.Loss{{What: "checksum", Name: "sha256", Reason: reason}}
+	case src.Sums.SHA1 != "" && dst.Sums.SHA1 == "":
+		return []store.Loss{{What: "checksum", Name: "sha1", Reason: reason}}
+	}
+	return nil
+}
+
+// lostClass returns a loss if the existing copy dst has another storage class than a new one would get.
+func (job *Job) lostClass(src, dst *store.Object) []store.Loss {
+	if !job.Keep.SourceClass || src.Class == dst.Class || isFolderKey(src) {
+		return nil
+	}
+	to := job.Destination.Abilities()
+	want, _ := store.StorageClasses(to.Classes).For(src.Class)
+	have := dst.Class.Name
+	if dst.Meta != nil && to.Scheme == "s3" { // A Stat omits the default class.
+		have = cmp.Or(have, dst.Meta.Class.Name, "STANDARD")
+	}
+	if want.Name == "" || have == "" || want.Name == have {
+		return nil
+	}
+	return []store.Loss{{What: "storage class", Name: src.Class.Name, Reason: "the copy has another one"}}
+}
+
+// noteChangedValues adds the ETag, class and upload time of a skipped object to its losses if they differ
 // from the source's. Such a copy comes from another program or an earlier release, and is not replaced.
 func (e *taskEnv) noteChangedValues(r *record.Record, src, dst *store.Object) {
 	job := e.job
@@ -121,7 +153,7 @@ func (e *taskEnv) noteChangedValues(r *record.Record, src, dst *store.Object) {
 	if !e.policy.listsChangedValues || dst == nil || !hasTime {
 		return
 	}
-	lost := job.lostETag(src, dst)
+	lost := append(job.lostETag(src, dst), job.lostClass(src, dst)...)
 	if job.Same.Stamps && src.ModTime.Unix() > 0 && !dst.ModTime.IsZero() && !hasStamp(src, dst) {
 		lost = append(lost, store.Loss{What: uploadTimeLoss, Reason: "the copy already existed with another one"})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -87,6 +88,19 @@ func (t *taskRun) compareFolders(ctx context.Context, src *store.Object) (compar
 	}
 	v, err := t.compareHeaders(ctx, src, now, &check)
 	return v, check, now, err
+}
+
+// retagReplacedFolder updates the tags of a folder object that has just been written over an older one.
+// versitygw keeps the old tags if the write has none.
+func (w *keyWorker) retagReplacedFolder(ctx context.Context, it *item, r *record.Record) error {
+	replaced := it.dst != nil && w.refreshesFolder(it.src)
+	if !replaced || !w.policy.refreshesTags || w.protectsKey(it.key()) {
+		return nil
+	}
+	refresher := w.newTagRefresher(it)
+	refresher.dst = nil // The listing is older than the write.
+	_, err := refresher.refresh(ctx, r)
+	return err
 }
 
 // isFolderKey reports whether o has the key and the size of a folder object. Records do not keep the kind.

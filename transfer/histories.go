@@ -132,6 +132,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	case err != nil:
 		done = w.failHistory(it.src, err)
 	default:
+		res.Lost = record.MergeLosses(res.Lost, engine.otherClasses)
 		done = w.settleReplay(it.src, res)
 		w.job.sight(done, sighting)
 		if done.Record.Outcome == record.Skipped {
@@ -367,6 +368,8 @@ type versionEngine struct {
 	hasEvent bool          // the source has reported a write to the key
 	// audited holds the result of Audit for the source's current version, by the IDs of the pair.
 	audited map[[2]string][]store.Loss
+	// otherClasses holds the losses of storage classes that Audit has found. They cause no new copy.
+	otherClasses []string
 
 	guard func(context.Context) error // see copyState.guard
 	// breaks is the copyForm.breaks of the version being copied, which gets a new copier after each.

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/driver"
@@ -40,6 +43,12 @@ func TestMigrationOverlooksNothing(t *testing.T) {
 		"earlier versions":                 {minio, versioned, earlierCopies},
 		"earlier versions and reset times": {versity, versioned, earlierCopies},
 		"touched file":                     {versity, plain, touchedFile},
+		"self-copy":                        {minio, versioned, selfCopies},
+		"self-copy without stamps":         {versity, versioned, selfCopies},
+		"replaced folder":                  {versity, plain, replacedFolder},
+		"replaced folder with versions":    {versity, versioned, replacedFolder},
+		"checksum and class":               {minio, plain, checksumAndClass},
+		"checksum and class with versions": {minio, versioned, checksumAndClass},
 		"killed":                           {minio, plain, killedFinal},
 		"killed without stamps":            {versity, plain, killedFinal},
 		"copy of a follower":               {minio, plain, followersCopy},
@@ -272,4 +281,74 @@ func weakerCheck(w *world) {
 	w.dst.putLate("k", account.Object{Data: []byte("wrong"), Metadata: w.dst.read().Keys["k"][0].Metadata})
 	w.exec(4, append(line, "--final")...)
 	w.exec(4, append(line, "--final", "--verify", "size", "--set", "preserve.object_lock=false")...)
+}
+
+// selfCopies changes metadata while versioning is suspended, which MinIO does without a new version.
+func selfCopies(w *world) {
+	file := account.Object{Data: []byte("a"), ContentType: "text/plain", Metadata: map[string]string{"mode": "755"}}
+	w.src.write("current", "b")
+	w.src.put("current", file)
+	id := w.src.put("named", file)
+	must(w.T, w.src.SetVersioning(w.Context(), w.src.name, account.Suspended))
+	w.src.put("null", file)
+	w.migrate(0)
+	queries := map[string]string{"current": "", "named": "?versionId=" + id, "null": ""}
+	chmod := func(mode string, flags ...string) {
+		for key, query := range queries {
+			_, err := w.src.S3.CopyObject(w.Context(), &s3.CopyObjectInput{
+				Bucket: &w.src.name, Key: &key, CopySource: new(w.src.name + "/" + key + query), ContentType: &file.ContentType,
+				MetadataDirective: types.MetadataDirectiveReplace, Metadata: map[string]string{"mode": mode},
+			})
+			must(w.T, err)
+		}
+		w.migrate(0, flags...)
+		for key := range queries {
+			w.wantMetadata(key, "mode", mode)
+		}
+	}
+	chmod("700")
+	chmod("600", "--final")
+}
+
+func (w *world) wantListed(result, code string, want bool) {
+	w.Helper()
+	if got := strings.Contains(result, `"`+code+`"`); got != want {
+		w.Errorf("migrate lists %s: %v, want %v; it printed %s", code, got, want, result)
+	}
+}
+
+func replacedFolder(w *world) {
+	tagged := withMetadata("mode", "755")
+	tagged.Tags = map[string]string{"a": "b"}
+	w.src.put("dir/", tagged)
+	w.wantListed(w.migrate(0, "--json"), "object.header", false)
+	w.src.put("dir/", account.Object{ContentType: "httpd/unix-directory", Metadata: map[string]string{"mode": "700"}})
+	w.wantListed(w.migrate(0, "--final", "--json"), "object.header", true)
+	out, err := w.dst.S3.GetObjectTagging(w.Context(), &s3.GetObjectTaggingInput{Bucket: &w.dst.name, Key: new("dir/")})
+	must(w.T, err)
+	if len(out.TagSet) > 0 {
+		w.Errorf("the copy of dir/ has %d tags, want 0", len(out.TagSet))
+	}
+}
+
+func checksumAndClass(w *world) {
+	put := func(b bucket, key string, sum types.ChecksumAlgorithm, class types.StorageClass) {
+		_, err := b.S3.PutObject(w.Context(), &s3.PutObjectInput{
+			Bucket: &b.name, Key: &key, Body: strings.NewReader("a"), ChecksumAlgorithm: sum, StorageClass: class,
+		})
+		must(w.T, err)
+	}
+	migrate := func(listed bool, flags ...string) {
+		result := w.migrate(0, append(flags, "--json")...)
+		w.wantListed(result, "object.checksum", listed)
+		w.wantListed(result, "object.storage_class", listed)
+	}
+	put(w.src, "ordinary", types.ChecksumAlgorithmCrc32, types.StorageClassReducedRedundancy)
+	migrate(false)
+	migrate(false)
+	put(w.src, "sha", types.ChecksumAlgorithmSha256, "")
+	put(w.src, "earlier", "", types.StorageClassReducedRedundancy)
+	put(w.dst, "earlier", "", "")
+	migrate(true)
+	migrate(true, "--final")
 }

@@ -46,6 +46,7 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 	if err != nil {
 		return err
 	}
+	r.replacesFolder = r.isFlatFolder() && r.tail.visible
 	err = r.EachPending(ctx, func(v *store.Version) error {
 		var stamp store.VersionStamp
 		if stamper != nil {

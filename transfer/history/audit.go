@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -10,7 +11,8 @@ import (
 // Auditor is an Engine that may compare more than the content of the versions that are already in place. If
 // the current version differs, it is copied again. The differences of older ones become losses.
 type Auditor interface {
-	// Audit returns the properties of src that dst lacks. The two have equal content, but no common ID.
+	// Audit returns the properties of src that dst lacks. The two have equal content, and either no
+	// common ID, or one under which src has been rewritten.
 	Audit(ctx context.Context, src, dst *store.Version) ([]store.Loss, error)
 }
 
@@ -21,11 +23,18 @@ func (r *Replay) audit(ctx context.Context, s, d *store.Version) ([]string, erro
 	if !ok || r.written != nil {
 		return nil, nil
 	}
-	if s.Marker || sameID(s, d) {
+	superseded := s.Latest && !d.Latest // Such a copy is surplus, whatever its headers are.
+	if s.Marker || superseded || isOfSameWrite(s, d) {
 		return nil, nil
 	}
 	lost, err := auditor.Audit(ctx, s, d)
 	return record.LossLines(lost), err
+}
+
+// isOfSameWrite reports whether d is a copy of the latest write of the version s. While versioning is
+// suspended, MinIO applies a self-copy in place: the version keeps its ID, but gets new headers and a new time.
+func isOfSameWrite(s, d *store.Version) bool {
+	return sameID(s, d) && !s.ModTime.Truncate(time.Millisecond).After(d.ModTime)
 }
 
 // RepairsHeaders reports whether the pending version has the content of the destination's current one.

@@ -87,6 +87,8 @@ type Replay struct {
 	written  *record.Record // the entry of the latest write; nil if there was none
 	// staleHeaders is set if only an Auditor has rejected the destination's current version.
 	staleHeaders bool
+	// replacesFolder is set if Append writes over a folder marker, which may keep its old tags.
+	replacesFolder bool
 }
 
 // Pending describes the newest entries of the source, which must be appended at the destination.
@@ -236,7 +238,8 @@ func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 		}
 	}
 	err := r.eachEntry(ctx, func(entry *record.Record, src, dst *store.Listed) error {
-		if refresh != nil && entry.Entry.State == record.EntryPresent && !entry.Entry.Marker {
+		existed := entry.Entry.State == record.EntryPresent || r.replacesFolder && isPaired(entry.Entry)
+		if refresh != nil && existed && !entry.Entry.Marker {
 			if err := r.step(ctx); err != nil {
 				return err
 			}

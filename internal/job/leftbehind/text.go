@@ -105,6 +105,7 @@ var properties = map[string]struct {
 	"object.unreadable_header":      {name: text{"headers that a server hides, if any", "被服务器隐藏的头部（如有）"}},
 	"object.metadata":               {name: text{"user metadata", "用户元数据"}},
 	"object.mtime":                  {name: text{"modification times", "修改时间"}},
+	"object.checksum":               {name: text{"stored SHA256 and SHA1 checksums", "已存储的 SHA256 和 SHA1 校验和"}},
 	"object.etag":                   {name: text{"ETags", "ETag"}},
 	codeUploadTime:                  {name: text{"Last-Modified times", "Last-Modified 时间"}},
 	codeVersionID:                   {name: text{"version IDs", "版本 ID"}},

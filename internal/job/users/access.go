@@ -60,7 +60,7 @@ func (c *comparison) tryKeys(ctx context.Context, base baseline) {
 		switch o := outcomes[i]; {
 		case o.lacks != "":
 			lacking = append(lacking, name+" ("+o.lacks+")")
-			c.left = append(c.left, c.source.describe(name))
+			c.left = append(c.left, c.source.describe(name)+": lacks access")
 		case o.untried:
 			c.left = append(c.left, c.source.describe(name)+": not tested")
 		}

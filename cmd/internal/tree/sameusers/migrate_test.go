@@ -281,6 +281,6 @@ func TestOtherDestinationGetsAList(t *testing.T) {
 	b, from := treetest.NewBench(t), startServer(t, "photos")
 	addRemotes(b, "remote", from.S3Server, servers.StartVersityGW(t))
 	from.addUser("app", "readwrite")
-	output.Contains(t, "migrate --final", finish(b, exitcode.OK), "lacks MinIO's admin API", "app (readwrite)",
+	output.Contains(t, "migrate --final", finish(b, exitcode.OK), "lacks MinIO's admin API", "app (readwrite): lacks access",
 		"app (cannot sign in; needs photos)")
 }
