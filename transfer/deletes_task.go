@@ -222,7 +222,7 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 	case m.err != nil:
 		r.Outcome, r.Class, r.Reason = record.Kept, string(store.ClassOf(m.err)), "not deleted: "+m.err.Error()
 		s.Counts.Undeleted = 1
-	case m.gone && !m.asked:
+	case m.gone && !m.asked && !w.policy.besideFollower: // A follower's deletion is the job's own.
 		r.Outcome, r.Reason = record.Kept, "it was already deleted by another client"
 	case m.gone && w.job.trashFor(listed) != "" && m.saved == "":
 		r.Outcome, r.Reason = record.Deleted, m.cause+"; there is no copy in "+w.job.trash()+

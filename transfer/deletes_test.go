@@ -183,6 +183,10 @@ func TestLooksAgainBeforeDeletion(t *testing.T) {
 		"it was written again": {func(d *deleteBench) { d.putAt(d.dst, "b", d.job.PassStart.Add(time.Minute)) },
 			record.Kept, "written during this pass", true},
 		"somebody deleted it": {func(d *deleteBench) { d.dst.remove("b") }, record.Kept, "deleted by another client", false},
+		"the follower deleted it": {func(d *deleteBench) {
+			d.job.Watched = true
+			d.dst.remove("b")
+		}, record.Deleted, "", false},
 		"the filter excludes it now": {func(d *deleteBench) { d.job.Filter = &filter.Filter{Exclude: []string{"b"}} },
 			record.Kept, "excluded by b", true},
 		"the source does not say": {func(d *deleteBench) {
