@@ -33,6 +33,8 @@ type Migration struct {
 	// unless the job has since caught up.
 	WritesStopped time.Time `json:"writes_stopped,omitzero"`
 	Check         *Check    `json:"check,omitempty"`
+	// Gated is set if WritesStopped is the time at which a gate held the writes.
+	Gated bool `json:"gated,omitempty"`
 	// AllChecked is set if Check has proven the content of all objects, whatever their records show.
 	AllChecked bool `json:"all_checked,omitempty"`
 	// VerifiedKeys is the number of access keys that were verified on both servers.
@@ -143,7 +145,7 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 		m.Compared = *verdict.ComparedAt
 	}
 	if cutover.Ready != 0 {
-		m.WritesStopped = timeOf(cutover.Stopped)
+		m.WritesStopped, m.Gated = timeOf(cutover.Stopped), cutover.Gated()
 	}
 	if j.Rests() && j.State != fsm.Failed {
 		s.Unproven = verdict.Caveat()

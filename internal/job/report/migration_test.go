@@ -213,6 +213,17 @@ func TestMigrationPage(t *testing.T) {
 	}
 }
 
+func TestPageOfAGatedSwitch(t *testing.T) {
+	s := newSample()
+	s.job.Watch.Cutover.Gate = &fsm.Gate{Attempt: "a"}
+	for lang, want := range map[string]string{English: "The gate held all writes", Chinese: "闸门于"} {
+		_, text := writePageOf(t, s.statement(t), lang)
+		if !strings.Contains(text, want) || strings.Contains(text, "operator declared") {
+			t.Errorf("the page in %s lacks %q, or credits the operator", lang, want)
+		}
+	}
+}
+
 func TestUnprovenObjectsAreNamed(t *testing.T) {
 	s := newSample()
 	for _, key := range []string{"g", "f", "<b>", "e", "d", "c"} {
