@@ -105,7 +105,8 @@ func extras(j *fsm.Job) int64 { return j.Counts.Extra - j.Counts.Deleted }
 
 // conflicts advises about objects that applications may have written.
 func (a *advisor) conflicts() {
-	if a.job.IsMigration() && a.excludeFinished() || a.releaseJob() {
+	mayCoverWaves := a.job.IsMigration() && !a.job.FollowsSwitch // After a switch, the protection is the job's own.
+	if mayCoverWaves && a.excludeFinished() || a.releaseJob() {
 		return
 	}
 	switch c := a.job.Cutover(); {

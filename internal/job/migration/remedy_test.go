@@ -68,3 +68,17 @@ func TestLastingDeleteMax(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnSwitchIsNotAnEarlierWave(t *testing.T) {
+	for _, switched := range []bool{false, true} {
+		j := afterLastPass()
+		j.FollowsSwitch, j.Limits.Watch.Source = switched, fsm.WatchAuto
+		j.Watch = &fsm.Watch{Cutover: fsm.Cutover{Ready: 1, Switched: 2}}
+		protected := &fsm.Job{Guard: &fsm.Guard{Since: 1, Protected: fsm.Spans{{}}}}
+		a := advisor{job: j, parts: []*fsm.Job{protected, {}}}
+		a.conflicts()
+		if excludes := a.Set != nil; excludes == switched {
+			t.Errorf("conflicts() with FollowsSwitch=%v advises %q, want an exclusion only without it", switched, a.Set)
+		}
+	}
+}
