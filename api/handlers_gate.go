@@ -45,7 +45,7 @@ func (h *jobHandlers) inspectGate(ctx context.Context, in *request) (*response, 
 	var query client.GateQuery
 	job, err := h.gatedJob(in, &query)
 	inspector, ok := h.jobs.(gateInspector)
-	subjects := []string{client.GateScope, client.GateUploads, client.GateBypass}
+	subjects := []string{client.GateScope, client.GateUploads, client.GateBypass, client.GateSettings}
 	switch {
 	case err != nil:
 		return nil, err

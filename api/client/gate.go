@@ -21,14 +21,15 @@ type GateStep struct {
 
 // The values of GateQuery.Subject.
 const (
-	GateScope   = "scope"   // whether a gate can switch the job's source to its destination
-	GateUploads = "uploads" // which multipart uploads are in progress at the source
-	GateBypass  = "bypass"  // whether the job's writes reach both servers during a hold
+	GateScope    = "scope"    // whether a gate can switch the job's source to its destination
+	GateUploads  = "uploads"  // which multipart uploads are in progress at the source
+	GateBypass   = "bypass"   // whether the job's writes reach both servers during a hold
+	GateSettings = "settings" // whether the source's late settings or users have changed
 )
 
 // GateQuery is the body of POST /v1/jobs/ID/gate/inspection.
 type GateQuery struct {
-	Subject   string   `json:"subject"`             // One of scope, uploads and bypass.
+	Subject   string   `json:"subject"`             // One of scope, uploads, bypass and settings.
 	Addresses []string `json:"addresses,omitempty"` // For scope, up to 16 URLs of the gate. They are not contacted.
 	// MaxAgeSeconds, unless it is 0, leaves out the uploads that began earlier.
 	MaxAgeSeconds float64 `json:"max_age_seconds,omitempty"`
@@ -41,6 +42,8 @@ type GateFindings struct {
 	// Gated is source or destination if the job reaches that side through the gate.
 	Gated   string   `json:"gated,omitempty"`
 	Servers []string `json:"servers,omitempty"` // The gate's addresses, as the records of destinations name them.
+	// Settings is a digest of the source's late bucket settings and users, without their secrets.
+	Settings string `json:"settings,omitempty"`
 	// Unlisted says why the source may have uploads that it does not list.
 	Unlisted string `json:"unlisted,omitempty"`
 	// Upload is the BUCKET/KEY of the oldest upload in progress.

@@ -43,6 +43,8 @@ func (a *Env) InspectGate(ctx context.Context, s Sides, spec fsm.Spec, children 
 	switch q.Subject {
 	case client.GateUploads:
 		return a.findUploads(ctx, buckets, time.Duration(q.MaxAgeSeconds*float64(time.Second)))
+	case client.GateSettings:
+		return a.digestSettings(ctx, buckets, &spec)
 	case client.GateBypass:
 		return a.probeBypass(ctx, buckets[0])
 	}

@@ -32,6 +32,9 @@ func (s *Switch) attempt(ctx context.Context) error {
 	if _, err := s.do(ctx, Check); err != nil {
 		return retryable{err}
 	}
+	if err := s.noteSettings(ctx); err != nil {
+		return retryable{err}
+	}
 	id := rand.Text()
 	if err := s.prepare(ctx, id); err != nil {
 		return s.abandon(ctx, id, err)
@@ -71,14 +74,14 @@ func (s *Switch) holdAndDecide(ctx context.Context, id string, since time.Time) 
 	if err := s.step(ctx, fsm.GateHeld, id); err != nil && !errors.Is(err, ErrRejected) {
 		return held, fmt.Errorf("record the hold: %w", err)
 	}
-	if err := s.inspectHold(ctx, since); err != nil { // The job drains meanwhile.
+	if err := s.inspectHold(ctx); err != nil { // The job drains meanwhile.
 		return held, err
 	}
 	return held, s.decide(ctx, id)
 }
 
 // inspectHold makes the checks that are conclusive only while all writes are held.
-func (s *Switch) inspectHold(ctx context.Context, since time.Time) error {
+func (s *Switch) inspectHold(ctx context.Context) error {
 	found, err := s.Host.Inspect(ctx, client.GateQuery{Subject: client.GateBypass})
 	if err != nil {
 		return err
@@ -91,7 +94,11 @@ func (s *Switch) inspectHold(ctx context.Context, since time.Time) error {
 	case s.heldItself: // The server may only have been slow.
 		return fmt.Errorf("the gate seems to hold the job's own requests to its %s", display.Printable(found.Gated))
 	}
-	key, err := s.openUpload(ctx, since)
+	if err := s.checkSettings(ctx); err != nil {
+		return err
+	}
+	// An upload with a slow part has looked abandoned until now, when no part is in flight.
+	key, err := s.openUpload(ctx, time.Now().Add(-maxRevivedAge))
 	if key != "" {
 		return unfinishedError(key)
 	}

@@ -25,6 +25,8 @@ var (
 	// errUnsettled marks the errors after which the command cannot say which server the applications use.
 	errUnsettled = errors.New("run the same command again to settle the switch")
 	errTakenOver = fmt.Errorf("another command has changed the cutover; once that has ended, %w", errUnsettled)
+	errWentBack  = errors.New("the job has switched earlier, but the gate points at the source again; " +
+		"another switch needs a released destination: see \"Switching again\" in docs/reference/switch.md")
 )
 
 // Recover ends the attempt of an earlier command, if there is one, and reports whether the job has switched.
@@ -40,7 +42,8 @@ func (s *Switch) Recover(ctx context.Context) (switched bool, err error) {
 	case c.GateAttempt == "":
 		return false, exitcode.UsageError(errors.New("the job has a cutover that began without a gate; finish or abort that"))
 	case c.SwitchedAt != nil:
-		return true, nil
+		err := s.confirmSwitched(ctx)
+		return err == nil, err
 	case c.ReadyAt == nil:
 		s.release(ctx)
 	}
@@ -50,6 +53,22 @@ func (s *Switch) Recover(ctx context.Context) (switched bool, err error) {
 	}
 	s.UI.Notef("an earlier attempt did not switch, and applications still use the source: %v", err)
 	return false, nil
+}
+
+// confirmSwitched returns an error if the gate has gone back to the source since the job switched.
+// Without a hold, Point changes nothing, and only shows where the gate points.
+func (s *Switch) confirmSwitched(ctx context.Context) error {
+	_, err := s.do(ctx, Release)
+	if err == nil {
+		_, err = s.do(ctx, Point)
+	}
+	if errors.Is(err, ErrLapsed) {
+		return exitcode.UsageError(errWentBack)
+	}
+	if err != nil { // The gate may have been removed.
+		s.UI.Notef("the job has switched earlier, but the gate cannot confirm that it still points at the destination: %v", err)
+	}
+	return nil
 }
 
 // abandon aborts an attempt and returns cause. If the attempt turns out to have a decision, it settles that.

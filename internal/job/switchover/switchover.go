@@ -83,6 +83,7 @@ type Switch struct {
 	Timeout  time.Duration // for each wait before a hold; 0 means none
 
 	servers    []string // client.GateFindings.Servers
+	settings   string   // client.GateFindings.Settings at the start of the attempt
 	unlisted   bool     // the source may have uploads that it does not list
 	heldItself bool     // a write of the job has gone unanswered during a hold
 }
@@ -108,11 +109,17 @@ func (s *Switch) Run(ctx context.Context) error {
 		if err == nil || errors.Is(err, errUnsettled) {
 			return err
 		}
-		if _, again := errors.AsType[retryable](err); !again || n == maxAttempts || ctx.Err() != nil {
+		cause, again := errors.AsType[retryable](err)
+		if !again || n == maxAttempts || ctx.Err() != nil {
 			return s.giveUp(ctx, err)
 		}
 		s.UI.Notef("attempt %d of %d failed, and applications still use the source: %s", n, maxAttempts, display.Printable(err.Error()))
 		sleep(ctx, pause)
+		if errors.Is(cause.error, errSettingsChanged) { // A pass removes the outdated settings, and surveys the users.
+			if _, err := s.compare(ctx); err != nil {
+				return s.giveUp(ctx, err)
+			}
+		}
 	}
 }
 

@@ -63,6 +63,26 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
+func TestRepeatedAfterSwitch(t *testing.T) {
+	for response, want := range map[error]error{nil: nil, errInjected: nil, ErrLapsed: errWentBack} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, 1)
+			w.finish()
+			var actions []Action
+			err := w.command(t.Context(), gateFunc(func(_ context.Context, a Action) error {
+				actions = append(actions, a)
+				if a == Point {
+					return response
+				}
+				return nil
+			}))
+			if !errors.Is(err, want) || !slices.Equal(actions, []Action{Release, Point}) {
+				w.fatalf("the command = %v after %v, want %v after release and switch", err, actions, want)
+			}
+		})
+	}
+}
+
 // gateFunc is a Gate without output.
 type gateFunc func(context.Context, Action) error
 
@@ -85,6 +105,16 @@ func TestOutcomes(t *testing.T) {
 			}
 			return nil
 		}, exitcode.OK, "", held + " switch release"},
+		{"changed settings", Hold, func(_ context.Context, w *world) error {
+			w.settings = "private"
+			return nil
+		}, exitcode.OK, "", held + " release" + held + " switch release"},
+		{"slow part", Hold, func(_ context.Context, w *world) error {
+			if !slices.Contains(w.actions, Hold) {
+				w.uploadBegan, w.uploadEnds = time.Now().Add(-time.Hour), time.Now().Add(time.Minute)
+			}
+			return nil
+		}, exitcode.OK, "", held + " release" + held + " switch release"},
 		{"partial", Check, func(_ context.Context, w *world) error {
 			w.scope = client.GateFindings{Partial: "it selects buckets"}
 			return nil

@@ -14,6 +14,8 @@ import (
 const (
 	uploadsPoll = time.Second
 	remindEvery = 30 * time.Second // between the lines about long uploads
+	// maxRevivedAge is the age of the oldest idle upload that a hold checks again. Each costs a request.
+	maxRevivedAge = 24 * time.Hour
 	// ageError allows for a server that reports its time in whole seconds.
 	ageError = 2 * time.Second
 )

@@ -35,6 +35,7 @@ type world struct {
 	delayed   []fsm.StepGate // steps that have failed, and may still be committed
 	scope     client.GateFindings
 	gated     string // the side that the job reaches through the gate
+	settings  string // the digest of the source's settings
 	confirms  int
 
 	held     Action // HoldUploads, Hold or ""
@@ -205,6 +206,8 @@ func (w *world) Inspect(ctx context.Context, q client.GateQuery) (*client.GateFi
 		switch age := time.Since(w.uploadBegan).Seconds(); {
 		case q.Subject == client.GateScope:
 			found = w.scope
+		case q.Subject == client.GateSettings:
+			found.Settings = w.settings
 		case q.Subject == client.GateBypass && w.held == Hold:
 			found.Gated = w.gated
 		case time.Now().Before(w.uploadEnds) && (q.MaxAgeSeconds == 0 || age <= q.MaxAgeSeconds):
