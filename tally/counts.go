@@ -42,7 +42,7 @@ type Counts struct {
 	// ExtraConflicts counts the Conflicts that exist only at the destination. They are in Extra instead
 	// of Filtered.
 	ExtraConflicts int64 `json:"xc,omitempty" level:"3"`
-	// ExtraNew counts the objects in Extra that were written at the destination since a cutover.
+	// ExtraNew counts the objects in Extra that were written since a cutover, or that a follower has since settled.
 	ExtraNew int64 `json:"xn,omitempty" level:"3"`
 
 	// Lines counts the lines read from a job's list of keys or URLs. Each one is also counted in

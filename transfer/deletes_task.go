@@ -212,6 +212,18 @@ type removal struct {
 	err   error
 }
 
+// foundNoExtra reports whether the final check showed that the destination holds nothing under the key
+// that the source lacks. A deleted history still has its versions.
+func (m removal) foundNoExtra(key string, isHistory bool) bool {
+	switch {
+	case m.err != nil:
+		return false
+	case m.gone:
+		return !isHistory
+	}
+	return m.why == record.CodeKeptAtSource.Text() && !mayBeAlias(key)
+}
+
 // removalResult returns the record and counts for an attempt to delete an object.
 func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 	s := &keyResult{Record: w.record(listed)}
@@ -241,6 +253,11 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 	default:
 		r.Outcome, r.Reason = record.Deleted, record.WithSaved(m.cause, m.saved)
 		s.Counts.Deleted = 1
+	}
+	// The follower has overtaken the listings. Such a key must not hold back a public policy.
+	overtaken := r.Outcome == record.Kept && m.foundNoExtra(listed.Key, w.job.Histories != nil)
+	if overtaken && w.policy.besideFollower && !w.policy.protected { // After a cutover, the scan counts them.
+		s.Counts.ExtraNew = 1
 	}
 	return s
 }
