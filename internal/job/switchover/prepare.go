@@ -20,6 +20,9 @@ const (
 	idlePoll = 250 * time.Millisecond
 	// maxFailedPasses is the number of passes that may fail during one wait. A busy source can fail a few.
 	maxFailedPasses = 3
+	// repeatTimeout is how long a failed pass may wait to be repeated. One that waits longer needs the
+	// operator, for example to approve its deletions.
+	repeatTimeout = 30 * time.Second
 )
 
 // MaxLag returns the lag above which no hold begins, because the job could not drain in time.
@@ -69,21 +72,22 @@ func (s *Switch) prepare(ctx context.Context, attempt string) error {
 
 // await polls the job until it is ready, or has an obstacle. attempt is "" if none has begun.
 func (s *Switch) await(ctx context.Context, attempt string, ready func(*client.Job) bool) (*client.Job, error) {
-	failed := map[uint64]bool{} // by pass
+	failed := map[uint64]time.Time{} // by pass: when its failure was first seen
 	for began := time.Now(); ; {
 		j, err := s.Host.Job(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if j.State == fsm.Failed {
-			failed[j.Pass] = true
+		if j.State == fsm.Failed && failed[j.Pass].IsZero() {
+			failed[j.Pass] = time.Now()
 		}
+		staysFailed := j.State == fsm.Failed && time.Since(failed[j.Pass]) > repeatTimeout
 		switch err := obstacle(j); {
 		case !isCurrent(j, attempt):
 			return nil, errTakenOver
 		case err != nil:
 			return nil, err
-		case len(failed) >= maxFailedPasses:
+		case len(failed) >= maxFailedPasses, staysFailed:
 			return nil, &exitcode.Error{Code: exitcode.Failed, Err: errors.New("the comparison keeps failing: " + display.Printable(j.Reason))}
 		case ready(j):
 			return j, nil

@@ -201,3 +201,20 @@ func TestAdmitKeys(t *testing.T) {
 		}
 	}
 }
+
+// failedHost has a job whose failed pass is not repeated, as while its deletions await an approval.
+type failedHost struct{ Host }
+
+func (failedHost) Job(context.Context) (*client.Job, error) {
+	return &client.Job{State: fsm.Failed, Pass: 1, Reason: "nothing was deleted", Watch: &client.Watch{}}, nil
+}
+
+func TestFailedPassThatIsNotRepeatedEndsTheSwitch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &Switch{Host: failedHost{}, UI: &world{}, Timeout: 2 * time.Minute}
+		_, err := s.awaitCaughtUp(t.Context())
+		if exitcode.Of(err) != exitcode.Failed || !strings.Contains(err.Error(), "nothing was deleted") {
+			t.Errorf("awaitCaughtUp() = %v, want exit code 3 and the reason of the pass", err)
+		}
+	})
+}
