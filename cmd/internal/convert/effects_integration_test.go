@@ -256,9 +256,8 @@ func (s *site) splits(changes values, tasks int64) {
 	}
 }
 
-// addSlow submits a job that takes hours.
+// addSlow submits a job that copies 1 KiB per second.
 func (s *site) addSlow(id string) {
-	s.Write("large", strings.Repeat("x", 8<<20))
 	s.Run(exitcode.OK, "ctl", "add", s.file(values{"job-ID": id, "des-prefix": id}), "--set", "limits.bandwidth=1K")
 }
 
@@ -482,6 +481,7 @@ var osstransferEffects = []effect{
 	}},
 	{keys: "max-master-num max-worker-num", node: true, show: func(s *site) {
 		s.applySettings(values{"max-master-num": "1", "max-worker-num": "3"})
+		s.Write("large", strings.Repeat("x", 8<<20))
 		s.addSlow("first")
 		s.node.Reaches("first", fsm.Running)
 		s.addSlow("second")
