@@ -777,12 +777,17 @@ func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *stored
 		}
 	}
 	eachProperty(&b.written, check)
-	if b.job.Same.Wanted && isFolderKey(&b.src) && b.written.ContentType != "" {
+	if b.checksFolderType() {
 		how = "folder of type " + b.written.ContentType // versitygw reports one type for all folders.
 		check("header", "Content-Type", b.written.ContentType)
 	}
 	slices.SortFunc(lost, func(a, b store.Loss) int { return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Name, b.Name)) })
 	return lost
+}
+
+// checksFolderType reports whether the object is a folder whose Content-Type a migration must keep or list.
+func (b *metadataBuilder) checksFolderType() bool {
+	return b.job.Same.Wanted && isFolderKey(&b.src) && b.written.ContentType != ""
 }
 
 // readStored returns the values of the properties that the written object has, or nil if they are
@@ -813,7 +818,10 @@ func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string 
 			return nil
 		}
 	}
-	values := map[store.Loss]string{{What: "header", Name: "Content-Type"}: m.ContentType}
+	values := map[store.Loss]string{}
+	if b.checksFolderType() {
+		values[store.Loss{What: "header", Name: "Content-Type"}] = m.ContentType
+	}
 	eachProperty(&b.written, func(what, name, value string) {
 		if what == "header" && m.MayHave(name, value) {
 			values[store.Loss{What: what, Name: name}] = value
