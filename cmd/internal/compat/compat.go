@@ -312,7 +312,9 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 			n := 1
 			// A flag such as --metadata has a value in one tool only.
 			mayStandAlone := l.ownFlag(word) == nil && slices.ContainsFunc(l.table[word], func(s spelling) bool { return !s.valued })
-			if l.takesValue(word) && !(mayStandAlone && i+1 < len(args) && IsCommand(args[i+1])) {
+			lacksValue := i+1 < len(args) && (IsCommand(args[i+1]) || isFlag(args[i+1]))
+			standsAlone := mayStandAlone && lacksValue
+			if l.takesValue(word) && !standsAlone {
 				n = min(2, len(args)-i)
 			}
 			rest, i = append(rest, args[i:i+n]...), i+n-1

@@ -136,9 +136,10 @@ func TestTranslate(t *testing.T) {
 		"BRIGADE_PATTERNS=rclone delete nas:a --min-age 1d":                               "rm nas:a --set=filter.dir_markers=false --min-age 1d --recursive",
 		"copy a s3://b --grants read=uri=http://acs.amazonaws.com/groups/global/AllUsers": "copy a s3://b --dst-option=acl=public-read",
 
-		"-c --transfers 4 copy a b":                   "copy -c --transfers 4 a b",
-		"cat nas:a/b -v --retries 1":                  "cat nas:a/b",
-		"BRIGADE_PATTERNS=rclone --metadata copy a b": "copy a b",
+		"-c --transfers 4 copy a b":                                "copy -c --transfers 4 a b",
+		"cat nas:a/b -v --retries 1":                               "cat nas:a/b",
+		"BRIGADE_PATTERNS=rclone --metadata copy a b":              "copy a b",
+		"BRIGADE_PATTERNS=rclone --metadata --checkers 4 copy a b": "copy a b",
 		"cp a b -u":                      "cp a b --update",
 		"check a b -n --patterns rclone": "check a b --patterns rclone",
 		"deletefile nas:a/b":             "rm nas:a/b",
