@@ -140,7 +140,11 @@ func (l *foreignLister) walk(ctx context.Context, bucket string, at *browse.Loca
 		if o.Kind == store.KindDir && !showsMarkers {
 			return nil
 		}
-		return l.show(foreignEntry{name: above + o.Key, size: max(o.Size, 0), modified: o.ModTime, class: cmp.Or(o.Class.Name, "STANDARD")})
+		name := above + o.Key
+		if name == "" && l.style == "mc" { // the marker of the listed folder
+			name = "/"
+		}
+		return l.show(foreignEntry{name: name, size: max(o.Size, 0), modified: o.ModTime, class: cmp.Or(o.Class.Name, "STANDARD")})
 	}
 	directory := func(name string) error { return l.show(foreignEntry{name: name, isDir: true}) }
 	if l.maxDepth == 1 {
