@@ -49,7 +49,7 @@ func (g *generator) generateOther() {
 			words[i] = g.spell(g.pick(choices), word == "DIR" && g.chance(70))
 		}
 	}
-	g.args = append(words, g.remoteFlags...)
+	g.args = slices.Concat(words, g.remoteFlags)
 	if g.tool == "aws" {
 		g.args = slices.Concat([]string{"--endpoint-url=$URL", "s3"}, words)
 	}
