@@ -9,8 +9,11 @@ func (s *State) expectsApplications(root *Job) bool {
 		return false
 	case !root.Limits.Watch.Enabled(): // A later local command has taken over the job's state.
 		return false
+	case c.Gated():
+		return true
 	}
-	return root.IsMigration() || c.Gated()
+	// Scripts may rely on exit code 4 from the passes that follow a finished cutover.
+	return root.IsMigration() && c.Stage != CutoverDone
 }
 
 // LateCopies returns the number of objects that the job's recent passes have copied since it became safe to
