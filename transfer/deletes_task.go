@@ -254,7 +254,7 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 		r.Outcome, r.Reason = record.Deleted, record.WithSaved(m.cause, m.saved)
 		s.Counts.Deleted = 1
 	}
-	// The follower has overtaken the listings. Such a key must not hold back a public policy.
+	// The follower has overtaken the listings. Such a key must not delay a public policy.
 	overtaken := r.Outcome == record.Kept && m.foundNoExtra(listed.Key, w.job.Histories != nil)
 	if overtaken && w.policy.besideFollower && !w.policy.protected { // After a cutover, the scan counts them.
 		s.Counts.ExtraNew = 1

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// The comparison after a switch runs while applications use the destination, so many objects differ. The
+// The comparison after a switch runs while applications use the destination, and objects may differ. The
 // job's records show which side has changed. If they have a copy of the source's present version, the source
 // holds nothing that the destination has missed, and the difference is an application's. Otherwise the rules
 // of protect.go copy the object, or report a conflict. Nothing in this file permits a write.
@@ -18,7 +18,7 @@ import (
 // SwitchedProtection is the Protection of a pass that follows a confirmed switch. If its records cannot be
 // read, each method returns the zero value.
 type SwitchedProtection interface {
-	// ArrivalOf looks for the copy of one version of a source object. dst is the object that the
+	// ArrivalOf searches for the copy of one version of a source object. dst is the object that the
 	// destination has now, and may be nil.
 	ArrivalOf(ctx context.Context, src, dst *store.Object) Arrival
 	// FateOf returns what the job last knew about a key at the destination.
