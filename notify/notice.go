@@ -44,7 +44,9 @@ type Job struct {
 	Source      string // URL without secrets
 	Destination string
 	State       string // as in the API, for webhooks
-	Status      string // the state as the terminal and the web UI name it; empty if the job has moved on
+	Status      string // the phase as the terminal and the web UI name it; empty if the job has moved on
+	Health      string // the health that goes with Status; empty if nothing is wrong
+	Obstructed  bool   // the job is a migration that cannot finish until someone acts
 	// AwaitsCutover is set for a migration that has copied everything, so that writes can be stopped.
 	AwaitsCutover bool
 	VerifiedKeys  int64 // access keys that a migration has verified on both servers

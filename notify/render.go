@@ -23,6 +23,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 )
 
 //go:embed templates
@@ -252,7 +253,10 @@ func (r *Renderer) facts(j *Job) []row {
 		rows = append(rows, row{Name: r.word("destination"), Value: j.Destination})
 	}
 	if j.Status != "" {
-		rows = append(rows, row{Name: r.word("state"), Value: r.word(j.Status)})
+		rows = append(rows, row{Name: r.word("phase"), Value: r.word(j.Status)})
+	}
+	if j.Health != "" {
+		rows = append(rows, row{Name: r.word("health"), Value: r.word(j.Health), Bad: true})
 	}
 	if j.TotalCopied > j.Counts.Copied {
 		total := r.wordWith("n copied", count(j.TotalCopied)) + " (" + humanize.Bytes(nonNegative(j.TotalBytes)) + ")"
@@ -285,27 +289,34 @@ func (r *Renderer) facts(j *Job) []row {
 	return rows
 }
 
+// outcomesOf returns the outcomes that objects had at the time of the notification.
+func outcomesOf(j *Job) outcome.List {
+	classes := map[string]int64{}
+	for _, f := range j.Failures {
+		classes[f.Class] = f.Count
+	}
+	return outcome.Of(j.Type, &j.Counts, classes).NonZero()
+}
+
 // outcomes summarizes what a successful pass did with its objects, such as "1 copied, 9 not found".
 func (r *Renderer) outcomes(j *Job) string {
-	c, unchanged := &j.Counts, "n unchanged"
-	switch j.Type {
-	case "list":
+	c := &j.Counts
+	if j.Type == "list" {
 		return r.wordWith("n listed", count(c.Found()-c.Filtered))
-	case "verify":
-		unchanged = "n matching"
 	}
 	var parts []string
-	for _, o := range []struct {
-		word string
-		n    int64
-	}{
-		{"n copied", c.Copied}, {unchanged, c.Skipped}, {"n not found", c.Vanished}, {"n changed", c.Changed},
-		{"n filtered", c.Filtered}, {"n deleted", c.Deleted}, {"n moved", c.Moved},
-	} {
-		if o.n > 0 {
-			parts = append(parts, r.wordWith(o.word, count(o.n)))
+	add := func(word string, n int64) {
+		if n > 0 {
+			parts = append(parts, r.wordWith("n "+word, count(n)))
 		}
 	}
+	for _, o := range outcomesOf(j) {
+		if !o.Kind.IsFailure() {
+			add(string(o.Kind), o.Objects)
+		}
+	}
+	add("deleted", c.Deleted)
+	add("moved", c.Moved)
 	if len(parts) == 0 {
 		return r.word("no objects")
 	}
@@ -318,25 +329,27 @@ func (r *Renderer) outcomes(j *Job) string {
 // totals returns the table rows for a job's counts, omitting outcomes with a count of zero.
 func (r *Renderer) totals(j *Job) []row {
 	c := &j.Counts
-	rows := []row{{Name: r.word("found"), Value: count(c.Found()), Strong: true}}
-	if j.Ended.IsZero() {
-		rows[0] = row{Name: r.word("listed"), Value: count(c.Listed), Strong: true}
+	heading, objects, size := "found", c.Found(), c.BytesFound
+	if j.Ended.IsZero() { // Only the objects that have been processed count as found.
+		heading, objects, size = "listed so far", c.Listed, max(c.BytesListed, c.BytesFound)
 	}
-	for _, o := range []struct {
-		name string
-		n    int64
-		bad  bool
-	}{
-		{"copied", c.Copied, false}, {"verified", c.Verified, false}, {"skipped", c.Skipped, false}, {"filtered", c.Filtered, false},
-		{"vanished", c.Vanished, false}, {"changed", c.Changed, false}, {"failed", c.Failed, true},
-		{"deleted", c.Deleted, false}, {"not deleted", c.ToDelete - c.Deleted, c.Undeleted > 0},
-		{"moved", c.Moved, false}, {"unmoved", c.Unmoved, true},
-	} {
-		if o.n > 0 {
-			rows = append(rows, row{Name: r.word(o.name), Value: count(o.n), Bad: o.bad})
+	rows := []row{{Name: r.word(heading), Value: count(objects), Strong: true}}
+	add := func(word string, n int64, bad bool) {
+		if n > 0 {
+			rows = append(rows, row{Name: r.word(word), Value: count(n), Bad: bad})
 		}
 	}
-	rows = append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(nonNegative(c.BytesFound)), Strong: true})
+	for _, o := range outcomesOf(j) {
+		add(string(o.Kind), o.Objects, o.Kind.IsFailure())
+	}
+	add("verified", c.Verified, false)
+	add("deleted", c.Deleted, false)
+	add("not deleted", c.ToDelete-c.Deleted, c.Undeleted > 0)
+	add("moved", c.Moved, false)
+	add("unmoved", c.Unmoved, true)
+	if size > 0 { // Zero may mean that no size is known yet.
+		rows = append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(nonNegative(size)), Strong: true})
+	}
 	if c.BytesCopied > 0 {
 		rows = append(rows, row{Name: r.word("bytes copied"), Value: humanize.Bytes(nonNegative(c.BytesCopied))})
 	}

@@ -28,7 +28,7 @@ func example(k Kind, id uint64) Notice {
 
 func exampleJob() *Job {
 	j := &Job{
-		ID: "photos-2026", Type: "copy", Source: "s3://photos/2026/?region=eu-west-1", Destination: "oss://archive/photos/?region=cn-hangzhou", Status: "failed",
+		ID: "photos-2026", Type: "copy", Source: "s3://photos/2026/?region=eu-west-1", Destination: "oss://archive/photos/?region=cn-hangzhou", Status: "finished", Health: "failed",
 		State: "failed",
 		Pass:  1, Started: began, Ended: began.Add(8*time.Hour + 43*time.Minute),
 		Counts: tally.Counts{Copied: 12_300_000, Verified: 12_300_000, Skipped: 45_000, Vanished: 12, Failed: 666, BytesFound: 93 << 40, BytesCopied: 92 << 40},
@@ -322,6 +322,7 @@ func TestSubjectsSayWhatHappened(t *testing.T) {
 	problem := &Problem{Condition: "blocked", Cause: "no node accepts work", Remedy: "start a node", Reminder: true}
 	for want, n := range map[string]Notice{
 		"Job j succeeded: 1 copied, 9 not found":       {Kind: JobDone, Job: &Job{ID: "j", Counts: tally.Counts{Copied: 1, Vanished: 9}}},
+		"Job j is blocked: no objects":                 {Kind: JobDone, Job: &Job{ID: "j", Obstructed: true}},
 		"Job j succeeded: 7 matching":                  {Kind: JobDone, Job: &Job{ID: "j", Type: "verify", Counts: tally.Counts{Skipped: 7}}},
 		"Job j recovered and succeeded: no objects":    {Kind: JobDone, Job: &Job{ID: "j"}, Recovered: true},
 		"Job j is still blocked: no node accepts work": {Kind: JobStalled, Job: &Job{ID: "j"}, Problem: problem},
@@ -366,6 +367,23 @@ func TestNodeAlertSaysOnlyWhatIsKnown(t *testing.T) {
 		m := render(t, "en", n)
 		if got := m.Subject + m.Text; !strings.Contains(got, want) || strings.Contains(got, "no data") {
 			t.Errorf("message = %q, want %q and no promise about data", got, want)
+		}
+	}
+}
+
+func TestBytesOfAnUnfinishedPass(t *testing.T) {
+	r, err := NewRenderer(Cluster{}, "en")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for size, want := range map[int64]string{5000: "listed so far 5 Bytes 5.0 kB --", 0: "listed so far 5 --"} {
+		j := &Job{ID: "j", Counts: tally.Counts{Listed: 5, BytesListed: size}}
+		m, err := r.Render([]Notice{{Kind: JobStalled, Job: j}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(strings.Fields(m.Text), " "); !strings.Contains(got, want) {
+			t.Errorf("Render() with %d bytes listed = %q, want it to contain %q", size, got, want)
 		}
 	}
 }

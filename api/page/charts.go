@@ -6,7 +6,8 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 )
 
 // bar is a stacked bar, 100 units wide.
@@ -19,25 +20,6 @@ type barPart struct {
 	X, W  float64
 }
 
-// withLabels sets each part's label for the job type. For example, a verify job shows skipped
-// objects as "equal".
-func (b bar) withLabels(kind string) bar {
-	for i := range b {
-		b[i].Word = b[i].Name
-		switch {
-		case kind == fsm.TypeVerify && b[i].Name == "skipped":
-			b[i].Word = "equal"
-		case kind == fsm.TypeVerify && b[i].Name == "failed":
-			b[i].Word = "missing, different or unreadable"
-		case kind == fsm.TypeList && b[i].Name == "skipped":
-			b[i].Word = "listed"
-		case b[i].Name == "skipped":
-			b[i].Word = "already at the destination"
-		}
-	}
-	return b
-}
-
 // meter returns a bar that is filled to done out of total.
 func meter(done, total int64) bar {
 	return bar{{Name: "meter", W: min(100, 100*float64(max(done, 0))/float64(max(total, 1)))}}
@@ -45,17 +27,23 @@ func meter(done, total int64) bar {
 
 // outcomes returns a bar of the job's objects by outcome. The unfilled part represents unprocessed
 // objects.
-func outcomes(j *client.Job) bar {
-	o := j.Objects
-	total := float64(max(o.Listed, o.Found, 1))
-	parts := bar{{Name: "copied", Count: o.Copied}, {Name: "skipped", Count: o.Skipped}, {Name: "filtered", Count: o.Filtered},
-		{Name: "vanished", Count: o.Vanished}, {Name: "changed", Count: o.Changed}, {Name: "failed", Count: o.Failed}}
-	at := 0.0
-	for i := range parts {
-		parts[i].X, parts[i].W = at, 100*float64(parts[i].Count)/total
-		at += parts[i].W
+func outcomes(j *client.Job) (parts bar) {
+	total, at := float64(max(j.Objects.Listed, j.Objects.Found, 1)), 0.0
+	for _, o := range jobstatus.Summarize(j).Outcomes.NonZero() {
+		part := barPart{Name: string(o.Kind), Word: string(o.Kind), Count: o.Objects, X: at, W: 100 * float64(o.Objects) / total}
+		switch {
+		case o.Kind == outcome.Skipped:
+			part.Word = "already at the destination"
+		case o.Kind == outcome.Filtered && j.Objects.Conflicts > 0: // The API does not count them apart.
+			part.Word = "kept as a conflict, or filtered"
+		case o.Kind == outcome.Matching, o.Kind == outcome.Listed:
+			part.Name = string(outcome.Skipped)
+		case o.Kind.IsFailure():
+			part.Name = string(outcome.Failed)
+		}
+		parts, at = append(parts, part), at+part.W
 	}
-	return slices.DeleteFunc(parts, func(p barPart) bool { return p.Count == 0 })
+	return parts
 }
 
 // Dimensions of the key space map, in cells.

@@ -30,8 +30,8 @@ func TestHealthDecidesWhetherAJobNeedsAttention(t *testing.T) {
 	wantVisible(t, jobPage(t, j), "Waiting: the cause")
 	for _, condition := range []fsm.Condition{fsm.ConditionFailing, fsm.ConditionStalled, fsm.ConditionBlocked, fsm.ConditionOverdue} {
 		j.Health.Condition = condition
-		if s := statusOf(j); !s.NeedsUser || s.Word.text != string(condition) {
-			t.Errorf("statusOf(%s job) = %+v, want that word and a need for a user", condition, s)
+		if s := statusOf(j); !s.NeedsUser || s.String() != "waiting, needs attention" {
+			t.Errorf("statusOf(%s job) = %+v, want both words and a need for a user", condition, s)
 		}
 		wantVisible(t, jobPage(t, j), "the cause", "the remedy")
 	}

@@ -434,12 +434,13 @@ func TestOrder(t *testing.T) {
 // TestWordsOfVerifyJobs: what is equal was looked at, and what only the destination has is told.
 func TestWordsOfVerifyJobs(t *testing.T) {
 	j := &client.Job{Objects: client.Objects{Listed: 3, Found: 3, Skipped: 2, Failed: 1, Verified: 2}}
+	j.Type, j.FailedBy = fsm.TypeVerify, map[string]int64{"missing": 1}
 	var words []string
-	for _, part := range outcomes(j).withLabels("verify") {
+	for _, part := range outcomes(j) {
 		words = append(words, part.Word)
 	}
-	if got := strings.Join(words, "; "); got != "equal; missing, different or unreadable" {
-		t.Errorf(`labels = %q, want "equal; missing, different or unreadable"`, got)
+	if got := strings.Join(words, "; "); got != "matching; missing" {
+		t.Errorf(`labels = %q, want "matching; missing"`, got)
 	}
 }
 

@@ -9,10 +9,9 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
-// jobStatus is a job's state, with an explanation and the next step.
+// jobStatus is a job's summary, with an explanation and the next step.
 type jobStatus struct {
-	Look string // see jobstatus.Tones
-	Word phrase
+	jobstatus.Summary
 	guidance
 }
 
@@ -25,8 +24,8 @@ type guidance struct {
 }
 
 func statusOf(j *client.Job) jobStatus {
-	state := jobstatus.StateOf(j)
-	s := jobStatus{jobstatus.Tones[state], phrase{text: string(state)}, guidanceFor(j, state)}
+	summary := jobstatus.Summarize(j)
+	s := jobStatus{summary, guidanceFor(j, summary.Status)}
 	s.NeedsUser = s.NeedsUser || j.Health.Sick()
 	reviewable := j.State != fsm.Running && j.State != fsm.Canceled && j.Objects.Failed == 0
 	if j.PendingDeletions > 0 && reviewable && j.Watch.Stage() == "" {
@@ -35,67 +34,129 @@ func statusOf(j *client.Job) jobStatus {
 	return s
 }
 
-// usualGuidance holds the guidance for each state, unless guidanceFor has a more specific one.
-var usualGuidance = map[jobstatus.State]guidance{
-	jobstatus.Pending:      {Sentence: say("The job is waiting to start a pass.")},
-	jobstatus.Scheduled:    {Sentence: say("The job is waiting for its time window.")},
-	jobstatus.Running:      {Sentence: say("The job is running, and has not listed the whole source yet.")},
-	jobstatus.Succeeded:    {say("Every object that the job selected in its last pass is at the destination."), "report", false},
-	jobstatus.Paused:       {say("The job is paused until someone resumes it."), "continue", false},
-	jobstatus.Canceled:     {say("The job was canceled, and its work may be incomplete."), "restart", false},
-	jobstatus.Delayed:      {Sentence: say("The job receives no events, so recent changes may be missing at the destination.")},
-	jobstatus.Failing:      {Sentence: say("The job's recent passes have failed.")},
-	jobstatus.Stalled:      {Sentence: say("The job's tasks are making no progress.")},
-	jobstatus.Overdue:      {Sentence: say("The job's next success is overdue.")},
-	jobstatus.Blocked:      {say("The job cannot continue at the moment."), "", true},
-	jobstatus.Connecting:   {Sentence: say("The job is subscribing to the source's events.")},
-	jobstatus.CatchingUp:   {Sentence: say("Changes may be missing until a full pass succeeds.")},
-	jobstatus.Applying:     {say("The job is copying the latest changes."), "cutover", false},
-	jobstatus.Polling:      {say("The source sends no events, so the job finds changes by repeating full passes."), "cutover", false},
-	jobstatus.InSync:       {say("The destination has every selected object, and changes are copied as they happen."), "cutover", false},
-	jobstatus.Ready:        {say("The existing objects have been copied. Do not switch before the cutover."), "cutover", false},
-	jobstatus.CuttingOver:  {Sentence: say("Do not switch yet: the job is comparing both sides.")},
-	jobstatus.SafeToSwitch: {say("It is safe to switch to the destination."), "continue-cutover", true},
-	jobstatus.DoNotSwitch:  {say("It is no longer safe to switch."), "continue-cutover", true},
-	jobstatus.CutOver:      {say("The cutover is complete, and every selected object has reached the destination."), "report", false},
-}
-
-func guidanceFor(j *client.Job, state jobstatus.State) guidance {
-	g := usualGuidance[state]
+func guidanceFor(j *client.Job, s jobstatus.Status) guidance {
 	switch {
-	case state == jobstatus.Differs:
+	case s.Phase == jobstatus.Paused:
+		return guidance{say("The job is paused until someone resumes it."), "continue", s.Health != jobstatus.OK}
+	case s.Health == jobstatus.OK:
+		return healthyGuidance(j, s)
+	case s.Health == jobstatus.Differs:
 		return guidance{say("The source and the destination differ."), afterDifferences(j), true}
 	case j.State == fsm.Failed:
 		return failedGuidance(j)
-	case state == jobstatus.NotProven:
+	case s.Health == jobstatus.NotProven:
 		return unprovenGuidance(j)
-	case j.Watch.Stage() != "" && (state == jobstatus.CuttingOver || state == jobstatus.Blocked):
+	case s.Health == jobstatus.DoNotSwitch:
+		return guidance{say("It is no longer safe to switch."), "continue-cutover", true}
+	case s.Health == jobstatus.Delayed:
+		return guidance{Sentence: delaySentence(j)}
+	}
+	return attentionGuidance(j)
+}
+
+// healthyGuidance explains the phase of a job that has no problem.
+func healthyGuidance(j *client.Job, s jobstatus.Status) guidance {
+	switch s.Phase {
+	case jobstatus.Canceled:
+		return guidance{say("The job was canceled, and its work may be incomplete."), "restart", false}
+	case jobstatus.Running:
+		return guidance{Sentence: runningSentence(j)}
+	case jobstatus.Syncing:
+		return syncingGuidance(j.Watch, jobstatus.HasCaughtUp(j, s))
+	case jobstatus.InSync:
+		return guidance{say("The destination has every selected object, and changes are copied as they happen."), "cutover", false}
+	case jobstatus.Ready:
+		return guidance{say("The existing objects have been copied. Do not switch before the cutover."), "cutover", false}
+	case jobstatus.CuttingOver:
+		if j.Watch == nil {
+			return guidance{Sentence: comparingSentence}
+		}
+		return guidance{cutoverSentence(j.Watch), "continue-cutover", false}
+	case jobstatus.SafeToSwitch:
+		g := guidance{say("It is safe to switch to the destination."), "continue-cutover", true}
+		if leftbehind.HasPending(j.Leftovers) {
+			g.Sentence = say("It is safe to switch, but some bucket settings, such as policies, are installed only afterward.")
+		}
+		return g
+	case jobstatus.CutOver:
+		return guidance{say("The cutover is complete, and every selected object has reached the destination."), "report", false}
+	}
+	switch {
+	case j.Class == fsm.WindowClass:
+		return guidance{Sentence: say("The job is waiting for its time window.")}
+	case !jobstatus.HasCaughtUp(j, s):
+		return guidance{Sentence: say("The job is waiting to start a pass.")}
+	case j.Type == fsm.TypeVerify:
+		return guidance{say("The comparison found no differences."), "report", false}
+	case j.Type == fsm.TypeList:
+		return guidance{say("The listing is complete."), "report", false}
+	}
+	return guidance{say("Every object that the job selected in its last pass is at the destination."), "report", false}
+}
+
+var comparingSentence = say("Do not switch yet: the job is comparing both sides.")
+
+func runningSentence(j *client.Job) phrase {
+	switch {
+	case !j.ListingDone:
+		return say("The job is running, and has not listed the whole source yet.")
+	case j.Type == fsm.TypeVerify:
+		return say("The job is comparing both sides, and is %d%% done.", j.Percent())
+	}
+	return say("The job is running, and this pass is %d%% done.", j.Percent())
+}
+
+func syncingGuidance(w *client.Watch, caughtUp bool) guidance {
+	switch {
+	case w.State == client.WatchConnecting:
+		return guidance{Sentence: say("The job is subscribing to the source's events.")}
+	case w.State == client.WatchPolling:
+		return guidance{say("The source sends no events, so the job finds changes by repeating full passes."), "cutover", false}
+	case caughtUp:
+		return guidance{say("The job is copying the latest changes."), "cutover", false}
+	}
+	return guidance{Sentence: say("Changes may be missing until a full pass succeeds.")}
+}
+
+func delaySentence(j *client.Job) phrase {
+	switch {
+	case len(j.Outages) > 0:
+		return say("The job is waiting for a store that does not respond.")
+	case len(j.Failing) > 0:
+		return say("The job is running, but its recent objects have failed.")
+	case j.Class == client.PlacementClass:
+		return say("No node can run this job at the moment.")
+	}
+	return say("The job receives no events, so recent changes may be missing at the destination.")
+}
+
+// attentionGuidance explains why a job whose pass has not failed needs attention.
+func attentionGuidance(j *client.Job) guidance {
+	g := guidance{say("The job cannot continue at the moment."), "", true}
+	switch condition := conditionOf(j); {
+	case j.Watch.Stage() != "":
 		g.Sentence, g.Next = cutoverSentence(j.Watch), "continue-cutover"
-	case (state == jobstatus.Blocked || state == jobstatus.Overdue) && j.Verdict.Find(fsm.DoubtStuck) != nil:
+	case condition == fsm.ConditionFailing:
+		g.Sentence = say("The job's recent passes have failed.")
+	case condition == fsm.ConditionStalled:
+		g.Sentence = say("The job's tasks are making no progress.")
+	case j.Verdict.Find(fsm.DoubtStuck) != nil:
 		g.Sentence = say("The destination is not in sync, because some changes cannot be applied.")
 		if j.Watch != nil && j.Watch.Held > 0 {
 			g.Next = "deletions"
 		}
-	case state == jobstatus.Paused:
-		g.NeedsUser = j.Class != fsm.OperatorClass
-	case state == jobstatus.Delayed && len(j.Outages) > 0:
-		g.Sentence = say("The job is waiting for a store that does not respond.")
-	case state == jobstatus.Delayed && len(j.Failing) > 0:
-		g.Sentence = say("The job is running, but its recent objects have failed.")
-	case state == jobstatus.Delayed && j.Class == client.PlacementClass:
-		g.Sentence = say("No node can run this job at the moment.")
-	case state == jobstatus.Running && j.ListingDone && j.Type == fsm.TypeVerify:
-		g.Sentence = say("The job is comparing both sides, and is %d%% done.", j.Percent())
-	case state == jobstatus.Running && j.ListingDone:
-		g.Sentence = say("The job is running, and this pass is %d%% done.", j.Percent())
-	case state == jobstatus.Succeeded && j.Type == fsm.TypeVerify:
-		g.Sentence = say("The comparison found no differences.")
-	case state == jobstatus.Succeeded && j.Type == fsm.TypeList:
-		g.Sentence = say("The listing is complete.")
-	case state == jobstatus.SafeToSwitch && leftbehind.HasPending(j.Leftovers):
-		g.Sentence = say("It is safe to switch, but some bucket settings, such as policies, are installed only afterward.")
+	case condition == fsm.ConditionOverdue:
+		g.Sentence = say("The job's next success is overdue.")
 	}
 	return g
+}
+
+// conditionOf returns the condition that the leader reports for a job.
+func conditionOf(j *client.Job) fsm.Condition {
+	if j.Health == nil {
+		return fsm.ConditionOK
+	}
+	return j.Health.Condition
 }
 
 // abandonedReason is stored for a pass that an edit has ended. Such a pass cannot be retried.
@@ -170,7 +231,7 @@ func cutoverSentence(w *client.Watch) phrase {
 	case c.SwitchedAt != nil:
 		return say("Applications have switched, and the final comparison has not finished.")
 	case c.Stage == client.CutoverComparing:
-		return usualGuidance[jobstatus.CuttingOver].Sentence
+		return comparingSentence
 	}
 	return say("Do not switch yet: the job is applying the last changes.")
 }

@@ -35,14 +35,14 @@ func TestStatusIsNeverMorePositiveThanTheVerdict(t *testing.T) {
 	} {
 		verdicts = append(verdicts, &client.Verdict{Reasons: []client.Doubt{{Code: code}}})
 	}
-	positive := map[string]bool{"succeeded": true, "in sync": true, "safe to switch": true, "cut over": true}
+	positive := map[string]bool{"finished": true, "in sync": true, "safe to switch": true, "cut over": true}
 	links := jobLinks()
 	for _, state := range []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed, fsm.Canceled} {
 		for _, w := range watchVariants() {
 			for _, v := range verdicts {
 				s := statusOf(&client.Job{State: state, Watch: w, Verdict: v})
 				_, linked := links[s.Next]
-				if s.Look == jobstatus.ToneDone || positive[s.Word.text] || s.Sentence.text == "" || s.Next != "" && !linked {
+				if s.Tone == jobstatus.ToneDone || positive[s.String()] || s.Sentence.text == "" || s.Next != "" && !linked {
 					t.Fatalf("statusOf(%s job, watch %+v, verdict %+v) = %+v, want a negative status", state, w, v, s)
 				}
 			}
@@ -72,7 +72,7 @@ func TestMigrationFromPlanToReport(t *testing.T) {
 	} {
 		j := &client.Job{State: c.state, Watch: &c.watch, Verdict: c.verdict}
 		s := statusOf(j)
-		got := []string{s.Word.text, s.Next}
+		got := []string{s.String(), s.Next}
 		for _, stage := range stagesOf(j) {
 			if stage.Current {
 				got = append(got, stage.Name.text)
@@ -100,12 +100,19 @@ func TestEmailTranslatesStatesLikeThePages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for state := range jobstatus.Tones {
-		m, err := r.Render([]notify.Notice{{Kind: notify.Cutover, Job: &notify.Job{ID: "j", Status: string(state)}}})
+	var states []string
+	for _, phase := range jobstatus.Phases {
+		states = append(states, string(phase))
+	}
+	for _, health := range jobstatus.Problems {
+		states = append(states, string(health))
+	}
+	for _, state := range states {
+		m, err := r.Render([]notify.Notice{{Kind: notify.Cutover, Job: &notify.Job{ID: "j", Status: state}}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := words[string(state)]; !strings.HasSuffix(m.Subject, "："+want) {
+		if want := words[state]; !strings.HasSuffix(m.Subject, "："+want) {
 			t.Errorf("subject for %q = %q, want it to end with the page's word %q", state, m.Subject, want)
 		}
 	}

@@ -101,15 +101,7 @@ func newDetail(head jobHead) *jobDetail {
 }
 
 // Outcomes returns a bar of the pass's objects by outcome.
-func (d *jobDetail) Outcomes() bar {
-	b := outcomes(d.Job).withLabels(d.Type)
-	for i := range b {
-		if b[i].Name == "filtered" && d.Objects.Conflicts > 0 { // The API does not count them apart.
-			b[i].Word = "kept as a conflict, or filtered"
-		}
-	}
-	return b
-}
+func (d *jobDetail) Outcomes() bar { return outcomes(d.Job) }
 
 // Volume returns a bar of the bytes that the pass has processed.
 func (d *jobDetail) Volume() bar { return meter(d.WorkDone().Bytes, d.WorkDone().OfBytes) }

@@ -65,23 +65,6 @@ func (r jobRow) Lively() bool {
 // Lag returns the lag of a watching job in seconds, rounded up.
 func (r jobRow) Lag() int64 { return int64(math.Ceil(r.Watch.LagSeconds)) }
 
-// Whole returns the totals of the job.
-func (r jobRow) Whole() client.Lifetime { return jobstatus.LifetimeOf(r.Job) }
-
-// NextRun returns the time of the job's next retry or pass, or nil.
-func (r jobRow) NextRun() *time.Time { return jobstatus.NextRun(r.Job) }
-
-// Cause returns why the job is paused or in trouble, or "".
-func (r jobRow) Cause() string { return jobstatus.CauseOf(r.Job) }
-
-// CauseMessage returns the coded message that Cause may be the text of, or nil.
-func (r jobRow) CauseMessage() *client.Message {
-	if h := r.Health; h != nil && h.Cause != nil && h.Cause.Text == r.Cause() {
-		return h.Cause.Message
-	}
-	return cmp.Or(jobstatus.LastingDoubt(r.Job), &client.Doubt{}).Message
-}
-
 // Progress returns a bar of Percent.
 func (r jobRow) Progress() bar { return meter(int64(r.Percent), 100) }
 
@@ -127,26 +110,26 @@ func groupNames() []string {
 const attentionGroup = "attention"
 
 // standsStill reports whether a job cannot work, even if its pass has started.
-func standsStill(state jobstatus.State, class string) bool {
-	lacksNode := state == jobstatus.Delayed && class == client.PlacementClass
-	return lacksNode || state == jobstatus.Blocked || state == jobstatus.Stalled
+func standsStill(j *client.Job, health jobstatus.Health) bool {
+	if health == jobstatus.NeedsAttention {
+		return conditionOf(j) != fsm.ConditionFailing && conditionOf(j) != fsm.ConditionOverdue
+	}
+	return j.Class == client.PlacementClass
 }
 
 func groupOf(j *client.Job) string {
-	switch state := jobstatus.StateOf(j); {
-	case state == jobstatus.Retrying, state == jobstatus.InSync:
-		return string(state)
-	case state == jobstatus.Ready && j.Watching() && j.Watch.InSync:
-		return string(jobstatus.InSync)
-	case j.State != fsm.Failed && standsStill(state, j.Class):
-		return "waiting"
-	case j.State == fsm.Running, j.State == fsm.Paused, j.State == fsm.Failed:
+	switch s := jobstatus.StatusOf(j); {
+	case s.Health == jobstatus.Retrying:
+		return "retrying"
+	case j.State == fsm.Paused, j.State == fsm.Failed:
 		return string(j.State)
-	case state == jobstatus.Ready, j.Watch == nil && (state == jobstatus.CuttingOver || state == jobstatus.SafeToSwitch):
-		return "waiting"
-	case j.State == fsm.Succeeded, j.State == fsm.Canceled:
+	case s.Phase == jobstatus.InSync, s.Phase == jobstatus.Ready && j.Watching() && j.Watch.InSync:
+		return "in sync"
+	case s.Phase == jobstatus.Finished, s.Phase == jobstatus.CutOver, s.Phase == jobstatus.Canceled:
 		return "done"
-	case j.Watching() && jobstatus.Tones[state] != jobstatus.ToneIdle:
+	case s.Phase == jobstatus.Waiting, standsStill(j, s.Health):
+		return "waiting"
+	case j.State == fsm.Running, j.Watching() && s.Phase != jobstatus.Ready:
 		return "running"
 	}
 	return "waiting"

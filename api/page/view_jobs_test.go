@@ -92,7 +92,7 @@ func TestOverviewNamesWhatNeedsAttention(t *testing.T) {
 	wantVisible(t, show(), "Needs attentionNothing", "4.0 MB/s", "2 running", "3 of 8 task slots")
 	jobs = append(jobs, client.Job{ID: "broken", State: fsm.Failed, Objects: client.Objects{Failed: 2}})
 	nodes = append(nodes, client.Machine{ID: "2", Name: "two", State: client.Dead})
-	wantVisible(t, show(), "Needs attention2", "broken failed The pass is incomplete", "two dead Restart this node", "1 / 2")
+	wantVisible(t, show(), "Needs attention2", "broken finished failed The pass is incomplete", "two dead Restart this node", "1 / 2")
 }
 
 func TestOverviewNamesPendingDeletions(t *testing.T) {

@@ -23,7 +23,8 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 			d.Remedy.Commands = append(d.Remedy.Commands, command.String())
 		}
 	}
-	if s.Level() < 4 || j.Parent != "" || !j.IsMigration() && j.OpenAttempt() == nil {
+	migrates := j.IsMigration() || j.OpenAttempt() != nil
+	if s.Level() < 4 || j.Parent != "" || !migrates {
 		return
 	}
 	step := migration.Next(j)
@@ -32,20 +33,9 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 	if j.NeedsCheck() {
 		d.Final.Check = fsm.CheckID(j.ID)
 	}
-	if j.Limits.Watch.Enabled() {
-		return
+	if !j.Limits.Watch.Enabled() {
+		d.Final.Cutover = finalCutover(j.Cutover(), j.OpenAttempt(), step, d.Verdict)
 	}
-	c := j.Cutover()
-	switch a := j.OpenAttempt(); {
-	case a != nil:
-		c = fsm.Cutover{Stage: fsm.CutoverComparing, Strict: true, Stopped: a.Began}
-	case c.Ready == 0 || slices.Contains(j.Verdict().Doubts, fsm.DoubtOutdated): // An edit may select the next wave.
-		return
-	case c.Switched == 0 || step == migration.Settings:
-		c.Stage, c.Switched, c.Done = fsm.CutoverReady, 0, 0
-	}
-	d.Final.Cutover = cutoverOf(c)
-	d.Final.Cutover.Withdrawn = c.Stage == fsm.CutoverReady && step != migration.Done && !d.Verdict.Proven
 }
 
 // Obstacles returns the obstacles of a migration. buckets is the result of BucketsOf.

@@ -10,7 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
@@ -166,47 +165,4 @@ func conflictRemedy(j *fsm.Job) *message.Message {
 	}
 	return message.New("remedy.overwrite_conflicts",
 		"review the conflicts in the report; they can be overwritten only by giving up what applications have written")
-}
-
-// ExitCode returns the exit code of a command that has stopped waiting for a job, which must have a
-// verdict. It is that of the first reason that is more than a matter of time.
-func ExitCode(j *client.Job) int {
-	code := exitcode.OK
-	for _, reason := range j.Verdict.Reasons {
-		if code == exitcode.OK || code == exitcode.Interrupted {
-			code = cmp.Or(exitCodeOf(j, reason.Code), code)
-		}
-	}
-	if code != exitcode.Fatal && SettingsDiffer(j) {
-		return exitcode.Differs
-	}
-	return code
-}
-
-func exitCodeOf(j *client.Job, code fsm.Doubt) int {
-	w := cmp.Or(j.Watch, &client.Watch{})
-	kept := code == fsm.DoubtKeptByOption || code == fsm.DoubtKeptByPatterns
-	switch {
-	case code == fsm.DoubtUnchecked && !j.Watching(): // The pass has succeeded.
-		return exitcode.OK
-	case code == fsm.DoubtNotCompared, kept && !j.Watching():
-		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
-	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtTooNew, code == fsm.DoubtUndeleted,
-		code == fsm.DoubtUndecided, code == fsm.DoubtUsers, code == fsm.DoubtMoving, kept:
-		return exitcode.Differs
-	case code == fsm.DoubtNoObjects:
-		return exitcode.Differs
-	case code == fsm.DoubtCheckFailed:
-		return exitcode.Failed
-	case code == fsm.DoubtUnmoved, code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
-		return exitcode.Failed
-	case j.Watching() && j.State != fsm.Paused:
-		return exitcode.Interrupted
-	}
-	return exitcode.Fatal
-}
-
-// SettingsDiffer reports whether j is a verify job that found a bucket setting that differs.
-func SettingsDiffer(j *client.Job) bool {
-	return j.Buckets != nil && j.Buckets.Differing > 0 || j.Bucket != nil && j.Bucket.HasSetting(fsm.OutcomeDiffers)
 }

@@ -194,25 +194,25 @@ func (r *Report) printBuckets(p *Printer) {
 	}
 }
 
-// bucketsHeadline returns the end of the headline for a finished job whose buckets did not all
-// pass, or are all empty. It returns "" for any other job.
-func (r *Report) bucketsHeadline() string {
+// bucketsResult returns the result of a finished job whose buckets did not all
+// pass, or are all empty. It returns the zero value for any other job.
+func (r *Report) bucketsResult() result {
 	s := r.Job.Buckets
 	switch {
 	case s == nil && r.Type == fsm.TypeVerify && settingsNotCopied(&r.Job):
-		return "objects: " + r.verdict()
+		return result{finding, "objects: " + r.verdict()}
 	case s == nil:
-		return ""
+		return result{}
 	case s.Failed > 0 && r.Type == fsm.TypeVerify:
-		return fmt.Sprintf("%s of %s did not pass the check", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"))
+		return result{finding, fmt.Sprintf("%s of %s did not pass the check", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"))}
 	case s.Failed > 0:
-		return fmt.Sprintf("%s of %s failed", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"))
+		return result{finding, fmt.Sprintf("%s of %s failed", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"))}
 	case r.Job.State == fsm.Failed:
-		return "but " + display.Printable(r.Job.Reason)
+		return result{caveat, display.Printable(r.Job.Reason)}
 	case r.Job.Objects.Found+r.Job.Objects.Extra == 0:
-		return "the selected buckets have no objects"
+		return result{finding, "the selected buckets have no objects"}
 	}
-	return ""
+	return result{}
 }
 
 // settingsCaveat returns a suffix for the headline if bucket settings were not copied, or "".

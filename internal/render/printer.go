@@ -53,13 +53,39 @@ type Count struct {
 
 // Counts joins counts with commas. If Brief is set, it omits those that are zero.
 func (p *Printer) Counts(counts ...Count) string {
+	figures := make([]figure, len(counts))
+	for i, c := range counts {
+		figures[i] = figure{c.N > 0, humanize.Comma(c.N) + " " + c.What}
+	}
+	return p.join(figures...)
+}
+
+// NonZero joins the counts that are not zero with commas.
+func NonZero(counts ...Count) string { return (&Printer{Brief: true}).Counts(counts...) }
+
+// figure is a formatted count, size or rate.
+type figure struct {
+	nonZero bool
+	text    string
+}
+
+// join is like Counts, for figures of any kind.
+func (p *Printer) join(figures ...figure) string {
 	var parts []string
-	for _, c := range counts {
-		if c.N > 0 || !p.Brief {
-			parts = append(parts, humanize.Comma(c.N)+" "+c.What)
+	for _, f := range figures {
+		if f.nonZero || !p.Brief {
+			parts = append(parts, f.text)
 		}
 	}
 	return strings.Join(parts, ", ")
+}
+
+// Heading prints the first line of a command's output. Unless Brief is set, it starts with the job's ID.
+func (p *Printer) Heading(id, text string) {
+	if !p.Brief {
+		text = id + ": " + text
+	}
+	p.Line("%s", text)
 }
 
 // PrintMore prints a line saying that n items were omitted, if n is positive.

@@ -2,7 +2,6 @@ package render
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -21,8 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/transfer/filter"
-	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 )
 
 // Report holds the data for the summary that is printed at the end of a run.
@@ -52,8 +50,8 @@ type Report struct {
 	// that. Write then does not present the abandoned ranges as failures.
 	Outrun bool
 	Brief  bool // see Printer.Brief
-	// Step is set if the job is an internal step of a command. A brief report then names the job only
-	// if it needs attention.
+	// Step is set if the job is an internal step of a command. A brief report then omits the
+	// methods of comparison and the lines of the list.
 	Step          bool
 	Details       string // the command that prints what a brief report omits; "" for none
 	deleteBlocker string // why the selected objects will not be deleted; "" if nothing prevents it
@@ -80,8 +78,10 @@ func NewReport(j *fsm.Job) *Report {
 func (r *Report) Write(w io.Writer) error {
 	p := &Printer{W: w, Brief: r.Brief && r.Summary != nil}
 	brief := p.Brief
-	if !brief || !r.Step || !r.isRoutine() {
-		p.Line("%s: %s", r.Job.ID, r.headline()+r.settingsCaveat())
+	if brief {
+		r.printResult(p)
+	} else {
+		p.Heading(r.Job.ID, r.headline()+r.settingsCaveat())
 	}
 	switch more := r.Job.WorkDone().Objects - r.Job.Objects.Found; {
 	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local:
@@ -157,142 +157,6 @@ func PrintListLines(p *Printer, l *client.ListLines) {
 	}
 }
 
-// headline summarizes the outcome of the pass in one sentence.
-func (r *Report) headline() string {
-	c, n := r.Job.Objects, humanize.Comma
-	pass := fmt.Sprintf("pass %d", r.Job.Pass)
-	switch {
-	case r.Job.Pass == 0:
-		return "the first pass has not started"
-	case r.Job.WaitsUntil != nil:
-		return pass + " is " + display.Printable(r.Job.Reason)
-	case r.Local && (r.Job.State == fsm.Running || r.Job.State == fsm.Pending):
-		return pass + " has not finished, " + display.Plural(c.Found, "object", "objects") + " processed"
-	case r.Job.State == fsm.Running || r.Job.State == fsm.Pending:
-		return pass + " is running, " + display.Plural(c.Found, "object", "objects") + " processed"
-	case r.Job.State == fsm.Paused:
-		return pass + " is " + StateText(r.Job.State, r.Job.Reason)
-	case r.Job.State == fsm.Canceled:
-		return pass + " was canceled: " + display.Printable(r.Job.Reason)
-	case r.Outrun:
-		return pass + " finished, but the source changed while it was listed; a later pass catches up"
-	case r.Job.State != fsm.Failed && r.Job.Verdict.Caveat() != "" && r.caveats() == "":
-		return pass + " finished, but " + r.Job.Verdict.Caveat()
-	case r.bucketsHeadline() != "":
-		return pass + " finished, " + r.bucketsHeadline()
-	case job.FoundNothing(&r.Job):
-		lacks := "has none of the " + n(c.Vanished) + " objects"
-		if c.Vanished == 1 {
-			lacks = "does not have the only object"
-		}
-		return pass + " finished, but the source " + lacks + " in the list; check that the list is for this source and has one key per line"
-	case r.isBriefMatch():
-		return r.briefVerdict()
-	case r.Type == fsm.TypeVerify:
-		return pass + " finished, " + r.verdict()
-	case c.Found == 0 && r.Job.Tasks.Failed == 0:
-		return pass + " finished, nothing matched: the source has no objects"
-	case r.caveats() != "" && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
-		return pass + " finished, but " + r.caveats()
-	case r.Summary != nil && r.Summary.Filtered[record.ReasonSuperseded] > 0 && r.Job.State != fsm.Failed:
-		return pass + " finished, every object is accounted for"
-	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0 && r.Job.State != fsm.Failed:
-		return pass + " finished, nothing matched: " + allLeftOut(c.Filtered)
-	case c.Failed > 0 || r.Job.Tasks.Failed > 0:
-		text := pass + " finished, " + display.Plural(c.Failed, "object", "objects") + " failed"
-		if r.Job.Tasks.Failed > 0 {
-			text += " and " + display.Plural(r.Job.Tasks.Failed, "key range was", "key ranges were") + " abandoned"
-		}
-		return text
-	case r.Type == fsm.TypeList:
-		return pass + " finished, " + display.Plural(c.Skipped, "object", "objects") + " listed"
-	case r.Job.State == fsm.Failed:
-		return pass + " finished, but " + display.Printable(r.Job.Reason)
-	case c.Deleted > 0:
-		return pass + " finished, " + display.Plural(c.Deleted, "object was", "objects were") + " deleted at the destination, and every other object is accounted for"
-	case c.Skipped == 1 && c.Skipped+c.Filtered == c.Found:
-		return pass + " finished, nothing to copy: the object was already at the destination"
-	case c.Skipped+c.Filtered == c.Found:
-		return pass + " finished, nothing to copy: all " + n(c.Skipped) + " objects were already at the destination"
-	}
-	return pass + " finished, every object is accounted for"
-}
-
-func allLeftOut(n int64) string {
-	if n == 1 {
-		return "the only object was filtered"
-	}
-	return "all " + humanize.Comma(n) + " objects were filtered"
-}
-
-// notFound says how many objects were not found at the source. They do not affect the exit code, so
-// the headline must mention them.
-func (r *Report) notFound() string {
-	c, verb := r.Job.Objects, "were"
-	if c.Vanished == 1 {
-		verb = "was"
-	}
-	return fmt.Sprintf("%s of %s %s not found at the source", humanize.Comma(c.Vanished), display.Plural(c.Found, "object", "objects"), verb)
-}
-
-// caveats describes why the destination may differ from the source even though no object failed or
-// was excluded by a filter. It returns "" if there is no such reason.
-func (r *Report) caveats() string {
-	var parts []string
-	if n := r.Missing.Records; n > 0 {
-		parts = append(parts, display.Plural(n, "record is", "records are")+" missing from this report")
-	}
-	if r.Job.Objects.Vanished > 0 {
-		parts = append(parts, r.notFound())
-	}
-	e := cmp.Or(r.Summary, &audit.Summary{})
-	if n := e.Conflicts.Count; n > 0 {
-		parts = append(parts, display.Plural(n, "object is", "objects are")+" in conflict: "+audit.ConflictsText)
-	}
-	if n := e.Newer.Count; n > 0 {
-		parts = append(parts, display.Plural(n, "object was", "objects were")+" not overwritten, because the destination has a different, newer version")
-	}
-	if n := e.Filtered[filter.ReservedKey]; n > 0 {
-		parts = append(parts, display.Plural(n, "object was",
-			"objects were")+" not copied, because the source has a directory with the same name as the trash or backup directory")
-	}
-	if n := r.Job.Objects.Deleted; n > 0 && len(parts) > 0 {
-		parts = append(parts, display.Plural(n, "object was", "objects were")+" deleted at the destination")
-	}
-	return strings.Join(parts, "; ")
-}
-
-// verdict summarizes the findings of a verify job.
-func (r *Report) verdict() string {
-	c, classes := r.Job.Objects, r.Classes
-	missing, differ := classes[audit.ClassMissing], classes[audit.ClassDiffers]
-	other := c.Failed - missing - differ
-	if c.Found == 0 && c.Extra == 0 && r.Job.Tasks.Failed == 0 {
-		return "nothing matched: the source has no objects"
-	}
-	if missing+differ+other+c.Extra+r.Job.Tasks.Failed == 0 {
-		if c.Filtered == c.Found {
-			return "nothing was verified: " + allLeftOut(c.Filtered)
-		}
-		lead := "no differences: "
-		if c.Vanished > 0 {
-			lead = "but " + r.notFound() + "; "
-		}
-		line := lead + display.Plural(c.Skipped, "object is", "objects are") + " at the destination" + r.comparedText()
-		if v := r.Job.Versions; v != nil && v.Markers > 0 {
-			line += "; the number includes keys whose latest version is a delete marker"
-		}
-		return line
-	}
-	ranges := "key ranges abandoned"
-	if r.Job.Tasks.Failed == 1 {
-		ranges = "key range abandoned"
-	}
-	return (&Printer{Brief: true}).Counts(Count{missing, "missing at the destination"}, Count{differ, "different"},
-		Count{c.Extra, "only at the destination"}, Count{other, "not verified because of errors"},
-		Count{c.Vanished, "not found at the source"}, Count{r.Job.Tasks.Failed, ranges})
-}
-
 // table formats the number and size of the objects for each outcome. The rows add up to the objects
 // found.
 func (r *Report) table() string {
@@ -319,6 +183,7 @@ func (r *Report) table() string {
 // outcomeRow is one row of the outcome table. bytes is negative if sizes are not tracked for the
 // outcome.
 type outcomeRow struct {
+	kind    outcome.Kind
 	name    string
 	objects int64
 	bytes   int64
@@ -333,30 +198,31 @@ func (o outcomeRow) bytesText() string {
 	return display.Bytes(o.bytes)
 }
 
-func (r *Report) rows() []outcomeRow {
-	c, size := r.Job.Objects, r.Job.Bytes
-	skipped := "skipped (already there)"
-	switch r.Type {
-	case fsm.TypeVerify:
-		skipped = "matching"
-	case fsm.TypeList:
-		skipped = "listed"
+// outcomes returns the outcomes of the pass.
+func (r *Report) outcomes() outcome.List {
+	j := r.Job
+	j.Type, j.FailedBy = r.Type, r.Classes
+	return jobstatus.Summarize(&j).Outcomes
+}
+
+func (r *Report) rows() (rows []outcomeRow) {
+	for _, o := range r.outcomes() {
+		row := outcomeRow{kind: o.Kind, name: string(o.Kind), objects: o.Objects, bytes: -1}
+		switch o.Kind {
+		case outcome.Copied:
+			row.bytes, row.always, row.color = r.Job.Bytes.Copied, r.Type == fsm.TypeCopy, text.FgGreen
+		case outcome.Skipped:
+			row.name, row.bytes, row.always = "skipped (already there)", r.Job.Bytes.Skipped, true
+		case outcome.Matching, outcome.Listed:
+			row.bytes, row.always = r.Job.Bytes.Skipped, true
+		case outcome.Vanished, outcome.Changed, outcome.Missing, outcome.Different:
+			row.color = text.FgYellow
+		case outcome.Failed:
+			row.color = text.FgRed
+		}
+		rows = append(rows, row)
 	}
-	rows := []outcomeRow{
-		{"copied", c.Copied, size.Copied, r.Type == fsm.TypeCopy, text.FgGreen},
-		{skipped, c.Skipped, size.Skipped, true, 0},
-		{"filtered", c.Filtered, -1, false, 0},
-		{"vanished", c.Vanished, -1, false, text.FgYellow},
-		{"changed", c.Changed, -1, false, text.FgYellow},
-	}
-	failed := c.Failed
-	if r.Type == fsm.TypeVerify {
-		missing, differ := r.Classes[audit.ClassMissing], r.Classes[audit.ClassDiffers]
-		failed -= missing + differ
-		rows = append(rows, outcomeRow{"missing", missing, -1, false, text.FgYellow},
-			outcomeRow{"different", differ, -1, false, text.FgYellow})
-	}
-	return append(rows, outcomeRow{"failed", failed, -1, false, text.FgRed})
+	return rows
 }
 
 func (r *Report) color(row outcomeRow) string {

@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 )
 
 // The limits of a small copy. Above them, the rate and the bottleneck are of interest.
@@ -24,13 +25,17 @@ const (
 // isRoutine reports whether the headline says nothing but that the pass succeeded.
 func (r *Report) isRoutine() bool {
 	c := r.Job.Objects
-	return r.Job.State == fsm.Succeeded && c.Found > c.Filtered && c.Failed == 0 &&
-		r.caveats()+r.Job.Verdict.Caveat()+r.settingsCaveat() == ""
+	succeeded := r.Job.State == fsm.Succeeded && c.Failed == 0
+	hasCaveat := r.caveats()+r.Job.Verdict.Caveat()+r.settingsCaveat() != ""
+	return succeeded && c.Found > c.Filtered && !hasCaveat
 }
 
-// isBriefMatch reports whether r is the brief report of a check that found no differences.
+// isBriefMatch reports whether r is the report of a user's check that found no differences.
 func (r *Report) isBriefMatch() bool {
-	return r.Brief && r.Summary != nil && r.Type == fsm.TypeVerify && r.isRoutine() && r.Job.Objects.Extra == 0 && !r.Step
+	if r.Type != fsm.TypeVerify || r.Step {
+		return false
+	}
+	return r.isRoutine() && r.Job.Objects.Extra == 0
 }
 
 // briefVerdict returns the headline for isBriefMatch, which names the methods of comparison.
@@ -48,12 +53,9 @@ func (r *Report) briefVerdict() string {
 		" by " + cmp.Or(strings.Join(methods, " or "), "listing")
 }
 
-// printBrief prints the counts, and the parts of printFull that need attention.
+// printBrief prints the parts of printFull that need attention.
 func (r *Report) printBrief(p *Printer) {
 	c, e := r.Job.Objects, r.Summary
-	if c.Found > 0 && !r.isBriefMatch() {
-		p.Line("%s", r.briefLine(p))
-	}
 	if c.Copied > maxBriefObjects || r.Job.Bytes.Copied > maxBriefBytes {
 		r.printRate(p)
 	}
@@ -75,8 +77,9 @@ func (r *Report) printBrief(p *Printer) {
 	}
 }
 
-// briefLine returns the rows of the table, the duration and the verification as one line.
-func (r *Report) briefLine(p *Printer) string {
+// briefLine returns the rows of the table, the duration and the verification as one line. It returns ""
+// if the pass has counted nothing.
+func (r *Report) briefLine() string {
 	checked, how := r.Summary.Sent, "verified"
 	if r.HashedBefore {
 		checked, how = r.Summary.Hashed, "hashed before writing"
@@ -85,7 +88,7 @@ func (r *Report) briefLine(p *Printer) string {
 	for _, row := range r.rows() {
 		what := r.color(row)
 		switch {
-		case row.name != "copied":
+		case row.kind != outcome.Copied:
 		case checked == 0:
 			what += " (" + row.bytesText() + ")"
 		case checked < row.objects:
@@ -95,7 +98,15 @@ func (r *Report) briefLine(p *Printer) string {
 		}
 		counts = append(counts, Count{row.objects, what})
 	}
-	return p.Counts(counts...) + " in " + display.RoundDuration(r.Run.Elapsed).String()
+	counts = append(counts, Count{r.Job.Objects.Deleted, "deleted"})
+	if r.Type == fsm.TypeVerify {
+		counts = append(counts, Count{r.Job.Objects.Extra, "only at the destination"})
+	}
+	line := NonZero(counts...)
+	if line == "" {
+		return ""
+	}
+	return line + " in " + display.RoundDuration(r.Run.Elapsed).String()
 }
 
 // printBriefBuckets is printBuckets without the routine versions, buckets and settings.

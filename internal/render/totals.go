@@ -8,8 +8,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 )
 
 // BytesText describes the bytes that a pass has processed, in the terms of the job's type.
@@ -33,29 +34,64 @@ func wastedText(j *client.Job) string {
 	return ""
 }
 
-// RateText describes a job's rate. It omits the byte rate of a job that neither sends nor reads data.
-func RateText(j *client.Job) string {
-	objects := humanize.CommafWithDigits(j.Rate.ObjectsPerSecond, 1) + " objects/s"
-	if j.Type != "" && j.Rate.ReadBytesPerSecond < 1 {
-		return objects
+// Sizes describes the total size of a pass, and the bytes that it has processed. guessed marks the
+// total as an estimate.
+func (p *Printer) Sizes(j *client.Job, total int64, guessed bool) string {
+	processed := max(j.Bytes.Arrived(), j.Bytes.Moved)
+	if j.Type != "" {
+		processed = j.Bytes.Skipped
 	}
-	return SpeedText(j.Rate.BytesPerSecond, j.Rate.ReadBytesPerSecond) + ", " + objects
+	return p.join(figure{total > 0, TotalText(total, guessed) + " found"}, figure{processed > 0, BytesText(j)})
 }
 
-// OutcomeLines lists a job's object counts by outcome on two lines, in the terms of the job's type.
+// Rate describes a job's rate. It omits the byte rate of a job that neither sends nor reads data.
+func (p *Printer) Rate(j *client.Job) string {
+	r := j.Rate
+	objects := figure{r.ObjectsPerSecond >= 0.1, humanize.CommafWithDigits(r.ObjectsPerSecond, 1) + " objects/s"}
+	if j.Type != "" && r.ReadBytesPerSecond < 1 {
+		return p.join(objects)
+	}
+	speed := figure{max(r.BytesPerSecond, r.ReadBytesPerSecond) >= 1, SpeedText(r.BytesPerSecond, r.ReadBytesPerSecond)}
+	return p.join(speed, objects)
+}
+
+// Tasks describes the tasks of a pass.
+func (p *Printer) Tasks(t client.Tasks) string {
+	count := func(n int64, what string) figure { return figure{n > 0, fmt.Sprintf("%d %s", n, what)} }
+	return p.join(count(t.Running, "running"), count(t.Pending, "pending"), count(t.Done, "finished"), count(t.Failed, "abandoned"))
+}
+
+// OutcomeCounts returns the outcomes of a pass that have objects, and the objects that a verify job has
+// found only at the destination.
+func OutcomeCounts(j *client.Job) (counts []Count) {
+	for _, o := range jobstatus.Summarize(j).Outcomes.NonZero() {
+		counts = append(counts, Count{o.Objects, string(o.Kind)})
+	}
+	if j.Type == fsm.TypeVerify && j.Objects.Extra > 0 {
+		counts = append(counts, Count{j.Objects.Extra, "only at the destination"})
+	}
+	return counts
+}
+
+// OutcomeLines lists a job's outcomes on two lines. Scripts rely on their order, and on the zeros.
 func OutcomeLines(j *client.Job) (first, second string) {
-	o, n := j.Objects, humanize.Comma
+	all := jobstatus.Summarize(j).Outcomes
+	list := func(kinds ...outcome.Kind) string {
+		var counts []Count
+		for _, kind := range kinds {
+			counts = append(counts, Count{all.Objects(kind), string(kind)})
+		}
+		return new(Printer).Counts(counts...)
+	}
 	switch j.Type {
 	case fsm.TypeVerify:
-		missing, differ := j.FailedBy[audit.ClassMissing], j.FailedBy[audit.ClassDiffers]
-		first = fmt.Sprintf("%s matching, %s missing, %s different, %s filtered", n(o.Skipped), n(missing), n(differ), n(o.Filtered))
-		second = fmt.Sprintf("%s vanished, %s not verified; %s only at the destination", n(o.Vanished), n(max(o.Failed-missing-differ, 0)), n(o.Extra))
-		return first, second
+		second = fmt.Sprintf("%s, %s not verified; %s only at the destination",
+			list(outcome.Vanished), humanize.Comma(all.Objects(outcome.Failed)), humanize.Comma(j.Objects.Extra))
+		return list(outcome.Matching, outcome.Missing, outcome.Different, outcome.Filtered), second
 	case fsm.TypeList:
-		return fmt.Sprintf("%s listed, %s filtered", n(o.Skipped), n(o.Filtered)), n(o.Failed) + " failed"
+		return list(outcome.Listed, outcome.Filtered), list(outcome.Failed)
 	}
-	first = fmt.Sprintf("%s copied, %s skipped, %s filtered, %s vanished", n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
-	return first, fmt.Sprintf("%s changed, %s failed", n(o.Changed), n(o.Failed))
+	return list(outcome.Copied, outcome.Skipped, outcome.Filtered, outcome.Vanished), list(outcome.Changed, outcome.Failed)
 }
 
 // BriefOutcomes is like OutcomeLines, but has only the most important counts.

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -68,7 +69,7 @@ func BacklogText(w *client.Watch) string {
 // WatchRows returns the detailed status of a watch, or nil if w is nil. Each row is a label and a
 // text, and an empty label continues the previous row. The argument id names the job in suggested
 // ctl commands, and is "" for a local copy.
-func WatchRows(w *client.Watch, id string) (rows [][2]string) {
+func (p *Printer) WatchRows(w *client.Watch, id string) (rows [][2]string) {
 	if w == nil {
 		return nil
 	}
@@ -78,10 +79,14 @@ func WatchRows(w *client.Watch, id string) (rows [][2]string) {
 			label = ""
 		}
 	}
-	add("watch", watchStateText(w))
+	if !p.Brief || !w.InSync { // A terminal shows that as the phase.
+		add("watch", watchStateText(w))
+	}
 	if w.State != client.WatchEnded {
 		add("events", append([]string{display.Printable(w.Source)}, FeedAdvice(w)...)...)
-		add("backlog", BacklogText(w))
+		if !p.Brief || w.Backlog > 0 {
+			add("backlog", BacklogText(w))
+		}
 	}
 	add("problem", WatchProblems(w, id)...)
 	if w.Gap != nil && w.Stage() != client.CutoverComparing {
@@ -91,7 +96,7 @@ func WatchRows(w *client.Watch, id string) (rows [][2]string) {
 		add("full pass", fmt.Sprintf("last succeeded at %s, took %v and copied %s", last.FinishedAt.Format(time.RFC3339),
 			display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)), display.Plural(last.Copied, "object", "objects")))
 	}
-	add("changes", ChangesText(w))
+	add("changes", p.Changes(w))
 	if w.Cutover != nil {
 		add("cutover", CutoverText(w.Cutover))
 	}
@@ -154,13 +159,20 @@ func DeletedText(atDestination, atSource int64) string {
 }
 
 // ChangesText formats the counts of the changes that a watch has received and applied.
-func ChangesText(w *client.Watch) string {
+func ChangesText(w *client.Watch) string { return new(Printer).Changes(w) }
+
+// Changes is like ChangesText, but omits counts of zero if Brief is set.
+func (p *Printer) Changes(w *client.Watch) string {
 	n, o := humanize.Comma, w.Objects
-	text := fmt.Sprintf("%s received, %s copied (%s), %s", n(w.Received), n(o.Copied),
-		display.Bytes(w.Bytes.Copied), DeletedText(o.Deleted, o.Moved))
-	if o.Failed > 0 {
-		text += ", " + display.Plural(o.Failed, "failed attempt", "failed attempts")
+	figures := []figure{
+		{w.Received > 0, n(w.Received) + " received"},
+		{o.Copied > 0, n(o.Copied) + " copied (" + display.Bytes(w.Bytes.Copied) + ")"},
+		{o.Deleted+o.Moved > 0, DeletedText(o.Deleted, o.Moved)},
 	}
+	if o.Failed > 0 {
+		figures = append(figures, figure{true, display.Plural(o.Failed, "failed attempt", "failed attempts")})
+	}
+	text := cmp.Or(p.join(figures...), "none received")
 	if w.Dropped > 0 {
 		text += "; " + display.Plural(w.Dropped, "unusable event", "unusable events") + " dropped"
 	}

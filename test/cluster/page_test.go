@@ -118,7 +118,7 @@ func TestPageInABrowser(t *testing.T) {
 	leader.proc.Kill()
 	j.proxy.Clear()
 	b.until("the page shows the end by itself",
-		fmt.Sprintf("(window.same || location.port !== '%d') && document.querySelector('.top .state')?.innerText === 'succeeded'", at.ports.HTTP))
+		fmt.Sprintf("(window.same || location.port !== '%d') && document.querySelector('.top .state.done')?.innerText === 'finished'", at.ports.HTTP))
 	if said := b.errors(); len(said) > 0 {
 		t.Errorf("the console has errors: %q", said)
 	}
@@ -128,5 +128,5 @@ func TestPageInABrowser(t *testing.T) {
 	c.waitWhole(t)
 	b.until("the page knows other nodes", "document.body.dataset.others.trim() !== '' || (performance.now() > 5000 && location.reload(), false)")
 	at.proc.Kill()
-	b.until("the page goes on at another node", fmt.Sprintf("location.port !== '%d' && document.querySelector('.top .state')?.innerText === 'succeeded'", at.ports.HTTP))
+	b.until("the page goes on at another node", fmt.Sprintf("location.port !== '%d' && document.querySelector('.top .state.done')?.innerText === 'finished'", at.ports.HTTP))
 }

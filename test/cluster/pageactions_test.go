@@ -46,7 +46,7 @@ func TestPageActions(t *testing.T) {
 }
 
 func (u *pageUser) approveDeletions(j *job) {
-	const succeeded = "document.querySelector('.top .state')?.innerText === 'succeeded'"
+	const succeeded = "document.querySelector('.top .state.done')?.innerText === 'finished'"
 	u.until("the pass has succeeded", succeeded)
 	u.follow(`#next[href$="/deletions"]`)
 	u.says("reviewed")

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -282,17 +283,17 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 		if p.Same {
 			return a.printAlreadyAdded(cmd, p)
 		}
-		if err := a.wrongKey(d, p.Problem); err != nil && p.Objects == 0 {
-			return err
-		}
 		if p.Ineligible {
 			a.Warnf("no live node matches the placement of %s, so the job will wait for one; its destination was not "+
 				"checked for existing objects", p.ID)
 		}
-		if err := a.confirmSource(ctx, c, d); err != nil {
+		if err := a.confirmSource(ctx, cmd, c, d); err != nil {
 			return err
 		}
 		if err := a.confirmExisting(cmd, p, submitVerb); err != nil {
+			if p.Objects == 0 { // The destination could not be checked.
+				err = cmp.Or(a.wrongKey(d, p.Problem), err)
+			}
 			return err
 		}
 		if d.moveQuestion != "" && !p.Exists && a.Interactive() && !a.Confirm(d.moveQuestion) {

@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/spf13/cobra"
+
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // confirmSource asks before a job is submitted whose source bucket does not exist. Without a person to
 // ask, the bucket is not checked.
-func (a *app) confirmSource(ctx context.Context, c *client.Client, d *preparedJob) error {
+func (a *app) confirmSource(ctx context.Context, cmd *cobra.Command, c *client.Client, d *preparedJob) error {
 	bucket := d.sides.Source.At.Bucket
-	if bucket == "" || !a.Attended || !a.Interactive() {
+	if bucket == "" || !a.Interactive() || term.WantsJSON(cmd) {
 		return nil
 	}
 	var p *client.Preview
@@ -21,8 +24,8 @@ func (a *app) confirmSource(ctx context.Context, c *client.Client, d *preparedJo
 		p, err = c.PreviewSource(ctx, text)
 		return err
 	})
-	if err != nil || !p.SourceMissing {
-		return err
+	if err != nil || !p.SourceMissing { // A script would not fail here, so neither does a terminal.
+		return nil
 	}
 	if !a.Confirm(fmt.Sprintf("The source bucket %q does not exist, so the job cannot start.\nSubmit %s anyway?", bucket, p.ID)) {
 		return exitcode.FatalError(errors.New(p.ID + " was not submitted"))

@@ -133,7 +133,7 @@ func each(ids []string, do func(id string) error) error {
 
 func (a *app) printState(cmd *cobra.Command, job *client.Job) error {
 	text := stateAfter(cmd.Name(), job)
-	if word := stateWord(job); a.Terminals.Out && text == "is "+string(job.State) && word != string(job.State) {
+	if word := summaryOf(job).String(); a.Terminals.Out && text == "is "+string(job.State) && word != string(job.State) {
 		return a.print(cmd, job, "%s: %s", job.ID, word)
 	}
 	return a.print(cmd, job, "%s %s", job.ID, text)

@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -243,11 +242,11 @@ func (a *app) painter() painter {
 			color  text.Color
 			states []string
 		}{
-			{text.FgGreen, []string{jobstatus.ToneDone, jobstatus.ToneRunning, client.Alive}},
+			{text.FgGreen, []string{jobstatus.ToneDone, jobstatus.ToneRunning, string(fsm.Succeeded), client.Alive}},
 			{text.FgYellow, []string{jobstatus.TonePaused, jobstatus.ToneHeld, client.Draining, client.Suspect, client.Stopped}},
 			{text.FgRed, []string{jobstatus.ToneFailed, client.Dead}},
 		} {
-			if slices.Contains(c.states, cmp.Or(jobstatus.Tones[jobstatus.State(state)], state)) {
+			if slices.Contains(c.states, state) {
 				return c.color.EscapeSeq() + word + text.EscapeReset
 			}
 		}
@@ -385,41 +384,38 @@ func shortTime(d time.Duration) string {
 }
 
 // jobText formats the detailed status of a job. history holds the lines of its throughput chart.
-// For a terminal, it uses the state of jobstatus.StateOf and omits counts of zero.
+// For a terminal, it shows the phase and the health, and omits counts of zero.
 func jobText(j *client.Job, terminal bool, history ...string) string {
 	var b strings.Builder
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-10s %s\n", name, fmt.Sprintf(format, args...))
 	}
-	counts := func(name, format string, args ...any) {
-		if list := fmt.Sprintf(format, args...); !terminal {
-			row(name, "%s", list)
-		} else if list = withoutZeros(list); list != "" {
-			row(name, "%s", list)
+	optional := func(name, value string) {
+		if value != "" {
+			row(name, "%s", value)
 		}
 	}
+	p, summary := &render.Printer{Brief: terminal}, summaryOf(j)
 	row("job", "%s", j.ID)
 	if j.Parent != "" {
 		row("parent", "%s", j.Parent)
 	}
 	if terminal {
-		row("state", "%s", render.StateText(fsm.JobState(stateWord(j)), jobstatus.CauseOf(j)))
+		row("phase", "%s", summary.Phase)
+		row("health", "%s", healthWord(j, summary.Status))
+		if !slices.ContainsFunc(migration.ObstaclesOf(j), func(o client.Obstacle) bool { return o.Text == summary.Cause }) {
+			optional("cause", display.Printable(summary.Cause)) // An obstacle has its own row.
+		}
 	} else {
 		row("state", "%s", render.JobStateText(j))
 	}
 	for _, line := range render.HealthRows(j) {
-		if !terminal || line[0] != "health" { // The state includes it.
+		if !terminal || line[0] != "health" { // The cause includes it.
 			row(line[0], "%s", line[1])
 		}
 	}
-	for _, line := range render.WatchRows(j.Watch, j.ID) {
-		switch {
-		case terminal && (line[1] == stateWord(j) || line[0] == "backlog" && j.Watch.Backlog == 0):
-		case line[0] == "changes":
-			counts(line[0], "%s", line[1])
-		default:
-			row(line[0], "%s", line[1])
-		}
+	for _, line := range p.WatchRows(j.Watch, j.ID) {
+		row(line[0], "%s", line[1])
 	}
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
@@ -446,7 +442,7 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 		// Omit the throughput history, because it would include the bytes of failed attempts.
 		history = nil
 	}
-	if all := j.Lifetime; terminal && all != nil && all.Copied > j.Objects.Copied {
+	if all := summary.Total; terminal && all.Copied > j.Objects.Copied {
 		row("total", "%s (%s) copied since %s", display.Plural(all.Copied, "object", "objects"), display.Bytes(all.Bytes),
 			all.StartedAt.Format(time.RFC3339))
 	}
@@ -457,24 +453,32 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	}
 	n := humanize.Comma
 	o := j.Objects
-	objects, size, toGo := o.Found, display.Bytes(j.Bytes.Found), ""
+	objects, sizes, toGo := o.Found, p.Sizes(j, j.Bytes.Found, false), []render.Count(nil)
 	done := j.WorkDone()
 	// Found counts only processed objects, so show the listed total while the pass is unfinished.
 	if j.FinishedAt == nil && o.Listed > min(o.Found, done.Objects) {
-		objects, size, toGo = o.Listed, render.TotalText(done.OfBytes, done.Guessed), ", "+n(o.Listed-done.Objects)+" remaining"
+		objects, sizes = o.Listed, p.Sizes(j, done.OfBytes, done.Guessed)
+		toGo = []render.Count{{N: o.Listed - done.Objects, What: "remaining"}}
 	}
-	first, second := render.OutcomeLines(j)
-	if !terminal {
+	switch outcomes := render.NonZero(append(render.OutcomeCounts(j), toGo...)...); {
+	case !terminal:
+		first, second := render.OutcomeLines(j)
+		if toGo != nil {
+			second += ", " + p.Counts(toGo...)
+		}
 		row("objects", "%s found: %s,", n(objects), first)
-		row("", "%s%s", second, toGo)
-	} else if outcomes := withoutZeros(first + ", " + second + toGo); outcomes != "" || j.ListingDone {
-		row("objects", "%s", strings.TrimSuffix(n(objects)+" found: "+outcomes, ": "))
+		row("", "%s", second)
+	case outcomes != "":
+		row("objects", "%s found: %s", n(objects), outcomes)
+	case j.ListingDone:
+		row("objects", "%s found", n(objects))
 	}
 	if done.Objects > o.Found {
 		row("", "%s processed before an interruption and will be counted later", display.Plural(done.Objects-o.Found, "more was", "more were"))
 	}
 	if o.Moved+o.Unmoved > 0 {
-		counts("moved", "%s deleted from the source (%s), %s not moved", n(o.Moved), display.Bytes(j.Bytes.Freed), n(o.Unmoved))
+		moved := render.Count{N: o.Moved, What: "deleted from the source (" + display.Bytes(j.Bytes.Freed) + ")"}
+		optional("moved", p.Counts(moved, render.Count{N: o.Unmoved, What: "not moved"}))
 	}
 	if o.Conflicts > 0 {
 		row("conflicts", "%s possibly written or deleted at the destination since the cutover, and kept", n(o.Conflicts))
@@ -501,12 +505,12 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	if j.List != nil {
 		row("list", "%s", render.ListLinesText(j.List))
 	}
-	counts("bytes", "%s found, %s", size, render.BytesText(j))
-	mean := ""
-	if j.State != fsm.Running && j.Pass > 0 {
-		mean = " (average while running)"
+	optional("bytes", sizes)
+	rate := p.Rate(j)
+	if rate != "" && j.State != fsm.Running && j.Pass > 0 {
+		rate += " (average while running)"
 	}
-	counts("rate", "%s%s", render.RateText(j), mean)
+	optional("rate", rate)
 	for i, line := range history {
 		name := ""
 		if i == 0 {
@@ -523,7 +527,7 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 		row("bottleneck", "%s", render.BottleneckText(j.Bottleneck))
 	}
 	if !terminal || j.State == fsm.Running || j.Tasks.Failed > 0 {
-		counts("tasks", "%d running, %d pending, %d finished, %d abandoned", j.Tasks.Running, j.Tasks.Pending, j.Tasks.Done, j.Tasks.Failed)
+		optional("tasks", p.Tasks(j.Tasks))
 	}
 	if len(j.WorkedBy) > 0 {
 		row("nodes", "%s", display.Printable(strings.Join(j.WorkerNames(), ", ")))

@@ -1,7 +1,7 @@
 package ctl
 
 import (
-	"slices"
+	"cmp"
 	"strings"
 	"time"
 
@@ -14,38 +14,49 @@ import (
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
-// stateWord returns the state of a job for a terminal.
-func stateWord(j *client.Job) string {
-	if j.Verdict == nil { // The node has release 0.6.0 or older.
-		return string(j.State)
+// summaryOf returns the summary of a job. Nodes up to release 0.6.0 give no verdict, so the state of
+// their jobs takes the place of the phase.
+func summaryOf(j *client.Job) jobstatus.Summary {
+	s := jobstatus.Summarize(j)
+	if j.Verdict == nil {
+		s.Status, s.Tone = jobstatus.Status{Phase: jobstatus.Phase(j.State)}, jobstatus.ToneIdle
 	}
-	return string(jobstatus.StateOf(j))
+	return s
+}
+
+// healthWord returns the health of a job, or "-" if it is unknown or no longer of interest.
+func healthWord(j *client.Job, s jobstatus.Status) string {
+	if j.Verdict == nil || s.Phase == jobstatus.Canceled {
+		return "-"
+	}
+	return cmp.Or(string(s.Health), "ok")
 }
 
 // terminalJobTable lists jobs with the totals of all their passes, followed by the causes of their
 // problems and waits.
 func terminalJobTable(list *client.JobList, paint painter) string {
 	g := render.Table{
-		Header: []string{"job", "state", "progress", "copied", "size", "started", "next run"},
-		Right:  []int{4, 5}, Shrink: []int{1}, Width: machineWidth,
+		Header: []string{"job", "phase", "health", "progress", "copied", "size", "started", "next run"},
+		Right:  []int{5, 6}, Shrink: []int{1}, Width: machineWidth,
 	}
 	var notes []string
 	for i := range list.Jobs {
 		j := &list.Jobs[i]
-		all, copied, size, started, next := jobstatus.LifetimeOf(j), "-", "-", "-", "-"
+		s := summaryOf(j)
+		all, copied, size, started, next := s.Total, "-", "-", "-", "-"
 		if j.Type == "" && j.Pass > 0 {
 			copied, size = humanize.Comma(all.Copied), display.Bytes(all.Bytes)
 		}
 		if all.StartedAt != nil {
 			started = ageText(*all.StartedAt) + " ago"
 		}
-		if at := jobstatus.NextRun(j); at != nil {
+		if at := s.NextRun; at != nil {
 			next = "in " + shortTime(max(0, time.Until(*at)))
 		}
-		g.Add(j.ID, paint(stateWord(j)), progressCell(j), copied, size, started, next)
-		switch cause := jobstatus.CauseOf(j); {
-		case cause != "":
-			notes = append(notes, j.ID+": "+display.Printable(cause))
+		g.Add(j.ID, string(s.Phase), paint.as(s.Tone, healthWord(j, s.Status)), progressCell(j), copied, size, started, next)
+		switch {
+		case s.Cause != "":
+			notes = append(notes, j.ID+": "+display.Printable(s.Cause))
 		case len(j.Outages)+len(j.Failing) > 0, render.WaitText(j) != "", j.Settled, j.Watching() && j.Watch.Backlog > 0:
 			notes = append(notes, waitReasons(list.Jobs[i:i+1])...)
 		}
@@ -66,10 +77,4 @@ func progressCell(j *client.Job) string {
 		text += ", " + humanize.Comma(j.Objects.Failed) + " failed"
 	}
 	return text
-}
-
-// withoutZeros removes the counts of zero from a list such as "3 copied, 0 failed".
-func withoutZeros(list string) string {
-	counts := strings.Split(strings.ReplaceAll(list, "; ", ", "), ", ")
-	return strings.Join(slices.DeleteFunc(counts, func(c string) bool { return strings.HasPrefix(c, "0 ") }), ", ")
 }

@@ -71,15 +71,18 @@ func (s *surfaces) terminal(args ...string) string {
 	return strings.Join(strings.Fields(colors.ReplaceAllString(out, "")), " ")
 }
 
-// wantState waits until both lists and both detailed views show a state.
-func (s *surfaces) wantState(want string) {
+// wantState waits until both lists and both detailed views show a phase and a health.
+func (s *surfaces) wantState(phase, health string) {
 	s.T.Helper()
+	want := phase + " " + health
 	s.Eventually("the terminal shows "+want, func() bool {
-		return strings.Contains(s.terminal("status"), "photos "+want) && strings.Contains(s.terminal("status", "photos"), "state "+want)
+		return strings.Contains(s.terminal("status"), "photos "+want) &&
+			strings.Contains(s.terminal("status", "photos"), "phase "+phase+" health "+health)
 	})
 	for _, path := range []string{"/?q=photos", "/jobs/photos"} {
 		s.Eventually(path+" shows "+want, func() bool {
-			return strings.Contains(s.page(http.MethodGet, path, nil), ">"+want+"</span>")
+			page := s.page(http.MethodGet, path, nil)
+			return strings.Contains(page, ">"+phase+"</span>") && (health == "ok" || strings.Contains(page, ">"+health+"</span>"))
 		})
 	}
 }
@@ -93,7 +96,7 @@ func (s *surfaces) wantMail(n int, subject, state string) {
 		text, _, _ := strings.Cut(string(e.Message), "text/html")
 		texts = append(texts, strings.Join(strings.Fields(text), " "))
 	}
-	if want := regexp.MustCompile(subject + ".* State " + state); len(texts) != n || !slices.ContainsFunc(texts, want.MatchString) {
+	if want := regexp.MustCompile(subject + ".* Phase " + state); len(texts) != n || !slices.ContainsFunc(texts, want.MatchString) {
 		s.T.Fatalf("emails = %q, want %d, of which one matches %q", texts, n, want)
 	}
 }
@@ -109,12 +112,12 @@ func TestStatesAgreeDuringAMigration(t *testing.T) {
 	}
 	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate", "watch: {source: webhook}"))
 	s.wantMail(1, "Job photos is ready for the cutover", "ready for the cutover")
-	s.wantState("ready for the cutover")
+	s.wantState("ready for the cutover", "ok")
 
 	s.Run(exitcode.OK, "ctl", "cutover", "photos", "--step", "stopped")
 	s.wantMail(2, "Job photos: safe to switch", "safe to switch")
-	s.wantState("safe to switch")
-	output.Contains(t, "list", s.terminal("status"), "photos safe to switch 100% 10 ")
+	s.wantState("safe to switch", "ok")
+	output.Contains(t, "list", s.terminal("status"), "photos safe to switch ok 100% 10 ")
 	if got := s.terminal("status", "photos"); strings.Contains(got, ", 0 ") || !strings.Contains(got, "total 10 objects") {
 		t.Errorf("ctl status photos = %q, want the total of all passes and no counts of zero", got)
 	}
@@ -123,8 +126,8 @@ func TestStatesAgreeDuringAMigration(t *testing.T) {
 
 	s.Write("late", "written during the pause")
 	s.Run(exitcode.OK, "ctl", "changes", "photos", s.List("late"))
-	s.wantMail(3, "Job photos: do not switch", "do not switch")
-	s.wantState("do not switch")
+	s.wantMail(3, "Job photos: do not switch", "cutting over Health do not switch")
+	s.wantState("cutting over", "do not switch")
 	close(copyLate)
 	s.wantMail(4, "Job photos: safe to switch", "safe to switch")
 }
@@ -133,15 +136,15 @@ func TestStatesAgreeWithoutAWatch(t *testing.T) {
 	s := newSurfaces(t)
 	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate"))
 	s.wantMail(1, "Job photos is ready for the cutover", "ready for the cutover")
-	s.wantState("ready for the cutover")
-	output.Contains(t, "ctl status --watch", s.terminal("status", "photos", "--watch"), "state ready for the cutover")
+	s.wantState("ready for the cutover", "ok")
+	output.Contains(t, "ctl status --watch", s.terminal("status", "photos", "--watch"), "phase ready for the cutover")
 	output.Contains(t, "ctl why", s.terminal("why", "photos", "d/3"), "job photos, pass 1")
 	piped, _ := s.Run(exitcode.OK, "ctl", "status")
 	output.Contains(t, "list for scripts", piped, "succeeded")
 
 	s.Run(exitcode.OK, "ctl", "cutover", "photos", "--step", "stopped")
 	s.wantMail(2, "Job photos: safe to switch", "safe to switch")
-	s.wantState("safe to switch")
+	s.wantState("safe to switch", "ok")
 }
 
 func TestStatesAgreeAboutAnObstacle(t *testing.T) {
@@ -149,8 +152,8 @@ func TestStatesAgreeAboutAnObstacle(t *testing.T) {
 	s := newSurfaces(t)
 	s.Src = t.TempDir()
 	s.Run(exitcode.OK, "ctl", "add", "--yes", s.JobFile("photos", "preset: migrate"))
-	s.wantMail(1, "Job photos is blocked", "blocked")
-	s.wantState("blocked")
+	s.wantMail(1, "Job photos is blocked", "waiting Health needs attention")
+	s.wantState("waiting", "needs attention")
 	output.Contains(t, "the email", string(s.mail.Kept(t)[0].Message), "Obstacles to the switch", obstacle)
 	output.Contains(t, "ctl status", s.terminal("status", "photos"), "obstacle "+obstacle, "migration.allow_empty=true")
 	output.Contains(t, "the job's page", s.page(http.MethodGet, "/jobs/photos", nil), "Obstacle to the switch", obstacle)
@@ -166,9 +169,10 @@ func TestStatesAgreeAboutAnObstacle(t *testing.T) {
 func TestStatesAgreeAfterAPause(t *testing.T) {
 	s := newSurfaces(t)
 	s.Run(exitcode.OK, "ctl", "add", s.JobFile("photos", "schedule: {every: 24h}"))
-	s.wantState("succeeded")
+	s.Reaches("photos", fsm.Waiting)
+	s.wantState("waiting", "ok")
 	output.Contains(t, "ctl pause", s.terminal("pause", "photos"), "photos is paused")
-	output.Contains(t, "ctl continue", s.terminal("continue", "photos"), "photos: succeeded")
+	output.Contains(t, "ctl continue", s.terminal("continue", "photos"), "photos is waiting")
 }
 
 func TestStatesAgreeAfterFailures(t *testing.T) {
@@ -181,8 +185,8 @@ func TestStatesAgreeAfterFailures(t *testing.T) {
 	}
 	s.Run(exitcode.OK, "ctl", "add", s.JobFile("photos", "retries: 0"))
 	s.Reaches("photos", fsm.Failed)
-	s.wantMail(1, "1 failed object", "failed")
-	s.wantState("failed")
+	s.wantMail(1, "1 failed object", "finished Health failed")
+	s.wantState("finished", "failed")
 	output.Contains(t, "list", s.terminal("status"), "photos: 1 object failed")
 	if got := s.terminal("status", "--machine"); strings.Contains(got, "=0 ") {
 		t.Errorf("ctl status --machine = %q, want no counts of zero in the warnings", got)

@@ -88,8 +88,8 @@ func TestWatchEndsWithTheJob(t *testing.T) {
 	drawn := screen.ends(exitcode.OK)
 	const clearScreen, toTheTop, clearLine, clearBelow = "\x1b[H\x1b[2J", "\x1b[H", "\x1b[K", "\x1b[J"
 	if !strings.HasPrefix(drawn, clearScreen) || strings.Count(drawn, clearScreen) != 1 || !strings.Contains(drawn, toTheTop+"job        photos"+clearLine) ||
-		!strings.HasSuffix(drawn, clearBelow) || !strings.Contains(drawn, "succeeded") {
-		t.Errorf(`terminal output = %q, want one initial screen clear, then redraws in place that end with "succeeded"`, drawn)
+		!strings.HasSuffix(drawn, clearBelow) || !strings.Contains(drawn, "phase      finished") {
+		t.Errorf(`terminal output = %q, want one initial screen clear, then redraws in place that end with the phase "finished"`, drawn)
 	}
 }
 
@@ -180,7 +180,7 @@ func TestWatchOutlivesANode(t *testing.T) {
 	}
 	open()
 	n.Start("--http", addr)
-	if drawn := w.ends(exitcode.OK); !strings.Contains(drawn, "succeeded") {
-		t.Errorf(`terminal output = %q, want it to contain "succeeded"`, drawn)
+	if drawn := w.ends(exitcode.OK); !strings.Contains(drawn, "phase      finished") {
+		t.Errorf(`terminal output = %q, want it to contain the phase "finished"`, drawn)
 	}
 }

@@ -88,22 +88,14 @@ Exit codes:
 // success.
 func (a *app) reportVerdict(p *render.Printer, v *report.Verdict, keyKnown, asJSON bool) (err error) {
 	now := v.Destination
-	differs, unproven := !v.OK || now != nil && now.Differs(), now != nil && !now.Proven()
+	code, unproven := reportExitCode(v), now != nil && !now.Proven()
 	if asJSON {
 		v.OK = v.OK && !unproven
 		err = a.PrintJSON(v)
 	} else if err = printVerdict(p, v, keyKnown); now != nil {
 		err = printRechecked(p, now)
 	}
-	switch {
-	case err != nil:
-		return err
-	case differs:
-		return exitcode.Reported(exitcode.Differs)
-	case unproven || len(v.Lacks) > 0:
-		return exitcode.Reported(exitcode.Failed)
-	}
-	return nil
+	return cmp.Or(err, exitcode.Reported(code))
 }
 
 // printVerdict prints the result of verifying a report. known reports whether the user supplied the
@@ -197,7 +189,7 @@ func printSignedTotals(p *render.Printer, s *report.Statement) {
 	}
 	p.Line("%s (%s)", s.Verified(report.English), size)
 	if u := s.Proof; u.Proven() < u.Arrived() && !s.Migration.AllChecked {
-		p.Line("  %s", (&render.Printer{Brief: true}).Counts(
+		p.Line("  %s", render.NonZero(
 			render.Count{N: u.Hashed, What: "hashed before writing but not read back"},
 			render.Count{N: u.Unchecked, What: "copied without a checksum"},
 			render.Count{N: u.Existing, What: "already at the destination with no record of a copy"}))

@@ -114,7 +114,7 @@ func (a *app) printTrace(p *render.Printer, t *client.Trace, nameOf func(id stri
 	}
 	row("key", "%s", display.Printable(t.Exact()))
 	subject := t.Job
-	if !a.Terminals.Out { // A trace has too little for stateWord.
+	if !a.Terminals.Out { // A trace has too little for a phase.
 		subject += " " + render.StateSentence(t.State, "")
 	}
 	row("job", "%s, pass %d%s", subject, t.Pass, passTimes(t))

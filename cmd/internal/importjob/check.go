@@ -66,14 +66,6 @@ func setCheckDefaults(j *conf.Job) {
 	}
 }
 
-// hasOnlyExtras reports whether a check has proven every source object, and found nothing but objects
-// that exist only at the destination.
-func hasOnlyExtras(j *fsm.Job) bool {
-	c := j.Counts
-	return j.Type == fsm.TypeVerify && j.Rests() && c.Extra > 0 && j.Differences() == c.Extra && !j.FoundNothing() &&
-		c.Failed+c.Changed+c.Conflicts+j.TasksLost == 0 && len(j.DifferingSettings()) == 0
-}
-
 // adviseRepair prints how to resolve the differences that a check found.
 func (c *console) adviseRepair(p *render.Printer, j *fsm.Job, afterMove bool) {
 	if c.flags.command != checkCommand || j.State == fsm.Paused {
@@ -114,22 +106,18 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 	step.repairStep = true
 	a.announce(f, "repairing "+objects)
 	copyErr := a.runJob(ctx, &step, r.Copy)
-	if code := exitcode.Of(copyErr); code != exitcode.OK && code != exitcode.Failed {
+	if !ranToEnd(copyErr) {
 		return copyErr
 	}
 	a.announce(f, "checking the repaired objects")
 	err = a.runJob(ctx, &step, r.Verify)
-	switch code := exitcode.Of(err); {
-	case code != exitcode.OK && code != exitcode.Failed:
+	if !ranToEnd(err) {
 		return err
-	case checked.Counts.Extra > 0 && !f.oneWay || len(checked.DifferingSettings()) > 0:
-		err = exitcode.Reported(exitcode.Differs)
-	case checked.Counts.Failed > job.Repairable(checked) || checked.Counts.Changed+checked.TasksLost > 0 || f.namesLeftOut:
-		err = exitcode.Reported(exitcode.Failed)
-	case err == nil && copyErr == nil:
+	}
+	err = cmp.Or(exitcode.Reported(f.unrepairedExitCode(checked)), err, copyErr)
+	if err == nil {
 		a.announce(f, "no differences remain")
 	}
-	err = cmp.Or(err, copyErr)
 	if p := a.printer(f); p.Brief && err != nil {
 		p.Line("the repair has not resolved everything that is listed above")
 	}

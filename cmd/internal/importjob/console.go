@@ -150,14 +150,10 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		c.Warnf("the source's listings kept changing, so the copy may be incomplete; that is normal while applications " +
 			"use the source: do not switch yet, but run the command again, or stop all writes and finish with --final")
 	}
-	if c.flags.oneWay && code == exitcode.Differs && hasOnlyExtras(j) {
+	if c.flags.ignoresExtras(code, j) {
 		c.Notef("every source object is at the destination; --one-way ignores the others")
-		code = exitcode.OK
 	}
-	if c.flags.namesLeftOut && code == exitcode.OK {
-		code = exitcode.Failed
-	}
-	return false, exitcode.Reported(code)
+	return false, exitcode.Reported(c.flags.passExitCode(code, j))
 }
 
 // leavesToLaterPass reports whether listings that disagree are presented as normal. Only a migration

@@ -435,9 +435,7 @@ func (a *app) writingTo(out *bytes.Buffer) *app {
 // reportMigration writes the signed report of a migration whose last pass has ended, and prints the
 // outcome. verdict carries the exit code of that pass.
 func (a *app) reportMigration(ctx context.Context, f *importFlags, result *MigrationResult, verdict error) error {
-	if verdict == nil && f.migration.final && migration.Next(f.ended) != migration.Done {
-		verdict = exitcode.Reported(exitcode.Differs) // The job's options have kept objects, and no check followed.
-	}
+	verdict = migrationVerdict(verdict, f.migration.final, migration.Next(f.ended))
 	id := f.ended.ID
 	if check := f.ended.FailedCheck(); check != nil { // The report of the migration would not name the differences.
 		id, result.signedByCheck = check.Job, true

@@ -72,6 +72,8 @@ func TestNothingFound(t *testing.T) {
 		return stderr
 	}
 	output.Contains(t, "stderr", add(exitcode.Fatal, "-typo/", "n\n"), "does not exist", "was not submitted")
+	b.App.Terminals.Out = false // Redirecting the output changes no decision.
+	add(exitcode.Fatal, "-typo/", "n\n")
 	add(exitcode.OK, "-typo/", "y\n")
 	add(exitcode.OK, "/inbox/", "n\n")
 }

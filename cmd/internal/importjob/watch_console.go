@@ -206,28 +206,24 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 	if p.Err != nil {
 		return exitcode.FatalError(fmt.Errorf("print: %w", p.Err))
 	}
-	code := jobstatus.ExitCode(&d)
-	if s.Unread && code == exitcode.OK {
-		code = exitcode.Interrupted
-	}
-	return exitcode.Reported(code)
+	return exitcode.Reported(watchExitCode(&d, s.Unread))
 }
 
 // printWatchSummary describes the destination at the end of a watching run.
 func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unread bool) {
 	w := j.Watch
-	counts := render.ChangesText(w)
-	if p.Brief && counts == render.ChangesText(&client.Watch{}) {
-		counts = "none received"
+	counts, stopped := p.Changes(w), "stopped"
+	if !p.Brief {
+		stopped = j.ID + " stopped"
 	}
 	if passes.Copied+passes.Deleted+passes.Moved > 0 {
 		counts += "; later passes: " + workText(passes)
 	}
 	if w.InSync {
-		p.Line("%s stopped in sync; changes: %s", j.ID, counts)
+		p.Line("%s in sync; changes: %s", stopped, counts)
 		return
 	}
-	p.Line("%s stopped; changes: %s", j.ID, counts)
+	p.Line("%s; changes: %s", stopped, counts)
 	if unread {
 		p.Line("  the latest events may not have been read")
 	}
@@ -249,7 +245,7 @@ func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unre
 	switch {
 	case w.Stage() != client.CutoverReady:
 		p.Line("to catch up, run the command again, with or without --watch")
-	case unread || jobstatus.ExitCode(j) != exitcode.OK: // A job that has been cut over cannot watch again.
+	case watchExitCode(j, unread) != exitcode.OK: // A job that has been cut over cannot watch again.
 		p.Line("to catch up, run the command with --final instead of --watch")
 	}
 }

@@ -73,10 +73,10 @@ func (w *watcher) watchCutover(ctx context.Context, job *fsm.Job) error {
 	key, value := cutoverKey(job)
 	last, _ := w.lastNotified(key)
 	announced := last.Value == value
-	switch state := jobstatus.StateOf(documentOf(w.Machine, st)); {
-	case state == jobstatus.DoNotSwitch && announced:
+	switch status := jobstatus.StatusOf(documentOf(w.Machine, st)); {
+	case status.Health == jobstatus.DoNotSwitch && announced:
 		value = "withdrawn"
-	case announced, state != jobstatus.SafeToSwitch && state != jobstatus.CutOver:
+	case announced, !status.AllowsSwitch():
 		return nil
 	}
 	return w.Post(ctx, fsm.PostNotice{Kind: string(notify.Cutover), Key: key, Value: value, First: true, Job: job.ID})

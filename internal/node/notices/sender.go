@@ -261,13 +261,13 @@ func (s *Sender) addStatus(out *notify.Job, n *fsm.Notice) {
 	if !ok {
 		return
 	}
-	d := documentOf(s.machine, st)
-	all := jobstatus.LifetimeOf(d)
-	out.TotalCopied, out.TotalBytes, out.AwaitsCutover = all.Copied, all.Bytes, jobstatus.StateOf(d) == jobstatus.Ready
+	summary := jobstatus.Summarize(documentOf(s.machine, st))
+	out.TotalCopied, out.TotalBytes = summary.Total.Copied, summary.Total.Bytes
+	out.AwaitsCutover, out.Obstructed = summary.Phase == jobstatus.Ready, summary.Obstructed
 	out.VerifiedKeys = int64(st.Job.VerifiedKeys())
 	// A later state would contradict the rest of the message. That about a cutover must be current.
 	if st.Job.Pass == n.Pass && st.Job.State == n.State || n.Kind == string(notify.Cutover) {
-		out.Status = string(jobstatus.StateOf(d))
+		out.Status, out.Health = string(summary.Phase), string(summary.Health)
 	}
 }
 

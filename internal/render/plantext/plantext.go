@@ -23,7 +23,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	verb := map[string]string{
 		fsm.TypeCopy: "would be copied", fsm.TypeVerify: "would be reported as different or read for comparison", fsm.TypeList: "would be listed",
 	}[kind]
-	out.Line("%s: dry run, nothing was written", p.ID)
+	out.Heading(p.ID, "dry run, nothing was written")
 	printResumed(out, p.Resumes)
 	printBuckets(out, &p.BucketPlan, kind, false, nil)
 	if out.Brief && p.Objects.Copy == 0 {
@@ -196,9 +196,9 @@ func Format(f *plan.Forecast) string {
 // Print writes the forecast as text.
 func (f *Forecast) Print(p *render.Printer) error {
 	if f.PrecedesRun {
-		p.Line("%s: plan for this run", f.ID)
+		p.Heading(f.ID, "plan for this run")
 	} else {
-		p.Line("%s: plan only, nothing was written", f.ID)
+		p.Heading(f.ID, "plan only, nothing was written")
 	}
 	if f.Unlisted {
 		p.Line("objects are not listed for the plan while writes are stopped; --dry-run lists them")

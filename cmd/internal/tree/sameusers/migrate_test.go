@@ -203,12 +203,12 @@ func TestCutoverFindsBlockedUsersBeforeWritesStop(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "add", "old:", "new:", "--set", "preset=migrate", "--set", "migration.users=true", "--id", "m", "--yes")
 	_, log := n.Run(exitcode.Differs, "ctl", "cutover", "m", "--step", "wait")
 	output.Contains(t, "--step wait", log, "do not stop writes", "app (payroll)", "--set migration.users_other_buckets=true", "ctl run m")
-	if got := jobstatus.StateOf(new(n.Status("m"))); got != jobstatus.Blocked {
-		t.Errorf("StateOf() = %q, want %q", got, jobstatus.Blocked)
+	if got := jobstatus.StatusOf(new(n.Status("m"))); got.Health != jobstatus.NeedsAttention {
+		t.Errorf("StatusOf() = %q, want %q", got, jobstatus.NeedsAttention)
 	}
 	n.Run(exitcode.OK, "ctl", "edit", "m", "--set", "migration.users_other_buckets=true")
 	n.Run(exitcode.OK, "ctl", "run", "m")
-	n.Eventually("the job is ready", func() bool { return jobstatus.StateOf(new(n.Status("m"))) == jobstatus.Ready })
+	n.Eventually("the job is ready", func() bool { return jobstatus.StatusOf(new(n.Status("m"))).Phase == jobstatus.Ready })
 	n.Run(exitcode.OK, "ctl", "cutover", "m", "--step", "wait")
 }
 

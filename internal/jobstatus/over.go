@@ -24,10 +24,11 @@ func IsOver(j *client.Job) bool {
 // is of interest between passes too.
 func BeginsNow(j *client.Job) bool {
 	const soon = 10 * time.Second
-	if j.Watching() {
+	betweenPasses := j.State == fsm.Waiting || j.State == fsm.Failed
+	if j.Watching() || !betweenPasses {
 		return false
 	}
-	return (j.State == fsm.Waiting || j.State == fsm.Failed) && j.NextPassAt != nil && time.Until(*j.NextPassAt) < soon
+	return j.NextPassAt != nil && time.Until(*j.NextPassAt) < soon
 }
 
 // Actions returns the commands that change the state of a job and apply to it now.
