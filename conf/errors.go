@@ -16,6 +16,8 @@ type Error struct {
 	Key          string // dotted path; empty if the error concerns the whole file
 	Problem      string
 	Allowed      string // the allowed values; may be empty
+
+	syntax bool // the YAML parser reported the problem
 }
 
 // Error returns a single line with the origin, position, key, problem and allowed values.

@@ -17,6 +17,8 @@ type Note struct {
 	Key  string // as written in the file; empty if the note concerns the whole line
 	Text string
 	word string // first word of an unparsable line
+	// Dialects is set if the note only says that another tool would match other keys.
+	Dialects bool `json:"-"`
 }
 
 // Given is a job key and its value, converted from another tool's file.

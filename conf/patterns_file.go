@@ -76,7 +76,7 @@ func ParsePatternFile(name string, data []byte) (patterns []string, warnings []N
 			return nil, nil, position{origin: name, line: number, column: 1}.fail("", bad)
 		}
 		if text := DiffersInRclone(trimSpace(line)); text != "" && warnings == nil {
-			warnings = []Note{{Key: fmt.Sprintf("%s:%d", name, number), Text: text}}
+			warnings = []Note{{Key: fmt.Sprintf("%s:%d", name, number), Text: text, Dialects: true}}
 		}
 		patterns = append(patterns, pattern)
 	}
@@ -111,7 +111,7 @@ var (
 )
 
 // ComparesDialects reports whether the note only says that another tool would match other keys.
-func (n Note) ComparesDialects() bool { return strings.HasPrefix(n.Text, "unlike in ") }
+func (n Note) ComparesDialects() bool { return n.Dialects }
 
 // DiffersInRclone explains why rclone would match other keys with the pattern, or returns "".
 // See https://rclone.org/filtering/#patterns.

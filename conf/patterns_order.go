@@ -69,7 +69,7 @@ func (j *Job) OrderPatterns(flags []PatternFlag) ([]Note, error) {
 		return nil, nil
 	}
 	if !selectsNothing(j.Filter.Include, j.Filter.Exclude) {
-		return []Note{{Key: "filter.include", Text: "unlike in aws-cli, only included keys are selected, and --exclude overrides a later --include; " +
+		return []Note{{Key: "filter.include", Dialects: true, Text: "unlike in aws-cli, only included keys are selected, and --exclude overrides a later --include; " +
 			"put --include first to confirm this, or start with --exclude '*' to let later flags win, or add --patterns aws" + liftsLimits}}, nil
 	}
 	notes := widen(rules)
@@ -147,7 +147,7 @@ func widen(rules []rule) (notes []Note) {
 		}
 		rules[i].pattern = strings.Join(names, "/")
 		if !same && notes == nil {
-			notes = []Note{{Key: "filter." + verbOf(r.include), Text: fmt.Sprintf("unlike in aws-cli, %q is matched against whole names, at any depth "+
+			notes = []Note{{Key: "filter." + verbOf(r.include), Dialects: true, Text: fmt.Sprintf("unlike in aws-cli, %q is matched against whole names, at any depth "+
 				"if it has no /; write /NAME for the top of the source, **/NAME for any depth, or DIR/** for a directory", truncatePattern(r.pattern))}}
 		}
 	}

@@ -125,19 +125,25 @@ func checkDepth(name string, tokens token.Tokens) error {
 	return nil
 }
 
-// notYAML is the prefix of error messages that come from the YAML parser.
-const notYAML = "invalid YAML: "
-
 func syntaxError(name string, err error) error {
 	at := position{origin: name, line: 1, column: 1}
 	e, ok := errors.AsType[yaml.Error](err)
 	if !ok {
-		return at.fail("", &problem{notYAML + clip.OneLine(err.Error()), ""})
+		return at.failSyntax(err.Error())
 	}
 	if e.GetToken() != nil { // the error's Error method cannot be called without a token
 		at.line, at.column = e.GetToken().Position.Line, e.GetToken().Position.Column
 	}
-	return at.fail("", &problem{notYAML + clip.OneLine(e.GetMessage()), ""})
+	return at.failSyntax(e.GetMessage())
+}
+
+// failSyntax returns the error for a message of the YAML parser.
+func (p position) failSyntax(message string) error {
+	err := p.fail("", &problem{"invalid YAML: " + clip.OneLine(message), ""})
+	if e, ok := errors.AsType[*Error](err); ok {
+		e.syntax = true
+	}
+	return err
 }
 
 func positionOf(name string, n ast.Node) position {

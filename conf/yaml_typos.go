@@ -47,7 +47,7 @@ func explainTypo(name string, data []byte, known []string, err error) error {
 		if m := noBlank.FindStringSubmatchIndex(line); m != nil && slices.Contains(known, line[m[2]:m[3]]) {
 			return fail(m[3]+1, "missing space after the colon", line[m[2]:m[3]]+": VALUE")
 		}
-		if unread == nil || unread.Line != i+1 || !strings.HasPrefix(unread.Problem, notYAML) {
+		if unread == nil || unread.Line != i+1 || !unread.syntax {
 			continue
 		}
 		if m := reserved.FindStringSubmatchIndex(line); m != nil {

@@ -241,9 +241,10 @@ func (s *State) pauseJob(old *Job, c PauseJob) error {
 	}
 	job := clone(old)
 	if old.Rests() {
-		job.Held, job.RetryAt = &Held{old.State, old.Reason, old.Class, old.RetryAt}, 0
+		job.Held, job.RetryAt = &Held{old.State, old.Reason, old.Class, old.RetryAt, old.Diagnosis}, 0
 	}
 	s.pause(job, c.Reason, c.Class, c.At)
+	job.Diagnosis = c.Diagnosis.clipped()
 	s.notifyPause(job, c.At)
 	s.putJob(job)
 	return nil
@@ -284,6 +285,7 @@ func (s *State) continueJob(old *Job, c ContinueJob) error {
 	}
 	if held := old.Held; held != nil {
 		job.State, job.Reason, job.Class, job.RetryAt, job.Held = held.State, held.Reason, held.Class, held.RetryAt, nil
+		job.Diagnosis = held.Diagnosis
 		job.updateRestState()
 		s.putJob(job)
 		return nil

@@ -40,7 +40,7 @@ const (
 	OutcomeNotCompared = "not compared" // a store lacks the setting, or applies it to every bucket
 )
 
-// Parts of BucketSetting.Reason that summaries recognize.
+// Parts of BucketSetting.Reason that older releases recognize.
 const (
 	// ReasonNotRequested starts the reason of a setting that the job was never asked to copy.
 	ReasonNotRequested = "not requested"
@@ -129,6 +129,8 @@ type BucketSetting struct {
 	// Due identifies the value that the job may write at the end of the pass. With it, the job
 	// recognizes a value that it wrote just before a crash.
 	Due string `json:"due,omitempty" level:"3"`
+	// Codes holds the codes of Reason, separated by spaces; see package reasoncode.
+	Codes string `json:"codes,omitempty" level:"5"`
 }
 
 // SetBucket replaces the state of a job's destination bucket.
@@ -166,7 +168,7 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 	}
 	for _, v := range c.Bucket.Settings {
 		v.Name, v.Outcome, v.Reason, v.Digest = truncate(v.Name), truncate(v.Outcome), truncate(v.Reason), truncate(v.Digest)
-		v.Due = truncate(v.Due)
+		v.Due, v.Codes = truncate(v.Due), truncate(v.Codes)
 		b.Settings = append(b.Settings, v)
 	}
 	if b.Outlook != nil {

@@ -88,6 +88,8 @@ type PauseJob struct {
 	Reason string `json:"reason,omitempty"`
 	Class  string `json:"class,omitempty"`
 	At     int64  `json:"at"`
+	// Diagnosis holds the facts of Reason, and may be nil.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty" level:"5"`
 }
 
 // ContinueJob resumes a paused job. The job returns to running, to pending if it has not started a

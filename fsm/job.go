@@ -44,6 +44,8 @@ type Job struct {
 	State    JobState `json:"state"`
 	Reason   string   `json:"reason,omitempty"` // why the job is paused, failed or canceled
 	Class    string   `json:"class,omitempty"`  // error class of Reason
+	// Diagnosis holds the facts of Reason, and may be nil.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty" level:"5"`
 
 	Pass uint64 `json:"pass"` // current pass, starting at 1
 	// Submitted is when the job was submitted. All times in a Job are Unix nanoseconds, by the

@@ -194,7 +194,7 @@ func (s *State) pauseRestored(job *Job, r Restoration) bool {
 		job.RetryAt = 0
 		return false
 	default:
-		job.Held, job.RetryAt = &Held{job.State, job.Reason, job.Class, job.RetryAt}, 0
+		job.Held, job.RetryAt = &Held{job.State, job.Reason, job.Class, job.RetryAt, job.Diagnosis}, 0
 	}
 	s.pause(job, r.Reason, OperatorClass, r.Saved)
 	return true

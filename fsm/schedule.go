@@ -54,6 +54,8 @@ type PlanPass struct {
 	Class  string `json:"class,omitempty" level:"1"`
 	Reason string `json:"reason,omitempty" level:"1"`
 	At     int64  `json:"at,omitempty" level:"1"`
+	// Diagnosis holds the facts of Reason, and may be nil.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty" level:"5"`
 }
 
 // Held saves the state of a job that was paused between passes. The job returns to that state when
@@ -63,6 +65,8 @@ type Held struct {
 	Reason  string   `json:"reason,omitempty" level:"1"`
 	Class   string   `json:"class,omitempty" level:"1"`
 	RetryAt int64    `json:"retry_at,omitempty" level:"1"`
+	// Diagnosis holds the facts of Reason, and may be nil.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty" level:"5"`
 }
 
 // Rests reports whether the job is between passes or has finished its last pass.
@@ -122,6 +126,7 @@ func (s *State) planPass(old *Job, c PlanPass) error {
 		// Cancel any planned retry, because a successful retry would clear the failure reason.
 		job.State, job.Class, job.RetryAt = Failed, truncate(c.Class), 0
 		job.Reason = truncate(fmt.Sprintf("pass %d could not begin: %s", job.Pass+1, c.Reason))
+		job.Diagnosis = c.Diagnosis.clipped()
 		if a := job.OpenAttempt(); a != nil {
 			job.Attempt = clone(a)
 			job.Attempt.Stalled = true

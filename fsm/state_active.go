@@ -35,6 +35,7 @@ func (s *State) putJob(job *Job) {
 // storeJob is like putJob, but leaves the job's parent and children as they are.
 func (s *State) storeJob(job *Job) {
 	old := s.jobs[job.ID]
+	dropStaleDiagnosis(old, job)
 	markUntagged(old, job)
 	s.markSaveDirs(old, job)
 	s.noteMover(old)

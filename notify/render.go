@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 //go:embed templates
@@ -423,12 +424,9 @@ func plural(n int64, one, many string) string {
 	return count(n) + " " + many
 }
 
-// onlyFailureCount matches an empty reason, or one that only gives the number of failed objects.
-var onlyFailureCount = regexp.MustCompile(`^(\d+ objects? failed)?$`)
-
 // addsDetail reports whether a failed job's reason contains more than the number of failed objects,
 // which the message already shows.
-func addsDetail(reason string) bool { return !onlyFailureCount.MatchString(reason) }
+func addsDetail(reason string) bool { return reason != "" && !reasoncode.IsFailureCount(reason) }
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") }
 

@@ -245,6 +245,9 @@ func (pt *preflightTracker) outcome(job *fsm.Job, key protocol.JobKey) (passed, 
 		return nil, nil
 	}
 	failed = &protocol.Preflight{Class: reasons[0].Class, Reason: pt.joinReasons(reasons)}
+	if allSameReason(reasons) {
+		failed.Diagnosis = pt.sessions[reasons[0].Node].preflights[key].Diagnosis
+	}
 	if slices.ContainsFunc(reasons, func(s Eligibility) bool { return s.Class == protocol.ClassOutage }) {
 		failed.Class = protocol.ClassOutage // one node may be able to run the job once the outage ends
 	}
@@ -270,10 +273,14 @@ func SameReason(a, b string) bool {
 	return a == b || store.WithoutRequestIDs(a) == store.WithoutRequestIDs(b)
 }
 
+func allSameReason(reasons []Eligibility) bool {
+	return !slices.ContainsFunc(reasons, func(s Eligibility) bool { return !SameReason(s.Reason, reasons[0].Reason) })
+}
+
 // joinReasons combines the reasons of several nodes into one message. If all nodes have the same
 // reason, it returns just that reason.
 func (pt *preflightTracker) joinReasons(reasons []Eligibility) string {
-	if !slices.ContainsFunc(reasons, func(s Eligibility) bool { return !SameReason(s.Reason, reasons[0].Reason) }) {
+	if allSameReason(reasons) {
 		return reasons[0].Reason
 	}
 	text := fmt.Sprintf("none of the %d nodes can run the job", len(reasons))

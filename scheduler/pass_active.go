@@ -102,9 +102,13 @@ type passRequest struct {
 
 // PreflightError reports why no node can work on a job.
 type PreflightError struct {
-	Class  string // error class from package store
-	Reason string
+	Class     string // error class from package store
+	Reason    string
+	Diagnosis *fsm.Diagnosis // the facts of Reason; may be nil
 }
+
+// Diagnose returns e.Diagnosis, for protocol.DiagnosisOf.
+func (e *PreflightError) Diagnose() *fsm.Diagnosis { return e.Diagnosis }
 
 // Error returns the reason.
 func (e *PreflightError) Error() string { return e.Reason }
@@ -141,7 +145,7 @@ func (l *Leader) RequestPass(ctx context.Context, id string, last uint64) (*fsm.
 		case job.Pass > last:
 			return job, nil
 		case job.State == fsm.Paused:
-			return nil, &PreflightError{Class: job.Class, Reason: job.Reason}
+			return nil, &PreflightError{Class: job.Class, Reason: job.Reason, Diagnosis: job.Diagnosis}
 		}
 		select {
 		case <-changed:

@@ -211,7 +211,7 @@ func TestSettlingRestsAfterRefusals(t *testing.T) {
 	job := &fsm.Job{ID: "a", State: fsm.Waiting, Pass: 1, NextAt: 1, Limits: fsm.JobLimits{Schedule: fsm.Schedule{UntilSettled: true}}}
 	r := &passPolicy{cfg: &LeaderConfig{Clock: bubbleClock{}}}
 	now := time.Now()
-	plan, ok := r.postponeCommand(job, &protocol.Preflight{Class: "auth"}, now.UnixNano()).(fsm.PlanPass)
+	plan, ok := r.postponeCommand(fsm.MaxLevel, job, &protocol.Preflight{Class: "auth"}, now.UnixNano()).(fsm.PlanPass)
 	if !ok || plan.Next != now.Add(fsm.MinEvery).UnixNano() {
 		t.Fatalf("postponeCommand() = %+v, want a PlanPass with Next %v from now", plan, fsm.MinEvery)
 	}

@@ -292,7 +292,7 @@ func TestCtlCannotStartAnEngine(t *testing.T) {
 
 // Programs that import the Go client must not link the engine, or any other module.
 func TestClientDependsOnlyOnLeafPackages(t *testing.T) {
-	allowed := []string{"api/client", "api/internal/auth", "api/internal/wire", "clip", "fsm", "internal/leaf/message", "placement", "tally"}
+	allowed := []string{"api/client", "api/internal/auth", "api/internal/wire", "clip", "fsm", "internal/leaf/message", "internal/leaf/reasoncode", "placement", "tally"}
 	byName := map[string]*listed{}
 	for _, p := range packages(t) {
 		byName[p.name()] = p

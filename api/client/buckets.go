@@ -5,9 +5,9 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // BucketSetting is the outcome of one bucket setting.
@@ -17,6 +17,12 @@ type BucketSetting struct {
 	// same, differs, unreadable or "not compared".
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"` // The reason for the outcome, if there is one.
+	// Codes of the reason, such as not_requested or public, separated by spaces. Not every reason has one.
+	Codes string `json:"codes,omitempty"`
+}
+
+func (v BucketSetting) has(c reasoncode.Code) bool {
+	return reasoncode.OfSetting(v.Codes, v.Reason).Has(c)
 }
 
 // Bucket is the outcome of one bucket in a job's current or most recent pass.
@@ -35,6 +41,8 @@ type Bucket struct {
 	Copied   int64           `json:"copied"` // Number of objects copied.
 	Failed   int64           `json:"failed"` // Number of objects that failed.
 	Bytes    int64           `json:"bytes"`  // Total size of the objects processed.
+	// Codes of the reason, such as wrong_secret or delete_limit, separated by spaces. Not every reason has one.
+	ReasonCodes string `json:"reason_codes,omitempty"`
 }
 
 // NotCopied returns the settings that were not copied or, in a verify job, that differ or could not
@@ -127,10 +135,10 @@ func (s *BucketSummary) Add(b *Bucket) {
 	if b.HasSetting(fsm.OutcomePending) {
 		s.Pending.add(b)
 	}
-	if slices.ContainsFunc(b.NotCopied(), func(v BucketSetting) bool { return !strings.HasPrefix(v.Reason, fsm.ReasonNotRequested) }) {
+	if slices.ContainsFunc(b.NotCopied(), func(v BucketSetting) bool { return !v.has(reasoncode.NotRequested) }) {
 		s.Unmatched.add(b)
 	}
-	if slices.ContainsFunc(b.Settings, func(v BucketSetting) bool { return strings.HasSuffix(v.Reason, fsm.ReasonPublic) }) {
+	if slices.ContainsFunc(b.Settings, func(v BucketSetting) bool { return v.has(reasoncode.Public) }) {
 		s.Public.add(b)
 	}
 }

@@ -20,6 +20,9 @@ type Job struct {
 	ID     string       `json:"id"`
 	State  fsm.JobState `json:"state"`
 	Reason string       `json:"reason,omitempty"` // Why the job is paused, failed or canceled.
+	// Codes of the reason, such as wrong_secret or delete_limit, separated by spaces. Not every reason has one.
+	ReasonCodes string `json:"reason_codes,omitempty"`
+	ReasonSide  string `json:"reason_side,omitempty"` // The side that the codes concern: source or destination.
 	// Type is "verify" or "list". It is absent for a copy job, and in the responses of release 0.5.0.
 	Type string `json:"type,omitempty"`
 	// Class of the error that paused the job, or "operator" if a user paused it.
@@ -434,6 +437,9 @@ type Preview struct {
 	Problem string `json:"problem,omitempty"` // Why no node could list the destination.
 	Class   string `json:"class,omitempty"`   // Error class of the problem, if it came from a store.
 	Node    string `json:"node"`              // ID of the node that listed the destination.
+	// Codes of the problem, such as wrong_secret, separated by spaces.
+	ProblemCodes string `json:"problem_codes,omitempty"`
+	ProblemSide  string `json:"problem_side,omitempty"` // The side that the codes concern: source or destination.
 	// NodeName is the name of Node. It is set if the destination is a path on a node other than the
 	// one that received the request.
 	NodeName string `json:"node_name,omitempty"`

@@ -101,6 +101,8 @@ type RemoteCheck struct {
 
 	Message    *Message `json:"message,omitempty"`     // Detail as a code with arguments.
 	FixMessage *Message `json:"fix_message,omitempty"` // Fix as a code with arguments.
+	// Codes of a failure, such as wrong_secret, separated by spaces.
+	Codes string `json:"codes,omitempty"`
 }
 
 // Remotes returns the cluster's remotes, without their secrets.

@@ -69,8 +69,8 @@ func (r jobRow) Waiting() []client.Leftover {
 func (r jobRow) Behind() []client.Leftover {
 	_, others := leftbehind.Blocking(r.Leftovers)
 	return slices.DeleteFunc(others, func(l client.Leftover) bool {
-		held := exceedsDeleteLimit(r.Reason) || slices.ContainsFunc(failedBuckets(r.Job), func(b client.Bucket) bool {
-			return b.Name == l.Bucket && exceedsDeleteLimit(b.Reason)
+		held := exceedsDeleteLimit(r.ReasonCodes, r.Reason) || slices.ContainsFunc(failedBuckets(r.Job), func(b client.Bucket) bool {
+			return b.Name == l.Bucket && exceedsDeleteLimit(b.ReasonCodes, b.Reason)
 		})
 		return l.Cause == leftbehind.CausePending || l.Code == leftbehind.CodeExtra && held
 	})

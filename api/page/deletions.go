@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 const (
@@ -167,20 +168,20 @@ func approveDeletions(x *exchange) error {
 	return x.redirect("/jobs/"+url.PathEscape(root), "Deletions approved.")
 }
 
-// exceedsDeleteLimit reports whether reason is that of a pass that failed only because of a deletion
-// limit. fsm stores these texts, so they do not change.
-func exceedsDeleteLimit(reason string) bool {
-	return strings.HasPrefix(reason, "nothing was deleted: ") && strings.Contains(reason, "delete.max")
+// exceedsDeleteLimit reports whether a reason is that of a pass that failed only because of a deletion
+// limit.
+func exceedsDeleteLimit(codes, reason string) bool {
+	return reasoncode.OfJob(codes, reason).Has(reasoncode.DeleteLimit)
 }
 
 // heldDeletions returns the number of deletions that a limit holds, and the message that names the
 // limit. A watching job and its last pass hold the same objects, so their numbers are not added.
 func heldDeletions(j *client.Job) (n int64, cause string) {
-	if j.State == fsm.Failed && exceedsDeleteLimit(j.Reason) {
+	if j.State == fsm.Failed && exceedsDeleteLimit(j.ReasonCodes, j.Reason) {
 		n, cause = j.PendingDeletions, j.Reason
 	}
 	for _, b := range failedBuckets(j) {
-		if exceedsDeleteLimit(b.Reason) {
+		if exceedsDeleteLimit(b.ReasonCodes, b.Reason) {
 			n, cause = j.PendingDeletions, b.Name+": "+b.Reason
 		}
 	}

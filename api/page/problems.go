@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // problem is something that stops a job or keeps its verdict negative.
@@ -49,7 +50,7 @@ func problemsOf(j *client.Job) (all []problem) {
 			Remedy: say("If the source is correct, approve the deletions or raise the job's deletion limits. Both delete.max and delete.max_share must allow them."),
 			Link:   "deletions", Other: "limits",
 		}
-		if strings.Contains(cause, "in 24 hours") {
+		if reasoncode.OfJob("", cause).Has(reasoncode.DeleteWindow) {
 			p.Note = new(say("That number adds the held deletions to those already carried out in the last 24 hours."))
 		}
 		all = append(all, p)
@@ -119,7 +120,7 @@ func stopProblems(j *client.Job) (all []problem) {
 			Remedy: say("Start or undrain a suitable node, or change the job's placement."),
 		})
 	case j.State == fsm.Failed && j.Buckets != nil && len(j.Buckets.FirstFailed) > 0:
-	case j.State == fsm.Failed && j.PendingDeletions > 0 && exceedsDeleteLimit(j.Reason): // See heldDeletions.
+	case j.State == fsm.Failed && j.PendingDeletions > 0 && exceedsDeleteLimit(j.ReasonCodes, j.Reason): // See heldDeletions.
 	case j.State == fsm.Failed && !onlyCountsObjects(j):
 		all = append(all, problem{Title: say("The pass failed"), Cause: j.Reason, Remedy: remedyFor(j.Class)})
 	}
@@ -131,7 +132,7 @@ func stopProblems(j *client.Job) (all []problem) {
 	}
 	for _, b := range failedBuckets(j) {
 		// Failed objects and held deletions are problems of their own.
-		if b.Failed == 0 && (j.PendingDeletions == 0 || !exceedsDeleteLimit(b.Reason)) {
+		if b.Failed == 0 && (j.PendingDeletions == 0 || !exceedsDeleteLimit(b.ReasonCodes, b.Reason)) {
 			all = append(all, problem{Title: say("A bucket failed"), Subject: b.Name, Cause: b.Reason, Remedy: remedyFor(b.Class)})
 		}
 	}
@@ -140,7 +141,7 @@ func stopProblems(j *client.Job) (all []problem) {
 
 // onlyCountsObjects reports whether a job's reason only counts its failed or its unmoved objects.
 func onlyCountsObjects(j *client.Job) bool {
-	return j.Objects.Failed+j.Objects.Unmoved > 0 && j.Tasks.Failed == 0 && !strings.Contains(j.Reason, ";")
+	return j.Objects.Failed+j.Objects.Unmoved > 0 && j.Tasks.Failed == 0 && reasoncode.HasOneClause(j.Reason)
 }
 
 func watchProblems(j *client.Job) (all []problem) {
@@ -160,7 +161,7 @@ func watchProblems(j *client.Job) (all []problem) {
 			Keys:  w.Errors[:min(len(w.Errors), keysPerGroup)], Link: "edit",
 			Remedy: say("Fix the cause, or exclude such keys from the job. The job retries automatically."),
 		}
-		if g := (failureGroup{Keys: p.Keys}); g.allContain(hideNewerAdvice) {
+		if g := (failureGroup{Keys: p.Keys}); g.allHave(reasoncode.NewerEntry) {
 			p.Remedy = phrase{text: g.Fix()}
 		}
 		all = append(all, p)
@@ -180,9 +181,6 @@ type slowdown struct {
 	Message          *client.Message // Detail as a code; optional
 }
 
-// preflightPending is the reason why a node is not ready at the start of every pass.
-const preflightPending = "the node has not finished its preflight check yet"
-
 // WaitsFor returns what a healthy job waits for, unless its page shows that elsewhere.
 func (r jobRow) WaitsFor() string {
 	h := r.Health
@@ -199,7 +197,7 @@ func slowdownsOf(j *client.Job) []slowdown {
 	}
 	all := bottleneckSlowdowns(j.Bottleneck, j.Limits)
 	for _, g := range jobstatus.IdleNodes(j.Nodes) {
-		if g.Reason != preflightPending {
+		if !reasoncode.IsPreflightPending(cmp.Or(g.Message, &client.Message{}).Code, g.Reason) {
 			all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason, g.Message})
 		}
 	}

@@ -1,12 +1,11 @@
 package page
 
 import (
-	"strings"
-
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // jobStatus is a job's summary, with an explanation and the next step.
@@ -159,19 +158,17 @@ func conditionOf(j *client.Job) fsm.Condition {
 	return j.Health.Condition
 }
 
-// abandonedReason is stored for a pass that an edit has ended. Such a pass cannot be retried.
-const abandonedReason = "the pass was abandoned"
-
 func failedGuidance(j *client.Job) guidance {
+	codes := reasoncode.OfJob(j.ReasonCodes, j.Reason)
 	// An automatic retry may fail in the same way. Only a restore from an archive needs no attention.
-	restoring := j.NextRetryAt != nil && strings.HasPrefix(j.Reason, "waiting for ")
+	restoring := j.NextRetryAt != nil && codes.Has(reasoncode.Restoring)
 	held, _ := heldDeletions(j)
 	s := guidance{Next: "retry", NeedsUser: !restoring || held > 0}
 	if held > 0 {
 		s.Next = "deletions"
 	}
 	switch {
-	case j.Reason == abandonedReason:
+	case codes.Has(reasoncode.Abandoned): // Such a pass cannot be retried.
 		s.Sentence, s.Next = say("The pass failed, so its work is incomplete."), "run"
 	case j.Buckets != nil && j.Buckets.Failed > 1:
 		s.Sentence = say("The pass is incomplete, because %s buckets failed.", formatCount(j.Buckets.Failed))

@@ -61,7 +61,7 @@ func (page *bucketPage) Counted(b client.Bucket) bool {
 }
 
 // Held reports whether b failed only because a limit holds its deletions.
-func (*bucketPage) Held(b client.Bucket) bool { return exceedsDeleteLimit(b.Reason) }
+func (*bucketPage) Held(b client.Bucket) bool { return exceedsDeleteLimit(b.ReasonCodes, b.Reason) }
 
 // reconcile makes the page add up to the totals of j. It reports whether both were read while the
 // buckets had the same states, as far as that can be known.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 const (
@@ -110,24 +111,19 @@ type failureGroup struct {
 // Omitted returns the number of the group's keys that are not shown.
 func (f failureGroup) Omitted() int64 { return max(0, f.Count-int64(len(f.Keys))) }
 
-// A version history that differs has the class mismatch. These parts of its error identify it.
-const (
-	historyDiffers  = "the history differs at the destination"
-	hideNewerAdvice = "migration.hide_newer=true"
-)
-
-// allContain reports whether the group has examples, and all of their errors contain text.
-func (f failureGroup) allContain(text string) bool {
-	return len(f.Keys) > 0 && !slices.ContainsFunc(f.Keys, func(e client.KeyError) bool { return !strings.Contains(e.Reason, text) })
+// allHave reports whether the group has examples, and all of their errors have the given code.
+func (f failureGroup) allHave(code reasoncode.Code) bool {
+	lacks := func(e client.KeyError) bool { return !reasoncode.OfObject(e.Reason).Has(code) }
+	return len(f.Keys) > 0 && !slices.ContainsFunc(f.Keys, lacks)
 }
 
 // Fix returns the usual remedy for the group's errors.
 func (f failureGroup) Fix() string {
 	switch {
-	case f.allContain(hideNewerAdvice):
+	case f.allHave(reasoncode.NewerEntry):
 		return "Stop other programs from writing to the destination. If the source is correct, set the job key " +
 			"migration.hide_newer, which deletes no data. Then retry."
-	case f.allContain(historyDiffers):
+	case f.allHave(reasoncode.HistoryDiffers):
 		f.Class = "" // The advice for mismatches does not apply.
 	}
 	return cmp.Or(map[string]string{
@@ -164,7 +160,7 @@ func classNames() map[string]string {
 
 // Name returns the display label of the group's error class.
 func (f failureGroup) Name() string {
-	if f.allContain(historyDiffers) {
+	if f.allHave(reasoncode.HistoryDiffers) {
 		return "Version history differs at the destination"
 	}
 	return cmp.Or(classNames()[f.Class], f.Class)

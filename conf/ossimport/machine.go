@@ -1,6 +1,7 @@
 package ossimport
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -46,7 +47,7 @@ const usualThreads = 60
 func (m Machine) jobNotes() (notes []conf.Note) {
 	const file = "sys.properties"
 	for _, n := range m.Notes {
-		if !strings.HasSuffix(n.Text, noLogin) {
+		if !isLoginKey(n.Key) {
 			notes = append(notes, conf.Note{Text: n.In(file)})
 		}
 	}
@@ -93,4 +94,12 @@ func ReadLogin(name string, data []byte) (Login, error) {
 		l.Password = ""
 	}
 	return l, nil
+}
+
+// isLoginKey reports whether a key of sys.properties says how to log in to the workers.
+func isLoginKey(name string) bool {
+	isName := func(known string) bool { return strings.EqualFold(known, name) }
+	return slices.ContainsFunc(MachineKeys(), func(k conf.OldKey) bool {
+		return k.Why == noLogin && (isName(k.Name) || slices.ContainsFunc(k.Also, isName))
+	})
 }

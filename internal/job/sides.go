@@ -11,9 +11,11 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -65,9 +67,6 @@ func (s *Side) Config() store.Config {
 func (s *Side) WrapError(err error) error {
 	if err == nil {
 		return nil
-	}
-	if store.ClassOf(err) != store.Auth {
-		return &sideError{s, err}
 	}
 	return Sides{Source: s}.MarkWrongKey(&sideError{s, err})
 }
@@ -167,7 +166,7 @@ func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix str
 		if hint != "" {
 			err = fmt.Errorf("%w; %s", err, hint)
 		}
-		return nil, exitcode.UsageError(job.Fail(key, err.Error(), "a URL such as s3://BUCKET/PREFIX/, or a path"))
+		return nil, exitcode.UsageError(keepWildcard(err, job.Fail(key, err.Error(), "a URL such as s3://BUCKET/PREFIX/, or a path")))
 	}
 	if why := a.remoteLookalike(c.URL, at); why != "" && a.RejectLookalikes {
 		return nil, exitcode.UsageError(job.Fail(key, cmp.Or(a.foreignRemote(c.URL), lookalikeText(c.URL, why)), ""))
@@ -275,6 +274,18 @@ func (e *sideError) Unwrap() error { return e.err }
 
 // Side returns "source" or "destination", for the node's preflight check.
 func (e *sideError) Side() string { return string(e.side.Role) }
+
+// Diagnose returns the facts that a node reports beside the message, or nil if there are none.
+func (e *sideError) Diagnose() *fsm.Diagnosis {
+	code, advice := remote.WrongKeyCode(e.err), bucketsetup.AdviceOf(e.err)
+	if errors.Is(e.err, store.ErrWildcard) {
+		code = reasoncode.Wildcard
+	}
+	if code == "" && advice == nil {
+		return nil
+	}
+	return &fsm.Diagnosis{Codes: reasoncode.Join(code), Side: e.Side(), Advice: advice}
+}
 
 // OpenSide opens a store and checks that it is usable. Errors include the side's role, its URL, the
 // cause and any hint for fixing it.

@@ -73,10 +73,10 @@ func (a *Env) resolveSides(ctx context.Context, job *conf.Job, credentials Crede
 				return Sides{}, exitcode.FatalError(err)
 			}
 			if !has {
-				return Sides{}, exitcode.UsageError(job.Fail(s.key, typoText(s.side, s.typo), ""))
+				return Sides{}, exitcode.UsageError(keepWildcard(s.typo, job.Fail(s.key, typoText(s.side, s.typo), "")))
 			}
 		case s.typo != nil:
-			return Sides{}, exitcode.UsageError(job.Fail(s.key, typoText(s.side, s.typo), ""))
+			return Sides{}, exitcode.UsageError(keepWildcard(s.typo, job.Fail(s.key, typoText(s.side, s.typo), "")))
 		case s.side != nil && warn:
 			a.warnOfOddLocation(s.key, s.side, s.url)
 			a.warnOfStrayOption(ctx, s.key, s.side, s.url)

@@ -1,58 +1,71 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
-	"strings"
+	"errors"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/store/wire"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
+	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
 // keyCheckTimeout limits CheckKeys.
 const keyCheckTimeout = 5 * time.Second
 
-// WrongKeyError marks an error in which a store rejected the access key or the secret key of a side.
+// WrongKeyError marks an error in which a store rejected the credentials of a side.
 // It leaves the message unchanged.
 type WrongKeyError struct {
 	error
-	Side *Side
+	Side  *Side
+	Codes reasoncode.Set
 }
 
 // Unwrap returns the underlying error.
 func (e *WrongKeyError) Unwrap() error { return e.error }
 
-// KeyProblem returns a few words, such as "wrong secret key", if message is that of a store which
-// rejects the keys. Otherwise it returns "". It takes text because nodes report their errors as text.
-func KeyProblem(message string) string {
+// KeyProblem returns a few words, such as "wrong secret key", if codes say that a pair of keys must be
+// entered again. Otherwise it returns "".
+func KeyProblem(codes reasoncode.Set) string {
 	switch {
-	case !strings.HasSuffix(message, wire.HintSecret) && !strings.HasSuffix(message, wire.HintKeys):
-		return ""
-	case strings.Contains(message, `"`): // The error names one object, whose URL a proxy may have altered.
-		return ""
-	case strings.Contains(message, "SignatureDoesNotMatch"):
+	case codes.Has(reasoncode.WrongSecret):
 		return "wrong secret key"
-	case strings.Contains(message, "InvalidAccessKey"):
+	case codes.Has(reasoncode.UnknownAccessKey):
 		return "unknown access key"
+	case codes.Has(reasoncode.WrongKeys):
+		return "wrong access key or secret key"
 	}
-	return "wrong access key or secret key"
+	return ""
 }
 
-// MarkWrongKey wraps err in a *WrongKeyError if it reports that the keys of one of the sides were
-// rejected. Otherwise it returns err.
+// MarkWrongKey wraps err in a *WrongKeyError if its diagnosis says that the credentials of one of the
+// sides were rejected. Otherwise it returns err.
 func (s Sides) MarkWrongKey(err error) error {
-	if !isWrongKey(err) {
-		return err
-	}
-	for _, side := range []*Side{s.Source, s.Destination} {
-		if side != nil && strings.HasPrefix(err.Error(), string(side.Role)+" ") {
-			return &WrongKeyError{err, side}
-		}
+	if d := protocol.DiagnosisOf(err); d != nil {
+		return cmp.Or(s.wrongKey(err, reasoncode.Split(d.Codes), d.Side), err)
 	}
 	return err
 }
 
-func isWrongKey(err error) bool { return err != nil && KeyProblem(err.Error()) != "" }
+// ReportedWrongKey returns a *WrongKeyError if a node has reported that the credentials of one of the
+// sides were rejected, and otherwise nil. Older nodes send only the text.
+func (s Sides) ReportedWrongKey(text, codes, role string) error {
+	return s.wrongKey(errors.New(text), reasoncode.OfError(codes, text), reasoncode.SideOfError(role, text))
+}
+
+func (s Sides) wrongKey(err error, codes reasoncode.Set, role string) error {
+	if KeyProblem(codes) == "" && !codes.Has(reasoncode.WrongCredentials) {
+		return nil
+	}
+	for _, side := range []*Side{s.Source, s.Destination} {
+		if side != nil && string(side.Role) == role {
+			return &WrongKeyError{err, side, codes}
+		}
+	}
+	return nil
+}
 
 // CheckKeys contacts the buckets of the sides, and returns an error if one rejects the keys. It leaves
 // all other problems to the job.
@@ -63,7 +76,7 @@ func (a *Env) CheckKeys(ctx context.Context, sides ...*Side) error {
 		if a.Stores[s.At.Scheme].ListBuckets == nil {
 			continue
 		}
-		if err := a.contact(ctx, s); isWrongKey(err) {
+		if err := a.contact(ctx, s); remote.WrongKeyCode(err) != "" {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/schedule"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -37,6 +38,7 @@ func NewJob(job *fsm.Job) client.Job {
 	}
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
 	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, Verdict(job)
+	d.ReasonCodes, d.ReasonSide = reasonCodesOf(job), cmp.Or(job.Diagnosis, &fsm.Diagnosis{}).Side
 	d.Versions = versionsOf(job.Counts)
 	if !job.IsParent() { // A parent's list needs its children; see AddBuckets.
 		d.Leftovers = Leftovers(job, nil)
@@ -62,6 +64,17 @@ func NewJob(job *fsm.Job) client.Job {
 		d.NextPassSeconds = new(secondsOf(next))
 	}
 	return d
+}
+
+// reasonCodesOf returns the codes of a job's reason. They do not depend on fsm.DisplayReason.
+func reasonCodesOf(job *fsm.Job) string {
+	switch {
+	case job.Diagnosis != nil:
+		return job.Diagnosis.Codes
+	case job.State != fsm.Failed: // The reason may be a user's text.
+		return ""
+	}
+	return reasoncode.Join(reasoncode.OfJob("", job.Reason)...)
 }
 
 // onlyExtraReason describes a verify job whose only differences are objects that exist only at the

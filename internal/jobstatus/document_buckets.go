@@ -40,7 +40,7 @@ func childBucket(job *fsm.Job) client.Bucket {
 	c := job.Child
 	b := client.Bucket{Name: c.Bucket.Source, Destination: c.Bucket.Destination, Job: job.ID, State: c.State}
 	if c.State == fsm.BucketFailed {
-		b.Class, b.Reason = job.Class, fsm.DisplayReason(job.Reason)
+		b.Class, b.Reason, b.ReasonCodes = job.Class, fsm.DisplayReason(job.Reason), reasonCodesOf(job)
 	}
 	if c.Began {
 		addBucketCounts(&b, job)
@@ -67,7 +67,7 @@ func NewBucket(job *fsm.Job) *client.Bucket {
 	}
 	b := &client.Bucket{Job: job.ID, State: bucketStateOf(job.ShownState())}
 	if b.State == fsm.BucketFailed {
-		b.Class, b.Reason = job.Class, fsm.DisplayReason(job.Reason)
+		b.Class, b.Reason, b.ReasonCodes = job.Class, fsm.DisplayReason(job.Reason), reasonCodesOf(job)
 	}
 	var spec fsm.Spec
 	if json.Unmarshal(job.Spec, &spec) == nil && spec.Destination != nil {
@@ -104,7 +104,7 @@ func addBucketSetup(b *client.Bucket, setup *fsm.Bucket) {
 // NewBucketSettings converts the outcomes of a bucket's settings to their API documents.
 func NewBucketSettings(stored []fsm.BucketSetting) (settings []client.BucketSetting) {
 	for _, s := range stored {
-		settings = append(settings, client.BucketSetting{Name: s.Name, Outcome: s.Outcome, Reason: s.Reason})
+		settings = append(settings, client.BucketSetting{Name: s.Name, Outcome: s.Outcome, Reason: s.Reason, Codes: s.Codes})
 	}
 	return settings
 }

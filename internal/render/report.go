@@ -21,6 +21,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // Report holds the data for the summary that is printed at the end of a run.
@@ -436,12 +437,9 @@ func (r *Report) printFiles(p *Printer) {
 	}
 }
 
-// The reasons in the records of keys that were filtered by a pattern. They must match package
+// notIncluded is the recorded reason of a key that no include pattern matches. It must match package
 // filter.
-const (
-	excludedBy  = "excluded by "
-	notIncluded = "not included"
-)
+const notIncluded = "not included"
 
 // NoneIncluded reports whether the job has include patterns and its patterns filtered out every
 // key.
@@ -452,7 +450,7 @@ func (r *Report) NoneIncluded() bool {
 // filteredByPatterns returns the number of keys that the job's patterns left out.
 func (r *Report) filteredByPatterns() (patterns int64) {
 	for reason, n := range r.Summary.Filtered {
-		if reason == notIncluded || strings.HasPrefix(reason, excludedBy) {
+		if _, excluded := reasoncode.ExcludingPattern(reason); excluded || reason == notIncluded {
 			patterns += n
 		}
 	}

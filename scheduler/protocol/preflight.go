@@ -18,6 +18,8 @@ type Preflight struct {
 	Class    string `json:"class,omitempty"` // error class from package store; set if OK is false
 	Reason   string `json:"reason,omitempty"`
 	Side     string `json:"side,omitempty"` // which store failed, source or destination; "" if unknown
+	// Diagnosis holds the facts of Reason. It is nil if there are none, and in older releases.
+	Diagnosis *fsm.Diagnosis `json:"diagnosis,omitempty"`
 	// Source and Destination identify the directories on this node. They are nil for stores that
 	// are the same on every machine.
 	Source      *store.Identity `json:"source,omitempty"`
@@ -89,7 +91,22 @@ func FailedPreflight(key JobKey, revision uint64, err error) Preflight {
 	if errors.As(err, &of) {
 		p.Side = of.Side()
 	}
+	p.Diagnosis = DiagnosisOf(err)
 	return p
+}
+
+// diagnosedError is an error that provides its facts as values.
+type diagnosedError interface {
+	error
+	Diagnose() *fsm.Diagnosis
+}
+
+// DiagnosisOf returns the facts of the first error in err's chain that has a Diagnose method, or nil.
+func DiagnosisOf(err error) *fsm.Diagnosis {
+	if e, ok := errors.AsType[diagnosedError](err); ok {
+		return e.Diagnose()
+	}
+	return nil
 }
 
 // MarkOutage marks err as an outage if a store is unavailable that the job or its parent has reached

@@ -50,7 +50,9 @@ func (w *Worker) setUpBucket(ctx context.Context, p *protocol.PreflightTask) pro
 // commitBucket sends cmd until a leader responds. A repetition of a command that was applied is
 // rejected as outdated, and the next attempt continues from the stored state.
 func (w *Worker) commitBucket(ctx context.Context, cmd fsm.SetBucket) (uint64, error) {
-	data, err := fsm.EncodeAt(max(int(w.level.Load()), bucketLevel), cmd)
+	level := max(int(w.level.Load()), bucketLevel)
+	cmd.Bucket = cmd.Bucket.At(level)
+	data, err := fsm.EncodeAt(level, cmd)
 	if err != nil {
 		return 0, err
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -42,7 +43,7 @@ type Rekey struct{ Strip, Add string }
 func (r *Rekey) differingKey(line string) (key string, counts bool, err error) {
 	key, counts, err = Options{Distrusts: func(class string) bool { return class != "missing" }}.distrustedKey(line)
 	key, found := strings.CutPrefix(key, r.Strip)
-	return r.Add + key, counts && found && !strings.Contains(line, record.Unrequested), err
+	return r.Add + key, counts && found && !reasoncode.LacksRequestedValue(line), err
 }
 
 // Backlog is an index, by key, of the work that earlier passes left undone. A nil Backlog is empty.

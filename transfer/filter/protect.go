@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -28,7 +29,7 @@ const Misplaced = "an exclude pattern names it by a path that is not relative to
 func IsGuess(reason string) bool { return reason == Ambiguous || reason == Misplaced }
 
 // IsAmbiguous reports whether a recorded reason contains Ambiguous.
-func IsAmbiguous(reason string) bool { return strings.Contains(reason, Ambiguous) }
+func IsAmbiguous(reason string) bool { return reasoncode.IsAmbiguous(reason) }
 
 // KeepReason returns why the patterns forbid deleting key, on either side, or "" if they allow it.
 // It covers every key that they exclude, everything below a directory that an exclude pattern
@@ -89,13 +90,19 @@ func (f *Filter) excludesTrimmed(key string) bool {
 	if trimmed == key {
 		return false
 	}
-	return f.ruleReason(trimmed) != "" || f.ruleAbove(trimmed) != "" ||
-		slices.ContainsFunc(f.Exclude, func(p string) bool { return matches(p, trimmed) || matchesParent(p, trimmed) })
+	if f.ruleReason(trimmed) != "" || f.ruleAbove(trimmed) != "" {
+		return true
+	}
+	return slices.ContainsFunc(f.Exclude, func(p string) bool { return matches(p, trimmed) || matchesParent(p, trimmed) })
 }
 
 // LimitsTime reports whether the filter selects by modification time.
 func (f *Filter) LimitsTime() bool {
-	return f != nil && (!f.Since.IsZero() || !f.Until.IsZero() || f.MinAge.isSet() || f.MaxAge.isSet())
+	if f == nil {
+		return false
+	}
+	hasDate := !f.Since.IsZero() || !f.Until.IsZero()
+	return hasDate || f.MinAge.isSet() || f.MaxAge.isSet()
 }
 
 // TimeProtectReason returns why a destination object with this modification time is protected, or "".

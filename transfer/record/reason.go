@@ -68,6 +68,7 @@ const (
 	CodeDamagedRemoved               // the copy was corrupt, and was deleted
 	CodeDamagedKept                  // the copy may be corrupt, and was not deleted
 	CodeSuperseded                   // see ReasonSuperseded
+	codeDenied                       // see DeniedMark
 )
 
 // position is where the text of a code appears in a reason.
@@ -105,6 +106,7 @@ var reasons = [...]struct {
 	CodeDamagedRemoved: {anywhere, "what arrived was wrong, and was removed"},
 	CodeDamagedKept:    {anywhere, "the copy failed its check and may be damaged, but was kept"},
 	CodeSuperseded:     {whole, ReasonSuperseded},
+	codeDenied:         {atStart, DeniedMark},
 }
 
 // Text returns the text that a record stores for c.

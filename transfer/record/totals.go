@@ -89,7 +89,8 @@ func (r *Record) CountedReason() string {
 		}
 		return strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), "")
 	}
-	if r.Has(CodeListed) || strings.HasPrefix(r.Reason, DeniedMark) || r.Has(CodeETagMismatch) || r.Has(CodeSaved) {
+	switch {
+	case r.Has(CodeListed), r.Has(codeDenied), r.Has(CodeETagMismatch), r.Has(CodeSaved):
 		return r.Reason
 	}
 	return ""

@@ -348,20 +348,27 @@ func CheckPrefix(raw string) error { return checkNames(raw, suspiciousName) }
 
 // CheckSourcePrefix is like CheckPrefix, but also rejects names that look like wildcard patterns.
 func CheckSourcePrefix(raw string) error {
-	return checkNames(raw, func(name string, isBucket, isLast bool) (string, bool) {
+	isPattern := false
+	err := checkNames(raw, func(name string, isBucket, isLast bool) (string, bool) {
 		reason, warning := suspiciousName(name, isBucket, isLast)
 		switch {
 		case reason != "" && !warning:
 		case strings.Contains(name, "*"):
 			if err := CheckPattern(raw); err != nil {
+				isPattern = true
 				return err.Error(), false
 			}
 		case wildcard.MatchString(name):
+			isPattern = true
 			return fmt.Sprintf("%q looks like a pattern, but "+NoWildcards+" in a URL: name the directory and use filters "+
 				"(write a literal [ as %%5B and a literal { as %%7B)", shorten(name)), false
 		}
 		return reason, warning
 	})
+	if isPattern {
+		return wildcardError{err}
+	}
+	return err
 }
 
 // CheckNoCredentials rejects an object URL that has KEY:SECRET@ before the bucket. It is meant for
@@ -484,6 +491,14 @@ func fileURL(raw string) (path string, ok bool) {
 // because their meaning depends on the dialect of the command line.
 const NoWildcards = "wildcards are not supported"
 
+// ErrWildcard matches every error about a wildcard in a location.
+var ErrWildcard = errors.New(NoWildcards)
+
+// wildcardError makes an error match ErrWildcard without changing its message.
+type wildcardError struct{ error }
+
+func (e wildcardError) Unwrap() []error { return []error{e.error, ErrWildcard} }
+
 // CheckPattern rejects a source URL that contains a "*", because objects are selected with filters
 // instead. The asterisks in a redacted list URL do not count.
 func CheckPattern(raw string) error {
@@ -495,7 +510,7 @@ func CheckPattern(raw string) error {
 	if !isURL || scheme == "file" || !strings.Contains(rest, "*") {
 		return nil
 	}
-	return errors.New(NoWildcards + " in a URL: name the directory and use filters (write a literal * as %2A)")
+	return fmt.Errorf("%w in a URL: name the directory and use filters (write a literal * as %%2A)", ErrWildcard)
 }
 
 // CheckTarget returns an error for a new destination that contains a "*", which a shell leaves in
@@ -516,7 +531,7 @@ func CheckTarget(raw string) error {
 	}
 	const escape = " (in a URL, write a literal * as %2A)"
 	if HasGlob(rest) {
-		return errors.New(NoWildcards + " in a destination: objects keep their source names" + escape)
+		return fmt.Errorf("%w in a destination: objects keep their source names%s", ErrWildcard, escape)
 	}
 	return &OddNameError{Warning: true, reason: "the * is treated as part of the name, not as a wildcard" + escape}
 }

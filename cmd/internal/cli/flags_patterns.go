@@ -223,7 +223,7 @@ func (p *filterFlags) foreignPatternNotes() (notes []conf.Note) {
 				"start the pattern with / to confirm this, or end it with /** to match subdirectories too, or add --patterns aws"+liftsLimits, arg.text)
 		}
 		if text != "" {
-			notes = append(notes, conf.Note{Key: "--" + arg.verb(), Text: text})
+			notes = append(notes, conf.Note{Key: "--" + arg.verb(), Text: text, Dialects: true})
 		}
 	}
 	return notes

@@ -18,8 +18,12 @@ func (e *Env) ExplainWrongKey(err error) error {
 	if !ok || !e.Attended || wrong.Side.Remote == "" || wrong.Side.Credentials.AccessKey == "" {
 		return err
 	}
+	problem := job.KeyProblem(wrong.Codes)
+	if problem == "" { // The error has a better remedy.
+		return err
+	}
 	inCluster := wrong.Side.Credentials.AccessKey == job.MaskedSecret
-	return errors.New(e.wrongKeyText(wrong.Side.Remote, job.KeyProblem(wrong.Error()), inCluster))
+	return errors.New(e.wrongKeyText(wrong.Side.Remote, problem, inCluster))
 }
 
 func (e *Env) wrongKeyText(name, problem string, inCluster bool) string {
@@ -44,9 +48,9 @@ func (e *Env) AddedSuffix(name string) string {
 
 // ConnectionText describes the test of a remote without a bucket.
 func (e *Env) ConnectionText(name string, result probe.Result, inCluster bool) string {
-	text, ok := result.Connection()
+	text, codes, ok := result.Connection()
 	text = display.EscapeControls(display.OneLine(text))
-	switch problem := job.KeyProblem(text); {
+	switch problem := job.KeyProblem(codes); {
 	case ok:
 		return text + "\n" + fmt.Sprintf(remoteUsage, name)
 	case problem != "":

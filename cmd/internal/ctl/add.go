@@ -292,7 +292,7 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 		}
 		if err := a.confirmExisting(cmd, p, submitVerb); err != nil {
 			if p.Objects == 0 { // The destination could not be checked.
-				err = cmp.Or(a.wrongKey(d, p.Problem), err)
+				err = cmp.Or(a.wrongKey(d, p.Problem, p.ProblemCodes, p.ProblemSide), err)
 			}
 			return err
 		}

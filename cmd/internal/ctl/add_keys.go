@@ -2,12 +2,10 @@ package ctl
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job"
 )
 
 // How long and how often an attended ctl add looks whether its job has started.
@@ -18,11 +16,11 @@ const (
 
 // wrongKey returns an error if the command is attended, and a node's message says that a store rejects
 // the job's keys.
-func (a *app) wrongKey(d *preparedJob, message string) error {
-	if !a.Attended || job.KeyProblem(message) == "" {
+func (a *app) wrongKey(d *preparedJob, message, codes, side string) error {
+	if !a.Attended {
 		return nil
 	}
-	return a.ExplainWrongKey(d.sides.MarkWrongKey(errors.New(message)))
+	return a.ExplainWrongKey(d.sides.ReportedWrongKey(message, codes, side))
 }
 
 // warnOfWrongKey warns if wrong keys pause a new job at once. The preview does not contact the source
@@ -36,7 +34,7 @@ func (a *app) warnOfWrongKey(ctx context.Context, c *client.Client, d *preparedJ
 			return // The job has been submitted all the same.
 		}
 		if j.State != fsm.Pending {
-			if err := a.wrongKey(d, j.Reason); err != nil {
+			if err := a.wrongKey(d, j.Reason, j.ReasonCodes, j.ReasonSide); err != nil {
 				a.Warnf("%s cannot start: %s", id, a.onNode(err.Error()))
 			}
 			return

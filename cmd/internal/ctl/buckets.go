@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -81,7 +81,7 @@ func (a *app) listBuckets(ctx context.Context, out *bufio.Writer, j *queriedJob,
 
 func printBucket(p *render.Printer, b *client.Bucket) {
 	p.Line("%s  %s", render.BucketName(b.Name, b.Destination), render.StateText(fsm.JobState(b.State), b.Reason))
-	if strings.Contains(b.Reason, "key range abandoned") || strings.Contains(b.Reason, "key ranges abandoned") {
+	if reasoncode.OfJob(b.ReasonCodes, b.Reason).Has(reasoncode.RangesAbandoned) {
 		p.Line("  the source may have changed while it was listed, or requests kept failing; another pass covers those keys")
 	}
 	if b.State != fsm.BucketVanished {

@@ -72,7 +72,7 @@ func (a *app) tryConnection(ctx context.Context, c *client.Client, name string) 
 func probeResult(result *client.RemoteTestResult) probe.Result {
 	shown := probe.Result{OK: result.OK, Left: result.Left}
 	for _, c := range result.Checks {
-		shown.Checks = append(shown.Checks, probe.Check{Name: c.Name, Status: probe.Status(c.Status), Detail: c.Detail, Fix: c.Fix})
+		shown.Checks = append(shown.Checks, probe.Check{Name: c.Name, Status: probe.Status(c.Status), Detail: c.Detail, Fix: c.Fix, Codes: c.Codes})
 	}
 	return shown
 }

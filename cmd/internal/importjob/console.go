@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -18,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -173,7 +173,7 @@ func (c *console) warnSettings(r *render.Report) {
 	for _, warning := range render.SettingsWarnings(&r.Job, r.BucketsHint) {
 		c.Warnf("%s", warning)
 	}
-	if b := r.Job.Buckets; b != nil && len(b.Warnings) > 0 && strings.HasPrefix(b.Warnings[0], job.NotBuckets) {
+	if b := r.Job.Buckets; b != nil && len(b.Warnings) > 0 && reasoncode.IsAboutLooseFiles(b.Warnings[0]) {
 		c.Warnf("%s", b.Warnings[0])
 	}
 }

@@ -131,3 +131,12 @@ func TestShortSecretInURL(t *testing.T) {
 	}
 	b.Run(exitcode.OK, "import", "--dry-run", t.TempDir(), "s3://tenant:photos/ann@example.com/")
 }
+
+func TestRejectedWildcardComesWithACommand(t *testing.T) {
+	t.Parallel()
+	b := withBucket(t)
+	for source, code := range map[string]int{"s3://bkt/d/*.jpg": exitcode.Usage, filepath.Join(b.Src, "*.jpg"): exitcode.Fatal} {
+		_, errs := b.Run(code, "sync", "--yes", source, b.Dst)
+		output.Contains(t, source, errs, "for the objects that match, run: ")
+	}
+}

@@ -3,16 +3,13 @@ package importjob
 import (
 	"bufio"
 	"os"
-	"regexp"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
-
-// unexpectedLoss matches the loss of tags or a redirect that the job has sent to the destination.
-var unexpectedLoss = regexp.MustCompile(`\s(tag|website redirect)( ".*")?: (rejected by the destination|the destination accepted)`)
 
 // warnLosses warns about losses that the user had no reason to expect, if --quiet hides the report.
 func (c *console) warnLosses(result *importer.Result) {
@@ -29,7 +26,7 @@ func (c *console) warnLosses(result *importer.Result) {
 	}
 }
 
-// listsUnexpectedLoss reports whether a line of the named file matches unexpectedLoss.
+// listsUnexpectedLoss reports whether the named file lists tags or a redirect that were rejected.
 func listsUnexpectedLoss(name string) bool {
 	f, err := os.Open(name)
 	if err != nil {
@@ -37,7 +34,7 @@ func listsUnexpectedLoss(name string) bool {
 	}
 	defer func() { _ = f.Close() }() // nothing was written
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if unexpectedLoss.Match(lines.Bytes()) {
+		if reasoncode.IsRejectedProperty(lines.Text()) {
 			return true
 		}
 	}

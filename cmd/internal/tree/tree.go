@@ -11,7 +11,6 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -101,7 +100,7 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 		exit = &exitcode.Error{Code: exit.Code, Err: a.ExplainWrongKey(err)}
 	}
 	message := display.EscapeControls(display.OneLine(exit.Err.Error()))
-	if strings.Contains(message, store.NoWildcards) {
+	if job.IsWildcardError(exit.Err) {
 		if line := compat.WithoutWildcard(root, compatEnv(a), typed); line != nil && a.CanPaste(line) {
 			message += "; for the objects that match, run: " + cmdline.New("").With(line...).String()
 		}

@@ -6,12 +6,14 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -36,11 +38,25 @@ type BucketRecord struct {
 // EncodeBucket returns the record of a bucket.
 func EncodeBucket(b *client.Bucket) ([]byte, error) {
 	var line bytes.Buffer
-	r := BucketRecord{Key: b.Name + "/", Outcome: OutcomeBucket, Class: b.Class, Reason: bucketText(b), Bucket: *b}
+	r := BucketRecord{Key: b.Name + "/", Outcome: OutcomeBucket, Class: b.Class, Reason: bucketText(b), Bucket: *WithoutCodes(b)}
 	if err := display.NewJSONEncoder(&line).Encode(r); err != nil {
 		return nil, fmt.Errorf("encode the record of bucket %q: %w", b.Name, err)
 	}
 	return bytes.TrimSpace(line.Bytes()), nil
+}
+
+// WithoutCodes returns b, which may be nil, in the form that signed reports contain. Earlier releases
+// must be able to verify them.
+func WithoutCodes(b *client.Bucket) *client.Bucket {
+	if b == nil {
+		return nil
+	}
+	plain := *b
+	plain.ReasonCodes, plain.Settings = "", slices.Clone(b.Settings)
+	for i := range plain.Settings {
+		plain.Settings[i].Codes = ""
+	}
+	return &plain
 }
 
 // DecodeBucket decodes a record whose outcome is OutcomeBucket.
@@ -69,7 +85,7 @@ func SettingText(s client.BucketSetting) string {
 	if s.Reason == "" {
 		return s.Name + ": " + s.Outcome
 	}
-	if strings.HasPrefix(s.Reason, fsm.ReasonNotVisible) { // It may well have been copied.
+	if reasoncode.OfSetting(s.Codes, s.Reason).Has(reasoncode.NotVisible) { // It may well have been copied.
 		return s.Name + ": " + s.Reason
 	}
 	return s.Name + ": " + s.Outcome + " (" + s.Reason + ")"

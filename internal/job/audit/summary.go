@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -52,7 +53,7 @@ func (e *Summary) Sum() client.Evidence {
 	var applied []string // e.patterns lacks Filter.Intended, so only the reasons show its effect.
 	for _, reasons := range []map[string]int64{e.Filtered, e.ExtraFor} {
 		for reason := range reasons {
-			if pattern, ok := strings.CutPrefix(reason, "excluded by "); ok {
+			if pattern, ok := reasoncode.ExcludingPattern(reason); ok {
 				applied = append(applied, pattern)
 			}
 		}
@@ -226,7 +227,7 @@ func (e *Summary) add(g record.Group) {
 			e.addSaved(folder, g.Count)
 		}
 		CountDenied(g, &e.Denied)
-		e.Ambiguous += countIf(strings.Contains(g.Reason, filter.Ambiguous), g)
+		e.Ambiguous += countIf(filter.IsAmbiguous(g.Reason), g)
 	}
 	if g.HasETagMismatch() {
 		e.addKeys(&e.ETagMismatch, g)

@@ -3,6 +3,7 @@ package bucketsetup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -34,7 +36,7 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 		}
 		outcome := c.last
 		switch {
-		case final && !(s.wants(name) && (isLate(name) || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
+		case final && !(s.wants(name) && (isLate(name) || leftbehind.CodesOf(c.last).Has(reasoncode.NotVisible))):
 		case s.wants(name), c.written() != "":
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":
@@ -70,35 +72,40 @@ type settingCopy struct {
 	want   setting.Value     // the value that the destination should have
 	change string            // how want differs from the source's value; "" if it does not
 	frozen bool              // the source's policy has been changed to take write access away
+	thawed bool              // want is the policy from before that change
 }
 
 // outcome returns an outcome that leaves the destination as it was.
-func (c *settingCopy) outcome(outcome, reason string) fsm.BucketSetting {
-	return fsm.BucketSetting{Name: c.name, Outcome: outcome, Reason: reason, Digest: c.last.Digest, Due: c.last.Due}
+func (c *settingCopy) outcome(outcome, reason string, codes ...reasoncode.Code) fsm.BucketSetting {
+	return fsm.BucketSetting{
+		Name: c.name, Outcome: outcome, Reason: reason, Codes: reasoncode.Join(codes...), Digest: c.last.Digest, Due: c.last.Due,
+	}
 }
 
 // failed returns the outcome of a failed request, which the next pass repeats.
-func (c *settingCopy) failed(summary string, err error) (fsm.BucketSetting, error) {
+func (c *settingCopy) failed(summary string, err error, codes ...reasoncode.Code) (fsm.BucketSetting, error) {
 	if interrupts(err) {
 		return fsm.BucketSetting{}, err
 	}
-	v := c.outcome(fsm.OutcomeNotCopied, reasonOf(summary, err))
+	v := c.outcome(fsm.OutcomeNotCopied, reasonOf(summary, err), codes...)
 	v.Retry = true
 	return v, nil
 }
 
 // unsupported returns the outcome of a value that is not sent again.
-func (c *settingCopy) unsupported(reason string) fsm.BucketSetting {
-	return fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeNotCopied, Reason: reason, Digest: c.want.Digest}
+func (c *settingCopy) unsupported(reason string, codes ...reasoncode.Code) fsm.BucketSetting {
+	return fsm.BucketSetting{
+		Name: c.name, Outcome: fsm.OutcomeNotCopied, Reason: reason, Codes: reasoncode.Join(codes...), Digest: c.want.Digest,
+	}
 }
 
 // notVisible returns the outcome of a write that the destination has accepted, but does not show.
 func (c *settingCopy) notVisible() fsm.BucketSetting {
 	const reason = fsm.ReasonNotVisible + "; the destination may need a few minutes, or may ignore this setting"
 	if !c.want.IsSet() { // The digest of the old value lets the next pass remove it again.
-		return c.outcome(fsm.OutcomeNotCopied, reason)
+		return c.outcome(fsm.OutcomeNotCopied, reason, reasoncode.NotVisible)
 	}
-	return c.unsupported(reason)
+	return c.unsupported(reason, reasoncode.NotVisible)
 }
 
 // matches reports whether the destination's value got is the wanted one. It first removes the parts
@@ -113,6 +120,9 @@ func (c *settingCopy) matches(got setting.Value) bool {
 // matched returns the outcome for a destination that has the wanted value.
 func (c *settingCopy) matched() fsm.BucketSetting {
 	v := fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeCopied, Reason: c.change, Digest: c.want.Digest}
+	if c.thawed {
+		v.Codes = reasoncode.Join(reasoncode.Reverted)
+	}
 	switch {
 	case !c.want.IsSet() && c.change == "":
 		return fsm.BucketSetting{}
@@ -124,10 +134,10 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 		v.Outcome = fsm.OutcomeAdapted
 	}
 	if c.isOwn() && c.name == fsm.SettingPolicy && c.awaitsCutover() && c.deniesWrites(c.want) {
-		v.Reason = strings.TrimPrefix(v.Reason+"; "+leftbehind.Reason(leftbehind.CauseDeniesWrites), "; ")
+		v = withClause(v, leftbehind.Reason(leftbehind.CauseDeniesWrites), reasoncode.DeniesWrites)
 	}
 	if c.isOwn() && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
-		v.Reason = strings.TrimPrefix(v.Reason+"; "+fsm.ReasonPublic, "; ")
+		v = withClause(v, fsm.ReasonPublic, reasoncode.Public)
 	}
 	return v
 }
@@ -136,11 +146,11 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
 	source, err := c.readSource(ctx, c.name)
 	if err != nil {
-		return c.failed(sourceUnreadable, err)
+		return c.failed(sourceUnreadable, err, reasoncode.SourceUnreadable)
 	}
 	got, err := c.readDestination(ctx, c.name)
 	if err != nil {
-		return c.failed(destinationUnreadable, err)
+		return c.failed(destinationUnreadable, err, reasoncode.DestinationUnreadable)
 	}
 	c.want, c.change, err = c.adapt(c.name, source)
 	reason := "it differs from the source's"
@@ -155,7 +165,7 @@ func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
 	if got.Digest == c.last.Digest && c.isOwn() {
 		reason += "; add " + c.name + " to buckets.settings to update it"
 	}
-	v := c.outcome(fsm.OutcomeNotCopied, reason)
+	v := c.outcome(fsm.OutcomeNotCopied, reason, reasoncode.Differs)
 	v.Retry = c.last.Retry
 	return v, nil
 }
@@ -164,38 +174,42 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	switch {
 	case c.Source.handles(c.name):
 	case c.requires(c.name) && !c.skipsUnsupported():
-		return c.outcome(fsm.OutcomeNotCopied, c.Source.unhandled()), nil
+		return c.outcome(fsm.OutcomeNotCopied, c.Source.unhandled(), reasoncode.Unsupported), nil
 	default:
 		return c.outcome(fsm.OutcomeNotCompared, "cannot be read from "+c.Source.At.Scheme+" locations"), nil
 	}
 	source, err := c.readSource(ctx, c.name)
 	if err != nil {
-		return c.unreadable(sourceUnreadable, err)
+		return c.unreadable(sourceUnreadable, err, reasoncode.SourceUnreadable)
 	}
 	source, isEarlier := c.thaw(source)
 	if !source.IsSet() && c.last.Digest == "" && c.last.Due == "" && !c.frozen && !isEarlier {
 		return c.examine(ctx), nil
 	}
 	if !c.Destination.handles(c.name) {
-		return c.outcome(fsm.OutcomeNotCopied, c.Destination.unhandled()), nil
+		return c.outcome(fsm.OutcomeNotCopied, c.Destination.unhandled(), reasoncode.Unsupported), nil
 	}
 	c.want, c.change, err = c.adapt(c.name, source)
+	if errors.Is(err, errOtherPrefix) {
+		return c.notCopiedFor(leftbehind.CauseOtherPrefix), nil
+	}
 	if err != nil {
 		return c.outcome(fsm.OutcomeNotCopied, err.Error()), nil
 	}
 	if isEarlier {
+		c.thawed = true
 		c.change = strings.TrimSuffix(reverted+"; "+c.change, "; ")
 	}
 	got, err := c.readDestination(ctx, c.name)
 	if err != nil {
-		return c.unreadable(destinationUnreadable, err)
+		return c.unreadable(destinationUnreadable, err, reasoncode.DestinationUnreadable)
 	}
 	got, err = c.withdraw(ctx, got)
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}
 	if c.frozen && c.wants(c.name) && !got.IsSet() && c.mayWrite(got) {
-		return c.outcome(fsm.OutcomeNotCopied, leftbehind.Reason(leftbehind.CauseStopsWrites)), nil
+		return c.notCopiedFor(leftbehind.CauseStopsWrites), nil
 	}
 	if c.matches(got) {
 		return c.matched(), nil
@@ -244,21 +258,21 @@ func (c *settingCopy) written() string {
 
 // unreadable returns the outcome of a failed read. It fails instead if a pass is about to start, and
 // the destination may have a rule from the job that is no longer known to be the source's.
-func (c *settingCopy) unreadable(summary string, err error) (fsm.BucketSetting, error) {
+func (c *settingCopy) unreadable(summary string, err error, codes ...reasoncode.Code) (fsm.BucketSetting, error) {
 	doubtful := c.written() != "" && (c.written() != c.want.Digest || c.last.Digest != "" && !c.inUse())
 	if !doubtful || c.planned || c.due || interrupts(err) || c.ignoresOutdated() {
-		return c.failed(summary, err)
+		return c.failed(summary, err, codes...)
 	}
-	return fsm.BucketSetting{}, c.refuse(reasonOf("the "+c.name+" from an earlier pass may be out of date; "+summary, err),
-		"allow the job to read it"+c.orIgnore())
+	return fsm.BucketSetting{}, c.refuseOutdated(reasonOf("the "+c.name+" from an earlier pass may be out of date; "+summary, err),
+		"allow the job to read it")
 }
 
 // ignoresOutdated reports whether a pass may run under a rule that is no longer the source's.
 func (s *setup) ignoresOutdated() bool { return s.Spec.Buckets.ChangedRules == fsm.RulesIgnore }
 
-// orIgnore returns the end of the remedy for such a rule.
-func (s *setup) orIgnore() string {
-	return ", or, to copy objects under it, run " + s.Advise("buckets.changed_rules="+fsm.RulesIgnore)
+// refuseOutdated is like refuse, and also offers to ignore such a rule.
+func (s *setup) refuseOutdated(problem, hint string) error {
+	return s.refuse(problem, hint+", or, to copy objects under it, run", "buckets.changed_rules="+fsm.RulesIgnore)
 }
 
 // deniesWrites reports whether a policy denies some principal all writes to the job's objects.
@@ -281,9 +295,9 @@ func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.
 	harmful := !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, ""))
 	switch {
 	case c.inUse() && harmful && c.awaitsCutover() && !c.ignoresOutdated():
-		return got, c.refuse("the source's "+c.name+" has changed since the cutover, and the destination's "+
+		return got, c.refuseOutdated("the source's "+c.name+" has changed since the cutover, and the destination's "+
 			"could publish, expire or lock objects that the source's does not",
-			"make both the same"+c.orIgnore())
+			"make both the same")
 	case c.inUse(), !harmful && !c.awaitsCutover():
 		return got, nil
 	}
@@ -293,7 +307,7 @@ func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.
 	case c.ignoresOutdated():
 		return got, nil
 	default:
-		err = c.refuse(reasonOf("cannot remove the "+c.name+" of an earlier pass", err), "remove it from the destination"+c.orIgnore())
+		err = c.refuseOutdated(reasonOf("cannot remove the "+c.name+" of an earlier pass", err), "remove it from the destination")
 	}
 	c.last = fsm.BucketSetting{}
 	return setting.Value{}, err
@@ -305,7 +319,7 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	if sent && c.last.Outcome == fsm.OutcomeNotCopied {
 		return c.last, nil
 	}
-	reason, err := c.whyForeign(ctx, got)
+	reason, codes, err := c.whyForeign(ctx, got)
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}
@@ -320,15 +334,16 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	switch {
 	case reason != "":
 	case sent || got.IsSet() && got.Digest != c.last.Digest:
-		reason = "it was changed at the destination"
+		reason, codes = "it was changed at the destination", reasoncode.Set{reasoncode.Differs}
 	case c.inUse() && got.IsSet() && c.name != fsm.SettingVersioning: // The last pass may have to suspend versioning.
 		reason = "it differs from the source's, and is kept because applications may rely on it"
+		codes = reasoncode.Set{reasoncode.Differs}
 	case !c.want.IsSet() && !removable:
 		reason = "the source no longer has it, but it cannot be removed"
 	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):
 		reason = "requires object_lock in buckets.settings" // Writing it would enable Object Lock for good.
 	case withheld != "":
-		reason = leftbehind.Reason(withheld)
+		return c.notCopiedFor(withheld), nil
 	case !c.due:
 		v := c.outcome(fsm.OutcomePending, "applied after the last pass")
 		v.Retry = c.last.Retry
@@ -336,7 +351,7 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	default:
 		return c.replace(ctx, got)
 	}
-	return c.outcome(fsm.OutcomeNotCopied, reason), nil
+	return c.outcome(fsm.OutcomeNotCopied, reason, codes...), nil
 }
 
 // replace writes the wanted value over old, and reads it back.
@@ -360,7 +375,7 @@ func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.Bucke
 			return c.failed(rejected, err)
 		}
 		if store.StatusOf(err) == http.StatusNotImplemented {
-			return c.unsupported(reasonOf(leftbehind.ReasonNotImplemented, err)), nil
+			return c.unsupported(reasonOf(leftbehind.ReasonNotImplemented, err), reasoncode.Unsupported), nil
 		}
 		return c.unsupported(reasonOf(rejected, err)), nil
 	}
@@ -371,7 +386,7 @@ func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.Bucke
 	case c.matches(got):
 		return c.matched(), nil
 	case got.Unsupported:
-		return c.unsupported("the destination accepted it, but does not return it"), nil
+		return c.unsupported("the destination accepted it, but does not return it", reasoncode.Unsupported), nil
 	case got.Digest == old.Digest:
 		return c.notVisible(), nil
 	case !isLate(c.name) || !got.IsSet():

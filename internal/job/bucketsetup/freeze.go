@@ -3,10 +3,11 @@ package bucketsetup
 import (
 	"bytes"
 	"encoding/json"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // Operators often stop the writers of a bucket through its policy, just before the last pass installs
@@ -24,7 +25,7 @@ func (c *settingCopy) thaw(source setting.Value) (_ setting.Value, isEarlier boo
 	}
 	earlier, err := setting.Parse(c.name, []byte(c.state.Policy))
 	if c.state.Policy != "" && err == nil && setting.RestrictsWrites(earlier, source) {
-		if choice == fsm.RulesRevert || strings.HasPrefix(c.last.Reason, reverted) {
+		if choice == fsm.RulesRevert || leftbehind.CodesOf(c.last).Has(reasoncode.Reverted) {
 			return earlier, true
 		}
 		c.frozen = true

@@ -15,6 +15,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -109,6 +111,7 @@ func (r *rig) run() error {
 		}
 		b.Index++
 		r.job.Bucket = &b
+		bucketsetup.CheckCodes(r.t, &r.job)
 		return b.Index, nil
 	})
 }
@@ -135,6 +138,8 @@ func (r *rig) expectError(writes, part string) {
 	r.t.Helper()
 	if err := r.run(); err == nil || !strings.Contains(err.Error(), part) {
 		r.t.Errorf("SetUpBucket() error = %v, want one with %q", err, part)
+	} else if strings.Contains(err.Error(), "--set ") && protocol.DiagnosisOf(err) == nil {
+		r.t.Errorf("SetUpBucket() error = %v, want its advice in a diagnosis", err)
 	}
 	r.checkWrites(writes)
 }

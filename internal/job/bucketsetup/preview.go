@@ -3,12 +3,13 @@ package bucketsetup
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // Preview predicts the outcomes of the settings that a job would not install, and describes those
@@ -34,7 +35,8 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 	for i, v := range outcomes {
 		condition := &message.Message{}
 		switch {
-		case unknown && !creates && strings.HasSuffix(v.Reason, bucketExisted):
+		case unknown && !creates && onlyBecauseBucketExisted(leftbehind.CodesOf(v)):
+			outcomes[i].Codes = reasoncode.Join(reasoncode.OwnerUnknown)
 			outcomes[i].Reason, condition = "unless an earlier run of this job created it",
 				message.New("plan.if_created", ", if this job created it")
 		case v.Outcome != fsm.OutcomePending:
@@ -58,4 +60,10 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 		}
 	}
 	return slices.DeleteFunc(outcomes, func(v fsm.BucketSetting) bool { return v.Outcome == fsm.OutcomePending }), notes
+}
+
+// onlyBecauseBucketExisted reports whether an outcome rests on the assumption that the bucket is not the
+// job's, and says nothing about the destination's value.
+func onlyBecauseBucketExisted(codes reasoncode.Set) bool {
+	return codes.Has(reasoncode.BucketExisted) && !codes.Has(reasoncode.Addable, reasoncode.OnlyDestination)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
-	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -50,7 +49,7 @@ func (s *setup) adapt(name string, v setting.Value) (adapted setting.Value, chan
 	from, to := s.Source.At, s.Destination.At
 	namesKeys := isLate(name) && name != fsm.SettingRetention
 	if v.IsSet() && namesKeys && strings.TrimSuffix(from.Path, "/") != strings.TrimSuffix(to.Path, "/") {
-		return setting.Value{}, "", errors.New(leftbehind.Reason(leftbehind.CauseOtherPrefix))
+		return setting.Value{}, "", errOtherPrefix
 	}
 	return setting.Adapt(name, v, setting.Move{From: from.Bucket, To: to.Bucket, Histories: s.Spec.Versions == fsm.VersionsAll})
 }

@@ -2,7 +2,6 @@ package bucketsetup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"path"
@@ -204,20 +203,16 @@ func (s *setup) checkInstalledRules(ctx context.Context) error {
 			return err
 		case cause == leftbehind.CauseNeedsTags && name == fsm.SettingPolicy && !s.Spec.Preserve.Tags:
 			return s.refuse("the bucket's policy depends on object tags, which this pass would not copy",
-				"run "+s.Advise("preserve.tags=true"))
+				"run", "preserve.tags=true")
 		case cause == leftbehind.CauseNeedsTags:
 			s.Warn(fmt.Sprintf("%s: the bucket's %s depends on object tags, and this pass may miss changed tags; set preserve.refresh=true",
 				s.Destination.At.Bucket, name))
 		case cause == leftbehind.CauseNeedsLocks && !s.Spec.Preserve.ObjectLock:
 			return s.refuse("the bucket's lifecycle rules could expire versions whose locks this pass would not copy",
-				"remove the rules from the destination, or run "+s.Advise("versions=all", "preserve.object_lock=true"))
+				"remove the rules from the destination, or run", "versions=all", "preserve.object_lock=true")
 		}
 	}
 	return nil
-}
-
-func (s *setup) refuse(problem, hint string) error {
-	return s.Destination.WrapError(&store.Error{Op: "configure bucket", Class: store.Misconfigured, Hint: hint, Err: errors.New(problem)})
 }
 
 // CheckSaveDirs examines the policy of the destination of a job with a backup or trash directory. It

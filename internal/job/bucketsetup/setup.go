@@ -10,12 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -125,14 +125,14 @@ func (s *setup) prepare(ctx context.Context) error {
 func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 	for _, v := range outcomes {
 		fixable := s.state.Created && (v.Retry || s.state.Stage == fsm.StageCreating)
-		rejected := !v.Retry && !strings.HasPrefix(v.Reason, fsm.ReasonNotVisible)
+		rejected := !v.Retry && !leftbehind.CodesOf(v).Has(reasoncode.NotVisible)
 		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied && !(rejected && s.skipsUnsupported()) {
 			without := []string{"preserve.object_lock=false"}
 			if v.Name == fsm.SettingVersioning {
 				without = append(without, "versions=current")
 			}
 			return s.refuse(fmt.Sprintf("the job needs the bucket setting %s: %s", v.Name, v.Reason),
-				"to do without it, run "+s.Advise(without...))
+				"to do without it, run", without...)
 		}
 	}
 	return nil

@@ -114,6 +114,7 @@ func (s *simulation) run() error {
 		Advise:      func(assignments ...string) string { return strings.Join(assignments, " ") },
 		Commit: func(_ context.Context, b fsm.Bucket) (uint64, error) {
 			s.job.Bucket = &b
+			CheckCodes(s.t, &s.job)
 			return 0, nil
 		},
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // Facts is what is known about one pair of buckets or directories.
@@ -227,12 +228,12 @@ func (b *builder) addSettings() {
 	for _, s := range b.Settings {
 		e := client.Leftover{Code: "bucket." + s.Name}
 		e.Blocks = OpenQuestion(b.spec.Buckets, []fsm.BucketSetting{s}) != nil
-		if strings.Contains(s.Reason, Reason(CauseDeniesWrites)) {
+		if CodesOf(s).Has(reasoncode.DeniesWrites) {
 			b.add(client.Leftover{Code: e.Code, Cause: CauseDeniesWrites})
 		}
 		switch s.Outcome {
 		case fsm.OutcomeNotCopied:
-			e.Cause, e.Detail = causeOf(s.Reason)
+			e.Cause, e.Detail = causeOf(s)
 		case fsm.OutcomePending:
 			e.Cause = CausePending
 		case fsm.OutcomeAdapted:

@@ -64,7 +64,7 @@ func TestStoredReasonsKeepTheirCause(t *testing.T) {
 		CauseNotRequested, CauseBucketExisted, CauseNeedsTags, CauseNeedsLocks, CauseNeedsVersioning, CauseCoversBackups,
 		CauseCoversRetained, CauseServersDiffer, CauseOtherPrefix, CauseOnlyDestination,
 	} {
-		if got, _ := causeOf(Reason(want)); got != want {
+		if got, _ := causeOf(fsm.BucketSetting{Reason: Reason(want)}); got != want {
 			t.Errorf("causeOf(%q) = %s, want %s", Reason(want), got, want)
 		}
 	}

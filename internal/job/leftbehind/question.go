@@ -5,6 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 const (
@@ -59,11 +60,11 @@ func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question 
 	for _, v := range outcomes {
 		switch {
 		case v.Name != fsm.SettingPolicy:
-		case spec.Existing == fsm.Ask && v.Reason == ReasonMissing:
+		case spec.Existing == fsm.Ask && CodesOf(v).Has(reasoncode.Addable):
 			return new(MissingQuestion())
-		case spec.ChangedRules == fsm.Ask && v.Reason == Reason(CauseStopsWrites):
+		case spec.ChangedRules == fsm.Ask && CodesOf(v).Has(reasoncode.StopsWrites):
 			return new(FreezeQuestion())
-		case spec.Retained == fsm.Ask && v.Reason == Reason(CauseCoversRetained):
+		case spec.Retained == fsm.Ask && CodesOf(v).Has(reasoncode.CoversRetained):
 			return new(retainedQuestion())
 		}
 	}

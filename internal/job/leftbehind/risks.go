@@ -65,7 +65,7 @@ func (b *builder) risks() map[string]bool {
 		})
 	}
 	for _, s := range b.Settings {
-		if cause, _ := causeOf(s.Reason); s.Name == fsm.SettingPolicy && s.Digest == "" && cause == CauseCoversRetained {
+		if cause, _ := causeOf(s); s.Name == fsm.SettingPolicy && s.Digest == "" && cause == CauseCoversRetained {
 			destination.Public = false // Only a bucket without a policy has that outcome.
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // Remedy is the way out of a state that waiting does not end. The job is run again afterward.
@@ -304,9 +305,6 @@ func recentDeletions(j *fsm.Job) (n int64) {
 // excessCondition is the condition under which the limits should be raised.
 const excessCondition = "if the source is complete and these objects should be deleted"
 
-// emptyListing is a part of the error of a change whose deletion has found the source empty.
-const emptyListing = "the listing is now empty"
-
 // heldDeletions advises about deletions that only the limits or an empty source have prevented.
 func (a *advisor) heldDeletions() {
 	j := a.job
@@ -318,7 +316,7 @@ func (a *advisor) heldDeletions() {
 	if j.Watching() {
 		q := j.Watch.Queue
 		queued = q.Held
-		if strings.Contains(q.Problem, emptyListing) {
+		if reasoncode.OfObject(q.Problem).Has(reasoncode.SourceEmpty) {
 			emptied, queued = true, q.Keys
 		}
 	}
@@ -333,7 +331,7 @@ func (a *advisor) heldDeletions() {
 		}
 		if queued > 0 {
 			n := queued + recentDeletions(part)
-			concerned := part == j || strings.HasPrefix(j.Watch.Queue.Problem, "bucket "+part.Child.Bucket.Source+":")
+			concerned := part == j || reasoncode.ConcernsBucket(j.Watch.Queue.Problem, part.Child.Bucket.Source)
 			all := n >= part.Counts.Copied+part.Counts.Skipped+part.Followed
 			held, emptied = max(held, n), emptied || concerned && all && !j.Limits.Delete.AllowEmpty
 		}

@@ -2,7 +2,6 @@ package migration
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,18 +9,17 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
-// advisedKey matches an assignment in the remedies of package bucketsetup.
-var advisedKey = regexp.MustCompile(`--set ((?:buckets\.(?:existing|changed_rules)|preserve\.(?:tags|object_lock)|versions)=\w+)`)
-
 // bucketSettings advises about policies that wait for a decision, and repeats the advice of the buckets
 // whose setup has failed.
 func (a *advisor) bucketSettings() {
 	values := map[string]string{} // The last value of a key counts, as on a command line.
 	for _, part := range a.parts {
-		_, reason, _ := strings.Cut(part.Reason, "configure bucket: ")
-		for _, match := range advisedKey.FindAllStringSubmatch(reason, -1) {
-			key, _, _ := strings.Cut(match[1], "=")
-			values[key] = match[1]
+		if part.Diagnosis == nil {
+			continue
+		}
+		for _, assignment := range part.Diagnosis.Advice {
+			key, _, _ := strings.Cut(assignment, "=")
+			values[key] = assignment
 		}
 	}
 	if len(values) > 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
@@ -82,7 +83,7 @@ func (p *DryRun) Add(k transfer.Preview) error {
 	case filter.ReservedKey:
 		p.Objects.Reserved++
 	}
-	if k.Action == "filter" && k.Reason == "not at the source" {
+	if k.Action == "filter" && reasoncode.IsNotAtSource(k.Reason) {
 		p.Objects.Missing++
 	}
 	if k.Action == "extra" {

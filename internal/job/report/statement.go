@@ -148,7 +148,7 @@ func About(j *fsm.Job, spec fsm.Spec) Statement {
 		s.Destination = job.PlainURL(job.RedactedURL(spec.Destination.URL))
 		s.HashedBefore = strings.HasPrefix(spec.Destination.URL, "file:")
 	}
-	s.Bucket, s.Versions, s.Cutover = jobstatus.NewBucket(j), spec.Versions, cutoverOf(j)
+	s.Bucket, s.Versions, s.Cutover = audit.WithoutCodes(jobstatus.NewBucket(j)), spec.Versions, cutoverOf(j)
 	if j.State == fsm.Succeeded || j.State == fsm.Waiting {
 		s.Unproven = jobstatus.Verdict(j).Caveat()
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -155,6 +156,9 @@ func (svc *Service) previewDestination(ctx context.Context, p *client.Preview, s
 	}
 	if err != nil {
 		p.Problem = display.OneLine(err.Error())
+		if d := protocol.DiagnosisOf(err); d != nil {
+			p.ProblemCodes, p.ProblemSide = d.Codes, d.Side
+		}
 		if cause, ok := errors.AsType[*store.Error](err); ok {
 			p.Class = string(cause.Class)
 		}

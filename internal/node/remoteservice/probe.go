@@ -48,6 +48,7 @@ func (svc *Service) Test(ctx context.Context, r *fsm.Remote, test client.RemoteT
 	for _, c := range found.Checks {
 		result.Checks = append(result.Checks, client.RemoteCheck{
 			Name: c.Name, Status: string(c.Status), Detail: c.Detail, Fix: c.Fix, Message: c.Message, FixMessage: c.FixMessage,
+			Codes: c.Codes,
 		})
 	}
 	return result, nil

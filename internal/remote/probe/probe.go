@@ -10,12 +10,12 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/conformance"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
@@ -152,9 +152,13 @@ func (p *prober) failBeforeRequest(err error) {
 }
 
 // isDenied reports whether err means that a permission is missing, as opposed to credentials that
-// are invalid. Both have class Auth, and only the providers' hints distinguish them.
+// are invalid. Both have class Auth.
 func isDenied(err error) bool {
-	return store.ClassOf(err) == store.Auth && strings.Contains(hintOf(err), "permission")
+	switch wire.CauseOf(err) {
+	case wire.CauseRights, wire.CauseMaybeRights:
+		return store.ClassOf(err) == store.Auth
+	}
+	return store.IsDenied(err)
 }
 
 func isRejected(err error) bool { return store.ClassOf(err) == store.Auth && !isDenied(err) }
@@ -176,7 +180,7 @@ func (p *prober) record(ctx context.Context, name string, err error, detail *mes
 	case isDenied(err):
 		cause, hint := describe(err)
 		fix := p.grant(name)
-		if strings.HasPrefix(hint.String(), "check ") { // the provider knows of other possible causes
+		if wire.CauseOf(err) == wire.CauseMaybeRights {
 			fix = message.New("probe.or", "%s, or %s", fix, hint)
 		}
 		p.set(name, Failed, cause, fix)
@@ -234,7 +238,8 @@ func (p *prober) testService(ctx context.Context) {
 	}
 	if isDenied(err) {
 		cause, _ := describe(err)
-		p.set(ListBuckets, Failed, cause, message.New("probe.or", "%s, or %s", nameBucket, p.grant(ListBuckets)))
+		fix := message.New("probe.or", "%s, or %s", nameBucket, p.grant(ListBuckets))
+		p.set(ListBuckets, Failed, cause, fix, reasoncode.BucketListDenied)
 	}
 	if p.record(ctx, ListBuckets, err, countOf(buckets)) {
 		p.skip(nameBucket, order...)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
+	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -60,6 +62,8 @@ type Check struct {
 	More []string `json:"more,omitempty"`
 	// Message and FixMessage are Detail and Fix as codes. They may be nil.
 	Message, FixMessage *message.Message `json:"-"`
+	// Codes holds the codes of a failure, as returned by reasoncode.Join.
+	Codes string `json:"-"`
 }
 
 // Result holds the results of all checks. It contains no secrets.
@@ -83,21 +87,23 @@ func (r Result) Check(name string) Check {
 
 // Connection summarizes the test of a location without a bucket. If ok is false, text is the first failure
 // and its fix. Jobs need not list buckets, so being unable to is not a failure.
-func (r Result) Connection() (text string, ok bool) {
+func (r Result) Connection() (text string, codes reasoncode.Set, ok bool) {
 	for _, c := range r.Checks {
+		text = strings.TrimSuffix(c.Detail+"; "+c.Fix, "; ")
+		codes = reasoncode.OfError(c.Codes, text)
 		switch {
 		case c.Name == ListBuckets && c.Status == Passed:
-			return "connected: " + c.Detail, true
+			return "connected: " + c.Detail, nil, true
 		case c.Status != Failed:
-		case strings.Contains(c.Detail, store.ErrNoBucketList.Error()):
-			return "the connection was not tested, because " + c.Detail, true
-		case strings.HasPrefix(c.Fix, nameBucket.Text):
-			return "connected; these credentials may not list buckets, so always name a bucket", true
+		case codes.Has(reasoncode.NoBucketList):
+			return "the connection was not tested, because " + c.Detail, nil, true
+		case codes.Has(reasoncode.BucketListDenied):
+			return "connected; these credentials may not list buckets, so always name a bucket", nil, true
 		default:
-			return strings.TrimSuffix(c.Detail+"; "+c.Fix, "; "), false
+			return text, codes, false
 		}
 	}
-	return "the test of the connection did not finish", false
+	return "the test of the connection did not finish", nil, false
 }
 
 // WriteText writes one line for each check, followed by a summary.
@@ -135,9 +141,12 @@ func printable(text string) string { return display.EscapeControls(display.OneLi
 // checks collects results by name. The first result for a name stays.
 type checks map[string]Check
 
-func (c checks) set(name string, status Status, detail, fix *message.Message) {
+func (c checks) set(name string, status Status, detail, fix *message.Message, codes ...reasoncode.Code) {
 	if _, done := c[name]; !done {
-		c[name] = Check{Name: name, Status: status, Detail: detail.String(), Fix: fix.String(), Message: detail, FixMessage: fix}
+		c[name] = Check{
+			Name: name, Status: status, Detail: detail.String(), Fix: fix.String(),
+			Message: detail, FixMessage: fix, Codes: reasoncode.Join(codes...),
+		}
 	}
 }
 
@@ -155,7 +164,11 @@ func (c checks) fail(name string, err error, fix *message.Message) {
 	if hint != nil {
 		fix = hint
 	}
-	c.set(name, Failed, detail, fix)
+	code := remote.WrongKeyCode(err)
+	if errors.Is(err, store.ErrNoBucketList) {
+		code = reasoncode.NoBucketList
+	}
+	c.set(name, Failed, detail, fix, code)
 }
 
 // firstFailure returns the name of the first check that failed, apart from those in except, or "".

@@ -29,11 +29,11 @@ const (
 func ruleOf(code string) (wire.Rule, bool) {
 	switch code {
 	case "AuthenticationFailed", "InvalidAuthenticationInfo":
-		return wire.NewRule(store.Auth, "check the account name and account key, or the SAS token")
+		return wire.NewRule(store.Auth, wire.HintAzureKey)
 	case "NoAuthenticationInformation", "PublicAccessNotPermitted":
 		return wire.NewRule(store.Auth, "the container is not public; provide credentials")
 	case "AuthorizationFailure":
-		return wire.NewRule(store.Auth, "check the credentials and their permissions, and that the account's network rules allow this machine")
+		return wire.NewRule(store.Auth, wire.HintAzureAccess)
 	case "AuthorizationPermissionMismatch", "AuthorizationResourceTypeMismatch", "AuthorizationServiceMismatch", "InsufficientAccountPermissions":
 		return wire.NewRule(store.Auth, wire.HintRights)
 	case "AuthorizationSourceIPMismatch", "AuthorizationProtocolMismatch", "AuthorizationResourceMismatch":

@@ -286,11 +286,11 @@ func (d *disk) rootError(op string, err error) error {
 	case isMissing(statErr) && d.role == store.RoleDestination:
 		return newError(store.NotFound, op, "", "destination directory does not exist: "+d.path)
 	case isMissing(statErr):
-		hint := ""
+		missing := errors.New("source directory does not exist: " + d.path)
 		if strings.ContainsAny(filepath.Base(d.path), "*?") {
-			hint = "; " + store.NoWildcards + " in a path: name the directory and use filters"
+			missing = fmt.Errorf("%w; %w in a path: name the directory and use filters", missing, store.ErrWildcard)
 		}
-		return newError(store.Misconfigured, op, "", "source directory does not exist: "+d.path+hint)
+		return &store.Error{Op: op, Class: store.Misconfigured, Err: missing}
 	case statErr == nil && !info.IsDir():
 		return newError(store.Misconfigured, op, "", d.path+" is not a directory")
 	}

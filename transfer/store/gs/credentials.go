@@ -195,7 +195,7 @@ func tokenError(err error) *store.Error {
 	case strings.Contains(parsed, "iat and exp"), strings.Contains(parsed, "short-lived token"):
 		e.Class, e.Hint = store.Misconfigured, wire.HintClock
 	default:
-		e.Class, e.Hint = store.Auth, "the key was deleted, has expired or is incomplete; create a new one"
+		e.Class, e.Hint = store.Auth, wire.HintGoogleKey
 	}
 	e.Code = wire.Truncate(code, 100)
 	return e

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	hintToken   = "the access token was rejected; check the credentials"
+	hintToken   = wire.HintGoogleToken
 	hintBucket  = "check the bucket name"
 	hintUniform = "the bucket uses uniform bucket-level access, so objects cannot have ACLs; turn off preserve.acl"
 	hintHeld    = "the object is protected by a hold or by the bucket's retention policy"

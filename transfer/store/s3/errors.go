@@ -145,6 +145,9 @@ func (s *Store) classify(op, key string, r *responseError) *store.Error {
 	if r.status == http.StatusRequestEntityTooLarge && (op == "put" || op == opUploadPart) {
 		rule.Hint = hintRequestSize
 	}
+	if r.code == "AccessDenied" {
+		rule.Hint = cmp.Or(r.hintOfWrongKeys(), rule.Hint)
+	}
 	rule = s.explainEncryption(op, r, rule)
 	redirected := mayBeMisrouted(r.status) && r.status != http.StatusBadRequest
 	elsewhere := r.status == http.StatusMovedPermanently || r.region != s.currentRegion() || r.region != s.region && rule.Hint == hintRegion
@@ -165,6 +168,17 @@ func (s *Store) classify(op, key string, r *responseError) *store.Error {
 	rule = s.creds.signing().Reclassify(rule, r.sent)
 	w := wire.ResponseError{Status: r.status, Header: r.header}
 	return wire.NameDenied(s.permissions(), w.Fault(op, key, rule, r.code, r.message, requestID(r.header), s.now()))
+}
+
+// hintOfWrongKeys returns the hint for wrong keys that Garage reports as AccessDenied, or "".
+func (r *responseError) hintOfWrongKeys() string {
+	switch {
+	case r.mentions("forbidden: invalid signature"):
+		return wire.HintSecret
+	case r.mentions("forbidden: no such key"):
+		return wire.HintKeys
+	}
+	return ""
 }
 
 func requestID(h http.Header) string { return cmp.Or(h.Get("X-Amz-Request-Id"), h.Get("X-Request-Id")) }

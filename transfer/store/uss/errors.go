@@ -14,8 +14,8 @@ import (
 
 // Hints for USS errors.
 const (
-	hintOperator = "check the operator (access_key) and its password (secret_key)"
-	hintGiven    = "check the operator name, and check in the console that the operator is authorized for this service"
+	hintOperator = wire.HintUSSPassword
+	hintGiven    = wire.HintUSSOperator
 	hintRights   = "the operator does not have permission for this operation; grant read, write or delete permission in the console"
 	hintBlocked  = "UPYUN has blocked access; check the console"
 	hintBucket   = "check the service name; use the name shown in the console, not a domain"
@@ -100,7 +100,7 @@ func ruleOf(code int, message string, status int) wire.Rule {
 		return wire.Rule{Class: store.Transient} // these are all internal errors; throttling uses 429
 	case status == http.StatusUnauthorized && code == 0:
 		// a response to HEAD has no error code
-		return wire.Rule{Class: store.Auth, Hint: hintOperator + ", the operator's permissions, and this machine's clock"}
+		return wire.Rule{Class: store.Auth, Hint: wire.HintUSSAccess}
 	}
 	return wire.RuleOfStatus(status)
 }
