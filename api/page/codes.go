@@ -16,14 +16,21 @@ const codeFile = "site/codes.zh.tsv"
 const headingPrefix = "problem."
 
 var chineseByCode = sync.OnceValue(func() map[string]string {
-	all := map[string]string{message.CodeJoin: "{1}；{2}", message.CodeCount: "{1}"}
-	text, _ := site.ReadFile(codeFile) // The file is embedded, and a test validates it.
-	for line := range strings.Lines(string(text)) {
-		code, translation, _ := strings.Cut(strings.TrimSpace(line), "\t")
-		all[code] = translation
-	}
+	all := readTable(codeFile)
+	all[message.CodeJoin], all[message.CodeCount] = "{1}；{2}", "{1}"
 	return all
 })
+
+// readTable returns the translations in the second column of a file, by the key in the first.
+func readTable(name string) map[string]string {
+	all := map[string]string{}
+	text, _ := site.ReadFile(name) // The file is embedded, and a test validates it.
+	for line := range strings.Lines(string(text)) {
+		key, translation, _ := strings.Cut(strings.TrimSpace(line), "\t")
+		all[key] = translation
+	}
+	return all
+}
 
 // TranslateMessage returns a text of the API in the given language, as far as it is known. It uses
 // the message in coded that has this text and, if there is none, the patterns for stored text.

@@ -40,6 +40,11 @@ func (w translations) phrase(lang string, p phrase) string {
 // message. The Chinese column refers to them as {1}, {2} and so on.
 const messageFile = "site/messages.zh.tsv"
 
+// hintFile has the Chinese for each clause of the hints that providers append to a store's error.
+const hintFile = "site/hints.zh.tsv"
+
+var chineseHints = sync.OnceValue(func() map[string]string { return readTable(hintFile) })
+
 // maxMessage is the length in bytes above which a message is not translated. It bounds the
 // recursion, because messages quote text that others have chosen.
 const maxMessage = 2048
@@ -90,6 +95,9 @@ var allMessages = sync.OnceValue(func() messages {
 func (m messages) translate(lang, text string) string {
 	if lang != chinese || text == "" || len(text) > maxMessage {
 		return text
+	}
+	if hint, ok := chineseHints()[text]; ok {
+		return hint
 	}
 	for _, p := range m {
 		found := p.english.FindStringSubmatch(text)

@@ -1,14 +1,18 @@
 package page
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
 func TestMessagesAreTranslated(t *testing.T) {
@@ -48,7 +52,7 @@ func TestTranslatedMessagesExist(t *testing.T) {
 		"api", "fsm", "scheduler", "scheduler/*", "internal/job/bucketsetup",
 		"internal/job/leftbehind", "transfer/store/wire", "transfer/history",
 		"change/*", "internal/job", "internal/job/plan", "internal/job/selection", "internal/node/jobservice", "transfer",
-		"transfer/internal/*", "transfer/record",
+		"transfer/internal/*", "transfer/record", "transfer/store", "transfer/store/file",
 	} {
 		files, _ := filepath.Glob("../../" + dir + "/*.go")
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
@@ -60,6 +64,7 @@ func TestTranslatedMessagesExist(t *testing.T) {
 		}
 	}
 	source.WriteString(fsm.DisplayReason("2 objects were not deleted from the source")) // assembled from parts
+	source.WriteString(", and the bucket already existed")
 	text, err := site.ReadFile(messageFile)
 	if err != nil {
 		t.Fatal(err)
@@ -70,6 +75,52 @@ func TestTranslatedMessagesExist(t *testing.T) {
 		// The code derives singulars, and assembles sentences around punctuation.
 		if !strings.HasPrefix(english, "1 ") && !strings.Contains(source.String(), strings.Trim(longest, " ,;:(")) {
 			t.Errorf("no message contains %q; update %s", longest, messageFile)
+		}
+	}
+}
+
+func TestStoreErrorsAreTranslated(t *testing.T) {
+	denied := (&store.Permissions{List: "s3:ListBucket"}).Deny(&store.Error{Op: "list", Hint: wire.HintRights, Code: "AccessDenied"})
+	secret := &store.Error{Err: errors.New("wrong signature."), Code: "SignatureDoesNotMatch", RequestID: "7", Hint: wire.HintSecret}
+	for english, want := range map[string]string{
+		"source s3://b/ at http://h:1: " + denied.Plain(): "源端 s3://b/ at http://h:1：(AccessDenied)；凭证没有执行此操作的权限：list 需要 s3:ListBucket",
+		"destination s3://b/: " + secret.Plain():          "目标端 s3://b/：签名错误（SignatureDoesNotMatch）[请求 7]；" + TranslateMessage(chinese, wire.HintSecret),
+	} {
+		if got := TranslateMessage(chinese, english); got != want {
+			t.Errorf("TranslateMessage(%q) = %q, want %q", english, got, want)
+		}
+	}
+}
+
+// The test covers the hints that are written as one literal, in the form in which users see them.
+func TestEveryHintIsTranslated(t *testing.T) {
+	continued := regexp.MustCompile(`" \+\s+"`)
+	literal := regexp.MustCompile(`(?:[hH]int\w* *[:=] (?:store\.\w+, )?|Rule[({]store\.\w+, )"(\w[^"\\]+)"[,)}\n]`)
+	hints := []string{wire.HintUSSAccess}
+	for _, dir := range []string{"transfer", "transfer/request", "transfer/store/*"} {
+		files, _ := filepath.Glob("../../" + dir + "/*.go")
+		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "test") }) {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, match := range literal.FindAllSubmatch(continued.ReplaceAll(text, nil), -1) {
+				hints = append(hints, string(match[1]))
+			}
+		}
+	}
+	used := map[string]bool{}
+	for _, hint := range hints {
+		for clause := range strings.SplitSeq((&store.Error{Hint: hint}).Plain(), "; ") {
+			used[clause] = true
+			if TranslateMessage(chinese, clause) == clause {
+				t.Errorf("the hint %q has no translation; add it to %s", clause, hintFile)
+			}
+		}
+	}
+	for clause := range chineseHints() {
+		if !used[clause] {
+			t.Errorf("no hint contains %q; remove it from %s", clause, hintFile)
 		}
 	}
 }
