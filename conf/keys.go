@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -177,16 +178,19 @@ func intRange[T int | int64](lowest, highest int64) func(value) (T, *problem) {
 }
 
 // keyAt returns the key with the given dotted path, or the zero key if there is none.
-func keyAt(path string) key {
-	all := keyTable()
-	if i := slices.IndexFunc(all, func(k key) bool { return k.path == path }); i >= 0 {
-		return all[i]
+func keyAt(path string) key { return keysByPath()[path] }
+
+// keysByPath returns an index of keyTable. Every command looks up many keys to register its flags.
+var keysByPath = sync.OnceValue(func() map[string]key {
+	byPath := map[string]key{}
+	for _, k := range keyTable() {
+		byPath[k.path] = k
 	}
-	return key{}
-}
+	return byPath
+})
 
 // Words returns the allowed values of an enumerated key, or nil for any other key.
-func Words(path string) []string { return keyAt(path).words }
+func Words(path string) []string { return slices.Clone(keyAt(path).words) }
 
 // IsSecret reports whether the key with the given dotted path holds a secret.
 func IsSecret(path string) bool { return keyAt(path).secret }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -30,7 +31,9 @@ const (
 
 // bucketName accepts the bucket names of every provider. Each provider has stricter rules, which
 // apply when a bucket is created.
-var bucketName = regexp.MustCompile(`^[A-Za-z0-9$][A-Za-z0-9._$-]{0,254}$`)
+var bucketName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z0-9$][A-Za-z0-9._$-]{0,254}$`) // too slow to compile at every start
+})
 
 func bucketKeys() []key {
 	return []key{
@@ -95,7 +98,9 @@ func (v value) words(allowed string) (words []string, bad *problem) {
 
 // bucketPattern excludes the characters that no bucket name has, so that a pattern which could
 // never match is an error instead of an exclusion without effect.
-var bucketPattern = regexp.MustCompile(`^[A-Za-z0-9._$*?^\[\]-]{1,255}$`)
+var bucketPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z0-9._$*?^\[\]-]{1,255}$`) // too slow to compile at every start
+})
 
 func (v value) bucketPatterns() ([]string, *problem) {
 	const allowed = `bucket names or patterns with *, ? and [a-z], such as [photos, "logs-*"]`
@@ -107,7 +112,7 @@ func (v value) bucketPatterns() ([]string, *problem) {
 		return nil, &problem{fmt.Sprintf("has %d patterns", len(patterns)), fmt.Sprintf("at most %d", maxBucketPatterns)}
 	}
 	for _, pattern := range patterns {
-		if _, err := path.Match(pattern, ""); err != nil || !bucketPattern.MatchString(pattern) {
+		if _, err := path.Match(pattern, ""); err != nil || !bucketPattern().MatchString(pattern) {
 			return nil, &problem{fmt.Sprintf("%.100q is not a valid bucket pattern", pattern), allowed}
 		}
 	}
@@ -132,7 +137,7 @@ func (v value) renames() (entries []string, bad *problem) {
 	for _, entry := range entries {
 		from, to, _ := strings.Cut(entry, "=")
 		switch {
-		case !bucketName.MatchString(from) || !bucketName.MatchString(to):
+		case !bucketName().MatchString(from) || !bucketName().MatchString(to):
 			return nil, &problem{fmt.Sprintf("%.100q is not a pair of bucket names", entry), allowed}
 		case renamed[from]:
 			return nil, &problem{"renames " + from + " twice", ""}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -139,9 +140,11 @@ func isAddress(v string) bool {
 	return err == nil && len(v) <= MaxAddress
 }
 
-var hostName = regexp.MustCompile(`^[a-zA-Z0-9]([a-zA-Z0-9.:_-]{0,251}[a-zA-Z0-9])?$`)
+var hostName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-zA-Z0-9]([a-zA-Z0-9.:_-]{0,251}[a-zA-Z0-9])?$`) // too slow to compile at every start
+})
 
-func isHost(v string) bool { return hostName.MatchString(v) || v == "::1" }
+func isHost(v string) bool { return hostName().MatchString(v) || v == "::1" }
 
 func isPEM(v string) bool {
 	if len(v) > maxPEM {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -233,10 +234,12 @@ func endpointSettings(name string) []definition {
 
 // endpointName matches an endpoint in the form used by store.Location. HTTP URLs also match, so
 // isEndpoint rejects them separately.
-var endpointName = regexp.MustCompile(`^[a-z][a-z0-9]*://[^\s/?#@]{1,255}$`)
+var endpointName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z][a-z0-9]*://[^\s/?#@]{1,255}$`) // too slow to compile at every start
+})
 
 func isEndpoint(v string) bool {
-	return endpointName.MatchString(v) && !regexp.MustCompile(`^https?:`).MatchString(v)
+	return endpointName().MatchString(v) && !regexp.MustCompile(`^https?:`).MatchString(v)
 }
 
 // CheckEndpoints rejects a limit for an endpoint that would have no URL after the change. Such a

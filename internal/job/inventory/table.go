@@ -6,6 +6,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
@@ -43,8 +44,10 @@ type table struct {
 const certainRows = 16
 
 var (
-	bucketName = regexp.MustCompile(`^[A-Za-z0-9][\w.-]{1,254}$`)
-	cosAppID   = regexp.MustCompile(`^1\d{9}$`)
+	bucketName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[A-Za-z0-9][\w.-]{1,254}$`) // too slow to compile at every start
+	})
+	cosAppID = regexp.MustCompile(`^1\d{9}$`)
 	// versionID matches the third cell of a quoted row if it is not a size, time, ETag or class.
 	versionID = regexp.MustCompile(`^[\w.+/=-]{32,}$`)
 	etag      = regexp.MustCompile(`^[0-9a-fA-F]{32}(-\d+)?$`)
@@ -139,7 +142,7 @@ func (t *table) survey(rows *listformat.Rows, line string) error {
 	switch {
 	case err != nil:
 		return err
-	case r.bucket == "" || r.bucket != t.bucket && !bucketName.MatchString(r.bucket):
+	case r.bucket == "" || r.bucket != t.bucket && !bucketName().MatchString(r.bucket):
 		return invalid("%.70q is not the name of a bucket", r.bucket)
 	case t.header != "" && len(cells) > t.width:
 		return invalid("the row has more cells than the header; put a key that contains a comma in double quotes")
@@ -169,7 +172,7 @@ func (t *table) chooseLayout(line string, cells []string) error {
 	}
 	t.quoted = line[0] == '"' && strings.Contains(line, `","`) && line[len(line)-1] == '"'
 	names := []string{"Bucket", "Key"}
-	if t.quoted && len(cells) > 2 && cosAppID.MatchString(cells[0]) && bucketName.MatchString(cells[1]) && cells[0] != t.scope.Bucket {
+	if t.quoted && len(cells) > 2 && cosAppID.MatchString(cells[0]) && bucketName().MatchString(cells[1]) && cells[0] != t.scope.Bucket {
 		names = []string{"Appid", "Bucket", "Key"}
 	}
 	t.columns = layoutOf(append(names, t.versionColumns(cells[len(names):])...)...)
