@@ -20,6 +20,7 @@ type sideNeeds struct {
 	deleted   bool   // the location may name a deleted object, whose history the job reads
 	moved     bool   // the location names one object, which the job may have moved already
 	mayCreate bool   // buckets.create is off, and would create the bucket
+	features  bool   // the job reports the features of the bucket that it leaves behind
 }
 
 // For returns a copy of s that can be opened with only the permissions that the given job needs.

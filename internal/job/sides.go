@@ -352,7 +352,7 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 			return err
 		}
 	}
-	err := o.retry(ctx, func() error {
+	err := o.retryCheck(ctx, needs, func() error {
 		before := time.Now()
 		clock, err := o.Store.Check(ctx)
 		if err != nil {

@@ -173,7 +173,7 @@ func (b *Bucket) BucketFeatures(ctx context.Context) (found store.Features, vers
 		}
 		return b.features, b.hidden
 	}
-	b.prefetch(ctx, fsm.SettingVersioning, fsm.SettingObjectLock, fsm.SettingWebsite)
+	b.prefetch(ctx, featureSettings...)
 	versioning, err := b.Peek(ctx, fsm.SettingVersioning)
 	lock, _ := b.Peek(ctx, fsm.SettingObjectLock)
 	website, _ := b.Peek(ctx, fsm.SettingWebsite)
