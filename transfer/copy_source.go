@@ -76,18 +76,8 @@ func (s sourceReader) pinned() bool { return s.job.Source.Abilities().Pinned && 
 // open opens a range of the version being copied. It returns an error of class Changed if the
 // source has another version, and one that wraps errVanished if the object no longer exists.
 func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadCloser, store.Object, error) {
-	opts := store.OpenOptions{Offset: off, Length: length}
-	if s.pinned() {
-		opts.IfMatch, opts.Size = s.src.ETag, s.src.Size
-	}
-	whole := off == 0 && length == s.src.Size
-	if whole {
-		opts.Length = -1
-	}
-	if whole && (s.job.Move != nil || s.job.Metadata && s.job.Destination.Abilities().Metadata) {
-		opts.Describe = &s.src
-	}
-	r, now, err := s.requests.Source().Open(ctx, s.src.Name(), opts)
+	whole := s.isWhole(off, length)
+	r, now, err := s.openUnchecked(ctx, off, length)
 	switch store.ClassOf(err) {
 	case "":
 	case store.NotFound:
@@ -105,6 +95,36 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	}
 	s.features.add(&now)
 	return r, now, nil
+}
+
+// isWhole reports whether a range is all of the version being copied.
+func (s sourceReader) isWhole(off, length int64) bool { return off == 0 && length == s.src.Size }
+
+// openUnchecked returns the source's response to a read of a range.
+func (s sourceReader) openUnchecked(ctx context.Context, off, length int64) (io.ReadCloser, store.Object, error) {
+	if s.isWhole(off, length) {
+		pending := s.earlyRead.take(&s.src, s.engine.Now)
+		if pending != nil {
+			return s.requests.Source().FinishOpen(ctx, pending)
+		}
+	}
+	return s.requests.Source().Open(ctx, s.src.Name(), s.openOptions(off, length))
+}
+
+// openOptions returns the options for reading a range of the version being copied.
+func (s sourceReader) openOptions(off, length int64) store.OpenOptions {
+	opts := store.OpenOptions{Offset: off, Length: length}
+	if s.pinned() {
+		opts.IfMatch, opts.Size = s.src.ETag, s.src.Size
+	}
+	if !s.isWhole(off, length) {
+		return opts
+	}
+	opts.Length = -1
+	if s.job.Move != nil || s.job.Metadata && s.job.Destination.Abilities().Metadata {
+		opts.Describe = &s.src
+	}
+	return opts
 }
 
 // seemsDecoded reports whether the source returns the version being copied with a different size

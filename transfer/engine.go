@@ -326,6 +326,7 @@ type taskEnv struct {
 	requests  request.Client  // all requests to the job's stores go through this client
 	ledger    LedgerCursor    // nil if the job has no ledger
 	notes     *journal.Writer // nil outside a task
+	earlyRead *earlyRead      // nil unless the task has opened an object before listing it
 }
 
 // newEnv returns the environment of a task. requests must be a client for the job's stores.
@@ -457,6 +458,8 @@ func (e *taskEnv) stopping() bool {
 
 // copyRange lists the task's key range at the source and the destination, and processes each key.
 func (t *taskRun) copyRange(ctx context.Context) error {
+	t.earlyRead = t.startEarlyRead(ctx)
+	defer t.earlyRead.discard()
 	j := t.newJoiner(store.ListOptions{
 		From: t.task.From, To: t.task.To, First: listing.ShortPage, Whole: true, Since: t.job.sourceSince(),
 	})

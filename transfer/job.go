@@ -157,6 +157,7 @@ type Job struct {
 	blame        blame.Tracker
 	deleteChecks deleteChecks
 	parked       parkedListing
+	earlyObject  atomic.Pointer[store.Object] // see suggestEarlyRead
 	dirXattrs    xattr.DirLosses
 	// partMD5s hashes the parts that were sent from memory without a checksum.
 	partMD5s checksum.MD5Batcher

@@ -152,8 +152,17 @@ func (m *multipart) takeOver(ctx context.Context, prev *Upload) (resumed, found 
 // upload from those of other clients.
 func (m *multipart) create(ctx context.Context) error {
 	u := Upload{Key: m.key, Version: m.uploadVersion(), PartSize: m.plan.part}
-	u.Planned = m.destinationTime(ctx)
+	timed := make(chan error, 1) // The time and the list may be read in either order.
+	go func() {
+		timed <- store.CatchPanic(func() error {
+			u.Planned = m.destinationTime(ctx)
+			return nil
+		})
+	}()
 	open, err := m.requests.Destination().ListUploads(ctx, m.key)
+	if panicked := <-timed; panicked != nil {
+		return panicked
+	}
 	if cannotList(err) {
 		// Other clients' uploads are unknown, so no upload may ever count as an orphan of this plan.
 		u.Planned, m.unlisted, err = u.Planned.AddDate(100, 0, 0), true, nil

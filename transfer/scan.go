@@ -31,6 +31,11 @@ const (
 	// advanceScanText is the size of the records, in bytes, at which a scan advances. It leaves room
 	// for one more stretch, so that the buffers of a node's many scans do not outgrow MaxText.
 	advanceScanText = record.MaxText * 3 / 4
+	// unsplitStretches is the number of stretches for which the first scan may defer a split.
+	unsplitStretches = 10
+	// slowListing is the duration of a scan's first page from which saving a round trip is worth an
+	// additional advance.
+	slowListing = 50 * time.Millisecond
 )
 
 // work reports whether a key needs a task.
@@ -63,6 +68,8 @@ func (t *taskRun) scan(ctx context.Context) error {
 	}
 	search, cancel := context.WithCancel(ctx)
 	split := t.newRangeSplitter(j)
+	hasKeys := split.ready
+	split.ready = func() bool { return hasKeys() && !s.defersSplit() }
 	defer split.close()
 	defer cancel()
 	for {
@@ -73,6 +80,9 @@ func (t *taskRun) scan(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if s.endsSoon {
+			s.suggestEarlyRead(stretch)
+		}
 		if err := s.take(ctx, stretch); err != nil {
 			return err
 		}
@@ -82,7 +92,9 @@ func (t *taskRun) scan(ctx context.Context) error {
 			}
 			return s.finish(ctx)
 		}
-		split.reportLeft(j)
+		if !s.endsSoon {
+			split.reportLeft(j)
+		}
 		stop := t.stopping()
 		yield, err := s.flush(ctx, stop)
 		if yield && t.job.hasUnseekableListing() {
@@ -114,6 +126,10 @@ type scanRun struct {
 	// seen is the last key processed if seenIsKey is set, and otherwise the bound just after it.
 	seen      string
 	seenIsKey bool
+	// endsSoon is set if the current stretch ended with the source's only page.
+	endsSoon  bool
+	stretches int  // the number of stretches taken so far
+	wasDense  bool // the latest stretch was dense
 
 	unreported Counts // the counts of the settled keys that are not yet in the live counts
 }
@@ -136,11 +152,19 @@ type cutLine struct {
 	end int // the offset of the line's end; the line starts where the previous one ends
 }
 
-// read collects the next stretch, which is a batch of up to stretchKeys consecutive keys.
+// read collects the next stretch, which is a batch of up to stretchKeys consecutive keys. If a
+// distant source has only one page, the stretch ends with it, so that the copies start while the end of
+// the listing is confirmed.
 func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEntry, more bool, err error) {
 	stretch = s.entries[:0]
 	defer func() { s.entries = stretch }()
+	startsPass, began := s.first && j.Passed == "", s.engine.Now()
+	s.endsSoon = false
 	for len(stretch) < stretchKeys {
+		if startsPass && j.Src.ConfirmsEnd() && s.engine.Now().Sub(began) >= slowListing {
+			s.endsSoon = true
+			break
+		}
 		p, ok, err := j.Next(ctx)
 		if err != nil || !ok {
 			return stretch, false, err
@@ -178,7 +202,8 @@ func (s *scanRun) take(ctx context.Context, stretch []scanEntry) error {
 	if err := s.statExtras(ctx, stretch); err != nil {
 		return err
 	}
-	if err := s.cut(ctx, stretch, s.dense(stretch)); err != nil {
+	s.stretches, s.wasDense = s.stretches+1, s.dense(stretch)
+	if err := s.cut(ctx, stretch, s.wasDense); err != nil {
 		return err
 	}
 	if s.open != nil && s.early() {
@@ -190,6 +215,18 @@ func (s *scanRun) take(ctx context.Context, stretch []scanEntry) error {
 // early reports whether the pass has only just begun, in which case each cut is closed after one
 // page of keys.
 func (s *scanRun) early() bool { return s.first && s.closed < s.engine.Tuning.FirstCuts+pageCuts }
+
+// defersSplit reports whether a search for split points would probably waste its requests. While most
+// keys need work, copying is the bottleneck, and a small source ends before it needs a second scan.
+func (s *scanRun) defersSplit() bool {
+	switch {
+	case s.endsSoon:
+		return true
+	case !s.first, s.engine.Tuning.SplitWorth == 0:
+		return false
+	}
+	return s.wasDense && s.stretches < unsplitStretches
+}
 
 // dense reports whether at least half of the given keys need work.
 func (s *scanRun) dense(stretch []scanEntry) bool {

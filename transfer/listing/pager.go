@@ -188,6 +188,22 @@ func (p *Pager) Peek(ctx context.Context) (*store.Object, error) {
 	return &p.Page[0], nil
 }
 
+// endConfirmer is a store.Lister that sends one more request after the server's last page.
+type endConfirmer interface {
+	// ConfirmsEnd reports whether only that request remains.
+	ConfirmsEnd() bool
+}
+
+// ConfirmsEnd reports whether all keys have been consumed according to the server, but the next Peek
+// would still wait for a request that confirms it.
+func (p *Pager) ConfirmsEnd() bool {
+	if len(p.Page) > 0 {
+		return false
+	}
+	l, ok := p.lister.(endConfirmer)
+	return ok && l.ConfirmsEnd()
+}
+
 // Take consumes the object that Peek returned.
 func (p *Pager) Take() {
 	p.taken = p.Page[0].Key

@@ -128,6 +128,7 @@ type lister struct {
 	anyOrder bool
 	seen     cycleDetector
 	ended    bool
+	lastPage bool // the server has marked the most recent page as the last one
 	closed   bool
 	broken   error // set permanently once the listing has proved untrustworthy
 
@@ -165,7 +166,7 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 			l.broken = l.g.invalidError(err)
 			return nil, l.broken
 		}
-		if !l.ended && l.opts.Page == 0 { // a caller that sets Page usually needs only the first page
+		if l.prefetches() {
 			l.start(ctx)
 		}
 		if len(page.Entries) == 0 {
@@ -179,6 +180,15 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 	l.stop()
 	l.broken = &store.Error{Op: "list", Class: store.Permanent, Err: fmt.Errorf("the listing returned %d empty pages in a row", MaxEmptyPages)}
 	return nil, l.broken
+}
+
+// prefetches reports whether the caller is likely to ask for the next page. One that sets Page usually
+// needs only the first, and one that has the last possible key of its range may stop there.
+func (l *lister) prefetches() bool {
+	if l.ended || l.opts.Page > 0 {
+		return false
+	}
+	return l.opts.To == "" || store.Next(l.last) < l.opts.To
 }
 
 // takePage returns at most one page of objects and saves the remainder. If objects is nil, it takes
@@ -346,7 +356,8 @@ func (l *lister) noneInRange(page *Page, from int) error {
 
 // advance determines whether there is another page and records its token.
 func (l *lister) advance(page *Page) error {
-	if page.Truncated != "true" {
+	l.lastPage = page.Truncated != "true"
+	if l.lastPage {
 		l.end(page)
 		return nil
 	}
@@ -381,6 +392,9 @@ func (l *lister) end(page *Page) {
 	}
 	l.token, l.after = "", l.g.Prefix+l.last
 }
+
+// ConfirmsEnd reports whether the next call of Next only waits for the request that end adds.
+func (l *lister) ConfirmsEnd() bool { return l.lastPage && !l.ended && len(l.rest) == 0 }
 
 // keyOf returns the key of an entry, relative to the prefix.
 func (l *lister) keyOf(e *Entry, decode bool) (string, error) {
