@@ -153,8 +153,8 @@ func (g *Guard) addWriter(job *Job, d *Destination, w *Writer, level int) {
 	all, _ := spanOf(&job.Ends.Destination, d, w.Job, nil)
 	same := job.Ends.duplicates(&w.Source, &d.At)
 	switch {
-	case w.Disowned:
-	case level >= 5 && w.namesAllMoved():
+	case w.Disowned: // An operator has given up its objects.
+	case level >= 5 && w.namesAllMoved(): // addMoves protects exactly the moved objects.
 	case level >= 5 && !same:
 		parts, whole := w.handedOver(job, &d.At)
 		if rest, ok := spanOf(&job.Ends.Destination, d, w.Job, parts); ok && !whole {

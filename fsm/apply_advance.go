@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -50,40 +49,6 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	}
 	s.putJob(job)
 	return nil
-}
-
-// checkBounds validates the range of an AdvanceTask against the task's range. repeat is true if the
-// command was already applied, in which case it must not be counted again.
-func checkBounds(t *Task, c *AdvanceTask) (repeat bool, err error) {
-	if t.byLine() {
-		return checkLines(t, c)
-	}
-	if !bytes.Equal(c.From, t.From) {
-		if !c.Done && bytes.Equal(c.To, t.From) && bytes.Compare(c.From, c.To) < 0 {
-			return true, nil
-		}
-		return false, ErrStaleFrom
-	}
-	if c.Done && !bytes.Equal(c.To, t.To) {
-		return false, ErrBadRange
-	}
-	if !c.Done && (bytes.Compare(c.To, c.From) <= 0 || len(t.To) > 0 && bytes.Compare(c.To, t.To) > 0 || len(c.To) > maxKey) {
-		return false, ErrBadRange
-	}
-	return false, nil
-}
-
-func checkLines(t *Task, c *AdvanceTask) (repeat bool, err error) {
-	if c.FromLine != t.Line {
-		if !c.Done && c.ToLine == t.Line && c.FromLine < c.ToLine {
-			return true, nil
-		}
-		return false, ErrStaleFrom
-	}
-	if c.Done && c.ToLine != t.EndLine || !c.Done && (c.ToLine <= c.FromLine || c.ToLine > t.EndLine) {
-		return false, ErrBadRange
-	}
-	return false, nil
 }
 
 // checkAdvance rejects counts, error classes and segments that would corrupt the job's totals.

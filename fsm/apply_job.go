@@ -170,31 +170,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	if s.level >= 1 && job.Ended == 0 {
 		job.Ended = c.At
 	}
-	job.State, job.Reason, job.Class = Succeeded, "", ""
-	// Below level 1, objects that changed every time they were read are counted separately and do
-	// not fail the pass.
-	changed := s.level >= 1 && job.missedChanges() > 0
-	if job.Counts.Failed > 0 || job.TasksLost > 0 || changed {
-		job.State, job.RetryAt = Failed, max(c.RetryAt, 0)
-		if job.Awaited() > 0 && job.Awaiting == 0 {
-			job.Awaiting = c.At
-		}
-		job.Reason = failedReason(job)
-		if changed {
-			job.Reason += fmt.Sprintf("; %d objects changed while they were read, and need another pass", job.Counts.Changed)
-		}
-	}
-	if job.State != Failed && job.lacksKeys() {
-		job.State, job.Reason = Failed, fmt.Sprintf("the source lacks %d of the objects that the list names", job.Counts.Vanished)
-	}
-	if s.level >= 1 && job.FoundNothing() {
-		job.State, job.Reason = Failed, job.NothingReason()
-	}
-	if job.SourceEmptied() {
-		job.State, job.Reason = Failed, fmt.Sprintf("the source lists nothing any more, where it listed %d objects before; nothing was changed at the destination", job.PrevListed)
-	}
-	job.endDeletes(s.level)
-	job.endMoves()
+	job.decideOutcome(c, s.level)
 	job.NextAt, job.Settled = max(c.NextAt, 0), job.Settled || c.Settled
 	if s.beginClosing(old, job) {
 		return nil

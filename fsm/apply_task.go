@@ -8,7 +8,7 @@ import (
 func (s *State) assignTasks(c AssignTasks) error {
 	for _, g := range c.Grants {
 		t := s.tasks[g.Task]
-		if t == nil || t.Leased() || g.Node == "" || len(g.Node) > maxName || s.jobs[t.Job].State != Running || s.MustWait(t) {
+		if !s.mayAssign(t, g.Node) {
 			// The leader can tell from the epochs which grants took effect.
 			continue
 		}

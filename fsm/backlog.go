@@ -174,12 +174,13 @@ func (s *State) backlog(job *Job, ends bool) []BacklogEntry {
 		list = append(list, BacklogEntry{Segment: seg.Name, Manifest: seg.Manifest, EndLine: seg.Lines, Failed: true})
 	}
 	for i := range job.LostRanges {
-		if t := &job.LostRanges[i].Task; !t.Delete && !t.Move && t.Kind != FinishTask {
+		if t := &job.LostRanges[i].Task; t.mayCopy() {
 			list = append(list, backlogOf(t))
 		}
 	}
 	for t := range s.TasksOf(job.ID) {
-		if t.Kind != PartsTask && t.Kind != FinishTask && !t.Delete && !t.Move && (ends && t.Grants > 0 || t.Retry) {
+		interrupted := ends && t.Grants > 0
+		if t.Kind != PartsTask && t.mayCopy() && (interrupted || t.Retry) {
 			list = append(list, backlogOf(t))
 		}
 	}
@@ -190,24 +191,16 @@ func (s *State) backlog(job *Job, ends bool) []BacklogEntry {
 	for i := range list {
 		list[i].Since, list[i].Window, list[i].Ended = job.PassClock, job.PrevStart, job.PrevEnd
 	}
-	// A pass that was incomplete may not have reached every key in its backlog.
-	through := job.TasksLost == 0 && job.passCompleted()
-	covered := coverageOf(job.Spec)
-	for _, u := range job.Carried {
-		visited := s.level >= 2 && u.Kept != keptNext && covered.settles(u)
-		switch {
-		case u.Verified != nil && job.Counts.Kept+job.Counts.Conflicts > 0:
-			u.Kept = keptNow // The pass may have had to leave a corrupt object in place.
-		case through && u.Kept == 0 && s.level >= 2 && covered.shifting:
-			// Keep the entry, because its keys may have been removed from the remote key list or
-			// fallen outside an age limit, in which case this pass did not check them.
-			u.Kept, u.Selection = keptIdle, covered.selection()
-		case through && (u.Kept == 0 || visited):
+	pass := backlogPass{
+		level:       s.level,
+		coverage:    coverageOf(job.Spec),
+		complete:    job.TasksLost == 0 && job.passCompleted(),
+		keptObjects: job.Counts.Kept+job.Counts.Conflicts > 0,
+	}
+	for _, carried := range job.Carried {
+		u, remains := pass.handOn(carried)
+		if !remains {
 			continue
-		case through && u.Kept == keptNow:
-			u.Kept = keptIdle
-		case u.Kept == keptNext:
-			u.Kept = keptNow
 		}
 		if i := slices.IndexFunc(list, u.within); i < 0 {
 			list = append(list, u)
@@ -216,6 +209,37 @@ func (s *State) backlog(job *Job, ends bool) []BacklogEntry {
 		}
 	}
 	return compactBacklog(list)
+}
+
+// mayCopy reports whether t belongs to the part of a pass that compares and copies objects.
+func (t *Task) mayCopy() bool { return !t.Delete && !t.Move && t.Kind != FinishTask }
+
+// backlogPass holds the facts about a pass that decide which entries of its backlog remain.
+type backlogPass struct {
+	level       int
+	coverage    coverage
+	complete    bool // the pass has reached every key that it selects
+	keptObjects bool // it has left objects in place that differ from their sources
+}
+
+// handOn returns an entry of the pass's backlog as the next pass gets it, if it remains.
+func (p backlogPass) handOn(u BacklogEntry) (next BacklogEntry, remains bool) {
+	switch {
+	case u.Verified != nil && p.keptObjects:
+		u.Kept = keptNow // The pass may have had to leave a corrupt object in place.
+	case u.Kept == keptNext:
+		u.Kept = keptNow
+	case !p.complete: // The pass may not have reached the entry's keys.
+	case u.Kept == 0 && p.level >= 2 && p.coverage.shifting:
+		// Keep the entry, because its keys may have been removed from the remote key list or
+		// fallen outside an age limit, in which case this pass did not check them.
+		u.Kept, u.Selection = keptIdle, p.coverage.selection()
+	case u.Kept == 0, p.level >= 2 && p.coverage.settles(u):
+		return BacklogEntry{}, false
+	case u.Kept == keptNow:
+		u.Kept = keptIdle
+	}
+	return u, true
 }
 
 // keepFor marks u as kept, because it takes the place of another entry that was kept.
@@ -237,8 +261,15 @@ func backlogOf(t *Task) BacklogEntry {
 // within reports whether v makes u redundant, because v covers the keys of u and none of v's times
 // is later than u's.
 func (u BacklogEntry) within(v BacklogEntry) bool {
-	return v.Since <= u.Since && v.Window <= u.Window && v.Ended <= u.Ended && u.Failed == v.Failed && u.Line == v.Line && u.EndLine == v.EndLine &&
-		bytes.Equal(u.Segment, v.Segment) && bytes.Equal(u.From, v.From) && bytes.Equal(u.To, v.To) && reflect.DeepEqual(u.Verified, v.Verified)
+	switch {
+	case v.Since > u.Since, v.Window > u.Window, v.Ended > u.Ended: // v distrusts fewer copies.
+		return false
+	case !bytes.Equal(u.Segment, v.Segment), u.Line != v.Line, u.EndLine != v.EndLine: // other lines
+		return false
+	case !bytes.Equal(u.From, v.From), !bytes.Equal(u.To, v.To): // another key range
+		return false
+	}
+	return u.Failed == v.Failed && reflect.DeepEqual(u.Verified, v.Verified)
 }
 
 // compactBacklog returns list unchanged if it is within the limits. Otherwise it returns a single

@@ -16,12 +16,14 @@ func (s *Spec) Selection() string {
 	// The result is stored, so the order of the values must not change, and the values of each
 	// later level are present only if the spec uses one of them.
 	values := []any{f.Include, f.Exclude, f.MinSize, f.KeysFrom, f.KeysHidden, s.List}
+	hasAgeLimit := f.MinAge != Age{} || f.MaxAge != Age{}
+	choosesKeys := len(f.Include)+len(f.Exclude)+len(f.ExcludePaths)+len(s.List) > 0 || f.KeysFrom != ""
 	switch {
 	case f.Patterns != "" || len(f.RcloneRules)+len(f.ExcludeIfPresent)+len(f.Packed) > 0:
 		values = append(values, f.Rules, f.MaxSize, f.MinAge, f.MaxAge, f.Patterns, f.RcloneRules, f.IgnoreCase, f.ExcludeIfPresent, f.Packed)
-	case len(f.Rules) > 0 || f.MaxSize != nil || f.MinAge != Age{} || f.MaxAge != Age{}:
+	case len(f.Rules) > 0 || f.MaxSize != nil || hasAgeLimit:
 		values = append(values, f.Rules, f.MaxSize, f.MinAge, f.MaxAge)
-	case len(f.Include)+len(f.Exclude)+len(f.ExcludePaths)+len(s.List) == 0 && f.MinSize == 0 && f.KeysFrom == "" && !f.NoDirMarkers:
+	case !choosesKeys && f.MinSize == 0 && !f.NoDirMarkers:
 		return ""
 	}
 	if f.NoDirMarkers {
@@ -73,10 +75,17 @@ func coverageOf(description []byte) coverage {
 	_, query, _ := strings.Cut(s.Source.URL, "?")
 	return coverage{
 		keys: s.Selection(), exemptions: s.exemptions(), anyAge: s.Filter.Since == 0,
-		follows: slices.Contains(strings.Split(query, "&"), "links=follow"),
-		shifting: s.Filter.KeysFrom != "" && len(s.List) == 0 || s.Filter.MinAge.Nanos != 0 || s.Filter.MaxAge.Nanos != 0 ||
-			len(s.Filter.ExcludeIfPresent) > 0,
+		follows:  slices.Contains(strings.Split(query, "&"), "links=follow"),
+		shifting: s.selectionShifts(),
 	}
+}
+
+// selectionShifts returns coverage.shifting for the spec.
+func (s *Spec) selectionShifts() bool {
+	f := &s.Filter
+	listAtURL := f.KeysFrom != "" && len(s.List) == 0
+	relativeAge := f.MinAge.Nanos != 0 || f.MaxAge.Nanos != 0
+	return listAtURL || relativeAge || len(f.ExcludeIfPresent) > 0
 }
 
 // followsSuffix ends the selection of a pass that follows links. It is stored, so it must not change.
@@ -100,8 +109,15 @@ func (c coverage) selection() string {
 func (c coverage) settles(u BacklogEntry) bool {
 	selection, followed := strings.CutSuffix(u.Selection, followsSuffix)
 	keys, exemptions, _ := strings.Cut(selection, "+")
-	return c.anyAge && !c.shifting && (c.follows || !followed) &&
-		(c.keys == "" || c.keys == keys) && (c.exemptions == "" || c.exemptions == exemptions)
+	switch {
+	case !c.anyAge, c.shifting: // The spec alone does not show which keys the pass has visited.
+		return false
+	case followed && !c.follows: // The keys may be behind links.
+		return false
+	case c.keys != "" && c.keys != keys: // Another filter may exclude them.
+		return false
+	}
+	return c.exemptions == "" || c.exemptions == exemptions
 }
 
 // sameCoverage reports whether passes with the specs a and b recheck the same backlog entries.

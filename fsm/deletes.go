@@ -69,7 +69,10 @@ func (l DeleteLimits) After(old DeleteLimits) DeleteLimits {
 }
 
 func (l DeleteLimits) check() error {
-	if min(l.Max, l.Allowance, l.Brought, l.MaxHeld, l.Shelved) < 0 || !(l.Percent >= 0 && l.Percent <= 100) || !l.Apply && l.After(DeleteLimits{}) != (DeleteLimits{}) {
+	negative := min(l.Max, l.Allowance, l.Brought, l.MaxHeld, l.Shelved) < 0
+	isPercentage := l.Percent >= 0 && l.Percent <= 100
+	unused := !l.Apply && l.After(DeleteLimits{}) != (DeleteLimits{})
+	if negative || !isPercentage || unused {
 		return invalid("invalid delete limits (max %d, max_share %g%%)", l.Max, l.Percent)
 	}
 	return nil
@@ -124,7 +127,9 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 // nothing to delete can have such failures too, because an empty directory can block a copy.
 func (s *State) retryBlocked(job *Job, at int64) bool {
 	n := job.blocked(s.level)
-	if n == 0 || n != job.Counts.Failed || job.TasksLost > 0 || len(job.Failed) == 0 || job.Retried > job.Deleting {
+	onlyBlocked := n != 0 && n == job.Counts.Failed && job.TasksLost == 0
+	alreadyRetried := job.Retried > job.Deleting
+	if !onlyBlocked || alreadyRetried || len(job.Failed) == 0 {
 		return false
 	}
 	job.Retried = max(at, job.Deleting+1)
@@ -146,10 +151,7 @@ func (j *Job) whyNotDeleted(level int) string {
 	if !j.appliesDeletions() || c.ToDelete == 0 || j.Deleting != 0 {
 		return ""
 	}
-	listed := int64(0)
-	for _, seg := range j.ToDelete {
-		listed += seg.Lines
-	}
+	listed := countLines(j.ToDelete)
 	if why := j.whyNoneMayBeDeleted(level); why != "" {
 		return why
 	}
@@ -171,13 +173,18 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 		return ""
 	case c.Failed-j.blocked(level)+j.missedChanges()+j.TasksLost > 0:
 		return "the pass has failures, so what it found is not certain"
-	case c.Found() == c.Filtered-(c.Conflicts-c.ExtraConflicts)+c.Vanished && !j.Limits.Delete.AllowEmpty:
-		// A conflict is selected, but counts as filtered.
+	case selectedObjects(c) == 0 && !j.Limits.Delete.AllowEmpty:
 		return "the source has no object that the job is about"
 	case j.findsOtherWriter():
 		return "applications may have written them, because other objects are in conflict"
 	}
 	return j.exceededDeleteBound(level)
+}
+
+// selectedObjects returns the number of objects that a pass has found at the source and not excluded.
+func selectedObjects(c Counts) int64 {
+	excluded := c.Filtered - (c.Conflicts - c.ExtraConflicts) // A conflict is selected, but counts as filtered.
+	return c.Found() - excluded - c.Vanished
 }
 
 // findsOtherWriter reports whether a pass has found conflicts at a destination that cutovers protect at
@@ -241,37 +248,51 @@ func (j *Job) HeldUntilNow() DeleteLimits { return j.heldUntilNow(MaxLevel) }
 func (s *State) heldLevel() int { return max(s.level, 2) }
 
 func (j *Job) heldUntilNow(level int) DeleteLimits {
-	c, l := j.Counts, j.Limits.Delete
-	stopped := (j.State == Paused || j.State == Canceled || j.State == Running) && (j.Ended == 0 || j.Retried != 0)
-	pending, before := level >= 2 && l.Brought > 0, l.Brought
-	switch {
-	case j.Deleting != 0:
-		// The pass carried out its deletions, so its copies count toward the baseline.
-	case stopped && (l.Apply || c.ToDelete > 0 || pending):
-		// The pass was interrupted, so its tasks may have copied objects that they never reported.
-		// Assume that they did.
-		l.Brought += max(c.Listed-(c.Found()-c.Copied-c.Skipped)-c.Held, 0)
-	case c.ToDelete > 0 || l.Apply && j.mayHaveMissedDeletions(level):
-		// The pass did not delete the objects that it found, or an abandoned range may contain
-		// objects to delete. Exclude the pass's new copies from the baseline.
-		l.Brought += max(c.Copied+c.Skipped-c.Held, 0)
-	case pending:
-		// The pass did not look for the pending deletions, or its filter hid them. Held is 0 if it
-		// did not look, and then overwritten objects are excluded too.
-		l.Brought += max(c.Copied+min(c.Skipped-c.Held, 0), 0)
-	case level < 2 && c.Extra > 0 && c.Held == 0:
-		// Below level 2, also exclude the copies of a first pass that found destination-only
-		// objects but selected none for deletion.
-		l.Brought += c.Copied
-	}
-	if j.Deleting == 0 && (c.ToDelete > 0 || l.Brought > before || pending) {
-		l.Brought += j.Followed // A follower's copies are no different from those of the pass.
+	l := j.Limits.Delete
+	if j.Deleting == 0 { // Otherwise the pass carried out its deletions, so its copies count toward the baseline.
+		pending := level >= 2 && l.Brought > 0
+		copies := j.copiesOutsideBaseline(level, pending)
+		if j.Counts.ToDelete > 0 || copies > 0 || pending {
+			copies += j.Followed // A follower's copies are no different from those of the pass.
+		}
+		l.Brought += copies
 	}
 	if l.Restored {
 		l.Restored = false
 		l.capHeld(j.knownHeld(l.Brought))
 	}
 	return l
+}
+
+// copiesOutsideBaseline returns the number of objects that a pass adds to DeleteLimits.Brought if it has
+// not begun to delete. pending is set if earlier passes have left deletions pending.
+func (j *Job) copiesOutsideBaseline(level int, pending bool) int64 {
+	c, applies := j.Counts, j.Limits.Delete.Apply
+	mayDelete := applies || c.ToDelete > 0 || pending
+	switch {
+	case mayDelete && j.passInterrupted():
+		// The pass's tasks may have copied objects that they never reported. Assume that they did.
+		return max(c.Listed-(c.Found()-c.Copied-c.Skipped)-c.Held, 0)
+	case c.ToDelete > 0 || applies && j.mayHaveMissedDeletions(level):
+		// The pass did not delete the objects that it found, or an abandoned range may contain
+		// objects to delete. Exclude the pass's new copies from the baseline.
+		return max(c.Copied+c.Skipped-c.Held, 0)
+	case pending:
+		// The pass did not look for the pending deletions, or its filter hid them. Held is 0 if it
+		// did not look, and then overwritten objects are excluded too.
+		return max(c.Copied+min(c.Skipped-c.Held, 0), 0)
+	case level < 2 && c.Extra > 0 && c.Held == 0:
+		// Below level 2, also exclude the copies of a first pass that found destination-only
+		// objects but selected none for deletion.
+		return c.Copied
+	}
+	return 0
+}
+
+// passInterrupted reports whether the pass, or a retry of it, may not have run to its end.
+func (j *Job) passInterrupted() bool {
+	unfinished := j.State == Paused || j.State == Canceled || j.State == Running
+	return unfinished && (j.Ended == 0 || j.Retried != 0)
 }
 
 // mayHaveMissedDeletions reports whether the pass abandoned a range before it had compared the range

@@ -81,13 +81,26 @@ func (s *State) WhyNotApprovable(j *Job) string {
 		return "no deletions are pending"
 	case root.State == Canceled || !root.passCompleted() || !j.passCompleted():
 		return "the pass has not finished"
-	case root.IsParent() && (root.Buckets.Stale || !j.Child.Began), root.Cutover().Ready != j.ProtectSince,
-		root.passOutdated(), j.Guard.ProtectedSince() > j.Started:
+	case deletionsOutdated(j, root):
 		return "the list is out of date; run another pass"
 	}
 	approved := clone(j)
 	approved.Approved = j.DeletionReview()
 	return DisplayReason(approved.whyNotDeleted(s.level))
+}
+
+// deletionsOutdated reports whether another pass of j might keep objects that its last one has selected
+// for deletion. root is j or its parent.
+func deletionsOutdated(j, root *Job) bool {
+	switch {
+	case root.passOutdated(): // The job has been edited.
+		return true
+	case root.Cutover().Ready != j.ProtectSince: // Its cutover has become ready, or has been aborted.
+		return true
+	case j.Guard.ProtectedSince() > j.Started: // Another job's cutover has become ready.
+		return true
+	}
+	return root.IsParent() && (root.Buckets.Stale || !j.Child.Began)
 }
 
 // approveDeletions reopens a finished pass, so that it deletes the objects that it has selected.

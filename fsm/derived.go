@@ -18,7 +18,10 @@ type Derived struct {
 
 // From reports whether d identifies base. Both may be nil.
 func (d *Derived) From(base *Job) bool {
-	return d != nil && base != nil && d.Job == base.ID && bytes.Equal(d.Nonce, base.Nonce)
+	if d == nil || base == nil {
+		return false
+	}
+	return d.Job == base.ID && bytes.Equal(d.Nonce, base.Nonce)
 }
 
 // Current reports whether d identifies base, and base has had no new generation since.
@@ -69,7 +72,8 @@ func (s *State) UnfinishedRepair(base *Job) string {
 // abandonRepair is called when a job is canceled or removed. If it is a repair that has not
 // succeeded, the watching job that it was derived from is known not to be in sync.
 func (s *State) abandonRepair(job *Job) {
-	if job.Derived == nil || job.Type != TypeCopy || job.State == Succeeded || job.State == Canceled {
+	isRepair := job.Derived != nil && job.Type == TypeCopy
+	if !isRepair || job.State == Succeeded || job.State == Canceled {
 		return
 	}
 	if base := s.jobs[job.Derived.Job]; job.Derived.From(base) && base.Following() {

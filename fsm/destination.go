@@ -62,7 +62,8 @@ func (e *Ends) check() error {
 	if e == nil {
 		return nil
 	}
-	if len(e.Moved) > MaxMoves || len(e.Inode) > maxName || slices.ContainsFunc(e.Moved, func(m Move) bool { return max(len(m.From), len(m.To)) > 2*maxKey }) {
+	tooLong := func(m Move) bool { return max(len(m.From), len(m.To)) > 2*maxKey }
+	if len(e.Moved) > MaxMoves || len(e.Inode) > maxName || slices.ContainsFunc(e.Moved, tooLong) {
 		return invalid("a job has too many moved directories, or their paths are too long")
 	}
 	if max(len(e.SourceInode), len(e.RetiredInode)) > maxName {
@@ -86,16 +87,25 @@ func (l *Location) Is(m *Location) bool { return l.compare(m) == 0 }
 
 // Overlaps reports whether one location may contain the other.
 func (l *Location) Overlaps(m *Location) bool {
-	return l.Server == m.Server && (l.Machine == m.Machine || l.Machine == "" || m.Machine == "") &&
-		(bytes.HasPrefix(l.Path, m.Path) || bytes.HasPrefix(m.Path, l.Path))
+	if l.Server != m.Server || onDifferentMachines(l.Machine, m.Machine) {
+		return false
+	}
+	return bytes.HasPrefix(l.Path, m.Path) || bytes.HasPrefix(m.Path, l.Path)
 }
+
+// onDifferentMachines reports whether two values of Location.Machine are certainly different disks. A
+// directory without a machine is on a network file system, which any machine may have mounted.
+func onDifferentMachines(a, b string) bool { return a != b && a != "" && b != "" }
 
 // directory returns the path to which the keys at l are relative.
 func (l *Location) directory() []byte { return l.Path[:bytes.LastIndexByte(l.Path, '/')+1] }
 
 // sameStorage reports whether equal paths in l and m are certainly the same objects.
 func (l *Location) sameStorage(m *Location) bool {
-	return l.Server == m.Server && l.Machine == m.Machine && l.View == m.View && (l.Node == m.Node || l.Volume == m.Volume)
+	if l.Server != m.Server || l.Machine != m.Machine || l.View != m.View {
+		return false
+	}
+	return l.Node == m.Node || l.Volume == m.Volume // Otherwise one machine may be a clone of the other.
 }
 
 // Destination is the record of one location that jobs write to. It is immutable.
@@ -192,7 +202,17 @@ func (w *Writer) informs() bool { return w.Bucket != nil || w.Wrote != 0 || w.Si
 
 // Restricts reports whether w can still restrict a job.
 func (w *Writer) Restricts() bool {
-	return !w.Disowned || w.Protected != 0 || w.Attempted != 0 || w.Brought > 0 || w.Found != nil || w.HoldsMoved()
+	switch {
+	case !w.Disowned: // Other jobs must not delete its objects.
+		return true
+	case w.Protected != 0, w.Attempted != 0: // Applications may be writing here.
+		return true
+	case w.Brought > 0: // The next job with the same ends inherits the baseline.
+		return true
+	case w.Found != nil: // The next copy job must replace the objects that differ.
+		return true
+	}
+	return w.HoldsMoved()
 }
 
 // HoldsMoved reports whether the destination may have the only copies of objects that the job has moved.
@@ -212,7 +232,8 @@ func (s *State) Complete(w Writer) Writer {
 	if w.Moves {
 		s.addMoved(&w, job)
 	}
-	if s.level >= 4 && w.Protected != 0 && job.Started > w.Protected && job.Counts.Copied > 0 {
+	copiedAfterSwitch := w.Protected != 0 && job.Started > w.Protected && job.Counts.Copied > 0
+	if s.level >= 4 && copiedAfterSwitch {
 		w.Filled = slices.Concat(w.Filled, job.records())
 	}
 	w.Bucket, w.Sightings = job.Bucket.shared(), job.Sightings
@@ -222,7 +243,9 @@ func (s *State) Complete(w Writer) Writer {
 
 func (s *State) addMoved(w *Writer, job *Job) {
 	root := cmp.Or(s.jobs[job.Root()], job)
-	w.Moving = job.Limits.Move && job.Pass > 0 && (!job.Rests() && job.Held == nil || root.Watching())
+	hasBegun := job.Limits.Move && job.Pass > 0
+	inPass := !job.Rests() && job.Held == nil
+	w.Moving = hasBegun && (inPass || root.Watching())
 	if s.hasMoved(job) {
 		w.Moved = s.movedRecords(job)
 	}
@@ -261,8 +284,7 @@ func (list destinations) search(at *Location) (i int, found bool) {
 	return slices.BinarySearchFunc(list, at, func(d *Destination, at *Location) int { return d.At.compare(at) })
 }
 
-// overlapping yields the records at, above and below a location. A directory without a machine is on
-// a network file system, which any machine may have mounted at that path.
+// overlapping yields the records at, above and below a location.
 func (list destinations) overlapping(at *Location) iter.Seq[*Destination] {
 	return func(yield func(*Destination) bool) {
 		for n := 1; n <= len(at.Path); n++ {
@@ -272,12 +294,15 @@ func (list destinations) overlapping(at *Location) iter.Seq[*Destination] {
 				continue
 			}
 			i, _ := list.search(&Location{Server: at.Server, Path: path})
+			withDescendants := whole && isDir // Those of a parent directory include the siblings of at.
 			for _, d := range list[i:] {
-				if d.At.Server != at.Server || !bytes.HasPrefix(d.At.Path, path) || len(d.At.Path) > n && !(whole && isDir) {
+				if d.At.Server != at.Server || !bytes.HasPrefix(d.At.Path, path) {
 					break
 				}
-				elsewhere := d.At.Machine != at.Machine && d.At.Machine != "" && at.Machine != ""
-				if !elsewhere && !yield(d) {
+				if len(d.At.Path) > n && !withDescendants {
+					break
+				}
+				if !onDifferentMachines(d.At.Machine, at.Machine) && !yield(d) {
 					return
 				}
 			}
@@ -331,15 +356,29 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	w := &writers[i]
 	w.Source, w.Inode, w.Moves = job.Ends.Source, job.Ends.Inode, w.Moves || job.Limits.Move && s.level < 4
 	change(w)
-	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
-		was.Left != w.Left || was.Protected != w.Protected || was.Moves != w.Moves || was.Attempted != w.Attempted ||
-		len(was.Released) != len(w.Released) || len(was.ReleasedMoves) != len(w.ReleasedMoves) || len(was.Only) != len(w.Only)
+	readmit := changesGuards(&was, w) // The next step may overwrite *w.
 	if !reflect.DeepEqual(&was, w) {
 		s.destinations = s.destinations.with(at, writers)
 	}
-	if restricts || was.Activity != w.Activity {
+	if readmit || was.Activity != w.Activity {
 		s.admitAround(at)
 	}
+}
+
+// changesGuards reports whether the change of an entry from was to now may change the Guard of a job,
+// apart from a change of Activity.
+func changesGuards(was, now *Writer) bool {
+	switch {
+	case !was.Source.Is(&now.Source), !was.Source.sameStorage(&now.Source): // It copies other objects.
+		return true
+	case was.Left != now.Left:
+		return true
+	case was.Protected != now.Protected, was.Attempted != now.Attempted: // A cutover has begun or ended.
+		return true
+	case len(was.Released) != len(now.Released), len(was.Only) != len(now.Only): // It covers other keys.
+		return true
+	}
+	return was.Moves != now.Moves || len(was.ReleasedMoves) != len(now.ReleasedMoves)
 }
 
 // saveBaseline copies a job's deletion baseline to its entry.
@@ -394,7 +433,8 @@ func (s *State) roomToLeave(job *Job, disown bool) bool {
 			}
 			counts := w.Left != 0 && w.Restricts()
 			w.Disowned = disown
-			if leaving[w.Job] && (w.Left == 0 || w.Found != nil) && w.Restricts() {
+			leaves := leaving[w.Job] && (w.Left == 0 || w.Found != nil)
+			if leaves && w.Restricts() {
 				added++
 			} else if counts {
 				former++
@@ -474,7 +514,9 @@ type LocateJob struct {
 // Unlocated returns the jobs that need a LocateJob, ordered by ID.
 func (s *State) Unlocated() []*Job {
 	return slices.DeleteFunc(s.AllJobs(""), func(j *Job) bool {
-		return j.Ends != nil || j.Type != TypeCopy || j.IsParent() || j.Pass == 0 && j.Incarnation == 0
+		copiesObjects := j.Type == TypeCopy && !j.IsParent()
+		hasRun := j.Pass > 0 || j.Incarnation > 0
+		return j.Ends != nil || !copiesObjects || !hasRun
 	})
 }
 

@@ -33,7 +33,8 @@ func (s *State) recordFinding(job *Job) {
 	at := &job.Ends.Destination
 	found := &Finding{Failed: job.Failed, Began: max(job.Started, job.Retried), Spec: job.specDigest()}
 	writers := slices.DeleteFunc(s.destinations.writersAt(at), func(w Writer) bool {
-		return w.Found != nil && w.Job == job.ID && w.Found.Began == found.Began && w.Found.Failed != nil
+		sameRun := w.Found != nil && w.Job == job.ID && w.Found.Began == found.Began
+		return sameRun && w.Found.Failed != nil // Merged findings also stand for other runs.
 	})
 	others := slices.DeleteFunc(slices.Clone(writers), func(w Writer) bool { return w.Found != nil })
 	if len(writers)-len(others) >= maxFindings {
@@ -80,8 +81,7 @@ func (s *State) settleFindings(job *Job) {
 	for d := range s.destinations.overlapping(own) {
 		writers := slices.DeleteFunc(slices.Clone(d.Writers), func(w Writer) bool {
 			checked := Ends{Source: w.Source, Destination: d.At}
-			return w.Found != nil && bytes.HasPrefix(d.At.Path, own.Path) && d.At.Machine == own.Machine &&
-				checked.duplicates(&job.Ends.Source, own) && job.settles(&w)
+			return w.Found != nil && job.Ends.include(&checked) && job.settles(&w)
 		})
 		if len(writers) < len(d.Writers) {
 			s.destinations = s.destinations.with(&d.At, writers)
@@ -89,13 +89,32 @@ func (s *State) settleFindings(job *Job) {
 	}
 }
 
+// include reports whether a pass between e compares all pairs of objects that one between part does.
+func (e *Ends) include(part *Ends) bool {
+	own, at := &e.Destination, &part.Destination
+	return bytes.HasPrefix(at.Path, own.Path) && at.Machine == own.Machine && part.duplicates(&e.Source, own)
+}
+
 // settles reports whether the job's pass, whose ends include those of w, has replaced the objects of
 // w.Found or checked them again in the same way.
 func (j *Job) settles(w *Writer) bool {
-	covered := coverageOf(j.Spec)
 	if j.Type == TypeVerify {
-		complete := j.Counts.Failed == j.Classes[missingClass]+j.Classes[differsClass]
-		return complete && !covered.shifting && w.Found.Began < j.Started && bytes.Equal(w.Found.Spec, j.specDigest())
+		return j.checkedAgain(w.Found)
 	}
-	return j.State == Succeeded && w.Left <= j.Adopted && j.Counts.Kept+j.Counts.Conflicts == 0 && covered.settles(BacklogEntry{})
+	switch {
+	case j.State != Succeeded:
+		return false
+	case w.Left > j.Adopted: // The finding is newer than the pass's backlog.
+		return false
+	case j.Counts.Kept+j.Counts.Conflicts > 0: // The pass may have left a corrupt object in place.
+		return false
+	}
+	return coverageOf(j.Spec).settles(BacklogEntry{})
+}
+
+// checkedAgain reports whether the pass of a verify job has repeated the run that made a finding.
+func (j *Job) checkedAgain(found *Finding) bool {
+	comparedAll := j.Counts.Failed == j.Classes[missingClass]+j.Classes[differsClass]
+	sameKeys := bytes.Equal(found.Spec, j.specDigest()) && !coverageOf(j.Spec).shifting
+	return comparedAll && sameKeys && found.Began < j.Started
 }

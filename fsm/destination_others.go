@@ -37,7 +37,10 @@ func (s *State) noteProgress(job *Job, c *AdvanceTask) {
 // outdate makes the cutover of a watching job wait for another pass. If the destination is known to
 // differ, the job is not in sync until then either.
 func (s *State) outdate(old *Job, reason string, differs bool) {
-	if w := old.Watch; w.Outdated != nil && w.Outdated.Pass > old.Pass && (w.Disputed || !differs) {
+	w := old.Watch
+	awaitsNextPass := w.Outdated != nil && w.Outdated.Pass > old.Pass
+	newlyDisputed := differs && !w.Disputed
+	if awaitsNextPass && !newlyDisputed {
 		return
 	}
 	job := old.withOwnWatch()

@@ -128,9 +128,13 @@ func (s *State) members(root *Job) []*Job {
 
 // isProtected reports whether a job's own cutover protects all that it selects. job may be nil.
 func (s *State) isProtected(job *Job) bool {
-	return job != nil && job.writes() && slices.ContainsFunc(s.destinations.writersAt(&job.Ends.Destination), func(w Writer) bool {
-		only, _ := s.scopeOf(job)
-		return w.is(job.ID) && w.Released == nil && !slices.ContainsFunc(only.OrAll(), func(p []byte) bool { return !w.protects(p) })
+	if job == nil || !job.writes() {
+		return false
+	}
+	only, _ := s.scopeOf(job)
+	return slices.ContainsFunc(s.destinations.writersAt(&job.Ends.Destination), func(w Writer) bool {
+		unprotected := func(prefix []byte) bool { return !w.protects(prefix) }
+		return w.is(job.ID) && w.Released == nil && !slices.ContainsFunc(only.OrAll(), unprotected)
 	})
 }
 
@@ -172,7 +176,10 @@ const accountSlack = 1e9
 // account sets Writer.Accounted, once a pass has compared all keys: to the start of the pass, or to the
 // time of the newest copy that it found. It also sets Writer.Wrote, and returns the job as it is stored then.
 func (s *State) account(job *Job, at int64) *Job {
-	if s.level < 4 || !job.writes() || !job.keepsNewer() || job.TasksLost > 0 {
+	if s.level < 4 || !job.writes() || !job.keepsNewer() {
+		return job
+	}
+	if job.TasksLost > 0 { // Some keys were not compared.
 		return job
 	}
 	began := cmp.Or(job.PassClock, job.Started) + job.SkewNanos
@@ -197,12 +204,11 @@ func (j *Job) followsAttempt() bool {
 func (s *State) extendFilled(job *Job) {
 	c := job.Counts
 	wrote := c.Copied+c.Deleted+job.Followed > 0
-	if !job.remembersCopies() || !wrote && (s.level < 4 || c.Skipped == 0) {
+	foundEqual := s.level >= 4 && c.Skipped != 0
+	if !job.remembersCopies() || !wrote && !foundEqual {
 		return
 	}
-	// Such a pass has a record of every object that is the job's, so the earlier records add nothing.
-	whole := job.passCompleted() && job.State != Failed && job.ListedAll() && c.Filtered+c.Conflicts+c.Changed == 0 &&
-		c.Extra == c.Deleted
+	whole := job.recordedAllOwnObjects() // The earlier records then add nothing.
 	s.updateWriter(job, func(w *Writer) {
 		switch renews := s.level >= 4 && w.Protected == 0; {
 		case renews && (whole || w.Filled == nil):
@@ -213,6 +219,19 @@ func (s *State) extendFilled(job *Job) {
 			w.Filled = slices.Concat(w.Filled, job.records())
 		}
 	})
+}
+
+// recordedAllOwnObjects reports whether the pass has a record of every object that the job has at its
+// destination.
+func (j *Job) recordedAllOwnObjects() bool {
+	c := j.Counts
+	switch {
+	case !j.passCompleted(), j.State == Failed, !j.ListedAll():
+		return false
+	case c.Filtered+c.Conflicts+c.Changed != 0: // An earlier pass may have copied those keys.
+		return false
+	}
+	return c.Extra == c.Deleted // Otherwise a copy may have outlived its source.
 }
 
 // Filling is the Writer.Filled of some job, as another job sees it. The key Prefix+K of that job is the

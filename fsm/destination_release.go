@@ -15,7 +15,10 @@ type Paths [][]byte
 // Contains reports whether a key, or every key below a path that ends in a slash, is in one of the parts.
 func (parts Paths) Contains(key string) bool {
 	return slices.ContainsFunc(parts, func(p []byte) bool {
-		return string(p) == key || isDirectory(p) && len(key) > len(p) && key[:len(p)] == string(p)
+		if isDirectory(p) && len(key) > len(p) {
+			return key[:len(p)] == string(p)
+		}
+		return key == string(p)
 	})
 }
 
@@ -77,13 +80,7 @@ func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 		}
 		return append(slices.Clip(parts), bytes.Clone(part))
 	}
-	kept := slices.DeleteFunc(slices.Clone(w.Only), func(p []byte) bool { return len(part) == 0 || Paths{part}.Contains(string(p)) })
-	for _, path := range c.Except {
-		p, below := bytes.CutPrefix(path, at)
-		if below && (len(part) == 0 && w.Selection != c.Selection || w.Only != nil) && w.protects(p) && !kept.Contains(string(p)) {
-			kept = append(kept, p)
-		}
-	}
+	kept := c.keptPrefixes(w, at, part)
 	switch {
 	case c.Job != "":
 		if w.Protected != 0 && !slices.Contains(w.Exempt, c.Job) {
@@ -103,6 +100,25 @@ func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 			w.Disowned, w.Brought, w.Filter, w.Found = true, 0, "", nil
 		}
 	}
+}
+
+// keptPrefixes returns the Writer.Only that is left after the release. The arguments are those of release.
+func (c ReleaseDestination) keptPrefixes(w *Writer, at, part []byte) Paths {
+	whole := len(part) == 0
+	kept := slices.DeleteFunc(slices.Clone(w.Only), func(p []byte) bool {
+		return whole || Paths{part}.Contains(string(p))
+	})
+	honorsExcept := w.Only != nil || whole && w.Selection != c.Selection // See those two fields of c.
+	if !honorsExcept {
+		return kept
+	}
+	for _, path := range c.Except {
+		p, below := bytes.CutPrefix(path, at)
+		if below && w.protects(p) && !kept.Contains(string(p)) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
 }
 
 func (s *State) releaseDestination(c ReleaseDestination) error {

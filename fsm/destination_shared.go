@@ -67,7 +67,10 @@ func (s *State) loadDestinations(c LoadDestinations) error {
 func (e *LoadedEntry) Apply(records []*Destination, index uint64) []*Destination {
 	w, writers := *e.Writer, destinations(records).writersAt(&e.At)
 	i := slices.IndexFunc(writers, func(v Writer) bool {
-		return v.ID == w.ID && (w.ID != "" || v.Job == w.Job && v.Left == w.Left)
+		if w.ID != "" {
+			return v.ID == w.ID
+		}
+		return v.ID == "" && v.Job == w.Job && v.Left == w.Left
 	})
 	if w.ID != "" {
 		w.Left, w.Disowned = index, true

@@ -104,14 +104,23 @@ func countLines(list []Segment) (n int64) {
 // include everything in the ledger that still matters.
 func (j *Job) replacesLedger() bool {
 	l := j.Ledger
-	return l != nil && l.Joined && (!l.Unread || len(l.Unmerged) >= MergeAfter) &&
-		j.hasEvidence() && j.ListedAll() && !j.Unordered.Misled
+	switch {
+	case l == nil, !l.Joined: // The tasks have not added the ledger's evidence to their records.
+		return false
+	case l.Unread && len(l.Unmerged) < MergeAfter: // A lost segment may still return.
+		return false
+	case j.Unordered.Misled: // The listing may have skipped keys.
+		return false
+	}
+	return j.hasEvidence() && j.ListedAll()
 }
 
 // LedgerFor returns the ledger in which the tasks of a job look up their keys, or nil. The check of a
 // migration borrows that of the migration.
 func (s *State) LedgerFor(job *Job) *Ledger {
-	if d := s.jobs[job.Root()].Derived; job.Type == TypeVerify && d != nil && job.Root() == CheckID(d.Job) && d.Current(s.jobs[d.Job]) {
+	d := s.jobs[job.Root()].Derived
+	isCheck := job.Type == TypeVerify && d != nil && job.Root() == CheckID(d.Job)
+	if isCheck && d.Current(s.jobs[d.Job]) {
 		return s.LedgerForCheck(d.Job, job)
 	}
 	return job.Ledger
@@ -140,8 +149,8 @@ func (s *State) NextLedger(old *Job) *Ledger {
 	if old.passCompleted() && old.replacesLedger() {
 		next.Merged, next.Unmerged = nil, nil
 	}
-	adds := old.Counts.Copied+old.Counts.Moved > 0 || len(old.Lost) > 0 || s.level >= 4 && (old.LedgerKeepsMD5() || old.NeedsCheck())
-	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || adds) {
+	hasNewRecords := old.hasEvidence() && countLines(old.Audit) > was.From
+	if hasNewRecords && (!empty || old.startsLedger(s.level)) {
 		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
 			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From,
 			Copied: max(old.Counts.Copied, old.Counts.Moved),
@@ -164,6 +173,14 @@ func (s *State) NextLedger(old *Job) *Ledger {
 		next.Unmerged = slices.Delete(next.Unmerged, i, i+1) // append has copied the slice
 	}
 	return next
+}
+
+// startsLedger reports whether the records of the pass are worth keeping for a job that has no ledger yet.
+func (j *Job) startsLedger(level int) bool {
+	if j.Counts.Copied+j.Counts.Moved > 0 || len(j.Lost) > 0 {
+		return true
+	}
+	return level >= 4 && (j.LedgerKeepsMD5() || j.NeedsCheck()) // Both use the records of skipped objects.
 }
 
 func (l *Ledger) isTooLong() bool {
@@ -203,7 +220,8 @@ func (s *State) movedByPasses(job *Job) []Segment {
 
 // keepMoved adds the records of an advance to Job.Moved if it has moved objects. The caller must own job.
 func (s *State) keepMoved(job *Job, c *AdvanceTask) {
-	if s.level >= 4 && c.Audit != nil && c.Counts.Moved+c.Counts.Stayed > 0 && !job.IsFollower() {
+	recordsMoves := c.Audit != nil && c.Counts.Moved+c.Counts.Stayed > 0
+	if s.level >= 4 && recordsMoves && !job.IsFollower() {
 		job.Moved = append(slices.Clip(s.movedByPasses(job)), *c.Audit)
 	}
 }
@@ -211,7 +229,11 @@ func (s *State) keepMoved(job *Job, c *AdvanceTask) {
 // MayDropMoves reports whether the ledger of a job will soon drop records of moved objects, unless a
 // CarryEvidence puts them into Merged. That can happen only below level 4.
 func (s *State) MayDropMoves(job *Job) bool {
-	return s.level < 4 && job.Ledger != nil && len(job.Ledger.Unmerged) >= maxUnmerged/2 && len(job.Audit) > 0 && s.hasMoved(job)
+	if s.level >= 4 || job.Ledger == nil {
+		return false
+	}
+	halfFull := len(job.Ledger.Unmerged) >= maxUnmerged/2
+	return halfFull && len(job.Audit) > 0 && s.hasMoved(job)
 }
 
 func (s *State) carryEvidence(old *Job, c CarryEvidence) error {

@@ -415,16 +415,6 @@ type Cut struct {
 // listScheme is the URL prefix of a source that is a list of URLs.
 const listScheme = "urllist:"
 
-// FoundNothing reports whether the job selects its objects by a list, and the last pass found none
-// of them at the source. This usually means that the list belongs to another source, or that the
-// source is not ready yet. Below level 1, such a pass succeeds.
-func (j *Job) FoundNothing() bool {
-	if c := j.Counts; c.Vanished == 0 || c.Vanished != c.Found() || j.TasksLost > 0 {
-		return false
-	}
-	return j.State == Failed || j.State == Succeeded && selectsByList(j.Spec)
-}
-
 // NothingReason returns the failure reason for a job for which FoundNothing is true.
 func (j *Job) NothingReason() string {
 	if j.Counts.Vanished == 1 {
@@ -432,9 +422,6 @@ func (j *Job) NothingReason() string {
 	}
 	return fmt.Sprintf("the source has none of the %d objects that the list names", j.Counts.Vanished)
 }
-
-// lacksKeys reports whether the pass did not find all keys that the job requires.
-func (j *Job) lacksKeys() bool { return j.Limits.KeysRequired && j.Counts.Vanished > 0 }
 
 // selectsByList reports whether a spec selects its objects by a list of keys or URLs.
 func selectsByList(spec json.RawMessage) bool {

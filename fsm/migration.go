@@ -85,7 +85,12 @@ func (j *Job) KeepsSameObjects() bool {
 // OpenAttempt returns the attempt that has been neither completed nor given up, or nil.
 func (j *Job) OpenAttempt() *Attempt {
 	a, c := j.Attempt, j.Cutover()
-	if a == nil || a.Done || j.State == Canceled || a.Watched != j.Limits.Watch.Enabled() || a.Watched && (c.Stopped == 0 || c.Ready != 0) {
+	switch {
+	case a == nil, a.Done, j.State == Canceled:
+		return nil
+	case a.Watched != j.Limits.Watch.Enabled(): // An edit has turned watching on or off.
+		return nil
+	case a.Watched && (c.Stopped == 0 || c.Ready != 0): // The cutover was aborted, or is ready.
 		return nil
 	}
 	return a
@@ -98,7 +103,12 @@ func (j *Job) Completed() bool { return j.Attempt != nil && j.Attempt.Done && j.
 // since its pass ended. Otherwise it returns nil.
 func (j *Job) FailedCheck() *Check {
 	c, a := j.Check, j.OpenAttempt()
-	if c != nil && !c.Passed && (a != nil && c.Attempt == a.Began || a == nil && !j.Watching() && c.Pass == j.Pass) {
+	switch {
+	case c == nil, c.Passed:
+		return nil
+	case a != nil && c.Attempt == a.Began:
+		return c
+	case a == nil && !j.Watching() && c.Pass == j.Pass:
 		return c
 	}
 	return nil
@@ -106,11 +116,16 @@ func (j *Job) FailedCheck() *Check {
 
 // awaitsCheck reports whether the open attempt a still needs a check of the current pass.
 func (j *Job) awaitsCheck(a *Attempt) bool {
-	if j.Cutover().Gated() { // A check needs a source that does not change.
-		return false
-	}
 	c := j.Check
-	return j.NeedsCheck() && (c == nil || c.Attempt != a.Began || c.Passed && c.Pass != j.Pass)
+	switch {
+	case j.Cutover().Gated(): // A check needs a source that does not change.
+		return false
+	case !j.NeedsCheck():
+		return false
+	case c == nil, c.Attempt != a.Began:
+		return true
+	}
+	return c.Passed && c.Pass != j.Pass // A failed check blocks the attempt instead.
 }
 
 // AgeLimits returns the keys under filter that may have kept the pass from applying the last changes. Those
@@ -136,7 +151,9 @@ func (s *State) stepAttempt(old *Job, c StepCutover) error {
 		return ErrJobState
 	case c.At <= 0:
 		return invalid("a cutover step needs a time")
-	case c.Step == StepStopped && open && !c.Again, c.Step == StepPostpone && !open:
+	case c.Step == StepStopped && open && !c.Again: // The operator joins the open attempt.
+		return nil
+	case c.Step == StepPostpone && !open:
 		return nil
 	}
 	job, releases := clone(old), c.Step == StepAbort && !open && was.Ready != 0
@@ -169,13 +186,22 @@ func (s *State) beginWatchedAttempt(job *Job, c StepCutover) {
 	if s.level < 4 {
 		return
 	}
-	if c.Again || job.Proof != nil && job.Proof.Trial != nil || job.Watch.Counts.Extra > 0 && s.trialOf(job, false) != nil {
+	if c.Again || s.trialKeptObjects(job) {
 		job.openGap("the final comparison has not finished", c.At)
 	}
 	job.Attempt = &Attempt{Began: c.At, Watched: true}
 	if gap := job.Watch.Gap; gap != nil {
 		job.Attempt.Pass = gap.Pass
 	}
+}
+
+// trialKeptObjects reports whether a trial has kept a watching job from deleting, in its last pass or
+// when it applied changes.
+func (s *State) trialKeptObjects(job *Job) bool {
+	if job.Proof != nil && job.Proof.Trial != nil {
+		return true
+	}
+	return job.Watch.Counts.Extra > 0 && s.trialOf(job, false) != nil
 }
 
 // markAttempt updates Writer.Attempted for the selected buckets of a stored job that has taken a step.
@@ -220,14 +246,16 @@ func (s *State) trialOf(root *Job, extras bool) *Trial {
 // which the pass has left objects that the source does not have.
 func (s *State) Trials(root *Job, extras bool) (trials []Trial) {
 	for _, job := range s.members(root) {
-		if !job.writes() || !job.Limits.Delete.Apply || job.Guard == nil || extras && job.Counts.Extra <= job.Counts.Deleted {
+		if !job.writes() || !job.Limits.Delete.Apply || job.Guard == nil {
+			continue
+		}
+		if extras && job.Counts.Extra <= job.Counts.Deleted {
 			continue
 		}
 		own := job.Ends
 		for d := range s.destinations.overlapping(&own.Destination) {
 			for _, w := range d.Writers {
-				part := Ends{Source: w.Source, Destination: d.At}
-				if w.Disowned || w.Moves || w.protects(nil) || own.duplicates(&w.Source, &d.At) || !part.duplicates(&own.Source, &own.Destination) {
+				if !w.holdsPartOf(own, &d.At) {
 					continue
 				}
 				id, _, _ := strings.Cut(w.Job, ChildSeparator)
@@ -240,6 +268,21 @@ func (s *State) Trials(root *Job, extras bool) (trials []Trial) {
 		}
 	}
 	return trials
+}
+
+// holdsPartOf reports whether w, whose record is at the given location, owns ordinary copies of only a
+// part of what a job with the given ends copies.
+func (w *Writer) holdsPartOf(ends *Ends, at *Location) bool {
+	switch {
+	case w.Disowned: // It keeps no job from deleting.
+		return false
+	case w.Moves, w.protects(nil): // Its objects may be the only copies.
+		return false
+	case ends.duplicates(&w.Source, at): // It copies everything that the job does.
+		return false
+	}
+	part := Ends{Source: w.Source, Destination: *at}
+	return part.duplicates(&ends.Source, &ends.Destination)
 }
 
 // RecordCheck stores the result of the check of a job's open attempt.
@@ -287,16 +330,35 @@ func (s *State) noteDerivedCheck(verifier *Job) {
 		return
 	}
 	base, check := s.jobs[verifier.Derived.Job], CheckOf(verifier)
-	if !verifier.Derived.Current(base) || !base.Rests() || base.Finished > verifier.Started ||
-		base.Watching() || base.OpenAttempt() != nil || base.Cutover().Ready != 0 {
+	if !verifier.Derived.Current(base) || !base.acceptsUserCheck(verifier.Started) {
 		return
 	}
 	base = clone(base)
 	switch {
 	case check.Wrong > 0:
 		check.Pass, base.Check = base.Pass, &check
-	case verifier.State == Succeeded && base.FailedCheck() != nil && base.Check.Attempt == 0 && !base.Check.StricterThan(check.Verify):
+	case verifier.State == Succeeded && base.FailedCheck().isClearedBy(check.Verify):
 		base.Check = nil
 	}
 	s.storeJob(base)
+}
+
+// acceptsUserCheck reports whether a user's verify job that started at the given time has examined the
+// result of the job's current pass.
+func (j *Job) acceptsUserCheck(started int64) bool {
+	switch {
+	case !j.Rests(), j.Finished > started: // The job was still copying.
+		return false
+	case j.Watching(): // Watch.Disputed records the differences.
+		return false
+	case j.OpenAttempt() != nil: // The attempt has its own check.
+		return false
+	}
+	return j.Cutover().Ready == 0 // After a switch, the two sides are expected to differ.
+}
+
+// isClearedBy reports whether a user's successful check with the given Spec.Verify replaces the failed
+// check c, which may be nil. Only another attempt replaces the check of an attempt.
+func (c *Check) isClearedBy(verify string) bool {
+	return c != nil && c.Attempt == 0 && !c.StricterThan(verify)
 }

@@ -47,7 +47,8 @@ type Unanswered struct {
 // addMoveTask creates the task that deletes the source objects of an advance of t. The caller must
 // own job.
 func (s *State) addMoveTask(job *Job, t *Task, c *AdvanceTask) {
-	if t.Move && t.Grants > 1 && c.Counts.Unmoved > 0 && c.Audit != nil {
+	takenOver := t.Move && t.Grants > 1
+	if takenOver && c.Counts.Unmoved > 0 && c.Audit != nil {
 		s.keepUnsettled(job.ID, *c.Audit) // An earlier owner may have deleted a former version of those objects.
 	}
 	if !job.Limits.Move || job.Type != TypeCopy {

@@ -187,13 +187,6 @@ func (j *Job) isRoutinePass(endsFailure bool) bool {
 	return j.State == Waiting && j.PrevListed > 0 && !endsFailure && j.Counts.Copied+j.Counts.Deleted == 0
 }
 
-// SourceEmptied reports whether the source of a scheduled job is empty although an earlier pass
-// found objects in it. Scheduled jobs run unattended, so a missing mount or a renamed prefix could
-// otherwise go unnoticed.
-func (j *Job) SourceEmptied() bool {
-	return j.Limits.recurs() && !j.Limits.Move && !j.Limits.Delete.AllowEmpty && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
-}
-
 // WindowClass is the class of the pause in which a job waits for its time window. The leader starts
 // and ends this pause, and no notification is sent.
 const WindowClass = "window"

@@ -363,20 +363,6 @@ func (s *State) dropCut(job string, id uint64) {
 	}
 }
 
-// leasedTask returns the task that a worker's command refers to. It returns ErrNoTask if the task
-// does not exist, and ErrStaleEpoch if the worker no longer holds the lease.
-func (s *State) leasedTask(id, epoch uint64) (*Task, error) {
-	t := s.tasks[id]
-	switch {
-	case t == nil:
-		return nil, ErrNoTask
-	case !t.Leased() || t.Epoch != epoch:
-		return nil, ErrStaleEpoch
-	default:
-		return t, nil
-	}
-}
-
 // clone returns a shallow copy of v. Slices, maps and pointers in the copy are shared with v, so
 // they must be replaced and not modified.
 func clone[T any](v *T) *T {

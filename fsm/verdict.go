@@ -1,5 +1,7 @@
 package fsm
 
+import "slices"
+
 // Proof records what a successful pass has shown: that the destination had everything that the job
 // selected at the source when the pass began. It is immutable.
 type Proof struct {
@@ -67,50 +69,112 @@ func (v Verdict) Proven() bool { return v.Proof != nil && len(v.Doubts) == 0 }
 // level.
 func (j *Job) Verdict() Verdict {
 	v := Verdict{Proof: j.lastProof()}
-	doubt := func(d Doubt, applies bool) {
-		if applies {
-			v.Doubts = append(v.Doubts, d)
-		}
+	v.addPassDoubts(j)
+	if j.Watching() {
+		v.addWatchDoubts(j.Watch)
 	}
-	watching, c, failed := j.Watching(), j.Counts, j.FailedCheck()
-	refuted := failed != nil && failed.Wrong+failed.Extra > 0
-	doubt(DoubtCanceled, j.State == Canceled)
-	doubt(DoubtPaused, j.State == Paused)
-	doubt(DoubtDifferences, j.Differences() > 0 || watching && j.Watch.Disputed || refuted)
-	// At level 0, a pass succeeds although it found nothing or objects kept changing.
-	incomplete := j.FoundNothing() || c.Failed+j.TasksLost+j.missedChanges() > 0
-	doubt(DoubtFailed, j.State == Failed || j.Rests() && incomplete)
-	// The proof of a watching job stays valid during later passes, because it applies all changes.
-	unproven := v.Proof == nil || !watching && !j.Rests()
-	doubt(DoubtUnfinished, unproven && len(v.Doubts) == 0)
-	doubt(DoubtOutdated, !unproven && (v.Proof.Generation != j.Generation || j.Unseen && !j.Abandoned))
-	if watching {
-		w := j.Watch
-		doubt(DoubtNoEvents, w.Feed.State != FeedLive && w.Cutover.Stage == "") // a cutover stops the writes
-		doubt(DoubtGap, w.Gap != nil)
-		stuck := len(w.Batches) > 0 && w.Queue.Failing+w.Queue.Held > 0
-		doubt(DoubtStuck, stuck)
-		doubt(DoubtPending, !stuck && (len(w.Batches) > 0 || v.Proof != nil && v.Proof.Changed > 0))
-		c.Conflicts, c.Kept = w.Differing.Conflicts, w.Differing.Kept
-	}
-	doubt(DoubtConflicts, c.Conflicts > 0)
-	vetoed := c.Kept > 0 && j.keepsOnlyByVeto()
-	doubt(DoubtKeptByOption, c.Kept > 0 && !vetoed)
-	doubt(DoubtNotCompared, j.Type == TypeCopy && !j.Limits.Watch.Enabled() && c.Skipped > 0 && j.comparesOnlyKeys())
-	doubt(DoubtUnmoved, j.leavesObjects())
-	doubt(DoubtKeptByPatterns, vetoed)
-	doubt(DoubtMoving, c.Withheld > 0)
-	if a := j.OpenAttempt(); a != nil {
-		doubt(DoubtTooNew, len(j.AgeLimits()) > 0)
-		doubt(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
-		doubt(DoubtNoObjects, j.SourceMayBeMistyped())
-		doubt(DoubtUnchecked, j.awaitsCheck(a) || j.awaitsUsers() && j.UsersProblem() == "")
-	}
-	undecided := j.Bucket != nil && j.Bucket.Undecided || j.Buckets != nil && j.Buckets.Undecided > 0
-	doubt(DoubtUndecided, undecided && (j.OpenAttempt() != nil || j.Completed()))
-	doubt(DoubtCheckFailed, failed != nil && !refuted)
-	doubt(DoubtUsers, j.UsersProblem() != "")
+	v.addObjectDoubts(j)
+	v.addMigrationDoubts(j)
 	return v
+}
+
+func (v *Verdict) addIf(d Doubt, applies bool) {
+	if applies {
+		v.Doubts = append(v.Doubts, d)
+	}
+}
+
+// addPassDoubts adds the reasons why the job has no successful pass with its current options.
+func (v *Verdict) addPassDoubts(j *Job) {
+	v.addIf(DoubtCanceled, j.State == Canceled)
+	v.addIf(DoubtPaused, j.State == Paused)
+	v.addIf(DoubtDifferences, j.isKnownToDiffer())
+	v.addIf(DoubtFailed, j.passFailed())
+	// The proof of a watching job stays valid during later passes, because it applies all changes.
+	proofHolds := j.Watching() || j.Rests()
+	if v.Proof == nil || !proofHolds {
+		v.addIf(DoubtUnfinished, len(v.Doubts) == 0) // The doubts above are more specific.
+		return
+	}
+	selectsUncheckedKeys := j.Unseen && !j.Abandoned
+	v.addIf(DoubtOutdated, v.Proof.Generation != j.Generation || selectsUncheckedKeys)
+}
+
+// isKnownToDiffer reports whether a verify job has found differences: this job itself, one at the
+// destination of this watching job, or this job's check.
+func (j *Job) isKnownToDiffer() bool {
+	disputed := j.Watching() && j.Watch.Disputed
+	return j.Differences() > 0 || disputed || j.FailedCheck().foundDifferences()
+}
+
+// foundDifferences reports whether a check, which may be nil, has shown that the two sides differ.
+func (c *Check) foundDifferences() bool { return c != nil && c.Wrong+c.Extra > 0 }
+
+// passFailed reports whether the job's pass has ended with work left undone.
+func (j *Job) passFailed() bool {
+	// At level 0, a pass succeeds although it found nothing or objects kept changing.
+	incomplete := j.FoundNothing() || j.Counts.Failed+j.TasksLost+j.missedChanges() > 0
+	return j.State == Failed || j.Rests() && incomplete
+}
+
+// addWatchDoubts adds the reasons why a watching job may lack changes since its last pass.
+func (v *Verdict) addWatchDoubts(w *Watch) {
+	writesStopped := w.Cutover.Stage != ""
+	v.addIf(DoubtNoEvents, w.Feed.State != FeedLive && !writesStopped)
+	v.addIf(DoubtGap, w.Gap != nil)
+	queued := len(w.Batches) > 0
+	leftByPass := v.Proof != nil && v.Proof.Changed > 0
+	stuck := queued && w.Queue.Failing+w.Queue.Held > 0
+	v.addIf(DoubtStuck, stuck)
+	v.addIf(DoubtPending, !stuck && (queued || leftByPass))
+}
+
+// addObjectDoubts adds the reasons that come from objects that the job has deliberately left alone.
+func (v *Verdict) addObjectDoubts(j *Job) {
+	conflicts, kept := j.Counts.Conflicts, j.Counts.Kept
+	if j.Watching() {
+		conflicts, kept = j.Watch.Differing.Conflicts, j.Watch.Differing.Kept
+	}
+	vetoed := kept > 0 && j.keepsOnlyByVeto()
+	v.addIf(DoubtConflicts, conflicts > 0)
+	v.addIf(DoubtKeptByOption, kept > 0 && !vetoed)
+	v.addIf(DoubtNotCompared, j.skippedWithoutComparing())
+	v.addIf(DoubtUnmoved, j.leavesObjects())
+	v.addIf(DoubtKeptByPatterns, vetoed)
+	v.addIf(DoubtMoving, j.Counts.Withheld > 0)
+}
+
+// skippedWithoutComparing reports whether compare: missing has skipped objects that may differ.
+func (j *Job) skippedWithoutComparing() bool {
+	if j.Type != TypeCopy || j.Limits.Watch.Enabled() {
+		return false
+	}
+	return j.Counts.Skipped > 0 && j.comparesOnlyKeys()
+}
+
+// addMigrationDoubts adds the reasons that keep an attempt from finishing a migration.
+func (v *Verdict) addMigrationDoubts(j *Job) {
+	attempt, failed, usersBlocked := j.OpenAttempt(), j.FailedCheck(), j.UsersProblem() != ""
+	if attempt != nil {
+		v.addIf(DoubtTooNew, len(j.AgeLimits()) > 0)
+		v.addIf(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
+		v.addIf(DoubtNoObjects, j.SourceMayBeMistyped())
+		usersDue := j.awaitsUsers() && !usersBlocked
+		v.addIf(DoubtUnchecked, j.awaitsCheck(attempt) || usersDue)
+	}
+	if attempt != nil || j.Completed() {
+		v.addIf(DoubtUndecided, j.hasUndecidedBucket())
+	}
+	v.addIf(DoubtCheckFailed, failed != nil && !failed.foundDifferences())
+	v.addIf(DoubtUsers, usersBlocked)
+}
+
+// hasUndecidedBucket reports whether Bucket.Undecided is set for the job or one of its children.
+func (j *Job) hasUndecidedBucket() bool {
+	if j.IsParent() && j.Buckets.Undecided > 0 {
+		return true
+	}
+	return j.Bucket != nil && j.Bucket.Undecided
 }
 
 // lastProof returns j.Proof, or its equivalent if the last pass succeeded below level 3.
@@ -153,9 +217,10 @@ func (j *Job) comparesOnlyKeys() bool { return string(objectOf(j.Spec)["compare"
 func (j *Job) keepsOnlyByVeto() bool {
 	spec := objectOf(j.Spec)
 	filter := objectOf(spec["filter"])
-	hasPatterns := filter["typed_rules"] != nil || filter["exclude"] != nil || filter["rules"] != nil ||
-		filter["rclone_rules"] != nil || filter["packed"] != nil
-	return hasPatterns && j.Limits.Delete.Apply && !j.comparesOnlyKeys() && string(spec["update"]) != "true"
+	patternKeys := []string{"typed_rules", "exclude", "rules", "rclone_rules", "packed"}
+	hasPatterns := slices.ContainsFunc(patternKeys, func(key string) bool { return filter[key] != nil })
+	keepsByOption := j.comparesOnlyKeys() || string(spec["update"]) == "true"
+	return hasPatterns && j.Limits.Delete.Apply && !keepsByOption
 }
 
 // newGeneration invalidates a job's proof and its unfinished pass. The caller must own job.

@@ -78,7 +78,10 @@ func (s *State) Drained(job *Job) bool {
 		}
 	}
 	w := job.Watch
-	if !job.Following() || w.Cutover.Stage == "" || job.State != Waiting || w.Gap != nil || len(w.Batches) > 0 {
+	if !job.Following() || w.Cutover.Stage == "" || job.State != Waiting {
+		return false
+	}
+	if w.Gap != nil || len(w.Batches) > 0 { // Changes may have been missed, or are still queued.
 		return false
 	}
 	_, busy := s.OtherWriters(job)
@@ -92,7 +95,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		return s.stepUnwatched(old, c)
 	case s.level >= 4 && !old.Limits.Watch.Enabled():
 		return s.stepAttempt(old, c)
-	case c.Step == StepStopped && was.Stopped != 0 && (!c.Again || was.Ready != 0), c.Step == StepSwitched && was.Switched != 0:
+	case c.isRepeat(was):
 		return nil
 	case !old.Watching():
 		return ErrJobState
@@ -112,7 +115,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		s.beginWatchedAttempt(job, c)
 	case c.Step == StepDrained && old.AwaitsLastEvents():
 		job.Watch.Cutover.Stage, job.Watch.Cutover.Done = CutoverDone, c.At
-	case c.Step == StepDrained && s.Drained(old) && s.level >= 4 && !was.Strict && !was.Installs && old.IsMigration():
+	case c.Step == StepDrained && s.Drained(old) && old.mustInstallSettings(s.level):
 		job.Watch.Cutover.Installs = true
 		s.putJob(job)
 		s.closeAgain(s.jobs[job.ID], c.At)
@@ -131,6 +134,24 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	s.markAttempt(job, c.Step)
 	s.markFamily(job.ID, false)
 	return nil
+}
+
+// isRepeat reports whether an operator has already taken the step in the cutover of a watching job.
+func (c StepCutover) isRepeat(was Cutover) bool {
+	if c.Step == StepStopped {
+		beginsAttempt := c.Again && was.Ready == 0
+		return was.Stopped != 0 && !beginsAttempt
+	}
+	return c.Step == StepSwitched && was.Switched != 0
+}
+
+// mustInstallSettings reports whether a job that has drained has yet to install its late settings. A
+// strict cutover installs them in its final comparison.
+func (j *Job) mustInstallSettings(level int) bool {
+	if c := j.Cutover(); c.Strict || c.Installs {
+		return false
+	}
+	return level >= 4 && j.IsMigration()
 }
 
 // storeCutover stores a job whose cutover has changed, and begins or ends the protection of its destination.
@@ -167,7 +188,9 @@ const (
 
 func (s *State) stepUnwatched(old *Job, c StepCutover) error {
 	switch {
-	case old.Limits.Watch.Enabled(), old.Parent != "", c.Step == StepFinal && !old.Rests():
+	case old.Limits.Watch.Enabled(), old.Parent != "":
+		return ErrJobState
+	case c.Step == StepFinal && !old.Rests():
 		return ErrJobState
 	case c.At <= 0:
 		return invalid("a cutover step needs a time")
@@ -261,7 +284,8 @@ func (j *Job) confirmSwitch(at int64, level int) {
 // from before that still arrives. StepDrained then ends it.
 func (j *Job) AwaitsLastEvents() bool {
 	c := j.Cutover()
-	return j.Watching() && c.Switched != 0 && c.Listens && j.Watch.Gap == nil
+	listensAfterSwitch := c.Switched != 0 && c.Listens
+	return j.Watching() && listensAfterSwitch && j.Watch.Gap == nil
 }
 
 // inLastPass reports whether no automatic pass or cutover follows the current pass if it succeeds.

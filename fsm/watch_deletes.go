@@ -43,8 +43,8 @@ func (j *Job) countDeletions(n deletionCount, at int64) {
 // must own. They do not count while deletions are pending, so that they cannot dilute those, or while a
 // pass runs, which may count them too. The counts of histories do not show which keys are new.
 func (s *State) countGrowth(owner *Job, c Counts) {
-	pending := owner.Counts.ToDelete > 0 && owner.Deleting == 0 || owner.heldUntilNow(s.level).Brought > 0 ||
-		s.jobs[owner.Root()].Watch.Queue.Held > 0
+	leftByPass := owner.Counts.ToDelete > 0 && owner.Deleting == 0
+	pending := leftByPass || owner.heldUntilNow(s.level).Brought > 0 || s.jobs[owner.Root()].Watch.Queue.Held > 0
 	counts := owner.Limits.Delete.Apply && owner.passCompleted() && owner.Survey.PassMode() != ModeHistories
 	if s.level >= 4 && counts && !pending {
 		owner.Grown += max(c.Copied+c.Skipped-c.Held, 0)
@@ -93,7 +93,8 @@ type DeleteBudget struct {
 func (s *State) DeleteBudget(owner *Job, at int64) DeleteBudget {
 	limits, held, deleted := owner.Limits.Delete, owner.PrevHeld, owner.PrevDeleted
 	// A pass keeps its counts while it deletes, and when an approval or a retry reopens it.
-	if owner.passCompleted() || s.level >= 3 && !owner.Abandoned && (owner.Deleting != 0 || owner.Ended != 0) {
+	counted := !owner.Abandoned && (owner.Deleting != 0 || owner.Ended != 0)
+	if owner.passCompleted() || s.level >= 3 && counted {
 		limits = owner.heldUntilNow(s.heldLevel())
 		held, deleted = owner.knownHeld(limits.Brought)+owner.Grown, owner.RecentDeletions+owner.Counts.Deleted
 	}

@@ -59,39 +59,6 @@ type Changes struct {
 // LastTask returns the highest task ID allocated so far.
 func (s *State) LastTask() uint64 { return s.lastTask }
 
-// Writes returns the keys that a task of a pass may still write or delete. ok is false if there are
-// none.
-func (t *Task) Writes() (keys KeyRange, ok bool) {
-	switch t.Kind {
-	case RangeTask:
-		return KeyRange{t.From, t.To}, true
-	case ListTask: // Only a list cut has bounds.
-		return KeyRange{t.Segment.From, t.Segment.To}, !t.Move
-	default:
-		return KeyRange{}, t.Kind == FinishTask
-	}
-}
-
-// conflicts reports whether a task of a pass may write one of the changed keys.
-func (c *Changes) conflicts(t *Task) bool {
-	keys, ok := t.Writes()
-	return ok && t.ID > c.After && belowBound(keys.From, c.Keys.To) && belowBound(c.Keys.From, keys.To)
-}
-
-// WaitsForChanges reports whether a pending task must not be assigned yet, because an older task of
-// its job's follower may write the same key.
-func (s *State) WaitsForChanges(t *Task) bool {
-	if t.Changes != nil || !s.jobs[t.Job].Limits.Watch.Enabled() {
-		return false
-	}
-	for other := range s.TasksOf(FollowerID(t.Job)) {
-		if other.Changes != nil && other.Changes.conflicts(t) {
-			return true
-		}
-	}
-	return false
-}
-
 // AppliesChanges reports whether a watching job may run tasks for changed keys now.
 func (j *Job) AppliesChanges() bool { return j.Following() && j.State != Paused }
 

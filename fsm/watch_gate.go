@@ -152,7 +152,9 @@ func (s *State) advanceGate(old *Job, c StepGate) error {
 		now.Stage, now.Ready, now.Listens = CutoverReady, c.At, true
 	case c.Step == GateSwitched && was.Stage == CutoverReady:
 		job.confirmSwitch(c.At, s.level)
-	case c.Step == GateAbort && was.Ready == 0, c.Step == GateLapsed && was.Stage == CutoverReady:
+	case c.Step == GateAbort && was.Ready == 0:
+		job.abortCutover(c.At)
+	case c.Step == GateLapsed && was.Stage == CutoverReady: // Only the gate can withdraw a decision.
 		job.abortCutover(c.At)
 	default:
 		return ErrJobState

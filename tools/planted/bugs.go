@@ -11,7 +11,7 @@ type bug struct {
 }
 
 var bugs = []bug{
-	{"epoch-ignored", chaos, "fsm/state.go",
+	{"epoch-ignored", chaos, "fsm/fence.go",
 		"case !t.Leased() || t.Epoch != epoch:",
 		"case !BUG && (!t.Leased() || t.Epoch != epoch):"},
 	{"split-loses-key", chaos, "fsm/apply_task.go",
