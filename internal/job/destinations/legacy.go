@@ -115,7 +115,9 @@ func addFiles(c *contents, dir string) error {
 func (c *contents) has(at *fsm.Location, w *fsm.Writer) bool {
 	for d := range fsm.Overlapping(c.Destinations, at) {
 		if d.At.Is(at) && slices.ContainsFunc(d.Writers, func(v fsm.Writer) bool {
-			return w.Protected != 0 && v.Protected != 0 || w.Brought != 0 && v.Brought == w.Brought && v.Job == w.Job
+			hasCutover := w.Protected != 0 && v.Protected != 0
+			hasBaseline := w.Brought != 0 && v.Brought == w.Brought && v.Job == w.Job
+			return hasCutover || hasBaseline
 		}) {
 			return true
 		}

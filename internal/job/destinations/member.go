@@ -22,14 +22,14 @@ type Member struct {
 	Spool   *spool.Local
 	Propose func(context.Context, fsm.Command) error
 
-	mu      sync.Mutex
-	scopes  []fsm.Location   // the state needs the entries that overlap these
-	settled map[string]entry // see exchange
-	text    []byte           // the record's file after the last exchange
-	left    bool             // Leave has been called
-	wrote   bool             // an exchange has changed the record
-	killed  map[string]bool  // the result of Record.killedMoves in the last exchange
-	running *os.File         // see markRunning; may be nil
+	mu        sync.Mutex
+	scopes    []fsm.Location   // the state needs the entries that overlap these
+	exchanged map[string]entry // see exchange.unchanged
+	text      []byte           // the record's file after the last exchange
+	left      bool             // Leave has been called
+	wrote     bool             // an exchange has changed the record
+	killed    map[string]bool  // the result of Record.killedMoves in the last exchange
+	running   *os.File         // see markRunning; may be nil
 
 	buckets   map[string]*fsm.Bucket // the Writer.Bucket that each of the job's entries is published with
 	bucketsAt time.Time              // when buckets was last updated
@@ -41,7 +41,7 @@ func (m *Member) Include(at fsm.Location) {
 	defer m.mu.Unlock()
 	contains := func(l fsm.Location) bool { return l.Overlaps(&at) && len(l.Path) <= len(at.Path) }
 	if !slices.ContainsFunc(m.scopes, contains) {
-		m.scopes, m.settled = append(m.scopes, at), nil
+		m.scopes, m.exchanged = append(m.scopes, at), nil
 	}
 }
 
@@ -70,26 +70,26 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.left = m.left || leaves
-	x := &exchange{wants: m.wants, keep: func(w *fsm.Writer) error {
+	x := &exchange{wants: m.wants, publishing: func(w *fsm.Writer) error {
 		m.wrote = true
 		return m.Record.keepSegments(ctx, m.Spool, w)
 	}}
 	var migrated []*fsm.Ends
-	m.Machine.Read(func(s *fsm.State) { x.own, x.seen, migrated = entriesOf(s, m.left), s.SeenEntries(), migrations(s) })
+	m.Machine.Read(func(s *fsm.State) { x.state, x.seen, migrated = entriesOf(s, m.left), s.SeenEntries(), migrations(s) })
 	if leaves {
 		defer m.markStopped()
 	}
-	m.throttleBuckets(x.own)
+	m.throttleBuckets(x.state)
 	var loads []fsm.LoadedEntry
 	var mirrored bool
 	err := m.Record.update(ctx, func(c *contents) (err error) {
-		if err := m.markRunning(ctx, x.own); err != nil {
+		if err := m.markRunning(ctx, x.state); err != nil {
 			return err
 		}
 		x.killed = m.Record.killedMoves(c)
 		inherited := m.Record.inherit(c, migrated)
 		if !inherited && bytes.Equal(m.text, m.Record.text) && maps.Equal(m.killed, x.killed) {
-			x.settled = m.settled
+			x.unchanged = m.exchanged
 		}
 		loads, err = x.run(c)
 		mirrored = m.Record.mirror(c)
@@ -100,7 +100,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 		}
 		return err
 	})
-	m.settled = nil
+	m.exchanged = nil
 	for len(loads) > 0 && err == nil {
 		n := min(entriesPerCommand, len(loads))
 		if slices.ContainsFunc(loads[:n], hasLargePolicy) {
@@ -115,9 +115,9 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 	if err != nil {
 		return nil, fmt.Errorf("share the record of destinations: %w", err)
 	}
-	m.settled, m.text, m.killed = x.own, m.Record.text, x.killed
+	m.exchanged, m.text, m.killed = x.state, m.Record.text, x.killed
 	if mirrored { // The state has not seen those changes.
-		m.settled = nil
+		m.exchanged = nil
 	}
 	return m.Record.contents.Destinations, nil
 }
@@ -146,18 +146,8 @@ func (m *Member) throttleBuckets(own map[string]entry) {
 	}
 }
 
-// wants reports whether an entry can concern the job. A protected directory may have been moved to the
-// job's destination.
-func (m *Member) wants(e *entry) bool {
-	return slices.ContainsFunc(m.scopes, func(l fsm.Location) bool {
-		if e.NamesMoved() && e.Activity == "" && l.Overlaps(&e.Source) { // It shows which objects have left.
-			return true
-		}
-		return l.Overlaps(&e.at) || l.SameBucket(&e.at) && (e.Bucket != nil || e.Protected != 0) ||
-			e.Bucket != nil && (l.Overlaps(&e.Source) || l.SameBucket(&e.Source)) ||
-			e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
-	})
-}
+// wants reports whether an entry can concern the job.
+func (m *Member) wants(e *entry) bool { return slices.ContainsFunc(m.scopes, e.concerns) }
 
 // View is the record as the next run of a job would see it.
 type View struct {
@@ -172,13 +162,13 @@ func (r *Record) View(ctx context.Context, state *fsm.Machine, own *spool.Local,
 		return nil, err
 	}
 	v := &View{Spool: eitherSpool{own, r.segments()}}
-	x := &exchange{wants: func(*entry) bool { return true }, keep: func(*fsm.Writer) error { return nil }}
+	x := &exchange{wants: func(*entry) bool { return true }, publishing: func(*fsm.Writer) error { return nil }}
 	c := new(r.contents)
 	r.carry(c, func(carrier *fsm.Carrier) { carrier.Follow(addresses...) })
 	x.killed = r.killedMoves(c)
 	state.Read(func(s *fsm.State) {
-		x.own, x.seen = entriesOf(s, true), s.SeenEntries()
-		loads, _ := x.run(c) // Only keep could fail.
+		x.state, x.seen = entriesOf(s, true), s.SeenEntries()
+		loads, _ := x.run(c) // Only publishing could fail.
 		v.Records = s.Destinations()
 		for _, load := range loads {
 			if load.Writer != nil {
@@ -195,11 +185,11 @@ func (r *Record) Lacks(ctx context.Context, state *fsm.Machine) (lacks bool, err
 	if _, err := r.Read(ctx); err != nil {
 		return false, err
 	}
-	x := &exchange{wants: func(*entry) bool { return false }, keep: func(*fsm.Writer) error {
+	x := &exchange{wants: func(*entry) bool { return false }, publishing: func(*fsm.Writer) error {
 		lacks = true
 		return nil
 	}}
-	state.Read(func(s *fsm.State) { x.own, x.seen = entriesOf(s, true), s.SeenEntries() })
+	state.Read(func(s *fsm.State) { x.state, x.seen = entriesOf(s, true), s.SeenEntries() })
 	_, err = x.run(new(r.contents))
 	return lacks, err
 }

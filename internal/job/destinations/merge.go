@@ -1,9 +1,7 @@
 package destinations
 
 import (
-	"crypto/sha256"
 	"encoding/json"
-	"fmt"
 	"hash/fnv"
 	"maps"
 	"reflect"
@@ -13,82 +11,176 @@ import (
 )
 
 // A job's state and the record can both change an entry: the job begins a move while an operator releases
-// its cutover. The state therefore keeps a digest of each field as the job last saw it. The fields that
-// the job has changed since then go to the record, and all others come from it.
+// its cutover. An exchange is therefore a three-way merge of each entry. It publishes the fields that the
+// state has changed since the base, and loads all others from the record. See DESIGN.md.
 
-// recordKey is the key in fsm.State.SeenEntries of the ID of the record in which the others were seen.
+// recordKey is the key in fsm.State.SeenEntries under which a state keeps the ID of the record that its
+// bases come from.
 const recordKey = ""
 
-// entry is an entry in the form that the record has.
-type entry struct {
-	fsm.Writer
-	at fsm.Location
-	// stored is the entry as a job's state has it. It is zero for an entry of the record.
-	stored fsm.Writer
+// exchange is one merge of a job's state with the record. The keys of its maps are the IDs of entries.
+type exchange struct {
+	state map[string]entry       // the result of entriesOf
+	seen  map[string]fsm.Digests // the bases that the state has stored
+	// unchanged holds the state's entries as of the last exchange, or is nil if the record may have changed
+	// since. An entry that is still the same needs no merge.
+	unchanged map[string]entry
+	// killed holds the entries of the moves whose processes have died.
+	killed map[string]bool
+	// wants reports whether the state needs an entry of another job.
+	wants func(*entry) bool
+	// publishing is called with a merged entry before the record gets it. It may replace the entry's segments.
+	publishing func(*fsm.Writer) error
 }
 
-// entriesIn returns the entries of the record, by ID.
-func entriesIn(records []*fsm.Destination) map[string]entry {
-	all := map[string]entry{}
-	for _, d := range records {
-		for _, w := range d.Writers {
-			all[w.ID] = entry{Writer: w, at: d.At}
+// versions holds the three inputs of the merge of one entry.
+type versions struct {
+	state, record entry       // blank if that side lacks the entry
+	base          fsm.Digests // nil if the state has never seen the entry in this record
+	inState       bool
+	inRecord      bool
+}
+
+// run publishes the state's changes in c, and returns the changes that the state must load.
+func (x *exchange) run(c *contents) (loads []fsm.LoadedEntry, err error) {
+	record := entriesIn(c.Destinations)
+	for _, id := range x.idsToMerge(record) {
+		v := x.versionsOf(id, record, c)
+		if v.stateHasChanges() {
+			v.record.Writer = mergeFields(&v.record.Writer, &v.state.Writer, v.base)
+			if err := x.publishing(&v.record.Writer); err != nil {
+				return nil, err
+			}
+			c.put(&v.record)
+		}
+		load := x.loadFor(id, v)
+		if load.Writer != nil || !maps.Equal(load.Seen, x.seen[id]) {
+			loads = append(loads, load)
 		}
 	}
-	return all
+	// The ID comes last, so that a crash between two loads does not leave old bases under the new ID.
+	if len(loads) > 0 && !x.hasSeen(c) {
+		loads = append(loads, fsm.LoadedEntry{ID: recordKey, Seen: fsm.Digests{"id": c.ID}})
+	}
+	return loads, nil
 }
 
-// entriesOf returns the entries of a job's state, by ID. ended is set if the job's process is not working
-// on it.
-func entriesOf(s *fsm.State, ended bool) map[string]entry {
-	var nonce []byte
-	if jobs := s.AllJobs(""); len(jobs) > 0 {
-		nonce = jobs[0].Nonce // Its children have the same.
+// hasSeen reports whether the state's bases come from the record c, and not from one that was deleted.
+func (x *exchange) hasSeen(c *contents) bool { return x.seen[recordKey]["id"] == c.ID }
+
+// idsToMerge returns the sorted IDs of the entries that may have changed on either side.
+func (x *exchange) idsToMerge(record map[string]entry) []string {
+	ids := slices.Collect(maps.Keys(record))
+	ids = slices.AppendSeq(ids, maps.Keys(x.state))
+	ids = slices.AppendSeq(ids, maps.Keys(x.seen))
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
+		unchanged := x.unchanged != nil && reflect.DeepEqual(x.unchanged[id], x.state[id])
+		return unchanged || id == recordKey
+	})
+}
+
+// versionsOf returns the versions of an entry. record holds the entries of c before the exchange.
+func (x *exchange) versionsOf(id string, record map[string]entry, c *contents) *versions {
+	var v versions
+	v.state, v.inState = x.state[id]
+	v.record, v.inRecord = record[id]
+	if !v.inRecord {
+		v.record = entry{Writer: blank(&v.state.Writer), at: v.state.at}
 	}
-	all := map[string]entry{}
-	for _, d := range s.Destinations() {
-		for _, stored := range d.Writers {
-			w := s.Complete(stored)
-			if w.ID == "" {
-				sum := sha256.Sum256(fmt.Appendf(nonce[:len(nonce):len(nonce)], "%q %s %d", w.Job, d.ID(), w.Left))
-				w.ID = fmt.Sprintf("%x", sum[:8])
+	if !v.inState {
+		v.state.Writer = blank(&v.record.Writer)
+	}
+	switch {
+	case x.hasSeen(c):
+		v.base = x.seen[id]
+	case v.isOwn(): // A rebuilt record may have taken the entry from this state.
+		v.base = c.Rebuilt[id]
+	}
+	return &v
+}
+
+// isOwn reports whether the entry comes from the state's own job.
+func (v *versions) isOwn() bool { return v.inState && v.state.isOwn() }
+
+// stateHasChanges reports whether the state has something to publish.
+func (v *versions) stateHasChanges() bool {
+	switch {
+	case !v.inState && !v.inRecord: // Both sides have removed the entry, and only its base is left.
+		return false
+	case v.base == nil: // The entry of an ordinary job is never published.
+		return v.state.Matters()
+	}
+	return !maps.Equal(v.base, digestsOf(&v.state.Writer))
+}
+
+// loadFor returns the change that gives the state the record's version of an entry, and makes that version
+// the base. Its Writer is nil if the state's entry stays as it is, and its Seen if the entry needs no base.
+func (x *exchange) loadFor(id string, v *versions) fsm.LoadedEntry {
+	load, next := fsm.LoadedEntry{ID: id}, v.record.Writer
+	if v.isOwn() {
+		next = withSegmentsOf(next, &v.state.Writer)
+	} else if x.killed[id] {
+		next.Activity, next.BusySince = "", 0
+	}
+	switch {
+	case !next.Matters() && !v.state.Matters(): // There is nothing to load or to remove.
+		return load
+	case !v.inState && !x.wants(&v.record):
+		return load
+	}
+	digests := digestsOf(&next)
+	if next.Matters() { // Otherwise the record has dropped the entry.
+		load.Seen = digests
+	}
+	if maps.Equal(digests, digestsOf(&v.state.Writer)) {
+		return load
+	}
+	if v.isOwn() {
+		next = storedForm(next, &v.state.stored)
+	}
+	load.Writer, load.At = &next, v.record.at
+	return load
+}
+
+// withSegmentsOf returns the record's version of an own entry with the segments of the state's version. The
+// record has the same lines in other manifests, which must not look like a change.
+func withSegmentsOf(record fsm.Writer, state *fsm.Writer) fsm.Writer {
+	record.Filled, record.Sightings = state.Filled, state.Sightings
+	record.Moved, record.Unsettled = nil, nil
+	if record.Moves { // Otherwise an operator has released the moved objects.
+		record.Moved, record.Unsettled = state.Moved, state.Unsettled
+	}
+	if record.Found != nil { // Otherwise another job has settled the finding.
+		record.Found = state.Found
+	}
+	return record
+}
+
+// mergeFields returns the record's version of an entry with the fields that the state has set, changed or
+// cleared since the base.
+func mergeFields(record, state *fsm.Writer, base fsm.Digests) (merged fsm.Writer) {
+	fields, stateFields, stateDigests := fieldsOf(record), fieldsOf(state), digestsOf(state)
+	for _, names := range []fsm.Digests{base, stateDigests} { // A cleared field is only in the base.
+		for name := range names {
+			if base[name] != stateDigests[name] {
+				fields[name] = stateFields[name]
 			}
-			if j := s.Job(w.Job); w.Left == 0 && ended {
-				w.Brought, w.Filter = j.PendingBaseline()
-				w.Moving = w.Moving && !j.Rests()
-			} else if w.Left == 0 && w.Brought == 0 { // The job may have taken over another one's baseline.
-				w.Brought, w.Filter = j.Limits.Delete.Brought, j.Limits.Delete.PendingFilter
-			}
-			if stored.ID == "" && ended || w.Activity == fsm.MoveStopped {
-				w.Activity, w.BusySince = "", 0
-			}
-			w.Left, w.Disowned, w.ActivityIndex = 1, true, 0
-			if !w.Restricts() {
-				w.Filled = nil
-			}
-			all[w.ID] = entry{w, d.At, stored}
 		}
 	}
-	return all
+	text, _ := json.Marshal(fields) // A cleared field becomes null, which decodes as zero.
+	_ = json.Unmarshal(text, &merged)
+	return merged
 }
 
-// put stores an entry in the record, or removes it if it does not matter.
-func (c *contents) put(e *entry) {
-	var writers []fsm.Writer
-	for d := range fsm.Overlapping(c.Destinations, &e.at) {
-		if d.At.Is(&e.at) {
-			writers = slices.DeleteFunc(slices.Clone(d.Writers), func(w fsm.Writer) bool { return w.ID == e.ID })
-		}
-	}
-	c.Destinations = fsm.WithWriters(c.Destinations, &e.at, append(writers, e.Writer))
-}
-
+// fieldsOf returns the fields of an entry that are not zero, by their names in JSON.
 func fieldsOf(w *fsm.Writer) (fields map[string]json.RawMessage) {
 	text, _ := json.Marshal(w) // always encodes
 	_ = json.Unmarshal(text, &fields)
 	return fields
 }
 
+// digestsOf returns a digest of each field in fieldsOf.
 func digestsOf(w *fsm.Writer) fsm.Digests {
 	digests := fsm.Digests{}
 	for name, text := range fieldsOf(w) {
@@ -97,120 +189,4 @@ func digestsOf(w *fsm.Writer) fsm.Digests {
 		digests[name] = h.Sum64()
 	}
 	return digests
-}
-
-// withChanges returns theirs with the fields of ours that differ from seen.
-func withChanges(theirs, ours *fsm.Writer, seen fsm.Digests) (merged fsm.Writer) {
-	fields, own, now := fieldsOf(theirs), fieldsOf(ours), digestsOf(ours)
-	for _, names := range []fsm.Digests{seen, now} {
-		for name := range names {
-			if seen[name] != now[name] {
-				fields[name] = own[name]
-			}
-		}
-	}
-	text, _ := json.Marshal(fields)
-	_ = json.Unmarshal(text, &merged)
-	return merged
-}
-
-// bare returns the part of an entry that identifies it.
-func bare(w *fsm.Writer) fsm.Writer {
-	return fsm.Writer{ID: w.ID, Job: w.Job, Source: w.Source, Inode: w.Inode, Left: 1, Disowned: true}
-}
-
-// withLists returns theirs with the segments of ours, which the record has in other manifests.
-func withLists(theirs fsm.Writer, ours *fsm.Writer) fsm.Writer {
-	theirs.Filled, theirs.Moved, theirs.Unsettled = ours.Filled, nil, nil
-	theirs.Sightings = ours.Sightings
-	if theirs.Moves {
-		theirs.Moved, theirs.Unsettled = ours.Moved, ours.Unsettled
-	}
-	if theirs.Found != nil {
-		theirs.Found = ours.Found
-	}
-	return theirs
-}
-
-// exchange is one comparison of a job's state with the record.
-type exchange struct {
-	own  map[string]entry       // the result of entriesOf
-	seen map[string]fsm.Digests // the state's fsm.State.SeenEntries
-	// wants reports whether the state needs an entry of another job.
-	wants func(*entry) bool
-	// settled, if not nil, holds own as it was after the last exchange. Nothing else has changed since.
-	settled map[string]entry
-	// killed holds the result of Record.killedMoves.
-	killed map[string]bool
-	// keep is called with an entry of the job before the record gets it.
-	keep func(*fsm.Writer) error
-}
-
-// run changes c, and returns the changes for the state.
-func (x *exchange) run(c *contents) (loads []fsm.LoadedEntry, err error) {
-	record, sameRecord := entriesIn(c.Destinations), x.seen[recordKey]["id"] == c.ID
-	ids := slices.Concat(slices.Collect(maps.Keys(x.own)), slices.Collect(maps.Keys(x.seen)), slices.Collect(maps.Keys(record)))
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
-		ours, has := x.own[id]
-		theirs, exists := record[id]
-		seen := x.seen[id]
-		switch {
-		case id == recordKey, x.settled != nil && reflect.DeepEqual(x.settled[id], ours):
-			continue
-		case !sameRecord && has && ours.stored.ID == "":
-			seen = c.Rebuilt[id]
-		case !sameRecord:
-			seen = nil
-		}
-		if !exists {
-			theirs = entry{Writer: bare(&ours.Writer), at: ours.at}
-		}
-		if !has {
-			ours.Writer = bare(&theirs.Writer)
-		}
-		if (has || exists) && (seen != nil || ours.Matters()) && !maps.Equal(seen, digestsOf(&ours.Writer)) {
-			theirs.Writer = withChanges(&theirs.Writer, &ours.Writer, seen)
-			if err := x.keep(&theirs.Writer); err != nil {
-				return nil, err
-			}
-			c.put(&theirs)
-		}
-		load := x.load(&ours, &theirs, has)
-		load.ID = id
-		if load.Writer != nil || !maps.Equal(load.Seen, x.seen[id]) {
-			loads = append(loads, load)
-		}
-	}
-	if len(loads) > 0 && !sameRecord {
-		loads = append(loads, fsm.LoadedEntry{ID: recordKey, Seen: fsm.Digests{"id": c.ID}})
-	}
-	return loads, nil
-}
-
-// load returns the change that gives the state the record's version of an entry. has is false if the state
-// lacks the entry.
-func (x *exchange) load(ours, theirs *entry, has bool) (load fsm.LoadedEntry) {
-	w, own := theirs.Writer, has && ours.stored.ID == ""
-	if own {
-		w = withLists(w, &ours.Writer)
-	} else if x.killed[w.ID] {
-		w.Activity, w.BusySince = "", 0
-	}
-	if !has && (!w.Matters() || !x.wants(theirs)) || !w.Matters() && !ours.Matters() {
-		return load
-	}
-	now := digestsOf(&w)
-	if w.Matters() {
-		load.Seen = now
-	}
-	if has && maps.Equal(now, digestsOf(&ours.Writer)) {
-		return load
-	}
-	if own {
-		w.ID, w.Left, w.Disowned, w.Sightings = "", ours.stored.Left, ours.stored.Disowned, nil
-		w.Filled, w.Moved, w.Unsettled, w.Moving = nil, nil, nil, w.Moving && w.Left != 0 // See fsm.LoadedEntry.
-	}
-	load.Writer, load.At = &w, theirs.at
-	return load
 }

@@ -5,7 +5,7 @@
 // loads those of the others into its state. The same rules then decide on both hosts.
 //
 // The record is one file, which is replaced atomically under a lock. It has its own copy of the segments
-// that the entries refer to, so it outlasts the jobs' states.
+// that the entries refer to, so it outlasts the jobs' states. See DESIGN.md.
 package destinations
 
 import (

@@ -51,7 +51,7 @@ func (m *Member) markRunning(ctx context.Context, own map[string]entry) (err err
 		return nil
 	}
 	for _, e := range own {
-		if e.stored.ID == "" && e.Activity != "" {
+		if e.isOwn() && e.Activity != "" {
 			m.running, err = lockFile(ctx, m.Record.runningFile(e.Job))
 			return err
 		}

@@ -31,24 +31,42 @@ const (
 // Next returns the step that is due for a job.
 func Next(j *fsm.Job) Step {
 	a := j.OpenAttempt()
+	protected := j.Completed() && j.PassGeneration == j.Generation
 	switch {
-	case a == nil && (!j.Completed() || j.PassGeneration != j.Generation):
+	case a == nil && !protected:
 		return None
 	case j.FailedCheck() != nil, j.ShownState() == fsm.Paused && !j.Watching():
 		return Blocked
-	case a == nil && !j.Rests():
-		return Settings
-	case a == nil && len(blockingDoubts(j)) > 0:
-		return Blocked
 	case a == nil:
-		return Done
+		return nextProtected(j)
 	case !j.Rests() || j.NextAt != 0:
 		return Wait
 	case a.Watched:
 		return nextWatched(j, a)
-	case j.Pass < a.Pass && !a.Stalled:
+	}
+	return nextUnwatched(j, a)
+}
+
+// nextProtected is Next for a job that has taken the step Protect.
+func nextProtected(j *fsm.Job) Step {
+	switch {
+	case !j.Rests():
+		return Settings
+	case len(blockingDoubts(j)) > 0:
+		return Blocked
+	}
+	return Done
+}
+
+// nextUnwatched is Next for a job that does not watch its source, and is between passes.
+func nextUnwatched(j *fsm.Job, a *fsm.Attempt) Step {
+	needsLastPass := j.Pass < a.Pass
+	switch {
+	case needsLastPass && a.Stalled:
+		return Blocked
+	case needsLastPass:
 		return Pass
-	case j.Pass < a.Pass || len(blockingDoubts(j)) > 0:
+	case len(blockingDoubts(j)) > 0:
 		return Blocked
 	case slices.Contains(j.Verdict().Doubts, fsm.DoubtUnchecked):
 		return checkOrUsers(j)
@@ -75,18 +93,15 @@ func blockingDoubts(j *fsm.Job) []fsm.Doubt {
 // nextWatched is Next for a watching job that is between passes.
 func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 	c, doubts := j.Cutover(), j.Verdict().Doubts
-	lasts := func(d fsm.Doubt) bool {
-		return slices.Contains([]fsm.Doubt{
-			fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
-			fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtNoObjects,
-		}, d)
-	}
+	comparisonDue := c.Strict && (c.Stage == fsm.CutoverDraining || j.Watch.LastChange > c.Drained)
 	switch {
 	case j.Pass < a.Pass:
+		return Wait
 	case j.State == fsm.Failed && j.IsMigration():
 		return Blocked
-	case j.Watch.Gap != nil, c.Strict && (c.Stage == fsm.CutoverDraining || j.Watch.LastChange > c.Drained):
-	case slices.ContainsFunc(doubts, lasts):
+	case j.Watch.Gap != nil, comparisonDue: // The next pass may remove the doubts.
+		return Wait
+	case slices.ContainsFunc(doubts, needsOperator):
 		return Blocked
 	case c.Stage == fsm.CutoverPreparing && j.UsersAreNext(): // Changes keep arriving until the hold.
 		return Users
@@ -94,6 +109,14 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 		return checkOrUsers(j)
 	}
 	return Wait
+}
+
+// needsOperator reports whether a doubt of a watching job remains however many changes it applies.
+func needsOperator(d fsm.Doubt) bool {
+	return slices.Contains([]fsm.Doubt{
+		fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted,
+		fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtNoObjects,
+	}, d)
 }
 
 // checkOrUsers returns the step that removes fsm.DoubtUnchecked.

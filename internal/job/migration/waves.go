@@ -27,7 +27,10 @@ func patternsOf(spec *fsm.Spec) *filter.Filter {
 // excludes reports whether a filter leaves out a key, or every key below a prefix that ends in a slash.
 func excludes(f *filter.Filter, path []byte) bool {
 	dir, isDir := strings.CutSuffix(string(path), "/")
-	return isDir && f.SkipsDirectory(dir) || !isDir && dir != "" && f.SkipsKey(dir)
+	if isDir {
+		return f.SkipsDirectory(dir)
+	}
+	return dir != "" && f.SkipsKey(dir)
 }
 
 // selectsProtected reports whether a cutover protects keys that a job's filter does not leave out.
