@@ -1,8 +1,10 @@
 package migration
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
@@ -74,4 +76,97 @@ func TestNeedsNewAttempt(t *testing.T) {
 			t.Errorf("%s: NeedsNewAttempt() = %v, want %v", name, got, c.want)
 		}
 	}
+}
+
+func TestNextUnwatched(t *testing.T) {
+	call := func(s *scene) Step { return Next(s.job) }
+	checkRule(t, nil, call, []ruleCase[Step]{
+		{"paused", func(s *scene) { s.job.State = fsm.Paused }, Blocked},
+		{"a planned pass", func(s *scene) { s.job.NextAt = 1 }, Wait},
+		{"the pass has started after all", func(s *scene) { s.job.Attempt.Stalled = true }, Check},
+		{"the settings have failed", func(s *scene) { s.job.Attempt.Done, s.job.State = true, fsm.Failed }, Blocked},
+		{"the check decides about kept objects", func(s *scene) { s.job.Counts.Kept = 1 }, Check},
+		{"and about skipped objects", func(s *scene) {
+			s.spec(`{"compare":"missing","migration":{"check":true}}`)
+			s.job.Counts.Skipped = 1
+		}, Check},
+		{"and about vetoed deletions", func(s *scene) {
+			s.spec(`{"filter":{"exclude":["x"]},"migration":{"check":true}}`)
+			s.job.Counts.Kept, s.job.Limits.Delete.Apply = 1, true
+		}, Check},
+		{"users", func(s *scene) { s.carryUsers() }, Users},
+	})
+}
+
+func TestNextWatched(t *testing.T) {
+	given := func(s *scene) { s.watch() }
+	call := func(s *scene) Step { return Next(s.job) }
+	checkRule(t, given, call, []ruleCase[Step]{
+		{"compared", nil, Check},
+		{"paused", func(s *scene) { s.job.State = fsm.Paused }, Wait},
+		{"a pass is due", func(s *scene) { s.job.Pass = 1 }, Wait},
+		{"a failed check", func(s *scene) { s.job.Check = &fsm.Check{Attempt: began} }, Blocked},
+		{"a failed migration", func(s *scene) { s.job.State = fsm.Failed }, Blocked},
+		{"a failed sync is repeated", func(s *scene) { s.spec(`{}`); s.job.State = fsm.Failed }, Wait},
+		{"a change during the comparison", func(s *scene) { s.job.Watch.LastChange = 1 }, Wait},
+		{"queued changes", func(s *scene) { s.job.Proof.Changed = 1 }, Wait},
+		{"conflicts", func(s *scene) { s.job.Watch.Differing.Conflicts = 1 }, Blocked},
+		{"conflicts before another pass", func(s *scene) {
+			s.job.Watch.Differing.Conflicts, s.job.Watch.Gap = 1, &fsm.Gap{}
+		}, Wait},
+		{"conflicts in a short cutover", func(s *scene) {
+			s.job.Watch.Differing.Conflicts, s.job.Watch.Cutover.Strict, s.job.Watch.Cutover.Stage = 1, false, fsm.CutoverDraining
+		}, Blocked},
+		{"kept objects", func(s *scene) { s.job.Watch.Differing.Kept = 1 }, Blocked},
+		{"a move", func(s *scene) { s.job.Counts.Withheld = 1 }, Blocked},
+		{"a trial", func(s *scene) { s.job.Proof.Trial = &fsm.Trial{} }, Blocked},
+		{"a policy", func(s *scene) { s.job.Bucket = &fsm.Bucket{Undecided: true} }, Blocked},
+		{"users wait for changes", func(s *scene) { s.carryUsers(); s.job.Proof.Changed = 1 }, Wait},
+		{"but not behind a gate", func(s *scene) {
+			s.carryUsers()
+			s.job.Proof.Changed, s.job.Watch.Cutover.Stage = 1, fsm.CutoverPreparing
+		}, Users},
+		{"a gate without users", func(s *scene) {
+			s.job.Watch.Cutover.Stage, s.job.Watch.Cutover.Gate = fsm.CutoverPreparing, &fsm.Gate{}
+		}, Wait},
+	})
+}
+
+func TestMakeCheck(t *testing.T) {
+	type result struct {
+		locks, sameObjects bool
+		verify             string
+	}
+	var spec fsm.Spec
+	given := func(s *scene) {
+		spec = fsm.Spec{}
+		spec.Preserve.ObjectLock = true
+	}
+	call := func(s *scene) result {
+		MakeCheck(&spec, s.job)
+		return result{spec.Preserve.ObjectLock, spec.Migration.SameObjects, spec.Verify}
+	}
+	checkRule(t, given, call, []ruleCase[result]{
+		{"the last pass has compared the locks", nil, result{}},
+		{"a stricter lock", func(s *scene) { s.job.Lost = map[string]int64{stricterLock: 1} }, result{locks: true}},
+		{"watching", func(s *scene) { s.watch() }, result{locks: true}},
+		{"watching without locks", func(s *scene) { s.watch(); spec.Preserve.ObjectLock = false }, result{}},
+		{"same_objects", func(s *scene) { s.spec(`{"migration":{"same_objects":true}}`) }, result{sameObjects: true}},
+		{"a stricter check has failed", func(s *scene) {
+			s.job.Check = &fsm.Check{Verify: "reread"}
+		}, result{verify: "reread"}},
+	})
+}
+
+func TestResultOfAVerifyJob(t *testing.T) {
+	given := func(s *scene) { s.job.Type, s.job.Attempt = fsm.TypeVerify, nil }
+	call := func(s *scene) string {
+		c := Result(afterLastPass(), s.job, client.Compared{}).Check
+		return fmt.Sprintf("%t %q", c.Passed, c.Reason)
+	}
+	checkRule(t, given, call, []ruleCase[string]{
+		{"equal", nil, `true ""`},
+		{"an extra object", func(s *scene) { s.job.Counts.Extra, s.job.Reason = 1, "extra" }, `false "extra"`},
+		{"canceled", func(s *scene) { s.job.State = fsm.Canceled }, `false "the verify job is canceled"`},
+	})
 }

@@ -1,8 +1,11 @@
 package migration
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
@@ -58,4 +61,78 @@ func TestReadiness(t *testing.T) {
 			t.Errorf("%s: Readiness() = %q with %d blocking leftovers, want %q with %d", name, got, len(blocking), c.want, c.blocking)
 		}
 	}
+}
+
+// undecided gives the job a bucket whose policy needs a decision.
+func (s *scene) undecided() {
+	s.spec(`{"migration":{"check":true},"buckets":{"existing":"ask"}}`)
+	policy := fsm.BucketSetting{Name: fsm.SettingPolicy, Outcome: fsm.OutcomeNotCopied, Reason: leftbehind.ReasonMissing}
+	s.job.Ends, s.job.Bucket = &fsm.Ends{}, &fsm.Bucket{Settings: []fsm.BucketSetting{policy}}
+}
+
+func TestNumberOfObstacles(t *testing.T) {
+	const minAge = `{"migration":{},"filter":{"min_age":{"nanos":1}}}`
+	var children []*fsm.Job
+	given := func(s *scene) { children = nil }
+	call := func(s *scene) int { return len(Readiness(s.job, children)) }
+	checkRule(t, given, call, []ruleCase[int]{
+		{"no proof yet", func(s *scene) { s.job.Proof = nil }, 0},
+		{"kept objects", func(s *scene) { s.job.Counts.Kept = 1 }, 1},
+		{"a child leaves that to its parent", func(s *scene) { s.job.Counts.Kept, s.job.Parent = 1, "p" }, 0},
+		{"watching", func(s *scene) { s.watch() }, 0},
+		{"min_age", func(s *scene) { s.spec(minAge) }, 0},
+		{"watching with min_age", func(s *scene) { s.watch(); s.spec(minAge) }, 1},
+		{"users before this attempt", func(s *scene) { s.carryUsers(); s.job.Users = &fsm.Users{Problem: "denied"} }, 0},
+		{"users in this attempt", func(s *scene) {
+			s.carryUsers()
+			s.job.Users = &fsm.Users{Attempt: began, Problem: "denied"}
+		}, 1},
+		{"users not surveyed", func(s *scene) { s.carryUsers(); s.job.Attempt = nil }, 0},
+		{"users turned off", func(s *scene) { s.job.Attempt, s.job.Users = nil, &fsm.Users{Problem: "denied"} }, 0},
+		{"a selected bucket", func(s *scene) { s.undecided(); s.job.Child = &fsm.Child{State: fsm.BucketRunning} }, 1},
+		{"an unselected bucket", func(s *scene) {
+			s.undecided()
+			s.job.Child = &fsm.Child{State: fsm.BucketUnselected}
+		}, 0},
+		{"a bucket that is not located", func(s *scene) { s.undecided(); s.job.Ends = nil }, 0},
+		{"many buckets", func(s *scene) {
+			s.undecided()
+			children = slices.Repeat([]*fsm.Job{s.job}, 20)
+		}, maxUndecided},
+	})
+}
+
+func TestObstaclesOf(t *testing.T) {
+	var j client.Job
+	given := func(s *scene) { j = client.Job{Final: &client.Final{Denied: []string{"tags"}}} }
+	call := func(s *scene) int { return len(ObstaclesOf(&j)) }
+	checkRule(t, given, call, []ruleCase[int]{
+		{"an older node", nil, 1},
+		{"an older node with other advice", func(s *scene) { j.Remedy = &client.Remedy{} }, 1},
+		{"published", func(s *scene) { j.Final.Obstacles = make([]client.Obstacle, 2) }, 2},
+		{"no migration", func(s *scene) { j.Final = nil }, 0},
+	})
+}
+
+func TestPreparation(t *testing.T) {
+	call := func(s *scene) string {
+		var r *Remedy
+		fsm.NewMachine().Read(func(state *fsm.State) { r = Preparation(state, s.job) })
+		if r == nil {
+			return "none"
+		}
+		problem, _, _ := strings.Cut(r.Text, ";")
+		return problem
+	}
+	checkRule(t, nil, call, []ruleCase[string]{
+		{"ready", nil, "none"},
+		{"conflicts have their own advice", func(s *scene) { s.job.Counts.Conflicts = 1 }, "none"},
+		{"min_age", func(s *scene) {
+			s.watch()
+			s.spec(`{"migration":{},"filter":{"min_age":{"nanos":1}}}`)
+		}, "to copy the newest objects too"},
+		{"denied", func(s *scene) {
+			s.job.Attempt, s.job.Bucket = nil, &fsm.Bucket{Outlook: &fsm.Outlook{Listing: 1, Denied: []string{"tags"}}}
+		}, "a store denies requests that the last pass may need"},
+	})
 }
