@@ -197,3 +197,26 @@ func TestStateOfTheLastReleaseIsConverted(t *testing.T) {
 	old.apply(fsm.RaiseLevel{Level: fsm.MaxLevel})
 	old.wantProtected(0)
 }
+
+func TestEntryIsRestoredToADeletedRecordOnlyOnce(t *testing.T) {
+	d := newStateDir(t)
+	migration, forgotten := d.add("m", fsm.MaxLevel, "from/", "to/"), d.add("f", fsm.MaxLevel, "from/", "to/")
+	migration.finish(9)
+	migration.exchange()
+	forgotten.pass()
+	forgotten.exchange()
+	forgotten.exchange() // Now the job has nothing left to merge.
+
+	// Only the running job still knows of the cutover.
+	must(t, os.RemoveAll(filepath.Join(d.path, "jobs", "m")))
+	must(t, os.RemoveAll(Dir(d.path)))
+	records, err := forgotten.Sync(t.Context())
+	if err != nil || len(records) != 1 {
+		t.Errorf("Sync() = %d records, %v; want the record of the cutover", len(records), err)
+	}
+	forgotten.wantProtected(9)
+
+	must(t, d.record().Release(t.Context(), fsm.ReleaseDestination{At: at("to/")}))
+	forgotten.exchange()
+	forgotten.wantProtected(0)
+}

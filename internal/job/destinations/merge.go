@@ -44,7 +44,7 @@ type versions struct {
 // run publishes the state's changes in c, and returns the changes that the state must load.
 func (x *exchange) run(c *contents) (loads []fsm.LoadedEntry, err error) {
 	record := entriesIn(c.Destinations)
-	for _, id := range x.idsToMerge(record) {
+	for _, id := range x.idsToMerge(record, c) {
 		v := x.versionsOf(id, record, c)
 		if v.stateHasChanges() {
 			v.record.Writer = mergeFields(&v.record.Writer, &v.state.Writer, v.base)
@@ -59,7 +59,7 @@ func (x *exchange) run(c *contents) (loads []fsm.LoadedEntry, err error) {
 		}
 	}
 	// The ID comes last, so that a crash between two loads does not leave old bases under the new ID.
-	if len(loads) > 0 && !x.hasSeen(c) {
+	if x.hasOutdatedBases(c) || len(loads) > 0 && !x.hasSeen(c) {
 		loads = append(loads, fsm.LoadedEntry{ID: recordKey, Seen: fsm.Digests{"id": c.ID}})
 	}
 	return loads, nil
@@ -68,14 +68,18 @@ func (x *exchange) run(c *contents) (loads []fsm.LoadedEntry, err error) {
 // hasSeen reports whether the state's bases come from the record c, and not from one that was deleted.
 func (x *exchange) hasSeen(c *contents) bool { return x.seen[recordKey]["id"] == c.ID }
 
+// hasOutdatedBases reports whether the record has been rebuilt since the state stored its bases.
+func (x *exchange) hasOutdatedBases(c *contents) bool { return len(x.seen) > 0 && !x.hasSeen(c) }
+
 // idsToMerge returns the sorted IDs of the entries that may have changed on either side.
-func (x *exchange) idsToMerge(record map[string]entry) []string {
+func (x *exchange) idsToMerge(record map[string]entry, c *contents) []string {
+	maySkip := x.unchanged != nil && !x.hasOutdatedBases(c)
 	ids := slices.Collect(maps.Keys(record))
 	ids = slices.AppendSeq(ids, maps.Keys(x.state))
 	ids = slices.AppendSeq(ids, maps.Keys(x.seen))
 	slices.Sort(ids)
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
-		unchanged := x.unchanged != nil && reflect.DeepEqual(x.unchanged[id], x.state[id])
+		unchanged := maySkip && reflect.DeepEqual(x.unchanged[id], x.state[id])
 		return unchanged || id == recordKey
 	})
 }
