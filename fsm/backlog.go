@@ -179,8 +179,8 @@ func (s *State) backlog(job *Job, ends bool) []BacklogEntry {
 		}
 	}
 	for t := range s.TasksOf(job.ID) {
-		interrupted := ends && t.Grants > 0
-		if t.Kind != PartsTask && t.mayCopy() && (interrupted || t.Retry) {
+		doubtful := t.Retry || ends && t.Grants > 0 // Its keys have failed, or it is being interrupted.
+		if t.Kind != PartsTask && t.mayCopy() && doubtful {
 			list = append(list, backlogOf(t))
 		}
 	}

@@ -66,7 +66,8 @@ func (w *Writer) extendProtection(only Paths, records []Segment) {
 
 // protects reports whether w's cutover applies to a path within its destination.
 func (w *Writer) protects(path []byte) bool {
-	return w.Protected != 0 && (w.Only == nil || w.Only.Contains(string(path))) && !w.Released.Contains(string(path))
+	selected := w.Only == nil || w.Only.Contains(string(path))
+	return w.Protected != 0 && selected && !w.Released.Contains(string(path))
 }
 
 // ProtectedPaths returns the paths at and below the location own that w's cutover protects, at least in

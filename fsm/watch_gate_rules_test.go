@@ -67,7 +67,8 @@ func TestPrepareGate(t *testing.T) {
 func TestGateMayHold(t *testing.T) {
 	given := func(s *scene) {
 		s.drain()
-		s.job.Watch.Cutover.Stage, s.job.Watch.Cutover.Gate, s.job.Attempt = CutoverPreparing, &Gate{}, &Attempt{Began: 210, Watched: true}
+		s.job.Watch.Cutover.Stage, s.job.Watch.Cutover.Gate = CutoverPreparing, &Gate{}
+		s.job.Attempt = &Attempt{Began: 210, Watched: true}
 	}
 	call := func(s *scene) error { return s.stepGate(s.job, StepGate{Step: GateHeld, At: 300}) }
 	checkRule(t, given, call, []ruleCase[error]{

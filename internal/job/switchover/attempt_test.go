@@ -1,6 +1,7 @@
 package switchover
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -34,5 +35,25 @@ func TestWhyNotDrained(t *testing.T) {
 			s.job.Watch.LastChangeAt, s.job.Watch.Backlog = new(time.Unix(1, 0)), 1
 		}, "1 change had yet to be applied"},
 		{"nothing is known", nil, "the source had not confirmed that it had sent all events"},
+	})
+}
+
+func TestWhyHoldAndDecideFails(t *testing.T) {
+	const late = "the deadline of 8s passed"
+	given := func(s *scene) { s.job.Watch.Cutover.DrainedAt = new(time.Time) }
+	call := func(s *scene) string {
+		var err error
+		s.run(t, func(ctx context.Context, sw *Switch) { _, err = sw.holdAndDecide(ctx, "a", time.Now()) })
+		return problemOf(err)
+	}
+	checkRule(t, given, call, []ruleCase[string]{
+		{"drained", nil, ""},
+		{"not drained", func(s *scene) { s.job.Watch.Cutover.DrainedAt = nil }, late},
+		{"the decision is rejected", func(s *scene) { s.errs["decide"] = ErrRejected }, late},
+		{"the decision is unknown", func(s *scene) { s.errs["decide"] = errInjected }, "store the decision"},
+		{"the hold is unknown", func(s *scene) { s.errs["held"] = errInjected }, "record the hold"},
+		{"the hold is rejected", func(s *scene) {
+			s.errs["held"], s.job.Watch.Gap = ErrRejected, &client.Gap{}
+		}, "events may have been lost"},
 	})
 }

@@ -1,8 +1,10 @@
 package switchover
 
 import (
+	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -31,5 +33,35 @@ func TestObstacle(t *testing.T) {
 		{"not ready", func(s *scene) {
 			s.job.Final = &client.Final{Obstacles: []client.Obstacle{{Text: "denied"}}}
 		}, unsafe + "denied"},
+	})
+}
+
+func TestAwaitPrepared(t *testing.T) {
+	const failing, interrupted = "the comparison keeps failing", "context deadline exceeded"
+	repeat := func(s *scene) {
+		s.status = func() *client.Job {
+			s.job.Pass++
+			return s.job
+		}
+	}
+	call := func(s *scene) string {
+		var err error
+		s.run(t, func(ctx context.Context, sw *Switch) { err = sw.prepare(ctx, "a") })
+		return problemOf(err)
+	}
+	checkRule(t, nil, call, []ruleCase[string]{
+		{"prepared", func(s *scene) { s.job.Watch.Cutover.Prepared = true }, ""},
+		{"never prepared", nil, interrupted},
+		{"a timeout", func(s *scene) { s.timeout = time.Second }, "timed out after 1s"},
+		{"another attempt", func(s *scene) { s.job.Watch.Cutover.GateAttempt = "b" }, errTakenOver.Error()},
+		{"an obstacle", func(s *scene) {
+			s.job.Watch.Cutover.Prepared, s.job.Watch.Held = true, 1
+		}, "it is not safe to switch"},
+		{"a failed pass may be repeated", func(s *scene) {
+			s.job.State, s.timeout = fsm.Failed, time.Second
+		}, "timed out after 1s"},
+		{"it is not repeated", func(s *scene) { s.job.State = fsm.Failed }, failing},
+		{"each pass fails", func(s *scene) { repeat(s); s.job.State = fsm.Failed }, failing},
+		{"many passes succeed", func(s *scene) { repeat(s) }, interrupted},
 	})
 }
