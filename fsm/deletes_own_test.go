@@ -67,3 +67,18 @@ func TestWindowRemembersOwnCopies(t *testing.T) {
 		}
 	}
 }
+
+func TestBudgetAllowsOwnCopies(t *testing.T) {
+	given := func(s *scene) {
+		s.watch()
+		s.job.Limits.Delete, s.job.Counts.Held = DeleteLimits{Apply: true, Max: DefaultDeleteMax, Percent: DefaultDeletePercent}, 100
+	}
+	call := func(s *scene) bool {
+		return s.DeleteBudget(s.job, 300).allows((&Changes{OnlyOwn: true}).deletions(10))
+	}
+	checkRule(t, given, call, []ruleCase[bool]{
+		{"the default limits", nil, true},
+		{"strict", func(s *scene) { s.job.Limits.Delete.Strict = true }, false},
+		{"a chosen limit", func(s *scene) { s.job.Limits.Delete.Max = 500 }, false},
+	})
+}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -166,5 +167,50 @@ func TestInheritedAndRemainingBaseline(t *testing.T) {
 		{"a verify job", func(s *scene) { s.job.Type = TypeVerify }, [2]int64{0, 7}},
 		{"a later pass", func(s *scene) { s.job.Ends = endsAt("from/", "to/") }, [2]int64{0, 7}},
 		{"an edited destination", func(s *scene) { s.job.Ends = endsAt("from/", "x/") }, [2]int64{7, 7}},
+	})
+}
+
+func TestLocateFollowsAMovedDirectory(t *testing.T) {
+	var ends Ends
+	given := func(s *scene) {
+		s.record.At, s.entry.Protected = onServer("file", "/old/"), 300
+		s.job.Ends, ends = nil, Ends{Destination: onServer("file", "/new/")}
+	}
+	call := func(s *scene) bool {
+		s.locate(s.job, &ends)
+		return s.stored().Guard.ProtectedSince() != 0
+	}
+	checkRule(t, given, call, []ruleCase[bool]{
+		{"an unrelated directory", nil, false},
+		{"found by its inode", func(s *scene) {
+			ends.Moved = []Move{{From: []byte("/old/"), To: []byte("/new/")}}
+		}, true},
+		{"the job's path leads there now", func(s *scene) { s.job.Ends = &Ends{Destination: s.record.At} }, true},
+	})
+}
+
+func TestGuardAgainstAFormerJobWithTheSameID(t *testing.T) {
+	given := func(s *scene) { s.entry.Job, s.entry.Left = "j", 1 }
+	call := func(s *scene) string { return s.restrictions() }
+	checkRule(t, given, call, []ruleCase[string]{
+		{"expired", nil, "shared"},
+		{"removed", func(s *scene) { s.entry.Disowned = true }, ""},
+	})
+}
+
+func TestRoomToLeave(t *testing.T) {
+	given := func(s *scene) {
+		s.record.Writers = append(slices.Repeat([]Writer{{Left: 1}}, MaxFormerWriters), *s.own)
+		s.own = &s.record.Writers[MaxFormerWriters]
+	}
+	call := func(s *scene) bool { return s.roomToLeave(s.job, true) }
+	checkRule(t, given, call, []ruleCase[bool]{
+		{"nothing to keep", nil, true},
+		{"a cutover", func(s *scene) { s.own.Protected = 1 }, false},
+		{"another job's cutover", func(s *scene) { s.own.Protected, s.own.Job = 1, "o" }, true},
+		{"an interrupted move", func(s *scene) {
+			s.own.Moves, s.job.Limits.Move, s.job.State = true, true, Running
+		}, false},
+		{"one place is free", func(s *scene) { s.own.Protected, s.record.Writers[0].Left = 1, 0 }, true},
 	})
 }

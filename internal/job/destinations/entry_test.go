@@ -1,6 +1,7 @@
 package destinations
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -68,4 +69,20 @@ func TestStoredFormIsMoving(t *testing.T) {
 		{"a former copy", func(s *scene) { s.record.Moving = false }, false},
 		{"a current move", func(s *scene) { s.inState.Left = 0 }, false},
 	})
+}
+
+func TestPutKeepsOtherEntries(t *testing.T) {
+	var c contents
+	for id, path := range map[string]string{"a": "to/", "b": "to/", "c": "to/x/"} {
+		for range 2 {
+			c.put(&entry{Writer: fsm.Writer{ID: id, Protected: 1}, at: at(path)})
+		}
+	}
+	var got []int
+	for _, d := range c.Destinations {
+		got = append(got, len(d.Writers))
+	}
+	if want := []int{2, 1}; !slices.Equal(got, want) {
+		t.Errorf("put() leaves records with %v entries, want %v", got, want)
+	}
 }
