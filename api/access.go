@@ -120,9 +120,8 @@ func (a *authenticator) clients(next http.Handler) http.Handler {
 // header.
 func (a *authenticator) peers(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var c Caller
-		err := json.Unmarshal([]byte(r.Header.Get(CallerHeader)), &c)
-		if r.Header.Get(ForwardedHeader) == "" || err != nil || rank(c.Role) == 0 && c.Role != fsm.EventSender {
+		c, ok := forwardedCaller(r.Header)
+		if !ok {
 			a.out.fail(w, r, badRequest("the %s and %s headers do not identify a caller", ForwardedHeader, CallerHeader))
 			return
 		}
@@ -130,6 +129,18 @@ func (a *authenticator) peers(next http.Handler) http.Handler {
 		ctx := context.WithValue(context.WithValue(r.Context(), callerKey{}, c), peerKey{}, true)
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
+}
+
+// forwardedCaller returns the caller that another node names in its headers. ok is false unless they
+// name both that node and a caller with a role that a token can have.
+func forwardedCaller(h http.Header) (c Caller, ok bool) {
+	if h.Get(ForwardedHeader) == "" {
+		return Caller{}, false
+	}
+	if err := json.Unmarshal([]byte(h.Get(CallerHeader)), &c); err != nil {
+		return Caller{}, false
+	}
+	return c, rank(c.Role) > 0 || c.Role == fsm.EventSender
 }
 
 // newCaller assigns an ID to a client's request and strips the headers that only nodes may send.

@@ -56,7 +56,13 @@ func (a *authenticator) authenticateURL(r *http.Request, token string, c *Caller
 // maySubmit reports whether the caller may submit events and changes for a job ID. Only the leader
 // is sure to know the job, so it also calls checkNonce.
 func (c Caller) maySubmit(job string) bool {
-	return job != "" && (rank(c.Role) >= rank(fsm.Operator) || c.Role == fsm.EventSender && c.Job == job)
+	switch {
+	case job == "":
+		return false
+	case c.Role == fsm.EventSender:
+		return c.Job == job
+	}
+	return rank(c.Role) >= rank(fsm.Operator)
 }
 
 // checkNonce rejects a token that was created for an earlier job with the same ID.

@@ -428,3 +428,51 @@ func TestClean(t *testing.T) {
 		}
 	}
 }
+
+func TestAuthorize(t *testing.T) {
+	for name, c := range map[string]struct {
+		needed, role fsm.Role
+		peer, want   bool
+	}{
+		"open route":                    {roleAnyone, "", false, true},
+		"same role":                     {fsm.Operator, fsm.Operator, false, true},
+		"higher role":                   {fsm.Viewer, fsm.Admin, false, true},
+		"lower role":                    {fsm.Admin, fsm.Operator, false, false},
+		"lower role, forwarded":         {fsm.Operator, fsm.Viewer, true, false},
+		"events role":                   {fsm.Viewer, fsm.EventSender, false, false},
+		"internal route":                {rolePeer, fsm.Viewer, true, true},
+		"internal route, from a client": {rolePeer, fsm.Admin, false, false},
+		"route without a role":          {"", fsm.Admin, true, false},
+	} {
+		ctx := context.WithValue(t.Context(), callerKey{}, Caller{Role: c.role})
+		if c.peer {
+			ctx = context.WithValue(ctx, peerKey{}, true)
+		}
+		if err := (&route{role: c.needed}).authorize(ctx); (err == nil) != c.want {
+			t.Errorf("%s: authorize() = %v, want success: %t", name, err, c.want)
+		}
+		if got := IsAdmin(ctx); got != (c.role == fsm.Admin) {
+			t.Errorf("IsAdmin() for the role %q = %t, want %t", c.role, got, !got)
+		}
+	}
+}
+
+func TestForwardedCaller(t *testing.T) {
+	for name, c := range map[string]struct {
+		node, caller string
+		want         bool
+	}{
+		"viewer":      {"n1", `{"role":"viewer"}`, true},
+		"events":      {"n1", `{"role":"events"}`, true},
+		"no node":     {"", `{"role":"admin"}`, false},
+		"malformed":   {"n1", `{"role":"admin","name":1}`, false},
+		"pseudo-role": {"n1", `{"role":"peers"}`, false},
+	} {
+		h := http.Header{}
+		h.Set(ForwardedHeader, c.node)
+		h.Set(CallerHeader, c.caller)
+		if _, got := forwardedCaller(h); got != c.want {
+			t.Errorf("%s: forwardedCaller() = %t, want %t", name, got, c.want)
+		}
+	}
+}

@@ -10,10 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/url"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/internal/auth"
@@ -77,44 +74,6 @@ func checkAuthority(chain []*x509.Certificate, authority [auth.AuthoritySize]byt
 		return by, ErrOtherCluster // the server presented the CA's own certificate, not a node's
 	}
 	return sha256.Sum256(verified[0][1].RawSubjectPublicKeyInfo), nil
-}
-
-// parseAddress parses a node address, which is host:port or an http or https URL. Without a scheme,
-// it uses HTTP for loopback addresses and HTTPS otherwise, which matches the nodes' defaults.
-func parseAddress(addr string, token Token) (*url.URL, error) {
-	text, bare := addr, !strings.Contains(addr, "://")
-	if bare {
-		text = "http://" + addr
-	}
-	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.Path != "" && u.Path != "/" || u.User != nil ||
-		u.RawQuery != "" || u.Fragment != "" {
-		if strings.Contains(addr, "@") {
-			addr = "…" + addr[strings.LastIndex(addr, "@"):] // the part before "@" may be a password
-		}
-		return nil, fmt.Errorf("invalid address %q: expected HOST:PORT, http://HOST:PORT or https://HOST:PORT", addr)
-	}
-	if u.Port() == "" && u.Scheme == "http" {
-		return nil, fmt.Errorf("address %q has no port; the API listens on port 7460 unless --http sets another", addr)
-	}
-	local := IsLoopback(u.Hostname())
-	_, pinned := auth.Pin(token)
-	switch {
-	case bare && !local && !pinned:
-		return nil, fmt.Errorf("the token for %s does not identify the cluster's CA; use a token file created by "+
-			"brigade ctl token add, or use https://%s to rely on this machine's trusted CAs", addr, addr)
-	case bare && !local:
-		u.Scheme = "https"
-	case !local && u.Scheme == "http":
-		return nil, fmt.Errorf("address %q would send the token over the network unencrypted; use https://", addr)
-	}
-	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
-}
-
-// IsLoopback reports whether host is "localhost" or a loopback IP address.
-func IsLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // ErrNoAuthority means that there is no CA certificate for a node, because the connection does not

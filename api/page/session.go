@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -117,7 +116,7 @@ func (p *Page) signIn(w http.ResponseWriter, r *http.Request) {
 		p.sendError(w, r, nil, err)
 		return
 	}
-	if !strings.HasPrefix(back, "/") || strings.HasPrefix(back, "//") || strings.ContainsAny(back, "\\\r\n\t") {
+	if !isLocalPath(back) {
 		back = "/"
 	}
 	http.Redirect(w, r, back, http.StatusSeeOther)
@@ -178,9 +177,7 @@ func (p *Page) parseSameOriginForm(w http.ResponseWriter, r *http.Request) bool 
 
 // parseForm is parseSameOriginForm with a limit in bytes.
 func (p *Page) parseForm(w http.ResponseWriter, r *http.Request, limit int64) bool {
-	origin, err := url.Parse(r.Header.Get("Origin"))
-	site := r.Header.Get("Sec-Fetch-Site")
-	if err != nil || origin.Host == "" || !strings.EqualFold(origin.Host, r.Host) || r.TLS != nil && origin.Scheme != "https" || site != "" && site != "same-origin" {
+	if !isSameOrigin(r.Header.Get("Origin"), r.Header.Get("Sec-Fetch-Site"), r.Host, r.TLS != nil) {
 		http.Error(w, "cross-origin form submissions are not allowed", http.StatusForbidden)
 		return false
 	}

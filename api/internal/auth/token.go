@@ -93,7 +93,7 @@ func Parse(text string) (t Token, ok bool) {
 	if len(parts) == 1 && len(text) >= minSecret {
 		return Token{id: LocalID, secret: text}, true
 	}
-	if len(parts) < 3 || len(parts) > 4 || parts[0] != Version || parts[1] == "" || len(parts[2]) < minSecret {
+	if !isWellFormed(parts) {
 		return Token{}, false
 	}
 	t = Token{id: parts[1], secret: parts[2]}
@@ -105,9 +105,18 @@ func Parse(text string) (t Token, ok bool) {
 	return t, true
 }
 
+// isWellFormed reports whether parts holds a version, an ID, a secret and at most one more part.
+func isWellFormed(parts []string) bool {
+	if len(parts) < 3 || len(parts) > 4 {
+		return false
+	}
+	version, id, secret := parts[0], parts[1], parts[2]
+	return version == Version && id != "" && len(secret) >= minSecret
+}
+
 // isInvalidChar reports whether r cannot occur in a token.
 func isInvalidChar(r rune) bool {
-	return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune("._-", r)
+	return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-", r)
 }
 
 // IsToken reports whether text is a complete token. A bare secret does not count, because it cannot

@@ -25,3 +25,39 @@ func TestTokenLines(t *testing.T) {
 		t.Error("the authority cannot be taken away")
 	}
 }
+
+func TestParse(t *testing.T) {
+	const secret = "azAZ09_-azAZ09_-"
+	authority := "." + strings.Repeat("A", 43)
+	for name, c := range map[string]struct {
+		text            string
+		valid, complete bool
+	}{
+		"bearer":            {"brigade1.id." + secret, true, true},
+		"with an authority": {"brigade1.id." + secret + authority, true, true},
+		"bare secret":       {secret, true, false},
+		"short bare secret": {secret[1:], false, false},
+		"two parts":         {"brigade1." + secret, false, false},
+		"five parts":        {"brigade1.id." + secret + authority + ".x", false, false},
+		"other version":     {"brigade2.id." + secret, false, false},
+		"no ID":             {"brigade1.." + secret, false, false},
+		"short secret":      {"brigade1.id." + secret[1:], false, false},
+		"short authority":   {"brigade1.id." + secret + ".AAAA", false, false},
+	} {
+		_, valid := Parse(c.text)
+		if complete := IsToken([]byte(c.text + "\n")); valid != c.valid || complete != c.complete {
+			t.Errorf("%s: Parse() = %t, IsToken() = %t, want %t, %t", name, valid, complete, c.valid, c.complete)
+		}
+	}
+}
+
+func TestMatches(t *testing.T) {
+	for _, c := range []struct {
+		secret, given string
+		want          bool
+	}{{"abc", "abc", true}, {"abc", "ab", false}, {"abc", "", false}, {"", "", false}} {
+		if got := Matches(Token{secret: c.secret}, c.given); got != c.want {
+			t.Errorf("Matches(%q, %q) = %t, want %t", c.secret, c.given, got, c.want)
+		}
+	}
+}
