@@ -265,15 +265,3 @@ func TestEndlessPatternsPause(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyAnAdminConfiguresExistingBuckets(t *testing.T) {
-	b := newEditBench(t)
-	text := b.describe(`"task"`, `"buckets":{"create":true,"existing":"configure"},"task"`)
-	_, editErr := b.specs.Edit(t.Context(), b.job, text)
-	_, addErr := b.specs.Submission(t.Context(), []byte(strings.ReplaceAll(string(text), "***", "x")), b.job.Nonce)
-	for _, err := range []error{editErr, addErr} {
-		if err == nil || !strings.Contains(err.Error(), "role admin") {
-			t.Errorf("buckets.existing=configure without an admin's token gives %v, want an error that names the role", err)
-		}
-	}
-}

@@ -83,7 +83,7 @@ func (e *remoteKeyError) Error() string {
 // reference to a remote that the cluster does not have.
 func checkLocated(env *job.Env, j *conf.Job, key, url string) error {
 	ref, isRef := remote.ParseRef(url)
-	if !isRef && (url == "" || strings.Contains(url, "://") || strings.HasPrefix(url, store.ListScheme+":") || filepath.IsAbs(url)) {
+	if !isRef && (url == "" || isAbsolute(url)) {
 		return nil
 	}
 	if !isRef || env.Remotes == nil {
@@ -95,13 +95,17 @@ func checkLocated(env *job.Env, j *conf.Job, key, url string) error {
 	return j.Fail(key, "the cluster has no remote named "+ref.Name, "a remote that brigade ctl remote list shows, an absolute path or a URL")
 }
 
+// isAbsolute reports whether a location is a URL, a URL list or an absolute path.
+func isAbsolute(url string) bool {
+	return strings.Contains(url, "://") || strings.HasPrefix(url, store.ListScheme+":") || filepath.IsAbs(url)
+}
+
 // keepRemoteURLs makes an edited spec keep the URLs that its remotes were resolved to, if they still
 // name the same objects. Otherwise a change to a remote's other options would look like a change of
 // the job's source or destination, and block every edit.
 func keepRemoteURLs(before, now *fsm.Spec) {
 	keep := func(before, now *fsm.Side) {
-		if before != nil && now != nil && now.Remote != "" && now.RemoteStore == before.RemoteStore &&
-			job.StoredLocation(now) == job.StoredLocation(before) {
+		if sameRemoteLocation(before, now) {
 			now.URL = before.URL
 		}
 	}
@@ -109,14 +113,31 @@ func keepRemoteURLs(before, now *fsm.Spec) {
 	keep(before.Destination, now.Destination)
 }
 
+// sameRemoteLocation reports whether two sides, which may be nil, name the same objects through a remote.
+func sameRemoteLocation(before, now *fsm.Side) bool {
+	if before == nil || now == nil || now.Remote == "" {
+		return false
+	}
+	return now.RemoteStore == before.RemoteStore && job.StoredLocation(now) == job.StoredLocation(before)
+}
+
 // lostRemote reports whether a stored side, which may be nil, has a remote that was removed or now points at
 // another store. Description then shows its URL instead of the remote's name.
 func lostRemote(s *fsm.Side) bool { return s != nil && s.RemoteStore != "" && s.RemoteSealed == nil }
 
+// hasLostRemote reports whether either side of a stored spec, which may be nil, has lost its remote.
+func hasLostRemote(spec *fsm.Spec) bool {
+	return spec != nil && (lostRemote(&spec.Source) || lostRemote(spec.Destination))
+}
+
 // keepLostRemote makes an edited side keep such a remote, if the edit has left the shown URL as it is and
 // has added no credentials.
 func keepLostRemote(before, now *fsm.Side, given *job.Side) {
-	if lostRemote(before) && now != nil && now.Remote == "" && now.URL == before.URL && given.Credentials == (store.Credentials{}) {
+	if !lostRemote(before) || now == nil {
+		return
+	}
+	asShown := now.Remote == "" && now.URL == before.URL
+	if asShown && given.Credentials == (store.Credentials{}) {
 		now.Remote, now.RemoteStore = before.Remote, before.RemoteStore
 	}
 }

@@ -56,7 +56,8 @@ func (svc *Service) Connect(c *peers.Cluster) {
 func (svc *Service) Submission(ctx context.Context, text, nonce []byte) (fsm.SubmitJob, error) {
 	j, sides, err := svc.parse(ctx, text, nil)
 	if err == nil {
-		err = cmp.Or(rejectMasks(j, sides), checkMayConfigure(ctx, j), checkMayCarryUsers(ctx, j))
+		admin := api.IsAdmin(ctx)
+		err = cmp.Or(rejectMasks(j, sides), checkMayConfigure(admin, j), checkMayCarryUsers(admin, j))
 	}
 	if err != nil {
 		return fsm.SubmitJob{}, api.InvalidJob(err)
@@ -101,7 +102,7 @@ func (svc *Service) parse(ctx context.Context, text []byte, before *fsm.Spec) (*
 			return nil, job.Sides{}, err
 		}
 	}
-	if !svc.eligible(j.Placement) || before != nil && (lostRemote(&before.Source) || lostRemote(before.Destination)) {
+	if !svc.eligible(j.Placement) || hasLostRemote(before) {
 		ctx = job.WithoutStores(ctx)
 	}
 	sides, err := env.ResolveSubmittedSides(ctx, j, literalCredentials, urlsOf(before)...)
@@ -145,7 +146,8 @@ func urlsOf(spec *fsm.Spec) []string {
 // signed, and keys are displayed without redaction.
 func (svc *Service) rejectURLsAsKeys(j *conf.Job, list *job.KeyList) error {
 	name := job.UploadedList(j.List)
-	if list == nil || list.URLs || name == nil || svc.Machine == nil {
+	isUploadedKeyList := list != nil && !list.URLs && name != nil
+	if !isUploadedKeyList || svc.Machine == nil {
 		return nil
 	}
 	var jobs []*fsm.Job
@@ -173,32 +175,6 @@ func listsURLs(jobs []*fsm.Job, name []byte) (bool, error) {
 		}
 	}
 	return false, nil
-}
-
-// literalCredentials returns the credentials that are written literally in a job file. It rejects
-// references to environment variables and files, because they would let anyone who can submit a job
-// read the node's secrets.
-func literalCredentials(j *conf.Job, side string, from conf.Side, _ string) (store.Credentials, error) {
-	var c store.Credentials
-	for _, f := range []struct {
-		field string
-		from  conf.Secret
-		to    *string
-	}{{job.FieldAccessKey, from.AccessKey, &c.AccessKey}, {job.FieldSecretKey, from.SecretKey, &c.SecretKey}, {job.FieldSessionToken, from.SessionToken, &c.SessionToken}} {
-		if f.from.IsZero() {
-			continue
-		}
-		if f.from.IsReference() {
-			return store.Credentials{}, j.Fail(side+"."+f.field, "refers to an environment variable or a file, which nodes do not read",
-				"the actual value (ctl add resolves references before it submits the job)")
-		}
-		value, err := f.from.Reveal()
-		if err != nil {
-			return store.Credentials{}, j.Fail(side+"."+f.field, err.Error(), "")
-		}
-		*f.to = value
-	}
-	return c, nil
 }
 
 // Description returns a job's configuration with its secrets masked.

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
@@ -18,7 +17,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/remote"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // Service implements api.Remotes.
@@ -93,57 +91,6 @@ func (svc *Service) vendorAfter(old *fsm.Remote, digest, vendor string) string {
 		return old.Vendor
 	}
 	return vendor
-}
-
-// validate rejects references as well as invalid settings, because they would let a caller read the
-// files and the environment of the nodes.
-func (svc *Service) validate(def *remote.Definition) error {
-	if fields := def.References(); len(fields) > 0 {
-		return fmt.Errorf("%s refers to an environment variable or a file, which nodes do not read; "+
-			"send the value itself (ctl remote resolves references before it sends them)", fields[0])
-	}
-	return def.Validate(svc.Env.Stores)
-}
-
-// unmask replaces the masked secrets in def with their values in before. It fails if they would then
-// be sent to another server or through another proxy, so that not even an admin can extract them.
-func (svc *Service) unmask(def, before *remote.Definition) error {
-	if def.Proxy == before.View().Proxy {
-		def.Proxy = before.Proxy
-	} else if strings.Contains(string(def.Proxy), remote.Masked) {
-		return errors.New("the proxy's password is masked, but the stored one belongs to another proxy; specify the complete URL")
-	}
-	moved := ""
-	switch {
-	case !before.Reaches(svc.Env.Stores, def.Location("", "")):
-		moved = "to a different server"
-	case def.Proxy != "" && def.Proxy != store.NoProxy && def.View().Proxy != before.View().Proxy:
-		moved = "through a different proxy"
-	}
-	for _, f := range []struct {
-		name  string
-		given *remote.Secret
-		kept  remote.Secret
-	}{
-		{"access_key", &def.AccessKey, before.AccessKey},
-		{"secret_key", &def.SecretKey, before.SecretKey},
-		{"session_token", &def.SessionToken, before.SessionToken},
-		{"role_external_id", &def.RoleExternalID, before.RoleExternalID},
-		{"client_key", &def.ClientKey, before.ClientKey},
-	} {
-		switch {
-		case *f.given != remote.Masked:
-		case f.kept == "":
-			return fmt.Errorf("%s is masked, but the cluster has no readable value for it; specify the value", f.name)
-		case moved != "":
-			return fmt.Errorf("the stored %s would be used with requests %s; specify the remote's secrets again", f.name, moved)
-		case f.given == &def.SessionToken && def.SecretKey != before.SecretKey:
-			return errors.New("session_token belongs to the access keys being replaced; specify the new token, or remove it")
-		default:
-			*f.given = f.kept
-		}
-	}
-	return nil
 }
 
 // changedFields returns the sorted JSON names of the fields that differ between two definitions.
