@@ -43,8 +43,13 @@ type key struct {
 
 // equals reports whether two keys are the same, apart from their groups and labels.
 func (k *key) equals(other key) bool {
-	return k.secret == other.secret && k.Disabled == other.Disabled && k.Parent == other.Parent &&
-		k.Inline == other.Inline && k.Expires.Equal(other.Expires) && slices.Equal(k.Policies, other.Policies)
+	sameRules := k.Parent == other.Parent && k.Inline == other.Inline && slices.Equal(k.Policies, other.Policies)
+	return k.signsInLike(other) && sameRules && k.Expires.Equal(other.Expires)
+}
+
+// signsInLike reports whether two keys have the same secret and status.
+func (k *key) signsInLike(other key) bool {
+	return k.secret == other.secret && k.Disabled == other.Disabled
 }
 
 // expiresSoon reports whether the key has expired, or expires too soon to be created.
@@ -57,6 +62,16 @@ type group struct {
 	Disabled bool     `json:",omitempty"`
 	Members  []string `json:",omitempty"` // sorted
 	Policies []string `json:",omitempty"` // sorted
+}
+
+// grantsLike reports whether two groups have the same status and policies.
+func (g group) grantsLike(other group) bool {
+	return g.Disabled == other.Disabled && slices.Equal(g.Policies, other.Policies)
+}
+
+// hasMembersOf reports whether every member of other is in g.
+func (g group) hasMembersOf(other group) bool {
+	return !slices.ContainsFunc(other.Members, func(name string) bool { return !slices.Contains(g.Members, name) })
 }
 
 func newDirectory() *directory {

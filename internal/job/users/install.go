@@ -157,7 +157,7 @@ func (c *comparison) confirm(ctx context.Context, written *directory) error {
 		}
 	}
 	for name, g := range written.Groups {
-		if other, ok := there.Groups[name]; !ok || other.Disabled != g.Disabled || !slices.Equal(other.Policies, g.Policies) {
+		if other, ok := there.Groups[name]; !ok || !g.grantsLike(other) {
 			lost = append(lost, "group "+name)
 		}
 	}

@@ -193,7 +193,7 @@ func (c *comparison) chooseRootKeys() {
 // destination, which is a way to keep it from gaining access.
 func (c *comparison) wasRecreated(name string, k key) bool {
 	other := c.there.Keys[name]
-	if other.secret != k.secret || other.Disabled != k.Disabled {
+	if !k.signsInLike(other) {
 		return false
 	}
 	return !k.equals(other) && !contains(c.Stored.Created, "key", name)

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/flate"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -213,4 +214,26 @@ func TestReach(t *testing.T) {
 			t.Errorf("%s reaches %q, want %q", p, got, want)
 		}
 	}
+}
+
+func TestNothingIsCarriedAfterAnIncompleteSurvey(t *testing.T) {
+	checkInstall(t, []installCase{
+		{"source", func(s *scene) { s.src.failures["export-iam"] = errDenied }, "", "read the source's users", ""},
+		{"no admin API", func(s *scene) { s.src.failures["export-iam"] = errors.ErrUnsupported }, "", "does not offer", ""},
+		{"destination", func(s *scene) { s.dst.failures["export-iam"] = errDenied }, "", "read the destination's users", ""},
+		{"root", func(s *scene) {
+			s.src.addAccount("root")
+			s.src.failures["accountinfo"] = errDenied
+		}, "", "identify the source's root user", ""},
+		{"policy of a key", func(s *scene) {
+			s.src.addAccount("app")
+			s.src.omits = "sessionPolicy"
+		}, "", "the export lacks", ""},
+		{"expiry dates", func(s *scene) {
+			s.src.addAccount("app")
+			s.src.omits, s.src.failures["list-service-accounts"] = "expiration", errDenied
+		}, "", "read the expiry dates", ""},
+		{"not requested", func(s *scene) { s.Spec.Users, s.Destination = false, nil }, "", "", "app (write)"},
+		{"a plan tries no keys", func(s *scene) { s.Plan, s.dst.failures["export-iam"] = true, errors.ErrUnsupported }, "", "", "app (write)"},
+	})
 }
