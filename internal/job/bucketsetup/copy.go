@@ -35,8 +35,9 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 			return nil, err
 		}
 		outcome := c.last
+		unfinished := isLate(name) || leftbehind.CodesOf(c.last).Has(reasoncode.NotVisible)
 		switch {
-		case final && !(s.wants(name) && (isLate(name) || leftbehind.CodesOf(c.last).Has(reasoncode.NotVisible))):
+		case final && !(s.wants(name) && unfinished): // The outcome from before the pass remains.
 		case s.wants(name), c.written() != "":
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":
@@ -133,10 +134,11 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 	case c.change != "":
 		v.Outcome = fsm.OutcomeAdapted
 	}
-	if c.isOwn() && c.name == fsm.SettingPolicy && c.awaitsCutover() && c.deniesWrites(c.want) {
+	ownPolicy := c.isOwn() && c.name == fsm.SettingPolicy
+	if ownPolicy && c.awaitsCutover() && c.deniesWrites(c.want) {
 		v = withClause(v, leftbehind.Reason(leftbehind.CauseDeniesWrites), reasoncode.DeniesWrites)
 	}
-	if c.isOwn() && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
+	if ownPolicy && setting.IsPublic(c.want) {
 		v = withClause(v, fsm.ReasonPublic, reasoncode.Public)
 	}
 	return v
@@ -173,7 +175,7 @@ func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
 func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	switch {
 	case c.Source.handles(c.name):
-	case c.requires(c.name) && !c.skipsUnsupported():
+	case c.failsWithout(c.name):
 		return c.outcome(fsm.OutcomeNotCopied, c.Source.unhandled(), reasoncode.Unsupported), nil
 	default:
 		return c.outcome(fsm.OutcomeNotCompared, "cannot be read from "+c.Source.At.Scheme+" locations"), nil
@@ -183,7 +185,8 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 		return c.unreadable(sourceUnreadable, err, reasoncode.SourceUnreadable)
 	}
 	source, isEarlier := c.thaw(source)
-	if !source.IsSet() && c.last.Digest == "" && c.last.Due == "" && !c.frozen && !isEarlier {
+	stopsWrites := c.frozen || isEarlier // Removing a policy can also do that.
+	if !source.IsSet() && !mayHaveWritten(c.last) && !stopsWrites {
 		return c.examine(ctx), nil
 	}
 	if !c.Destination.handles(c.name) {
@@ -208,18 +211,33 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}
-	if c.frozen && c.wants(c.name) && !got.IsSet() && c.mayWrite(got) {
+	wouldAdd := c.wants(c.name) && !got.IsSet() && c.mayWrite(got)
+	if c.frozen && wouldAdd {
 		return c.notCopiedFor(leftbehind.CauseStopsWrites), nil
 	}
 	if c.matches(got) {
 		return c.matched(), nil
 	}
-	foreign := !c.isOwn() && got.IsSet() && isLate(c.name) && len(c.Spec.Buckets.Settings) > 0
-	if foreign || !c.wants(c.name) && c.last.Digest == "" {
+	if c.onlyReports(got) {
 		return c.examine(ctx), nil
 	}
 	return c.update(ctx, got)
 }
+
+// onlyReports reports whether the job merely describes how the destination's value got differs.
+func (c *settingCopy) onlyReports(got setting.Value) bool {
+	if !c.wants(c.name) && c.last.Digest == "" { // It is neither requested nor installed.
+		return true
+	}
+	foreignRule := !c.isOwn() && got.IsSet() && isLate(c.name)
+	return foreignRule && len(c.Spec.Buckets.Settings) > 0
+}
+
+// belongsToCutover reports whether the setting is installed only by the job's cutover.
+func (c *settingCopy) belongsToCutover() bool { return c.awaitsCutover() && isLate(c.name) }
+
+// precedesPass reports whether objects are about to be copied under the setting's present value.
+func (c *settingCopy) precedesPass() bool { return !c.planned && !c.due }
 
 // recognize takes over a value that another job wrote, or that the job wrote without being able to record
 // that.
@@ -236,7 +254,7 @@ func (c *settingCopy) recognize(ctx context.Context) error {
 	case interrupts(err):
 		return err
 	case err != nil: // The next request reports it.
-		if c.awaitsCutover() && isLate(c.name) {
+		if c.belongsToCutover() {
 			c.last.Due = cmp.Or(c.last.Due, digests[0])
 		}
 	case slices.Contains(digests, got.Digest):
@@ -250,7 +268,7 @@ func (c *settingCopy) recognize(ctx context.Context) error {
 // written returns the digest of a rule that the job may have installed for its cutover, or "". The job
 // is responsible for that rule even if buckets.settings no longer names it.
 func (c *settingCopy) written() string {
-	if !c.awaitsCutover() || !isLate(c.name) {
+	if !c.belongsToCutover() {
 		return ""
 	}
 	return cmp.Or(c.last.Digest, c.last.Due)
@@ -259,8 +277,9 @@ func (c *settingCopy) written() string {
 // unreadable returns the outcome of a failed read. It fails instead if a pass is about to start, and
 // the destination may have a rule from the job that is no longer known to be the source's.
 func (c *settingCopy) unreadable(summary string, err error, codes ...reasoncode.Code) (fsm.BucketSetting, error) {
-	doubtful := c.written() != "" && (c.written() != c.want.Digest || c.last.Digest != "" && !c.inUse())
-	if !doubtful || c.planned || c.due || interrupts(err) || c.ignoresOutdated() {
+	outdated := mayBeOutdated(c.written(), c.want.Digest, c.last.Digest != "", c.inUse())
+	stopsPass := outdated && c.precedesPass() && !c.ignoresOutdated()
+	if !stopsPass || interrupts(err) {
 		return c.failed(summary, err, codes...)
 	}
 	return fsm.BucketSetting{}, c.refuseOutdated(reasonOf("the "+c.name+" from an earlier pass may be out of date; "+summary, err),
@@ -284,21 +303,25 @@ func (s *setup) deniesWrites(policy setting.Value) bool {
 // cutover that was called off. It fails if the pass must not start under the rule. got is the
 // destination's value, and the result is its new value.
 func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.Value, error) {
-	installed := c.last.Outcome == fsm.OutcomeCopied || c.last.Outcome == fsm.OutcomeAdapted
-	if installed && !got.IsSet() && c.written() != "" && !c.inUse() && !c.due { // Another job has withdrawn it.
+	if !got.IsSet() && !c.due && c.wasRehearsed() { // Another job has withdrawn it.
 		c.last = fsm.BucketSetting{}
 	}
-	own := isLate(c.name) && c.isOwn() && got.IsSet() && got.Digest == c.last.Digest
-	if !own || c.planned || c.due {
+	own := c.isOwn() && got.IsSet() && got.Digest == c.last.Digest
+	if !own || !c.precedesPass() { // Only late settings are not yet due before a pass.
 		return got, nil
 	}
-	harmful := !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, ""))
-	switch {
-	case c.inUse() && harmful && c.awaitsCutover() && !c.ignoresOutdated():
+	rule := ruleInForce{
+		harmful:         !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, "")),
+		inUse:           c.inUse(),
+		ofCutover:       c.awaitsCutover(),
+		ignoresOutdated: c.ignoresOutdated(),
+	}
+	switch rule.beforePass() {
+	case refusePass:
 		return got, c.refuseOutdated("the source's "+c.name+" has changed since the cutover, and the destination's "+
 			"could publish, expire or lock objects that the source's does not",
 			"make both the same")
-	case c.inUse(), !harmful && !c.awaitsCutover():
+	case keepRule:
 		return got, nil
 	}
 	err := c.write(ctx, setting.Value{})
@@ -313,6 +336,12 @@ func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.
 	return setting.Value{}, err
 }
 
+// wasRehearsed reports whether the job has installed the setting for a cutover that was called off.
+func (c *settingCopy) wasRehearsed() bool {
+	installed := c.last.Outcome == fsm.OutcomeCopied || c.last.Outcome == fsm.OutcomeAdapted
+	return installed && c.written() != "" && !c.inUse()
+}
+
 // update replaces the destination's value got, if the job may do so.
 func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.BucketSetting, error) {
 	sent := c.want.IsSet() && c.last.Digest == c.want.Digest && !c.last.Retry
@@ -323,7 +352,7 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}
-	if reason == "" && (c.awaitsCutover() && isLate(c.name) || !c.state.Created) {
+	if reason == "" && (c.belongsToCutover() || !c.state.Created) {
 		c.last.Due = c.want.Digest
 	}
 	_, removable := setting.Removal(c.name)
@@ -369,9 +398,7 @@ func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.Bucke
 			return c.failed("the destination denied this public policy; if Block Public Access is on, as it is for "+
 				"new Amazon S3 buckets, turn it off and run the job again", err)
 		}
-		// These two name users and storage tiers, which may be added to the destination later.
-		fixable := (c.name == fsm.SettingPolicy || c.name == fsm.SettingLifecycle) && store.StatusOf(err) == http.StatusBadRequest
-		if interrupts(err) || store.IsDenied(err) || fixable || old.IsSet() {
+		if interrupts(err) || isWorthRepeating(c.name, err, old.IsSet()) {
 			return c.failed(rejected, err)
 		}
 		if store.StatusOf(err) == http.StatusNotImplemented {

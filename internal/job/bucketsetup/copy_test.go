@@ -1,149 +1,122 @@
-//go:build integration
-
-package bucketsetup_test
+package bucketsetup
 
 import (
-	"net/http"
+	"strings"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
-func TestLateSettingsWaitForTheLastPass(t *testing.T) {
-	r := newRig(t, account.Locked, "object_lock", "cors", "retention", "policy")
-	const (
-		pending = "object_lock:copied, cors:copied, retention:pending, policy:pending"
-		done    = "object_lock:copied, cors:copied, retention:copied, policy:adapted"
-	)
-	r.expect("PUT, PUT cors", pending)
-	r.endPass(false)
-	r.expect("", pending)
-	r.expect("", pending)
-	r.endPass(true)
-	r.crashAt = fsm.StageClosed
-	r.expectError("PUT object-lock, PUT policy", "crashed")
-	r.expect("", done)
-	r.expect("", done)
-}
+const madePublic = "policy: copied: " + fsm.ReasonPublic
 
-func TestSettingsFollowTheSourceUntilTheyAreChangedAtTheDestination(t *testing.T) {
-	r := newRig(t, account.Unversioned, "cors", "tags")
-	r.expect("PUT, PUT cors, PUT tagging", "cors:copied, tags:copied")
-	r.must(r.SetSetting(t.Context(), "old", "tags", 2))
-	_, err := r.S3.DeleteBucketCors(t.Context(), &s3.DeleteBucketCorsInput{Bucket: aws.String("old")})
-	r.must(err)
-	r.expect("DELETE cors, PUT tagging", "tags:copied")
-	r.must(r.SetSetting(t.Context(), "new", "tags", 3))
-	r.expect("", "tags:not copied")
-	r.must(r.SetSetting(t.Context(), "old", "tags", 4))
-	r.expect("", "tags:not copied")
-}
-
-func TestRuleWrittenBeforeACrashIsWithdrawn(t *testing.T) {
-	r := newRig(t, account.Unversioned, "policy")
-	r.spec.Buckets.LateSettings = fsm.LateAtCutover
-	r.expect("PUT", "policy:pending")
-	r.endPass(true)
-	r.crashAt = fsm.StageClosed
-	r.expectError("PUT policy", "crashed")
-	_, err := r.S3.DeleteBucketPolicy(t.Context(), &s3.DeleteBucketPolicyInput{Bucket: aws.String("old")})
-	r.must(err)
-	r.job.Bucket.Stage = fsm.StageReady
-	r.once("GET policy", func(w http.ResponseWriter, req *http.Request) { // It is read twice.
-		r.once("GET policy", refuse(http.StatusForbidden, "AccessDenied"))
-		refuse(http.StatusForbidden, "AccessDenied")(w, req)
+func TestOnlyTheJobsOwnValuesAreReplaced(t *testing.T) {
+	const changed = "*not copied: it was changed at the destination"
+	play(t, []script{
+		{"new", do(copies(tagsA), begin), "create, put tagging", "tags: copied"},
+		{"no needless wait", atOnce(installed(tagsA)), "", "tags: copied"},
+		{"source without a bucket", do(func(s *scene) { s.Source.At.Bucket = "" }, installed(tagsA)), "", ""},
+		{"required, and unknown", do(func(s *scene) { s.src.noSettings = true }, withVersions, begin), "create", "error: *not supported*"},
+		{"new value after a removal", do(installed(tagsA), destinationHas(without(tagsA)), sourceHas(tagsB), begin), "put tagging", "tags: copied"},
+		{"adapted value follows", do(installed(withKMS), sourceHas(without(withKMS)), begin), "delete encryption", ""},
+		{"not requested", do(sourceHas(tagsA), begin), "create", ""},
+		{"plan", do(copies(tagsA), plan), "", ""},
+		{"unchanged", do(installed(tagsA), begin), "", "tags: copied"},
+		{"changed at the source", do(installed(tagsA), sourceHas(tagsB), begin), "put tagging", "tags: copied"},
+		{"changed during the last pass", do(copies(tagsA), begin, sourceHas(tagsB), finish), "", "tags: copied"},
+		{"removed at the source", do(installed(tagsA), sourceHas(without(tagsA)), begin), "delete tagging", ""},
+		{"changed at the destination", do(installed(tagsA), destinationHas(tagsB), begin), "", changed},
+		{"removed at the destination", do(installed(tagsA), destinationHas(without(tagsA)), begin), "", changed},
+		{"added at the destination", do(begin, copies(tagsA), destinationHas(tagsB), begin), "", changed},
+		{"changed on both sides", do(installed(publicWWW), sourceHas(readOnly), destinationHas(publicAll), begin, finish), "", changed},
+		{"in use", do(installed(tagsA), switched, sourceHas(tagsB), begin), "", "*applications may rely on it"},
+		{"in use, but lacking", do(begin, switched, copies(tagsA), begin), "put tagging", "tags: copied"},
+		{"versioning in use", do(installed(enabled), switched, sourceHas(suspended), begin), "put versioning", "versioning: copied"},
+		{"versioning stays", do(installed(enabled), sourceHas(without(enabled)), begin), "", "*cannot be removed"},
+		{"adapted", do(copies(suspended), withVersions, begin), "create, put versioning", "versioning: adapted*"},
+		{"retention", do(copies(lockable), installed(retained)), "put object-lock", "object_lock: copied, retention: copied"},
+		{"retention alone", installed(retained), "", "*requires object_lock in buckets.settings"},
+		{"policy waits", do(copies(publicAll), begin), "create", "policy: pending*"},
+		{"policy", installed(publicAll), "put policy", madePublic},
+		{"private policy", installed(readOnly), "put policy", "policy: copied"},
+		{"other prefix", do(func(s *scene) { s.Destination.At.Path = "moved/" }, installed(publicAll)), "", "policy: not copied*"},
+		{"destination without settings", do(func(s *scene) { s.dst.noSettings = true }, installed(tagsA)), "", "tags: not copied: not supported*"},
+		{"source without settings", do(func(s *scene) { s.src.noSettings = true }, installed(tagsA)), "", "tags: not compared: cannot be read from s3 locations"},
 	})
-	r.spec.Buckets.Settings = []string{"cors"}
-	r.expectError("", "may be out of date")
-	r.once("DELETE policy", refuse(http.StatusForbidden, "AccessDenied"))
-	r.expectError("DELETE policy", "cannot remove the policy")
-	r.expect("DELETE policy", "")
 }
 
-func TestOnlyDeniedSettingsAreSentAgain(t *testing.T) {
-	r := newRig(t, account.Unversioned, "cors", "tags")
-	r.once("PUT cors", refuse(http.StatusNotImplemented, "NotImplemented"))
-	r.once("PUT tagging", refuse(http.StatusForbidden, "AccessDenied"))
-	r.expect("PUT, PUT cors, PUT tagging", "cors:not copied, tags:not copied")
-	r.expect("PUT tagging", "cors:not copied, tags:copied")
-}
-
-func TestRejectedPolicyIsSentAgain(t *testing.T) {
-	r := newRig(t, account.Unversioned, "policy")
-	r.expect("PUT", "policy:pending")
-	malformed := refuse(http.StatusBadRequest, "MalformedPolicy") // A principal does not exist yet.
-	r.once("PUT policy", func(w http.ResponseWriter, req *http.Request) {
-		r.once("PUT policy", malformed) // The second request has the other spelling of "*".
-		malformed(w, req)
+func TestSettingThatIsNoLongerRequestedIsOnlyCompared(t *testing.T) {
+	dropped := do(installed(tagsA), unrequested)
+	play(t, []script{
+		{"same", do(dropped, begin), "", "tags: copied"},
+		{"changed at the source", do(dropped, sourceHas(tagsB), begin), "", "*it differs from the source's; add tags*"},
+		{"changed at the destination", do(dropped, destinationHas(tagsB), begin), "", "*it differs from the source's"},
+		{"removed at the source", do(dropped, sourceHas(without(tagsA)), begin), "", "*still applies*"},
+		{"removed at the destination", do(dropped, destinationHas(without(tagsA)), begin), "", "*only the source has it"},
+		{"in a migration", do(migrates, dropped, sourceHas(tagsB), begin), "", "*add tags*"},
+		{"policy", do(installed(publicAll), unrequested, sourceHas(publicWWW), begin), "", "*add policy*"},
+		{"dropped during the last pass", do(migrates, installed(publicWWW), unrequested, sourceHas(publicAll), finish), "", madePublic},
+		{"in a recreated bucket", do(dropped, createdByOthers, destinationHas(tagsA), sourceHas(tagsB), begin), "", "*it differs from the source's"},
+		{"policy that was due", do(migrates, copies(publicAll), begin, unrequested, begin, finish), "", "*add policy*"},
 	})
-	r.endPass(true)
-	r.expect("PUT policy, PUT policy", "policy:not copied")
-	r.expect("", "policy:pending")
-	r.endPass(true)
-	r.expect("PUT policy", "policy:adapted")
 }
 
-func TestAlteredPolicyIsRemoved(t *testing.T) {
-	r := newRig(t, account.Unversioned, "policy")
-	r.expect("PUT", "policy:pending")
-	r.once("PUT policy", func(http.ResponseWriter, *http.Request) {
-		if err := r.SetSetting(t.Context(), "new", "policy", 2); err != nil {
-			t.Error(err)
-		}
+func TestRulesAreWithdrawnBeforeAPass(t *testing.T) {
+	const pending, outdated, unread = "policy: pending*", "error: *may be out of date*", "*policy: not copied: cannot read*"
+	rehearsed, ignores := do(migrates, installed(publicAll)), changedRules(fsm.RulesIgnore)
+	crashed := do(migrates, copies(publicAll), begin, crashAt(fsm.StageClosed), finish)
+	gone := destinationHas(without(publicAll))
+	play(t, []script{
+		{"unchanged", do(installed(lifecycleOf(expireCurrent)), begin), "", "lifecycle: copied"},
+		{"widened", do(installed(publicWWW), sourceHas(publicAll), begin), "", pending},
+		{"narrowed", do(installed(publicAll), sourceHas(publicWWW), begin), "delete policy", pending},
+		{"other expiry", do(installed(lifecycleOf(expireCurrent)), sourceHas(lifecycleOf(expireOld)), begin), "delete lifecycle", "*pending*"},
+		{"other expiry of versions", do(installed(lifecycleOf(expireOld)), sourceHas(lifecycleOf(expireCurrent)), begin), "delete lifecycle", "*pending*"},
+		{"retention removed", do(copies(lockable), installed(retained), sourceHas(lockable), begin), "put object-lock", "object_lock: copied"},
+		{"first pass", do(migrates, copies(publicAll), begin), "create", pending},
+		{"rehearsed", do(rehearsed, begin), "delete policy", pending},
+		{"rehearsed, and no longer requested", do(rehearsed, unrequested, begin), "delete policy", "*add policy*"},
+		{"plan", do(rehearsed, plan), "", madePublic},
+		{"finished twice", do(rehearsed, finish), "", madePublic},
+		{"edited by an admin", do(rehearsed, destinationHas(publicWWW), begin), "", "*changed at the destination"},
+		{"in a recreated bucket", do(rehearsed, createdByOthers, destinationHas(publicAll), begin), "", "policy: same"},
+		{"written before a crash", do(crashed, sourceHas(without(publicAll)), begin), "delete policy", ""},
+		{"withdrawn by another job", do(rehearsed, gone, begin), "", pending},
+		{"adapted, and withdrawn by another job", do(func(s *scene) { s.Destination.At.Bucket = "c" }, rehearsed, gone, begin), "", pending},
+		{"removed during the cutover", do(rehearsed, gone, finish), "", "*changed at the destination"},
+		{"removed after the switch", do(rehearsed, switched, gone, begin, finish), "", "*changed at the destination"},
+		{"removed after a copy", do(installed(publicAll), gone, begin, finish), "", "*changed at the destination"},
+		{"switched", do(rehearsed, switched, begin), "", madePublic},
+		{"switched and narrowed", do(rehearsed, switched, sourceHas(publicWWW), begin), "", "error: *changed since the cutover*"},
+		{"switched, narrowed and ignored", do(rehearsed, switched, ignores, sourceHas(publicWWW), begin), "", "*may rely on it"},
+		{"removal denied", do(rehearsed, writesFail(errDenied), begin), "delete policy", "error: *cannot remove*"},
+		{"removal denied and ignored", do(rehearsed, ignores, writesFail(errDenied), begin), "delete policy", madePublic},
+		{"outage is not ignored", do(rehearsed, ignores, writesFail(errOutage), begin), "delete policy, delete policy", "error: *outage*"},
+		{"source unreadable", do(rehearsed, sourceFails(errDenied), begin), "", outdated},
+		{"destination unreadable", do(rehearsed, readsFail(errDenied), begin), "", outdated},
+		{"unreadable for another job", do(rehearsed, nextJob, sourceHas(without(publicAll)), readsFail(errDenied), begin), "", outdated},
+		{"unreadable and ignored", do(rehearsed, ignores, readsFail(errDenied), begin), "", unread},
+		{"unreadable after the pass", do(rehearsed, readsFail(errDenied), finish), "", unread},
+		{"unreadable after the switch", do(rehearsed, switched, readsFail(errDenied), begin), "", unread},
 	})
-	r.endPass(true)
-	r.expect("PUT policy, DELETE policy", "policy:not copied")
 }
 
-func TestRulesAreNotCopiedToAnotherPrefix(t *testing.T) {
-	r := newRig(t, account.Unversioned, "policy")
-	r.sides.Destination.At.Path = "moved/"
-	r.expect("PUT", "policy:not copied")
-	r.endPass(true)
-	r.expect("", "policy:not copied")
-}
-
-func TestHistoriesGetTheSettingsThatTheyNeed(t *testing.T) {
-	for kind, want := range map[account.Kind][2]string{
-		account.Unversioned: {"PUT", ""},
-		account.Suspended:   {"PUT, PUT versioning", "versioning:adapted"},
-		account.Locked:      {"PUT", "versioning:copied, object_lock:copied"},
-	} {
-		r := newRig(t, kind)
-		r.spec.Versions, r.spec.Preserve.ObjectLock = fsm.VersionsAll, true
-		r.expect(want[0], want[1])
-	}
-	r := newRig(t, account.Enabled)
-	r.spec.Versions = fsm.VersionsAll
-	r.once("PUT versioning", refuse(http.StatusForbidden, "AccessDenied"))
-	r.expectError("PUT, PUT versioning", "s3:PutBucketVersioning")
-	r.expect("PUT versioning", "versioning:copied")
-}
-
-func TestVerifyJobDoesNotTakeADeniedSettingForAbsent(t *testing.T) {
-	r := newRig(t, account.Unversioned)
-	r.expect("PUT", "")
-	r.job.Type, r.spec.Buckets.Settings = fsm.TypeVerify, account.AllSettings()
-	r.once("GET policy", refuse(http.StatusForbidden, "AccessDenied"))
-	r.expect("", "policy:unreadable")
-}
-
-func TestUnrequestedSettingsOfAnExistingBucketAreNamed(t *testing.T) {
-	r := newRig(t, account.Locked, "policy", "cors")
-	r.spec.Buckets.Settings = []string{"tags"}
-	r.must(r.CreateBucket(t.Context(), "new", account.Locked))
-	r.must(r.SetSetting(t.Context(), "new", "retention", 1))
-	r.once("GET cors", refuse(http.StatusForbidden, "AccessDenied"))
-	r.expect("", "cors:not copied, retention:destination only, policy:not copied")
-}
-
-func TestAppliedChangesDoNotDisownTheBucket(t *testing.T) {
-	r := newRig(t, account.Unversioned, "policy")
-	r.expect("PUT", "policy:pending")
-	r.job.Bucket.CreatedBy, r.job.Followed = 1, 1 // The write has changed the bucket's time.
-	r.expect("", "policy:pending")
+func TestFailedWrites(t *testing.T) {
+	again := func(d document, err error) step { return do(writesFail(err), installed(d), writesFail(nil), begin) }
+	asMinIO := document{fsm.SettingPolicy, strings.Replace(publicAll.text, `"*"`, `{"AWS":["*"]}`, 1)}
+	play(t, []script{
+		{"denied", again(tagsA, errDenied), "put tagging", "tags: copied"},
+		{"invalid", again(tagsA, errInvalid), "", "tags: not copied: the destination rejected it*"},
+		{"not implemented", again(tagsA, errNotImplemented), "", "tags: not copied: " + leftbehind.ReasonNotImplemented + "*"},
+		{"not implemented in a rehearsal", do(migrates, again(publicAll, errNotImplemented)), "", "policy: not copied*"},
+		{"outage", do(copies(tagsA), writesFail(errOutage), begin), "create, put tagging, put tagging", "error: *outage*"},
+		{"public policy denied", do(writesFail(errDenied), installed(asMinIO)), "put policy", "*Block Public Access*"},
+		{"private policy denied", do(writesFail(errDenied), installed(readOnly)), "put policy", "*rejected it*"},
+		{"other spelling", do(writesFail(errInvalid), installed(asMinIO)), "put policy, put policy", "*rejected it*"},
+		{"ignored", do(copies(tagsA), storesInstead(document{text: "<ListBucketResult/>"}), atOnce(begin)), "create, put tagging", "*does not return it"},
+		{"altered tags", do(copies(tagsA), storesInstead(tagsB), begin), "create, put tagging", "*stored a different value"},
+		{"altered policy", do(storesInstead(publicAll), installed(publicWWW)), "put policy, delete policy", "*removed again"},
+		{"lost policy", do(installed(publicWWW), sourceHas(publicAll), storesInstead(without(publicAll)), finish), "put policy", "*stored a different value"},
+		{"ignored removal", do(installed(tagsA), sourceHas(without(tagsA)), storesInstead(tagsA), begin, begin), "delete tagging", ""},
+	})
 }

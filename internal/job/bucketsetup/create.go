@@ -55,7 +55,7 @@ func (s *setup) create(ctx context.Context, creator store.BucketCreator, inDoubt
 			}
 		}
 		err = creator.CreateBucket(ctx, opts)
-		if opts.ObjectLock && (!s.requires(fsm.SettingObjectLock) || s.skipsUnsupported()) && isUnsupported(err) {
+		if opts.ObjectLock && !s.failsWithout(fsm.SettingObjectLock) && isUnsupported(err) {
 			err = creator.CreateBucket(ctx, store.BucketOptions{})
 		}
 		inDoubt = inDoubt || store.ClassOf(err).MayPass()
@@ -119,7 +119,7 @@ func (s *setup) bucketOptions(ctx context.Context) (store.BucketOptions, error) 
 		return store.BucketOptions{}, nil
 	}
 	lock, err := s.readSource(ctx, name)
-	if interrupts(err) || err != nil && s.requires(name) && !s.skipsUnsupported() {
+	if interrupts(err) || err != nil && s.failsWithout(name) {
 		return store.BucketOptions{}, err
 	}
 	return store.BucketOptions{ObjectLock: lock.IsSet()}, nil
@@ -140,8 +140,11 @@ func (s *setup) adopt(ctx context.Context) error {
 // are trusted if the destination does not reveal creation times, or if the job has applied changes
 // since it recorded the limit, because its own writes can change that time.
 func (s *setup) checkOwner(ctx context.Context) error {
+	if s.ownerChecked || !s.state.Managed() {
+		return nil
+	}
 	followed := s.Job.Followed > 0 || s.Spec.Watch.Enabled() && len(s.Job.Deletions) > 0
-	if s.ownerChecked || !s.state.Managed() || followed && s.state.CreatedBy != 0 {
+	if followed && s.state.CreatedBy != 0 {
 		return nil
 	}
 	buckets, err := s.ListBuckets(ctx)

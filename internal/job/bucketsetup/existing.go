@@ -32,7 +32,8 @@ func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
 	}
 	c.want, c.change, _ = c.adapt(c.name, source) // A rule that cannot be adapted matches none.
 	own, ownCodes := leftbehind.Reason(leftbehind.CauseOnlyDestination), reasoncode.Set{reasoncode.OnlyDestination}
-	if c.name == fsm.SettingPolicy && c.awaitsCutover() && err == nil && !c.inUse() {
+	beforeSwitch := c.awaitsCutover() && !c.inUse()
+	if c.name == fsm.SettingPolicy && beforeSwitch && err == nil {
 		switch earlier, frozen := c.beforeFreeze(got); {
 		case frozen && c.Spec.Buckets.ChangedRules == fsm.Ask:
 			return c.notCopiedFor(leftbehind.CauseStopsWrites)
@@ -52,7 +53,7 @@ func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
 		return c.outcome(fsm.OutcomeNotCompared, reasonOf(destinationUnreadable, err), reasoncode.DestinationUnreadable)
 	case c.name == fsm.SettingPolicy && setting.IsPublic(got) && !setting.IsPublic(source):
 		return c.outcome(fsm.OutcomeNotCopied, onlyDestinationPublic, reasoncode.PublicDestination)
-	case got.IsSet() && c.matches(got), !got.IsSet() && (!source.IsSet() || source.Automatic), got.Automatic && !source.IsSet():
+	case got.IsSet() && c.matches(got), differsOnlyByDefault(source, got):
 		return fsm.BucketSetting{}
 	case !source.IsSet():
 		return c.outcome(fsm.OutcomeOnlyDestination, own, ownCodes...)
@@ -79,18 +80,23 @@ func (c *settingCopy) foreignReason() (string, reasoncode.Set) {
 // isOwn reports whether Brigade is responsible for the setting. In an adopted bucket, that is the case only
 // for the settings that it has added.
 func (c *settingCopy) isOwn() bool {
-	return c.state.Created || c.state.Adopted && (c.last.Digest != "" || c.last.Due != "")
+	return c.state.Created || c.state.Adopted && mayHaveWritten(c.last)
 }
 
 // mayWrite reports whether the job may write the setting, whose value at the destination is got.
 func (c *settingCopy) mayWrite(got setting.Value) bool {
-	return c.isOwn() || c.state.Adopted && c.Spec.Buckets.Existing != "" && !got.IsSet()
+	if c.isOwn() {
+		return true
+	}
+	// An adopted bucket keeps the settings that it has, and only gets those that it lacks.
+	return c.state.Adopted && c.Spec.Buckets.Existing != "" && !got.IsSet()
 }
 
 // whyForeign returns why the job does not write a setting to a bucket that Brigade did not create, or ""
 // if it may. Objects that were copied without versioning would never get their histories.
 func (c *settingCopy) whyForeign(ctx context.Context, got setting.Value) (reason string, codes reasoncode.Set, err error) {
-	addable := !c.isOwn() && c.Spec.Buckets.Existing != "" && !got.IsSet() && !got.Unsupported
+	lacking := !got.IsSet() && !got.Unsupported
+	addable := lacking && !c.isOwn() && c.Spec.Buckets.Existing != ""
 	if addable && (c.name == fsm.SettingVersioning || c.name == fsm.SettingObjectLock) {
 		if addable, err = c.isEmpty(ctx, ""); interrupts(err) {
 			return "", nil, c.Destination.WrapError(err)

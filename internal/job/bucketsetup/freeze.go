@@ -46,7 +46,8 @@ func (c *settingCopy) thaw(source setting.Value) (_ setting.Value, isEarlier boo
 func (c *settingCopy) beforeFreeze(got setting.Value) (earlier setting.Value, frozen bool) {
 	for _, d := range c.Job.BucketRecords {
 		for _, w := range d.Writers {
-			if w.Bucket == nil || w.Bucket.Policy == "" || !w.Source.SameBucket(&c.Ends.Destination) || !d.At.SameBucket(&c.Ends.Source) {
+			wentTheOtherWay := w.Source.SameBucket(&c.Ends.Destination) && d.At.SameBucket(&c.Ends.Source)
+			if !wentTheOtherWay || w.Bucket == nil || w.Bucket.Policy == "" {
 				continue
 			}
 			if earlier, err := setting.Parse(c.name, []byte(w.Bucket.Policy)); err == nil && setting.RestrictsWrites(earlier, got) {

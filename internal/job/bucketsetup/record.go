@@ -41,7 +41,10 @@ func (s *setup) inherit() {
 	whole := strings.Trim(s.Destination.At.Path, "/") == ""
 	for w := range s.entries() {
 		b, sameSource := w.Bucket, w.Source.SameBucket(&s.Ends.Source)
-		if b == nil || !whole && !sameSource || s.state.Managed() && creationLimit(b) <= creationLimit(&s.state) {
+		if b == nil || !whole && !sameSource {
+			continue
+		}
+		if s.state.Managed() && creationLimit(b) <= creationLimit(&s.state) { // The job's own knowledge is newer.
 			continue
 		}
 		s.state.Created, s.state.Adopted, s.state.CreatedBy = b.Created, b.Adopted, creationLimit(b)
@@ -65,8 +68,8 @@ func (s *setup) adoptExisting() {
 // of any rehearsal, and the settings that other jobs have copied from the same bucket.
 func (c *settingCopy) recorded() (digests []string) {
 	for w := range c.entries() {
-		rule := c.awaitsCutover() && isLate(c.name)
-		if w.Bucket == nil || !rule && !(c.wants(c.name) && w.Source.SameBucket(&c.Ends.Source)) {
+		sameCopy := c.wants(c.name) && w.Source.SameBucket(&c.Ends.Source)
+		if w.Bucket == nil || !c.belongsToCutover() && !sameCopy {
 			continue
 		}
 		for _, v := range w.Bucket.Settings {

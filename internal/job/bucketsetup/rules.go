@@ -100,12 +100,18 @@ func (s *setup) tagsCurrent() bool {
 		return false
 	}
 	j, f := s.Job, s.Spec.Filter
-	first, due, partial := j.Pass == 0, j.PropertiesDue, f.Since != 0 || f.KeysFrom != "" || f.MaxAge != fsm.Age{}
+	partial := f.Since != 0 || f.KeysFrom != "" || f.MaxAge != fsm.Age{}
+	first, due := j.Pass == 0, j.PropertiesDue
 	if j.BucketClosing() {
-		first, due, partial = j.Pass == 1 && j.Counts.Skipped == 0, j.RefreshesProperties, partial || j.Unseen
+		first, due = j.Pass == 1 && j.Counts.Skipped == 0, j.RefreshesProperties
+		partial = partial || j.Unseen
 	}
-	refreshes := (s.Spec.Preserve.Refresh || due) && s.Spec.Compare != "missing" && !partial
-	return (refreshes || first && !s.state.Untagged) && !s.hasLost("tag")
+	return tagCoverage{
+		lost:      s.hasLost("tag"),
+		copiesAll: first && !s.state.Untagged,
+		refreshes: s.Spec.Preserve.Refresh || due,
+		skipsSome: partial || s.Spec.Compare == "missing",
+	}.isComplete()
 }
 
 // hasLost reports whether the pass has ended, and some copies lack one of the given properties.
@@ -131,15 +137,21 @@ func (s *setup) lostProtection(ctx context.Context) (locks, versions bool, err e
 		if s.planned && s.wants(name) && s.state.Created {
 			return true, false
 		}
-		return true, !got.IsSet() || name == fsm.SettingVersioning && setting.IsSuspended(got) && !setting.IsSuspended(source)
+		onlyCopySuspended := setting.IsSuspended(got) && !setting.IsSuspended(source)
+		return true, !got.IsSet() || onlyCopySuspended
 	}
 	versioned, versions := lacks(fsm.SettingVersioning)
 	if !versioned { // Object Lock requires versioning.
 		return false, false, err
 	}
 	locked, unlocked := lacks(fsm.SettingObjectLock)
-	omitted := !s.Spec.Preserve.ObjectLock || s.Job.BucketClosing() && s.Job.Survey != nil && s.Job.Survey.NoLocks
-	return locked && (unlocked || omitted || s.hasLost("retention", "legal hold")), versions, err
+	return locked && (unlocked || !s.copiesAllLocks()), versions, err
+}
+
+// copiesAllLocks reports whether the pass gives each copy the locks of its source, as far as is known.
+func (s *setup) copiesAllLocks() bool {
+	omitted := s.Job.BucketClosing() && s.Job.Survey != nil && s.Job.Survey.NoLocks
+	return s.Spec.Preserve.ObjectLock && !omitted && !s.hasLost("retention", "legal hold")
 }
 
 // saveDirs returns the prefixes of the backup and trash directories that the job uses, and of those

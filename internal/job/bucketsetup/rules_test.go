@@ -199,3 +199,74 @@ func TestNegatedTagConditionIsWithheldFromAnotherServer(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesThatDependOnTags(t *testing.T) {
+	const put, copied, withheld = "put lifecycle", "lifecycle: copied", "lifecycle: not copied*"
+	withTags, refreshes := func(s *scene) { s.Spec.Preserve.Tags = true }, func(s *scene) { s.Spec.Preserve.Refresh = true }
+	noTags := func(s *scene) { s.Spec.Preserve.Tags = false }
+	first := do(withTags, copies(lifecycleOf(expireTagged)), begin)
+	later := do(withTags, begin, finish, first)
+	tagged := document{fsm.SettingPolicy, strings.Replace(publicAll.text, `"Action"`,
+		`"Condition":{"StringEquals":{"s3:ExistingObjectTag/public":"yes"}},"Action"`, 1)}
+	negated := document{fsm.SettingPolicy, strings.Replace(tagged.text, "Equals", "NotEquals", 1)}
+	play(t, []script{
+		{"before the first pass", first, "create", "lifecycle: pending*"},
+		{"objects existed", do(first, func(s *scene) { s.Job.Counts.Skipped = 1 }, finish), "", withheld},
+		{"begun without tags", do(first, func(s *scene) { s.Job.Bucket.Untagged = true }, finish), "", withheld},
+		{"refreshed once", do(later, func(s *scene) { s.Job.RefreshesProperties = true }, finish), put, copied},
+		{"losses of the previous pass", do(later, refreshes, func(s *scene) { s.Job.Lost = map[string]int64{"tag": 1} }, begin), "", "*pending*"},
+		{"since", do(later, refreshes, func(s *scene) { s.Spec.Filter.Since = 1 }, finish), "", withheld},
+		{"key list", do(later, refreshes, func(s *scene) { s.Spec.Filter.KeysFrom = "keys" }, finish), "", withheld},
+		{"maximum age", do(later, refreshes, func(s *scene) { s.Spec.Filter.MaxAge = fsm.Age{Nanos: 1} }, finish), "", withheld},
+		{"unseen objects", do(later, refreshes, func(s *scene) { s.Job.Unseen = true }, finish), "", withheld},
+		{"only missing objects", do(later, refreshes, func(s *scene) { s.Spec.Compare = "missing" }, finish), "", withheld},
+		{"destination without tags", do(first, func(s *scene) { s.dst.noTags = true }, finish), "", withheld},
+		{"negated, on equal servers", do(withTags, func(s *scene) { s.src.software, s.dst.software = "a", "a" }, installed(negated)), "put policy", madePublic},
+		{"negated, on different servers", do(withTags, func(s *scene) { s.src.software, s.dst.software = "a", "b" }, installed(negated)), "", "policy: not copied*"},
+		{"the destination's own policy", do(createdByOthers, destinationHas(tagged), begin), "", ""},
+		{"negated, on unknown servers", do(withTags, installed(negated)), "", "policy: not copied*"},
+		{"pass without tags under a policy", do(withTags, installed(tagged), noTags, begin), "", "error: *preserve.tags=true*"},
+		{"pass without a refresh", do(withTags, installed(tagged), begin), "", "warning: *"},
+		{"pass without tags under a lifecycle", do(first, finish, noTags, begin), "", "warning: *"},
+	})
+}
+
+func TestRulesThatDependOnVersions(t *testing.T) {
+	const put, copied, withheld = "put lifecycle", "*lifecycle: copied", "*lifecycle: not copied*"
+	expires, purges := copies(lifecycleOf(expireCurrent)), copies(lifecycleOf(expireOld))
+	locked := do(copies(enabled), sourceHas(lockable), withLocks, purges)
+	noLocks := func(s *scene) { s.Job.Survey = &fsm.Survey{NoLocks: true} }
+	play(t, []script{
+		{"suspended at the destination", do(copies(enabled), expires, begin, destinationHas(suspended), finish), "", withheld},
+		{"suspended on both sides", do(copies(suspended), expires, begin, finish), put, copied},
+		{"only versions expire", do(sourceHas(enabled), purges, begin, finish), put, copied},
+		{"source's versioning is unreadable", do(sourceHas(document{enabled.name, "<Other/>"}), expires, begin, finish), "", withheld},
+		{"plan with versioning", do(copies(enabled), expires, plan), "", ""},
+		{"plan without versioning", do(sourceHas(enabled), expires, plan), "", withheld},
+		{"locks were copied", do(locked, begin, func(s *scene) { s.Job.Survey = new(fsm.Survey) }, finish), put, copied},
+		{"locks were omitted", do(locked, begin, noLocks, finish), "", withheld},
+		{"omitted by the previous pass", do(locked, begin, noLocks, begin), "", "*lifecycle: pending*"},
+		{"bucket without locks", do(locked, begin, destinationHas(without(lockable)), finish), "", withheld},
+	})
+}
+
+func TestPolicyMustNotPublishBackups(t *testing.T) {
+	saves := func(s *scene) { s.Spec.BackupDir = "old/" }
+	saved := do(copies(publicAll), begin, func(s *scene) { s.Job.Bucket.SaveDirs = []string{"old/"} })
+	check := func(d document) step {
+		return do(createdByOthers, saves, destinationHas(d), func(s *scene) {
+			warning, err := CheckSaveDirs(s.t.Context(), s.Spec, s.Destination)
+			s.result = []string{fmt.Sprintf("%q %v", warning, err)}
+		})
+	}
+	play(t, []script{
+		{"covered", do(saves, installed(publicAll)), "", "policy: not copied*"},
+		{"not covered", do(saves, installed(publicWWW)), "put policy", madePublic},
+		{"earlier backups", do(saved, holds("a", "old/a"), finish), "", "policy: not copied*"},
+		{"earlier backups are gone", do(saved, holds("a", "z"), finish), "put policy", madePublic},
+		{"earlier backups in an outage", do(saved, listingFails(errOutage), finish), "", "error: *outage*"},
+		{"private directory", check(publicWWW), "", `"" <nil>`},
+		{"public bucket", check(publicAll), "", `"anyone can read*" <nil>`},
+		{"public directory", check(document{fsm.SettingPolicy, policyOf("Allow GetObject b/old/*")}), "", `"" *private objects*`},
+	})
+}

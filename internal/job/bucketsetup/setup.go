@@ -124,9 +124,12 @@ func (s *setup) prepare(ctx context.Context) error {
 // without, and that another attempt may be able to write.
 func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 	for _, v := range outcomes {
+		if !s.requires(v.Name) || v.Outcome != fsm.OutcomeNotCopied {
+			continue
+		}
 		fixable := s.state.Created && (v.Retry || s.state.Stage == fsm.StageCreating)
 		rejected := !v.Retry && !leftbehind.CodesOf(v).Has(reasoncode.NotVisible)
-		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied && !(rejected && s.skipsUnsupported()) {
+		if fixable && !(rejected && s.skipsUnsupported()) {
 			without := []string{"preserve.object_lock=false"}
 			if v.Name == fsm.SettingVersioning {
 				without = append(without, "versions=current")
@@ -164,12 +167,20 @@ func (s *setup) close(ctx context.Context) (err error) {
 
 // requires reports whether the job's objects depend on a setting, whatever buckets.settings says.
 func (s *setup) requires(name string) bool {
-	return name == fsm.SettingVersioning && s.Spec.Versions == fsm.VersionsAll ||
-		name == fsm.SettingObjectLock && s.Spec.Preserve.ObjectLock
+	switch name {
+	case fsm.SettingVersioning:
+		return s.Spec.Versions == fsm.VersionsAll
+	case fsm.SettingObjectLock:
+		return s.Spec.Preserve.ObjectLock
+	}
+	return false
 }
 
 // skipsUnsupported reports whether the job does without a required setting that the destination rejects.
 func (s *setup) skipsUnsupported() bool { return s.Spec.Unsupported == fsm.UnsupportedSkip }
+
+// failsWithout reports whether the job must not run without a setting, even if a store lacks that feature.
+func (s *setup) failsWithout(name string) bool { return s.requires(name) && !s.skipsUnsupported() }
 
 func (s *setup) wants(name string) bool { return s.Spec.Buckets.Wants(name) || s.requires(name) }
 

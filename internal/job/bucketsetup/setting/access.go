@@ -34,12 +34,14 @@ func AccessToCopies(policy Value, from, to string) Access {
 		switch {
 		case s["Effect"] == "Allow" && r.mayMatch(to):
 			allowed, public = true, public || namesAnyone(s)
-			uneven = uneven || !r.matchAll(from) && !r.matchByEnding(to)
+			allowsOnlyCopies := !r.matchAll(from) && !r.matchByEnding(to)
+			uneven = uneven || allowsOnlyCopies
 		case s["Effect"] == "Allow":
-		case r.matchAll(to) && s["Condition"] == nil && s["NotPrincipal"] == nil && namesAnyone(s):
+		case r.matchAll(to) && appliesToEveryone(s):
 			return AccessPrivate
 		default:
-			uneven = uneven || r.mayMatch(from) && !r.matchAll(to) && !r.matchByEnding(to)
+			deniesOnlyOriginals := r.mayMatch(from) && !r.matchAll(to) && !r.matchByEnding(to)
+			uneven = uneven || deniesOnlyOriginals
 		}
 	}
 	switch {
@@ -59,16 +61,14 @@ func ExtendsPublicReads(old, next Value, prefix string) bool {
 	has := func(statements []map[string]any, s map[string]any) bool {
 		return slices.ContainsFunc(statements, func(other map[string]any) bool { return canonicalJSON(other) == canonicalJSON(s) })
 	}
-	lifted := func(s map[string]any) bool {
-		return s["Effect"] != "Allow" && (concerns(s, getObject) || concerns(s, getObjectVersion)) && !has(after, s)
-	}
+	lifted := func(s map[string]any) bool { return deniesReads(s) && !has(after, s) }
 	if slices.ContainsFunc(before, lifted) {
 		before = nil // The missing statement may have limited any of the others.
 	}
 	for _, action := range []string{getObject, getObjectVersion} {
 		public := func(s map[string]any) bool { return s["Effect"] == "Allow" && namesAnyone(s) && concerns(s, action) }
 		publishesAll := func(s map[string]any) bool {
-			return public(s) && s["Condition"] == nil && s["NotPrincipal"] == nil && resourcesOf(s).matchAll(prefix)
+			return public(s) && appliesToEveryone(s) && resourcesOf(s).matchAll(prefix)
 		}
 		adds := func(s map[string]any) bool { return public(s) && resourcesOf(s).mayMatch(prefix) && !has(before, s) }
 		if slices.ContainsFunc(after, adds) && !slices.ContainsFunc(before, publishesAll) {
@@ -93,6 +93,16 @@ func concerns(s map[string]any, action string) bool {
 
 func namesAnyone(s map[string]any) bool {
 	return s["NotPrincipal"] != nil || strings.Contains(canonicalJSON(s["Principal"]), `"*"`)
+}
+
+// appliesToEveryone reports whether a statement has no exception for any principal or circumstance.
+func appliesToEveryone(s map[string]any) bool {
+	return s["Condition"] == nil && s["NotPrincipal"] == nil && namesAnyone(s)
+}
+
+// deniesReads reports whether a statement denies reading some objects or versions.
+func deniesReads(s map[string]any) bool {
+	return s["Effect"] != "Allow" && (concerns(s, getObject) || concerns(s, getObjectVersion))
 }
 
 // resources is the Resource or NotResource of a statement, as patterns for BUCKET/KEY.

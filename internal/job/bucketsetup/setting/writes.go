@@ -66,7 +66,8 @@ func valuesOf(part any) (values []string) {
 func DeniesWrites(policy Value, prefix string) bool {
 	_, statements, _ := decodePolicy(policy.Document)
 	return slices.ContainsFunc(statements, func(s map[string]any) bool {
-		return s["Effect"] == "Deny" && s["Condition"] == nil && concerns(s, putObject) && resourcesOf(s).matchAll(prefix)
+		alwaysDenies := s["Effect"] == "Deny" && s["Condition"] == nil
+		return alwaysDenies && concerns(s, putObject) && resourcesOf(s).matchAll(prefix)
 	})
 }
 

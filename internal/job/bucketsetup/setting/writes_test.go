@@ -60,3 +60,13 @@ func TestWithPlainAnyone(t *testing.T) {
 		t.Errorf("WithPlainAnyone() = %s, %t, want the same policy with the principal *", plain.Document, differs)
 	}
 }
+
+func TestDeniesWrites(t *testing.T) {
+	for text, want := range map[string]bool{
+		"Deny-put b/*": true, "Allow-put b/*": false, "Deny-if b/*": false, "Deny-old b/*": false, "Deny-put b/x*": false,
+	} {
+		if got := DeniesWrites(policyFrom(t, text), "b/"); got != want {
+			t.Errorf("DeniesWrites(%s) = %t, want %t", text, got, want)
+		}
+	}
+}
