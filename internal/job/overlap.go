@@ -14,9 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -120,7 +118,13 @@ func isRestore(spec *fsm.Spec, s Sides) bool {
 		}
 		return record.IsSaved(at.Path + "/")
 	}
-	return spec.Delete.Mode == "" && saved(s.Source.At) && !saved(s.Destination.At) && !record.IsSaved(spec.BackupDir)
+	switch {
+	case spec.Delete.Mode != "":
+		return false
+	case record.IsSaved(spec.BackupDir): // The job's own backups could go into its source.
+		return false
+	}
+	return saved(s.Source.At) && !saved(s.Destination.At)
 }
 
 // withKeepLinks makes links=keep the default for a file location. Symbolic links are backed up like
@@ -132,18 +136,6 @@ func withKeepLinks(at store.Location) store.Location {
 		at.Options = options
 	}
 	return at
-}
-
-func overlapError(src, dst string, srcInDst, dstInSrc bool) error {
-	switch {
-	case srcInDst && dstInSrc:
-		return fmt.Errorf("source and destination are the same location: %s and %s", src, dst)
-	case srcInDst:
-		return fmt.Errorf("the source %s %w %s", src, errSourceInside, dst)
-	case dstInSrc:
-		return fmt.Errorf("the destination %s is inside the source %s", dst, src)
-	}
-	return nil
 }
 
 // within reports whether the prefix inner is equal to or inside outer. Both are treated as
@@ -172,6 +164,11 @@ func isHarmless(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
 	case o.Destination == "" && spec.Filter.KeysFrom != "":
 		return true // See keepApart.
 	}
+	return isExcluded(o, src, spec)
+}
+
+// isExcluded reports whether a job's patterns keep it away from an overlap.
+func isExcluded(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
 	filter, err := filterOf(spec)
 	if err != nil {
 		return false
@@ -207,55 +204,6 @@ func savesInto(dir string, spec *fsm.Spec) bool {
 	return slices.ContainsFunc([]string{spec.Delete.Trash, spec.BackupDir}, func(saved string) bool {
 		return saved != "" && (within(saved, dir) || within(dir, saved))
 	})
-}
-
-func describeOverlap(o file.Overlap, from, to store.Location, spec *fsm.Spec) error {
-	src, dst := from.Plain(), to.Plain()
-	if from.Scheme == "file" {
-		src, dst = nativePath(from.Path), nativePath(to.Path)
-	}
-	err := overlapError(src, dst, o.Source == "", o.Destination == "")
-	switch dir := o.Source + o.Destination; {
-	case o.Mounted:
-	case dir == "" || from.Scheme == "file" && isNonDirectory(src):
-		return err
-	case spec.Delete.Mode != "" || o.Source == "" && (savesInto(dir, spec) || record.IsSaved(dir+"/")):
-		return fmt.Errorf("%w; choose two separate locations", err)
-	default:
-		return fmt.Errorf("%w; %s", err, exclusionAdvice(dir, &spec.Filter))
-	}
-	if err == nil {
-		err = fmt.Errorf("the source %s and the destination %s overlap", src, dst)
-	}
-	remedy := "choose a destination outside the source"
-	switch {
-	case o.Destination != "" && savesInto(o.Destination, spec):
-		remedy += ", and a trash and backup directory outside the mount"
-	case o.Destination != "":
-		remedy += fmt.Sprintf(", or exclude %q", "/"+o.Destination)
-	case o.Source != "":
-		remedy += fmt.Sprintf(", or exclude %q", "/"+o.Source)
-	}
-	return fmt.Errorf("%w: %s and %s are mounts of the same files; %s",
-		err, filepath.Join(src, o.Source), filepath.Join(dst, o.Destination), remedy)
-}
-
-// exclusionAdvice explains how to exclude a directory, in the dialect of the job's patterns.
-func exclusionAdvice(dir string, f *fsm.FilterSpec) string {
-	pattern := strings.Map(func(r rune) rune {
-		if strings.ContainsRune(`*?[]{},\`, r) { // The dialects have no escape in common.
-			return '?'
-		}
-		return r
-	}, dir)
-	includes := len(f.Include) > 0 || slices.ContainsFunc(f.Rules, func(rule string) bool { return strings.HasPrefix(rule, "include ") })
-	switch {
-	case f.Patterns == conf.DialectAWS || f.Patterns == conf.DialectMC:
-		return "leave out the keys in " + dir + "/ with a final " + cmdline.Join("--exclude", pattern+"/*")
-	case f.Patterns == conf.DialectRclone && includes: // rclone reads includes before excludes.
-		return "write the patterns as --filter rules, and start with " + cmdline.Join("--filter", "- /"+pattern+"/**")
-	}
-	return "leave out the keys in " + dir + "/ with " + cmdline.Join("--exclude", "/"+pattern+"/**")
 }
 
 // checkOverlapHere repeats the overlap check on the machine that opens a copy job. Its mounts and

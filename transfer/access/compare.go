@@ -79,10 +79,16 @@ func (c Comparison) Compare(ctx context.Context, src, dst *store.Object) (Verdic
 	return differs, err
 }
 
+// acceptsTimes reports whether times may decide the comparison. They cannot reveal a corrupt copy,
+// and two of the rules ask for the content.
+func (c Comparison) acceptsTimes() bool {
+	return !c.Unverified && c.Rule != "etag" && c.Rule != "checksum"
+}
+
 // byTime compares the upload time of dst with the time of the last change to src. For a file that
 // includes the ctime, because a file that is moved into place keeps an old modification time.
 func (c Comparison) byTime(src, dst *store.Object) compare.Result {
-	if c.Unverified || c.Rule == "etag" || c.Rule == "checksum" || src.ModTime.IsZero() || dst.ModTime.IsZero() {
+	if !c.acceptsTimes() || src.ModTime.IsZero() || dst.ModTime.IsZero() {
 		return compare.Undecided
 	}
 	uploaded := dst.ModTime.Add(-c.Skew)

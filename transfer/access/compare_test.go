@@ -2,6 +2,8 @@ package access
 
 import (
 	"context"
+	"errors"
+	"io"
 	"testing"
 	"time"
 
@@ -30,6 +32,11 @@ func TestCompare(t *testing.T) {
 		"recent, compared by time":  {src: store.Object{ModTime: uploaded}, how: Comparison{Rule: "mtime"}, content: other, want: compare.Differs},
 		"older, no listed checksum": {src: store.Object{ModTime: before}, bare: true, want: compare.Equal},
 		"checksum rule, none known": {src: store.Object{ModTime: before}, how: Comparison{Rule: "checksum"}, bare: true, want: compare.Differs},
+		"etag rule, none known":     {src: store.Object{ModTime: before}, how: Comparison{Rule: "etag"}, bare: true, want: compare.Differs},
+		"no time and no checksum":   {bare: true, want: compare.Differs},
+		"moved in, no checksum":     {src: store.Object{ModTime: before, Written: after}, bare: true, want: compare.Differs},
+		"older, only its checksum":  {src: store.Object{ModTime: before, Sums: md5(same)}, bare: true, want: compare.Equal},
+		"newer file":                {src: store.Object{ModTime: after, Written: after}, want: compare.Differs},
 		"newer source":              {src: store.Object{ModTime: after}, want: compare.Differs},
 		"destination's clock ahead": {src: store.Object{ModTime: before}, how: Comparison{Skew: 2 * time.Hour}, want: compare.Differs},
 		"changed during the upload": {src: store.Object{ModTime: uploaded.Add(-time.Second)}, content: other, want: compare.Differs},
@@ -64,11 +71,23 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestPageCoversOnlyTheKeysThatWereListed(t *testing.T) {
-	p := page{first: "b", objects: []store.Object{{Key: "c"}, {Key: "e"}}}
-	for key, want := range map[string][2]bool{"a": {}, "b": {false, true}, "c": {true, true}, "d": {false, true}, "e": {true, true}, "f": {}} {
-		if o, covered := p.find(key); [2]bool{o != nil, covered} != want {
-			t.Errorf("find(%q) = %v, %v, want found and covered to be %v", key, o, covered, want)
+func TestCompareUnusualListings(t *testing.T) {
+	old, parts := time.Unix(1, 0), store.Checksums{PartsMD5: "ab-2"}
+	sums := checksum.Sum(checksum.Set{MD5: true}, []byte("same"))
+	for name, c := range map[string]struct {
+		src, dst store.Object
+		readErr  error
+		want     compare.Result
+	}{
+		"other size":     {store.Object{Size: 3, ModTime: old}, store.Object{Size: 4, ModTime: time.Now()}, nil, compare.Differs},
+		"empty":          {store.Object{}, store.Object{}, nil, compare.Equal},
+		"no upload time": {store.Object{Size: 4, ModTime: old}, store.Object{Size: 4, Sums: sums}, nil, compare.Equal},
+		"failed read":    {store.Object{Size: 4}, store.Object{Size: 4, Sums: sums}, io.ErrUnexpectedEOF, compare.Differs},
+		"other parts":    {store.Object{Size: 4, ModTime: old}, store.Object{Size: 4, ModTime: time.Now(), Sums: parts}, nil, compare.Differs},
+	} {
+		how := Comparison{Hash: func(context.Context, *store.Object, store.Checksums) (store.Checksums, error) { return sums, c.readErr }}
+		if got, err := how.Compare(t.Context(), &c.src, &c.dst); got.Result != c.want || !errors.Is(err, c.readErr) {
+			t.Errorf("%s: Compare() = %v, %v, want %v, %v", name, got.Result, err, c.want, c.readErr)
 		}
 	}
 }

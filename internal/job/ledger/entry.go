@@ -43,13 +43,23 @@ func isUnchanged(r *record.Record) bool {
 // isPartial reports whether r is from a pass that added to a history or recovered a copy, so that the
 // earlier losses of the key may still apply.
 func isPartial(r *record.Record) bool {
+	if r.Outcome != record.Copied {
+		return false
+	}
 	h := r.History
-	return r.Outcome == record.Copied && (r.Recovered || h != nil && h.Written < h.Versions+h.Markers)
+	appended := h != nil && h.Written < h.Versions+h.Markers
+	return r.Recovered || appended
 }
 
 // isFinal reports whether the earlier records of the key add nothing to f.
 func (f found) isFinal() bool {
-	return !f.change && (f.Evidence != nil || f.Outcome == record.Copied && !isPartial(f.Record))
+	switch {
+	case f.change: // The previous layer may have a newer copy.
+		return false
+	case f.Evidence != nil: // It has been joined with the earlier records.
+		return true
+	}
+	return f.Outcome == record.Copied && !isPartial(f.Record)
 }
 
 // after returns the entry that the key has after its next record.
@@ -154,7 +164,21 @@ func (e entry) proof() (record.Proof, bool) {
 // describes reports whether the two versions in a later record are those of e.
 func (e entry) describes(now *record.Record) bool {
 	was := e.seen
-	if was == nil || now.StoredAt.IsZero() || was.Size != now.Size || was.Version != now.Version {
+	switch {
+	case was == nil || now.StoredAt.IsZero(): // One of the records names no copy.
+		return false
+	case !sameContent(was, now):
+		return false
+	case was.Size == 0 && strings.HasSuffix(was.Key, "/"):
+		return true // The times of a directory change with its entries.
+	}
+	return sameSource(was, now) && sameCopy(was, now)
+}
+
+// sameContent reports whether two records agree on the size, the source's version, the checksums that
+// both have, and the copy's ETag if the earlier record has one.
+func sameContent(was, now *record.Record) bool {
+	if was.Size != now.Size || was.Version != now.Version {
 		return false
 	}
 	for name, sum := range now.Sums {
@@ -166,13 +190,7 @@ func (e entry) describes(now *record.Record) bool {
 	if isUnchanged(was) { // Such a record omits an ETag that both objects have.
 		etag = cmp.Or(etag, was.Version)
 	}
-	if etag != "" && etag != cmp.Or(now.ETag, now.Version) {
-		return false
-	}
-	if was.Size == 0 && strings.HasSuffix(was.Key, "/") {
-		return true // The times of a directory change with its entries.
-	}
-	return sameSource(was, now) && sameCopy(was, now)
+	return etag == "" || etag == cmp.Or(now.ETag, now.Version)
 }
 
 // knowsHeaders reports whether the headers of the two versions in a later record have been copied or compared.

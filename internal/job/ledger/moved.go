@@ -22,11 +22,20 @@ func EachMoved(ctx context.Context, spool record.Spool, list []fsm.Segment, visi
 // fsm.Writer.Unsettled.
 func EachUnsettled(ctx context.Context, spool record.Spool, list []fsm.Segment, visit func(*record.Record) error) error {
 	return eachRecord(ctx, spool, list, "", func(r *record.Record) error {
-		if r.Outcome == record.Copied || r.Outcome == record.Skipped || r.Outcome == record.Moved || r.How == record.HowOnlyCopy {
+		if mayBeMoved(r.Outcome, r.How) {
 			return visit(r)
 		}
 		return nil
 	})
+}
+
+// mayBeMoved reports whether a move may have deleted the source of an object with such a record.
+func mayBeMoved(outcome record.Outcome, how string) bool {
+	switch outcome {
+	case record.Copied, record.Skipped, record.Moved:
+		return true
+	}
+	return how == record.HowOnlyCopy
 }
 
 // EachSighting is like EachMoved for the records that have a Sighting. list is a job's fsm.Writer.Sightings.

@@ -28,10 +28,12 @@ type Check struct {
 func CheckOf(j *fsm.Job) *Check {
 	c := j.Check
 	switch {
-	case c == nil || c.Attempt == 0, !c.Passed && j.Attempt != nil && j.Attempt.Done: // The check was turned off.
+	case c == nil || c.Attempt == 0:
 		return nil
 	case c.Passed:
 		return &Check{At: timeOf(c.At), Passed: true, Compared: client.Compared(c.Compared)}
+	case j.Attempt != nil && j.Attempt.Done: // The check was turned off after it had failed.
+		return nil
 	}
 	return &Check{At: timeOf(max(c.At, c.Attempt)), Verify: c.Verify}
 }

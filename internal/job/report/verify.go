@@ -355,11 +355,20 @@ func keysAt(f *os.File, first, last int64) (from, to string, err error) {
 
 // sameSums reports whether a and b have equivalent JSON encodings.
 func sameSums(a, b *Sums) bool {
-	var x, y any
-	one, err1 := json.Marshal(a)
-	two, err2 := json.Marshal(b)
-	if err1 != nil || err2 != nil || json.Unmarshal(one, &x) != nil || json.Unmarshal(two, &y) != nil {
+	x, errA := asJSON(a)
+	y, errB := asJSON(b)
+	if err := errors.Join(errA, errB); err != nil {
 		return false
 	}
 	return reflect.DeepEqual(x, y)
+}
+
+// asJSON returns the maps and slices to which the JSON encoding of s decodes.
+func asJSON(s *Sums) (decoded any, err error) {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(text, &decoded)
+	return decoded, err
 }
