@@ -14,26 +14,12 @@ import (
 )
 
 const (
-	// watchInterval is how often a task looks for keys whose requests hang.
-	watchInterval = 500 * time.Millisecond
 	// holdPoll is how often a task checks whether its held keys may start.
 	holdPoll = 100 * time.Millisecond
 	// troubledRoom multiplies the limit on pending keys while keys are troubled, so that the others
 	// can pass them.
 	troubledRoom = 4
-	// denialDelay is how long a denied key stays unsettled. If the denials stop the job by then, it
-	// is left to the task's next owner.
-	denialDelay = 5 * time.Second
 )
-
-// keyEnv is the environment of one key that needs requests. It is allocated together with the key.
-type keyEnv struct {
-	queued queuedKey
-	object request.Object
-	env    taskEnv
-	run    taskRun
-	worker keyWorker
-}
 
 // heldKeys are the keys in the queue that have not started, because their scope is blamed. They
 // hold nothing but their place in the queue.
@@ -41,30 +27,6 @@ type heldKeys struct {
 	mu      sync.Mutex
 	keys    []*queuedKey
 	running bool // a goroutine is in releaseHeld
-}
-
-// watch passes the keys in flight to request.Client.Watch until ctx is done.
-func (p *pipeline) watch(ctx context.Context) {
-	var objects []*request.Object
-	for request.Sleep(ctx, watchInterval) == nil {
-		if p.requests.AwaitClosed(ctx) != nil {
-			return
-		}
-		p.mu.Lock()
-		for _, s := range p.queue {
-			if s.done == nil {
-				objects = append(objects, s.object)
-			}
-		}
-		if len(p.queue) > 0 {
-			p.signalIfFirst(p.queue[0]) // It may have been left for denialDelay.
-		}
-		p.mu.Unlock()
-		p.requests.Watch(objects)
-		p.signalRoom() // The limit may have grown.
-		clear(objects)
-		objects = objects[:0]
-	}
 }
 
 // holdBack adds a key to the queue without starting it if its scope is blamed, and reports whether
@@ -183,16 +145,4 @@ func (p *pipeline) acquireHeld(ctx context.Context, it *item) error {
 		it.claim.End(false)
 	}
 	return err
-}
-
-// awaitsVerdict reports whether a finished key must not be settled yet, because it was denied and
-// the whole job may turn out to be. The caller must hold p.mu.
-func (p *pipeline) awaitsVerdict(s *queuedKey) bool {
-	if s.denied.IsZero() {
-		return false
-	}
-	if stop, ok := errors.AsType[*JobError](p.err); ok && stop.Class == store.Auth {
-		return true
-	}
-	return !p.ended && time.Since(s.denied) < denialDelay && len(p.queue) < p.maxPending/2
 }

@@ -49,7 +49,7 @@ type payload struct {
 	advances       map[uint64]*advances
 }
 
-// Every task advances after advanceKeys keys, or some time, however few keys it has done by then (transfer/pipeline.go). What a slow machine pays for
+// Every task advances after advanceKeys keys, or some time, however few keys it has done by then (transfer/batch.go). What a slow machine pays for
 // time is no cost of its objects: a task is billed for the advances that its keys are due, at the mean size of those that it made.
 const advanceKeys = 5000
 

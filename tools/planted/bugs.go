@@ -63,7 +63,7 @@ var bugs = []bug{
 	{"large-file-not-flushed", powerLoss, "transfer/store/groupsync/groupsync.go",
 		"device, ok := s.batchDevice(info)",
 		"if BUG && info.Size() > maxSize { return nil }; device, ok := s.batchDevice(info)"},
-	{"recovered-file-not-flushed", powerLoss, "transfer/pipeline.go",
+	{"recovered-file-not-flushed", powerLoss, "transfer/pipeline_commit.go",
 		"_, ok := p.job.Destination.(store.Flusher)",
 		"_, ok := p.job.Destination.(store.Flusher); if BUG { b.inherited = nil }"},
 
@@ -102,7 +102,7 @@ var bugs = []bug{
 		"return job.protectingFilter().LimitsTime() &&",
 		"return !BUG && job.protectingFilter().LimitsTime() &&"},
 
-	{"move-deletes-before-flush", powerLossMoves, "transfer/pipeline.go",
+	{"move-deletes-before-flush", powerLossMoves, "transfer/pipeline_commit.go",
 		"if !ok || len(b.wrote)+len(b.inherited) == 0 {",
 		"if !ok || len(b.wrote)+len(b.inherited) == 0 || BUG && p.job.Move != nil {"},
 	{"move-trusts-unflushed-copy", powerLossMoves, "transfer/internal/move/prove.go",

@@ -1,0 +1,146 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Some servers accept both "a" and "a/b", but list only one of them. The check after a write covers
+// only the keys that the task wrote, so it would miss that the write has hidden another object. Such a
+// key therefore fails before it is written.
+
+// hidingOf returns which keys a write can hide in a store.
+func hidingOf(s store.Source) store.Hiding {
+	if h, ok := s.(store.KeyHider); ok {
+		return h.Hides()
+	}
+	return store.HidesNothing
+}
+
+// keepsExtras reports whether the objects that only the destination has must stay visible.
+func (job *Job) keepsExtras() bool { return !job.WriteOnly && job.Deletes == nil }
+
+// selectsNested reports whether the job may select both "a" and "a/b" at the source.
+func (job *Job) selectsNested() bool {
+	return job.List == nil && job.SingleKey == nil && job.Source.Abilities().ListsByKeys && hidingOf(job.Source) == store.HidesNothing
+}
+
+// checkNesting returns an error if the destination could not list the item's key together with one
+// that it has, or that the job selects.
+func (w *keyWorker) checkNesting(ctx context.Context, it *item, plain *recentDirectories) error {
+	hides := hidingOf(w.job.Destination)
+	if it.dst != nil || hides == store.HidesNothing || hides == store.HidesChildren && it.childless {
+		return nil // In the last case, the check after the write notices a parent.
+	}
+	key, other := it.key(), ""
+	var err error
+	for i := 1; i < len(key)-1 && other == "" && err == nil; i++ {
+		if dir := key[:i]; key[i] == '/' && !plain.has(dir) {
+			other, err = w.findOnEitherSide(ctx, dir, objectAt)
+			if other == "" && err == nil {
+				plain.add(dir)
+			}
+		}
+	}
+	if other == "" && err == nil && hides == store.HidesChildren && !strings.HasSuffix(key, "/") {
+		other, err = w.findOnEitherSide(ctx, key, objectBelow)
+	}
+	if other == "" {
+		return err
+	}
+	return &store.Error{Op: "copy", Key: key, Class: store.Permanent,
+		Err: fmt.Errorf("the destination cannot list both this key and %q; rename or remove one of them", other)}
+}
+
+// objectFinder returns the key of an object that is related to key and that counts, or "".
+type objectFinder func(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error)
+
+// findOnEitherSide searches for an object that the destination must keep, or that the job selects.
+func (w *keyWorker) findOnEitherSide(ctx context.Context, key string, find objectFinder) (found string, err error) {
+	if w.job.keepsExtras() {
+		found, err = find(ctx, w.requests.Destination(), key, func(*store.Object) bool { return true })
+	}
+	if found == "" && (err == nil || store.IsDenied(err)) && w.job.selectsNested() {
+		found, err = find(ctx, w.requests.Source(), key, func(o *store.Object) bool { return w.job.excludeReason(o) == "" })
+		err = sourceErr(err)
+	}
+	// Credentials may be restricted to the job's keys, and rclone serve s3 cannot list below an object.
+	if store.IsDenied(err) || store.ClassOf(err) == store.Permanent {
+		return "", nil
+	}
+	return found, err
+}
+
+func objectAt(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error) {
+	o, err := s.Stat(ctx, key)
+	if o.Key = key; err == nil && counts(&o) {
+		return key, nil
+	}
+	if store.ClassOf(err) == store.NotFound {
+		return "", nil
+	}
+	return "", err
+}
+
+func objectBelow(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error) {
+	p := listing.NewPager(s, store.ListOptions{From: store.Next(key + "/"), To: key + "0", Page: listing.ShortPage}) // "0" follows "/"
+	defer p.Close()
+	for {
+		o, err := p.Peek(ctx)
+		if o == nil || err != nil {
+			return "", err
+		}
+		if counts(o) {
+			return o.Key, nil
+		}
+		p.Take()
+	}
+}
+
+// checkVisible returns an error if the destination has an object at the key, but does not list it.
+func (v verifier) checkVisible(ctx context.Context) error {
+	if hidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || v.job.List != nil || v.job.SingleKey != nil {
+		return nil
+	}
+	if listed, err := listing.Contains(ctx, v.requests.Destination(), v.key); listed || err != nil {
+		return err
+	}
+	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
+		Err: errors.New("the destination has this object, but does not list it" + listing.UnlistedHint(v.key))}
+}
+
+// recentDirectories remembers the latest directories that have no object of the same name. A nil
+// pointer remembers nothing.
+type recentDirectories struct {
+	mu    sync.Mutex
+	names [128]string
+	next  int
+}
+
+func (r *recentDirectories) has(name string) bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Contains(r.names[:], name)
+}
+
+func (r *recentDirectories) add(name string) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.Contains(r.names[:], name) {
+		r.names[r.next], r.next = name, (r.next+1)%len(r.names)
+	}
+}
