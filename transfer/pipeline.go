@@ -38,7 +38,7 @@ type pipeline struct {
 	held         heldKeys
 	// recheck, if not nil, must pass again before every sourceCheckEvery held keys that start.
 	recheck    func(context.Context) error
-	maxPending int // the limit on pending keys while no key is troubled
+	maxPending int // the limit on pending keys while no key is failing
 
 	mu         sync.Mutex
 	queue      []*queuedKey // dispatched keys that the settler has not yet taken, in order

@@ -73,7 +73,7 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 	for {
 		room := p.maxPending
 		if p.job.blame.Active() {
-			room *= troubledRoom
+			room *= failingRoom
 		}
 		if p.pending.Load() < int64(room) {
 			p.pending.Add(1)

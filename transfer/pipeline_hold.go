@@ -13,31 +13,49 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// While the requests below a prefix fail, more keys from that prefix would only occupy slots. The
+// dispatcher therefore holds them back: it queues them without starting them, and goes on to the next
+// keys. One goroutine per task starts each held key once package blame releases it, or chooses it as a
+// trial. See "Failing prefixes" in DESIGN.md.
+
 const (
 	// holdPoll is how often a task checks whether its held keys may start.
 	holdPoll = 100 * time.Millisecond
-	// troubledRoom multiplies the limit on pending keys while keys are troubled, so that the others
-	// can pass them.
-	troubledRoom = 4
+	// failingRoom multiplies the limit on pending keys while any key is failing. Keys are settled in
+	// order, so those that overtake a held key stay in the queue.
+	failingRoom = 4
 )
 
-// heldKeys are the keys in the queue that have not started, because their scope is blamed. They
-// hold nothing but their place in the queue.
+// heldKeys are the keys in the queue that have not started, because their prefix is failing. They
+// have no slot, permit or buffer.
 type heldKeys struct {
 	mu      sync.Mutex
 	keys    []*queuedKey
 	running bool // a goroutine is in releaseHeld
 }
 
-// holdBack adds a key to the queue without starting it if its scope is blamed, and reports whether
-// it did. A job with a quota starts all keys in order.
+// holdBack adds a key to the queue without starting it if its prefix is failing, and reports whether
+// it did.
 func (p *pipeline) holdBack(ctx context.Context, s *queuedKey) (held bool, err error) {
-	for early := p.quota == nil; early; {
-		held, early = p.job.blame.Holds(&s.object.Key)
-		if !early {
-			break
+	if p.quota != nil { // A quota admits keys in order, so none may overtake another.
+		return false, nil
+	}
+	held, err = p.mustHold(ctx, &s.object.Key)
+	if held {
+		p.enqueue(s)
+		p.hold(ctx, s)
+	}
+	return held, err
+}
+
+// mustHold reports whether a key must be held back. It blocks the dispatcher while the failures may still
+// turn out to be an outage of the bucket, because keys that are not yet queued can go to other nodes.
+func (p *pipeline) mustHold(ctx context.Context, key *blame.Key) (bool, error) {
+	for {
+		held, mayBeOutage := p.job.blame.Holds(key)
+		if !mayBeOutage {
+			return held, nil
 		}
-		// If the trouble is an outage, the keys that follow can still go to other nodes.
 		if p.stopping() {
 			return false, ErrStopped
 		}
@@ -45,13 +63,9 @@ func (p *pipeline) holdBack(ctx context.Context, s *queuedKey) (held bool, err e
 			return false, context.Cause(ctx)
 		}
 	}
-	if held {
-		p.enqueue(s)
-		p.hold(ctx, s)
-	}
-	return held, nil
 }
 
+// hold adds a queued key to the held keys, and starts the goroutine that releases them if necessary.
 func (p *pipeline) hold(ctx context.Context, s *queuedKey) {
 	h := &p.held
 	h.mu.Lock()
@@ -73,22 +87,26 @@ func (p *pipeline) hold(ctx context.Context, s *queuedKey) {
 	})
 }
 
-// releaseHeld starts the held keys as their scopes allow, until none is left. The keys run with
-// ctx, and releaseHeld waits with the context waiting.
+// releaseHeld starts the held keys as their scopes allow, until none is left. ctx is the task's
+// context. The context waiting also ends when the task is asked to stop.
 func (p *pipeline) releaseHeld(ctx, waiting context.Context) error {
 	for started := 0; ; {
 		if request.Sleep(waiting, holdPoll) != nil {
 			return context.Cause(waiting)
 		}
 		if p.requests.Probing() {
-			continue // A trial that passed now would hide a short outage, whose requests would hang on.
+			// A breaker is probing the bucket. A successful trial would hide a short outage from it,
+			// and the requests that began during that outage would keep hanging.
+			continue
 		}
-		free, trials, left := p.held.take(&p.job.blame)
-		if !left {
+		free, trials, running := p.held.take(&p.job.blame)
+		if !running {
 			return nil
 		}
 		for i, s := range slices.Concat(trials, free) {
-			if held, _ := p.job.blame.Holds(&s.object.Key); held && i >= len(trials) {
+			// The keys before this one may have failed meanwhile, and created a new scope.
+			isTrial := i < len(trials)
+			if held, _ := p.job.blame.Holds(&s.object.Key); held && !isTrial {
 				p.hold(ctx, s)
 				continue
 			}
@@ -106,9 +124,9 @@ func (p *pipeline) releaseHeld(ctx, waiting context.Context) error {
 	}
 }
 
-// take removes and returns the keys that may start. If left is false, there were no keys, and the
-// caller must return.
-func (h *heldKeys) take(tracker *blame.Tracker) (free, trials []*queuedKey, left bool) {
+// take removes and returns the keys that may start: those that no scope covers any longer, and the
+// trials. If no key was held, running is false, and the releasing goroutine must exit.
+func (h *heldKeys) take(tracker *blame.Tracker) (free, trials []*queuedKey, running bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.running = len(h.keys) > 0
@@ -128,13 +146,15 @@ func (h *heldKeys) take(tracker *blame.Tracker) (free, trials []*queuedKey, left
 	return free, trials, h.running
 }
 
+// any reports whether keys are held back, or are just being released.
 func (h *heldKeys) any() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.running
 }
 
-// acquireHeld is awaitSlot for a held key.
+// acquireHeld waits for a permit and a slot for a held key. Unlike awaitSlot, it handles no split
+// requests, because a queued key cannot be handed off.
 func (p *pipeline) acquireHeld(ctx context.Context, it *item) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

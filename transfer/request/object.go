@@ -411,7 +411,7 @@ func (o *Object) watch(now time.Time, limited bool, sendTime time.Duration) {
 		if state.Hanging != 0 && events != o.seen && o.waits.Load() > 0 {
 			tracker.Passed(&o.Key, state.Hanging, now)
 		}
-		if events != o.seen && o.waits.Load() > 0 && !o.state().Troubled {
+		if events != o.seen && o.waits.Load() > 0 && !o.state().Failing {
 			o.takeBack()
 		}
 		o.seen, o.quietSince = events, now

@@ -2,12 +2,9 @@
 // object, a prefix or a host of a URL list, or the whole job. A bucket that is down is left to its
 // circuit breaker, because a probe that involves no object can show that.
 //
-// A key whose request fails or hangs is troubled, and at first only that key is blamed. Several
-// troubled keys form a scope: the shortest prefix of theirs below which that kind of request has
-// not succeeded since. New keys in a scope are held back, apart from trials, which start with the
-// key that least resembles the troubled ones. Each success narrows the scope or dissolves it. If
-// none comes within a grace period, the prefix that the troubled keys have in common is doomed, and
-// its keys fail without further waiting.
+// A key whose request fails or hangs is failing, and at first only that key is blamed. Several
+// failing keys form a scope, which works like a circuit breaker for their prefix. "Failing prefixes"
+// in transfer/DESIGN.md describes its states, with an example.
 //
 // The package only decides. Package request makes operations wait, and the pipeline holds keys
 // back.
@@ -50,8 +47,8 @@ type Key struct {
 	Origin string // the source's URL in a URL list; otherwise ""
 
 	// The following fields are guarded by Tracker.mu.
-	trouble *trouble // nil unless a request for the key has failed or hangs
-	trial   bool     // the key was started to test a scope
+	fault *fault // nil unless a request for the key has failed or hangs
+	trial bool   // the key was started to test a scope
 }
 
 // name returns the name under which a kind of request addresses the key, and the host in that name.
@@ -71,23 +68,23 @@ func (k *Key) name(kind Kind) (name, host string) {
 // Tracker holds the evidence about one job. The zero value is ready to use, and it is safe for
 // concurrent use. Its methods take no lock for a healthy key while nothing fails.
 type Tracker struct {
-	active  atomic.Bool         // a key is troubled or a scope exists
+	active  atomic.Bool         // a key is failing or a scope exists
 	written atomic.Pointer[Key] // the key of the latest accepted write; nil if there is none
 	denied  atomic.Uint32       // the kinds that have an entry in denials
 
-	mu       sync.Mutex
-	troubled []*Key
-	scopes   map[string][]*scope // keyed by host
-	slow     map[string]slowness // keyed by host
-	denials  map[Kind]*denials
+	mu      sync.Mutex
+	failing []*Key
+	scopes  map[string][]*scope // keyed by host
+	slow    map[string]slowness // keyed by host
+	denials map[Kind]*denials
 }
 
-// Active reports whether any key is troubled or any scope exists.
+// Active reports whether any key is failing or any scope exists.
 func (t *Tracker) Active() bool { return t.active.Load() }
 
 // unlock releases t.mu after a change.
 func (t *Tracker) unlock() {
-	t.active.Store(len(t.troubled)+len(t.scopes) > 0)
+	t.active.Store(len(t.failing)+len(t.scopes) > 0)
 	t.mu.Unlock()
 }
 
@@ -103,31 +100,31 @@ func (t *Tracker) Passed(k *Key, kinds Kind, began time.Time) {
 	t.mu.Lock()
 	defer t.unlock()
 	t.forgetDenials(kinds)
-	if own := k.trouble; own != nil && own.kind&kinds != 0 {
+	if own := k.fault; own != nil && own.kind&kinds != 0 {
 		began = time.Now()
-		if own.silent {
+		if own.hanging {
 			t.learnSlowness(own.host, time.Since(own.latest))
 		}
 		if own.scope != nil {
-			t.dissolve(own.scope)
+			t.reset(own.scope)
 		}
 		t.forget(k)
 	}
 	for _, s := range t.scopesOf(k) {
 		if s.kind&kinds != 0 {
 			name, _ := k.name(s.kind)
-			t.weigh(s, name, began)
+			t.recordSuccess(s, name, began)
 		}
 	}
-	for _, other := range t.troubled {
-		if tr := other.trouble; tr.kind&kinds != 0 {
-			name, _ := k.name(tr.kind)
-			tr.weigh(name, began)
+	for _, other := range t.failing {
+		if f := other.fault; f.kind&kinds != 0 {
+			name, _ := k.name(f.kind)
+			f.recordSuccess(name, began)
 		}
 	}
 }
 
-// Forget records that a key has ended, or that its trouble was no evidence about any scope.
+// Forget records that a key has ended, or that its fault was no evidence about any scope.
 func (t *Tracker) Forget(k *Key) {
 	if !t.active.Load() {
 		return
@@ -143,23 +140,23 @@ func (t *Tracker) Forget(k *Key) {
 }
 
 func (t *Tracker) forget(k *Key) {
-	if k.trouble != nil {
-		t.leave(k.trouble)
-		k.trouble = nil
-		t.troubled = slices.DeleteFunc(t.troubled, func(other *Key) bool { return other == k })
+	if k.fault != nil {
+		t.leave(k.fault)
+		k.fault = nil
+		t.failing = slices.DeleteFunc(t.failing, func(other *Key) bool { return other == k })
 	}
 }
 
-// Oldest returns the name of the key that has been troubled for longest, and whether the source is to
-// blame. The name is "" if no key is troubled.
+// Oldest returns the name of the key that has been failing for longest, and whether the source is to
+// blame. The name is "" if no key is failing.
 func (t *Tracker) Oldest() (name string, atSource bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.troubled) == 0 {
+	if len(t.failing) == 0 {
 		return "", false
 	}
-	tr := t.troubled[0].trouble
-	return tr.name, tr.kind&AtSource != 0
+	f := t.failing[0].fault
+	return f.name, f.kind&AtSource != 0
 }
 
 // Outage describes a destination that rejects all of a job's writes.
@@ -177,7 +174,7 @@ func (t *Tracker) WriteOutage(log *slog.Logger, attrs ...any) (o Outage, ok bool
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range t.scopes[""] {
-		if s.kind&Writes == 0 || s.err == nil || s.doomed != nil || s.isYoung() || !t.coversJob(s) {
+		if !t.isWriteOutage(s) {
 			continue
 		}
 		if !s.warned {
@@ -187,6 +184,19 @@ func (t *Tracker) WriteOutage(log *slog.Logger, attrs ...any) (o Outage, ok bool
 		return Outage{s.since, s.err}, true
 	}
 	return o, false
+}
+
+// isWriteOutage reports whether a scope makes the whole job wait for the destination to accept writes.
+func (t *Tracker) isWriteOutage(s *scope) bool {
+	switch {
+	case s.kind&Writes == 0, s.err == nil: // No write has been rejected.
+		return false
+	case s.failFast != nil: // The job no longer waits.
+		return false
+	case s.awaitsBreaker(): // The bucket's breaker may still report the outage.
+		return false
+	}
+	return t.coversJob(s)
 }
 
 // commonLen returns the length of the longest common prefix of a and b.

@@ -8,8 +8,17 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// A scope is a circuit breaker for a prefix. It passes through three states, which "Failing prefixes"
+// in transfer/DESIGN.md describes:
+//
+//	new        awaitsBreaker is true   The task waits, in case the whole bucket is down.
+//	open                               Keys below the prefix are held back, apart from trials.
+//	fail-fast  failFast is not nil     The grace period is over, so keys fail without waiting.
+//
+// In any state, a success can narrow the scope or reset it; see Tracker.recordSuccess.
+
 const (
-	// A scope needs minKeys troubled keys, or minFailures failed attempts. The latter is more than
+	// A scope needs minKeys failing keys, or minFailures failed attempts. The latter is more than
 	// two keys can make, unless they have several parts.
 	minKeys, minFailures = 4, 12
 
@@ -19,14 +28,14 @@ const (
 	// lost some of its disks does that, but still passes the probes of its breaker.
 	WriteGrace = 2 * time.Minute
 
-	// youth is how long a scope waits for a breaker to open, before it tries other keys.
-	youth = 2 * time.Second
+	// breakerWait is how long a new scope waits for the bucket's circuit breaker to open.
+	breakerWait = 2 * time.Second
 	// The time between two trials doubles, because each may hang until its timeout.
 	minTrialInterval, maxTrialInterval = 2 * time.Second, 30 * time.Second
 	// maxHangingTrials bounds the trials on a file system, whose calls never time out.
 	maxHangingTrials = 8
 
-	// A doomed scope needs a new trial after staleAfter without evidence, and is forgotten after
+	// A fail-fast scope needs a new trial after staleAfter without evidence, and is forgotten after
 	// scopeTTL, which is shorter than the delay before a job's first retry.
 	staleAfter, scopeTTL = 10 * time.Second, 45 * time.Second
 
@@ -37,49 +46,69 @@ const (
 
 // scope is a prefix below which requests to one store fail or hang. It is guarded by Tracker.mu.
 type scope struct {
-	kind   Kind // the kinds of the troubled keys, which are all at one side
-	host   string
-	prefix string  // no request below this prefix has succeeded, so its keys are held back
-	common string  // the common prefix of the troubled keys; starts with prefix
-	doomed *string // the prefix that has failed for the whole grace period; nil if none has
-	// bounded is set once a request has succeeded outside the scope, which rules out an outage.
-	bounded bool
+	kind Kind   // the kinds of the failing requests, which all go to the same store
+	host string // the host in a URL list; otherwise ""
 
-	since, formed   time.Time // when the first key's trouble began, and when the scope was created
-	members, silent int       // the numbers of troubled keys, and of those with a hanging request
-	givenUp         int       // the number of keys that have failed for good
+	// If logs/2024/a and logs/2024/b fail and logs/1999/a succeeds, then prefix is "logs/2" and
+	// common is "logs/2024/". Successes lengthen prefix, and failures shorten common.
+	prefix   string  // no request below this prefix has succeeded, so its keys are held back
+	common   string  // the longest common prefix of the failing keys; starts with prefix
+	failFast *string // the prefix that has failed for the whole grace period; nil if none has
+	// partial is set once a request has succeeded outside the scope, which rules out an outage.
+	partial bool
 
-	err    error     // the latest failure; nil if requests have only been hanging
-	failed time.Time // the time of err
-	hangs  bool      // err ended a hanging request
-	warned bool      // WriteOutage has logged the scope
+	since   time.Time // when the earliest of the requests that created the scope failed or began to hang
+	created time.Time
+	members int // the number of failing keys in the scope
+	hanging int // the number of members with a hanging request
+	givenUp int // the number of keys that have failed permanently
 
-	nextTurn, nextTrial time.Time
-	trials              int
-	trial               *Key // the latest trial, until it has a result
+	err      error     // the latest failure; nil if requests have only been hanging
+	failed   time.Time // the time of the latest failure
+	timedOut bool      // the latest failure ended a hanging request
+	warned   bool      // WriteOutage has logged the scope
+
+	nextTurn  time.Time // the earliest time for the next retry by a member
+	nextTrial time.Time // when the next periodic trial is due
+	trials    int       // the number of periodic trials so far
+	trial     *Key      // the latest trial; nil once it has a result
 }
 
-func (s *scope) dooms(name string) bool { return s.doomed != nil && strings.HasPrefix(name, *s.doomed) }
+// failsFast reports whether a name is below the prefix that has failed for the whole grace period.
+func (s *scope) failsFast(name string) bool {
+	return s.failFast != nil && strings.HasPrefix(name, *s.failFast)
+}
 
-func (s *scope) isYoung() bool { return !s.bounded && s.doomed == nil && time.Since(s.formed) < youth }
+// awaitsBreaker reports whether the scope is new, and may still turn out to be an outage of the bucket.
+func (s *scope) awaitsBreaker() bool {
+	return !s.partial && s.failFast == nil && time.Since(s.created) < breakerWait
+}
 
-func (s *scope) isFresh() bool { return s.silent > 0 || time.Since(s.failed) < staleAfter }
+// hasRecentEvidence reports whether a request in the scope is hanging, or has failed recently.
+func (s *scope) hasRecentEvidence() bool { return s.hanging > 0 || time.Since(s.failed) < staleAfter }
+
+// refuses reports whether a key fails without a request, because that would only time out too.
+func (s *scope) refuses(name string) bool {
+	return s.failsFast(name) && s.timedOut && s.hasRecentEvidence()
+}
 
 // holds reports whether a new key has to wait.
 func (s *scope) holds(name string) bool {
 	switch {
-	case !s.dooms(name):
+	case !s.failsFast(name):
 		return strings.HasPrefix(name, s.prefix)
-	case s.hangs:
-		return !s.isFresh()
+	case s.timedOut: // Before more keys are refused, a trial must show that requests still time out.
+		return !s.hasRecentEvidence()
 	}
-	return s.silent > 0
+	return s.hanging > 0 // One attempt per key is cheap only while the store responds.
 }
 
 // grace returns how long the keys of a scope wait. A store that has never accepted a write may
 // never do so, unless it only asks to retry later.
 func (t *Tracker) grace(s *scope) time.Duration {
-	if s.kind&Writes != 0 && !s.bounded && (t.written.Load() != nil || store.ClassOf(s.err) == store.Throttled) {
+	mayRejectAllWrites := s.kind&Writes != 0 && !s.partial
+	mayRecover := t.written.Load() != nil || store.ClassOf(s.err) == store.Throttled
+	if mayRejectAllWrites && mayRecover {
 		return WriteGrace
 	}
 	return Grace
@@ -89,9 +118,9 @@ func (t *Tracker) grace(s *scope) time.Duration {
 // the job's latest write, if any, went to the same prefix.
 func (t *Tracker) coversJob(s *scope) bool {
 	if last := t.written.Load(); last != nil {
-		return !s.bounded && strings.HasPrefix(last.Name, s.common)
+		return !s.partial && strings.HasPrefix(last.Name, s.common)
 	}
-	return !s.bounded && store.ClassOf(s.err) == store.Throttled
+	return !s.partial && store.ClassOf(s.err) == store.Throttled
 }
 
 // Throttled reports whether a store throttles the whole job, and many keys have failed because of
@@ -112,33 +141,49 @@ func (t *Tracker) scopesOf(k *Key) []*scope {
 	return slices.Clone(t.scopes[""])
 }
 
-// place adds a troubled key to the scope that covers it. If there is none, it creates one, provided
-// that the key suffices or enough others share its prefix.
-func (t *Tracker) place(tr *trouble, suffices bool) {
-	if tr.scope != nil {
+// assignScope adds a failing key to the scope that covers it. If there is none, it creates one, provided
+// that enough other keys fail below the same prefix, or that this one failure is conclusive.
+func (t *Tracker) assignScope(f *fault, conclusive bool) {
+	if f.scope != nil {
 		return
 	}
-	for _, s := range t.scopes[tr.host] {
-		if s.kind.sameSide(tr.kind) && strings.HasPrefix(tr.name, s.prefix) {
-			s.join(tr)
+	for _, s := range t.scopes[f.host] {
+		if s.kind.sameSide(f.kind) && strings.HasPrefix(f.name, s.prefix) {
+			s.join(f)
 			return
 		}
 	}
-	prefix, failures := tr.name[:tr.depth], 0
-	var peers []*trouble
-	for _, k := range t.troubled {
-		p := k.trouble
-		if p.kind.sameSide(tr.kind) && p.host == tr.host && p.current && p.scope == nil && p.depth <= tr.depth && strings.HasPrefix(p.name, prefix) {
+	failures := 0
+	var peers []*fault // includes f
+	for _, k := range t.failing {
+		if p := k.fault; p.corroborates(f) {
 			peers, failures = append(peers, p), failures+p.failures
 		}
 	}
-	if len(peers) < minKeys && failures < minFailures && !suffices {
-		return
+	if conclusive || len(peers) >= minKeys || failures >= minFailures {
+		t.createScope(f, peers)
 	}
+}
+
+// corroborates reports whether f is evidence that the whole suspected prefix of other is failing.
+func (f *fault) corroborates(other *fault) bool {
+	switch {
+	case !f.kind.sameSide(other.kind), f.host != other.host: // It concerns another server.
+		return false
+	case !f.current, f.scope != nil: // It is outdated, or already explained.
+		return false
+	case f.depth > other.depth: // A request below that prefix has succeeded since.
+		return false
+	}
+	return strings.HasPrefix(f.name, other.name[:other.depth])
+}
+
+// createScope creates a scope for the suspected prefix of f, with peers as its members.
+func (t *Tracker) createScope(f *fault, peers []*fault) {
 	now := time.Now()
 	s := &scope{
-		kind: tr.kind, host: tr.host, prefix: prefix, common: tr.name, bounded: tr.depth > len(tr.host),
-		since: now, formed: now, nextTrial: now.Add(youth + minTrialInterval),
+		kind: f.kind, host: f.host, prefix: f.name[:f.depth], common: f.name, partial: f.depth > len(f.host),
+		since: now, created: now, nextTrial: now.Add(breakerWait + minTrialInterval),
 	}
 	for _, p := range peers {
 		s.join(p)
@@ -155,31 +200,32 @@ func (t *Tracker) place(tr *trouble, suffices bool) {
 	t.scopes[s.host] = append(t.scopes[s.host], s)
 }
 
-func (s *scope) join(tr *trouble) {
-	s.common = s.common[:commonLen(s.common, tr.name)]
-	tr.scope, tr.common, tr.depth = s, s.common, max(tr.depth, len(s.prefix))
-	s.kind |= tr.kind
+// join makes a failing key a member of the scope.
+func (s *scope) join(f *fault) {
+	s.common = s.common[:commonLen(s.common, f.name)]
+	f.scope, f.common, f.depth = s, s.common, max(f.depth, len(s.prefix))
+	s.kind |= f.kind
 	s.members++
-	if tr.silent {
-		s.silent++
+	if f.hanging {
+		s.hanging++
 	}
-	if s.trial != nil && s.trial.trouble == tr {
+	if s.trial != nil && s.trial.fault == f {
 		s.trial = nil
 	}
 }
 
-// leave takes a key out of its scope. A scope that is not doomed ends with its last key.
-func (t *Tracker) leave(tr *trouble) {
-	s := tr.scope
+// leave takes a key out of its scope. The scope ends with its last key, unless it fails fast.
+func (t *Tracker) leave(f *fault) {
+	s := f.scope
 	if s == nil {
 		return
 	}
-	tr.scope = nil
+	f.scope = nil
 	s.members--
-	if tr.silent {
-		s.silent--
+	if f.hanging {
+		s.hanging--
 	}
-	if s.members == 0 && s.doomed == nil {
+	if s.members == 0 && s.failFast == nil {
 		t.remove(s)
 	}
 }
@@ -191,115 +237,32 @@ func (t *Tracker) remove(s *scope) {
 	}
 }
 
-// dissolve ends a scope that a success has disproved. Its keys may form smaller ones.
-func (t *Tracker) dissolve(s *scope) {
-	for _, k := range t.troubled {
-		if tr := k.trouble; tr.scope == s {
-			tr.scope, tr.current, tr.interrupted, tr.failures = nil, false, false, 0
+// reset ends a scope that a success has disproved. Its keys may form smaller ones.
+func (t *Tracker) reset(s *scope) {
+	for _, k := range t.failing {
+		if f := k.fault; f.scope == s {
+			f.scope, f.current, f.interrupted, f.failures = nil, false, false, 0
 		}
 	}
 	t.remove(s)
 }
 
-// weigh applies the success of a name to a scope; see trouble.weigh.
-func (t *Tracker) weigh(s *scope, name string, began time.Time) {
-	switch stale := began.Before(s.since); {
-	case !strings.HasPrefix(name, s.prefix):
-		s.bounded = s.bounded || !stale
-	case stale:
-		if s.silent == 0 && s.doomed == nil {
-			t.dissolve(s)
+// recordSuccess narrows or resets a scope after a request for name has succeeded. began is the start
+// of that operation.
+func (t *Tracker) recordSuccess(s *scope, name string, began time.Time) {
+	predatesFailures := began.Before(s.since)
+	switch {
+	case !strings.HasPrefix(name, s.prefix): // The store works elsewhere.
+		s.partial = s.partial || !predatesFailures
+	case predatesFailures: // This is weak evidence. It outweighs only a short run of errors.
+		if s.hanging == 0 && s.failFast == nil {
+			t.reset(s)
 		}
-	case strings.HasPrefix(name, s.common):
-		t.dissolve(s)
-	default:
-		s.prefix, s.bounded = s.common[:commonLen(name, s.common)+1], true
+	case strings.HasPrefix(name, s.common): // No prefix separates the failing keys from this one.
+		t.reset(s)
+	default: // Keep the shortest prefix that covers the failing keys, but not this one.
+		s.prefix, s.partial = s.common[:commonLen(name, s.common)+1], true
 	}
-}
-
-// holder returns the scope that holds a new key back, or nil.
-func (t *Tracker) holder(k *Key) *scope {
-	for _, kind := range [...]Kind{Writes, AtSource} {
-		_, host := k.name(kind)
-		for _, s := range t.scopes[host] {
-			if name, _ := k.name(s.kind); s.holds(name) {
-				return s
-			}
-		}
-	}
-	return nil
-}
-
-// Holds reports whether a key that has not started should wait. If early is true, it is too soon to
-// look for other keys; see State.Early.
-func (t *Tracker) Holds(k *Key) (held, early bool) {
-	if !t.active.Load() {
-		return false, false
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.holder(k)
-	return s != nil, s != nil && s.isYoung()
-}
-
-// Release returns the indexes of the held keys that no scope holds back any longer, and of those
-// that should start as trials.
-func (t *Tracker) Release(held []*Key) (free, trials []int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	byScope := map[*scope][]int{}
-	for i, k := range held {
-		if s := t.holder(k); s == nil {
-			free = append(free, i)
-		} else if !s.isYoung() {
-			byScope[s] = append(byScope[s], i)
-		}
-	}
-	for s, candidates := range byScope {
-		if i := t.chooseTrial(s, held, candidates); i >= 0 {
-			held[i].trial, s.trial = true, held[i]
-			trials = append(trials, i)
-		}
-	}
-	return free, trials
-}
-
-// chooseTrial returns the index of the held key that should test a scope now, or -1. A key outside
-// the common prefix need not wait for the interval, because it either narrows the scope or shortens
-// that prefix.
-func (t *Tracker) chooseTrial(s *scope, held []*Key, candidates []int) int {
-	nameOf := func(i int) string {
-		name, _ := held[i].name(s.kind)
-		return name
-	}
-	now := time.Now()
-	due := !now.Before(s.nextTrial) && (s.silent == 0 || s.trials < maxHangingTrials)
-	isOutside := func(i int) bool { return !strings.HasPrefix(nameOf(i), s.common) }
-	if !due && (s.trial != nil || s.members > 0 && !slices.ContainsFunc(candidates, isOutside)) {
-		return -1
-	}
-	var troubled []string
-	for _, k := range t.troubled {
-		if k.trouble.scope == s {
-			troubled = append(troubled, k.trouble.name)
-		}
-	}
-	troubled = append(troubled, s.common)
-	slices.Sort(troubled)
-	best, least := -1, 0
-	for _, i := range candidates {
-		name := nameOf(i)
-		at, _ := slices.BinarySearch(troubled, name)
-		shared := max(commonLen(name, troubled[max(at-1, 0)]), commonLen(name, troubled[min(at, len(troubled)-1)]))
-		if best < 0 || shared <= least {
-			best, least = i, shared
-		}
-	}
-	if due {
-		s.trials++
-	}
-	s.nextTrial = now.Add(min(minTrialInterval<<min(s.trials, maxHangingTrials), maxTrialInterval))
-	return best
 }
 
 // Expire forgets the scopes that have had no evidence for some time.

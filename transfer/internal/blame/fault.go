@@ -25,13 +25,13 @@ const (
 	interruptedPause = 75 * time.Second
 )
 
-// trouble is the state of a key whose requests fail or hang. It is guarded by Tracker.mu.
-type trouble struct {
+// fault is the state of a key whose requests fail or hang. It is guarded by Tracker.mu.
+type fault struct {
 	kind        Kind
 	name, host  string
 	depth       int  // the length of the shortest prefix of name without a success since latest
-	current     bool // the trouble counts as evidence; a success nearby clears this until it recurs
-	silent      bool // a request is hanging
+	current     bool // the fault counts as evidence; a success nearby clears this until it recurs
+	hanging     bool // a request is hanging
 	hung        bool // the latest failed request had been hanging
 	interrupted bool // see Interrupt
 	failures    int
@@ -44,35 +44,35 @@ type trouble struct {
 	common string // the value of scope.common once the key had joined
 }
 
-// weigh applies the success of another name, in an operation that began at the given time. An
-// operation that began before the trouble does not show that its prefix still works.
-func (tr *trouble) weigh(name string, began time.Time) {
+// recordSuccess applies the success of another name, in an operation that began at the given time. An
+// operation that began before the fault does not show that its prefix still works.
+func (f *fault) recordSuccess(name string, began time.Time) {
 	switch {
-	case !strings.HasPrefix(name, tr.name[:tr.depth]):
-	case !began.Before(tr.latest):
-		tr.depth = min(commonLen(name, tr.name)+1, len(tr.name))
-	case !tr.silent:
-		tr.current = false
+	case !strings.HasPrefix(name, f.name[:f.depth]):
+	case !began.Before(f.latest):
+		f.depth = min(commonLen(name, f.name)+1, len(f.name))
+	case !f.hanging:
+		f.current = false
 	}
 }
 
-// troubleOf returns the trouble of a key with a kind of request, and creates it if necessary.
-func (t *Tracker) troubleOf(k *Key, kind Kind, since time.Time) *trouble {
-	old := k.trouble
+// faultOf returns the fault of a key with a kind of request, and creates it if necessary.
+func (t *Tracker) faultOf(k *Key, kind Kind, since time.Time) *fault {
+	old := k.fault
 	if old != nil && old.kind == kind {
 		return old
 	}
-	tr := &trouble{kind: kind, since: since}
-	tr.name, tr.host = k.name(kind)
-	tr.depth = len(tr.host)
+	f := &fault{kind: kind, since: since}
+	f.name, f.host = k.name(kind)
+	f.depth = len(f.host)
 	if old == nil {
-		t.troubled = append(t.troubled, k)
+		t.failing = append(t.failing, k)
 	} else {
 		t.leave(old)
-		tr.since, tr.waited = old.since, old.waited
+		f.since, f.waited = old.since, old.waited
 	}
-	k.trouble = tr
-	return tr
+	k.fault = f
+	return f
 }
 
 // Verdict is the next step for a key whose request has failed.
@@ -90,23 +90,23 @@ func (t *Tracker) Failed(k *Key, kind Kind, began time.Time, err error) Verdict 
 	t.mu.Lock()
 	defer t.unlock()
 	now := time.Now()
-	tr := t.troubleOf(k, kind, now)
-	tr.hung, tr.current, tr.latest = tr.silent, true, now
-	tr.failures++
-	tr.setSilent(false)
+	f := t.faultOf(k, kind, now)
+	f.hung, f.current, f.latest = f.hanging, true, now
+	f.failures++
+	f.setHanging(false)
 	// A host that accepts no connection is evidence enough, and has no breaker to wait for it.
 	op, _ := errors.AsType[*net.OpError](err)
-	t.place(tr, tr.host != "" && op != nil && op.Op == "dial")
-	s := tr.scope
+	t.assignScope(f, f.host != "" && op != nil && op.Op == "dial")
+	s := f.scope
 	if s == nil {
 		return Retry
 	}
-	if tr.interrupted {
-		tr.hung = true // Several parts may have been interrupted.
+	if f.interrupted {
+		f.hung = true // Several parts may have been interrupted.
 		return Wait
 	}
-	s.err, s.failed, s.hangs = err, now, tr.hung
-	if s.dooms(tr.name) || !began.Before(s.formed) && max(now.Sub(tr.since), tr.waited) >= t.grace(s) {
+	s.err, s.failed, s.timedOut = err, now, f.hung
+	if s.failsFast(f.name) || !began.Before(s.created) && max(now.Sub(f.since), f.waited) >= t.grace(s) {
 		return GiveUp
 	}
 	return Wait
@@ -116,11 +116,11 @@ func (t *Tracker) Failed(k *Key, kind Kind, began time.Time, err error) Verdict 
 func (t *Tracker) GaveUp(k *Key) {
 	t.mu.Lock()
 	defer t.unlock()
-	if tr := k.trouble; tr != nil && tr.scope != nil {
-		s := tr.scope
+	if f := k.fault; f != nil && f.scope != nil {
+		s := f.scope
 		s.givenUp++
-		if max(time.Since(tr.since), tr.waited) >= t.grace(s) && !s.dooms(tr.common) {
-			s.doomed = &tr.common
+		if max(time.Since(f.since), f.waited) >= t.grace(s) && !s.failsFast(f.common) {
+			s.failFast = &f.common
 		}
 	}
 	t.forget(k)
@@ -131,26 +131,27 @@ func (t *Tracker) GaveUp(k *Key) {
 func (t *Tracker) Turn(k *Key, waited time.Duration) Verdict {
 	t.mu.Lock()
 	defer t.unlock()
-	tr := k.trouble
-	if tr == nil || tr.scope == nil {
+	f := k.fault
+	if f == nil || f.scope == nil {
 		return Retry
 	}
-	s, now := tr.scope, time.Now()
-	tr.waited = max(tr.waited, waited)
+	s, now := f.scope, time.Now()
+	f.waited = max(f.waited, waited)
 	switch {
-	case s.dooms(tr.name) && s.hangs:
+	case s.failsFast(f.name) && s.timedOut:
 		s.givenUp++
 		t.forget(k)
 		return GiveUp
-	case tr.interrupted && now.Sub(tr.latest) < interruptedPause:
+	case f.interrupted && now.Sub(f.latest) < interruptedPause:
 		return Wait
-	case s.dooms(tr.name), tr.waited >= t.grace(s), tr.hung && now.Sub(tr.latest) >= hangPause:
-	case tr.hung || now.Before(s.nextTurn):
+	case s.failsFast(f.name), f.waited >= t.grace(s): // The key gets its last attempt.
+	case f.hung && now.Sub(f.latest) >= hangPause:
+	case f.hung || now.Before(s.nextTurn):
 		return Wait
 	default:
 		s.nextTurn = now.Add(turnInterval)
 	}
-	tr.interrupted = false
+	f.interrupted = false
 	return Retry
 }
 
@@ -158,13 +159,13 @@ func (t *Tracker) Turn(k *Key, waited time.Duration) Verdict {
 func (t *Tracker) Hangs(k *Key, kind Kind, since time.Time) {
 	t.mu.Lock()
 	defer t.unlock()
-	tr := t.troubleOf(k, kind, since)
-	if !tr.silent {
-		tr.latest = since
+	f := t.faultOf(k, kind, since)
+	if !f.hanging {
+		f.latest = since
 	}
-	tr.current = true
-	tr.setSilent(true)
-	t.place(tr, false)
+	f.current = true
+	f.setHanging(true)
+	t.assignScope(f, false)
 }
 
 // Interrupt reports whether the hanging requests of a key may be canceled, and if so records that
@@ -173,36 +174,41 @@ func (t *Tracker) Hangs(k *Key, kind Kind, since time.Time) {
 func (t *Tracker) Interrupt(k *Key) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	tr := k.trouble
-	if tr == nil || tr.scope == nil || !tr.silent || k.trial {
+	f := k.fault
+	hangsInScope := f != nil && f.scope != nil && f.hanging
+	if !hangsInScope || k.trial {
 		return false
 	}
-	var oldest *trouble
-	for _, other := range t.troubled {
-		if o := other.trouble; o.scope == tr.scope && o.silent && (oldest == nil || o.latest.Before(oldest.latest)) {
+	var oldest *fault
+	for _, other := range t.failing {
+		o := other.fault
+		if o.scope != f.scope || !o.hanging {
+			continue
+		}
+		if oldest == nil || o.latest.Before(oldest.latest) {
 			oldest = o
 		}
 	}
-	tr.interrupted = tr != oldest
-	return tr.interrupted
+	f.interrupted = f != oldest
+	return f.interrupted
 }
 
-func (tr *trouble) setSilent(silent bool) {
-	if tr.scope != nil && silent != tr.silent {
-		if silent {
-			tr.scope.silent++
+func (f *fault) setHanging(hanging bool) {
+	if f.scope != nil && hanging != f.hanging {
+		if hanging {
+			f.scope.hanging++
 		} else {
-			tr.scope.silent--
+			f.scope.hanging--
 		}
 	}
-	tr.silent = silent
+	f.hanging = hanging
 }
 
-// State describes the trouble of a key.
+// State describes the fault of a key.
 type State struct {
-	Troubled bool
-	Hanging  Kind // the kind of request that hangs; 0 if none does
-	InScope  bool
+	Failing bool
+	Hanging Kind // the kind of request that hangs; 0 if none does
+	InScope bool
 	// Early is set while the key's scope may still turn out to be an outage or an overload.
 	// Starting other keys would not help then.
 	Early bool
@@ -215,10 +221,10 @@ func (t *Tracker) StateOf(k *Key) (state State) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if tr := k.trouble; tr != nil {
-		state = State{Troubled: true, InScope: tr.scope != nil, Early: tr.scope != nil && tr.scope.isYoung()}
-		if tr.silent {
-			state.Hanging = tr.kind
+	if f := k.fault; f != nil {
+		state = State{Failing: true, InScope: f.scope != nil, Early: f.scope != nil && f.scope.awaitsBreaker()}
+		if f.hanging {
+			state.Hanging = f.kind
 		}
 	}
 	return state
@@ -258,8 +264,8 @@ var errUntried = errors.New("not tried, because the requests for similar keys ti
 // IsUntried reports whether err comes from Refusal.
 func IsUntried(err error) bool { return errors.Is(err, errUntried) }
 
-// Refusal returns an error if a request should not be sent, because its key is in a doomed scope
-// whose requests hang. Any other request is cheap enough to be tried once.
+// Refusal returns an error if a request should not be sent, because its key is below a fail-fast
+// prefix whose requests time out. Any other request is cheap enough to be tried once.
 func (t *Tracker) Refusal(k *Key, kind Kind, op string) error {
 	if !t.active.Load() {
 		return nil
@@ -268,7 +274,7 @@ func (t *Tracker) Refusal(k *Key, kind Kind, op string) error {
 	defer t.mu.Unlock()
 	name, host := k.name(kind)
 	for _, s := range t.scopes[host] {
-		if s.kind&kind != 0 && !k.trial && s.dooms(name) && s.hangs && s.isFresh() {
+		if s.kind&kind != 0 && !k.trial && s.refuses(name) {
 			return &store.Error{Op: op, Key: k.Name, Class: store.Transient, Err: errUntried, Hint: "retry when the server responds"}
 		}
 	}
