@@ -34,15 +34,21 @@ type scanEntry struct {
 // the listings cannot rule out that the key would hide others, so that only those keys cost a request.
 func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
 	l := t.classify(p)
-	if l.verdict != compare.Absent || l.reason != "" || !t.policy.checksHiding || j.Dst == nil ||
-		hidingOf(t.job.Destination) != store.HidesChildren {
-		return l
-	}
-	possible := t.job.keepsExtras() && j.Dst.MayHaveKeysBelow(p.Src.Key) || t.job.selectsNested() && j.Src.MayHaveKeysBelow(p.Src.Key)
-	if possible {
+	if l.verdict == compare.Absent && t.mayHideKeys(j, p.Src.Key) {
 		l.verdict, l.dst = compare.Undecided, &store.Object{Key: p.Src.Key}
 	}
 	return l
+}
+
+// mayHideKeys reports whether the listings leave open that writing a new key would hide keys below it.
+func (t *taskRun) mayHideKeys(j *listing.Joiner, key string) bool {
+	switch {
+	case !t.policy.checksHiding, j.Dst == nil, hidingOf(t.job.Destination) != store.HidesChildren:
+		return false
+	case t.job.keepsExtras() && j.Dst.MayHaveKeysBelow(key):
+		return true
+	}
+	return t.job.selectsNested() && j.Src.MayHaveKeysBelow(key)
 }
 
 // classify filters a key that the source lists, and compares it with the destination's entry.
@@ -88,29 +94,55 @@ func (h *copyHandler) compareListed(src, dst *store.Object, failedClass string) 
 		return compare.Equal
 	}
 	v := h.withProperties(h.compareByRule(src, dst), src, dst)
-	if src.Kind == store.KindDir {
-		return v
-	}
-	if h.job.Carried.Failed(src.Key) || h.job.Carried.Differs(src.Key) || h.policy.protected && h.mayConflict(src, dst) {
-		return compare.Differs
-	}
-	failed := (h.task.Retry || failedClass != "") && h.job.distrusts(failedClass)
 	switch {
-	case h.policy.renewsStamps && h.job.hasOldStamp(src, dst),
-		failed && (v != compare.Equal || failedClass == string(store.Mismatch) || !hasEqualSums(src, dst)):
+	case src.Kind == store.KindDir:
+		return v
+	case h.mustReplace(src, dst), h.retriesCopy(v, src, dst, failedClass):
 		return compare.Differs
-	case v == compare.Equal && !hasEqualSums(src, dst) && h.mayBeUnverified(src, dst), v == compare.Equal && h.lacksProof(src, dst):
-		return compare.Undecided
-	case v == compare.Equal && h.awaitsSighting(dst):
+	case v == compare.Equal && h.needsContentCheck(src, dst):
 		return compare.Undecided
 	}
 	return v
 }
 
+// mustReplace reports whether a key goes to the copy whatever the comparison rule says.
+func (h *copyHandler) mustReplace(src, dst *store.Object) bool {
+	switch {
+	case h.job.Carried.Failed(src.Key): // An earlier pass may have left a corrupt copy.
+		return true
+	case h.job.Carried.Differs(src.Key): // A verify job has found a difference.
+		return true
+	case h.mayConflict(src, dst): // The copy examines the object, and reports the conflict.
+		return true
+	}
+	return h.policy.renewsStamps && h.job.hasOldStamp(src, dst)
+}
+
+// retriesCopy reports whether a key that has failed in this pass is copied again. A retry skips it only
+// if the checksums match, and the copy was not found to be corrupt. v is the result of the comparison rule.
+func (h *copyHandler) retriesCopy(v compare.Result, src, dst *store.Object, failedClass string) bool {
+	failed := h.task.Retry || failedClass != ""
+	switch {
+	case !failed, !h.job.distrusts(failedClass):
+		return false
+	case failedClass == string(store.Mismatch):
+		return true
+	}
+	return v != compare.Equal || !hasEqualSums(src, dst)
+}
+
+// needsContentCheck reports whether the listings are too weak a proof for two objects that seem equal.
+func (h *copyHandler) needsContentCheck(src, dst *store.Object) bool {
+	if !hasEqualSums(src, dst) && h.mayBeUnverified(src, dst) {
+		return true
+	}
+	return h.lacksProof(src, dst) || h.awaitsSighting(dst)
+}
+
 // hasEqualSums reports whether a common checksum shows that two objects are equal.
 func hasEqualSums(src, dst *store.Object) bool {
-	equal, known, _ := src.Sums.Match(dst.Sums)
-	return known && equal
+	equal, _, _ := src.Sums.Match(dst.Sums)
+	return equal
 }
 
 // withProperties returns v, or Undecided if v is Equal but the properties of the two objects still
@@ -197,23 +229,27 @@ func (e *taskEnv) compareDefault(src, dst *store.Object) compare.Result {
 // can keep an old modification time, so its change time is checked as well.
 func (job *Job) untouched(src, dst *store.Object) bool {
 	start, end := job.Carried.Window(src.Key, job.PrevStart, job.PrevEnd)
-	// the job's key list may have changed
-	if start.IsZero() || src.ModTime.IsZero() || job.List != nil || job.Filter.SelectsArrivals() {
+	cutoff := start.Add(-sourceWindow)
+	switch {
+	case start.IsZero(), src.ModTime.IsZero(): // There are no times to compare.
 		return false
-	}
-	if job.Filter.TooYoung(src.ModTime, start) { // that pass did not look at the object
+	case job.selectionVaries(), job.Filter.TooYoung(src.ModTime, start): // That pass may have left the key out.
 		return false
-	}
-	if job.isDoubted(dst) {
+	case job.isDoubted(dst):
 		return false
-	}
-	if !src.ModTime.Before(start.Add(-sourceWindow)) || dst.ModTime.Before(src.ModTime.Add(job.Skew)) && !job.isOfUpload(src, dst) {
+	case !src.ModTime.Before(cutoff): // The source may have changed since.
 		return false
-	}
-	if !src.Written.Before(start.Add(-sourceWindow)) && !job.arrivedBefore(start, src, dst) {
+	case dst.ModTime.Before(src.ModTime.Add(job.Skew)) && !job.isOfUpload(src, dst): // The copy is older.
+		return false
+	case !src.Written.Before(cutoff) && !job.arrivedBefore(start, src, dst): // An old file was moved into place.
 		return false
 	}
 	return end.IsZero() || dst.ModTime.Before(job.foreignWritesFrom(end))
+}
+
+// selectionVaries reports whether two passes with the same options may select different unchanged keys.
+func (job *Job) selectionVaries() bool {
+	return job.List != nil || job.Filter.SelectsArrivals()
 }
 
 // foreignWritesFrom returns the time, by the destination's clock, after which an object may have
@@ -238,8 +274,10 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 
 // comparesXattrs reports whether the attributes of two otherwise equal objects must be compared.
 func (e *taskEnv) comparesXattrs(src *store.Object) bool {
-	return e.job.Keep.Xattrs && xattr.Comparable(e.job.Source, e.job.Destination, src.Kind, e.job.Metadata) &&
-		!e.job.isFilledMarker(src) && e.policy.comparesProperties
+	if !e.job.Keep.Xattrs || !e.policy.comparesProperties {
+		return false
+	}
+	return xattr.Comparable(e.job.Source, e.job.Destination, src.Kind, e.job.Metadata) && !e.job.isFilledMarker(src)
 }
 
 // comparesHeaders reports whether the headers of two objects with equal content must be compared.
@@ -293,7 +331,8 @@ func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (co
 		return t.compareFolders(ctx, src)
 	}
 	v, check, now, err := t.compareContentByStat(ctx, src, dst)
-	if err == nil && v == compare.Differs && t.job.Compare == "rclone" && check.by == "" && check.note == "" {
+	mayDifferOnlyInTime := v == compare.Differs && check.by == "" && check.note == ""
+	if err == nil && mayDifferOnlyInTime && t.job.Compare == "rclone" {
 		v, check, err = t.compareTouched(ctx, src, now)
 	}
 	if err == nil && v == compare.Equal && t.rewritesExisting(src) {
@@ -342,11 +381,7 @@ func (t *taskRun) compareContentByStat(
 		v, check, err = t.compareAndProve(ctx, src, &found)
 		return v, check, &found, err
 	}
-	// The listings may have been enough for the content, but a list cut does not record that.
-	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found) || t.job.RecordMD5 ||
-		t.job.Compare == "default" && t.provenEarlier(src, &found)
-	listingsSuffice := onlyProperties || t.awaitsSighting(&found)
-	if listingsSuffice && t.objects.compareByRule(src, &found) == compare.Equal && !unverified {
+	if !unverified && t.listingsMaySuffice(src, &found) && t.objects.compareByRule(src, &found) == compare.Equal {
 		return compare.Equal, check, &found, nil
 	}
 	if t.policy.hashesFiles && t.job.stores().HoldsOtherType(src, &found) {
@@ -359,6 +394,18 @@ func (t *taskRun) compareContentByStat(
 	}
 	v, err = t.compareObjects(ctx, src, &found)
 	return v, check, &found, err
+}
+
+// listingsMaySuffice reports whether a key may be undecided although the comparison rule finds it equal. A
+// list cut does not record why a key is undecided.
+func (t *taskRun) listingsMaySuffice(src, dst *store.Object) bool {
+	switch {
+	case t.comparesXattrs(src), t.comparesHeaders(src, dst), t.job.RecordMD5: // Only properties are needed.
+		return true
+	case t.job.Compare == "default" && t.provenEarlier(src, dst):
+		return true
+	}
+	return t.awaitsSighting(dst)
 }
 
 func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
@@ -378,7 +425,8 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	// must not override the difference, so the source is statted.
 	differ := src.Sums.MD5 != "" && dst.Sums.MD5 != ""
 	fromDisk := e.job.Source.Abilities().KeepsModTime()
-	if byTime && !differ && (fromDisk || e.job.copiedTime(dst, src.ModTime, unit)) {
+	timesDecide := byTime && !differ
+	if timesDecide && (fromDisk || e.job.copiedTime(dst, src.ModTime, unit)) {
 		return e.compareTimeOrContent(ctx, src, dst, src.ModTime, unit)
 	}
 	if fromDisk {
@@ -493,8 +541,12 @@ func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration
 // and comparison rule has started after the upload, later passes no longer need to check.
 func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	from := job.Source.Abilities()
-	trustsTimes := job.Compare == "mtime" || job.Compare == "rclone"
-	if trustsTimes || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme || job.isOfUpload(src, dst) {
+	switch {
+	case job.Compare == "mtime", job.Compare == "rclone": // These rules trust equal times.
+		return false
+	case src.ETag == "", from.VersionsByTime(), from.Scheme == store.ListScheme: // The time is not that of an upload.
+		return false
+	case job.isOfUpload(src, dst):
 		return false
 	}
 	unit := max(compare.StepOf(src.ModTime), time.Millisecond)
@@ -510,7 +562,7 @@ func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	if start.Before(uploaded) || job.Filter.TooYoung(src.ModTime, start) {
 		return true
 	}
-	if job.List == nil && !job.Filter.SelectsArrivals() {
+	if !job.selectionVaries() {
 		return false
 	}
 	// The previous pass may not have selected this key. Compare the content only if the copy
@@ -549,8 +601,11 @@ func (e *taskEnv) compareContent(ctx context.Context, src, dst *store.Object) (c
 // and whether comparing content is cheaper than copying. Comparing is cheaper only if later passes
 // can then trust the listings. Other jobs copy the object once, which records the exact time.
 func (job *Job) mayBeRounded(dst *store.Object, want time.Time) bool {
+	if job.Compare == "mtime" || job.Update || job.List != nil {
+		return false
+	}
 	have, ok := compare.RecordedTime(dst.Meta)
-	return ok && compare.SameDigits(have, want) && job.Compare != "mtime" && !job.Update && job.List == nil
+	return ok && compare.SameDigits(have, want)
 }
 
 // Size and modification time identify a destination object only if its write was verified. An
@@ -625,7 +680,7 @@ func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object)
 	if full.Size != dst.Size {
 		return compare.Differs, check, nil
 	}
-	if t.policy.hashesFiles && proof.RepresentsLink(&full) && dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
+	if t.policy.hashesFiles && proof.RepresentsLink(&full) && isPlainObject(dst) {
 		return compare.Differs, check, nil // the copy of a link is a link, not a file that holds its target
 	}
 	if equal, known, by := full.Sums.Match(dst.Sums); known {
@@ -639,6 +694,11 @@ func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object)
 		return compare.Undecided, check, err
 	}
 	return compare.Differs, check, nil
+}
+
+// isPlainObject reports whether o is neither a directory, nor a link, nor an object that represents a link.
+func isPlainObject(o *store.Object) bool {
+	return o.Kind == store.KindObject && !proof.RepresentsLink(o)
 }
 
 // copiedAgain is the reason recorded for a key that was copied because it failed in an earlier

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
-	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
@@ -23,7 +22,8 @@ func (job *Job) headerDiffs(src, dst *store.Object) string {
 }
 
 func (job *Job) metadataDiffs(src, dst *store.Object) (found []string) {
-	if job.Metadata && src.Meta != nil && dst.Meta != nil && job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata {
+	known := src.Meta != nil && dst.Meta != nil
+	if job.Metadata && known && job.storesHaveMetadata() {
 		want := job.requestedFor(src).overlay(*src.Meta)
 		if f, ok := job.Destination.(store.MetadataAdapter); ok {
 			want, _ = f.Fit(want)
@@ -32,6 +32,11 @@ func (job *Job) metadataDiffs(src, dst *store.Object) (found []string) {
 		found = append(found, compare.UserMetadataDiffs(want.User, dst.Meta.User)...)
 	}
 	return found
+}
+
+// storesHaveMetadata reports whether both stores keep headers and user metadata.
+func (job *Job) storesHaveMetadata() bool {
+	return job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata
 }
 
 func joinDiffs(found []string) string {
@@ -57,11 +62,12 @@ func (job *Job) timeDiffs(src, dst *store.Object) []string {
 	switch {
 	case want.IsZero():
 		return nil
-	case told && !job.copiedTime(dst, want, unit) && (exact || !compare.SameDigits(have, want)):
-		// other tools may truncate the time
-		return []string{fmt.Sprintf("modification time is %s at the source, %s at the destination", timeText(want), timeText(have))}
-	case told:
+	case job.copiedTime(dst, want, unit):
 		return nil
+	case told && !exact && compare.SameDigits(have, want): // Other tools may truncate the time.
+		return nil
+	case told:
+		return []string{fmt.Sprintf("modification time is %s at the source, %s at the destination", timeText(want), timeText(have))}
 	case recorded || job.Source.Abilities().KeepsModTime():
 		return []string{"the destination object has no recorded modification time"}
 	case dst.ModTime.Before(src.ModTime.Add(job.Skew-clockSlack)) && !hasStamp(src, dst):
@@ -113,11 +119,7 @@ func (t *taskRun) compareRequested(
 // skipped, or written again with its own headers if it records an outdated time for a file, or if a
 // move would lose the file's time. dst comes from a Stat, unless that was denied.
 func (t *taskRun) compareTouched(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, error) {
-	if t.job.Destination.Abilities().KeepsModTime() || src.Kind != store.KindObject || dst.Kind != store.KindObject ||
-		dst.Meta == nil || proof.RepresentsLink(dst) {
-		return compare.Differs, contentCheck{}, nil
-	}
-	if dst.Sums.MD5 == "" && dst.Meta.User[store.MD5Key] == "" { // rclone does not download an object to compare it.
+	if t.job.Destination.Abilities().KeepsModTime() || !rcloneComparesMD5(src, dst) {
 		return compare.Differs, contentCheck{}, nil
 	}
 	v, check, err := t.compareUnverified(ctx, src, dst)
@@ -129,6 +131,15 @@ func (t *taskRun) compareTouched(ctx context.Context, src, dst *store.Object) (c
 	}
 	rewrite, err := t.prepareRewrite(ctx, src, dst)
 	return compare.Differs, contentCheck{rewrite: rewrite}, err
+}
+
+// rcloneComparesMD5 reports whether rclone would compare src with the bucket object dst by its MD5. It
+// does not download an object for that.
+func rcloneComparesMD5(src, dst *store.Object) bool {
+	if src.Kind != store.KindObject || dst.Meta == nil || !isPlainObject(dst) {
+		return false
+	}
+	return dst.Sums.MD5 != "" || dst.Meta.User[store.MD5Key] != ""
 }
 
 // compareHeaders completes the comparison of two objects with equal content. It stats those that
@@ -192,12 +203,16 @@ func (job *Job) staleHeaders(src, dst *store.Object) []string {
 	if job.keepsRedirect(src) && want.Redirect != dst.Meta.Redirect {
 		found = append(found, "the website redirect differs")
 	}
-	// The option sse overrides the source's encryption.
-	if job.Keep.Encryption && want.Encryption != store.EncryptionUnknown && job.lacksEncryption(src, dst) &&
-		store.WritePolicyOf(job.Destination).Options.SSE == "" {
+	if want.Encryption != store.EncryptionUnknown && job.owesEncryption(src, dst) {
 		found = append(found, "the copy lacks the source's encryption")
 	}
 	return found
+}
+
+// owesEncryption reports whether dst lacks encryption that the job preserves. The option sse overrides
+// the source's encryption.
+func (job *Job) owesEncryption(src, dst *store.Object) bool {
+	return job.Keep.Encryption && job.lacksEncryption(src, dst) && store.WritePolicyOf(job.Destination).Options.SSE == ""
 }
 
 // surplusHeaders names the content headers, other than Content-Type, that only have has.

@@ -34,7 +34,9 @@ func (v verifier) checkAlias(ctx context.Context) error {
 	// File systems reject ambiguous keys themselves, so they need no check. Only another object
 	// store can have both "a" and the marker "a/", which rclone serve s3 takes for "a".
 	marker := strings.HasSuffix(v.key, "/") && v.job.Source.Abilities().ListsByKeys && !v.job.WriteOnly
-	if !v.cond.Absent && !v.job.WriteOnly || !isAmbiguousKey(v.key) && !marker || v.job.Destination.Abilities().HasDirectories() {
+	unlisted := v.cond.Absent || v.job.WriteOnly
+	suspect := unlisted && (marker || isAmbiguousKey(v.key))
+	if !suspect || v.job.Destination.Abilities().HasDirectories() {
 		return nil
 	}
 	now, err := v.requests.Destination().Stat(ctx, v.key)
@@ -77,8 +79,13 @@ func (v verifier) checkListed(ctx context.Context) error {
 // key is expected to have. The listing is no proof, because SeaweedFS repeats the spelling of a
 // listing's start in the keys that it returns.
 func (e *taskEnv) checkSpelling(ctx context.Context, key string) error {
-	if !isAmbiguousKey(key) || strings.HasSuffix(key, "/") || e.job.WriteOnly || e.job.Destination.Abilities().HasDirectories() {
-		return nil // a directory has no content to lose
+	switch {
+	case !isAmbiguousKey(key):
+		return nil
+	case strings.HasSuffix(key, "/"): // A directory has no content to lose.
+		return nil
+	case e.job.Destination.Abilities().HasDirectories(): // A file system rejects the key itself.
+		return nil
 	}
 	segments := strings.Split(key, "/")
 	i := slices.IndexFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." })

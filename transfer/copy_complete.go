@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -18,9 +19,11 @@ import (
 // completesCopy reports whether an existing copy of src must have the properties that the job
 // preserves. With the default options, a move spends no requests on that before it deletes.
 func (e *taskEnv) completesCopy(src *store.Object) bool {
+	if e.job.Move == nil || !e.policy.comparesProperties || src.Kind != store.KindObject {
+		return false
+	}
 	k := &e.job.Keep
-	return e.job.Move != nil && e.policy.comparesProperties && src.Kind == store.KindObject &&
-		(k.Owner || k.Tags || k.Access || k.Encryption || k.Redirects || k.Refresh)
+	return slices.Contains([]bool{k.Owner, k.Tags, k.Access, k.Encryption, k.Redirects, k.Refresh}, true)
 }
 
 // propertyChange describes what a new copy would do to the properties of an existing one.
@@ -45,7 +48,7 @@ func (t *taskRun) compareComplete(ctx context.Context, src, dst *store.Object, c
 // changeByCopy compares the properties of dst with those of a new copy of src. Both come from a
 // Stat.
 func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (change propertyChange, err error) {
-	if src.Kind != store.KindObject || dst.Kind != store.KindObject || dst.Meta == nil {
+	if !areObjects(src, dst) || dst.Meta == nil {
 		return propertyChange{drops: true}, nil
 	}
 	c := newCopier(*t.taskEnv, *src, dst, nil)
@@ -56,9 +59,10 @@ func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (cha
 	opts := c.meta.putOptions(true, nil)
 	if files, ok := t.job.Destination.(store.Owned); ok {
 		have, known := files.Owner(dst.Key)
-		change.adds = known && opts.Owner != nil && have != *opts.Owner
-		change.drops = known && have.UID != os.Geteuid() && (opts.Owner == nil || change.adds)
-		return change, nil
+		if !known {
+			return change, nil
+		}
+		return ownerChange(have, opts.Owner, os.Geteuid()), nil
 	}
 	have, want := c.meta.readStored(ctx), map[store.Loss]string{}
 	if have == nil {
@@ -67,18 +71,27 @@ func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (cha
 	eachProperty(&opts.Meta, func(what, name, value string) { want[store.Loss{What: what, Name: name}] = value })
 	_, retags := t.job.Destination.(store.TagWriter)
 	ignored := func(p store.Loss, _ string) bool {
-		return p.What == encryptionLoss || p.Name == store.MD5Key || t.job.Keep.addsMD5(p.Name) ||
-			p.What == tagLoss && retags && t.policy.refreshesTags
+		isMD5 := p.Name == store.MD5Key || t.job.Keep.addsMD5(p.Name)
+		setInPlace := p.What == tagLoss && retags && t.policy.refreshesTags
+		return isMD5 || setInPlace || p.What == encryptionLoss
 	}
 	maps.DeleteFunc(have, ignored)
 	maps.DeleteFunc(want, ignored)
 	otherType := len(compare.UnmetHeaders(&store.Metadata{ContentType: opts.Meta.ContentType}, dst.Meta)) > 0
-	change.adds = !containsAll(have, want) || otherType && hasOwnType(src.Meta) && t.job.Metadata ||
-		len(unconfirmedHeaders(&opts.Meta, dst.Meta)) > 0 ||
-		t.job.Keep.Encryption && t.job.lacksEncryption(src, dst) && store.WritePolicyOf(t.job.Destination).Options.SSE == ""
-	change.drops = !containsAll(want, have) || otherType && hasOwnType(dst.Meta) ||
-		dst.Features&store.FeatureTags != 0 && len(opts.Meta.Tags) == 0
+	addsType := otherType && hasOwnType(src.Meta) && t.job.Metadata
+	addsHeader := addsType || len(unconfirmedHeaders(&opts.Meta, dst.Meta)) > 0
+	change.adds = !containsAll(have, want) || addsHeader || t.job.owesEncryption(src, dst)
+	dropsType := otherType && hasOwnType(dst.Meta)
+	dropsTags := dst.Features&store.FeatureTags != 0 && len(opts.Meta.Tags) == 0
+	change.drops = !containsAll(want, have) || dropsType || dropsTags
 	return change, nil
+}
+
+// ownerChange compares the owner of a file with that of a new copy. If want is nil, the copy would belong
+// to the user with the ID self.
+func ownerChange(have store.Owner, want *store.Owner, self int) propertyChange {
+	kept := want != nil && have == *want
+	return propertyChange{adds: want != nil && !kept, drops: have.UID != self && !kept}
 }
 
 func containsAll(all, some map[store.Loss]string) bool {
@@ -100,7 +113,7 @@ func hasOwnType(m *store.Metadata) bool {
 // Stat. With Keep.Refresh, the user has asked to replace the properties of equal content. If in
 // doubt, it returns false.
 func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) bool {
-	if t.job.Move == nil || listed.Size != dst.Size || listed.Kind != store.KindObject || dst.Kind != store.KindObject {
+	if t.job.Move == nil || listed.Size != dst.Size || !areObjects(listed, dst) {
 		return false
 	}
 	if equal, known, _ := listed.Sums.Match(dst.Sums); known && !equal {
@@ -113,8 +126,9 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	if !t.job.Keep.Refresh {
 		_, timed := compare.RecordedTime(dst.Meta)
 		want, unit := t.job.contentTime(&src)
-		if (timed || t.job.Destination.Abilities().KeepsModTime()) && !t.job.copiedTime(dst, want, unit) ||
-			hasOwnXattrs(t.job.Destination, dst.Key) {
+		hasTime := timed || t.job.Destination.Abilities().KeepsModTime()
+		losesTime := hasTime && !t.job.copiedTime(dst, want, unit)
+		if losesTime || hasOwnXattrs(t.job.Destination, dst.Key) {
 			return false
 		}
 		if change, err := t.changeByCopy(ctx, &src, dst); change.drops || err != nil {

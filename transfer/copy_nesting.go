@@ -30,27 +30,28 @@ func (job *Job) keepsExtras() bool { return !job.WriteOnly && job.Deletes == nil
 
 // selectsNested reports whether the job may select both "a" and "a/b" at the source.
 func (job *Job) selectsNested() bool {
-	return job.List == nil && job.SingleKey == nil && job.Source.Abilities().ListsByKeys && hidingOf(job.Source) == store.HidesNothing
+	return job.listsSource() && job.Source.Abilities().ListsByKeys && hidingOf(job.Source) == store.HidesNothing
+}
+
+// listsSource reports whether the job's keys come from a listing of its source.
+func (job *Job) listsSource() bool {
+	return job.List == nil && job.SingleKey == nil
 }
 
 // checkNesting returns an error if the destination could not list the item's key together with one
 // that it has, or that the job selects.
 func (w *keyWorker) checkNesting(ctx context.Context, it *item, plain *recentDirectories) error {
 	hides := hidingOf(w.job.Destination)
-	if it.dst != nil || hides == store.HidesNothing || hides == store.HidesChildren && it.childless {
-		return nil // In the last case, the check after the write notices a parent.
+	switch {
+	case it.dst != nil, hides == store.HidesNothing:
+		return nil
+	case hides == store.HidesChildren && it.childless: // The check after the write notices a parent.
+		return nil
 	}
-	key, other := it.key(), ""
-	var err error
-	for i := 1; i < len(key)-1 && other == "" && err == nil; i++ {
-		if dir := key[:i]; key[i] == '/' && !plain.has(dir) {
-			other, err = w.findOnEitherSide(ctx, dir, objectAt)
-			if other == "" && err == nil {
-				plain.add(dir)
-			}
-		}
-	}
-	if other == "" && err == nil && hides == store.HidesChildren && !strings.HasSuffix(key, "/") {
+	key := it.key()
+	other, err := w.findParentObject(ctx, key, plain)
+	hidesChildren := hides == store.HidesChildren && !strings.HasSuffix(key, "/")
+	if other == "" && err == nil && hidesChildren {
 		other, err = w.findOnEitherSide(ctx, key, objectBelow)
 	}
 	if other == "" {
@@ -58,6 +59,21 @@ func (w *keyWorker) checkNesting(ctx context.Context, it *item, plain *recentDir
 	}
 	return &store.Error{Op: "copy", Key: key, Class: store.Permanent,
 		Err: fmt.Errorf("the destination cannot list both this key and %q; rename or remove one of them", other)}
+}
+
+// findParentObject returns the key of an object that has the name of one of the directories of key, or "".
+func (w *keyWorker) findParentObject(ctx context.Context, key string, plain *recentDirectories) (string, error) {
+	for i := 1; i < len(key)-1; i++ {
+		dir := key[:i]
+		if key[i] != '/' || plain.has(dir) {
+			continue
+		}
+		if parent, err := w.findOnEitherSide(ctx, dir, objectAt); parent != "" || err != nil {
+			return parent, err
+		}
+		plain.add(dir)
+	}
+	return "", nil
 }
 
 // objectFinder returns the key of an object that is related to key and that counts, or "".
@@ -68,7 +84,8 @@ func (w *keyWorker) findOnEitherSide(ctx context.Context, key string, find objec
 	if w.job.keepsExtras() {
 		found, err = find(ctx, w.requests.Destination(), key, func(*store.Object) bool { return true })
 	}
-	if found == "" && (err == nil || store.IsDenied(err)) && w.job.selectsNested() {
+	noneAtDestination := found == "" && (err == nil || store.IsDenied(err))
+	if noneAtDestination && w.job.selectsNested() {
 		found, err = find(ctx, w.requests.Source(), key, func(o *store.Object) bool { return w.job.excludeReason(o) == "" })
 		err = sourceErr(err)
 	}
@@ -107,7 +124,7 @@ func objectBelow(ctx context.Context, s request.Store, key string, counts func(*
 
 // checkVisible returns an error if the destination has an object at the key, but does not list it.
 func (v verifier) checkVisible(ctx context.Context) error {
-	if hidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || v.job.List != nil || v.job.SingleKey != nil {
+	if hidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || !v.job.listsSource() {
 		return nil
 	}
 	if listed, err := listing.Contains(ctx, v.requests.Destination(), v.key); listed || err != nil {

@@ -159,8 +159,13 @@ func (r *replacer) checkUnchanged(ctx context.Context) error {
 // approved, and that this copy did not write.
 func (r *replacer) checkSeen(ctx context.Context) error {
 	now, err := r.current(ctx)
-	if now == nil || sameVersion(r.copier.verifier.damaged, now) || sameVersion(r.seen, now) && hardlink.Untouched(r.seen, now) {
+	switch {
+	case now == nil:
 		return err
+	case sameVersion(r.copier.verifier.damaged, now): // An earlier attempt of this copy wrote it.
+		return nil
+	case sameVersion(r.seen, now) && hardlink.Untouched(r.seen, now):
+		return nil
 	}
 	return &store.Error{Op: "put", Key: r.copier.key, Class: store.Precondition, Err: errors.New("the destination object changed during the copy")}
 }
@@ -168,7 +173,8 @@ func (r *replacer) checkSeen(ctx context.Context) error {
 // current returns the object that is at the destination key now, or nil if there is none.
 func (r *replacer) current(ctx context.Context) (*store.Object, error) {
 	// A drop box may deny reading.
-	if dropsOff := r.job.handsOff() && r.job.BackupDir == "" && !r.job.Update; r.job.readsBeforeOverwrite() && !dropsOff {
+	dropsOff := r.job.handsOff() && r.job.BackupDir == "" && !r.job.Update
+	if r.job.readsBeforeOverwrite() && !dropsOff {
 		return r.statDestination(ctx, r.copier.key)
 	}
 	now, err := r.lookUp(ctx, r.copier.key, true)
@@ -185,7 +191,10 @@ func (r *replacer) current(ctx context.Context) (*store.Object, error) {
 // sameVersion reports whether two descriptions refer to the same version of an object. The first
 // may be nil.
 func sameVersion(was, now *store.Object) bool {
-	return was != nil && now.ETag == was.ETag && now.Size == was.Size && (now.ETag != "" || now.ModTime.Equal(was.ModTime))
+	if was == nil || now.ETag != was.ETag || now.Size != was.Size {
+		return false
+	}
+	return now.ETag != "" || now.ModTime.Equal(was.ModTime) // A file has no ETag.
 }
 
 // KeptNewer is the reason recorded for an object that Job.Update did not overwrite. The outcome is
@@ -203,6 +212,14 @@ var (
 // skewNoise is the largest apparent offset between two synchronized clocks, given that each store
 // reports its time in whole seconds.
 const skewNoise = 2 * time.Second
+
+// significantSkew returns Job.Skew, or 0 if the two clocks may be synchronized.
+func (job *Job) significantSkew() time.Duration {
+	if job.Skew.Abs() < skewNoise {
+		return 0
+	}
+	return job.Skew
+}
 
 // checkKept returns nil if the job's options allow it to overwrite dst. Otherwise it returns
 // errNewer, errExists or errNewerEqual, or an error that fails the key.
@@ -305,10 +322,7 @@ func (job *Job) newer(src, dst *store.Object) bool {
 	if job.copiedTime(dst, want, unit) {
 		return false
 	}
-	skew := job.Skew
-	if skew.Abs() < skewNoise {
-		skew = 0
-	}
+	skew := job.significantSkew()
 	if job.Destination.Abilities().KeepsModTime() {
 		// The modification time was set explicitly, so it did not come from the destination's
 		// clock.
@@ -341,7 +355,10 @@ func (t *taskRun) mayBeDamaged(ctx context.Context, src, dst *store.Object, fail
 	thisPass, afterLast := job.writtenInPasses(dst)
 	since, interrupted := job.Carried.Since(dst.Key)
 	unchecked, _ := job.writtenSince(dst, since.Add(-clockSlack))
-	if !(interrupted && unchecked && !afterLast) && !(job.Edited && thisPass && (t.task.Takeover || failed != "")) {
+	byAbandonedTask := interrupted && unchecked && !afterLast
+	repeated := t.task.Takeover || failed != ""
+	beforeEdit := job.Edited && thisPass && repeated // This pass may have written it without Job.Update.
+	if !byAbandonedTask && !beforeEdit {
 		return false, nil
 	}
 	return t.resemblesCopy(ctx, src, dst) // nothing is known about this particular key
@@ -359,7 +376,9 @@ func (job *Job) writtenInPasses(dst *store.Object) (thisPass, afterLast bool) {
 // earlier one. In a retry, failed is the class of the key's last failure.
 func (job *Job) failedItsCheck(dst *store.Object, failed string) bool {
 	thisPass, afterLast := job.writtenInPasses(dst)
-	return job.Carried.Failed(dst.Key) && !afterLast || failed == string(store.Mismatch) && thisPass
+	inEarlierPass := job.Carried.Failed(dst.Key) && !afterLast
+	inThisPass := failed == string(store.Mismatch) && thisPass
+	return inEarlierPass || inThisPass
 }
 
 // hasContentTime reports whether dst would have its source's modification time if it were a copy.

@@ -61,15 +61,24 @@ func (job *Job) hasOldStamp(src, dst *store.Object) bool {
 // isOfUpload reports whether the stamp of dst shows that it was copied from the present upload of
 // src, and not from another one in the same second.
 func (job *Job) isOfUpload(src, dst *store.Object) bool {
-	return job.Same.Stamps && src.ModTime.Nanosecond() != 0 &&
-		(src.ModTime.Equal(dst.ModTime) || hasStamp(src, dst) && job.copiedTime(dst, src.ModTime, time.Nanosecond))
+	switch {
+	case !job.Same.Stamps:
+		return false
+	case src.ModTime.Nanosecond() == 0: // Whole seconds do not identify an upload.
+		return false
+	case src.ModTime.Equal(dst.ModTime):
+		return true
+	}
+	// A Stat reports whole seconds, but the metadata may have the exact time.
+	return hasStamp(src, dst) && job.copiedTime(dst, src.ModTime, time.Nanosecond)
 }
 
 // mayHaveStamped reports whether dst may be a copy that the job has written but not yet recorded. Its
 // time does not show that, so the records decide.
 func (job *Job) mayHaveStamped(src, dst *store.Object) bool {
 	// The source may have been replaced since the copy was written.
-	return job.Same.Stamps && (hasStamp(src, dst) || job.hasOldStamp(src, dst)) && job.authorOf(dst) < AuthorEqual
+	stamped := job.Same.Stamps && hasStamp(src, dst) || job.hasOldStamp(src, dst)
+	return stamped && job.authorOf(dst) < AuthorEqual
 }
 
 // keepsETags reports whether copies are divided like their sources in order to get the same ETags.
@@ -108,7 +117,7 @@ func isMD5(etag, md5 string) bool { return md5 != "" && store.SumsOfETag(etag).M
 
 // lostETag returns a loss if the finished copy dst should have the ETag of src, but has another.
 func (job *Job) lostETag(src, dst *store.Object) []store.Loss {
-	if !job.Same.Wanted || dst.ETag == src.ETag || dst.ETag == "" || src.ETag == "" || src.Kind == store.KindDir {
+	if !job.Same.Wanted || !knownToDiffer(src.ETag, dst.ETag) || src.Kind == store.KindDir {
 		return nil
 	}
 	return []store.Loss{{What: "etag", Reason: "the destination assigned another one"}}
@@ -154,7 +163,8 @@ func (e *taskEnv) noteChangedValues(r *record.Record, src, dst *store.Object) {
 		return
 	}
 	lost := append(job.lostETag(src, dst), job.lostClass(src, dst)...)
-	if job.Same.Stamps && src.ModTime.Unix() > 0 && !dst.ModTime.IsZero() && !hasStamp(src, dst) {
+	timesKnown := src.ModTime.Unix() > 0 && !dst.ModTime.IsZero()
+	if job.Same.Stamps && timesKnown && !hasStamp(src, dst) {
 		lost = append(lost, store.Loss{What: uploadTimeLoss, Reason: "the copy already existed with another one"})
 	}
 	r.Lost = record.LossLines(lost)

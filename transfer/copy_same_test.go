@@ -1,9 +1,12 @@
 package transfer
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -41,4 +44,126 @@ func TestStampedCopyNeedsNoComparisonOfHeaders(t *testing.T) {
 	if n := d.src.count("stat") + d.dst.count("stat"); n != 0 || d.totals.Skipped != 2 {
 		t.Errorf("the pass skipped %d objects with %d stats, want 2 with none", d.totals.Skipped, n)
 	}
+}
+
+func TestIsOfUpload(t *testing.T) {
+	recorded := theDst.meta(store.MTimeKey, fmt.Sprint(hour(-10).Unix(), ".001"))
+	shared := given(exactStamp, theDst.isStatted)
+	sceneRows{
+		{"exact time", nil, true},
+		{"no stamps", func(s *scene) { s.job.Same.Stamps = false }, false},
+		{"whole seconds", given(theSrc.at(-10), theDst.at(-10)), false},
+		{"same second", theDst.at(-10), false},
+		{"same second, exact in the metadata", given(theDst.at(-10), recorded), true},
+		{"only in the metadata", given(theDst.at(-9), recorded), false},
+	}.check(t, shared, func(s *scene) any { return s.job.isOfUpload(s.src, s.dst) })
+}
+
+func TestMayHaveStamped(t *testing.T) {
+	sceneRows{
+		{"stamp", exactStamp, true},
+		{"recorded", given(exactStamp, authorIs(AuthorEqual)), false},
+		{"equal time without stamps", theDst.at(-10), false},
+		{"old stamp", given(jobStamps, theDst.at(-11)), true},
+		{"older without stamps", theDst.at(-11), false},
+		{"newer", jobStamps, false},
+		{"no times", given(jobStamps, theSrc.hasNoTime, theDst.hasNoTime), false},
+		{"copy without a time", given(jobStamps, theDst.hasNoTime), false},
+	}.check(t, nil, func(s *scene) any { return s.job.mayHaveStamped(s.src, s.dst) })
+}
+
+func TestChangedValuesOfASkippedObject(t *testing.T) {
+	shared := jobMigrates
+	sceneRows{
+		{"none", exactStamp, ""},
+		{"ETag", theDst.etag("e"), "etag"},
+		{"missing", given(theDst.etag("e"), compareBy("missing")), ""},
+		{"ETag of a folder", given(bothFolders, theDst.etag("e")), ""},
+		{"link", given(theDst.etag("e"), theSrc.isLink), ""},
+		{"not listed", theDst.isMissing, ""},
+		{"time", jobStamps, uploadTimeLoss},
+		{"time of a folder", given(jobStamps, bothFolders), uploadTimeLoss},
+		{"source without a time", given(jobStamps, theSrc.hasNoTime), ""},
+		{"copy without a time", given(jobStamps, theDst.hasNoTime), ""},
+	}.check(t, shared, func(s *scene) any {
+		var r record.Record
+		s.noteChangedValues(&r, s.src, s.dst)
+		return strings.Join(record.LossKinds(r.Lost), ",")
+	})
+}
+
+func TestLostChecksum(t *testing.T) {
+	sha256 := func(o *sceneSide) { o.Sums.SHA256 = "x" }
+	sha1 := func(o *sceneSide) { o.Sums.SHA1 = "x" }
+	shared := given(jobMigrates, theSrc.isS3, theDst.isS3)
+	sceneRows{
+		{"none", nil, 0},
+		{"SHA-256 lost", theSrc.with(sha256), 1},
+		{"SHA-256 kept", given(theSrc.with(sha256), theDst.with(sha256)), 0},
+		{"SHA-1 lost", theSrc.with(sha1), 1},
+		{"SHA-1 kept", given(theSrc.with(sha1), theDst.with(sha1)), 0},
+		{"other source", given(theSrc.with(sha1), theSrc.isURL), 0},
+		{"other destination", given(theSrc.with(sha1), theDst.isFile), 0},
+	}.check(t, shared, func(s *scene) any { return len(s.job.lostChecksum(s.src, s.dst)) })
+}
+
+func TestLostClass(t *testing.T) {
+	standard := store.StorageClass{Name: "STANDARD", Tier: store.TierStandard}
+	cool := store.StorageClass{Name: "STANDARD_IA", Tier: store.TierInfrequent}
+	class := func(i sideOfScene, c store.StorageClass) sceneFact { return func(s *scene) { s.sides[i].Class = c } }
+	shared := func(s *scene) {
+		s.job.Keep.SourceClass = true
+		s.sides[theDst].mem.ab.Classes = []store.StorageClass{standard, cool}
+	}
+	sceneRows{
+		{"other class", given(class(theSrc, cool), class(theDst, standard)), 1},
+		{"not preserved",
+			given(class(theSrc, cool), class(theDst, standard), func(s *scene) { s.job.Keep.SourceClass = false }), 0},
+		{"folder", given(class(theSrc, cool), class(theDst, standard), bothFolders), 0},
+		{"same tier", given(class(theSrc, store.StorageClass{Name: "Cool", Tier: cool.Tier}), class(theDst, cool)), 0},
+		{"unknown at the source", class(theDst, cool), 0},
+		{"unknown in a listing", given(class(theSrc, cool), theDst.isS3), 0},
+		{"unknown in a Stat", given(class(theSrc, cool), theDst.isStatted), 0},
+		{"S3 omits the default", given(class(theSrc, cool), theDst.isStatted, theDst.isS3), 1},
+	}.check(t, shared, func(s *scene) any { return len(s.job.lostClass(s.src, s.dst)) })
+}
+
+func TestPartsThreshold(t *testing.T) {
+	usual := limit.DefaultTuning().MultipartMin
+	parts := theSrc.with(func(o *sceneSide) { o.Sums.PartsMD5 = "x-2" })
+	shared := theDst.isS3
+	sceneRows{
+		{"ordinary job", nil, usual},
+		{"ordinary job, multipart source", parts, usual},
+		{"migration", jobMigrates, int64(maxSinglePut + 1)},
+		{"migration, multipart source", given(jobMigrates, parts), int64(1)},
+		{"history, multipart source", given(singleVersions, parts), int64(1)},
+		{"the ETag is no MD5", given(jobMigrates, theSrc.etag("e")), usual},
+		{"no MD5", given(jobMigrates, theSrc.hasNoSums), usual},
+		{"own threshold", given(jobMigrates, func(s *scene) { s.job.PartsFrom = usual }), usual},
+		{"own part size", given(jobMigrates, func(s *scene) { s.job.PartSize = usual }), usual},
+		{"the server has other ETags anyway", given(jobMigrates, dstIsLimited), usual},
+	}.check(t, shared, func(s *scene) any { return s.copier().partsThreshold() })
+}
+
+func TestResetsUploadTimes(t *testing.T) {
+	sceneRows{
+		{"ordinary job", nil, false},
+		{"migration", jobMigrates, true},
+		{"stamps", given(jobMigrates, jobStamps), false},
+		{"stamps of versions", given(jobMigrates, func(s *scene) { s.job.Same.VersionStamps = true }), false},
+	}.check(t, nil, func(s *scene) any { return s.job.resetsUploadTimes() })
+}
+
+func TestConfirmStamps(t *testing.T) {
+	sceneRows{
+		{"honored", given(jobStamps, dstServerIs(sceneServer{honorsStamps: true})), true},
+		{"not wanted", dstServerIs(sceneServer{honorsStamps: true}), false},
+		{"ignored", given(jobStamps, dstIsLimited), false},
+		{"unknown", given(jobStamps, dstServerIs(sceneServer{stampErr: errInScene})), true},
+		{"cannot be asked", jobStamps, true},
+	}.check(t, nil, func(s *scene) any {
+		s.job.ConfirmStamps(s.ctx)
+		return s.job.Same.Stamps
+	})
 }

@@ -109,7 +109,10 @@ const maxConfirmRead = 256 << 10
 // confirmBeforeServerCopy returns an error of class Mismatch if the copy would replace an object
 // with content that does not match the source's own checksum.
 func (c serverCopier) confirmBeforeServerCopy(ctx context.Context) error {
-	if !c.replaces() || c.job.Verify != "checksum" || c.src.Size == 0 || checksum.SetOf(c.src.Sums).IsEmpty() {
+	switch {
+	case !c.replaces(), c.job.Verify != "checksum":
+		return nil
+	case c.src.Size == 0, checksum.SetOf(c.src.Sums).IsEmpty(): // There is nothing to compare.
 		return nil
 	}
 	if c.src.Size > min(maxConfirmRead, c.engine.Tuning.BufferedMax) {
@@ -174,7 +177,8 @@ func (c serverCopier) confirmByReading(ctx context.Context) error {
 			return err
 		}
 		equal, known, by := sums.Match(now.Sums)
-		if equal || !known || by == "md5" && c.verifier.hasOpaqueETags(ctx) {
+		differs := known && !equal
+		if !differs || by == "md5" && c.verifier.hasOpaqueETags(ctx) {
 			return nil
 		}
 		return sourceMismatch(c.key, by, sums, now.Sums, now.ETag)

@@ -92,7 +92,9 @@ func (v verifier) checkContent(ctx context.Context, told error) error {
 	dst := &v.res.Destination
 	switch {
 	case v.sumDiffers:
-	case v.res.SentChecked != "" || v.res.Found || v.job.Verify != "checksum" || v.job.Destination.Abilities().HashedBeforeWrite:
+	case v.res.SentChecked != "", v.res.Found: // The object has been checked.
+		return nil
+	case v.job.Verify != "checksum", v.job.Destination.Abilities().HashedBeforeWrite:
 		return nil
 	case dst.Size == 0:
 		v.res.SentChecked = record.CheckSize.Text()
@@ -192,8 +194,11 @@ func (v verifier) renewCondition(ctx context.Context) (held bool, err error) {
 // the job does not verify checksums. Size and time are not enough, because the object may come from
 // a write whose response was lost and which was therefore never verified.
 func (v verifier) matchesDestination(ctx context.Context, now *store.Object) (by string, equal bool, err error) {
+	if now.Size != v.src.Size || now.Kind == store.KindSymlink {
+		return "", false, nil
+	}
 	// The object being replaced may have the same content, and differ only in its attributes.
-	if now.Size != v.src.Size || now.Kind == store.KindSymlink || now.Identity != 0 && now.Identity == v.previousFile {
+	if now.Identity != 0 && now.Identity == v.previousFile {
 		return "", false, nil
 	}
 	if reason, err := v.xattrDifference(ctx, &v.src, now); reason != "" || err != nil {
@@ -226,7 +231,8 @@ func (v verifier) matchesDestination(ctx context.Context, now *store.Object) (by
 // get more.
 func (v verifier) checkServerCopy(ctx context.Context, dst store.Object) error {
 	_, known, _ := v.src.Sums.Match(dst.Sums)
-	if v.job.Verify != "none" && !v.job.WriteOnly && (!known || dst.Size != v.src.Size) {
+	inconclusive := !known || dst.Size != v.src.Size
+	if inconclusive && v.job.Verify != "none" && !v.job.WriteOnly {
 		now, err := v.lookUp(ctx, v.key, true)
 		if err != nil {
 			return err
@@ -250,8 +256,11 @@ func (v verifier) checkServerCopy(ctx context.Context, dst store.Object) error {
 // listing. That alone does not prove corruption.
 func (v verifier) differsFromListed(dst *store.Object) bool {
 	listed := v.src.Sums
-	return v.job.Verify == "checksum" && listed.Provisional && listed.MD5 != "" && dst.Sums.MD5 != "" && listed.MD5 != dst.Sums.MD5
+	return v.job.Verify == "checksum" && listed.Provisional && knownToDiffer(listed.MD5, dst.Sums.MD5)
 }
+
+// knownToDiffer reports whether two ETags or checksums are both known, and differ.
+func knownToDiffer(a, b string) bool { return a != "" && b != "" && a != b }
 
 // checkServerCopyContent checks a server-side copy whose MD5 differs from the listed one. It stats
 // the source to learn whether the listed ETag is really an MD5, which it is not for encrypted
@@ -289,8 +298,13 @@ func (v verifier) hasOpaqueETags(ctx context.Context) bool {
 // dropDeniedCondition reports whether a write that failed with err should be repeated, because it
 // may have been denied only for its condition. If so, the next write has no condition.
 func (v verifier) dropDeniedCondition(ctx context.Context, err error) bool {
-	if !store.IsDenied(err) || isSourceErr(err) || v.cond.ETag == "" || v.job.readsBeforeOverwrite() ||
-		!v.job.learned.access.DropCondition(ctx, v.requests.Destination(), v.key, v.cond.ETag, v.engine.Log, v.job.ID) {
+	switch {
+	case !store.IsDenied(err), isSourceErr(err), v.cond.ETag == "": // The condition is not the cause.
+		return false
+	case v.job.readsBeforeOverwrite(): // The job may replace only the object that it has examined.
+		return false
+	}
+	if !v.job.learned.access.DropCondition(ctx, v.requests.Destination(), v.key, v.cond.ETag, v.engine.Log, v.job.ID) {
 		return false
 	}
 	v.cond = store.Condition{}

@@ -2,8 +2,10 @@ package transfer
 
 import (
 	"testing"
-	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -44,22 +46,89 @@ func TestCountsAsOwn(t *testing.T) {
 	}
 }
 
-func TestMayBeFollowersCopy(t *testing.T) {
-	dst := &store.Object{Written: time.Unix(100, 0)}
-	for name, c := range map[string]struct {
-		job  *Job
-		want bool
-	}{
-		"during a pass": {&Job{Watched: true}, true},
-		"before a pass": {&Job{Watched: true, PassStart: time.Unix(101, 0)}, false},
-		"last pass":     {&Job{Watched: true, LastPass: true}, false},
-		"follower":      {&Job{Watched: true, Follower: true}, false},
-		"not watching":  {&Job{}, false},
-	} {
-		var env taskEnv
-		env.setJob(c.job)
-		if got := env.mayBeFollowersCopy(dst); got != c.want {
-			t.Errorf("%s: mayBeFollowersCopy() = %t, want %t", name, got, c.want)
-		}
-	}
+func TestIsStaleFolder(t *testing.T) {
+	shared := given(bothFolders, jobMigrates)
+	sceneRows{
+		{"folder object", nil, true},
+		{"markers are filtered", func(s *scene) { s.job.Filter.NoDirMarkers = true }, false},
+		{"no filter", func(s *scene) { s.job.Filter = nil }, true},
+		{"upload from a disk", theSrc.isFile, false},
+		{"root", keyIs(""), false},
+		{"link", theDst.isLink, false},
+		{"created by the server", theDst.etag("0-0"), false},
+		{"listed without an ETag", theDst.etag(""), false},
+		{"encrypted", given(theDst.etag(""), theDst.isStatted), true},
+		{"unknown directory", theDst.isFile, false},
+		{"copied directory", given(theDst.isFile, authorIs(AuthorJob)), true},
+		{"filled since", given(theDst.isFile, authorIs(AuthorJob), theDst.alsoHas("k/x")), false},
+		{"no migration", given(theDst.isFile, authorIs(AuthorJob), func(s *scene) { s.job.Same.AllKinds = false }), false},
+	}.check(t, shared, func(s *scene) any {
+		return s.job.isStaleFolder(listing.Pair{Dst: s.dst, EmptyDir: len(s.sides[theDst].mem.objects) == 1})
+	})
+}
+
+func TestFolderMayDiffer(t *testing.T) {
+	shared := given(bothFolders, jobMigrates, jobRefreshes)
+	sceneRows{
+		{"first pass", nil, true},
+		{"link", theSrc.isLink, false},
+		{"missing", compareBy("missing"), false},
+		{"folders are not mirrored", func(s *scene) { s.job.Same.AllKinds = false }, false},
+		{"later pass", inSecondPass, false},
+		{"rewritten", given(inSecondPass, theSrc.at(-1)), true},
+		{"follower", given(inSecondPass, theSrc.at(-1), jobFollows), false},
+		{"exact stamp", given(exactStamp, func(s *scene) { s.job.PrevStart = hour(-11) }), false},
+		{"protected", cutoverAt(-1), false},
+		{"late write", given(cutoverAt(-1), theSrc.at(-8)), true},
+	}.check(t, shared, func(s *scene) any { return s.refreshesFolder(s.src) && s.folderMayDiffer(s.src, s.dst) })
+}
+
+func TestCompareFolders(t *testing.T) {
+	shared := given(bothFolders, jobMigrates, jobRefreshes)
+	sceneRows{
+		{"equal", nil, compare.Equal},
+		{"other headers", theSrc.hasHeader, compare.Differs},
+		{"deleted", given(afterListing, theDst.isMissing), compare.Absent},
+		{"other kind", theDst.isLink, compare.Differs},
+		{"old stamp", given(jobStamps, theDst.at(-11)), compare.Differs},
+	}.check(t, shared, func(s *scene) any { return s.comparedByStat() })
+}
+
+func TestTrashFor(t *testing.T) {
+	shared := func(s *scene) { s.job.Deletes = &Deletes{Apply: true, Trash: "trash/"} }
+	sceneRows{
+		{"folder", bothFolders, false},
+		{"marker with content", keyIs("k/"), true},
+		{"empty object", theDst.holds(""), true},
+	}.check(t, shared, func(s *scene) any { return s.job.trashFor(s.dst) != "" })
+}
+
+func TestUnlistedPair(t *testing.T) {
+	shared := given(bothFolders, jobMigrates, theDst.with(func(o *sceneSide) { o.mem.ab.ExactModTime = true }))
+	sceneRows{
+		{"empty directory", nil, true},
+		{"absent", theDst.isMissing, false},
+		{"link", theDst.isLink, false},
+		{"bucket", theDst.with(func(o *sceneSide) { o.mem.ab.ExactModTime = false }), false},
+		{"no migration", func(s *scene) { s.job.Same.AllKinds = false }, false},
+	}.check(t, shared, func(s *scene) any {
+		p, err := s.unlistedPair(s.ctx, s.dst)
+		return valueOr(p.EmptyDir, err)
+	})
+}
+
+func TestRetagReplacedFolder(t *testing.T) {
+	shared := given(bothFolders, jobMigrates, copyTagsAre(sceneTags{}))
+	sceneRows{
+		{"replaced", nil, true},
+		{"new", theDst.isMissing, false},
+		{"no folder", theSrc.isLink, false},
+		{"tags are not preserved", func(s *scene) { s.job.Keep.Tags = false }, false},
+		{"protected", cutoverAt(-1), false},
+	}.check(t, shared, func(s *scene) any {
+		var r record.Record
+		it := s.item()
+		err := it.worker.retagReplacedFolder(s.ctx, it, &r)
+		return valueOr(r.Reason == reasonRetagged, err)
+	})
 }

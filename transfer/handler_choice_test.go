@@ -14,8 +14,8 @@ import (
 // job's type, and whether it watches, to the functions that run once per task.
 func TestKeysIgnoreJobType(t *testing.T) {
 	t.Parallel()
-	onPath := regexp.MustCompile(`^(compare|copy|multipart|handler|pipeline|job|lookup|protect|refresh|requested)`)
-	perTask := []string{"newKeyHandler", "newObjectHandler", "choosePolicy", "keepPermissions"}
+	onPath := regexp.MustCompile(`^(batch|compare|copy|multipart|handler|pipeline|job|lookup|protect|refresh|requested)`)
+	perTask := []string{"newKeyHandler", "newObjectHandler", "keepPermissions"}
 	names, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
-	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -158,7 +157,8 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 // removesMarkers reports whether the job removes the stale delete markers of a key. After a cutover, a
 // marker may be an application's deletion.
 func (e *taskEnv) removesMarkers(key string, pending history.Pending) bool {
-	return pending.Stale && e.job.RemoveStaleMarkers && e.job.Type == TypeCopy && !e.protectsKey(key)
+	allowed := e.job.RemoveStaleMarkers && e.job.Type == TypeCopy
+	return pending.Stale && allowed && !e.protectsKey(key)
 }
 
 // admitHistory charges the pending entries of a history to the job's quota and bandwidth limit.
@@ -231,7 +231,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 		r.Refreshed = append(slices.Clip(r.Refreshed), tagLoss)
 	}
 	// An entry that expires at the source ends the evidence of the copy, which shows its author.
-	res.Own = res.Surplus > 0 && t.protectsKey(src.Key) && !t.job.Retired && t.job.authorOf(&res.Destination) == AuthorJob
+	res.Own = res.Surplus > 0 && t.ownsProtected(src.Key, &res.Destination)
 	r.Size, r.ModTime = res.Source.Size, record.ValidTime(res.Source.ModTime)
 	r.Version, r.ETag, r.History = res.Source.ETag, res.Destination.ETag, &res.History
 	c.Versions, c.Markers, c.Locked = res.Versions, res.Markers, res.Locked
@@ -239,6 +239,11 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	c.Surplus, c.Omitted = res.Surplus, res.Omitted
 	done.Entries = res.Entries
 	return done
+}
+
+// ownsProtected reports whether a key is protected, but the job wrote its history dst and may delete it.
+func (e *taskEnv) ownsProtected(key string, dst *store.Object) bool {
+	return e.protectsKey(key) && !e.job.Retired && e.job.authorOf(dst) == AuthorJob
 }
 
 // replayNote describes the accepted differences between two histories, or returns "".
@@ -414,115 +419,4 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 		return c.changedError(errVanished)
 	}
 	return res.Err
-}
-
-// Compare implements history.Engine.
-func (e *versionEngine) Compare(ctx context.Context, src, dst *store.Version, strict bool) (by, difference string, err error) {
-	err = history.AwaitVersion(ctx, e.requests, dst.ModTime, isMissingCopy, func() (err error) {
-		by, difference, err = e.compareOnce(ctx, src, dst, strict)
-		return err
-	})
-	// A damaged version may be unreadable. It must not hide the good copy that follows it.
-	damaged := slices.Contains([]store.Class{store.Transient, store.Mismatch, store.Permanent}, store.ClassOf(err))
-	if err != nil && damaged && !strict && (e.distrusts || e.job.Type == TypeVerify) && !isSourceErr(err) &&
-		!request.IsAborted(err) && ctx.Err() == nil {
-		e.unreadable = err
-		return "", err.Error(), nil
-	}
-	return by, difference, err
-}
-
-// isMissingCopy reports whether err means that the destination did not find an object.
-func isMissingCopy(err error) bool { return store.ClassOf(err) == store.NotFound && !isSourceErr(err) }
-
-func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version, strict bool) (by, difference string, err error) {
-	verifies := e.job.Type == TypeVerify
-	equal, _, by := src.Sums.Match(dst.Sums)
-	switch {
-	case src.Size != dst.Size:
-		return "", verify.DifferenceReason(&src.Object, &dst.Object), nil
-	case verifies && e.job.verifyRules().CompareListed(&src.Object, &dst.Object) == compare.Equal:
-		if !equal {
-			by = record.CheckSize.Text()
-		}
-		return by, "", nil
-	case !verifies && equal && !e.distrusts:
-		return by, "", nil
-	case !strict && e.isProven(src, dst):
-		return e.earlier.By, "", nil
-	}
-	t, from, to, err := e.statVersions(ctx, src, dst)
-	if err != nil {
-		return "", "", err
-	}
-	if e.job.lacksCustomerKey(&to) {
-		return "", reasonNotKeyed, nil
-	}
-	if verifies {
-		res, err := t.newVerifyHandler().Compare(ctx, t.contents(), &from, &to)
-		return res.By, res.Reason, err
-	}
-	equal, known, by := from.Sums.Match(to.Sums)
-	switch {
-	case from.Size != to.Size:
-		return "", verify.DifferenceReason(&from, &to), nil
-	case e.distrusts:
-	case equal:
-		return by, "", nil
-	case !known && !strict && !e.task.Takeover && !e.policy.provesCopies && recordsTime(&to, src.ModTime):
-		return history.ByTime, "", nil
-	}
-	// Ignore the reported checksums, because some ETags only look like MD5s.
-	from.Sums, to.Sums = store.Checksums{}, store.Checksums{}
-	equal, by, err = t.contents().SameBytes(ctx, &from, &to)
-	if err == nil && !equal {
-		return "", "content differs", nil
-	}
-	return by, "", err
-}
-
-// isProven reports whether an earlier pass has compared the two histories, and neither has changed
-// since. Their entries then pair up in order.
-func (e *versionEngine) isProven(src, dst *store.Version) bool {
-	if e.dst == nil || e.distrusts || e.job.Requested != nil || e.job.Type == TypeVerify && e.job.Verify != verify.Checksum ||
-		src.ModTime.After(e.src.ModTime) || dst.ModTime.After(e.dst.ModTime) { // written after the listing
-		return false
-	}
-	if e.earlier.By == "" {
-		if earlier, ok := e.earlierProof(e.src, e.dst); ok && earlier.By != "" {
-			e.earlier = earlier
-		}
-	}
-	return e.earlier.By != ""
-}
-
-// CompareMetadata implements history.Engine.
-func (e *versionEngine) CompareMetadata(ctx context.Context, src, dst *store.Version) (string, error) {
-	var from, to store.Object
-	err := history.AwaitVersion(ctx, e.requests, dst.ModTime, isMissingCopy, func() (err error) {
-		_, from, to, err = e.statVersions(ctx, src, dst)
-		return err
-	})
-	if err != nil {
-		return "", err
-	}
-	return joinDiffs(e.job.metadataDiffs(&from, &to)), nil
-}
-
-// statVersions stats two versions. It also returns a view of the task whose stores address them.
-func (e *versionEngine) statVersions(ctx context.Context, src, dst *store.Version) (t *taskRun, from, to store.Object, err error) {
-	stores := e.job.Histories
-	t = e.with(e.requests.WithStores(stores.Source.AtVersion(src.Key, src.ID), stores.Destination.AtVersion(dst.Key, dst.ID)))
-	from, err = t.requests.Source().Stat(ctx, src.Key)
-	if err != nil {
-		return t, from, to, sourceErr(err)
-	}
-	to, err = t.requests.Destination().Stat(ctx, dst.Key)
-	return t, from, to, err
-}
-
-// recordsTime reports whether the metadata of o identifies it as the copy of a version from the time at.
-func recordsTime(o *store.Object, at time.Time) bool {
-	recorded, ok := compare.RecordedTime(o.Meta)
-	return ok && recorded.Equal(at)
 }

@@ -25,7 +25,7 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	}
 	job := t.job
 	src, _ := r.Histories()
-	current, paired := r.Current()
+	current, _ := r.Current()
 	moved := current != nil && !current.Marker && job.isMoved(&current.Object)
 	switch {
 	case moved && src.Latest.Marker:
@@ -35,25 +35,41 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	case moved && job.isOnlyCopy(&current.Object) && !hasEqualSums(&src.Latest.Object, &current.Object):
 		return job.checkOnlyCopy(&current.Object)
 	}
-	protected := t.protectsKey(src.Key)
-	if protected {
+	if t.protectsKey(src.Key) {
 		if err := t.checkProtectedHistory(ctx, r, pending); err != nil {
 			return err
 		}
+	} else if t.policy.keepsNewer {
+		return t.checkForeignHistory(ctx, r)
 	}
-	keeps := t.policy.keepsNewer && !protected
+	if job.HideNewerVersions || !job.hidesUnknownEntry(r) || r.RepairsHeaders() {
+		return nil
+	}
+	// Without records, an entry is known only if the previous pass has accepted it.
+	return r.CheckNewer(ctx, r.Offered)
+}
+
+// hidesUnknownEntry reports whether the destination has a current entry that is neither a copy of a source
+// entry nor in the job's records.
+func (job *Job) hidesUnknownEntry(r *history.Replay) bool {
+	current, paired := r.Current()
+	return current != nil && !paired && !job.hasRecorded(current, true)
+}
+
+// checkForeignHistory returns errConflict if Job.KeepNewer keeps the destination's current entry, or the
+// deletion of its whole history.
+func (t *taskRun) checkForeignHistory(ctx context.Context, r *history.Replay) error {
+	src, _ := r.Histories()
+	current, _ := r.Current()
 	switch {
-	case current == nil && keeps:
+	case current == nil:
 		return t.checkFilled(ctx, src.Key)
-	case current == nil, paired, !keeps && job.HideNewerVersions, job.hasRecorded(current, true):
+	case !t.job.hidesUnknownEntry(r):
 		return nil
-	case keeps && job.AfterAttempt && job.writtenSinceAttempt(&current.Object) && !t.resumesHistory(src.Key):
-		return errConflict
-	case r.RepairsHeaders():
+	case t.job.AfterAttempt && t.job.writtenSinceAttempt(&current.Object) && !t.resumesHistory(src.Key):
+		return errConflict // Another client has written it since an attempt to finish.
+	case r.RepairsHeaders(): // The new version has the same content.
 		return nil
-	}
-	if !keeps { // Without records, an entry is known only if the previous pass has accepted it.
-		return r.CheckNewer(ctx, r.Offered)
 	}
 	err := r.CheckNewer(ctx, time.Time{})
 	if errors.As(err, new(*history.Difference)) {
@@ -82,6 +98,7 @@ func (job *Job) sightingOf(r *history.Replay) record.Sighting {
 // deletion, or carry a deletion that is not the job's to make.
 func (t *taskRun) checkProtectedHistory(ctx context.Context, r *history.Replay, pending history.Pending) error {
 	job := t.job
+	// The old source carries no deletion, even one that a newer version follows.
 	if job.Retired && pending.Markers > 0 {
 		return errConflict
 	}
@@ -95,13 +112,13 @@ func (t *taskRun) checkProtectedHistory(ctx context.Context, r *history.Replay, 
 	}
 	isNew := r.Protects(versions.Written(current))
 	switch {
-	case isNew && current.Marker && job.Retired:
+	case isNew && current.Marker && job.Retired: // The old source must not undo a deletion.
 		return errConflict
 	case t.resumesHistory(src.Key) && paired && !job.hasRecorded(current, false):
-		return nil
-	case isNew && !job.hasRecorded(current, true):
+		return nil // The interrupted replay wrote the entry.
+	case isNew && !job.hasRecorded(current, true): // An application wrote the entry.
 		return errConflict
-	case current.Marker || !src.Latest.Marker:
+	case current.Marker || !src.Latest.Marker: // No object is deleted.
 		return nil
 	}
 	whole, err := history.ObjectOf(ctx, dst)

@@ -56,10 +56,15 @@ func (e *taskEnv) changedSinceRecorded(src, dst *store.Object) bool {
 
 // ledgerQuery returns a record that names the versions of two objects, or nil if no ledger can have them.
 func (e *taskEnv) ledgerQuery(src, dst *store.Object) *record.Record {
-	if e.ledger == nil || dst == nil || src.Kind != store.KindObject || dst.Kind != store.KindObject {
+	if e.ledger == nil || dst == nil || !areObjects(src, dst) {
 		return nil
 	}
 	return e.job.versionsRecord(src, dst)
+}
+
+// areObjects reports whether both entries are regular objects or files.
+func areObjects(src, dst *store.Object) bool {
+	return src.Kind == store.KindObject && dst.Kind == store.KindObject
 }
 
 // versionsRecord returns a record that names the versions of two objects.
@@ -91,7 +96,7 @@ func (e *taskEnv) lacksProof(src, dst *store.Object) bool {
 
 // provesContent reports whether equal times are not enough for two objects.
 func (e *taskEnv) provesContent(src, dst *store.Object) bool {
-	hasContent := src.Kind == store.KindObject && dst.Kind == store.KindObject && src.Size > 0
+	hasContent := areObjects(src, dst) && src.Size > 0
 	return hasContent && (e.policy.provesCopies || e.isUnaccounted(dst))
 }
 

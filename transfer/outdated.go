@@ -40,7 +40,8 @@ func (e *Engine) FindOutdated(ctx context.Context, job *Job, began time.Time) (k
 
 // avoidRecopying replaces a comparison rule that may copy equal objects with the default rule.
 func (job *Job) avoidRecopying() {
-	recopies := job.Compare == "always" || job.Compare == "etag" || job.Compare == "checksum" && !job.choosePolicy().hashesFiles
+	needsCommonSum := job.Compare == "etag" || job.Compare == "checksum" && !job.choosePolicy().hashesFiles
+	recopies := job.Compare == "always" || needsCommonSum
 	if recopies && !job.WriteOnly {
 		job.Compare = "default"
 	}
@@ -204,9 +205,7 @@ func (f *outdatedFinder) judgeCopy(p listing.Pair) compare.Result {
 	case job.isFilledMarker(src):
 		return compare.EqualIf(dst.Kind == store.KindDir)
 	}
-	equal, known, _ := src.Sums.Match(dst.Sums)
-	differ := !equal && (known || src.Sums.MD5 != "" && dst.Sums.MD5 != "")
-	if differ || src.Kind != dst.Kind || src.Size >= 0 && src.Size != dst.Size {
+	if entriesDisagree(src, dst) {
 		return compare.Undecided
 	}
 	// An object without a time would differ in every comparison.
@@ -214,6 +213,17 @@ func (f *outdatedFinder) judgeCopy(p listing.Pair) compare.Result {
 		return compare.Equal
 	}
 	return compare.Undecided
+}
+
+// entriesDisagree reports whether two listing entries differ in kind, size or checksum.
+func entriesDisagree(src, dst *store.Object) bool {
+	if src.Kind != dst.Kind || src.Size >= 0 && src.Size != dst.Size {
+		return true
+	}
+	if equal, known, _ := src.Sums.Match(dst.Sums); known {
+		return !equal
+	}
+	return knownToDiffer(src.Sums.MD5, dst.Sums.MD5) // A listed ETag may not be an MD5.
 }
 
 // sourceWrittenSince reports whether src is known to have been written at or after since.

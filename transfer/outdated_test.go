@@ -1,9 +1,13 @@
 package transfer
 
 import (
+	"errors"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -64,4 +68,89 @@ func TestFindOutdatedReadsUndatedCopies(t *testing.T) {
 			t.Errorf("FindOutdated() with the copy %q = %v, %v, want %v", content, found, err, want)
 		}
 	}
+}
+
+func TestJudgeOutdated(t *testing.T) {
+	filtered := func(s *scene) { s.job.Filter.Since = hour(0) }
+	archived := theSrc.with(func(o *sceneSide) { o.Archived = true })
+	skips := func(s *scene) { s.job.Archived = "skip" }
+	sceneRows{
+		{"equal", theSrc.at(-1), compare.Equal},
+		{"absent", theDst.isMissing, compare.Absent},
+		{"other checksum", theDst.differs, compare.Undecided},
+		{"other listed MD5", given(theDst.differs, theDst.hasListedMD5), compare.Undecided},
+		{"other size", given(noCommonSum, theDst.isLonger), compare.Undecided},
+		{"unknown size", theSrc.size(-1), compare.Equal},
+		{"other kind", theDst.isLink, compare.Undecided},
+		{"unreadable", theSrc.with(func(o *sceneSide) { o.Err = errInScene }), compare.Differs},
+		{"filtered", given(theDst.isMissing, filtered), compare.Equal},
+		{"filtered, in a sync", given(filtered, jobDeletes), compare.Equal},
+		{"archived", given(theDst.isMissing, archived), compare.Absent},
+		{"archived and skipped", given(theDst.isMissing, archived, skips), compare.Equal},
+		{"not archived", given(theDst.isMissing, skips), compare.Absent},
+		{"history", singleVersions, compare.Undecided},
+		{"marker with content", given(keyIs("k/"), theDst.isFile, theDst.isDir), compare.Equal},
+		{"unchanged", noCommonSum, compare.Equal},
+		{"source without a time", given(noCommonSum, theSrc.hasNoTime), compare.Equal},
+		{"source written since", given(noCommonSum, theSrc.at(-1)), compare.Undecided},
+		{"source moved into place since", given(noCommonSum, theSrc.ctime(-1)), compare.Undecided},
+		{"copy written during the interruption", given(noCommonSum, theDst.at(-1)), compare.Undecided},
+		{"copy of unknown age", theDst.isFile, compare.Undecided},
+		{"copied since the pass resumed", given(noCommonSum, theDst.at(1)), compare.Equal},
+		{"write-only", given(theDst.isMissing, jobOnlyWrites), compare.Equal},
+		{"write-only, source written since", given(theDst.isMissing, jobOnlyWrites, theSrc.at(-1)), compare.Differs},
+		{"check, unchanged", given(jobVerifies, noCommonSum), compare.Equal},
+		{"check, written since", given(jobVerifies, noCommonSum, theDst.at(1)), compare.Differs},
+		{"check, no time", given(jobVerifies, noCommonSum, theSrc.hasNoTime), compare.Differs},
+		{"check, other size", given(jobVerifies, theDst.isLonger), compare.Differs},
+		{"extra", theSrc.isMissing, compare.Equal},
+		{"extra in a check", given(theSrc.isMissing, jobVerifies), compare.Differs},
+		{"extra folder in a check", given(theSrc.isMissing, jobVerifies, bothFolders), compare.Equal},
+		{"extra in a sync", given(theSrc.isMissing, jobDeletes), compare.Undecided},
+		{"protected extra", given(theSrc.isMissing, jobDeletes, cutoverAt(-10)), compare.Equal},
+		{"filtered and absent, in a sync", given(filtered, jobDeletes, theDst.isMissing), compare.Equal},
+	}.check(t, nil, func(s *scene) any {
+		return (&outdatedFinder{taskRun: s.taskRun, began: hour(-5)}).judge(listing.Pair{Src: s.src, Dst: s.dst})
+	})
+}
+
+func TestExamineLine(t *testing.T) {
+	var line keylist.Line
+	line.Key = "k"
+	sceneRows{
+		{"equal", nil, false},
+		{"different", theDst.differs, true},
+		{"absent", theDst.isMissing, true},
+		{"in neither store", given(theSrc.isMissing, theDst.isMissing), false},
+		{"extra", theSrc.isMissing, false},
+		{"extra in a sync", given(theSrc.isMissing, jobDeletes), true},
+		{"equal recorded time", given(noCommonSum, theDst.mtime(-10)), false},
+		{"other recorded time", given(noCommonSum, theDst.mtime(-11)), true},
+		{"undated copy", noCommonSum, false},
+		{"equal history", historiesAre("a", "a"), false},
+		{"recent history in a check", given(historiesAre("a", "a"), jobVerifies), true},
+		{"old history in a check", given(theSrc.at(-13), theDst.at(-12), historiesAre("a", "a"), jobVerifies), false},
+		{"source fails", theSrc.fails("stat"), errInScene},
+		{"destination fails", theDst.fails("stat"), errInScene},
+	}.check(t, nil, func(s *scene) any {
+		err := (&outdatedFinder{taskRun: s.taskRun, began: hour(-11)}).examineLine(s.ctx, &line)
+		if errors.As(err, new(*outdatedError)) {
+			return true
+		}
+		return valueOr(false, err)
+	})
+}
+
+func TestAvoidRecopying(t *testing.T) {
+	sceneRows{
+		{"always", compareBy("always"), "default"},
+		{"write-only", given(compareBy("always"), jobOnlyWrites), "always"},
+		{"etag", compareBy("etag"), "default"},
+		{"checksum", compareBy("checksum"), "default"},
+		{"checksum of files", given(compareBy("checksum"), theSrc.isFile), "checksum"},
+		{"size", compareBy("size"), "size"},
+	}.check(t, nil, func(s *scene) any {
+		s.job.avoidRecopying()
+		return s.job.Compare
+	})
 }

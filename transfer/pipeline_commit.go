@@ -79,7 +79,9 @@ func (p *pipeline) takeFront() (taken []*queuedKey, over, full bool) {
 	}
 	taken = p.queue[:n:n]
 	p.queue = p.queue[n:]
-	return taken, p.ended && (len(p.queue) == 0 || p.err != nil), p.reachedEnd && p.err == nil
+	over = p.ended && (len(p.queue) == 0 || p.err != nil)
+	full = p.reachedEnd && p.err == nil
+	return taken, over, full
 }
 
 // commitRest advances the last batch. The argument done is true if the task processed all its keys.

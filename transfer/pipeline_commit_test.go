@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -53,5 +55,32 @@ func TestTaskDoesNotFinishInAReplacedDestination(t *testing.T) {
 	b.job.Destination = movedDestination{b.job.Destination}
 	if _, err := b.one(&Task{ID: 1, Kind: Range}); !errors.Is(err, errMoved) {
 		t.Errorf("the task returned %v, want %v", err, errMoved)
+	}
+}
+
+func TestMayBeUnflushed(t *testing.T) {
+	result := func(o record.Outcome, w *handler.Write) keyResult {
+		return keyResult{Record: record.Record{Outcome: o}, Wrote: w}
+	}
+	mayBeUnflushed := func(takeover, readOnly bool, done *keyResult) bool {
+		p := &pipeline{taskRun: newScene(t).taskRun}
+		p.task.Takeover, p.traits.ReadOnly = takeover, readOnly
+		return p.mayBeUnflushed(done)
+	}
+	for name, c := range map[string]struct {
+		takeover, readOnly bool
+		done               keyResult
+		want               bool
+	}{
+		"skipped after a takeover": {true, false, result(record.Skipped, nil), true},
+		"recovered":                {true, false, result(record.Copied, nil), true},
+		"written by this task":     {true, false, result(record.Copied, &handler.Write{}), false},
+		"failed":                   {true, false, result(record.Failed, nil), false},
+		"first owner":              {false, false, result(record.Skipped, nil), false},
+		"verify job":               {true, true, result(record.Skipped, nil), false},
+	} {
+		if got := mayBeUnflushed(c.takeover, c.readOnly, &c.done); got != c.want {
+			t.Errorf("%s: mayBeUnflushed = %v, want %v", name, got, c.want)
+		}
 	}
 }

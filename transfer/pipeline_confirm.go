@@ -24,9 +24,7 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 	}
 	missing := b.wrote
 	if p.job.Move != nil {
-		missing = slices.DeleteFunc(slices.Clone(missing), func(w written) bool {
-			return w.renames || p.job.Move.Handoff && (w.verified || w.Kind == store.KindDir)
-		})
+		missing = slices.DeleteFunc(slices.Clone(missing), func(w written) bool { return w.mayBeAbsent(p.job.Move.Handoff) })
 	}
 	for try := 1; len(missing) > 0 && try <= listingTries; try++ {
 		if try > 1 && !p.job.Order.SwitchIfKnown() {
@@ -48,6 +46,14 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 		}
 	}
 	return nil
+}
+
+// mayBeAbsent reports whether a write of a move need not be in the destination's listing.
+func (w written) mayBeAbsent(handoff bool) bool {
+	if w.renames { // The move task puts the file in place later.
+		return true
+	}
+	return handoff && (w.verified || w.Kind == store.KindDir) // A consumer may have taken it.
 }
 
 // findWritten looks up the written keys and returns those that were not found. It marks keys that
@@ -128,7 +134,7 @@ func (p *pipeline) alteredReason(wrote *written, now *store.Object) string {
 	if equal, known, by := wrote.Sums.Match(now.Sums); known && !equal {
 		return fmt.Sprintf("the %s in the destination's listing differs from the one it returned for the write", by)
 	}
-	if wrote.ETag != "" && now.ETag != "" && wrote.ETag != now.ETag {
+	if knownToDiffer(wrote.ETag, now.ETag) {
 		return "the ETag in the destination's listing differs from the one it returned for the write"
 	}
 	return ""

@@ -72,7 +72,9 @@ func (e *taskEnv) countHeld(dst *store.Object, v compare.Result, done *keyResult
 		// An entry of a list cut has no dst, but Equal or Differs still shows that the object
 		// existed.
 		return 0
-	case dst != nil && !e.policy.heldIfRecent && (e.job.writtenThisPass(dst) || done.Record.Recovered):
+	case dst == nil, e.policy.heldIfRecent:
+		return 1
+	case e.job.writtenThisPass(dst), done.Record.Recovered:
 		return 0
 	}
 	return 1

@@ -14,7 +14,7 @@ import (
 )
 
 // While the requests below a prefix fail, more keys from that prefix would only occupy slots. The
-// dispatcher therefore holds them back: it queues them without starting them, and goes on to the next
+// dispatcher therefore holds them back: it queues them without starting them, and continues with the next
 // keys. One goroutine per task starts each held key once package blame releases it, or chooses it as a
 // trial. See "Failing prefixes" in DESIGN.md.
 

@@ -76,8 +76,13 @@ var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destina
 // protects reports whether dst must not be overwritten. dst may be nil. Times do not count on a file
 // system, because a file keeps them when a directory above it is moved into place.
 func (e *taskEnv) protects(dst *store.Object) bool {
-	return dst != nil && e.protectsKey(dst.Key) && (e.job.hasDirectories() || e.job.writtenSinceCutover(dst)) &&
-		e.job.authorOf(dst) < AuthorEqual
+	switch {
+	case dst == nil, !e.protectsKey(dst.Key):
+		return false
+	case !e.job.hasDirectories() && !e.job.writtenSinceCutover(dst): // It is older than the cutover.
+		return false
+	}
+	return e.job.authorOf(dst) < AuthorEqual
 }
 
 // preserves reports whether dst must not be deleted, because it belongs to applications or may. dst may
@@ -106,12 +111,15 @@ func (e *taskEnv) mayBeForeign(src, dst *store.Object) bool {
 	if !e.policy.keepsNewer || e.protectsKey(src.Key) || src.Kind == store.KindDir {
 		return false
 	}
-	skew := e.job.Skew
-	if skew.Abs() < skewNoise {
-		skew = 0
+	switch {
+	case dst == nil: // The object has not been listed.
+		return true
+	case dst.Kind == store.KindDir:
+		return false
+	case dst.ModTime.After(src.ModTime.Add(e.job.significantSkew())): // It is newer than its source.
+		return true
 	}
-	return dst == nil || dst.Kind != store.KindDir && (dst.ModTime.After(src.ModTime.Add(skew)) ||
-		e.job.AfterAttempt && e.job.writtenSinceAttempt(dst) && e.job.authorOf(dst) == AuthorUnknown)
+	return e.job.AfterAttempt && e.job.writtenSinceAttempt(dst) && e.job.authorOf(dst) == AuthorUnknown
 }
 
 // checkForeign returns errConflict if Job.KeepNewer keeps the destination object from being replaced by
@@ -203,8 +211,10 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 		return errNewerEqual
 	case isSourceErr(err):
 		return err
-	case err == nil, class == store.Precondition, class == store.Changed, class == store.NotFound:
-		return errConflict // these errors mean that it has just been written or deleted again
+	case err == nil:
+		return errConflict
+	case class == store.Precondition, class == store.Changed, class == store.NotFound:
+		return errConflict // The object has just been written or deleted again.
 	}
 	return err
 }
@@ -212,9 +222,7 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 // checkFilled is called for an object that only one side has. It returns errConflict if both sides had
 // it at the cutover or at an attempt to finish, because it has then been deleted on the other side.
 func (e *taskEnv) checkFilled(ctx context.Context, key string) error {
-	attempted := e.policy.keepsNewer && e.job.AfterAttempt && !e.job.Attempted.IsZero() && !strings.HasSuffix(key, "/") &&
-		!e.job.Carried.Differs(key) // Deleting a copy that a check has rejected is a way to have it replaced.
-	if e.job.Protection == nil || !e.protectsKey(key) && !attempted {
+	if e.job.Protection == nil || !e.protectsKey(key) && !e.keepsDeletion(key) {
 		return nil
 	}
 	filled, err := e.job.Protection.Filled(ctx, key)
@@ -222,6 +230,19 @@ func (e *taskEnv) checkFilled(ctx context.Context, key string) error {
 		return errConflict
 	}
 	return err
+}
+
+// keepsDeletion reports whether Job.KeepNewer keeps a deleted copy from being written again.
+func (e *taskEnv) keepsDeletion(key string) bool {
+	switch {
+	case !e.policy.keepsNewer:
+		return false
+	case !e.job.AfterAttempt, e.job.Attempted.IsZero(): // No application uses the destination yet.
+		return false
+	case strings.HasSuffix(key, "/"): // A folder holds no data.
+		return false
+	}
+	return !e.job.Carried.Differs(key) // Deleting a copy that a check has rejected is a way to have it replaced.
 }
 
 // reportBlockedConflict turns a failed copy into a conflict if a protected file or directory is in

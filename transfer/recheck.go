@@ -59,8 +59,7 @@ func (c *Recheck) Run(ctx context.Context, records func(visit func(*record.Recor
 	var looks errgroup.Group
 	looks.SetLimit(c.Concurrency)
 	err := records(func(r *record.Record) error {
-		if r.Outcome == record.Extra || r.Outcome == record.Deleted || r.Outcome == record.Kept || r.Outcome == record.Incomplete ||
-			r.Outcome.IsMove() {
+		if !describesSourceKey(r.Outcome) {
 			return nil
 		}
 		if r.History == nil {
@@ -84,6 +83,15 @@ func (c *Recheck) Run(ctx context.Context, records func(visit func(*record.Recor
 		_, err = c.seek(ctx, listing, nil)
 	}
 	return cmp.Or(err, looks.Wait())
+}
+
+// describesSourceKey reports whether an outcome is the result of copying or comparing a key of the source.
+func describesSourceKey(o record.Outcome) bool {
+	switch o {
+	case record.Extra, record.Deleted, record.Kept, record.Incomplete:
+		return false
+	}
+	return !o.IsMove()
 }
 
 func (c *Recheck) report(key string, f Finding, by string) {
@@ -169,9 +177,10 @@ func (c *Recheck) compare(ctx context.Context, r *record.Record, listed *store.O
 // conclusive.
 func (c *Recheck) compareVersions(r *record.Record, want store.Checksums, o *store.Object) (Finding, string) {
 	same := hasRecordedETag(r, o)
+	identified := r.ETag != "" || !want.IsZero() // The record identifies the version that the pass saw.
 	if c.Destination.Abilities().KeepsModTime() {
 		same = compare.HasTime(c.Destination, o, r.ModTime, compare.UnitOf(c.Destination))
-	} else if !same && o.ETag != "" && (r.ETag != "" || !want.IsZero()) {
+	} else if !same && o.ETag != "" && identified {
 		return FoundDiffers, "the ETag differs, and no checksum shows that the content is equal"
 	}
 	switch {
@@ -268,7 +277,7 @@ func recordedChecksums(r *record.Record) store.Checksums {
 // compared with itself. A match recorded as "md5" does not count, because that MD5 may have come
 // from user metadata.
 func destinationStandsIn(r *record.Record) bool {
-	if r.ETag == "" || r.ETag == r.Version || !hasSourceChecksum(r) {
+	if !hasOwnETag(r) || !hasSourceChecksum(r) {
 		return true
 	}
 	check, sum := record.ParseCheck(r.Sent)
@@ -284,7 +293,10 @@ func ignoresContent(c record.Check) bool {
 // the pass found at the destination and skipped by its size or time. Such a checksum can reveal
 // later damage, but a match does not show that the content is the source's.
 func describesOnlyDestination(r *record.Record) bool {
-	if r.Outcome != record.Skipped || r.Size == 0 || r.ETag == "" || r.ETag == r.Version || hasSourceChecksum(r) {
+	switch {
+	case r.Outcome != record.Skipped, r.Size == 0: // The content is known to be equal.
+		return false
+	case !hasOwnETag(r), hasSourceChecksum(r): // The record describes the source too.
 		return false
 	}
 	check, _ := record.ParseCheck(r.Sent)
@@ -295,6 +307,9 @@ func describesOnlyDestination(r *record.Record) bool {
 func hasSourceChecksum(r *record.Record) bool {
 	return len(r.Sums) > 0 || !store.SumsOfETag(r.Version).IsZero()
 }
+
+// hasOwnETag reports whether the record has an ETag of the destination that is not the source's.
+func hasOwnETag(r *record.Record) bool { return r.ETag != "" && r.ETag != r.Version }
 
 // noteSkipped records the destination's version of a skipped object for a later Recheck. An ETag
 // that equals the source's is not repeated. If the ETags differ, as between two providers, it also
@@ -310,7 +325,7 @@ func noteSkipped(r *record.Record, src, dst *store.Object) {
 		// MD5.
 		sums.MD5 = ""
 	}
-	if equal, known, _ := sums.Match(dst.Sums); known && equal {
+	if equal, _, _ := sums.Match(dst.Sums); equal {
 		r.Sums = sums.Hex()
 	}
 }
@@ -318,7 +333,7 @@ func noteSkipped(r *record.Record, src, dst *store.Object) {
 // checkHistory checks the record of a history or of one of its entries. Each version gets a finding.
 // The history gets one only if it has changed, which also covers its delete markers.
 func (c *Recheck) checkHistory(ctx context.Context, r *record.Record) error {
-	if e := r.Entry; e != nil && (e.Marker || e.SourceID == "" || e.DestinationID == "") {
+	if r.Entry != nil && !isCopiedVersion(r.Entry) {
 		return nil
 	}
 	found, by, err := c.compareHistory(ctx, r)
@@ -339,6 +354,11 @@ func (c *Recheck) checkHistory(ctx context.Context, r *record.Record) error {
 		c.report(r.RawKey(), found, by)
 	}
 	return nil
+}
+
+// isCopiedVersion reports whether an entry has content, and exists in both stores.
+func isCopiedVersion(e *record.Entry) bool {
+	return !e.Marker && e.SourceID != "" && e.DestinationID != ""
 }
 
 func (c *Recheck) compareHistory(ctx context.Context, r *record.Record) (Finding, string, error) {

@@ -29,3 +29,98 @@ func TestRecheckOfNewerEqual(t *testing.T) {
 		t.Errorf("found %q for %+v", found["z"], rec)
 	}
 }
+
+func TestRecheckFindings(t *testing.T) {
+	var r record.Record
+	recordOfCopy := func(s *scene) {
+		src, dst := s.sides[theSrc], s.sides[theDst]
+		r = record.Record{
+			Key: "k", Outcome: record.Copied, Size: src.Size, ModTime: src.ModTime,
+			Version: src.ETag, ETag: dst.ETag, Sums: src.Sums.Hex(),
+		}
+	}
+	outcome := func(o record.Outcome) sceneFact { return func(*scene) { r.Outcome = o } }
+	skipped := func(by string) sceneFact {
+		return given(recordOfCopy, func(*scene) { r.Outcome, r.Sums, r.Sent = record.Skipped, nil, by })
+	}
+	link := func(*scene) { r.Size = 0 }
+	entry := func(e record.Entry) sceneFact {
+		return given(singleVersions, func(*scene) { r.Outcome, r.Entry = record.Version, &e })
+	}
+	historyOf := func(versions int64) sceneFact {
+		return func(*scene) { r.History = &record.History{Versions: versions} }
+	}
+	shared := recordOfCopy
+	sceneRows{
+		{"equal", theDst.gets(0, "stat"), FoundEqual},
+		{"equal when read", theDst.isFile, FoundEqual},
+		{"empty", given(theSrc.holds(""), theDst.holds(""), bothFiles, recordOfCopy, outcome(record.Skipped)), FoundEqual},
+		{"other checksum", theDst.differs, FoundDiffers},
+		{"other size", theDst.size(5), FoundDiffers},
+		{"corrupt, reread", given(theDst.isCorrupt, verifyBy(Reread)), FoundDiffers},
+		{"missing", theDst.isMissing, FoundMissing},
+		{"unreadable", given(theDst.isFile, theDst.fails("open")), FoundUnreadable},
+		{"pipe", theDst.with(func(o *sceneSide) { o.Kind = store.KindSkipped }), FoundDiffers},
+		{"an object without a record", theDst.alsoHas("a"), FoundExtra + FoundEqual},
+		{"failed", outcome(record.Failed), FoundFailed},
+		{"changed", outcome(record.Changed), FoundFailed},
+		{"deleted, but present", outcome(record.Deleted), FoundExtra},
+		{"folder without a record", given(outcome(record.Deleted), bothFolders), Finding("")},
+		{"link", given(link, theDst.isFile, theDst.isLink), FoundEqual},
+		{"file in place of a link", given(link, theDst.isFile), FoundDiffers},
+		{"link in a bucket", link, FoundEqual},
+		{"link without a checksum", given(bothFiles, recordOfCopy, theDst.isLink, theDst.at(-10)), FoundUnproven},
+		{"recorded ETag", given(theDst.hasNoSums, recordOfCopy, nothingIsRead), FoundUnchanged},
+		{"recorded ETag, reread", given(noCommonSum, recordOfCopy, verifyBy(Reread)), FoundUnproven},
+		{"other ETag", given(noCommonSum, recordOfCopy, theDst.etag("e")), FoundDiffers},
+		{"no ETag", given(noCommonSum, recordOfCopy, theDst.etag("")), FoundUnproven},
+		{"no recorded ETag", given(noCommonSum, theDst.etag(""), recordOfCopy, theDst.etag("e")), FoundUnproven},
+		{"file with its time", given(bothFiles, recordOfCopy, theDst.at(-10), nothingIsRead), FoundUnchanged},
+		{"file with another time", given(bothFiles, recordOfCopy), FoundUnproven},
+		{"skipped by ETag", skipped(""), FoundEqual},
+		{"skipped by ETag, replaced", given(theDst.etag(""), skipped(""), theDst.differs), FoundDiffers},
+		{"skipped by time", given(theSrc.isFile, skipped("")), FoundUnchanged},
+		{"skipped by size", given(theSrc.isFile, skipped(record.CheckSize.Text())), FoundUnchanged},
+		{"skipped by headers", given(theSrc.isFile, skipped(record.CheckHeaders.Text())), FoundUnchanged},
+		{"skipped by time, reread", given(theSrc.isFile, skipped(""), verifyBy(Reread)), FoundUnproven},
+		{"skipped by time, truncated", given(theSrc.isFile, skipped(""), theDst.size(1)), FoundDiffers},
+		{"skipped by content", given(theSrc.isFile, skipped("crc32c")), FoundEqual},
+		{"copied without a checksum", given(theSrc.isFile, recordOfCopy), FoundEqual},
+		{"skipped despite other ETags", given(theDst.differs, skipped("")), FoundUnproven},
+		{"skipped by an MD5 in the metadata", given(theDst.differs, skipped("md5")), FoundUnproven},
+		{"other ETags, equal CRC", given(theDst.differs, skipped("crc32c")), FoundEqual},
+		{"other ETags, both were read", given(theDst.differs, skipped(record.CheckReadBoth.With("md5"))), FoundEqual},
+		{"version", entry(record.Entry{SourceID: "s", DestinationID: "d"}), FoundEqual},
+		{"deleted version", given(entry(record.Entry{SourceID: "s", DestinationID: "d"}), theDst.isMissing), FoundMissing},
+		{"marker", entry(record.Entry{SourceID: "s", DestinationID: "d", Marker: true}), Finding("")},
+		{"surplus version", entry(record.Entry{DestinationID: "d"}), Finding("")},
+		{"omitted version", entry(record.Entry{SourceID: "s"}), Finding("")},
+		{"changed history", given(historyOf(1), historiesAre("", "a")), FoundDiffers},
+		{"deleted history", given(historyOf(1), historiesAre("", "")), FoundMissing},
+		{"omitted history", given(historyOf(0), historiesAre("", "")), Finding("")},
+		{"history in a store without versions", historyOf(1), FoundUnreadable},
+	}.check(t, shared, func(s *scene) any {
+		var found Finding
+		c := Recheck{Destination: s.job.Destination, Concurrency: 1, Reread: s.job.Verify == Reread}
+		c.Found = func(_ string, f Finding, _ string) { found += f }
+		if s.job.Histories != nil {
+			c.Destination = s.job.Histories.Destination
+		}
+		err := c.Run(s.ctx, func(visit func(*record.Record) error) error { return visit(&r) })
+		return valueOr(found, err)
+	})
+}
+
+func TestNoteSkippedKeepsOnlyMatchingSums(t *testing.T) {
+	sceneRows{
+		{"equal ETags", nil, false},
+		{"not listed", theDst.isMissing, false},
+		{"other ETags", theDst.etag("e"), true},
+		{"the MD5 is only an ETag", given(theDst.etag("e"), theSrc.hasListedMD5), false},
+		{"other checksum", theDst.differs, false},
+	}.check(t, nil, func(s *scene) any {
+		r := record.Record{Version: s.src.ETag}
+		noteSkipped(&r, s.src, s.dst)
+		return len(r.Sums) > 0
+	})
+}

@@ -34,16 +34,23 @@ func (e *taskEnv) listedProperties() store.Features {
 		return 0
 	}
 	// A range of objects is mostly to be copied. Later passes also have ranges of unchanged histories.
-	copies := e.policy.repairsProperties && job.Keep.Tags && job.Move == nil &&
-		(kind == Range && job.Histories == nil || kind != Scan && job.PrevStart.IsZero())
+	mostlyNew := kind == Range && job.Histories == nil
+	firstCopy := kind != Scan && job.PrevStart.IsZero()
+	copiesTags := e.policy.repairsProperties && job.Keep.Tags && job.Move == nil
+	copies := copiesTags && (mostlyNew || firstCopy)
 	return store.FeatureTags.If(copies || e.policy.comparesTags) | store.FeatureRetention.If(job.Histories != nil && job.Histories.Locks)
 }
 
 // hasListedTags reports whether only the tags of two equal objects remained to be compared, and the
 // listings show that they are equal too.
 func (e *taskEnv) hasListedTags(src, dst *store.Object, v compare.Result) bool {
-	return v == compare.Equal && e.policy.comparesTags && dst != nil && sameListedTags(src.Listed, dst.Listed) &&
-		e.job.Requested == nil && e.job.Move == nil && !e.job.RecordMD5
+	switch {
+	case v != compare.Equal, !e.policy.comparesTags, dst == nil:
+		return false
+	case e.job.Requested != nil, e.job.Move != nil, e.job.RecordMD5: // The key needs more than its tags.
+		return false
+	}
+	return sameListedTags(src.Listed, dst.Listed)
 }
 
 func sameListedTags(src, dst *store.Listed) bool {
@@ -154,7 +161,8 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
 	}
-	if r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err) && !r.job.policyUsesTags(ctx) {
+	mayOmit := r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err)
+	if mayOmit && !r.job.policyUsesTags(ctx) {
 		return false, append(lost, store.Loss{What: tagLoss, Reason: reasonRejected}), nil
 	}
 	if err == nil {
@@ -177,7 +185,7 @@ func (r tagRefresher) write(ctx context.Context, tags map[string]string) error {
 		return sourceErr(err)
 	}
 	// Empty objects are equal. MinIO has two ETags for an encrypted folder: one in listings, one in a Stat.
-	if now.ETag != "" && r.src.ETag != "" && now.ETag != r.src.ETag && now.Size+r.src.Size > 0 {
+	if knownToDiffer(now.ETag, r.src.ETag) && now.Size+r.src.Size > 0 {
 		return sourceErr(&store.Error{Op: "read tags", Key: r.src.Key, Class: store.Changed, Err: errVersionChanged})
 	}
 	return r.writeTags(ctx, writer, r.src.Key, tags)

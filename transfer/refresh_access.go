@@ -23,15 +23,16 @@ const (
 
 // needsNewCopy reports whether the record of an equal file lacks only what a new copy would get.
 func (t *taskRun) needsNewCopy(r *record.Record) bool {
-	return t.policy.refreshesAccess && len(r.Lost) == 1 && strings.HasSuffix(r.Lost[0], setIDReason) && !t.protectsKey(r.RawKey())
+	lacksOnlySetID := len(r.Lost) == 1 && strings.HasSuffix(r.Lost[0], setIDReason)
+	return t.policy.refreshesAccess && lacksOnlySetID && !t.protectsKey(r.RawKey())
 }
 
 // refreshesAccess reports whether a job that updates its copies keeps their owners and modes up to date.
 func (job *Job) refreshesAccess() bool {
 	_, from := job.Source.(store.FileSystem)
 	_, to := job.Destination.(store.AccessWriter)
-	return from && to && job.Keep.Refresh && job.Move == nil &&
-		runtime.GOOS != "windows"
+	supported := from && to && runtime.GOOS != "windows"
+	return supported && job.Keep.Refresh && job.Move == nil
 }
 
 // refreshAccess gives the copy of src the owner and the mode of its source, and adds the result to r.

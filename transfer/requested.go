@@ -183,13 +183,16 @@ func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Recor
 	}
 	protected := r.Outcome == record.Skipped && w.protectsKey(key)
 	found, err := w.needsRewrite(ctx, key, dst)
-	if err == nil && len(found) > 0 && r.Outcome == record.Skipped && w.policy.repairsProperties && !protected && !failed {
+	mayWrite := w.policy.repairsProperties && !protected
+	// The comparison would have had the object rewritten, unless its content differs.
+	notRewritten := mayWrite && r.Outcome == record.Skipped && !failed
+	if err == nil && len(found) > 0 && notRewritten {
 		if same, err := w.hasSourceContent(ctx, it.src, dst); !same {
 			return "", cmp.Or(err, errExists)
 		}
 	}
 	if err == nil && len(found) == 0 {
-		found, err = w.meetTags(ctx, key, r, w.policy.repairsProperties && !protected)
+		found, err = w.meetTags(ctx, key, r, mayWrite)
 	}
 	switch {
 	case err != nil:

@@ -73,7 +73,7 @@ var bugs = []bug{
 	{"pass-skips-failed", sequences, "transfer/backlog/backlog.go",
 		"return c != nil && c.forced.has(key)",
 		"return c != nil && c.forced.has(key) && !BUG"},
-	{"changed-counts-as-done", sequences, "transfer/copy_handler.go",
+	{"changed-counts-as-done", sequences, "transfer/copy_record.go",
 		"if res.Outcome == record.Failed || res.Outcome == record.Changed {",
 		"if res.Outcome == record.Failed || res.Outcome == record.Changed && !BUG {"},
 
@@ -126,6 +126,9 @@ var bugs = []bug{
 		"writeOnce = r.writeMarker",
 		"writeOnce = r.writeMarker; if BUG && !v.Latest { return r.add(newEntry(record.EntryOmitted, v, nil)) }"},
 	{name: "marker-dropped", hunter: shortChaos},
+	{"old-source-carries-one-marker", switchedHistories, "transfer/histories_protect.go",
+		"if job.Retired && pending.Markers > 0 {",
+		"if job.Retired && pending.Markers > 0 && (!BUG || pending.Markers > 1) {"},
 
 	{"gap-not-opened", cutovers, "scheduler/follow/supervisor.go",
 		"!slices.Equal(instances, sv.instances)",

@@ -44,6 +44,8 @@ var (
 	fewSequences = hunter{sequences.pkg, sequences.test, sequences.env, sequences.finding, 2}
 	// bucketSequences must find a bug within 20 sequences.
 	bucketSequences = hunter{"test/oracle/buckets", sequences.test, "ORACLE_N=5 ORACLE_SEED=%d0", chaos.finding, 4}
+	// switchedHistories is a table, so one run must find a bug.
+	switchedHistories = hunter{"transfer", "TestAppendAfterASwitch", "TEST_SEED=%d", regexp.MustCompile(`FAIL: .*/.*\n.*`), 1}
 	// moves and powerLossMoves must find a bug within 100 sequences.
 	moves          = hunter{sequences.pkg, "TestMoveSequences$", sequences.env, sequences.finding, 1}
 	powerLossMoves = hunter{sequences.pkg, "TestMoveSequencesWithPowerLoss", sequences.env, sequences.finding, 1}

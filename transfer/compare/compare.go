@@ -56,6 +56,6 @@ func keepsLink(o *store.Object, target string) bool {
 	if o.Meta == nil || o.Meta.User[store.KindKey] != store.KindValueSymlink || o.Size != int64(len(target)) {
 		return false
 	}
-	same, known, _ := o.Sums.Match(checksum.Sum(checksum.Set{MD5: true, CRC64NVME: true, CRC32C: true, SHA256: true, CRC64ECMA: true, QETag: true}, []byte(target)))
-	return known && same
+	same, _, _ := o.Sums.Match(checksum.Sum(checksum.Set{MD5: true, CRC64NVME: true, CRC32C: true, SHA256: true, CRC64ECMA: true, QETag: true}, []byte(target)))
+	return same
 }

@@ -96,7 +96,11 @@ func UserMetadataDiffs(want, have map[string]string) (found []string) {
 // addedByCopies reports whether name is a user metadata key that Brigade may add when it copies an
 // object.
 func addedByCopies(name string) bool {
-	return name == store.MD5Key || name == store.MD5HexKey || name == store.UIDKey || name == store.GIDKey
+	switch name {
+	case store.MD5Key, store.MD5HexKey, store.UIDKey, store.GIDKey:
+		return true
+	}
+	return false
 }
 
 // quoteShort quotes a user-supplied string, truncated to fit in a failure reason.

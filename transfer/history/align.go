@@ -198,7 +198,7 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 		src.next()
 		dst.next()
 		return a.add(entry)
-	case s.Marker && !s.Latest && !a.visible && !a.tail.sameIDs: // see tail.mayOmitMarker
+	case a.mayLack(s):
 		src.next()
 		return a.add(newEntry(record.EntryOmitted, s, nil))
 	case same && a.superseded == nil:
@@ -208,6 +208,12 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	}
 	dst.next()
 	return a.add(newEntry(record.EntrySurplus, nil, d))
+}
+
+// mayLack reports whether the destination may have ignored the source entry s; see tail.mayOmitMarker.
+func (a *aligner) mayLack(s *store.Version) bool {
+	hidesNothing := s.Marker && !a.visible
+	return hidesNothing && !s.Latest && !a.tail.sameIDs
 }
 
 // countPending counts the source's remaining entries.

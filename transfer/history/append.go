@@ -35,8 +35,7 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 	case r.Verify && !pending.Optional:
 		return &Difference{Missing: true, Reason: pending.String()}
 	}
-	ignored := versions.Written(&r.src.Latest).Before(r.Offered)
-	if r.Verify || pending.Optional && (ignored || r.Protects != nil || !r.Stores.DestinationState.Enabled) {
+	if r.Verify || pending.Optional && !r.triesOptional() {
 		return r.omitPending(ctx)
 	}
 	if err := r.checkWritable(ctx); err != nil {
@@ -58,6 +57,17 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 		return err
 	}
 	return r.confirm(ctx)
+}
+
+// triesOptional reports whether entries that the destination may ignore are sent to it.
+func (r *Replay) triesOptional() bool {
+	switch {
+	case versions.Written(&r.src.Latest).Before(r.Offered): // It has ignored them in an earlier pass.
+		return false
+	case r.Protects != nil: // They could hide an application's write.
+		return false
+	}
+	return r.Stores.DestinationState.Enabled
 }
 
 func (r *Replay) omitPending(ctx context.Context) error {
@@ -141,7 +151,8 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 		entry := newEntry(record.EntryCopied, v, nil)
 		entry.Entry.DestinationTime = stamp.Time
 		err := writeOnce(ctx, v, stamp, entry)
-		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !r.mayOverwrite() {
+		unversioned := entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion
+		if err == nil && unversioned && !r.mayOverwrite() {
 			return errUnversioned() // versioning was suspended during the pass
 		}
 		if err == nil {
@@ -211,7 +222,7 @@ func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.
 		return err
 	case uncertain != nil:
 		return r.findWrite(ctx, v, entry, uncertain)
-	case id != "" && !r.tail.mayOmitMarker(), r.tail.visible && r.isFlatFolder():
+	case r.trustsMarkerResponse(id):
 		entry.Entry.DestinationID = id
 		return nil
 	}
@@ -228,6 +239,14 @@ func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.
 		return err
 	}
 	return r.adoptLatest(ctx, v, entry)
+}
+
+// trustsMarkerResponse reports whether a deletion that returned id needs no listing to show its effect.
+func (r *Replay) trustsMarkerResponse(id string) bool {
+	if r.tail.visible && r.isFlatFolder() { // The server may remove the folder without adding a marker.
+		return true
+	}
+	return id != "" && !r.tail.mayOmitMarker()
 }
 
 // findWrite finds out whether a write that ended with failure has added an entry after all.
@@ -309,11 +328,17 @@ func (r *Replay) confirm(ctx context.Context) error {
 			return dst.err
 		case d.ID != e.DestinationID || d.Marker != e.Marker:
 			return differs("it lists %s where %.100q was expected", describe(d), e.DestinationID)
-		case d.Size != entry.Size || entry.ETag != "" && d.ETag != entry.ETag && !isDirectory(r.key):
+		case isAltered(r.key, entry, d):
 			return differs("its %s is listed with another size or ETag than was written", describe(d))
 		}
 		entry.ETag, entry.Listed, e.DestinationTime = d.ETag, true, record.ValidTime(d.ModTime)
 		dst.next()
 		return nil
 	})
+}
+
+// isAltered reports whether a version is listed with other content than was written.
+func isAltered(key string, written *record.Record, listed *store.Version) bool {
+	hasStableETag := written.ETag != "" && !isDirectory(key)
+	return listed.Size != written.Size || hasStableETag && listed.ETag != written.ETag
 }

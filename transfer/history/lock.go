@@ -34,7 +34,8 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record, src, dst *s
 	if changed {
 		r.watchContentType(ctx, entry, dst, func() { have, err = r.raiseLock(ctx, entry, have, want) })
 	}
-	if err == nil && r.ReleasesHolds && have.LegalHold && !want.LegalHold {
+	surplusHold := have.LegalHold && !want.LegalHold
+	if err == nil && r.ReleasesHolds && surplusHold {
 		if r.Protects != nil {
 			return false, ErrHoldProtected
 		}
@@ -73,7 +74,9 @@ func (r *Replay) readLocks(ctx context.Context, e *record.Entry, src, dst *store
 	if !haveListed {
 		have, err = r.readCopyLock(ctx, e)
 	}
-	if err == nil && (wantListed || haveListed) && e.State == record.EntryPresent && (!covers(have, want) || !covers(want, have)) {
+	mayBeOutdated := (wantListed || haveListed) && e.State == record.EntryPresent
+	equal := covers(have, want) && covers(want, have)
+	if err == nil && mayBeOutdated && !equal {
 		return r.readLocks(ctx, e, nil, nil)
 	}
 	return want, have, err
@@ -140,8 +143,10 @@ func (r *Replay) raiseLock(ctx context.Context, entry *record.Record, have, want
 			// Some servers refuse to set a retention twice, as a retry after a lost response does.
 			now, readErr := r.readCopyLock(ctx, entry.Entry)
 			switch {
-			case readErr == nil && retains(now, active(want)):
-			case readErr == nil && store.IsRejected(err) && now.Mode != "" && now.Mode != want.Mode:
+			case readErr != nil:
+				return have, err
+			case retains(now, active(want)):
+			case store.IsRejected(err) && now.Mode != "" && now.Mode != want.Mode:
 				return have, &Difference{Reason: fmt.Sprintf("the destination refuses to change the retention of version %.100q "+
 					"from %s to %s; Brigade never bypasses a lock, so change it by hand", id, now.Mode, want.Mode)}
 			default:
@@ -220,7 +225,11 @@ func covers(a, b store.VersionLock) bool { return retains(a, b) && (a.LegalHold 
 // retains reports whether the retention of a is at least as strict as that of b. Some servers store
 // the date only to the second.
 func retains(a, b store.VersionLock) bool {
-	return b.Mode == "" || (a.Mode == b.Mode || a.Mode == store.LockCompliance) && b.Until.Sub(a.Until) < time.Second
+	if b.Mode == "" {
+		return true
+	}
+	strictEnough := a.Mode == b.Mode || a.Mode == store.LockCompliance
+	return strictEnough && b.Until.Sub(a.Until) < time.Second
 }
 
 func lockText(l store.VersionLock) string {

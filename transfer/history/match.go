@@ -32,7 +32,7 @@ func (a *aligner) matches(ctx context.Context, s, d *store.Version) (bool, error
 		return false, err
 	}
 	by, difference, err := a.Engine.Compare(ctx, s, d, false)
-	if _, known, _ := s.Sums.Match(d.Sums); difference != "" && (sameID(s, d) || s.ETag == d.ETag || !known) {
+	if difference != "" && mayBeDamagedCopy(s, d) {
 		a.mismatch = fmt.Sprintf("it has %s where the source has %s (%s)", describe(d), describe(s), difference)
 	}
 	same := err == nil && difference == ""
@@ -43,6 +43,12 @@ func (a *aligner) matches(ctx context.Context, s, d *store.Version) (bool, error
 		a.equal, a.equalBy = [2]string{s.ID, d.ID}, by
 	}
 	return same, err
+}
+
+// mayBeDamagedCopy reports whether d, whose content differs from that of s, may still be its copy.
+func mayBeDamagedCopy(s, d *store.Version) bool {
+	_, known, _ := s.Sums.Match(d.Sums)
+	return sameID(s, d) || s.ETag == d.ETag || !known
 }
 
 // mayBeCurrent reports whether the destination's current entry d, which matches the source's current entry
@@ -72,7 +78,8 @@ func (a *aligner) lead(d, s *store.Version) time.Duration {
 	from, to := versions.Written(s).Truncate(time.Millisecond), versions.Written(d)
 	// versitygw, which lists versions in whole seconds, gives a null entry a new time when it stops
 	// being current.
-	redated := s.ID == store.NullVersion && !s.Latest && (s.Marker || s.ModTime.Nanosecond() == 0)
+	supersededNull := s.ID == store.NullVersion && !s.Latest
+	redated := supersededNull && (s.Marker || s.ModTime.Nanosecond() == 0)
 	if redated || from.IsZero() || to.IsZero() {
 		return 0
 	}

@@ -18,7 +18,10 @@ var ErrHoldProtected = errors.New("the copy has a legal hold that its source lac
 // the protected period.
 func (r *Replay) IsConflict(err error) bool {
 	current, _ := r.Current()
-	return errors.As(err, new(*Difference)) && current != nil && r.Protects != nil && r.Protects(versions.Written(current))
+	if current == nil || r.Protects == nil {
+		return false
+	}
+	return errors.As(err, new(*Difference)) && r.Protects(versions.Written(current))
 }
 
 // Histories returns the histories that Align or Preview has read. After Preview, dst may be nil.
@@ -46,7 +49,14 @@ func (r *Replay) CheckNewer(ctx context.Context, since time.Time) (err error) {
 		written = written.Add(time.Second - 1)
 	}
 	d, paired := r.Current()
-	if d == nil || paired || !r.writtenAfter(d, written) || !r.writtenAfter(d, since) || s.Marker && d.Marker || sameID(s, d) {
+	switch {
+	case d == nil, paired: // The destination has nothing of its own to hide.
+		return nil
+	case !r.writtenAfter(d, written), !r.writtenAfter(d, since): // Its entry is older.
+		return nil
+	case s.Marker && d.Marker: // The key stays deleted.
+		return nil
+	case sameID(s, d): // Its entry is a copy, which may be damaged.
 		return nil
 	}
 	same := !s.Marker && !d.Marker

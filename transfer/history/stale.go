@@ -16,7 +16,8 @@ const maxStale = 10000
 // noteStray notes a surplus entry that follows the copy of the source's oldest entry.
 func (a *aligner) noteStray(d *store.Version) {
 	// Without versioning, a write could give the ID "null" to a version before the removal arrives.
-	if !d.Marker || d.ID == store.NullVersion && !a.Stores.DestinationState.Enabled || len(a.stale) == maxStale {
+	reusableID := d.ID == store.NullVersion && !a.Stores.DestinationState.Enabled
+	if !d.Marker || reusableID || len(a.stale) == maxStale {
 		a.hasStrays = true
 	} else {
 		a.stale = append(a.stale, d.ID)

@@ -30,7 +30,8 @@ type tail struct {
 func (r *Replay) add(entry *record.Record) error {
 	e := entry.Entry
 	stamper, ok := r.Stores.Destination.(store.VersionStamper)
-	if ok && e.State != record.EntryCopied && e.DestinationID != e.SourceID && stamper.ValidVersionID(e.DestinationID) {
+	foreignID := e.State != record.EntryCopied && e.DestinationID != e.SourceID
+	if ok && foreignID && stamper.ValidVersionID(e.DestinationID) {
 		r.tail.take(e.DestinationID)
 	}
 	r.tail.add(e)

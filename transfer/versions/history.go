@@ -341,7 +341,8 @@ func (r *keyReader) checkContinues(entries []store.Version) error {
 		}
 	}
 	null := slices.IndexFunc(entries, isNull)
-	if null >= 0 && r.oldest.ID != "" && !r.oldest.Marker && isLater(&entries[null], &r.oldest) {
+	followsVersion := r.oldest.ID != "" && !r.oldest.Marker
+	if null >= 0 && followsVersion && isLater(&entries[null], &r.oldest) {
 		return untrusted(key, store.Permanent, "the null version is listed after older versions")
 	}
 	return nil

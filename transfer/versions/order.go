@@ -57,13 +57,19 @@ func (c *client) order(ctx context.Context, entries []store.Version, after strin
 		switch {
 		case first && !v.Latest:
 			return nil, untrusted(v.Key, store.Changed, "the latest version is missing or out of order")
-		// A server that misplaces the null version reports it, and the newest other one, as latest.
-		case !first && v.Latest && !(moved && (isNull(*v) || i == 1 && isNull(entries[0]))):
+		case !first && v.Latest && !mayClaimLatest(entries, i, moved):
 			return nil, untrusted(v.Key, store.Changed, "version %q is reported as the latest, but is not listed first", v.ID)
 		}
 		v.Latest = first
 	}
 	return entries, nil
+}
+
+// mayClaimLatest reports whether entry i may be reported as the latest although it is not the first. A
+// server that misplaces the null version reports it, and the newest other entry, as latest.
+func mayClaimLatest(entries []store.Version, i int, misplacesNull bool) bool {
+	newestOther := i == 1 && isNull(entries[0])
+	return misplacesNull && (isNull(entries[i]) || newestOther)
 }
 
 // placeNull moves the null version to the position that its time shows, if the server lists it last
@@ -75,7 +81,9 @@ func placeNull(entries []store.Version) (placed []store.Version, faulty bool, er
 		return entries, false, nil
 	}
 	faulty = slices.ContainsFunc(others, func(v store.Version) bool {
-		return null.Latest && v.Latest || !v.Marker && !null.Marker && isLater(&null, &v)
+		bothLatest := null.Latest && v.Latest
+		nullIsNewer := !v.Marker && !null.Marker && isLater(&null, &v) // The times of markers are unreliable.
+		return bothLatest || nullIsNewer
 	})
 	if !faulty {
 		return entries, false, nil

@@ -112,7 +112,8 @@ func (s *Scanner) take(ctx context.Context, exists bool) (h *History, err error)
 	if h == nil || errors.Is(err, ErrUntrusted) {
 		h, err = s.client.read(ctx, k.key)
 	}
-	if err == nil && exists && h.Len == 0 && h.Err == nil {
+	unlisted := err == nil && h.Len == 0 && h.Err == nil
+	if exists && unlisted {
 		h, err = s.client.readExisting(ctx, k.key)
 	}
 	if err == nil {
@@ -177,7 +178,9 @@ func (s *Scanner) fetch(ctx context.Context) error {
 		case key < s.opts.From, s.isBeyond(key), slices.Contains(next.expected, key):
 		case key >= s.floor:
 			queue = append(queue, *keys[key])
-		case !s.recent[key] && !s.recovered[key] && key != s.query.KeyMarker && key != s.opts.From:
+		case s.recent[key], s.recovered[key]: // The key has been handled.
+		case key == s.query.KeyMarker, key == s.opts.From: // Some servers repeat the start of a listing.
+		default:
 			return untrusted("", store.Permanent, "the key %q is listed after greater keys", key)
 		}
 	}

@@ -150,7 +150,8 @@ func (c choice) confirm(key string, o *store.Object, err error) error {
 	if class == store.NotFound {
 		return unknownVersion(key, "version %q was deleted after it was listed", c.id)
 	}
-	replaced := class == store.Precondition || err == nil && (o.ETag != c.etag || o.ModTime.Sub(c.written).Abs() >= time.Second)
+	readOther := err == nil && (o.ETag != c.etag || o.ModTime.Sub(c.written).Abs() >= time.Second)
+	replaced := class == store.Precondition || readOther
 	if replaced && c.id == store.NullVersion {
 		return unknownVersion(key, "the null version was replaced after it was listed")
 	}

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"path"
 	"testing"
@@ -90,27 +89,41 @@ type hiding struct {
 
 func (s hiding) Hides() store.Hiding { return s.hides }
 
-func TestKeyThatWouldHideAnotherFails(t *testing.T) {
-	for _, c := range []struct {
-		hides           store.Hiding
-		present, hiding string
-	}{{store.HidesParent, "a", "a/b/c"}, {store.HidesChildren, "a/b/c", "a"}} {
-		for _, equal := range []int{0, 20} { // the scan cuts a range, or a list
-			src, dst := newMemStore(), newMemStore()
-			for _, key := range []string{"a", "a.txt", "a/b/c", "b", "b.txt", "c/d"} {
-				src.set(key, content(50, 1))
-			}
-			dst.set(c.present, content(50, 1))
-			for i := range equal {
-				src.set(fmt.Sprint("z", i), content(50, 1))
-				dst.set(fmt.Sprint("z", i), content(50, 1))
-			}
-			b := newBench(t, src, hiding{dst, c.hides})
-			b.pass()
-			b.retry()
-			if b.totals.Failed != 1 || b.totals.Copied != 4 || dst.count("put") != 4 {
-				t.Errorf("with %q present and %d equal keys: totals = %+v, want 4 copies and a failure of %q", c.present, equal, b.totals, c.hiding)
-			}
-		}
-	}
+func TestCheckAlias(t *testing.T) {
+	exists := theDst.with(func(o *sceneSide) { o.missing = false })
+	appears := given(afterListing, exists)
+	shared := given(keyIs("x//y"), theDst.isMissing)
+	sceneRows{
+		{"free key", nil, nil},
+		{"ordinary key", given(keyIs("x/y"), theDst.gets(0, "stat")), nil},
+		{"file system", given(theDst.isFile, theDst.gets(0, "stat")), nil},
+		{"the server ignores the spelling", theDst.alsoHas("x/////////y"), store.Permanent},
+		{"it ignores dots", given(keyIs("x/./y"), theDst.alsoHas("x/././././././././y")), store.Permanent},
+		{"it ignores double dots", given(keyIs("x/../y"), theDst.alsoHas("x/./././././././../y")), store.Permanent},
+		{"a directory is not probed", given(keyIs("x//"), theDst.gets(1, "stat")), nil},
+		{"listed key, probe rejected", given(exists, theDst.fails("stat")), nil},
+		{"listed key, probe denied", given(exists, theDst.denies("stat")), nil},
+		{"new key, denied", theDst.denies("stat"), store.Auth},
+		{"appeared under its own name", given(appears, theDst.differs), nil},
+		{"appeared with equal content", given(appears, jobHasOneKey), nil},
+		{"appeared, single key", given(appears, theDst.differs, jobHasOneKey), store.Permanent},
+		{"appeared, write-only", given(appears, theDst.differs, jobHasOneKey, jobOnlyWrites), store.Permanent},
+		{"appeared, no listing by key",
+			given(appears, theDst.differs, theDst.with(func(o *sceneSide) { o.mem.ab.ListsByKeys = false })), store.Permanent},
+		{"appeared, listing fails", given(appears, theDst.differs, theDst.fails("list")), errInScene},
+		{"a marker resolves to an object", given(bothFolders, appears, theDst.differs), store.Permanent},
+		{"marker, denied", given(bothFolders, theDst.denies("stat")), nil},
+		{"marker, stat fails", given(bothFolders, theDst.fails("stat")), errInScene},
+		{"marker from a disk", given(bothFolders, theSrc.isFile, theDst.gets(0, "stat")), nil},
+		{"marker, write-only", given(bothFolders, jobOnlyWrites, theDst.gets(0, "stat")), nil},
+		{"appeared, unordered listing",
+			given(appears, theDst.differs, theDst.with(func(o *sceneSide) { o.mem.ab.Order = store.OrderNone })), store.Permanent},
+	}.check(t, shared, func(s *scene) any { return s.copier().verifier.checkAlias(s.ctx) })
+}
+
+func TestCheckListed(t *testing.T) {
+	sceneRows{
+		{"listed", nil, nil},
+		{"not listed", theDst.isMissing, store.Permanent},
+	}.check(t, nil, func(s *scene) any { return s.copier().verifier.checkListed(s.ctx) })
 }

@@ -1,0 +1,170 @@
+package transfer
+
+import (
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func TestNeedsGuard(t *testing.T) {
+	creates := given(dstIgnoresConditions, theDst.with(func(o *sceneSide) { o.mem.ab.ConditionalCreate = true }))
+	sceneRows{
+		{"conditional write", nil, false},
+		{"protected", cutoverAt(-1), true},
+		{"disk", theDst.isFile, false},
+		{"no conditions", given(dstIgnoresConditions, compareBy("missing")), true},
+		{"only creations are conditional", creates, true},
+		{"and the job only creates", given(creates, compareBy("missing")), false},
+		{"multipart", theSrc.size(1 << 30), true},
+		{"server-side", jobCopiesServerSide, true},
+		{"the server may ignore conditions", dstIsLimited, true},
+	}.check(t, nil, func(s *scene) any { return s.needsGuard(s.src) })
+}
+
+func TestNeedsLookup(t *testing.T) {
+	shared := theDst.isMissing
+	sceneRows{
+		{"new key", jobUpdates, false},
+		{"existing key", theDst.with(func(o *sceneSide) { o.missing = false }), true},
+		{"protected", cutoverAt(-1), true},
+		{"disk", given(theDst.isFile, jobUpdates), true},
+		{"server-side", jobCopiesServerSide, true},
+		{"small move", given(jobCopiesServerSide, jobMoves), false},
+		{"large move", given(theSrc.size(1<<30), jobMoves), true},
+	}.check(t, shared, func(s *scene) any { return s.needsLookup(s.src, s.objects.compareListed(s.src, s.dst, "")) })
+}
+
+func TestCheckUnchanged(t *testing.T) {
+	shared := theDst.isFile
+	sceneRows{
+		{"approved file", nil, nil},
+		{"own corrupt write", inRetry, nil},
+		{"deleted", given(afterListing, theDst.isMissing), nil},
+		{"other size", given(afterListing, theDst.isLonger), store.Precondition},
+		{"other time", given(afterListing, theDst.at(0)), store.Precondition},
+		{"other ctime", given(theDst.ctime(-1), afterListing, theDst.ctime(0)), store.Precondition},
+		{"other ETag", given(afterListing, theDst.etag("e")), store.Precondition},
+		{"same ETag", given(theDst.etag("e"), afterListing, theDst.at(0)), nil},
+		{"the rename checks a new name", given(theDst.isMissing, theDst.gets(0, "stat")), nil},
+		{"a bucket has conditions",
+			given(theDst.with(func(o *sceneSide) { o.mem.ab.ExactModTime = false }), theDst.gets(0, "stat")), nil},
+		{"stat fails", theDst.fails("stat"), errInScene},
+		{"fenced", given(theDst.isMissing, func(s *scene) { s.bench.fence = ErrFenced }), ErrFenced},
+	}.check(t, shared, func(s *scene) any {
+		r := &replacer{taskRun: s.taskRun, copier: s.copier(), seen: s.dst}
+		if s.task.Retry {
+			r.seen, r.copier.verifier.damaged = nil, s.dst
+		}
+		return r.checkUnchanged(s.ctx)
+	})
+}
+
+func TestReplacerWithoutReadPermission(t *testing.T) {
+	shared := theDst.denies("stat")
+	sceneRows{
+		{"the listing is enough", nil, nil},
+		{"move", jobMoves, store.Auth},
+		{"drop box", jobHandsOff, nil},
+		{"drop box with backups", given(jobHandsOff, jobBacksUp), store.Auth},
+		{"drop box with update", given(jobHandsOff, jobUpdates), store.Auth},
+	}.check(t, shared, func(s *scene) any {
+		_, err := (&replacer{taskRun: s.taskRun, copier: s.copier()}).current(s.ctx)
+		return err
+	})
+}
+
+func TestReplaceObject(t *testing.T) {
+	appears := given(theDst.isMissing, afterListing, theDst.with(func(o *sceneSide) { o.missing = false }))
+	shared := theDst.differs
+	sceneRows{
+		{"older", given(jobUpdates, theDst.at(-11), theDst.gets(0, "list")), record.Copied},
+		{"newer", given(jobUpdates, theDst.gets(0, "put"), theDst.gets(1, "stat")), record.Filtered},
+		{"equal, but lacks a requested value", given(jobUpdates, theSrc.differs, jobRequestsHeader), record.Copied},
+		{"backup", jobBacksUp, "saved"},
+		{"no backup of a folder", given(jobBacksUp, bothFolders), record.Copied},
+		{"no backup of a superseded copy", given(jobBacksUp, jobMoves, theSrc.differs), record.Copied},
+		{"the backup keeps changing",
+			given(jobBacksUp, theDst.returns("open", errorOfClass(store.Precondition))), record.Failed},
+		{"protected", given(cutoverAt(-1), keyWasFilled, jobCopiesServerSide), record.Copied},
+		{"protected and deleted", given(cutoverAt(-1), keyWasFilled, theDst.isMissing), record.Filtered},
+		{"protected and unknown", given(cutoverAt(-1), keyWasFilled, theDst.fails("stat")), record.Failed},
+		{"appeared without conditions", given(jobUpdates, dstIgnoresConditions, appears), record.Filtered},
+		{"appeared as an alias", given(cutoverAt(-1), appears, theDst.fails("list")), record.Failed},
+	}.check(t, shared, func(s *scene) any {
+		c, it := s.copier(), s.item()
+		it.verdict = s.objects.compareListed(s.src, s.dst, "")
+		res := s.replaceObject(s.ctx, c, it)
+		if res.Saved != "" {
+			return "saved"
+		}
+		return res.Outcome
+	})
+}
+
+func TestUpdateKeeps(t *testing.T) {
+	abandoned := abandonedSince(-10)
+	uploadTime := func(s *scene) { s.job.Keep.UploadTime = true }
+	shared := given(jobUpdates, theDst.differs, theDst.isStatted)
+	sceneRows{
+		{"newer", nothingIsRead, errNewer},
+		{"same second", given(theDst.at(-10), theSrc.later(time.Millisecond)), errNewer},
+		{"older", theDst.at(-11), nil},
+		{"older by the source's clock", skewOf(2 * time.Hour), nil},
+		{"noise of the clocks", given(theDst.at(-10), skewOf(time.Second)), errNewer},
+		{"older recorded time", theDst.mtime(-11), nil},
+		{"newer recorded time", given(theDst.at(-11), theDst.mtime(-9)), errNewer},
+		{"the source records a later time", given(theSrc.mtime(-1), theDst.mtime(-9), uploadTime), nil},
+		{"download with that time", given(theSrc.mtime(-1), theDst.isFile), nil},
+		{"download with the upload time", given(theSrc.mtime(-1), theDst.isFile, uploadTime), errNewer},
+		{"equal at the source's precision", given(theDst.isFile, theDst.at(-10), theDst.later(1)), nil},
+		{"file with a time that was set", given(theDst.isFile, theDst.ctime(-1), skewOf(2*time.Hour)), errNewer},
+		{"file with a time from its clock", given(theDst.isFile, theDst.ctime(-9), skewOf(2*time.Hour)), nil},
+		{"directory at the source", theSrc.isDir, nil},
+		{"directory at the destination", theDst.isDir, nil},
+		{"equal checksum", theSrc.differs, errNewerEqual},
+		{"equal content", given(theSrc.differs, noCommonSum), errNewerEqual},
+		{"equal, but lacks a requested value", given(theSrc.differs, jobRequestsHeader), nil},
+		{"equal checksum, rejected by a check", given(theDst.holds("data"), theDst.isCorrupt, rejectedByCheck), errNewer},
+		{"source without a time", given(theSrc.hasNoTime, theDst.isFile, theDst.hasNoTime), store.Permanent},
+		{"source deleted", given(afterListing, theSrc.isMissing), errVanished},
+		{"failed earlier", failedEarlier, store.Mismatch},
+		{"failed earlier, written since", given(failedEarlier, inSecondPass, theDst.at(-1)), errNewer},
+		{"corrupt in this pass", given(failedWith(store.Mismatch), theDst.at(1)), store.Mismatch},
+		{"older than that failure", failedWith(store.Mismatch), errNewer},
+		{"other failure", given(failedWith(store.Transient), theDst.at(1)), errNewer},
+		{"abandoned task", abandoned, store.Mismatch},
+		{"older than that task", abandonedSince(-5), errNewer},
+		{"newer than its pass", given(abandoned, theDst.at(1)), errNewer},
+		{"a copy would record the source's time", given(abandoned, theDst.mtime(-9)), errNewer},
+		{"so would an upload", given(abandoned, theSrc.isFile), errNewer},
+		{"and a download", given(abandoned, theDst.isFile, theDst.ctime(-9)), errNewer},
+		{"longer than the source", given(abandoned, theDst.isLonger), errNewer},
+		{"empty", given(abandoned, theDst.holds(""), nothingIsRead), store.Mismatch},
+		{"truncated", given(abandoned, theDst.holds("da")), store.Mismatch},
+		{"shorter and different", given(abandoned, theDst.holds("xx")), errNewer},
+		{"edited", given(jobWasEdited, theDst.at(1)), errNewer},
+		{"edited, takeover", given(jobWasEdited, theDst.at(1), inTakeover), store.Mismatch},
+		{"edited, retry", given(jobWasEdited, theDst.at(1), failedWith(store.Transient)), store.Mismatch},
+		{"edited, older than the pass", given(jobWasEdited, inTakeover), errNewer},
+	}.check(t, shared, func(s *scene) any { return s.checkKept(s.ctx, s.src, s.dst, s.failedClass) })
+}
+
+func TestMissingKeeps(t *testing.T) {
+	shared := given(compareBy("missing"), theDst.differs, theDst.isStatted)
+	sceneRows{
+		{"different", nil, errExists},
+		{"equal", theSrc.differs, errNewerEqual},
+		{"file", given(theDst.isFile, theDst.ctime(-9)), errExists},
+		{"real directory", given(theDst.isFile, theDst.isDir), nil},
+		{"folders", given(theSrc.isDir, theDst.isDir), errNewerEqual},
+		{"folder at the source", theSrc.isDir, errExists},
+		{"folder at the destination", theDst.isDir, errExists},
+		{"corrupt in this pass", failedWith(store.Mismatch), store.Mismatch},
+		{"failed earlier", failedEarlier, store.Mismatch},
+		{"unverified", given(inTakeover, theDst.at(1)), store.Mismatch},
+		{"unverified, with the source's time", given(inTakeover, theDst.at(1), theDst.mtime(-10)), store.Mismatch},
+		{"unverified, with another time", given(inTakeover, theDst.at(1), theDst.mtime(-9)), errExists},
+	}.check(t, shared, func(s *scene) any { return s.checkKept(s.ctx, s.src, s.dst, s.failedClass) })
+}

@@ -1,0 +1,26 @@
+package history
+
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func TestRemoveStale(t *testing.T) {
+	cannotRemove := func(s *scene) { s.Stores.Destination = struct{ store.VersionDestination }{s.Stores.Destination} }
+	sceneRows{
+		{"restored at the source", both("a", "a-"), 1},
+		{"copied marker", both("a-", "a-"), 0},
+		{"expired marker", both("b", "a-b"), 0},
+		{"beside a surplus version", both("a", "ax-"), 0},
+		{"null marker", given(both("a", "a-"), theDst.isNull), 1},
+		{"no versioning", given(both("a", "a-"), suspended), 1},
+		{"null marker without versioning", given(both("a", "a-"), theDst.isNull, suspended), 0},
+		{"the store cannot remove it", given(both("a", "a-"), cannotRemove), different},
+		{"after a surplus version", both("ab", "ax-b"), 0},
+	}.check(t, nil, func(s *scene) any {
+		s.aligned()
+		_, removed, err := s.RemoveStale(s.ctx)
+		return valueOr(removed, err)
+	})
+}
