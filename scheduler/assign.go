@@ -80,7 +80,7 @@ func (as *assigner) planInput() *planInput {
 		for _, job := range running {
 			as.throttle(job.ID, state.TaskCounts(job.ID), len(running))
 			f := families.getOrCreate(familyID(job))
-			f.id = familyID(job)
+			f.id, f.number = familyID(job), len(b.jobs)
 			b.jobs = append(b.jobs, jobView{id: job.ID, family: f, priority: job.Priority, throttled: as.throttled[job.ID]})
 		}
 		b.nodes = make([]nodeView, len(as.sessions))
@@ -108,6 +108,7 @@ func runningJobs(state *fsm.State) []*fsm.Job {
 func (as *assigner) fillNode(b *planInput, state *fsm.State, n *nodeView, s *session) {
 	now := as.cfg.Clock.Monotonic()
 	*n = nodeView{id: s.node, ready: as.preflight.readyJobs(state, s), polling: s.waiting}
+	n.holdings = make([]holding, 0, min(len(s.running), len(b.jobs)))
 	n.silent = !s.waiting && now-s.polledAt > protocol.MaxWait+time.Second
 	slots := slotsOf(state, s)
 	if copies := as.copySlots(state, s, slots); copies > 0 && !s.leaving {

@@ -27,6 +27,7 @@ type jobView struct {
 // a watching job are a family of their own, so that changes do not wait for a pass.
 type family struct {
 	id      string
+	number  int       // the index of one of its jobs in the plan
 	working taskCount // the family's tasks on all nodes, except those that are blocked
 }
 

@@ -24,6 +24,7 @@ func boardOf(slots map[string]int, jobs []jobView, held []heldTasks) *planInput 
 	b, families, ready := &planInput{jobs: jobs}, memos[byte, family]{}, map[string]bool{}
 	for i := range jobs {
 		jobs[i].family, ready[jobs[i].id] = families.getOrCreate(jobs[i].id[0]), true
+		jobs[i].family.number = i
 	}
 	for _, id := range []string{"m", "n"} {
 		b.nodes = append(b.nodes, nodeView{id: id, slots: slots[id], copySlots: slots[id], polling: true, ready: ready})

@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"math/big"
+
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
@@ -17,6 +19,13 @@ type nodeView struct {
 	ready     map[string]bool // jobs that the node can get tasks of
 	evicted   map[string]bool // families that have just made room for more urgent jobs
 	holdings  []holding       // one for each job that has tasks on the node
+
+	// These summarize holdings. A plan examines every pair of node and job, and in a large cluster
+	// most pairs have no task.
+	families    big.Int   // the set of the families' numbers
+	held        int       // all tasks
+	working     taskCount // the tasks in stateWorking
+	minPriority int       // of the jobs
 }
 
 // taskCount counts tasks by kind.
@@ -62,8 +71,14 @@ func (s *session) workState(job string) workState {
 	return stateWorking
 }
 
+// hasFamily reports whether a family has tasks on the node.
+func (n *nodeView) hasFamily(f *family) bool { return n.families.Bit(f.number) != 0 }
+
 // holding returns a job's tasks on the node.
 func (n *nodeView) holding(j *jobView) holding {
+	if !n.hasFamily(j.family) {
+		return holding{}
+	}
 	for _, h := range n.holdings {
 		if h.job == j {
 			return h
@@ -88,6 +103,14 @@ func (n *nodeView) add(j *jobView, scan bool, state workState) {
 	h := &n.holdings[i]
 	h.taskCount = h.plus(one)
 	j.leased++
+	if n.held == 0 || j.priority < n.minPriority {
+		n.minPriority = j.priority
+	}
+	n.held++
+	n.families.SetBit(&n.families, j.family.number, 1)
+	if h.state == stateWorking {
+		n.working = n.working.plus(one)
+	}
 	if h.state != stateBlocked {
 		j.family.working = j.family.working.plus(one)
 	}
@@ -110,18 +133,7 @@ func (n *nodeView) room(j *jobView, scan bool) int {
 	if n.slots == 0 {
 		return 0
 	}
-	var own, rivals taskCount
-	held := 0
-	for i := range n.holdings {
-		h := &n.holdings[i]
-		held += h.total()
-		switch {
-		case h.job == j, h.job.family == j.family && h.state != stateBlocked:
-			own = own.plus(h.taskCount)
-		case h.state == stateWorking && h.job.priority >= j.priority:
-			rivals = rivals.plus(h.taskCount)
-		}
-	}
+	own, rivals := n.competitors(j)
 	free := n.left(own.plus(rivals), scan)
 	// With many jobs, each runs on some node rather than on every node.
 	first := own.of(scan) == 0 && (j.family.working.of(scan) == 0 || !scan && rivals.total() < 2*n.slots)
@@ -131,7 +143,24 @@ func (n *nodeView) room(j *jobView, scan bool) int {
 	if free == 0 || !n.ready[j.id] { // The lookup comes last, because it is slow and most nodes are full.
 		return 0
 	}
-	return max(0, min(free, protocol.MaxSlots-held))
+	return max(0, min(free, protocol.MaxSlots-n.held))
+}
+
+// competitors counts the tasks that take slots from a job: those of its own family, and those of others.
+func (n *nodeView) competitors(j *jobView) (own, rivals taskCount) {
+	if j.priority <= n.minPriority && !n.hasFamily(j.family) {
+		return own, n.working
+	}
+	for i := range n.holdings {
+		h := &n.holdings[i]
+		switch {
+		case h.job == j, h.job.family == j.family && h.state != stateBlocked:
+			own = own.plus(h.taskCount)
+		case h.state == stateWorking && h.job.priority >= j.priority:
+			rivals = rivals.plus(h.taskCount)
+		}
+	}
+	return own, rivals
 }
 
 // left returns the slots that the given tasks leave for scans, or else for copy tasks.

@@ -265,12 +265,17 @@ func (bl *balancer) paces(state *fsm.State, node string) map[string]limit.Pace {
 // current figures. The caller must hold mu.
 func (bl *balancer) needsReports(state *fsm.State, s *session) bool {
 	for t := range state.LeasedBy(s.node) {
-		memo, h := bl.jobs[t.Job], s.running[t.ID]
+		memo := bl.jobs[t.Job]
 		if memo == nil || memo.load == nil || !memo.load.shared || t.Kind == fsm.ScanTask {
 			continue
 		}
-		l, starting := memo.load, bl.cfg.Clock.Monotonic()-bl.meter.usageOf(t).grantedAt < reportDelay
-		if l.pending <= 4*len(bl.sessions) && (starting && s.level >= 3 || h.Backlog != nil && l.horizon() < nearEnd.Seconds()) {
+		l, h := memo.load, s.running[t.ID]
+		if l.pending > 4*len(bl.sessions) {
+			continue
+		}
+		starting := s.level >= 3 && bl.meter.isNew(t)
+		ending := h != nil && h.Backlog != nil && l.horizon() < nearEnd.Seconds()
+		if starting || ending {
 			return true
 		}
 	}

@@ -75,7 +75,7 @@ func workOf(state *fsm.State, t *fsm.Task) float64 {
 // measure returns the load of a job, and keeps it for the responses to polls. The caller must hold mu.
 func (bl *balancer) measure(b *planInput, state *fsm.State, j *jobView, job *fsm.Job) *jobLoad {
 	memo := bl.jobs.getOrCreate(job.ID)
-	l := &jobLoad{nodes: map[string]*nodeLoad{}, fastest: -1}
+	l := &jobLoad{nodes: make(map[string]*nodeLoad, min(j.leased, len(b.nodes))), fastest: -1}
 	for node, speed := range memo.speeds {
 		l.nodes[node] = &nodeLoad{id: node, Speed: speed}
 	}
@@ -121,13 +121,10 @@ func (bl *balancer) isLimited(l *jobLoad, state *fsm.State, job *fsm.Job) bool {
 // addTask adds a leased task to the backlog of its node, and returns its work.
 func (bl *balancer) addTask(l *jobLoad, state *fsm.State, t *fsm.Task) (work float64) {
 	n, lease := l.node(t.Node), protocol.TaskEpochOf(t)
-	age := bl.cfg.Clock.Monotonic() - bl.meter.usageOf(t).grantedAt
-	var h protocol.RunningTask
-	if s := bl.sessions[t.Node]; s != nil && s.running[t.ID].Epoch == t.Epoch {
-		h = s.running[t.ID]
-	}
+	h := bl.sessions.reportOf(t)
+	measured := h != nil && h.Backlog != nil
 	switch {
-	case h.Backlog != nil && h.Backlog.Queued >= 0:
+	case measured && h.Backlog.Queued >= 0:
 		work = float64(h.Backlog.Queued) + float64(max(h.Backlog.Pinned, 0))
 		task, moves := taskLoad{*h.Backlog, lease, t.Grants}, bl.tasks.getOrCreate(t.ID)
 		moves.firstGrant = cmp.Or(moves.firstGrant, t.Grants)
@@ -135,7 +132,7 @@ func (bl *balancer) addTask(l *jobLoad, state *fsm.State, t *fsm.Task) (work flo
 			task.Queued, task.Pinned = 0, int64(work)
 		}
 		n.pinned, n.tasks = n.pinned+float64(task.Pinned), append(n.tasks, task)
-	case h.Backlog != nil || age < reportDelay:
+	case measured || bl.meter.isNew(t):
 		work = workOf(state, t)
 	}
 	n.backlog += work
@@ -144,10 +141,12 @@ func (bl *balancer) addTask(l *jobLoad, state *fsm.State, t *fsm.Task) (work flo
 
 // node returns a node's part of the job, and adds it if necessary.
 func (l *jobLoad) node(id string) *nodeLoad {
-	if l.nodes[id] == nil {
-		l.nodes[id] = &nodeLoad{id: id, rate: l.usual, available: l.usual > 0}
+	n := l.nodes[id]
+	if n == nil {
+		n = &nodeLoad{id: id, rate: l.usual, available: l.usual > 0}
+		l.nodes[id] = n
 	}
-	return l.nodes[id]
+	return n
 }
 
 // addSpeeds determines which nodes are available to the job, and how fast they are.

@@ -32,8 +32,9 @@ type segmentList struct {
 }
 
 // run compacts long segment lists one at a time until ctx is canceled. It has its own goroutine, so
-// that its spool I/O does not delay the dispatcher.
-func (cp *compactor) run(ctx context.Context) {
+// that its spool I/O does not delay the dispatcher. delay returns the minimum time between two checks
+// of all jobs.
+func (cp *compactor) run(ctx context.Context, delay func() time.Duration) {
 	for {
 		changed := cp.cfg.Machine.Changed()
 		var retry <-chan time.Time
@@ -45,6 +46,9 @@ func (cp *compactor) run(ctx context.Context) {
 				cp.cfg.Logger.Warn("cannot compact the job's segment list, will retry", "job", w.job.ID, "error", err)
 				retry, changed = time.After(compactRetry), nil
 			}
+		}
+		if !sleep(ctx, delay()) {
+			return
 		}
 		select {
 		case <-changed:

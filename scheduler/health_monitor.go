@@ -261,11 +261,11 @@ func (hm *healthMonitor) markTasks(state *fsm.State, job *fsm.Job, memo *healthM
 	deleteKeys(memo.marks, func(id uint64) bool { return state.Task(id) == nil })
 	for _, owner := range workersOf(state, job, now) {
 		for t := range state.LeasedOf(owner.ID) {
-			s := hm.sessions[t.Node]
-			if s == nil || s.running[t.ID].Epoch != t.Epoch {
+			h := hm.sessions.reportOf(t)
+			if h == nil {
 				continue
 			}
-			moved, m := s.running[t.ID].Moved, memo.marks[t.ID]
+			s, moved, m := hm.sessions[t.Node], h.Moved, memo.marks[t.ID]
 			if m == nil {
 				m = &taskMark{from: t.From, line: t.Line}
 				memo.marks[t.ID] = m

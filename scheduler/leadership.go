@@ -112,7 +112,7 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.batch.run(ctx) })
 	wg.Go(func() { r.dispatch(ctx) })
 	wg.Go(func() { r.watchState(ctx) })
-	wg.Go(func() { r.compactor.run(ctx) })
+	wg.Go(func() { r.compactor.run(ctx, r.wakeDelay) })
 	wg.Go(func() { r.watches.Run(ctx) })
 	wg.Go(func() { r.runOutbox(ctx) })
 	wg.Go(func() { r.watchLevel(ctx) })

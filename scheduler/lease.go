@@ -129,8 +129,11 @@ func (lk *leaseKeeper) expire() (orphans []fsm.TaskEpoch) {
 		}
 	}
 	lk.cfg.Machine.Read(func(state *fsm.State) {
-		for t := range state.Leased() {
-			if lk.sessions[t.Node] == nil {
+		for node := range state.LeaseCounts() {
+			if lk.sessions[node] != nil {
+				continue
+			}
+			for t := range state.LeasedBy(node) {
 				orphans = append(orphans, protocol.TaskEpochOf(t))
 			}
 		}

@@ -29,6 +29,11 @@ func (m *workMeter) usageOf(t *fsm.Task) *taskUsage {
 	return m.usage[te]
 }
 
+// isNew reports whether a task was granted less than reportDelay ago.
+func (m *workMeter) isNew(t *fsm.Task) bool {
+	return m.cfg.Clock.Monotonic()-m.usageOf(t).grantedAt < reportDelay
+}
+
 // advance adds the work in a committed advance to the usage of its lease.
 func (m *workMeter) advance(c *fsm.AdvanceTask) {
 	if u := m.usage[fsm.TaskEpoch{Task: c.Task, Epoch: c.Epoch}]; u != nil {

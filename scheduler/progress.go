@@ -94,15 +94,16 @@ func (pg *progressTracker) recordFlows(s *session, req *protocol.SyncRequest) {
 				add(job.Parent, f)
 			}
 		}
-		for _, h := range req.Running {
-			t, before := state.Task(h.Task), s.running[h.Task]
+		for i := range req.Running {
+			h := &req.Running[i]
+			t, before := state.Task(h.Task), s.reportOf(fsm.TaskEpoch{Task: h.Task, Epoch: h.Epoch})
 			switch {
 			case t == nil:
 			case s.unheard:
 				// Work done under a previous leader must not count toward the rate, so restart the
 				// samples.
 				pg.memos.getOrCreate(t.Job).current = nil
-			case req.Level > 0 || t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask || before.Epoch != h.Epoch:
+			case req.Level > 0 || t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask || before == nil:
 				// the poll updates the counts even if no bytes were transferred
 				add(t.Job, protocol.Flow{})
 				if job := state.Job(t.Job); job != nil && job.Parent != "" {
@@ -176,7 +177,10 @@ func (pg *progressTracker) addProgress(state *fsm.State, st *Status) {
 				u.Redo = t.EndLine - t.Line
 				u.RedoBytes = scaleBytes(job.Counts.BytesFound-job.Counts.BytesCopied-job.Counts.BytesSkipped, u.Redo, job.Counts.Failed+job.Counts.Filtered+job.Counts.Vanished)
 			}
-			st.Counts, underway = st.Counts.Add(counts), underway.Add(u)
+			if t.Leased() { // The counts are large, and those of a pending task are zero.
+				st.Counts = st.Counts.Add(counts)
+			}
+			underway = underway.Add(u)
 			listed = listed || t.Kind == fsm.ListTask && !t.Delete && !t.Move && u.RedoBytes == 0
 		}
 	}

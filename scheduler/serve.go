@@ -139,30 +139,28 @@ func (sv *syncServer) applyPoll(s *session, req *protocol.SyncRequest) (lost []f
 	sv.balancer.observe(s.node, req.Speeds)
 	s.troubles = req.Troubles
 	s.outages, s.bottlenecks, s.stalled, s.failing = req.Outages, req.Bottlenecks, req.Stalled, req.Failing
-	for _, h := range req.Running {
+	for te, m := range s.activity {
 		// A task that was released and granted again may briefly appear twice. Keep the newer
 		// lease.
-		if h.Epoch > s.running[h.Task].Epoch {
-			s.running[h.Task] = h
+		if other := s.running[te.Task]; other == nil || te.Epoch > other.Epoch {
+			s.running[te.Task] = &m.last
 		}
 	}
 	s.forgetAdvances()
 	s.wake() // End any older poll that is still waiting, because the worker has abandoned it.
 	sv.limits.WakeHolders()
 	sv.cfg.Machine.Read(func(state *fsm.State) {
-		held := map[fsm.TaskEpoch]bool{}
-		for t := range state.LeasedBy(s.node) {
-			te := protocol.TaskEpochOf(t)
-			held[te] = true
-			sentIn, ok := s.delivered[te]
-			if ok && sentIn < req.Seq && s.running[t.ID].Epoch != t.Epoch {
+		for te, sentIn := range s.delivered {
+			switch {
+			case !s.holds(state.Task(te.Task), te.Epoch):
+				delete(s.delivered, te)
+			case sentIn < req.Seq && s.reportOf(te) == nil:
 				lost = append(lost, te)
 			}
 		}
-		deleteKeys(s.delivered, func(te fsm.TaskEpoch) bool { return !held[te] })
 	})
 	deleteKeys(s.yieldSent, func(te fsm.TaskEpoch) bool { return sv.yielding[te] != s.node })
-	deleteKeys(s.dropSent, func(te fsm.TaskEpoch) bool { return s.running[te.Task].Epoch != te.Epoch })
+	deleteKeys(s.dropSent, func(te fsm.TaskEpoch) bool { return s.reportOf(te) == nil })
 	return lost
 }
 
@@ -264,7 +262,7 @@ func (sv *syncServer) afterCommit(s *session, cmd fsm.Command) (scanAdvanced boo
 func (sv *syncServer) forgetTask(s *session, te fsm.TaskEpoch) {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
-	if s.running[te.Task].Epoch == te.Epoch {
+	if s.reportOf(te) != nil {
 		delete(s.running, te.Task)
 	}
 	delete(s.delivered, te)

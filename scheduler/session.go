@@ -36,8 +36,9 @@ type session struct {
 	level   int    // highest feature level that the node supports
 	slots   int
 	want    int
-	// running holds the tasks in the latest poll, except those that have ended since.
-	running     map[uint64]protocol.RunningTask
+	// running holds the tasks in the latest poll, except those that have ended since. The reports are
+	// large, so they are shared with activity, and the next poll overwrites them.
+	running     map[uint64]*protocol.RunningTask
 	opened      openedJobs
 	shares      []protocol.ShareUse         // shares of rate limits in the latest poll
 	outages     []breaker.Outage            // unreachable endpoints in the latest poll
@@ -80,7 +81,7 @@ type timedPreflight struct {
 
 func newSession(node, instance string, deadline time.Duration) *session {
 	return &session{
-		node: node, wakeup: make(chan struct{}), instance: instance, deadline: deadline, running: map[uint64]protocol.RunningTask{},
+		node: node, wakeup: make(chan struct{}), instance: instance, deadline: deadline, running: map[uint64]*protocol.RunningTask{},
 		delivered: map[fsm.TaskEpoch]uint64{}, dropSent: map[fsm.TaskEpoch]bool{}, yieldSent: map[fsm.TaskEpoch]bool{},
 		activity: map[fsm.TaskEpoch]*taskActivity{}, advances: map[fsm.TaskEpoch]advances{},
 		preflightAsked: map[protocol.JobKey]time.Duration{}, preflights: map[protocol.JobKey]timedPreflight{}, renewSent: map[protocol.JobKey]uint64{},
@@ -221,13 +222,14 @@ func (s *session) firstSeen(te fsm.TaskEpoch, now time.Duration) time.Duration {
 
 // trackActivity detects which tasks have made progress by comparing a poll with the previous one.
 func (s *session) trackActivity(running []protocol.RunningTask, now time.Duration) {
-	reported := map[fsm.TaskEpoch]bool{}
-	for _, h := range running {
+	reported := make(map[fsm.TaskEpoch]bool, len(running))
+	for i := range running {
+		h := &running[i]
 		te := fsm.TaskEpoch{Task: h.Task, Epoch: h.Epoch}
 		reported[te] = true
 		m := s.activity[te]
 		if m == nil {
-			m = &taskActivity{firstSeen: now, movedAt: now, last: h}
+			m = &taskActivity{firstSeen: now, movedAt: now, last: *h}
 			s.activity[te] = m
 		}
 		if h.Moved != m.last.Moved || h.Progress != m.last.Progress || h.Line != m.last.Line || string(h.From) != string(m.last.From) {
@@ -236,7 +238,7 @@ func (s *session) trackActivity(running []protocol.RunningTask, now time.Duratio
 		if h.Lost && m.lostAt == 0 {
 			m.lostAt = now
 		}
-		m.last = h
+		m.last = *h
 	}
 	deleteKeys(s.activity, func(te fsm.TaskEpoch) bool { return !reported[te] })
 }
@@ -284,11 +286,32 @@ func (tab sessionTable) lateWriter(state *fsm.State, now time.Duration) (node st
 	return "", false
 }
 
+// reportOf returns the node's latest report about a lease, or nil if it is not running that lease.
+func (s *session) reportOf(te fsm.TaskEpoch) *protocol.RunningTask {
+	if h := s.running[te.Task]; h != nil && h.Epoch == te.Epoch {
+		return h
+	}
+	return nil
+}
+
+// reportOf returns the latest report of a task's holder, or nil if there is none.
+func (tab sessionTable) reportOf(t *fsm.Task) *protocol.RunningTask {
+	if s := tab[t.Node]; s != nil {
+		return s.reportOf(protocol.TaskEpochOf(t))
+	}
+	return nil
+}
+
+// isCurrent reports whether a task has not advanced since its holder reported h.
+func isCurrent(h *protocol.RunningTask, t *fsm.Task) bool {
+	return t.Line == h.Line && bytes.Equal(t.From, h.From)
+}
+
 // movedBytes returns the total bytes that a job's running tasks have read and written.
 func (tab sessionTable) movedBytes(state *fsm.State, job string) (sum int64) {
 	for t := range state.LeasedOf(job) {
-		if s := tab[t.Node]; s != nil && s.running[t.ID].Epoch == t.Epoch {
-			sum += s.running[t.ID].Moved
+		if h := tab.reportOf(t); h != nil {
+			sum += h.Moved
 		}
 	}
 	return sum
@@ -296,10 +319,8 @@ func (tab sessionTable) movedBytes(state *fsm.State, job string) (sum int64) {
 
 // unsettledWork returns the work that a task's holder has reported since the task's last advance.
 func (tab sessionTable) unsettledWork(t *fsm.Task) (w Work) {
-	if s := tab[t.Node]; s != nil {
-		if h, ok := s.running[t.ID]; ok && h.Epoch == t.Epoch && bytes.Equal(t.From, h.From) && t.Line == h.Line {
-			w = workDone(&h.Progress)
-		}
+	if h := tab.reportOf(t); h != nil && isCurrent(h, t) {
+		w = workDone(&h.Progress)
 	}
 	return w
 }
@@ -328,8 +349,11 @@ func (s advances) index(from []byte, line int64) int {
 // have ended.
 func (s *session) forgetAdvances() {
 	for te, known := range s.advances {
-		h := s.running[te.Task]
-		if i := known.index(h.From, h.Line); h.Epoch == te.Epoch && i < len(known) {
+		i := len(known)
+		if h := s.reportOf(te); h != nil {
+			i = known.index(h.From, h.Line)
+		}
+		if i < len(known) {
 			s.advances[te] = known[i:]
 		} else {
 			delete(s.advances, te)
@@ -337,12 +361,9 @@ func (s *session) forgetAdvances() {
 	}
 }
 
-// settledSince returns the counts that a task has settled since its holder reported h. ok is false
-// if they are unknown.
+// settledSince returns the counts that a task has settled since its holder reported h, which is not
+// current. ok is false if they are unknown.
 func (s *session) settledSince(t *fsm.Task, h *protocol.RunningTask) (c fsm.Counts, ok bool) {
-	if bytes.Equal(t.From, h.From) && t.Line == h.Line {
-		return c, true
-	}
 	known := s.advances[protocol.TaskEpochOf(t)]
 	first, end := known.index(h.From, h.Line), known.index(t.From, t.Line)
 	for i := first; i < end; i++ {
@@ -355,12 +376,14 @@ func (s *session) settledSince(t *fsm.Task, h *protocol.RunningTask) (c fsm.Coun
 // may cover only part of the progress that a poll reported. Keys are settled in order, so many
 // completed objects can be waiting behind one large object that is still being copied.
 func (tab sessionTable) liveProgress(t *fsm.Task) (c fsm.Counts, u transfer.InFlight) {
-	s := tab[t.Node]
-	if s == nil || s.running[t.ID].Epoch != t.Epoch {
+	h := tab.reportOf(t)
+	switch {
+	case h == nil:
 		return c, u
+	case isCurrent(h, t):
+		return h.Progress, h.Underway
 	}
-	h := s.running[t.ID]
-	settled, ok := s.settledSince(t, &h)
+	settled, ok := tab[t.Node].settledSince(t, h)
 	if !ok {
 		return c, u
 	}

@@ -169,7 +169,7 @@ func (sp *splitter) applyUpdates(s *session, news []protocol.RunningTask, now ti
 		if s.activity[te] == nil {
 			s.activity[te] = &taskActivity{firstSeen: now, movedAt: now, last: h}
 		}
-		s.running[h.Task] = h
+		s.running[h.Task] = &h
 	}
 }
 
@@ -191,46 +191,48 @@ func (a *splitRequest) decline(now time.Duration, left int64) {
 // candidates returns the tasks that may be asked to split now. They are sorted by fewest
 // unsuccessful requests, then by most work left, then by longest running time.
 func (sp *splitter) candidates(b *planInput, now time.Duration) (out []splitCandidate) {
-	type queue struct {
-		job  *jobView
-		scan bool
-	}
-	rooms := map[queue]int{}
 	sp.cfg.Machine.Read(func(state *fsm.State) {
-		for _, s := range sp.sessions {
-			for _, h := range s.running {
-				t := state.Task(h.Task)
-				if !h.Splits || h.Backlog != nil || s.leaving || !s.holds(t, h.Epoch) {
-					continue
-				}
-				c := splitCandidate{
-					lease: protocol.TaskEpochOf(t), job: b.job(t.Job), node: s.node, scan: t.Kind == fsm.ScanTask,
-					since: s.firstSeen(protocol.TaskEpochOf(t), now),
-				}
-				if c.job == nil || c.scan && c.job.throttled {
-					continue
-				}
-				if _, known := rooms[queue{c.job, c.scan}]; !known {
-					rooms[queue{c.job, c.scan}] = b.freeSlots(c.job, c.scan)
-				}
-				c.room = rooms[queue{c.job, c.scan}]
-				if c.scan {
-					// a copy task's remaining listing is no measure of its remaining work
-					c.left = h.Left
-				}
-				if t.Parts != nil || len(t.Uploads) > 0 {
-					bandwidth, _ := limitshare.Lowest(state, state.Job(t.Job), sp.cfg.Clock.Now())
-					c.paced = bandwidth.Rate > 0
-				}
-				if c.room > 0 && sp.mayRequest(&c, now) {
-					out = append(out, c)
-				}
-			}
+		for i := range b.jobs {
+			out = append(out, sp.candidatesOf(b, state, &b.jobs[i], now)...)
 		}
 	})
 	slices.SortFunc(out, func(x, y splitCandidate) int {
 		return cmp.Or(cmp.Compare(x.failures, y.failures), cmp.Compare(y.left, x.left), cmp.Compare(x.since, y.since), cmp.Compare(x.lease.Task, y.lease.Task))
 	})
+	return out
+}
+
+// candidatesOf returns the candidates among the tasks of one job.
+func (sp *splitter) candidatesOf(b *planInput, state *fsm.State, j *jobView, now time.Duration) (out []splitCandidate) {
+	rooms := map[bool]int{} // by whether the task is a scan
+	for t := range state.LeasedOf(j.id) {
+		h := sp.sessions.reportOf(t)
+		if h == nil || !h.Splits || h.Backlog != nil {
+			continue
+		}
+		s, lease := sp.sessions[t.Node], protocol.TaskEpochOf(t)
+		c := splitCandidate{lease: lease, job: j, node: s.node, scan: t.Kind == fsm.ScanTask, since: s.firstSeen(lease, now)}
+		if s.leaving || c.scan && j.throttled {
+			continue
+		}
+		if _, known := rooms[c.scan]; !known {
+			rooms[c.scan] = b.freeSlots(j, c.scan)
+		}
+		c.room = rooms[c.scan]
+		if c.room == 0 && !c.scan {
+			break // Only copy tasks follow.
+		}
+		if c.scan { // A copy task's remaining listing is no measure of its remaining work.
+			c.left = h.Left
+		}
+		if t.Parts != nil || len(t.Uploads) > 0 {
+			bandwidth, _ := limitshare.Lowest(state, state.Job(t.Job), sp.cfg.Clock.Now())
+			c.paced = bandwidth.Rate > 0
+		}
+		if c.room > 0 && sp.mayRequest(&c, now) {
+			out = append(out, c)
+		}
+	}
 	return out
 }
 

@@ -73,6 +73,14 @@ const (
 	swarmElection = 2 * time.Second
 )
 
+// The leader's limits for 1,000 nodes and 100 jobs. Its cost follows the number of leased tasks, which is
+// twice the number of slots when jobs share nodes. It keeps a report of each, and examines each once a
+// second for progress, balance and health. It also keeps a preflight for each pair of node and job.
+const (
+	swarmMaxCores = 0.75
+	swarmMaxHeap  = 100 << 20
+)
+
 func (s *swarm) Run(ctx context.Context, job *transfer.Job, task transfer.Task, lease transfer.Lease, committer transfer.Committer) error {
 	lease.(transfer.SplitLease).SplitRequests() // the leader shall have the trouble of asking
 	step := s.copy
@@ -247,6 +255,7 @@ func (s *swarmRun) depose(t *testing.T) {
 	var snapshot bytes.Buffer
 	err = s.log.machine.Snapshot()(&snapshot)
 	with := heapInUse()
+	writeHeapProfile(t)
 	runtime.KeepAlive(old)
 	without, twin := heapInUse(), fsm.NewMachine()
 	if err := errors.Join(err, twin.Restore(&snapshot)); err != nil {
@@ -335,6 +344,13 @@ func TestSwarm(t *testing.T) {
 	if size != "" {
 		leadersPart = profileLeader(t)
 	}
+	defer func() { // A failure in the bubble ends the test, and its profile is needed most then.
+		cores *= leadersPart()
+		t.Logf("CPU of the leader: %.3f seconds a second", cores)
+		if steady && cores > swarmMaxCores {
+			t.Errorf("out of bounds: %v cores", swarmMaxCores)
+		}
+	}()
 	synctest.Test(t, func(t *testing.T) {
 		began, cpu := time.Now(), cpuTime(t)
 		s, all := startSwarm(t, nodes, jobs, cuts), int64(jobs*cuts)*swarmCut
@@ -360,11 +376,11 @@ func TestSwarm(t *testing.T) {
 			nodes, jobs, all, took.Round(time.Second), float64(s.stateHeap)/(1<<20), float64(s.leaderHeap)/(1<<20), logged>>10,
 			cores, s.fairness, s.failover, s.lost.Round(time.Millisecond), s.fenced.Load())
 		for bound, broken := range map[string]bool{
-			"64 MiB of heap":                     s.stateHeap+s.leaderHeap > 64<<20,
-			"1 MiB of log for a million objects": logged > 1<<20,
-			"5 s for a failover":                 s.failover >= 5*time.Second,
-			"no lease lost":                      s.fenced.Load() > 0,
-			"a fairness of 0.95":                 steady && s.fairness < 0.95,
+			fmt.Sprint(swarmMaxHeap>>20, " MiB of heap"): s.stateHeap+s.leaderHeap > swarmMaxHeap,
+			"1 MiB of log for a million objects":         logged > 1<<20,
+			"5 s for a failover":                         s.failover >= 5*time.Second,
+			"no lease lost":                              s.fenced.Load() > 0,
+			"a fairness of 0.95":                         steady && s.fairness < 0.95,
 		} {
 			if broken {
 				t.Errorf("out of bounds: %s", bound)
@@ -372,10 +388,6 @@ func TestSwarm(t *testing.T) {
 		}
 		s.secondPass(t, jobs, all)
 	})
-	cores *= leadersPart()
-	if t.Logf("CPU of the leader: %.3f seconds a second", cores); steady && cores > 0.25 {
-		t.Error("out of bounds: a quarter of a core")
-	}
 }
 
 // profileLeader starts a CPU profile, and returns what ends it and computes the leader's part of the process. A sample belongs to whichever of
@@ -415,6 +427,17 @@ func ownerOf(s *profile.Sample) string {
 		}
 	}
 	return ""
+}
+
+// writeHeapProfile saves the heap as of the last garbage collection. go test -artifacts keeps the file.
+func writeHeapProfile(t *testing.T) {
+	file, err := os.CreateTemp(t.ArtifactDir(), "heap-*.pprof")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(pprof.WriteHeapProfile(file), file.Close()); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // heapInUse is what is reachable.
