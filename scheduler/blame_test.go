@@ -232,7 +232,8 @@ func TestHeavyPassesAndBucketsWaitForAStoreThatWasReached(t *testing.T) {
 func TestTaskStuckInTheKernelIsAbandoned(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		mounted, woke := make(chan struct{}), make(chan error, 10)
-		e := &engine{keys: 4, move: func(_ context.Context, _ string, lease transfer.Lease) error {
+		// With more keys the scan may split, and two tasks would start before either is known to be stuck.
+		e := &engine{keys: 1, move: func(_ context.Context, _ string, lease transfer.Lease) error {
 			<-mounted
 			woke <- lease.Check()
 			return lease.Check()
