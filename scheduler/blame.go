@@ -98,13 +98,10 @@ func (bm *blamer) isRefuted(state *fsm.State, job *fsm.Job, since time.Duration)
 	}
 	for _, node := range slices.Sorted(maps.Keys(bm.sessions)) {
 		s := bm.sessions[node]
-		p, known := s.preflights[key]
-		// Only the nodes that began a parent's pass under this leader have its preflight.
-		able := bm.preflight.readyJobs(state, s)[job.ID] || job.IsParent() && !known && s.eligible(job)
-		if !able || !s.takesWork() || state.Draining(node) || s.workState(job.ID) == stateBlocked {
+		if !bm.mayWitness(state, s, job) {
 			continue
 		}
-		switch {
+		switch p := s.preflights[key]; {
 		case p.at >= since && now-p.at >= confirmAfter:
 			return true
 		case p.at < since && !s.doubted[key] && asked < maxWitnesses:
@@ -114,6 +111,21 @@ func (bm *blamer) isRefuted(state *fsm.State, job *fsm.Job, since time.Duration)
 		asked++
 	}
 	return false
+}
+
+// mayWitness reports whether a node's probe can show that a job's stores work.
+func (bm *blamer) mayWitness(state *fsm.State, s *session, job *fsm.Job) bool {
+	switch {
+	case !s.takesWork() || state.Draining(s.node): // It could not take over the tasks.
+		return false
+	case s.workState(job.ID) == stateBlocked: // It has trouble with the job itself.
+		return false
+	case bm.preflight.readyJobs(state, s)[job.ID]:
+		return true
+	}
+	// Only the nodes that began a parent's pass under this leader have its preflight.
+	_, known := s.preflights[protocol.KeyOf(job, job.Pass)]
+	return job.IsParent() && !known && s.eligible(job)
 }
 
 // leaveOut records a failed preflight for a node, which stands for the given time, and returns the node's
@@ -151,7 +163,7 @@ func (bm *blamer) narrow(s *session, cmd fsm.Command) fsm.Command {
 		bm.withJob(fsm.TaskEpoch{Task: c.Task, Epoch: c.Epoch}, func(state *fsm.State, job *fsm.Job) {
 			memo, key := bm.memoOf(job), protocol.KeyOf(job, job.Pass)
 			memo.failedAt[s.node] = bm.cfg.Clock.Monotonic()
-			if !c.Pause || job.Limits.StopOnError || c.Class != string(store.Auth) && c.Class != string(store.Misconfigured) {
+			if !mayBeNodesFault(&c, job.Limits.StopOnError) {
 				return
 			}
 			memo.denied[s.node] = key
@@ -164,6 +176,17 @@ func (bm *blamer) narrow(s *session, cmd fsm.Command) fsm.Command {
 		})
 	}
 	return cmd
+}
+
+// mayBeNodesFault reports whether a failure would pause its job, although another node may not have it.
+func mayBeNodesFault(c *fsm.FailTask, stopOnError bool) bool {
+	switch {
+	case !c.Pause: // The task is retried anyway.
+		return false
+	case stopOnError: // The user wants the first failure to stop the job.
+		return false
+	}
+	return c.Class == string(store.Auth) || c.Class == string(store.Misconfigured)
 }
 
 // withJob calls f with mu held, unless the lease has ended.
@@ -181,7 +204,7 @@ func (bm *blamer) withJob(lease fsm.TaskEpoch, f func(*fsm.State, *fsm.Job)) {
 // after an outage.
 func (bm *blamer) anyOtherNode(state *fsm.State, job *fsm.Job, untried func(node string) bool) bool {
 	for node, s := range bm.sessions {
-		if !s.takesWork() || state.Draining(node) || s.excluded(job) || !untried(node) {
+		if !s.isAvailable(state, job) || !untried(node) {
 			continue
 		}
 		p, known := s.preflights[protocol.KeyOf(job, job.Pass)]
@@ -214,7 +237,7 @@ func (bm *blamer) nodesToAvoid(b *planInput, j *jobView, job *fsm.Job) map[strin
 	failed, latest, usable := map[string]bool{}, "", 0
 	for i := range b.nodes {
 		n := &b.nodes[i]
-		if n.slots == 0 || n.silent || n.evicted[j.family.id] || !n.ready[j.id] && !bm.isOpening(bm.sessions[n.id], job) {
+		if !bm.mayRetryOn(n, j, job) {
 			continue
 		}
 		usable++
@@ -234,12 +257,26 @@ func (bm *blamer) nodesToAvoid(b *planInput, j *jobView, job *fsm.Job) map[strin
 	return failed
 }
 
+// mayRetryOn reports whether a job's failed work can wait for a node.
+func (bm *blamer) mayRetryOn(n *nodeView, j *jobView, job *fsm.Job) bool {
+	switch {
+	case n.slots == 0 || n.silent: // The node takes no tasks.
+		return false
+	case n.evicted[j.family.id]: // More urgent jobs fill it.
+		return false
+	}
+	return n.ready[j.id] || bm.isOpening(bm.sessions[n.id], job)
+}
+
 // isOpening reports whether a node is likely to pass its preflight for a job in a moment.
 func (bm *blamer) isOpening(s *session, job *fsm.Job) bool {
 	key := protocol.KeyOf(job, job.Pass)
 	_, known := s.preflights[key]
+	if known || !s.eligible(job) {
+		return false
+	}
 	at, asked := s.preflightAsked[key]
-	return !known && s.eligible(job) && (!asked || bm.cfg.Clock.Monotonic()-at < suspectAfter)
+	return !asked || bm.cfg.Clock.Monotonic()-at < suspectAfter
 }
 
 // holdsUpParent reports whether a job is a parent whose running children all wait for an outage, while
@@ -248,11 +285,16 @@ func (bm *blamer) holdsUpParent(state *fsm.State, job *fsm.Job) bool {
 	if job.State != fsm.Running || !job.IsParent() {
 		return false
 	}
-	if job.Buckets.Queued == 0 && job.Limits.Schedule.IsZero() && !job.Limits.Watch.Enabled() {
+	if !hasLaterWork(job) {
 		return false
 	}
 	children := state.RunningChildren(job.ID)
 	return len(children) > 0 && !slices.ContainsFunc(children, func(child *fsm.Job) bool { return !bm.waitsEverywhere(state, child) })
+}
+
+// hasLaterWork reports whether queued buckets or later passes wait for a parent's running children.
+func hasLaterWork(parent *fsm.Job) bool {
+	return parent.Buckets.Queued > 0 || !parent.Limits.Schedule.IsZero() || parent.Limits.Watch.Enabled()
 }
 
 // waitsEverywhere reports whether a job has an outage, and no task on a node without it.

@@ -78,8 +78,8 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 		return with(fsm.ConditionBlocked, cause, job.IdleSince)
 	case job.ShownState() == fsm.Paused, job.State == fsm.Canceled:
 		return h
-	case job.Rests() && !job.Scheduled() && job.RetryAt == 0 && job.Differences() > 0:
-		return h // The comparison is complete, and the differences are its result.
+	case endedWithDifferences(job):
+		return h
 	}
 	if f := job.FailingStep(); f != nil && now.Sub(time.Unix(0, f.Since)) >= stepGracePeriod {
 		return with(fsm.ConditionBlocked, fsm.Cause{Code: fsm.CauseCutoverStep, Detail: f.Error}, f.Since)
@@ -90,8 +90,7 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 	}
 	lag := lagOf(state, job, record, now)
 	h.Due = cmp.Or(lag.due, passDueAt(job, record))
-	h.Clear = wait == nil && failure == nil && lag.late <= lag.limit/2
-	h.Clear = h.Clear && record.BucketWait == nil
+	h.Clear = isClear(record, wait, lag)
 	byWait := fsm.ConditionOK
 	if wait != nil && passHasWork(job, now) { // The lag decides about changes.
 		byWait = conditionOfWait(job, *wait, stalled, now)
@@ -103,7 +102,7 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 		return with(fsm.ConditionFailing, failure.Cause, failure.Since)
 	case lag.late > lag.limit:
 		h.Lagging = true
-		if wait != nil && (lag.cause.Code == fsm.CauseChanges || wait.Cause.Code != fsm.CauseFeed && !isExcused(wait.Cause.Code)) {
+		if wait != nil && explainsLag(wait.Cause.Code, lag.cause.Code) {
 			lag.cause = wait.Cause
 		}
 		return with(fsm.ConditionOverdue, lag.cause, now.Add(-lag.late).UnixNano())
@@ -121,6 +120,37 @@ func assess(state *fsm.State, job *fsm.Job, record fsm.Health, now time.Time) He
 		return with(fsm.ConditionOK, fsm.Cause{Code: fsm.CauseArchive}, record.Restoring)
 	}
 	return h
+}
+
+// endedWithDifferences reports whether a job's only comparison is complete, and has found differences.
+// They are its result, and no fault.
+func endedWithDifferences(job *fsm.Job) bool {
+	if job.Scheduled() || job.RetryAt != 0 {
+		return false
+	}
+	return job.Rests() && job.Differences() > 0
+}
+
+// isClear returns the value of Health.Clear. wait is the record's wait, if that still applies.
+func isClear(record fsm.Health, wait *fsm.Wait, lag watchLag) bool {
+	switch {
+	case record.Failure != nil:
+		return false
+	case wait != nil || record.BucketWait != nil:
+		return false
+	}
+	return lag.late <= lag.limit/2 // A lag near its limit would end and reopen the alert again and again.
+}
+
+// explainsLag reports whether the cause of a job's wait should replace the cause of its lag.
+func explainsLag(wait, lag fsm.CauseCode) bool {
+	switch {
+	case lag == fsm.CauseChanges: // Any wait shows why the changes are late.
+		return true
+	case wait == fsm.CauseFeed: // The lag has the current state of the subscription.
+		return false
+	}
+	return !isExcused(wait) // A fault may be why the subscription is down.
 }
 
 // passHasWork reports whether a job has a pass that is unfinished, or whose start or retry is due. It
@@ -149,14 +179,18 @@ func Persistent(f *fsm.Failure) bool { return f != nil && (f.Final || f.Passes >
 // failing until a pass succeeds.
 func isFailing(job *fsm.Job, record fsm.Health, stalled time.Duration, now time.Time) bool {
 	f := record.Failure
-	if f == nil {
+	switch {
+	case f == nil:
 		return false
+	case Persistent(f):
+		return true
+	case record.Alert != nil: // The job has been reported, and has not recovered.
+		return true
 	}
 	// A long retry that has not failed yet may still succeed, unless it is stuck too.
 	stuck := record.Wait != nil && !isExcused(record.Wait.Cause.Code)
 	since := min(f.Since, max(record.Progressed, record.Resumed, job.Started)) // A stall may have preceded the failure.
-	lasts := (job.State == fsm.Failed || stuck) && now.Sub(time.Unix(0, since)) >= stalled
-	return Persistent(f) || lasts || record.Alert != nil
+	return (job.State == fsm.Failed || stuck) && now.Sub(time.Unix(0, since)) >= stalled
 }
 
 // isExcused reports whether waiting for a cause is part of normal operation.

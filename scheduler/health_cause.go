@@ -139,13 +139,24 @@ func (hm *healthMonitor) hangCause(job *fsm.Job, nodes []string) fsm.Cause {
 		side = bottleneck.Cause
 	}
 	cause := fsm.Cause{Code: fsm.CauseNoResponse, Side: side, Endpoint: endpointOf(job, side), Nodes: hm.named(nodes...)}
-	if dirs := hm.places.placesOf(job); dirs.Source != nil && side != "destination" || dirs.Destination != nil && side != "source" {
+	if dirs := hm.places.placesOf(job); mayBeDirectory(side, dirs.Source != nil, dirs.Destination != nil) {
 		cause = hm.fileCause(job, side, nodes)
 	}
 	if trouble.Key != "" {
 		cause.Detail = fmt.Sprintf("still waiting for %q", trouble.Key)
 	}
 	return cause
+}
+
+// mayBeDirectory reports whether a side of a job, which is "" if it is unknown, may be a directory.
+func mayBeDirectory(side string, sourceIs, destinationIs bool) bool {
+	switch side {
+	case "source":
+		return sourceIs
+	case "destination":
+		return destinationIs
+	}
+	return sourceIs || destinationIs
 }
 
 // fileCause returns the cause for a file call that does not return. If the side is unknown, it is the
@@ -260,7 +271,7 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 	}
 	ready, cause := hm.readyNodes(state, job, key)
 	switch {
-	case awaitsBucket(job) && (len(ready) > 0 || cause.Code == fsm.CausePreflight || cause.Code == fsm.CauseCannotOpen):
+	case awaitsBucket(job) && hasNodeForSetup(len(ready), cause.Code):
 		cause.Code = fsm.CauseBucketSetup
 		return cause
 	case len(ready) == 0:
@@ -274,6 +285,11 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 		return fsm.Cause{Code: fsm.CauseLateWriter, Nodes: hm.named(node)}
 	}
 	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "the leader has yet to start the pass"}
+}
+
+// hasNodeForSetup reports whether the results of readyNodes show a node that can try to set up a bucket.
+func hasNodeForSetup(ready int, code fsm.CauseCode) bool {
+	return ready > 0 || code == fsm.CausePreflight || code == fsm.CauseCannotOpen
 }
 
 // runningRoots returns the IDs of the jobs that count toward the limit on concurrent jobs.
@@ -299,8 +315,7 @@ func (hm *healthMonitor) readyNodes(state *fsm.State, job *fsm.Job, key protocol
 	var available, checking, failed []string
 	var failure Eligibility
 	for _, e := range hm.preflight.eligibilities(state, job, false) {
-		s := hm.sessions[e.Node]
-		if !s.takesWork() || state.Draining(e.Node) || s.excluded(job) {
+		if !hm.sessions[e.Node].isAvailable(state, job) {
 			continue
 		}
 		available = append(available, e.Node)
@@ -320,7 +335,7 @@ func (hm *healthMonitor) readyNodes(state *fsm.State, job *fsm.Job, key protocol
 	reason, owner := hm.chooser.waitReason(job, key), hm.directoryOwner(job)
 	ownerAway := owner != "" && (hm.sessions.absent(owner) || state.Draining(owner))
 	switch outage := hm.outageCause(job); {
-	case ownerAway && (reason != "" || len(available) == 0 || state.Draining(owner) && len(checking) == 0):
+	case ownerAway && needsOwner(reason != "", state.Draining(owner), len(available), len(checking)):
 		return nil, fsm.Cause{Code: fsm.CauseNodeDown, Detail: reason, Nodes: hm.named(owner)}
 	case reason != "":
 		return nil, fsm.Cause{Code: fsm.CausePlacement, Detail: reason}
@@ -332,6 +347,18 @@ func (hm *healthMonitor) readyNodes(state *fsm.State, job *fsm.Job, key protocol
 		return nil, fsm.Cause{Code: fsm.CausePreflight, Nodes: hm.named(checking...)}
 	}
 	return nil, fsm.Cause{Code: fsm.CauseCannotOpen, Side: failure.Side, Class: failure.Class, Detail: failure.Reason, Nodes: hm.named(failed...)}
+}
+
+// needsOwner reports whether a job without a ready node depends on the absent node with its directories.
+// available counts the other nodes, and checking those among them whose preflight is outstanding.
+func needsOwner(awaitsPlace, ownerDrains bool, available, checking int) bool {
+	switch {
+	case awaitsPlace, available == 0:
+		return true
+	case ownerDrains: // The placeChooser does not wait for a node that is still there.
+		return checking == 0
+	}
+	return false
 }
 
 // pendingCause explains why none of a running job's tasks is granted to the nodes that are ready.

@@ -211,8 +211,13 @@ func committedOf(job *fsm.Job, record fsm.Health, now time.Time) committedProgre
 // exceeds reports whether a job has achieved anything since earlier. The start of a pass or a retry,
 // which resets some values, is no achievement.
 func (c committedProgress) exceeds(earlier committedProgress) bool {
-	return c.progressed != earlier.progressed || c.resumed != earlier.resumed || c.finished > earlier.finished ||
-		c.accomplished > earlier.accomplished
+	switch {
+	case c.resumed != earlier.resumed: // An operator has restarted the timer.
+		return true
+	case c.finished > earlier.finished:
+		return true
+	}
+	return c.progressed != earlier.progressed || c.accomplished > earlier.accomplished
 }
 
 // outdates reports whether the memo's wait should replace the recorded one.
@@ -251,8 +256,7 @@ func workersOf(state *fsm.State, job *fsm.Job, now time.Time) []*fsm.Job {
 	return []*fsm.Job{job}
 }
 
-// markTasks raises the marks of a job's running tasks, and reports whether that is progress. The start of
-// a lease is not, because even a task that is about to hang first fills its buffers.
+// markTasks raises the marks of a job's running tasks, and reports whether that is progress.
 func (hm *healthMonitor) markTasks(state *fsm.State, job *fsm.Job, memo *healthMemo, now time.Time) (progress bool) {
 	mono := hm.cfg.Clock.Monotonic()
 	if memo.marks == nil {
@@ -265,18 +269,12 @@ func (hm *healthMonitor) markTasks(state *fsm.State, job *fsm.Job, memo *healthM
 			if h == nil {
 				continue
 			}
-			s, moved, m := hm.sessions[t.Node], h.Moved, memo.marks[t.ID]
+			s, m := hm.sessions[t.Node], memo.marks[t.ID]
 			if m == nil {
 				m = &taskMark{from: t.From, line: t.Line}
 				memo.marks[t.ID] = m
 			}
-			if m.line != t.Line || !bytes.Equal(m.from, t.From) {
-				*m = taskMark{from: t.From, line: t.Line, epoch: m.epoch, leasedAt: m.leasedAt, base: moved, moved: m.moved}
-			}
-			if m.epoch != t.Epoch {
-				m.epoch, m.leasedAt, m.base, m.moved = t.Epoch, mono, 0, 0
-			}
-			memo.moved, m.moved = memo.moved+max(0, moved-m.moved), moved
+			memo.moved += m.track(t, h.Moved, mono)
 
 			counts, inFlight := hm.sessions.liveProgress(t)
 			objects := fsm.Accomplished(counts)
@@ -284,20 +282,45 @@ func (hm *healthMonitor) markTasks(state *fsm.State, job *fsm.Job, memo *healthM
 				continue // The bytes belong to objects that cannot arrive.
 			}
 			m.bytes = max(m.bytes, counts.BytesCopied+inFlight.Worked+inFlight.Kept)
-			transferred := moved - m.base // For tasks that copy nothing, this counts the pages of listings.
+			transferred := h.Moved - m.base // For tasks that copy nothing, this counts the pages of listings.
 			if t.Kind == fsm.RangeTask || t.Kind == fsm.ListTask || t.Kind == fsm.PartsTask {
 				expected := max(estimateLeft(state, t).Bytes, inFlight.UnsizedBytes)
 				transferred = min(transferred, movesPerByte*max(m.bytes, min(expected, maxReadAhead)))
 			}
 			gained := max(0, objects+m.bytes+transferred-m.work)
-			// A task whose keys hang starts further ones, which only get as far as those did.
-			probing := objects <= m.objects && s.troubles[owner.ID].Key != ""
+			if gained > memo.inherited && m.countsAsProgress(objects, s.troubles[owner.ID].Key != "", mono) {
+				progress = true
+			}
 			m.objects = max(m.objects, objects)
-			progress = progress || gained > memo.inherited && mono-m.leasedAt >= minQuiet && !probing
 			m.work, memo.inherited = m.work+gained, max(0, memo.inherited-gained)
 		}
 	}
 	return progress
+}
+
+// track follows a task to its current lower bound and lease. moved is the RunningTask.Moved of that lease,
+// and the result is its growth since the last call.
+func (m *taskMark) track(t *fsm.Task, moved int64, mono time.Duration) (growth int64) {
+	if m.line != t.Line || !bytes.Equal(m.from, t.From) {
+		*m = taskMark{from: t.From, line: t.Line, epoch: m.epoch, leasedAt: m.leasedAt, base: moved, moved: m.moved}
+	}
+	if m.epoch != t.Epoch {
+		m.epoch, m.leasedAt, m.base, m.moved = t.Epoch, mono, 0, 0
+	}
+	growth, m.moved = max(0, moved-m.moved), moved
+	return growth
+}
+
+// countsAsProgress reports whether work beyond the mark is progress. objects is the number that the task
+// has finished but not committed.
+func (m *taskMark) countsAsProgress(objects int64, keyHangs bool, mono time.Duration) bool {
+	switch {
+	case mono-m.leasedAt < minQuiet: // Even a task that is about to hang first fills its buffers.
+		return false
+	case keyHangs: // The task starts further keys, which only get as far as that one did.
+		return objects > m.objects
+	}
+	return true
 }
 
 // healthOf is like HealthOf, but also names the cause of a wait that is not recorded. The caller must
@@ -305,7 +328,10 @@ func (hm *healthMonitor) markTasks(state *fsm.State, job *fsm.Job, memo *healthM
 func (hm *healthMonitor) healthOf(state *fsm.State, job *fsm.Job) Health {
 	now := hm.cfg.Clock.Now()
 	h := assess(state, job, hm.recordOf(state, job), now)
-	if job.Parent != "" || !hasWork(job, now) || h.Sick() && h.Cause.Code != fsm.CauseChanges {
+	switch {
+	case job.Parent != "", !hasWork(job, now):
+		return h
+	case h.Sick() && h.Cause.Code != fsm.CauseChanges: // The status must agree with the alert.
 		return h
 	}
 	cause := hm.causeOf(state, job, now)

@@ -54,14 +54,15 @@ func (lk *leaseKeeper) restore() {
 func (lk *leaseKeeper) sessionOf(req *protocol.SyncRequest, now time.Duration) (*session, error) {
 	s := lk.sessions[req.Node]
 	switch {
-	case s != nil && s.instance == req.Instance:
+	case s == nil:
+	case s.instance == req.Instance:
 		return s, nil
-	case s != nil && s.instance == "":
+	case s.instance == "":
 		s.instance = req.Instance
 		return s, nil
-	case s != nil && s.previous == req.Instance:
+	case s.previous == req.Instance:
 		return nil, protocol.ErrSuperseded
-	case s != nil && req.Started != 0 && req.Started < s.started:
+	case req.Started != 0 && req.Started < s.started:
 		// This is a delayed call from a dead process. If it is actually a new process whose clock
 		// was set back, it is admitted once the lease expires.
 		return nil, fmt.Errorf("%w for this process: a newer process is running with the same node ID", protocol.ErrNotLeader)

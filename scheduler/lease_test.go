@@ -111,3 +111,48 @@ func TestWallClockJumps(t *testing.T) {
 		})
 	}
 }
+
+func TestRuleForProcessesOfOneNode(t *testing.T) {
+	for name, c := range map[string]struct {
+		known, calling string
+		started        int64
+		want           error
+		replaces       bool
+	}{
+		"the same process":               {"second", "second", 2, nil, false},
+		"the first call to a new leader": {"", "second", 2, nil, false},
+		"its predecessor":                {"second", "first", 1, protocol.ErrSuperseded, false},
+		"an older process":               {"second", "other", 1, protocol.ErrNotLeader, false},
+		"a newer process":                {"second", "third", 3, nil, true},
+		"an unknown start time":          {"second", "third", 0, nil, true},
+	} {
+		b := newBench(t)
+		b.a.previous, b.a.instance, b.a.started = "first", c.known, 2
+		_, err := b.leases.sessionOf(&protocol.SyncRequest{Node: "a", Instance: c.calling, Started: c.started}, b.clock.now)
+		_, delivered := b.sessions["a"].delivered[b.lease]
+		if replaced := delivered && b.sessions["a"].previous == c.known; !errors.Is(err, c.want) || replaced != c.replaces {
+			t.Errorf("%s: sessionOf() = %v, replaced: %v; want %v and %v", name, err, replaced, c.want, c.replaces)
+		}
+	}
+}
+
+func TestRuleForRevokingLeases(t *testing.T) {
+	benchCases[int]{
+		"about to expire":       {func(*bench) {}, 0},
+		"expired":               {func(b *bench) { b.clock.now++ }, 1},
+		"a new leader":          {func(b *bench) { clear(b.sessions); b.leases.restore(); b.clock.now += protocol.LeaseTTL - 1 }, 0},
+		"placed on the node":    {func(b *bench) { b.placeOn("a") }, 0},
+		"placed elsewhere":      {func(b *bench) { b.placeOn("b") }, 1},
+		"elsewhere and expired": {func(b *bench) { b.placeOn("b"); b.clock.now++ }, 1},
+	}.run(t, "the number of revoked tasks", func(b *bench) { b.clock.now += protocol.LeaseTTL - 1 },
+		func(b *bench) int { return len(b.leases.expire()) + len(b.leases.excludedTasks()) })
+}
+
+func TestRuleForEndedLeases(t *testing.T) {
+	benchCases[bool]{
+		"leased":           {func(*bench) {}, true},
+		"no such task":     {func(b *bench) { b.lease.Task++ }, false},
+		"an earlier epoch": {func(b *bench) { b.lease.Epoch-- }, false},
+		"pending":          {func(b *bench) { b.revoke(); b.lease.Epoch = b.state.Task(1).Epoch }, false},
+	}.run(t, "leasedTask() != nil", nil, func(b *bench) bool { return leasedTask(b.state, b.lease) != nil })
+}

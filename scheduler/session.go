@@ -101,11 +101,6 @@ func (s *session) wake() {
 	s.wakeup = make(chan struct{})
 }
 
-// holds reports whether t, which may be nil, is leased to the session's node with the given epoch.
-func (s *session) holds(t *fsm.Task, epoch uint64) bool {
-	return t != nil && t.Node == s.node && t.Epoch == epoch
-}
-
 // takesWork reports whether the node accepts work, or might. The leader waits for the preflights of
 // such nodes.
 func (s *session) takesWork() bool {
@@ -123,22 +118,6 @@ func (s *session) hasOutage(job string) bool {
 // isStalled reports whether a job makes no progress on this node, although it waits for no rate limit.
 func (s *session) isStalled(job string) bool { return slices.Contains(s.stalled, job) }
 
-// stuckJobs returns the jobs of which more tasks would only wait too: those with an outage, and those with
-// a task that is stuck in the kernel. Each such task keeps threads and buffers until its call returns.
-func (s *session) stuckJobs(now time.Duration) (jobs []string) {
-	for _, o := range s.outages {
-		for _, side := range o.Sides {
-			jobs = append(jobs, side.Job)
-		}
-	}
-	for te, m := range s.activity {
-		if s.isFenced(te, now) && m.last.Job != "" {
-			jobs = append(jobs, m.last.Job)
-		}
-	}
-	return jobs
-}
-
 func ruleOf(job *fsm.Job) placement.Rule { return placement.Rule(job.Limits.Placement) }
 
 // member returns the node's properties for matching against a placement rule.
@@ -152,6 +131,11 @@ func (s *session) eligible(job *fsm.Job) bool { return ruleOf(job).Allows(s.memb
 // excluded reports whether the node is known to be ineligible for the job. A node that has not
 // called this leader yet has unknown labels, and is neither eligible nor excluded.
 func (s *session) excluded(job *fsm.Job) bool { return s.instance != "" && !s.eligible(job) }
+
+// isAvailable reports whether the node accepts new tasks, and may be eligible for the job.
+func (s *session) isAvailable(state *fsm.State, job *fsm.Job) bool {
+	return s.takesWork() && !state.Draining(s.node) && !s.excluded(job)
+}
 
 // sessionTable holds the session of every node that has a lease, by node ID. It implements
 // limitshare.Cluster, and is guarded by leadership.mu.
@@ -203,87 +187,6 @@ func (tab sessionTable) Wake(node string) {
 	if s := tab[node]; s != nil {
 		s.wake()
 	}
-}
-
-// taskActivity records when a running task was first reported, and when it last made progress.
-type taskActivity struct {
-	firstSeen, movedAt time.Duration
-	lostAt             time.Duration // when the worker reported losing the lease; 0 if it has not
-	last               protocol.RunningTask
-}
-
-// firstSeen returns when a running task was first reported, or now if it has not been reported.
-func (s *session) firstSeen(te fsm.TaskEpoch, now time.Duration) time.Duration {
-	if m := s.activity[te]; m != nil {
-		return m.firstSeen
-	}
-	return now
-}
-
-// trackActivity detects which tasks have made progress by comparing a poll with the previous one.
-func (s *session) trackActivity(running []protocol.RunningTask, now time.Duration) {
-	reported := make(map[fsm.TaskEpoch]bool, len(running))
-	for i := range running {
-		h := &running[i]
-		te := fsm.TaskEpoch{Task: h.Task, Epoch: h.Epoch}
-		reported[te] = true
-		m := s.activity[te]
-		if m == nil {
-			m = &taskActivity{firstSeen: now, movedAt: now, last: *h}
-			s.activity[te] = m
-		}
-		if h.Moved != m.last.Moved || h.Progress != m.last.Progress || h.Line != m.last.Line || string(h.From) != string(m.last.From) {
-			m.movedAt = now
-		}
-		if h.Lost && m.lostAt == 0 {
-			m.lostAt = now
-		}
-		m.last = *h
-	}
-	deleteKeys(s.activity, func(te fsm.TaskEpoch) bool { return !reported[te] })
-}
-
-// isFenced reports whether a task that its worker is still running can no longer write anything,
-// because the worker reported losing its lease at least lostGrace ago.
-func (s *session) isFenced(te fsm.TaskEpoch, now time.Duration) bool {
-	m := s.activity[te]
-	return m != nil && m.lostAt != 0 && now-m.lostAt >= lostGrace
-}
-
-// lingering returns the tasks that a process is still running although it no longer holds their
-// lease. Such a task is not reassigned until the process has stopped it, the task is fenced, or the
-// node's lease has expired.
-func (tab sessionTable) lingering(state *fsm.State, now time.Duration) map[uint64]bool {
-	out := map[uint64]bool{}
-	for _, s := range tab {
-		for id, h := range s.running {
-			t := state.Task(id)
-			if t != nil && !s.holds(t, h.Epoch) && !s.isFenced(fsm.TaskEpoch{Task: id, Epoch: h.Epoch}, now) {
-				out[id] = true
-			}
-		}
-	}
-	return out
-}
-
-// lateWriter returns a node that is still running a task that is no longer in the state, such as a
-// task of a job that was removed or restarted from scratch. No job may start its first pass while
-// such a node exists. The new job might use the same destination, even under a different job ID,
-// and the old task could then overwrite its objects.
-func (tab sessionTable) lateWriter(state *fsm.State, now time.Duration) (node string, found bool) {
-	for _, s := range tab {
-		for id, h := range s.running {
-			if state.Task(id) == nil && !s.isFenced(fsm.TaskEpoch{Task: id, Epoch: h.Epoch}, now) {
-				return s.node, true
-			}
-		}
-		for te := range s.delivered { // A delivered task may have started without being reported yet.
-			if state.Task(te.Task) == nil && !s.isFenced(te, now) {
-				return s.node, true
-			}
-		}
-	}
-	return "", false
 }
 
 // reportOf returns the node's latest report about a lease, or nil if it is not running that lease.

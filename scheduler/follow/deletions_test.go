@@ -27,6 +27,7 @@ func TestDeletionWaitsForCopies(t *testing.T) {
 		{"blocked", "new", 0, attempts{{Outcome: record.Failed, Class: fsm.BlockedClass}}, false},
 		{"failing below the deleted key", "d/old/x", 0, attempts{failed}, false},
 		{"failing above the deleted key", "d", 0, attempts{failed}, false},
+		{"failing with a shorter name", "d/ol", 0, attempts{failed}, true},
 		{"failing deletion", "new", 0, attempts{extra, failed}, false},
 	} {
 		q := newQueue()

@@ -2,7 +2,6 @@ package follow
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -50,11 +49,21 @@ func PollWait(job *fsm.Job) time.Duration {
 	return protocol.MaxWait
 }
 
+// isGateAbandoned reports whether the command of a gated cutover has failed to take its next step in time.
+func isGateAbandoned(job *fsm.Job, now int64) bool {
+	switch {
+	case job.Cutover().Ready != 0: // Applications may already write to the destination.
+		return false
+	case !job.Rests(): // The command waits for the pass.
+		return false
+	}
+	return time.Duration(now-max(job.Cutover().Stopped, job.Finished)) > gateExpiry
+}
+
 // superviseGate is endDraining for a gated cutover. It also aborts one whose command has died.
 func (sv *supervisor) superviseGate(ctx context.Context, job *fsm.Job, nodes []Node, drained bool) error {
 	w, c, now := job.Watch, job.Cutover(), sv.Clock.Monotonic()
-	idle := time.Duration(sv.now() - max(c.Stopped, job.Finished))
-	if c.Ready == 0 && job.Rests() && idle > gateExpiry {
+	if isGateAbandoned(job, sv.now()) {
 		if err := sv.Propose(ctx, fsm.StepGate{Job: sv.id, Nonce: sv.nonce, Step: fsm.GateAbort, Gate: *c.Gate}); err != nil {
 			return err
 		}
@@ -72,14 +81,4 @@ func (sv *supervisor) superviseGate(ctx context.Context, job *fsm.Job, nodes []N
 		return nil
 	}
 	return sv.Propose(ctx, fsm.StepCutover{Job: sv.id, Nonce: sv.nonce, Step: fsm.StepDrained})
-}
-
-// feedCaughtUp reports whether a job's feed had no unread events at or after a monotonic time, and has
-// reported all that it has read.
-func feedCaughtUp(job *fsm.Job, nodes []Node, since time.Duration) bool {
-	return slices.ContainsFunc(nodes, func(n Node) bool {
-		return slices.ContainsFunc(n.Feeds, func(f protocol.RunningFeed) bool {
-			return f.FeedID == protocol.FeedOf(job) && f.Idle && n.PolledAt-f.Behind >= since
-		})
-	})
 }

@@ -142,12 +142,20 @@ func (m *Manager) Submit(ctx context.Context, job *fsm.Job, s Submission) error 
 	return w.intake.submit(ctx, s)
 }
 
+// holdsFeed reports whether a node's subscription is the current one of a job, which may be nil.
+func holdsFeed(job *fsm.Job, node string, feed protocol.FeedID) bool {
+	if job == nil || !job.Listening() {
+		return false
+	}
+	return protocol.FeedOf(job) == feed && job.Watch.Feed.Node == node
+}
+
 // Report stores the report of a node's subscription. It returns fsm.ErrStaleEpoch if the
 // subscription is no longer assigned to that node.
 func (m *Manager) Report(ctx context.Context, node string, r *protocol.FeedReport) error {
 	var job *fsm.Job
 	m.cfg.Machine.Read(func(s *fsm.State) { job = s.Job(r.Job) })
-	if job == nil || !job.Listening() || protocol.FeedOf(job) != r.FeedID || job.Watch.Feed.Node != node {
+	if !holdsFeed(job, node, r.FeedID) {
 		return fsm.ErrStaleEpoch
 	}
 	if s := r.Status; s != nil {

@@ -42,13 +42,26 @@ func (e *jobEnv) lineOf(owner *fsm.Job, r *record.Record) batchLine {
 	return line
 }
 
+// needsRevisit reports whether a job must queue the objects that kept changing during its last pass.
+func needsRevisit(job *fsm.Job) bool {
+	switch {
+	case job.Proof == nil || job.Proof.Pass != job.Pass: // The last pass has not succeeded.
+		return false
+	case !job.Following():
+		return false
+	case job.Watch.Gap != nil: // Another pass follows.
+		return false
+	}
+	return job.Proof.Changed != 0
+}
+
 // queueChanged queues the objects that kept changing during the last pass. They may have changed
 // without an event, as a file does that is written through another hard link.
 func (e *jobEnv) queueChanged(ctx context.Context, job *fsm.Job) error {
-	p := job.Proof
-	if p == nil || p.Changed == 0 || p.Pass != job.Pass || !job.Following() || job.Watch.Gap != nil {
-		return nil // A gap means that another pass follows.
+	if !needsRevisit(job) {
+		return nil
 	}
+	p := job.Proof
 	cmd := fsm.QueueChanges{Job: e.id, Nonce: e.nonce, Internal: true, ChangedIn: p.Pass}
 	lines, err := e.changedKeys(ctx, p.Changed)
 	if err == nil {
@@ -82,11 +95,6 @@ func (e *jobEnv) changedKeys(ctx context.Context, n int64) (lines []batchLine, e
 		}
 	}
 	return lines, nil
-}
-
-// needsSample reports whether a cutover would become ready without a pass since writes stopped.
-func needsSample(job *fsm.Job) bool {
-	return !job.Cutover().Strict && job.Started < job.Cutover().Stopped
 }
 
 // queueSample queues some of the keys that the job's records show at the destination. The job watches

@@ -59,3 +59,26 @@ func TestSampleFindsMissedChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestChangingObjectsAreRevisited(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*fsm.Job)
+		want   int
+	}{
+		"an object kept changing": {func(*fsm.Job) {}, 1},
+		"none did":                {func(j *fsm.Job) { j.Proof.Changed = 0 }, 0},
+		"no pass has succeeded":   {func(j *fsm.Job) { j.Proof = nil }, 0},
+		"a later pass has begun":  {func(j *fsm.Job) { j.Pass++ }, 0},
+		"another pass follows":    {func(j *fsm.Job) { j.Watch.Gap = &fsm.Gap{} }, 0},
+		"ready to switch":         {func(j *fsm.Job) { j.Watch.Cutover.Ready = 1 }, 0},
+	} {
+		b := newDrainBench(t)
+		b.job.Proof = &fsm.Proof{Pass: 1, Changed: 1}
+		c.change(b.job)
+		if err := b.sv.queueChanged(t.Context(), b.job); err != nil || len(b.proposed) != c.want {
+			t.Errorf("%s: queueChanged() = %v and proposed %+v, want %d commands", name, err, b.proposed, c.want)
+		} else if c.want > 0 && b.proposed[0].(fsm.QueueChanges).Gap == "" {
+			t.Errorf("%s: queueChanged() opened no gap, although no record names the object", name)
+		}
+	}
+}

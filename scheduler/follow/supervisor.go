@@ -26,9 +26,6 @@ const (
 	// reviewPeriod is how long the next pass waits for the approval of deletions that a limit has
 	// prevented. It would replace the list that an operator is reading.
 	reviewPeriod = 15 * time.Minute
-	// QuietPeriod is how long a drained job must be idle before it is safe to switch. Stores report
-	// whole seconds, and the job's last write must be older than the switch.
-	QuietPeriod = 4 * time.Second
 )
 
 // Node is the leader's view of a node.
@@ -56,8 +53,8 @@ type supervisor struct {
 	forgiven     int              // failures from before the last edit or step, which add no backoff
 
 	quietSince time.Duration // since when the job has been drained
-	activity   [3]uint64     // changes with every batch, pass and cutover step
-	sampled    [3]uint64     // identifies the last change, pass and cutover before the latest sample
+	activity   activity      // as of the last round
+	sampled    sampleBasis   // of the latest sample
 	hold       hold
 }
 
@@ -77,9 +74,7 @@ func (sv *supervisor) round(ctx context.Context) error {
 	if !job.Listening() {
 		return sv.planPass(ctx, job)
 	}
-	// A strict cutover compares after the first draining, which renews the verdict.
-	comparesNext := job.Cutover().Strict && job.Cutover().Stage == fsm.CutoverDraining
-	drained = drained && (comparesNext || job.Verdict().Proven()) || job.AwaitsLastEvents()
+	drained = isDrained(job, drained, func() bool { return job.Verdict().Proven() })
 	now := sv.Clock.Monotonic()
 	nodes := slices.DeleteFunc(sv.Nodes(job), func(n Node) bool { return now-n.PolledAt >= silentAfter })
 	return errors.Join(
@@ -239,37 +234,6 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 		return delay
 	}
 	return max(delay, backoff(minPassRetry, maxPassRetry, failures))
-}
-
-// endDraining advances a cutover once a sample has confirmed the destination, the job has been drained
-// for QuietPeriod, and its subscription has proved that it is still working.
-func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
-	if job.Cutover().Gated() {
-		return sv.superviseGate(ctx, job, nodes, drained)
-	}
-	w, now := job.Watch, sv.Clock.Monotonic()
-	activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}
-	if w.Cutover.Installs && job.State == fsm.Running && w.Gap == nil && len(w.Batches) == 0 && activity == sv.activity {
-		return nil // The pass installs settings and writes no object, so the quiet period continues.
-	}
-	if !drained || activity != sv.activity {
-		sv.quietSince, sv.activity = now+roundInterval, activity // the job may stay busy until the next round
-		return nil
-	}
-	if last := [3]uint64{uint64(w.Received), job.Pass, uint64(w.Cutover.Stopped)}; last != sv.sampled && needsSample(job) {
-		err := sv.queueSample(ctx, job, level)
-		if err == nil {
-			sv.sampled, sv.activity = last, [3]uint64{}
-		}
-		if level < 3 { // The sample counts as changes.
-			sv.read(func(_ *fsm.State, job *fsm.Job) { sv.sampled[0] = uint64(job.Watch.Received) })
-		}
-		return err
-	}
-	if now-sv.quietSince < QuietPeriod || w.Feed.State == fsm.FeedLive && !feedCaughtUp(job, nodes, sv.quietSince) {
-		return nil
-	}
-	return sv.Propose(ctx, fsm.StepCutover{Job: sv.id, Nonce: sv.nonce, Step: fsm.StepDrained})
 }
 
 // AwaitsFeed reports whether a job's next pass must wait, because changes during its listing could

@@ -87,7 +87,13 @@ func isBare(id *store.Identity, found []Candidate, path int) bool {
 // sameVolume reports whether two identities, taken at about the same time, belong to the same
 // mounted volume.
 func sameVolume(a, b *store.Identity) bool {
-	return a.SameMount(b) && (a.Volume == b.Volume || a.Volume == "" || b.Volume == "")
+	switch {
+	case !a.SameMount(b):
+		return false
+	case a.Volume == "" || b.Volume == "": // Network file systems and older releases have none.
+		return true
+	}
+	return a.Volume == b.Volume
 }
 
 // WithoutPlaceholders removes the candidates that have only a placeholder at some path. A

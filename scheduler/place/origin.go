@@ -55,7 +55,10 @@ func RecordedOrigin(job *fsm.Job) (*fsm.Origin, error) {
 func Sees(have, want *fsm.Origin) bool {
 	h, herr := ReadOrigin(have)
 	w, werr := ReadOrigin(want)
-	return herr == nil && werr == nil && !h.LeavesOpen(w.Paths()) && w.seenBy(h.Node, h.Paths())
+	if herr != nil || werr != nil {
+		return false
+	}
+	return !h.LeavesOpen(w.Paths()) && w.seenBy(h.Node, h.Paths())
 }
 
 // seenBy reports whether a node's directories are consistent with p. It uses the rule for a later
@@ -84,7 +87,7 @@ func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Iden
 		if want == nil || have == nil {
 			continue
 		}
-		bare := have.Empty && have.Depth() < want.Depth() || want.Empty && want.Depth() < have.Depth()
+		bare := isMountPointOf(have, want) || isMountPointOf(want, have)
 		undecided := want.Missing > 1 && job.Places == nil && job.Origin.Chosen == ""
 		if have.Missing > 0 || bare || undecided {
 			ids[i] = nil
@@ -95,6 +98,9 @@ func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Iden
 	}
 	return bound.Node
 }
+
+// isMountPointOf reports whether dir looks like the empty directory on which another node has mounted other.
+func isMountPointOf(dir, other *store.Identity) bool { return dir.Empty && dir.Depth() < other.Depth() }
 
 // ReadOrigin decodes the directories in an origin.
 func ReadOrigin(origin *fsm.Origin) (Record, error) {

@@ -48,7 +48,13 @@ func (p Record) Paths() Paths { return Paths{p.Source, p.Destination, p.List} }
 // IsPath reports whether the given store ("source" or "destination") has a recorded directory,
 // which a failure of that store may be related to. The key list counts as part of the source.
 func (p Record) IsPath(side string) bool {
-	return side == "source" && (p.Source != nil || p.List != nil) || side == "destination" && p.Destination != nil
+	switch side {
+	case "source":
+		return p.Source != nil || p.List != nil
+	case "destination":
+		return p.Destination != nil
+	}
+	return false
 }
 
 // storedPlace is the form in which a directory is stored in the state. Older versions ignore Node.
@@ -141,12 +147,22 @@ func (p Record) Foreign(found *protocol.Preflight, aliases *[3]string) (side str
 		if !sameVolume(want, have) && (aliases == nil || aliases[i] != have.Volume) {
 			return pathNames[i]
 		}
-		identical := want.Inode != 0 && have.Inode != 0 && want.Same(have)
-		if !identical && want.Path != have.Path && want.Path != "" && have.Path != "" {
+		if leadsElsewhere(want, have) {
 			return pathNames[i]
 		}
 	}
 	return ""
+}
+
+// leadsElsewhere reports whether a path is known to resolve to another directory of the same volume.
+func leadsElsewhere(want, have *store.Identity) bool {
+	switch {
+	case want.Inode != 0 && have.Inode != 0 && want.Same(have): // One directory may be mounted at two paths.
+		return false
+	case want.Path == "" || have.Path == "": // Older releases report no path.
+		return false
+	}
+	return want.Path != have.Path
 }
 
 // Vouched reports whether a node is known to have had access to a job's directories. Such a node
@@ -166,7 +182,11 @@ func (p Record) Moved(found *protocol.Preflight) bool {
 // Emptied reports whether a node's source is an empty directory on a local file system, although the
 // recorded one had entries.
 func (p Record) Emptied(found *protocol.Preflight) bool {
-	return p.Source != nil && found.Source != nil && !p.Source.Empty && found.Source.Empty && found.Source.Source == ""
+	if p.Source == nil || found.Source == nil {
+		return false
+	}
+	local := found.Source.Source == ""
+	return local && found.Source.Empty && !p.Source.Empty
 }
 
 // Check returns an error if the given pass of a job must not run because a path does not resolve to

@@ -143,19 +143,40 @@ func (p *protection) AuthorOf(dst *store.Object, stored time.Time) (author trans
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	_ = p.each(ctx, dst.Key, "", true, func(k filledKey) bool {
-		hasETags := k.etag != 0 && dst.ETag != ""
-		// In a bucket, a link has the size of its target.
-		sameSize := k.size == dst.Size || dst.Kind == store.KindSymlink && k.size == int64(len(dst.Target))
-		switch {
-		case !sameSize && k.size >= 0, hasETags && k.etag != p.hash(dst.ETag):
-		case k.stored == 0 && hasETags && k.author == transfer.AuthorJob, record.SameTime(time.Unix(0, k.stored), stored):
-			author = max(author, k.author)
-		case hasETags, dst.ETag == "" && record.SameTime(time.Unix(0, k.modified), dst.ModTime):
-			author = max(author, min(k.author, transfer.AuthorAlike))
-		}
+		author = max(author, k.authorOf(dst, p.hash(dst.ETag), stored))
 		return author != transfer.AuthorJob
 	})
 	return author
+}
+
+// authorOf returns what the record proves about the author of an object. etag is the hash of the object's
+// ETag, or 0 if it has none.
+func (k filledKey) authorOf(dst *store.Object, etag uint64, stored time.Time) transfer.Author {
+	hasETags := k.etag != 0 && etag != 0
+	switch {
+	case !k.matchesSize(dst):
+		return transfer.AuthorUnknown
+	case hasETags && k.etag != etag:
+		return transfer.AuthorUnknown
+	case record.SameTime(time.Unix(0, k.stored), stored):
+		return k.author
+	case k.stored == 0 && hasETags && k.author == transfer.AuthorJob: // The ETag is all that identifies the copy.
+		return k.author
+	case hasETags: // Someone may have written the same content again.
+		return min(k.author, transfer.AuthorAlike)
+	case etag == 0 && record.SameTime(time.Unix(0, k.modified), dst.ModTime): // The same holds for a file.
+		return min(k.author, transfer.AuthorAlike)
+	}
+	return transfer.AuthorUnknown
+}
+
+// matchesSize reports whether an object's size is consistent with the record.
+func (k filledKey) matchesSize(dst *store.Object) bool {
+	if k.size < 0 || k.size == dst.Size {
+		return true
+	}
+	// In a bucket, a link has the size of its target.
+	return dst.Kind == store.KindSymlink && k.size == int64(len(dst.Target))
 }
 
 // each calls visit with the records of a key, newest first for each job, until it returns false. If own
@@ -168,9 +189,12 @@ func (p *protection) each(ctx context.Context, key, entry string, own bool, visi
 	}
 	for i := range p.segments {
 		s := &p.segments[i]
+		if own && !s.of.Own {
+			continue
+		}
 		rest, below := strings.CutPrefix(key, string(s.of.Prefix))
 		recorded := string(s.of.Within) + rest
-		if !below || own && !s.of.Own || !mayHold(&s.Segment, recorded) {
+		if !below || !mayHold(&s.Segment, recorded) {
 			continue
 		}
 		keys, err := p.load(ctx, s.Name)
@@ -220,7 +244,13 @@ func (p *protection) expand(ctx context.Context) error {
 // only if nothing in them can have been shortened, masked or replaced.
 func mayHold(s *fsm.Segment, key string) bool {
 	exact := func(bound string) bool { return bound != "" && !strings.ContainsAny(bound, "…?*") }
-	return !(key < s.First && exact(s.First) || key > s.Last && exact(s.Last))
+	switch {
+	case key < s.First && exact(s.First):
+		return false
+	case key > s.Last && exact(s.Last):
+		return false
+	}
+	return true
 }
 
 func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKey, error) {
@@ -276,8 +306,23 @@ func (p *protection) describe(r *record.Record) filledKey {
 		return filledKey{}
 	case h != nil && h.Deleted:
 		return filledKey{size: -1}
-	case r.Outcome == record.Copied && (!r.Recovered || r.Sent != ""), r.Evidence != nil, h != nil && h.Own:
+	case provesWrite(r):
 		k.author = transfer.AuthorJob
 	}
 	return k
+}
+
+// provesWrite reports whether a record shows that its job wrote the object at the destination.
+func provesWrite(r *record.Record) bool {
+	switch {
+	case r.Evidence != nil: // An earlier pass copied it.
+		return true
+	case r.History != nil && r.History.Own:
+		return true
+	case r.Outcome != record.Copied:
+		return false
+	case r.Recovered: // The task found the object there, so someone else may have written it.
+		return r.Sent != ""
+	}
+	return true
 }

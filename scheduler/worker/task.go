@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -74,26 +73,6 @@ func (t *leasedTask) status() protocol.RunningTask {
 		status.Job = t.job.ID
 	}
 	return status
-}
-
-// lose cancels the task because its lease has ended or may have ended.
-func (t *leasedTask) lose() {
-	t.lostAt.CompareAndSwap(0, int64(t.w.cfg.Clock.Monotonic()))
-	t.lost.Store(true)
-	t.cancel(transfer.ErrFenced)
-}
-
-// isAbandoned reports whether the task has not exited within abandonAfter of losing its lease.
-func (t *leasedTask) isAbandoned() bool {
-	return t.lost.Load() && t.w.cfg.Clock.Monotonic()-time.Duration(t.lostAt.Load()) >= abandonAfter
-}
-
-// Check implements transfer.Lease. It costs only two atomic loads and a clock read.
-func (t *leasedTask) Check() error {
-	if t.lost.Load() || int64(t.w.cfg.Clock.Monotonic()) >= t.w.deadline.Load() {
-		return transfer.ErrFenced
-	}
-	return nil
 }
 
 // Stopping implements transfer.Lease.

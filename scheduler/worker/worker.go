@@ -10,14 +10,12 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
@@ -137,16 +135,6 @@ func returnsInTime(wait func()) bool {
 	case <-time.After(abandonAfter):
 		return false
 	}
-}
-
-// loseAll fences all tasks, and returns their number.
-func (w *Worker) loseAll() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, t := range w.tasks {
-		t.lose()
-	}
-	return len(w.tasks)
 }
 
 // Stop shuts the worker down gracefully: tasks finish their in-flight objects, commit their
@@ -324,53 +312,6 @@ func (w *Worker) describeEngine(req *protocol.SyncRequest) {
 	}
 }
 
-// sync makes one call to the leader. If it succeeds, the leases are extended from the time at which
-// the call was sent.
-func (w *Worker) sync(ctx context.Context, req protocol.SyncRequest) (protocol.SyncResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, req.Wait+syncTimeout)
-	defer cancel()
-	req.Node, req.Instance, req.Term = w.cfg.Node, w.instance, w.term.Load()
-	req.Started, req.Stopping = w.started, w.stopCtx.Err() != nil
-	req.Name, req.Labels, req.Temporary = w.cfg.Name, w.cfg.Labels, w.cfg.Temporary
-	sent := w.cfg.Clock.Monotonic()
-	resp, err := w.cfg.Leader.Sync(ctx, req)
-	switch {
-	case errors.Is(err, protocol.ErrSuperseded):
-		w.abort(protocol.ErrSuperseded)
-		return protocol.SyncResponse{}, err
-	case err != nil:
-		return protocol.SyncResponse{}, err
-	case len(resp.Results) != len(req.Commands):
-		return protocol.SyncResponse{}, fmt.Errorf("the number of results (%d) does not match the number of commands (%d)", len(resp.Results), len(req.Commands))
-	case !raise(&w.term, resp.Term):
-		return protocol.SyncResponse{}, fmt.Errorf("%w: the response is from term %d, but this node has seen term %d", protocol.ErrNotLeader, resp.Term, w.term.Load())
-	}
-	raise(&w.level, uint64(max(resp.Level, 0)))
-	raise(&w.deadline, int64(sent+w.cfg.TimeScale.Of(protocol.WorkerTTL)))
-	w.markYields(resp.Yield)
-	return resp, nil
-}
-
-// atomicInt is an *atomic.Int64 or an *atomic.Uint64.
-type atomicInt[T any] interface {
-	Load() T
-	CompareAndSwap(old, next T) bool
-}
-
-// raise atomically sets v to n unless n is lower than the current value. It reports whether it set
-// v.
-func raise[T int64 | uint64](v atomicInt[T], n T) bool {
-	for {
-		seen := v.Load()
-		if n < seen {
-			return false
-		}
-		if v.CompareAndSwap(seen, n) {
-			return true
-		}
-	}
-}
-
 func (w *Worker) markYields(ids []uint64) {
 	if len(ids) == 0 {
 		return
@@ -381,17 +322,6 @@ func (w *Worker) markYields(ids []uint64) {
 		if slices.Contains(ids, t.lease.Task) {
 			t.requestYield()
 		}
-	}
-}
-
-// watchLease cancels all tasks when the lease expires. Fencing itself relies on the checks inside
-// each task; this only unblocks tasks that are waiting for something.
-func (w *Worker) watchLease(ctx context.Context) {
-	for range tick.Every(ctx, fenceTick) {
-		if int64(w.cfg.Clock.Monotonic()) >= w.deadline.Load() {
-			w.loseAll()
-		}
-		w.checkDrained()
 	}
 }
 
