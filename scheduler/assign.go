@@ -75,6 +75,8 @@ func (as *assigner) plan() []fsm.Grant {
 // planInput collects the input for a plan. The caller must hold mu.
 func (as *assigner) planInput() *planInput {
 	b := &planInput{outdatedNodes: map[string]bool{}}
+	// A task stops lingering at the moment when its node counts as stuck, so both need the same time.
+	now := as.cfg.Clock.Monotonic()
 	as.cfg.Machine.Read(func(state *fsm.State) {
 		running, families := runningJobs(state), memos[string, family]{}
 		for _, job := range running {
@@ -85,11 +87,11 @@ func (as *assigner) planInput() *planInput {
 		}
 		b.nodes = make([]nodeView, len(as.sessions))
 		for i, node := range slices.Sorted(maps.Keys(as.sessions)) {
-			as.fillNode(b, state, &b.nodes[i], as.sessions[node])
+			as.fillNode(b, state, &b.nodes[i], as.sessions[node], now)
 		}
 		as.preemptor.markEvicted(b)
 		as.meter.update(state)
-		lingering := as.sessions.lingering(state, as.cfg.Clock.Monotonic())
+		lingering := as.sessions.lingering(state, now)
 		for i, job := range running {
 			as.fillJob(b, state, &b.jobs[i], job, lingering)
 		}
@@ -105,8 +107,7 @@ func runningJobs(state *fsm.State) []*fsm.Job {
 }
 
 // fillNode builds the planner's view of a node, and adds the node's slots and tasks to b.
-func (as *assigner) fillNode(b *planInput, state *fsm.State, n *nodeView, s *session) {
-	now := as.cfg.Clock.Monotonic()
+func (as *assigner) fillNode(b *planInput, state *fsm.State, n *nodeView, s *session, now time.Duration) {
 	*n = nodeView{id: s.node, ready: as.preflight.readyJobs(state, s), polling: s.waiting}
 	n.holdings = make([]holding, 0, min(len(s.running), len(b.jobs)))
 	n.silent = !s.waiting && now-s.polledAt > protocol.MaxWait+time.Second
