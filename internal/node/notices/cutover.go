@@ -31,10 +31,23 @@ func isCutoverStep(n *fsm.Notice, j *fsm.Job) bool {
 	if n.Kind != fsm.NoticeJobDone || len(n.Closes) > 0 || jobstatus.Verdict(j).Caveat() != "" {
 		return false
 	}
-	if a, switched := j.Attempt, j.Cutover().Switched; a != nil {
-		return n.At >= a.Began && (switched == 0 || n.At < switched) && (!a.Done || n.Pass <= a.Pass)
+	if j.Attempt != nil {
+		return isDuringAttempt(n, j.Attempt, j.Cutover().Switched)
 	}
 	return j.Derived != nil && j.ID == fsm.CheckID(j.Derived.Job)
+}
+
+// isDuringAttempt reports whether n is about a pass of the given attempt. switched is 0 before the switch.
+func isDuringAttempt(n *fsm.Notice, a *fsm.Attempt, switched int64) bool {
+	switch {
+	case n.At < a.Began:
+		return false
+	case switched != 0 && n.At >= switched:
+		return false
+	case a.Done: // Later passes are ordinary ones.
+		return n.Pass <= a.Pass
+	}
+	return true
 }
 
 // cutoverKey returns the key and value that record the announcement of a job's latest attempt.
@@ -56,14 +69,22 @@ func (w *watcher) watchEndedCutovers(ctx context.Context) (err error) {
 	return err
 }
 
+// hasRecentAttempt reports whether a job has a cutover that may still need an announcement.
+func hasRecentAttempt(job *fsm.Job, now time.Time) bool {
+	switch {
+	case job.Attempt == nil:
+		return false
+	case job.State != fsm.Succeeded, job.OpenAttempt() != nil:
+		return true
+	}
+	ended := time.Unix(0, max(job.Finished, job.Cutover().Ready))
+	return now.Sub(ended) <= maxCutoverAge
+}
+
 // watchCutover posts a notification when it becomes safe to switch, and when that is withdrawn. Jobs have
 // attempts only at a feature level at which all nodes know the kind.
 func (w *watcher) watchCutover(ctx context.Context, job *fsm.Job) error {
-	if job.Attempt == nil {
-		return nil
-	}
-	ended := time.Unix(0, max(job.Finished, job.Cutover().Ready))
-	if job.State == fsm.Succeeded && job.OpenAttempt() == nil && w.Now().Sub(ended) > maxCutoverAge {
+	if !hasRecentAttempt(job, w.Now()) {
 		return nil
 	}
 	st, ok := w.Status(job.ID)

@@ -33,7 +33,6 @@ func (w *watcher) watchHealth(ctx context.Context, h jobHealth, hold time.Durati
 		key: keyJob + h.job.ID, alert: alert, sick: h.Sick(), news: isNews(h.Condition, record), clear: h.Clear,
 		hold: hold, relapseHold: fsm.RelapsePeriod,
 	})
-	ended := h.job.State.Ended(h.job.RetryAt != 0) && !h.job.Scheduled() && h.job.FailingStep() == nil
 	switch {
 	case next == stepNone:
 		return nil
@@ -41,7 +40,7 @@ func (w *watcher) watchHealth(ctx context.Context, h jobHealth, hold time.Durati
 		return w.Post(ctx, fsm.PostNotice{
 			Kind: string(notify.JobRecovered), Job: h.job.ID, Alert: &fsm.Alert{Condition: fsm.ConditionOK}, Follows: alert.At,
 		})
-	case alert == nil && ended:
+	case alert == nil && hasEnded(h.job):
 		return nil // The job failed before the upgrade, and was reported then.
 	}
 	if st, ok := w.Status(h.job.ID); ok && st.Health.Condition == h.Condition {
@@ -51,6 +50,17 @@ func (w *watcher) watchHealth(ctx context.Context, h jobHealth, hold time.Durati
 		Kind: string(kindOf(h)), Job: h.job.ID, Reason: jobstatus.NewCause(h.Cause).Text, Follows: alert.Latest(),
 		Alert: &fsm.Alert{Condition: h.Condition, Cause: h.Cause, Since: h.Since, Reminder: next == stepReminder},
 	})
+}
+
+// hasEnded reports whether a job will do nothing more by itself.
+func hasEnded(job *fsm.Job) bool {
+	switch {
+	case job.Scheduled(): // Another pass follows.
+		return false
+	case job.FailingStep() != nil: // The step of its cutover is retried.
+		return false
+	}
+	return job.State.Ended(job.RetryAt != 0)
 }
 
 // isNews reports whether a sick job needs a notification although it may have an open alert.
@@ -79,6 +89,13 @@ func kindOf(h jobHealth) notify.Kind {
 	return notify.JobStalled
 }
 
+// isReportedByState reports whether, below fsm.HealthLevel, the state machine has queued a notice about a
+// sick job's problem.
+func isReportedByState(h jobHealth) bool {
+	failedForGood := h.Condition == fsm.ConditionFailing && h.job.RetryAt == 0
+	return failedForGood || h.job.PausedItself()
+}
+
 // watchHealthDuringUpgrade replaces watchHealth below fsm.HealthLevel. There the state machine reports
 // every pause and every final failure, and the next leader may know only the kinds of release 0.7.0.
 func (w *watcher) watchHealthDuringUpgrade(ctx context.Context, h jobHealth) error {
@@ -87,7 +104,7 @@ func (w *watcher) watchHealthDuringUpgrade(ctx context.Context, h jobHealth) err
 	switch {
 	case h.Clear && last.Value == valueStalled:
 		return w.Post(ctx, fsm.PostNotice{Key: key, Value: valueMoving})
-	case !h.Sick(), h.job.PausedItself(), h.Condition == fsm.ConditionFailing && h.job.RetryAt == 0:
+	case !h.Sick(), isReportedByState(h):
 		return nil
 	case last.Value == valueStalled && w.Now().Sub(time.Unix(0, last.At)) < remindEvery:
 		return nil

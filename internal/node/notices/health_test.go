@@ -2,6 +2,7 @@ package notices
 
 import (
 	"bytes"
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -254,4 +256,83 @@ func TestFailingStepOfACutoverIsReported(t *testing.T) {
 		b.must(fsm.SetStepFailure{Job: "j", Nonce: jobNonce})
 		b.wantsMail(5*time.Minute, "job-recovered closes job-stalled")
 	})
+}
+
+// A failure from before the upgrade has no open alert. A scheduled job needs one for its reminders.
+func TestFailedScheduledJobWithoutAnAlertIsReported(t *testing.T) {
+	watching(t, func(_ *testing.T, b *watcherBench) {
+		b.repeating(fsm.HealthLevel - 1)
+		b.pass(1, false)
+		b.wantsMail(0, "job-failed")
+		b.must(fsm.RaiseLevel{Level: fsm.HealthLevel})
+		b.wantsMail(time.Minute, "job-failed")
+	})
+}
+
+func TestHasEnded(t *testing.T) {
+	failingStep := &fsm.Health{StepFailure: &fsm.StepFailure{}}
+	for name, c := range map[string]struct {
+		job  *fsm.Job
+		want bool
+	}{
+		"failed for good":   {&fsm.Job{State: fsm.Failed}, true},
+		"running":           {&fsm.Job{State: fsm.Running}, false},
+		"a retry follows":   {&fsm.Job{State: fsm.Failed, RetryAt: 1}, false},
+		"a pass follows":    {&fsm.Job{State: fsm.Failed, NextAt: 1}, false},
+		"a step is retried": {&fsm.Job{State: fsm.Succeeded, Attempt: &fsm.Attempt{}, Health: failingStep}, false},
+	} {
+		if got := hasEnded(c.job); got != c.want {
+			t.Errorf("%s: hasEnded() = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestIsNews(t *testing.T) {
+	alert := func(kind string) *fsm.OpenAlert { return &fsm.OpenAlert{Kinds: []string{kind}, At: 2} }
+	stalled, final := alert("job-stalled"), &fsm.Failure{Final: true}
+	for name, c := range map[string]struct {
+		condition fsm.Condition
+		record    fsm.Health
+		want      bool
+	}{
+		"still stalled":            {fsm.ConditionStalled, fsm.Health{Alert: stalled, Resumed: 1, Failure: final}, false},
+		"stalled after a resume":   {fsm.ConditionStalled, fsm.Health{Alert: stalled, Resumed: 3}, true},
+		"failed for good":          {fsm.ConditionFailing, fsm.Health{Alert: stalled, Failure: final}, true},
+		"failed with retries left": {fsm.ConditionFailing, fsm.Health{Alert: stalled, Failure: &fsm.Failure{}}, false},
+		"reported as failed":       {fsm.ConditionFailing, fsm.Health{Alert: alert("job-failed"), Failure: final}, false},
+		"reported as a mismatch":   {fsm.ConditionFailing, fsm.Health{Alert: alert("mismatch"), Failure: final}, false},
+	} {
+		if got := isNews(c.condition, c.record); got != c.want {
+			t.Errorf("%s: isNews() = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestKindsOfAlerts(t *testing.T) {
+	for name, c := range map[string]struct {
+		job                 *fsm.Job
+		condition           fsm.Condition
+		kind, duringUpgrade notify.Kind
+	}{
+		"paused":            {&fsm.Job{State: fsm.Paused}, fsm.ConditionBlocked, "job-paused", ""},
+		"failed for good":   {&fsm.Job{}, fsm.ConditionFailing, "job-failed", ""},
+		"with retries left": {&fsm.Job{RetryAt: 1}, fsm.ConditionFailing, "job-failed", "job-failed"},
+		"overdue":           {&fsm.Job{}, fsm.ConditionOverdue, "job-overdue", "job-stalled"},
+		"blocked":           {&fsm.Job{}, fsm.ConditionBlocked, "job-stalled", "job-stalled"},
+	} {
+		watching(t, func(t *testing.T, b *watcherBench) {
+			var posted notify.Kind
+			b.Post = func(_ context.Context, n fsm.PostNotice) error {
+				posted = notify.Kind(n.Kind)
+				return nil
+			}
+			h := jobHealth{scheduler.Health{Condition: c.condition, Cause: fsm.Cause{Code: fsm.CauseUnknown}}, c.job}
+			if err := b.watchHealthDuringUpgrade(t.Context(), h); err != nil || posted != c.duringUpgrade {
+				t.Errorf("%s: watchHealthDuringUpgrade() = %v and posted %q, want %q", name, err, posted, c.duringUpgrade)
+			}
+			if got := kindOf(h); got != c.kind {
+				t.Errorf("%s: kindOf() = %q, want %q", name, got, c.kind)
+			}
+		})
+	}
 }

@@ -151,3 +151,36 @@ func TestReturnRightAfterARemovalIsReported(t *testing.T) {
 		b.wants(time.Hour, "node-left 333333333333", "node-rejoined 333333333333")
 	})
 }
+
+func TestAssessDisk(t *testing.T) {
+	for _, c := range []struct {
+		state            string
+		low, sick, clear bool
+	}{
+		{client.Alive, false, false, true},
+		{client.Alive, true, true, false},
+		{client.Dead, false, false, false},
+		{client.Dead, true, false, false},
+	} {
+		if got := assessDisk(peers.Node{State: c.state, DiskLow: c.low}); (got.cause != "") != c.sick || got.clear != c.clear {
+			t.Errorf("assessDisk() = %+v, want %+v", got, c)
+		}
+	}
+}
+
+func TestAlertAtLevel(t *testing.T) {
+	for _, c := range []struct {
+		level int
+		cause fsm.CauseCode
+		want  string
+	}{
+		{fsm.ClusterHealthLevel, causeStopped, ""},
+		{fsm.HealthLevel, causeStopped, "; stopped cleanly"},
+		{fsm.HealthLevel - 1, causeUnreachable, "; needed by j"},
+	} {
+		n := fsm.PostNotice{Alert: &fsm.Alert{Cause: fsm.Cause{Code: c.cause}}, Jobs: &[]string{"j"}}
+		if got := alertAtLevel(n, c.level).Reason; got != c.want {
+			t.Errorf("alertAtLevel(%q, %d) has the reason %q, want %q", c.cause, c.level, got, c.want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package notices
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
 const selfID, otherID = "222222222222aaaa", "333333333333bbbb"
@@ -212,4 +214,44 @@ func testSealer(t *testing.T) api.Sealer {
 		t.Fatal(err)
 	}
 	return s
+}
+
+func TestErrorShareIsPostedOnlyWhenItIsNews(t *testing.T) {
+	for name, change := range map[string]func(*watcherBench){
+		"already posted": func(b *watcherBench) { b.wants(0, "error-share j") },
+		"turned off": func(b *watcherBench) {
+			b.must(fsm.SetSettings{Settings: map[string]string{"notify.error_share": "0%"}})
+		},
+		"an open alert": func(b *watcherBench) {
+			b.must(fsm.PostNotice{Kind: "job-stalled", Job: "j", Alert: &fsm.Alert{Condition: fsm.ConditionStalled}})
+		},
+		"not the leader": func(b *watcherBench) { b.leads = otherID },
+	} {
+		watching(t, func(t *testing.T, b *watcherBench) {
+			b.must(fsm.RaiseLevel{Level: fsm.MaxLevel})
+			b.running()
+			b.wants(5 * time.Second)
+			b.stand.Counts.Failed = minForErrorShare
+			change(b)
+			before := b.index
+			b.after(0)
+			if b.index != before {
+				t.Errorf("%s: the watcher posted %d commands, want none", name, b.index-before)
+			}
+		})
+	}
+}
+
+func TestFailureToPostIsLogged(t *testing.T) {
+	for err, want := range map[error]bool{nil: false, protocol.ErrNotLeader: false, errors.New("disk full"): true} {
+		watching(t, func(t *testing.T, b *watcherBench) {
+			var log strings.Builder
+			b.Logger = slog.New(slog.NewTextHandler(&log, nil))
+			b.Post = func(context.Context, fsm.PostNotice) error { return err }
+			b.check(t.Context())
+			if (log.Len() > 0) != want {
+				t.Errorf("check() logged %q after the error %v, want a warning: %v", &log, err, want)
+			}
+		})
+	}
 }

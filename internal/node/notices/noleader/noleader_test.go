@@ -3,6 +3,7 @@ package noleader
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -179,5 +180,41 @@ func TestAllClearNeedsEitherTheProcessOrItsDisk(t *testing.T) {
 				t.Errorf("with the file %s, Resolve was called %d times, want one failure and one success", file, attempts)
 			}
 		})
+	}
+}
+
+func TestCovers(t *testing.T) {
+	mail := []string{"mail"}
+	for name, c := range map[string]struct {
+		peer           Status
+		precedes, want bool
+	}{
+		"delivered":              {Status{Delivered: mail}, false, true},
+		"sending":                {Status{Sending: mail}, false, true},
+		"offered by a lower ID":  {Status{Offered: mail}, true, true},
+		"offered by a higher ID": {Status{Offered: mail}, false, false},
+		"another recipient":      {Status{Offered: []string{"hook"}}, true, false},
+	} {
+		if got := c.peer.covers("mail", c.precedes); got != c.want {
+			t.Errorf("%s: covers() = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestStatus(t *testing.T) {
+	now := time.Now()
+	a := New(Config{
+		Now:      func() time.Time { return now },
+		Settings: func() (time.Duration, []string) { return time.Minute, []string{"done", "sending", "failed", "new"} },
+	})
+	for lasted, want := range map[time.Duration]string{
+		time.Minute - headStart - 1: "[done] [sending] []", time.Minute - headStart: "[done] [sending] [new]",
+	} {
+		a.outage = &outage{since: now.Add(-lasted), deliveries: map[string]*delivery{
+			"done": {remindAt: now.Add(1)}, "sending": {sending: true}, "failed": {retryAt: now.Add(1)},
+		}}
+		if s := a.Status(); fmt.Sprint(s.Delivered, s.Sending, s.Offered) != want {
+			t.Errorf("Status() = %+v after %v, want delivered, sending and offered to be %s", s, lasted, want)
+		}
 	}
 }
