@@ -135,6 +135,7 @@ func (as *assigner) fillNode(b *planInput, state *fsm.State, n *nodeView, s *ses
 			delete(n.ready, job)
 		}
 	}
+	n.allReady = !slices.ContainsFunc(b.jobs, func(j jobView) bool { return !n.ready[j.id] })
 }
 
 // copySlots returns how many of a node's slots copy tasks may use. That is none while the node is

@@ -17,6 +17,7 @@ type nodeView struct {
 	polling   bool            // whether a poll is waiting, which can deliver a grant immediately
 	silent    bool            // whether the node has stopped polling
 	ready     map[string]bool // jobs that the node can get tasks of
+	allReady  bool            // whether ready is known to have every job of the plan
 	evicted   map[string]bool // families that have just made room for more urgent jobs
 	holdings  []holding       // one for each job that has tasks on the node
 
@@ -70,6 +71,10 @@ func (s *session) workState(job string) workState {
 	}
 	return stateWorking
 }
+
+// isReadyFor reports whether the node can get tasks of a job. It avoids the lookup if it can, because the
+// maps of a large cluster do not fit into the processor's cache.
+func (n *nodeView) isReadyFor(j *jobView) bool { return n.allReady || n.ready[j.id] }
 
 // hasFamily reports whether a family has tasks on the node.
 func (n *nodeView) hasFamily(f *family) bool { return n.families.Bit(f.number) != 0 }
@@ -140,7 +145,7 @@ func (n *nodeView) room(j *jobView, scan bool) int {
 	if free == 0 && first && rivals.total() > 0 && !n.evicted[j.family.id] {
 		free = 1
 	}
-	if free == 0 || !n.ready[j.id] { // The lookup comes last, because it is slow and most nodes are full.
+	if free == 0 || !n.isReadyFor(j) {
 		return 0
 	}
 	return max(0, min(free, protocol.MaxSlots-n.held))
@@ -174,5 +179,5 @@ func (n *nodeView) left(tasks taskCount, scan bool) int {
 
 // availableTo reports whether the node can get copy tasks of a job, now or when one of the job's own ends.
 func (n *nodeView) availableTo(j *jobView) bool {
-	return n.slots > 0 && !n.silent && (n.holding(j).copies > 0 && n.ready[j.id] || n.room(j, false) > 0)
+	return n.slots > 0 && !n.silent && (n.holding(j).copies > 0 && n.isReadyFor(j) || n.room(j, false) > 0)
 }
