@@ -36,6 +36,7 @@ func TestRuleForProgress(t *testing.T) {
 		"a list sends bytes again":   {resend(fsm.ListTask), false},
 		"parts are sent again":       {resend(fsm.PartsTask), false},
 		"a new lease":                {func(b *bench) { b.revoke(); b.grant(1); send(b, 0) }, false},
+		"no report":                  {func(b *bench) { clear(b.a.running) }, false},
 		"bytes before a new line":    {func(b *bench) { b.state.Task(1).Line++; send(b, 0) }, false},
 		"bytes before a new key":     {func(b *bench) { b.state.Task(1).From = key(1); send(b, 0) }, false},
 		"an earlier leader saw them": {func(b *bench) { b.health.memos["j"].inherited = 1; send(b, 0) }, false},
@@ -50,8 +51,8 @@ func TestRuleForProgress(t *testing.T) {
 		"changes beside the pass":    {func(b *bench) { b.job().Watch = &fsm.Watch{Counts: fsm.Counts{Copied: 1}} }, false},
 		"resumed":                    {func(b *bench) { b.job().Health.Resumed++ }, true},
 		"a pass has ended":           {func(b *bench) { b.job().Finished++ }, true},
-		"submitted again":            {func(b *bench) { b.job().Nonce = nonceOf("again") }, true},
-		"only the wall clock moved":  {func(b *bench) { b.health.memos["j"].quietAt += time.Minute }, true},
+		"submitted again":            {func(b *bench) { b.job().Nonce = nonceOf("again"); fail(b) }, true},
+		"only the wall clock moved":  {func(b *bench) { b.health.memos["j"].quietAt += time.Minute; fail(b) }, true},
 	}.run(t, "no wait is recorded", func(b *bench) {
 		b.poll(protocol.RunningTask{Moved: sent})
 		b.monitorAfter(0)
@@ -129,14 +130,55 @@ func TestRuleForTheCauseInAStatus(t *testing.T) {
 		b.a.stalled, b.clock.now = nil, b.clock.now+causeSettles
 	}
 	benchCases[fsm.CauseCode]{
-		"not recorded yet":       {func(*bench) {}, "outage"},
-		"another is recorded":    {func(b *bench) { waitsFor("backoff", 0)(b.job()) }, "outage"},
-		"another is reported":    {func(b *bench) { failedForGood(b.job()) }, "failed"},
-		"lagging":                {func(b *bench) { watches(b.job()); changedAgo(0)(b.job()); b.clock.now += time.Hour }, "outage"},
-		"a child":                {func(b *bench) { asChild(b.job()) }, ""},
-		"no work":                {func(b *bench) { b.job().State = fsm.Succeeded }, ""},
-		"restarted after a hang": {hangEnds, "no_response"},
-		"after a hung file call": {func(b *bench) { b.job().Places = &fsm.Places{Source: []byte("{}")}; hangEnds(b) }, "file_call"},
+		"not recorded yet":         {func(*bench) {}, "outage"},
+		"another is recorded":      {func(b *bench) { waitsFor("backoff", 0)(b.job()) }, "outage"},
+		"another is reported":      {func(b *bench) { failedForGood(b.job()) }, "failed"},
+		"lagging":                  {func(b *bench) { watches(b.job()); changedAgo(0)(b.job()); b.clock.now += time.Hour }, "outage"},
+		"the tasks have restarted": {func(b *bench) { waitsFor("backoff", 0)(b.job()); b.a.outages = nil }, "backoff"},
+		"a child":                  {func(b *bench) { asChild(b.job()) }, ""},
+		"no work":                  {func(b *bench) { b.job().State = fsm.Succeeded }, ""},
+		"restarted after a hang":   {hangEnds, "no_response"},
+		"after a hung file call":   {func(b *bench) { b.job().Places = &fsm.Places{Source: []byte("{}")}; hangEnds(b) }, "file_call"},
 	}.run(t, "the cause in healthOf()", func(b *bench) { b.a.outages = outageOfJob("j") },
 		func(b *bench) fsm.CauseCode { return b.health.healthOf(b.state, b.job()).Cause.Code })
+}
+
+func TestRuleForWritingToTheLog(t *testing.T) {
+	hang := func(b *bench) { b.a.outages, b.a.stalled = nil, []string{"j"} }
+	benchCases[int]{
+		"the same cause":  {func(*bench) {}, 0},
+		"a new leader":    {func(b *bench) { clear(b.health.memos) }, 0},
+		"a removed job":   {func(b *bench) { b.health.memos["removed"] = &healthMemo{} }, 0},
+		"a brief cause":   {hang, 0},
+		"a lasting cause": {func(b *bench) { hang(b); b.monitorAfter(0) }, 1},
+	}.run(t, "len(round())", func(b *bench) {
+		b.a.outages = outageOfJob("j")
+		b.monitorAfter(0)
+		b.monitorAfter(time.Minute)
+	}, func(b *bench) int {
+		b.clock.now += causeSettles
+		return len(b.health.round())
+	})
+}
+
+func TestRuleForTheTasksThatCount(t *testing.T) {
+	benchCases[string]{
+		"running buckets":           {func(*bench) {}, fsm.ChildID("p", "one")},
+		"the pass has yet to start": {func(b *bench) { b.parent().State = fsm.Pending }, "p"},
+		"the pass has yet to end":   {func(b *bench) { b.parent().Unfinished = 0 }, "p"},
+		"no pass and no follower":   {func(b *bench) { b.parent().State = fsm.Waiting }, ""},
+	}.run(t, "workersOf()", (*bench).startParent, func(b *bench) (ids string) {
+		for _, job := range workersOf(b.state, b.parent(), b.clock.Now()) {
+			ids += job.ID
+		}
+		return ids
+	})
+}
+
+func TestRuleForChangesAsProgress(t *testing.T) {
+	job := jobWith(watches, inState(fsm.Waiting))
+	job.Watch.Counts.Copied = 1
+	if got := committedOf(job, fsm.Health{}, time.Unix(0, assessedAt)); !got.exceeds(committedProgress{}) {
+		t.Errorf("committedOf() = %+v, want a change between passes to count", got)
+	}
 }

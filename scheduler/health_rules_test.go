@@ -198,3 +198,11 @@ func TestRuleForTheNodeOfAFeed(t *testing.T) {
 		}
 	}
 }
+
+func TestRuleForAccruingTime(t *testing.T) {
+	for code, want := range map[fsm.CauseCode][2]int64{"outage": {9, 0}, "busy": {0, 9}, "window": {0, 0}} {
+		if w := accrue(fsm.Wait{Cause: fsm.Cause{Code: code}}, time.Unix(0, 9)); [2]int64{w.Stuck, w.Queued} != want {
+			t.Errorf("accrue(%q) is stuck for %d and queued for %d, want %v", code, w.Stuck, w.Queued, want)
+		}
+	}
+}

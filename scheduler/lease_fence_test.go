@@ -82,3 +82,12 @@ func TestRuleForHoldingALease(t *testing.T) {
 		}
 	}
 }
+
+func TestRuleForStuckNodes(t *testing.T) {
+	benchCases[int]{
+		"working":            {func(*bench) {}, 0},
+		"an outage":          {func(b *bench) { b.a.outages = outageOfJob("j") }, 1},
+		"a task is stopping": {func(b *bench) { b.loseLease(lostGrace - 1) }, 0},
+		"it does not stop":   {func(b *bench) { b.loseLease(lostGrace) }, 1},
+	}.run(t, "len(stuckJobs())", nil, func(b *bench) int { return len(b.a.stuckJobs(b.clock.now)) })
+}

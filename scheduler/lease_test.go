@@ -156,3 +156,12 @@ func TestRuleForEndedLeases(t *testing.T) {
 		"pending":          {func(b *bench) { b.revoke(); b.lease.Epoch = b.state.Task(1).Epoch }, false},
 	}.run(t, "leasedTask() != nil", nil, func(b *bench) bool { return leasedTask(b.state, b.lease) != nil })
 }
+
+func TestRuleForRefusedCommands(t *testing.T) {
+	b := newBench(t)
+	b.log.noQuorum = errWire
+	err := b.leases.verifyQuorum(t.Context(), []protocol.CommandResult{protocol.ErrorResult(protocol.ErrRefused)})
+	if !errors.Is(err, protocol.ErrNotLeader) {
+		t.Errorf("verifyQuorum() = %v, want ErrNotLeader, because nothing was committed", err)
+	}
+}

@@ -336,3 +336,14 @@ func TestKindsOfAlerts(t *testing.T) {
 		})
 	}
 }
+
+func TestJobThatFailedForGoodIsRemindedOf(t *testing.T) {
+	watching(t, func(_ *testing.T, b *watcherBench) {
+		b.must(fsm.RaiseLevel{Level: fsm.HealthLevel})
+		b.running()
+		b.must(fsm.AssignTasks{Grants: []fsm.Grant{{Task: 1, Node: "n"}}})
+		b.must(fsm.AdvanceTask{Task: 1, Epoch: b.index, Done: true, Counts: fsm.Counts{Failed: 1}},
+			fsm.FinishPass{Job: "j", Nonce: jobNonce, Pass: 1})
+		b.wantsMail(remindEvery+time.Hour, "job-failed", "job-failed again")
+	})
+}

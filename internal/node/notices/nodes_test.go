@@ -184,3 +184,12 @@ func TestAlertAtLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestJobThatRunsAnywhereDependsOnNoNode(t *testing.T) {
+	watching(t, func(t *testing.T, b *watcherBench) {
+		b.running()
+		if got := b.dependentJobs(otherID, b.seen); len(got) > 0 {
+			t.Errorf("dependentJobs() = %q, want none", got)
+		}
+	})
+}
