@@ -52,7 +52,7 @@ func (w *watcher) watchHealth(ctx context.Context, h jobHealth, hold time.Durati
 	})
 }
 
-// hasEnded reports whether a job will do nothing more by itself.
+// hasEnded reports whether a job has no further work planned.
 func hasEnded(job *fsm.Job) bool {
 	switch {
 	case job.Scheduled(): // Another pass follows.
