@@ -53,6 +53,8 @@ var (
 	shortChaos = hunter{chaos.pkg, chaos.test, "CHAOS_SEED=%d", chaos.finding, 0}
 	// cutovers may need several runs, because a kill that moves the subscription also opens a gap.
 	cutovers = hunter{"test/watch", "TestCutover", "WATCH_SEED=%d", chaos.finding, 0}
+	// alerts uses no randomness, so one run must find a bug.
+	alerts = hunter{"internal/node/notices", "TestFailedScheduledJob", "TEST_SEED=%d", regexp.MustCompile(`notices within .*`), 1}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )
