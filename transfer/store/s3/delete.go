@@ -29,22 +29,48 @@ func (s *Store) DeleteChecked(ctx context.Context, key, etag string) error {
 // deleteIf sends a deletion with a condition, and again without one if the server cannot evaluate
 // it. If checkFirst is set, a HEAD request precedes both, and otherwise only the second.
 func (s *Store) deleteIf(ctx context.Context, key, etag string, checkFirst bool) error {
-	remove := func(header http.Header) error {
-		if checkFirst || header == nil {
-			err := s.checkETag(ctx, key, etag)
-			if err != nil && store.ClassOf(err) != store.Auth { // The credentials may still allow the deletion.
-				return wire.IgnoreNotFound(err)
-			}
-		}
-		return ignoreMissingKey(s.sendDelete(ctx, request{key: key, header: header}))
+	plain := request{key: key}
+	evidence := s.evidenceFor(ctx, deleteIfMatch, key)
+	if s.MayIgnoreHeaders() && evidence.isMissing() {
+		_, err := s.checkAndDelete(ctx, plain, etag, checkFirst)
+		return err
 	}
-	err := remove(http.Header{"If-Match": {wire.Quote(etag)}})
-	broken := store.ClassOf(err) == store.Precondition && !s.aws &&
-		s.conditionHolds(ctx, "delete", key, store.Condition{ETag: etag}) == nil
-	if broken || refusesConditions(err) {
-		return remove(nil)
+	conditional := request{key: key, header: http.Header{"If-Match": {wire.Quote(etag)}}}
+	deleted, err := s.checkAndDelete(ctx, conditional, etag, checkFirst)
+	switch {
+	case deleted:
+		evidence.worked.Store(true)
+	case refusesConditions(err):
+		deleted, err = s.checkAndDelete(ctx, plain, etag, true)
+		if deleted { // Only this shows that the condition was the problem.
+			evidence.noteRejection(key)
+		}
+	case s.rejectedTrueCondition(ctx, err, key, etag):
+		_, err = s.checkAndDelete(ctx, plain, etag, true)
 	}
 	return err
+}
+
+// checkAndDelete sends the deletion r, after a HEAD request for the ETag if check is set. It reports
+// whether the server has accepted r. A missing key is not an error.
+func (s *Store) checkAndDelete(ctx context.Context, r request, etag string, check bool) (deleted bool, err error) {
+	if check {
+		err := s.checkETag(ctx, r.key, etag)
+		if err != nil && store.ClassOf(err) != store.Auth { // The credentials may still allow the deletion.
+			return false, wire.IgnoreNotFound(err)
+		}
+	}
+	err = s.sendDelete(ctx, r)
+	return err == nil, ignoreMissingKey(err)
+}
+
+// rejectedTrueCondition reports whether err is a failed condition although key has the given ETag.
+// Amazon's response is always believed.
+func (s *Store) rejectedTrueCondition(ctx context.Context, err error, key, etag string) bool {
+	if store.ClassOf(err) != store.Precondition || s.aws {
+		return false
+	}
+	return s.conditionHolds(ctx, "delete", key, store.Condition{ETag: etag}) == nil
 }
 
 // checkETag returns an error of class Precondition if key has another ETag.

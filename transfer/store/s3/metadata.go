@@ -117,7 +117,7 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 	if !want.Access {
 		return lost, nil
 	}
-	resp, _, err := s.getSubresource(ctx, "get ACL", key, "acl=")
+	resp, _, err := s.getSubresource(ctx, getACL, request{op: "get ACL", key: key, query: "acl="})
 	if err != nil || resp == nil {
 		return lost, err
 	}
@@ -134,7 +134,7 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 // has tags. If HEAD reports a tag count in that case, readTags reports the tags as metadata that
 // could not be preserved.
 func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]store.Loss, error) {
-	resp, unsupported, err := s.getSubresource(ctx, "get tags", key, "tagging=")
+	resp, unsupported, err := s.getSubresource(ctx, getTags, request{op: "get tags", key: key, query: "tagging="})
 	if resp != nil && err == nil {
 		m.Tags, err = wire.ReadTags(resp)
 		s.knowsTagging.CompareAndSwap(false, err == nil && resp.Header.Get("Etag") == "")
@@ -162,25 +162,43 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 
 // getSubresource gets a subresource of an object. The response is nil if the object has no such
 // subresource, or if the server does not support the request.
-func (s *Store) getSubresource(ctx context.Context, op, key, query string) (resp *http.Response, unsupported bool, err error) {
-	resp, refused, err := s.exchange(ctx, request{op: op, method: http.MethodGet, key: key, query: query})
+func (s *Store) getSubresource(
+	ctx context.Context, kind optionalRequest, r request,
+) (resp *http.Response, unsupported bool, err error) {
+	evidence := s.evidenceFor(ctx, kind, r.key)
+	if !s.aws && !s.isMinIO() { // These two have both subresources, so no request needs to wait.
+		done, err := evidence.awaitTurn(ctx)
+		if err != nil {
+			return nil, false, s.wrap(ctx, r.op, r.key, err)
+		}
+		defer done()
+	}
+	if evidence.isMissing() {
+		return nil, true, nil
+	}
+	r.method = http.MethodGet
+	resp, refused, err := s.exchange(ctx, r)
 	switch {
 	case err != nil:
-		return nil, false, s.wrap(ctx, op, key, err)
+		return nil, false, s.wrap(ctx, r.op, r.key, err)
 	case refused == nil && resp.Header.Get("Etag") != "" && resp.Header.Get("Accept-Ranges") != "":
 		_ = resp.Body.Close() // "rclone serve s3" ignores the query, and sends the object
+		evidence.noteRejection(r.key)
 		return nil, true, nil
 	case refused == nil && resp.ContentLength == 0:
 		_ = resp.Body.Close() // Ceph 16.2 sends no document for an object without tags
 		return nil, true, nil
 	case refused == nil:
+		evidence.worked.Store(true)
 		return resp, false, nil
 	case refused.isUnsupported():
+		s.noteUnsupported(ctx, evidence, r.key, refused)
 		return nil, true, nil
 	case refused.meansNoTags():
+		evidence.worked.Store(true)
 		return nil, false, nil
 	}
-	return nil, false, s.classify(op, key, refused)
+	return nil, false, s.classify(r.op, r.key, refused)
 }
 
 // isUnsupported reports whether the server does not implement the request at all.

@@ -39,6 +39,8 @@ type readState struct {
 	// forGood is set if the last successful restore request omitted the Days element. The next
 	// restore tries the same form first, because a bucket's objects tend to be alike.
 	forGood atomic.Bool
+	// support records which requests for single objects the server implements.
+	support supportTable
 }
 
 // exchangeRead is like exchange for a HEAD or GET of an object. It retries without

@@ -17,8 +17,11 @@ import (
 const opSetTags = "set tags"
 
 // StatCountsTags implements store.TagCounter. Amazon omits the count if the caller may not read
-// tags, and many other servers always do.
-func (s *Store) StatCountsTags() bool { return s.isMinIO() }
+// tags, and many other servers always do. If a server lacks GetObjectTagging, the count is all that
+// Detail could find.
+func (s *Store) StatCountsTags() bool {
+	return s.isMinIO() || s.reads.support.current[getTags].isMissing()
+}
 
 // LacksTagging serves store.LacksTagging.
 func (s *Store) LacksTagging() bool { return s.refusesTagging.Load() && !s.knowsTagging.Load() }
@@ -26,6 +29,10 @@ func (s *Store) LacksTagging() bool { return s.refusesTagging.Load() && !s.knows
 // SetTags implements store.TagWriter
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectTagging.html).
 func (s *Store) SetTags(ctx context.Context, key string, tags map[string]string) error {
+	evidence := s.evidenceFor(ctx, putTags, key)
+	if evidence.isMissing() {
+		return wire.Permanent(opSetTags, key, errors.ErrUnsupported)
+	}
 	if err := s.checkTagging(ctx, key); err != nil {
 		return err
 	}
@@ -48,6 +55,9 @@ func (s *Store) SetTags(ctx context.Context, key string, tags map[string]string)
 	sum := md5.Sum(text)
 	header := http.Header{"Content-Type": {"application/xml"}, headerMD5: {base64.StdEncoding.EncodeToString(sum[:])}}
 	_, err = s.sendTagging(ctx, request{method: http.MethodPut, key: key, header: header, body: body})
+	if err == nil {
+		evidence.worked.Store(true)
+	}
 	return err
 }
 
@@ -63,6 +73,7 @@ func (s *Store) checkTagging(ctx context.Context, key string) error {
 		return err
 	}
 	if header.Get("Etag") != "" || header.Get("Accept-Ranges") != "" && header.Get("Last-Modified") != "" {
+		s.evidenceFor(ctx, putTags, key).noteRejection(key)
 		return wire.Permanent(opSetTags, key, errors.ErrUnsupported)
 	}
 	s.knowsTagging.Store(true)
@@ -75,6 +86,7 @@ func (s *Store) sendTagging(ctx context.Context, r request) (http.Header, error)
 	resp, refused, err := s.exchange(ctx, r)
 	switch {
 	case refused != nil && refused.isUnsupported():
+		s.noteUnsupported(ctx, s.evidenceFor(ctx, putTags, r.key), r.key, refused)
 		return nil, wire.Permanent(r.op, r.key, errors.ErrUnsupported)
 	case refused != nil && r.method == http.MethodGet && refused.meansNoTags():
 		return nil, nil
