@@ -49,6 +49,8 @@ var (
 	// moves and powerLossMoves must find a bug within 100 sequences.
 	moves          = hunter{sequences.pkg, "TestMoveSequences$", sequences.env, sequences.finding, 1}
 	powerLossMoves = hunter{sequences.pkg, "TestMoveSequencesWithPowerLoss", sequences.env, sequences.finding, 1}
+	// moveTables are the quick tests beside the code of a move, which ignore the seed.
+	moveTables = hunter{"transfer/internal/move", ".", "TEST_SEED=%d", regexp.MustCompile(`--- FAIL: .*`), 1}
 	// shortChaos suits a bug that the checks at the end of a run find, whatever its faults.
 	shortChaos = hunter{chaos.pkg, chaos.test, "CHAOS_SEED=%d", chaos.finding, 0}
 	// cutovers may need several runs, because a kill that moves the subscription also opens a gap.

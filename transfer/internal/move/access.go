@@ -73,7 +73,10 @@ func LostOwner(owner store.Owner, copied *store.FileStatus, preserved bool) []st
 // file system gives them to another one.
 func LostGroup(source, copied *store.FileStatus) []store.Loss {
 	gid, onlyGroup := source.Owner.GID, source.Mode>>3&^source.Mode&0o7
-	if copied == nil || onlyGroup == 0 || gid == os.Getegid() || gid == copied.Owner.GID {
+	switch {
+	case onlyGroup == 0, gid == os.Getegid(): // The group has no extra rights, or is the default.
+		return nil
+	case copied == nil, gid == copied.Owner.GID:
 		return nil
 	}
 	return []store.Loss{{What: "owner", Reason: fmt.Sprintf("the copy does not belong to the group %d", gid)}}

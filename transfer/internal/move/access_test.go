@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -60,15 +61,18 @@ func TestOpensUp(t *testing.T) {
 		before, after accessPath
 		want          bool
 	}{
-		"directory of another group":  {accessPath{public, dir(me, 1, 0o750)}, accessPath{public, dir(me, 2, 0o750)}, true},
-		"directory of the same group": {accessPath{public, dir(me, 2, 0o750)}, accessPath{public, dir(me, 2, 0o750)}, false},
-		"directory of another owner":  {accessPath{public, dir(me, 1, 0o700)}, accessPath{public, dir(other, 1, 0o700)}, true},
-		"directory of the same owner": {accessPath{public, dir(other, 1, 0o700)}, accessPath{public, dir(other, 2, 0o700)}, false},
-		"file of another group":       {accessPath{file(1, 0o640)}, accessPath{file(2, 0o640), dir(me, 2, 0o755)}, true},
-		"that file, out of reach":     {accessPath{file(1, 0o640)}, accessPath{file(2, 0o640), dir(me, 2, 0o700)}, false},
-		"group that was shut out":     {accessPath{file(1, 0o604)}, accessPath{file(2, 0o604)}, true},
-		"public file":                 {accessPath{public}, accessPath{file(2, 0o644), dir(other, 2, 0o750)}, false},
-		"private file":                {accessPath{file(1, 0o600)}, accessPath{file(2, 0o600), dir(other, 2, 0o755)}, false},
+		"directory of another group":    {accessPath{public, dir(me, 1, 0o750)}, accessPath{public, dir(me, 2, 0o750)}, true},
+		"directory of the same group":   {accessPath{public, dir(me, 2, 0o750)}, accessPath{public, dir(me, 2, 0o750)}, false},
+		"directory of another owner":    {accessPath{public, dir(me, 1, 0o700)}, accessPath{public, dir(other, 1, 0o700)}, true},
+		"directory of the same owner":   {accessPath{public, dir(other, 1, 0o700)}, accessPath{public, dir(other, 2, 0o700)}, false},
+		"file of another group":         {accessPath{file(1, 0o640)}, accessPath{file(2, 0o640), dir(me, 2, 0o755)}, true},
+		"that file, out of reach":       {accessPath{file(1, 0o640)}, accessPath{file(2, 0o640), dir(me, 2, 0o700)}, false},
+		"group that was shut out":       {accessPath{file(1, 0o604)}, accessPath{file(2, 0o604)}, true},
+		"directory of the mover":        {accessPath{dir(other, 1, 0o011), dir(other, 1, 0o700)}, accessPath{public, dir(me, 1, 0o700)}, false},
+		"directory of the file's owner": {accessPath{dir(other, 1, 0o011), dir(me, 1, 0o700)}, accessPath{public, dir(other, 1, 0o700)}, false},
+		"member of two groups":          {accessPath{file(1, 0o600)}, accessPath{file(1, 0o640), dir(me, 2, 0o750)}, true},
+		"public file":                   {accessPath{public}, accessPath{file(2, 0o644), dir(other, 2, 0o750)}, false},
+		"private file":                  {accessPath{file(1, 0o600)}, accessPath{file(2, 0o600), dir(other, 2, 0o755)}, false},
 	} {
 		if got := opensUp(c.before, c.after); got != c.want {
 			t.Errorf("%s: opensUp(%v, %v) = %v, want %v", name, c.before, c.after, got, c.want)
@@ -97,7 +101,7 @@ func TestLostOwner(t *testing.T) {
 		{own, nil, false, false}, {own, &store.FileStatus{Owner: other}, false, false},
 		{other, nil, true, false}, {other, &store.FileStatus{Owner: other}, false, false},
 		{other, nil, false, true}, {other, &store.FileStatus{Owner: own}, false, true},
-		{other, &store.FileStatus{Owner: own}, true, true},
+		{other, &store.FileStatus{Owner: own}, true, true}, {other, &store.FileStatus{Owner: other}, true, false},
 	} {
 		if got := LostOwner(c.owner, c.copied, c.preserved); (got != nil) != c.lost {
 			t.Errorf("LostOwner(%v, %+v, %v) = %v, want a loss: %v", c.owner, c.copied, c.preserved, got, c.lost)
@@ -123,5 +127,28 @@ func TestXattrAcceptsBothSpellings(t *testing.T) {
 	o := Options{AcceptLoss: []string{"xattr"}}
 	if got := o.Rejected([]string{"xattrs: not preserved", `xattr "user.a": too long`, "tag: no"}); len(got) != 1 {
 		t.Errorf("Rejected() = %q, want only the tag", got)
+	}
+}
+
+func TestBucketHasNoGroupsOrDirectories(t *testing.T) {
+	file, dir := &store.FileStatus{Owner: store.Owner{GID: os.Getegid() + 5}, Mode: 0o640}, directory{path: t.TempDir()}
+	if group, privacy := LostGroup(file, nil), LostPrivacy(dir, dir, "name", file, nil); group != nil || privacy != nil {
+		t.Errorf("LostGroup() = %v and LostPrivacy() = %v without a copied file, want no loss", group, privacy)
+	}
+}
+
+func TestLossTextSuggestsOnlyWhatWouldWork(t *testing.T) {
+	const missing = ": " + ReasonMissing
+	o := Options{Remedies: map[string]string{"tag": "preserve.tags=true", "header": refresh, "metadata": refresh}}
+	for want, lines := range map[string][]string{
+		"; accept the loss with --accept-loss 'hard link' ":  {"hard link: no"},
+		"; accept the loss with --accept-loss header ":       {"header: too long"},
+		"with --set preserve.tags=true, or":                  {"tag: no"},
+		"with --set " + refresh + ", or":                     {"header" + missing, "metadata" + missing},
+		"with --set " + refresh + " --accept-loss owner, or": {"header" + missing, "owner: no"},
+	} {
+		if got := o.lossText(lines); !strings.Contains(got, want) {
+			t.Errorf("lossText(%q) = %q, want it to contain %q", lines, got, want)
+		}
 	}
 }

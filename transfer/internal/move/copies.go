@@ -45,11 +45,15 @@ func (c Copies) Handle(ctx context.Context, k handler.Key) (*handler.Result, err
 		result, err = c.Handler.Handle(receipt.Watch(ctx), k)
 	}
 	c.noteUnanswered(result, &src, receipt.Unanswered())
-	if moved := c.Options.MovedEarlier; err == nil && result.Record.Outcome == record.Vanished && moved != nil && moved(src.Key) {
+	if err == nil && result.Record.Outcome == record.Vanished && c.wasMovedEarlier(src.Key) {
 		result.Record.Outcome, result.Record.Reason = record.Filtered, "already moved"
 		result.Counts.Vanished, result.Counts.Filtered = 0, 1
 	}
 	return result, err
+}
+
+func (c Copies) wasMovedEarlier(key string) bool {
+	return c.Options.MovedEarlier != nil && c.Options.MovedEarlier(key)
 }
 
 // prepare returns the result for src if it must not be copied now, and otherwise nil.
@@ -85,7 +89,7 @@ func (c Copies) awaitIdle(ctx context.Context, env handler.Env, files store.File
 			return "", err
 		}
 		now, statErr := env.StatSource(ctx, src)
-		if statErr == nil && c.Options.MinAge > 0 && (now.Size != was.Size || !now.ModTime.Equal(was.ModTime)) {
+		if statErr == nil && c.Options.MinAge > 0 && wasModified(&was, &now) {
 			return "the file is still being written", nil
 		}
 	}
@@ -93,4 +97,9 @@ func (c Copies) awaitIdle(ctx context.Context, env handler.Env, files store.File
 		why = "a program has the file open for writing"
 	}
 	return why, nil
+}
+
+// wasModified reports whether a file's content has changed between two results of Stat.
+func wasModified(was, now *store.Object) bool {
+	return now.Size != was.Size || !now.ModTime.Equal(was.ModTime)
 }

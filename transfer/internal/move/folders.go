@@ -89,8 +89,13 @@ func (m *mover) removeMarker(ctx context.Context, dir *store.Object) (gone bool,
 // pruneMarker deletes a marker other than the mover's own, if it is empty and has a complete copy.
 func (m *mover) pruneMarker(ctx context.Context, dir string) (gone bool, err error) {
 	src, err := m.env.Find(ctx, m.source, dir)
-	if src == nil || err != nil || src.Kind != store.KindDir || m.checkAllowed(dir) != nil {
-		return src == nil && err == nil, err
+	switch {
+	case err != nil:
+		return false, err
+	case src == nil:
+		return true, nil
+	case src.Kind != store.KindDir, m.checkAllowed(dir) != nil: // It has content, or is not the job's.
+		return false, nil
 	}
 	dst, err := m.env.Find(ctx, m.destination, dir)
 	if dst == nil && !m.Options.Handoff || err != nil {

@@ -54,7 +54,10 @@ func (r Rules) MeetTemporary(env Env, dst *store.Object) (_ *record.Record, susp
 // removeClaims removes the claims that an earlier owner of the task may have left in a directory.
 func (t *Task) removeClaims(ctx context.Context, dir string) {
 	to, prefix := t.env.Requests().Destination(), dir+store.TempPrefix
-	if !t.Takeover || t.cleaned != nil && *t.cleaned == dir || !to.Raw.Abilities().CanSeek() {
+	if !t.Takeover || !to.Raw.Abilities().CanSeek() {
+		return
+	}
+	if t.cleaned != nil && *t.cleaned == dir {
 		return
 	}
 	t.cleaned = &dir

@@ -204,12 +204,27 @@ func (m *mover) mayBeOnlyCopy(ctx context.Context) bool {
 		return false
 	}
 	src, err := m.env.Find(ctx, m.source, m.key)
-	if err == nil && src != nil && m.isCopiedVersion(src) &&
-		(was.SourceInode == 0 || uint64(src.Identity) == was.SourceInode) { //nolint:gosec // as in the record
+	if err == nil && m.isOriginal(src) {
 		return false
 	}
 	dst, err := m.env.Find(ctx, m.destination, m.key)
-	return err != nil || dst != nil && (dst.Size == was.Size || dst.Kind == store.KindSymlink)
+	return err != nil || mayBeCopy(dst, was.Size)
+}
+
+// isOriginal reports whether src, which may be nil, is the very object that was copied. A new file
+// may have the same size and time.
+func (m *mover) isOriginal(src *store.Object) bool {
+	if src == nil || !m.isCopiedVersion(src) {
+		return false
+	}
+	inode := m.copied.SourceInode
+	return inode == 0 || uint64(src.Identity) == inode //nolint:gosec // as in the record
+}
+
+// mayBeCopy reports whether dst, which may be nil, could be the copy of an object of the given size.
+// A symbolic link has another size on a disk than in a bucket.
+func mayBeCopy(dst *store.Object, size int64) bool {
+	return dst != nil && (dst.Size == size || dst.Kind == store.KindSymlink)
 }
 
 // refusal is a reason to keep a source object.
@@ -278,8 +293,11 @@ func (m *mover) run(ctx context.Context) error {
 
 // isOutdated reports whether a new proof may get past err.
 func isOutdated(err error) bool {
-	class := store.ClassOf(err)
-	return errors.Is(err, errCopyChanged) || class == store.NotFound || class == store.Precondition || class == store.Changed
+	switch store.ClassOf(err) {
+	case store.NotFound, store.Precondition, store.Changed:
+		return true
+	}
+	return errors.Is(err, errCopyChanged)
 }
 
 // proveAndRemove examines both objects, and deletes the source object if the other is its copy.
@@ -306,7 +324,7 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	if err := m.checkSeparate(ctx, src, dst); err != nil {
 		return err
 	}
-	if m.unthreatened && dst != nil && dst.ETag != "" && dst.ETag == m.copied.ETag {
+	if m.unthreatened && hasETag(dst, m.copied.ETag) {
 		m.nominee.unanswered = nil // The move itself has changed the file's ctime, by setting it aside.
 	}
 	if err := m.dropRejectedWrites(ctx, src); err != nil {
@@ -315,8 +333,8 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	if err := m.checkSelected(src); err != nil {
 		return err
 	}
-	if m.isDelivered() && dst != nil && dst.Meta == nil && m.destination.Raw.Abilities().Metadata {
-		dst = nil // A drop box has only listed it.
+	if m.isDelivered() && isOnlyListed(dst, m.destination.Raw.Abilities()) {
+		dst = nil
 	}
 	tagged := src.Features&store.FeatureTags != 0
 	var details store.Metadata
@@ -339,13 +357,29 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 		file: src, tagged: tagged,
 		isCopy: func(now *store.Object) bool { return dst == nil || sameVersion(dst, now) },
 		checkSource: func(now *store.Object, nowDetails *store.Metadata) error {
-			if !sameVersion(src, now) || src.Features != now.Features || !reflect.DeepEqual(src.Meta, now.Meta) ||
-				!reflect.DeepEqual(*nowDetails, details) {
+			if !sameVersion(src, now) || !sameProperties(src, now, &details, nowDetails) {
 				return errSourceChanged
 			}
 			return nil
 		},
 	})
+}
+
+// hasETag reports whether o, which may be nil, is known to have the given ETag.
+func hasETag(o *store.Object, etag string) bool {
+	return o != nil && o.ETag != "" && o.ETag == etag
+}
+
+// isOnlyListed reports whether o, which may be nil, comes from the listing of a bucket that denies
+// reads. Its properties are then unknown.
+func isOnlyListed(o *store.Object, in store.Capabilities) bool {
+	return o != nil && o.Meta == nil && in.Metadata
+}
+
+// sameProperties compares the properties that can change while an object keeps its ETag and time.
+func sameProperties(was, now *store.Object, wasDetails, nowDetails *store.Metadata) bool {
+	return was.Features == now.Features && reflect.DeepEqual(was.Meta, now.Meta) &&
+		reflect.DeepEqual(wasDetails, nowDetails)
 }
 
 // checkAllowed returns an error if the job's filter or the cluster does not allow the deletion of

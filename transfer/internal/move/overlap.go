@@ -29,11 +29,16 @@ var (
 // mayBeSame reports whether two objects could be one. A mount or gateway shows either the time of
 // the upload or the time in the metadata.
 func mayBeSame(a, b *store.Object) bool {
+	if a.Kind != store.KindObject || b.Kind != store.KindObject { // Their sizes and times show nothing.
+		return true
+	}
+	if a.Size != b.Size {
+		return false
+	}
 	near := func(x, y time.Time) bool { return x.Sub(y).Abs() <= compare.CoarsestTime }
 	recordedA, _ := compare.RecordedTime(a.Meta)
 	recordedB, _ := compare.RecordedTime(b.Meta)
-	return a.Kind != store.KindObject || b.Kind != store.KindObject ||
-		a.Size == b.Size && (near(a.ModTime, b.ModTime) || near(a.ModTime, recordedB) || near(recordedA, b.ModTime))
+	return near(a.ModTime, b.ModTime) || near(a.ModTime, recordedB) || near(recordedA, b.ModTime)
 }
 
 // probe reports whether the destination's directory dir is one of the source's directories at.
@@ -57,7 +62,10 @@ func compareFiles(c request.Client, from, to string) (same, local bool) {
 	}
 	a, errA := source.Status(from)
 	b, errB := destination.Status(to)
-	local = errA == nil && errB == nil && a.ID != store.FileID{} && a.ID.Device == b.ID.Device
+	if errA != nil || errB != nil {
+		return false, false
+	}
+	local = a.ID != store.FileID{} && a.ID.Device == b.ID.Device
 	return local && a.ID == b.ID, local
 }
 
@@ -67,7 +75,11 @@ func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error
 	switch same, local := compareFiles(m.env.Requests(), m.key, m.key); {
 	case same:
 		return errSameFile
-	case local, dst == nil, m.copied.Created && m.isUntouched(src), m.env.OverlapIsVisible() && !hasFiles:
+	case local, dst == nil:
+		return nil
+	case m.copied.Created && m.isUntouched(src): // The key was free while the source object existed.
+		return nil
+	case m.env.OverlapIsVisible() && !hasFiles: // Only links and mounts could hide a second overlap.
 		return nil
 	case m.Marker.overlap.Load() != nil:
 		return m.Marker.overlap.Load()
@@ -76,12 +88,14 @@ func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error
 	}
 	shared, known, err := probe(ctx, m.env, parent(m.key), []string{parent(m.key)}, m.key)
 	m.mayOverlap = !known && hasFiles // removeFile finds out, without deleting anything.
-	why := errSameObject
-	if !shared {
-		if err != nil || known || hasFiles || m.looksSeparate(ctx, src, dst) {
-			return err
-		}
-		why = errMayOverlap
+	why := errMayOverlap
+	switch {
+	case shared:
+		why = errSameObject
+	case err != nil:
+		return err
+	case known, hasFiles, m.looksSeparate(ctx, src, dst):
+		return nil
 	}
 	if (shared || m.Options.From == m.Options.To) && !m.Follower {
 		m.Marker.overlap.Store(why)
@@ -126,10 +140,7 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 	fail := func(text string) error {
 		return &store.Error{Op: "move", Key: dst.Key, Class: store.Permanent, Err: errors.New(text)}
 	}
-	// The link may lead to that content in a way that cannot be seen: through another link that has
-	// been moved since, or because a server keeps its objects in files.
-	if (src.Kind == store.KindSymlink || proof.RepresentsLink(src)) &&
-		dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
+	if replacesContentWithLink(src, dst) {
 		return fail("not overwritten: a move does not replace a file or an object with a symbolic link; " +
 			"remove one of them, or exclude the link")
 	}
@@ -141,12 +152,12 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 	shared, err := env.Once(ctx, "replace "+dir, func() (bool, error) {
 		var at []string
 		for _, above := range append(suffixes(dir), "") {
-			twin, err := env.Requests().Source().Stat(ctx, above+dst.Key[len(dir):])
+			key := above + dst.Key[len(dir):]
+			twin, err := env.Requests().Source().Stat(ctx, key)
 			if request.IsAborted(err) {
 				return false, err
 			}
-			same, local := compareFiles(env.Requests(), above+dst.Key[len(dir):], dst.Key)
-			if store.ClassOf(err).MayPass() || err == nil && mayBeSame(&twin, dst) && (!local || same) {
+			if store.ClassOf(err).MayPass() || err == nil && mayBeTwin(env.Requests(), key, &twin, dst) {
 				at = append(at, above)
 			}
 		}
@@ -160,6 +171,24 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 		return fail(errSameObject.text)
 	}
 	return err
+}
+
+// replacesContentWithLink reports whether src is a symbolic link, and dst holds content. The link may
+// lead to that content in a way that cannot be seen: through another link that has been moved since,
+// or because a server keeps its objects in files.
+func replacesContentWithLink(src, dst *store.Object) bool {
+	if dst.Kind != store.KindObject || proof.RepresentsLink(dst) {
+		return false
+	}
+	return src.Kind == store.KindSymlink || proof.RepresentsLink(src)
+}
+
+// mayBeTwin reports whether src, which is the source's object at key, could be dst under another name.
+func mayBeTwin(c request.Client, key string, src, dst *store.Object) bool {
+	if same, local := compareFiles(c, key, dst.Key); local && !same {
+		return false
+	}
+	return mayBeSame(src, dst)
 }
 
 // If the root of one side is inside the other under another name, each pass would move the objects
@@ -180,7 +209,10 @@ func (r Rules) writesIntoSource(ctx context.Context, env Env, key string) (share
 
 // isNested is like writesIntoSource, but also detects a source that is inside the destination.
 func (r Rules) isNested(ctx context.Context, env Env, key string) (bool, error) {
-	if shared, err := r.writesIntoSource(ctx, env, key); shared || err != nil || r.Single || env.OverlapIsVisible() {
+	if r.Single || env.OverlapIsVisible() {
+		return false, nil
+	}
+	if shared, err := r.writesIntoSource(ctx, env, key); shared || err != nil {
 		return shared, err
 	}
 	source, destination := env.Requests().Source(), env.Requests().Destination()

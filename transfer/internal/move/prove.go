@@ -72,8 +72,8 @@ func isTypeLoss(line string) bool {
 // checkContent returns an error unless a checksum or the content itself shows that the objects are
 // equal.
 func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error {
-	if dst == nil && src.Kind != store.KindObject || src.Kind == store.KindDir && dst.Kind == store.KindDir {
-		return nil // A symbolic link cannot change within one version.
+	if !hasContentToCompare(src, dst) {
+		return nil
 	}
 	r, wasRead := m.copied, m.wasRead(src)
 	written := dst == nil || r.Fingerprint != "" && m.isRecordedCopy(dst)
@@ -91,8 +91,8 @@ func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error 
 		to.Sums = to.Sums.Merge(store.SumsOfHex(r.Sums))
 	}
 	found, err := m.env.CompareContent(ctx, &from, &to)
-	if err == nil && !found.Equal && dst != nil && (from.Sums != store.Checksums{} || to.Sums != store.Checksums{}) {
-		from.Sums, to.Sums = store.Checksums{}, store.Checksums{} // Some ETags only look like checksums.
+	if err == nil && !found.Equal && mayDifferOnlyInSums(from.Sums, to.Sums, dst != nil) {
+		from.Sums, to.Sums = store.Checksums{}, store.Checksums{}
 		found, err = m.env.CompareContent(ctx, &from, &to)
 	}
 	switch {
@@ -110,9 +110,35 @@ func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error 
 	return nil
 }
 
-// makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record.
+// hasContentToCompare reports whether the content of src could differ from that of its copy dst,
+// which is nil if it was delivered and is gone.
+func hasContentToCompare(src, dst *store.Object) bool {
+	if dst == nil {
+		return src.Kind == store.KindObject // A symbolic link cannot change within one version.
+	}
+	return src.Kind != store.KindDir || dst.Kind != store.KindDir
+}
+
+// mayDifferOnlyInSums reports whether reading both objects could still show them to be equal, after a
+// comparison with these checksums has not. Some ETags only look like checksums.
+func mayDifferOnlyInSums(src, dst store.Checksums, copyExists bool) bool {
+	return copyExists && (src != store.Checksums{} || dst != store.Checksums{})
+}
+
+// wasFlushed reports whether the job wrote dst and flushed it before it committed r.
+func wasFlushed(r *record.Record, dst *store.Object) bool {
+	switch {
+	case r.Outcome != record.Copied, r.Recovered: // The task found the object, and did not write it.
+		return false
+	case r.How == HowRenamed: // The record precedes the file's arrival.
+		return false
+	}
+	return r.StoredAt.Equal(storedAt(dst))
+}
+
+// makeDurable flushes a copy, unless the job has already done that.
 func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
-	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && r.How != HowRenamed && r.StoredAt.Equal(storedAt(dst)) {
+	if wasFlushed(m.copied, dst) {
 		return nil
 	}
 	var err error

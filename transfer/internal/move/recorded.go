@@ -26,28 +26,39 @@ const (
 	UnknownProperties = "unknown"
 )
 
-// trusts reports whether r may suffice as the proof of its copy. A copy that was created while its
-// source existed cannot be that object under another name. The key must be that of no folder, and
-// have no form that a server might normalize.
+// trusts reports whether r may suffice as the proof of its copy.
 func (o *Options) trusts(r *record.Record) bool {
-	return r.Created && r.Fingerprint != "" && r.Fingerprint != UnknownProperties && len(o.Rejected(r.Lost)) == 0 &&
-		r.RawKey() != "." && fs.ValidPath(r.RawKey())
+	switch {
+	case !r.Created: // The object that was overwritten may have been the source under another name.
+		return false
+	case r.Fingerprint == "": // The write was not verified.
+		return false
+	case r.Fingerprint == UnknownProperties, len(o.Rejected(r.Lost)) > 0:
+		return false
+	}
+	return isPlainKey(r.RawKey())
 }
 
+// isPlainKey reports whether key names no folder, and has no form that a server might normalize.
+func isPlainKey(key string) bool { return key != "." && fs.ValidPath(key) }
+
 // isDelivered reports whether the copy counts as delivered, whatever has happened to it since.
-func (m *mover) isDelivered() bool {
-	r := m.copied
-	return m.Options.Handoff && (r.Fingerprint != "" || r.Outcome == record.Copied && r.IsFolder() && r.Size == 0)
+func (m *mover) isDelivered() bool { return m.Options.Handoff && isVerifiedWrite(m.copied) }
+
+// isVerifiedWrite reports whether the job wrote the copy in r, and has no doubt about its content.
+func isVerifiedWrite(r *record.Record) bool {
+	if r.Fingerprint != "" {
+		return true
+	}
+	return r.Outcome == record.Copied && r.IsFolder() && r.Size == 0 // It has no content to verify.
 }
 
 // removeRecorded deletes the source object if both objects are as the record describes them.
 func (m *mover) removeRecorded(ctx context.Context) error {
 	r := m.copied
-	want := expectation{tagged: strings.HasSuffix(r.Fingerprint, WithTags), isCopy: m.isRecordedCopy, recorded: true}
+	want := expectation{tagged: coversTags(r), isCopy: m.isRecordedCopy, recorded: true}
 	want.checkSource = func(now *store.Object, details *store.Metadata) error {
-		hasTags := len(details.Tags) > 0 || now.Features&store.FeatureTags != 0
-		if now.Kind != store.KindObject || !m.wasRead(now) || m.env.Fingerprint(now, details) != r.Fingerprint ||
-			hasTags && !want.tagged || m.checkSelected(now) != nil {
+		if !m.isRecordedSource(now, details) || m.checkSelected(now) != nil {
 			return errSourceChanged
 		}
 		m.noteRecorded()
@@ -56,8 +67,10 @@ func (m *mover) removeRecorded(ctx context.Context) error {
 	}
 	if _, isFile := m.source.Raw.(store.FileRemover); isFile {
 		file, err := m.env.Find(ctx, m.source, m.key)
-		if err != nil || file == nil || want.checkSource(file, &store.Metadata{}) != nil ||
-			m.checkProperties(ctx, file, nil) != nil {
+		if err != nil || file == nil {
+			return errSourceChanged
+		}
+		if want.checkSource(file, &store.Metadata{}) != nil || m.checkProperties(ctx, file, nil) != nil {
 			return errSourceChanged
 		}
 		want.file, m.unthreatened = file, true
@@ -65,18 +78,46 @@ func (m *mover) removeRecorded(ctx context.Context) error {
 	return m.remove(ctx, want)
 }
 
+// coversTags reports whether the copy in r has preserved any tags.
+func coversTags(r *record.Record) bool { return strings.HasSuffix(r.Fingerprint, WithTags) }
+
+// isRecordedSource reports whether src still has the content and the properties that were copied.
+func (m *mover) isRecordedSource(src *store.Object, details *store.Metadata) bool {
+	hasTags := len(details.Tags) > 0 || src.Features&store.FeatureTags != 0
+	switch {
+	case src.Kind != store.KindObject, !m.wasRead(src):
+		return false
+	case hasTags && !coversTags(m.copied): // The fingerprint omits tags that the job does not preserve.
+		return false
+	}
+	return m.env.Fingerprint(src, details) == m.copied.Fingerprint
+}
+
 // wasRead reports whether the copy has certainly read the content of src, without corruption.
 func (m *mover) wasRead(src *store.Object) bool {
 	r, a := m.copied, m.source.Raw.Abilities()
-	if !a.ChangesInPlace() {
-		checked := r.Source != "" || r.How == HowServerSide && r.Fingerprint != ""
-		return checked && a.Pinned && src.ETag != "" && src.ETag == r.Version
+	if a.ChangesInPlace() {
+		return r.Fingerprint != "" && ctimeShowsWrites(r) && m.isUntouched(src)
+	}
+	return a.Pinned && isCheckedRead(r) && hasETag(src, r.Version)
+}
+
+// isCheckedRead reports whether the content that the copy in r got from a bucket matched a checksum.
+func isCheckedRead(r *record.Record) bool {
+	return r.Source != "" || r.How == HowServerSide && r.Fingerprint != ""
+}
+
+// ctimeShowsWrites reports whether any write after the copy in r would have changed the file's ctime.
+// A write within the same tick of the file system's clock would not.
+func ctimeShowsWrites(r *record.Record) bool {
+	if r.SourceCtime.IsZero() {
+		return false
 	}
 	step := timestampStep
 	if r.SourceCtime.Nanosecond() == 0 {
 		step = 2 * time.Second
 	}
-	return r.Fingerprint != "" && !r.SourceCtime.IsZero() && m.isUntouched(src) && r.At.Sub(r.SourceCtime) >= step
+	return r.At.Sub(r.SourceCtime) >= step
 }
 
 // isUntouched reports whether src has not been written at all since the copy read it.

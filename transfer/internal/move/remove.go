@@ -112,9 +112,7 @@ func (m *mover) removeFile(ctx context.Context, files store.FileRemover, want ex
 // confirmCopy checks that the copy is still at the destination, and that the task still has its
 // lease.
 func (m *mover) confirmCopy(ctx context.Context, c request.Client, want expectation) (kept, err error) {
-	n := m.nominee
-	isListed := n.listed != nil && m.Now().Sub(n.listedAt) <= maxListingAge && want.isCopy(n.listed)
-	if want.recorded && (isListed || m.isDelivered()) {
+	if want.recorded && (m.isDelivered() || m.isListedCopy(want)) {
 		return nil, m.env.CheckLease()
 	}
 	now, err := c.Destination().StatOnce(ctx, m.key)
@@ -132,6 +130,15 @@ func (m *mover) confirmCopy(ctx context.Context, c request.Client, want expectat
 	return nil, m.env.CheckLease()
 }
 
+// isListedCopy reports whether a recent listing of the destination has shown the expected copy.
+func (m *mover) isListedCopy(want expectation) bool {
+	n := m.nominee
+	if n.listed == nil || m.Now().Sub(n.listedAt) > maxListingAge {
+		return false
+	}
+	return want.isCopy(n.listed) // Another object may have taken its key.
+}
+
 // rename moves a file within its file system, which needs no proof and never gives it two names. If
 // that is not possible, it copies the file, and returns errCopyChanged so that the copy is proven.
 func (m *mover) rename(ctx context.Context, src *store.Object) error {
@@ -141,9 +148,7 @@ func (m *mover) rename(ctx context.Context, src *store.Object) error {
 	to, canRename := m.destination.Raw.(store.FileMover)
 	file, err := m.source.Raw.(store.FileSystem).Status(m.key)
 	lost := record.LossLines(LostPrivacy(m.source.Raw, m.destination.Raw, m.key, &file, &file))
-	// Moving another name of the file changes its ctime too.
-	isHashed := m.isUntouched(src) || file.Links > 1 && file.ID.Inode == m.copied.SourceInode
-	if canRename && err == nil && isHashed && len(m.Options.Rejected(lost)) == 0 {
+	if canRename && err == nil && m.mayRename(src, &file, lost) {
 		var dst store.Object
 		err := m.callSource(ctx, func(ctx context.Context) (err error) {
 			dst, err = to.RenameFrom(ctx, m.source.Raw, src)
@@ -165,8 +170,23 @@ func (m *mover) rename(ctx context.Context, src *store.Object) error {
 	return cmp.Or(err, error(errCopyChanged))
 }
 
+// mayRename reports whether the recorded checksum still describes a file, and the job accepts the
+// losses that its new place causes.
+func (m *mover) mayRename(src *store.Object, file *store.FileStatus, lost []string) bool {
+	if len(m.Options.Rejected(lost)) > 0 {
+		return false
+	}
+	// Moving another name of the file changes its ctime too.
+	return m.isUntouched(src) || file.Links > 1 && file.ID.Inode == m.copied.SourceInode
+}
+
 // sameVersion reports whether two results of Stat describe the same version of an object.
 func sameVersion(was, now *store.Object) bool {
-	return was.Kind == now.Kind && was.Size == now.Size && was.ETag == now.ETag && was.Target == now.Target &&
-		was.ModTime.Equal(now.ModTime) && was.Written.Equal(now.Written) && was.Identity == now.Identity
+	switch {
+	case was.Kind != now.Kind, was.Identity != now.Identity: // Another entry has taken the name.
+		return false
+	case was.Size != now.Size, was.ETag != now.ETag, was.Target != now.Target: // The content differs.
+		return false
+	}
+	return was.ModTime.Equal(now.ModTime) && was.Written.Equal(now.Written)
 }

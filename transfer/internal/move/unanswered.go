@@ -26,7 +26,10 @@ const lateLimit = 15 * time.Minute
 // noteUnanswered adds the record of an unanswered write to a result. listed is the source object as
 // the task knew it before it read anything.
 func (c Copies) noteUnanswered(result *handler.Result, listed *store.Object, unanswered bool) {
-	if result == nil || !c.WritesLate || !unanswered && !c.Takeover {
+	if result == nil || !c.WritesLate {
+		return
+	}
+	if !unanswered && !c.Takeover { // An earlier owner of the task may have been killed during a write.
 		return
 	}
 	late := &record.Record{ModTime: c.Started, At: c.Now().Add(lateLimit)}
@@ -47,8 +50,15 @@ func (c Copies) noteUnanswered(result *handler.Result, listed *store.Object, una
 
 // threatens reports whether the write that late describes could still destroy a copy of src.
 func (r Rules) threatens(late *record.Record, src *store.Object) bool {
-	isOther := late.Version != "" && late.Version != src.ETag || storedAt(src).Truncate(time.Millisecond).After(late.ModTime)
-	return isOther && src.Kind != store.KindDir && r.Now().Before(late.At)
+	switch {
+	case src.Kind == store.KindDir: // It has no content to lose.
+		return false
+	case !r.Now().Before(late.At): // The write can no longer take effect.
+		return false
+	case late.Version != "" && late.Version != src.ETag:
+		return true
+	}
+	return storedAt(src).Truncate(time.Millisecond).After(late.ModTime)
 }
 
 // checkUnanswered returns an error if a late write could still destroy the copy of src.

@@ -18,8 +18,10 @@ const maxNewerEntries = 20
 // hidden a newer version. It undoes that if it can.
 func (m *mover) checkDeletion(ctx context.Context, src *store.Object) error {
 	source, ok := m.source.Raw.(store.VersionSource)
-	if !ok || !store.MayIgnoreHeaders(m.source.Raw) ||
-		src.Features&store.FeatureVersions == 0 && !m.env.SourceKeepsVersions(ctx) {
+	if !ok || !store.MayIgnoreHeaders(m.source.Raw) {
+		return nil
+	}
+	if src.Features&store.FeatureVersions == 0 && !m.env.SourceKeepsVersions(ctx) {
 		return nil
 	}
 	marker, err := m.findMarker(ctx, source, src)
