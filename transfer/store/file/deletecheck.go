@@ -31,8 +31,8 @@ func (d *disk) Doubt(ctx context.Context, key string, since time.Time, partly bo
 		}
 		if err == nil {
 			reason, err = d.checkFolder(dir, name, since, partly && name != "")
-			if reason == "" && err == nil && !below && name != "" && d.isKept(dir, key, name) {
-				reason = "it belongs to a Brigade node or cluster"
+			if reason == "" && err == nil && !below {
+				reason = d.ownStateReason(dir, key, name)
 			}
 			dir.close()
 		}
@@ -88,6 +88,15 @@ func foldedNames(name string) (others []string) {
 	return others
 }
 
+// ownStateReason returns a reason not to delete one of Brigade's own files, or "". name is "" if key
+// names a directory.
+func (d *disk) ownStateReason(dir folder, key, name string) string {
+	if name != "" && d.isKept(dir, key, name) {
+		return "it belongs to a Brigade node or cluster"
+	}
+	return ""
+}
+
 // isKept reports whether a file is part of the state of a node or import, or is one of its keys or
 // tokens. It also returns true if a suspected file cannot be read.
 func (d *disk) isKept(dir folder, key, name string) bool {
@@ -99,7 +108,12 @@ func (d *disk) isKept(dir folder, key, name string) bool {
 		return true
 	}
 	info, err := dir.Lstat(name)
-	if isAbsent(err) || err == nil && (!isFile(info) || !kept.MayBeOwn(name, info.Size())) {
+	switch {
+	case isAbsent(err):
+		return false
+	case err != nil:
+		return true
+	case !isFile(info), !kept.MayBeOwn(name, info.Size()):
 		return false
 	}
 	f, err := dir.Open(name)
