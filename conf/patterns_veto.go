@@ -118,18 +118,26 @@ func ownIncludes(includes []string) (own []string) {
 	return own
 }
 
-// idleInAWS returns the includes among the flags that have no effect in aws-cli, because no exclude
-// precedes them, or because it lacks their syntax. "--include '*'" is idle too, but is in common use.
+// idleInAWS returns the includes among the flags that have no effect in aws-cli.
 func idleInAWS(flags []string) (idle []string) {
 	first := true
 	for _, flag := range flags {
 		pattern, include := strings.CutPrefix(flag, "include ")
 		first = first && include
-		if include && (first && !onlyWildcards(pattern) || strings.HasPrefix(pattern, "/") || strings.ContainsAny(pattern, `{\`)) {
+		if include && isIdleInclude(pattern, first) {
 			idle = append(idle, pattern)
 		}
 	}
 	return idle
+}
+
+// isIdleInclude reports whether an include has no effect in aws-cli. first is set if no exclude
+// precedes it.
+func isIdleInclude(pattern string, first bool) bool {
+	if strings.HasPrefix(pattern, "/") || strings.ContainsAny(pattern, `{\`) { // aws-cli lacks this syntax.
+		return true
+	}
+	return first && !onlyWildcards(pattern) // "--include '*'" is idle too, but is in common use.
 }
 
 // KeepOwnDialect turns off the vetoes of other tools if a stored filter has the job's patterns without
@@ -142,8 +150,12 @@ func (j *Job) KeepOwnDialect(stored fsm.FilterSpec) bool {
 	stored, err := Unpack(stored)
 	same := func(was, is []string) bool { return slices.Equal(WithFolders(WithoutFolders(was)), WithFolders(is)) }
 	f := &j.Filter
-	if err != nil || stored.Patterns != "" || len(stored.TypedRules)+len(f.RcloneRules) > 0 ||
-		!same(stored.Include, f.Include) || !same(stored.Exclude, f.Exclude) || !slices.Equal(stored.Rules, f.Rules) {
+	switch {
+	case err != nil:
+		return false
+	case stored.Patterns != "", len(stored.TypedRules) > 0, len(f.RcloneRules) > 0: // Another dialect is in use.
+		return false
+	case !same(stored.Include, f.Include), !same(stored.Exclude, f.Exclude), !slices.Equal(stored.Rules, f.Rules):
 		return false
 	}
 	f.TypedRules = nil

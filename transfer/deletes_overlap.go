@@ -42,7 +42,8 @@ type overlap struct {
 func (o *overlaps) of(pass uint64, prefix string) (at *overlap, first bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.pass != pass || o.inner == nil || o.inner[prefix] == nil && len(o.inner) >= maxOverlaps {
+	overflows := o.inner[prefix] == nil && len(o.inner) >= maxOverlaps
+	if o.pass != pass || o.inner == nil || overflows {
 		o.pass, o.inner = pass, map[string]*overlap{}
 	}
 	at = o.inner[prefix]

@@ -138,13 +138,31 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	if p.Dst.Key == "" && p.Dst.Size == 0 { // the destination's own marker, in a listing of histories
 		return false
 	}
-	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
-	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
-	if p.Dst.Deleted && job.Histories.IgnoresDeleted && !reported || job.MovedHere != nil && job.MovedHere(p.Dst) {
+	if p.Dst.Deleted && job.ignoresDeletedKey(p.Dst) {
 		return false
 	}
-	f := job.Filter
-	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
+	if job.MovedHere != nil && job.MovedHere(p.Dst) {
+		return false
+	}
+	return job.Type != TypeVerify || isWithinCheck(job.Filter, p.Dst)
+}
+
+// ignoresDeletedKey reports whether a history that ends with a delete marker counts as absent.
+func (job *Job) ignoresDeletedKey(dst *store.Object) bool {
+	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
+	if job.Type == TypeCopy && !job.Follower && dst.Size > 0 {
+		return false
+	}
+	return job.Histories.IgnoresDeleted
+}
+
+// isWithinCheck reports whether a verify job with the filter f, which may be nil, covers a
+// destination-only object.
+func isWithinCheck(f *filter.Filter, dst *store.Object) bool {
+	if f == nil {
+		return true
+	}
+	return f.PatternReason(dst.Key) == "" && f.UntilReason(dst) == "" && f.LimitReason(dst) == ""
 }
 
 // selectsDeletions reports whether a pass selects objects to delete, in plan or apply mode.
@@ -158,12 +176,18 @@ func (job *Job) filtersByRecordedTime() bool {
 
 // needsStat reports whether the listing entry of a destination-only object is not enough to settle it.
 func (e *taskEnv) needsStat(o *store.Object) bool {
-	return e.job.selectsDeletions() && e.job.filtersByRecordedTime() && e.keepReason(o) == "" || e.keptByCutover(o)
+	if e.keptByCutover(o) {
+		return true
+	}
+	return e.job.selectsDeletions() && e.job.filtersByRecordedTime() && e.keepReason(o) == ""
 }
 
 // keptByCutover reports whether the job would carry a deletion from the old source but for a cutover.
 func (e *taskEnv) keptByCutover(o *store.Object) bool {
-	return e.job.Deletes.applied() && e.job.Retired && e.protectsKey(o.Key) && e.job.scopeReason(o) == ""
+	if !e.job.Retired || !e.job.Deletes.applied() {
+		return false
+	}
+	return e.protectsKey(o.Key) && e.job.scopeReason(o) == ""
 }
 
 // keepReasonByRecordedTime returns the reason why the job's time filter protects o from deletion,
@@ -263,16 +287,10 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 	if why := e.job.scopeReason(o); why != "" {
 		return why
 	}
-	preserved := e.preserves(o)
+	if e.preserves(o) {
+		return e.preservedReason(o)
+	}
 	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
-	case preserved && !e.protectsKey(o.Key) && e.mayBeFollowersCopy(o):
-		return reasonRecent
-	case preserved && (!e.protectsKey(o.Key) || e.job.reportsKept()):
-		return record.ReasonConflict
-	case preserved && e.followsCutover(o):
-		return reasonApplications
-	case preserved:
-		return "the destination belongs to applications since the cutover"
 	case e.job.Follower: // an object may be created and deleted within a second
 	case !known:
 		return "the destination does not report when it was written"
@@ -283,6 +301,20 @@ func (e *taskEnv) keepReason(o *store.Object) string {
 		return reasonMoving
 	}
 	return ""
+}
+
+// preservedReason returns the reason to keep an object that another client may have written during a
+// migration or after its cutover.
+func (e *taskEnv) preservedReason(o *store.Object) string {
+	switch afterCutover := e.protectsKey(o.Key); {
+	case !afterCutover && e.mayBeFollowersCopy(o):
+		return reasonRecent
+	case !afterCutover, e.job.reportsKept():
+		return record.ReasonConflict
+	case e.followsCutover(o):
+		return reasonApplications
+	}
+	return "the destination belongs to applications since the cutover"
 }
 
 // scopeReason returns why a destination-only object is not the job's to delete, or "".
@@ -354,12 +386,18 @@ func (job *Job) protectingFilter() *filter.Filter {
 // disowns reports whether the copy of the source object src is unwanted. An entry that the source
 // skips or cannot read, such as a symbolic link, has no size or age to judge, so its copy stays.
 func (job *Job) disowns(src *store.Object) bool {
-	return job.deletesExcluded() && src.Err == nil && src.Kind != store.KindSkipped && job.Filter.Rejects(src)
+	if src.Err != nil || src.Kind == store.KindSkipped {
+		return false
+	}
+	return job.deletesExcluded() && job.Filter.Rejects(src)
 }
 
 // isExcludedCopy reports whether dst is an unwanted copy of src. The argument dst may be nil.
 func (job *Job) isExcludedCopy(src, dst *store.Object) bool {
-	return dst != nil && job.disowns(src) && dst.Kind != store.KindDir && !job.isBackup(dst.Key)
+	if dst == nil || !job.disowns(src) {
+		return false
+	}
+	return dst.Kind != store.KindDir && !job.isBackup(dst.Key)
 }
 
 // selectExcluded marks dst for deletion if it is an unwanted copy of src, whose result is done. If

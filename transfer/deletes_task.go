@@ -128,7 +128,7 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 	p := listing.NewPager(t.requests.Source(), store.ListOptions{First: 1})
 	defer p.Close()
 	o, err := p.Peek(ctx)
-	for err == nil && o != nil && (o.Kind == store.KindDir || isFolderKey(o)) {
+	for err == nil && o != nil && isBareFolder(o) {
 		p.Take()
 		o, err = p.Peek(ctx)
 	}
@@ -144,6 +144,9 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 	t.job.deleteChecks.noteSource(o)
 	return nil
 }
+
+// isBareFolder reports whether o is a directory, or a folder marker without content.
+func isBareFolder(o *store.Object) bool { return o.Kind == store.KindDir || isFolderKey(o) }
 
 // remove deletes a destination-only object, unless the final checks find a reason to keep it. The
 // argument cause says why the object was selected. waits is called before the object waits for a batch; it may
@@ -168,7 +171,8 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 				}
 			}
 			now, reason, err := w.checkRemovable(ctx, listed)
-			if gone, why = now == nil, reason; gone || why != "" || err != nil {
+			gone, why = now == nil, reason
+			if gone || why != "" || err != nil {
 				return err
 			}
 			if err := w.lease.Check(); err != nil {
@@ -178,16 +182,17 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 			return w.deleteOnce(ctx, listed)
 		})
 	}
-	if prunes && asked && why == "" && err == nil {
-		cause, err = w.pruneAfter(ctx, listed.Key, cause)
+	m := removal{cause: cause, saved: saved, why: why, gone: gone, asked: asked, err: err}
+	if prunes && m.deletedByJob() {
+		m.cause, m.err = w.pruneAfter(ctx, listed.Key, cause)
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if request.IsAborted(err) {
-		return nil, err
+	if request.IsAborted(m.err) {
+		return nil, m.err
 	}
-	return w.removalResult(listed, removal{cause: cause, saved: saved, why: why, gone: gone, asked: asked, err: err}), nil
+	return w.removalResult(listed, m), nil
 }
 
 // deleteOnce deletes a destination object. A history only gets a delete marker: the source has lost
@@ -211,6 +216,9 @@ type removal struct {
 	asked bool   // this owner of the task or an earlier one may have sent the request
 	err   error
 }
+
+// deletedByJob reports whether the object is gone, and the job may have deleted it.
+func (m removal) deletedByJob() bool { return m.asked && m.why == "" && m.err == nil }
 
 // foundNoExtra reports whether the final check showed that the destination holds nothing under the key
 // that the source lacks. A deleted history still has its versions.
@@ -383,10 +391,14 @@ func (t *taskRun) changeReason(now, listed *store.Object) (why string) {
 // hasListedTime reports whether a destination object still has the time in its listing entry.
 // "rclone serve s3" lists the time in an object's metadata, but responds to HEAD with that of the upload.
 func (job *Job) hasListedTime(now, listed *store.Object) bool {
-	unit := compare.UnitOf(job.Destination)
+	if compare.SameTime(now.ModTime, listed.ModTime, compare.UnitOf(job.Destination)) {
+		return true
+	}
+	if now.ETag == "" || !store.MayIgnoreHeaders(job.Destination) {
+		return false
+	}
 	recorded, ok := compare.RecordedTime(now.Meta)
-	return compare.SameTime(now.ModTime, listed.ModTime, unit) ||
-		ok && now.ETag != "" && store.MayIgnoreHeaders(job.Destination) && recorded.Sub(listed.ModTime).Abs() < time.Millisecond
+	return ok && recorded.Sub(listed.ModTime).Abs() < time.Millisecond
 }
 
 // destinationKeepReason asks the destination store for a reason not to delete key, such as a mount

@@ -139,7 +139,7 @@ func (job *Job) recoverMoves() {
 // adds the requests of move.Handler for them, and calls visit.
 func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
 	return func(v Preview) error {
-		if job.Move != nil && (v.Action == "copy" || v.Action == "skip") && !v.Refused && !v.Fails {
+		if job.Move != nil && v.endsWithCopy() {
 			v.ToMove, v.Kept = true, job.Filter.KeepReason(v.Key)
 		}
 		if e := &v.Effort; v.ToMove && v.Kept == "" {
@@ -154,6 +154,14 @@ func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
 		}
 		return visit(v)
 	}
+}
+
+// endsWithCopy reports whether the destination would have a copy of the object after the pass.
+func (v *Preview) endsWithCopy() bool {
+	if v.Refused || v.Fails {
+		return false
+	}
+	return v.Action == "copy" || v.Action == "skip"
 }
 
 // moveList runs a move task. It ignores the records that nominate no object, and all of them if the
@@ -181,8 +189,7 @@ func (t *taskRun) moveList(ctx context.Context) error {
 				return item{}, false, err
 			}
 			r := it.nominee.Record
-			hasCopy := r.Outcome == record.Copied || r.Outcome == record.Skipped
-			if t.job.Move == nil || !hasCopy || t.task.SkipsFolders && r.IsFolder() {
+			if t.job.Move == nil || !nominates(r, t.task.SkipsFolders) {
 				continue
 			}
 			if err := t.wait(ctx, t.job.Move.Due(r, began, t.job.SourceOffset).Sub(t.engine.Now())); err != nil {
@@ -191,6 +198,14 @@ func (t *taskRun) moveList(ctx context.Context) error {
 			return it, true, task.Prepare(ctx, it.nominee, len(lines.sizes))
 		}
 	})
+}
+
+// nominates reports whether a move task should try to delete the source object of a record.
+func nominates(r *record.Record, skipsFolders bool) bool {
+	if skipsFolders && r.IsFolder() { // Another task moves the markers, after their contents.
+		return false
+	}
+	return r.Outcome == record.Copied || r.Outcome == record.Skipped
 }
 
 // nominatedItem parses a line of a move task.
@@ -262,7 +277,10 @@ func (e moveEnv) Once(ctx context.Context, name string, test func() (bool, error
 // OverlapIsVisible implements move.Env.
 func (e moveEnv) OverlapIsVisible() bool {
 	job := e.job
-	return job.Nested || job.SourceBucketName != "" && job.SourceBucketName == job.DestinationBucketName &&
+	if job.Nested {
+		return true
+	}
+	return job.SourceBucketName != "" && job.SourceBucketName == job.DestinationBucketName &&
 		job.SourceEndpoint == job.DestinationEndpoint
 }
 
@@ -379,8 +397,11 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 // mustReadTags reports whether it takes a request to learn the tags of an object. tagged is set if
 // a Stat has shown that it has some.
 func mustReadTags(s store.Source, tagged bool) bool {
+	if !s.Abilities().Tags {
+		return false
+	}
 	counter, ok := s.(store.TagCounter)
-	return s.Abilities().Tags && (tagged || !ok || !counter.StatCountsTags())
+	return tagged || !ok || !counter.StatCountsTags()
 }
 
 // ReadDetails implements move.Env.
@@ -485,7 +506,10 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 // hasChosenType reports whether the latest putOptions has the source's Content-Type, and that is
 // not a default.
 func (b *metadataBuilder) hasChosenType() bool {
-	return b.src.Meta != nil && b.src.Meta.ContentType != "" && b.job.Metadata && hasOwnType(&b.written)
+	if b.src.Meta == nil || b.src.Meta.ContentType == "" {
+		return false
+	}
+	return b.job.Metadata && hasOwnType(&b.written)
 }
 
 // lacksType reports whether dst has another Content-Type than the latest putOptions.

@@ -52,7 +52,7 @@ func (c *copier) planRename(ctx context.Context) (done bool, err error) {
 
 // noteForMove adds to the record of a finished copy what spares its deletion a second proof.
 func (c *copier) noteForMove(ctx context.Context, r *record.Record) {
-	if c.job.Move == nil || r.Outcome != record.Copied || c.res.Found || c.res.Grew || r.How == move.HowRenamed {
+	if c.job.Move == nil || !wroteWholeCopy(r, &c.res) {
 		return
 	}
 	r.Created = c.cond.Absent
@@ -67,6 +67,18 @@ func (c *copier) noteForMove(ctx context.Context, r *record.Record) {
 	default:
 		r.Fingerprint = move.UnknownProperties
 	}
+}
+
+// wroteWholeCopy reports whether the copy with this record and result has itself written all of its
+// source to the destination.
+func wroteWholeCopy(r *record.Record, res *Result) bool {
+	switch {
+	case r.Outcome != record.Copied, res.Found: // Another writer's object may have the key.
+		return false
+	case res.Grew: // The copy lacks the end of the file.
+		return false
+	}
+	return r.How != move.HowRenamed // The file has only been hashed so far.
 }
 
 // keepsProperties reports whether the destination is known to keep the kinds of properties that the

@@ -39,7 +39,7 @@ func (l *Location) PlanRemoval(ctx context.Context) (*Removal, error) {
 	}
 	r := &Removal{}
 	err := l.everything(ctx, func(o *store.Object) error {
-		if o.Err == nil && (o.Kind == store.KindSkipped || o.Kind == store.KindDir && isDisk) {
+		if o.Err == nil && !isRemovableKind(o.Kind, isDisk) {
 			return nil
 		}
 		r.Held++
@@ -58,6 +58,15 @@ func (l *Location) PlanRemoval(ctx context.Context) (*Removal, error) {
 		return nil
 	})
 	return r, err
+}
+
+// isRemovableKind reports whether an entry is an object. A bucket's folder marker is one, but a
+// directory or a special file is not.
+func isRemovableKind(kind store.Kind, onDisk bool) bool {
+	if kind == store.KindDir {
+		return !onDisk
+	}
+	return kind != store.KindSkipped
 }
 
 // Remove deletes the objects of r, and calls done for each with the result. The calls do not overlap.
@@ -90,16 +99,27 @@ func (l *Location) remove(ctx context.Context, listed *store.Object) error {
 	source := l.requests.Source()
 	now, err := source.StatOnce(ctx, listed.Key)
 	disk, isDisk := l.work.Source.(store.FileRemover)
-	hasETags := now.ETag != "" && listed.ETag != ""
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		return nil
 	case err != nil:
 		return err
-	case now.Size != listed.Size || hasETags && now.ETag != listed.ETag || isDisk && !now.ModTime.Equal(listed.ModTime):
+	case changedSinceListing(listed, &now, isDisk):
 		return &store.Error{Op: "delete", Class: store.Permanent, Err: errors.New("the object has changed since it was listed")}
 	case isDisk:
 		return disk.RemoveFile(ctx, &now, func() error { return nil })
 	}
 	return source.DeleteOnce(ctx, listed.Key, now.ETag)
+}
+
+// changedSinceListing compares a listing entry with the result of a Stat. It ignores a bucket's times,
+// which may differ between the two.
+func changedSinceListing(listed, now *store.Object, onDisk bool) bool {
+	switch {
+	case now.Size != listed.Size:
+		return true
+	case onDisk && !now.ModTime.Equal(listed.ModTime):
+		return true
+	}
+	return now.ETag != "" && listed.ETag != "" && now.ETag != listed.ETag
 }

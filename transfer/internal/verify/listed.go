@@ -20,8 +20,7 @@ func (h *Handler) matchListedMD5(ctx context.Context, k handler.Key) *handler.Re
 	if fromFile {
 		object, bucket = k.Destination(), h.Destination
 	}
-	if h.Mode != Checksum || h.NeedsMetadata || fromFile == h.Destination.Abilities().HasCheapReads() ||
-		!bucket.Abilities().ListsByKeys || listed.Kind != store.KindObject || h.misses.Load() >= maxMisses {
+	if listed.Kind != store.KindObject || !bucket.Abilities().ListsByKeys || !h.triesListedMD5() {
 		return nil
 	}
 	told := proof.Sums(bucket, &store.Object{Sums: store.SumsOfETag(object.ETag)})
@@ -38,7 +37,10 @@ func (h *Handler) matchListedMD5(ctx context.Context, k handler.Key) *handler.Re
 	} else {
 		file, err = env.Requests().Destination().Stat(ctx, listed.Key)
 	}
-	if err != nil || file.Kind != store.KindObject || file.Size != listed.Size || fromFile && h.Filter.UntilReason(&file) != "" {
+	if err != nil || file.Kind != store.KindObject || file.Size != listed.Size {
+		return nil
+	}
+	if fromFile && h.Filter.UntilReason(&file) != "" { // The file was modified after it was listed.
 		return nil
 	}
 	reader := h.Reader(k)
@@ -54,4 +56,15 @@ func (h *Handler) matchListedMD5(ctx context.Context, k handler.Key) *handler.Re
 		done.Record.Sums = sums
 	}
 	return done
+}
+
+// triesListedMD5 reports whether a listed ETag would be enough evidence, and is worth trying.
+func (h *Handler) triesListedMD5() bool {
+	switch {
+	case h.Mode != Checksum, h.NeedsMetadata:
+		return false
+	case h.Source.Abilities().HasCheapReads() == h.Destination.Abilities().HasCheapReads():
+		return false // It takes one disk and one bucket.
+	}
+	return h.misses.Load() < maxMisses
 }

@@ -256,7 +256,7 @@ func (h *Handler) Compare(ctx context.Context, r proof.Reader, src, dst *store.O
 		return Finding{Reason: TypeDiffers}, nil
 	case how == Headers && src.Kind != store.KindDir:
 		return Finding{By: record.CheckHeaders.Text(), Reason: h.HeaderDiffs(src, dst)}, nil
-	case how == Size || how == None || src.Kind != store.KindObject || src.Size == 0:
+	case how == Size, how == None, !hasContent(src):
 		return Finding{By: record.CheckSize.Text()}, nil
 	case how == Reread:
 		return reread(ctx, r, src, dst)
@@ -277,6 +277,8 @@ func (h *Handler) Compare(ctx context.Context, r proof.Reader, src, dst *store.O
 	_, sum := record.ParseCheck(check.By)
 	return Finding{Reason: sum + " differs at the destination"}, nil
 }
+
+func hasContent(o *store.Object) bool { return o.Kind == store.KindObject && o.Size != 0 }
 
 // reread compares two objects byte for byte.
 func reread(ctx context.Context, r proof.Reader, src, dst *store.Object) (Finding, error) {

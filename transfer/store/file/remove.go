@@ -44,6 +44,12 @@ func (d *disk) asideName(name string) string {
 	return asidePrefix + name
 }
 
+// nameBeforeRemoval reverses asideName. ok is false for any other name, and for a digest.
+func nameBeforeRemoval(aside string) (name string, ok bool) {
+	name, ok = strings.CutPrefix(aside, asidePrefix)
+	return name, ok && name != "" && !strings.HasSuffix(name, digestSuffix)
+}
+
 // isBeingRemoved reports whether a source file was set aside a moment ago.
 func (d *disk) isBeingRemoved(name string, info fs.FileInfo) bool {
 	if d.role != store.RoleSource || !strings.HasPrefix(name, asidePrefix) {
@@ -130,18 +136,25 @@ func (d *disk) checkIdle(dir folder, name string, was *store.Object, byCtime boo
 	if err != nil {
 		return classify(op, was.Key, err)
 	}
-	same := info.ModTime().Equal(was.ModTime)
+	var same bool
 	if was.Kind == store.KindSymlink {
 		target, err := dir.Readlink(name)
-		same = same && err == nil && target == was.Target
+		same = err == nil && target == was.Target && info.ModTime().Equal(was.ModTime)
 	} else {
-		same = same && isFile(info) && info.Size() == was.Size && inodeNumber(info) == was.Identity &&
-			(!byCtime || d.changeTimeAt(dir.Root, name, info).Equal(was.Written))
+		same = isComparedFile(info, was) && (!byCtime || d.changeTimeAt(dir.Root, name, info).Equal(was.Written))
 	}
 	if !same {
 		return newError(store.Changed, op, was.Key, "the file has changed since it was compared")
 	}
 	return nil
+}
+
+// isComparedFile reports whether info describes the file was, with its size and modification time.
+func isComparedFile(info fs.FileInfo, was *store.Object) bool {
+	if !isFile(info) || inodeNumber(info) != was.Identity { // Another entry has taken the name.
+		return false
+	}
+	return info.Size() == was.Size && info.ModTime().Equal(was.ModTime)
 }
 
 // renameIfFree renames an entry, and fails with fs.ErrExist if newname exists.
@@ -181,8 +194,8 @@ func (d *disk) RecoverWhileListing() { d.recovers.Store(true) }
 // recoverListed gives an entry its name back if a crashed move has set it aside, and reports
 // whether it did.
 func (d *disk) recoverListed(dir folder, aside string) bool {
-	name, ok := strings.CutPrefix(aside, asidePrefix)
-	if !ok || !d.recovers.Load() || name == "" || strings.HasSuffix(name, digestSuffix) {
+	name, ok := nameBeforeRemoval(aside)
+	if !ok || !d.recovers.Load() {
 		return false
 	}
 	const step = 10 * time.Millisecond

@@ -18,10 +18,11 @@ func (d *disk) prepareRename(ctx context.Context, from store.Source, key, path s
 	_ = d.withBothFolders(ctx, from, key, path, func(_ *disk, dir folder, _ string, to folder) error {
 		a, errA := dir.Lstat(".")
 		b, errB := to.Lstat(".")
-		// Linux rejects a rename between two mounts of one file system before it looks up the name.
-		unused := d.tempName(0)
-		possible = errA == nil && errB == nil && statusOf(a).ID.Device == statusOf(b).ID.Device &&
-			isMissing(dir.renameInto(unused, to, unused))
+		if errA == nil && errB == nil && statusOf(a).ID.Device == statusOf(b).ID.Device {
+			// Linux rejects a rename between two mounts of one file system before it looks up the name.
+			unused := d.tempName(0)
+			possible = isMissing(dir.renameInto(unused, to, unused))
+		}
 		return nil
 	}) // Any error will recur in the copy.
 	return possible

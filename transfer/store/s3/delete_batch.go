@@ -20,11 +20,18 @@ import (
 // and MinIO ignores the condition of a single deletion too. versitygw, for example, checks that of a
 // single deletion but ignores those in a batch, and the listings of Swift lag behind its writes.
 func (s *Store) CanBatchDelete(key string) bool {
-	full := s.prefix + key
-	// XML cannot carry most control characters, and a server may clean up a path or trim its spaces.
-	plain := fs.ValidPath(full) && full != "." && strings.TrimSpace(full) == full &&
-		!strings.ContainsFunc(full, func(r rune) bool { return !unicode.IsPrint(r) || r == '\\' || r == unicode.ReplacementChar })
-	return plain && (s.aws || s.isMinIO())
+	return survivesBatch(s.prefix+key) && (s.aws || s.isMinIO())
+}
+
+// survivesBatch reports whether a server is certain to read a key in a batch as it was meant.
+func survivesBatch(key string) bool {
+	if !fs.ValidPath(key) || key == "." || strings.TrimSpace(key) != key { // A server may clean it up.
+		return false
+	}
+	// XML cannot carry most control characters.
+	return !strings.ContainsFunc(key, func(r rune) bool {
+		return !unicode.IsPrint(r) || r == '\\' || r == unicode.ReplacementChar
+	})
 }
 
 // DeleteBatch implements store.BatchDeleter

@@ -1,0 +1,83 @@
+package transfer
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func (s *extraScene) takesBatches() { s.job.Destination = memBatchStore{s.dst} }
+
+func TestWhichObjectsTryABatch(t *testing.T) {
+	type x = *extraScene
+	for name, change := range map[string]extraStep{
+		"":                    nil,
+		"costly listings":     func(s x) { s.dst.ab.ListsByKeys = false },
+		"an unordered bucket": func(s x) { s.dst.ab.Order = store.OrderNone },
+		"no ETag":             func(s x) { s.o.ETag = "" },
+		"an odd key":          func(s x) { s.o.Key = "\x01" },
+		"all are spared":      x.sparesAll,
+		"histories":           x.copiesHistories,
+		"a time filter":       x.limitsTime,
+		"after a cutover":     x.cutOver,
+	} {
+		s, run := newExtraScene(t, x.takesBatches, change)
+		if got := run.newDeleteBatcher().accepts(s.o); got != (name == "") {
+			t.Errorf("%q: accepts() = %t, want %t", name, got, !got)
+		}
+	}
+}
+
+func TestOnlyFailedBatchesAreBypassed(t *testing.T) {
+	throttled := &store.Error{Class: store.Throttled}
+	for k, want := range map[*batchedKey]int{{deleted: true}: 0, {err: throttled}: 0, {}: missPenalty} {
+		var d deleteBatcher
+		d.end(&deleteBatch{keys: []*batchedKey{k}, done: make(chan struct{})})
+		if d.bypass != want {
+			t.Errorf("after a batch of %+v, %d keys bypass the batches, want %d", k, d.bypass, want)
+		}
+	}
+}
+
+func TestBatchWaitsForKeysThatAreBeingChecked(t *testing.T) {
+	for want, keys := range map[time.Duration][]string{batchQuiet: {"c"}, maxBatchWait + batchQuiet: {"a", "b", "c", "d", "e"}} {
+		synctest.Test(t, func(t *testing.T) {
+			d, began := deleteBatcher{trying: map[string]bool{}}, time.Now()
+			for _, key := range keys {
+				d.track(key)
+			}
+			var page int
+			d.join(&batchedKey{listed: &store.Object{Key: "c"}}, func(batch []*batchedKey) { _, page = d.pageFor(batch) })
+			if took := time.Since(began); took != want || page != 2 {
+				t.Errorf("beside %q, the batch waited %v and lists %d keys, want %v and 2", keys, took, page, want)
+			}
+		})
+	}
+}
+
+func TestBatchDeletesOnlyFreshlyCheckedObjects(t *testing.T) {
+	type x = *extraScene
+	slow := func(s x) {
+		s.dst.fail(memFault{op: "list", do: func() { time.Sleep(maxCheckAge) }})
+	}
+	for name, change := range map[string]extraStep{
+		"":                      nil,
+		"back at the source":    x.backAtSource,
+		"listed as too recent":  x.justWritten,
+		"the source is unknown": sourceFails("stat", extraKey, store.Auth),
+		"changed":               func(s x) { s.o.Size++ },
+		"only a twin is listed": func(s x) { s.o.Key = "d/j" },
+		"a slow listing":        slow,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, run := newExtraScene(t, x.takesBatches, change)
+			run.deletes = run.newDeleteBatcher()
+			k := run.tryBatch(t.Context(), s.o, func() {})
+			if want := name == ""; k.deleted != want || k.prunes != want || (s.dst.count("batch") == 1) != want {
+				t.Errorf("%q: tryBatch() = %+v after %d batches, want it deleted: %t", name, k, s.dst.count("batch"), want)
+			}
+		})
+	}
+}

@@ -1,0 +1,115 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// hiddenBucket denies the requests for its settings.
+type hiddenBucket struct{}
+
+func (hiddenBucket) BucketFeatures(context.Context) (store.Features, bool) { return 0, true }
+
+func toBucket(b store.BucketInspector) extraStep {
+	return func(s *extraScene) { s.job.DestinationBucket = b }
+}
+
+func TestOverlapIsRuledOutByAWitnessOrAProbe(t *testing.T) {
+	type x = *extraScene
+	const witness, probed, same, unknown = "false false 0", "false false 1", "true false 1", "false true 0"
+	versions, locks := toBucket(bucketWith(store.FeatureVersions)), toBucket(bucketWith(store.FeatureRetention))
+	alike := inOrder(locks, x.alreadyGone)
+	onlyAtSource := func(s x) { s.put(s.src, "new") }
+	for name, c := range map[string]struct {
+		change extraStep
+		prefix string
+		want   string // the result, whether there is an error, and the number of probes
+	}{
+		"a plain bucket":           {toBucket(bucketWith(0)), "", probed},
+		"one bucket":               {func(s x) { s.job.Source = s.dst }, "", same},
+		"versions":                 {versions, "", witness},
+		"hidden settings":          {toBucket(hiddenBucket{}), "", witness},
+		"versions, and no witness": {inOrder(versions, x.alreadyGone), "", probed},
+		"locks":                    {locks, "", witness},
+		"locks, and no witness":    {alike, "", unknown},
+		"a witness at the source":  {inOrder(alike, onlyAtSource), "", witness},
+		"a gateway may hide it":    {inOrder(alike, onlyAtSource, x.diskSource), "", unknown},
+		"a link is no witness":     {inOrder(locks, func(s x) { s.dst.objects[extraKey].Kind = store.KindSymlink }), "", unknown},
+		"nor is an odd key":        {inOrder(alike, func(s x) { s.put(s.dst, "d//k") }), "", unknown},
+		"nor a temporary object":   {inOrder(alike, func(s x) { s.put(s.dst, store.ProbePrefix("00", "")+"1.0"+store.TempSuffix) }), "", unknown},
+		"nor a deleted one":        {inOrder(locks, destinationFails("stat", extraKey, store.NotFound)), "", unknown},
+		"nor an unreadable one":    {inOrder(locks, sourceFails("stat", extraKey, store.Auth)), "", unknown},
+		"the listing fails":        {inOrder(versions, destinationFails("list", "", store.Auth)), "", unknown},
+		"a witness in the prefix":  {inOrder(locks, x.diskSource), "d/", witness},
+		"one beyond the prefix":    {inOrder(locks, x.diskSource), "c/", unknown},
+		"the probe is unreadable":  {sourceFails("stat", "", store.Auth), "", "false true 1"},
+	} {
+		s, run := newExtraScene(t, c.change)
+		objects := len(s.dst.objects)
+		seen, err := run.containsSource(t.Context(), c.prefix)
+		if got := fmt.Sprint(seen, err != nil, s.dst.count("put")); got != c.want || len(s.dst.objects) != objects {
+			t.Errorf("%s: containsSource() = %s (%v), want %s and no probe left", name, got, err, c.want)
+		}
+	}
+}
+
+func TestOverlapIsCheckedOncePerPass(t *testing.T) {
+	var o overlaps
+	for i, c := range []struct {
+		pass   uint64
+		prefix string
+		err    error
+		probes bool
+	}{{0, "a", io.EOF, true}, {0, "a", nil, true}, {0, "b", nil, true}, {0, "a", nil, false}, {1, "a", nil, true}} {
+		probed := false
+		found, err := o.check(t.Context(), c.pass, c.prefix, func() (bool, error) { probed = true; return true, c.err })
+		if probed != c.probes || !found || !errors.Is(err, c.err) {
+			t.Errorf("call %d: check() = %t, %v and probed: %t; want true, %v and %t", i, found, err, probed, c.err, c.probes)
+		}
+	}
+}
+
+func TestProbesBypassTheViewsOfHistories(t *testing.T) {
+	s, run := newExtraScene(t, (*extraScene).copiesHistories)
+	run.requests = run.requests.WithStores(newMemStore(), newMemStore())
+	if run.currentSource().Raw != s.job.Source || run.currentDestination().Raw != s.job.Destination {
+		t.Error("currentSource() or currentDestination() returned a view, want the job's stores")
+	}
+}
+
+func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
+	type x = *extraScene
+	keys := []string{extraKey}
+	for i := range pageWorth {
+		keys = append(keys, fmt.Sprintf("b%02d/k", i))
+	}
+	mirrored := func(s x) { s.put(s.dst, "d/0"); s.put(s.dst, "d/a/1") }
+	for name, c := range map[string]struct {
+		change extraStep
+		want   bool
+	}{
+		"without the witness":   {nil, true},
+		"at the listing's end":  {func(s x) { clear(s.dst.objects) }, true},
+		"with the witness":      {mirrored, false},
+		"an odd key is ignored": {inOrder(mirrored, func(s x) { s.put(s.src, "longer//key") }), false},
+		"no witness":            {func(s x) { clear(s.src.objects); s.src.set("", nil) }, false},
+		"the listing fails":     {destinationFails("list", "", store.Auth), false},
+	} {
+		_, run := newExtraScene(t, c.change)
+		if got := run.prefixesApart(t.Context(), keys)["d/"]; got != c.want {
+			t.Errorf("%s: prefixesApart() = %t for d/, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestPathSuffixes(t *testing.T) {
+	if got, want := pathSuffixes("ab/cd/"), []string{"cd/", "ab/cd/"}; !slices.Equal(got, want) {
+		t.Errorf("pathSuffixes() = %q, want %q", got, want)
+	}
+}
