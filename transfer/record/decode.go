@@ -43,10 +43,10 @@ func Decode(line []byte) (*Record, error) {
 // Decoder decodes lines into the same memory. The zero value is ready to use.
 type Decoder struct{ record Record }
 
-// Decode decodes one line of a segment. The next call overwrites the result and its checksums.
+// Decode decodes one line of a segment. The next call overwrites the result, with its checksums and evidence.
 func (d *Decoder) Decode(line []byte) (*Record, error) {
 	r, s := &d.record, newScanner(string(line))
-	s.spareSums = r.Sums
+	s.spareSums, s.spareEvidence = r.Sums, r.Evidence
 	if r.Evidence != nil && r.Sums == nil {
 		s.spareSums = r.Evidence.Sums
 	}
@@ -64,14 +64,16 @@ func (d *Decoder) Decode(line []byte) (*Record, error) {
 // recordScanner parses the common fields of a line, in the order in which a Buffer writes them. The
 // strings that it returns are parts of the line.
 type recordScanner struct {
-	left string
-	ok   bool // false if the caller must use encoding/json instead
+	left       string
+	ok         bool // false if the caller must use encoding/json instead
+	hasEscapes bool // the line has a backslash
 
-	spareSums map[string]string // memory for the next checksums; may be nil
+	spareSums     map[string]string // memory for the next checksums; may be nil
+	spareEvidence *Evidence         // memory for the evidence; may be nil
 }
 
 func newScanner(line string) recordScanner {
-	return recordScanner{left: line, ok: strings.IndexByte(line, '\\') < 0 && utf8.ValidString(line)}
+	return recordScanner{left: line, ok: utf8.ValidString(line), hasEscapes: strings.Contains(line, `\`)}
 }
 
 // head parses the first three fields.
@@ -106,6 +108,7 @@ func (s *recordScanner) record(r *Record) bool {
 	s.field(`,"node":"`, &r.Node)
 	s.time(`,"at":"`, &r.At)
 	r.Attempts = int(s.number(`,"attempts":`))
+	r.Lost = s.list(`,"lost":["`)
 	s.field(`,"origin":"`, &r.Origin)
 	s.time(`,"source_ctime":"`, &r.SourceCtime)
 	r.SourceInode = s.number(`,"source_inode":`)
@@ -116,9 +119,7 @@ func (s *recordScanner) record(r *Record) bool {
 	s.field(`,"fingerprint":"`, &r.Fingerprint)
 	s.field(`,"sighting":"`, (*string)(&r.Sighting))
 	s.time(`,"moved_at":"`, &r.MovedAt)
-	if s.skip(`,"refreshed":["tag"]`) {
-		r.Refreshed = []string{"tag"}
-	}
+	r.Refreshed = s.list(`,"refreshed":["`)
 	if s.skip(EvidenceMark) {
 		r.Evidence = s.evidence()
 	}
@@ -131,7 +132,11 @@ func (s *recordScanner) record(r *Record) bool {
 
 func (s *recordScanner) evidence() *Evidence {
 	s.expect(`{"pass":`)
-	e := &Evidence{Pass: s.digits()}
+	e := s.spareEvidence
+	if e == nil {
+		e = new(Evidence)
+	}
+	*e = Evidence{Pass: s.digits()}
 	s.time(`,"at":"`, &e.At)
 	s.field(`,"node":"`, &e.Node)
 	e.Sums = s.sums()
@@ -141,6 +146,7 @@ func (s *recordScanner) evidence() *Evidence {
 	e.Listed = s.skip(`,"listed":true`)
 	e.Recovered = s.skip(`,"recovered":true`)
 	s.field(`,"how":"`, &e.How)
+	e.Lost = s.list(`,"metadata_lost":["`)
 	e.ETagMismatch = s.skip(`,"etag_mismatch":true`)
 	e.BeforeRestart = s.skip(`,"before_restart":true`)
 	s.expect("}")
@@ -167,7 +173,29 @@ func (s *recordScanner) text() string {
 	}
 	text := s.left[:end]
 	s.left = s.left[end+1:]
+	if s.hasEscapes && strings.Contains(text, `\`) {
+		s.ok = false
+	}
 	return text
+}
+
+// textWithQuotes is like text, but the string may have escaped quotation marks, as most losses do. The
+// result is a copy.
+func (s *recordScanner) textWithQuotes() string {
+	text := make([]byte, 0, 128)
+	for {
+		part, left, closed := strings.Cut(s.left, `"`)
+		part, escaped := strings.CutSuffix(part, `\`)
+		if !closed || strings.Contains(part, `\`) {
+			s.ok = false
+			return ""
+		}
+		text, s.left = append(text, part...), left
+		if !escaped {
+			return string(text)
+		}
+		text = append(text, '"')
+	}
 }
 
 // digits parses a non-negative integer that is small enough for any numeric field of a Record.
@@ -201,6 +229,17 @@ func (s *recordScanner) time(name string, to *time.Time) {
 		t, err := time.Parse(time.RFC3339, s.text())
 		*to, s.ok = t, s.ok && err == nil
 	}
+}
+
+func (s *recordScanner) list(name string) (texts []string) {
+	if !s.skip(name) {
+		return nil
+	}
+	for more := true; more; more = s.skip(`,"`) {
+		texts = append(texts, s.textWithQuotes())
+	}
+	s.expect("]")
+	return texts
 }
 
 func (s *recordScanner) sums() map[string]string {

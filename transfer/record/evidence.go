@@ -83,7 +83,6 @@ func (w *recordWriter) evidence(e *Evidence) {
 	if e == nil {
 		return
 	}
-	w.ok = w.ok && len(e.Lost) == 0
 	w.b = strconv.AppendUint(append(w.b, EvidenceMark+`{"pass":`...), e.Pass, 10)
 	w.time(`,"at":`, e.At)
 	w.field(`,"node":`, e.Node)
@@ -94,6 +93,7 @@ func (w *recordWriter) evidence(e *Evidence) {
 	w.flag(`,"listed":true`, e.Listed)
 	w.flag(`,"recovered":true`, e.Recovered)
 	w.field(`,"how":`, e.How)
+	w.list(`,"metadata_lost":`, e.Lost)
 	w.flag(`,"etag_mismatch":true`, e.ETagMismatch)
 	w.flag(`,"before_restart":true`, e.BeforeRestart)
 	w.b = append(w.b, '}')

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -23,7 +24,7 @@ var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 // appendRecord appends the JSON encoding of r to b, without a newline. ok is false if the caller
 // must use encoding/json instead. cache may be nil.
 func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool) {
-	if !plainRecords || r.Lost != nil || r.History != nil || r.Entry != nil {
+	if !plainRecords || r.History != nil || r.Entry != nil {
 		return b, false
 	}
 	w := recordWriter{b: b, ok: true}
@@ -49,6 +50,7 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 		w.b = strconv.AppendInt(append(w.b, `,"attempts":`...), int64(r.Attempts), 10)
 	}
 	w.flag(`,"grew":true`, r.Grew)
+	w.list(`,"lost":`, r.Lost)
 	w.field(`,"origin":`, r.Origin)
 	if r.WantSize != nil {
 		w.b = strconv.AppendInt(append(w.b, `,"want_size":`...), *r.WantSize, 10)
@@ -125,10 +127,21 @@ func (w *recordWriter) list(name string, texts []string) {
 	}
 	w.b = append(append(w.b, name...), '[')
 	for _, s := range texts {
-		w.text(s)
+		w.textWithQuotes(s)
 		w.b = append(w.b, ',')
 	}
 	w.b[len(w.b)-1] = ']'
+}
+
+// textWithQuotes is like text, but s may have quotation marks, as most losses do.
+func (w *recordWriter) textWithQuotes(s string) {
+	separator := `"`
+	for part := range strings.SplitSeq(s, `"`) {
+		w.ok = w.ok && isPlain(part)
+		w.b = append(append(w.b, separator...), part...)
+		separator = `\"`
+	}
+	w.b = append(w.b, '"')
 }
 
 func (w *recordWriter) bytes(name string, p []byte) {

@@ -73,6 +73,20 @@ func TestMarkedLinesTakeTheFastPath(t *testing.T) {
 	}
 }
 
+// A copy from a bucket to a disk loses the Content-Type of many objects, and every later pass repeats that.
+func TestLossesTakeTheFastPath(t *testing.T) {
+	lost := []string{`header "Content-Type": not supported by file systems`, `tag ""`}
+	want := Record{Key: "a", Outcome: Skipped, Lost: lost, Refreshed: []string{"tag", allHeaders}, Evidence: &Evidence{Lost: lost}}
+	line, ok := appendRecord(nil, &want, nil)
+	if standard, _ := json.Marshal(want); !ok || !bytes.Equal(line, standard) {
+		t.Fatalf("appendRecord = %s, %v, want %s, true", line, ok, standard)
+	}
+	var got Record
+	if s := newScanner(string(line)); !s.record(&got) || !reflect.DeepEqual(got, want) {
+		t.Errorf("%s is scanned as %+v, want %+v", line, got, want)
+	}
+}
+
 // TestBufferEncodesRepeatedStamps checks that a record's line does not depend on the records before
 // it, also when it shares its stamp with one that needed encoding/json.
 func TestBufferEncodesRepeatedStamps(t *testing.T) {
@@ -130,7 +144,7 @@ func randomRecord(t *testing.T, random *rand.Rand) *Record {
 		case map[string]string:
 			f.Set(reflect.ValueOf(map[string]string{"md5": text(), "crc64nvme": text()}))
 		case []string:
-			f.Set(reflect.ValueOf([]string{text()}))
+			f.Set(reflect.ValueOf([]string{text() + text() + text(), text()}[random.IntN(2):]))
 		case *Evidence:
 			if random.IntN(2) == 0 {
 				r.Evidence = EvidenceOf(randomRecord(t, random), random.Uint64N(1000))
