@@ -42,6 +42,9 @@ type Listing struct {
 	Order ListOrder
 	// V1, if not nil, lets an ordered listing continue although its tokens do not work.
 	V1 *V1Fallback
+	// AvoidsToken, if not nil, reports whether an ordered listing that has read the given number of pages
+	// should continue after its last key, although the server's token would work too.
+	AvoidsToken func(pages int) bool
 }
 
 // List starts a listing.
@@ -111,6 +114,7 @@ type lister struct {
 	opts  store.ListOptions
 	size  int
 	next  int    // the number of keys to request next
+	pages int    // the number of pages read so far
 	asked int    // the number of keys requested for the current page
 	after string // the full key to start after if there is no token
 	token string // the continuation token for the next page
@@ -361,7 +365,8 @@ func (l *lister) advance(page *Page) error {
 		l.end(page)
 		return nil
 	}
-	if l.byKey && len(page.Entries) > 0 {
+	l.pages++
+	if l.continuesByKey() && len(page.Entries) > 0 {
 		l.token, l.after = "", l.g.Prefix+l.last
 		return nil
 	}
@@ -378,6 +383,14 @@ func (l *lister) advance(page *Page) error {
 	}
 	l.token = page.Token
 	return nil
+}
+
+// continuesByKey reports whether the next page starts after the last key instead of at the token.
+func (l *lister) continuesByKey() bool {
+	if l.byKey {
+		return true
+	}
+	return !l.anyOrder && l.g.AvoidsToken != nil && l.g.AvoidsToken(l.pages)
 }
 
 // end handles a page that is not marked as truncated. If the page is full or has a token, or if
