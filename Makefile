@@ -41,7 +41,7 @@ tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CUR
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -137,6 +137,9 @@ watch: build $(TOOLS)/minio ## measure continuous sync from MinIO with WATCH_OBJ
 
 planted: go-check $(TOOLS)/versitygw ## plant BUGS (default: all) and check that the tests find each within ten minutes; needs root
 	go run ./tools/planted -seed $(or $(SEED),1) $(BUGS)
+
+mutate: go-check ## drop or negate N (100; 0 for all) random terms in the safety code or in FILES, using SEED (default: the time), and list those that the quick tests miss
+	@$(TEST_ENV) go run ./tools/mutate -n $(or $(N),100) $(SEED:%=-seed %) $(FILES)
 
 conformance: go-check $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the conformance suite for every provider and print the results as a table
 	@rm -f conformance.jsonl
