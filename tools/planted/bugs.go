@@ -136,6 +136,13 @@ var bugs = []bug{
 		"if job.Retired && pending.Markers > 0 {",
 		"if job.Retired && pending.Markers > 0 && (!BUG || pending.Markers > 1) {"},
 
+	{"group-with-other-members", groupClashes, "internal/job/users/clashes.go",
+		"case !source.hasMembersOf(got):",
+		"case !BUG && !source.hasMembersOf(got):"},
+	{"group-with-other-policies", groupClashes, "internal/job/users/clashes.go",
+		"case !want.grantsLike(got) && !use.pending:",
+		"case !BUG && !want.grantsLike(got) && !use.pending:"},
+
 	{"gap-not-opened", cutovers, "scheduler/follow/supervisor.go",
 		"!slices.Equal(instances, sv.instances)",
 		"!BUG && !slices.Equal(instances, sv.instances)"},

@@ -57,6 +57,8 @@ var (
 	cutovers = hunter{"test/watch", "TestCutover", "WATCH_SEED=%d", chaos.finding, 0}
 	// alerts uses no randomness, so one run must find a bug.
 	alerts = hunter{"internal/node/notices", "TestFailedScheduledJob", "TEST_SEED=%d", regexp.MustCompile(`notices within .*`), 1}
+	// groupClashes is a table, so one run must find a bug.
+	groupClashes = hunter{"internal/job/users", "TestGroupOfTheDestination", "TEST_SEED=%d", moveTables.finding, 1}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )
