@@ -96,6 +96,9 @@ func (b *bench) add(records ...record.Record) {
 			b.replaced, b.unread = replaced, b.unread || !complete
 		}
 		must(b.t, lines.Add(&r))
+		if r.Evidence != nil { // It is valid only until the next call of Join.
+			r.Evidence = new(*r.Evidence)
+		}
 		b.records = append(b.records, r)
 	}
 	s, err := lines.Spool(b.t.Context(), b.spool, record.AnyLine)
