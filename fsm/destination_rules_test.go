@@ -174,7 +174,7 @@ func TestLocateFollowsAMovedDirectory(t *testing.T) {
 	var ends Ends
 	given := func(s *scene) {
 		s.record.At, s.entry.Protected = onServer("file", "/old/"), 300
-		s.job.Ends, ends = nil, Ends{Destination: onServer("file", "/new/")}
+		s.job.Ends, ends = nil, Ends{Source: s.own.Source, Destination: onServer("file", "/new/")}
 	}
 	call := func(s *scene) bool {
 		s.locate(s.job, &ends)
