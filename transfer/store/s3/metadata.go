@@ -134,6 +134,11 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 // has tags. If HEAD reports a tag count in that case, readTags reports the tags as metadata that
 // could not be preserved.
 func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]store.Loss, error) {
+	evidence := s.evidenceFor(ctx, getTags, key)
+	if s.isKnownToHaveTags() {
+		evidence.worked.Store(true)
+	}
+	mayBeSkipped := !evidence.worked.Load()
 	resp, unsupported, err := s.getSubresource(ctx, getTags, request{op: "get tags", key: key, query: "tagging="})
 	if resp != nil && err == nil {
 		m.Tags, err = wire.ReadTags(resp)
@@ -156,6 +161,10 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 	_ = resp.Body.Close() // a response to HEAD has no body
 	if count := resp.Header.Get(featureHeaders.TagCount); count == "" || count == "0" {
 		return nil, nil
+	}
+	if mayBeSkipped { // The server has tags, so rejections for other keys prove nothing.
+		evidence.worked.Store(true)
+		return s.readTags(ctx, key, m)
 	}
 	return []store.Loss{{What: "tag", Reason: "the object has tags, but the source does not support GetObjectTagging"}}, nil
 }

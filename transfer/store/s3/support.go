@@ -41,9 +41,15 @@ func (s *Store) evidenceFor(ctx context.Context, kind optionalRequest, key strin
 	return &s.reads.support.current[kind]
 }
 
+// isKnownToHaveTags reports whether the server is Amazon's or one that softwareOf recognizes. All of those
+// implement tags, so a rejection may come from a proxy and concern only some keys.
+func (s *Store) isKnownToHaveTags() bool {
+	return s.aws || s.Software() != "" && !s.isPublicCloud()
+}
+
 // support is the evidence of whether a server implements one kind of request.
 type support struct {
-	worked     atomic.Bool
+	worked     atomic.Bool // a request has succeeded, or the server is known to have the feature
 	rejections atomic.Int64
 	rejectedAt atomic.Pointer[time.Time] // the time of the latest rejection
 

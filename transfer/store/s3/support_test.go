@@ -100,14 +100,46 @@ func TestTagsAreStillReadIfTheyMayExist(t *testing.T) {
 	read(s.AtVersion("k", "v1"), "k")
 	wantRead(s, "rejections for versions")
 	read(s, "k")
-	if lost := read(s, "tagged"); len(lost) != 1 {
-		t.Errorf("Detail() = %v for an object with a count of tags, want a loss", lost)
-	}
 	s.reads.support.current[getTags].rejectedAt.Store(new(time.Now().Add(-rejectionLifetime)))
 	wantRead(s, "a minute")
 	read(s, "works")
 	read(s, "k")
 	wantRead(s, "one success")
+
+	s, _ = openWithoutSubresources(t, rejectWith(501, "NotImplemented"))
+	read(s, "k")
+	if lost := read(s, "tagged"); len(lost) != 1 {
+		t.Errorf("Detail() = %v for an object with a count of tags, want a loss", lost)
+	}
+	wantRead(s, "a count of tags")
+}
+
+func TestTagsAreReadDespiteRejectionsForOtherKeys(t *testing.T) {
+	for header, value := range map[string]string{"X-Amz-Tagging-Count": "1", "Server": "MinIO"} {
+		s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
+			tagged := r.URL.Path == "/bucket/tagged"
+			if tagged || header == "Server" {
+				w.Header().Set(header, value)
+			}
+			switch {
+			case r.Method == http.MethodHead:
+				sendObject(w)
+			case tagged:
+				fmt.Fprint(w, "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>")
+			default:
+				refuse(w, 501, "NotImplemented", "no")
+			}
+		})
+		s.routeChecked.Store(true)
+		var m store.Metadata
+		for range minRejections {
+			_, _ = s.Detail(t.Context(), "k", store.Details{Tags: true}, &m)
+		}
+		lost, err := s.Detail(t.Context(), "tagged", store.Details{Tags: true}, &m)
+		if err != nil || len(lost) > 0 || m.Tags["a"] != "b" {
+			t.Errorf("with %s: Detail() = %v, %v and the tags %v, want a=b", header, lost, err, m.Tags)
+		}
+	}
 }
 
 func TestObjectsInFlightWaitForTheFirstRejections(t *testing.T) {
