@@ -106,7 +106,7 @@ func TestMissingBucketNamesTheFlagThatCreatesIt(t *testing.T) {
 	}
 }
 
-func TestSmallCopyPrintsThreeLinesOnATerminal(t *testing.T) {
+func TestSmallCopyPrintsTwoLinesOnATerminal(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	for i, c := range []struct {
@@ -115,7 +115,7 @@ func TestSmallCopyPrintsThreeLinesOnATerminal(t *testing.T) {
 	}{{true, true, nil}, {true, true, []string{"--exclude", "d/1"}}, {false, false, nil}, {true, false, []string{"-v"}}} {
 		b.App.Terminals.Out = c.terminal
 		out, _ := b.Run(exitcode.OK, append([]string{"copy", b.Src, filepath.Join(b.Dst, string(rune('a'+i)))}, c.flags...)...)
-		if lines := strings.Count(out, "\n"); (lines == 3) != c.brief || strings.Contains(out, "verification:") == c.brief {
+		if lines := strings.Count(out, "\n"); (lines == 2) != c.brief || strings.Contains(out, "verification:") == c.brief {
 			t.Errorf("copy %+v printed:\n%s", c, out)
 		}
 	}
