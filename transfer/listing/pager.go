@@ -31,6 +31,8 @@ type Pager struct {
 	hasLast bool
 	taken   string // the last key consumed
 	beyond  string // the first key seen beyond the range; "" if the listing itself ended
+	// exhausted is set if the store is known to have no keys after the last one read, even beyond the range.
+	exhausted bool
 
 	steps atomic.Int64 // see store.ListOptions.Steps
 }
@@ -109,6 +111,9 @@ func (p *Pager) next(ctx context.Context) ([]store.Object, error) {
 		defer p.keepAlive()()
 	}
 	page, err := p.Source.NextPage(ctx, p.lister)
+	if l, ok := p.lister.(endConfirmer); ok && errors.Is(err, io.EOF) {
+		p.exhausted = l.ReachedEnd()
+	}
 	if err != nil {
 		if r, ok := p.lister.(store.Resumer); !ok || !r.Resumes() || !store.Retryable(err) {
 			p.Close()
@@ -192,6 +197,8 @@ func (p *Pager) Peek(ctx context.Context) (*store.Object, error) {
 type endConfirmer interface {
 	// ConfirmsEnd reports whether only that request remains.
 	ConfirmsEnd() bool
+	// ReachedEnd reports whether the listing has ended because the store has no further keys at all.
+	ReachedEnd() bool
 }
 
 // ConfirmsEnd reports whether all keys have been consumed according to the server, but the next Peek
@@ -221,7 +228,15 @@ func (p *Pager) MayHaveKeysBelow(key string) bool {
 	if i < len(p.Page) {
 		return strings.HasPrefix(p.Page[i].Key, dir)
 	}
-	return !p.Ended || strings.HasPrefix(p.opts.To, key) && (p.beyond == "" || strings.HasPrefix(p.beyond, key))
+	switch {
+	case !p.Ended:
+		return true
+	case !strings.HasPrefix(p.opts.To, key): // Such keys would be within the range.
+		return false
+	case p.beyond != "":
+		return strings.HasPrefix(p.beyond, key)
+	}
+	return !p.exhausted
 }
 
 // Close releases the store's lister.

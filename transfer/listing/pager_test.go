@@ -115,3 +115,24 @@ func TestOnlyAWalkThatMovesKeepsItsTaskAlive(t *testing.T) {
 		})
 	}
 }
+
+func TestMayHaveKeysBelow(t *testing.T) {
+	endsAtKey := store.ListOptions{To: store.Next("a")}
+	for name, c := range map[string]struct {
+		pager *Pager
+		want  bool
+	}{
+		"a listed child":        {&Pager{Page: []store.Object{{Key: "a-b"}, {Key: "a/b"}}}, true},
+		"only siblings":         {&Pager{Page: []store.Object{{Key: "a-b"}, {Key: "ab"}}}, false},
+		"unread pages":          {&Pager{}, true},
+		"the range covers them": {&Pager{Ended: true, opts: store.ListOptions{To: "b"}}, false},
+		"unknown keys follow":   {&Pager{Ended: true, opts: endsAtKey}, true},
+		"a later key follows":   {&Pager{Ended: true, opts: endsAtKey, beyond: "b"}, false},
+		"no key follows":        {&Pager{Ended: true, opts: endsAtKey, exhausted: true}, false},
+		"a child was split off": {&Pager{Ended: true, opts: endsAtKey, exhausted: true, beyond: "a/b"}, true},
+	} {
+		if got := c.pager.MayHaveKeysBelow("a"); got != c.want {
+			t.Errorf("%s: MayHaveKeysBelow(a) = %t, want %t", name, got, c.want)
+		}
+	}
+}

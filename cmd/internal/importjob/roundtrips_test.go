@@ -21,7 +21,8 @@ type roundTrip map[string]int
 // lockstep holds the requests of each round trip until all of them have arrived. A client that sends
 // one of them only after the response to another is therefore stuck, however fast the machine is.
 type lockstep struct {
-	t *testing.T
+	t     *testing.T
+	minio bool // the servers call themselves MinIO, whose listings can hide keys
 
 	mu      sync.Mutex
 	left    []roundTrip // the current round trip, and those after it
@@ -51,7 +52,7 @@ func (l *lockstep) arrive(kind string) <-chan struct{} {
 
 // serve starts a distant server, and returns the options that select it in a URL.
 func (l *lockstep) serve(name string) string {
-	bucket := sink.New(sink.Options{Latency: 60 * time.Millisecond})
+	bucket := sink.New(sink.Options{Latency: 60 * time.Millisecond, MinIO: l.minio})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-l.arrive(name + " " + requestKind(r)):
@@ -76,7 +77,12 @@ func requestKind(r *http.Request) string {
 
 // The table is that of "Round trips of a short pass" in tools/bench/README.md.
 func TestShortPassTakesSixRoundTrips(t *testing.T) {
-	servers := &lockstep{t: t, arrived: roundTrip{}, release: make(chan struct{}), left: []roundTrip{
+	t.Run("unknown servers", func(t *testing.T) { checkSixRoundTrips(t, false) })
+	t.Run("MinIO", func(t *testing.T) { checkSixRoundTrips(t, true) })
+}
+
+func checkSixRoundTrips(t *testing.T, minio bool) {
+	servers := &lockstep{t: t, minio: minio, arrived: roundTrip{}, release: make(chan struct{}), left: []roundTrip{
 		{"source list": 1, "destination list": 1, "source setting": 3},
 		{"source list": 1, "destination list": 1},
 		{"source list": 2, "destination list": 1, "source GET": 1},

@@ -409,6 +409,9 @@ func (l *lister) end(page *Page) {
 // ConfirmsEnd reports whether the next call of Next only waits for the request that end adds.
 func (l *lister) ConfirmsEnd() bool { return l.lastPage && !l.ended && len(l.rest) == 0 }
 
+// ReachedEnd reports whether the listing has ended because the store has no further keys, in its range or beyond.
+func (l *lister) ReachedEnd() bool { return l.ended && (l.opts.To == "" || l.last < l.opts.To) }
+
 // keyOf returns the key of an entry, relative to the prefix.
 func (l *lister) keyOf(e *Entry, decode bool) (string, error) {
 	key := e.Key
