@@ -122,7 +122,7 @@ func TestPeakMemoryExcludesTheBenchmark(t *testing.T) {
 	}
 }
 
-func TestOnlyCloseResultsAreRepeated(t *testing.T) {
+func TestEveryProgramRunsInEveryRoundInTurn(t *testing.T) {
 	w := workload{Workload: &results.Workload{Targets: []results.Target{{Program: results.Rclone, Speed: 1.5}, {Program: results.JuiceFS, Speed: 2}}}}
 	b := &bench{options: options{rounds: 2}}
 	for i, name := range []string{results.Brigade, results.Rclone, results.JuiceFS, results.S5cmd, results.MC} {
@@ -133,7 +133,7 @@ func TestOnlyCloseResultsAreRepeated(t *testing.T) {
 	for _, p := range b.due(w, 1) {
 		got = append(got, p.name)
 	}
-	if diff := cmp.Diff([]string{results.JuiceFS, results.S5cmd, results.Brigade}, got); diff != "" {
+	if diff := cmp.Diff([]string{results.Rclone, results.JuiceFS, results.S5cmd, results.MC, results.Brigade}, got); diff != "" {
 		t.Errorf("programs in the second round mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -121,7 +121,7 @@ type extent struct {
 
 // digest returns the MD5 of an extent in hex. The result is cached.
 func (d *dataset) digest(e extent) string {
-	if d.kind != disk {
+	if !d.hasFiles() {
 		e.key = "" // all synthetic objects have the same content
 	}
 	if known, ok := d.digests.Load(e); ok {

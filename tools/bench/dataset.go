@@ -31,7 +31,7 @@ type datasetID struct {
 // dataset holds the source objects of a workload. They are created once and never change.
 type dataset struct {
 	datasetID
-	dir     string        // holds the files, or MinIO's data
+	dir     string        // holds the files, unless the content is synthetic
 	objects []bare.Object // nil for a workload that copies nothing
 	digests sync.Map      // MD5s in hex, by extent
 }
@@ -46,19 +46,37 @@ func (b *bench) dataset(ctx context.Context, w workload) (*dataset, error) {
 		return known, nil
 	}
 	b.datasets[d.datasetID] = d
+	if err := d.create(ctx, b.scale); err != nil {
+		return nil, err
+	}
+	if d.kind.isMinIO() {
+		return d, seedMinIO(ctx, d)
+	}
+	return d, nil
+}
+
+// hasFiles reports whether the content comes from files. Otherwise it is synthetic.
+func (d *dataset) hasFiles() bool { return d.kind == disk || d.goTree != "" }
+
+// storeDir returns the directory from which the source reads the dataset.
+func (d *dataset) storeDir() string {
+	if d.kind.isMinIO() {
+		return d.dir + "-minio"
+	}
+	return d.dir
+}
+
+func (d *dataset) create(ctx context.Context, scale int) error {
 	switch {
-	case d.count == 0:
-		return d, d.copyGoTree(ctx, b.scale)
+	case d.goTree != "":
+		return d.copyGoTree(ctx, scale)
 	case d.kind == disk:
-		return d, d.generateFiles()
+		return d.generateFiles()
 	}
 	for i := range d.count {
 		d.objects = append(d.objects, bare.Object{Key: sink.SyntheticKey(int64(i)), Size: d.sizeOf(i)})
 	}
-	if d.kind == minio {
-		return d, seedMinIO(ctx, d)
-	}
-	return d, nil
+	return nil
 }
 
 func (d *dataset) generateFiles() error {
@@ -71,13 +89,13 @@ func (d *dataset) generateFiles() error {
 	return nil
 }
 
-// copyGoTree copies one in every scale regular files of the Go toolchain's src directory.
+// copyGoTree copies one in every scale regular files of a directory of the Go toolchain.
 func (d *dataset) copyGoTree(ctx context.Context, scale int) error {
 	root, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
 		return fmt.Errorf("find the Go source tree: %w", err)
 	}
-	tree, seen := os.DirFS(filepath.Join(strings.TrimSpace(string(root)), "src")), 0
+	tree, seen := os.DirFS(filepath.Join(strings.TrimSpace(string(root)), d.goTree)), 0
 	return fs.WalkDir(tree, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
@@ -112,10 +130,10 @@ func (d *dataset) addFile(key string, content io.Reader) error {
 // warm reads the dataset's files, if it has any. Otherwise the first program of a workload would pay
 // for those that have left the page cache since they were last used.
 func (d *dataset) warm() error {
-	if d.objects == nil || d.kind != disk && d.kind != minio {
+	if d.objects == nil || d.kind != disk && !d.kind.isMinIO() {
 		return nil
 	}
-	return filepath.WalkDir(d.dir, func(path string, entry fs.DirEntry, err error) error {
+	return filepath.WalkDir(d.storeDir(), func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() {
 			err = readToEnd(path)
 		}
@@ -150,7 +168,7 @@ func (d *dataset) totals() (objects int, bytes int64) {
 // write writes n bytes of an object, starting at offset from. It returns the number of bytes
 // written, which is less than n after an error.
 func (d *dataset) write(w io.Writer, key string, from, n int64) int64 {
-	if d.kind != disk {
+	if !d.hasFiles() {
 		return sink.WriteSynthetic(w, from, n)
 	}
 	f, err := os.Open(filepath.Join(d.dir, key))

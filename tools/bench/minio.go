@@ -24,6 +24,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/tools/bench/bare"
@@ -65,19 +66,22 @@ func minioClient(endpoint string, d *dataset) *s3.Client {
 	return s3.New(s3.Options{
 		BaseEndpoint: &endpoint, Region: region, UsePathStyle: true, RetryMaxAttempts: 1,
 		Credentials:                credentials.NewStaticCredentialsProvider(accessKey, accessKey, ""),
-		HTTPClient:                 &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}},
+		HTTPClient:                 &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}},
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenRequired,
 	})
 }
 
 // startMinIO starts MinIO on the data in dir, and waits until its bucket exists.
-func startMinIO(ctx context.Context, dir string, d *dataset) (*store, error) {
+func startMinIO(ctx context.Context, kind storeKind, dir string, d *dataset) (*store, error) {
 	address, err := ports.Address()
 	if err != nil {
 		return nil, err
 	}
-	certs := filepath.Dir(certificatePath(d))
+	scheme, certs := "https://", filepath.Dir(certificatePath(d))
+	if kind == plainMinIO {
+		scheme, certs = "http://", d.dir+"-no-certs"
+	}
 	cmd := exec.Command("minio", "server", dir, "--address", address, "--quiet", "--certs-dir", certs)
 	cmd.Env = append(environment(certs), "MINIO_ROOT_USER="+accessKey, "MINIO_ROOT_PASSWORD="+accessKey,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off")
@@ -85,7 +89,7 @@ func startMinIO(ctx context.Context, dir string, d *dataset) (*store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &store{Location: bare.Location{Endpoint: "https://" + address, Bucket: bucket}}
+	s := &store{Location: bare.Location{Endpoint: scheme + address, Bucket: bucket}}
 	client := minioClient(s.Endpoint, d)
 	s.check = func() error { return checkMinIO(ctx, client, d) }
 	s.close = func() error {
@@ -109,7 +113,7 @@ func startMinIO(ctx context.Context, dir string, d *dataset) (*store, error) {
 // startMinIOSource starts MinIO on a dataset, and reads all of it once. The first program of each round
 // would otherwise pay for warming up the server.
 func startMinIOSource(ctx context.Context, d *dataset) (*store, error) {
-	s, err := startMinIO(ctx, d.dir, d)
+	s, err := startMinIO(ctx, d.kind, d.storeDir(), d)
 	if err != nil {
 		return nil, err
 	}
@@ -124,21 +128,31 @@ func seedMinIO(ctx context.Context, d *dataset) error {
 	if err := writeCertificate(certificatePath(d)); err != nil {
 		return fmt.Errorf("create a certificate: %w", err)
 	}
-	s, err := startMinIO(ctx, d.dir, d)
+	s, err := startMinIO(ctx, d.kind, d.storeDir(), d)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	client := minioClient(s.Endpoint, d)
+	var uploads errgroup.Group
+	uploads.SetLimit(8)
 	for _, o := range d.objects {
-		if err := uploadInParts(ctx, client, d, o); err != nil {
-			return fmt.Errorf("upload %s to MinIO: %w", o.Key, err)
-		}
+		uploads.Go(func() error { return upload(ctx, client, d, o) })
 	}
-	return nil
+	return uploads.Wait()
 }
 
-// uploadInParts uploads an object without any metadata or checksum that would favor one program.
+// upload uploads an object without any metadata or checksum that would favor one program.
+func upload(ctx context.Context, client *s3.Client, d *dataset, o bare.Object) error {
+	if d.partSize > 0 {
+		return uploadInParts(ctx, client, d, o)
+	}
+	var content bytes.Buffer
+	d.write(&content, o.Key, 0, o.Size)
+	_, err := client.PutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(bucket), Key: &o.Key, Body: bytes.NewReader(content.Bytes())})
+	return err
+}
+
 func uploadInParts(ctx context.Context, client *s3.Client, d *dataset, o bare.Object) error {
 	name := aws.String(bucket)
 	upload, err := client.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: name, Key: &o.Key})
@@ -163,13 +177,18 @@ func uploadInParts(ctx context.Context, client *s3.Client, d *dataset, o bare.Ob
 	return err
 }
 
-// checkMinIO reads a dataset of at most 1,000 objects back, and compares it with the source.
+// checkMinIO reads a dataset back, and compares it with the source.
 func checkMinIO(ctx context.Context, client *s3.Client, d *dataset) error {
-	page, err := client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: aws.String(bucket)})
-	if err != nil {
-		return err
+	found := 0
+	pages := s3.NewListObjectsV2Paginator(client, &s3.ListObjectsV2Input{Bucket: aws.String(bucket)})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return err
+		}
+		found += len(page.Contents)
 	}
-	return d.checkEach(len(page.Contents), func(o bare.Object) error {
+	return d.checkEach(found, func(o bare.Object) error {
 		out, err := client.GetObject(ctx, &s3.GetObjectInput{Bucket: aws.String(bucket), Key: &o.Key})
 		if err != nil {
 			return err

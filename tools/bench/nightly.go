@@ -250,7 +250,7 @@ func (t *trial) runDeletion(ctx context.Context) (run results.Run, err error) {
 	if err := writeCertificate(certificatePath(d)); err != nil {
 		return run, err
 	}
-	server, err := startMinIO(ctx, d.dir, d)
+	server, err := startMinIO(ctx, minio, d.dir, d)
 	if err != nil {
 		return run, err
 	}
@@ -305,12 +305,12 @@ func (t *trial) runMove(ctx context.Context) (run results.Run, err error) {
 		return run, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(d.dir)) }()
-	from, err := startMinIO(ctx, filepath.Join(d.dir, "source"), d)
+	from, err := startMinIO(ctx, minio, filepath.Join(d.dir, "source"), d)
 	if err != nil {
 		return run, err
 	}
 	defer func() { err = errors.Join(err, from.close()) }()
-	to, err := startMinIO(ctx, filepath.Join(d.dir, "destination"), d)
+	to, err := startMinIO(ctx, minio, filepath.Join(d.dir, "destination"), d)
 	if err != nil {
 		return run, err
 	}

@@ -37,18 +37,23 @@ func (t *trial) invoke(env []string, args ...string) (command, error) {
 	return command{args: append([]string{t.program.path}, args...), env: env}, nil
 }
 
+func (p program) isBrigade() bool { return p.name == results.Brigade || p.name == results.Previous }
+
 func (p program) supports(w workload) bool {
-	if w.operation == finishing || p.name == results.EqualBuckets {
-		return w.operation == finishing && (p.name == results.Brigade || p.name == results.EqualBuckets)
+	if w.operation == finishing || w.operation == repeating {
+		return p.isBrigade() || p.name == results.EqualBuckets
+	}
+	if p.name == results.EqualBuckets {
+		return false
 	}
 	if w.operation == streaming {
 		return p.streams()
 	}
 	if w.isNightly() {
-		return p.name == results.Brigade || p.name == results.Rclone
+		return p.isBrigade() || p.name == results.Rclone
 	}
 	if w.Nodes > 0 || w.Sizing {
-		return p.name == results.Brigade
+		return p.isBrigade()
 	}
 	return p.can == nil || p.can(w)
 }
@@ -193,7 +198,7 @@ func rcloneCommand(t *trial) (command, error) {
 			continue
 		}
 		prefix, provider := "RCLONE_CONFIG_"+name+"_", "Other"
-		if t.from == minio || t.to == minio {
+		if t.usesMinIO() {
 			provider = "Minio"
 		}
 		env = append(env, prefix+"TYPE=s3", prefix+"PROVIDER="+provider, prefix+"ENDPOINT="+s.Endpoint, prefix+"REGION="+region,
@@ -208,7 +213,7 @@ func rcloneCommand(t *trial) (command, error) {
 	case comparing:
 		return t.invoke(env, "check", "--size-only", "--fast-list", from, to)
 	}
-	args := []string{"copy", from, to}
+	args := []string{"copy", "--checksum", from, to}
 	if t.small() || t.latency > 0 && t.shape.count > 1 {
 		args = append(args, "--transfers", "64", "--checkers", "64", "--fast-list")
 	}

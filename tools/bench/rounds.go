@@ -85,7 +85,8 @@ func (b *bench) selectWorkloads(ctx context.Context) error {
 	for _, w := range workloads(b.scale) {
 		switch {
 		case !only.MatchString(w.ID):
-		case w.to == minio && minioErr != nil:
+		case b.only == "" && !w.published():
+		case w.usesMinIO() && minioErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, minioErr)
 		case w.from == slowDisk && checkFUSE() != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, checkFUSE())
@@ -164,7 +165,7 @@ func (b *bench) due(w workload, round int) (due []program) {
 // runsIn reports whether a program runs a workload in a round, which counts from 0.
 func (b *bench) runsIn(round int, w workload, name string) bool {
 	if round < b.rounds {
-		return round == 0 || b.repeats(w, name)
+		return true
 	}
 	// Only the regular rounds decide which targets are close. Narrow passes and misses get the same
 	// number of extra rounds, so the benchmark cannot stop at a favorable result.
@@ -172,25 +173,6 @@ func (b *bench) runsIn(round int, w workload, name string) bool {
 		isClose := math.Abs(w.CompareFirst(b.rounds, t.Program).Speed/t.Speed-1) < closeMargin
 		return isClose && (name == results.Brigade || name == t.Program)
 	})
-}
-
-// repeats reports whether a program runs a workload again after the first round. To save time, a
-// program is dropped once Brigade's speed relative to it reaches 1.5 times the target, which defaults
-// to 1. Clusters run only once.
-func (b *bench) repeats(w workload, name string) bool {
-	if b.programs != "" {
-		return true
-	}
-	if name == results.Brigade {
-		return w.Nodes == 0
-	}
-	target := 1.0
-	for _, t := range w.Targets {
-		if t.Program == name {
-			target = t.Speed
-		}
-	}
-	return w.Compare(name).Speed < 1.5*target
 }
 
 // estimate returns a generous estimate of the time that it takes to repeat and check some runs.

@@ -61,7 +61,7 @@ func openSource(ctx context.Context, w workload, d *dataset) (*store, error) {
 	switch w.from {
 	case disk, slowDisk, none:
 		return &store{Location: bare.Location{Dir: d.dir}, close: func() error { return nil }}, nil
-	case minio:
+	case minio, plainMinIO:
 		return startMinIOSource(ctx, d)
 	}
 	return serveSynthetic(w, 0), nil
@@ -78,27 +78,20 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 		return serveSynthetic(w, time.Hour), nil
 	case w.to == disk:
 		s := &store{Location: bare.Location{Dir: dir}, check: func() error { return d.checkDir(dir) }}
-		s.close = func() error {
-			// Deleting many files can slow down the creation of files for minutes, so small files
-			// stay until the benchmark ends.
-			if w.small() {
-				return nil
-			}
-			return os.RemoveAll(dir)
-		}
+		s.close = func() error { return w.discard(dir) }
 		return s, os.Mkdir(dir, 0o755)
-	case w.to == minio:
+	case w.to.isMinIO():
 		if w.from != minio { // Otherwise both servers use the source's certificate.
 			if err := writeCertificate(certificatePath(d)); err != nil {
 				return nil, err
 			}
 		}
-		s, err := startMinIO(ctx, dir, d)
+		s, err := startMinIO(ctx, w.to, dir, d)
 		if err != nil {
 			return nil, err
 		}
 		stop := s.close
-		s.close = func() error { return errors.Join(stop(), os.RemoveAll(dir)) }
+		s.close = func() error { return errors.Join(stop(), w.discard(dir)) }
 		return s, nil
 	}
 	// The server responds to reads with the source's content, which checkParts shows to be equal to
@@ -106,6 +99,15 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 	s := serve(sink.Options{Latency: w.latency, MD5Only: w.to == md5Only, Content: d.write}, w.to, bucket)
 	s.check = func() error { return d.checkParts(s.sink.Received(bucket)) }
 	return s, nil
+}
+
+// discard deletes the data of a destination. Deleting many files can slow down the creation of files for
+// minutes, so small files stay until the benchmark ends.
+func (w workload) discard(dir string) error {
+	if w.small() {
+		return nil
+	}
+	return os.RemoveAll(dir)
 }
 
 // serveSynthetic starts a server with a read-only bucket of the workload's objects, whose times

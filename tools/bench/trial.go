@@ -48,11 +48,8 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	if err := t.data.warm(); err != nil {
 		return run, err
 	}
-	if t.migrates() {
-		if _, _, err := t.runProgram(ctx); err != nil {
-			return run, fmt.Errorf("the first run of the migration: %w", err)
-		}
-		t.final = true
+	if err := t.runFirst(ctx); err != nil {
+		return run, fmt.Errorf("the first run: %w", err)
 	}
 	// No program should pay for writing what an earlier one left in the page cache.
 	if err := t.flush(t.dir); err != nil {
@@ -70,6 +67,21 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	}
 	run.Source, run.Destination = t.source.stats(sourceBefore), t.destination.stats(destinationBefore)
 	return run, t.check(run, lines)
+}
+
+// runFirst makes the run that precedes the measured one, if the workload has one.
+func (t *trial) runFirst(ctx context.Context) error {
+	if !t.migrates() && t.operation != repeating {
+		return nil
+	}
+	if _, _, err := t.runProgram(ctx); err != nil {
+		return err
+	}
+	t.final = t.migrates()
+	if t.program.name == results.EqualBuckets {
+		return os.RemoveAll(t.stateDir())
+	}
+	return nil
 }
 
 // migrates reports whether the trial measures migrate --final, rather than its reference.
@@ -116,7 +128,7 @@ func (t *trial) check(run results.Run, lines int) error {
 			return fmt.Errorf("the program printed %d lines, want at least %d", lines, t.shape.count)
 		}
 		return t.checkListed(run.Source)
-	case comparing, finishing:
+	case comparing, finishing, repeating:
 		return errors.Join(t.checkListed(run.Source), t.checkListed(run.Destination))
 	}
 	return t.destination.check()

@@ -24,6 +24,7 @@ const (
 	listing             // print the keys
 	comparing           // compare two buckets that are already equal
 	finishing           // finish the migration of a bucket that has not changed since the first run
+	repeating           // run a finished copy again
 	streaming           // upload one object from standard input
 	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
 	rerunning           // sync twice after copying a tree
@@ -36,21 +37,25 @@ const (
 type storeKind int
 
 const (
-	none      storeKind = iota
-	disk                // a directory
-	synthetic           // a server of package sink
-	md5Only             // a server of package sink that knows no checksum other than MD5
-	minio               // MinIO over TLS
-	secure              // a server of package sink over TLS
-	slowDisk            // a directory behind a file system that delays every call
+	none       storeKind = iota
+	disk                 // a directory
+	synthetic            // a server of package sink
+	md5Only              // a server of package sink that knows no checksum other than MD5
+	minio                // MinIO over TLS
+	plainMinIO           // MinIO without TLS
+	secure               // a server of package sink over TLS
+	slowDisk             // a directory behind a file system that delays every call
 )
+
+func (k storeKind) isMinIO() bool { return k == minio || k == plainMinIO }
 
 // shape describes a set of objects.
 type shape struct {
-	count    int   // number of objects; 0 means the Go source tree
-	size     int64 // bytes per object
-	partSize int64 // part size with which the objects were uploaded; 0 means a single request
-	zipf     bool  // size is that of the largest object; see sink.ZipfSize
+	goTree   string // directory below GOROOT that has the objects; empty means that they are generated
+	count    int    // number of generated objects
+	size     int64  // bytes per object
+	partSize int64  // part size with which the objects were uploaded; 0 means a single request
+	zipf     bool   // size is that of the largest object; see sink.ZipfSize
 }
 
 // sizeOf returns the size of object i.
@@ -73,8 +78,15 @@ type workload struct {
 // small reports whether the workload consists of many objects of less than 1 MiB.
 func (w workload) small() bool { return w.shape.size < 1<<20 }
 
+func (w workload) usesMinIO() bool { return w.from.isMinIO() || w.to.isMinIO() }
+
+// published reports whether the manual shows the workload. Three rounds of all workloads take hours.
+func (w workload) published() bool { return w.Headline || w.Sizing || w.ID == "cluster-small" }
+
 // transfers reports whether the workload needs the content of its objects, and not just their keys.
-func (w workload) transfers() bool { return w.operation == copying || w.operation == streaming }
+func (w workload) transfers() bool {
+	return w.operation == copying || w.operation == repeating || w.operation == streaming
+}
 
 // cliPartSize is the default part size of the AWS CLI
 // (https://docs.aws.amazon.com/cli/latest/topic/s3-config.html#multipart-chunksize).
@@ -83,14 +95,15 @@ const cliPartSize = 8 << 20
 // workloads returns all workloads, with their sizes divided by scale.
 func workloads(scale int) []workload {
 	var (
-		tree   = shape{}
-		small  = shape{count: 20_000, size: 4 << 10}
-		two    = shape{count: 2, size: 1 << 30}
-		three  = shape{count: 3, size: 1 << 30}
-		parted = shape{count: 2, size: 512 << 20, partSize: cliPartSize}
-		keys   = shape{count: 1_000_000, size: 4 << 10}
-		delay  = 50 * time.Millisecond
-		far    = 100 * time.Millisecond
+		tree     = shape{goTree: "src"}
+		commands = shape{goTree: "src/cmd"}
+		small    = shape{count: 20_000, size: 4 << 10}
+		two      = shape{count: 2, size: 1 << 30}
+		three    = shape{count: 3, size: 1 << 30}
+		parted   = shape{count: 2, size: 512 << 20, partSize: cliPartSize}
+		keys     = shape{count: 1_000_000, size: 4 << 10}
+		delay    = 50 * time.Millisecond
+		far      = 100 * time.Millisecond
 	)
 	rclone := func(speed float64) results.Target { return results.Target{Program: results.Rclone, Speed: speed} }
 	juicefs := func(speed float64) results.Target { return results.Target{Program: results.JuiceFS, Speed: speed} }
@@ -103,30 +116,36 @@ func workloads(scale int) []workload {
 	headline := func(id string, targets ...results.Target) *results.Workload {
 		return &results.Workload{ID: id, Targets: targets, Headline: true}
 	}
+	fastest := []results.Target{rclone(1.1), juicefs(1.1), {Program: results.MC, Speed: 1.1}}
 	all := []workload{
-		{headline("disk-disk-small", rclone(2), juicefs(1)), copying, disk, disk, small, 0},
-		{row("disk-disk-tree"), copying, disk, disk, tree, 0},
+		{headline("real-upload", fastest...), copying, disk, plainMinIO, commands, 0},
+		{headline("real-small", fastest...), copying, plainMinIO, plainMinIO, commands, 0},
+		{headline("real-download", fastest...), copying, plainMinIO, disk, commands, 0},
+		{headline("real-large", fastest...), copying, plainMinIO, plainMinIO, shape{count: 2, size: 400 << 20, partSize: cliPartSize}, 0},
+		{row("disk-disk-small", rclone(2), juicefs(1)), copying, disk, disk, small, 0},
+		{headline("disk-disk-tree"), copying, disk, disk, tree, 0},
 		{row("disk-disk-large"), copying, disk, disk, shape{count: 2, size: 512 << 20}, 0},
-		{headline("s3-disk-small", rclone(2), juicefs(1)), copying, synthetic, disk, small, 0},
-		{headline("s3-disk-large", rclone(1.3)), copying, synthetic, disk, two, 0},
+		{row("s3-disk-small", rclone(2), juicefs(1)), copying, synthetic, disk, small, 0},
+		{row("s3-disk-large", rclone(1.3)), copying, synthetic, disk, two, 0},
 		{row("s3-disk-multipart"), copying, synthetic, disk, parted, 0},
-		{headline("disk-s3-small", juicefs(2), lead, noSlower), copying, disk, synthetic, small, 0},
-		{row("disk-s3-tree"), copying, disk, synthetic, tree, 0},
+		{row("disk-s3-small", juicefs(2), lead, noSlower), copying, disk, synthetic, small, 0},
+		{headline("disk-s3-tree"), copying, disk, synthetic, tree, 0},
 		{row("disk-s3-medium", lead, noSlower), copying, disk, synthetic, shape{count: 400, size: 1 << 20}, 0},
-		{headline("disk-s3-large", lead, noSlower), copying, disk, synthetic, three, 0},
+		{row("disk-s3-large", lead, noSlower), copying, disk, synthetic, three, 0},
 		{row("disk-md5-large", juicefs(1)), copying, disk, md5Only, two, 0},
-		{headline("s3-s3-small", lead, noSlower), copying, synthetic, synthetic, small, 0},
+		{row("s3-s3-small", lead, noSlower), copying, synthetic, synthetic, small, 0},
 		{row("s3-s3-latency", noSlower), copying, synthetic, synthetic, shape{count: 10_000, size: 4 << 10}, delay},
-		{headline("s3-s3-large", lead, noSlower), copying, synthetic, synthetic, three, 0},
+		{row("s3-s3-large", lead, noSlower), copying, synthetic, synthetic, three, 0},
 		{row("s3-s3-multipart"), copying, synthetic, synthetic, parted, 0},
-		{row("s3-s3-far-few", rclone(0.9)), copying, synthetic, synthetic, shape{count: 100, size: 4 << 10}, far},
+		{headline("s3-s3-far-few", juicefs(0.9)), copying, synthetic, synthetic, shape{count: 100, size: 4 << 10}, far},
 		{row("s3-s3-far-medium", rclone(1.1)), copying, synthetic, synthetic, shape{count: 500, size: 2 << 20}, far},
-		{row("s3-s3-far-large", rclone(3.8)), copying, synthetic, synthetic, shape{count: 1, size: 2 << 30}, far},
+		{headline("s3-s3-far-large", rclone(3.8), juicefs(1)), copying, synthetic, synthetic, shape{count: 1, size: 2 << 30}, far},
 		{row("minio-minio-large", rclone(1.2)), copying, minio, minio, parted, 0},
 		{row("pipe-minio", rclone(1), results.Target{Program: results.MC, Speed: 1}), streaming, disk, minio, shape{count: 1, size: 2 << 30}, 0},
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
-		{headline("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
+		{row("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
+		{row("second-pass"), repeating, synthetic, synthetic, shape{count: 100_000, size: 16}, 0},
 		{row("final-pause", results.Target{Program: results.EqualBuckets, Speed: 0.33}), finishing, synthetic, synthetic, keys, 20 * time.Millisecond},
 	}
 	cluster := func(id string, objects shape, slow int64, late int) workload {
@@ -169,22 +188,27 @@ func text(english, chinese string) results.Text {
 func (w workload) describeRoute() results.Text {
 	switch w.operation {
 	case listing:
-		return text("List a bucket", "列举存储桶")
+		return text("List a synthetic bucket", "列举模拟存储桶")
 	case comparing:
-		return text("Compare two equal buckets", "比较两个相同的存储桶")
+		return text("Compare two equal synthetic buckets", "比较两个相同的模拟存储桶")
+	case repeating:
+		return text("Second pass between synthetic buckets", "模拟存储桶之间的第二轮")
 	case streaming:
 		return text("Standard input to MinIO over TLS", "标准输入到 MinIO（TLS）")
 	case finishing:
-		return text("Finish an unchanged migration", "完成没有变更的迁移")
+		return text("Finish an unchanged synthetic migration", "完成没有变更的模拟迁移")
 	}
 	return map[[2]storeKind]results.Text{
-		{disk, disk}:           text("Disk to disk", "磁盘到磁盘"),
-		{synthetic, disk}:      text("S3 to disk", "S3 到磁盘"),
-		{disk, synthetic}:      text("Disk to S3", "磁盘到 S3"),
-		{disk, md5Only}:        text("Disk to MD5-only S3", "磁盘到只支持 MD5 的 S3"),
-		{synthetic, synthetic}: text("S3 to S3", "S3 到 S3"),
-		{secure, secure}:       text("S3 to S3 over TLS", "S3 到 S3（TLS）"),
-		{minio, minio}:         text("MinIO to MinIO over TLS", "MinIO 到 MinIO（TLS）"),
+		{disk, disk}:             text("Disk to disk", "磁盘到磁盘"),
+		{synthetic, disk}:        text("Synthetic S3 to disk", "模拟 S3 到磁盘"),
+		{disk, synthetic}:        text("Disk to synthetic S3", "磁盘到模拟 S3"),
+		{disk, md5Only}:          text("Disk to synthetic MD5-only S3", "磁盘到只支持 MD5 的模拟 S3"),
+		{synthetic, synthetic}:   text("Synthetic S3 to S3", "模拟 S3 之间"),
+		{secure, secure}:         text("Synthetic S3 to S3 over TLS", "模拟 S3 之间（TLS）"),
+		{disk, plainMinIO}:       text("Disk to MinIO", "磁盘到 MinIO"),
+		{plainMinIO, disk}:       text("MinIO to disk", "MinIO 到磁盘"),
+		{plainMinIO, plainMinIO}: text("MinIO to MinIO", "MinIO 到 MinIO"),
+		{minio, minio}:           text("MinIO to MinIO over TLS", "MinIO 到 MinIO（TLS）"),
 	}[[2]storeKind{w.from, w.to}]
 }
 
@@ -193,8 +217,8 @@ func (w workload) describeData() results.Text {
 	objects := count + " × " + strings.Replace(humanize.IBytes(uint64(w.shape.size)), ".0 ", " ", 1)
 	t := text(objects, objects)
 	switch {
-	case w.shape.count == 0:
-		t = text("Go source tree", "Go 源码树")
+	case w.shape.goTree != "":
+		t = text("small files (Go's "+w.shape.goTree+")", "小文件（Go 的 "+w.shape.goTree+"）")
 	case !w.transfers():
 		t = text(count+" keys", count+" 个键")
 	case w.shape.zipf:

@@ -35,6 +35,9 @@ func (r *Results) render(root string) (map[string]string, error) {
 	if r.Scale != 1 {
 		return nil, fmt.Errorf("results at scale %d cannot be published; run the benchmark at full size", r.Scale)
 	}
+	if err := r.checkRounds(); err != nil {
+		return nil, err
+	}
 	all := view{Results: r}
 	pages := map[string]map[string]string{
 		"tools/bench/README.md": {"setup": all.setup(), "times": all.times(), "targets": all.targets(), "resources": all.resources()},
@@ -56,6 +59,21 @@ func (r *Results) render(root string) (map[string]string, error) {
 		files[path] = page
 	}
 	return files, nil
+}
+
+// minRounds is the number of runs that each published figure needs.
+const minRounds = 3
+
+func (r *Results) checkRounds() error {
+	for _, w := range r.Workloads {
+		for _, p := range w.Programs {
+			if p.measured() && len(p.Runs) < minRounds {
+				return fmt.Errorf("a published figure needs %d rounds, but %s has %d on %s; add them with -resume",
+					minRounds, p.Name, len(p.Runs), w.ID)
+			}
+		}
+	}
+	return nil
 }
 
 // fill returns the page at path with the named sections replaced.

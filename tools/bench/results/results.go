@@ -22,7 +22,7 @@ const (
 	JuiceFSCheck = "juicefs-check" // juicefs sync --check-new
 	S5cmd        = "s5cmd"
 	MC           = "mc"
-	EqualBuckets = "comparison" // Brigade's comparison of two equal buckets, as the reference for a migration's pause
+	EqualBuckets = "comparison" // Brigade's comparison of two equal buckets without saved state
 	Floor        = "floor"      // cp or a bare HTTP client
 )
 
@@ -161,8 +161,7 @@ func (p *Program) maxRSS() (peak int64) {
 	return peak
 }
 
-// Comparison relates Brigade to another program. Its ratios are medians over the rounds in which
-// both ran, so that a change in the machine's speed between rounds cancels out.
+// Comparison relates Brigade to another program. It divides the medians of the rounds in which both ran.
 type Comparison struct {
 	Rounds int     // 0 means that there is nothing to compare
 	Speed  float64 // the other program's elapsed time divided by Brigade's
@@ -179,11 +178,8 @@ func (w *Workload) CompareFirst(rounds int, name string) Comparison {
 		return Comparison{}
 	}
 	n := min(rounds, len(ours.Runs), len(theirs.Runs))
-	return Comparison{
-		Rounds: n,
-		Speed:  median(n, func(i int) float64 { return theirs.Runs[i].Seconds / ours.Runs[i].Seconds }),
-		CPU:    median(n, func(i int) float64 { return ours.Runs[i].CPUSeconds / theirs.Runs[i].CPUSeconds }),
-	}
+	ours, theirs = &Program{Runs: ours.Runs[:n]}, &Program{Runs: theirs.Runs[:n]}
+	return Comparison{Rounds: n, Speed: theirs.Seconds() / ours.Seconds(), CPU: ours.cpuSeconds() / theirs.cpuSeconds()}
 }
 
 // Meets reports whether the comparison meets a target.

@@ -63,21 +63,20 @@ func example() *Results {
 func TestTables(t *testing.T) {
 	english, chinese := view{example(), false}, view{example(), true}
 	for _, c := range []struct{ got, want string }{
-		{english.times(), "| Up, a < b | 3.0 s | 11.0 s (3.5×) | 2.0 s (1.0×) | failed | 1.0 s (0.5×) |\n| Down, c | 3.0 s | – | – | – | – |\n"},
-		{chinese.times(), "| 上，甲 | 3.0 s | 11.0 s (3.5×) | 2.0 s (1.0×) | 失败 |"},
+		{english.times(), "| Up, a < b | 3.0 s | 11.0 s (3.7×) | 2.0 s (0.7×) | failed | 1.0 s (0.3×) |\n| Down, c | 3.0 s | – | – | – | – |\n"},
+		{chinese.times(), "| 上，甲 | 3.0 s | 11.0 s (3.7×) | 2.0 s (0.7×) | 失败 |"},
 		{english.resources(), "| Up, a < b | 1.5 / 5 | 4.0 / 7 |"},
-		{english.targets(), "| rclone | 3.5×, less CPU | 3.50×, 37% of the CPU | 2 | Met |"},
+		{english.targets(), "| rclone | 3.5×, less CPU | 3.66×, 37% of the CPU | 2 | Met |"},
 		{english.targets(), "| juicefs | 1× | 0.99× | 1 | **Missed** |"},
 		{english.targets(), "| Previous release | 1× | – | 0 | Not measured |"},
 		{english.targets(), "| Floor | 0.1×, less CPU | 0.50×, 200% of the CPU | 1 | **Missed** |"},
 		{english.targets(), "| < 256 MiB | 257 MiB | – | **Missed** |"},
 		{english.cluster(), "| Across, d | 5 | 8 Mbit/s | 2.5 s | 2.0 s | 80% | 257 MiB |"},
 		{english.cluster(), "| Uneven, e | 2 + 3 | 16 Mbit/s, one at 8 | 4.0 s | 3.0 s | 70% |"},
-		{english.summary(), "| Up, a < b | 3.0 s, 5 MiB | 11.0 s (3.5×) | 2.0 s (1.0×) | failed |\n"},
+		{english.summary(), "| Up, a < b | 3.0 s, 5 MiB | 11.0 s (3.7×) | 2.0 s (0.7×) | failed |\n"},
 		{english.sizing(), "| many | 3.0 | 0.30 | 4 | 38 |\n| few | 1.5 | – | 2 | 19 |\n"},
 		{english.conditions(), "- Runs per figure: 1 to 2\n"},
-		{english.headline(), "Other tools measured: rclone, juicefs, s5cmd.\n"},
-		{english.headline(), "(1.0×) |\n\nBrigade was the fastest tool on 1 of the 2 workloads measured, and used at most 257 MiB"},
+		{english.headline(), "| Up, a < b | 3.0 s | 11.0 s (3.7×) | 2.0 s (0.7×) |\n"},
 	} {
 		if !strings.Contains(c.got, c.want) {
 			t.Errorf("the output lacks %q:\n%s", c.want, c.got)
@@ -105,9 +104,14 @@ func TestChartBarsAreProportional(t *testing.T) {
 }
 
 func TestScaledResultsAreNotPublished(t *testing.T) {
-	r := example()
-	r.Scale = 10
+	r := &Results{Scale: 10}
 	if _, err := r.render(root); err == nil {
 		t.Error("render accepted results at scale 10, want an error")
+	}
+}
+
+func TestFiguresOfTwoRoundsAreNotPublished(t *testing.T) {
+	if _, err := example().render(root); err == nil {
+		t.Error("render accepted figures of two rounds, want an error")
 	}
 }

@@ -10,9 +10,6 @@ import (
 // order lists the programs in the order of the tables' columns.
 var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, EqualBuckets, Floor}
 
-// peers lists the programs that are other tools.
-var peers = []string{Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC}
-
 // absent fills a cell that has no measurement.
 const absent = "–"
 
@@ -102,13 +99,25 @@ func (v view) grid(workloads []*Workload, names []string, cell func(*Workload, *
 	return table(rows)
 }
 
-// elapsed formats a program's time, followed by Brigade's speed relative to it.
-func elapsed(w *Workload, p *Program) string {
-	c := w.Compare(p.Name)
-	if p.Name == Brigade || c.Rounds == 0 {
-		return fmt.Sprintf("%.1f s", p.Seconds())
+// shownSeconds returns a program's time as the tables round it, and its number of decimals.
+func (p *Program) shownSeconds() (seconds float64, decimals int) {
+	decimals = 1
+	if p.Seconds() < 1 {
+		decimals = 2
 	}
-	return fmt.Sprintf("%.1f s (%.1f×)", p.Seconds(), c.Speed)
+	scale := math.Pow10(decimals)
+	return math.Round(p.Seconds()*scale) / scale, decimals
+}
+
+// elapsed formats a program's time, followed by Brigade's speed relative to it. That ratio comes from the
+// rounded times, so that a reader can check it.
+func elapsed(w *Workload, p *Program) string {
+	seconds, decimals := p.shownSeconds()
+	if p.Name == Brigade || !w.Program(Brigade).measured() {
+		return fmt.Sprintf("%.*f s", decimals, seconds)
+	}
+	ours, _ := w.Program(Brigade).shownSeconds()
+	return fmt.Sprintf("%.*f s (%.1f×)", decimals, seconds, seconds/ours)
 }
 
 func (v view) times() string { return v.grid(v.singles(), v.present(order...), elapsed) }
@@ -271,26 +280,10 @@ func (v view) notes() (paragraphs string) {
 	return paragraphs
 }
 
-// headline formats the README's table, and a summary that also counts the workloads it leaves out.
+// headline formats the README's table.
 func (v view) headline() string {
-	all := v.singles()
-	shown := slices.DeleteFunc(slices.Clone(all), func(w *Workload) bool { return !w.Headline })
-	fastest := 0
-	for _, w := range all {
-		beaten := slices.ContainsFunc(peers, func(name string) bool {
-			c := w.Compare(name)
-			return c.Rounds > 0 && c.Speed < 1
-		})
-		if !beaten {
-			fastest++
-		}
-	}
-	others := strings.Join(v.present(Rclone, JuiceFS, S5cmd, MC), v.pick(", ", "、"))
-	summary := fmt.Sprintf(v.pick(
-		"Brigade was the fastest tool on %[1]d of the %[2]d workloads measured, and used at most %[3]d MiB of memory.\nOther tools measured: %[4]s.",
-		"在测量的 %[2]d 种负载中，Brigade 在 %[1]d 种上是最快的工具，内存占用最高为 %[3]d MiB。\n参与对比的其他工具：%[4]s。"),
-		fastest, len(all), mebibytes(v.peakMemory()), others)
-	return v.grid(shown, v.present(Brigade, Rclone, JuiceFS), elapsed) + "\n" + summary + "\n"
+	shown := slices.DeleteFunc(v.singles(), func(w *Workload) bool { return !w.Headline })
+	return v.grid(shown, v.present(Brigade, Rclone, JuiceFS, MC), elapsed)
 }
 
 // String formats all results as Markdown, in English.
