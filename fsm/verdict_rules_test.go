@@ -9,7 +9,7 @@ import (
 func doubtsOfScene(s *scene) string { return strings.Trim(fmt.Sprint(s.job.Verdict().Doubts), "[]") }
 
 func TestVerdictOfAPass(t *testing.T) {
-	call := func(s *scene) string { return doubtsOfScene(s) }
+	call := doubtsOfScene
 	checkRule(t, nil, call, []ruleCase[string]{
 		{"succeeded", nil, ""},
 		{"canceled", func(s *scene) { s.job.State = Canceled }, "canceled"},
@@ -52,7 +52,7 @@ func TestVerdictOfKeptObjects(t *testing.T) {
 		s.spec(`{"filter":{"exclude":["x"]}}`)
 		s.job.Limits.Delete.Apply, s.job.Counts.Kept = true, 1
 	}
-	call := func(s *scene) string { return doubtsOfScene(s) }
+	call := doubtsOfScene
 	checkRule(t, given, call, []ruleCase[string]{
 		{"exclude", nil, "kept_by_patterns"},
 		{"rules", func(s *scene) { s.spec(`{"filter":{"rules":["x"]}}`) }, "kept_by_patterns"},
@@ -74,7 +74,7 @@ func TestVerdictOfSkippedObjects(t *testing.T) {
 		s.spec(`{"compare":"missing"}`)
 		s.job.Counts.Skipped = 1
 	}
-	call := func(s *scene) string { return doubtsOfScene(s) }
+	call := doubtsOfScene
 	checkRule(t, given, call, []ruleCase[string]{
 		{"compare: missing", nil, "not_compared"},
 		{"nothing skipped", func(s *scene) { s.job.Counts.Skipped = 0 }, ""},
@@ -90,7 +90,7 @@ func TestVerdictOfAWatchingJob(t *testing.T) {
 		s.watch()
 		s.job.State = Running
 	}
-	call := func(s *scene) string { return doubtsOfScene(s) }
+	call := doubtsOfScene
 	checkRule(t, given, call, []ruleCase[string]{
 		{"a later pass", nil, ""},
 		{"no pass has succeeded", func(s *scene) { s.job.Proof = nil }, "unfinished"},
@@ -122,7 +122,7 @@ func TestVerdictOfAnAttempt(t *testing.T) {
 		s.migrate()
 		s.attempt()
 	}
-	call := func(s *scene) string { return doubtsOfScene(s) }
+	call := doubtsOfScene
 	checkRule(t, given, call, []ruleCase[string]{
 		{"no obstacle", func(s *scene) { s.job.Bucket = &Bucket{} }, ""},
 		{"no proof", func(s *scene) { s.job.Proof, s.job.State = nil, Running }, "unfinished"},

@@ -81,7 +81,8 @@ func TestTranslatedMessagesExist(t *testing.T) {
 
 func TestStoreErrorsAreTranslated(t *testing.T) {
 	denied := (&store.Permissions{List: "s3:ListBucket"}).Deny(&store.Error{Op: "list", Hint: wire.HintRights, Code: "AccessDenied"})
-	secret := &store.Error{Err: errors.New("wrong signature."), Code: "SignatureDoesNotMatch", RequestID: "7", Hint: wire.HintSecret}
+	serverText := "wrong signature."
+	secret := &store.Error{Err: errors.New(serverText), Code: "SignatureDoesNotMatch", RequestID: "7", Hint: wire.HintSecret}
 	for english, want := range map[string]string{
 		"source s3://b/ at http://h:1: " + denied.Plain(): "源端 s3://b/ at http://h:1：(AccessDenied)；凭证没有执行此操作的权限：list 需要 s3:ListBucket",
 		"destination s3://b/: " + secret.Plain():          "目标端 s3://b/：签名错误（SignatureDoesNotMatch）[请求 7]；" + TranslateMessage(chinese, wire.HintSecret),

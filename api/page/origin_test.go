@@ -27,7 +27,7 @@ func TestIsSameOrigin(t *testing.T) {
 func TestIsLocalPath(t *testing.T) {
 	for target, want := range map[string]bool{
 		"/": true, "/jobs?a=//b": true,
-		"": false, "https://other/": false, "//other": false, `/\other`: false, "/\t/other": false, "/\n/other": false, "/\r/other": false,
+		"": false, "https://other/": false, "//other": false, `/\host`: false, "/\t/other": false, "/\n/other": false, "/\r/other": false,
 	} {
 		if got := isLocalPath(target); got != want {
 			t.Errorf("isLocalPath(%q) = %t, want %t", target, got, want)
