@@ -19,7 +19,9 @@ import (
 
 const (
 	startTimeout = time.Minute     // for a server or a cluster to become ready
-	runTimeout   = 3 * time.Minute // for one run
+	runTimeout   = 3 * time.Minute // for one measured run
+	// firstRunTimeout applies to the run before it. A migration then compares the headers of every copy.
+	firstRunTimeout = time.Hour
 )
 
 // environment returns the base environment of every child process. It inherits only PATH, so the
@@ -72,8 +74,11 @@ func timed(ctx context.Context, c command, flushDir string) (run results.Run, li
 		return run, 0, err
 	}
 	defer r.Close()
-	ctx, cancel := context.WithTimeout(ctx, runTimeout)
-	defer cancel()
+	if _, limited := ctx.Deadline(); !limited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, runTimeout)
+		defer cancel()
+	}
 	out := new(output)
 	cmd := exec.CommandContext(ctx, self, append([]string{launchCommand, flushDir}, c.args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = c.env, out, out, []*os.File{w}

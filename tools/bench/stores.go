@@ -74,7 +74,7 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 		return &store{close: func() error { return nil }}, nil
 	case w.operation == comparing:
 		return serveSynthetic(w, 0), nil
-	case w.operation == finishing: // Otherwise the first run would compare the headers of each object.
+	case w.operation == finishing: // A copy is newer than its source.
 		return serveSynthetic(w, time.Hour), nil
 	case w.to == disk:
 		s := &store{Location: bare.Location{Dir: dir}, check: func() error { return d.checkDir(dir) }}

@@ -74,6 +74,8 @@ func (t *trial) runFirst(ctx context.Context) error {
 	if !t.migrates() && t.operation != repeating {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, firstRunTimeout)
+	defer cancel()
 	if _, _, err := t.runProgram(ctx); err != nil {
 		return err
 	}
