@@ -15,7 +15,7 @@ import (
 // may lag behind writes.
 const listingTries = 3
 
-// checkWritten looks for every object that the batch wrote in a fresh listing of the destination.
+// checkWritten searches for every object that the batch wrote in a fresh listing of the destination.
 // An object that is missing or different becomes a failed key. This detects stores that hide,
 // rename, alter or lose keys.
 func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {

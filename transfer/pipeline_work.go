@@ -90,7 +90,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	p.mu.Unlock()
 }
 
-// watchInterval is how often a task looks for keys whose requests hang.
+// watchInterval is how often a task checks for keys whose requests hang.
 const watchInterval = 500 * time.Millisecond
 
 // watch passes the keys in flight to request.Client.Watch until ctx is done.

@@ -20,7 +20,7 @@ func (t *Tracker) holder(k *Key) *scope {
 }
 
 // Holds reports whether a key that has not started should wait. If early is true, it is too soon to
-// look for other keys; see State.Early.
+// search for other keys; see State.Early.
 func (t *Tracker) Holds(k *Key) (held, early bool) {
 	if !t.active.Load() {
 		return false, false
