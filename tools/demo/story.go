@@ -56,7 +56,7 @@ func (d *demo) tell(ctx context.Context) error {
 			return fmt.Errorf("%w\nthe nodes' logs are in %s", err, d.out)
 		}
 	}
-	fmt.Printf("\nNext, run %s import -h, or read docs/guides/cluster-setup.md.\n", shorten(d.binary))
+	fmt.Printf("\nNext, run %s copy -h, or read docs/guides/cluster-setup.md.\n", shorten(d.binary))
 	return nil
 }
 
