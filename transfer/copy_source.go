@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
-	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -69,10 +68,6 @@ func (s sourceReader) with(requests request.Client) sourceReader {
 	return s
 }
 
-// pinned reports whether reads are conditional on the ETag, so that they fail rather than return
-// another version.
-func (s sourceReader) pinned() bool { return s.job.Source.Abilities().Pinned && s.src.ETag != "" }
-
 // open opens a range of the version being copied. It returns an error of class Changed if the
 // source has another version, and one that wraps errVanished if the object no longer exists.
 func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadCloser, store.Object, error) {
@@ -90,7 +85,7 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	if whole && now.Size < 0 { // the size is unknown until the whole body is read
 		now.Size = s.src.Size
 	}
-	if (whole && now.Size != s.src.Size && !s.changes.growing) || (!s.pinned() && !s.sameVersion(&now)) || s.timeDiffers(&now) {
+	if s.openedOtherVersion(&now, whole) {
 		return nil, now, errors.Join(s.changedError(errVersionChanged), r.Close())
 	}
 	s.features.add(&now)
@@ -127,12 +122,6 @@ func (s sourceReader) openOptions(off, length int64) store.OpenOptions {
 	return opts
 }
 
-// seemsDecoded reports whether the source returns the version being copied with a different size
-// than it listed, which happens if the server decompresses stored objects.
-func (s sourceReader) seemsDecoded(now *store.Object) bool {
-	return s.pinned() && now.Size != s.src.Size && (now.ETag == s.src.ETag || now.ETag == "" && !now.ModTime.IsZero() && !s.timeDiffers(now))
-}
-
 // statStored stats a source object that appeared to have changed. If the server seems to decompress
 // the object, statStored reads from it first, which lets the provider detect this and request the
 // stored bytes from then on.
@@ -151,34 +140,6 @@ func (s sourceReader) statStored(ctx context.Context) (store.Object, error) {
 				"decompress the stored object", s.src.Size, now.Size)})
 	}
 	return now, err
-}
-
-// timeDiffers reports whether a response without an ETag has a different modification time than the
-// version being copied. Such a response may come from a server that ignores conditional reads.
-func (s sourceReader) timeDiffers(now *store.Object) bool {
-	return s.pinned() && now.ETag == "" && !now.ModTime.IsZero() && !s.src.ModTime.IsZero() &&
-		!compare.SameTime(now.ModTime, s.src.ModTime, s.job.Source.Abilities().ModTimeUnit)
-}
-
-// sameVersion reports whether the given object is the version being copied or, for a growing file,
-// a longer version of it.
-func (s sourceReader) sameVersion(now *store.Object) bool {
-	return s.isVersion(now) || s.changes.growing && s.onlyGrew(now)
-}
-
-// isVersion reports whether the given object is exactly the version being copied.
-func (s sourceReader) isVersion(now *store.Object) bool {
-	if now.Size != s.src.Size || now.Kind != s.src.Kind || now.Target != s.src.Target {
-		return false
-	}
-	if now.ETag != "" && s.src.ETag != "" {
-		return now.ETag == s.src.ETag
-	}
-	ab := s.job.Source.Abilities()
-	if ab.VersionsByTime() {
-		return now.ModTime.Equal(s.src.ModTime)
-	}
-	return compare.SameTime(now.ModTime, s.src.ModTime, ab.ModTimeUnit)
 }
 
 // stat returns the current state of the source object.
@@ -303,7 +264,7 @@ func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool,
 		s.attrs = attrs
 		s.recordCtimeAt(&now, began)
 		s.mergeResponse(&now)
-		return !s.changes.growing && !s.mayBeModified(&now), nil
+		return s.readProvesUnchanged(&now), nil
 	}
 	r, now, err := s.open(ctx, 0, int64(len(content)))
 	if err != nil {
@@ -374,15 +335,10 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 	if err := s.checkMultipartETag(ctx, sums, pieces); err != nil {
 		return err
 	}
-	proven := s.res.SourceChecked != ""
-	if s.pinned() && (proven || !s.distrustsPin(len(pieces))) {
+	if !s.needsRecheck(len(pieces)) {
 		return nil
 	}
-	// Avoid a Stat, which may have to read the whole object while the destination waits.
-	if s.src.OneStream {
-		if proven {
-			return nil
-		}
+	if s.src.OneStream { // The Stat may have to read the whole object while the destination waits.
 		s = s.with(s.requests.Unmetered())
 	}
 	now, err := s.statSameVersion(ctx)
@@ -396,14 +352,6 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 		return s.confirmByRereading(ctx, &now, pieces)
 	}
 	return nil
-}
-
-// distrustsPin reports whether the source must be rechecked even though its reads were conditional
-// on an ETag. A web server keeps sending a file that is rewritten during the response, and some
-// stores ignore the condition on range reads. The extra request is made only if the copy replaces
-// an existing object.
-func (s sourceReader) distrustsPin(pieces int) bool {
-	return s.replaces() && (pieces > 1 || s.job.Source.Abilities().Scheme == store.ListScheme)
 }
 
 // recheck returns an error if the source is no longer the version being copied. It is for sources
@@ -440,22 +388,12 @@ func (s sourceReader) addConfirmSum(w checksum.Set) checksum.Set {
 // checkSums is like matchSums, but handles a listed ETag that may not be an MD5. If the content
 // does not match that ETag and the response included no ETag, it stats the source to find out.
 func (s sourceReader) checkSums(ctx context.Context, sums store.Checksums) error {
-	if listed := s.src.Sums; s.noETag && listed.Provisional && sums.MD5 != "" && sums.MD5 != listed.MD5 {
+	if doubtsListedMD5(&s.src.Sums, sums.MD5, s.noETag) {
 		if err := s.loadMetadata(ctx); err != nil {
 			return err
 		}
 	}
 	return s.matchSums(sums)
-}
-
-// matchSums compares the checksums of the data read with those that the source reports.
-func (s sourceReader) matchSums(sums store.Checksums) error {
-	equal, known, by := sums.Match(s.src.Sums)
-	if known && !equal {
-		return sourceMismatch(s.key, by, sums, s.src.Sums, s.src.ETag)
-	}
-	s.res.SourceChecked = by
-	return nil
 }
 
 // sourceMismatch returns the error for content that contradicts the checksum that its source reports.
@@ -480,12 +418,6 @@ var errModifiedInPlace = errors.New("its content was modified, although its size
 // checksum was computed that could confirm the content.
 var errCtimeChanged = errors.New("its ctime or inode changed while it was being read")
 
-// The resolution of file system timestamps.
-const (
-	ctimeStep       = 20 * time.Millisecond
-	coarseCtimeStep = 2 * time.Second // for file systems that store whole seconds
-)
-
 // recordCtime saves a file's ctime and identity as they were before any of this version was read.
 func (s sourceReader) recordCtime(now *store.Object) { s.recordCtimeAt(now, s.engine.Now()) }
 
@@ -494,20 +426,6 @@ func (s sourceReader) recordCtimeAt(now *store.Object, seen time.Time) {
 	if s.ctime.IsZero() {
 		s.ctime, s.identity, s.ctimeSeen = now.Written, now.Identity, seen
 	}
-}
-
-// mayBeModified reports whether a file may have been modified or replaced since recordCtime. That
-// includes a file written just before recordCtime, because a second write within the same clock
-// tick would leave the ctime unchanged.
-func (s sourceReader) mayBeModified(now *store.Object) bool {
-	if s.ctime.IsZero() || now.Written.IsZero() {
-		return false
-	}
-	step := ctimeStep
-	if s.ctime.Nanosecond() == 0 {
-		step = coarseCtimeStep
-	}
-	return !now.Written.Equal(s.ctime) || now.Identity != s.identity || s.ctime.After(s.ctimeSeen.Add(-step))
 }
 
 // confirmByRereading checks a file that may have been modified, although its size and modification
@@ -534,10 +452,8 @@ type readPiece struct {
 
 // checkPiecesUnchanged reads pieces again and returns an error of class Changed if one of them differs.
 func (s sourceReader) checkPiecesUnchanged(ctx context.Context, pieces []readPiece) error {
-	for i := range pieces {
-		if pieces[i].length > 0 && checksum.SetOf(pieces[i].sums).IsEmpty() {
-			return s.changedError(errCtimeChanged)
-		}
+	if !allHashed(pieces) {
+		return s.changedError(errCtimeChanged)
 	}
 	var differs atomic.Bool
 	read := func(ctx context.Context, from sourceReader, i int) error {
@@ -546,7 +462,7 @@ func (s sourceReader) checkPiecesUnchanged(ctx context.Context, pieces []readPie
 			return nil
 		}
 		sums, err := from.rehash(ctx, p.off, p.length, checksum.SetOf(p.sums))
-		if equal, known, _ := sums.Match(p.sums); err == nil && !(known && equal) {
+		if equal, _, _ := sums.Match(p.sums); err == nil && !equal {
 			differs.Store(true)
 		}
 		return err
@@ -619,19 +535,6 @@ var errVersionChanged = errors.New("it is no longer the version that was listed"
 // files.
 var errRewritten = errors.New("it is being modified in place, not just appended to; copy a snapshot of it instead")
 
-// onlyGrew reports whether the only change to a file since it was last seen may have been an
-// append. matchesBaseline verifies this later.
-func (s sourceReader) onlyGrew(now *store.Object) bool {
-	return s.job.Source.Abilities().ChangesInPlace() && !s.pinned() && s.src.Kind == store.KindObject && now.Kind == store.KindObject &&
-		now.Size > s.src.Size
-}
-
-// keepsGrowing reports whether the next round should treat the file as continuously growing. A file
-// that only grew between the listing and the first read may have stopped changing.
-func (s sourceReader) keepsGrowing(now *store.Object, failure error, round int) bool {
-	return s.onlyGrew(now) && (s.changes.growing || !errors.Is(failure, errVersionChanged) || s.sent.Load() > 0 || round == maxRounds-1)
-}
-
 // takeBaseline hashes a growing file and then fixes the version to copy. The order matters. If the
 // length were taken first, a database could commit again before the file was read, and the copy
 // would have the new header without the new pages.
@@ -669,36 +572,12 @@ func (s sourceReader) baselinePart(ctx context.Context, off int64) (store.Part, 
 	return part, nil
 }
 
-// matchesBaseline returns an error of class Changed unless pieces, which cover the whole copy in
-// order, have the content that takeBaseline saw.
-func (s sourceReader) matchesBaseline(pieces []readPiece) error {
-	parts := make([]store.Part, len(pieces))
-	for i, p := range pieces {
-		parts[i] = store.Part{Size: p.length, Sums: store.Checksums{CRC64NVME: p.sums.CRC64NVME}}
-	}
-	if checksum.CombineParts(parts).CRC64NVME != s.changes.baseline {
-		return s.changedError(errRewritten)
-	}
-	return nil
-}
-
-// maxFutileRereads bounds the extra traffic for a source whose multipart ETags never match.
-const maxFutileRereads = 10
-
-// rereadPolicy decides whether a mismatch with a source's multipart ETag is worth a second read.
-type rereadPolicy struct {
-	useful atomic.Bool  // a multipart ETag has matched, or a second read has found corruption
-	futile atomic.Int64 // the number of objects whose second read equaled the first
-}
-
-func (p *rereadPolicy) allows() bool { return p.useful.Load() || p.futile.Load() < maxFutileRereads }
-
 // checkMultipartETag handles data that has as many parts as the source's multipart ETag, but does not
 // match it. That does not prove corruption, because the source's parts may have had other sizes, or its
 // ETags may be nonstandard. The parts are therefore read again, and the result is an error of class
 // Mismatch if one of them differs. checkSums must have been called first.
 func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksums, parts []readPiece) error {
-	if s.job.Verify != "checksum" || sums.PartsMD5 == "" || partCount(sums) != partCount(s.src.Sums) {
+	if !comparesMultipartETags(s.job.Verify, &sums, &s.src.Sums) {
 		return nil
 	}
 	s.res.etagMismatch = "" // an earlier attempt may have read other data
@@ -706,10 +585,7 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
 		policy.useful.Store(true)
 	}
-	// With KMS or a customer key, the ETag is not made of MD5s. A first part of an odd size usually comes
-	// from a stream, whose other parts have other sizes.
-	odd := s.job.keepsETags() && s.partSize%s.engine.Tuning.PartUnit != 0 && s.partSize < s.src.Size
-	if s.res.SourceChecked != "" || hasOwnKey(&s.src) || odd {
+	if !s.multipartETagRaisesDoubt() {
 		return nil
 	}
 	reread := policy.allows()
