@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -117,7 +116,7 @@ func (c *copier) run(ctx context.Context) error {
 	}
 	for round := 1; ; round++ {
 		failure := c.copyRound(ctx)
-		if store.ClassOf(failure) != store.Changed || round == maxRounds || c.oneVersion {
+		if !mayCopyNextVersion(failure, round, c.oneVersion) {
 			return failure
 		}
 		if err := c.source.nextVersion(ctx, failure, round); err != nil {
@@ -145,11 +144,11 @@ func (c *copier) copyVersion(ctx context.Context) error {
 		if err == nil || c.verifier.contentDecides(err) {
 			err = c.verifier.checkContent(ctx, err)
 		}
-		if errors.Is(err, errContentDiffers) && try < maxRounds {
+		if mayWriteAgain(err, try) {
 			c.requests.CountRetry(err)
 			continue
 		}
-		if store.ClassOf(err) != store.Precondition || try == maxRounds {
+		if !mayRenewCondition(err, try) {
 			return err
 		}
 		if held, err := c.verifier.renewCondition(ctx); held || err != nil {
@@ -189,7 +188,7 @@ func (c *copier) chooseMethod(declined method) method {
 		return bySymlink
 	case declined&byHardLink == 0 && c.link.CanLink(&c.src):
 		return byHardLink
-	case declined&byRename == 0 && c.job.Move != nil && !c.job.Move.Handoff && !c.task.Move && !c.replaces():
+	case declined&byRename == 0 && mayLeaveToRename(c.job.Move, c.task.Move, c.replaces()):
 		return byRename
 	case c.serverSide:
 		return byServerCopy
@@ -352,43 +351,22 @@ func (c *copier) result(err error) Result {
 	if r.Source.Key == "" {
 		r.Source = c.src
 	}
-	switch {
-	case err == nil:
-		r.Outcome = record.Copied
-		if c.serverSide && r.Destination.Meta != nil && c.job.Requested == nil {
-			// Kodo copies headers that no write can set.
-			eachProperty(r.Destination.Meta, func(what, name, _ string) {
-				r.Lost = slices.DeleteFunc(r.Lost, func(l store.Loss) bool {
-					return what == "header" && l.What == what && l.Name == name && l.Reason != reasonDropped
-				})
-			})
-		}
-		r.Lost = append(r.Lost, c.meta.lostOwner()...)
-		r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
-		r.Lost = append(r.Lost, c.job.lostETag(&c.src, &r.Destination)...)
-		r.Lost = append(r.Lost, c.job.lostChecksum(&c.src, &r.Destination)...)
-		r.Lost = append(r.Lost, c.meta.lostEncryption()...)
-		r.Lost = append(r.Lost, c.meta.lostXattrs()...)
-		// Put these losses first, because a record holds at most MaxLosses.
-		r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
-		c.engine.Meter.Objects.Add(1)
-		if r.How == "server-side" {
-			c.engine.Meter.ServerSide.Add(r.Source.Size)
-		}
-	case request.IsAborted(err): // takes precedence over all other causes
-		r.Outcome, r.Err = record.Failed, request.Canceled(err)
-	case keptError(err) != nil:
-		r.Outcome, r.Err = record.Filtered, keptError(err)
-	case errors.Is(err, errConflict):
-		r.Outcome, r.Err = record.Filtered, errConflict
-	case errors.Is(err, errNewerEqual):
-		r.Outcome, r.SentChecked = record.Skipped, record.CheckContent.Text()
-	case errors.Is(err, errVanished):
-		r.Outcome = record.Vanished
-	case store.ClassOf(err) == store.Changed:
-		r.Outcome, r.Err = record.Changed, err
-	default:
-		r.Outcome, r.Err = record.Failed, err
+	r.setOutcome(err)
+	if err != nil {
+		return r
+	}
+	r.dropLossesOfCopiedHeaders(c.serverSide, c.job.Requested)
+	r.Lost = append(r.Lost, c.meta.lostOwner()...)
+	r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
+	r.Lost = append(r.Lost, c.job.lostETag(&c.src, &r.Destination)...)
+	r.Lost = append(r.Lost, c.job.lostChecksum(&c.src, &r.Destination)...)
+	r.Lost = append(r.Lost, c.meta.lostEncryption()...)
+	r.Lost = append(r.Lost, c.meta.lostXattrs()...)
+	// Put these losses first, because a record holds at most MaxLosses.
+	r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
+	c.engine.Meter.Objects.Add(1)
+	if r.How == "server-side" {
+		c.engine.Meter.ServerSide.Add(r.Source.Size)
 	}
 	return r
 }

@@ -248,7 +248,7 @@ func (m *multipart) finish(ctx context.Context) error {
 		switch {
 		case err == nil:
 			return m.checkCompleted(ctx, dst)
-		case store.ClassOf(err) != store.Precondition || try == maxRounds:
+		case !mayRenewCondition(err, try):
 			return err
 		}
 		held, statErr := m.verifier.renewCondition(ctx)
