@@ -393,14 +393,6 @@ func (c *copyState) countSent(n int) {
 	c.progress.add(int64(n), 0)
 }
 
-// hasOnlyWholeSums reports whether the source provides checksums, but none that can be combined
-// from the checksums of parts. Checking such a checksum requires hashing the object in order. For a
-// file system destination, which reports no checksums, it is the only check available.
-func (c *copyState) hasOnlyWholeSums() bool {
-	s := c.src.Sums
-	return (s.MD5 != "" || s.SHA256 != "" || s.SHA1 != "") && s.CRC64NVME == "" && s.CRC32C == "" && s.CRC32 == "" && s.CRC64ECMA == "" && s.QETag == ""
-}
-
 // maxYieldSize is the largest object size, in bytes, for which a copy lets other goroutines run between
 // its read and its write. Larger objects would be evicted from the CPU cache in the meantime.
 const maxYieldSize = 64 << 10

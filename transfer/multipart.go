@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -61,8 +60,7 @@ func (c *copier) putParts(ctx context.Context, to store.MultipartUploader, by st
 	for try := 1; ; try++ {
 		c.attempts.Add(1)
 		err := m.upload(ctx)
-		again := store.ClassOf(err) == store.Mismatch || errors.Is(err, errUploadGone) || errors.Is(err, store.ErrUploadConflict)
-		again = again || m.shrinkParts(err)
+		again := needsNewUpload(err) || m.shrinkParts(err)
 		if !again || m.abortFailed || try == maxRounds {
 			return err
 		}
@@ -149,9 +147,7 @@ func (m *multipart) upload(ctx context.Context) error {
 	if err == nil {
 		err = m.finish(ctx)
 	}
-	// An empty ID means that no upload was created, or that it was completed with the wrong
-	// content.
-	if err == nil || request.IsAborted(err) || m.id == "" {
+	if !mustAbortUpload(m.id, err) {
 		return err
 	}
 	if refused := m.abort(ctx, m.id); refused != nil {
@@ -168,7 +164,7 @@ func (m *multipart) sendAll(ctx context.Context) error {
 	if err := m.sendParts(ctx); err != nil {
 		return err
 	}
-	if m.trustHeld && m.job.Verify == "checksum" && !m.matchesSource() {
+	if m.mustCompareHeld() {
 		// The combined checksum does not confirm the previous owner's parts, so compare each of
 		// them with the source.
 		m.trustHeld = false
@@ -184,21 +180,6 @@ func (m *multipart) sendAll(ctx context.Context) error {
 		return m.confirmCopiedParts(ctx)
 	}
 	return m.source.confirm(ctx, m.res.Sums, m.readPieces()...)
-}
-
-// confirmCopiedParts is the equivalent of sourceReader.confirm for parts that were copied
-// server-side. It compares the checksums that the destination reported for them with the source's.
-func (m *multipart) confirmCopiedParts(ctx context.Context) error {
-	equal, known, by := m.res.Sums.Match(m.src.Sums)
-	if known && !equal && m.job.Verify == "checksum" {
-		return mismatchError(m.key, by, "the parts", m.res.Sums, "the source", m.src.Sums)
-	}
-	m.copiedProof = by
-	if equal || !m.replaces() {
-		return nil
-	}
-	_, err := m.source.statSameVersion(ctx) // the store may have ignored the condition on the source
-	return err
 }
 
 // combinedSums returns the checksums of the whole object that can be derived from those of its
@@ -225,12 +206,6 @@ func (m *multipart) combinedSums() store.Checksums {
 		i = next
 	}
 	return whole.Merge(checksum.CombineParts(joined))
-}
-
-// matchesSource reports whether the combined checksums of the parts match the source's checksum.
-func (m *multipart) matchesSource() bool {
-	equal, known, _ := m.combinedSums().Match(m.src.Sums)
-	return known && equal
 }
 
 // accept records part i as verified. Its entry never changes afterward, so a checkpoint may read it
@@ -280,20 +255,10 @@ func (m *multipart) complete(ctx context.Context) (store.Object, error) {
 		m.opts.Meta = m.putOptions().Meta
 		return m.complete(ctx)
 	}
-	if store.ClassOf(err) != store.NotFound {
-		return dst, err
+	if store.ClassOf(err) == store.NotFound {
+		return m.findCompleted(ctx, err)
 	}
-	now, found := m.lookUp(ctx, m.key, true)
-	if found != nil && store.ClassOf(found) != store.NotFound {
-		return dst, errors.Join(found, err)
-	}
-	if found == nil {
-		_, equal, err := m.verifier.matchesDestination(ctx, &now)
-		if equal || err != nil {
-			return now, err
-		}
-	}
-	return dst, fmt.Errorf("%w: %w", errUploadGone, err)
+	return dst, err
 }
 
 // checkCompleted removes the upload from the task's state and verifies the object against the data
@@ -310,39 +275,10 @@ func (m *multipart) checkCompleted(ctx context.Context, dst store.Object) error 
 		}
 		return err
 	}
-	sums := m.res.Sums
-	if err := m.verifier.checkResponse(dst, m.src.Size, sums); err != nil {
+	if err := m.verifier.checkResponse(dst, m.src.Size, m.res.Sums); err != nil {
 		return err
 	}
-	if m.job.Verify != "checksum" || m.res.SentChecked != "" {
-		return nil
-	}
-	by := commonProof(m.provenBy)
-	if by != "" {
-		others, err := m.hasForeignParts(ctx, &dst)
-		if err != nil {
-			return err
-		}
-		if others {
-			m.verifier.markDamaged(dst)
-			return mismatchError(m.key, "etag", "the data sent", sums, "the destination", dst.Sums)
-		}
-	}
-	m.res.SentChecked = by
-	return nil
-}
-
-// commonProof returns the name of the checksum that verified the parts, or "" if any part is
-// unverified.
-func commonProof(shown []string) string {
-	by := shown[0]
-	for _, s := range shown {
-		if s == "" {
-			return ""
-		}
-		by = s
-	}
-	return by
+	return m.verifyByParts(ctx, dst)
 }
 
 // readPieces returns the ranges of the source that were read, on this node or others, with their
@@ -359,30 +295,4 @@ func (m *multipart) readPieces() (pieces []readPiece) {
 		i = next
 	}
 	return pieces
-}
-
-// hasForeignParts reports whether a completed object contains parts other than those sent. It is
-// suspect if its ETag is not the MD5 of the parts' MD5s. Several providers compute multipart ETags
-// differently, so the object is then read back. If it is intact, the job ignores the destination's
-// multipart ETags from then on.
-func (m *multipart) hasForeignParts(ctx context.Context, dst *store.Object) (bool, error) {
-	sent, has := m.res.Sums.PartsMD5, dst.Sums.PartsMD5
-	if sent == "" || has == "" || sent == has || m.job.learned.ignoresPartETags() {
-		return false, nil
-	}
-	for i := range m.parts {
-		off, length := m.plan.span(i)
-		opts := store.OpenOptions{Offset: off, Length: length, IfMatch: dst.ETag}
-		sums, err := m.contents().SumRange(ctx, m.requests.Destination(), dst, opts)
-		switch class := store.ClassOf(err); {
-		case class == store.Archived || class == store.Auth:
-			return false, nil // the object cannot be read, so rely on the per-part checks
-		case err != nil:
-			return false, err
-		case sums.MD5 != m.sums[i].MD5:
-			return true, nil
-		}
-	}
-	m.job.learned.noteOpaquePartETag()
-	return false, nil
 }

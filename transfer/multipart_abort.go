@@ -11,6 +11,54 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// mustAbortUpload reports whether the upload with the given ID is aborted after its copy has ended
+// with err.
+func mustAbortUpload(id string, err error) bool {
+	switch {
+	case err == nil:
+		return false
+	case request.IsAborted(err): // The task has ended, and its next owner resumes the upload.
+		return false
+	case id == "": // No upload was created, or it was completed with the wrong content.
+		return false
+	}
+	return true
+}
+
+// mayBeOrphan reports whether an open upload may have been created for plan.
+func mayBeOrphan(open store.Upload, plan *Upload) bool {
+	if slices.Contains(plan.Known, open.ID) { // It was open before the plan was made.
+		return false
+	}
+	// Some stores round the start time down to whole seconds, so round the plan's time too.
+	return !open.Began.Before(plan.Planned.Truncate(time.Second))
+}
+
+// isObsoleteUpload reports whether an inherited upload to uploadKey is aborted as soon as
+// settledKey is settled.
+func (job *Job) isObsoleteUpload(uploadKey, settledKey string) bool {
+	if uploadKey == settledKey { // Job.Update may have kept the destination object.
+		return job.Update
+	}
+	original, saved := record.OriginalKey(uploadKey)
+	isItsBackup := saved && original == settledKey
+	return isItsBackup && job.Filter.Reserves(uploadKey)
+}
+
+// isUnusedUpload reports whether an inherited upload to key is aborted when its task ends. The
+// task's range ends before the key to, or has no end if that is "".
+func (job *Job) isUnusedUpload(key, to string, attempted bool) bool {
+	switch {
+	case attempted: // The copy has resumed or aborted the upload.
+		return false
+	case job.Filter.Reserves(key): // It is a backup; see isObsoleteUpload.
+		return false
+	case to == "":
+		return true
+	}
+	return key < to // Later keys belong to the task that was split off.
+}
+
 // abortPlanned aborts any upload that was created for plan, and removes the plan from the task's
 // state.
 func (m *multipart) abortPlanned(ctx context.Context, plan *Upload) error {
@@ -40,8 +88,7 @@ func abortOrphans(ctx context.Context, to store.MultipartUploader, plan *Upload)
 	}
 	var orphans []string
 	for _, u := range open {
-		// Some stores round the start time down to whole seconds, so round the plan's time too.
-		if slices.Contains(plan.Known, u.ID) || u.Began.Before(plan.Planned.Truncate(time.Second)) {
+		if !mayBeOrphan(u, plan) {
 			continue
 		}
 		parts, err := to.ListParts(ctx, plan.Key, u.ID)
@@ -103,10 +150,7 @@ func (m *multipart) abandon(ctx context.Context, id string) error {
 // settled, or for its backup. If the backup already existed or the destination object was kept, no
 // copy would ever resume them.
 func (t *taskRun) dropUploads(ctx context.Context, key string) error {
-	return t.abortInherited(ctx, func(u Upload) bool {
-		original, saved := record.OriginalKey(u.Key)
-		return saved && original == key && t.job.Filter.Reserves(u.Key) || u.Key == key && t.job.Update
-	})
+	return t.abortInherited(ctx, func(u Upload) bool { return t.job.isObsoleteUpload(u.Key, key) })
 }
 
 // dropUnusedUploads runs at the end of a task and aborts the inherited uploads that no copy used,
@@ -114,8 +158,8 @@ func (t *taskRun) dropUploads(ctx context.Context, key string) error {
 // leaves uploads beyond a split point to the task that now covers them.
 func (p *pipeline) dropUnusedUploads(ctx context.Context) error {
 	return p.abortInherited(ctx, func(u Upload) bool {
-		_, used := p.attempted.Load(u.Key)
-		return !used && !p.job.Filter.Reserves(u.Key) && (p.task.To == "" || u.Key < p.task.To)
+		_, attempted := p.attempted.Load(u.Key)
+		return p.job.isUnusedUpload(u.Key, p.task.To, attempted)
 	})
 }
 
@@ -130,11 +174,16 @@ func (t *taskRun) abortInherited(ctx context.Context, which func(Upload) bool) e
 		if err := t.lease.Check(); err != nil {
 			return err
 		}
-		if err := t.abortRecorded(ctx, u); err != nil && request.IsAborted(err) {
+		err := t.abortRecorded(ctx, u)
+		if request.IsAborted(err) {
 			return err
-		} else if err != nil {
-			t.engine.Log.Warn("failed to abort a multipart upload; it remains open", "job", t.job.ID, "task", t.task.ID, "key", u.Key, "error", err)
-		} else if err := t.committer.CloseUpload(ctx, u.Key); err != nil {
+		}
+		if err != nil {
+			t.engine.Log.Warn("failed to abort a multipart upload; it remains open",
+				"job", t.job.ID, "task", t.task.ID, "key", u.Key, "error", err)
+			continue
+		}
+		if err := t.committer.CloseUpload(ctx, u.Key); err != nil {
 			return fmt.Errorf("close upload: %w", err)
 		}
 	}

@@ -94,22 +94,17 @@ func (m *multipart) taskCommitter() Committer {
 }
 
 // newCheckpointer returns a checkpointer for the upload. It returns nil if checkpoints are
-// unsupported, if the job does not verify checksums, or if the source could change without its
-// version changing.
+// unsupported, or if the next owner could not trust them.
 func (m *multipart) newCheckpointer() *checkpointer {
 	committer := m.checkpointCommitter()
-	if committer == nil || m.job.Verify != "checksum" {
+	if committer == nil {
 		return nil
 	}
-	c := &checkpointer{m: m, committer: committer, basis: checkpointBasis{Identity: m.source.identity, ServerSide: m.serverSideBy != nil}}
-	switch {
-	case m.source.pinned():
-	case m.source.changes.growing, m.src.ETag == "" && m.src.ModTime.IsZero(), m.source.mayBeModified(&store.Object{Written: m.source.ctime, Identity: m.source.identity}):
+	basis, ok := m.currentBasis()
+	if !ok {
 		return nil
-	case !m.source.ctime.IsZero():
-		c.basis.ChangeTime = m.source.ctime.UnixNano()
 	}
-	return c
+	return &checkpointer{m: m, committer: committer, basis: basis}
 }
 
 // withCheckpoints restores the inherited checkpoint and calls the function send. It saves a
@@ -225,12 +220,12 @@ func (c *checkpointer) restore(ctx context.Context) error {
 		return err
 	}
 	for _, p := range cp.Parts {
-		if p.Index < 0 || p.Index >= m.plan.n || m.whole != nil && p.Index >= m.whole.count() {
-			continue // the whole-object hash still needs this part's bytes
+		if !m.mayRestorePart(p.Index) {
+			continue
 		}
 		sums := store.SumsOfHex(p.Sums)
 		sums.QBlocks = string(p.QBlocks)
-		if held := m.held[p.Index]; held.Number != 0 && samePart(held, p.ETag, sums) {
+		if held := m.held[p.Index]; samePart(held, p.ETag, sums) {
 			m.accept(p.Index, held, sums, p.By)
 			m.progress.add(0, held.Size)
 		}
@@ -252,14 +247,4 @@ func readCheckpoint(ctx context.Context, spool Spool, s Segment) (cp checkpoint,
 	}
 	err = json.Unmarshal(text, &cp)
 	return cp, err
-}
-
-// samePart reports whether a listed part is the one that was verified. It compares checksums if the
-// listing has one, and ETags otherwise.
-func samePart(listed store.Part, etag string, sums store.Checksums) bool {
-	listed.Sums.Provisional = true // the ETag of an encrypted part is not an MD5
-	if equal, known, _ := sums.Match(listed.Sums); known {
-		return equal
-	}
-	return etag != "" && etag == listed.ETag
 }

@@ -81,8 +81,8 @@ func (s partSender) keepHeld(ctx context.Context) (bool, error) {
 	}
 	kept, read, by := false, store.Checksums{}, ""
 	err := s.readInTurn(ctx, s.want.Union(checksum.SetOf(held.Sums)), s.progress, func(sums store.Checksums) bool {
-		equal, known, name := sums.Match(held.Sums)
-		kept, read, by = known && equal, sums, name
+		read = sums
+		kept, _, by = sums.Match(held.Sums)
 		return kept
 	})
 	if err != nil {
@@ -134,12 +134,6 @@ func (s partSender) transferOnce(ctx context.Context) error {
 		return s.sendFromMemory(ctx, content)
 	}
 	return s.stream(ctx)
-}
-
-// streamsAsSafely reports whether streaming the part would neither weaken its verification nor slow it down.
-func (s partSender) streamsAsSafely() bool {
-	returned := &s.job.learned.partsReturned
-	return s.whole == nil && !s.needsSumFirst() && (s.job.Verify != "checksum" || returned.MD5() || returned.CRC())
 }
 
 // sendFromMemory reads the whole part before sending it, so that the request can include its
@@ -290,24 +284,6 @@ func (s partSender) streamRange(ctx context.Context, off, length int64, known st
 		return &store.Error{Op: "put", Key: s.key, Class: store.Mismatch, Err: fmt.Errorf("the destination acknowledged part %d before all data was sent", s.index+1)}
 	}
 	return s.checkResponse(part, b.sums)
-}
-
-// checkResponse compares the checksum in the response with that of the data sent, and accepts the
-// part unless they differ.
-func (s partSender) checkResponse(part store.Part, sums store.Checksums) error {
-	equal, known, by := sums.Match(part.Sums)
-	if equal {
-		sums = s.learnSums(sums, part.Sums)
-	}
-	if known && !equal && s.job.Verify == "checksum" {
-		return mismatchError(s.key, by, fmt.Sprintf("part %d", s.index+1), sums, "the destination", part.Sums)
-	}
-	if s.needsMD5 && by != "md5" {
-		s.progress.add(-part.Size, 0)
-		return &store.Error{Op: "put", Key: s.key, Class: store.Permanent, Err: fmt.Errorf("the response for part %d has no MD5", s.index+1)}
-	}
-	s.accept(s.index, part, sums, by)
-	return nil
 }
 
 // copyOnce makes one attempt to copy the part server-side.

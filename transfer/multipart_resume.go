@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
@@ -48,35 +47,6 @@ func (m *multipart) headersDigest() string {
 	text, _ := json.Marshal(fixed) // strings and numbers always encode
 	sum := sha256.Sum256(text)
 	return fmt.Sprintf("%x", sum[:8])
-}
-
-// contentVersion identifies the content that the parts are read from. If the job does not verify
-// checksums, the parts are never compared with the source, so the result also includes a file's
-// ctime and identity.
-func (m *multipart) contentVersion() string {
-	if m.job.Verify == "checksum" || m.source.pinned() || m.checkpointCommitter() == nil {
-		return store.VersionOf(&m.src)
-	}
-	return fmt.Sprintf("%s%s%d.%09d-%d", store.VersionOf(&m.src), stampMark, m.source.ctime.Unix(), m.source.ctime.Nanosecond(), m.source.identity)
-}
-
-// namesVersion reports whether an upload's version string refers to o, ignoring the ctime, identity
-// and header suffixes.
-func namesVersion(version string, o *store.Object) bool {
-	return version == store.VersionOf(o) || strings.HasPrefix(version, store.VersionOf(o)+stampMark)
-}
-
-// mayResume reports whether an upload with the given version string can be resumed. layOut must
-// have been called.
-func (m *multipart) mayResume(version string) bool {
-	version, headers, recorded := strings.Cut(version, headersMark)
-	if recorded && headers != m.headersDigest() {
-		return false
-	}
-	if m.job.Verify == "checksum" {
-		return namesVersion(version, &m.src)
-	}
-	return version == store.VersionOf(&m.src) || version == m.contentVersion()
 }
 
 // clockTolerance is how far this machine's clock may be ahead of the store's. S3 rejects requests
@@ -125,15 +95,12 @@ func (m *multipart) takeOver(ctx context.Context, prev *Upload) (resumed, found 
 	if prev.ID == "" {
 		return false, false, m.abortPlanned(ctx, prev)
 	}
-	fresh, refused := m.planNew()
-	_, _, most := m.uploader.PartLimits()
-	if prev.PartSize <= 0 || cutParts(m.src.Size, prev.PartSize).n > most ||
-		// the job's part size has changed
-		m.job.PartSize > 0 && refused == nil && fresh.part != prev.PartSize {
+	fresh, _ := m.planNew() // The plan is zero if a new upload would have too many parts.
+	if !mayKeepPartSize(prev.PartSize, m.src.Size, fresh.part, m.job.partBounds(m.uploader)) {
 		return false, false, m.abandon(ctx, prev.ID)
 	}
 	plan := cutParts(m.src.Size, prev.PartSize)
-	plan.sameParts = refused == nil && fresh.sameParts && fresh.part == plan.part
+	plan.sameParts = fresh.sameParts && fresh.part == plan.part
 	m.layOut(plan)
 	if !m.mayResume(prev.Version) {
 		return false, false, m.abandon(ctx, prev.ID)
@@ -251,10 +218,7 @@ func (m *multipart) resume(ctx context.Context, prev *Upload) (bool, error) {
 		return false, err
 	}
 	for _, p := range listed {
-		if p.Number < 1 || p.Number > m.plan.n {
-			continue // this part will not be included in the completed object
-		}
-		if _, length := m.plan.span(p.Number - 1); p.Size == length {
+		if m.plan.includes(&p) {
 			m.held[p.Number-1] = p
 			m.set(p.Number-1, p.Number, partStarted)
 		}

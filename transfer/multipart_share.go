@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -258,38 +257,6 @@ func (m *multipart) offer() (withdraw func()) {
 	}
 }
 
-// shareable reports whether other nodes can help with the upload. The content must pass through a
-// node, be large enough, not need hashing in order, and have a version that other nodes can
-// identify.
-func (m *multipart) shareable() bool {
-	t := &m.engine.Tuning
-	if m.source.changes.needsHash() {
-		// Another node would see a different version of a growing file, or would not hash the data
-		// it reads.
-		return false
-	}
-	return !m.unlisted && m.serverSideBy == nil && !m.sumsOnOneNode() && m.src.Origin == "" && t.ShareMin > 0 && m.src.Size > t.ShareMin &&
-		(m.src.ETag != "" || m.job.Source.Abilities().VersionsByTime())
-}
-
-// sumsOnOneNode reports whether the source can be checked only if this node reads all of it.
-func (m *multipart) sumsOnOneNode() bool {
-	return m.whole != nil || m.sharesLoseCheck(m.job.learned.listsPartMD5s())
-}
-
-// sharesLoseCheck reports whether the source has a checksum that this node could check, but none that follows
-// from the results of shares and, if md5s is true, from the MD5s that the destination lists for their parts.
-func (m *multipart) sharesLoseCheck(md5s bool) bool {
-	switch s := &m.src.Sums; {
-	case m.job.Verify != "checksum" || s.CRC64NVME != "" || s.CRC32C != "" || s.CRC64ECMA != "":
-		return false
-	case m.plan.sameParts:
-		return !md5s
-	default:
-		return s.CRC32 != "" || s.QETag != ""
-	}
-}
-
 // sendParts sends this task's parts and waits for those assigned to other tasks, until all are
 // uploaded.
 func (m *multipart) sendParts(ctx context.Context) error {
@@ -361,30 +328,22 @@ func (m *multipart) awaitShares(ctx context.Context) error {
 // another task. That state may be out of date, so parts are taken back only through a committed
 // command.
 func (m *multipart) handleShare(ctx context.Context, l SharingCommitter, sh Share) error {
-	r := sh.Result
-	switch {
-	case !m.all(sh.First, sh.End, partRemote):
+	if !m.all(sh.First, sh.End, partRemote) {
 		return nil
-	case r != nil && r.Class == "" && !m.mayBeStale(sh):
+	}
+	switch m.judgeShare(sh) {
+	case shareArrived:
 		m.mu.Lock()
 		m.arrived = append(m.arrived, sh)
 		m.mu.Unlock()
 		m.set(sh.First, sh.End, partRemoteDone)
-		return nil
-	case r != nil && r.Class == string(store.Changed):
-		return m.remoteChangedError(r)
-	case r != nil || sh.Waits:
+	case shareSawChange:
+		return m.remoteChangedError(sh.Result)
+	case shareToReclaim:
 		return m.reclaim(ctx, l, sh, true)
+	case shareInProgress:
 	}
 	return nil
-}
-
-// mayBeStale reports whether the parts of a finished Share may contain data that was read before
-// this owner's first Stat of the source. sourceReader.confirm detects later changes.
-func (m *multipart) mayBeStale(sh Share) bool {
-	inherited := slices.ContainsFunc(m.inheritedShares, func(old Share) bool { return old.First < sh.End && sh.First < old.End })
-	unchanged := sh.Result.ChangeTime != 0 && m.source.ctime.Equal(time.Unix(0, sh.Result.ChangeTime)) && sh.Result.Identity == m.source.identity
-	return inherited && !unchanged && !m.source.pinned() && m.job.Verify == "checksum"
 }
 
 // remoteChangedError returns the error for a source change that another node detected.
@@ -504,14 +463,4 @@ func (m *multipart) listHeld(ctx context.Context) ([]store.Part, error) {
 		}
 	}
 	return held, err
-}
-
-// partsDigest returns a digest of the numbers, sizes and ETags of parts. Equal digests mean that
-// the store lists the same parts that it acknowledged.
-func partsDigest(parts []store.Part) string {
-	h := sha256.New()
-	for _, p := range parts {
-		fmt.Fprintf(h, "%d %d %s\n", p.Number, p.Size, p.ETag)
-	}
-	return string(h.Sum(nil))
 }

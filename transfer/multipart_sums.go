@@ -73,12 +73,6 @@ func (s partSender) tryWithoutSum(ctx context.Context, attempt func() error) err
 	return err
 }
 
-// mayOmitSum reports whether the job and the destination allow a part to be sent without a checksum.
-func (s partSender) mayOmitSum() bool {
-	kinds := s.sumKinds()
-	return s.job.Verify == "checksum" && kinds.MD5 && kinds.ReplacesParts && !kinds.Announced && !s.job.learned.mustAnnounce(s.engine.Now())
-}
-
 // sumKinds returns the checksums that the destination wants, or the zero value if it has no preference.
 func (s partSender) sumKinds() store.SumKinds {
 	if to, ok := s.uploader.(store.SumChooser); ok {

@@ -191,14 +191,6 @@ func (w *wholeSum) broadcast() {
 	w.changed = make(chan struct{})
 }
 
-// needsWholeSum reports whether the parts must be hashed in order, because there is no other way to
-// check them against the source. Objects above Tuning.WholeMax are exempt: few of their large parts
-// fit in memory, and other nodes could not help.
-func (m *multipart) needsWholeSum() bool {
-	most := m.engine.Tuning.WholeMax
-	return m.serverSideBy == nil && m.job.Verify == "checksum" && m.hasOnlyWholeSums() && (most == 0 || m.src.Size <= most)
-}
-
 // initWholeSum sets up in-order hashing if it is needed. Parts that a previous owner sent after its
 // last checkpoint must then be read again, so none of them is accepted without being read.
 func (m *multipart) initWholeSum() {
@@ -353,9 +345,9 @@ func (m *multipart) sumRest(ctx context.Context) error {
 func (s partSender) rehash(ctx context.Context) error {
 	differs := false
 	err := s.readInTurn(ctx, checksum.SetOf(s.sums[s.index]), nil, func(sums store.Checksums) bool {
-		equal, known, _ := sums.Match(s.sums[s.index])
-		differs = !known || !equal
-		return !differs
+		equal, _, _ := sums.Match(s.sums[s.index])
+		differs = !equal
+		return equal
 	})
 	if err == nil && differs {
 		return sourceErr(&store.Error{Op: "verify", Key: s.key, Class: store.Mismatch, Err: errors.New("the data sent differs from the source")})
