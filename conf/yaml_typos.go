@@ -19,6 +19,9 @@ var (
 	smartQuote = "“”„‟‘’‚«»＂＇"
 )
 
+// jsonStart matches the start of a JSON object, in which tabs are ordinary white space.
+var jsonStart = regexp.MustCompile(`^\s*\{\s*"`)
+
 // explainTypo looks for a common typo in a file that failed to parse, and returns a specific error
 // for it. If it finds none, it returns err.
 func explainTypo(name string, data []byte, known []string, err error) error {
@@ -26,7 +29,11 @@ func explainTypo(name string, data []byte, known []string, err error) error {
 		return nil
 	}
 	unread, _ := errors.AsType[*Error](err) // the original error, with its position
+	allowsTabs := jsonStart.Match(data)
 	for i, line := range strings.Split(string(data), "\n") {
+		if allowsTabs {
+			line = strings.ReplaceAll(line, "\t", " ")
+		}
 		at := position{origin: name, line: i + 1}
 		fail := func(end int, what, allowed string) error {
 			at.column = utf8.RuneCountInString(line[:end])

@@ -48,6 +48,25 @@ func TestSlips(t *testing.T) {
 	}
 }
 
+func TestTabsInJSONDoNotHideTheError(t *testing.T) {
+	const sides = "{\n\t\"source\": {\"url\": \"a\"},\n\t\"destination\": {\n\t\t\"url\": \"b\"\n\t},\n\t"
+	for rest, want := range map[string]string{
+		`"verify": "bogus"`:          `verify: unknown value "bogus"`,
+		`"verfy": "size"`:            "verfy: unknown key",
+		`"verify": "size" "id": "a"`: "invalid YAML",
+	} {
+		for _, start := range []string{"", "\ufeff", "\n"} {
+			file := start + sides + rest + "\n}\n"
+			if _, err := Parse("f", []byte(file)); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("Parse(%q) = %v, want an error with %q", file, err, want)
+			}
+		}
+	}
+	if _, err := Parse("f", []byte(sides+`"verify": "size"}`)); err != nil {
+		t.Errorf("Parse() of a valid file = %v, want nil", err)
+	}
+}
+
 // TestMistypedSecretKeys: a secret whose key lacks its ": " is not shown.
 func TestMistypedSecretKeys(t *testing.T) {
 	for _, side := range []string{"{url: a, secret_key=hush}", "{url: a, secret_key hush}", "{url: a, SecretKey=hush}"} {
