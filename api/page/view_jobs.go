@@ -117,6 +117,25 @@ func standsStill(j *client.Job, health jobstatus.Health) bool {
 	return j.Class == client.PlacementClass
 }
 
+// isFinal reports whether a job in the given phase belongs to the group "done".
+func isFinal(p jobstatus.Phase) bool {
+	return p == jobstatus.Finished || p == jobstatus.CutOver || p == jobstatus.Canceled
+}
+
+// groupsOf returns all groups that list a job.
+func groupsOf(j *client.Job) []string {
+	s, group := statusOf(j), groupOf(j)
+	groups := []string{"", group}
+	if s.NeedsUser {
+		groups = append(groups, attentionGroup)
+	}
+	if group == "failed" && isFinal(s.Phase) { // Its row says "finished", as the tab does.
+		groups = append(groups, "done")
+	}
+	return groups
+}
+
+// groupOf returns a job's main group, which determines its place in the default order.
 func groupOf(j *client.Job) string {
 	switch s := jobstatus.StatusOf(j); {
 	case s.Health == jobstatus.Retrying:
@@ -125,7 +144,7 @@ func groupOf(j *client.Job) string {
 		return string(j.State)
 	case s.Phase == jobstatus.InSync, s.Phase == jobstatus.Ready && j.Watching() && j.Watch.InSync:
 		return "in sync"
-	case s.Phase == jobstatus.Finished, s.Phase == jobstatus.CutOver, s.Phase == jobstatus.Canceled:
+	case isFinal(s.Phase):
 		return "done"
 	case s.Phase == jobstatus.Waiting, standsStill(j, s.Health):
 		return "waiting"
@@ -212,10 +231,7 @@ func (d *jobList) filter(all []client.Job) {
 		if d.Search != "" && !containsLower(strings.ToLower(d.Search), j.ID, placeOf(j.Source), placeOf(j.Destination)) {
 			continue
 		}
-		groups := []string{"", groupOf(j)}
-		if statusOf(j).NeedsUser {
-			groups = append(groups, attentionGroup)
-		}
+		groups := groupsOf(j)
 		for _, name := range groups {
 			counts[name]++
 		}

@@ -32,6 +32,32 @@ func TestUnprovenSuccessIsMarked(t *testing.T) {
 	wantVisible(t, jobPage(t, j), "Cause 1 object differs", "Remedy review it", "Review conflicts")
 }
 
+func TestFinishedFilterIncludesFailedJobs(t *testing.T) {
+	later := new(time.Now().Add(time.Hour))
+	all := []client.Job{
+		{ID: "failed", State: fsm.Failed},
+		{ID: "retrying", State: fsm.Failed, NextRetryAt: later},
+		{ID: "scheduled", State: fsm.Failed, NextPassAt: later},
+		{ID: "succeeded", State: fsm.Succeeded, Verdict: &client.Verdict{Proven: true}},
+	}
+	for name, want := range map[string]string{"done": "failed succeeded", "failed": "failed scheduled"} {
+		list := &jobList{Group: name}
+		list.filter(all)
+		var ids []string
+		for _, row := range list.Rows {
+			ids = append(ids, row.ID)
+		}
+		if got := strings.Join(ids, " "); got != want {
+			t.Errorf("filter() for the group %s selects %q, want %q", name, got, want)
+		}
+		for _, g := range list.Groups {
+			if g.Here && g.Count != len(ids) {
+				t.Errorf("the group %s has the count %d, want %d", name, g.Count, len(ids))
+			}
+		}
+	}
+}
+
 func TestJobExpandsIntoBuckets(t *testing.T) {
 	s := newStand(t)
 	buckets := client.BucketList{Next: "z", Buckets: []client.Bucket{{Name: "photos", Destination: "images", State: fsm.BucketSucceeded, Bytes: 12e6}}}
