@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // result is the outcome of a pass in one clause.
@@ -28,6 +29,7 @@ type resultKind int
 const (
 	notStarted resultKind = iota // the text is a whole sentence
 	unfinished                   // the text is a predicate of the pass, such as "is running"
+	paused                       // like unfinished, but a brief report gives the cause instead
 	counted                      // the counts say everything that the text does
 	caveat                       // the text qualifies the counts
 	finding                      // the text matters more than the counts
@@ -39,7 +41,7 @@ func (r *Report) headline() string {
 	switch res.kind {
 	case notStarted:
 		return res.text
-	case unfinished:
+	case unfinished, paused:
 		return fmt.Sprintf("pass %d %s", r.Job.Pass, res.text)
 	case caveat:
 		return fmt.Sprintf("pass %d finished, but %s", r.Job.Pass, res.text)
@@ -54,6 +56,10 @@ func (r *Report) printResult(p *Printer) {
 	switch {
 	case r.isBriefMatch():
 		first = r.briefVerdict()
+	case res.kind == paused && counts == "":
+		first = r.pauseText()
+	case res.kind == paused:
+		first = counts + ", but " + r.pauseText()
 	case res.kind == unfinished:
 		first, second = "the pass "+res.text, counts
 	case counts == "":
@@ -70,6 +76,25 @@ func (r *Report) printResult(p *Printer) {
 	}
 }
 
+// pauseCauses holds a short cause for the error classes that usually pause a job.
+var pauseCauses = map[string]string{
+	string(store.Auth):      "access was denied",
+	string(store.Full):      "the destination is full or read-only",
+	string(store.Throttled): "requests were throttled for too long",
+	fsm.StopAfterClass:      "a stop_after limit was reached",
+}
+
+// pauseText says that the job is paused, and why. A local command has no reason in its report,
+// because its final error gives that in full.
+func (r *Report) pauseText() string {
+	j := &r.Job
+	text := "the job " + StateSentence(j.State, j.Reason)
+	if cause := pauseCauses[j.Class]; cause != "" && j.Reason == "" {
+		return cause + ", so " + text
+	}
+	return text
+}
+
 func (r *Report) result() result {
 	j := &r.Job
 	active := j.State == fsm.Running || j.State == fsm.Pending
@@ -84,7 +109,7 @@ func (r *Report) result() result {
 	case active:
 		return result{unfinished, "is running, " + processed}
 	case j.State == fsm.Paused:
-		return result{unfinished, "is " + StateText(j.State, j.Reason)}
+		return result{paused, "is " + StateText(j.State, j.Reason)}
 	case j.State == fsm.Canceled:
 		return result{unfinished, "was canceled: " + display.Printable(j.Reason)}
 	}
