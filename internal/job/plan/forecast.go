@@ -80,6 +80,8 @@ type Forecast struct {
 
 	Partial   bool  `json:"partial,omitempty"` // Survey.Deadline passed before all objects were examined
 	Overwrite int64 `json:"-"`                 // the number of copies that replace an object
+	// CopyReasons holds the keys of Why that are reasons for copying.
+	CopyReasons map[string]bool `json:"-"`
 
 	retrievals retrievals
 }
@@ -222,6 +224,7 @@ type forecaster struct {
 func newForecaster(j *conf.Job, source, destination string, c capacity) *forecaster {
 	isFolder := func(url string) bool { return strings.HasPrefix(url, "file:") }
 	f := &forecaster{Forecast: Forecast{ID: j.ID, Why: map[string]int64{}}, ofFiles: isFolder(source), toFiles: isFolder(destination), names: sorting.New(sorting.DefaultLimit)}
+	f.CopyReasons = map[string]bool{}
 	f.Type, f.task, f.spec.Delete, f.capacity = j.Type, j.Task, j.Delete, c
 	for _, below := range []int64{1, 4 << 10, 64 << 10, 1 << 20, 16 << 20, 256 << 20, 4 << 30, 0} {
 		f.Sizes = append(f.Sizes, SizeBucket{Below: below})
@@ -279,7 +282,7 @@ func (f *forecaster) add(k transfer.Preview) error {
 		f.Overwrite++
 	}
 	if k.Reason != "" {
-		f.countReason(f.Verb() + ": " + k.Reason)
+		f.countCopyReason(k.Reason)
 	}
 	at := slices.IndexFunc(f.Sizes, func(b SizeBucket) bool { return k.Size < b.Below || b.Below == 0 })
 	f.Sizes[at].add(k.Size)
@@ -303,6 +306,15 @@ func (f *Forecast) Verb() string {
 }
 
 func (f *forecaster) countReason(why string) { f.Why[f.reasonKey(why)]++ }
+
+// countCopyReason counts the reason why an object is in f.Copy.
+func (f *forecaster) countCopyReason(reason string) {
+	why := f.Verb() + ": " + reason
+	f.countReason(why)
+	if f.Why[why] > 0 { // Otherwise it is among the other reasons.
+		f.CopyReasons[why] = true
+	}
+}
 
 // reasonKey returns the key in f.Why that counts a reason.
 func (f *forecaster) reasonKey(why string) string {

@@ -94,6 +94,9 @@ func (f *forecaster) merge(more *forecaster) {
 	}
 	for _, why := range slices.Sorted(maps.Keys(more.Why)) {
 		f.Why[f.reasonKey(why)] += more.Why[why]
+		if more.CopyReasons[why] && f.Why[why] > 0 {
+			f.CopyReasons[why] = true
+		}
 	}
 	f.Delete.merge(&more.Delete)
 	f.Move.merge(&more.Move)

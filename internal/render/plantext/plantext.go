@@ -265,7 +265,7 @@ func (f *Forecast) printAmounts(p *render.Printer) {
 			counts[0].What += " and replace " + humanize.Comma(f.Overwrite)
 		}
 		p.Line("%s", strings.TrimSuffix(total+": "+p.Counts(counts...), ": "))
-		reasons = slices.DeleteFunc(reasons, func(why string) bool { return strings.HasPrefix(why, f.Verb()+": ") })
+		reasons = slices.DeleteFunc(reasons, func(why string) bool { return f.CopyReasons[why] })
 	}
 	if len(reasons) > 0 {
 		p.Line("reasons:")
