@@ -10,6 +10,7 @@ import (
 //
 //   - text that releases up to 0.8.0 have stored or still send, and that is stored below feature level 5;
 //   - text that fsm generates, which replay keeps from ever changing;
+//   - the error of a task that has paused its job;
 //   - the reasons in object records, which signed reports contain.
 //
 // Stored data outlives releases, so never edit or remove a phrase. A new reason needs no phrase here
@@ -57,7 +58,9 @@ func OfError(codes, text string) Set { return read(codes, text, errorPhrases) }
 
 // SideOfError returns side or, if that is empty, the side that the error's text starts with.
 func SideOfError(side, text string) string {
-	if first, _, _ := strings.Cut(text, " "); side == "" && (first == "source" || first == "destination") {
+	first, _, _ := strings.Cut(text, " ")
+	first = strings.TrimSuffix(first, ":") // The error of a task names no location.
+	if side == "" && (first == "source" || first == "destination") {
 		return first
 	}
 	return side

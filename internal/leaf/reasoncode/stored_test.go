@@ -48,6 +48,7 @@ func TestValuesOverrideText(t *testing.T) {
 		{"destination", "source s3://b/: denied", "destination"},
 		{"", "source s3://b/: denied", "source"},
 		{"", "destination s3://b/: denied", "destination"},
+		{"", "destination: put \"a\": denied", "destination"},
 		{"", "none of the 2 nodes can run the job", ""},
 	} {
 		if got := SideOfError(c.side, c.text); got != c.want {

@@ -3,15 +3,29 @@ package notices
 import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// keyEdits returns the commands that replace the keys of a job's sides. destination may be nil.
-func keyEdits(job string, source, destination *fsm.Side) (edits []notify.KeyEdit) {
+// rejectingSide returns the side whose error a notice reports, or "" if that is unknown.
+func rejectingSide(n *fsm.Notice, j *fsm.Job) string {
+	side := ""
+	if j.Diagnosis != nil && j.Reason == n.Reason { // Otherwise the diagnosis is that of a later error.
+		side = j.Diagnosis.Side
+	}
+	return reasoncode.SideOfError(side, n.Reason)
+}
+
+// keyEdits returns the command that replaces the keys of the rejecting side or, if that is "", the
+// commands for both sides. destination may be nil.
+func keyEdits(job, rejecting string, source, destination *fsm.Side) (edits []notify.KeyEdit) {
 	const accessKey, secretKey = "env:ACCESS_KEY", "env:SECRET_KEY"
 	add := func(role string, side *fsm.Side) {
 		if side == nil || !takesKeys(side.URL) {
+			return
+		}
+		if rejecting != "" && rejecting != role {
 			return
 		}
 		edit := cmdline.New("ctl edit", job).With("--set", role+".access_key="+accessKey, "--set", role+".secret_key="+secretKey)

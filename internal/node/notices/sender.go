@@ -220,7 +220,8 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Succeeded = time.Unix(0, at)
 	}
 	if spec, err := job.DecodeSpec(j); err == nil {
-		out.Job.Source, out.Job.KeyEdits = locationOf(&spec.Source), keyEdits(j.ID, &spec.Source, spec.Destination)
+		out.Job.Source = locationOf(&spec.Source)
+		out.Job.KeyEdits = keyEdits(j.ID, rejectingSide(n, j), &spec.Source, spec.Destination)
 		if spec.Destination != nil {
 			out.Job.Destination = locationOf(spec.Destination)
 		}
