@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/tally"
 )
 
@@ -73,6 +74,8 @@ type Job struct {
 	Obstacles []string
 	// KeyEdits has an entry for each side whose credentials may have been rejected.
 	KeyEdits []KeyEdit
+	// UnprovenMessage is Unproven as a code, for Renderer.Translate. It may be nil.
+	UnprovenMessage *message.Message
 }
 
 // KeyEdit is the command that gives one side of a job new keys.

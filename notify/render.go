@@ -23,6 +23,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
@@ -54,6 +55,10 @@ type Chart struct {
 
 // Renderer renders messages in one language. It is safe for concurrent use.
 type Renderer struct {
+	// Translate returns a reason in the given language. It affects only the subject and the bodies, so
+	// Message.Notices stays in English for programs. It may be nil, and must be set before Render is called.
+	Translate func(lang, text string, coded ...*message.Message) string
+
 	cluster Cluster
 	lang    string
 	words   map[string]string
@@ -117,7 +122,7 @@ func (r *Renderer) readKind(k Kind) error {
 	}
 	funcs := texttemplate.FuncMap{
 		"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word, "time": formatTime,
-		"outcomes": r.outcomes, "join": strings.Join, "tolerance": r.tolerance,
+		"outcomes": r.outcomes, "join": strings.Join, "tolerance": r.tolerance, "translate": r.translate,
 	}
 	if r.subject[k], err = texttemplate.New("subject").Funcs(funcs).Parse(subject); err != nil {
 		return err
@@ -129,7 +134,7 @@ func (r *Renderer) readKind(k Kind) error {
 func (r *Renderer) readLayouts() error {
 	funcs := map[string]any{
 		"word": r.word, "wordOf": r.wordWith, "time": formatTime, "facts": r.facts, "totals": r.totals, "buckets": r.buckets, "count": count, "clip": clip.Runes, "color": color,
-		"obstacles": obstacles,
+		"obstacles": obstacles, "translate": r.translate,
 		"leftovers": r.leftovers, "pad": runewidth.FillRight, "right": runewidth.FillLeft, "code": code,
 	}
 	var err error
@@ -221,6 +226,14 @@ func (r *Renderer) item(n *Notice, i int, m *Message) (item, error) {
 		}
 	}
 	return it, nil
+}
+
+// translate returns a reason in the renderer's language, as far as Translate knows it.
+func (r *Renderer) translate(text string, coded ...*message.Message) string {
+	if r.Translate == nil {
+		return text
+	}
+	return r.Translate(r.lang, text, coded...)
 }
 
 // tolerance returns a sentence about the cluster's failure tolerance.
@@ -368,7 +381,8 @@ func (r *Renderer) buckets(b *Buckets) []row {
 	}
 	for _, p := range b.Problems {
 		if p.Setting == "" { // Settings are among the leftovers.
-			rows = append(rows, row{Name: oneLine(p.Bucket, 120), Value: oneLine(r.word("failed")+": "+p.Reason, 200)})
+			reason := r.word("failed") + ": " + r.translate(p.Reason)
+			rows = append(rows, row{Name: oneLine(p.Bucket, 120), Value: oneLine(reason, 200)})
 		}
 	}
 	return rows

@@ -52,7 +52,7 @@ func TestTranslatedMessagesExist(t *testing.T) {
 		"api", "fsm", "scheduler", "scheduler/*", "internal/job/bucketsetup",
 		"internal/job/leftbehind", "transfer/store/wire", "transfer/history",
 		"change/*", "internal/job", "internal/job/plan", "internal/job/selection", "internal/node/jobservice", "transfer",
-		"transfer/internal/*", "transfer/record", "transfer/store", "transfer/store/file",
+		"transfer/internal/*", "transfer/record", "transfer/store", "transfer/store/file", "internal/node/notices",
 	} {
 		files, _ := filepath.Glob("../../" + dir + "/*.go")
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {

@@ -148,7 +148,7 @@ func (s *Sender) Notify(ctx context.Context, receiver string, notices []*fsm.Not
 
 // send renders notifications into one message and delivers it to a recipient.
 func (s *Sender) send(ctx context.Context, p *config, receiver string, notices []notify.Notice) error {
-	renderer, err := notify.NewRenderer(s.cluster(), p.language)
+	renderer, err := s.renderer(p.language)
 	if err != nil {
 		return err
 	}
@@ -170,6 +170,16 @@ func (s *Sender) send(ctx context.Context, p *config, receiver string, notices [
 		return p.mailErr
 	}
 	return p.mailer.Send(ctx, m, strings.TrimPrefix(receiver, client.MailReceiver))
+}
+
+// renderer returns a Renderer for the cluster's messages in the given language.
+func (s *Sender) renderer(lang string) (*notify.Renderer, error) {
+	r, err := notify.NewRenderer(s.cluster(), lang)
+	if err != nil {
+		return nil, err
+	}
+	r.Translate = s.Translate
+	return r, nil
 }
 
 // cluster returns the cluster's identity as it appears in messages.
@@ -234,7 +244,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	}
 	out.Job.Started = time.Unix(0, j.Started)
 	if out.Kind == notify.JobDone {
-		out.Job.Unproven = jobstatus.Verdict(j).Caveat()
+		out.Job.Unproven, out.Job.UnprovenMessage = caveatOf(jobstatus.Verdict(j))
 	}
 	if j.Finished != 0 && n.State != fsm.Running && n.State != fsm.Paused {
 		out.Job.Ended = time.Unix(0, j.Finished)
@@ -251,6 +261,17 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Rates = s.Rates.Chart(ctx, j.ID)
 	}
 	return out
+}
+
+// caveatOf returns v.Caveat() and its code, which may be nil.
+func caveatOf(v *client.Verdict) (string, *message.Message) {
+	text := v.Caveat()
+	for _, d := range v.Reasons {
+		if d.Text == text {
+			return text, d.Message
+		}
+	}
+	return text, nil
 }
 
 // addStatus adds the current state and totals of the job that n refers to.
