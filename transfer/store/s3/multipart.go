@@ -170,11 +170,10 @@ func (s *Store) ListParts(ctx context.Context, key, id string) ([]store.Part, er
 			return nil, s.wrap(ctx, op, key, err)
 		}
 		for i := range out.Parts {
-			p := s.partFrom(&out.Parts[i])
-			if len(parts) > 0 && p.Number <= parts[len(parts)-1].Number {
-				return nil, wire.Permanent(op, key, fmt.Errorf("listing out of order: part %d after %d", p.Number, parts[len(parts)-1].Number))
+			parts, err = appendPart(parts, s.partFrom(&out.Parts[i]))
+			if err != nil {
+				return nil, wire.Permanent(op, key, err)
 			}
-			parts = append(parts, p)
 		}
 		marker := aws.ToString(out.NextPartNumberMarker)
 		if !aws.ToBool(out.IsTruncated) || marker == "" || marker == aws.ToString(in.PartNumberMarker) {
@@ -183,6 +182,24 @@ func (s *Store) ListParts(ctx context.Context, key, id string) ([]store.Part, er
 		in.PartNumberMarker = &marker
 	}
 	return nil, wire.Permanent(op, key, errors.New("the listing of parts exceeded the maximum number of pages"))
+}
+
+// appendPart adds the next entry of a listing to parts.
+//
+// SeaweedFS keeps every attempt to send a part, and lists them all under the same number
+// (https://github.com/seaweedfs/seaweedfs/pull/5460). Any one of them will do: the caller checks it
+// like every inherited part, and the request that completes the upload names it by its ETag.
+func appendPart(parts []store.Part, next store.Part) ([]store.Part, error) {
+	if len(parts) == 0 {
+		return append(parts, next), nil
+	}
+	switch last := parts[len(parts)-1].Number; {
+	case next.Number < last:
+		return nil, fmt.Errorf("listing out of order: part %d after %d", next.Number, last)
+	case next.Number == last:
+		return parts, nil
+	}
+	return append(parts, next), nil
 }
 
 func (s *Store) partFrom(p *types.Part) store.Part {
