@@ -114,7 +114,11 @@ type Gap struct {
 
 // Watching reports whether the job watches its source, and has been neither canceled nor cut over.
 func (j *Job) Watching() bool {
-	return j.Watch != nil && j.Limits.Watch.Enabled() && j.State != Canceled && j.Watch.Cutover.Stage != CutoverDone
+	if j.Watch == nil || !j.Limits.Watch.Enabled() {
+		return false
+	}
+	hasEnded := j.State == Canceled || j.Watch.Cutover.Stage == CutoverDone
+	return !hasEnded
 }
 
 // Following reports whether the job accepts changes. It stops when it is safe to switch.
@@ -123,8 +127,29 @@ func (j *Job) Following() bool { return j.Watching() && j.Watch.Cutover.Ready ==
 // Listening reports whether the job has a subscription. It outlasts Following until the switch is
 // confirmed, because a late change means that it is no longer safe to switch.
 func (j *Job) Listening() bool {
-	return j.Following() || j.Watching() && j.Watch.Cutover.Stage == CutoverReady && j.Watch.Cutover.Listens ||
-		j.AwaitsLastEvents()
+	return j.Following() || j.listensForSwitch() || j.AwaitsLastEvents()
+}
+
+// listensForSwitch reports whether it is safe to switch, and the job keeps its subscription until the
+// operator confirms the switch.
+func (j *Job) listensForSwitch() bool {
+	c := j.Cutover()
+	return j.Watching() && c.Stage == CutoverReady && c.Listens
+}
+
+// mayMissChanges reports whether the source can change without the job's knowledge.
+func (w *Watch) mayMissChanges() bool {
+	hasEvents := w.Feed.State == FeedLive
+	writesStopped := w.Cutover.Stage != ""
+	return !hasEvents && !writesStopped
+}
+
+// isCoveredBy reports whether the given pass began after the gap was opened. g may be nil.
+func (g *Gap) isCoveredBy(pass uint64) bool { return g != nil && pass >= g.Pass }
+
+// gapIsClosedBy reports whether the success of the given pass shows that the job has missed no change.
+func (w *Watch) gapIsClosedBy(pass uint64) bool {
+	return w.Gap.isCoveredBy(pass) && !w.mayMissChanges()
 }
 
 // OldestChange returns the arrival time of the oldest pending change, or 0 if there is none.
@@ -172,12 +197,11 @@ func (j *Job) endWatchedPass() {
 		return
 	}
 	w.LastPass, _ = j.LastPass()
-	if w.Outdated != nil && j.Pass >= w.Outdated.Pass {
+	if w.Outdated.isCoveredBy(j.Pass) {
 		w.Outdated, w.Disputed = nil, false
 	}
 	gap.Since, gap.Failures = max(gap.Since, j.Started), 0
-	// Without events, only a source that is no longer written to can be in sync.
-	if j.Pass < gap.Pass || w.Feed.State != FeedLive && w.Cutover.Stage == "" {
+	if !w.gapIsClosedBy(j.Pass) {
 		return
 	}
 	w.Gap = nil
@@ -193,8 +217,8 @@ func (s *State) sourceIsLive(job *Job) bool {
 	if !root.Following() {
 		return false
 	}
-	w := root.Watch
-	return w.LastChange >= job.Started || w.Feed.State != FeedLive && w.Cutover.Stage == ""
+	changedDuringPass := root.Watch.LastChange >= job.Started
+	return changedDuringPass || root.Watch.mayMissChanges()
 }
 
 // SetFeed assigns a job's subscription to a node, or records its state.
@@ -211,10 +235,28 @@ type SetFeed struct {
 	At     int64     `json:"at,omitempty" level:"2"`
 }
 
-func (s *State) setFeed(old *Job, c SetFeed) error {
+// isValid reports whether the command has a known state, and text that is short enough to store.
+func (c SetFeed) isValid() bool {
 	known := slices.Contains([]FeedState{FeedConnecting, FeedLive, FeedDown, FeedPolling}, c.State)
+	fits := max(len(c.Node), len(c.Kind)) <= maxName && len(c.Detail) <= MaxFeedDetail
+	return known && fits
+}
+
+// feedGapReason returns the reason for the gap that a report about a subscription opens, or "" if it
+// opens none. Any report about a live subscription means that it was interrupted, even if it is live again.
+func feedGapReason(was, now FeedState) string {
 	switch {
-	case !known || max(len(c.Node), len(c.Kind)) > maxName || len(c.Detail) > MaxFeedDetail:
+	case was == FeedLive:
+		return "the subscription was interrupted"
+	case now == FeedLive:
+		return "changes before the subscription are unknown"
+	}
+	return ""
+}
+
+func (s *State) setFeed(old *Job, c SetFeed) error {
+	switch {
+	case !c.isValid():
 		return invalid("invalid state, node or detail of a subscription")
 	case !old.Listening():
 		return ErrJobState
@@ -223,11 +265,8 @@ func (s *State) setFeed(old *Job, c SetFeed) error {
 	}
 	job := old.withOwnWatch()
 	feed := &job.Watch.Feed
-	switch {
-	case feed.State == FeedLive:
-		job.openGap("the subscription was interrupted", c.At)
-	case c.State == FeedLive:
-		job.openGap("changes before the subscription are unknown", c.At)
+	if reason := feedGapReason(feed.State, c.State); reason != "" {
+		job.openGap(reason, c.At)
 	}
 	if c.Assign {
 		feed.Node, feed.Epoch = c.Node, s.index
@@ -270,32 +309,71 @@ func (s *State) reconcileWatch(old *Job, at int64) {
 	job.Watch = clone(cmp.Or(old.Watch, &Watch{}))
 	w := job.Watch
 	at = max(at, job.Submitted, job.Started, job.Finished, w.LastChange)
-	switch {
-	case !job.Listening():
-		if !job.Limits.Watch.Enabled() && (len(w.Batches) > 0 || w.Differing.Latest != 0) {
-			s.newGeneration(job) // The job knows of differences that its last pass does not show.
-			w.Differing = Differing{}
-		}
-		w.Feed, w.Batches, w.Queue = Feed{}, nil, QueueSummary{}
-	case w.Feed.Config == "":
-		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
-		job.openGap("changes before the subscription are unknown", at)
-	case w.Feed.Config != job.feedConfig():
-		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
-		job.openGap("the job was edited", at)
-	case job.passOutdated():
-		job.openGap("the job was edited", at)
-	case job.Unseen:
-		job.openGap("the last pass did not cover everything that the job now selects", at)
-	case job.State == Failed && w.Gap == nil:
-		job.openGap("the last pass failed", at)
+	if job.Listening() {
+		s.reconcileFeed(job, at)
+	} else {
+		s.endFeed(job)
 	}
-	if !job.Limits.Watch.Enabled() && w.Cutover.Ready == 0 {
-		w.Cutover = Cutover{}
+	if !job.Limits.Watch.Enabled() {
+		w.Cutover = w.Cutover.ifProtecting()
 	}
 	job.updateRestState()
 	s.storeJob(job)
 	s.reconcileFollowers(job, at)
+}
+
+// reconcileFeed replaces a subscription that does not match the job's spec, and opens a gap if the job
+// needs another pass. The caller must own job and job.Watch.
+func (s *State) reconcileFeed(job *Job, at int64) {
+	config := job.feedConfig()
+	if reason := job.pendingGapReason(config); reason != "" {
+		job.openGap(reason, at)
+	}
+	if job.Watch.Feed.Config != config {
+		job.Watch.Feed = Feed{Epoch: s.index, Since: at, Config: config}
+	}
+}
+
+// pendingGapReason returns why a job that listens is not in sync after a change to its spec or its
+// state, or "" if that change opens no gap. config is the result of feedConfig.
+func (j *Job) pendingGapReason(config string) string {
+	switch w := j.Watch; {
+	case w.Feed.Config == "":
+		return "changes before the subscription are unknown"
+	case w.Feed.Config != config, j.passOutdated():
+		return "the job was edited"
+	case j.Unseen:
+		return "the last pass did not cover everything that the job now selects"
+	case j.State == Failed && w.Gap == nil:
+		return "the last pass failed"
+	}
+	return ""
+}
+
+// endFeed drops the subscription and the queue of a job that no longer listens. The caller must own job
+// and job.Watch.
+func (s *State) endFeed(job *Job) {
+	w := job.Watch
+	if !job.Limits.Watch.Enabled() && w.knowsDifferences() {
+		s.newGeneration(job) // The last pass no longer shows that the job has succeeded.
+		w.Differing = Differing{}
+	}
+	w.Feed, w.Batches, w.Queue = Feed{}, nil, QueueSummary{}
+}
+
+// knowsDifferences reports whether the job knows of differences that its last pass does not show.
+func (w *Watch) knowsDifferences() bool {
+	hasPendingChanges := len(w.Batches) > 0
+	followerLeftDifferences := w.Differing.Latest != 0
+	return hasPendingChanges || followerLeftDifferences
+}
+
+// ifProtecting returns the cutover if it protects the destination, and otherwise a zero one.
+func (c Cutover) ifProtecting() Cutover {
+	if c.Ready == 0 {
+		return Cutover{}
+	}
+	return c
 }
 
 // restartedWatch returns the Watch of a job that is restarted from scratch or restored. It keeps a
@@ -306,10 +384,9 @@ func (j *Job) restartedWatch(pass uint64, at int64) *Watch {
 	}
 	w := clone(j.Watch)
 	w.Feed, w.Gap, w.Outdated, w.Disputed = Feed{}, nil, nil, false
-	if w.Cutover.Ready == 0 {
-		w.Cutover = Cutover{}
-	}
-	if w.Cutover.Stage == "" || w.Cutover.Stage == CutoverComparing {
+	w.Cutover = w.Cutover.ifProtecting()
+	followsChanges, owesComparison := w.Cutover.Stage == "", w.Cutover.Stage == CutoverComparing
+	if followsChanges || owesComparison {
 		w.Gap = &Gap{Since: at, Reason: "the job was restarted", Pass: pass + 1}
 	}
 	return w
