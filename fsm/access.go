@@ -104,8 +104,8 @@ func (s *State) putToken(c PutToken) error {
 		}
 	}
 	for _, t := range s.tokens {
-		if t.ID == c.ID && t.Name == c.Name && t.Role == c.Role && bytes.Equal(t.Hash, c.Hash) {
-			return nil // the command was already applied
+		if c.isRepeatOf(t) {
+			return nil
 		}
 		if t.ID == c.ID || t.Name == c.Name {
 			return ErrTokenExists
@@ -118,6 +118,13 @@ func (s *State) putToken(c PutToken) error {
 	changed[c.ID] = made
 	s.tokens = changed
 	return nil
+}
+
+// isRepeatOf reports whether t is the result of an earlier application of the command.
+func (c PutToken) isRepeatOf(t *Token) bool {
+	sameIdentity := t.ID == c.ID && t.Name == c.Name
+	sameAccess := t.Role == c.Role && bytes.Equal(t.Hash, c.Hash)
+	return sameIdentity && sameAccess
 }
 
 func (s *State) removeToken(c RemoveToken) error {
@@ -156,7 +163,10 @@ func (s *State) applyRecorded(c Recorded) error {
 }
 
 func (s *State) inHistory(e *Event) bool {
-	return e.Request != "" && slices.ContainsFunc(s.history, func(old Event) bool {
+	if e.Request == "" {
+		return false
+	}
+	return slices.ContainsFunc(s.history, func(old Event) bool {
 		return old.Request == e.Request && old.Verb == e.Verb && old.Target == e.Target
 	})
 }
@@ -172,7 +182,9 @@ func (e *Event) check() error {
 			return invalid("history event contains unprintable text")
 		}
 	}
-	if size > MaxEvent || e.Actor == "" || e.Verb == "" || !e.Role.Valid() || e.Number != 0 {
+	complete := e.Actor != "" && e.Verb != "" && e.Role.Valid()
+	numbered := e.Number != 0 // Only applyRecorded assigns numbers.
+	if size > MaxEvent || !complete || numbered {
 		return invalid("history event is malformed or too large (%d bytes)", size)
 	}
 	return nil

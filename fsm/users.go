@@ -79,11 +79,17 @@ func (j *Job) CarriesUsers() bool {
 
 // VerifiedKeys returns the number of access keys that were verified on both servers before the switch.
 func (j *Job) VerifiedKeys() int {
-	if j.Users == nil || !j.Users.Ever || j.Cutover().Ready == 0 || !j.CarriesUsers() {
+	if !j.carriesUsersAtSwitch() || !j.hasInstalledUsers() {
 		return 0
 	}
 	return j.Users.Keys
 }
+
+// carriesUsersAtSwitch reports whether the job is meant to carry users, and its cutover has become ready.
+func (j *Job) carriesUsersAtSwitch() bool { return j.Cutover().Ready != 0 && j.CarriesUsers() }
+
+// hasInstalledUsers reports whether any attempt has installed and verified the users.
+func (j *Job) hasInstalledUsers() bool { return j.Users != nil && j.Users.Ever }
 
 // usersOfAttempt returns the record that the open attempt has made, which may be empty.
 func (j *Job) usersOfAttempt() Users {
@@ -107,7 +113,7 @@ func (j *Job) UsersProblem() string {
 	switch {
 	case j.awaitsUsers():
 		return j.usersOfAttempt().Problem
-	case j.Watching() && j.Cutover().Ready != 0 && j.CarriesUsers() && (j.Users == nil || !j.Users.Ever):
+	case j.Watching() && j.carriesUsersAtSwitch() && !j.hasInstalledUsers():
 		return "migration.users was turned on after the cutover; abort the cutover and begin again, or turn it off"
 	}
 	return ""

@@ -103,7 +103,11 @@ func (s *State) dispatchChanges(owner *Job, c DispatchChanges) error {
 
 // CanOwnFollower reports whether a pass has prepared the job's stores, and the job still has them.
 func (j *Job) CanOwnFollower() bool {
-	return j.Pass > 0 && (j.Child == nil || j.Child.Listed()) && !j.IsParent() && !j.IsFollower()
+	if j.IsParent() || j.IsFollower() { // These have no stores of their own.
+		return false
+	}
+	bucketIsGone := j.Child != nil && !j.Child.Listed()
+	return j.Pass > 0 && !bucketIsGone
 }
 
 // newFollower registers a follower with its root and returns it. The caller must store it.
@@ -146,7 +150,7 @@ func (s *State) followOwner(follower, root, owner *Job) {
 func (s *State) reconcileFollowers(root *Job, at int64) {
 	for _, follower := range s.Followers(root) {
 		owner := s.jobs[follower.Owner]
-		if owner == nil || !owner.CanOwnFollower() || !root.Following() && root.State != Canceled {
+		if !root.keepsFollowerOf(owner) {
 			s.dropFollower(follower)
 			continue
 		}
@@ -160,6 +164,15 @@ func (s *State) reconcileFollowers(root *Job, at int64) {
 		}
 		s.storeJob(follower)
 	}
+}
+
+// keepsFollowerOf reports whether a watching job still needs the follower of owner, which is nil if that
+// job has been removed.
+func (j *Job) keepsFollowerOf(owner *Job) bool {
+	if owner == nil || !owner.CanOwnFollower() {
+		return false
+	}
+	return j.Following() || j.State == Canceled
 }
 
 // dropFollower removes a follower and its tasks. If one of them may have left an unverified write,
@@ -206,7 +219,7 @@ type MergeRecords struct {
 
 // apply returns the list with the merge applied. m may be nil.
 func (m *MergeRecords) apply(list []Segment) ([]Segment, error) {
-	if m == nil || m.Count < 1 || m.Count > len(list) || !bytes.Equal(list[len(list)-m.Count].Name, m.First) {
+	if m == nil || !m.matchesEndOf(list) {
 		return list, nil
 	}
 	for i := range m.Into {
@@ -217,11 +230,26 @@ func (m *MergeRecords) apply(list []Segment) ([]Segment, error) {
 	return slices.Concat(list[:len(list)-m.Count], m.Into), nil
 }
 
+// matchesEndOf reports whether list still ends with the segments that were merged.
+func (m *MergeRecords) matchesEndOf(list []Segment) bool {
+	inRange := m.Count >= 1 && m.Count <= len(list)
+	return inRange && bytes.Equal(list[len(list)-m.Count].Name, m.First)
+}
+
+// matchesStartOf reports whether audit still begins with the segments that the leader has read.
+func (c CollectChanges) matchesStartOf(audit []Segment) bool {
+	if c.Count == 0 {
+		return true
+	}
+	inRange := c.Count >= 1 && c.Count <= len(audit)
+	return inRange && bytes.Equal(audit[0].Name, c.First)
+}
+
 func (s *State) collectChanges(old *Job, c CollectChanges) error {
 	if !old.IsFollower() {
 		return ErrJobState
 	}
-	if c.Count < 0 || c.Count > len(old.Audit) || c.Count > 0 && !bytes.Equal(old.Audit[0].Name, c.First) {
+	if !c.matchesStartOf(old.Audit) {
 		return ErrStaleFrom
 	}
 	owner := clone(s.jobs[old.Owner])
