@@ -80,6 +80,48 @@ func (s Server) export(ctx context.Context) (*directory, error) {
 	return parse(data)
 }
 
+// surveyFacts describes what a job asks for, and what could be read from the two servers.
+type surveyFacts struct {
+	requested         bool // the job sets migration.users
+	plan              bool // see Config.Plan
+	lacksAdminAPI     bool // the destination is not a MinIO server
+	destinationUnread bool // the destination's identities or its root user are unknown
+	exportIncomplete  bool // the source's export omits rules that restrict its keys
+	datesUnread       bool // the expiry dates of service accounts are unknown
+}
+
+// surveyAction is the way in which a survey continues once it has read the servers.
+type surveyAction int
+
+const (
+	onlyListKeys surveyAction = iota // report that all keys stay behind
+	onlyTryKeys                      // test the keys that the operator has to create
+	failOnDestination
+	failOnExport
+	failOnDates
+	chooseKeys // select the identities to create
+)
+
+// action returns chooseKeys only if everything is known. Otherwise a key could replace one of the
+// destination's, or get more access than it has at the source.
+func (f surveyFacts) action() surveyAction {
+	switch {
+	case !f.requested:
+		return onlyListKeys
+	case f.lacksAdminAPI && f.plan: // A plan must not use the source's secrets.
+		return onlyListKeys
+	case f.lacksAdminAPI:
+		return onlyTryKeys
+	case f.destinationUnread:
+		return failOnDestination
+	case f.exportIncomplete:
+		return failOnExport
+	case f.datesUnread:
+		return failOnDates
+	}
+	return chooseKeys
+}
+
 func compare(ctx context.Context, cfg Config) *comparison {
 	c := &comparison{Config: cfg, found: fsm.Users{Baseline: cfg.Stored.Baseline}, want: newDirectory(), missing: newDirectory()}
 	var err error
@@ -105,23 +147,27 @@ func compare(ctx context.Context, cfg Config) *comparison {
 	}
 	base := decodeBaseline(c.Stored.Baseline).next(c.source, c.Spec.UsersRevoked == fsm.RevokedKeep)
 	c.found.Baseline = base.encode()
-	switch {
-	case c.found.Unsupported && !c.Plan:
+	facts := surveyFacts{
+		requested: c.Spec.Users, plan: c.Plan, lacksAdminAPI: c.found.Unsupported,
+		destinationUnread: err != nil, exportIncomplete: c.source.lacks != "", datesUnread: datesErr != nil,
+	}
+	switch facts.action() {
+	case onlyTryKeys:
 		c.tryKeys(ctx, base)
 		c.leaveExternal()
-	case !c.Spec.Users || c.found.Unsupported:
+	case onlyListKeys:
 		for name := range c.source.Keys {
 			c.left = append(c.left, c.source.describe(name))
 		}
 		c.leaveExternal()
-	case err != nil:
+	case failOnDestination:
 		c.fail("read the destination's users", err)
-	case c.source.lacks != "":
+	case failOnExport:
 		c.fail("read the source's users", errors.New("the export lacks "+c.source.lacks))
-	case datesErr != nil:
+	case failOnDates:
 		c.fail("read the expiry dates of service accounts, which this MinIO release does not export", datesErr)
 		c.alert = c.problems[0]
-	default:
+	case chooseKeys:
 		c.choose(base)
 		c.findClashes()
 		c.reportOutliving()
@@ -144,19 +190,34 @@ func (c *comparison) result() fsm.Users {
 	}
 	u.Missing, u.Left = list(carried, maxList), list(c.left, maxList)
 	u.Problem = strings.Join(c.problems, "; ")
-	if c.Switched && c.alert != "" {
+	if c.Switched {
+		u = c.afterSwitch(u, carried)
+	}
+	u.Keys = verifiedKeys(u.Keys, c.found.Keys, len(c.outliving))
+	return u
+}
+
+// afterSwitch turns the findings in u into notes, because they no longer keep the migration from
+// finishing. It keeps the record of the installation. missing describes the keys that the destination lacks.
+func (c *comparison) afterSwitch(u fsm.Users, missing []string) fsm.Users {
+	if c.alert != "" {
 		u.Left, u.Expiry = list(c.left, maxList-len(c.alert)), c.alert
 	}
-	if c.Switched && u.Missing != "" {
-		u.Left, u.Missing = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(carried, maxProblemList), "; "), ""
+	if u.Missing != "" {
+		u.Left = strings.TrimPrefix(u.Left+"; missing since the switch: "+list(missing, maxProblemList), "; ")
 	}
-	if c.Switched { // The record of the installation stays as it is.
-		u.Keys, u.Revoked, u.Restored, u.Problem, u.Advice = c.Stored.Keys, c.Stored.Revoked, c.Stored.Restored, "", nil
-	}
-	if len(c.outliving) > 0 { // These keys were never verified.
-		u.Keys = max(0, min(u.Keys, c.found.Keys-len(c.outliving)))
-	}
+	u.Missing, u.Problem, u.Advice = "", "", nil
+	u.Keys, u.Revoked, u.Restored = c.Stored.Keys, c.Stored.Revoked, c.Stored.Restored
 	return u
+}
+
+// verifiedKeys returns how many of the recorded keys count as verified, if the survey has found the given
+// number of keys. Those among them that outlive their originals were never verified.
+func verifiedKeys(recorded, found, outliving int) int {
+	if outliving == 0 {
+		return recorded
+	}
+	return max(0, min(recorded, found-outliving))
 }
 
 func (c *comparison) fail(action string, err error) {

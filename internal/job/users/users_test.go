@@ -237,3 +237,94 @@ func TestNothingIsCarriedAfterAnIncompleteSurvey(t *testing.T) {
 		{"a plan tries no keys", func(s *scene) { s.Plan, s.dst.failures["export-iam"] = true, errors.ErrUnsupported }, "", "", "app (write)"},
 	})
 }
+
+func TestSurveyAction(t *testing.T) {
+	for name, c := range map[string]struct {
+		facts surveyFacts
+		want  surveyAction
+	}{
+		"all is known":           {surveyFacts{requested: true}, chooseKeys},
+		"a plan":                 {surveyFacts{requested: true, plan: true}, chooseKeys},
+		"not requested":          {surveyFacts{}, onlyListKeys},
+		"not requested, old":     {surveyFacts{exportIncomplete: true}, onlyListKeys},
+		"another kind of server": {surveyFacts{requested: true, lacksAdminAPI: true, destinationUnread: true}, onlyTryKeys},
+		"a plan for that server": {surveyFacts{requested: true, lacksAdminAPI: true, plan: true}, onlyListKeys},
+		"an unread destination":  {surveyFacts{requested: true, destinationUnread: true}, failOnDestination},
+		"an incomplete export":   {surveyFacts{requested: true, exportIncomplete: true}, failOnExport},
+		"unknown expiry dates":   {surveyFacts{requested: true, datesUnread: true}, failOnDates},
+	} {
+		if got := c.facts.action(); got != c.want {
+			t.Errorf("%s: action() = %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestVerifiedKeys(t *testing.T) {
+	for name, c := range map[string]struct{ recorded, found, outliving, want int }{
+		"all verified":             {3, 3, 0, 3},
+		"removed since the switch": {3, 1, 0, 3},
+		"one outlives":             {3, 3, 1, 2},
+		"added since the switch":   {3, 9, 1, 3},
+		"a restored key outlives":  {0, 0, 1, 0},
+	} {
+		if got := verifiedKeys(c.recorded, c.found, c.outliving); got != c.want {
+			t.Errorf("%s: verifiedKeys() = %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAfterTheSwitchDifferencesAreOnlyListed(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		change       func(*scene)
+		left, expiry string
+	}{
+		{name: "no change", change: func(*scene) {}},
+		{name: "a new user", change: func(s *scene) { s.src.addUser("new") }, left: "missing since the switch: new"},
+		{name: "a changed key", change: func(s *scene) { s.dst.edit("app", disable) }, left: "differing since the switch: key app"},
+		{name: "unknown expiry dates", change: func(s *scene) {
+			s.src.addAccount("app")
+			s.src.omits, s.src.failures["list-service-accounts"] = "expiration", errDenied
+		}, expiry: "read the expiry dates"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newScene(t)
+			s.install()
+			s.Switched = true
+			c.change(s)
+			s.survey()
+			if s.Stored.Keys != 1 {
+				t.Errorf("Keys = %d, want 1 as installed", s.Stored.Keys)
+			}
+			checkPart(t, "Left", s.Stored.Left, c.left)
+			checkPart(t, "Expiry", s.Stored.Expiry, c.expiry)
+			checkPart(t, "Missing", s.Stored.Missing, "")
+			checkPart(t, "Problem", s.Stored.Problem, "")
+		})
+	}
+}
+
+func TestUnreadUsersAreNoProblemUnlessRequested(t *testing.T) {
+	for _, path := range []string{"export-iam", "accountinfo"} {
+		s := newScene(t)
+		s.src.addAccount("root")
+		s.Spec.Users, s.src.failures[path] = false, errDenied
+		s.survey()
+		checkPart(t, "Problem after a denied "+path, s.Stored.Problem, "")
+	}
+}
+
+func TestList(t *testing.T) {
+	for _, c := range []struct {
+		names []string
+		want  string
+	}{
+		{[]string{"b", "a"}, "a, b"},
+		{[]string{"a\x1b", "<b>"}, "?b?, a?"},
+		{[]string{"first", "second", "third"}, "first, and 2 more"},
+	} {
+		if got := list(c.names, 10); got != c.want {
+			t.Errorf("list(%q, 10) = %q, want %q", c.names, got, c.want)
+		}
+	}
+}
