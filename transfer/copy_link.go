@@ -42,11 +42,16 @@ func (c *copier) putHardLink(ctx context.Context) (done bool, err error) {
 // the Finish task links the ones that turn does not, or reports them.
 func noteLink(turn *hardlink.Turn, res *Result) {
 	res.Lost = slices.DeleteFunc(res.Lost, func(l store.Loss) bool { return l.What == "hard link" })
-	if turn != nil && res.Outcome == record.Copied && !res.Found && !res.Grew {
+	if turn != nil && isExactNewCopy(res) {
 		// Every result gets its own loss for the time.
 		lost := slices.DeleteFunc(slices.Clone(res.Lost), func(l store.Loss) bool { return l.What == "mtime" })
 		turn.Remember(&res.Destination, hardlink.Proof{Sums: res.Sums, SourceChecked: res.SourceChecked, SentChecked: res.SentChecked, Lost: lost})
 	}
+}
+
+// isExactNewCopy reports whether the task itself has written the whole of the source file.
+func isExactNewCopy(res *Result) bool {
+	return res.Outcome == record.Copied && !res.Found && !res.Grew
 }
 
 // reasonOwnTarget explains why a symbolic link is not copied over the file that it leads to.

@@ -32,8 +32,13 @@ func (t *Task) protectsDir(key string, from, to *os.File) (bool, error) {
 		return false, err
 	}
 	want, err := from.Stat()
-	if err == nil && (want.Mode() != have.Mode() || t.DirTimes && !want.ModTime().Equal(have.ModTime())) {
+	if err != nil {
+		return true, err
+	}
+	losesMode := want.Mode() != have.Mode()
+	losesTime := t.DirTimes && !want.ModTime().Equal(have.ModTime())
+	if losesMode || losesTime {
 		t.lose(key, store.Loss{What: "directory attributes", Reason: protectedReason})
 	}
-	return true, err
+	return true, nil
 }

@@ -75,6 +75,20 @@ type comparison struct {
 	equal       bool
 }
 
+// isOf reports whether the result is that of the given versions of the two files.
+func (c *comparison) isOf(best, other store.FileStatus) bool {
+	return c.best.SameVersion(best) && c.other.SameVersion(other)
+}
+
+// mayMerge reports whether two copies may be linked, provided that their content is equal.
+func mayMerge(best, other store.FileStatus, keepTimes bool) bool {
+	if best.Size != other.Size || best.Mode.Type() != other.Mode.Type() {
+		return false
+	}
+	changesTime := !best.ModTime.Equal(other.ModTime)
+	return !keepTimes || !changesTime
+}
+
 // link makes key a name of the file at from, if the two are equal. If strict is set, their
 // attributes must be equal too.
 func (r *Relinker) link(ctx context.Context, from, key string, strict bool, last *comparison) error {
@@ -91,8 +105,8 @@ func (r *Relinker) link(ctx context.Context, from, key string, strict bool, last
 			return err
 		}
 	}
-	if !last.best.SameVersion(best) || !last.other.SameVersion(other) {
-		equal := best.Size == other.Size && best.Mode.Type() == other.Mode.Type() && (!r.KeepTimes || best.ModTime.Equal(other.ModTime))
+	if !last.isOf(best, other) {
+		equal := mayMerge(best, other, r.KeepTimes)
 		if equal {
 			if equal, err = r.sameContent(ctx, from, key, best.Mode); err != nil {
 				return err

@@ -129,7 +129,12 @@ func (f *trackedFile) acquire(ctx context.Context, lease limit.Lease, release fu
 // CanLink reports whether there is a copy of the version that src describes, and neither the source
 // file nor that copy has been touched since it was made. A nil Turn cannot link.
 func (u *Turn) CanLink(src *store.Object) bool {
-	if u == nil || u.file.key == "" || u.file.key == u.key || src.Size != u.Source.Size || !src.ModTime.Equal(u.Source.ModTime) {
+	if u == nil {
+		return false
+	}
+	otherNameWasCopied := u.file.key != "" && u.file.key != u.key
+	isListedVersion := src.Size == u.Source.Size && src.ModTime.Equal(u.Source.ModTime)
+	if !otherNameWasCopied || !isListedVersion {
 		return false
 	}
 	now, err := u.from.Status(u.key)
@@ -151,18 +156,28 @@ func (u *Turn) Link(ctx context.Context, opts store.PutOptions) (store.Object, P
 // Remember offers the file that this turn wrote or linked to the names that follow. It does nothing
 // unless the copy is certain to hold the current content of the source.
 func (u *Turn) Remember(wrote *store.Object, proof Proof) {
-	step := ctimeStep
-	if u.Source.Changed.Nanosecond() == 0 {
-		step = coarseCtimeStep
-	}
 	src, err := u.from.Status(u.key)
-	if err != nil || !src.Untouched(u.Source) || u.began.Sub(src.Changed).Abs() < step {
+	if err != nil || !src.Untouched(u.Source) || mayHideWrite(src.Changed, u.began) {
 		return
 	}
 	dst, err := u.to.Status(u.key)
-	if err == nil && dst.Size == src.Size && dst.Changed.Equal(wrote.Written) {
+	if err != nil {
+		return
+	}
+	isAsWritten := dst.Size == src.Size && dst.Changed.Equal(wrote.Written)
+	if isAsWritten {
 		u.file.key, u.file.src, u.file.dst, u.file.proof = u.key, src, dst, proof
 	}
+}
+
+// mayHideWrite reports whether a file's ctime is so close to the start of its copy that a write during the
+// copy could have left it unchanged.
+func mayHideWrite(ctime, began time.Time) bool {
+	step := ctimeStep
+	if ctime.Nanosecond() == 0 {
+		step = coarseCtimeStep
+	}
+	return began.Sub(ctime).Abs() < step
 }
 
 // Leave ends the turn, if there is one.
@@ -183,5 +198,9 @@ func (u *Turn) Leave() {
 // of a file with several names changes whenever another of them is replaced, so for such a file it
 // is enough that the key still names the same one.
 func Untouched(was, now *store.Object) bool {
-	return was.Written.Equal(now.Written) || (was.Features|now.Features)&store.FeatureHardLink != 0 && was.Identity == now.Identity
+	if was.Written.Equal(now.Written) {
+		return true
+	}
+	hasOtherNames := (was.Features|now.Features)&store.FeatureHardLink != 0
+	return hasOtherNames && was.Identity == now.Identity
 }
