@@ -232,7 +232,14 @@ func traversedPaths(path string) (ways []string) {
 // isWithin reports whether path equals folder or is inside it.
 func isWithin(path, folder string) bool {
 	rest, ok := cutPath(path, folder)
-	return ok && (rest == "" || os.IsPathSeparator(rest[0]) || os.IsPathSeparator(folder[len(folder)-1]))
+	switch {
+	case !ok:
+		return false
+	case rest == "":
+		return true
+	}
+	// The folder must end between two elements, so that /data does not contain /database.
+	return os.IsPathSeparator(rest[0]) || os.IsPathSeparator(folder[len(folder)-1])
 }
 
 // cutPath removes the prefix folder from path. It ignores case on Windows and macOS, whose file
