@@ -98,10 +98,16 @@ func (t *tempFile) published() store.Object {
 // the ctime. If the file has already been modified or replaced, publishedAt returns the old ctime.
 func (t *tempFile) publishedAt(before fs.FileInfo) time.Time {
 	now, err := t.dir.Lstat(t.base)
-	if err != nil || !sameInode(before, now) || now.Size() != before.Size() || !now.ModTime().Equal(before.ModTime()) {
+	if err != nil || !isUnmodified(before, now) {
 		return changeTime(before)
 	}
 	return t.d.changeTimeAt(t.dir.Root, t.base, now)
+}
+
+// isUnmodified reports whether now describes the same file as before, with the same size and
+// modification time.
+func isUnmodified(before, now fs.FileInfo) bool {
+	return sameInode(before, now) && now.Size() == before.Size() && now.ModTime().Equal(before.ModTime())
 }
 
 // finish sets the file's attributes, then syncs and closes it.
@@ -261,8 +267,7 @@ func (d *disk) SweepTemp(ctx context.Context) error {
 		case e.IsDir():
 			return nil
 		}
-		folder, name := splitKey(path)
-		if _, ours := d.tempTask(name); !ours && !strings.HasPrefix(name, store.ProbePrefix(d.nonce, folder)) {
+		if !d.isOwnTemp(path) {
 			return nil
 		}
 		if err := top.Remove(path); !isMissing(err) {
@@ -271,4 +276,12 @@ func (d *disk) SweepTemp(ctx context.Context) error {
 		return nil
 	})
 	return errors.Join(append(errs, err)...)
+}
+
+// isOwnTemp reports whether path names a temporary file or a probe of this job.
+func (d *disk) isOwnTemp(path string) bool {
+	folder, name := splitKey(path)
+	_, isTaskFile := d.tempTask(name)
+	isProbe := strings.HasPrefix(name, store.ProbePrefix(d.nonce, folder))
+	return isTaskFile || isProbe
 }

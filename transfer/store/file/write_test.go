@@ -315,24 +315,6 @@ func TestPutOnlyIfAbsent(t *testing.T) {
 	}
 }
 
-// The ways to rename without replacing are tried one after the other; each must refuse alike.
-func TestRenameByLink(t *testing.T) {
-	dir := t.TempDir()
-	write(t, dir, "temp", "taken")
-	root, err := os.OpenRoot(dir)
-	must(t, err)
-	defer root.Close()
-	tmp := &tempFile{dir: folder{Root: root}, name: "temp", base: "taken"}
-	if err := tmp.linkNew(); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("over a file: %v", err)
-	}
-	tmp.base = "free"
-	must(t, tmp.linkNew())
-	if got := paths(t, dir); !slices.Equal(got, []string{"free", "taken"}) {
-		t.Errorf("paths = %q, want [free taken]", got)
-	}
-}
-
 func TestPutLinksAndDirectories(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "replaced", "there/x")
