@@ -27,7 +27,7 @@ func setName(job *conf.Job, d *Side) error {
 	}
 	typed, _, _ := strings.Cut(job.Destination.URL, "?")
 	dir, name := path.Split(d.At.Path)
-	if name == "" || strings.HasSuffix(typed, "/") || path.Base(typed) == "." || path.Base(typed) == ".." {
+	if name == "" || namesDirectory(typed) {
 		command := "brigade copy"
 		if job.Move.Enabled {
 			command = "brigade move"
@@ -37,6 +37,12 @@ func setName(job *conf.Job, d *Side) error {
 	d.At.Path, d.Name = dir, name
 	d.At = Canonical(d.At)
 	return nil
+}
+
+// namesDirectory reports whether a URL or path, as the user typed it, can only be that of a directory.
+func namesDirectory(typed string) bool {
+	last := path.Base(typed)
+	return strings.HasSuffix(typed, "/") || last == "." || last == ".."
 }
 
 // Target returns the location that the job writes: At, followed by Name if there is one.
