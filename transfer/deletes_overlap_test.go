@@ -89,6 +89,7 @@ func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
 	for i := range pageWorth {
 		keys = append(keys, fmt.Sprintf("b%02d/k", i))
 	}
+	named, unconfirmed := func(s x) { s.src.place = "bucket/d" }, destinationFails("stat", "d/a/1", store.Auth)
 	mirrored := func(s x) { s.put(s.dst, "d/0"); s.put(s.dst, "d/a/1") }
 	for name, c := range map[string]struct {
 		change extraStep
@@ -100,6 +101,10 @@ func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
 		"an odd key is ignored": {inOrder(mirrored, func(s x) { s.put(s.src, "longer//key") }), false},
 		"no witness":            {func(s x) { clear(s.src.objects); s.src.set("", nil) }, false},
 		"the listing fails":     {destinationFails("list", "", store.Auth), false},
+		"no lookup is needed":   {unconfirmed, true},
+		"the source's name":     {named, true},
+		"that, unconfirmed":     {inOrder(named, unconfirmed), false},
+		"with short pages":      {inOrder(mirrored, func(s x) { s.dst.page = 1 }), false},
 	} {
 		_, run := newExtraScene(t, c.change)
 		if got := run.prefixesApart(t.Context(), keys)["d/"]; got != c.want {
@@ -111,5 +116,36 @@ func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
 func TestPathSuffixes(t *testing.T) {
 	if got, want := pathSuffixes("ab/cd/"), []string{"cd/", "ab/cd/"}; !slices.Equal(got, want) {
 		t.Errorf("pathSuffixes() = %q, want %q", got, want)
+	}
+}
+
+func TestManyDeletionsNeedAConfirmedWitness(t *testing.T) {
+	_, run := newExtraScene(t, destinationFails("stat", "d/a/1", store.Auth))
+	if run.prefixesApart(t.Context(), numberedKeys("d/", pageWorth))["d/"] {
+		t.Error("prefixesApart() = true although only a listing lacks the witness, want false")
+	}
+}
+
+func TestWithinSource(t *testing.T) {
+	type x = *extraScene
+	samePlace := func(s x) { s.job.Source = s.dst }
+	for name, c := range map[string]struct {
+		change extraStep
+		want   string // the result and the number of probes
+	}{
+		"separate":                 {nil, "false 1"},
+		"a directory of it":        {mirrors("", "copies/"), "true 1"},
+		"a deeper one":             {mirrors("", "srv/copies/"), "true 1"},
+		"the same place":           {samePlace, "true 1"},
+		"the same, with versions":  {inOrder(samePlace, toBucket(bucketWith(store.FeatureVersions))), "false 0"},
+		"the same, with locks":     {inOrder(samePlace, toBucket(bucketWith(store.FeatureRetention))), "false 0"},
+		"the root":                 {func(s x) { s.dst.place = "/" }, "false 0"},
+		"a store without any path": {func(s x) { s.job.Destination = struct{ store.Destination }{s.dst} }, "false 0"},
+	} {
+		s, run := newExtraScene(t, func(s x) { s.dst.place = "/srv/copies/" }, c.change)
+		within, err := run.withinSource(t.Context())
+		if got := fmt.Sprint(within, s.dst.count("put")); got != c.want || err != nil {
+			t.Errorf("%s: withinSource() = %s, %v, want %s", name, got, err, c.want)
+		}
 	}
 }

@@ -152,6 +152,7 @@ func TestWhichExtrasAreSelected(t *testing.T) {
 		"a migration's new copy":    {inOrder(x.migrates, authoredBy(AuthorJob), x.justWritten), selected, own},
 		"found equal":               {inOrder(x.migrates, authoredBy(AuthorEqual)), selected, own},
 		"found equal by size":       {inOrder(x.migrates, authoredBy(AuthorEqual), func(s x) { s.job.Compare = "size" }), selected, toDelete},
+		"an unknown folder":         {inOrder(x.migrates, listedAs(store.KindDir)), selected, toDelete},
 		"only alike":                {inOrder(x.migrates, authoredBy(AuthorAlike)), selected, toDelete},
 		"a folder that is alike":    {inOrder(x.migrates, authoredBy(AuthorAlike), listedAs(store.KindDir)), selected, own},
 		"another client's":          {x.unaccounted, record.ReasonConflict, conflict},
@@ -246,16 +247,18 @@ func TestWhichExcludedCopiesAreSelected(t *testing.T) {
 		src    store.Object
 		want   Counts
 	}{
-		"excluded":              {want: Counts{Extra: 1, ToDelete: 1}},
-		"an unreadable source":  {src: store.Object{Err: fs.ErrPermission}},
-		"a special source":      {src: store.Object{Kind: store.KindSkipped}},
-		"no flag":               {change: func(s x) { s.job.Deletes.Excluded = false }},
-		"a directory":           {change: listedAs(store.KindDir)},
-		"just written":          {change: x.justWritten},
-		"disputed":              {change: disputed, want: Counts{Kept: 1}},
-		"disputed in a plan":    {change: inOrder(disputed, x.onlyPlans)},
-		"disputed, and no copy": {change: inOrder(disputed, func(s x) { s.o = nil })},
-		"disputed, and no flag": {change: inOrder(disputed, func(s x) { s.job.Deletes.Excluded = false })},
+		"excluded":                {want: Counts{Extra: 1, ToDelete: 1}},
+		"an unreadable source":    {src: store.Object{Err: fs.ErrPermission}},
+		"a special source":        {src: store.Object{Kind: store.KindSkipped}},
+		"no flag":                 {change: func(s x) { s.job.Deletes.Excluded = false }},
+		"a directory":             {change: listedAs(store.KindDir)},
+		"no copy":                 {change: func(s x) { s.o = nil }},
+		"an earlier run's backup": {change: func(s x) { s.o.Key = s.job.backupFolder("old/", 1) + "k" }},
+		"just written":            {change: x.justWritten},
+		"disputed":                {change: disputed, want: Counts{Kept: 1}},
+		"disputed in a plan":      {change: inOrder(disputed, x.onlyPlans)},
+		"disputed, and no copy":   {change: inOrder(disputed, func(s x) { s.o = nil })},
+		"disputed, and no flag":   {change: inOrder(disputed, func(s x) { s.job.Deletes.Excluded = false })},
 	} {
 		s, run := newExtraScene(t, x.excludesIt, x.deletesExcluded, c.change)
 		var done keyResult
@@ -265,4 +268,62 @@ func TestWhichExcludedCopiesAreSelected(t *testing.T) {
 			t.Errorf("%s: selectExcluded() counted %+v, want %+v", name, done.Counts, c.want)
 		}
 	}
+}
+
+func TestWhenASourceObjectKeepsItsCopy(t *testing.T) {
+	type x = *extraScene
+	atSource, oneBucket := record.CodeKeptAtSource.Text(), func(s x) { s.job.Source = s.dst }
+	disowned := inOrder(x.excludesIt, x.deletesExcluded)
+	for name, c := range map[string]struct {
+		change   extraStep
+		mayProbe bool
+		want     string
+	}{
+		"selected":                {x.deletesExcluded, true, atSource},
+		"excluded":                {x.excludesIt, true, atSource},
+		"excluded, to be deleted": {disowned, true, ""},
+		"that, in a verify job":   {inOrder(disowned, x.verifies), true, atSource},
+		"the copy is the source":  {inOrder(disowned, oneBucket), true, "different name"},
+		"that, in a preview":      {inOrder(disowned, oneBucket), false, ""},
+	} {
+		s, run := newExtraScene(t, c.change)
+		got, err := run.sourceKeepReason(t.Context(), s.o, c.mayProbe)
+		if err != nil || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: sourceKeepReason() = %q, %v, want %q", name, got, err, c.want)
+		}
+	}
+}
+
+func TestWhatAStatShowsOfAnExtra(t *testing.T) {
+	retired := given(jobIsRetired, cutoverAt(-5))
+	filtersByTime := func(s *scene) { s.job.Filter.Since = hour(-20) }
+	sceneRows{
+		{"nothing is needed", theDst.gets(0, "stat"), ""},
+		{"an application's key", given(cutoverAt(-10), protectionIs(sceneSwitch{fate: FateUnseen})), reasonApplications},
+		{"a job has filled the key", given(retired, keyWasFilled), record.ReasonConflict},
+		{"no job has", given(retired, protectionIs(sceneProtection{})), ""},
+		{"the lease is lost", given(filtersByTime, theDst.returns("stat", ErrFenced)), ErrFenced},
+	}.check(t, given(jobDeletes, theSrc.isMissing), func(s *scene) any { return valueOr(s.statExtra(s.ctx, s.dst)) })
+}
+
+func TestARejectedCopyIsNotAMigrationsOwn(t *testing.T) {
+	sceneRows{
+		{"found equal", nil, true},
+		{"rejected by a check", rejectedByCheck, false},
+	}.check(t, given(jobKeepsNewer, authorIs(AuthorEqual)), func(s *scene) any { return s.isOwnCopy(s.dst) })
+}
+
+// The last check ignores a new ctime only if the record has the old one.
+func TestWhichDeletionsRecordTheirCtime(t *testing.T) {
+	keepsLinks := func(s *scene) { s.job.Keep.HardLinks = true }
+	linked := theDst.with(func(o *sceneSide) { o.Features = store.FeatureHardLink })
+	sceneRows{
+		{"a hard link", given(keepsLinks, linked), true},
+		{"a single name", keepsLinks, false},
+		{"links are not preserved", linked, false},
+	}.check(t, given(theDst.isFile, theDst.ctime(-9)), func(s *scene) any {
+		var r record.Record
+		s.job.noteLinked(&r, s.dst)
+		return !r.StoredAt.IsZero()
+	})
 }

@@ -356,8 +356,8 @@ func (t *taskRun) maybeUnmounted(ctx context.Context, o *store.Object) (bool, er
 	if t.job.Watched {
 		slack = clockSlack // a short-lived file is deleted at about the time of its copy
 	}
-	written, known := t.job.writtenSince(o, since.Add(slack))
-	return written && known, nil
+	written, _ := t.job.writtenSince(o, since.Add(slack))
+	return written, nil
 }
 
 // statUnchanged returns the current state of a listed destination object, or nil if it no longer

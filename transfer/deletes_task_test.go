@@ -2,11 +2,13 @@ package transfer
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -50,6 +52,30 @@ func (s *extraScene) backAtSource() { s.put(s.src, extraKey) }
 func (s *extraScene) takenOver()    { s.task.Takeover = true }
 func (s *extraScene) sparesAll()    { s.task.Spares = "spared" }
 func (s *extraScene) fenced()       { s.fence = ErrFenced }
+
+// mirrors makes each object that is written under a prefix of the destination appear under one of the source.
+func mirrors(atDestination, atSource string) extraStep {
+	return func(s *extraScene) {
+		s.dst.line = func(_ context.Context, op, key string) error {
+			if name, ok := strings.CutPrefix(key, atDestination); ok && op == "put" {
+				s.put(s.src, atSource+name)
+			}
+			return nil
+		}
+	}
+}
+
+// sourceAt makes the source a prefix of the destination, in which extraKey has the given name.
+func sourceAt(prefix, name string) extraStep {
+	return inOrder(func(s *extraScene) { s.src.set(name, s.dst.data(extraKey)) }, mirrors(prefix, ""))
+}
+
+// doubtFails is a destination whose own check of a deletion fails.
+type doubtFails struct{ *memStore }
+
+func (doubtFails) Doubt(context.Context, string, time.Time, bool) (string, error) {
+	return "", errInScene
+}
 
 // addFolder gives a store the marker above extraKey.
 func (s *extraScene) addFolder(to *memStore) {
@@ -98,6 +124,11 @@ func TestLastChecksOfADeletion(t *testing.T) {
 		"a twin of another size":      {inOrder(func(s x) { s.put(s.src, "k") }, destinationFails("put", "", store.Auth)), "", deleted},
 		"a twin, and no probe":        {inOrder(func(s x) { s.src.set("k", s.dst.data(extraKey)) }, destinationFails("put", "", store.Auth)), "overlap", failed},
 		"below a link":                {inOrder(linkAbove, x.diskSource), "not a directory", Counts{}},
+		"the source's own object":     {sourceAt("d/", "k"), "belongs to the source", Counts{}},
+		"a twin within a name":        {sourceAt("d", "/k"), "", deleted},
+		"below a file":                {inOrder(func(s x) { s.put(s.src, "d") }, x.diskSource), "", deleted},
+		"now a directory":             {inOrder(otherTime, func(s x) { s.dst.objects[extraKey].Kind = store.KindDir }), changed, Counts{}},
+		"a rewritten marker":          {inOrder(folder, otherTime, func(s x) { s.dst.objects["d/"].Kind = store.KindObject }), changed, Counts{}},
 		"below a link in a bucket":    {linkAbove, "", deleted},
 		"below an unknown entry":      {inOrder(sourceFails("stat", "d", store.Auth), x.diskSource), "injected", failed},
 		"the disk has a doubt":        {wary{doubt: "mounted"}.asDestination, "mounted", Counts{}},
@@ -160,6 +191,7 @@ func TestWhichFoldersArePruned(t *testing.T) {
 		"protected by a cutover":       {inOrder(resumed, x.cutOver), false},
 		"a failed check":               {inOrder(resumed, destinationFails("stat", extraKey, store.Auth)), false},
 		"not empty":                    {func(s x) { s.put(s.dst, "d/other") }, false},
+		"the disk cannot check it":     {inOrder(resumed, func(s x) { s.job.Destination = doubtFails{s.dst} }), false},
 		"a marker with content":        {func(s x) { s.dst.objects["d/"].Kind = store.KindObject }, false},
 		"an unordered bucket":          {func(s x) { s.dst.ab.Order = store.OrderNone }, false},
 		"costly listings":              {func(s x) { s.dst.ab.ListsByKeys = false }, false},
@@ -189,14 +221,17 @@ func TestWhenATaskKeepsAllObjects(t *testing.T) {
 		change extraStep
 		want   string
 	}{
-		"separate disks":     {wary{}.asDestination, ""},
-		"a shared mount":     {wary{shares: "a mount"}.asDestination, "a mount"},
-		"unknown mounts":     {wary{err: io.EOF}.asDestination, "EOF"},
-		"an earlier reason":  {inOrder(x.sparesAll, x.onlyPlans), "spared"},
-		"an empty source":    {func(s x) { clear(s.src.objects) }, "now empty"},
-		"only a folder":      {func(s x) { clear(s.src.objects); s.addFolder(s.src) }, "now empty"},
-		"that is allowed":    {func(s x) { clear(s.src.objects); s.job.Deletes.AllowEmpty = true }, ""},
-		"an unlisted source": {inOrder(sourceFails("list", "", store.Auth), func(s x) { s.job.Deletes.AllowEmpty = true }), "injected"},
+		"separate disks":      {wary{}.asDestination, ""},
+		"a shared mount":      {wary{shares: "a mount"}.asDestination, "a mount"},
+		"unknown mounts":      {wary{err: io.EOF}.asDestination, "EOF"},
+		"an earlier reason":   {inOrder(x.sparesAll, x.onlyPlans), "spared"},
+		"an empty source":     {func(s x) { clear(s.src.objects) }, "now empty"},
+		"only a folder":       {func(s x) { clear(s.src.objects); s.addFolder(s.src) }, "now empty"},
+		"only a marker":       {func(s x) { clear(s.src.objects); s.src.set("d/", nil) }, "now empty"},
+		"a folder and a file": {func(s x) { s.src.set("0/", nil) }, ""},
+		"inside the source":   {func(s x) { s.dst.place = "/srv/copies"; mirrors("", "copies/")(s) }, "inside the source"},
+		"that is allowed":     {func(s x) { clear(s.src.objects); s.job.Deletes.AllowEmpty = true }, ""},
+		"an unlisted source":  {inOrder(sourceFails("list", "", store.Auth), func(s x) { s.job.Deletes.AllowEmpty = true }), "injected"},
 	} {
 		s, run := newExtraScene(t, c.change)
 		err := errors.Join(run.checkKeepAll(t.Context()), run.checkSourceNotEmpty(t.Context()))
@@ -257,5 +292,112 @@ func TestFailedPruningIsReported(t *testing.T) {
 		if err != nil || (reason != "") != c.reported || s.dst.objects["d/"] == nil {
 			t.Errorf("%s: pruneAfter() = %q, %v; want the marker kept, and a reason: %t", name, reason, err, c.reported)
 		}
+	}
+}
+
+func TestNothingIsDeletedWithoutItsCopyInTheTrash(t *testing.T) {
+	type x = *extraScene
+	notFound := errorOfClass(store.NotFound)
+	savedEarlier := func(s x) { s.dst.set(s.job.backupFolder("trash/", 1)+extraKey, nil) }
+	for name, c := range map[string]struct {
+		change extraStep
+		reason string
+		counts Counts
+	}{
+		"saved":               {nil, record.SavedMark, Counts{Deleted: 1}},
+		"cannot be saved":     {destinationFails("put", "", store.Permanent), "cannot be backed up", Counts{Undeleted: 1}},
+		"a check fails once":  {func(s x) { s.src.fail(memFault{op: "stat", key: extraKey, err: errInScene}) }, "injected", Counts{Undeleted: 1}},
+		"missing for a while": {func(s x) { s.dst.fail(memFault{op: "stat", key: extraKey, err: notFound}) }, "another client", Counts{}},
+		"briefly at the source": {
+			inOrder(x.backAtSource, func(s x) { s.src.fail(memFault{op: "stat", key: extraKey, nth: 2, times: -1, err: notFound}) }),
+			record.CodeKeptAtSource.Text(), Counts{},
+		},
+		"gone without a copy": {inOrder(x.alreadyGone, x.takenOver), "no copy in trash/", Counts{Deleted: 1}},
+		"gone with a copy":    {inOrder(x.alreadyGone, x.takenOver, savedEarlier), record.SavedMark, Counts{Deleted: 1}},
+	} {
+		s, run := newExtraScene(t, func(s x) { s.job.Deletes.Trash = "trash/" }, c.change)
+		got, err := (&keyWorker{taskRun: run}).remove(t.Context(), s.o, "cause", nil)
+		if err != nil {
+			t.Fatalf("%s: remove() = %v", name, err)
+		}
+		gone := s.dst.objects[extraKey] == nil
+		if !strings.Contains(got.Record.Reason, c.reason) || got.Counts != c.counts || gone != (c.counts.Deleted == 1) {
+			t.Errorf("%s: remove() = %q with %+v, and the object is gone: %t, want %q with %+v",
+				name, got.Record.Reason, got.Counts, gone, c.reason, c.counts)
+		}
+	}
+}
+
+func TestChecksBeforeATaskDeletes(t *testing.T) {
+	type x = *extraScene
+	type result struct{ deleted, fails bool }
+	unmounted := func(s x) { clear(s.src.objects) }
+	for name, c := range map[string]struct {
+		change extraStep // after the pass has selected the object
+		want   result
+	}{
+		"no change":                    {nil, result{deleted: true}},
+		"the source is empty":          {unmounted, result{fails: true}},
+		"now only a plan":              {x.onlyPlans, result{}},
+		"a plan, with an empty source": {inOrder(x.onlyPlans, unmounted), result{}},
+		"a shared mount":               {wary{shares: "a mount"}.asDestination, result{}},
+		"the probe fails, with a trash": {
+			inOrder(func(s x) { s.dst.place, s.job.Deletes.Trash = "/srv", "trash/" }, destinationFails("put", "", store.Permanent)),
+			result{fails: true},
+		},
+	} {
+		s, _ := newExtraScene(t)
+		task := s.planned()
+		inOrder(c.change)(s)
+		_, err := s.one(task)
+		if got := (result{s.dst.objects[extraKey] == nil, err != nil}); got != c.want {
+			t.Errorf("%s: Run() = %v with the result %+v, want %+v", name, err, got, c.want)
+		}
+	}
+}
+
+func TestOnlyASelectedRecordBecomesADeletion(t *testing.T) {
+	for reason, want := range map[string]bool{record.ReasonToDelete: true, staysFor + reasonRecent: false, "": false} {
+		line, err := json.Marshal(&record.Record{Key: "k", Outcome: record.Extra, Reason: reason})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if it, err := deletionItem(string(line)); it.toDelete != want || (err == nil) != want {
+			t.Errorf("deletionItem(%s) = %v, want a deletion: %t", line, err, want)
+		}
+	}
+}
+
+func TestAKeyThatItsBatchLeavesIsCheckedAlone(t *testing.T) {
+	type x = *extraScene
+	type result struct {
+		counts  Counts
+		deletes int // the number of single deletions, including that of the folder
+	}
+	deleted := Counts{Deleted: 1}
+	lostResponse := func(s x) { s.dst.fail(memFault{op: "batch", late: true, err: errInScene}) }
+	for name, c := range map[string]struct {
+		change extraStep
+		want   result
+	}{
+		"deleted by the batch":      {nil, result{deleted, 1}},
+		"refused by the batch":      {destinationFails("batched", "", store.Permanent), result{deleted, 2}},
+		"the response is lost":      {lostResponse, result{deleted, 1}},
+		"deleted by another client": {x.alreadyGone, result{}},
+		"deleted by a former owner": {inOrder(x.alreadyGone, x.takenOver), result{deleted, 1}},
+		"back at the source":        {x.backAtSource, result{}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			batches := func(s x) { s.job.Destination, s.job.Deletes.PruneDirs = memBatchStore{s.dst}, true; s.addFolder(s.dst) }
+			s, run := newExtraScene(t, batches, c.change)
+			run.deletes = run.newDeleteBatcher()
+			done, err := (&keyWorker{taskRun: run}).remove(t.Context(), s.o, "", func() {})
+			if err != nil {
+				t.Fatalf("%s: remove() = %v", name, err)
+			}
+			if got := (result{done.Counts, s.dst.count("delete")}); got != c.want {
+				t.Errorf("%s: remove() = %+v (%s), want %+v", name, got, done.Record.Reason, c.want)
+			}
+		})
 	}
 }
