@@ -73,6 +73,9 @@ func TestFindOutdatedReadsUndatedCopies(t *testing.T) {
 func TestJudgeOutdated(t *testing.T) {
 	filtered := func(s *scene) { s.job.Filter.Since = hour(0) }
 	archived := theSrc.with(func(o *sceneSide) { o.Archived = true })
+	excluded := func(s *scene) {
+		s.job.Filter.Exclude, s.job.Deletes = []string{"k"}, &Deletes{Apply: true, Excluded: true}
+	}
 	skips := func(s *scene) { s.job.Archived = "skip" }
 	sceneRows{
 		{"equal", theSrc.at(-1), compare.Equal},
@@ -85,6 +88,9 @@ func TestJudgeOutdated(t *testing.T) {
 		{"unreadable", theSrc.with(func(o *sceneSide) { o.Err = errInScene }), compare.Differs},
 		{"filtered", given(theDst.isMissing, filtered), compare.Equal},
 		{"filtered, in a sync", given(filtered, jobDeletes), compare.Equal},
+		{"excluded, to be deleted", excluded, compare.Differs},
+		{"that, in a plan", given(excluded, func(s *scene) { s.job.Deletes.Apply = false }), compare.Equal},
+		{"that, but protected", given(excluded, cutoverAt(-10)), compare.Equal},
 		{"archived", given(theDst.isMissing, archived), compare.Absent},
 		{"archived and skipped", given(theDst.isMissing, archived, skips), compare.Equal},
 		{"not archived", given(theDst.isMissing, skips), compare.Absent},
@@ -153,4 +159,42 @@ func TestAvoidRecopying(t *testing.T) {
 		s.job.avoidRecopying()
 		return s.job.Compare
 	})
+}
+
+func TestEntriesDisagree(t *testing.T) {
+	src := store.Object{Size: 4, Sums: store.Checksums{SHA256: "a"}}
+	for name, c := range map[string]struct {
+		src, dst store.Object
+		want     bool
+	}{
+		"equal":              {src, src, false},
+		"another checksum":   {src, store.Object{Size: 4, Sums: store.Checksums{SHA256: "b"}}, true},
+		"no common checksum": {src, store.Object{Size: 4}, false},
+		"an unknown size":    {store.Object{Size: -1}, src, false},
+	} {
+		if got := entriesDisagree(&c.src, &c.dst); got != c.want {
+			t.Errorf("%s: entriesDisagree() = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestIsUndatedCopy(t *testing.T) {
+	sceneRows{
+		{"equal content", nil, true},
+		{"other content", theDst.isCorrupt, false},
+		{"deleted since the listing", given(afterListing, theDst.isMissing), false},
+		{"unreadable", theDst.fails("open"), false},
+		{"a history", singleVersions, false},
+	}.check(t, noCommonSum, func(s *scene) any {
+		return (&outdatedFinder{taskRun: s.taskRun}).isUndatedCopy(s.ctx, listing.Pair{Src: s.src, Dst: s.dst})
+	})
+}
+
+func TestWhichCopiesAreDoubted(t *testing.T) {
+	followsOutdated := func(n float64) sceneFact { return func(s *scene) { s.job.FollowOutdated(hour(n)) } }
+	sceneRows{
+		{"an ordinary pass", nil, false},
+		{"written before the outdated pass", followsOutdated(-5), false},
+		{"written since", followsOutdated(-10), true},
+	}.check(t, nil, func(s *scene) any { return s.job.isDoubted(s.dst) })
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -50,6 +51,13 @@ func TestRecheckFindings(t *testing.T) {
 	historyOf := func(versions int64) sceneFact {
 		return func(*scene) { r.History = &record.History{Versions: versions} }
 	}
+	recordOfHistory := func(s *scene) {
+		o, err := history.NewKeys(s.job.Histories.Destination).Stat(s.ctx, "k")
+		if err != nil {
+			t.Errorf("Stat() of the history = %v, want nil", err)
+		}
+		r.ETag = o.ETag
+	}
 	shared := recordOfCopy
 	sceneRows{
 		{"equal", theDst.gets(0, "stat"), FoundEqual},
@@ -62,6 +70,8 @@ func TestRecheckFindings(t *testing.T) {
 		{"unreadable", given(theDst.isFile, theDst.fails("open")), FoundUnreadable},
 		{"pipe", theDst.with(func(o *sceneSide) { o.Kind = store.KindSkipped }), FoundDiffers},
 		{"an object without a record", theDst.alsoHas("a"), FoundExtra + FoundEqual},
+		{"a saved object", func(s *scene) { theDst.alsoHas(s.job.backupFolder("backup/", 1) + "k")(s) }, FoundEqual},
+		{"the record of a move", outcome(record.Moved), FoundExtra},
 		{"failed", outcome(record.Failed), FoundFailed},
 		{"changed", outcome(record.Changed), FoundFailed},
 		{"deleted, but present", outcome(record.Deleted), FoundExtra},
@@ -75,6 +85,7 @@ func TestRecheckFindings(t *testing.T) {
 		{"other ETag", given(noCommonSum, recordOfCopy, theDst.etag("e")), FoundDiffers},
 		{"no ETag", given(noCommonSum, recordOfCopy, theDst.etag("")), FoundUnproven},
 		{"no recorded ETag", given(noCommonSum, theDst.etag(""), recordOfCopy, theDst.etag("e")), FoundUnproven},
+		{"only the destination has a checksum", given(theSrc.hasNoSums, recordOfCopy, theDst.isCorrupt, verifyBy(Reread)), FoundDiffers},
 		{"file with its time", given(bothFiles, recordOfCopy, theDst.at(-10), nothingIsRead), FoundUnchanged},
 		{"file with another time", given(bothFiles, recordOfCopy), FoundUnproven},
 		{"skipped by ETag", skipped(""), FoundEqual},
@@ -96,6 +107,7 @@ func TestRecheckFindings(t *testing.T) {
 		{"surplus version", entry(record.Entry{DestinationID: "d"}), Finding("")},
 		{"omitted version", entry(record.Entry{SourceID: "s"}), Finding("")},
 		{"changed history", given(historyOf(1), historiesAre("", "a")), FoundDiffers},
+		{"unchanged history", given(historyOf(1), historiesAre("", "a"), recordOfHistory), Finding("")},
 		{"deleted history", given(historyOf(1), historiesAre("", "")), FoundMissing},
 		{"omitted history", given(historyOf(0), historiesAre("", "")), Finding("")},
 		{"history in a store without versions", historyOf(1), FoundUnreadable},
@@ -123,4 +135,37 @@ func TestNoteSkippedKeepsOnlyMatchingSums(t *testing.T) {
 		noteSkipped(&r, s.src, s.dst)
 		return len(r.Sums) > 0
 	})
+}
+
+// A match with a checksum that describes only the destination must not be reported as equal to the source.
+func TestWhichSideARecordDescribes(t *testing.T) {
+	const md5, otherMD5 = "0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210"
+	sums := store.Checksums{SHA256: "a"}.Hex()
+	for name, c := range map[string]struct {
+		r                         record.Record
+		standsIn, onlyDestination bool
+	}{
+		"a skipped file":          {record.Record{Size: 1, ETag: md5}, true, true},
+		"an empty one":            {record.Record{ETag: md5}, true, false},
+		"one with a checksum":     {record.Record{Size: 1, ETag: md5, Sums: sums}, false, false},
+		"different ETags":         {record.Record{Size: 1, Version: otherMD5, ETag: md5}, false, false},
+		"only the source's ETag":  {record.Record{Size: 1, Version: md5}, true, false},
+		"the same ETag":           {record.Record{Size: 1, Version: md5, ETag: md5}, true, false},
+		"the same, opaque ETag":   {record.Record{Size: 1, Version: "e", ETag: "e"}, true, false},
+		"different, opaque ETags": {record.Record{Size: 1, Version: "e", ETag: "f"}, true, true},
+	} {
+		c.r.Outcome = record.Skipped
+		if a, b := destinationStandsIn(&c.r), describesOnlyDestination(&c.r); a != c.standsIn || b != c.onlyDestination {
+			t.Errorf("%s: destinationStandsIn() = %t and describesOnlyDestination() = %t, want %t and %t",
+				name, a, b, c.standsIn, c.onlyDestination)
+		}
+	}
+}
+
+func TestIsLinkRecord(t *testing.T) {
+	for content, want := range map[string]bool{"": false, "target": true} {
+		if got := isLinkRecord(&record.Record{}, memSums([]byte(content))); got != want {
+			t.Errorf("isLinkRecord() with size 0 and the checksum of %q = %t, want %t", content, got, want)
+		}
+	}
 }
