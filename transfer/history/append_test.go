@@ -1,6 +1,8 @@
 package history
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,6 +15,13 @@ import (
 func TestAppend(t *testing.T) {
 	exists := func(s *scene) { s.sides[theDst].exists = true }
 	noID := func(s *scene) { s.sides[theDst].afterWrite = func(string) (string, error) { return "", nil } }
+	silentlyRemoves := func(s *scene) {
+		s.sides[theDst].afterWrite = func(string) (string, error) {
+			keepsOnlyLatest(s)
+			return "", nil
+		}
+	}
+	bothExcludeKey := given(dstExcludesKey, func(s *scene) { s.Stores.SourceExcludes = s.Stores.DestinationExcludes })
 	becomesMarker := func(s *scene) { s.sides[theDst].last().Marker = true }
 	sceneRows{
 		{"protected", given(both("ab", "a"), protected), "pc"},
@@ -51,7 +60,51 @@ func TestAppend(t *testing.T) {
 		{"lost request for a marker", given(both("a-", "a"), onWrite(dropsEntry, errTimeout)), store.Transient},
 		{"a marker is not compared", given(both("-", ""), unreadable), "c"},
 		{"after an omitted marker", both("-ab", "a"), "opc"},
+		{"check, entries are missing", given(both("ab", "a"), verifies), &Difference{Missing: true}},
+		{"check, diverged", given(both("ab", "ax"), verifies), different},
+		{"check, optional marker", given(both("-", ""), verifies), "o"},
+		{"a copy job appends to a diverged history", both("ab", "ax"), "psc"},
+		{"one lost request", given(both("a", ""), onFirstWrite(dropsEntry, errTimeout)), "c"},
+		{"a rejection is not repeated", given(both("a-", "a"), onFirstWrite(dropsEntry, errInScene)), errInScene},
+		{"written, but not verified", given(both("a", ""), failsVerification), "c"},
+		{"that copy cannot be read", given(both("a", ""), failsVerification, unreadable), errInScene},
+		{"a new folder without versions", given(isFolder, both("0", ""), onWrite(keepsOnlyLatest, nil)), "c"},
+		{"a folder is deleted without a marker",
+			given(isFolder, both("0-", "0"), theDst.isNull, silentlyRemoves), "oo"},
+		{"excluded in both buckets", given(bothExcludeKey, both("b", "a"), theDst.isNull, onWrite(keepsOnlyLatest, nil)), "c"},
 	}.check(t, nil, func(s *scene) any { return s.states() })
+}
+
+// onFirstWrite is like onWrite, but later writes succeed.
+func onFirstWrite(fact sceneFact, err error) sceneFact {
+	return func(s *scene) {
+		s.sides[theDst].afterWrite = func(id string) (string, error) {
+			s.sides[theDst].afterWrite = nil
+			fact(s)
+			return id, err
+		}
+	}
+}
+
+// unverifiedCopier is an Engine whose writes are acknowledged, and then fail their verification.
+type unverifiedCopier struct{ *scene }
+
+func (e unverifiedCopier) Copy(ctx context.Context, v *store.Version, to store.VersionWriter, r *record.Record) error {
+	return cmp.Or(e.scene.Copy(ctx, v, to, r), store.ErrVersionWritten)
+}
+
+func failsVerification(s *scene) { s.Engine = unverifiedCopier{s} }
+
+func TestWhichCopiesGetTheirSourcesID(t *testing.T) {
+	ignoresStamps := func(s *scene) { s.Stores.Destination = ignoringStore{stampingStore{&s.sides[theDst]}} }
+	sceneRows{
+		{"the server keeps IDs", stamps, "s0"},
+		{"a null version is no sign of suspension", given(stamps, theSrc.isNull), store.NullVersion},
+		{"the probe has failed", ignoresStamps, "d0"},
+	}.check(t, both("a", ""), func(s *scene) any {
+		_, err := s.finished()
+		return valueOr(s.sides[theDst].last().ID, err)
+	})
 }
 
 func dstExcludesKey(s *scene) {

@@ -67,3 +67,13 @@ func TestLead(t *testing.T) {
 		return (&aligner{Replay: &s.Replay}).lead(s.sides[theDst].last(), s.sides[theSrc].last()) > 0
 	})
 }
+
+func TestWrittenAfter(t *testing.T) {
+	sceneRows{
+		{"equal clocks", nil, true},
+		{"within the noise", skewOf(clockNoise), true},
+		{"the destination's clock is ahead", skewOf(time.Minute), false},
+	}.check(t, given(theDst.has("a"), theDst.at(hour(0).Add(time.Second))), func(s *scene) any {
+		return s.writtenAfter(s.sides[theDst].last(), hour(0))
+	})
+}
