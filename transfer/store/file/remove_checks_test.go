@@ -5,7 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -108,4 +110,93 @@ func TestRemoveEmptyDirRemovesOne(t *testing.T) {
 		t.Errorf("RecoverFile() in a removed directory = %v, want nil", err)
 	}
 	wantContents(t, filepath.Dir(path), "f=first")
+}
+
+// A move must not overlook a file that a crash has left under its other name.
+func TestWhichFilesAListingSkipsAsBeingRemoved(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the test needs a ctime")
+	}
+	for name, c := range map[string]struct {
+		role          store.Role
+		file          string
+		age           time.Duration
+		recovers, set bool
+	}{
+		"just set aside":     {store.RoleSource, asidePrefix + "f", 0, false, true},
+		"a slow examination": {store.RoleSource, asidePrefix + "f", asideGrace / 2, false, true},
+		"left by a crash":    {store.RoleSource, asidePrefix + "f", 2 * asideGrace, false, false},
+		"in a move":          {store.RoleSource, asidePrefix + "f", 0, true, true},
+		"a move waits less":  {store.RoleSource, asidePrefix + "f", asideGrace / 2, true, false},
+		"an ordinary file":   {store.RoleSource, "f", 0, false, false},
+		"at the destination": {store.RoleDestination, asidePrefix + "f", 0, false, false},
+	} {
+		dir := t.TempDir()
+		write(t, dir, c.file)
+		info, err := os.Lstat(filepath.Join(dir, c.file))
+		must(t, err)
+		d := open(t, dir, c.role)
+		d.recovers.Store(c.recovers)
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(changeTime(info)) + c.age)
+			if got := d.isBeingRemoved(c.file, info); got != c.set {
+				t.Errorf("%s: isBeingRemoved() = %t, want %t", name, got, c.set)
+			}
+		})
+	}
+}
+
+func TestWhichListedEntriesGetTheirNamesBack(t *testing.T) {
+	for name, c := range map[string]struct {
+		entry          string
+		recovers, want bool
+	}{
+		"set aside":        {asidePrefix + "f", true, true},
+		"not in a move":    {asidePrefix + "f", false, false},
+		"a directory":      {asidePrefix + "f/", true, false},
+		"under its digest": {asidePrefix + "f" + digestSuffix, true, false},
+	} {
+		dir := t.TempDir()
+		write(t, dir, c.entry)
+		d := open(t, dir, store.RoleSource)
+		d.recovers.Store(c.recovers)
+		root, err := os.OpenRoot(dir)
+		must(t, err)
+		synctest.Test(t, func(t *testing.T) {
+			if d.recoverListed(folder{Root: root}, asidePrefix+"missing") {
+				t.Errorf("%s: recoverListed() of a missing file = true, want false", name)
+			}
+			if got := d.recoverListed(folder{Root: root}, strings.TrimSuffix(c.entry, "/")); got != c.want {
+				t.Errorf("%s: recoverListed() = %t, want %t", name, got, c.want)
+			}
+		})
+		must(t, root.Close())
+	}
+}
+
+func TestRemoveFileSaysWhereAFileIsThatLostItsName(t *testing.T) {
+	for want, meanwhile := range map[string]func(dir string) error{
+		"now has the name":    func(dir string) error { return os.WriteFile(filepath.Join(dir, "f"), nil, 0o600) },
+		"taken the file back": func(dir string) error { return os.Rename(filepath.Join(dir, asidePrefix+"f"), filepath.Join(dir, "f")) },
+	} {
+		d, path, was := removable(t, "f")
+		err := d.RemoveFile(t.Context(), was, func() error {
+			must(t, meanwhile(filepath.Dir(path)))
+			return errors.New("not confirmed")
+		})
+		wantClass(t, "RemoveFile()", err, store.Changed, want)
+	}
+}
+
+func TestWhichDirectoriesAMoveLeaves(t *testing.T) {
+	dir := store.ResolvePath(t.TempDir())
+	write(t, dir, "full/f", "keys/")
+	d := open(t, dir, store.RoleSource)
+	d.guard = new(store.Guard)
+	d.guard.Protect(filepath.Join(dir, "keys", "future.key"))
+	for key, want := range map[string]error{"": nil, "full/": nil, "keys/": store.ErrOwnState} {
+		if gone, err := d.RemoveEmptyDir(t.Context(), key); gone || !errors.Is(err, want) {
+			t.Errorf("RemoveEmptyDir(%q) = %t, %v, want false, %v", key, gone, err, want)
+		}
+	}
 }

@@ -49,6 +49,17 @@ func TestDeleteBatchSendsETags(t *testing.T) {
 	}
 }
 
+// The server could delete another key, or a version that was not examined.
+func TestDeleteBatchSendsNoUnsafeObject(t *testing.T) {
+	s := openFake(t, "", func(http.ResponseWriter, *http.Request) { t.Error("DeleteBatch() sent a request, want none") })
+	s.aws = true
+	for _, o := range []*store.Object{{Key: "a/../b", ETag: "e"}, {Key: "a\ufffd", ETag: "e"}, {Key: "a"}} {
+		if _, err := s.DeleteBatch(t.Context(), []*store.Object{o}); store.ClassOf(err) != store.Permanent {
+			t.Errorf("DeleteBatch(%+v) = %v, want a permanent error", o, err)
+		}
+	}
+}
+
 func TestDeleteBatchBelievesOnlyNamedKeys(t *testing.T) {
 	const a, b = "<Deleted><Key>a</Key></Deleted>", "<Deleted><Key>b</Key></Deleted>"
 	for response, want := range map[string][]store.Class{
