@@ -47,3 +47,17 @@ func TestEmptySinceExaminesTheNearestDirectory(t *testing.T) {
 		}
 	}
 }
+
+// Only root can mount a file system, so the test changes the mount ID that the store has recorded.
+func TestDoubtOfAnotherMount(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "sub/f")
+	d := open(t, dir, store.RoleDestination)
+	for _, want := range []bool{false, true} {
+		why, err := d.Doubt(t.Context(), "sub/f", time.Now().Add(time.Hour), false)
+		if err != nil || (why != "") != want {
+			t.Errorf("Doubt() = %q, %v; want a reason: %t", why, err, want)
+		}
+		d.root.dirID.mount++
+	}
+}
