@@ -85,7 +85,8 @@ func (j *Job) VerifiedKeys() int {
 	return j.Users.Keys
 }
 
-// carriesUsersAtSwitch reports whether the job is meant to carry users, and its cutover has become ready.
+// carriesUsersAtSwitch reports whether the job is meant to carry users, and its cutover has become
+// ready.
 func (j *Job) carriesUsersAtSwitch() bool { return j.Cutover().Ready != 0 && j.CarriesUsers() }
 
 // hasInstalledUsers reports whether any attempt has installed and verified the users.

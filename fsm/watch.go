@@ -130,8 +130,8 @@ func (j *Job) Listening() bool {
 	return j.Following() || j.listensForSwitch() || j.AwaitsLastEvents()
 }
 
-// listensForSwitch reports whether it is safe to switch, and the job keeps its subscription until the
-// operator confirms the switch.
+// listensForSwitch reports whether it is safe to switch, and the job keeps its subscription until
+// the operator confirms the switch.
 func (j *Job) listensForSwitch() bool {
 	c := j.Cutover()
 	return j.Watching() && c.Stage == CutoverReady && c.Listens
@@ -147,7 +147,8 @@ func (w *Watch) mayMissChanges() bool {
 // isCoveredBy reports whether the given pass began after the gap was opened. g may be nil.
 func (g *Gap) isCoveredBy(pass uint64) bool { return g != nil && pass >= g.Pass }
 
-// gapIsClosedBy reports whether the success of the given pass shows that the job has missed no change.
+// gapIsClosedBy reports whether the success of the given pass shows that the job has missed no
+// change.
 func (w *Watch) gapIsClosedBy(pass uint64) bool {
 	return w.Gap.isCoveredBy(pass) && !w.mayMissChanges()
 }
@@ -242,8 +243,9 @@ func (c SetFeed) isValid() bool {
 	return known && fits
 }
 
-// feedGapReason returns the reason for the gap that a report about a subscription opens, or "" if it
-// opens none. Any report about a live subscription means that it was interrupted, even if it is live again.
+// feedGapReason returns the reason for the gap that a report about a subscription opens, or "" if
+// it opens none. Any report about a live subscription means that it was interrupted, even if it is
+// live again.
 func feedGapReason(was, now FeedState) string {
 	switch {
 	case was == FeedLive:
@@ -322,8 +324,8 @@ func (s *State) reconcileWatch(old *Job, at int64) {
 	s.reconcileFollowers(job, at)
 }
 
-// reconcileFeed replaces a subscription that does not match the job's spec, and opens a gap if the job
-// needs another pass. The caller must own job and job.Watch.
+// reconcileFeed replaces a subscription that does not match the job's spec, and opens a gap if the
+// job needs another pass. The caller must own job and job.Watch.
 func (s *State) reconcileFeed(job *Job, at int64) {
 	config := job.feedConfig()
 	if reason := job.pendingGapReason(config); reason != "" {
@@ -350,8 +352,8 @@ func (j *Job) pendingGapReason(config string) string {
 	return ""
 }
 
-// endFeed drops the subscription and the queue of a job that no longer listens. The caller must own job
-// and job.Watch.
+// endFeed drops the subscription and the queue of a job that no longer listens. The caller must own
+// job and job.Watch.
 func (s *State) endFeed(job *Job) {
 	w := job.Watch
 	if !job.Limits.Watch.Enabled() && w.knowsDifferences() {

@@ -166,8 +166,8 @@ func (s *State) reconcileFollowers(root *Job, at int64) {
 	}
 }
 
-// keepsFollowerOf reports whether a watching job still needs the follower of owner, which is nil if that
-// job has been removed.
+// keepsFollowerOf reports whether a watching job still needs the follower of owner, which is nil if
+// that job has been removed.
 func (j *Job) keepsFollowerOf(owner *Job) bool {
 	if owner == nil || !owner.CanOwnFollower() {
 		return false

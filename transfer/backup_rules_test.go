@@ -35,7 +35,8 @@ func TestWhenAnObjectCountsAsSaved(t *testing.T) {
 	})
 }
 
-// The class Precondition makes the caller examine the object again, and NotFound would count it as deleted.
+// The class Precondition makes the caller examine the object again, and NotFound would count it as
+// deleted.
 func TestClassOfAFailedBackup(t *testing.T) {
 	for cause, want := range map[store.Class]store.Class{
 		store.Changed: store.Precondition, store.Archived: store.Permanent, store.NotFound: store.Permanent,

@@ -28,7 +28,8 @@ func TestIsExactNewCopy(t *testing.T) {
 	}
 }
 
-// oneFileDisk is a file system in which every key names one file, and every symbolic link leads to it.
+// oneFileDisk is a file system in which every key names one file, and every symbolic link leads to
+// it.
 type oneFileDisk struct {
 	*memStore
 	store.FileSystem

@@ -53,7 +53,8 @@ func (s *extraScene) takenOver()    { s.task.Takeover = true }
 func (s *extraScene) sparesAll()    { s.task.Spares = "spared" }
 func (s *extraScene) fenced()       { s.fence = ErrFenced }
 
-// mirrors makes each object that is written under a prefix of the destination appear under one of the source.
+// mirrors makes each object that is written under a prefix of the destination appear under one of
+// the source.
 func mirrors(atDestination, atSource string) extraStep {
 	return func(s *extraScene) {
 		s.dst.line = func(_ context.Context, op, key string) error {

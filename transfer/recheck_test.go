@@ -137,7 +137,8 @@ func TestNoteSkippedKeepsOnlyMatchingSums(t *testing.T) {
 	})
 }
 
-// A match with a checksum that describes only the destination must not be reported as equal to the source.
+// A match with a checksum that describes only the destination must not be reported as equal to the
+// source.
 func TestWhichSideARecordDescribes(t *testing.T) {
 	const md5, otherMD5 = "0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210"
 	sums := store.Checksums{SHA256: "a"}.Hex()

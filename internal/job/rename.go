@@ -39,7 +39,8 @@ func setName(job *conf.Job, d *Side) error {
 	return nil
 }
 
-// namesDirectory reports whether a URL or path, as the user typed it, can only be that of a directory.
+// namesDirectory reports whether a URL or path, as the user typed it, can only be that of a
+// directory.
 func namesDirectory(typed string) bool {
 	last := path.Base(typed)
 	return strings.HasSuffix(typed, "/") || last == "." || last == ".."

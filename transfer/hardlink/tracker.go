@@ -170,8 +170,8 @@ func (u *Turn) Remember(wrote *store.Object, proof Proof) {
 	}
 }
 
-// mayHideWrite reports whether a file's ctime is so close to the start of its copy that a write during the
-// copy could have left it unchanged.
+// mayHideWrite reports whether a file's ctime is so close to the start of its copy that a write
+// during the copy could have left it unchanged.
 func mayHideWrite(ctime, began time.Time) bool {
 	step := ctimeStep
 	if ctime.Nanosecond() == 0 {

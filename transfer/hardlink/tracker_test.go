@@ -21,7 +21,8 @@ func (s statuses) Status(key string) (store.FileStatus, error) {
 	return *s.files[key], nil
 }
 
-// linkScene is a source file with the names a and b. A task copies a, and then asks whether to link b.
+// linkScene is a source file with the names a and b. A task copies a, and then asks whether to link
+// b.
 type linkScene struct {
 	src, dst      store.FileStatus
 	from, to      statuses

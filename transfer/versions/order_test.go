@@ -72,8 +72,9 @@ func TestOrderOfAPage(t *testing.T) {
 	}
 }
 
-// entriesOf returns a history, newest first, with one entry for each letter. The letter is the ID, except
-// that "0" is the null version. Upper case makes a delete marker. All entries have the same time.
+// entriesOf returns a history, newest first, with one entry for each letter. The letter is the ID,
+// except that "0" is the null version. Upper case makes a delete marker. All entries have the same
+// time.
 func entriesOf(letters string) (entries []store.Version) {
 	for i, letter := range strings.Split(letters, "") {
 		v := store.Version{ID: letter, Marker: letter != strings.ToLower(letter), Latest: i == 0}

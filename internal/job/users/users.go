@@ -198,7 +198,8 @@ func (c *comparison) result() fsm.Users {
 }
 
 // afterSwitch turns the findings in u into notes, because they no longer keep the migration from
-// finishing. It keeps the record of the installation. missing describes the keys that the destination lacks.
+// finishing. It keeps the record of the installation. missing describes the keys that the
+// destination lacks.
 func (c *comparison) afterSwitch(u fsm.Users, missing []string) fsm.Users {
 	if c.alert != "" {
 		u.Left, u.Expiry = list(c.left, maxList-len(c.alert)), c.alert
@@ -211,8 +212,8 @@ func (c *comparison) afterSwitch(u fsm.Users, missing []string) fsm.Users {
 	return u
 }
 
-// verifiedKeys returns how many of the recorded keys count as verified, if the survey has found the given
-// number of keys. Those among them that outlive their originals were never verified.
+// verifiedKeys returns how many of the recorded keys count as verified, if the survey has found the
+// given number of keys. Those among them that outlive their originals were never verified.
 func verifiedKeys(recorded, found, outliving int) int {
 	if outliving == 0 {
 		return recorded

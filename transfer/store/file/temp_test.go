@@ -144,7 +144,8 @@ func TestRenameByLink(t *testing.T) {
 	}
 }
 
-// A later pass trusts a file that still has this ctime, so it must not be that of another program's write.
+// A later pass trusts a file that still has this ctime, so it must not be that of another program's
+// write.
 func TestCtimeOfAPublishedFile(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "k", "other")
