@@ -152,7 +152,7 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 		return false, nil, errTagsDiffer
 	}
 	if r.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
-		if store.LacksTagging(r.job.Destination) {
+		if store.LacksTagging(r.job.Destination, r.src.Key) {
 			return false, append(lost, store.Loss{What: tagLoss, Reason: reasonRejected}), nil
 		}
 		return false, nil, errConflict

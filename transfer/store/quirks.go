@@ -35,8 +35,8 @@ func SoftwareOf(s Source) string {
 	return ""
 }
 
-// LacksTagging reports whether a store's server has responded that it does not implement object tags.
-func LacksTagging(s Source) bool {
-	t, ok := s.(interface{ LacksTagging() bool })
-	return ok && t.LacksTagging()
+// LacksTagging reports whether a store's server is known to be unable to tag the object at key.
+func LacksTagging(s Source, key string) bool {
+	t, ok := s.(interface{ LacksTagging(key string) bool })
+	return ok && t.LacksTagging(key)
 }

@@ -24,7 +24,10 @@ func (s *Store) StatCountsTags() bool {
 }
 
 // LacksTagging serves store.LacksTagging.
-func (s *Store) LacksTagging() bool { return s.refusesTagging.Load() && !s.knowsTagging.Load() }
+func (s *Store) LacksTagging(key string) bool {
+	lacksRequests := s.refusesTagging.Load() && !s.knowsTagging.Load()
+	return lacksRequests || s.isSeaweedFolder(key)
+}
 
 // SetTags implements store.TagWriter
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectTagging.html).
@@ -35,6 +38,10 @@ func (s *Store) SetTags(ctx context.Context, key string, tags map[string]string)
 	}
 	if err := s.checkTagging(ctx, key); err != nil {
 		return err
+	}
+	// SeaweedFS 4.18 drops the tags of a folder object, and fails with status 500 if they are set later.
+	if s.isSeaweedFolder(key) {
+		return wire.Permanent(opSetTags, key, errors.ErrUnsupported)
 	}
 	type tag struct{ Key, Value string }
 	var doc struct {
