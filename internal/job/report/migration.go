@@ -135,8 +135,8 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 		VerifiedKeys: int64(j.VerifiedKeys()), LocalFlags: localFlags,
 	}
 	records := cmdline.New("ctl report", j.Root()).With(localFlags...)
-	_, behind := leftbehind.Blocking(jobstatus.Leftovers(j, buckets))
-	m.Leftovers = leftoversOf(leftbehind.WithReport(behind, records.String()))
+	// The list includes the entries that are also obstacles, because only it gives their remedies.
+	m.Leftovers = leftoversOf(leftbehind.WithReport(jobstatus.Leftovers(j, buckets), records.String()))
 	m.Began, m.Ended = periodOf(j, &m.Totals)
 	if check != nil && check.At.After(m.Ended) {
 		m.Ended = check.At
