@@ -6,7 +6,7 @@ from cutover_wait.go; run 'see (brigade ctl errors [^,]*), fix'; prints z; rm -r
 migration b --max-delete 1%; rm src/a.log; sleep 3; given 3 ctl cutover b --step stopped $D; from cutover_wait.go; run 'see (brigade ctl status [^,]*), fix'; prints delete.max
 migration c --set versions=current --set compare=mtime; echo A.LOG >c/a.log; touch -r src/a.log c/a.log; given 4 ctl cutover c --step stopped $D
 from cutover_wait.go; run 'see (brigade ctl report [^;]*)'; prints a.log
-migration d; rm src/a.log; sleep 3; ok ctl run d $D; reaches failed; given 0 ctl status d $D
+migration d --set delete.strict=true; rm src/a.log; sleep 3; ok ctl run d $D; reaches failed; given 0 ctl status d $D
 run 'brigade ctl edit [^,]*'; from jobstatus/migration.go; run 'brigade ctl run [^,]*'; reaches succeeded; holds d keep.db sub/b.log
 migration e --stop-after objects=4; touch src/{1..6}; given 1 ctl cutover e --step stopped $D
 from remedy.go; run '^  (brigade ctl continue .*)'; run '^  (brigade ctl cutover .*)'; holds e {1..6} $all
