@@ -189,17 +189,11 @@ func (co *cutover) say(format string, args ...any) {
 
 // confirm asks a question, and returns an error with the given text unless the answer is yes.
 func (co *cutover) confirm(ctx context.Context, question, declined string) error {
-	answer := make(chan bool, 1)
-	go func() { answer <- co.app.Confirm(question) }()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case yes := <-answer:
-		if !yes {
-			return errors.New(declined)
-		}
-		return nil
+	yes, err := co.app.Ask(ctx, co.app.In, question)
+	if err == nil && !yes {
+		return errors.New(declined)
 	}
+	return err
 }
 
 // guide takes the remaining steps, and asks before each one that needs the operator.

@@ -43,10 +43,11 @@ func (a *app) jobsNamed(ctx context.Context, c *client.Client, args []string) ([
 		return nil, err
 	}
 	if a.Interactive() {
-		if a.Confirm(`There is a job named "job". Apply the command to it too?`) {
+		yes, err := a.Ask(ctx, a.In, `There is a job named "job". Apply the command to it too?`)
+		if yes {
 			return args, nil
 		}
-		return args[1:], nil
+		return args[1:], err
 	}
 	fmt.Fprintln(a.Err, `warning: there is a job named "job", so the command applies to it too; omit the word "job" to exclude it`)
 	return args, nil

@@ -406,7 +406,7 @@ func (a *app) confirmMigration(ctx context.Context, f *importFlags, irreversible
 	}
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
-	yes, err := a.ask(stop.Soft, a.In, question)
+	yes, err := a.Ask(stop.Soft, a.In, question)
 	switch {
 	case err != nil:
 		return exitcode.Reported(exitcode.Interrupted)

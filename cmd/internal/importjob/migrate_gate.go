@@ -32,7 +32,7 @@ func (c *gateConsole) Confirm(ctx context.Context, j *client.Job) error {
 	p := &render.Printer{W: c.Err}
 	p.Line("")
 	render.PrintLeftovers(p, leftbehind.WithReport(j.Leftovers, cli.LocalJobCommand("report", j.ID, c.flags.stateDir)))
-	yes, err := c.ask(ctx, c.In, switchwith.Question)
+	yes, err := c.Ask(ctx, c.In, switchwith.Question)
 	if err == nil && !yes {
 		err = errors.New(switchwith.Declined)
 	}

@@ -45,7 +45,7 @@ func (a *app) askAboutSettings(ctx context.Context, j *conf.Job, q *leftbehind.Q
 	render.PrintLeftovers(&render.Printer{W: a.Err}, concerned)
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
-	yes, err := a.ask(stop.Soft, a.In, fmt.Sprintf("Should Brigade %s? If not, it will %s.", q.Accepted, q.Declined))
+	yes, err := a.Ask(stop.Soft, a.In, fmt.Sprintf("Should Brigade %s? If not, it will %s.", q.Accepted, q.Declined))
 	switch {
 	case err != nil:
 		return exitcode.Reported(exitcode.Interrupted)

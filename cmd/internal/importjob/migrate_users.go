@@ -27,7 +27,7 @@ func (a *app) askAboutRootKeys(ctx context.Context, j *conf.Job, u *fsm.Users) e
 	fmt.Fprintf(a.Err, "access keys of root would gain access at the destination:\n  %s\n", display.Printable(u.RootKeys))
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
-	yes, err := a.ask(stop.Soft, a.In, "Should Brigade carry them anyway? If not, their applications need new keys.")
+	yes, err := a.Ask(stop.Soft, a.In, "Should Brigade carry them anyway? If not, their applications need new keys.")
 	if err != nil {
 		return exitcode.Reported(exitcode.Interrupted)
 	}

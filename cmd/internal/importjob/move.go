@@ -107,7 +107,7 @@ func (a *app) confirmMove(ctx context.Context, f *importFlags, j *conf.Job, im *
 	if err := im.CheckKeys(stop.Soft); err != nil {
 		return exitcode.FatalError(err)
 	}
-	f.moveConfirmed, err = a.ask(stop.Soft, in, cli.MoveQuestion(j, f.repeats()))
+	f.moveConfirmed, err = a.Ask(stop.Soft, in, cli.MoveQuestion(j, f.repeats()))
 	switch {
 	case err != nil:
 		return exitcode.Reported(exitcode.Interrupted)

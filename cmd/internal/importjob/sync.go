@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -133,24 +132,9 @@ func (a *app) askToDelete(ctx context.Context, d *importer.Deletions, at, from s
 	if d.Spec.Trash != "" {
 		question = "Move " + objects + " to " + display.Printable(d.Spec.Trash) + "?"
 	}
-	yes, err := a.ask(ctx, in, question)
+	yes, err := a.Ask(ctx, in, question)
 	if err == nil && !yes {
 		_, _ = fmt.Fprintln(a.Err, "nothing was deleted")
 	}
 	return yes, err
-}
-
-// ask prints a yes-or-no question and reads the answer. It fails only if ctx is canceled.
-func (a *app) ask(ctx context.Context, in io.Reader, question string) (bool, error) {
-	// A read from the terminal cannot be canceled, so it is abandoned if the user presses Ctrl-C.
-	_, _ = fmt.Fprint(a.Err, question+" [y/N] ")
-	answer := make(chan bool, 1)
-	go func() { answer <- term.ReadYes(in) }()
-	select {
-	case yes := <-answer:
-		return yes, nil
-	case <-ctx.Done():
-		_, _ = fmt.Fprintln(a.Err)
-		return false, context.Cause(ctx)
-	}
 }

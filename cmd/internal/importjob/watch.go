@@ -66,7 +66,7 @@ func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job, im 
 	if err := im.CheckKeys(stop.Soft); err != nil {
 		return exitcode.FatalError(err)
 	}
-	yes, err := a.ask(stop.Soft, in, fmt.Sprintf("Whenever sync --watch finds destination objects %s,\nit will %s without asking again.\n"+
+	yes, err := a.Ask(stop.Soft, in, fmt.Sprintf("Whenever sync --watch finds destination objects %s,\nit will %s without asking again.\n"+
 		"%s in 24 hours%s. Start?", which, action, limitsText(j.Delete), scope))
 	switch {
 	case err != nil:

@@ -1,6 +1,7 @@
 package term
 
 import (
+	"context"
 	"io"
 	"os"
 
@@ -17,6 +18,9 @@ type App struct {
 	Environ   func() []string
 	Signals   <-chan os.Signal
 	Terminals Terminals
+	// NotifyStop returns a context that the next stop signal cancels. That signal also arrives in
+	// Signals. NotifyStop is nil if the process is shared, as in tests.
+	NotifyStop func() (context.Context, context.CancelFunc)
 	// OpenTerminal opens the process's controlling terminal for reading. It is nil if the process is
 	// shared, as in tests.
 	OpenTerminal func() (io.ReadCloser, error)

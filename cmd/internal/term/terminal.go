@@ -2,6 +2,7 @@ package term
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -67,14 +68,39 @@ func (a *App) Colored() bool {
 }
 
 // Confirm asks a yes/no question on standard error. Only an answer that starts with "y" or "Y"
-// counts as yes.
+// counts as yes. A stop signal, such as Ctrl-C, counts as no.
 func (a *App) Confirm(question string) bool {
-	_, _ = io.WriteString(a.Err, question+" [y/N] ")
-	return ReadYes(a.In)
+	ctx, release := a.untilStopSignal()
+	defer release()
+	yes, _ := a.Ask(ctx, a.In, question)
+	return yes
 }
 
-// ReadYes reads one line, and reports whether it starts with "y" or "Y".
-func ReadYes(r io.Reader) bool {
+// Ask is like Confirm for a caller that watches for signals itself. It reads the answer from in, and
+// fails only if ctx is canceled.
+func (a *App) Ask(ctx context.Context, in io.Reader, question string) (bool, error) {
+	_, _ = io.WriteString(a.Err, question+" [y/N] ")
+	answer := make(chan bool, 1)
+	go func() { answer <- readYes(in) }() // A read from a terminal cannot be canceled, only abandoned.
+	select {
+	case yes := <-answer:
+		return yes, nil
+	case <-ctx.Done():
+		_, _ = io.WriteString(a.Err, "\n")
+		return false, context.Cause(ctx)
+	}
+}
+
+// untilStopSignal calls NotifyStop, if it is set.
+func (a *App) untilStopSignal() (context.Context, context.CancelFunc) {
+	if a.NotifyStop == nil {
+		return context.WithCancel(context.Background())
+	}
+	return a.NotifyStop()
+}
+
+// readYes reads one line, and reports whether it starts with "y" or "Y".
+func readYes(r io.Reader) bool {
 	reply, ok := readLine(r)
 	return ok && len(reply) > 0 && (reply[0] == 'y' || reply[0] == 'Y')
 }
@@ -116,23 +142,25 @@ func (a *App) AskSecrets(keys []string) (map[string]string, error) {
 	if !ok || !a.Interactive() {
 		return nil, exitcode.UsageError(fmt.Errorf("%s: cannot prompt without a terminal; use %s=env:NAME or %s=file:PATH", keys[0], keys[0], keys[0]))
 	}
+	ctx, release := a.untilStopSignal()
+	defer release()
 	before, err := term.MakeRaw(int(in.Fd()))
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("put the terminal in raw mode: %w", err))
 	}
-	secrets, err := readSecrets(term.NewTerminal(struct {
+	secrets, err := readSecrets(ctx, term.NewTerminal(struct {
 		io.Reader
 		io.Writer
 	}{in, a.Err}, ""), keys)
 	return secrets, errors.Join(err, term.Restore(int(in.Fd()), before))
 }
 
-func readSecrets(t *term.Terminal, keys []string) (map[string]string, error) {
+func readSecrets(ctx context.Context, t *term.Terminal, keys []string) (map[string]string, error) {
 	secrets := map[string]string{}
 	for _, key := range keys {
-		value, err := t.ReadPassword(key + ": ")
+		value, err := readPassword(ctx, t, key+": ")
 		switch {
-		case errors.Is(err, io.EOF): // Ctrl-C is also reported as EOF
+		case errors.Is(err, io.EOF), ctx.Err() != nil: // Ctrl-C is also reported as EOF
 			return nil, &exitcode.Error{Code: exitcode.Interrupted, Err: errors.New("interrupted; nothing was changed")}
 		case err != nil:
 			return nil, exitcode.FatalError(fmt.Errorf("read %s: %w", key, err))
@@ -142,6 +170,25 @@ func readSecrets(t *term.Terminal, keys []string) (map[string]string, error) {
 		secrets[key] = value
 	}
 	return secrets, nil
+}
+
+// readPassword reads a line without echoing it. It abandons the read if ctx is canceled.
+func readPassword(ctx context.Context, t *term.Terminal, prompt string) (string, error) {
+	type result struct {
+		line string
+		err  error
+	}
+	done := make(chan result, 1)
+	go func() {
+		line, err := t.ReadPassword(prompt)
+		done <- result{line, err}
+	}()
+	select {
+	case r := <-done:
+		return r.line, r.err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
 }
 
 // Flush flushes out. It returns err if that is not nil, and otherwise the error from flushing.

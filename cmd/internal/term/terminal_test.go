@@ -2,6 +2,7 @@ package term
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"strings"
@@ -17,7 +18,7 @@ import (
 func TestSecretsAreAskedFor(t *testing.T) {
 	ask := func(typed string) (secrets map[string]string, shown string, err error) {
 		var out bytes.Buffer
-		secrets, err = readSecrets(term.NewTerminal(struct {
+		secrets, err = readSecrets(t.Context(), term.NewTerminal(struct {
 			io.Reader
 			io.Writer
 		}{strings.NewReader(typed), &out}, ""), []string{"source.access_key", "source.secret_key"})
@@ -51,5 +52,43 @@ func TestColorOnlyOnTerminals(t *testing.T) {
 		if got := a.Colored(); got != tc.want {
 			t.Errorf("terminal %v, environment %v: got %v", tc.terminal, tc.env, got)
 		}
+	}
+}
+
+// silentKeyboard returns a keyboard on which the user types nothing. Each read first calls onRead.
+func silentKeyboard(t *testing.T, onRead func()) io.Reader {
+	return readerFunc(func([]byte) (int, error) {
+		onRead()
+		<-t.Context().Done()
+		return 0, io.ErrClosedPipe
+	})
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+func TestSignalEndsAQuestion(t *testing.T) {
+	ctx, sendSignal := context.WithCancel(t.Context())
+	defer sendSignal()
+	a := &App{
+		In: silentKeyboard(t, sendSignal), Err: io.Discard,
+		NotifyStop: func() (context.Context, context.CancelFunc) { return context.WithCancel(ctx) },
+	}
+	if a.Confirm("Retry?") {
+		t.Error("Confirm() = true after a signal, want false")
+	}
+}
+
+func TestSignalEndsAPromptForASecret(t *testing.T) {
+	ctx, sendSignal := context.WithCancel(t.Context())
+	defer sendSignal()
+	screen := term.NewTerminal(struct {
+		io.Reader
+		io.Writer
+	}{silentKeyboard(t, sendSignal), io.Discard}, "")
+	_, err := readSecrets(ctx, screen, []string{"secret_key"})
+	if exit, ok := errors.AsType[*exitcode.Error](err); !ok || exit.Code != exitcode.Interrupted {
+		t.Errorf("readSecrets() = %v after a signal, want exit code %d", err, exitcode.Interrupted)
 	}
 }

@@ -45,6 +45,9 @@ func Main(version string) {
 		App: &term.App{
 			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv, Environ: os.Environ,
 			Signals: signals, Terminals: term.SystemTerminals(), OpenTerminal: term.OpenSystemTerminal, Protect: process.Harden,
+			NotifyStop: func() (context.Context, context.CancelFunc) {
+				return signal.NotifyContext(context.Background(), process.StopSignals()...)
+			},
 		},
 		Stores: job.Providers(),
 	}
