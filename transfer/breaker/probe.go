@@ -59,10 +59,13 @@ func (b *Breaker) runProber(ctx context.Context) {
 			next = b.prober.last.Add(max(b.prober.interval, shared))
 		}
 		b.mu.Unlock()
-		select {
-		case <-time.After(time.Until(next)):
-		case <-recovered:
-		case <-ctx.Done():
+		// Expired timers can crash the race detector in tests (https://go.dev/issue/78156).
+		if wait := time.Until(next); wait > 0 {
+			select {
+			case <-time.After(wait):
+			case <-recovered:
+			case <-ctx.Done():
+			}
 		}
 		began := time.Now()
 		err := store.CatchPanic(func() error { return b.probe(ctx, timeout) })

@@ -231,6 +231,10 @@ func (c Client) Pause(ctx context.Context, d time.Duration) error { return c.tas
 
 // Sleep waits for d or until ctx is done. It is the usual value of Config.Sleep.
 func Sleep(ctx context.Context, d time.Duration) error {
+	// Expired timers can crash the race detector in tests (https://go.dev/issue/78156).
+	if d <= 0 && ctx.Err() == nil {
+		return nil
+	}
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
