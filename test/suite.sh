@@ -108,6 +108,8 @@ case $suite in
     build_flags=(-tags 'integration,nightly')
     chosen=("${slowest[@]}" ./...)
     build_program
+    # Beside the tests, the compiler would get so little CPU time that the upgrade tests time out.
+    GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases
     run -p "$parallel_packages"
     ;;
   race)
