@@ -61,7 +61,7 @@ func (s partSender) tryWithoutSum(ctx context.Context, attempt func() error) err
 			return errNeedsSum
 		}
 		err := attempt()
-		failed = err != nil && !isSourceErr(err) && !request.IsAborted(err) && !request.IsStale(err)
+		failed = sumMayHelp(err)
 		if failed {
 			s.job.learned.noteUnannouncedFailure(s.engine.Now())
 		}
@@ -71,6 +71,18 @@ func (s partSender) tryWithoutSum(ctx context.Context, attempt func() error) err
 		return errNeedsSum
 	}
 	return err
+}
+
+// sumMayHelp reports whether a part that was sent without a checksum, and has ended with err, may
+// succeed with one.
+func sumMayHelp(err error) bool {
+	switch {
+	case err == nil, isSourceErr(err):
+		return false
+	case request.IsAborted(err), request.IsStale(err):
+		return false
+	}
+	return !isTooLarge(err)
 }
 
 // sumKinds returns the checksums that the destination wants, or the zero value if it has no preference.

@@ -3,8 +3,10 @@ package transfer
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -240,5 +243,26 @@ func TestSharedPartsAreProvenWithEitherChecksum(t *testing.T) {
 				t.Errorf("record = %+v with %d ranges sent by other nodes, want a shared copy with the source checked by %s", m.record, m.whole, proof)
 			}
 		})
+	}
+}
+
+func TestWhenAPartIsSentAgainWithItsChecksum(t *testing.T) {
+	rejection := func(status int) error {
+		return &store.Error{Op: "upload part", Class: store.Permanent, Status: status, Err: errors.New("rejected")}
+	}
+	for _, c := range []struct {
+		name string
+		err  error
+		want bool
+	}{
+		{"success", nil, false},
+		{"the destination rejects the request", rejection(http.StatusBadRequest), true},
+		{"the part is too large", rejection(http.StatusRequestEntityTooLarge), false},
+		{"the source fails", sourceErr(rejection(http.StatusBadRequest)), false},
+		{"the task has ended", request.Canceled(context.Canceled), false},
+	} {
+		if got := sumMayHelp(c.err); got != c.want {
+			t.Errorf("%s: sumMayHelp(%v) = %v, want %v", c.name, c.err, got, c.want)
+		}
 	}
 }
