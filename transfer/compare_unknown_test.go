@@ -55,3 +55,17 @@ func TestAuditFindsOtherHeaders(t *testing.T) {
 		return valueOr(len(lost), err)
 	})
 }
+
+func TestAuditRemembersTheCurrentVersion(t *testing.T) {
+	shared := given(jobMigrates, jobRefreshes, theSrc.hasHeader, singleVersions)
+	sceneRows{
+		{"one request for two audits", theDst.gets(1, "stat"), 1},
+	}.check(t, shared, func(s *scene) any {
+		e, src, dst := s.versionPair()
+		if _, err := e.Audit(s.ctx, src, dst); err != nil {
+			return err
+		}
+		lost, err := e.Audit(s.ctx, src, dst)
+		return valueOr(len(lost), err)
+	})
+}

@@ -170,3 +170,17 @@ func TestIsLinkRecord(t *testing.T) {
 		}
 	}
 }
+
+// A listing entry with an error has only a key, so its size of zero is no difference.
+func TestRecheckStatsAnEntryThatCouldNotBeListed(t *testing.T) {
+	sceneRows{
+		{"equal", nil, FoundEqual},
+		{"other content", theDst.differs, FoundDiffers},
+	}.check(t, theDst.gets(1, "stat"), func(s *scene) any {
+		src := s.sides[theSrc]
+		r := record.Record{Key: "k", Outcome: record.Copied, Size: src.Size, Sums: src.Sums.Hex()}
+		c := Recheck{Destination: s.job.Destination, env: s.item().worker.taskEnv}
+		found, _, err := c.compare(s.ctx, &r, &store.Object{Key: "k", Err: errInScene})
+		return valueOr(found, err)
+	})
+}
