@@ -68,7 +68,7 @@ packages: go-check $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS)) ## build t
 # Less garbage collection makes the compiler faster without changing its output. The standard library
 # is compiled while the dependencies are downloaded.
 demo: go-check ## copy Go's source tree with a local cluster while a node joins and the leader is killed
-	@echo "building brigade and the demo; the first build takes a minute or two"
+	@echo "building brigade and the demo; the first build takes a few minutes"
 	@export GOGC=400 GOMEMLIMIT=1GiB; go build net/http & go list -deps ./cmd/brigade ./tools/demo >/dev/null; wait; \
 	  go build -ldflags='$(LDFLAGS)' -o bin/ ./cmd/brigade ./tools/demo
 	@bin/demo -brigade $(BIN) -out demo-out
@@ -76,7 +76,7 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 # The build tags integration and nightly select the slower suites; see test/README.md. Compiling first
 # keeps the compiler from competing with the tests, and lets it collect less garbage.
 test: go-check ## run the main suite, which is go test ./... and needs only Go
-	@echo "compiling the tests; the first time takes about three minutes"
+	@echo "compiling the tests; the first time takes a few minutes"
 	@GOGC=400 GOMEMLIMIT=1GiB go list -test -export ./... >/dev/null && echo "compiling took $$SECONDS s"
 	@$(TEST_ENV) $(MAIN_SUITE) -count=1 ./...
 
