@@ -29,7 +29,7 @@ func mayWriteAgain(failure error, try int) bool {
 	return errors.Is(failure, errContentDiffers) && try < maxRounds
 }
 
-// mayRenewCondition reports whether the given try, counted from 1, is followed by a new look at the
+// mayRenewCondition reports whether the given try, counted from 1, is followed by another Stat of the
 // destination, because the condition of its write has failed.
 func mayRenewCondition(failure error, try int) bool {
 	return store.ClassOf(failure) == store.Precondition && try < maxRounds

@@ -99,7 +99,7 @@ func (m *multipart) currentBasis() (basis checkpointBasis, ok bool) {
 	return basis, true
 }
 
-// mayRestorePart reports whether a checkpoint may stand in for reading the part with index i. The
+// mayRestorePart reports whether a checkpoint may replace reading the part with index i. The
 // whole-object hash, if there is one, must have been restored.
 func (m *multipart) mayRestorePart(i int) bool {
 	switch {
