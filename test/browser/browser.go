@@ -74,6 +74,8 @@ func Start(path, dir string, flags ...string) (b *Browser, err error) {
 	}, flags...)...)
 	b.cmd.Env = append(os.Environ(), "HOME="+dir)
 	b.cmd.ExtraFiles = []*os.File{theirIn, theirOut} // file descriptors 3 and 4
+	// The browser's children inherit this pipe, so Wait returns only when they have all exited.
+	b.cmd.Stderr, b.cmd.WaitDelay = io.Discard, patience
 	err = b.cmd.Start()
 	_, _ = theirIn.Close(), theirOut.Close()
 	if err != nil {
@@ -104,7 +106,8 @@ func (b *Browser) attach() error {
 	return nil
 }
 
-// Close kills the browser and waits for it to exit.
+// Close kills the browser, and waits for it and its child processes to exit. The profile can then
+// be removed.
 func (b *Browser) Close() error {
 	err := b.cmd.Process.Kill()
 	_ = b.cmd.Wait() // always fails after Kill

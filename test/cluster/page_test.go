@@ -4,8 +4,6 @@ package cluster_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -27,11 +25,7 @@ func openTab(t *testing.T) *tab {
 	if !ok {
 		needs.Lacks(t, "a browser (package chromium)")
 	}
-	dir := filepath.Join(t.TempDir(), "browser")
-	t.Cleanup(func() { // its processes end one after the other, and write until then
-		eventually(t, "the browser's files are gone", func() bool { return os.RemoveAll(dir) == nil })
-	})
-	b, err := browser.Start(path, dir)
+	b, err := browser.Start(path, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
