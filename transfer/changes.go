@@ -34,11 +34,11 @@ type Changes struct {
 }
 
 // startTime returns the earliest time, by the source's clock, at which the task may have written.
-func (t *taskRun) startTime() time.Time {
-	if c := t.task.Changes; c != nil {
-		return c.Created.Add(t.job.SourceOffset)
+func (e *taskEnv) startTime() time.Time {
+	if c := e.task.Changes; c != nil {
+		return c.Created.Add(e.job.SourceOffset)
 	}
-	return t.job.PassStart
+	return e.job.PassStart
 }
 
 // applyChanges runs a task for changed keys. The workers look the keys up, so that the requests

@@ -161,7 +161,7 @@ func (v verifier) renewCondition(ctx context.Context) (held bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	by, equal, err := v.matchesDestination(ctx, &now)
+	by, equal, err := v.hasArrived(ctx, &now)
 	if err != nil {
 		return false, err
 	}
@@ -187,6 +187,17 @@ func (v verifier) renewCondition(ctx context.Context) (held bool, err error) {
 	}
 	v.cond = conditionOn(v.job, &now)
 	return false, nil
+}
+
+// hasArrived reports whether now can be taken for the result of a write whose outcome is unknown.
+// The object that the write was meant to replace cannot, even with equal checksums: it may have
+// other headers, or be corrupt. A new copy may have the same ETag, so the time must decide.
+func (v verifier) hasArrived(ctx context.Context, now *store.Object) (by string, equal bool, err error) {
+	rewritten, _ := v.job.writtenSince(now, v.startTime())
+	if v.isPrevious(now) && !rewritten {
+		return "", false, nil
+	}
+	return v.matchesDestination(ctx, now)
 }
 
 // matchesDestination reports whether the destination object, described by the argument now, equals

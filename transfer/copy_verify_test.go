@@ -99,8 +99,21 @@ func TestRenewConditionFindsAnEqualObject(t *testing.T) {
 		{"attributes are not preserved", theDst.hasXattr, true},
 	}.check(t, nil, func(s *scene) any {
 		v := s.copier().verifier
-		v.previousFile = s.dst.Identity
+		v.previousETag, v.previousFile = "replaced", s.dst.Identity
 		return valueOr(v.renewCondition(s.ctx))
+	})
+}
+
+func TestOldObjectIsNotTakenForTheCopy(t *testing.T) {
+	forChange := func(s *scene) { s.task.Changes = &Changes{Created: hour(2)} }
+	sceneRows{
+		{"unchanged", nil, false},
+		{"written again in this pass", theDst.at(1), true},
+		{"written before the change that is being applied", given(theDst.at(1), forChange), false},
+		{"written again for that change", given(theDst.at(3), forChange), true},
+		{"another ETag", theDst.etag("new"), true},
+	}.check(t, afterListing, func(s *scene) any {
+		return valueOr(s.copier().verifier.renewCondition(s.ctx))
 	})
 }
 
@@ -114,7 +127,7 @@ func TestRenewConditionOfANewKey(t *testing.T) {
 			given(theSrc.differs, dstHides(store.HidesChildren), keyIs("a/b"), theDst.fails("list")), errInScene},
 	}.check(t, shared, func(s *scene) any {
 		v := s.copier().verifier
-		v.cond = store.Condition{Absent: true}
+		v.cond, v.previousETag = store.Condition{Absent: true}, ""
 		v.mayReplace = func(context.Context, request.Client, *store.Object) error { return errExists }
 		if s.task.Retry {
 			v.damaged = s.dst
@@ -233,6 +246,7 @@ func TestFoundObjectGetsTheSumsThatWereRead(t *testing.T) {
 		{"different", theDst.differs, false},
 	}.check(t, shared, func(s *scene) any {
 		v := s.copier().verifier
+		v.previousETag = "replaced"
 		_, err := v.renewCondition(s.ctx)
 		return valueOr(!v.res.Sums.IsZero(), err)
 	})

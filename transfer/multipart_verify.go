@@ -120,7 +120,7 @@ func (m *multipart) findCompleted(ctx context.Context, notFound error) (store.Ob
 	case err != nil:
 		return store.Object{}, errors.Join(err, notFound)
 	}
-	_, equal, err := m.verifier.matchesDestination(ctx, &now)
+	_, equal, err := m.verifier.hasArrived(ctx, &now)
 	switch {
 	case err != nil:
 		return store.Object{}, err

@@ -119,10 +119,12 @@ func TestConfirmCopiedParts(t *testing.T) {
 }
 
 func TestFindCompleted(t *testing.T) {
+	rewritten := given(afterListing, theDst.at(1))
 	sceneRows{
-		{"the response was lost", nil, int64(4)},
+		{"the response was lost", rewritten, int64(4)},
+		{"the old object has the same content", nil, errUploadGone},
 		{"no object", theDst.isMissing, errUploadGone},
-		{"another object", theDst.differs, errUploadGone},
+		{"another object", given(rewritten, theDst.differs), errUploadGone},
 		{"stat fails", theDst.fails("stat"), errInScene},
 	}.check(t, nil, func(s *scene) any {
 		dst, err := s.upload().findCompleted(s.ctx, errorOfClass(store.NotFound))

@@ -10,6 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
@@ -177,5 +181,30 @@ func TestCompleteOfAnUploadThatIsGone(t *testing.T) {
 				t.Error("nobody looked at the object")
 			}
 		})
+	}
+}
+
+// The old object has the right checksum here, but it is not the result of the upload.
+func TestUploadForNewHeadersIsAborted(t *testing.T) {
+	busy.Parallel(t)
+	b, source := newBucket(t), filepath.Join(t.TempDir(), "source")
+	writeFile(t, filepath.Join(source, "big"), 70<<20, 1)
+	p := b.behind(t)
+	cmd := command{env: b.env("DST")}
+	cmd.run(t, "import", source, b.location(""), "--yes").want(t, 0)
+	b.awaitAge(t, 2*account.ClockError) // The old object must be clearly older than the next pass.
+
+	p.Add(faults.Rule{
+		Ops: []s3op.Operation{s3op.CompleteMultipartUpload}, Times: 1,
+		Fault: faults.Fault{Status: 404, Code: "NoSuchUpload"},
+	})
+	const want = "video/mp4"
+	cmd.run(t, "import", source, b.location(""), "--yes", "--compare", "always", "--content-type", want).want(t, 0)
+	out, err := b.client.HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: &b.name, Key: aws.String("big")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := aws.ToString(out.ContentType); got != want {
+		t.Errorf("the copy has the Content-Type %q, want %q", got, want)
 	}
 }
