@@ -337,6 +337,23 @@ func TestSubjectsSayWhatHappened(t *testing.T) {
 	}
 }
 
+func TestWatchingJobIsNotReportedAsEnded(t *testing.T) {
+	for _, c := range []struct{ lang, phase, subject, text string }{
+		{"en", "in sync", "Job j is in sync: ", "keeps copying changes"},
+		{"en", "syncing", "Job j is syncing: ", "keeps copying changes"},
+		{"zh", "in sync", "任务 j 已同步：", "继续复制变更"},
+		{"zh", "syncing", "任务 j 同步中：", "继续复制变更"},
+	} {
+		m := render(t, c.lang, Notice{Kind: JobDone, Job: &Job{ID: "j", Pass: 1, Status: c.phase}})
+		if !strings.Contains(m.Subject, c.subject) {
+			t.Errorf("subject = %q, want it to contain %q", m.Subject, c.subject)
+		}
+		if !strings.Contains(m.Text, c.text) {
+			t.Errorf("text = %q, want it to contain %q", m.Text, c.text)
+		}
+	}
+}
+
 func TestSubjectsAreShort(t *testing.T) {
 	for _, lang := range Languages() {
 		for _, kind := range Kinds() {
