@@ -166,7 +166,8 @@ func parseNewInvitation(body []byte) (cmd fsm.PutInvitation, err error) {
 func errStandalone() error {
 	return problemf(http.StatusConflict, client.CodeConflict, "standalone node",
 		"this node runs standalone on loopback; stop it and run brigade node start --bind ADDRESS with this "+
-			"machine's IP address, which keeps its jobs")
+			"machine's IP address, which keeps its jobs; a cluster on loopback needs a key file instead "+
+			"(see docs/reference/nodes.md)")
 }
 
 // explainInviteError converts an error from proposing fsm.PutInvitation to a problem.
