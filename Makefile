@@ -33,7 +33,8 @@ NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(
 TEST_ENV = env -u AWS_CA_BUNDLE RAPID_SEED=$${RAPID_SEED:-$$(cksum <<<"$$TEST_SEED" | cut -d ' ' -f 1)}
 # Many tests wait, so more run at once than there are cores. go vet belongs to make lint.
 CORES = $$(getconf _NPROCESSORS_ONLN)
-MAIN_SUITE = go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
+# Most tests have small heaps, so with the default GOGC they would collect garbage many times a second.
+MAIN_SUITE = GOGC=400 go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
 ALL_TAGS := integration,nightly
 
 # A tool is rebuilt only when the file that pins its version changes.
@@ -63,7 +64,7 @@ manifest: go-check $(if $(HAVE_CONDA),$(TOOLS)/helm) ## regenerate deploy/kubern
 
 packages: go-check $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS)) ## build the archives, packages, container image and SBOMs in dist/, and sign their checksums with SIGNING_KEY
 	@echo "building for six platforms; the first build takes ten minutes or more"
-	@go run ./tools/packages -version '$(VERSION)' -nfpm $(TOOLS)/nfpm -key '$(SIGNING_KEY)' -out dist
+	@GOGC=400 GOMEMLIMIT=1GiB go run ./tools/packages -version '$(VERSION)' -nfpm $(TOOLS)/nfpm -key '$(SIGNING_KEY)' -out dist
 
 # Less garbage collection makes the compiler faster without changing its output. The standard library
 # is compiled while the dependencies are downloaded.

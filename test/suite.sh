@@ -74,6 +74,12 @@ run() {
   fi
 }
 
+# run_in_parallel runs more packages than there are cores, because many tests wait. The tests and their
+# servers have small heaps, so a higher GOGC saves CPU time. binary.Environment hides it from the program.
+run_in_parallel() {
+  GOGC=400 run -p $(($(nproc) + 2)) "$@"
+}
+
 run_with_race() {
   if ! echo '#include <stdlib.h>' | $(go env CC) -E - >/dev/null 2>&1; then
     echo "skipped the race detector, which needs a C compiler (packages gcc and libc6-dev)" >&2
@@ -93,7 +99,6 @@ trap 'rm -rf "$BRIGADE_SCRATCH"' EXIT
 chmod 755 "$BRIGADE_SCRATCH" # Some tests run the program as another user.
 export BRIGADE_SCRATCH
 
-parallel_packages=$(($(nproc) + 2))
 build_flags=()
 case $suite in
   integration) # make test runs the untagged tests.
@@ -102,7 +107,7 @@ case $suite in
     build_flags=(-tags integration)
     chosen=("${slowest[@]}" "${tagged[@]}")
     build_program
-    run -p "$parallel_packages" -run "$(tests_in "${files[@]}")"
+    run_in_parallel -run "$(tests_in "${files[@]}")"
     ;;
   nightly)
     build_flags=(-tags 'integration,nightly')
@@ -110,7 +115,7 @@ case $suite in
     build_program
     # Beside the tests, the compiler would get so little CPU time that the upgrade tests time out.
     GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases
-    run -p "$parallel_packages"
+    run_in_parallel -timeout=2h
     ;;
   race)
     mapfile -t chosen < <(packages "$sequential" "${concurrent[@]}")

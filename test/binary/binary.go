@@ -96,6 +96,7 @@ func Environment() (env []string) {
 		case strings.HasPrefix(name, "BRIGADE_"), strings.HasSuffix(name, "_PROXY"),
 			strings.HasPrefix(name, "GOOGLE_"), name == "STORAGE_EMULATOR_HOST",
 			strings.HasPrefix(name, "AWS_") && name != "AWS_CA_BUNDLE":
+		case name == "GOGC": // The suites set it for the tests, but the program must run as it does for users.
 		default:
 			env = append(env, e)
 		}

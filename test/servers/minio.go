@@ -87,7 +87,7 @@ func startMinIOProgram(t testing.TB, program, certs string, env ...string) *S3Se
 	if err != nil {
 		needs.Lacks(t, "%s (make tools)", program)
 	}
-	s := &S3Server{AccessKey: "brigade" + rand.Text()[:8], SecretKey: rand.Text(), Region: "us-east-1", Dir: filepath.Join(t.TempDir(), "data")}
+	s := &S3Server{AccessKey: "brigade" + rand.Text()[:8], SecretKey: rand.Text(), Region: "us-east-1", Dir: filepath.Join(dataDir(t), "data")}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func StartVersityGW(t testing.TB) *S3Server {
 func StartVersityGWWith(t testing.TB, opts S3Options) *S3Server {
 	t.Helper()
 	needs.IntegrationTag(t)
-	s, err := RunVersityGW(t.TempDir(), opts)
+	s, err := RunVersityGW(dataDir(t), opts)
 	if err != nil {
 		t.Fatalf("start versitygw: %v", err)
 	}
