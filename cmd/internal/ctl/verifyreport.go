@@ -185,7 +185,7 @@ func printSignedPass(p *render.Printer, s *report.Statement) {
 func printSignedTotals(p *render.Printer, s *report.Statement) {
 	size := display.Bytes(s.Proof.Bytes)
 	if n := s.Proof.Versions; n > 0 {
-		size += " in " + display.Plural(n, "version", "versions")
+		size += ", including " + display.Plural(n, "version", "versions")
 	}
 	p.Line("%s (%s)", s.Verified(report.English), size)
 	if u := s.Proof; u.Proven() < u.Arrived() && !s.Migration.AllChecked {
