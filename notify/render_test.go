@@ -354,6 +354,21 @@ func TestWatchingJobIsNotReportedAsEnded(t *testing.T) {
 	}
 }
 
+func TestLastMessageOfACutover(t *testing.T) {
+	n := Notice{Kind: JobDone, Job: &Job{ID: "j", Status: "cut over", Started: time.Unix(1, 0), Ended: time.Unix(2, 0)}}
+	for lang, wanted := range map[string][]string{
+		"en": {"The cutover of job j is complete.", "Pass finished"},
+		"zh": {"任务 j 的割接已完成。", "本轮结束"},
+	} {
+		got := render(t, lang, n).Text
+		for _, want := range wanted {
+			if !strings.Contains(got, want) {
+				t.Errorf("text = %q, want it to contain %q", got, want)
+			}
+		}
+	}
+}
+
 func TestSubjectsAreShort(t *testing.T) {
 	for _, lang := range Languages() {
 		for _, kind := range Kinds() {
