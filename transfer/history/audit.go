@@ -44,3 +44,13 @@ func (r *Replay) RepairsHeaders() bool { return r.staleHeaders }
 func hasOtherTime(e *record.Entry) bool {
 	return !e.SourceTime.IsZero() && !e.DestinationTime.IsZero() && e.SourceTime.Unix() != e.DestinationTime.Unix()
 }
+
+// isRestamped reports whether a copy has neither the ID nor the listed time of its source. That
+// happens to a version that is appended again after a surplus entry. Its new time may be within the
+// same second, but it must be reported, because that also explains the new ID.
+func isRestamped(e *record.Entry) bool {
+	if e.SourceTime.IsZero() || e.SourceID == e.DestinationID {
+		return false
+	}
+	return e.DestinationTime.UnixMilli() > e.SourceTime.UnixMilli()
+}

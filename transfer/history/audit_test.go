@@ -44,3 +44,28 @@ func TestHasOtherTime(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionAppendedAgainWithinOneSecond(t *testing.T) {
+	later := hour(0).Add(time.Millisecond)
+	for name, c := range map[string]struct {
+		surplus  int64
+		id       string
+		src, dst time.Time
+		want     bool
+	}{
+		"after a surplus entry":      {1, "new", hour(0), later, true},
+		"no surplus entry":           {0, "new", hour(0), later, false},
+		"the ID was kept":            {1, "old", hour(0), later, false},
+		"the time was kept":          {1, "new", hour(0), hour(0), false},
+		"unknown at the source":      {1, "new", time.Time{}, later, false},
+		"unknown at the destination": {1, "new", hour(0), time.Time{}, false},
+	} {
+		e := &record.Entry{SourceID: "old", DestinationID: c.id, SourceTime: c.src, DestinationTime: c.dst}
+		var res Result
+		res.Surplus = c.surplus
+		res.countVersion(&record.Record{Entry: e}, true)
+		if res.TimesDiffer != c.want {
+			t.Errorf("%s: TimesDiffer = %v, want %v", name, res.TimesDiffer, c.want)
+		}
+	}
+}

@@ -326,7 +326,10 @@ func (res *Result) count(r *record.Record) {
 
 func (res *Result) countVersion(r *record.Record, copied bool) {
 	res.Versions++
-	res.TimesDiffer = res.TimesDiffer || hasOtherTime(r.Entry)
+	appendedAgain := res.Surplus > 0 && isRestamped(r.Entry)
+	if hasOtherTime(r.Entry) || appendedAgain {
+		res.TimesDiffer = true
+	}
 	if r.Entry.Lock != nil {
 		res.Locked++
 	}
