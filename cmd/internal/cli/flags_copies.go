@@ -137,8 +137,6 @@ func (e *Env) ConfirmLock(j *conf.Job, yes bool) error {
 		return nil
 	}
 	risk := "nobody will be able to delete the copies, including those that exist already, until " + j.ObjectLock.RetainUntil
-	if e.Interactive() && e.Confirm("With a compliance lock, "+risk+".\nLock them?") {
-		return nil
-	}
-	return exitcode.UsageError(fmt.Errorf("the compliance lock is not confirmed: %s; confirm it with --yes", risk))
+	refusal := exitcode.UsageError(fmt.Errorf("the compliance lock is not confirmed: %s; confirm it with --yes", risk))
+	return e.RequireYes("With a compliance lock, "+risk+".\nLock them?", refusal)
 }

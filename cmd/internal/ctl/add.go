@@ -296,8 +296,11 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 			}
 			return err
 		}
-		if d.moveQuestion != "" && !p.Exists && a.Interactive() && !a.Confirm(d.moveQuestion) {
-			return exitcode.FatalError(errors.New(p.ID + " was not submitted"))
+		if d.moveQuestion != "" && !p.Exists && a.Interactive() {
+			refusal := exitcode.FatalError(errors.New(p.ID + " was not submitted"))
+			if err := a.RequireYes(d.moveQuestion, refusal); err != nil {
+				return err
+			}
 		}
 	}
 	nonce, err := job.NewNonce()
@@ -395,10 +398,8 @@ func (a *app) confirmExisting(cmd *cobra.Command, p *client.Preview, v verb) err
 	if !a.Interactive() || term.WantsJSON(cmd) {
 		return exitcode.FatalError(fmt.Errorf("%s: %s; %s", rejected, what, v.override))
 	}
-	if !a.Confirm(what + ".\nObjects that also exist at the source may be overwritten. " + v.question + " " + p.ID + "?") {
-		return exitcode.FatalError(errors.New(rejected))
-	}
-	return nil
+	question := what + ".\nObjects that also exist at the source may be overwritten. " + v.question + " " + p.ID + "?"
+	return a.RequireYes(question, exitcode.FatalError(errors.New(rejected)))
 }
 
 // previewError returns the error for a destination that could not be checked. It adds the

@@ -27,8 +27,6 @@ func (a *app) confirmSource(ctx context.Context, cmd *cobra.Command, c *client.C
 	if err != nil || !p.SourceMissing { // A script would not fail here, so neither does a terminal.
 		return nil
 	}
-	if !a.Confirm(fmt.Sprintf("The source bucket %q does not exist, so the job cannot start.\nSubmit %s anyway?", bucket, p.ID)) {
-		return exitcode.FatalError(errors.New(p.ID + " was not submitted"))
-	}
-	return nil
+	const question = "The source bucket %q does not exist, so the job cannot start.\nSubmit %s anyway?"
+	return a.RequireYes(fmt.Sprintf(question, bucket, p.ID), exitcode.FatalError(errors.New(p.ID+" was not submitted")))
 }

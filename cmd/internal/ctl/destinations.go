@@ -63,8 +63,12 @@ objects that were moved there instead. The command says what it gives up.`,
 				risk := ""
 				if i := slices.IndexFunc(list.Destinations, func(d client.Destination) bool { return d.ID == id }); i >= 0 {
 					risk = releaseRisk(&list.Destinations[i], scope)
-					if !yes && (!a.Interactive() || !a.Confirm("After a release, "+risk+". Release the destination?")) {
-						return fmt.Errorf("the destination was not released; add --yes to accept that %s", risk)
+					if !yes {
+						question := "After a release, " + risk + ". Release the destination?"
+						refusal := fmt.Errorf("the destination was not released; add --yes to accept that %s", risk)
+						if err := a.RequireYes(question, refusal); err != nil {
+							return err
+						}
 					}
 				}
 				if err := c.Release(ctx, id, scope); err != nil {

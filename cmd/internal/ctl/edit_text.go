@@ -106,7 +106,7 @@ func (e *textEdit) run() error {
 			return err
 		}
 		fmt.Fprintf(e.app.Err, "brigade: %v\n", err)
-		if !e.app.Confirm("Edit again?") {
+		if err := e.app.RequireYes("Edit again?", err); err != nil {
 			return err
 		}
 	}

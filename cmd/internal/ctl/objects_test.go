@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -327,4 +328,27 @@ func TestAddTwice(t *testing.T) {
 	if d := n.Status("s3"); d.State != fsm.Paused {
 		t.Errorf("status = %+v, want paused", d)
 	}
+}
+
+func TestInterruptAtTheQuestionOfAdd(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	if err := os.MkdirAll(n.Dst, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(n.Dst, "old"), []byte("123"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	keyboard, _ := io.Pipe() // Nobody types.
+	defer keyboard.Close()
+	n.App.Terminals, n.App.In = term.Terminals{In: true, Err: true}, keyboard
+	n.App.NotifyStop = func() (context.Context, context.CancelFunc) {
+		ctx, sendSignal := context.WithCancel(t.Context())
+		sendSignal()
+		return ctx, sendSignal
+	}
+	_, errs := n.Run(exitcode.Interrupted, "ctl", "add", n.JobFile("photos"))
+	output.Contains(t, "stderr", errs, "Submit photos? [y/N]", "photos was not submitted")
+	_, errs = n.Run(exitcode.Fatal, "ctl", "status", "--jobID=photos")
+	output.Contains(t, "after the interruption", errs, `job "photos" not found`)
 }

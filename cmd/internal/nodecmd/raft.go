@@ -79,8 +79,12 @@ that hold no state join the recovered cluster automatically. Tokens and keys rem
 			if err != nil {
 				return err
 			}
-			if !yes && (!env.Interactive() || !env.Confirm("Permanently remove the lost nodes and discard any changes that only they had?")) {
-				return exitcode.UsageError(errors.New("recover cannot be undone; add --yes to confirm"))
+			if !yes {
+				const question = "Permanently remove the lost nodes and discard any changes that only they had?"
+				refusal := errors.New("recover cannot be undone; add --yes to confirm")
+				if err := env.RequireYes(question, exitcode.UsageError(refusal)); err != nil {
+					return err
+				}
 			}
 			log := slog.New(slog.NewTextHandler(env.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))
 			id, err := backup.Recover(cmd.Context(), dir, keep, log)
@@ -131,8 +135,12 @@ nothing.`,
 					"managed.key or, for a standalone node, the file DATA.key next to its data directory"))
 			case keyring.LooksLikeKey(keyFile):
 				return exitcode.BadFlag("cluster-key-file", "expected the path of a key file, not the key itself")
-			case !yes && (!env.Interactive() || !env.Confirm("Create a new cluster in "+dir+" from "+display.Printable(args[0])+"?")):
-				return exitcode.UsageError(errors.New("restore creates a new cluster with the jobs of the old one; add --yes to confirm"))
+			case !yes:
+				question := "Create a new cluster in " + dir + " from " + display.Printable(args[0]) + "?"
+				refusal := errors.New("restore creates a new cluster with the jobs of the old one; add --yes to confirm")
+				if err := env.RequireYes(question, exitcode.UsageError(refusal)); err != nil {
+					return err
+				}
 			}
 			if err := env.Harden(false); err != nil {
 				return exitcode.FatalError(err)

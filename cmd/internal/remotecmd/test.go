@@ -100,8 +100,11 @@ func (t *tester) prepare(cfg store.Config) (func(context.Context) probe.Result, 
 	case t.yes:
 	case !t.Interactive():
 		return nil, exitcode.UsageError(errors.New("nothing was written; add --yes to run the test without a terminal"))
-	case !t.Confirm("Run the test?"):
-		return nil, exitcode.FatalError(errors.New("canceled; nothing was written"))
+	default:
+		refusal := exitcode.FatalError(errors.New("canceled; nothing was written"))
+		if err := t.RequireYes("Run the test?", refusal); err != nil {
+			return nil, err
+		}
 	}
 	if t.Terminals.Err {
 		full.Progress = func(topic string) { fmt.Fprintf(t.Err, "testing %s\n", topic) }

@@ -76,6 +76,25 @@ func (a *App) Confirm(question string) bool {
 	return yes
 }
 
+// RequireYes asks a question that the command cannot continue without. It returns nil if the answer
+// is yes, and refusal if it is no or if the user cannot be prompted. After a stop signal, refusal has
+// the exit code Interrupted.
+func (a *App) RequireYes(question string, refusal error) error {
+	if !a.Interactive() {
+		return refusal
+	}
+	ctx, release := a.untilStopSignal()
+	defer release()
+	yes, err := a.Ask(ctx, a.In, question)
+	switch {
+	case err != nil:
+		return &exitcode.Error{Code: exitcode.Interrupted, Err: refusal}
+	case !yes:
+		return refusal
+	}
+	return nil
+}
+
 // Ask is like Confirm for a caller that watches for signals itself. It reads the answer from in, and
 // fails only if ctx is canceled.
 func (a *App) Ask(ctx context.Context, in io.Reader, question string) (bool, error) {
@@ -152,6 +171,9 @@ func (a *App) AskSecrets(keys []string) (map[string]string, error) {
 		io.Reader
 		io.Writer
 	}{in, a.Err}, ""), keys)
+	if exitcode.Of(err) == exitcode.Interrupted {
+		_, _ = io.WriteString(a.Err, "\r\n") // The cursor is still after the prompt.
+	}
 	return secrets, errors.Join(err, term.Restore(int(in.Fd()), before))
 }
 

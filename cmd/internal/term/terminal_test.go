@@ -80,6 +80,33 @@ func TestSignalEndsAQuestion(t *testing.T) {
 	}
 }
 
+func TestRequireYes(t *testing.T) {
+	for name, c := range map[string]struct {
+		terminal bool
+		answer   string // "" for a stop signal
+		want     int
+	}{
+		"yes":             {terminal: true, answer: "y\n", want: exitcode.OK},
+		"no":              {terminal: true, answer: "n\n", want: exitcode.Usage},
+		"a signal":        {terminal: true, want: exitcode.Interrupted},
+		"yes from a pipe": {answer: "y\n", want: exitcode.Usage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, sendSignal := context.WithCancel(t.Context())
+			defer sendSignal()
+			a := &App{
+				In: io.MultiReader(strings.NewReader(c.answer), silentKeyboard(t, sendSignal)), Err: io.Discard,
+				Terminals:  Terminals{In: c.terminal, Err: true},
+				NotifyStop: func() (context.Context, context.CancelFunc) { return context.WithCancel(ctx) },
+			}
+			err := a.RequireYes("Lock them?", exitcode.UsageError(errors.New("not confirmed")))
+			if got := exitcode.Of(err); got != c.want {
+				t.Errorf("RequireYes() = %v with exit code %d, want %d", err, got, c.want)
+			}
+		})
+	}
+}
+
 func TestSignalEndsAPromptForASecret(t *testing.T) {
 	ctx, sendSignal := context.WithCancel(t.Context())
 	defer sendSignal()
