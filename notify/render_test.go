@@ -419,3 +419,12 @@ func TestBytesOfAnUnfinishedPass(t *testing.T) {
 		}
 	}
 }
+
+func TestTotalsUseTheWordsOfTheSubject(t *testing.T) {
+	n := Notice{Kind: JobDone, Job: &Job{ID: "j", Counts: tally.Counts{Copied: 1, Skipped: 7}}}
+	for lang, word := range map[string]string{"en": "unchanged", "zh": "无变化"} {
+		if m := render(t, lang, n); !strings.Contains(m.Subject, word) || !strings.Contains(m.Text, "\n  "+word) {
+			t.Errorf("want %q in the subject %q and as a row of the totals:\n%s", word, m.Subject, m.Text)
+		}
+	}
+}
