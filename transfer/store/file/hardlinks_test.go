@@ -90,3 +90,21 @@ func TestRefusedLinkLeavesNothing(t *testing.T) {
 		t.Errorf("the directory has %q, want only the original file", got)
 	}
 }
+
+// A destination that ignores case resolves the key "photo" to the copy of another object, "Photo".
+func TestStatusOfADifferentlySpelledFile(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "Photo")
+	// A hard link and the record below make any directory look as if it ignored case.
+	if err := os.Link(filepath.Join(dir, "Photo"), filepath.Join(dir, "photo")); !os.IsExist(err) {
+		must(t, err)
+	}
+	for role, want := range map[store.Role]store.Class{store.RoleSource: "", store.RoleDestination: store.NotFound} {
+		d := open(t, dir, role)
+		d.folds.dirs = map[string]*foldingDir{"": {names: map[string]string{foldName("Photo"): "Photo"}}}
+		_, err := d.Status("Photo")
+		must(t, err)
+		_, err = d.Status("photo")
+		wantClass(t, "Status in another spelling", err, want)
+	}
+}
