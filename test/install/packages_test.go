@@ -52,6 +52,9 @@ func TestPackages(t *testing.T) {
 		if got := run(t, dir, program, "version"); !strings.HasPrefix(got, "brigade 0.99.1 ") {
 			t.Errorf(`version output = %q, want the prefix "brigade 0.99.1 "`, got)
 		}
+		if _, err := os.Stat(filepath.Join(dir, name, "docs", "reference", "nodes.md")); err != nil {
+			t.Errorf("the archive lacks a page that messages refer to: %v", err)
+		}
 	})
 	t.Run("first hour", func(t *testing.T) {
 		t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -82,7 +83,22 @@ func (m *maker) entries(top, program string) (all []entry, err error) {
 		}
 		all = append(all, e)
 	}
-	return all, nil
+	pages, err := manualEntries(top)
+	return append(all, pages...), err
+}
+
+// manualEntries reads the directory docs, whose pages the README and the program's messages refer to.
+func manualEntries(top string) (all []entry, err error) {
+	checkout := os.DirFS(".")
+	err = fs.WalkDir(checkout, "docs", func(name string, file fs.DirEntry, err error) error {
+		if err != nil || file.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(checkout, name)
+		all = append(all, entry{name: top + "/" + name, mode: 0o644, content: content})
+		return err
+	})
+	return all, err
 }
 
 // write creates a file in the output directory and calls content to fill it.
