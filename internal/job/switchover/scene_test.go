@@ -67,16 +67,24 @@ type scripted struct {
 	calls    []string
 }
 
-func (s *scripted) call(name string) error {
+// call has no effect if ctx has ended, like a real host or gate.
+func (s *scripted) call(ctx context.Context, name string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	s.calls = slices.Compact(append(s.calls, name))
 	return s.errs[name]
 }
 
 func (s *scripted) Job(context.Context) (*client.Job, error) { return s.status(), nil }
 
-func (s *scripted) Step(_ context.Context, step client.GateStep) error { return s.call(step.Step) }
+func (s *scripted) Step(ctx context.Context, step client.GateStep) error {
+	return s.call(ctx, step.Step)
+}
 
-func (s *scripted) Do(_ context.Context, a Action) (string, error) { return "", s.call(string(a)) }
+func (s *scripted) Do(ctx context.Context, a Action) (string, error) {
+	return "", s.call(ctx, string(a))
+}
 
 func (s *scripted) Inspect(context.Context, client.GateQuery) (*client.GateFindings, error) {
 	return &s.findings, nil

@@ -3,9 +3,13 @@ package switchover
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
 )
 
 func TestRecover(t *testing.T) {
@@ -46,6 +50,74 @@ func TestRecover(t *testing.T) {
 		{"gone back since", func(s *scene) {
 			s.job.Watch.Cutover.SwitchedAt, s.errs["switch"] = new(time.Time), ErrLapsed
 		}, result{failed: true, calls: "release switch"}},
+	})
+}
+
+// After Ctrl-C, the command still carries out a stored decision, and ends the hold.
+func TestInterruptedCommandSettlesTheGate(t *testing.T) {
+	type result struct {
+		actions                  string // those that took effect after the interruption
+		failed                   bool
+		held, switched, recorded bool
+		cutover                  bool
+	}
+	for _, c := range []struct {
+		name   string
+		before Action // the action that the interruption precedes
+		lapses bool   // the hold lapses at the same time
+		want   result
+	}{
+		{"before the decision", Hold, false, result{actions: "[release]", failed: true}},
+		{"after the decision", Point, false,
+			result{actions: "[switch release]", switched: true, recorded: true, cutover: true}},
+		{"after the switch", Release, false,
+			result{actions: "[release]", switched: true, recorded: true, cutover: true}},
+		{"the hold has lapsed", Point, true, result{actions: "[switch release]", failed: true}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t, 1)
+				ctx, interrupt := context.WithCancel(t.Context())
+				defer interrupt()
+				err := w.command(ctx, gateFunc(func(ctx context.Context, a Action) error {
+					if a == c.before {
+						interrupt()
+						w.actions = nil
+						if c.lapses {
+							w.held = ""
+						}
+					}
+					_, err := w.Do(ctx, a)
+					return err
+				}))
+				cutover := w.job().Cutover()
+				got := result{
+					actions: fmt.Sprint(w.actions), failed: err != nil, held: w.held != "",
+					switched: w.switched, recorded: cutover.Switched != 0, cutover: cutover.Gated(),
+				}
+				if got != c.want {
+					w.fatalf("the command = %v with %+v, want %+v", err, got, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestInterruptedRecoverSettlesADecision(t *testing.T) {
+	s := newScene()
+	s.job.Watch.Cutover.ReadyAt, s.errs["abort"] = new(time.Time), ErrRejected
+	s.run(t, func(ctx context.Context, sw *Switch) {
+		ctx, interrupt := context.WithCancel(ctx)
+		defer interrupt()
+		s.status = func() *client.Job {
+			interrupt()
+			return s.job
+		}
+		const want = "abort decide switch release switched"
+		switched, err := sw.Recover(ctx)
+		if calls := strings.Join(s.calls, " "); !switched || err != nil || calls != want {
+			t.Errorf("Recover() = %t, %v after %q, want true, nil after %q", switched, err, calls, want)
+		}
 	})
 }
 

@@ -83,10 +83,15 @@ func TestRepeatedAfterSwitch(t *testing.T) {
 	}
 }
 
-// gateFunc is a Gate without output.
+// gateFunc is a Gate without output. Like a real one, it does nothing if its context has ended.
 type gateFunc func(context.Context, Action) error
 
-func (f gateFunc) Do(ctx context.Context, a Action) (string, error) { return "", f(ctx, a) }
+func (f gateFunc) Do(ctx context.Context, a Action) (string, error) {
+	if err := ctx.Err(); err != nil {
+		return "", err
+	}
+	return "", f(ctx, a)
+}
 
 func TestOutcomes(t *testing.T) {
 	const held = " check hold-uploads hold"
