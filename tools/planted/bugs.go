@@ -66,6 +66,9 @@ var bugs = []bug{
 	{"recovered-file-not-flushed", powerLoss, "transfer/pipeline_commit.go",
 		"_, ok := p.job.Destination.(store.Flusher)",
 		"_, ok := p.job.Destination.(store.Flusher); if BUG { b.inherited = nil }"},
+	{"stream-not-flushed", streamsToDisk, "transfer/stream.go",
+		"return w.requests.Destination().Flush(",
+		"if BUG { return nil }; return w.requests.Destination().Flush("},
 
 	{"retry-forgives-mismatch", sequences, "transfer/compare.go",
 		`return job.Compare != "missing" || class == string(store.Mismatch)`,
@@ -152,4 +155,10 @@ var bugs = []bug{
 	{"switch-unprotected", cutovers, "scheduler/worker/guard.go",
 		"if since != 0 {",
 		"if !BUG && since != 0 {"},
+	{"interrupt-abandons-gate", interruptedSwitches, "internal/job/switchover/settle.go",
+		"_, err := s.do(context.WithoutCancel(ctx), action)",
+		"gateCtx := context.WithoutCancel(ctx); if BUG { gateCtx = ctx }; _, err := s.do(gateCtx, action)"},
+	{"unanswered-write-forgotten", journalRestarts, "transfer/protect_journal.go",
+		"c.notes.Keep()",
+		"if !BUG { c.notes.Keep() }"},
 }

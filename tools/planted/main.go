@@ -59,6 +59,10 @@ var (
 	alerts = hunter{"internal/node/notices", "TestFailedScheduledJob", "TEST_SEED=%d", regexp.MustCompile(`notices within .*`), 1}
 	// groupClashes is a table, so one run must find a bug.
 	groupClashes = hunter{"internal/job/users", "TestGroupOfTheDestination", "TEST_SEED=%d", moveTables.finding, 1}
+	// These three are tables, so one run must find a bug.
+	streamsToDisk       = hunter{"transfer", "TestStreamToDisk", "TEST_SEED=%d", moveTables.finding, 1}
+	journalRestarts     = hunter{"transfer", "TestJournalKnows", "TEST_SEED=%d", moveTables.finding, 1}
+	interruptedSwitches = hunter{"internal/job/switchover", "TestInterrupted", "TEST_SEED=%d", moveTables.finding, 1}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )
