@@ -7,6 +7,10 @@ type Release struct {
 	Format  int    // the version of the data directories it writes: its state level plus one
 }
 
+// ShortCommit returns the abbreviated hash, which names the release's directory in
+// test/testdata/released.
+func (r Release) ShortCommit() string { return r.Commit[:7] }
+
 // Releases lists every release, oldest first.
 var Releases = []Release{
 	{Version: "0.4.0", Commit: "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2", Format: 1},
@@ -14,6 +18,7 @@ var Releases = []Release{
 	{Version: "0.6.0", Commit: "36368a0cc3579dc94f95a186a7bc93b8ba778fa9", Format: 3},
 	{Version: "0.7.0", Commit: "aa145a10a26b84a84ee45f759e7ad61c5ca67262", Format: 4},
 	{Version: "0.8.0", Commit: "818a0acf2bb51fbb592bbf1105236495d66822ed", Format: 5},
+	{Version: "0.9.0", Commit: "948c929937d78b61aa518509fde31757940c66c0", Format: 6},
 }
 
 // LatestRelease returns the newest of Releases.

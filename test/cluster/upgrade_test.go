@@ -24,10 +24,27 @@ const leaderless = 20 * time.Second
 // currentFormat is the version of a data directory after the upgrade.
 const currentFormat = fsm.MaxLevel + 1
 
-// TestRollingUpgrade upgrades a cluster of the latest release node by node while a job runs. Until
+// recentReleases returns the releases from which the integration suite upgrades. Those are the latest
+// one and, because only its upgrade raises the feature level, the latest one with a lower format.
+func recentReleases() []binary.Release {
+	var lower binary.Release
+	for _, release := range binary.Releases {
+		if release.Format < currentFormat {
+			lower = release
+		}
+	}
+	return slices.Compact([]binary.Release{lower, binary.LatestRelease()})
+}
+
+// TestRollingUpgrade upgrades a cluster of each recent release node by node while a job runs. Until
 // the last node is upgraded, the old nodes can read everything that is written. After that a program
 // with an older format is rejected, both on an upgraded data directory and as a new member.
-func TestRollingUpgrade(t *testing.T) { testRollingUpgrade(t, binary.LatestRelease()) }
+func TestRollingUpgrade(t *testing.T) {
+	parallel(t)
+	for _, release := range recentReleases() {
+		t.Run(release.Version, func(t *testing.T) { testRollingUpgrade(t, release) })
+	}
+}
 
 func testRollingUpgrade(t *testing.T, release binary.Release) {
 	parallel(t)

@@ -23,7 +23,10 @@ const firstWatchingFormat = 3
 // changing, and then cuts that job over. A release without watching jobs repeats passes instead, and
 // the job starts to watch once all nodes are upgraded.
 func TestRollingUpgradeWhileWatching(t *testing.T) {
-	testUpgradeWhileWatching(t, binary.LatestRelease())
+	parallel(t)
+	for _, release := range recentReleases() {
+		t.Run(release.Version, func(t *testing.T) { testUpgradeWhileWatching(t, release) })
+	}
 }
 
 func testUpgradeWhileWatching(t *testing.T, release binary.Release) {

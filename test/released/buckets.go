@@ -19,6 +19,21 @@ const (
 	// newHost ignores the conditions of uploads, as Garage does, so a move of 0.7.0 announces each
 	// with an intent.
 	newHost = "new-buckets.example.test"
+	// secondHost is another address of newHost.
+	secondHost = "second-buckets.example.test"
+	// oldGatedHost and newGatedHost are the servers behind a Gate, which needs one bucket name on both.
+	// They serve the two Ends of a job under the job's name.
+	oldGatedHost = "old-gated.example.test"
+	newGatedHost = "new-gated.example.test"
+)
+
+// bucketHosts lists all of those hosts.
+var bucketHosts = []string{oldHost, expiringHost, newHost, secondHost, oldGatedHost, newGatedHost}
+
+// The suffixes of the names of a job's buckets.
+const (
+	oldSuffix = "-old"
+	newSuffix = "-new"
 )
 
 // bucketsFile is the file in an archive that holds the contents of Buckets.
@@ -33,7 +48,14 @@ func newBuckets() *Buckets { return &Buckets{sink.New(sink.Options{Keep: 1 << 20
 // ServeHTTP implements http.Handler.
 func (b *Buckets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
-	case r.Host == newHost && r.Method == http.MethodPut:
+	case r.Host == oldGatedHost && r.URL.Query().Has("events"):
+		servePings(w, r)
+		return
+	case r.Host == oldGatedHost:
+		r = withBucketSuffix(r, oldSuffix)
+	case r.Host == newGatedHost:
+		r = withBucketSuffix(r, newSuffix)
+	case (r.Host == newHost || r.Host == secondHost) && r.Method == http.MethodPut:
 		r.Header.Del("If-None-Match")
 		r.Header.Del("If-Match")
 	case r.Host == expiringHost && hasExpired(r):
@@ -43,6 +65,33 @@ func (b *Buckets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	b.sink.ServeHTTP(w, r)
+}
+
+// withBucketSuffix returns a copy of r whose bucket name has a suffix added.
+func withBucketSuffix(r *http.Request, suffix string) *http.Request {
+	bucket, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	if bucket == "" {
+		return r
+	}
+	r = r.Clone(r.Context())
+	r.URL.Path, r.URL.RawPath = "/"+bucket+suffix+"/"+key, ""
+	return r
+}
+
+// servePings serves MinIO's event stream for a bucket that does not change.
+func servePings(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "text/event-stream")
+	ticker := time.NewTicker(200 * time.Millisecond)
+	defer ticker.Stop()
+	for {
+		fmt.Fprintln(w, `{"Records":null}`)
+		_ = http.NewResponseController(w).Flush() // A closed connection ends the context.
+		select {
+		case <-ticker.C:
+		case <-r.Context().Done():
+			return
+		}
+	}
 }
 
 // hasExpired reports whether r is presigned and past its lifetime.
@@ -70,16 +119,31 @@ var ProvenKeys = [][]string{{"a", "c", "e", "g", "i"}, {"b", "h"}}
 
 // Ends returns the source and the destination of the recorded job with the given name.
 func (b *Buckets) Ends(job string) (source, destination Bucket) {
-	source, destination = Bucket{job + "-old", oldHost, b.sink}, Bucket{job + "-new", newHost, b.sink}
+	source, destination = Bucket{job + oldSuffix, oldHost, b.sink}, Bucket{job + newSuffix, newHost, b.sink}
 	if job == ExpiringMove {
 		source.host = expiringHost
 	}
 	return source, destination
 }
 
+// GatedURLs returns the locations of a job's Ends on the two servers behind a Gate. The source sends no
+// events, so it must not change while the job runs.
+func GatedURLs(job string) (source, destination string) {
+	return Bucket{Name: job, host: oldGatedHost}.URL(""), Bucket{Name: job, host: newGatedHost}.URL("")
+}
+
+// AtSecondAddress returns the same destination bucket under another host name.
+func (b Bucket) AtSecondAddress() Bucket {
+	b.host = secondHost
+	return b
+}
+
+// Endpoint returns the URL of the bucket's server.
+func (b Bucket) Endpoint() string { return "http://" + b.host }
+
 // URL returns the location of a prefix in the bucket.
 func (b Bucket) URL(prefix string) string {
-	return fmt.Sprintf("s3://%s/%s?endpoint=http://%s&path_style=true&region=eu-1", b.Name, prefix, b.host)
+	return fmt.Sprintf("s3://%s/%s?endpoint=%s&path_style=true&region=eu-1", b.Name, prefix, b.Endpoint())
 }
 
 func (b Bucket) request(method, key, body string) (string, error) {

@@ -5,6 +5,7 @@ package released
 import (
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 )
 
@@ -12,17 +13,9 @@ import (
 // finish, and remove the claim that the kill has left.
 func TestReleasedClaimIsRemoved(t *testing.T) {
 	busy.Parallel(t)
-	forEachArchive(t, "*guards", func(o *opened) {
+	forEachArchive(t, binary.Releases, "*guards", func(o *opened) {
 		o.prepareKilledMoves()
-		if scenarioOf(o.archive) == "imports-guards" {
-			o.useCredentials()
-			o.checkClaimIsRemoved(localHost{o})
-			return
-		}
-		o.withNodes(func(nodes []*Node) {
-			o.store.Meet(nil)
-			o.checkClaimIsRemoved(nodeHost{o, nodes[0]})
-		})
+		o.withHost(func(hostOf func(*opened) host) { o.checkClaimIsRemoved(hostOf(o)) })
 	})
 }
 

@@ -31,6 +31,24 @@ func (h localHost) destinations() (list client.DestinationList) {
 	return list
 }
 
+func (h localHost) syncBuckets(from, to Bucket) int {
+	return h.exitCode("sync", from.URL(""), to.URL(""), "--yes", "--id", newID(), "--set", "delete.max_share=100%",
+		"--state-dir", "state")
+}
+
+func (h localHost) moveBuckets(from, to Bucket) int {
+	return h.exitCode("move", from.URL(""), to.URL(""), "--yes", "--id", newID(), "--state-dir", "state")
+}
+
+func (h localHost) resumeMigration(job string) int {
+	h.run("migrate", job, "--id", job)
+	return h.run("migrate", job, "--id", job)
+}
+
+func (h localHost) switchThrough(gate *Gate, job, report string) int {
+	return h.exitCode(slices.Concat(GatedMigration(job, "state"), gate.Flags(), []string{"-o", report})...)
+}
+
 // newID returns a job ID that is not in use.
 func newID() string { return strings.ToLower(rand.Text()) }
 

@@ -30,8 +30,15 @@ func (h nodeHost) await(id string, pass int) int {
 // add runs a new job between the buckets of a recorded one, and then removes it.
 func (h nodeHost) add(job string, flags ...string) int {
 	h.t.Helper()
+	from, to := h.store.Buckets.Ends(job)
+	return h.addBetween(from, to, flags...)
+}
+
+// addBetween runs a new job between two buckets, and then removes it.
+func (h nodeHost) addBetween(from, to Bucket, flags ...string) int {
+	h.t.Helper()
 	id := newID()
-	h.must(h.node.Ctl(0, h.between("add", job, append(flags, "--id", id)...)...))
+	h.must(h.node.Ctl(0, append([]string{"add", from.URL(""), to.URL(""), "--yes", "--id", id}, flags...)...))
 	code := h.await(id, 1)
 	h.must(h.node.Ctl(0, "rm", id))
 	return code
@@ -63,6 +70,21 @@ func (h nodeHost) awaitCleanup(to Bucket) {
 
 func (h nodeHost) sync(job, maxShare string) int {
 	return h.add(job, "--set", "delete.mode=apply", "--set", "delete.max_share="+maxShare)
+}
+
+func (h nodeHost) syncBuckets(from, to Bucket) int {
+	return h.addBetween(from, to, "--set", "delete.mode=apply", "--set", "delete.max_share=100%")
+}
+
+func (h nodeHost) moveBuckets(from, to Bucket) int { return h.addBetween(from, to, "--move") }
+
+func (h nodeHost) resumeMigration(job string) int {
+	h.await(job, 1)
+	return h.runAgain(job)
+}
+
+func (h nodeHost) switchThrough(gate *Gate, job, report string) int {
+	return h.ctl(append([]string{"cutover", job, "-o", report}, gate.Flags()...)...)
 }
 
 func (h nodeHost) destinations() (list client.DestinationList) {

@@ -31,6 +31,14 @@ type host interface {
 	check(job string) int
 	// destinations returns the output of ctl destinations.
 	destinations() client.DestinationList
+	// syncBuckets runs a new job that syncs two buckets without a deletion limit.
+	syncBuckets(from, to Bucket) int
+	// moveBuckets runs a new job that moves between two buckets.
+	moveBuckets(from, to Bucket) int
+	// resumeMigration finishes the interrupted pass of a recorded migration, and runs another.
+	resumeMigration(job string) int
+	// switchThrough repeats the command that began to switch a recorded migration through a gate.
+	switchThrough(gate *Gate, job, report string) int
 
 	// Each host has its own commands for migrations, and so its own checks.
 	checkUnfinishedMigration()

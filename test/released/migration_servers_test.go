@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // TestReleasedMigration finishes the migration that each release began between two versitygw servers.
 func TestReleasedMigration(t *testing.T) {
 	busy.Parallel(t)
-	forEachArchive(t, "migration", func(o *opened) {
+	forEachArchive(t, binary.Releases, "migration", func(o *opened) {
 		m := o.startMigration()
 		o.withNodes(func(nodes []*Node) { m.finish(nodes[0]) })
 	})

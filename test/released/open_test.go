@@ -39,24 +39,24 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// TestReleasedData: today's program opens everything that each release stored, has the same state, shows what that program showed, and
-// takes all jobs to their end. It needs no server; TestReleasedMigration finishes the jobs that do.
+// TestReleasedData checks that the current program opens everything that the latest release stored,
+// has the same state, shows what that release showed, and finishes all jobs. It needs no server;
+// TestReleasedMigration finishes the jobs that do. TestOlderReleasesData covers the other releases.
 func TestReleasedData(t *testing.T) {
 	busy.Parallel(t)
-	forEachArchive(t, "*", (*opened).check)
+	forEachArchive(t, []binary.Release{binary.LatestRelease()}, "*", (*opened).check)
 }
 
-// forEachArchive opens the archives of every release whose scenario matches a pattern, and passes each
+// forEachArchive opens those archives of the releases whose scenario matches a pattern, and passes each
 // to test in a parallel subtest.
-func forEachArchive(t *testing.T, scenario string, test func(*opened)) {
+func forEachArchive(t *testing.T, releases []binary.Release, scenario string, test func(*opened)) {
 	t.Helper()
-	folder, err := Folder()
-	if err != nil {
-		t.Fatal(err)
+	var archives []string
+	for _, release := range releases {
+		archives = append(archives, glob(t, recordingOf(t, release), scenario+".tar.zst")...)
 	}
-	archives, err := filepath.Glob(filepath.Join(folder, "*", scenario+".tar.zst"))
-	if err != nil || len(archives) == 0 {
-		t.Fatalf("no archives named %s in %s: %v", scenario, folder, err)
+	if len(archives) == 0 {
+		t.Fatalf("the releases %v have no archives named %s", releases, scenario)
 	}
 	for _, archive := range archives {
 		t.Run(filepath.Base(filepath.Dir(archive))+"/"+scenarioOf(archive), func(t *testing.T) {
@@ -64,6 +64,16 @@ func forEachArchive(t *testing.T, scenario string, test func(*opened)) {
 			test(open(t, archive))
 		})
 	}
+}
+
+// recordingOf returns the directory that holds the recording of a release.
+func recordingOf(t *testing.T, release binary.Release) string {
+	t.Helper()
+	folder, err := Folder()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(folder, release.ShortCommit())
 }
 
 func scenarioOf(archive string) string { return strings.TrimSuffix(filepath.Base(archive), ".tar.zst") }
@@ -122,6 +132,14 @@ func (o *opened) check() {
 		o.checkLocalRecords()
 	case "invited":
 		o.checkInvited()
+	case "workers":
+		o.checkWorkers()
+	case "switch", "imports-switch":
+		o.checkStoredSwitches()
+	case "journal", "imports-journal":
+		o.checkJournal()
+	case "protection", "imports-protection":
+		o.checkProtection()
 	case "users": // Everything else needs MinIO; see TestReleasedUsers.
 	case "guards":
 		o.withNodes(func(nodes []*Node) {
@@ -146,6 +164,24 @@ func (o *opened) checkCluster(finish func(*Node)) {
 		}
 		o.signs(nodes[0])
 		finish(nodes[0])
+	})
+}
+
+// isLocal reports whether the archive holds a state directory of local commands, instead of nodes.
+func (o *opened) isLocal() bool { return strings.HasPrefix(scenarioOf(o.archive), "imports") }
+
+// withHost calls test with a function that returns the host of the recorded jobs. The store has no
+// faults, and a recorded node runs meanwhile.
+func (o *opened) withHost(test func(hostOf func(*opened) host)) {
+	o.t.Helper()
+	o.useCredentials()
+	if o.isLocal() {
+		test(func(o *opened) host { return localHost{o} })
+		return
+	}
+	o.withNodes(func(nodes []*Node) {
+		o.store.Meet(nil)
+		test(func(o *opened) host { return nodeHost{o, nodes[0]} })
 	})
 }
 

@@ -64,9 +64,11 @@ func StartStore() (*Store, error) {
 	}
 	s := &Store{
 		Server: sink.New(sink.Options{}), addr: l.Addr().String(), changed: make(chan struct{}),
-		Buckets: newBuckets(),
+		Buckets: newBuckets(), forwarded: map[string]http.Handler{},
 	}
-	s.forwarded = map[string]http.Handler{oldHost: s.Buckets, expiringHost: s.Buckets, newHost: s.Buckets}
+	for _, host := range bucketHosts {
+		s.forwarded[host] = s.Buckets
+	}
 	s.http = &http.Server{Handler: http.HandlerFunc(s.serve), ReadHeaderTimeout: time.Minute}
 	go func() { _ = s.http.Serve(l) }() // returns after Close
 	return s, nil

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -15,7 +16,7 @@ import (
 // The job must remember that the disabled user could write.
 func TestReleasedUsers(t *testing.T) {
 	busy.Parallel(t)
-	forEachArchive(t, "users", func(o *opened) {
+	forEachArchive(t, binary.Releases, "users", func(o *opened) {
 		o.startMinIO("old")
 		to := o.startMinIO("new")
 		o.program.Env = append(o.program.Env, driver.Credentials(ServerAccessKey, ServerSecretKey, "SRC", "DST")...)

@@ -3,6 +3,7 @@
 package nodecmd_test
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -44,8 +45,12 @@ func TestInspectReadsDirectoriesOfReleases(t *testing.T) {
 			if filepath.Base(path) != "raft.db" {
 				continue
 			}
+			data := filepath.Dir(filepath.Dir(path))
+			if _, err := os.Stat(filepath.Join(data, "temporary")); err == nil {
+				continue // A temporary worker has no copy of the state.
+			}
 			inspected++
-			if d := inspect(b, filepath.Dir(filepath.Dir(path))); d.Index == 0 || d.Term == 0 || d.Time.IsZero() || len(d.Jobs) == 0 {
+			if d := inspect(b, data); d.Index == 0 || d.Term == 0 || d.Time.IsZero() || len(d.Jobs) == 0 {
 				t.Errorf("inspect of %s in %s = %+v, want a position, a time and jobs", path, archive, d)
 			}
 		}

@@ -55,11 +55,12 @@ func run(commit string) (err error) {
 	if listed < 0 {
 		return fmt.Errorf("%s is not a known release; add it to test/binary/releases.go", short)
 	}
-	program, err := binary.Released(binary.Releases[listed].Commit)
+	known := binary.Releases[listed]
+	program, err := binary.Released(known.Commit)
 	if err != nil {
 		return err
 	}
-	r := &release{program: program, format: binary.Releases[listed].Format, out: filepath.Join(folder, short)}
+	r := &release{program: program, format: known.Format, out: filepath.Join(folder, known.ShortCommit())}
 	// Paths end up in the recorded state, so they must be the same on every machine.
 	r.work = "/tmp/brigade-released"
 	if err := os.Mkdir(r.work, 0o700); err != nil {
@@ -157,6 +158,10 @@ var scenarios = []scenario{
 	{"alone", 1, alone}, {"three", 1, three}, {"recovered", 1, recovered}, {"imports", 1, imports}, {"migration", 3, migration},
 	{"guards", 4, nodeGuards}, {"imports-guards", 4, localGuards},
 	{"imports-records", 5, localRecords}, {"invited", 5, invited}, {"users", 5, users},
+	{"workers", 6, workers},
+	{"switch", 6, nodeSwitch}, {"imports-switch", 6, localSwitch},
+	{"journal", 6, nodeJournal}, {"imports-journal", 6, localJournal},
+	{"protection", 6, nodeProtection}, {"imports-protection", 6, localProtection},
 }
 
 // record creates the archive and the trace of a scenario, if they do not exist yet.
