@@ -5,6 +5,8 @@ package released
 import (
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // inputFiles is the working directory of every command line.
@@ -30,6 +32,9 @@ var inputFiles = map[string]string{
 	"in/move.yaml":   jobFile + "move: {enabled: true}\nfilter: {include: ['*.jpg']}\n",
 	"in/preset.yaml": jobFile + "preset: migrate\n",
 	"in/aws.yaml":    jobFile + "filter: {patterns: aws, exclude: ['*'], include: ['*.log']}\n",
+
+	"in/gate":        "#!/bin/sh\n",
+	"in/rclone.conf": "[cloud]\ntype = b2\naccount = reader\nkey = not-a-secret-1\n",
 }
 
 const jobFile = "source: {url: src}\ndestination: {url: dst}\n"
@@ -64,7 +69,8 @@ var (
 	sameSizeEdit  = map[string]string{"src/a.jpg": "PHOTO"}
 )
 
-var commandLines = slices.Concat(importLines, introducedIn("0.7.0", linesOf07), introducedIn("0.8.0", linesOf08))
+var commandLines = slices.Concat(importLines,
+	introducedIn("0.7.0", linesOf07), introducedIn("0.8.0", linesOf08), introducedIn("0.9.0", linesOf09))
 
 // importLines holds the uses of brigade import, which every release has.
 var importLines = []commandLine{
@@ -289,4 +295,63 @@ var linesOf08 = []commandLine{
 	{name: "raw names", steps: commands("copy src dst --files-from-raw in/keys"),
 		files: []string{"dst/a.jpg", "dst/lib/run.log"}},
 	{name: "ignored rclone flags", steps: commands("copy src/lib dst --inplace --s3-use-x-id"), files: libCopies},
+}
+
+// b2Import imports a remote, which contacts no server.
+const b2Import = "remote import --rclone in/rclone.conf cloud"
+
+// forgottenSync writes to dst before a migration does, and would later delete the migration's copies.
+const forgottenSync = "sync src/docs dst --id forgotten --max-delete unlimited"
+
+var linesOf09 = []commandLine{
+	// Streams.
+	{name: "rcat", steps: commands("rcat dst/dump"), stdin: "rows", files: []string{"dst/dump"}},
+	{name: "rcat to a bucket", steps: commands("rcat BUCKET/dump --size 4", "cat BUCKET/dump"), stdin: "rows",
+		stdout: true, files: []string{"BUCKET/dump"}},
+	{name: "rcat of another size", steps: commands("rcat dst/dump --size 5"), stdin: "rows", code: 1, files: nothingIsCopied},
+	{name: "rcat of nothing", steps: commands("copyto src/a.jpg dst/dump", "rcat dst/dump"), code: 1},
+	{name: "rcat of nothing on purpose", steps: commands("copyto src/a.jpg dst/dump", "rcat dst/dump --allow-empty")},
+	{name: "mc pipe", steps: commands("pipe BUCKET/dump"), stdin: "rows", files: []string{"BUCKET/dump"}},
+	{name: "cp from standard input", steps: commands("cp - BUCKET/dump"), stdin: "rows", files: []string{"BUCKET/dump"}},
+	{name: "cp to standard output", steps: commands("cp src/a.jpg -"), stdout: true, files: nothingIsCopied},
+
+	// Other tools' commands and flags.
+	{name: "mkdir", steps: commands("mkdir dst/new", "lsf dst"), stdout: true},
+	{name: "mkdir of an existing bucket", steps: commands("mkdir BUCKET/"), files: nothingIsCopied},
+	{name: "mb of an existing bucket", steps: commands("mb BUCKET/"), code: 1},
+	{name: "purge", steps: commands("purge src/lib --yes --max-delete unlimited"), removed: libSources},
+	{name: "lsf", steps: commands("lsf -R src/lib"), stdout: true},
+	{name: "star in the source", steps: commands("copy src/*.jpg dst"), files: []string{"dst/a.jpg"}},
+	{name: "transfer is required", steps: commands("copy src/lib dst --error-on-no-transfer"), files: libCopies},
+	{name: "no transfer", steps: commands("copy src/lib dst", "copy src/lib dst --error-on-no-transfer"), code: 9},
+	{name: "missing key in aws s3 rm", steps: commands("s3 rm BUCKET/none")},
+	{name: "import of a B2 remote", stdout: true,
+		steps: commands(b2Import+" --endpoint https://"+ports.NoHost, "remote list")},
+	{name: "import of a B2 remote without an endpoint", steps: commands(b2Import), code: 2},
+
+	// Deletion limits.
+	{name: "share of deletions", between: logIsGone, files: []string{"dst/core/x.c"},
+		steps: commands("copy src/lib dst", "sync src/lib dst --max-delete 50%")},
+	{name: "deletions beyond the share", between: logIsGone, files: libCopies, code: 3,
+		steps: commands("copy src/lib dst", "sync src/lib dst --max-delete 20%")},
+	{name: "unlimited deletions", between: logIsGone, files: []string{"dst/core/x.c"},
+		steps: commands("copy src/lib dst", "sync src/lib dst --max-delete unlimited")},
+	{name: "migration deletes its own copy", between: logIsGone, files: []string{"dst/core/x.c"},
+		steps: commands("migrate src/lib dst", "migrate src/lib dst --yes")},
+	{name: "migration with strict limits", between: logIsGone, files: libCopies, code: 3,
+		steps: commands("migrate src/lib dst", "migrate src/lib dst --yes --set delete.strict=true")},
+
+	// Migrations.
+	{name: "migration of an empty folder", steps: commands("mkdir empty", "migrate empty dst"+finalFlags), code: 4},
+	{name: "migration of an empty folder on purpose",
+		steps: commands("mkdir empty", "migrate empty dst --set migration.allow_empty=true"+finalFlags)},
+	// The scenarios switch and imports-switch run this flag to its end.
+	{name: "gate between directories", steps: commands("migrate src dst --watch --switch-with in/gate --yes"),
+		code: 2, files: nothingIsCopied},
+	{name: "earlier job after the switch", code: 4,
+		files: []string{"dst/Smith, John/cv.txt", "dst/core/x.c", "dst/run.log"},
+		steps: commands(forgottenSync, "migrate src/lib dst --max-delete unlimited"+finalFlags, forgottenSync)},
+	{name: "released job after the switch", files: []string{"dst/Smith, John/cv.txt"},
+		steps: commands(forgottenSync, "migrate src/lib dst --max-delete unlimited"+finalFlags,
+			"ctl destinations release RECORD --job forgotten --local --yes", forgottenSync)},
 }

@@ -4,6 +4,7 @@ package released
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -18,6 +19,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -66,7 +68,8 @@ func TestReleasedCommandLines(t *testing.T) {
 // commandLine is one use of the program, in a directory that holds inputFiles.
 type commandLine struct {
 	name string
-	// steps holds the arguments of consecutive imports. BUCKET stands for a new S3 bucket.
+	// steps holds the arguments of consecutive imports. BUCKET stands for a new S3 bucket, and
+	// RECORD for the ID of the only destination that the local record protects.
 	steps [][]string
 	// commands is set if each step begins with the name of its command, which replaces import.
 	commands bool
@@ -74,6 +77,7 @@ type commandLine struct {
 	since string
 	// between holds the files to write after the first step. An empty content removes the file.
 	between map[string]string
+	stdin   string            // the standard input of every step
 	stdout  bool              // also compare the standard output of the last step
 	modes   bool              // also compare file modes
 	code    int               // the exit code of the current program in the last step
@@ -106,7 +110,7 @@ type commandResult struct {
 const deletableAge = time.Second
 
 // deleting matches the steps that may delete files.
-var deleting = regexp.MustCompile(`delete|^(sync|migrate|rm) `)
+var deleting = regexp.MustCompile(`delete|^(sync|migrate|rm|purge) `)
 
 // startupRace is the error with which 0.4.0 sometimes fails on a busy machine, when its leader starts
 // the first pass before the command does. The command line is then run again from the start.
@@ -116,7 +120,7 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 	t.Helper()
 	dir, bucket := t.TempDir(), ""
 	writeInput(t, dir, inputFiles, time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC))
-	p := &Program{Path: program, Dir: dir, Env: []string{"HOME=" + t.TempDir(), "XDG_STATE_HOME=" + t.TempDir()}}
+	p := &Program{Path: program, Dir: dir, Env: []string{"HOME=" + t.TempDir(), "XDG_STATE_HOME=" + t.TempDir(), "XDG_CONFIG_HOME="}}
 	for _, side := range []string{"SRC", "DST"} {
 		p.Env = append(p.Env, "BRIGADE_"+side+"_ACCESS_KEY="+s3.AccessKey, "BRIGADE_"+side+"_SECRET_KEY="+s3.SecretKey)
 	}
@@ -134,6 +138,9 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 				}
 				arg = "s3://" + bucket + "/" + prefix + "?" + url.Values{"endpoint": {s3.URL}, "region": {s3.Region}}.Encode()
 			}
+			if arg == "RECORD" {
+				arg = protectedID(t, p)
+			}
 			args = append(args, arg)
 		}
 		if deleting.MatchString(strings.Join(step, " ")) {
@@ -142,6 +149,9 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 		cmd := p.Command(t.Context(), args...)
 		var stderr strings.Builder
 		cmd.Stderr = &stderr
+		if c.stdin != "" {
+			cmd.Stdin = strings.NewReader(c.stdin)
+		}
 		stdout, err := cmd.Output()
 		if cmd.ProcessState == nil {
 			t.Fatalf("run %s: %v", program, err)
@@ -170,6 +180,20 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 		c.readOutput(t, filepath.Join(s3.Dir, bucket), "BUCKET/", result.Files)
 	}
 	return result
+}
+
+// protectedID returns the ID of the only destination that the local record protects.
+func protectedID(t *testing.T, p *Program) string {
+	t.Helper()
+	var list client.DestinationList
+	out, err := p.Run(0, "ctl", "destinations", "--local", "--json")
+	if err == nil {
+		err = json.Unmarshal([]byte(out), &list)
+	}
+	if err != nil || len(list.Destinations) != 1 {
+		t.Fatalf("ctl destinations printed %s, %v; want one destination", out, err)
+	}
+	return list.Destinations[0].ID
 }
 
 func writeInput(t *testing.T, dir string, files map[string]string, mtime time.Time) {
