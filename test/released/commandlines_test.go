@@ -120,7 +120,9 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 	t.Helper()
 	dir, bucket := t.TempDir(), ""
 	writeInput(t, dir, inputFiles, time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC))
-	p := &Program{Path: program, Dir: dir, Env: []string{"HOME=" + t.TempDir(), "XDG_STATE_HOME=" + t.TempDir(), "XDG_CONFIG_HOME="}}
+	p := &Program{Path: program, Dir: dir, Env: []string{
+		"HOME=" + t.TempDir(), "XDG_STATE_HOME=" + t.TempDir(), "XDG_CONFIG_HOME=",
+	}}
 	for _, side := range []string{"SRC", "DST"} {
 		p.Env = append(p.Env, "BRIGADE_"+side+"_ACCESS_KEY="+s3.AccessKey, "BRIGADE_"+side+"_SECRET_KEY="+s3.SecretKey)
 	}

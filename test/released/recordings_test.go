@@ -26,7 +26,8 @@ func TestEveryReleaseIsRecorded(t *testing.T) {
 			}
 		}
 		if missing != nil {
-			t.Fatalf("the recording of %s lacks %q; run make released COMMIT=%s", release.Version, missing, release.ShortCommit())
+			t.Fatalf("the recording of %s lacks %q; run make released COMMIT=%s",
+				release.Version, missing, release.ShortCommit())
 		}
 		required = nil
 		for _, path := range append(glob(t, dir, "*.*"), glob(t, dir, "surface/*")...) {

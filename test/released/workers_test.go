@@ -2,7 +2,6 @@ package released
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -63,11 +62,12 @@ func (o *opened) wantTemporary(api *client.Client, name string) {
 		if err != nil {
 			return false
 		}
-		i := slices.IndexFunc(machines.Nodes, func(m client.Machine) bool { return m.Name == name && m.State == "alive" })
-		if i >= 0 {
-			node = machines.Nodes[i]
+		for _, node = range machines.Nodes {
+			if node.Name == name && node.State == "alive" {
+				return true
+			}
 		}
-		return i >= 0
+		return false
 	}))
 	if !node.Temporary {
 		o.t.Errorf("node %s is %+v, want a temporary worker", name, node)

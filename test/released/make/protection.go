@@ -85,7 +85,8 @@ func nodeProtection(s *set) error {
 	}
 	// The jobs are removed, so that only the record protects their destinations.
 	move := func(job string) error {
-		return errors.Join(ctl(s.toRemote("add", job, "--id", job, "--move")...), n.Reaches(job, "succeeded"), ctl("rm", job))
+		err := ctl(s.toRemote("add", job, "--id", job, "--move")...)
+		return errors.Join(err, n.Reaches(job, "succeeded"), ctl("rm", job))
 	}
 	migrate := func(job, key string) error {
 		err := ctl(s.between("add", job, "--id", job, "--set", "preset=migrate", "--set", key+"=true")...)
@@ -95,8 +96,9 @@ func nodeProtection(s *set) error {
 	err = errors.Join(
 		s.fillSources("switched", "before", "after", "strict"), ctl("set", "allow_move=on"),
 		s.setRemote([]string{"ctl", "--data", n.Data, "remote", "add"}, switched),
-		ctl(s.toRemote("add", "switched", "--id", "switched", "--set", "preset=migrate")...), n.Reaches("switched", "succeeded"),
-		ctl("cutover", "switched", "--step", "stopped"), ctl("cutover", "switched", "--step", "switched", "-o", "switched.html"),
+		ctl(s.toRemote("add", "switched", "--id", "switched", "--set", "preset=migrate")...),
+		n.Reaches("switched", "succeeded"), ctl("cutover", "switched", "--step", "stopped"),
+		ctl("cutover", "switched", "--step", "switched", "-o", "switched.html"),
 		ctl("rm", "switched"), useDestination(switched),
 		move("before"),
 		s.setRemote([]string{"ctl", "--data", n.Data, "remote", "edit"}, switched.AtSecondAddress()),
@@ -111,8 +113,8 @@ func nodeProtection(s *set) error {
 		return err
 	}
 	s.states = [][]string{{"node"}}
-	return errors.Join(s.wantTwoAddresses(out), s.keepAll(n, "strict", "empty"), s.keep(n, "destinations", "destinations"),
-		stopAll(n))
+	return errors.Join(s.wantTwoAddresses(out), s.keepAll(n, "strict", "empty"),
+		s.keep(n, "destinations", "destinations"), stopAll(n))
 }
 
 // setRemote runs a command that adds or edits the remote nas, so that it points at a bucket's address.

@@ -27,7 +27,7 @@ func (s *set) killAfterDecision(args ...string) error {
 	if err != nil {
 		return err
 	}
-	err = released.Eventually("the gate is asked to switch", func() bool { return slices.Contains(gate.Steps(), "switch") })
+	err = released.Eventually("the step switch begins", func() bool { return slices.Contains(gate.Steps(), "switch") })
 	p.Kill()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, p.Output())
