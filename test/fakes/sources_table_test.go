@@ -1,3 +1,5 @@
+//go:build integration
+
 package fakes_test
 
 // Sources that are no pages.

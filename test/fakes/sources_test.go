@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package fakes_test holds the servers of vendors that nobody can run to what the vendors say of their refusals.
 package fakes_test
 

@@ -3,6 +3,8 @@
 package azblob
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -53,4 +55,16 @@ func TestConformance(t *testing.T) {
 			})
 		})
 	}
+}
+
+// server is Azurite for all tests of this package.
+var server servers.SharedAzurite
+
+func TestMain(m *testing.M) {
+	code := m.Run()
+	if err := server.Stop(); err != nil {
+		fmt.Fprintln(os.Stderr, "stop azurite:", err)
+		code = 1
+	}
+	os.Exit(code)
 }

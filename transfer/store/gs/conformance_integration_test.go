@@ -3,10 +3,13 @@
 package gs
 
 import (
+	"fmt"
 	"net/url"
+	"os"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/fakes/gcs"
+	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/storetest"
 )
@@ -65,4 +68,16 @@ func configAt(front *gcs.Server, c store.Credentials, bucket, path string, role 
 	return store.Config{
 		Location: store.Location{Scheme: "gs", Bucket: bucket, Path: path, Options: opts}, Role: role, Concurrency: 32, Credentials: c,
 	}
+}
+
+// shared is fake-gcs-server for all tests.
+var shared servers.SharedGCS
+
+func TestMain(m *testing.M) {
+	code := m.Run()
+	if err := shared.Stop(); err != nil {
+		fmt.Fprintln(os.Stderr, "stop fake-gcs-server:", err)
+		code = 1
+	}
+	os.Exit(code)
 }

@@ -1,26 +1,11 @@
 package gs
 
 import (
-	"fmt"
 	"net/url"
-	"os"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
-
-// shared is fake-gcs-server for all tests.
-var shared servers.SharedGCS
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if err := shared.Stop(); err != nil {
-		fmt.Fprintln(os.Stderr, "stop fake-gcs-server:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
 
 // openAt opens a place at a server without credentials, with options NAME, VALUE, ...
 func openAt(t testing.TB, server, bucket, path string, role store.Role, more ...string) store.Destination {
