@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package applications lets real applications judge a migration. restic, s3fs, a container registry,
 // pgBackRest and s3cmd each have a bucket and a key on a MinIO behind nginx with TLS. They write and
 // prune while Brigade copies. At the new server, each must pass its own integrity check, write again,

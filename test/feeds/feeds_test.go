@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package feeds tests the sources of changes against real servers.
 package feeds
 

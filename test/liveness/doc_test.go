@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package liveness tests that work finishes. It simulates several days in the life of a shared
 // cluster, with the real state machine, leader, workers, engine, notification watcher and outbox,
 // and checks four properties:

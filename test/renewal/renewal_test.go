@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package renewal checks that every provider with temporary credentials renews them in the same way.
 package renewal
 
