@@ -57,7 +57,7 @@ man: build ## generate the man pages in dist/man
 	@$(BIN) man dist/man
 
 docs: go-check ## regenerate the reference pages and the table of stores in docs/
-	go test -vet=off -count 1 -run 'TestReferenceMatchesTheCode|TestStoresTable' ./cmd/internal/tree ./cmd/internal/tree/reference -update
+	go test -vet=off -count 1 -run 'TestReferenceMatchesTheCode|TestStoresTable' ./cmd/internal/tree -update
 
 manifest: go-check $(if $(HAVE_CONDA),$(TOOLS)/helm) ## regenerate deploy/kubernetes.yaml from the Helm chart
 	go test -tags $(ALL_TAGS) -vet=off -count 1 -run TestManifestMatchesTheChart ./test/install -record

@@ -70,7 +70,7 @@ func applicationLayers() [][]string {
 
 		{"cmd/internal/tree"},
 
-		{"cmd/brigade", "cmd/internal/tree/treetest", "cmd/internal/tree/allocs", "cmd/internal/tree/reference"},
+		{"cmd/brigade", "cmd/internal/tree/treetest", "cmd/internal/tree/allocs"},
 	}
 }
 

@@ -2,7 +2,6 @@ package tree_test
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -14,8 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
-
-var update = flag.Bool("update", false, "write generated documents anew")
 
 // sampleLocations has one location of each scheme that can be opened without a server.
 func sampleLocations() map[string]string {

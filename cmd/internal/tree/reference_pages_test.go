@@ -1,4 +1,4 @@
-package reference_test
+package tree_test
 
 import (
 	"encoding/json"
@@ -22,8 +22,8 @@ import (
 	"github.com/bucketbrigade/brigade/metrics"
 )
 
-// commands returns every command that help shows, each followed by its subcommands.
-func commands(t *testing.T) (all []*cobra.Command) {
+// documentedCommands returns every command that help shows, each followed by its subcommands.
+func documentedCommands(t *testing.T) (all []*cobra.Command) {
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		all = append(all, cmd)
@@ -137,7 +137,7 @@ func writeExitCodes(t *testing.T, p *page) {
 		rows = append(rows, []string{strconv.Itoa(h.Code), p.text(h.Meaning), p.text(h.Remedy)})
 	}
 	p.table(rows, "Code", "Meaning", "What to do")
-	for _, cmd := range commands(t)[1:] {
+	for _, cmd := range documentedCommands(t)[1:] {
 		for paragraph := range strings.SplitSeq(cmd.Long, "\n\n") {
 			if strings.HasPrefix(paragraph, exitCodesPrefix) && original(cmd) == cmd {
 				p.heading(cmd.CommandPath())

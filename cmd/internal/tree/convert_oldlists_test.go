@@ -1,4 +1,4 @@
-package convert_test
+package tree_test
 
 import (
 	"net/http"

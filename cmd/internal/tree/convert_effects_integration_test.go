@@ -1,6 +1,6 @@
 //go:build integration
 
-package convert_test
+package tree_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package reference_test
+package tree_test
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 const minSharers = 3
 
 func writeCommands(t *testing.T, p *page) {
-	all := commands(t)
+	all := documentedCommands(t)
 	var index [][]string
 	for _, cmd := range all[1:] {
 		index = append(index, []string{link(cmd), p.text(cmd.Short)})

@@ -1,4 +1,4 @@
-package reference_test
+package tree_test
 
 import (
 	"fmt"

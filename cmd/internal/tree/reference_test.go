@@ -1,9 +1,4 @@
-// Package reference_test generates the manual's reference pages from the code, and fails if the
-// committed pages differ. Run "make docs" to update them.
-//
-// Each page has a handwritten introduction, followed by generated text between two markers. The
-// Chinese pages take their sentences from zh.tsv, so a changed help text needs a new translation.
-package reference_test
+package tree_test
 
 import (
 	"flag"
@@ -17,16 +12,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "rewrite the generated parts of the reference pages")
+var update = flag.Bool("update", false, "rewrite the generated parts of the manual")
 
 const (
-	docsDir     = "../../../../docs"
+	docsDir     = "../../../docs"
 	beginMarker = "<!-- Generated from the code by `make docs`. Do not edit. -->\n"
 	endMarker   = "<!-- End of generated text. -->\n"
 )
 
+// TestReferenceMatchesTheCode generates the manual's reference pages from the code, and fails if the
+// committed pages differ. Run "make docs" to update them.
+//
+// Each page has a handwritten introduction, followed by generated text between two markers. The
+// Chinese pages take their sentences from zh.tsv, so a changed help text needs a new translation.
 func TestReferenceMatchesTheCode(t *testing.T) {
-	chinese := loadTranslations(t, "../../../../internal/leaf/helptext/zh.tsv")
+	chinese := loadTranslations(t, "../../../internal/leaf/helptext/zh.tsv")
 	for name, generate := range map[string]func(*testing.T, *page){
 		"commands.md":           writeCommands,
 		"other-tools.md":        writeOtherTools,
