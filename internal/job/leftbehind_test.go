@@ -1,4 +1,4 @@
-package leftbehind_test
+package job
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -87,15 +86,15 @@ func migrate(t *testing.T, scheme string, from, to *vendor) (list []string) {
 			t.Fatal(err)
 		}
 	}
-	side := func(role store.Role, scheme string, v *vendor) (*job.Side, *fsm.Side) {
+	side := func(role store.Role, scheme string, v *vendor) (*Side, *fsm.Side) {
 		url := scheme + "://data/?region=cn-hangzhou&endpoint=" + fakehttp.Start(t, v)
 		at, err := store.Parse(url)
 		must(err)
-		return &job.Side{Role: role, At: at, Credentials: store.Credentials{AccessKey: "key", SecretKey: "secret"}}, &fsm.Side{URL: url}
+		return &Side{Role: role, At: at, Credentials: store.Credentials{AccessKey: "key", SecretKey: "secret"}}, &fsm.Side{URL: url}
 	}
 	source, storedSource := side(store.RoleSource, scheme, from)
 	destination, storedDestination := side(store.RoleDestination, "s3", to)
-	sides, env := job.Sides{Source: source, Destination: destination}, &job.Env{Stores: job.Providers()}
+	sides, env := Sides{Source: source, Destination: destination}, &Env{Stores: Providers()}
 	spec := fsm.Spec{Type: fsm.TypeCopy, Source: *storedSource, Destination: storedDestination}
 	spec.Buckets = fsm.BucketsSpec{Create: true, Settings: []string{"versioning", "encryption", "cors", "lifecycle"}}
 	j := &fsm.Job{Type: fsm.TypeCopy}
@@ -187,7 +186,7 @@ func TestNativeStoresRecognizePublicBuckets(t *testing.T) {
 			if at.Scheme == "gs" {
 				keys = store.Credentials{}
 			}
-			s, err := job.Providers().Open(t.Context(), store.Config{Location: at, Role: store.RoleSource, Credentials: keys, Concurrency: 1})
+			s, err := Providers().Open(t.Context(), store.Config{Location: at, Role: store.RoleSource, Credentials: keys, Concurrency: 1})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -202,7 +201,7 @@ func TestNativeStoresRecognizePublicBuckets(t *testing.T) {
 // A tier can be added to a real MinIO server only with its encrypted protocol, so this one is a fake.
 func TestBucketsShareTheRequestForTiers(t *testing.T) {
 	var asked atomic.Int32
-	minio := func(role store.Role, tiers string) (*job.Side, fsm.Side) {
+	minio := func(role store.Role, tiers string) (*Side, fsm.Side) {
 		bucket := &vendor{}
 		url := "s3://data/?region=us-east-1&endpoint=" + fakehttp.Start(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Server", "MinIO")
@@ -221,15 +220,15 @@ func TestBucketsShareTheRequestForTiers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &job.Side{Role: role, At: at, Credentials: store.Credentials{AccessKey: "key", SecretKey: "secret"}}, fsm.Side{URL: url}
+		return &Side{Role: role, At: at, Credentials: store.Credentials{AccessKey: "key", SecretKey: "secret"}}, fsm.Side{URL: url}
 	}
 	source, from := minio(store.RoleSource, `[{"Name":"COLD"},{"Name":"WARM"}]`)
 	destination, to := minio(store.RoleDestination, `[{"Name":"WARM"}]`)
-	env := &job.Env{Stores: job.Providers(), Tiers: &job.TierCache{}}
+	env := &Env{Stores: Providers(), Tiers: &TierCache{}}
 	spec := fsm.Spec{Type: fsm.TypeCopy, Source: from, Destination: &to, Buckets: fsm.BucketsSpec{Create: true, All: true}}
 	var buckets []leftbehind.Facts
 	for _, name := range []string{"a", "b", "c"} {
-		open, err := env.OpenSides(t.Context(), job.Sides{Source: source, Destination: destination}, "00", 1)
+		open, err := env.OpenSides(t.Context(), Sides{Source: source, Destination: destination}, "00", 1)
 		if err != nil {
 			t.Fatal(err)
 		}
