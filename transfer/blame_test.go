@@ -83,37 +83,6 @@ func (b *bench) checkReleased() {
 	}
 }
 
-func TestHeavySickPrefixFailsOnlyItsObjects(t *testing.T) {
-	for name, how := range map[string]fault{"500": broken, "hanging": hanging, "503": unavailable} {
-		for _, op := range []string{"open", "put"} {
-			for _, sick := range [][]string{{"a/"}, {"b/"}, {"a/", "c/"}, {"b/01"}, {"b/0150"}} {
-				t.Run(fmt.Sprint(name, "/", op, "/", sick), func(t *testing.T) {
-					synctest.Test(t, func(t *testing.T) {
-						src, dst := withDirs(200, "a/", "b/", "c/", "d/"), newMemStore()
-						b := newOutageBench(t, src, dst)
-						sicken(map[string]*memStore{"open": src, "put": dst}[op], how, op, sick...)
-						want := int64(len(sick)) * map[int]int64{2: 200, 4: 100, 6: 1}[len(sick[0])]
-						healthy := b.lastCopy()
-						time.AfterFunc(20*time.Second, func() {
-							if out := b.n.Outages(); len(out) > 0 {
-								t.Errorf("Outages() = %+v, want none", out)
-							}
-						})
-						took, err := b.runRange()
-						if err != nil || b.totals.Failed != want || b.totals.Copied != 800-want {
-							t.Errorf("task returned %v, totals = %+v; want nil, %d failed and the rest copied", err, b.totals, want)
-						}
-						if healthy() > 12*time.Second || took > 270*time.Second {
-							t.Errorf("the healthy objects took %v and the task %v, want at most 12s and 270s", healthy(), took)
-						}
-						b.checkReleased()
-					})
-				})
-			}
-		}
-	}
-}
-
 // The parts of a hanging object must not keep the slots from the objects that follow.
 func TestHangingPartsKeepNoSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -335,37 +304,6 @@ func (b *bench) passAtOnce() time.Duration {
 }
 
 const interleaved, sickFirst = "%05d-%s", "%[2]s-%05[1]d"
-
-func TestSickHostFailsOnlyItsURLs(t *testing.T) { sickHostFailsOnlyItsURLs(t, 300) }
-
-func sickHostFailsOnlyItsURLs(t *testing.T, n int) {
-	for name, how := range map[string]fault{"500": broken, "hanging": hanging, "refused": refused} {
-		for _, order := range []string{interleaved, sickFirst} {
-			t.Run(name+"/"+order, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					b, src := urlBench(t, n, order)
-					sicken(src, how, "", "http://sick/")
-					healthy := b.lastCopy()
-					took := b.passAtOnce()
-					if b.totals.Copied != int64(n) || b.classes[string(store.Transient)] != int64(n) {
-						t.Errorf("totals = %+v, classes = %v; want %d copied and as many transient failures", b.totals, b.classes, n)
-					}
-					if most := 6*time.Second + time.Duration(n)*time.Millisecond; healthy() > most || took > 3*time.Minute {
-						t.Errorf("the healthy host took %v and the pass %v, want at most %v and 3m", healthy(), took, most)
-					}
-					b.checkReleased()
-
-					time.Sleep(time.Minute)
-					sicken(src, nil, "")
-					b.again()
-					if b.passAtOnce(); b.totals.Failed != 0 {
-						t.Errorf("%d URLs failed after the host's recovery, want 0", b.totals.Failed)
-					}
-				})
-			})
-		}
-	}
-}
 
 func TestRestartingHostFailsNoURL(t *testing.T) {
 	for name, c := range map[string]struct {

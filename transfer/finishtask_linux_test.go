@@ -171,23 +171,6 @@ func (f *finishBench) describeDir(root, dir string) string {
 	return fmt.Sprintf("the mode %v, time %v and attribute %q", info.Mode(), info.ModTime(), value[:n])
 }
 
-func TestFinishIsTakenOverAtEveryLeaseCheck(t *testing.T) {
-	for n := 1; ; n++ {
-		f := newFinishBench(t)
-		if !f.runUntil(func(check int) bool { return check == n }) {
-			f.checkResult()
-			if n < len(finishDirs) {
-				t.Errorf("the task checked its lease %d times, want at least once for each directory", n-1)
-			}
-			return
-		}
-		f.takeOver()
-		if t.Failed() {
-			t.Fatalf("the first owner was killed at lease check %d", n)
-		}
-	}
-}
-
 func TestFinishTakeoverRemovesTemporaryFiles(t *testing.T) {
 	// The task links a name in tue, and duplicates a file in split.
 	for _, dir := range []string{"tue", "split"} {

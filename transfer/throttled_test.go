@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/request"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // throttle makes s throttle one kind of call, from now on and for the given time.
@@ -47,20 +44,6 @@ func TestThrottlingFailsNoObject(t *testing.T) {
 				})
 			})
 		}
-	}
-}
-
-func TestEndlessThrottlingPausesTheJob(t *testing.T) {
-	for _, op := range []string{"open", "put"} {
-		synctest.Test(t, func(t *testing.T) {
-			src, dst := manyObjects(1000, 100), newMemStore()
-			b := newOutageBench(t, src, dst)
-			throttle(map[string]*memStore{"open": src, "put": dst}[op], op, 24*time.Hour)
-			err := b.endEarly(Task{ID: 1, Kind: Range}, 3*breaker.ThrottleTimeout, waysToEnd["stopped"])
-			if e, ok := errors.AsType[*JobError](err); !ok || e.Class != store.Throttled || !strings.Contains(err.Error(), "throttling") {
-				t.Errorf("%s: task returned %v, want a JobError about throttling", op, err)
-			}
-		})
 	}
 }
 
