@@ -35,6 +35,13 @@ func anchors(text string) (all []string) {
 }
 
 func TestLinksInDocsResolve(t *testing.T) {
+	parsed := map[string][]string{}
+	anchorsOf := func(page string) []string {
+		if _, ok := parsed[page]; !ok {
+			parsed[page] = anchors(prose(t, page))
+		}
+		return parsed[page]
+	}
 	for _, pattern := range []string{"../*.md", "../*/*.md", "../docs/*/*.md", "../docs/*/*/*.md"} {
 		pages, _ := filepath.Glob(pattern)
 		if len(pages) == 0 {
@@ -52,7 +59,7 @@ func TestLinksInDocsResolve(t *testing.T) {
 				}
 				if _, err := os.Stat(target); err != nil {
 					t.Errorf("%s links to %s: no such file", page, m[1])
-				} else if anchor != "" && !slices.Contains(anchors(prose(t, target)), anchor) {
+				} else if anchor != "" && !slices.Contains(anchorsOf(target), anchor) {
 					t.Errorf("%s links to %s: no such heading", page, m[1])
 				}
 			}
