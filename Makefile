@@ -16,9 +16,9 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 comma   := ,
-# The releases whose exported Go names must keep compiling (0.5.0 to 0.8.0).
+# The releases whose exported Go names must keep compiling (0.5.0 to 0.9.0).
 API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9 aa145a10a26b84a84ee45f759e7ad61c5ca67262 \
-	818a0acf2bb51fbb592bbf1105236495d66822ed
+	818a0acf2bb51fbb592bbf1105236495d66822ed 948c929937d78b61aa518509fde31757940c66c0
 # Except in CI, the slower suites also work without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.
@@ -34,7 +34,13 @@ TEST_ENV = env -u AWS_CA_BUNDLE RAPID_SEED=$${RAPID_SEED:-$$(cksum <<<"$$TEST_SE
 # Many tests wait, so more run at once than there are cores. go vet belongs to make lint.
 CORES = $$(getconf _NPROCESSORS_ONLN)
 # Most tests have small heaps, so with the default GOGC they would collect garbage many times a second.
-MAIN_SUITE = GOGC=400 go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
+MAIN_SUITE = GOGC=400 BRIGADE_BIN=$(CURDIR)/$(TEST_BIN) go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
+# The program is linked once, for all packages that run it.
+TEST_BIN := bin/test/brigade
+# With ./..., go test would also compile the packages that only the slower suites use.
+TESTED = $$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+# These take the longest. They start first, so that the others fill their idle time.
+SLOWEST := ./test/released ./test/smoke ./cmd/internal/importjob ./transfer ./scheduler
 ALL_TAGS := integration,nightly
 
 # A tool is rebuilt only when the file that pins its version changes.
@@ -78,11 +84,13 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 # keeps the compiler from competing with the tests, and lets it collect less garbage.
 test: go-check ## run the main suite, which is go test ./... and needs only Go
 	@echo "compiling the tests; the first time takes a few minutes"
-	@GOGC=400 GOMEMLIMIT=1GiB go list -test -export ./... >/dev/null && echo "compiling took $$SECONDS s"
-	@$(TEST_ENV) $(MAIN_SUITE) -count=1 ./...
+	@export GOGC=400 GOMEMLIMIT=1GiB; go build net/http & go list -test -deps $(TESTED) >/dev/null; wait; \
+	  go list -test -export $(TESTED) >/dev/null && go run ./test/binary/build $(TEST_BIN) && echo "compiling took $$SECONDS s"
+	@$(TEST_ENV) $(MAIN_SUITE) -count=1 $(TESTFLAGS) $(SLOWEST) $(TESTED)
 
 quick: go-check ## like make test, but reuse the results of the packages that have not changed
-	@$(TEST_ENV) $(MAIN_SUITE) ./...
+	@go run ./test/binary/build $(TEST_BIN)
+	@$(TEST_ENV) $(MAIN_SUITE) $(SLOWEST) $(TESTED)
 
 test-integration: go-check $(INTEGRATION_TOOLS) ## run the tests with real servers, namespaces and the browser
 	@$(TEST_ENV) test/suite.sh integration
