@@ -95,7 +95,7 @@ quick: go-check ## like make test, but reuse the results of the packages that ha
 test-integration: go-check $(INTEGRATION_TOOLS) ## run the tests with real servers, namespaces and the browser
 	@$(TEST_ENV) test/suite.sh integration
 
-test-race: go-check $(TOOLS)/gotestsum ## run the main suite's tests of the concurrent packages with the race detector
+test-race: go-check $(TOOLS)/gotestsum ## run the unit tests of the concurrent packages with the race detector
 	@$(TEST_ENV) test/suite.sh race
 
 test-all: test-nightly test-race-all packages ## run every test that this machine supports, and build the packages for all platforms

@@ -4,7 +4,7 @@
 #
 #   suite.sh integration   the tests with the tag integration
 #   suite.sh nightly       the same, those with the tag nightly, and those without a tag
-#   suite.sh race          the untagged tests of the concurrent packages, with the race detector
+#   suite.sh race          the unit tests of the concurrent packages, with the race detector
 #   suite.sh race-all      the tests of all packages that do not run the program, with the race detector
 #   suite.sh figures       the tests with speed targets, one at a time, with the targets enforced
 set -euo pipefail
@@ -16,7 +16,8 @@ concurrent=(./cluster/... ./scheduler/... ./transfer/... ./change/... ./api/... 
 # These start no goroutines, or count allocations.
 sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|tally|transfer/listformat'
 # These take the longest, mostly by waiting. They start first, so that the others fill their idle time.
-slowest=(./test/cluster ./test/e2e ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/importjob ./cmd/internal/nodecmd)
+slowest=(./test/cluster ./test/e2e ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/importjob
+  ./cmd/internal/nodecmd ./test/released ./test/histories)
 
 # has_memory_dir reports whether /dev/shm has 8 GiB free, lets programs run, and supports the extended
 # attributes that versitygw needs. Syncing small files to a disk takes a third of a cluster test's CPU time.
@@ -89,7 +90,8 @@ run_with_race() {
   # CRC-64 is the only checksum that is not in assembly. The detector would check its every lookup. It
   # would also make the tests named TestHeavy up to 30 times slower.
   build_flags+=(-race -gcflags=hash/crc64=-race=false)
-  CGO_ENABLED=1 run -skip '^TestHeavy' -parallel=4
+  # The extra package uses the second that each binary sleeps before it exits.
+  CGO_ENABLED=1 run -p $(($(nproc) + 1)) -skip '^TestHeavy' -parallel=4
 }
 
 scratch_parent=${TMPDIR:-/tmp}
