@@ -40,7 +40,7 @@ TEST_BIN := bin/test/brigade
 # With ./..., go test would also compile the packages that only the slower suites use.
 TESTED = $$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 # These take the longest. They start first, so that the others fill their idle time.
-SLOWEST := ./test/released ./test/smoke ./cmd/internal/importjob ./transfer ./scheduler
+SLOWEST := ./test/released ./test/smoke ./transfer ./scheduler
 ALL_TAGS := integration,nightly
 
 # A tool is rebuilt only when the file that pins its version changes.
@@ -84,7 +84,7 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 # keeps the compiler from competing with the tests, and lets it collect less garbage.
 test: go-check ## run the main suite, which is go test ./... and needs only Go
 	@echo "compiling the tests; the first time takes a few minutes"
-	@export GOGC=400 GOMEMLIMIT=1GiB; go build net/http & go list -test -deps $(TESTED) >/dev/null; wait; \
+	@export GOGC=400 GOMEMLIMIT=1GiB; go build net/http & go list -deps ./cmd/brigade >/dev/null; wait; \
 	  go list -test -export $(TESTED) >/dev/null && go run ./test/binary/build $(TEST_BIN) && echo "compiling took $$SECONDS s"
 	@$(TEST_ENV) $(MAIN_SUITE) -count=1 $(TESTFLAGS) $(SLOWEST) $(TESTED)
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 package ctl_test
 
 import (
