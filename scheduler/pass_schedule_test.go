@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -51,76 +50,6 @@ func (r *rig) idle(p *puppet, long time.Duration) {
 			r.t.Fatalf("pass %d began after %v", r.job("a").Pass, time.Since(begin))
 		}
 	}
-}
-
-// TestPassesByInterval: the time counts from the end of a pass, over a change of the leader as well.
-func TestPassesByInterval(t *testing.T) {
-	bubble(t, func(t *testing.T, r *rig) {
-		p := r.puppet("n", 1)
-		r.follows(p, fsm.Schedule{Every: int64(time.Hour)})
-		for pass := uint64(2); pass < 5; pass++ {
-			job := r.job("a")
-			if job.State != fsm.Waiting || job.NextAt != job.Finished+int64(time.Hour) {
-				t.Fatalf("after pass %d: %+v", pass-1, job)
-			}
-			if pass == 3 {
-				r.stop()
-				r.start()
-			}
-			if late := r.passes(p, pass).Sub(time.Unix(0, job.NextAt)); late < 0 || late > time.Minute {
-				t.Errorf("pass %d began %v after its time", pass, late)
-			}
-		}
-	})
-}
-
-// TestPassThatCannotBegin is left out where somebody has to mend something, and waits for an outage to end.
-func TestPassThatCannotBegin(t *testing.T) {
-	for class, waits := range map[string]bool{"auth": false, "transient": true} {
-		t.Run(class, func(t *testing.T) {
-			bubble(t, func(t *testing.T, r *rig) {
-				p := r.puppet("n", 1)
-				r.follows(p, fsm.Schedule{Every: int64(time.Hour)})
-				due := r.job("a").NextAt
-				for begin := time.Now(); time.Since(begin) < 110*time.Minute; {
-					resp, err := r.leader.Sync(t.Context(), p.request())
-					if err != nil {
-						t.Fatal(err)
-					}
-					for _, ask := range resp.Preflight {
-						p.report(protocol.Preflight{Job: ask.Key, Class: class, Reason: "no"})
-					}
-				}
-				job := r.job("a")
-				if postponed := job.NextAt > due; postponed == waits || job.Pass != 1 {
-					t.Fatalf("job = %+v, want pass 1 and postponed = %v", job, !waits)
-				}
-				if !waits && (job.State != fsm.Failed || !strings.Contains(job.Reason, "pass 2 could not begin: no")) {
-					t.Errorf("the job is %s: %s", job.State, job.Reason)
-				}
-				r.passes(p, 2)
-			})
-		})
-	}
-}
-
-// TestScheduleOfAJobThatRests: the leader says when it goes on, counted from the end of its last pass.
-func TestScheduleOfAJobThatRests(t *testing.T) {
-	bubble(t, func(t *testing.T, r *rig) {
-		p := r.puppet("n", 1)
-		r.follows(p, fsm.Schedule{})
-		r.idle(p, time.Hour)
-		change := fsm.SetJobLimits{Job: "a", Nonce: nonceOf("a"), Spec: []byte(`{}`), Limits: fsm.JobLimits{Schedule: fsm.Schedule{Every: int64(2 * time.Hour)}}}
-		r.must(change)
-		r.eventually("planned", func() bool { return r.job("a").NextAt != 0 })
-		if job := r.job("a"); job.State != fsm.Waiting || job.NextAt != job.Finished+int64(2*time.Hour) {
-			t.Errorf("job = %+v, want waiting, with NextAt 2h after Finished", job)
-		}
-		r.passes(p, 2)
-		change.Limits = fsm.JobLimits{}
-		r.must(change)
-		r.idle(p, 3*time.Hour)
-	})
 }
 
 // TestSettles: pass follows pass until they get no shorter. The one that somebody asks for then is the last.

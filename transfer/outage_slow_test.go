@@ -64,3 +64,26 @@ func holdsThrough(t *testing.T, down func(context.Context, string) error, lasts 
 	}
 	b.equal(src, dst)
 }
+
+// TestOutagesAtAnyTime: it makes no difference what is under way when a store stops answering: listings, writes, parts, the end of
+// an upload, the look at what was written.
+func TestOutagesAtAnyTime(t *testing.T) {
+	for _, down := range []func(context.Context, string) error{refused, unavailable} {
+		for begins := time.Duration(0); begins < 400*time.Millisecond; begins += 10 * time.Millisecond {
+			synctest.Test(t, func(t *testing.T) {
+				src, dst := manyObjects(60, 100), newMemStore()
+				src.set("large", content(5000, 1))
+				b := newOutageBench(t, src, memMultipart{dst})
+				b.n.Tuning.BufferedMax, b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartUnit, b.n.Tuning.PartMin = 500, 1000, 500, 1, 5
+				var l outageLine
+				src.line, dst.line = l.pass, l.pass
+				time.AfterFunc(begins+time.Millisecond, func() { l.fail(down, time.Minute) })
+				b.pass()
+				if b.totals.Copied != 61 || b.totals.Failed != 0 || dst.count("put") != 60 || dst.count("complete") != 1 {
+					t.Errorf("after %v: %+v, %d puts, %d uploads completed", begins, b.totals, dst.count("put"), dst.count("complete"))
+				}
+				b.equal(src, dst)
+			})
+		}
+	}
+}

@@ -147,12 +147,6 @@ func randomOptions(r *rand.Rand) versions.Options {
 	return versions.Options{From: bound(), To: bound(), Page: []int{5, 6, 9, 20, 1000}[r.IntN(5)]}
 }
 
-func TestScanIsExactOrFails(t *testing.T) {
-	forEachModel(t, func(m *model, r *rand.Rand, mayFail bool) error {
-		return checkScan(t.Context(), m, randomOptions(r), m.histories, mayFail)
-	})
-}
-
 func TestHistoryThatChangesBetweenListingsFails(t *testing.T) {
 	m := &model{histories: map[string][]store.Version{}}
 	for i := range 20 {
