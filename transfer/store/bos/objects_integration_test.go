@@ -144,3 +144,13 @@ func mustGet(t *testing.T, c *vendor.Client, at place, key string) io.Reader {
 	t.Cleanup(func() { _ = r.Body.Close() })
 	return r.Body
 }
+
+// vendorOf is the vendor's own client of a place.
+func vendorOf(t *testing.T, at place) *vendor.Client {
+	t.Helper()
+	client, err := vendor.NewClientWithConfig(vendor.NewBosClientConfig(at.account.AccessKey, at.account.SecretKey, at.url))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client
+}

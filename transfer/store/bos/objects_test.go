@@ -7,21 +7,9 @@ import (
 	"testing"
 	"time"
 
-	vendor "github.com/baidubce/bce-sdk-go/services/bos"
-
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/storetest"
 )
-
-// vendorOf is the vendor's own client of a place.
-func vendorOf(t *testing.T, at place) *vendor.Client {
-	t.Helper()
-	client, err := vendor.NewClientWithConfig(vendor.NewBosClientConfig(at.account.AccessKey, at.account.SecretKey, at.url))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return client
-}
 
 // row is what is told of an object, as far as it is compared.
 type row struct {
