@@ -13,19 +13,15 @@ cold_budget=420 after_demo_budget=240 running_budget=150
 # you raise one, make the package's slowest tests quicker or move them to the integration suite.
 default_share=5
 shares='
-  api                     12
-  api/page                8
-  cmd/internal/ctl        12
-  cmd/internal/importjob  20
-  cmd/internal/nodecmd    8
-  cmd/internal/tree       12
-  fsm                     18
-  scheduler               22
-  test                    8
-  test/released           30
-  test/smoke              8
-  transfer                28
-  transfer/history        8
+  api                  10
+  api/page             8
+  cmd/internal/tree    12
+  fsm                  10
+  notify               7
+  scheduler            16
+  test                 7
+  test/released        42
+  transfer             18
 '
 
 minutes() { echo "$(($1 / 60)) min $(($1 % 60)) s"; }

@@ -34,7 +34,7 @@ func TestBudgetNamesWhatExceedsIt(t *testing.T) {
 		"over": {"401", "4.00 1.50 clip\n0.10 0.10 tally\n90.00 9.00 transfer\n", []string{
 			"without compiling it took 2 min 31 s, OVER the budget of 2 min 30 s",
 			"clip took 5.5 s of CPU time, OVER its share of 5 s",
-			"transfer took 99.0 s of CPU time, OVER its share of 28 s",
+			"transfer took 99.0 s of CPU time, OVER its share of 18 s",
 		}},
 	} {
 		output := writeScratch(t, filepath.Join(t.TempDir(), "output"), "compiling took 250 s\nok  \tclip\t0.1s\n")
