@@ -24,6 +24,8 @@ shares='
   transfer             18
 '
 
+die() { echo "budget.sh: $*" >&2; exit 2; }
+
 minutes() { echo "$(($1 / 60)) min $(($1 % 60)) s"; }
 
 # compare prints a time beside its budget.
@@ -33,8 +35,12 @@ compare() {
   echo "$(minutes "$1"), $verdict the budget of $(minutes "$2")"
 }
 
+[[ $# == 3 && $1 =~ ^[0-9]+$ ]] || die "expected the arguments SECONDS (a whole number), OUTPUT and CPU_TIMES"
 total=$1 output=$2 cpu_times=$3
 compiling=$(sed -n 's/^compiling took \([0-9]*\) s$/\1/p' "$output")
+[[ -n $compiling ]] || die "$output is not the output of make test"
+[[ -s $cpu_times ]] || die "$cpu_times has no times; run the tests through cputime.sh"
+
 echo "make test took $(minutes "$total"); its budget is $(minutes $cold_budget) with empty caches," \
   "and $(minutes $after_demo_budget) after make demo"
 echo "without compiling it took $(compare $((total - compiling)) $running_budget)"

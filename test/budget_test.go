@@ -50,6 +50,20 @@ func TestBudgetNamesWhatExceedsIt(t *testing.T) {
 	}
 }
 
+func TestBudgetRejectsMissingMeasurements(t *testing.T) {
+	dir := t.TempDir()
+	output := writeScratch(t, filepath.Join(dir, "output"), "compiling took 1 s\n")
+	cpuTimes := writeScratch(t, filepath.Join(dir, "cpu-times"), "0.10 0.10 clip\n")
+	empty := writeScratch(t, filepath.Join(dir, "empty"), "")
+	for _, args := range [][]string{nil, {"4.5", output, cpuTimes}, {"4", empty, cpuTimes}, {"4", output, empty}} {
+		cmd := exec.Command("./budget.sh", args...)
+		out, _ := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != 2 || !strings.HasPrefix(string(out), "budget.sh: ") {
+			t.Errorf("budget.sh %q printed %q and exited with %d, want its own error and 2", args, out, code)
+		}
+	}
+}
+
 // TestCPUTimeKeepsTheResultOfATest matters because CI runs every package of make test through the script.
 func TestCPUTimeKeepsTheResultOfATest(t *testing.T) {
 	source, err := os.ReadFile("cputime.sh")
