@@ -34,11 +34,11 @@ TEST_ENV = env -u AWS_CA_BUNDLE RAPID_SEED=$${RAPID_SEED:-$$(cksum <<<"$$TEST_SE
 # Many tests wait, so more run at once than there are cores. go vet belongs to make lint.
 CORES = $$(getconf _NPROCESSORS_ONLN)
 # Most tests have small heaps, so with the default GOGC they would collect garbage many times a second.
-MAIN_SUITE = GOGC=400 BRIGADE_BIN=$(CURDIR)/$(TEST_BIN) go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
+MAIN_SUITE = GOGC=400 BRIGADE_BIN="$$PWD/$(TEST_BIN)" go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
 # The program is linked once, for all packages that run it.
 TEST_BIN := bin/test/brigade
 # With ./..., go test would also compile the packages that only the slower suites use.
-TESTED = $$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+TESTED = $$(go list -e -find -f '{{if or .TestGoFiles .XTestGoFiles .Error}}{{.ImportPath}}{{end}}' ./...)
 # These take the longest. They start first, so that the others fill their idle time.
 SLOWEST := ./test/released ./test/smoke ./transfer ./scheduler
 ALL_TAGS := integration,nightly
