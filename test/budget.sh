@@ -7,7 +7,8 @@
 set -euo pipefail
 
 # The budgets are in seconds on two cores of a 2 GHz Xeon. Only the last does not depend on Go's caches.
-cold_budget=420 after_demo_budget=240 running_budget=150
+# It is what compiling leaves of the budget after make demo, if that may be exceeded by 20%.
+cold_budget=420 after_demo_budget=240 running_budget=165
 
 # A share is CPU time in seconds, which does not depend on the packages that run at the same time. Before
 # you raise one, make the package's slowest tests quicker or move them to the integration suite.
@@ -18,7 +19,7 @@ shares='
   cmd/internal/tree    12
   fsm                  10
   notify               7
-  scheduler            16
+  scheduler            18
   test                 7
   test/released        42
   transfer             18

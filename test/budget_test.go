@@ -27,12 +27,12 @@ func TestBudgetNamesWhatExceedsIt(t *testing.T) {
 		seconds, cpuTimes string
 		want              []string // the lines after the first
 	}{
-		"within": {"400", "4.00 1.00 clip\n9.00 1.00 transfer\n", []string{
-			"without compiling it took 2 min 30 s, within the budget of 2 min 30 s",
+		"within": {"415", "4.00 1.00 clip\n9.00 1.00 transfer\n", []string{
+			"without compiling it took 2 min 45 s, within the budget of 2 min 45 s",
 			"no package took more than its share",
 		}},
-		"over": {"401", "4.00 1.50 clip\n0.10 0.10 tally\n90.00 9.00 transfer\n", []string{
-			"without compiling it took 2 min 31 s, OVER the budget of 2 min 30 s",
+		"over": {"416", "4.00 1.50 clip\n0.10 0.10 tally\n90.00 9.00 transfer\n", []string{
+			"without compiling it took 2 min 46 s, OVER the budget of 2 min 45 s",
 			"clip took 5.5 s of CPU time, OVER its share of 5 s",
 			"transfer took 99.0 s of CPU time, OVER its share of 18 s",
 		}},
@@ -41,7 +41,7 @@ func TestBudgetNamesWhatExceedsIt(t *testing.T) {
 		cpuTimes := writeScratch(t, filepath.Join(t.TempDir(), "cpu-times"), c.cpuTimes)
 		out, err := exec.Command("./budget.sh", c.seconds, output, cpuTimes).CombinedOutput()
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		if err != nil || !strings.HasPrefix(lines[0], "make test took 6 min 4") {
+		if err != nil || !strings.HasPrefix(lines[0], "make test took 6 min 5") {
 			t.Fatalf("%s: budget.sh printed %q and returned %v, want the total first and no error", name, out, err)
 		}
 		if diff := cmp.Diff(c.want, lines[1:]); diff != "" {
