@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bmatcuk/doublestar/v4"
+	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 
 // maxSamples limits the number of sample keys that selectsNothing tests, and maxSampleTests the
@@ -41,12 +41,7 @@ func selectsNothing(include, exclude []string) bool {
 
 // matchesAny reports whether one of the stored patterns matches key, as it would in the engine.
 func matchesAny(patterns []string, key string) bool {
-	return slices.ContainsFunc(patterns, func(p string) bool {
-		if !strings.Contains(p, "/") {
-			return doublestar.MatchUnvalidated(p, path.Base(key))
-		}
-		return doublestar.MatchUnvalidated(strings.TrimPrefix(p, "/"), key)
-	})
+	return slices.ContainsFunc(patterns, func(p string) bool { return filter.Matches(p, key) })
 }
 
 // sampleKeys returns keys that match a pattern. Wildcards are replaced with characters that no

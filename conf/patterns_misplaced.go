@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bmatcuk/doublestar/v4"
-
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
@@ -76,7 +74,7 @@ func (p place) name() string { return p.path[strings.LastIndexByte(p.path, '/')+
 // patterns against that form, so wildcards count too in their dialects.
 func (p place) cutName(pattern, dialect string) (rest string, ok bool) {
 	first, rest, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
-	matches, _ := doublestar.Match(first, p.name())
+	matches := filter.Matches("/"+first, p.name())
 	ok = first == p.name() || matches && dialect != "" && rest != ""
 	return cmp.Or(rest, "**"), ok && first != "" && strings.Contains(pattern, "/") && !onlyWildcards(pattern)
 }

@@ -3,64 +3,54 @@ package filter
 import (
 	"regexp"
 	"strings"
-	"sync"
-	"sync/atomic"
-
-	"github.com/bmatcuk/doublestar/v4"
 )
 
-// Package doublestar tries the alternatives of braces one by one, and copies the pattern for each.
-// That is fastest for a few, but exponential for many. Such a pattern is matched by a regular
-// expression instead, whose time is linear in the pattern and in the key.
-
-// maxBacktracking is the number of opening braces and commas up to which doublestar matches a
-// pattern. They can form at most 81 alternatives.
-const maxBacktracking = 12
-
-// matchGlob reports whether a pattern in Brigade's dialect matches all of name.
-func matchGlob(pattern, name string) bool {
-	if braces := strings.Count(pattern, "{"); braces > 0 && braces+strings.Count(pattern, ",") > maxBacktracking {
-		if re := globs.get(pattern); re != nil {
-			return re.MatchString(name)
+// expandBraces returns the patterns without braces that a valid pattern stands for, as a shell would.
+func expandBraces(pattern string) (patterns []string) {
+	var starts []int // the start of each alternative of the first braces
+	depth := 0
+	for i := 0; i < len(pattern); i += tokenLength(pattern[i:]) {
+		switch {
+		case pattern[i] == '{':
+			depth++
+			if depth == 1 {
+				starts = append(starts, i+1)
+			}
+		case pattern[i] == ',' && depth == 1:
+			starts = append(starts, i+1)
+		case pattern[i] == '}' && depth > 1:
+			depth--
+		case pattern[i] == '}' && depth == 1:
+			before, after := pattern[:starts[0]-1], pattern[i+1:]
+			starts = append(starts, i+1)
+			for n := range len(starts) - 1 {
+				patterns = append(patterns, expandBraces(before+pattern[starts[n]:starts[n+1]-1]+after)...)
+			}
+			return patterns
 		}
 	}
-	ok, err := doublestar.Match(pattern, name)
-	return err == nil && ok
+	return []string{pattern}
 }
 
-// globCache holds compiled patterns. Those of finished jobs are dropped when it is full.
-type globCache struct {
-	compiled sync.Map     // *regexp.Regexp by pattern; nil if the pattern cannot be compiled
-	size     atomic.Int64 // the total length of the patterns
-}
-
-var globs globCache
-
-// maxCachedGlobs is the capacity of a globCache, in bytes of patterns.
-const maxCachedGlobs = 2 << 20
-
-func (c *globCache) get(pattern string) (re *regexp.Regexp) {
-	if cached, ok := c.compiled.Load(pattern); ok {
-		return cached.(*regexp.Regexp)
+// tokenLength returns the length of the escape or class that a valid pattern starts with, and otherwise 1.
+func tokenLength(pattern string) int {
+	switch pattern[0] {
+	case '\\':
+		return 2
+	case '[':
+		n, _ := globClass(pattern)
+		return n
 	}
-	if doublestar.ValidatePattern(pattern) {
-		re, _ = regexp.Compile(globExpr(pattern)) // A stored job's braces may be nested too deeply.
-	}
-	if c.size.Add(int64(len(pattern))) > maxCachedGlobs {
-		c.compiled.Clear()
-		c.size.Store(0)
-	}
-	c.compiled.Store(pattern, re)
-	return re
+	return 1
 }
 
 // globExpr converts a valid pattern to a regular expression.
 func globExpr(pattern string) string {
 	var expr strings.Builder
-	depth := 0
-	atStart := true // whether ** would be a whole path element, judging by what precedes it
+	atStart := true   // whether ** would be a whole path element, judging by what precedes it
+	var opened []bool // the value of atStart at each open brace
 	for rest := pattern; rest != ""; {
-		n, text := 1, regexp.QuoteMeta(rest[:1])
+		n, text, depth := 1, regexp.QuoteMeta(rest[:1]), len(opened)
 		switch {
 		case rest[0] == '\\':
 			n, text = 2, regexp.QuoteMeta(rest[1:2])
@@ -79,16 +69,17 @@ func globExpr(pattern string) string {
 		case rest[0] == '[':
 			n, text = globClass(rest)
 		case rest[0] == '{':
-			depth++
-			text = "(?:"
+			opened, text = append(opened, atStart), "(?:"
 		case rest[0] == ',' && depth > 0:
 			text = "|"
 		case rest[0] == '}':
-			depth--
-			text = ")"
+			opened, text = opened[:depth-1], ")"
 		}
 		expr.WriteString(text)
-		atStart = rest[n-1] == '/' || text == "(?:" || text == "|"
+		atStart = rest[n-1] == '/'
+		if text == "(?:" || text == "|" {
+			atStart = opened[len(opened)-1]
+		}
 		rest = rest[n:]
 	}
 	return "(?s)^" + expr.String() + "$"
@@ -125,6 +116,9 @@ func globClass(text string) (n int, expr string) {
 		n++
 	}
 	var members []byte
+	if negated {
+		members = append(members, "/-/"...)
+	}
 	for ; text[n] != ']'; n++ {
 		if text[n] == '\\' {
 			n++

@@ -147,7 +147,7 @@ const notIncluded = "not included"
 // listReason is like Reason, but considers only Include and Exclude.
 func (f *Filter) listReason(key string) (reason string) {
 	for i, p := range f.Exclude {
-		if (f.used.lacks(i) || reason == "") && matches(p, key) {
+		if (f.used.lacks(i) || reason == "") && Matches(p, key) {
 			f.used.add(i)
 			reason = cmp.Or(reason, "excluded by "+displayPattern(p))
 		}
@@ -155,7 +155,7 @@ func (f *Filter) listReason(key string) (reason string) {
 	// Even if the result is already decided, match the include patterns to mark them as used.
 	decided := reason != "" || len(f.Include) == 0
 	for i, p := range f.Include {
-		if at := len(f.Exclude) + i; (f.used.lacks(at) || !decided) && matches(p, key) {
+		if at := len(f.Exclude) + i; (f.used.lacks(at) || !decided) && Matches(p, key) {
 			f.used.add(at)
 			decided = true
 		}
@@ -228,7 +228,9 @@ func (n *indexSet) add(i int) {
 	}
 }
 
-func matches(pattern, key string) bool {
+// Matches reports whether a stored pattern of Brigade's dialect matches a key. A pattern without a slash
+// applies to the key's last element.
+func Matches(pattern, key string) bool {
 	if !strings.Contains(pattern, "/") {
 		key = path.Base(key)
 	}
@@ -283,7 +285,7 @@ func (f *Filter) SkipsDirectory(dir string) bool {
 // matchesTree reports whether a pattern matches everything below dir.
 func matchesTree(pattern, dir string) bool {
 	tree := strings.TrimSuffix(pattern, "/*")
-	return strings.HasSuffix(tree, "/**") && matches(tree, dir)
+	return strings.HasSuffix(tree, "/**") && Matches(tree, dir)
 }
 
 // mayMatchBelow reports whether a pattern may match a key below dir, based on its literal prefix.

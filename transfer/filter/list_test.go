@@ -119,7 +119,7 @@ func TestGlobExprMatchesLikeDoublestar(t *testing.T) {
 // Trying the alternatives one by one would take 2^60 steps.
 func TestManyBracesDoNotBacktrack(t *testing.T) {
 	pattern, name := strings.Repeat("{a,?}", 60)+"b", strings.Repeat("a", 60)
-	if matches(pattern, name+"c") || !matches(pattern, name+"b") {
-		t.Errorf("matches(%q) is wrong for %q followed by b or c", pattern, name)
+	if Matches(pattern, name+"c") || !Matches(pattern, name+"b") {
+		t.Errorf("Matches(%q) is wrong for %q followed by b or c", pattern, name)
 	}
 }

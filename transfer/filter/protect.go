@@ -66,7 +66,7 @@ func (f *Filter) ownKeepReason(key string) string {
 	if reason := f.ExcludedDirectory(key); reason != "" {
 		return reason
 	}
-	if slices.ContainsFunc(f.Protect, func(p string) bool { return matches(p, key) || matchesParent(p, key) }) {
+	if slices.ContainsFunc(f.Protect, func(p string) bool { return Matches(p, key) || matchesParent(p, key) }) {
 		return "matched by part of an ambiguous pattern"
 	}
 	if f.excludesTrimmed(key) {
@@ -93,7 +93,7 @@ func (f *Filter) excludesTrimmed(key string) bool {
 	if f.ruleReason(trimmed) != "" || f.ruleAbove(trimmed) != "" {
 		return true
 	}
-	return slices.ContainsFunc(f.Exclude, func(p string) bool { return matches(p, trimmed) || matchesParent(p, trimmed) })
+	return slices.ContainsFunc(f.Exclude, func(p string) bool { return Matches(p, trimmed) || matchesParent(p, trimmed) })
 }
 
 // LimitsTime reports whether the filter selects by modification time.
@@ -147,5 +147,5 @@ var filesOnly = regexp.MustCompile(`(?s)(^|/)\{([^\\*?\[{},/]|\\.)+\}$`)
 // matchesDirectory reports whether a pattern matches a directory, given without its final slash.
 // Stored patterns may name a directory with or without that slash.
 func matchesDirectory(pattern, dir string) bool {
-	return matches(strings.TrimSuffix(pattern, "/"), dir) || strings.Contains(pattern, "/") && matches(pattern, dir+"/")
+	return Matches(strings.TrimSuffix(pattern, "/"), dir) || strings.Contains(pattern, "/") && Matches(pattern, dir+"/")
 }

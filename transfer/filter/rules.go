@@ -46,7 +46,7 @@ func (f *Filter) ruleReason(key string) (reason string) {
 	for i := len(f.Rules) - 1; i >= 0; i-- {
 		r := &f.Rules[i]
 		// Even if the result is already decided, match the earlier rules to mark them as used.
-		if decided && !f.usedRules.lacks(i) || !r.matchesBy(matches, key) {
+		if decided && !f.usedRules.lacks(i) || !r.matchesBy(Matches, key) {
 			continue
 		}
 		f.usedRules.add(i)
@@ -67,7 +67,7 @@ func (f *Filter) ruleReason(key string) (reason string) {
 func (f *Filter) ruleAbove(key string) string {
 	for i := len(f.Rules) - 1; i >= 0; i-- {
 		switch r := &f.Rules[i]; {
-		case r.Include && r.matchesBy(matches, key):
+		case r.Include && r.matchesBy(Matches, key):
 			return ""
 		case !r.Include && r.matchesBy(matchesParent, key):
 			f.usedRules.add(i)

@@ -25,7 +25,7 @@ func TestLastMatchingRuleDecides(t *testing.T) {
 		for _, key := range keys {
 			want := true
 			for _, rule := range f.Rules {
-				if matches(rule.Name, key) {
+				if Matches(rule.Name, key) {
 					want = rule.Include
 				}
 			}
