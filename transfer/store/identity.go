@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
 // Identifier is a store whose location may resolve to a different directory over time, because file
@@ -19,12 +21,12 @@ type Identifier interface {
 	SamePlace(ctx context.Context) error
 }
 
-// Identity uniquely identifies a directory and its file system, even across machines. A zero field
-// means that the value is unknown.
+// Identity identifies a directory and its file system. That holds across machines too, unless
+// HasUnknownType is true. A zero field means that the value is unknown.
 type Identity struct {
 	Type       string `json:"type,omitempty"`        // file system type, such as "nfs4"
-	Source     string `json:"source,omitempty"`      // network mount source, such as "server:/export"
-	Machine    string `json:"machine,omitempty"`     // machine ID, for a local file system
+	Source     string `json:"source,omitempty"`      // mount source, such as "server:/export"; "" for a local type
+	Machine    string `json:"machine,omitempty"`     // machine ID, for a local type
 	MountRoot  string `json:"mount_root,omitempty"`  // the mounted subtree; "/" for the whole file system
 	MountPoint string `json:"mount_point,omitempty"` // the local mount point; not compared
 	MountInode uint64 `json:"mount_inode,omitempty"` // inode of the mount's top directory
@@ -33,16 +35,30 @@ type Identity struct {
 	Born       int64  `json:"born,omitempty"`        // birth time of the root, in Unix nanoseconds
 	Empty      bool   `json:"empty,omitempty"`       // the root was empty when opened; not compared
 
-	// Volume identifies a local file system by the machine's boot ID and the device number. It
-	// distinguishes clones of one image, but changes with a reboot, so Same and SameMount ignore
-	// it.
+	// Volume identifies any file system but a network one by the machine's boot ID and the device
+	// number. It distinguishes clones of one image, but changes with a reboot, so Same and SameMount
+	// ignore it. Releases up to 0.9.0 set it only for local types.
 	Volume string `json:"volume,omitempty"`
+	// Device is set if a file system of an unknown type is on a block device, and therefore local.
+	Device bool `json:"device,omitempty"`
+	// Submounts is a hash of the mounts below the root. Same and SameMount ignore it.
+	Submounts string `json:"submounts,omitempty"`
 	// Path is a hash of the root's path below the mount point, with symbolic links resolved. Same and
 	// SameMount ignore it.
 	Path string `json:"path,omitempty"`
 	// Missing is the number of directories that must be created for a destination's root to exist.
 	Missing int `json:"missing,omitempty"`
 }
+
+// IsNetwork reports whether Source names a server, so that other machines can recognize the directory.
+func (a *Identity) IsNetwork() bool { return mountinfo.IsNetwork(a.Type, a.Source) }
+
+// IsLocal reports whether only one machine can have the directory.
+func (a *Identity) IsLocal() bool { return a.Device || mountinfo.IsLocal(a.Type) }
+
+// HasUnknownType reports whether the type is neither a local nor a network one. Unrelated directories
+// on two machines can then be equal in everything but their volumes.
+func (a *Identity) HasUnknownType() bool { return !mountinfo.IsLocal(a.Type) && !a.IsNetwork() }
 
 // SameMount reports whether a and b are in the same mounted subtree of the same file system.
 func (a *Identity) SameMount(b *Identity) bool {

@@ -2,6 +2,7 @@ package file
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -34,6 +36,9 @@ type dirID struct {
 
 func (a dirID) same(b dirID) bool { return a.mount == b.mount && os.SameFile(a.info, b.info) }
 
+// processVolume returns the store.Identity.Volume for a system that has no boot ID. No other node has it.
+var processVolume = sync.OnceValue(rand.Text)
+
 // holdDir opens a directory and records its identity.
 func holdDir(path string) (*heldDir, error) {
 	root, err := os.OpenRoot(path)
@@ -52,7 +57,7 @@ func holdRoot(root *os.Root, path string) (*heldDir, error) {
 	}
 	h := &heldDir{root: root, file: file, path: path}
 	if h.dirID, err = dirIDOf(file); err == nil {
-		h.identity, err = identify(file, h.dirID)
+		h.identity, err = identify(file, path, h.dirID)
 	}
 	if err == nil {
 		h.identity.Empty, err = isEmpty(root)
@@ -103,7 +108,7 @@ func (h *heldDir) checkUnchanged() error {
 		return nil
 	}
 	there := "another directory"
-	if id, err := identify(now, at); err == nil {
+	if id, err := identify(now, h.path, at); err == nil {
 		there = id.String()
 	}
 	return fmt.Errorf("%s has changed (was it unmounted or remounted?): it was %s and is now %s", h.path, &h.identity, there)
@@ -123,7 +128,7 @@ func (d *disk) Identity(ctx context.Context) (store.Identity, error) {
 		return d.withPath(d.root.identity), nil
 	case isMissing(err) && d.above != nil:
 		id := d.above.identity
-		id.Inode, id.Born, id.Empty = 0, 0, true
+		id.Inode, id.Born, id.Empty, id.Submounts = 0, 0, true, ""
 		id.Missing = strings.Count(d.below(), string(filepath.Separator)) + 1
 		return d.withPath(id), nil
 	}
@@ -188,6 +193,7 @@ func (d *disk) openBelow() (*heldDir, error) {
 		// been unmounted.
 		id := d.above.identity
 		id.Inode, id.Born, id.Empty = h.identity.Inode, h.identity.Born, h.identity.Empty
+		id.Submounts = h.identity.Submounts
 		h.identity = id
 	}
 	return h, err

@@ -1,8 +1,10 @@
 package file
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -17,24 +19,31 @@ func mountOf(f *os.File) uint64 { return mountinfo.IDOf(f) }
 
 // identify returns the identity of an open directory. Fields that the system does not provide are
 // left zero.
-func identify(f *os.File, at dirID) (store.Identity, error) {
+func identify(f *os.File, path string, at dirID) (store.Identity, error) {
 	var id store.Identity
 	id.Inode, id.Born = inodeOf(int(f.Fd()), "", unix.AT_EMPTY_PATH)
-	m, ok := mountinfo.Find(at.mount)
-	if !ok {
+	mounts, _ := mountinfo.Read() // Without /proc, the mount is not found.
+	i := slices.IndexFunc(mounts, func(m mountinfo.Mount) bool { return m.ID == at.mount })
+	if i < 0 || at.mount == 0 {
 		var s unix.Statfs_t
 		if err := unix.Fstatfs(int(f.Fd()), &s); err != nil {
 			return id, err
 		}
-		id.Type = fmt.Sprintf("file system %#x", s.Type)
+		id.Type, id.Volume = fmt.Sprintf("file system %#x", s.Type), cmp.Or(volumeOf(at), processVolume())
 		return id, nil
 	}
+	m := mounts[i]
+	id.Submounts = submountsOf(mounts, m, path, bootID())
 	id.Type, id.MountRoot, id.MountPoint = m.Type, sanitizeName(m.Root), sanitizeName(m.Point)
 	id.MountInode, id.MountBorn = inodeOf(unix.AT_FDCWD, m.Point, unix.AT_SYMLINK_NOFOLLOW)
-	if mountinfo.IsLocal(m.Type) {
+	switch {
+	case mountinfo.IsLocal(m.Type):
 		id.Machine, id.Volume = machineID(), volumeOf(at)
-	} else {
+	case mountinfo.IsNetwork(m.Type, m.Source):
 		id.Source = sanitizeName(m.Source)
+	default: // Setting Machine instead of Source would not match the identities that 0.9.0 has stored.
+		id.Source, id.Device = sanitizeName(m.Source), m.IsOnOwnDevice()
+		id.Volume = cmp.Or(volumeOf(at), processVolume())
 	}
 	return id, nil
 }
@@ -63,12 +72,21 @@ func machineID() string {
 
 // volumeOf returns a directory's store.Identity.Volume, or "" if the boot ID is not available.
 func volumeOf(at dirID) string {
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	boot := bootID()
 	stat, ok := at.info.Sys().(*syscall.Stat_t)
-	if err != nil || !ok {
+	if boot == "" || !ok {
 		return ""
 	}
-	return fmt.Sprintf("%s/%d", sanitizeName(strings.TrimSpace(string(boot))), stat.Dev)
+	return fmt.Sprintf("%s/%d", boot, stat.Dev)
+}
+
+// bootID returns the random ID of the running system, or "" if it cannot be read.
+func bootID() string {
+	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return ""
+	}
+	return sanitizeName(strings.TrimSpace(string(text)))
 }
 
 // pathOf returns a path that keeps referring to an open directory regardless of later mounts and

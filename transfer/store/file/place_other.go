@@ -12,9 +12,11 @@ import (
 // device and inode alone.
 func mountOf(*os.File) uint64 { return 0 }
 
-// identify returns an empty identity, because this platform provides nothing that can be compared
-// across machines. Each node still keeps its own root open.
-func identify(*os.File, dirID) (store.Identity, error) { return store.Identity{}, nil }
+// identify returns an identity of an unknown type, because this platform provides nothing that can be
+// compared across machines. Each node still keeps its own root open.
+func identify(*os.File, string, dirID) (store.Identity, error) {
+	return store.Identity{Volume: processVolume()}, nil
+}
 
 // pathOf returns the path that the directory was opened with.
 func pathOf(h *heldDir) string { return h.path }

@@ -1,6 +1,5 @@
 //go:build linux
 
-// Package mountinfo reads the Linux mount table.
 package mountinfo
 
 import (
@@ -106,14 +105,10 @@ func unescape(s string) string {
 	return b.String()
 }
 
-// IsLocal reports whether a file system type is local to one machine. Such file systems need the
-// machine ID to identify them: machines cloned from one image may have equal inode numbers, and
-// device names can change.
-func IsLocal(kind string) bool {
-	switch kind {
-	case "ext2", "ext3", "ext4", "xfs", "btrfs", "bcachefs", "f2fs", "jfs", "reiserfs", "zfs", "tmpfs", "ramfs", "rootfs", "overlay",
-		"aufs", "squashfs", "erofs", "iso9660", "udf", "vfat", "exfat", "ntfs", "ntfs3", "hfsplus":
-		return true
-	}
-	return false
+// IsOnOwnDevice reports whether the file system is on a block device that only this machine can have
+// mounted. File systems without a device have the major number 0
+// (https://www.kernel.org/doc/Documentation/admin-guide/devices.txt).
+func (m Mount) IsOnOwnDevice() bool {
+	isClustered := m.Type == "gfs2" || m.Type == "ocfs2" // Several machines mount one device.
+	return !isClustered && !strings.HasPrefix(m.Device, "0:")
 }

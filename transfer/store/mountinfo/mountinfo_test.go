@@ -16,3 +16,16 @@ func TestMountinfo(t *testing.T) {
 		}
 	}
 }
+
+func TestIsOnOwnDevice(t *testing.T) {
+	for m, want := range map[Mount]bool{
+		{Type: "fuseblk", Device: "8:17"}:      true,
+		{Type: "nilfs2", Device: "259:3"}:      true,
+		{Type: "gfs2", Device: "253:2"}:        false,
+		{Type: "fuse.juicefs", Device: "0:52"}: false,
+	} {
+		if got := m.IsOnOwnDevice(); got != want {
+			t.Errorf("IsOnOwnDevice(%s on %s) = %v, want %v", m.Type, m.Device, got, want)
+		}
+	}
+}
