@@ -63,6 +63,9 @@ func (t *taskRun) newKeyHandler() handler.Handler {
 	if t.job.Move != nil {
 		h = t.beforeMove(h)
 	}
+	if t.job.ListingNode != nil {
+		h = listerHandler{h}
+	}
 	if t.job.Watched {
 		h = watchingHandler{h}
 	}

@@ -113,6 +113,9 @@ type Job struct {
 	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 
+	// ListingNode is nil if this node is known to see the directory that the job lists.
+	ListingNode ListingNode
+
 	Ledger LedgerReader // nil if there are no earlier records
 	// Checked is set if a check follows the job's last pass; see fsm.MigrationSpec.
 	Checked bool

@@ -1,0 +1,71 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// listerFunc is a ListingNode.
+type listerFunc func() (*store.Object, error)
+
+func (f listerFunc) Find(context.Context, string) (*store.Object, error) { return f() }
+
+func TestListingNodeConfirmsDifferences(t *testing.T) {
+	remove := func(src *memDisk) { src.remove("f") }
+	rewrite := func(src *memDisk) { src.set("f", []byte("longer")) }
+	// Each letter of sees is what the listing node finds at one request: the listed file, another one,
+	// nothing, or an error.
+	for name, c := range map[string]struct {
+		change     func(*memDisk)
+		sees       string
+		want       Counts
+		otherFiles bool
+	}{
+		"unchanged":                  {func(*memDisk) {}, "", Counts{Copied: 1}, false},
+		"deleted on both":            {remove, "n", Counts{Vanished: 1}, false},
+		"deleted, and still cached":  {remove, "lln", Counts{Vanished: 1}, false},
+		"missing only here":          {remove, "lll", Counts{}, true},
+		"missing here, new there":    {remove, "aaa", Counts{}, true},
+		"missing, and nobody to ask": {remove, "e", Counts{Failed: 1}, false},
+		"changed on both":            {rewrite, "a", Counts{Copied: 1}, false},
+		"different only here":        {rewrite, "lll", Counts{}, true},
+		"changed, and nobody to ask": {rewrite, "e", Counts{Failed: 1}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			src, dst := newMemDisk(), newMemStore()
+			src.set("f", []byte("x"))
+			listed, b := src.listed("f"), newBench(t, src, dst)
+			if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
+				t.Fatal(err)
+			}
+			c.change(src)
+			sees := strings.NewReader(c.sees)
+			b.job.ListingNode = listerFunc(func() (*store.Object, error) {
+				switch letter, _ := sees.ReadByte(); letter {
+				case 'l':
+					return &listed, nil
+				case 'a':
+					return &store.Object{Key: "f", Size: listed.Size, ModTime: listed.ModTime.Add(1)}, nil
+				case 'n':
+					return nil, nil
+				}
+				return nil, errors.New("no route to the node")
+			})
+			_, err := b.one(&b.todo[0])
+			if errors.Is(err, ErrOtherFiles) != c.otherFiles || err != nil && !c.otherFiles {
+				t.Errorf("the task returned %v, want ErrOtherFiles: %v", err, c.otherFiles)
+			}
+			got := Counts{Copied: b.totals.Copied, Vanished: b.totals.Vanished, Failed: b.totals.Failed}
+			if got != c.want || sees.Len() > 0 {
+				t.Errorf("counts = %+v with %d requests missing, want %+v", got, sees.Len(), c.want)
+			}
+			if wrote := dst.data("f") != nil; wrote != (c.want.Copied == 1) {
+				t.Errorf("the destination has the file: %v, want %v", wrote, !wrote)
+			}
+		})
+	}
+}
