@@ -185,6 +185,7 @@ func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm
 	j.avoid, j.work, j.takers = map[uint64]map[string]bool{}, map[uint64]float64{}, map[uint64]string{}
 	j.spread = as.balancer.measure(b, state, j, job)
 	now, suspects := as.cfg.Clock.Now().UnixNano(), as.blame.nodesToAvoid(b, j, job)
+	sampled := as.nodesLimitedToListedKeys(b, job)
 	add := func(queue *[]uint64, t *fsm.Task) {
 		// A time beyond the maximum backoff was set by a leader whose clock was wrong, so ignore it.
 		rests := t.NotBefore > now && t.NotBefore-now <= int64(maxBackoff)
@@ -199,6 +200,8 @@ func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm
 		case t.Retry && len(b.outdatedNodes) > 0:
 			// The first release would skip an object that is known to be corrupt if its size and time match.
 			j.avoid[t.ID] = b.outdatedNodes
+		case sampled != nil && !hasListedKeys(t):
+			j.avoid[t.ID] = sampled
 		case suspects != nil && (t.Retry || t.Attempt > 0 || t.Changes != nil):
 			j.avoid[t.ID] = suspects
 		}
@@ -227,6 +230,33 @@ func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm
 		}
 		add(&j.copies, t)
 	}
+}
+
+// nodesLimitedToListedKeys returns the nodes that were admitted to a job by a sample of their files, or nil.
+// They may take any task only while the node that reported the job's directories cannot.
+func (as *assigner) nodesLimitedToListedKeys(b *planInput, job *fsm.Job) map[string]bool {
+	sampled := as.preflight.places.sampledNodes(job)
+	if sampled == nil {
+		return nil
+	}
+	owner := as.preflight.places.placesOf(job).Node
+	i := slices.IndexFunc(b.nodes, func(n nodeView) bool { return n.id == owner })
+	if i < 0 || b.nodes[i].slots == 0 || !b.nodes[i].ready[job.ID] {
+		return nil
+	}
+	return sampled
+}
+
+// hasListedKeys reports whether a task only copies or compares files that a scan has described, so that
+// its node notices if it sees other ones. Any other task takes its node's view of the source for granted.
+func hasListedKeys(t *fsm.Task) bool {
+	switch {
+	case t.Kind == fsm.PartsTask:
+		return true
+	case t.Retry, t.Delete, t.Move:
+		return false
+	}
+	return t.Kind == fsm.ListTask
 }
 
 // throttle pauses a job's scans when the job has too many outstanding copy tasks, or more than its

@@ -180,7 +180,7 @@ func (pt *preflightTracker) evaluate(job *fsm.Job, key protocol.JobKey, p *proto
 	if side, how := pt.places.differs(job, recorded, key, p); side != "" {
 		return Eligibility{Side: side, Class: string(store.Misconfigured), Reason: how, placeLost: true}
 	}
-	if pt.sessions.mayVanish(job, p) && !sharesChosenDisk(recorded, key.Pass, p) {
+	if pt.places.mayVanish(job, p) && !sharesChosenDisk(recorded, key.Pass, p) {
 		return temporaryDisk()
 	}
 	if recorded.Pass != key.Pass {
@@ -219,6 +219,9 @@ func (pt *preflightTracker) readyJobs(state *fsm.State, s *session) map[string]b
 // live node. Both results are nil if it is too early to tell.
 func (pt *preflightTracker) outcome(job *fsm.Job, key protocol.JobKey) (passed, failed *protocol.Preflight) {
 	var reasons []Eligibility
+	if p := pt.ownerPreflight(job, key); p != nil {
+		return p, nil
+	}
 	for _, node := range slices.Sorted(maps.Keys(pt.sessions)) {
 		s := pt.sessions[node]
 		if s.excluded(job) {
@@ -255,6 +258,21 @@ func (pt *preflightTracker) outcome(job *fsm.Job, key protocol.JobKey) (passed, 
 		failed.Reason += place.LostHint
 	}
 	return nil, failed
+}
+
+// ownerPreflight returns the preflight of the node that reported a job's directories, or nil if it has not
+// passed. A pass starts with that one, because another node's mount has another volume, and the job would
+// seem to copy another source each time.
+func (pt *preflightTracker) ownerPreflight(job *fsm.Job, key protocol.JobKey) *protocol.Preflight {
+	s := pt.sessions[pt.places.placesOf(job).Node]
+	if s == nil || !s.eligible(job) {
+		return nil
+	}
+	p := s.preflights[key]
+	if !p.OK || !pt.evaluate(job, key, &p.Preflight).Ready {
+		return nil
+	}
+	return &p.Preflight
 }
 
 // firstReady returns a preflight that passed, or nil if there is none.

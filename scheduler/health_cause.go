@@ -13,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/request"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // minResent is the number of bytes that a job must transfer without progress to be resending data.
@@ -422,9 +421,7 @@ func (hm *healthMonitor) hostsOf(state *fsm.State, job *fsm.Job) (hosts []string
 		return nil
 	}
 	recorded, origin := hm.places.placesOf(job).Paths(), hm.places.originPlaces(job).Paths()
-	onDisk := slices.ContainsFunc(append(recorded[:], origin[:]...), func(dir *store.Identity) bool {
-		return dir != nil && dir.Machine != ""
-	})
+	onDisk := slices.ContainsFunc(append(recorded[:], origin[:]...), mayBeOwnDisk)
 	owner, rule := hm.directoryOwner(job), ruleOf(job)
 	switch {
 	case owner != "" && onDisk:

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/outbox"
+	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -72,6 +73,9 @@ type LeaderConfig struct {
 	// Locate returns the locations of a job whose last pass did not record them, or nil if they are
 	// unknown. It must not block. It may be nil.
 	Locate func(*fsm.Job) *fsm.Ends
+	// Compare returns nil if two nodes see the same files at a path, and otherwise the reason to doubt it.
+	// If it is nil, only the nodes of one machine share a file system of an unknown type.
+	Compare func(context.Context, *fsm.Job, place.Comparison) error
 	// OutstandingLimit is the number of unfinished copy tasks above which a job's scans are paused.
 	// The default is 2,000.
 	OutstandingLimit int
@@ -148,7 +152,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	cfg.ArchivedEvery = positiveOr(cfg.ArchivedEvery, defaultArchivedEvery)
 	cfg.TaskStall = positiveOr(cfg.TaskStall, defaultTaskStall)
 	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads",
-		"Locate", "TimeScale", "Standalone")
+		"Compare", "Locate", "TimeScale", "Standalone")
 	return &Leader{cfg: cfg, changed: make(chan struct{})}
 }
 

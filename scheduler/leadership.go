@@ -36,6 +36,7 @@ type leadership struct {
 	limits     *limitshare.Allocator
 	places     *placeRegistry
 	preflight  *preflightTracker
+	comparer   *mountComparer
 	chooser    *placeChooser
 	progress   *progressTracker
 	passes     *passController
@@ -67,6 +68,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 
 	r.places = &placeRegistry{cfg: cfg, sessions: sessions, memos: memos[string, placeMemo]{}}
 	r.preflight = &preflightTracker{cfg: cfg, sessions: sessions, activeJobs: r.activeJobs, places: r.places, claims: map[protocol.JobKey]bucketClaim{}}
+	r.comparer = &mountComparer{cfg: cfg, mu: mu, wake: r.wake, sessions: sessions, places: r.places}
 	r.chooser = &placeChooser{
 		cfg: cfg, began: began, sessions: sessions, places: r.places, preflight: r.preflight,
 		disputes: memos[protocol.JobKey, dispute]{},
@@ -80,7 +82,8 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		cfg: cfg, mu: mu, began: began, batch: r.batch, sessions: sessions, yielding: yielding, policy: policy,
 		activeJobs: r.activeJobs, blame: r.blame, preflight: r.preflight, chooser: r.chooser, progress: r.progress, afterRound: r.forgetJobs,
 		memos: memos[protocol.JobKey, passMemo]{}, retryAfter: map[string]time.Duration{}, stuckSince: map[string]time.Duration{},
-		parents: &parentStarter{cfg: cfg, wake: r.wake, sessions: sessions, aborts: map[protocol.JobKey]chan struct{}{}},
+		comparer: r.comparer,
+		parents:  &parentStarter{cfg: cfg, wake: r.wake, sessions: sessions, aborts: map[protocol.JobKey]chan struct{}{}},
 	}
 
 	r.meter = &workMeter{cfg: cfg, usage: map[fsm.TaskEpoch]*taskUsage{}}
@@ -119,6 +122,7 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.health.run(ctx) })
 	wg.Wait()
 	r.passes.parents.aborting.Wait()
+	r.comparer.running.Wait()
 }
 
 // runOutbox delivers notices until ctx is canceled. It does nothing if there is no Notifier.

@@ -36,6 +36,7 @@ type passController struct {
 	activeJobs *activeJobs
 	blame      *blamer
 	preflight  *preflightTracker
+	comparer   *mountComparer
 	chooser    *placeChooser
 	progress   *progressTracker
 	parents    *parentStarter
@@ -114,6 +115,7 @@ func (ctl *passController) commands(ctx context.Context) (cmds []fsm.Command, jo
 			switch {
 			case cmd != nil:
 			case ok:
+				ctl.comparer.startComparisons(ctx, job, key)
 				cmd = ctl.commandFor(ctx, state, job, key)
 			default:
 				cmd = ctl.policy.retryCommand(state, job)
@@ -210,6 +212,9 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 	}
 	if job.State == fsm.Running && job.Unfinished == 0 {
 		if job.IsFollower() || ctl.cfg.Hold != nil && ctl.cfg.Hold(job) {
+			return nil
+		}
+		if ctl.comparer.isProbing(job) { // Nothing may be left in the destination when the pass ends.
 			return nil
 		}
 		return ctl.policy.finishCommand(state, job, stamp, ctl.blame.mayWorkElsewhere(state, job))

@@ -69,7 +69,7 @@ func (pc *placeChooser) placeCommand(state *fsm.State, job *fsm.Job, key protoco
 	case c.best == nil:
 		return nil, c.early, nil
 	}
-	best := c.best.Preflight
+	best := pc.sessions[c.best.Node].preflights[key].Preflight // The candidate has groups instead of volumes.
 	if state.Level() < 2 {
 		best.List = nil
 	}
@@ -84,18 +84,18 @@ func (pc *placeChooser) placeCommand(state *fsm.State, job *fsm.Job, key protoco
 	return cmd, false, nil
 }
 
-// candidates returns the successful preflights of the eligible nodes, ordered by node ID, and the
-// arrival time of the oldest. It also reports whether every eligible node that accepts work has
-// sent a preflight.
+// candidates returns the successful preflights of the eligible nodes, grouped and ordered by node ID,
+// and the arrival time of the oldest. It also reports whether every eligible node that accepts work
+// has sent a preflight.
 func (pc *placeChooser) candidates(job *fsm.Job, key protocol.JobKey) (found []place.Candidate, oldest time.Duration, all bool) {
 	oldest, all = math.MaxInt64, true
 	for _, node := range slices.Sorted(maps.Keys(pc.sessions)) {
 		s := pc.sessions[node]
 		p, known := s.preflights[key]
 		switch {
-		case s.excluded(job), pc.sessions.mayVanish(job, &p.Preflight):
+		case s.excluded(job), pc.places.mayVanish(job, &p.Preflight):
 		case known && p.OK && place.PathsOf(&p.Preflight) != (place.Paths{}):
-			found = append(found, place.Candidate{Preflight: p.Preflight, Node: node})
+			found = append(found, place.Candidate{Preflight: pc.places.groupedPreflight(job, &p.Preflight), Node: node})
 			oldest = min(oldest, p.at)
 		case !known && s.takesWork():
 			all = false
@@ -108,7 +108,7 @@ func (pc *placeChooser) candidates(job *fsm.Job, key protocol.JobKey) (found []p
 func (pc *placeChooser) choosePlaces(job *fsm.Job, key protocol.JobKey) choice {
 	found, oldest, all := pc.candidates(job, key)
 	if len(found) == 0 {
-		return choice{}
+		return choice{early: pc.places.awaitsComparison(job)} // Temporary workers may yet become candidates.
 	}
 	now := pc.cfg.Clock.Monotonic()
 	waited := now - oldest
@@ -116,8 +116,17 @@ func (pc *placeChooser) choosePlaces(job *fsm.Job, key protocol.JobKey) choice {
 	if !all && waited < placeWindow || settling {
 		return choice{early: true}
 	}
+	c := pc.chooseAmong(job, key, found, all, waited)
+	if c.best == nil && pc.places.awaitsComparison(job) {
+		return choice{early: true}
+	}
+	return c
+}
+
+// chooseAmong applies the rule that fits the job's history.
+func (pc *placeChooser) chooseAmong(job *fsm.Job, key protocol.JobKey, found []place.Candidate, all bool, waited time.Duration) choice {
 	if job.Places != nil {
-		return choice{best: pc.chooseAgain(job, key, found)}
+		return pc.chooseAgain(job, key, found)
 	}
 	if kept := pc.chooseKept(job, key, found); kept != nil {
 		return choice{best: kept}
@@ -131,7 +140,7 @@ func (pc *placeChooser) chooseKept(job *fsm.Job, key protocol.JobKey, found []pl
 	if job.Origin == nil || job.Origin.Chosen == "" {
 		return nil
 	}
-	kept := pc.places.originPlaces(job)
+	kept := pc.places.groupedRecord(job, pc.places.originPlaces(job))
 	matching := kept.Matching(key, found)
 	if len(matching) == 0 || kept.LeavesOpen(place.PathsOf(&matching[0].Preflight)) {
 		return nil
@@ -141,8 +150,8 @@ func (pc *placeChooser) chooseKept(job *fsm.Job, key protocol.JobKey, found []pl
 }
 
 // chooseAgain picks the directories for a later pass from the candidates that match the recorded
-// mounts. It returns nil if there are none.
-func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []place.Candidate) *place.Candidate {
+// mounts. The choice is empty if there are none.
+func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []place.Candidate) choice {
 	recorded := pc.places.placesOf(job)
 	loose := recorded
 	// Compare only the mounts. The pass has not started yet, so its directories may still be
@@ -153,12 +162,17 @@ func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []p
 		return side != ""
 	})
 	if len(found) == 0 {
-		return nil
+		return choice{}
 	}
 	if recorded.Node == "" { // Machines from one image may differ only in the content of a directory.
 		emptied := func(f place.Candidate) bool { return recorded.Emptied(&f.Preflight) }
 		if filled := slices.DeleteFunc(slices.Clone(found), emptied); len(filled) > 0 {
 			found = filled
+		}
+	}
+	if recorded.Node == "" && len(pc.places.mountsOf(job)) > 0 { // Nothing shows whose directories were recorded.
+		if disputed := pc.disputingNodes(job, key, found); len(disputed) > 0 {
+			return choice{waitReason: pc.ambiguityReason(disputed)}
 		}
 	}
 	origin := pc.places.originOf(job)
@@ -168,24 +182,24 @@ func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []p
 		func(f place.Candidate) bool { return !recorded.Moved(&f.Preflight) },
 	} {
 		if i := slices.IndexFunc(found, preferred); i >= 0 {
-			return &found[i]
+			return choice{best: &found[i]}
 		}
 	}
-	return &found[0]
+	return choice{best: &found[0]}
 }
 
 // chooseFirst picks the directories for a job that has no recorded directories yet. The parameter
 // waited is the age of the oldest candidate.
 func (pc *placeChooser) chooseFirst(job *fsm.Job, key protocol.JobKey, found []place.Candidate, all bool, waited time.Duration) choice {
 	origin := pc.places.originOf(job)
-	anchor := pc.places.originPlaces(job)
+	anchor := pc.places.groupedRecord(job, pc.places.originPlaces(job))
 	own := slices.IndexFunc(found, func(f place.Candidate) bool { return f.Node == anchor.Node })
 	var failure string
 	var reported bool
 	if s := pc.sessions[anchor.Node]; s != nil {
 		p, known := s.preflights[key]
 		failure, reported = p.Reason, known
-		if pc.sessions.mayVanish(job, &p.Preflight) {
+		if pc.places.mayVanish(job, &p.Preflight) {
 			failure = temporaryDisk().Reason
 		}
 	}
@@ -303,6 +317,9 @@ func (pc *placeChooser) waitReason(job *fsm.Job, key protocol.JobKey) string {
 		return ""
 	}
 	bound := pc.places.placesOf(job)
+	if job.Places != nil && bound.Node == "" && job.State != fsm.Running {
+		return pc.choosePlaces(job, key).waitReason
+	}
 	if job.Places == nil {
 		c := pc.choosePlaces(job, key)
 		if c.best != nil || c.early || c.waitReason != "" {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -29,6 +30,8 @@ type host struct {
 	delay  time.Duration // of the pre-flight
 
 	temporary bool
+	store     string // hosts with the same value see the same files in a comparison
+	fail      error  // if not nil, the result of every task
 
 	opened, running atomic.Int64
 	stop            func()
@@ -50,6 +53,9 @@ func (h *host) start(r *rig) *host {
 	run := runnerFunc(func(ctx context.Context, _ *transfer.Job, _ transfer.Task, lease transfer.Lease, _ transfer.Committer) error {
 		h.running.Add(1)
 		defer h.running.Add(-1)
+		if h.fail != nil {
+			return h.fail
+		}
 		select {
 		case <-ctx.Done():
 		case <-lease.Stopping():
@@ -78,23 +84,30 @@ type fleet struct {
 	*rig
 	hosts []*host
 	edits int
+
+	stores      sync.Map // host.store by node ID
+	comparisons atomic.Int64
+	probes      atomic.Int64
+	slowness    atomic.Int64 // the duration of a comparison
 }
 
 func withFleet(t *testing.T, level int, test func(f *fleet)) {
 	t.Helper()
+	f := &fleet{}
 	bubble(t, func(_ *testing.T, r *rig) {
 		r.must(fsm.RaiseLevel{Level: level})
-		f := &fleet{rig: r}
+		f.rig = r
 		defer func() {
 			for _, h := range f.hosts {
 				h.stop()
 			}
 		}()
 		test(f)
-	}, func(cfg *LeaderConfig) { cfg.Node = "leader" })
+	}, func(cfg *LeaderConfig) { cfg.Node, cfg.Compare = "leader", f.compare })
 }
 
 func (f *fleet) add(h *host) *host {
+	f.stores.Store(h.id, h.store)
 	f.hosts = append(f.hosts, h.start(f.rig))
 	return h
 }

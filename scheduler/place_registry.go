@@ -26,6 +26,8 @@ type placeMemo struct {
 	origin    *fsm.Origin
 	nonce     []byte        // nonce of the job that origin belongs to
 	keepUntil time.Duration // keeps the memo alive while the job is being submitted
+
+	mounts map[mountKey]*mountMemo // the directories on file systems of unknown types
 }
 
 // placesOf returns a job's recorded directories in decoded form. The result is cached until the
@@ -55,27 +57,41 @@ func (pr *placeRegistry) differs(job *fsm.Job, recorded place.Record, key protoc
 	if side == "" && recorded.Node == "" && len(pr.sessions) > 1 && recorded.Emptied(p) && !recorded.Source.Same(p.Source) {
 		return "source", fmt.Sprintf("source: the node sees an empty directory (%s), but the job uses %s", p.Source, recorded.Source)
 	}
+	if side != "" {
+		return side, how
+	}
+	recorded, grouped := pr.groupedRecord(job, recorded), pr.groupedPreflight(job, p)
+	side, how = pr.lacksEvidence(job, recorded, &grouped)
 	if side != "" || place.Vouched(job, recorded, p.Sender) {
 		return side, how
 	}
-	side = recorded.Foreign(p, &pr.memos.getOrCreate(job.ID).volumes)
+	side = recorded.Foreign(&grouped, &pr.memos.getOrCreate(job.ID).volumes)
 	if side == "" {
 		return "", ""
 	}
-	return side, fmt.Sprintf("%s: the path resolves to a different directory than on %s", side, pr.cfg.nodeName(recorded.Node))
+	return side, fmt.Sprintf("%s: the path resolves to a different directory than on %s, or has other mounts below it",
+		side, pr.cfg.nodeName(recorded.Node))
+}
+
+// learn records what a preflight shows about the directories of its job. The caller must hold mu.
+func (pr *placeRegistry) learn(p *protocol.Preflight) {
+	if !p.OK || place.PathsOf(p) == (place.Paths{}) {
+		return
+	}
+	job := readJob(pr.cfg.Machine, p.Job.ID)
+	if job == nil || protocol.KeyOf(job, p.Job.Pass) != p.Job {
+		return
+	}
+	pr.learnMounts(job, p)
+	if job.Places != nil {
+		pr.learnVolumes(job, p)
+	}
 }
 
 // learnVolumes records which volumes a job's directories are on now, using the preflight of a
 // trusted node (see place.Vouched). A reboot changes the volume IDs, and other nodes on the same
 // machine would otherwise no longer be recognized. The caller must hold mu.
-func (pr *placeRegistry) learnVolumes(p *protocol.Preflight) {
-	if !p.OK || place.PathsOf(p) == (place.Paths{}) {
-		return
-	}
-	job := readJob(pr.cfg.Machine, p.Job.ID)
-	if job == nil || job.Places == nil || protocol.KeyOf(job, p.Job.Pass) != p.Job {
-		return
-	}
+func (pr *placeRegistry) learnVolumes(job *fsm.Job, p *protocol.Preflight) {
 	recorded := pr.placesOf(job)
 	if side, _ := recorded.Differs(p.Job, p); side != "" || !place.Vouched(job, recorded, p.Sender) {
 		return
@@ -88,9 +104,14 @@ func (pr *placeRegistry) learnVolumes(p *protocol.Preflight) {
 	}
 	if memo := pr.memos.getOrCreate(job.ID); memo.volumes != volumes {
 		memo.volumes = volumes
-		for _, s := range pr.sessions {
-			s.ready = nil
-		}
+		pr.forgetReadiness()
+	}
+}
+
+// forgetReadiness makes the leader evaluate the nodes' preflights again. The caller must hold mu.
+func (pr *placeRegistry) forgetReadiness() {
+	for _, s := range pr.sessions {
+		s.ready = nil
 	}
 }
 

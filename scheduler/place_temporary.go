@@ -10,17 +10,17 @@ import (
 
 // mayVanish reports whether the destination in a preflight is on a disk of a temporary worker that
 // the job does not name. Such a preflight never determines the job's directories.
-func (tab sessionTable) mayVanish(job *fsm.Job, p *protocol.Preflight) bool {
-	s := tab[p.Sender]
+func (pr *placeRegistry) mayVanish(job *fsm.Job, p *protocol.Preflight) bool {
+	s := pr.sessions[p.Sender]
 	if s == nil || !s.temporary {
 		return false
 	}
 	named := len(ruleOf(job).Nodes) > 0 && s.eligible(job)
-	return isOwnDisk(p.Destination) && !named
+	return mayBeOwnDisk(p.Destination) && !named && !pr.isSharedMount(job, p.Sender, p.Destination)
 }
 
-// isOwnDisk reports whether dir is a directory that is not known to be on a network file system.
-func isOwnDisk(dir *store.Identity) bool { return dir != nil && dir.Source == "" }
+// mayBeOwnDisk reports whether dir is a directory that is not known to be on a network file system.
+func mayBeOwnDisk(dir *store.Identity) bool { return dir != nil && !dir.IsNetwork() }
 
 // sharesChosenDisk reports whether a node's destination is on the volume that another node has
 // supplied for the pass, because both run on one machine.

@@ -107,7 +107,7 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 		if sv.cfg.Node != "" {
 			p.Sender = s.node
 		}
-		sv.places.learnVolumes(&p)
+		sv.places.learn(&p)
 		s.setPreflight(p.Job, s.stampPreflight(p, now, sv.cfg.Clock.Now()))
 		delete(s.preflightAsked, p.Job)
 		delete(s.doubted, p.Job)

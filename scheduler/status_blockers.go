@@ -45,10 +45,9 @@ func (hm *healthMonitor) isOnOtherMachine(job *fsm.Job, side, node string) bool 
 	return isOnDisk(hm.places.placesOf(job), side) || isOnDisk(hm.places.originPlaces(job), side)
 }
 
-// isOnDisk reports whether a side uses one machine's disk. An unknown side stands for any.
+// isOnDisk reports whether a side may use one machine's disk. An unknown side stands for any.
 func isOnDisk(dirs place.Record, side string) bool {
-	local := func(dir *store.Identity) bool { return dir != nil && dir.Machine != "" }
-	source, destination := local(dirs.Source) || local(dirs.List), local(dirs.Destination)
+	source, destination := mayBeOwnDisk(dirs.Source) || mayBeOwnDisk(dirs.List), mayBeOwnDisk(dirs.Destination)
 	switch store.Role(side) {
 	case store.RoleSource:
 		return source

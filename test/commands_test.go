@@ -58,6 +58,8 @@ func applicationLayers() [][]string {
 
 		{"internal/node/nodekeys", "internal/node/rates", "internal/node/records"},
 
+		{"internal/node/samefiles"},
+
 		{"internal/job/localrecords", "internal/node/jobservice", "internal/node/notices"},
 
 		{"internal/node"},

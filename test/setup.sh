@@ -84,6 +84,7 @@ swift-container-server  swift-container         Swift
 swift-object-server     swift-object            Swift
 memcached               memcached               Swift
 wine                    wine                    the Windows build
+bindfs                  bindfs                  FUSE mounts that nodes share or do not share
 haproxy                 haproxy                 the gate in deploy/haproxy
 socat                   socat                   the gate in deploy/haproxy
 shellcheck              shellcheck              the scripts in deploy/haproxy

@@ -87,12 +87,19 @@ func (r relocator) sameDirectory(j *fsm.Job, want, have *store.Identity) bool {
 	case !moved.Same(have):
 		return false
 	case want.Inode != 0:
-		return have.Inode != 0 && (want.Source != "" || want.Born != 0 && have.Born != 0)
+		return have.Inode != 0 && (isRecognizable(want, have) || want.Born != 0 && have.Born != 0)
 	}
 	// The destination did not exist when it was recorded, so there is no inode to compare. It must be
 	// on a mount that can be recognized, or have been created while the job ran.
-	knownMount := want.Source != "" || want.MountBorn != 0 && have.MountBorn != 0
+	knownMount := isRecognizable(want, have) || want.MountBorn != 0 && have.MountBorn != 0
 	createdByJob := have.Born != 0 && have.Born >= j.Submitted && have.Born <= r.saved
 	samePath := want.Path == "" || want.Path == have.Path
 	return (knownMount || createdByJob) && samePath && (j.Counts.Copied == 0 || !have.Empty)
+}
+
+// isRecognizable reports whether two equal identities are certainly of the same file system, even
+// without birth times: it is on a named server, or has stayed mounted on this machine.
+func isRecognizable(want, have *store.Identity) bool {
+	staysMounted := want.HasUnknownType() && want.Volume != "" && want.Volume == have.Volume
+	return want.IsNetwork() || staysMounted
 }

@@ -86,8 +86,16 @@ func (a *Env) identify(ctx context.Context, url string, role store.Role) *store.
 	return &id
 }
 
+// OpenPath opens the directory or file at a file:// location, with the restrictions that apply to jobs.
+func (a *Env) OpenPath(ctx context.Context, at store.Location, role store.Role) (store.Destination, error) {
+	if at.Scheme != "file" {
+		return nil, errors.New("the location is not a path")
+	}
+	return a.openStore(ctx, store.Config{Location: at, Role: role, Concurrency: 1})
+}
+
 func (a *Env) identityAt(ctx context.Context, at store.Location, role store.Role) (store.Identity, error) {
-	s, err := a.openStore(ctx, store.Config{Location: at, Role: role, Concurrency: 1})
+	s, err := a.OpenPath(ctx, at, role)
 	if err != nil {
 		return store.Identity{}, err
 	}

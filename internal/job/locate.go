@@ -74,10 +74,7 @@ func LocateStored(j *fsm.Job) *fsm.Ends {
 	if err != nil || spec.Type != fsm.TypeCopy || spec.Destination == nil || j.IsParent() {
 		return nil
 	}
-	dirs, err := places.Read(j.Places)
-	if j.Places == nil && j.Origin != nil {
-		dirs, err = places.ReadOrigin(j.Origin)
-	}
+	dirs, err := places.Bound(j)
 	source, sourceErr := store.Parse(spec.Source.URL)
 	destination, destinationErr := store.Parse(spec.Destination.URL)
 	if err != nil || sourceErr != nil || destinationErr != nil {

@@ -43,6 +43,7 @@ import (
 	"github.com/bucketbrigade/brigade/metrics"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store/httpdump"
@@ -307,6 +308,7 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 			Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
 			// The job service is created later, but before the leader runs.
 			AbortUploads: func(ctx context.Context, j *fsm.Job) error { return n.jobs.AbortUploads(ctx, j) },
+			Compare:      func(ctx context.Context, j *fsm.Job, c place.Comparison) error { return n.jobs.Compare(ctx, j, c) },
 		},
 		WrapError: func(err error) error {
 			return fmt.Errorf("start the cluster: %w", cluster.WithRecoveryHint(explainPortError(err, n.cfg.Bind)))

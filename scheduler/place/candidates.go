@@ -63,7 +63,7 @@ func (p Record) Narrowed(key protocol.JobKey, found []Candidate) Record {
 }
 
 // isBare reports whether id is an empty directory at a path where other nodes have mounted a shared
-// file system, meaning a network file system or one that two nodes see. A disk that only one node
+// file system, meaning one that may be on a server or that two nodes see. A disk that only one node
 // has does not count.
 func isBare(id *store.Identity, found []Candidate, path int) bool {
 	if id == nil || !id.Empty {
@@ -77,7 +77,7 @@ func isBare(id *store.Identity, found []Candidate, path int) bool {
 		shares := func(f Candidate) bool {
 			return PathsOf(&f.Preflight)[path] != nil && sameVolume(other, PathsOf(&f.Preflight)[path])
 		}
-		if other.Source != "" || slices.ContainsFunc(found[i+1:], shares) {
+		if !other.IsLocal() || slices.ContainsFunc(found[i+1:], shares) {
 			return true
 		}
 	}
@@ -91,7 +91,7 @@ func sameVolume(a, b *store.Identity) bool {
 	case !a.SameMount(b):
 		return false
 	case a.Volume == "" || b.Volume == "": // Network file systems and older releases have none.
-		return true
+		return !a.HasUnknownType()
 	}
 	return a.Volume == b.Volume
 }

@@ -70,14 +70,19 @@ func (p Record) seenBy(node string, ids Paths) bool {
 	return side == "" && p.Foreign(&found, nil) == ""
 }
 
-// OtherOwner returns the node whose directories a job uses, if the given node certainly has a
-// different directory at one of the job's paths. Otherwise it returns "". A missing path or an
-// empty mount point does not count as a different directory.
-func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Identity) string {
-	bound, err := Read(job.Places)
+// Bound returns the directories that a job uses or, if it has not chosen any yet, those of its origin.
+func Bound(job *fsm.Job) (Record, error) {
 	if job.Places == nil && job.Origin != nil {
-		bound, err = ReadOrigin(job.Origin)
+		return ReadOrigin(job.Origin)
 	}
+	return Read(job.Places)
+}
+
+// OtherOwner returns the node whose directories a job uses, if the given node has a different
+// directory at one of the job's paths, or one that needs a Comparison. Otherwise it returns "". A
+// missing path or an empty mount point does not count as a different directory.
+func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Identity) string {
+	bound, err := Bound(job)
 	if err != nil || Vouched(job, bound, node) {
 		return ""
 	}

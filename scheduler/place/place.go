@@ -112,12 +112,13 @@ func FixCommand(job *fsm.Job, key protocol.JobKey, p *protocol.Preflight, moved 
 // pass, the directory must be identical. In another pass, any directory on the same mount matches,
 // because users may replace a directory between passes.
 func (p Record) Differs(key protocol.JobKey, found *protocol.Preflight) (side, how string) {
-	same := (*store.Identity).SameMount
-	if p.Pass == key.Pass {
-		same = (*store.Identity).Same
-	}
 	for i, want := range p.Paths() {
 		have := PathsOf(found)[i]
+		same := (*store.Identity).SameMount
+		// Each mount of a bucket assigns its own inode numbers, so a Comparison takes their place.
+		if p.Pass == key.Pass && !p.isOtherMount(want, have, found.Sender) {
+			same = (*store.Identity).Same
+		}
 		if want == nil || have == nil || same(want, have) {
 			continue
 		}
@@ -131,10 +132,10 @@ func (p Record) Differs(key protocol.JobKey, found *protocol.Preflight) (side, h
 }
 
 // Foreign detects a node, other than p.Node, whose directory only looks like the recorded one. Such
-// a directory passes the check in Differs, but is on a clone of the file system, or is reached
-// through a symbolic link that points elsewhere in the mount. Foreign returns the name of the first
-// such path, or "" if there is none. The parameter aliases holds the current volume of each path
-// whose volume has changed since it was recorded.
+// a directory passes the check in Differs, but is on a clone of the file system, is reached through
+// a symbolic link that points elsewhere in the mount, or has other mounts below it. Foreign returns the
+// name of the first such path, or "" if there is none. The parameter aliases holds the current volume
+// of each path whose volume has changed since it was recorded.
 func (p Record) Foreign(found *protocol.Preflight, aliases *[3]string) (side string) {
 	if p.Node == "" || p.Node == found.Sender {
 		return ""
@@ -144,10 +145,11 @@ func (p Record) Foreign(found *protocol.Preflight, aliases *[3]string) (side str
 		if want == nil || have == nil {
 			continue
 		}
-		if !sameVolume(want, have) && (aliases == nil || aliases[i] != have.Volume) {
+		isAlias := aliases != nil && have.Volume != "" && aliases[i] == have.Volume
+		if !sameVolume(want, have) && !isAlias {
 			return pathNames[i]
 		}
-		if leadsElsewhere(want, have) {
+		if leadsElsewhere(want, have) || hasOtherSubmounts(want, have) {
 			return pathNames[i]
 		}
 	}
@@ -165,6 +167,12 @@ func leadsElsewhere(want, have *store.Identity) bool {
 	return want.Path != have.Path
 }
 
+// hasOtherSubmounts reports whether two directories are known to have different mounts below them. Older
+// releases do not report those, and a missing directory has none.
+func hasOtherSubmounts(want, have *store.Identity) bool {
+	return want.Submounts != "" && have.Submounts != "" && want.Submounts != have.Submounts
+}
+
 // Vouched reports whether a node is known to have had access to a job's directories. Such a node
 // remains trusted after a reboot, even though a reboot changes the directories' volumes.
 func Vouched(job *fsm.Job, recorded Record, node string) bool {
@@ -179,14 +187,13 @@ func (p Record) Moved(found *protocol.Preflight) bool {
 	return other(p.Source, found.Source) || other(p.Destination, found.Destination)
 }
 
-// Emptied reports whether a node's source is an empty directory on a local file system, although the
-// recorded one had entries.
+// Emptied reports whether a node's source is an empty directory that may be on its own disk, although
+// the recorded one had entries.
 func (p Record) Emptied(found *protocol.Preflight) bool {
 	if p.Source == nil || found.Source == nil {
 		return false
 	}
-	local := found.Source.Source == ""
-	return local && found.Source.Empty && !p.Source.Empty
+	return !found.Source.IsNetwork() && found.Source.Empty && !p.Source.Empty
 }
 
 // Check returns an error if the given pass of a job must not run because a path does not resolve to

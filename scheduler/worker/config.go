@@ -43,7 +43,7 @@ const (
 )
 
 // Config holds the dependencies and options of a Worker. Name, Labels, Clock, TimeScale, Renew,
-// ListBuckets, SetUpBucket, Watch, Ledger and Unable are optional.
+// ListBuckets, SetUpBucket, Watch, Ledger, ListingNode and Unable are optional.
 type Config struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -63,6 +63,9 @@ type Config struct {
 	Watch func(ctx context.Context, job *fsm.Job, sink change.Sink) error
 	// Ledger returns the ledger for the job in an assignment, or nil.
 	Ledger func(job *fsm.Job) transfer.LedgerReader
+	// ListingNode connects to the node that reported a job's source directory. If it is nil, this node
+	// trusts its own mount.
+	ListingNode func(job *fsm.Job, node string, source *store.Identity) transfer.ListingNode
 
 	Spool transfer.Spool
 	Slots int // maximum number of concurrent tasks

@@ -62,6 +62,7 @@ func (e *openJob) forPass(job *fsm.Job, cfg *Config) *transfer.Job {
 	e.stamp.Do(func() {
 		stampPass(e.job, job)
 		ApplyGuard(e.job, job, cfg.Spool)
+		e.job.ListingNode = e.listingNode(job, cfg)
 		if cfg.Ledger != nil && !job.IsFollower() {
 			e.job.Ledger, e.job.Checked = cfg.Ledger(job), job.NeedsCheck()
 		}

@@ -24,7 +24,9 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 	}
 	defer w.jobs.release(opened)
 	// The leader has also checked the directories, but only against this node's last report.
-	if report := opened.preflightReport(key, t.job.Revision); place.Check(&t.job, t.job.Pass, report) != nil {
+	report := opened.preflightReport(key, t.job.Revision)
+	report.Sender = w.cfg.Node
+	if place.Check(&t.job, t.job.Pass, report) != nil {
 		w.releaseWithPreflight(ctx, t, report)
 		return
 	}
@@ -37,6 +39,10 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 	}
 	if side := job.Order.Side(err); side != "" && w.level.Load() >= 2 {
 		err = &store.Error{Op: "list", Class: orderClasses[side], Err: fmt.Errorf("the %s lists keys out of order", side)}
+	}
+	if errors.Is(err, transfer.ErrOtherFiles) {
+		w.releaseWithPreflight(ctx, t, protocol.FailedPreflight(key, t.job.Revision, w.doubt(key, sourceError{err}, otherFilesDoubt)))
+		return
 	}
 	w.finish(ctx, t, err)
 }
@@ -68,11 +74,18 @@ func (w *Worker) open(ctx context.Context, key protocol.JobKey, job *fsm.Job) (_
 	}
 	if moved := opened.checkPlaces(ctx); moved != nil {
 		w.cfg.Logger.Warn("the job's source or destination changed since it was opened, reopening both", "job", job.ID, "reason", moved)
+		if w.needsEvidence(job) {
+			_ = w.doubt(key, moved, remountDoubt) // It is returned below.
+		}
 		w.jobs.invalidate(key, opened)
 		w.jobs.release(opened)
 		if opened, err = w.jobs.acquire(ctx, key, job); err != nil {
 			return nil, err
 		}
+	}
+	if err := w.doubtAbout(key); err != nil {
+		w.jobs.release(opened)
+		return nil, err
 	}
 	// A change must not go to a new directory, which the job's feed would not hold.
 	if to := opened.preflight.Destination; job.IsFollower() && to != nil && to.Missing > 0 {

@@ -52,6 +52,7 @@ type Worker struct {
 	jobs        *openJobs
 	limits      *jobLimits
 	windows     jobWindows
+	doubts      mountDoubts
 	feeds       map[protocol.FeedID]*feed // used only by the poll loop
 
 	stopCtx  context.Context // canceled when Stop is called
@@ -75,7 +76,7 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Ledger", "Name", "Labels", "TimeScale", "Temporary")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Ledger", "ListingNode", "Name", "Labels", "TimeScale", "Temporary")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails

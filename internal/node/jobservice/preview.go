@@ -168,14 +168,15 @@ func (svc *Service) previewDestination(ctx context.Context, p *client.Preview, s
 	}
 }
 
-// otherOwner returns the name of the node whose directories an existing job uses, if they are provably
-// not this node's. Otherwise it returns "".
+// otherOwner returns the name of the node whose directories an existing job uses, if they are not
+// this node's. Otherwise it returns "".
 func (svc *Service) otherOwner(ctx context.Context, known *fsm.Job, spec *fsm.Spec) string {
 	dirs, err := svc.identifyAt(ctx, svc.Self.ID, identifyRequest{job.LocalPathsOf(spec), spec.Placement})
 	if err != nil {
 		return ""
 	}
-	owner := place.OtherOwner(known, svc.Self.ID, dirs.Source, dirs.Destination, dirs.List)
+	own := svc.withoutSharedMounts(ctx, known, place.Paths{dirs.Source, dirs.Destination, dirs.List})
+	owner := place.OtherOwner(known, svc.Self.ID, own[0], own[1], own[2])
 	if owner == "" {
 		return ""
 	}
@@ -201,6 +202,9 @@ func (svc *Service) addCandidates(ctx context.Context, p *client.Preview, spec *
 	p.Runnable = own.Destination != nil && hasInputs(own)
 	if own.Source != nil && own.Source.Empty {
 		own.Source = nil // an empty source may be an unused mount point
+	}
+	if place.NeedsComparison(own.Source) || place.NeedsComparison(own.List) {
+		own.Source, own.List = nil, nil // Any node may turn out to see them.
 	}
 	inputs, err := place.NewOrigin(svc.Self.ID, own.Source, nil, own.List)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
 	"github.com/bucketbrigade/brigade/internal/node/remoteservice"
+	"github.com/bucketbrigade/brigade/internal/node/samefiles"
 	"github.com/bucketbrigade/brigade/internal/replica"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -40,12 +41,13 @@ type Service struct {
 	Remotes     *remoteservice.Service // may be nil
 	PlanText    PlanFormatter          // may be nil
 
-	cluster *peers.Cluster // nil on a standalone node
+	cluster *peers.Cluster     // nil on a standalone node
+	files   *samefiles.Service // nil on a standalone node
 }
 
 // Connect lets the service call other nodes, and serves their calls.
 func (svc *Service) Connect(c *peers.Cluster) {
-	svc.cluster = c
+	svc.cluster, svc.files = c, samefiles.New(c, svc.Env.OpenPath)
 	peers.Serve(c, identifyPath, svc.identifyHere)
 	peers.Serve(c, abortPath, svc.abortForPeer)
 	peers.Serve(c, surroundingsPath, svc.surroundingsForPeer)

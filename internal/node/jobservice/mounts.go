@@ -1,0 +1,59 @@
+package jobservice
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/node/samefiles"
+	"github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Compare implements scheduler.LeaderConfig.Compare.
+func (svc *Service) Compare(ctx context.Context, j *fsm.Job, c place.Comparison) error {
+	if svc.files == nil {
+		return errors.New("this node has no peers")
+	}
+	spec, err := job.DecodeSpec(j)
+	if err != nil {
+		return err
+	}
+	paths := job.LocalPathsOf(&spec)
+	urls := map[string]string{"source": paths.Source, "destination": paths.Destination, "list": paths.List}
+	req := samefiles.Request{Directory: samefiles.Directory{URL: urls[c.Side], Mount: *c.Directory}, Other: c.Other}
+	if c.Probe {
+		req.ProbeNonce = hex.EncodeToString(j.Nonce)
+	}
+	return svc.files.Compare(ctx, c.Known, req)
+}
+
+// ListingNode implements worker.Config.ListingNode.
+func (svc *Service) ListingNode(j *fsm.Job, node string, source *store.Identity) transfer.ListingNode {
+	spec, _ := job.DecodeSpec(j) // The job has been opened, so its spec is valid.
+	return svc.files.ListingNode(node, samefiles.Directory{URL: spec.Source.URL, Mount: *source})
+}
+
+// withoutSharedMounts returns this node's directories for an existing job, except those that a comparison
+// shows to be the job's.
+func (svc *Service) withoutSharedMounts(ctx context.Context, j *fsm.Job, dirs place.Paths) place.Paths {
+	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
+	defer cancel()
+	bound, err := place.Bound(j)
+	if err != nil || bound.Node == "" || place.Vouched(j, bound, svc.Self.ID) {
+		return dirs
+	}
+	for i, want := range bound.Paths() {
+		if !place.NeedsComparison(want) || dirs[i] == nil || !want.SameMount(dirs[i]) {
+			continue
+		}
+		c := place.Comparison{Side: place.SideOf(i), Known: bound.Node, Other: svc.Self.ID, Directory: want, Probe: place.IsWritten(j, i)}
+		if svc.Compare(ctx, j, c) == nil {
+			dirs[i] = nil
+		}
+	}
+	return dirs
+}

@@ -1,0 +1,186 @@
+// Package samefiles finds out whether two nodes see the same files at a path, for file systems whose
+// type does not show that. See "Evidence for other file systems" in scheduler/DESIGN.md.
+//
+// All evidence comes from one call, which asks a node to look at some files. The node that is known to
+// have the job's directory chooses them: a sample of a source, or a probe that it has written to a
+// destination. Nothing is ever written to a source, or to the directory of the other node.
+package samefiles
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"time"
+
+	"github.com/bucketbrigade/brigade/internal/node/peers"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// The peer calls.
+const (
+	comparePath = "/paths/compare"
+	lookPath    = "/paths/look"
+)
+
+// findTimeout limits how long a task waits for the node that listed a file.
+const findTimeout = 15 * time.Second
+
+// Open opens a directory with the restrictions that apply to jobs.
+type Open func(context.Context, store.Location, store.Role) (store.Destination, error)
+
+// Service compares the files of this node with those of others.
+type Service struct {
+	open Open
+	call func(ctx context.Context, node, path string, request, response any) error
+}
+
+// New returns a Service, and serves the calls of other nodes.
+func New(c *peers.Cluster, open Open) *Service {
+	s := &Service{open: open, call: c.Call}
+	peers.Serve(c, comparePath, s.compareHere)
+	peers.Serve(c, lookPath, s.lookHere)
+	return s
+}
+
+// Directory is a job's path, with the mount that it must lead to.
+type Directory struct {
+	URL   string         `json:"url"`
+	Mount store.Identity `json:"mount"`
+}
+
+// Request describes a comparison.
+type Request struct {
+	Directory
+	Other string `json:"other"` // ID of the node whose files are in question
+	// ProbeNonce is the job's nonce in hexadecimal if a probe is to be written, and otherwise "".
+	ProbeNonce string `json:"probe_nonce,omitempty"`
+}
+
+// Compare returns nil if there is evidence that req.Other sees the same files as the node known.
+func (s *Service) Compare(ctx context.Context, known string, req Request) error {
+	return s.call(ctx, known, comparePath, req, &struct{}{})
+}
+
+func (s *Service) compareHere(ctx context.Context, req Request) (struct{}, error) {
+	at, err := store.Parse(req.URL)
+	if err != nil {
+		return struct{}{}, err
+	}
+	// Keys are then plain file names, whatever the job's options are.
+	at.Options = map[string][]string{"links": {"keep"}}
+	if req.ProbeNonce != "" {
+		return struct{}{}, s.compareByProbe(ctx, at, req)
+	}
+	return struct{}{}, s.compareBySample(ctx, at, req)
+}
+
+// compareBySample compares some files of a directory. It disregards those that change in the meantime.
+func (s *Service) compareBySample(ctx context.Context, at store.Location, req Request) error {
+	dir, _, err := s.openMount(ctx, at, store.RoleSource, &req.Mount)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	keys, before := sample(ctx, dir)
+	if len(keys) == 0 {
+		return errors.New("there are no files to compare")
+	}
+	theirs, err := s.look(ctx, req.Other, Directory{at.String(), req.Mount}, keys)
+	if err != nil {
+		return err
+	}
+	matches := 0
+	for i, key := range keys {
+		if theirs[i] == before[i] {
+			matches++
+			continue
+		}
+		after, err := stat(ctx, dir, key)
+		switch {
+		case err != nil:
+			return err
+		case after != before[i]:
+		case !theirs[i].Exists:
+			return fmt.Errorf("it lacks %.200q", key)
+		default:
+			return fmt.Errorf("it has another size or time for %.200q", key)
+		}
+	}
+	if matches == 0 {
+		return errors.New("all files changed while they were being compared")
+	}
+	return nil
+}
+
+// compareByProbe writes an empty file with a random name, has the other node look for it, and removes it.
+// If the destination does not exist yet, the file goes to the directory in which the job will create it.
+func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Request) (err error) {
+	dir, id, err := s.openMount(ctx, at, store.RoleDestination, &req.Mount)
+	if err == nil && id.Missing > 0 {
+		dir.Close()
+		for range id.Missing {
+			at.Path = path.Dir(path.Clean(at.Path))
+		}
+		dir, _, err = s.openMount(ctx, at, store.RoleDestination, &req.Mount)
+	}
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	// The name is that of a temporary file, which every job ignores. It is new each time, because clients
+	// cache failed lookups.
+	key := fmt.Sprintf("%s0.%d%s", store.ProbePrefix(req.ProbeNonce, ""), rand.Uint64(), store.TempSuffix)
+	if _, err := dir.Put(ctx, key, store.Body{Bytes: []byte{}}, store.PutOptions{}); err != nil {
+		return fmt.Errorf("write a probe: %w", err)
+	}
+	defer func() { err = errors.Join(err, dir.Delete(context.WithoutCancel(ctx), key)) }()
+	theirs, err := s.look(ctx, req.Other, Directory{at.String(), req.Mount}, []string{key})
+	if err == nil && !theirs[0].Exists {
+		err = errors.New("it does not find a file that was just written there")
+	}
+	return err
+}
+
+// openMount opens a directory, unless the path now leads to another mount. The files would then seem to
+// be missing.
+func (s *Service) openMount(
+	ctx context.Context, at store.Location, role store.Role, mount *store.Identity,
+) (store.Destination, store.Identity, error) {
+	dir, err := s.open(ctx, at, role)
+	if err != nil {
+		return nil, store.Identity{}, err
+	}
+	id, err := dir.(store.Identifier).Identity(ctx)
+	if err == nil && !id.SameMount(mount) {
+		err = fmt.Errorf("the path leads to %s instead of %s", &id, mount)
+	}
+	if err != nil {
+		return nil, id, errors.Join(err, dir.Close())
+	}
+	return dir, id, nil
+}
+
+// ListingNode returns the node whose directory is the source of a job.
+func (s *Service) ListingNode(node string, source Directory) transfer.ListingNode {
+	return listingNode{s, node, source}
+}
+
+type listingNode struct {
+	service *Service
+	node    string
+	source  Directory
+}
+
+// Find implements transfer.ListingNode.
+func (n listingNode) Find(ctx context.Context, key string) (*store.Object, error) {
+	ctx, cancel := context.WithTimeout(ctx, findTimeout)
+	defer cancel()
+	found, err := n.service.look(ctx, n.node, n.source, []string{key})
+	if err != nil || !found[0].Exists {
+		return nil, err
+	}
+	return found[0].object(key), nil
+}

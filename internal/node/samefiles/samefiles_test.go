@@ -1,0 +1,166 @@
+package samefiles
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file"
+)
+
+// pair is two nodes, "known" and "other". On each, the path /mnt leads to the directory in roots.
+type pair struct {
+	*testing.T
+	known      *Service
+	roots      map[string]string
+	mount      store.Identity
+	beforeLook func() // may be nil
+	looked     int    // number of keys that nodes were asked for
+}
+
+func newPair(t *testing.T, known, other string) *pair {
+	p := &pair{T: t, roots: map[string]string{"known": known, "other": other}}
+	p.known = p.node("known")
+	dir, err := p.known.open(t.Context(), store.Location{Scheme: "file", Path: "/mnt"}, store.RoleSource)
+	p.must(err)
+	defer dir.Close()
+	p.mount, err = dir.(store.Identifier).Identity(t.Context())
+	p.must(err)
+	return p
+}
+
+func (p *pair) must(err error) {
+	p.Helper()
+	if err != nil {
+		p.Fatal(err)
+	}
+}
+
+func (p *pair) node(name string) *Service {
+	open := func(ctx context.Context, at store.Location, role store.Role) (store.Destination, error) {
+		if name == "other" && role != store.RoleSource {
+			p.Errorf("the other node opened %s for writing", at)
+		}
+		path := strings.TrimPrefix(filepath.ToSlash(p.roots[name]), "/") + strings.TrimPrefix(at.Path, "/mnt")
+		at.Path = "/" + path
+		return file.Open(ctx, store.Config{Location: at, Role: role})
+	}
+	return &Service{open: open, call: p.look}
+}
+
+// look passes a call to lookPath to a node, in its encoded form.
+func (p *pair) look(ctx context.Context, node, _ string, request, response any) error {
+	recode := func(from, to any) error {
+		text, err := json.Marshal(from)
+		return errors.Join(err, json.Unmarshal(text, to))
+	}
+	var req lookRequest
+	p.must(recode(request, &req))
+	if p.beforeLook != nil {
+		p.beforeLook()
+	}
+	p.looked += len(req.Keys)
+	found, err := p.node(node).lookHere(ctx, req)
+	return errors.Join(err, recode(found, response))
+}
+
+func (p *pair) compare(url, nonce string) error {
+	_, err := p.known.compareHere(p.Context(), Request{Directory: Directory{url, p.mount}, Other: "other", ProbeNonce: nonce})
+	return err
+}
+
+func write(t *testing.T, root string, keys ...string) string {
+	t.Helper()
+	for _, key := range keys {
+		path := filepath.Join(root, key)
+		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(key), 0o644),
+			os.Chtimes(path, time.Time{}, time.Unix(1e9, 0)))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
+}
+
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("the comparison returned %v, want %q", err, want)
+	}
+}
+
+func TestSampleOfOneStore(t *testing.T) {
+	root := write(t, t.TempDir(), "deep/er/f")
+	for i := range 200 {
+		write(t, root, fmt.Sprintf("wide/%d/%d", i%10, i))
+	}
+	for _, url := range []string{"file:///mnt/", "file:///mnt/deep/?names=escape", "file:///mnt/deep/er/f"} {
+		p := newPair(t, root, root)
+		wantError(t, p.compare(url, ""), "")
+		if p.looked > maxSampleFiles {
+			t.Errorf("the comparison of %s looked at %d files, want at most %d", url, p.looked, maxSampleFiles)
+		}
+	}
+}
+
+func TestSampleOfOtherFiles(t *testing.T) {
+	known := write(t, t.TempDir(), "a", "d/b")
+	wantError(t, newPair(t, known, write(t, t.TempDir(), "c")).compare("file:///mnt/", ""), `lacks "a"`)
+	empty := t.TempDir()
+	wantError(t, newPair(t, empty, empty).compare("file:///mnt/", ""), "no files")
+}
+
+func TestCopyThatKeptItsTimesIsNotTheSameStore(t *testing.T) {
+	known, other := write(t, t.TempDir(), "a"), t.TempDir()
+	p := newPair(t, known, other)
+	var err error
+	for start := time.Now(); err == nil && time.Since(start) < 5*time.Second; { // The ctimes may be of one clock tick.
+		write(t, other, "a")
+		err = p.compare("file:///mnt/", "")
+	}
+	wantError(t, err, "another size or time")
+}
+
+func TestSampleDisregardsFilesThatChange(t *testing.T) {
+	root := write(t, t.TempDir(), "a", "b")
+	p := newPair(t, root, root)
+	p.beforeLook = func() { p.must(os.Remove(filepath.Join(root, "a"))) }
+	wantError(t, p.compare("file:///mnt/", ""), "")
+	p.beforeLook = func() { p.must(os.Remove(filepath.Join(root, "b"))) }
+	wantError(t, p.compare("file:///mnt/", ""), "all files changed")
+}
+
+func TestProbe(t *testing.T) {
+	for _, url := range []string{"file:///mnt/", "file:///mnt/not/yet/"} {
+		known, other := t.TempDir(), t.TempDir()
+		wantError(t, newPair(t, known, known).compare(url, "00"), "")
+		wantError(t, newPair(t, known, other).compare(url, "00"), "does not find")
+		for _, dir := range []string{known, other} {
+			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+				t.Errorf("the comparisons of %s left %v, %v; want nothing", url, left, err)
+			}
+		}
+	}
+}
+
+func TestListingNode(t *testing.T) {
+	p := newPair(t, t.TempDir(), write(t, t.TempDir(), "there"))
+	node := p.known.ListingNode("other", Directory{"file:///mnt/", p.mount})
+	if o, err := node.Find(t.Context(), "there"); err != nil || o == nil || o.Size != 5 || o.ModTime.Unix() != 1e9 {
+		t.Errorf(`Find("there") = %+v, %v; want its size and time`, o, err)
+	}
+	if o, err := node.Find(t.Context(), "gone"); err != nil || o != nil {
+		t.Errorf(`Find("gone") = %+v, %v; want nil`, o, err)
+	}
+	p.mount.Source = "unmounted since"
+	if _, err := p.known.ListingNode("other", Directory{"file:///mnt/", p.mount}).Find(t.Context(), "gone"); err == nil {
+		t.Error("Find() on another mount = nil, want an error")
+	}
+}

@@ -1,0 +1,63 @@
+package place
+
+import (
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Comparison asks whether two nodes see the same files at one of a job's paths.
+type Comparison struct {
+	Side         string          // the path's name, as SideOf returns it
+	Known, Other string          // node IDs; only Known may write
+	Directory    *store.Identity // the directory on Known
+	// Probe is set if the job writes to the directory. Equal files then prove nothing, and Other must
+	// find a file that Known has written.
+	Probe bool
+}
+
+// SideOf returns "source", "destination" or "list" for an index into Paths.
+func SideOf(path int) string { return pathNames[path] }
+
+// IsWritten reports whether a job writes to the path with the given index.
+func IsWritten(job *fsm.Job, path int) bool {
+	return path == destinationPath && job.Type == fsm.TypeCopy
+}
+
+// NeedsComparison reports whether only a Comparison can show that another mount is the same as that
+// of dir, which may be nil.
+func NeedsComparison(dir *store.Identity) bool {
+	return dir != nil && dir.HasUnknownType() && !dir.Device
+}
+
+// WithPaths returns p with other directories.
+func (p Record) WithPaths(ids Paths) Record {
+	p.Source, p.Destination, p.List = ids[sourcePath], ids[destinationPath], ids[listPath]
+	return p
+}
+
+// WithPaths returns a preflight with other directories.
+func WithPaths(p protocol.Preflight, ids Paths) protocol.Preflight {
+	p.Source, p.Destination, p.List = ids[sourcePath], ids[destinationPath], ids[listPath]
+	return p
+}
+
+// ReliesOnSample reports whether a node reads a path through another mount than p.Node does, and only
+// a sample of the files has shown that both are the same.
+func (p Record) ReliesOnSample(job *fsm.Job, found *protocol.Preflight) bool {
+	for i, want := range p.Paths() {
+		if !IsWritten(job, i) && p.isOtherMount(want, PathsOf(found)[i], found.Sender) {
+			return true
+		}
+	}
+	return false
+}
+
+// isOtherMount reports whether a node other than p.Node has a mount of its own, whose type does not
+// show whether it is shared. Either directory may be nil.
+func (p Record) isOtherMount(want, have *store.Identity, node string) bool {
+	if p.Node == "" || node == "" || node == p.Node {
+		return false
+	}
+	return NeedsComparison(want) && have != nil && !sameVolume(want, have)
+}

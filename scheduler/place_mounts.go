@@ -1,0 +1,174 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// This file holds the placeRegistry's evidence about file systems of unknown types. Their identities can
+// be equal on unrelated machines, so the registry puts the nodes' directories into groups that are known
+// to have the same files. A group is named after the volume of its first member. Package place then
+// compares identities in which each volume has been replaced by its group.
+
+// mountKey names one path of a job on one node.
+type mountKey struct {
+	node string
+	path int // index into place.Paths
+}
+
+// mountMemo holds the evidence about a directory on a file system of an unknown type.
+type mountMemo struct {
+	dir     *store.Identity // from the node's latest preflight
+	written bool            // whether the job writes to the directory
+	group   string
+
+	comparing bool          // whether a comparison is in flight
+	failures  int           // number of comparisons that found no evidence
+	failure   error         // result of the latest such comparison
+	retryAt   time.Duration // earliest time for the next comparison
+}
+
+// covers reports whether the memo's evidence applies to a directory that its node has reported.
+func (m *mountMemo) covers(dir *store.Identity, written bool) bool {
+	if m.written != written || !m.dir.Same(dir) {
+		return false
+	}
+	return m.dir.Volume == dir.Volume && m.dir.Path == dir.Path
+}
+
+// learnMounts records the directories in a successful preflight that need evidence. The caller must
+// hold mu.
+func (pr *placeRegistry) learnMounts(job *fsm.Job, p *protocol.Preflight) {
+	for path, dir := range place.PathsOf(p) {
+		if dir == nil || !dir.HasUnknownType() || p.Sender == "" {
+			continue
+		}
+		key, written := mountKey{p.Sender, path}, place.IsWritten(job, path)
+		mounts := pr.memos.getOrCreate(job.ID).mounts
+		if mounts == nil {
+			mounts = map[mountKey]*mountMemo{}
+			pr.memos[job.ID].mounts = mounts
+		}
+		before := mounts[key]
+		if before != nil && before.covers(dir, written) {
+			before.dir = dir
+			continue
+		}
+		// Releases up to 0.9.0 report no volume, so each of their nodes is a group of its own.
+		group := cmp.Or(dir.Volume, p.Sender)
+		if before == nil && pr.wasAdmitted(job, key) {
+			group = pr.groupedRecord(job, pr.placesOf(job)).Paths()[path].Volume
+		}
+		mounts[key] = &mountMemo{dir: dir, written: written, group: group}
+		pr.forgetReadiness() // The recorded node may have left its group.
+	}
+}
+
+// wasAdmitted reports whether an earlier leader had evidence for a node's directory. That lets a pass
+// continue if the leader was lost together with the node that recorded the directories.
+func (pr *placeRegistry) wasAdmitted(job *fsm.Job, key mountKey) bool {
+	recorded := pr.placesOf(job)
+	want := recorded.Paths()[key.path]
+	switch {
+	case want == nil, key.node == recorded.Node:
+		return false
+	case recorded.Pass != job.Pass: // Job.Workers belongs to the previous directories.
+		return false
+	case want.Volume == "": // Releases up to 0.9.0 admitted nodes without evidence.
+		return false
+	}
+	return slices.Contains(job.Workers, key.node)
+}
+
+// mountsOf returns the evidence about a job's directories. It is empty for most jobs.
+func (pr *placeRegistry) mountsOf(job *fsm.Job) map[mountKey]*mountMemo {
+	if memo := pr.memos[job.ID]; memo != nil {
+		return memo.mounts
+	}
+	return nil
+}
+
+// grouped returns a node's directories with their groups in place of their volumes.
+func (pr *placeRegistry) grouped(job *fsm.Job, node string, dirs place.Paths) place.Paths {
+	for path, dir := range dirs {
+		m := pr.mountsOf(job)[mountKey{node, path}]
+		if dir != nil && m != nil && m.dir.SameMount(dir) {
+			dirs[path] = new(*dir)
+			dirs[path].Volume = m.group
+		}
+	}
+	return dirs
+}
+
+func (pr *placeRegistry) groupedRecord(job *fsm.Job, r place.Record) place.Record {
+	return r.WithPaths(pr.grouped(job, r.Node, r.Paths()))
+}
+
+func (pr *placeRegistry) groupedPreflight(job *fsm.Job, p *protocol.Preflight) protocol.Preflight {
+	return place.WithPaths(*p, pr.grouped(job, p.Sender, place.PathsOf(p)))
+}
+
+// lacksEvidence returns the name of the first path at which a node is not in the group of the recorded
+// directory, and the reason. Both arguments must be grouped.
+func (pr *placeRegistry) lacksEvidence(job *fsm.Job, recorded place.Record, p *protocol.Preflight) (side, how string) {
+	if recorded.Node == "" || recorded.Node == p.Sender {
+		return "", ""
+	}
+	for path, want := range recorded.Paths() {
+		have, m := place.PathsOf(p)[path], pr.mountsOf(job)[mountKey{p.Sender, path}]
+		if want == nil || have == nil || m == nil || !want.HasUnknownType() || have.Volume == want.Volume {
+			continue
+		}
+		side, owner := place.SideOf(path), pr.cfg.nodeName(recorded.Node)
+		switch {
+		case have.Device:
+			return side, fmt.Sprintf("%s: the path is on another disk than on %s", side, owner)
+		case m.failure != nil:
+			return side, fmt.Sprintf("%s: the node is not known to see the same files as %s: %v", side, owner, m.failure)
+		}
+		return side, fmt.Sprintf("%s: the node's files have not been compared with those on %s", side, owner)
+	}
+	return "", ""
+}
+
+// isSharedMount reports whether a comparison has shown that a node's directory is on a store that is
+// also mounted elsewhere.
+func (pr *placeRegistry) isSharedMount(job *fsm.Job, node string, dir *store.Identity) bool {
+	mounts := pr.mountsOf(job)
+	for key, own := range mounts {
+		if key.node != node || !own.dir.SameMount(dir) {
+			continue
+		}
+		for _, other := range mounts {
+			if other.group == own.group && other.dir.Volume != own.dir.Volume {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// sampledNodes returns the nodes of a running job for which place.Record.ReliesOnSample is true, or nil
+// if there are none. The caller must hold mu.
+func (pr *placeRegistry) sampledNodes(job *fsm.Job) (nodes map[string]bool) {
+	if len(pr.mountsOf(job)) == 0 {
+		return nil
+	}
+	recorded, key := pr.placesOf(job), protocol.KeyOf(job, job.Pass)
+	for node, s := range pr.sessions {
+		if p := s.preflights[key]; p.OK && recorded.ReliesOnSample(job, &p.Preflight) {
+			if nodes == nil {
+				nodes = map[string]bool{}
+			}
+			nodes[node] = true
+		}
+	}
+	return nodes
+}

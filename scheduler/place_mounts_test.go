@@ -1,0 +1,272 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// compare implements LeaderConfig.Compare.
+func (f *fleet) compare(_ context.Context, _ *fsm.Job, c place.Comparison) error {
+	f.comparisons.Add(1)
+	if c.Probe {
+		f.probes.Add(1)
+	}
+	time.Sleep(time.Duration(f.slowness.Load()))
+	known, _ := f.stores.Load(c.Known)
+	if other, _ := f.stores.Load(c.Other); other != known {
+		return errors.New("other files")
+	}
+	return nil
+}
+
+// onFUSE returns a directory on a mount whose identity is the same on every machine, except for its volume.
+func onFUSE(volume string) *store.Identity {
+	return &store.Identity{Type: "fuse.x", Source: "data", MountRoot: "/", MountPoint: "/mnt", MountInode: 1, Inode: 7, Volume: volume, Path: "p"}
+}
+
+func onUSB(volume string) *store.Identity {
+	return altered(onFUSE(volume), func(id *store.Identity) { id.Type, id.Device = "fuseblk", volume != "" })
+}
+
+// addFUSE adds a host whose source is on the given store.
+func (f *fleet) addFUSE(id, store string) *host {
+	return f.add(&host{id: id, paths: place.Paths{onFUSE(id)}, store: store})
+}
+
+func TestNodesJoinOnlyWithEvidence(t *testing.T) {
+	otherInode := func(id *store.Identity) { id.Inode++ }
+	submounts := func(digest string) *store.Identity {
+		return altered(mounted(5), func(id *store.Identity) { id.Submounts = digest })
+	}
+	for name, c := range map[string]struct {
+		own, other *store.Identity
+		store      string
+		joins      bool
+		compared   bool
+	}{
+		"one store":               {onFUSE("a"), onFUSE("b"), "", true, true},
+		"with its own inodes":     {onFUSE("a"), altered(onFUSE("b"), otherInode), "", true, true},
+		"another store":           {onFUSE("a"), onFUSE("b"), "another", false, true},
+		"one machine":             {onFUSE("a"), onFUSE("a"), "", true, false},
+		"replaced on one machine": {onFUSE("a"), altered(onFUSE("a"), otherInode), "", false, false},
+		"an older release":        {onFUSE("a"), onFUSE(""), "", false, false},
+		"two older releases":      {onFUSE(""), onFUSE(""), "", false, false},
+		"cloned disks":            {onUSB("a"), onUSB("b"), "", false, false},
+		"a disk and an older one": {onUSB("a"), onUSB(""), "", false, false},
+		"not Linux":               {&store.Identity{Volume: "a"}, &store.Identity{Volume: "b"}, "another", false, true},
+		"NFS":                     {submounts("x"), submounts("x"), "another", true, false},
+		"a mount is missing":      {submounts("x"), submounts("y"), "", false, false},
+	} {
+		for side := range 2 {
+			t.Run(name+"/"+place.SideOf(side), func(t *testing.T) {
+				withFleet(t, fsm.MaxLevel, func(f *fleet) {
+					own, other := &host{id: "own"}, &host{id: "other", store: c.store}
+					own.paths[side], other.paths[side] = c.own, c.other
+					f.add(other)
+					f.submitWith(f.originOn(f.add(own)), fsm.Placement{})
+					f.expect(map[bool]string{true: "other own", false: "own"}[c.joins], "")
+					n, probes := f.comparisons.Load(), f.probes.Load()
+					if limit := map[bool]int64{true: 1, false: 9}[c.joins]; (n > 0) != c.compared || n > limit {
+						f.t.Errorf("the leader asked for %d comparisons, want some: %v, and at most %d", n, c.compared, limit)
+					}
+					if probes != n*int64(side) {
+						f.t.Errorf("%d of %d comparisons wrote a probe, want that only at a destination", probes, n)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestCheckWritesNoProbe(t *testing.T) {
+	if place.IsWritten(&fsm.Job{Type: fsm.TypeVerify}, 1) || !place.IsWritten(&fsm.Job{Type: fsm.TypeCopy}, 1) {
+		t.Error("IsWritten() is wrong for a destination, want true only for a copy")
+	}
+}
+
+func TestComparisonIsRepeated(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		f.addFUSE("other", "stale cache")
+		f.submitWith(f.originOn(f.addFUSE("own", "")), fsm.Placement{})
+		f.expect("own", "")
+		if e := f.standingOf("other"); e.Side != "source" || !strings.Contains(e.Reason, "same files as own: other files") {
+			f.t.Errorf("the status of the other node is %+v, want the result of the comparison", e)
+		}
+		f.stores.Store("other", "")
+		f.expect("other own", "")
+	})
+}
+
+func TestSubmitterWithoutTheMount(t *testing.T) {
+	for store, ready := range map[string]string{"": "n1 n2", "another": ""} {
+		withFleet(t, fsm.MaxLevel, func(f *fleet) {
+			f.addFUSE("n1", "")
+			f.addFUSE("n2", store)
+			f.submitWith(f.originOn(f.add(&host{id: "lacking", lacks: true})), fsm.Placement{})
+			f.expect(ready, map[string]string{"another": "different directories on n1, n2"}[store])
+		})
+	}
+}
+
+func TestRemountedNodeNeedsNewEvidence(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		own, other := f.addFUSE("own", ""), f.addFUSE("other", "")
+		f.submitWith(f.originOn(own), fsm.Placement{})
+		f.expect("other own", "")
+		own.stop()
+		f.expect("other", "") // It now counts among the workers of the pass.
+		other.stop()
+		f.add(&host{id: "other", paths: place.Paths{onFUSE("remounted")}, store: "another"})
+		f.expect("", "directories on own, which is down")
+		f.addFUSE("own", "")
+		f.expect("own", "")
+	})
+}
+
+// startWith starts a pass as an earlier leader did, in which the node other has held a task.
+func (f *fleet) startWith(source *store.Identity) {
+	f.submitWith(nil, fsm.Placement{})
+	job := f.job("a")
+	fix, err := place.FixCommand(job, protocol.KeyOf(job, 1), &protocol.Preflight{Sender: "own", Source: source}, false)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	f.must(fix)
+	f.must(fsm.StartPass{Job: "a", Nonce: nonceOf("a"), Pass: 1, At: time.Now().UnixNano()})
+	old := f.puppet("other", 1)
+	old.work()
+	after(3 * stuckGracePeriod) // The leader forgets the puppet.
+}
+
+func TestNewLeaderTrustsTheWorkersOfAPass(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		f.startWith(onFUSE("own"))
+		f.addFUSE("late", "")
+		f.addFUSE("stranger", "another")
+		f.expect("", "directories on own, which is down")
+		f.addFUSE("other", "")
+		f.expect("late other", "")
+	})
+}
+
+func TestIdentitiesOf090MatchOnlyOnTheirNode(t *testing.T) {
+	for name, c := range map[string]struct {
+		dir   func(volume string) *store.Identity
+		ready string
+	}{"disks": {onUSB, "own"}, "one store": {onFUSE, "other own"}} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, fsm.MaxLevel, func(f *fleet) {
+				f.startWith(c.dir(""))
+				f.add(&host{id: "other", paths: place.Paths{c.dir("b")}})
+				f.expect("", "directories on own, which is down")
+				f.add(&host{id: "own", paths: place.Paths{c.dir("a")}})
+				f.expect(c.ready, "")
+			})
+		})
+	}
+}
+
+func TestOnlyTheRecordedNodeScans(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		f.addFUSE("a-other", "") // It would come first.
+		own := f.addFUSE("own", "")
+		f.submitWith(f.originOn(own), fsm.Placement{})
+		f.expect("a-other own", "")
+		if own.running.Load() != 1 {
+			f.t.Error("the scan runs on a node that was admitted by a sample, want it on the submitting node")
+		}
+	})
+	for name, c := range map[string]struct {
+		task fsm.Task
+		want bool
+	}{
+		"list":     {fsm.Task{Kind: fsm.ListTask}, true},
+		"parts":    {fsm.Task{Kind: fsm.PartsTask}, true},
+		"retry":    {fsm.Task{Kind: fsm.ListTask, Retry: true}, false},
+		"deletion": {fsm.Task{Kind: fsm.ListTask, Delete: true}, false},
+		"move":     {fsm.Task{Kind: fsm.ListTask, Move: true}, false},
+		"finish":   {fsm.Task{Kind: fsm.FinishTask}, false},
+	} {
+		if got := hasListedKeys(&c.task); got != c.want {
+			t.Errorf("hasListedKeys(%s) = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestNodeWithOtherFilesStaysOut(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		own := f.addFUSE("own", "")
+		f.add(&host{id: "other", paths: place.Paths{onFUSE("b")}, fail: transfer.ErrOtherFiles})
+		f.submitWith(f.originOn(own), fsm.Placement{})
+		f.expect("other own", "")
+		own.stop()
+		after(5 * time.Minute)
+		if j := f.job("a"); j.State != fsm.Running || j.TasksLost > 0 || f.standingOf("other").Ready {
+			f.t.Errorf("the job is %s (%s) with %+v, want it to wait without that node", j.State, j.Reason, f.standingOf("other"))
+		}
+	})
+}
+
+func TestPassWaitsForItsProbes(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		f.slowness.Store(int64(10 * time.Second))
+		f.add(&host{id: "other", paths: place.Paths{nil, onFUSE("b")}})
+		own := f.puppet("own", 1)
+		own.destination = onFUSE("a")
+		own.poll()
+		f.submitWith(f.originOn(&host{id: "own", paths: place.Paths{nil, own.destination}}), fsm.Placement{})
+		begin := time.Now()
+		if err := own.do(cutsOf(f.task(own.work()[0].Task.ID), 0, 0, true)); err != nil {
+			f.t.Fatal(err)
+		}
+		f.eventually("finished", func() bool { return f.job("a").State == fsm.Succeeded })
+		if took := time.Since(begin); took < 10*time.Second {
+			f.t.Errorf("the pass ended after %v, want it to wait 10s for the probe", took)
+		}
+	})
+}
+
+func TestTemporaryWorkersOnUnknownFileSystems(t *testing.T) {
+	for name, c := range map[string]struct {
+		store     string
+		placement fsm.Placement
+		ready     string
+	}{
+		"one store":             {"", fsm.Placement{}, "p w1 w2"},
+		"only workers":          {"", fsm.Placement{Labels: []string{"pool=spot"}}, "w1 w2"},
+		"stores of their own":   {"own", fsm.Placement{}, ""},
+		"only those, unchecked": {"own", fsm.Placement{Labels: []string{"pool=spot"}}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, fsm.WorkerLevel, func(f *fleet) {
+				f.add(&host{id: "p", paths: place.Paths{nil, onFUSE("p")}})
+				var worker *host
+				for _, id := range []string{"w1", "w2"} {
+					worker = f.add(&host{
+						id: id, paths: place.Paths{nil, onFUSE(id)}, temporary: true, labels: placement.Labels{"pool": "spot"},
+						store: strings.ReplaceAll(c.store, "own", id),
+					})
+				}
+				f.submitWith(f.originOn(worker), c.placement)
+				if c.ready != "" {
+					f.expect(c.ready, "")
+					return
+				}
+				after(3 * stuckGracePeriod)
+				if j := f.job("a"); j.State != fsm.Paused || !strings.Contains(j.Reason, "placement.nodes") {
+					f.t.Errorf("the job is %s (%s), want it paused with advice to name the node", j.State, j.Reason)
+				}
+			})
+		})
+	}
+}
