@@ -64,7 +64,7 @@ func (mc *mountComparer) startComparisons(ctx context.Context, job *fsm.Job, key
 			continue
 		}
 		c := place.Comparison{
-			Side: place.SideOf(other.path), Known: known.node, Other: other.node, Directory: mounts[known].dir, Probe: m.written,
+			Path: other.path, Known: known.node, Other: other.node, Directory: mounts[known].dir, Probe: m.written,
 		}
 		m.comparing = true
 		room--
@@ -123,7 +123,7 @@ func (mc *mountComparer) compare(ctx context.Context, job *fsm.Job, c place.Comp
 	mc.mu.Lock()
 	defer mc.mu.Unlock()
 	m.comparing, m.failure = false, err
-	mc.cfg.Logger.Debug("compared two nodes' files", "job", job.ID, "side", c.Side, "node", c.Other, "with", c.Known, "error", err)
+	mc.cfg.Logger.Debug("compared two nodes' files", "job", job.ID, "side", place.SideOf(c.Path), "node", c.Other, "with", c.Known, "error", err)
 	if err == nil {
 		m.group = group
 		mc.places.forgetReadiness()

@@ -11,8 +11,8 @@ import (
 )
 
 // finishAs050 stores a job that has finished a pass, with its places as 0.5.0 recorded them.
-func (f *fleet) finishAs050() {
-	source, err := json.Marshal(altered(onDisk(""), func(id *store.Identity) { id.Path = "" }))
+func (f *fleet) finishAs050(dir *store.Identity) {
+	source, err := json.Marshal(altered(dir, func(id *store.Identity) { id.Path = "" }))
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func (f *fleet) finishAs050() {
 
 func TestOldJobAvoidsTheEmptyDirectoryOfAClone(t *testing.T) {
 	withFleet(t, 2, func(f *fleet) {
-		f.finishAs050()
+		f.finishAs050(onDisk(""))
 		f.add(&host{id: "n0", paths: place.Paths{altered(onDisk("a"), func(id *store.Identity) { id.Empty = true })}})
 		f.add(&host{id: "n1", paths: place.Paths{onDisk("b")}})
 		if _, err := f.leader.RequestPass(f.t.Context(), "a", 1); err != nil {
@@ -40,7 +40,7 @@ func TestOldJobAvoidsTheEmptyDirectoryOfAClone(t *testing.T) {
 
 func TestOldJobDoesNotRunWithoutItsMachine(t *testing.T) {
 	withFleet(t, 2, func(f *fleet) {
-		f.finishAs050()
+		f.finishAs050(onDisk(""))
 		for _, node := range []string{"n0", "n2"} {
 			f.add(&host{id: node, paths: place.Paths{altered(onDisk(node), func(id *store.Identity) { id.Inode, id.Empty = 8, true })}})
 		}

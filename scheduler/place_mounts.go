@@ -138,18 +138,17 @@ func (pr *placeRegistry) lacksEvidence(job *fsm.Job, recorded place.Record, p *p
 	return "", ""
 }
 
-// isSharedMount reports whether a comparison has shown that a node's directory is on a store that is
+// sharesDestination reports whether a comparison has shown that a node's destination is on a store that is
 // also mounted elsewhere.
-func (pr *placeRegistry) isSharedMount(job *fsm.Job, node string, dir *store.Identity) bool {
+func (pr *placeRegistry) sharesDestination(job *fsm.Job, p *protocol.Preflight) bool {
 	mounts := pr.mountsOf(job)
-	for key, own := range mounts {
-		if key.node != node || !own.dir.SameMount(dir) {
-			continue
-		}
-		for _, other := range mounts {
-			if other.group == own.group && other.dir.Volume != own.dir.Volume {
-				return true
-			}
+	own := mounts[mountKey{p.Sender, place.DestinationPath}]
+	if own == nil || !own.dir.SameMount(p.Destination) {
+		return false
+	}
+	for key, other := range mounts {
+		if key.path == place.DestinationPath && other.group == own.group && other.dir.Volume != own.dir.Volume {
+			return true
 		}
 	}
 	return false

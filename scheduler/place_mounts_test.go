@@ -89,7 +89,7 @@ func TestNodesJoinOnlyWithEvidence(t *testing.T) {
 }
 
 func TestCheckWritesNoProbe(t *testing.T) {
-	if place.IsWritten(&fsm.Job{Type: fsm.TypeVerify}, 1) || !place.IsWritten(&fsm.Job{Type: fsm.TypeCopy}, 1) {
+	if place.IsWritten(&fsm.Job{Type: fsm.TypeVerify}, place.DestinationPath) || !place.IsWritten(&fsm.Job{Type: fsm.TypeCopy}, place.DestinationPath) {
 		t.Error("IsWritten() is wrong for a destination, want true only for a copy")
 	}
 }
@@ -267,6 +267,54 @@ func TestTemporaryWorkersOnUnknownFileSystems(t *testing.T) {
 					f.t.Errorf("the job is %s (%s), want it paused with advice to name the node", j.State, j.Reason)
 				}
 			})
+		})
+	}
+}
+
+// Job.Workers may name nodes that 0.9.0 admitted, until the pass that has new places starts.
+func TestWorkersOfAnEarlierPassAreNotTrusted(t *testing.T) {
+	fix, err := place.FixCommand(&fsm.Job{}, protocol.JobKey{}, &protocol.Preflight{Sender: "own", Source: onFUSE("a")}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for pass, want := range map[uint64]bool{1: false, 2: true} {
+		job := &fsm.Job{Pass: pass, Workers: []string{"other"}, Places: &fsm.Places{Pass: 2, Source: fix.Source}}
+		if got := newCrowd(t, 0, 0).r.places.wasAdmitted(job, mountKey{node: "other"}); got != want {
+			t.Errorf("wasAdmitted() in pass %d, with the places of pass 2 = %v, want %v", pass, got, want)
+		}
+	}
+}
+
+func TestPassStartsWithThePreflightOfTheRecordedNode(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		f.addFUSE("a-other", "")
+		f.submitWith(f.originOn(f.addFUSE("own", "")), fsm.Placement{})
+		f.expect("a-other own", "")
+		r, job := f.leader.established(), f.job("a")
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if passed, _ := r.preflight.outcome(job, protocol.KeyOf(job, 1)); passed == nil || passed.Sender != "own" {
+			f.t.Errorf("outcome() = %+v, want the preflight of the node own", passed)
+		}
+	})
+}
+
+func TestOldJobWithoutANodeDoesNotGuess(t *testing.T) {
+	for store, ready := range map[string]string{"": "n1 n2", "another": ""} {
+		withFleet(t, 2, func(f *fleet) {
+			f.finishAs050(onFUSE(""))
+			f.addFUSE("n1", "")
+			f.addFUSE("n2", store)
+			ctx, cancel := context.WithCancel(f.t.Context())
+			defer cancel()
+			go func() { _, _ = f.leader.RequestPass(ctx, "a", 1) }() // The status shows the result.
+			after(10 * time.Second)
+			if started := f.job("a").Pass == 2; started != (ready != "") {
+				f.t.Errorf("the pass has started: %v, want that only if both nodes see the same files", started)
+			}
+			if st, _ := f.leader.Status("a"); ready == "" && !strings.Contains(st.Waits, "different directories on n1, n2") {
+				f.t.Errorf("the job waits with %q, want both nodes named", st.Waits)
+			}
 		})
 	}
 }

@@ -16,7 +16,7 @@ func (pr *placeRegistry) mayVanish(job *fsm.Job, p *protocol.Preflight) bool {
 		return false
 	}
 	named := len(ruleOf(job).Nodes) > 0 && s.eligible(job)
-	return mayBeOwnDisk(p.Destination) && !named && !pr.isSharedMount(job, p.Sender, p.Destination)
+	return mayBeOwnDisk(p.Destination) && !named && !pr.sharesDestination(job, p)
 }
 
 // mayBeOwnDisk reports whether dir is a directory that is not known to be on a network file system.

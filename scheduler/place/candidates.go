@@ -43,10 +43,10 @@ func (p Record) Matching(key protocol.JobKey, found []Candidate) []Candidate {
 // placeholder is either the empty mount point of a shared file system that is not mounted, or a
 // destination whose parent is missing on this node although the destination exists on another.
 func (p Record) Narrowed(key protocol.JobKey, found []Candidate) Record {
-	if isBare(p.Source, found, sourcePath) {
+	if isBare(p.Source, found, SourcePath) {
 		p.Source = nil
 	}
-	if isBare(p.Destination, found, destinationPath) {
+	if isBare(p.Destination, found, DestinationPath) {
 		p.Destination = nil
 	}
 	if p.Destination != nil && p.Destination.Missing > 1 {
@@ -101,7 +101,7 @@ func sameVolume(a, b *store.Identity) bool {
 // exist yet although it does on another candidate. Paths for which anchor has a directory are not
 // checked.
 func WithoutPlaceholders(anchor Record, candidates, found []Candidate) []Candidate {
-	for _, path := range []int{sourcePath, destinationPath} {
+	for _, path := range []int{SourcePath, DestinationPath} {
 		if anchor.Paths()[path] != nil {
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 
 // Comparison asks whether two nodes see the same files at one of a job's paths.
 type Comparison struct {
-	Side         string          // the path's name, as SideOf returns it
+	Path         int             // index into Paths
 	Known, Other string          // node IDs; only Known may write
 	Directory    *store.Identity // the directory on Known
 	// Probe is set if the job writes to the directory. Equal files then prove nothing, and Other must
@@ -21,7 +21,7 @@ func SideOf(path int) string { return pathNames[path] }
 
 // IsWritten reports whether a job writes to the path with the given index.
 func IsWritten(job *fsm.Job, path int) bool {
-	return path == destinationPath && job.Type == fsm.TypeCopy
+	return path == DestinationPath && job.Type == fsm.TypeCopy
 }
 
 // NeedsComparison reports whether only a Comparison can show that another mount is the same as that
@@ -32,13 +32,13 @@ func NeedsComparison(dir *store.Identity) bool {
 
 // WithPaths returns p with other directories.
 func (p Record) WithPaths(ids Paths) Record {
-	p.Source, p.Destination, p.List = ids[sourcePath], ids[destinationPath], ids[listPath]
+	p.Source, p.Destination, p.List = ids[SourcePath], ids[DestinationPath], ids[ListPath]
 	return p
 }
 
 // WithPaths returns a preflight with other directories.
 func WithPaths(p protocol.Preflight, ids Paths) protocol.Preflight {
-	p.Source, p.Destination, p.List = ids[sourcePath], ids[destinationPath], ids[listPath]
+	p.Source, p.Destination, p.List = ids[SourcePath], ids[DestinationPath], ids[ListPath]
 	return p
 }
 

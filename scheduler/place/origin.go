@@ -64,7 +64,7 @@ func Sees(have, want *fsm.Origin) bool {
 // seenBy reports whether a node's directories are consistent with p. It uses the rule for a later
 // pass, under which a directory may have been replaced within the same mount.
 func (p Record) seenBy(node string, ids Paths) bool {
-	found := protocol.Preflight{Sender: node, Source: ids[sourcePath], Destination: ids[destinationPath], List: ids[listPath]}
+	found := protocol.Preflight{Sender: node, Source: ids[SourcePath], Destination: ids[DestinationPath], List: ids[ListPath]}
 	p.Pass = 0
 	side, _ := p.Differs(protocol.JobKey{Pass: 1}, &found)
 	return side == "" && p.Foreign(&found, nil) == ""

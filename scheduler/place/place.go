@@ -17,9 +17,9 @@ import (
 
 // Indexes into Paths.
 const (
-	sourcePath = iota
-	destinationPath
-	listPath
+	SourcePath = iota
+	DestinationPath
+	ListPath
 )
 
 // Paths holds the directories of a job's source, destination and key list. An entry is nil if it is
@@ -80,7 +80,7 @@ func Read(p *fsm.Places) (Record, error) {
 		}
 		ids[i], out.Node = &stored.Identity, stored.Node
 	}
-	out.Pass, out.Source, out.Destination, out.List = p.Pass, ids[sourcePath], ids[destinationPath], ids[listPath]
+	out.Pass, out.Source, out.Destination, out.List = p.Pass, ids[SourcePath], ids[DestinationPath], ids[ListPath]
 	return out, nil
 }
 

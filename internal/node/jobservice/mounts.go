@@ -23,8 +23,8 @@ func (svc *Service) Compare(ctx context.Context, j *fsm.Job, c place.Comparison)
 		return err
 	}
 	paths := job.LocalPathsOf(&spec)
-	urls := map[string]string{"source": paths.Source, "destination": paths.Destination, "list": paths.List}
-	req := samefiles.Request{Directory: samefiles.Directory{URL: urls[c.Side], Mount: *c.Directory}, Other: c.Other}
+	urls := [...]string{place.SourcePath: paths.Source, place.DestinationPath: paths.Destination, place.ListPath: paths.List}
+	req := samefiles.Request{Directory: samefiles.Directory{URL: urls[c.Path], Mount: *c.Directory}, Other: c.Other}
 	if c.Probe {
 		req.ProbeNonce = hex.EncodeToString(j.Nonce)
 	}
@@ -33,6 +33,9 @@ func (svc *Service) Compare(ctx context.Context, j *fsm.Job, c place.Comparison)
 
 // ListingNode implements worker.Config.ListingNode.
 func (svc *Service) ListingNode(j *fsm.Job, node string, source *store.Identity) transfer.ListingNode {
+	if svc.files == nil {
+		return nil
+	}
 	spec, _ := job.DecodeSpec(j) // The job has been opened, so its spec is valid.
 	return svc.files.ListingNode(node, samefiles.Directory{URL: spec.Source.URL, Mount: *source})
 }
@@ -50,7 +53,7 @@ func (svc *Service) withoutSharedMounts(ctx context.Context, j *fsm.Job, dirs pl
 		if !place.NeedsComparison(want) || dirs[i] == nil || !want.SameMount(dirs[i]) {
 			continue
 		}
-		c := place.Comparison{Side: place.SideOf(i), Known: bound.Node, Other: svc.Self.ID, Directory: want, Probe: place.IsWritten(j, i)}
+		c := place.Comparison{Path: i, Known: bound.Node, Other: svc.Self.ID, Directory: want, Probe: place.IsWritten(j, i)}
 		if svc.Compare(ctx, j, c) == nil {
 			dirs[i] = nil
 		}

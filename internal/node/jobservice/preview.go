@@ -176,7 +176,7 @@ func (svc *Service) otherOwner(ctx context.Context, known *fsm.Job, spec *fsm.Sp
 		return ""
 	}
 	own := svc.withoutSharedMounts(ctx, known, place.Paths{dirs.Source, dirs.Destination, dirs.List})
-	owner := place.OtherOwner(known, svc.Self.ID, own[0], own[1], own[2])
+	owner := place.OtherOwner(known, svc.Self.ID, own[place.SourcePath], own[place.DestinationPath], own[place.ListPath])
 	if owner == "" {
 		return ""
 	}
