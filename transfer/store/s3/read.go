@@ -95,6 +95,8 @@ func (s *Store) Open(ctx context.Context, key string, opts store.OpenOptions) (i
 	switch {
 	case refused != nil && refused.status == http.StatusRequestedRangeNotSatisfiable:
 		return s.openNothing(ctx, key, opts)
+	case refused != nil && refused.isUnknownNotFound():
+		return nil, store.Object{}, s.confirmMissing(ctx, key, s.classify(op, key, refused))
 	case refused != nil:
 		return nil, store.Object{}, s.classify(op, key, refused)
 	case err != nil:
@@ -111,6 +113,26 @@ func (s *Store) Open(ctx context.Context, key string, opts store.OpenOptions) (i
 		return body, s.partOf(key, resp.Header, found.Size), nil
 	}
 	return body, s.objectOf(key, resp.Header, found.Size), nil
+}
+
+// isUnknownNotFound reports whether a 404 has a code that may refer to something other than the object.
+// MinIO sends kms:KeyNotFound for an object that it cannot decrypt.
+func (r *responseError) isUnknownNotFound() bool {
+	_, known := ruleOf(r.code)
+	return r.status == http.StatusNotFound && r.code != "" && !known
+}
+
+// confirmMissing returns the error of a read, whose class stays NotFound only if a HEAD request does not
+// find the object either. If that request fails, it returns its error instead.
+func (s *Store) confirmMissing(ctx context.Context, key string, read *store.Error) error {
+	_, err := s.head(ctx, read.Op, key, "")
+	switch {
+	case err == nil:
+		read.Class, read.Hint = store.Permanent, "the object exists, but the server cannot read it"
+	case store.ClassOf(err) != store.NotFound:
+		return err
+	}
+	return read
 }
 
 // isOtherForm reports whether a response has the requested ETag but a different size than the

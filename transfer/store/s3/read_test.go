@@ -119,3 +119,40 @@ func TestCompressedObjectsComeAsTheyAre(t *testing.T) {
 		t.Errorf("ReadAll() = %q, %v with metadata %+v, want the raw gzip bytes and Content-Encoding gzip", got, err, o.Meta)
 	}
 }
+
+// MinIO 2025-01-20 responds with 404 to a GET of an object whose key its KMS lacks, and with 200 to a HEAD
+// (ErrKeyNotFound in internal/kms/errors.go of https://github.com/minio/minio).
+func TestUnknown404OfAReadIsConfirmed(t *testing.T) {
+	for name, c := range map[string]struct {
+		code     string
+		head     int
+		class    store.Class
+		requests string
+	}{
+		"missing":                    {"NoSuchKey", 404, store.NotFound, "GET"},
+		"missing, without a code":    {"", 404, store.NotFound, "GET"},
+		"missing, with another code": {"ObjectNotFound", 404, store.NotFound, "GET HEAD"},
+		"no bucket":                  {"NoSuchBucket", 404, store.Misconfigured, "GET"},
+		"no KMS key":                 {"kms:KeyNotFound", 200, store.Permanent, "GET HEAD"},
+		"the check fails":            {"kms:KeyNotFound", 500, store.Transient, "GET HEAD"},
+	} {
+		var requests []string
+		s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
+			requests = append(requests, r.Method)
+			if r.Method == http.MethodGet {
+				refuse(w, http.StatusNotFound, c.code, "no")
+				return
+			}
+			w.Header().Set("Etag", `"e1"`)
+			w.Header().Set("Content-Length", "5")
+			w.WriteHeader(c.head)
+		})
+		_, _, err := s.Open(t.Context(), "k", store.OpenOptions{Length: -1})
+		if got := strings.Join(requests, " "); store.ClassOf(err) != c.class || got != c.requests {
+			t.Errorf("%s: Open() = %v after %q, want class %q after %q", name, err, got, c.class, c.requests)
+		}
+		if c.class == store.Permanent && store.CodeOf(err) != c.code {
+			t.Errorf("%s: Open() = %v, want the server's code %s", name, err, c.code)
+		}
+	}
+}
