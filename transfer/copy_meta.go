@@ -339,6 +339,10 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 		}
 		m.Class, m.Encryption, m.Redirect = b.src.Meta.Class, b.src.Meta.Encryption, b.src.Meta.Redirect
 	}
+	if m.WithholdsUserMetadata() { // The copy will not have it; see withheldMetadata.
+		m.Unknown = maps.Clone(m.Unknown)
+		delete(m.Unknown, store.UnknownUserMetadata)
+	}
 	keep := &b.job.Keep
 	if !b.job.keepsRedirect(&b.src) {
 		m.Redirect = ""
@@ -515,7 +519,7 @@ func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
 	// A server-side copy keeps the tags, or has reported why it did not.
 	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
 	kept := c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src))
-	return append(c.source.features.losses(kept), c.meta.unknownHeaders()...)
+	return slices.Concat(c.source.features.losses(kept), c.meta.unknownHeaders(), c.meta.withheldMetadata())
 }
 
 // seenFeatures collects the store.Features of one source object from the responses that its copy

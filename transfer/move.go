@@ -388,7 +388,7 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	}
 	// Keep one line of every kind, however many there are.
 	var lines []string
-	for _, l := range slices.Concat(features, lost) {
+	for _, l := range slices.Concat(features, lost, b.withheldMetadata()) {
 		lines = record.MergeLosses(lines, record.LossLines([]store.Loss{l}))
 	}
 	return lines, nil

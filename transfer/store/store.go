@@ -459,8 +459,22 @@ type Metadata struct {
 
 	// Unknown holds the content headers that a response did not reveal, because the server may have sent
 	// a value of its own. Their fields are empty. Each name maps to the only value that the header can
-	// have if it is stored, or to "" if it can have any. Writes ignore it.
+	// have if it is stored, or to "" if it can have any. Writes ignore it. It may also hold
+	// UnknownUserMetadata.
 	Unknown map[string]string `json:"-"`
+}
+
+// UnknownUserMetadata is a name in Metadata.Unknown if the object has user metadata that the server does
+// not return. It cannot be the name of a header.
+const UnknownUserMetadata = "user metadata"
+
+// WithholdsUserMetadata reports whether User lacks entries that the object has. m may be nil.
+func (m *Metadata) WithholdsUserMetadata() bool {
+	if m == nil {
+		return false
+	}
+	_, withheld := m.Unknown[UnknownUserMetadata]
+	return withheld
 }
 
 // MayHave reports whether a content header is unknown, and may be stored with the given value.

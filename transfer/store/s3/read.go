@@ -50,10 +50,24 @@ func (s *Store) objectOf(key string, h http.Header, size int64) store.Object {
 		o.Meta.Encryption = store.EncryptionCustomer
 	}
 	o.Meta.Redirect = wire.Field(h, featureHeaders.Redirect)
+	noteWithheld(o.Meta, h)
 	if size == 0 && strings.HasSuffix(key, "/") && len(o.ETag) == sealedETagLength {
 		o.ETag = "" // It does not identify the version that a listing shows.
 	}
 	return o
+}
+
+// noteWithheld records in m whether the server has omitted user metadata, which Amazon does for entries
+// that are not valid in a header (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
+func noteWithheld(m *store.Metadata, h http.Header) {
+	count := wire.Field(h, "X-Amz-Missing-Meta")
+	if count == "" || count == "0" {
+		return
+	}
+	if m.Unknown == nil {
+		m.Unknown = map[string]string{}
+	}
+	m.Unknown[store.UnknownUserMetadata] = ""
 }
 
 // sealedETagLength is the length of the ETag of an encrypted folder in the responses of MinIO 2025-01-20,

@@ -156,3 +156,21 @@ func TestUnknown404OfAReadIsConfirmed(t *testing.T) {
 		}
 	}
 }
+
+// See x-amz-missing-meta in https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html.
+func TestWithheldMetadataIsNoticed(t *testing.T) {
+	for count, want := range map[string]bool{"": false, "0": false, "2": true} {
+		s := openFake(t, "", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Etag", `"e1"`)
+			w.Header().Set("Content-Length", "5")
+			w.Header().Set("X-Amz-Missing-Meta", count)
+		})
+		o, err := s.Stat(t.Context(), "k")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := o.Meta.WithholdsUserMetadata(); got != want {
+			t.Errorf("WithholdsUserMetadata() with the count %q = %t, want %t", count, got, want)
+		}
+	}
+}
