@@ -192,3 +192,23 @@ func TestAccess(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownEncryptionIsNotNone(t *testing.T) {
+	for algorithm, want := range map[string]store.Encryption{
+		"": store.EncryptionUnknown, "AES256": store.EncryptionStore, "cos/kms": store.EncryptionKMS,
+		"SM4": store.EncryptionStore, "cos/kms:new": store.EncryptionKMS,
+	} {
+		s := answering(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Etag", `"e1"`)
+			w.Header().Set("Content-Length", "5")
+			w.Header().Set(headerSSE, algorithm)
+		})
+		o, err := s.Stat(t.Context(), "k")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o.Meta.Encryption != want {
+			t.Errorf("Stat() with the algorithm %q has the encryption %q, want %q", algorithm, o.Meta.Encryption, want)
+		}
+	}
+}

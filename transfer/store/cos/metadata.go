@@ -131,14 +131,20 @@ func (s *Store) setPlacement(h http.Header, m *store.Metadata) {
 // metaOf returns an object's metadata from the response headers.
 func (s *Store) metaOf(h http.Header) *store.Metadata {
 	m := s.metaRules().Get(h)
-	m.Class = classOf(h)
-	switch h.Get(headerSSE) {
-	case sseStore:
-		m.Encryption = store.EncryptionStore
-	case sseKMS:
-		m.Encryption = store.EncryptionKMS
-	}
+	m.Class, m.Encryption = classOf(h), encryptionOf(h)
 	return m
+}
+
+// encryptionOf returns an object's encryption from the response headers. An unknown algorithm still means
+// that the object is encrypted.
+func encryptionOf(h http.Header) store.Encryption {
+	switch algorithm := h.Get(headerSSE); {
+	case algorithm == "":
+		return store.EncryptionUnknown
+	case strings.HasPrefix(algorithm, sseKMS):
+		return store.EncryptionKMS
+	}
+	return store.EncryptionStore
 }
 
 func classOf(h http.Header) store.StorageClass {
