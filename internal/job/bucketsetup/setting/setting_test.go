@@ -89,3 +89,15 @@ func TestAdapt(t *testing.T) {
 		t.Errorf("Adapt() of a pattern for bucket names = %s, want an error", got.Document)
 	}
 }
+
+// https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
+func TestEventBridgeCountsAsNotifications(t *testing.T) {
+	for content, want := range map[string]bool{
+		"": false, "\n": false, "<EventBridgeConfiguration/>": true,
+		"<EventBridgeConfiguration>\n</EventBridgeConfiguration>": true,
+	} {
+		if got := parse(t, "notifications", content).IsSet(); got != want {
+			t.Errorf("IsSet() of the notifications %q = %t, want %t", content, got, want)
+		}
+	}
+}

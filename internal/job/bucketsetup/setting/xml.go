@@ -149,6 +149,7 @@ func (e *element) canonicalText() []string {
 	text := e.text
 	switch {
 	case e.name == "ReplaceKeyPrefixWith": // An empty one removes the prefix.
+	case e.name == "EventBridgeConfiguration": // It is always empty, and turns on all events.
 	case text == "", text == defaults[e.name], e.name == "ID": // Servers generate missing rule IDs.
 		return nil
 	case e.name == "AllowedHeader", e.name == "ExposeHeader":
