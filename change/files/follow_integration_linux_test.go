@@ -3,12 +3,15 @@
 package files
 
 import (
+	"context"
 	"errors"
+	"os"
 	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/test/needs"
 )
 
@@ -31,3 +34,37 @@ func testUnwatchableMounts(t *testing.T) {
 		})
 	}
 }
+
+func TestMountsOutsideTheTable(t *testing.T) { needs.WithMounts(t, testMountsOutsideTheTable) }
+
+// In a chroot, the mount table lacks the mount that holds the root directory.
+func testMountsOutsideTheTable(t *testing.T) {
+	if err := unix.Mount(os.DevNull, "/proc/self/mountinfo", "", unix.MS_BIND, ""); err != nil {
+		t.Fatal(err)
+	}
+	mounted := func(t *testing.T, kind string) *tree {
+		tr := newTree(t, "")
+		tr.check(unix.Mount("none", tr.path("."), kind, 0, ""))
+		t.Cleanup(func() { tr.check(unix.Unmount(tr.path("."), unix.MNT_DETACH)) })
+		return tr
+	}
+	for kind, unavailable := range map[string]bool{"tmpfs": false, "devpts": true} {
+		t.Run(kind, func(t *testing.T) {
+			tr := mounted(t, kind)
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			err := Follow(ctx, tr.Config, cancelingSink{tr, cancel})
+			if _, got := errors.AsType[UnavailableError](err); got != unavailable {
+				t.Errorf("Follow() = %v, want an UnavailableError: %t", err, unavailable)
+			}
+		})
+	}
+}
+
+// cancelingSink ends a feed as soon as it has subscribed.
+type cancelingSink struct {
+	change.Sink
+	cancel context.CancelFunc
+}
+
+func (s cancelingSink) Subscribed(string, string) { s.cancel() }

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
@@ -123,9 +126,13 @@ func (f *feed) watch(name string, id inode, dir *os.File) error {
 	case len(f.dirs) >= maxDirectories:
 		return UnavailableError(fmt.Sprintf("the source has more than %d directories", maxDirectories))
 	case parent == nil || parent.inode.device != id.device:
-		if m, ok := mountinfo.Find(mountinfo.IDOf(dir)); ok && !mountinfo.IsLocal(m.Type) {
+		kind, err := fileSystemType(dir)
+		if err != nil {
+			return err
+		}
+		if !mountinfo.IsLocal(kind) {
 			return UnavailableError(fmt.Sprintf("%.200q is on a file system of type %s, where inotify misses the changes "+
-				"made by other machines; run the job on the file server", f.path(name), m.Type))
+				"made by other machines; run the job on the file server", f.path(name), kind))
 		}
 	}
 	if err := f.watcher.Add(f.path(name)); err != nil {
@@ -141,6 +148,29 @@ func (f *feed) watch(name string, id inode, dir *os.File) error {
 		return fs.ErrNotExist
 	}
 	return nil
+}
+
+// zfsMagic is ZFS_SUPER_MAGIC in https://github.com/openzfs/zfs, which is not part of Linux.
+const zfsMagic = 0x2fc12fc1
+
+// localTypes names the common local file systems by their numbers in statfs(2).
+var localTypes = map[uint32]string{
+	unix.EXT4_SUPER_MAGIC: "ext4", unix.XFS_SUPER_MAGIC: "xfs", unix.BTRFS_SUPER_MAGIC: "btrfs", zfsMagic: "zfs",
+	unix.F2FS_SUPER_MAGIC: "f2fs", unix.TMPFS_MAGIC: "tmpfs", unix.OVERLAYFS_SUPER_MAGIC: "overlay",
+}
+
+// fileSystemType returns the type of the file system that holds dir. In a chroot or without /proc, the mount
+// table may lack it. A type that is not in localTypes is then a number.
+func fileSystemType(dir *os.File) (string, error) {
+	if m, ok := mountinfo.Find(mountinfo.IDOf(dir)); ok {
+		return m.Type, nil
+	}
+	var s unix.Statfs_t
+	if err := unix.Fstatfs(int(dir.Fd()), &s); err != nil {
+		return "", fmt.Errorf("statfs %.200q: %w", dir.Name(), err)
+	}
+	magic := uint32(s.Type) //nolint:gosec // the type is a 32-bit number
+	return cmp.Or(localTypes[magic], fmt.Sprintf("%#x", magic)), nil
 }
 
 // evict forgets the directories that had a name or an inode before a move whose event is still
