@@ -324,6 +324,7 @@ func (s *State) removeJob(old *Job, c RemoveJob) error {
 	s.dropChildren(old.ID)
 	s.dropTasks(old.ID)
 	s.dropJob(old.ID)
+	s.forgetPredecessors()
 	return nil
 }
 

@@ -189,6 +189,14 @@ type Writer struct {
 	Within []byte `json:"within,omitempty" level:"5"`
 	// Earlier holds the sources of jobs that wrote to any address of the location before the cutover.
 	Earlier []Location `json:"earlier,omitempty" level:"5"`
+
+	// Routes holds the routes of the jobs that wrote here before the cutover, and ExemptRoutes those that an
+	// operator has released.
+	Routes       []Route `json:"routes,omitempty" level:"6"`
+	ExemptRoutes []Route `json:"exempt_routes,omitempty" level:"6"`
+	// BoundPass is when the job's last pass began if it has Guard.Earlier, and otherwise 0. For a current
+	// entry, see State.Complete.
+	BoundPass int64 `json:"bound_pass,omitempty" level:"6"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
@@ -198,7 +206,15 @@ func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 func (w *Writer) Matters() bool { return w.Restricts() || w.informs() }
 
 // informs reports whether w has facts that let other jobs do more.
-func (w *Writer) informs() bool { return w.Bucket != nil || w.Wrote != 0 || w.Sightings != nil }
+func (w *Writer) informs() bool {
+	switch {
+	case w.Bucket != nil, w.Wrote != 0: // They describe the job's work to later migrations.
+		return true
+	case w.BoundPass != 0: // A later job with the same route may change its copies.
+		return true
+	}
+	return w.Sightings != nil
+}
 
 // Restricts reports whether w can still restrict a job.
 func (w *Writer) Restricts() bool {
@@ -223,7 +239,7 @@ func (w *Writer) HoldsMoved() bool { return w.NamesMoved() || w.Moves && w.Movin
 func (w *Writer) NamesMoved() bool { return w.Moves && (w.Moved != nil || w.Unsettled != nil) }
 
 // Complete returns an entry with what a current one leaves to its job: Moved, Moving, Bucket,
-// Sightings, and the part of Filled that the present pass adds.
+// Sightings, BoundPass, and the part of Filled that the present pass adds.
 func (s *State) Complete(w Writer) Writer {
 	job := s.jobs[w.Job]
 	if w.Left != 0 || job == nil {
@@ -232,8 +248,10 @@ func (s *State) Complete(w Writer) Writer {
 	if w.Moves {
 		s.addMoved(&w, job)
 	}
-	copiedAfterSwitch := w.Protected != 0 && job.Started > w.Protected && job.Counts.Copied > 0
-	if s.level >= 4 && copiedAfterSwitch {
+	ranAfterSwitch := w.Protected != 0 && job.Started > w.Protected
+	copiedAfterSwitch := s.level >= 4 && ranAfterSwitch && job.Counts.Copied > 0
+	w.BoundPass = s.boundPass(job)
+	if copiedAfterSwitch || w.BoundPass != 0 {
 		w.Filled = slices.Concat(w.Filled, job.records())
 	}
 	w.Bucket, w.Sightings = job.Bucket.shared(), job.Sightings
@@ -322,7 +340,7 @@ func (list destinations) writersAt(at *Location) []Writer {
 func (list destinations) with(at *Location, writers []Writer) destinations {
 	writers = slices.DeleteFunc(writers, func(w Writer) bool { return !w.Matters() })
 	for i := range writers {
-		if !writers[i].Restricts() {
+		if !writers[i].NeedsFilled() {
 			writers[i].Filled = nil
 		}
 	}
@@ -406,7 +424,11 @@ func (s *State) leave(job *Job, disown bool) {
 	if s.level >= 4 {
 		s.extendFilled(job)
 	}
+	if s.level >= 6 && job.writes() {
+		s.formerRoutes = WithFormerRoutes(s.formerRoutes, job.route())
+	}
 	s.updateWriter(job, func(w *Writer) {
+		w.BoundPass = s.boundPass(job)
 		if w.Moves && s.level >= 4 {
 			s.addMoved(w, job)
 			w.Moving = w.Moving && !job.Rests()

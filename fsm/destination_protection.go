@@ -43,6 +43,9 @@ func (s *State) protect(root *Job, was, since int64) {
 			s.carry(func(c *Carrier) { c.Inherit(&job.Ends.Source, &job.Ends.Destination) })
 		}
 	}
+	if since != 0 {
+		s.noteRoutes()
+	}
 }
 
 // extendProtection adds the prefixes of a later cutover, or all keys if only is nil, and the records of its pass.
@@ -241,7 +244,7 @@ type Filling struct {
 	Prefix  []byte    `json:"prefix,omitempty" level:"3"`
 	Within  []byte    `json:"within,omitempty" level:"3"`
 	Records []Segment `json:"records,omitempty" level:"3"`
-	Own     bool      `json:"own,omitempty" level:"4"` // the records are those of the job that sees them
+	Own     bool      `json:"own,omitempty" level:"4"` // the records are the job's or a predecessor's
 }
 
 // FilledFor returns what is known about the objects that jobs have put at a job's destination, if it is
@@ -273,6 +276,7 @@ func (s *State) filledFor(job *Job, recent []Segment) []Filling {
 			case job.Guard.ProtectedSince() == 0:
 			case bytes.Equal(own, d.At.Path), isDirectory(own) && isDirectory(d.At.Path):
 				f.Records = s.Complete(*w).Filled
+				f.Own = s.level >= 6 && job.Guard.Earlier && w.copiesAlike(job.Ends, &d.At)
 				all = append(all, f)
 			}
 		}
@@ -307,6 +311,8 @@ func (s *State) carryProtection(path []byte, to *Location) {
 			}
 			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
 			carried.Exempt, carried.Aliases, carried.SourceInode = w.Exempt, w.Aliases, w.SourceInode
+			carried.Routes = movedRoutes(w.Routes, path, to.Path)
+			carried.ExemptRoutes = movedRoutes(w.ExemptRoutes, path, to.Path)
 			if len(d.At.Path) >= len(path) {
 				carried.Filled, carried.Released, carried.Only = w.Filled, w.Released, w.Only
 			}

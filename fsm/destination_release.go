@@ -44,12 +44,17 @@ type ReleaseDestination struct {
 	Except Paths `json:"except,omitempty" level:"4"`
 	// Selection is the Spec.Selection that Except comes from. A cutover with the same one left those paths out.
 	Selection string `json:"selection,omitempty" level:"4"`
-	// Job, if not "", releases only that job, which wrote to At before the cutovers.
+	// Job, if not "", releases only that job, which wrote to At before the cutovers. From level 6, that
+	// includes the jobs with its source and destination.
 	Job string `json:"job,omitempty" level:"5"`
 }
 
 // Apply returns the ordered records after the release. It does not modify them.
 func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error) {
+	return c.apply(records, MaxLevel)
+}
+
+func (c ReleaseDestination) apply(records []*Destination, level int) ([]*Destination, error) {
 	if len(c.Job) > maxName {
 		return nil, invalid("the ID of the job is too long")
 	}
@@ -62,6 +67,9 @@ func (c ReleaseDestination) Apply(records []*Destination) ([]*Destination, error
 		for i := range writers {
 			w := &writers[i]
 			c.release(w, d.At.Path, c.At.Path[min(len(c.At.Path), len(d.At.Path)):])
+			if level >= 6 && slices.Contains(w.Exempt, c.Job) {
+				w.exemptRoutes(c.Job, list.routesOf(c.Job, &d.At))
+			}
 			if max(len(w.Released), len(w.ReleasedMoves), len(w.Exempt)) > maxReleased {
 				return nil, invalid("more than %d parts of a destination cannot be released one by one", maxReleased)
 			}
@@ -128,11 +136,12 @@ func (s *State) releaseDestination(c ReleaseDestination) error {
 	if !c.Nested && s.destinations.writersAt(&c.At) == nil {
 		return nil // The command was already applied.
 	}
-	released, err := c.Apply(s.destinations)
+	released, err := c.apply(s.destinations, s.level)
 	if err != nil {
 		return err
 	}
 	s.destinations = released
 	s.admitAround(&c.At)
+	s.forgetPredecessors()
 	return nil
 }

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 )
 
@@ -25,8 +24,8 @@ type relation struct {
 	// readsFormer is set if the switch was copied from the job's source, because a remote got another
 	// address. The job shows that the two addresses are different servers.
 	readsFormer bool
-	wroteBefore bool // the job wrote to the location before the switch
-	exempt      bool // an operator has released the job
+	wroteBefore bool // the job, or another with its source, wrote to the location before the switch
+	exempt      bool // an operator has released the job or its route
 }
 
 func (r relation) binding() binding {
@@ -50,7 +49,7 @@ func (w *Writer) relationTo(job *Job, at *Location) relation {
 		migration:    job.IsMigration(),
 		readsFormer:  w.CameFrom(&job.Ends.Source),
 		wroteBefore:  w.precededBy(job),
-		exempt:       slices.Contains(w.Exempt, job.Root()),
+		exempt:       w.exempts(job),
 	}
 }
 
@@ -92,15 +91,17 @@ func RetiredInodes(records []*Destination, at *Location) (inodes []string) {
 	return inodes
 }
 
-// precededBy reports whether a job wrote to the location before the switch in w.
+// precededBy reports whether a job, or another with its source, wrote to the location before the switch in w.
 func (w *Writer) precededBy(job *Job) bool {
-	switch {
+	switch arrived := w.sourceArrival(job.Ends); {
+	case arrived != 0 && arrived < w.Protected:
+		return true
 	case w.Source.Server == "": // A file of release 0.7.0 names no source, so any job may read it.
 		return true
 	case slices.ContainsFunc(w.Earlier, func(l Location) bool { return l.Is(&job.Ends.Source) }):
 		return true // At another address, the same command is a new job.
 	}
-	return w.Origin == "" && cmp.Or(job.Arrived, job.Submitted) < w.Protected
+	return w.Origin == "" && job.arrival() < w.Protected
 }
 
 // arrivesAt reports whether a pass with the given ends is the job's first at that destination. A directory
@@ -127,7 +128,8 @@ func (w *Writer) noteWave(at int64) {
 // wavesFor returns w or, for a job that arrived between two waves and is otherwise unbound, an entry that has
 // only the later waves.
 func (w *Writer) wavesFor(job *Job, at *Location) *Writer {
-	i := slices.IndexFunc(w.Waves, func(wave Wave) bool { return cmp.Or(job.Arrived, job.Submitted) < wave.At })
+	arrived := earliest(job.arrival(), w.sourceArrival(job.Ends))
+	i := slices.IndexFunc(w.Waves, func(wave Wave) bool { return arrived < wave.At })
 	if i < 0 || w.relationTo(job, at).binding() != unbound {
 		return w
 	}
@@ -184,4 +186,5 @@ func (w *Writer) handedOver(job *Job, at *Location) (parts Paths, all bool) {
 func (w *Writer) endSwitch() {
 	w.Protected, w.Released, w.Only, w.Selection, w.SourceInode = 0, nil, nil, "", ""
 	w.Exempt, w.Aliases, w.Earlier, w.Waves = nil, nil, nil, nil
+	w.Routes, w.ExemptRoutes = nil, nil
 }

@@ -52,6 +52,9 @@ func (s *State) raiseLevel(c RaiseLevel) error {
 	if was < 5 && s.level >= 5 {
 		s.upgradeDestinations()
 	}
+	if was < 6 {
+		s.noteRoutes()
+	}
 	return nil
 }
 

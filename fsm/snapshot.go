@@ -44,6 +44,7 @@ type snapshotHeader struct {
 	Destinations []*Destination     `json:"destinations,omitempty" level:"3"`
 	Addresses    map[string]string  `json:"addresses,omitempty" level:"5"`
 	Links        Links              `json:"links,omitzero" level:"5"`
+	FormerRoutes []Route            `json:"former_routes,omitempty" level:"6"`
 
 	Invitations    []*Invitation `json:"invitations,omitempty" level:"4"`
 	AuthorityChain [][]byte      `json:"authority_chain,omitempty" level:"4"`
@@ -74,6 +75,7 @@ func (s *State) snapshot() *snapshot {
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, LastNotified: s.lastNotified,
 			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations, Addresses: s.addresses,
 			Invitations: s.invitations, AuthorityChain: s.authorityChain, SeenEntries: s.seenEntries, Links: s.links,
+			FormerRoutes: s.formerRoutes,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
 	}
@@ -149,7 +151,7 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
 	s.keys, s.nodeNames, s.remotes, s.destinations = h.Keys, h.NodeNames, h.Remotes, h.Destinations
-	s.seenEntries, s.addresses, s.links = h.SeenEntries, h.Addresses, h.Links
+	s.seenEntries, s.addresses, s.links, s.formerRoutes = h.SeenEntries, h.Addresses, h.Links, h.FormerRoutes
 	if slices.Contains(h.Invitations, nil) {
 		return nil, fmt.Errorf("read header: %w: an invitation is empty", ErrInvalid)
 	}

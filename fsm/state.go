@@ -29,6 +29,7 @@ type State struct {
 	seenEntries  map[string]Digests // copied on write; see LoadDestinations
 	addresses    map[string]string  // copied on write; see Carrier
 	links        Links
+	formerRoutes []Route // copied on write; see WithFormerRoutes
 
 	changedMovers []string // the moves that the current command has changed; see updateMovers
 

@@ -69,15 +69,26 @@ func (s *sequence) checkChange(ch change) {
 }
 
 // mayBeByApplication reports whether a job that a cutover does not bind can have made a change: one that has
-// another source, and may not have written there before.
+// another source, from which no job has certainly written there before.
 func (s *sequence) mayBeByApplication(p *protection, ch change) bool {
 	return slices.ContainsFunc(s.configs, func(c *config) bool {
-		earlier := !c.job.ran.IsZero() && latest(c.job.ran, c.job.moved).Before(p.ready)
+		earlier := c.job.ranBefore(p.ready) || s.sourceWroteBefore(c.source, p, ch)
 		if earlier || c.source == p.selection.source {
 			return false
 		}
 		// If it has deleted the object, any job may have written the key since.
 		return s.mayDelete(c, ch) || ch.after != nil && s.mayWrite(c, ch)
+	})
+}
+
+func (j *job) ranBefore(t time.Time) bool { return !j.ran.IsZero() && latest(j.ran, j.moved).Before(t) }
+
+// sourceWroteBefore reports whether a job had copied a source to the place of a change before a cutover.
+func (s *sequence) sourceWroteBefore(from *source, p *protection, ch change) bool {
+	return slices.ContainsFunc(s.jobs, func(j *job) bool {
+		_, under := j.config.destination.keyOf(ch.volume, ch.path)
+		isCopy := j.base == nil && j.config.copies()
+		return isCopy && under && j.config.source == from && j.ranBefore(p.ready)
 	})
 }
 

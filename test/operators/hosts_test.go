@@ -68,6 +68,7 @@ type outcome struct {
 func (m *world) useHost(onNode bool) {
 	m.serial++
 	m.tasks, m.usedNode = map[string]*task{}, m.usedNode || onNode
+	m.sources = map[*site][]*site{}
 	state := filepath.Join(m.dir, fmt.Sprint("state", m.serial))
 	env := append(driver.Credentials(accessKey, secretKey, "SRC", "DST"), "HOME="+state, "XDG_STATE_HOME="+state,
 		"XDG_CONFIG_HOME="+state, "AWS_CA_BUNDLE=", "GOGC=400", "GOMAXPROCS=1") // The last three save CPU time.

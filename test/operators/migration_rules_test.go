@@ -137,12 +137,13 @@ func (c *cell) binds(k *task) bool {
 }
 
 // bindsEarlier reports whether a switch certainly binds a job for the objects that others wrote.
-func (c *cell) bindsEarlier(k *task) bool { return c.earlier[k.route()] == k }
+func (c *cell) bindsEarlier(k *task) bool {
+	return slices.ContainsFunc(c.earlier, func(e *task) bool { return e.from == k.from && strings.HasPrefix(k.prefix, e.prefix) })
+}
 
 // mayBind reports whether a job may be anything but one of the applications.
 func (c *cell) mayBind(k *task) bool {
-	_, earlier := c.earlier[k.route()]
-	return c.binds(k) || earlier
+	return c.binds(k) || slices.Contains(c.earlierSources, k.from)
 }
 
 // isOnlyCopyFor reports whether a job must not replace the content, or delete it if now is "".
@@ -171,16 +172,11 @@ func (m *world) noteMoved(k *task, o outcome) {
 // noteEarlier notes the jobs that precede the switch of a path.
 func (m *world) noteEarlier(s *site, path string) {
 	c := s.cells[path]
-	if c.earlier == nil {
-		c.earlier = map[string]*task{}
-	}
+	c.earlierSources = slices.Concat(c.earlierSources, m.sources[s])
 	for _, k := range m.tasks {
-		if k.to != s || c.earlier[k.route()] != nil {
-			continue
-		}
-		c.earlier[k.route()] = nil
-		if k.ran && c.retired == nil {
-			c.earlier[k.route()] = k
+		wrote := k.to == s && k.ran && k.verb != "check"
+		if wrote && c.retired == nil && strings.HasPrefix(path, k.prefix) {
+			c.earlier = append(slices.Clip(c.earlier), k)
 		}
 	}
 }
@@ -250,7 +246,8 @@ func (m *world) noteChange(k *task, s *site, path, now string) {
 	was := *s.cells[path]
 	c := &cell{content: now, changed: time.Now(), origin: k.from}
 	c.known = known{writer: k, retired: was.retired, filled: was.retired != nil && now != "", attempted: was.attempted}
-	c.everShelved, c.shelved, c.earlier = was.everShelved, was.shelved, was.earlier
+	c.everShelved, c.shelved = was.everShelved, was.shelved
+	c.earlier, c.earlierSources = was.earlier, was.earlierSources
 	if was.retired != nil && !was.binds(k) {
 		c.claimed, c.filled = !was.mayBind(k), was.filled && !was.mayBind(k)
 	}

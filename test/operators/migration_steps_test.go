@@ -47,7 +47,8 @@ var migrationSteps = map[string]func(m *world, prefix string){
 	"move":   func(m *world, p string) { m.run(m.ordinary("move", m.old, p)) },
 	"import": func(m *world, p string) { m.run(m.ordinary("sync", m.other, p)) },
 	"gather": func(m *world, p string) { m.run(m.ordinary("move", m.other, p)) },
-	"forget": (*world).removeMoves,
+	"forget": func(m *world, _ string) { m.removeJobs("move") },
+	"redate": func(m *world, _ string) { m.removeJobs("sync") }, // The next sync has a new ID.
 	"lose":   (*world).loseState,
 
 	"archive":   (*world).archive,
@@ -76,6 +77,7 @@ var migrationStories = []string{
 	// Later jobs at a switched location.
 	"finish switch write delete readdress age sync import",
 	"import finish switch write write feed age import",
+	"import finish switch write write feed age redate import redate import:below",
 	"finish switch write write delete delete:above age sync:below sync:above",
 	"finish switch write delete scribble erase migrate sync:above",
 	"finish switch empty force sync:above",
@@ -362,9 +364,9 @@ func (m *world) rollBack(prefix string) {
 	}
 }
 
-func (m *world) removeMoves(string) {
+func (m *world) removeJobs(verb string) {
 	for _, name := range slices.Sorted(maps.Keys(m.tasks)) {
-		if k := m.tasks[name]; k.verb == "move" {
+		if k := m.tasks[name]; k.verb == verb {
 			m.host.remove(k)
 			delete(m.tasks, name)
 			m.log("%s is removed", k.id)

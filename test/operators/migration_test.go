@@ -47,9 +47,10 @@ type world struct {
 
 	host      host
 	usedNode  bool
-	viaRemote bool             // see remoteName
-	tasks     map[string]*task // the jobs of the present host, by description
-	serial    int              // the last number in a content or an ID
+	viaRemote bool              // see remoteName
+	tasks     map[string]*task  // the jobs of the present host, by description
+	sources   map[*site][]*site // by destination, the sources of its jobs, including removed ones
+	serial    int               // the last number in a content or an ID
 
 	old, next, other *site            // other is a source that is never migrated
 	live             map[string]*site // by path, the site that applications use
@@ -88,11 +89,12 @@ type known struct {
 	everShelved, shelved bool
 	// heldBy holds the sources in which a job has found the content since it was moved.
 	heldBy []*site
-	// earlier holds the routes of the jobs that existed at a switch. The value is a job that had certainly
-	// run there before the first one, or nil.
-	earlier map[string]*task
-	byID    bool // the client's last change was a deletion by version ID
-	found   bool // a check has found the damage
+	// earlier holds the jobs that had certainly run there before the first switch, and earlierSources the
+	// sources of all jobs that may have run at the site before any switch.
+	earlier        []*task
+	earlierSources []*site
+	byID           bool // the client's last change was a deletion by version ID
+	found          bool // a check has found the damage
 	// attempted is set once an attempt to finish has failed, and late if a client has written since.
 	attempted, late bool
 }
@@ -244,9 +246,6 @@ func (k *task) String() string {
 	return fmt.Sprintf("%s %s/%s to %s %v", k.verb, k.from.name, k.prefix, k.to.name, k.typed)
 }
 
-// route identifies the locations of a job.
-func (k *task) route() string { return k.from.name + "/" + k.prefix }
-
 // task returns the job with the given properties, which is new if the present host has not run it.
 func (m *world) task(verb string, from, to *site, prefix string, typed conf.Fields) *task {
 	m.serial++
@@ -256,6 +255,7 @@ func (m *world) task(verb string, from, to *site, prefix string, typed conf.Fiel
 	}
 	if m.tasks[k.String()] == nil {
 		m.tasks[k.String()] = k
+		m.sources[to] = append(m.sources[to], from)
 	}
 	k = m.tasks[k.String()]
 	if !m.host.traits().storesAdvice {

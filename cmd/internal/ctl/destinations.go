@@ -102,7 +102,7 @@ func releaseRisk(d *client.Destination, scope client.ReleaseScope) string {
 	switch {
 	case scope.Job != "":
 		return "job " + display.Printable(scope.Job) + " may overwrite or delete what others have written to " + path +
-			", unless it is a migration or reads the old source"
+			", also under another ID, unless it is a migration or reads the old source"
 	case scope.Moved:
 		return "jobs may overwrite or delete the objects that were moved to " + path + ", which have no other copy"
 	case moved:

@@ -109,7 +109,7 @@ func (c *stateCommand) prune(cmd *cobra.Command, ids []string) error {
 			continue
 		}
 		if saved.Needed == "" && !c.dryRun {
-			if err := states.Remove(&saved); err != nil {
+			if err := states.Remove(cmd.Context(), &saved); err != nil {
 				saved.Needed = "it cannot be removed: " + err.Error()
 			}
 		}

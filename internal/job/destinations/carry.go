@@ -2,11 +2,10 @@ package destinations
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 
+	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
@@ -33,12 +32,7 @@ func (r *Record) upgrade(c *contents) {
 
 // jobs returns the jobs of all states that can be read.
 func (r *Record) jobs() (jobs []*fsm.Job) {
-	dirs, _ := os.ReadDir(filepath.Join(r.StateDir, "jobs"))
-	for _, dir := range dirs {
-		if machine, _, _ := r.Peek(dir.Name()); machine != nil {
-			machine.Read(func(s *fsm.State) { jobs = append(jobs, s.AllJobs("")...) })
-		}
-	}
+	r.eachState(func(s *fsm.State, _ *spool.Local) { jobs = append(jobs, s.AllJobs("")...) })
 	return jobs
 }
 
@@ -82,12 +76,5 @@ func (r *Record) inherit(c *contents, migrated []*fsm.Ends) (changed bool) {
 			carrier.Inherit(&ends.Source, &ends.Destination)
 		}
 	})
-	return !slices.Equal(before, c.Destinations)
-}
-
-// mirror copies the entries to the other addresses of their servers, and reports whether that has changed c.
-func (r *Record) mirror(c *contents) (changed bool) {
-	before := c.Destinations
-	r.carry(c, func(*fsm.Carrier) {})
 	return !slices.Equal(before, c.Destinations)
 }

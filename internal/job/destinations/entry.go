@@ -82,7 +82,7 @@ func sharedForm(w fsm.Writer, j *fsm.Job, ended bool) fsm.Writer {
 		w.Activity, w.BusySince = "", 0
 	}
 	w.Left, w.Disowned, w.ActivityIndex = 1, true, 0 // Raft indexes mean nothing in another state.
-	if !w.Restricts() {
+	if !w.NeedsFilled() {
 		w.Filled = nil
 	}
 	return w

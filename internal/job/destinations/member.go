@@ -81,7 +81,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 	}
 	m.throttleBuckets(x.state)
 	var loads []fsm.LoadedEntry
-	var mirrored bool
+	var merged []*fsm.Destination
 	err := m.Record.update(ctx, func(c *contents) (err error) {
 		if err := m.markRunning(ctx, x.state); err != nil {
 			return err
@@ -92,7 +92,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 			x.unchanged = m.exchanged
 		}
 		loads, err = x.run(c)
-		mirrored = m.Record.mirror(c)
+		merged = c.Destinations
 		for _, load := range loads {
 			if load.Writer != nil && err == nil {
 				err = copySegments(ctx, m.Record.segments(), m.Spool, load.Writer.Segments())
@@ -103,7 +103,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 	m.exchanged = nil
 	for len(loads) > 0 && err == nil {
 		n := min(entriesPerCommand, len(loads))
-		if slices.ContainsFunc(loads[:n], hasLargePolicy) {
+		if slices.ContainsFunc(loads[:n], mayBeLarge) {
 			n = 1
 		}
 		err = m.Propose(ctx, fsm.LoadDestinations{Entries: loads[:n]})
@@ -116,7 +116,7 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 		return nil, fmt.Errorf("share the record of destinations: %w", err)
 	}
 	m.exchanged, m.text, m.killed = x.state, m.Record.text, x.killed
-	if mirrored { // The state has not seen those changes.
+	if !slices.Equal(merged, m.Record.contents.Destinations) { // The state has not seen the later changes.
 		m.exchanged = nil
 	}
 	return m.Record.contents.Destinations, nil
@@ -125,8 +125,14 @@ func (m *Member) sync(ctx context.Context, leaves bool) ([]*fsm.Destination, err
 // entriesPerCommand keeps a command below fsm.MaxEntry, even if its entries have the longest paths.
 const entriesPerCommand = 4
 
-func hasLargePolicy(e fsm.LoadedEntry) bool {
-	return e.Writer != nil && e.Writer.Bucket != nil && len(e.Writer.Bucket.Policy) > 1<<10
+// mayBeLarge reports whether an entry needs a command of its own.
+func mayBeLarge(e fsm.LoadedEntry) bool {
+	w := e.Writer
+	if w == nil {
+		return false
+	}
+	hasLargePolicy := w.Bucket != nil && len(w.Bucket.Policy) > 1<<10
+	return hasLargePolicy || len(w.Routes)+len(w.ExemptRoutes) > 0
 }
 
 // throttleBuckets lets the Writer.Bucket of the job's current entries change only once a second, and when
@@ -165,6 +171,7 @@ func (r *Record) View(ctx context.Context, state *fsm.Machine, own *spool.Local,
 	x := &exchange{wants: func(*entry) bool { return true }, publishing: func(*fsm.Writer) error { return nil }}
 	c := new(r.contents)
 	r.carry(c, func(carrier *fsm.Carrier) { carrier.Follow(addresses...) })
+	r.noteRoutes(c)
 	x.killed = r.killedMoves(c)
 	state.Read(func(s *fsm.State) {
 		x.state, x.seen = entriesOf(s, true), s.SeenEntries()

@@ -19,6 +19,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"time"
 
@@ -55,6 +56,10 @@ type contents struct {
 	// Addresses is fsm.Carrier.Addresses.
 	Addresses map[string]string `json:"addresses,omitempty"`
 	Links     fsm.Links         `json:"links,omitzero"`
+	// FormerRoutes holds the routes of the jobs whose states have been removed.
+	FormerRoutes []fsm.Route `json:"former_routes,omitempty"`
+	// Surveyed holds the switchTimes as of the last survey.
+	Surveyed []int64 `json:"surveyed,omitempty"`
 }
 
 // Dir returns the directory that holds the record of a state directory.
@@ -119,7 +124,8 @@ func (r *Record) load() (found bool, err error) {
 	return true, nil
 }
 
-// update calls change under the record's lock, and saves the result if it differs.
+// update calls change under the record's lock, brings the copies and the switches up to date, and saves the
+// result if it differs.
 func (r *Record) update(ctx context.Context, change func(*contents) error) error {
 	lock, err := lockFile(ctx, filepath.Join(Dir(r.StateDir), "lock"))
 	if err != nil {
@@ -134,6 +140,9 @@ func (r *Record) update(ctx context.Context, change func(*contents) error) error
 	}
 	if err == nil {
 		err = change(&next)
+	}
+	if err == nil {
+		err = r.survey(ctx, &next)
 	}
 	if err != nil || found && r.isSaved(&next) {
 		return err
@@ -150,8 +159,15 @@ func (r *Record) update(ctx context.Context, change func(*contents) error) error
 // isSaved reports whether the record's file has the given contents.
 func (r *Record) isSaved(c *contents) bool {
 	saved := &r.contents
-	sameAddresses := maps.Equal(c.Addresses, saved.Addresses) && c.Links.Equal(saved.Links)
-	return saved.Level >= carryLevel && slices.Equal(c.Destinations, saved.Destinations) && sameAddresses
+	switch {
+	case saved.Level < carryLevel:
+		return false
+	case !maps.Equal(c.Addresses, saved.Addresses), !c.Links.Equal(saved.Links):
+		return false
+	case !slices.Equal(c.Surveyed, saved.Surveyed), !reflect.DeepEqual(c.FormerRoutes, saved.FormerRoutes):
+		return false
+	}
+	return slices.Equal(c.Destinations, saved.Destinations)
 }
 
 // lockFile creates a file if necessary, and waits for its lock.

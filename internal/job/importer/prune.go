@@ -118,20 +118,29 @@ func whyNeeded(j *fsm.Job) string {
 	return ""
 }
 
-// whyBound is like whyNeeded for a job that a switch binds only as long as it has its state.
+// whyBound is like whyNeeded for a job that wrote to a location before its switch. The switch keeps only a
+// limited number of routes, and otherwise recognizes the job by its state.
 func whyBound(records []*fsm.Destination, j *fsm.Job) string {
 	if j.Type != fsm.TypeCopy || j.Ends == nil {
 		return ""
 	}
-	if g := fsm.Preview(records, j, j.Ends).Guard; g != nil && g.Earlier {
+	if g := fsm.Preview(records, j, j.Ends).Guard; g != nil && g.Earlier && !ranOnlyAfter(j, g.Since) {
 		return "without it, the job could overwrite what applications have written since the switch"
 	}
 	return ""
 }
 
+// ranOnlyAfter reports whether a job's first pass at its destination is known to have followed a time.
+func ranOnlyAfter(j *fsm.Job, since int64) bool { return j.Arrived > since }
+
 // Remove removes a state that Describe has found not to be needed. If the job has run since then, it
 // sets saved.Needed instead.
-func (s *States) Remove(saved *Saved) error {
+func (s *States) Remove(ctx context.Context, saved *Saved) error {
+	if state, _, _ := s.record.Peek(saved.ID); state != nil {
+		if err := s.record.Remember(ctx, state); err != nil {
+			return err
+		}
+	}
 	paths := s.paths.of(saved.ID)
 	if paths.restarting() { // OpenDir rejects a part of a state.
 		if err := cluster.Discard(paths.dir); err != nil && !errors.Is(err, cluster.ErrLocked) {

@@ -59,6 +59,9 @@ func (im *Importer) startOver() error {
 	if err := im.leave(); err != nil {
 		return exitcode.FatalError(err)
 	}
+	if err := im.engine.record.Remember(im.stop.Hard); err != nil {
+		return exitcode.FatalError(err)
+	}
 	if err := im.engine.discard(im.paths); err != nil {
 		return exitcode.FatalError(err)
 	}

@@ -149,7 +149,8 @@ func (a *advisor) releaseJob() bool {
 	if ids == nil {
 		return false
 	}
-	a.add("this job wrote to the destination before it was switched; if it is still wanted, and may overwrite or delete what others wrote")
+	a.add("this job, or another with its source, wrote to the destination before it was switched; " +
+		"if it is still wanted, and may overwrite or delete what others wrote")
 	a.Commands = append(a.Commands, cmdline.New("ctl destinations release", ids...).With("--job", a.job.ID, "--yes"))
 	a.Release = true
 	return true
