@@ -46,15 +46,22 @@ type Ends struct {
 	SourceInode string `json:"source_inode,omitempty" level:"5"`
 	// RetiredInode is the Writer.SourceInode of a retired directory that contains the source, or "".
 	RetiredInode string `json:"retired_inode,omitempty" level:"5"`
+	// Named is the path by which the job names its destination directory, if that leads through a link.
+	Named []byte `json:"named,omitempty" level:"6"`
+	// SourceMoved is like Moved, for the source of a migration.
+	SourceMoved []Move `json:"source_moved,omitempty" level:"6"`
 }
 
 // At returns the ends without the fields that a feature level lacks. e may be nil.
 func (e *Ends) At(level int) *Ends {
-	if e == nil || level >= 5 {
+	if e == nil || level >= 6 {
 		return e
 	}
 	e = clone(e)
-	e.SourceInode, e.RetiredInode = "", ""
+	e.Named, e.SourceMoved = nil, nil
+	if level < 5 {
+		e.SourceInode, e.RetiredInode = "", ""
+	}
 	return e
 }
 
@@ -64,6 +71,9 @@ func (e *Ends) check() error {
 	}
 	tooLong := func(m Move) bool { return max(len(m.From), len(m.To)) > 2*maxKey }
 	if len(e.Moved) > MaxMoves || len(e.Inode) > maxName || slices.ContainsFunc(e.Moved, tooLong) {
+		return invalid("a job has too many moved directories, or their paths are too long")
+	}
+	if len(e.SourceMoved) > MaxMoves || len(e.Named) > 2*maxKey || slices.ContainsFunc(e.SourceMoved, tooLong) {
 		return invalid("a job has too many moved directories, or their paths are too long")
 	}
 	if max(len(e.SourceInode), len(e.RetiredInode)) > maxName {
@@ -197,6 +207,11 @@ type Writer struct {
 	// BoundPass is when the job's last pass began if it has Guard.Earlier, and otherwise 0. For a current
 	// entry, see State.Complete.
 	BoundPass int64 `json:"bound_pass,omitempty" level:"6"`
+	// Named is the last Ends.Named that the job has had here.
+	Named []byte `json:"named,omitempty" level:"6"`
+	// Relocated is set in the copy of an entry whose directory has been moved, and identifies the version that
+	// was copied. It outlasts a release of the copy.
+	Relocated string `json:"relocated,omitempty" level:"6"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
@@ -211,6 +226,8 @@ func (w *Writer) informs() bool {
 	case w.Bucket != nil, w.Wrote != 0: // They describe the job's work to later migrations.
 		return true
 	case w.BoundPass != 0: // A later job with the same route may change its copies.
+		return true
+	case w.Relocated != "": // It keeps a released copy from being made again.
 		return true
 	}
 	return w.Sightings != nil
@@ -373,6 +390,9 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	was := writers[i]
 	w := &writers[i]
 	w.Source, w.Inode, w.Moves = job.Ends.Source, job.Ends.Inode, w.Moves || job.Limits.Move && s.level < 4
+	if job.Ends.Named != nil {
+		w.Named = job.Ends.Named
+	}
 	change(w)
 	readmit := changesGuards(&was, w) // The next step may overwrite *w.
 	if !reflect.DeepEqual(&was, w) {

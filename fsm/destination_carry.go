@@ -101,7 +101,7 @@ func (c *Carrier) inherit(from, to *Location) {
 	}
 }
 
-// Relocate is like Inherit, for the switched directories that have been moved to a job's destination.
+// Relocate is the rule of level 5 that FollowDirectories has replaced.
 func (c *Carrier) Relocate(ends *Ends) {
 	for _, m := range ends.Moved {
 		from, to := ends.Destination, ends.Destination
@@ -171,19 +171,27 @@ func (c *Carrier) copyServer(was, now string) {
 
 // copyMoves copies the moved objects and the sightings of the entry w of d, as far as they are below from.
 func (c *Carrier) copyMoves(d *Destination, w Writer, from, to *Location) {
+	if copied, at, ok := w.movesCopy(d, from, to); ok {
+		c.put(&w, copied, from, at)
+	}
+}
+
+// movesCopy returns the entry that copyMoves makes, and its location. ok is false if there is nothing to copy.
+func (w *Writer) movesCopy(d *Destination, from, to *Location) (copied Writer, at *Location, ok bool) {
 	span, ok := spanOf(from, d, w.Job, w.ReleasedMoves)
-	if !ok || !w.NamesMoved() && w.Sightings == nil {
-		return
+	hasRecords := w.NamesMoved() || w.Sightings != nil
+	if !ok || !hasRecords {
+		return Writer{}, nil, false
 	}
 	within := from.Path[min(len(from.Path), len(d.At.Path)):]
-	copied := Writer{
+	copied = Writer{
 		Job: w.Job, Source: w.Source, Origin: w.movesOrigin(d), Within: slices.Concat(w.Within, within),
 		Moves: w.Moves, Moved: w.Moved, Unsettled: w.Unsettled, ReleasedMoves: w.ReleasedMoves, Sightings: w.Sightings,
 	}
 	if len(within) > 0 {
 		copied.Source.Path, copied.ReleasedMoves = slices.Concat(w.Source.Path, within), span.Except
 	}
-	c.put(&w, copied, from, &Location{Server: to.Server, Path: slices.Concat(to.Path, span.Prefix), Machine: to.Machine})
+	return copied, &Location{Server: to.Server, Path: slices.Concat(to.Path, span.Prefix), Machine: to.Machine}, true
 }
 
 // copySwitch copies the switch in the entry w of d, if it has one.
@@ -322,10 +330,15 @@ func (s *State) arrive(old *Job, ends *Ends, at int64) *Job {
 		if arrives {
 			c.Follow(old.Addresses(ends)...)
 		}
+		if s.level >= 6 {
+			c.FollowDirectories(old.Ends, ends)
+		}
 		if old.IsMigration() {
 			c.Inherit(&ends.Source, &ends.Destination)
 		}
-		c.Relocate(ends)
+		if s.level < 6 {
+			c.Relocate(ends)
+		}
 	})
 	if arrives {
 		job := clone(s.jobs[old.ID])

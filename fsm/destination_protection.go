@@ -309,10 +309,17 @@ func (s *State) carryProtection(path []byte, to *Location) {
 			if w.Protected == 0 || slices.ContainsFunc(writers, func(v Writer) bool { return v.Protected == w.Protected }) {
 				continue
 			}
+			version := shortDigest("switch", w.Protected)
+			if s.destinations.hasRelocated(&at, version) {
+				continue
+			}
 			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
 			carried.Exempt, carried.Aliases, carried.SourceInode = w.Exempt, w.Aliases, w.SourceInode
 			carried.Routes = movedRoutes(w.Routes, path, to.Path)
 			carried.ExemptRoutes = movedRoutes(w.ExemptRoutes, path, to.Path)
+			if s.level >= 6 {
+				carried.Relocated = version
+			}
 			if len(d.At.Path) >= len(path) {
 				carried.Filled, carried.Released, carried.Only = w.Filled, w.Released, w.Only
 			}

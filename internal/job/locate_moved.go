@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,26 +20,119 @@ func inodeOf(dir *store.Identity) string {
 	return fmt.Sprint(dir.Inode, "@", dir.Born)
 }
 
-// FindMoves returns the value of fsm.Ends.Moved for a destination on this machine. It finds a protected
-// directory by a link at its old path, or by its inode if it is now at or above the destination.
-func (a *Env) FindMoves(ctx context.Context, records []*fsm.Destination, own *fsm.Location) (moves []fsm.Move) {
-	var ancestors map[string]string
+// ProtectedDirectories returns the parts of the records that FindMoves needs: the directories that are switched
+// or may hold moved objects.
+func ProtectedDirectories(records []*fsm.Destination) (found []*fsm.Destination) {
 	for _, d := range records {
-		i := slices.IndexFunc(d.Writers, func(w fsm.Writer) bool { return w.Protected != 0 })
-		elsewhere := d.At.Machine != "" && own.Machine != "" && d.At.Machine != own.Machine
-		if own.Server != "file" || d.At.Server != own.Server || elsewhere || i < 0 {
+		if d.At.Server != "file" {
 			continue
 		}
-		if ancestors == nil {
-			ancestors = a.ancestorsByInode(ctx, string(own.Path))
+		var writers []fsm.Writer
+		for i := range d.Writers {
+			if w := &d.Writers[i]; w.Protected != 0 || w.Moves {
+				writers = append(writers, fsm.Writer{Protected: w.Protected, Moves: w.Moves, Inode: w.Inode, Named: w.Named})
+			}
 		}
-		was := string(d.At.Path)
-		now, found := ancestors[d.Writers[i].Inode]
-		if !found {
-			now = asDirectory(filepath.ToSlash(store.ResolvePath(nativePath(was))))
+		if writers != nil {
+			found = append(found, &fsm.Destination{At: d.At, Writers: writers})
 		}
-		if now != was && (strings.HasPrefix(now, string(own.Path)) || strings.HasPrefix(string(own.Path), now)) {
-			moves = append(moves, fsm.Move{From: d.At.Path, To: []byte(now)})
+	}
+	return found
+}
+
+// FindMoves sets the fields Moved and SourceMoved of the ends of a job on this machine.
+func (a *Env) FindMoves(ctx context.Context, records []*fsm.Destination, j *fsm.Job, ends *fsm.Ends) {
+	records = ProtectedDirectories(records)
+	ends.Moved = a.movesTo(ctx, records, &ends.Destination, string(ends.Named))
+	if j.IsMigration() { // Its destination inherits the protection of its source.
+		ends.SourceMoved = a.movesTo(ctx, records, &ends.Source, "")
+	}
+}
+
+// movesTo returns the protected directories that now overlap the location own, whose fsm.Ends.Named is named.
+// It finds a directory by a link in the job's path, by a link at any path under which the records know it, or
+// by its inode if it is now at or above own.
+func (a *Env) movesTo(ctx context.Context, records []*fsm.Destination, own *fsm.Location, named string) []fsm.Move {
+	records = slices.DeleteFunc(slices.Clone(records), func(d *fsm.Destination) bool {
+		return !own.Overlaps(&fsm.Location{Server: d.At.Server, Machine: d.At.Machine}) // It is on another machine.
+	})
+	if len(records) == 0 {
+		return nil
+	}
+	found := relocations{own: directoryOf(own)}
+	for _, spelling := range spellingsOf(named) {
+		if slices.ContainsFunc(records, func(d *fsm.Destination) bool { return nested(directoryOf(&d.At), spelling) }) {
+			found.add(relocation{was: spelling, now: found.own})
+		}
+	}
+	var names []string
+	for _, d := range records {
+		names = append(names, namesOf(d)...)
+	}
+	resolved, ancestors := resolveAll(ctx, names, resolveDirectory), a.ancestorsByInode(ctx, found.own)
+	for _, d := range records {
+		was := directoryOf(&d.At)
+		for _, name := range namesOf(d) {
+			found.add(relocation{was, resolved[name], name})
+		}
+		for i := range d.Writers {
+			found.add(relocation{was: was, now: ancestors[d.Writers[i].Inode]})
+		}
+	}
+	return found.moves()
+}
+
+// namesOf returns the path of a record's directory, and those by which its jobs have named it.
+func namesOf(d *fsm.Destination) []string {
+	names := []string{directoryOf(&d.At)}
+	for i := range d.Writers {
+		if name := string(d.Writers[i].Named); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// nested reports whether one directory contains the other.
+func nested(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
+
+// relocation says that the directory that was at one path is now at another. link is the path that has led to
+// both, or "".
+type relocation struct{ was, now, link string }
+
+// highest returns the relocation of the highest directory that seems to have taken the same way.
+func (r relocation) highest() relocation {
+	for r.link != "" && path.Base(r.was) == path.Base(r.now) && resolveDirectory(parentOf(r.link)) == parentOf(r.now) {
+		r = relocation{parentOf(r.was), parentOf(r.now), parentOf(r.link)}
+	}
+	return r
+}
+
+// relocations collects the directories whose new paths overlap own.
+type relocations struct {
+	own  string
+	list []relocation
+}
+
+// add adds r if it concerns own. r.now is "" if the path is unknown.
+func (l *relocations) add(r relocation) {
+	hasMoved := r.now != "" && r.now != r.was
+	if hasMoved && nested(r.now, l.own) {
+		l.list = append(l.list, r)
+	}
+}
+
+// moves returns the list without duplicates. If it is too long, as with an archive of dated directories, the
+// moves of their parents replace them.
+func (l *relocations) moves() (moves []fsm.Move) {
+	seen := map[[2]string]bool{}
+	for _, r := range l.list {
+		if len(l.list) > fsm.MaxMoves {
+			r = r.highest()
+		}
+		if paths := [2]string{r.was, r.now}; !seen[paths] {
+			seen[paths] = true
+			moves = append(moves, fsm.Move{From: []byte(r.was), To: []byte(r.now)})
 		}
 	}
 	return moves
@@ -72,5 +164,3 @@ func (a *Env) ancestorsByInode(ctx context.Context, dir string) map[string]strin
 	}
 	return paths
 }
-
-func asDirectory(dir string) string { return strings.TrimSuffix(dir, "/") + "/" }

@@ -74,6 +74,7 @@ func (a *Env) OpenStream(ctx context.Context, to *Side, spec fsm.Spec, concurren
 	ends := &fsm.Ends{
 		Source: fsm.Location{Server: streamScheme}, Destination: locate(to.At, dst.Place, &to.Name), Inode: inodeOf(dst.Place),
 	}
+	ends.Named = namedPath(to.At, &ends.Destination)
 	return work, ends, nil
 }
 

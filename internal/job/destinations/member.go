@@ -49,6 +49,13 @@ func (m *Member) Include(at fsm.Location) {
 // of all destinations.
 func (m *Member) Sync(ctx context.Context) ([]*fsm.Destination, error) { return m.sync(ctx, false) }
 
+// Records returns the records of all destinations as of the last exchange.
+func (m *Member) Records() []*fsm.Destination {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.Record.contents.Destinations
+}
+
 // Leave is like Sync, for a job on which no task runs any longer.
 func (m *Member) Leave(ctx context.Context) error {
 	_, err := m.sync(ctx, true)

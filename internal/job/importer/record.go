@@ -92,7 +92,7 @@ func (im *Importer) share(ctx context.Context, j *fsm.Job, ends *fsm.Ends) error
 }
 
 // loadRecords gives the job's state the entries that protect its destination, including those of former
-// addresses and paths, and returns them. It sets ends.Moved and ends.RetiredInode.
+// addresses and paths, and returns them. It sets ends.Moved, ends.SourceMoved and ends.RetiredInode.
 func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends) (*destinations.View, error) {
 	view := &destinations.View{Spool: im.engine.spool}
 	load := func(carry func(*fsm.Carrier)) error {
@@ -107,11 +107,24 @@ func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends)
 		return nil, err
 	}
 	ends.RetiredInode = im.env.FindRetired(ctx, fsm.RetiredInodes(view.Records, &ends.Destination), &ends.Source)
-	ends.Moved = im.env.FindMoves(ctx, view.Records, &ends.Destination)
-	if ends.Moved == nil {
+	im.env.FindMoves(ctx, im.engine.record.Records(), j, ends) // The state lacks the entries of other paths.
+	was := cmp.Or(im.engine.job(j.ID), j).Ends
+	leadsElsewhere := was != nil && !was.Destination.Is(&ends.Destination)
+	if len(ends.Moved)+len(ends.SourceMoved) == 0 && !leadsElsewhere {
 		return view, nil
 	}
-	return view, load(func(c *fsm.Carrier) { c.Relocate(ends) })
+	return view, load(func(c *fsm.Carrier) { c.FollowDirectories(was, ends) })
+}
+
+// followDirectories is like loadRecords for a run that does not change the record. It returns the records with
+// the moved objects at the present paths of their directories. j.Ends must be those of the job's last pass.
+func (im *Importer) followDirectories(
+	ctx context.Context, j *fsm.Job, ends *fsm.Ends, records []*fsm.Destination,
+) []*fsm.Destination {
+	im.env.FindMoves(ctx, records, j, ends)
+	carrier := fsm.Carrier{Records: records, Index: 1, Complete: func(w fsm.Writer) fsm.Writer { return w }}
+	carrier.FollowDirectories(j.Ends, ends)
+	return carrier.Records
 }
 
 // isLocked reports whether a process is using the state of a job.
@@ -266,6 +279,7 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 	}
 	j.Type, j.Spec, j.ProtectSince = spec.Type, text, 0
 	ends.RetiredInode = p.im.env.FindRetired(ctx, fsm.RetiredInodes(view.Records, &ends.Destination), &ends.Source)
+	view.Records = p.im.followDirectories(ctx, &j, ends, view.Records)
 	next := fsm.Preview(view.Records, &j, ends)
 	if since := next.Guard.ProtectedSince(); since != 0 {
 		p.since = min(since, cmp.Or(p.since, since))

@@ -121,12 +121,7 @@ func (s *Streamer) loadMoved(ctx context.Context, work *transfer.Job, ends fsm.E
 		return err
 	}
 	view := *record.view
-	ends.Moved = im.env.FindMoves(ctx, view.Records, &ends.Destination)
-	if ends.Moved != nil {
-		carrier := fsm.Carrier{Records: view.Records, Index: 1}
-		carrier.Relocate(&ends)
-		view.Records = carrier.Records
-	}
+	view.Records = im.followDirectories(ctx, j, &ends, view.Records)
 	return im.accountForMoves(ctx, j, work, &ends, &view, record.state)
 }
 

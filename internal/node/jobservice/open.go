@@ -103,7 +103,7 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if o.Work.Deletes != nil && svc.clusterLevel() < 3 {
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
 	}
-	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, around.Directories, &o.Preflight.Ends.Destination)
+	svc.Env.FindMoves(ctx, around.Directories, j, o.Preflight.Ends)
 	o.Preflight.Ends.RetiredInode = svc.Env.FindRetired(ctx, around.Retired, &o.Preflight.Ends.Source)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
 	return svc.accountForMoves(ctx, j, o.Work, o.Preflight.Ends, around.Movers)

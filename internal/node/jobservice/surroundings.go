@@ -32,7 +32,7 @@ type surroundings struct {
 	Opposed string `json:"opposed,omitempty"`
 	// Movers holds the jobs that have moved objects to the destination.
 	Movers []moved.Mover `json:"movers,omitempty"`
-	// Directories holds the protected directories, if the destination is a directory.
+	// Directories holds the protected directories, if the job uses a directory.
 	Directories []*fsm.Destination `json:"directories,omitempty"`
 }
 
@@ -41,12 +41,16 @@ type surroundingsRequest struct {
 	Job   string   `json:"job"` // ID of the submitted job
 	Ends  fsm.Ends `json:"ends"`
 	Moves bool     `json:"moves,omitempty"` // the job deletes its source objects
+	// Writer is the ID under which the records have the job: that of a child, or of a follower's owner.
+	Writer string `json:"writer,omitempty"`
 }
 
 // surroundingsOf returns the surroundings of an open job. A stateless node also updates its settings,
 // because the job may depend on one that has just changed.
 func (svc *Service) surroundingsOf(ctx context.Context, j *fsm.Job, o *job.Opened) (surroundings, error) {
-	req := surroundingsRequest{Job: j.Root(), Ends: *o.Preflight.Ends, Moves: o.Work.Move != nil}
+	req := surroundingsRequest{
+		Job: j.Root(), Ends: *o.Preflight.Ends, Moves: o.Work.Move != nil, Writer: cmp.Or(j.Owner, j.ID),
+	}
 	if svc.cluster == nil || !svc.cluster.Stateless() {
 		if err := svc.awaitMoves(ctx, j.Guard); err != nil {
 			return surroundings{}, err
@@ -122,28 +126,15 @@ func (svc *Service) surroundingsHere(req surroundingsRequest) (found surrounding
 		found.Opposed = svc.opposesMove(req.Job, &req.Ends)
 	}
 	svc.Machine.Read(func(s *fsm.State) {
-		found.Movers = moved.Movers(s.Destinations(), &req.Ends.Destination, s.Complete)
+		found.Movers = moved.Movers(s.DestinationsFor(req.Writer, &req.Ends), &req.Ends.Destination, s.Complete)
 		found.Retired = fsm.RetiredInodes(s.Destinations(), &req.Ends.Destination)
-		if req.Ends.Destination.Server == "file" {
-			found.Directories = protectedDirectories(s.Destinations())
+		if req.Ends.Destination.Server == "file" || req.Ends.Source.Server == "file" {
+			found.Directories = job.ProtectedDirectories(s.Destinations())
 		}
 	})
 	for i := range found.Movers {
 		m := &found.Movers[i]
 		m.Filled, m.At = nil, &fsm.Destination{At: m.At.At}
-	}
-	return found
-}
-
-// protectedDirectories returns the parts of the records that job.Env.FindMoves needs.
-func protectedDirectories(records []*fsm.Destination) (found []*fsm.Destination) {
-	for _, d := range records {
-		for _, w := range d.Writers {
-			if d.At.Server == "file" && w.Protected != 0 {
-				found = append(found, &fsm.Destination{At: d.At, Writers: []fsm.Writer{{Protected: w.Protected, Inode: w.Inode}}})
-				break
-			}
-		}
 	}
 	return found
 }
