@@ -111,6 +111,7 @@ func (s *State) move(old, job *Job) {
 	if job.Watch != nil {
 		job.Watch = clone(job.Watch)
 		job.Watch.Feed, job.Watch.Cutover, job.Watch.LastPass, job.Watch.Differing = Feed{}, Cutover{}, PastPass{}, Differing{}
+		job.Watch.Contested = 0
 	}
 }
 

@@ -124,6 +124,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	delete(s.cuts, job.ID)
 	s.addTask(job, &Task{Kind: ScanTask})
 	s.putJob(job)
+	s.revokeSharedDeletions(job)
 	return nil
 }
 

@@ -212,6 +212,8 @@ type Writer struct {
 	// Relocated is set in the copy of an entry whose directory has been moved, and identifies the version that
 	// was copied. It outlasts a release of the copy.
 	Relocated string `json:"relocated,omitempty" level:"6"`
+	// Copies holds all records of a finished job that expired while it had a neighbor, unless it is Disowned.
+	Copies []Segment `json:"copies,omitempty" level:"6"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
@@ -289,7 +291,7 @@ func (s *State) addMoved(w *Writer, job *Job) {
 
 // Segments returns the segments that the entry refers to.
 func (w *Writer) Segments() []Segment {
-	return slices.Concat(w.Filled, w.Moved, w.Unsettled, w.Sightings, cmp.Or(w.Found, &Finding{}).Failed)
+	return slices.Concat(w.Filled, w.Moved, w.Unsettled, w.Sightings, w.Copies, cmp.Or(w.Found, &Finding{}).Failed)
 }
 
 // ID returns the name under which operators see the record.
@@ -449,6 +451,9 @@ func (s *State) leave(job *Job, disown bool) {
 	}
 	s.updateWriter(job, func(w *Writer) {
 		w.BoundPass = s.boundPass(job)
+		if !disown {
+			w.Copies = s.copiesToLeave(job, w)
+		}
 		if w.Moves && s.level >= 4 {
 			s.addMoved(w, job)
 			w.Moving = w.Moving && !job.Rests()

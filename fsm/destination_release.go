@@ -105,7 +105,7 @@ func (c ReleaseDestination) release(w *Writer, at, part []byte) {
 		w.endSwitch()
 		w.Attempted = 0
 		if !c.Nested && w.Left != 0 {
-			w.Disowned, w.Brought, w.Filter, w.Found = true, 0, "", nil
+			w.Disowned, w.Brought, w.Filter, w.Found, w.Copies = true, 0, "", nil, nil
 		}
 	}
 }

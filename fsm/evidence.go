@@ -28,6 +28,9 @@ type Ledger struct {
 	Unread bool `json:"unread,omitempty" level:"4"`
 	// Lost is like Job.Lost, for the records of the current pass. It is set only with Joined.
 	Lost map[string]int64 `json:"lost,omitempty" level:"4"`
+	// Shared is set if the current pass began at level 6 and with a neighbor, so that its records repeat which
+	// keys the job has had.
+	Shared bool `json:"shared,omitempty" level:"6"`
 
 	// Only CarryEvidence sets the following fields.
 
@@ -146,7 +149,9 @@ func (s *State) NextLedger(old *Job) *Ledger {
 	was := cmp.Or(old.Ledger, &Ledger{})
 	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged, Joined: s.level >= 4}
 	empty := next.Merged == nil && len(next.Unmerged) == 0
-	if old.passCompleted() && old.replacesLedger() {
+	next.Shared = s.level >= 6 && old.hasNeighbor()
+	mayLackKeys := next.Shared && !was.Shared // The pass may have run below level 6.
+	if old.passCompleted() && old.replacesLedger() && !mayLackKeys {
 		next.Merged, next.Unmerged = nil, nil
 	}
 	hasNewRecords := old.hasEvidence() && countLines(old.Audit) > was.From
@@ -178,6 +183,9 @@ func (s *State) NextLedger(old *Job) *Ledger {
 // startsLedger reports whether the records of the pass are worth keeping for a job that has no ledger yet.
 func (j *Job) startsLedger(level int) bool {
 	if j.Counts.Copied+j.Counts.Moved > 0 || len(j.Lost) > 0 {
+		return true
+	}
+	if level >= 6 && j.hasNeighbor() { // The keys that it has found equal decide what either job may delete.
 		return true
 	}
 	return level >= 4 && (j.LedgerKeepsMD5() || j.NeedsCheck()) // Both use the records of skipped objects.

@@ -247,6 +247,8 @@ type Job struct {
 	Adopted uint64 `json:"adopted,omitempty" level:"3"`
 	// Filled is set only in an assignment; see State.FilledFor.
 	Filled []Filling `json:"filled,omitempty" level:"3"`
+	// Sharing is set only in an assignment; see State.SharingFor.
+	Sharing *Sharing `json:"sharing,omitempty" level:"6"`
 	// BucketRecords is set only in a request to set up the job's bucket; see State.WithBucketRecords.
 	BucketRecords []Destination `json:"bucket_records,omitempty" level:"4"`
 	// Directory identifies the destination directory, if this pass created it.

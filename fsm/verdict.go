@@ -42,6 +42,8 @@ const (
 	DoubtKeptByPatterns Doubt = "kept_by_patterns"
 	// DoubtMoving means that objects were not deleted, because a move to the destination was at work.
 	DoubtMoving Doubt = "moving"
+	// DoubtContested means that the job's own copies were not deleted, because another job may need them.
+	DoubtContested Doubt = "contested"
 	// The next seven doubts apply only to an attempt to finish a migration.
 	DoubtTooNew      Doubt = "too_new"      // see Job.AgeLimits
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
@@ -142,6 +144,15 @@ func (v *Verdict) addObjectDoubts(j *Job) {
 	v.addIf(DoubtUnmoved, j.leavesObjects())
 	v.addIf(DoubtKeptByPatterns, vetoed)
 	v.addIf(DoubtMoving, j.Counts.Withheld > 0)
+	v.addIf(DoubtContested, j.Contested() > 0)
+}
+
+// Contested returns Counts.Contested or, for a watching job, Watch.Contested.
+func (j *Job) Contested() int64 {
+	if j.Watching() {
+		return j.Watch.Contested
+	}
+	return j.Counts.Contested
 }
 
 // skippedWithoutComparing reports whether compare: missing has skipped objects that may differ.
@@ -255,10 +266,12 @@ func (s *State) recordProof(job *Job) {
 	job.Proof.Changed = job.Counts.Changed + job.Counts.Unmoved
 	job.Watch = clone(job.Watch)
 	differing := Differing{Conflicts: job.Counts.Conflicts, Kept: job.Counts.Kept}
+	contested := job.Counts.Contested
 	if was := job.Watch.Differing; was.Latest >= job.Started { // The pass may have seen that key earlier.
 		differing = Differing{max(was.Conflicts, differing.Conflicts), max(was.Kept, differing.Kept), was.Latest}
+		contested = max(contested, job.Watch.Contested)
 	}
-	job.Watch.Differing = differing
+	job.Watch.Differing, job.Watch.Contested = differing, contested
 }
 
 // noteDirectory records the destination directory that a task has written to. If an earlier task of

@@ -42,6 +42,7 @@ func TestVerdictOfAPass(t *testing.T) {
 		{"its check did not finish", func(s *scene) { s.job.Check = &Check{Pass: 2} }, "check_failed"},
 		{"conflicts", func(s *scene) { s.job.Counts.Conflicts = 1 }, "conflicts"},
 		{"a move was at work", func(s *scene) { s.job.Counts.Withheld = 1 }, "moving"},
+		{"another job may need its copy", func(s *scene) { s.job.Counts.Contested = 1 }, "contested"},
 		{"copied but not moved", func(s *scene) { s.job.Limits.Move, s.job.Counts.Copied = true, 1 }, "unmoved"},
 		{"undecided before an attempt", func(s *scene) { s.job.Bucket = &Bucket{Undecided: true} }, ""},
 	})

@@ -65,6 +65,8 @@ type Watch struct {
 	// LastPass is the most recent successful pass.
 	LastPass  PastPass  `json:"last_pass,omitzero" level:"2"`
 	Differing Differing `json:"differing,omitzero" level:"3"`
+	// Contested is like Differing, for Counts.Contested.
+	Contested int64 `json:"contested,omitempty" level:"6"`
 }
 
 // Differing counts the objects that a watching job has left different from their source, in its last
@@ -358,7 +360,7 @@ func (s *State) endFeed(job *Job) {
 	w := job.Watch
 	if !job.Limits.Watch.Enabled() && w.knowsDifferences() {
 		s.newGeneration(job) // The last pass no longer shows that the job has succeeded.
-		w.Differing = Differing{}
+		w.Differing, w.Contested = Differing{}, 0
 	}
 	w.Feed, w.Batches, w.Queue = Feed{}, nil, QueueSummary{}
 }

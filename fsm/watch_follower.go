@@ -275,8 +275,9 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 
 	root := s.jobs[old.Parent].withOwnWatch()
 	root.Watch.Counts = root.Watch.Counts.Add(old.Counts)
-	if d, n := root.Watch.Differing, old.Counts; s.level >= 3 && n.Conflicts+n.Kept > 0 {
+	if d, n := root.Watch.Differing, old.Counts; s.level >= 3 && n.Conflicts+n.Kept+n.Contested > 0 {
 		root.Watch.Differing = Differing{d.Conflicts + n.Conflicts, d.Kept + n.Kept, c.At}
+		root.Watch.Contested += n.Contested
 	}
 	s.storeJob(root)
 

@@ -164,6 +164,8 @@ func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 			info.Carried, info.Filled = job.Doubts(), state.FilledFor(job)
 			info.Ledger, info.Lost = state.LedgerFor(job), job.Lost
 			carried += fsm.BacklogSize(info.Carried) + len(info.Ledger.Segments())*segmentBytes
+			info.Sharing = state.SharingFor(job)
+			carried += info.Sharing.Segments() * segmentBytes
 			for _, f := range info.Filled {
 				carried += len(f.Records) * segmentBytes
 			}

@@ -83,6 +83,8 @@ type Counts struct {
 	Sighted int64 `json:"sg,omitempty" level:"5"`
 	// Withheld counts the Extra objects that were not deleted because a move to the destination was at work.
 	Withheld int64 `json:"wh,omitempty" level:"5"`
+	// Contested counts the job's own copies that were not deleted because another job may need their keys.
+	Contested int64 `json:"ct,omitempty" level:"6"`
 
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
@@ -142,6 +144,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Stayed += sign * d.Stayed
 	c.Sighted += sign * d.Sighted
 	c.Withheld += sign * d.Withheld
+	c.Contested += sign * d.Contested
 	c.BytesFreed += sign * d.BytesFreed
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
@@ -194,6 +197,7 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Stayed = rest(c.Stayed, d.Stayed)
 	c.Sighted = rest(c.Sighted, d.Sighted)
 	c.Withheld = rest(c.Withheld, d.Withheld)
+	c.Contested = rest(c.Contested, d.Contested)
 	c.BytesFreed = rest(c.BytesFreed, d.BytesFreed)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
@@ -216,7 +220,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
-		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.BytesFreed, c.OwnToDelete, c.OwnDeleted,
+		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.Contested, c.BytesFreed, c.OwnToDelete, c.OwnDeleted,
 	} {
 		if n < low || n > high {
 			return false

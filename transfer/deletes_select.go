@@ -34,6 +34,8 @@ type Deletes struct {
 	// Others returns the reason why this job must not delete key, for example because another job
 	// copies to it, or "" if there is no such reason. It may be nil.
 	Others func(key string) string
+	// Sharing exempts the job's own copies from Others. It is nil if it exempts none, or if Others is nil.
+	Sharing Sharing
 	// Selected is like Others, but applies only to the keys that the job's filter excludes.
 	Selected func(key string) string
 	// Moved is like Others, for the keys that a move has brought there.
@@ -75,6 +77,7 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 		return s
 	}
 	why := cmp.Or(found, t.keepReason(o))
+	s.Record.Former = t.job.Deletes.former(o)
 	if why == record.ReasonConflict && t.job.Deletes.Apply {
 		s.Record.Reason, s.Counts.Conflicts, s.Counts.ExtraConflicts = why, 1, 1
 		return s
@@ -87,6 +90,7 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 		if why == reasonMoving && t.job.withholds(o) {
 			s.Counts.Withheld = 1
 		}
+		t.job.Deletes.countContested(&s.Counts, o, why)
 		return s
 	}
 	s.Record.Reason, s.Counts.ToDelete = record.ReasonToDelete, 1
@@ -352,10 +356,8 @@ func (job *Job) scopeReason(o *store.Object) string {
 			return why
 		}
 	}
-	if job.Deletes != nil && job.Deletes.Others != nil {
-		return job.Deletes.Others(o.Key)
-	}
-	return ""
+	why, _ := job.Deletes.sharedReason(o)
+	return why
 }
 
 // recentSince returns the time, by the source's clock, from which an object is too new for the pass
@@ -414,6 +416,7 @@ func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
 	}
 	if why := t.keepReason(dst); why != "" {
 		done.Record.Reason += "; its copy was " + staysFor + why
+		t.job.Deletes.countContested(&done.Counts, dst, why)
 		return
 	}
 	r := t.record(dst)

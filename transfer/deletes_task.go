@@ -253,6 +253,7 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 		if m.why == reasonMoving {
 			s.Counts.Withheld = 1
 		}
+		w.job.Deletes.countContested(&s.Counts, listed, m.why)
 		if w.task.Spares != "" {
 			s.Counts.Undeleted = 1
 		} else if m.why == record.ReasonConflict { // The scan of a first pass lacks Job.Accounted.

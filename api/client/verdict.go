@@ -96,7 +96,8 @@ type Location struct {
 // Caveat returns the text of the first reason why a successful pass proves nothing, or "". Reports and
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
-	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
+	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
+		fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
 		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtNoObjects)
 	if d != nil {
 		return d.Text

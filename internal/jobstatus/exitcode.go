@@ -34,7 +34,7 @@ func exitCodeOf(j *client.Job, doubt fsm.Doubt) int {
 		}
 		return exitcode.OK
 	case fsm.DoubtDifferences, fsm.DoubtConflicts, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
-		fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtNoObjects:
+		fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtContested, fsm.DoubtNoObjects:
 		return exitcode.Differs
 	case fsm.DoubtFailed, fsm.DoubtCheckFailed, fsm.DoubtUnmoved, fsm.DoubtStuck:
 		return exitcode.Failed

@@ -53,7 +53,7 @@ func TestExitCodeOfEachDoubt(t *testing.T) {
 		{exitcode.Failed, exitcode.Failed}:  {fsm.DoubtFailed, fsm.DoubtCheckFailed, fsm.DoubtUnmoved, fsm.DoubtStuck},
 		{exitcode.Differs, exitcode.Differs}: {
 			fsm.DoubtDifferences, fsm.DoubtConflicts, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
-			fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtNoObjects,
+			fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtContested, fsm.DoubtNoObjects,
 		},
 		{exitcode.Fatal, exitcode.Interrupted}: {fsm.DoubtGap, fsm.DoubtPending, fsm.DoubtUnfinished, "of a later release"},
 	} {

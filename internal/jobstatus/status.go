@@ -274,7 +274,10 @@ func Proven(j *client.Job) bool { return j.Verdict != nil && j.Verdict.Proven }
 
 // LastingDoubt returns the first reason for a negative verdict that waiting does not resolve, or nil.
 func LastingDoubt(j *client.Job) *client.Doubt {
-	codes := []fsm.Doubt{fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns}
+	codes := []fsm.Doubt{
+		fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
+		fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
+	}
 	// A running pass may resolve the following, and a watching job starts one automatically.
 	if j.State != fsm.Running && j.State != fsm.Pending {
 		codes = append(codes, fsm.DoubtDifferences, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,

@@ -104,6 +104,11 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 		return message.New("doubt.moving", "%s not deleted, because a move to the destination was at work",
 				message.Count(display.Plural(j.Counts.Withheld, "object was", "objects were"))),
 			message.New("remedy.after_move", "run another pass when the move has ended")
+	case fsm.DoubtContested:
+		return message.New("doubt.contested", "%s not deleted, because another job at the destination may need them",
+				message.Count(display.Plural(j.Contested(), "object was", "objects were"))),
+			message.New("remedy.after_neighbor",
+				"run another pass when that job has succeeded, or delete those objects yourself; the report lists them")
 	case fsm.DoubtUnmoved:
 		remedy = message.New("remedy.see_report", "see the reasons in the report, and run another pass")
 		if consultsDialects(j) {

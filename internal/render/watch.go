@@ -227,7 +227,8 @@ func JobStateText(j *client.Job) string {
 // lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
 // shows, and that do not end automatically.
 var lastingDoubts = []fsm.Doubt{
-	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
+	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
+	fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
 	fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed, fsm.DoubtUsers,
 	fsm.DoubtNoObjects, fsm.DoubtNoLeader,
 }

@@ -23,6 +23,9 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	guard := cmp.Or(j.Guard, &fsm.Guard{})
 	if guard.Shared != nil && opened.Deletes != nil {
 		opened.Deletes.Others = guard.KeepReason
+		if j.Sharing != nil {
+			opened.Deletes.Sharing = newSharing(j.Sharing, spool)
+		}
 	}
 	if guard.Selected != nil && opened.Deletes != nil {
 		opened.Deletes.Selected = guard.Selected.KeepReason
@@ -79,6 +82,7 @@ type protection struct {
 	// forgotten is set if the job reads a retired source, and has no part in the migration.
 	forgotten bool
 	switched  bool // see fsm.Job.FollowsSwitch
+	shared    bool // it serves a sharing
 
 	mu       sync.Mutex
 	filled   []fsm.Filling
@@ -280,6 +284,9 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 		p.addEntry(keys, r)
 		if p.switched {
 			p.addAfterSwitch(keys, r)
+		}
+		if p.shared {
+			p.addShared(keys, r)
 		}
 	}
 	if p.cache == nil || p.cached > maxCachedKeys {

@@ -70,6 +70,9 @@ func (e *openJob) forPass(job *fsm.Job, cfg *Config) *transfer.Job {
 	if p, ok := e.job.Authors.(*protection); ok {
 		p.update(job.Filled)
 	}
+	if d := e.job.Deletes; d != nil && d.Sharing != nil {
+		d.Sharing.(*sharing).update(job.Sharing)
+	}
 	return e.job
 }
 

@@ -151,8 +151,12 @@ func (s *sequence) mayDelete(c *config, ch change) bool {
 }
 
 // belongsToNeighbor reports whether an object is under the destination of a job with another source
-// than c, and that job had run a pass before c can have selected the object for deletion.
+// than c, and that job had run a pass before c can have selected the object for deletion. A copy from the
+// source of c does not belong to the other job.
 func (s *sequence) belongsToNeighbor(c *config, ch change) bool {
+	if key, _ := c.destination.keyOf(ch.volume, ch.path); ch.before.isCopyOf(c.source, key) {
+		return false
+	}
 	selected := latest(c.began, ch.since.Add(-maxDelay))
 	if ch.before != nil {
 		selected = latest(selected, ch.before.written)

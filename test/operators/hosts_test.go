@@ -28,7 +28,7 @@ import (
 type hostTraits struct {
 	name string
 	// jobsShare is set if a job keeps the others from deleting at its destination for as long as it exists,
-	// unless they copy the same objects or some of them.
+	// unless they copy the same objects or some of them, or delete their own copies of keys that it never had.
 	jobsShare bool
 	// storesAdvice is set if the keys that a remedy has set also apply to later runs.
 	storesAdvice bool

@@ -70,8 +70,21 @@ func (m *world) isShared(k *task, path string) bool {
 		if other.verb == "check" || other.verb == "move" || handedOver {
 			continue
 		}
+		if k.to.cells[path].writer == k && other.finished && !other.had[path] {
+			continue // A sync deletes its own copy of a key that a finished job never had.
+		}
 		if other.to == k.to && !same && strings.HasPrefix(path, other.prefix) {
 			return m.host.traits().jobsShare
+		}
+	}
+	return false
+}
+
+// mayBeContested reports whether an unfinished job may keep a sync from deleting its own copies.
+func (m *world) mayBeContested(k *task) bool {
+	for _, other := range m.tasks {
+		if other != k && other.to == k.to && !other.finished {
+			return k.verb == "sync" && m.host.traits().jobsShare
 		}
 	}
 	return false
@@ -80,14 +93,18 @@ func (m *world) isShared(k *task, path string) bool {
 // observe calls a function that runs a job, and checks the changes at all sites and the verdict. final is
 // set if exit code 0 means that it is safe to switch.
 func (m *world) observe(k *task, final bool, run func() outcome) outcome {
-	newer, mayConflict := m.newerObjects(k), m.mayConflict(k)
+	newer, mayConflict := m.newerObjects(k), m.mayConflict(k) || m.mayBeContested(k)
 	versions := map[*cell][]string{}
 	for _, s := range []*site{k.from, k.to} {
 		for path, c := range s.cells {
 			versions[c] = m.versions(s, path)
 		}
 	}
+	for _, path := range k.scope() {
+		k.had[path] = k.had[path] || k.from.cells[path].content != "" || m.versioned // A delete marker counts too.
+	}
 	o := run()
+	k.finished = o.code == exitcode.OK
 	for _, s := range []*site{k.to, k.from, m.other, m.old} { // The source of a move follows its destination.
 		for _, path := range paths {
 			c, now := s.cells[path], m.read(s, path)

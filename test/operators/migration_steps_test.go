@@ -107,6 +107,7 @@ var migrationStories = []string{
 	"copy:above damage delete age check sync",
 	"migrate damage damage delete write",
 	"import copy:below delete delete age sync",
+	"sync import delete delete age sync",
 }
 
 // clientSteps holds the steps that are inserted at random. They run no command, so they cost nothing.

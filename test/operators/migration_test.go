@@ -235,11 +235,13 @@ type task struct {
 	verb     string // the local command
 	from, to *site
 	prefix   string
-	typed    conf.Fields // the keys that the operator has chosen
-	advised  conf.Fields // the keys that remedies have set
-	switched bool        // the job has reported that it is safe to switch, and nothing has been released since
-	ran      bool        // a pass has succeeded
-	added    bool        // a node has the job
+	typed    conf.Fields     // the keys that the operator has chosen
+	advised  conf.Fields     // the keys that remedies have set
+	switched bool            // the job has reported that it is safe to switch, and nothing has been released since
+	ran      bool            // a pass has succeeded
+	added    bool            // a node has the job
+	finished bool            // the last pass has succeeded
+	had      map[string]bool // the paths that a pass may have copied or found equal
 }
 
 func (k *task) String() string {
@@ -251,7 +253,7 @@ func (m *world) task(verb string, from, to *site, prefix string, typed conf.Fiel
 	m.serial++
 	k := &task{
 		id: fmt.Sprintf("%s-%s%d", m.name, verb, m.serial), verb: verb, from: from, to: to, prefix: prefix,
-		typed: typed, advised: conf.Fields{},
+		typed: typed, advised: conf.Fields{}, had: map[string]bool{},
 	}
 	if m.tasks[k.String()] == nil {
 		m.tasks[k.String()] = k

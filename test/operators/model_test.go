@@ -50,6 +50,11 @@ func (v *version) String() string {
 	return v.name
 }
 
+// isCopyOf reports whether v, which may be nil, comes from a key of a source.
+func (v *version) isCopyOf(from *source, key string) bool {
+	return v != nil && v.source == from && v.key == key
+}
+
 // source is a directory that jobs copy. Only the test writes to it.
 type source struct {
 	name    string

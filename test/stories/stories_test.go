@@ -30,6 +30,13 @@ var nodeStories = []string{
 	"testdata/freeing-a-full-disk.txtar",
 	"testdata/migrating-a-backup.txtar",
 	"testdata/rotating-dumps.txtar",
+	"testdata/accident-dated-feed.txtar",
+	"testdata/accident-linked-archive.txtar",
+	"testdata/accident-migrating-a-linked-archive.txtar",
+	"testdata/accident-unfinished-neighbor.txtar",
+	"testdata/feeding-under-dated-ids.txtar",
+	"testdata/relocating-an-archive.txtar",
+	"testdata/sharing-a-site.txtar",
 }
 
 // currentProgram is the absolute path of the program under test.

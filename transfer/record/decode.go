@@ -116,6 +116,7 @@ func (s *recordScanner) record(r *Record) bool {
 	s.time(`,"checked_at":"`, &r.CheckedAt)
 	r.Created = s.skip(`,"created":true`)
 	r.OwnCopy = s.skip(`,"own_copy":true`)
+	s.field(`,"former":"`, (*string)(&r.Former))
 	s.field(`,"fingerprint":"`, &r.Fingerprint)
 	s.field(`,"sighting":"`, (*string)(&r.Sighting))
 	s.time(`,"moved_at":"`, &r.MovedAt)

@@ -17,7 +17,7 @@ import (
 
 // knownFields is the number of Record fields that appendRecord handles. The fast path is disabled
 // if Record has a different number.
-const knownFields = 39
+const knownFields = 40
 
 var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 
@@ -62,6 +62,7 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 	w.time(`,"checked_at":`, r.CheckedAt)
 	w.flag(`,"created":true`, r.Created)
 	w.flag(`,"own_copy":true`, r.OwnCopy)
+	w.field(`,"former":`, string(r.Former))
 	w.field(`,"fingerprint":`, r.Fingerprint)
 	w.field(`,"sighting":`, string(r.Sighting))
 	w.time(`,"moved_at":`, r.MovedAt)

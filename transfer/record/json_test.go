@@ -84,7 +84,7 @@ func randomRecord(t *testing.T, random *rand.Rand) *Record {
 			continue
 		}
 		switch f := v.Field(i); f.Interface().(type) {
-		case string, Outcome, Sighting:
+		case string, Outcome, Sighting, Former:
 			f.SetString(text())
 		case int, int64:
 			f.SetInt(random.Int64() >> random.IntN(64))

@@ -56,6 +56,8 @@ type Record struct {
 	Created bool `json:"created,omitempty"`
 	// OwnCopy is set if an object that is marked for deletion is a migration's own unchanged copy.
 	OwnCopy bool `json:"own_copy,omitempty"`
+	// Former is set if an earlier pass copied the key or found it equal, and no other field shows that.
+	Former Former `json:"former,omitempty"`
 	// Fingerprint is set if a move wrote the object and verified it. It identifies the properties that
 	// the source object had.
 	Fingerprint string `json:"fingerprint,omitempty"`

@@ -184,9 +184,9 @@ func jobLine(j *client.Job) string {
 	return line + withheldText(j)
 }
 
-// withheldText returns the end of the line of a finished job from which a switch or a move has withheld work, or "".
+// withheldText returns the end of the line of a finished job from which a guard has withheld work, or "".
 func withheldText(j *client.Job) string {
-	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtMoving)
+	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested)
 	if d == nil || !jobstatus.IsOver(j) {
 		return ""
 	}

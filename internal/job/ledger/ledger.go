@@ -123,14 +123,25 @@ func (c *cursor) Join(r *record.Record) (replaced []string, complete bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.settled = r.RawKey()
-	if !isUnchanged(r) && !isPartial(r) && !c.hasLosses {
+	needsEntry := isUnchanged(r) || isPartial(r) || c.hasLosses
+	if !needsEntry && !mayLeaveCopy(r) {
 		return nil, true
 	}
 	was := c.find(c.settled, &c.joined)
+	if needsEntry {
+		c.addEntry(r, was)
+		replaced = was.lost
+	}
+	c.noteFormer(r)
+	return replaced, !c.unread
+}
+
+// addEntry adds the losses, the evidence and the MD5 in the earlier entry of its key to r.
+func (c *cursor) addEntry(r *record.Record, was entry) {
 	now := was.after(found{Record: r})
 	r.Lost = now.lost
 	if now.seen != r || !isUnchanged(r) {
-		return was.lost, !c.unread
+		return
 	}
 	if !now.evidenceCoversHeaders() && was.knowsHeaders(r) {
 		r.NoteEqualHeaders()
@@ -148,7 +159,27 @@ func (c *cursor) Join(r *record.Record) (replaced []string, complete bool) {
 		}
 		r.Sums["md5"] = now.md5
 	}
-	return was.lost, !c.unread
+}
+
+// mayLeaveCopy reports whether a copy from an earlier pass may still be at the destination after r.
+func mayLeaveCopy(r *record.Record) bool {
+	return r.Outcome != record.Copied && r.Outcome != record.Deleted
+}
+
+// noteFormer sets r.Former if only the records of the last lookup show that the job has had a copy of the key.
+func (c *cursor) noteFormer(r *record.Record) {
+	if r.ShowsCopy() || !mayLeaveCopy(r) {
+		return
+	}
+	for _, f := range c.found {
+		if f.Outcome == record.Deleted {
+			return
+		}
+		if f.ShowsCopy() {
+			r.Former = record.FormerKey
+			return
+		}
+	}
 }
 
 // find returns the entry of a key. It reads the layers from the newest, until a record makes the

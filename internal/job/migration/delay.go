@@ -106,7 +106,7 @@ func catchUpDelay(j *client.Job, w *client.Watch, maxLag time.Duration) Delay {
 
 // Differences returns the first doubt about objects that are known to differ, or nil.
 func Differences(j *client.Job) *client.Doubt {
-	return j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtConflicts, fsm.DoubtMoving,
+	return j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
 		fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns)
 }
 

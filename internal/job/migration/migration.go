@@ -115,7 +115,7 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 func needsOperator(d fsm.Doubt) bool {
 	return slices.Contains([]fsm.Doubt{
 		fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted,
-		fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtNoObjects,
+		fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtContested, fsm.DoubtNoObjects,
 	}, d)
 }
 

@@ -134,7 +134,7 @@ func obstacle(j *client.Job) error {
 		texts = append(texts, w.Problem)
 	}
 	lasting := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtMoving,
-		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers)
+		fsm.DoubtContested, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers)
 	if texts == nil && lasting != nil {
 		texts = append(texts, lasting.Text)
 	}
