@@ -148,10 +148,15 @@ func hasEqualSums(src, dst *store.Object) bool {
 // withProperties returns v, or Undecided if v is Equal but the properties of the two objects still
 // have to be compared.
 func (e *taskEnv) withProperties(v compare.Result, src, dst *store.Object) compare.Result {
-	if v == compare.Equal && (e.comparesXattrs(src) || e.comparesHeaders(src, dst)) {
+	if v == compare.Equal && e.examinesProperties(src, dst) {
 		return compare.Undecided
 	}
 	return v
+}
+
+// examinesProperties reports whether two objects need requests although their content is equal.
+func (e *taskEnv) examinesProperties(src, dst *store.Object) bool {
+	return e.comparesXattrs(src) || e.comparesHeaders(src, dst) || e.mayBeAbandonedCopy(src, dst)
 }
 
 // compareByRule implements objectHandler.
@@ -400,7 +405,7 @@ func (t *taskRun) compareContentByStat(
 // list cut does not record why a key is undecided.
 func (t *taskRun) listingsMaySuffice(src, dst *store.Object) bool {
 	switch {
-	case t.comparesXattrs(src), t.comparesHeaders(src, dst), t.job.RecordMD5: // Only properties are needed.
+	case t.examinesProperties(src, dst), t.job.RecordMD5: // Only properties are needed.
 		return true
 	case t.job.Compare == "default" && t.provenEarlier(src, dst):
 		return true
@@ -632,11 +637,14 @@ func (t *taskRun) mayBeUnverified(src, dst *store.Object) bool {
 	if t.task.Takeover && !doubted {
 		since, doubted = t.startTime(), true
 	}
-	if !doubted {
-		return false
-	}
-	written, known := t.job.writtenSince(dst, since.Add(-clockSlack))
-	return written || !known || t.job.mayHaveStamped(src, dst)
+	return doubted && t.job.mayHaveWrittenSince(src, dst, since)
+}
+
+// mayHaveWrittenSince reports whether the job may have stored dst, the copy of src, at or after a time on
+// the source's clock.
+func (job *Job) mayHaveWrittenSince(src, dst *store.Object, since time.Time) bool {
+	written, known := job.writtenSince(dst, since.Add(-clockSlack))
+	return written || !known || job.mayHaveStamped(src, dst)
 }
 
 // clockSlack is the allowed error in the clock offset between the source and the destination, which

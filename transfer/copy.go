@@ -332,7 +332,8 @@ type Result struct {
 	// none.
 	Saved string
 
-	resumed bool // the copy was multipart, and so handled any inherited upload for the key
+	resumed   bool // the copy was multipart, and so handled any inherited upload for the key
+	inherited bool // a previous owner of the task began the upload, and so sent its metadata
 	// etagMismatch is a record.ETagMismatchReason, or "" if no multipart ETag contradicted the data.
 	etagMismatch string
 	// sourceCtime is the ctime of the source file that was read. It is zero for other sources.

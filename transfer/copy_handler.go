@@ -52,9 +52,12 @@ func (h *copyHandler) NeedsWork(v compare.Result) bool {
 
 // SettleListed implements handler.Handler.
 func (h *copyHandler) SettleListed(src, dst *store.Object, _ compare.Result) *keyResult {
+	if h.mayBeUnrecorded(src, dst, "") {
+		return nil // the key's losses have to be looked up
+	}
 	done := h.settlePresent(src, dst)
-	if done.Record.Recovered && (h.job.BackupDir != "" || h.inspectsCopies()) {
-		return nil // the key's backup or losses have to be looked up
+	if done.Record.Recovered && h.job.BackupDir != "" {
+		return nil // the key's backup has to be looked up
 	}
 	return done
 }

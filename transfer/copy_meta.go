@@ -49,6 +49,13 @@ type metadataBuilder struct {
 // The modification time is recorded in the metadata if the listings will not be comparable, or if
 // the source has exact modification times. A time that is already in the source's metadata is kept.
 func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutOptions {
+	opts := b.buildOptions(comparable, content)
+	b.noteIntent(b.src.ETag, opts.ModTime)
+	return opts
+}
+
+// buildOptions is like putOptions, but announces no write in the journal.
+func (b *metadataBuilder) buildOptions(comparable bool, content []byte) store.PutOptions {
 	modTime, _ := b.job.contentTime(&b.src)
 	opts := store.PutOptions{ModTime: modTime, Task: b.task.ID, BeforeCommit: b.lease.Check, Kind: b.src.Kind, Meta: b.sourceMetadata()}
 	if b.beforeCommit != nil {
@@ -78,7 +85,6 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 	b.withXattrs(&opts)
 	opts.Meta = b.adapt(opts.Meta)
 	b.written = opts.Meta
-	b.noteIntent(b.src.ETag, opts.ModTime)
 	return opts
 }
 
@@ -517,7 +523,7 @@ func (job *Job) KeepsDirOwners() bool {
 // losses that are already known.
 func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
 	// A server-side copy keeps the tags, or has reported why it did not.
-	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
+	tags := c.serverSide || len(c.meta.details.Tags) > 0 || hasLoss(lost, tagLoss)
 	kept := c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src))
 	return slices.Concat(c.source.features.losses(kept), c.meta.unknownHeaders(), c.meta.withheldMetadata())
 }
@@ -612,7 +618,7 @@ func (b *metadataBuilder) lostEncryption() []store.Loss {
 	case policy.CustomerKey:
 		return nil
 	case policy.Unconfirmed:
-		return []store.Loss{{What: encryptionLoss, Name: policy.Options.SSE, Reason: "the server did not confirm it, and may not support the sse option"}}
+		return unconfirmedEncryption(policy.Options.SSE)
 	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && hasOwnKey(&b.src):
 		return []store.Loss{{What: encryptionLoss, Name: string(store.EncryptionKMS),
 			Reason: "the copy has the bucket's default encryption, which could not be read; set sse_kms_key_id to choose a key"}}
@@ -623,6 +629,11 @@ func (b *metadataBuilder) lostEncryption() []store.Loss {
 		return []store.Loss{{What: encryptionLoss, Name: string(b.src.Meta.Encryption), Reason: encryptionOmitted}}
 	}
 	return nil
+}
+
+// unconfirmedEncryption returns the loss of the encryption that the option sse asks for.
+func unconfirmedEncryption(sse string) []store.Loss {
+	return []store.Loss{{What: encryptionLoss, Name: sse, Reason: "the server did not confirm it, and may not support the sse option"}}
 }
 
 // weakensEncryption reports whether the source object has an encryption that the destination is not
@@ -756,9 +767,11 @@ func isUnusual(value string) bool {
 
 const reasonDropped = "the destination accepted it, but dropped or changed it"
 
-// lostAtDestination returns the properties of the finished write that the destination does not keep.
-// If it cannot read the object back, it reports nothing, and a later object tries again.
-func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *storedProperties) (lost []store.Loss) {
+// lostAtDestination returns the properties in sent that the destination has not kept. If it cannot read
+// the object back, it returns an error beside the losses that it knows from other objects.
+func (b *metadataBuilder) lostAtDestination(
+	ctx context.Context, sent *store.Metadata, learned *storedProperties,
+) (lost []store.Loss, err error) {
 	var stored map[store.Loss]string
 	read, how := false, b.res.How
 	if b.src.Kind == store.KindDir { // A server with real directories keeps fewer of their properties.
@@ -780,13 +793,22 @@ func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *stored
 			lost = append(lost, loss)
 		}
 	}
-	eachProperty(&b.written, check)
+	eachProperty(sent, check)
 	if b.checksFolderType() {
 		how = "folder of type " + b.written.ContentType // versitygw reports one type for all folders.
 		check("header", "Content-Type", b.written.ContentType)
 	}
 	slices.SortFunc(lost, func(a, b store.Loss) int { return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Name, b.Name)) })
-	return lost
+	if read && stored == nil {
+		return lost, b.unreadCopyError()
+	}
+	return lost, nil
+}
+
+// unreadCopyError returns the error for a copy whose properties readStored could not return.
+func (c *copyState) unreadCopyError() error {
+	err := errors.New("the copy has changed, or its properties cannot be read")
+	return &store.Error{Op: "stat", Key: c.key, Class: store.Changed, Err: err}
 }
 
 // checksFolderType reports whether the object is a folder whose Content-Type a migration must keep or list.
@@ -836,9 +858,19 @@ func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string 
 }
 
 // checkStoredMetadata adds the metadata that the destination of job did not keep to the losses of a
-// successful copy.
+// successful copy. A failure to read the copy back does not fail it.
 func (c *copier) checkStoredMetadata(ctx context.Context, job *Job) {
-	if store.MayIgnoreHeaders(job.Destination) && !job.WriteOnly && !c.res.Found && job.Verify != "none" {
-		c.meta.addLosses(c.meta.lostAtDestination(ctx, &job.learned.storedProperties)...)
+	var lost []store.Loss
+	switch {
+	case c.res.Found, c.res.inherited:
+		lost, _ = c.meta.droppedProperties(ctx)
+	case job.readsMetadataBack():
+		lost, _ = c.meta.lostAtDestination(ctx, &c.meta.written, &job.learned.storedProperties)
 	}
+	c.meta.addLosses(lost...)
+}
+
+// readsMetadataBack reports whether the job checks that its destination stores the metadata that it accepts.
+func (job *Job) readsMetadataBack() bool {
+	return store.MayIgnoreHeaders(job.Destination) && !job.WriteOnly && job.Verify != "none"
 }

@@ -2,10 +2,9 @@ package transfer
 
 import (
 	"context"
+	"maps"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/internal/move"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -64,40 +63,31 @@ func (job *Job) sampleVersions(ctx context.Context) store.Features {
 	return (o.Features & store.FeatureVersions).If(err == nil)
 }
 
-// A task that is killed takes with it the losses that it has not committed. Its next owner does not read
-// the objects that were already copied, so it stats them to find the features that their copies lack.
-
-const reasonMissingInCopy = move.ReasonMissing
-
-// inspectsCopies reports whether the task checks for the losses of a previous owner's copies.
-func (e *taskEnv) inspectsCopies() bool {
-	_, hasFeatures := e.job.Source.(store.BucketInspector)
-	return hasFeatures && e.task.Takeover && e.policy.recoversLosses
-}
-
-// inspectCopy adds the features and the encryption that the copy of src lacks to r. The stores of
-// requests must address the two objects. A copy that cannot be statted is taken to have none of them.
-func (e *taskEnv) inspectCopy(ctx context.Context, requests request.Client, src *store.Object, r *record.Record) error {
-	from, err := requests.Source().Stat(ctx, src.Name())
-	if err != nil {
-		return abortedOnly(ctx, err)
+// missingFeatures returns the features of src that the job does not preserve and dst does not have.
+func (e *taskEnv) missingFeatures(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
+	features := src.Features
+	if dst != nil { // The other names of a copy are not those of its source.
+		features &^= dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect)
 	}
-	kept := e.job.keptFeatures() | store.FeatureVersions
-	if from.Features&^kept == 0 && !e.job.isEncrypted(&from) {
-		return nil
-	}
-	to, err := requests.Destination().Stat(ctx, src.Key)
-	if err := abortedOnly(ctx, err); err != nil {
-		return err
+	features |= store.FeatureXattrs.If(src.Kind == store.KindObject && !e.job.Keep.Xattrs && hasOwnXattrs(e.job.Source, src.Key))
+	if mustReadTags(e.job.Source, features&store.FeatureTags != 0) && !e.job.Keep.Tags {
+		tags, _, err := readTags(ctx, e.requests.Source(), e.job.Source, src.Key)
+		var have map[string]string
+		if len(tags) > 0 { // A server-side copy keeps them.
+			if to := e.requests.Destination(); dst != nil {
+				have, _, err = readTags(ctx, to, to.Raw, src.Key)
+			}
+			features = features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
+		}
+		// If the request is denied or unsupported, the Stat is all that is known.
+		if class := store.ClassOf(err); err != nil && class != store.Auth && class != store.Permanent {
+			return nil, err
+		}
 	}
 	var seen seenFeatures
-	seen.add(&from)
-	lost := seen.losses(kept | to.Features)
-	if e.job.lacksEncryption(&from, &to) {
-		lost = append(lost, store.Loss{What: encryptionLoss, Name: string(encryptionOf(&from)), Reason: reasonMissingInCopy})
-	}
-	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
-	return nil
+	seen.add(&store.Object{Features: features})
+	kept := e.job.keptFeatures() | store.FeatureXattrs.If(e.job.Keep.Xattrs) | store.FeatureRedirect.If(e.job.keepsRedirect(src))
+	return seen.losses(kept), nil
 }
 
 // abortedOnly returns err if it must end the task, and nil otherwise.

@@ -87,7 +87,8 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	engine.progress, engine.guard = it.progress, replay.CheckUnwritten
 	engine.src, engine.dst, engine.hasEvent = it.src, it.dst, w.task.Changes != nil && !it.sampled
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
-	if w.policy.comparesTags || w.inspectsCopies() {
+	engine.inspects = w.mayHaveUnrecordedVersions(it.src, it.dst)
+	if w.policy.comparesTags || engine.inspects {
 		replay.RefreshListed = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
 			return engine.refreshVersion(ctx, &store.Object{Key: it.key(), ETag: r.Version, Listed: src}, dst, r)
 		}
@@ -363,6 +364,7 @@ type versionEngine struct {
 	moved    int64           // bytes sent, including failed attempts
 	resumed  bool            // see Result.resumed
 	retagged bool            // the tags of a version were updated
+	inspects bool            // the versions at the destination may be unrecorded copies
 	// distrusts is set if a verify job has found a difference in the key, so that only content counts.
 	distrusts bool
 	// unreadable is the error of a destination version that Compare has reported as different, or nil.
@@ -384,16 +386,22 @@ type versionEngine struct {
 // SourceError implements history.Engine.
 func (e *versionEngine) SourceError(err error) error { return sourceErr(err) }
 
-// Copy implements history.Engine.
-func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.VersionWriter, r *record.Record) error {
+// versionEnv returns the environment of an ordinary copy whose source is a single version.
+func (e *versionEngine) versionEnv(from store.Source, to store.Destination) taskEnv {
 	env, job := *e.taskEnv, e.job
-	from := job.Histories.Source.AtVersion(v.Key, v.ID)
 	env.requests = e.requests.WithStores(from, to)
 	env.setJob(&Job{
 		ID: job.ID, Nonce: job.Nonce, Type: TypeCopy, Source: from, Destination: to, Histories: job.Histories,
 		Verify: job.Verify, Metadata: job.Metadata, Keep: job.Keep, PartsFrom: job.PartsFrom, PartSize: job.PartSize,
 		Same: job.Same, Traffic: job.Traffic, DestinationBucket: job.DestinationBucket,
 	})
+	return env
+}
+
+// Copy implements history.Engine.
+func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.VersionWriter, r *record.Record) error {
+	job := e.job
+	env := e.versionEnv(job.Histories.Source.AtVersion(v.Key, v.ID), to)
 	progress := e.trackObject(v.Key, v.Size)
 	c := newCopier(env, v.Object, nil, progress)
 	c.resumed, c.guard, c.form.learned = e.resumed, e.guard, &job.learned.rejections

@@ -2,9 +2,7 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -489,8 +487,7 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 	}
 	stored := b.readStored(ctx)
 	if stored == nil {
-		err := errors.New("the copy has changed, or its properties cannot be read")
-		return nil, &store.Error{Op: "stat", Key: b.key, Class: store.Changed, Err: err}
+		return nil, b.unreadCopyError()
 	}
 	lost = append(lost, unconfirmedHeaders(&b.written, dst.Meta)...)
 	for loss, value := range wanted {
@@ -515,31 +512,4 @@ func (b *metadataBuilder) hasChosenType() bool {
 // lacksType reports whether dst has another Content-Type than the latest putOptions.
 func (b *metadataBuilder) lacksType(dst *store.Object) bool {
 	return dst.Meta != nil && len(compare.UnmetHeaders(&store.Metadata{ContentType: b.written.ContentType}, dst.Meta)) > 0
-}
-
-// missingFeatures returns the features of src that the job does not preserve and dst does not have.
-func (e moveEnv) missingFeatures(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
-	features := src.Features
-	if dst != nil { // The other names of a copy are not those of its source.
-		features &^= dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect)
-	}
-	features |= store.FeatureXattrs.If(src.Kind == store.KindObject && !e.job.Keep.Xattrs && hasOwnXattrs(e.job.Source, src.Key))
-	if mustReadTags(e.job.Source, features&store.FeatureTags != 0) && !e.job.Keep.Tags {
-		tags, _, err := readTags(ctx, e.requests.Source(), e.job.Source, src.Key)
-		var have map[string]string
-		if len(tags) > 0 { // A server-side copy keeps them.
-			if dst != nil {
-				have, _, err = readTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
-			}
-			features = features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
-		}
-		// If the request is denied or unsupported, the Stat is all that is known.
-		if class := store.ClassOf(err); err != nil && class != store.Auth && class != store.Permanent {
-			return nil, err
-		}
-	}
-	var seen seenFeatures
-	seen.add(&store.Object{Features: features})
-	kept := e.job.keptFeatures() | store.FeatureXattrs.If(e.job.Keep.Xattrs) | store.FeatureRedirect.If(e.job.keepsRedirect(src))
-	return seen.losses(kept), nil
 }

@@ -63,6 +63,7 @@ func (m *multipart) begin(ctx context.Context) (found bool, err error) {
 	if prev := m.takeCommitted(); prev != nil {
 		resumed, found, err = m.takeOver(ctx, prev)
 	}
+	m.res.inherited = resumed
 	if err != nil || resumed || found {
 		return found, err
 	}

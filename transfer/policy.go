@@ -26,7 +26,7 @@ type policy struct {
 	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
 	renewsStamps       bool // the upload times of objects with equal content are kept up to date
 	refreshesAccess    bool // the owners and modes of files are kept up to date
-	recoversLosses     bool // after a takeover, the previous owner's copies are examined for losses
+	recoversLosses     bool // unrecorded copies are examined for losses; see copy_unrecorded.go
 	defersLosses       bool // no ledger shows which losses of skipped objects are new, so the next pass counts them
 	listsChangedValues bool // another ETag or upload time of a skipped object is a loss
 

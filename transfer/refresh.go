@@ -62,15 +62,15 @@ func sameListedTags(src, dst *store.Listed) bool {
 func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*keyResult, error) {
 	var err error
 	src, r := it.src, &done.Record
-	if r.Recovered && w.inspectsCopies() {
-		err = w.inspectCopy(ctx, w.requests, src, r)
-	}
-	if err == nil && w.policy.refreshesTags {
+	if w.policy.refreshesTags {
 		r.Refreshed = append(r.Refreshed, tagLoss)
 		_, err = w.newTagRefresher(it).refresh(ctx, r)
 	}
 	if err == nil {
 		err = w.refreshAccess(ctx, src, nil, r)
+	}
+	if err == nil && w.mayBeUnrecorded(src, it.dst, it.failedClass) { // A property that was just set is no loss.
+		err = w.inspectCopy(ctx, src, it.dst, r)
 	}
 	if errors.Is(err, errConflict) {
 		return w.settle(src, record.Filtered, record.ReasonConflict), nil
@@ -84,22 +84,24 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 	return done, nil
 }
 
-// refreshVersion is like refresh for the version that r describes. Nothing shows whether a previous
-// owner of the task wrote that version.
+// refreshVersion is like refresh for the version that r describes.
 func (e *versionEngine) refreshVersion(ctx context.Context, src *store.Object, dst *store.Listed, r *record.Record) error {
 	stores, key := e.job.Histories, src.Key
 	from, to := stores.Source.AtVersion(key, r.Entry.SourceID), stores.Destination.AtVersion(key, r.Entry.DestinationID)
-	if e.inspectsCopies() {
-		if err := e.inspectCopy(ctx, e.requests.WithStores(from, to), src, r); err != nil {
+	if e.policy.comparesTags {
+		changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src, dst: dst}.refresh(ctx, r)
+		e.retagged = e.retagged || changed
+		if err != nil {
 			return err
 		}
 	}
-	if !e.policy.comparesTags {
+	if !e.inspects {
 		return nil
 	}
-	changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src, dst: dst}.refresh(ctx, r)
-	e.retagged = e.retagged || changed
-	return err
+	env := e.versionEnv(from, e.job.Destination)
+	env.requests = e.requests.WithStores(from, to)
+	version := &store.Object{Key: key, Size: r.Size, ETag: r.Version}
+	return env.inspectCopy(ctx, version, &store.Object{Key: key, Size: r.Size, ETag: r.ETag}, r)
 }
 
 // tagRefresher gives the copy of one object or version the tags of its source.

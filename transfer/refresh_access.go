@@ -21,10 +21,13 @@ const (
 	setIDReason         = "the setuid and setgid bits are set only on a new copy that has the source's owner"
 )
 
-// needsNewCopy reports whether the record of an equal file lacks only what a new copy would get.
+// needsNewCopy reports whether the record of an equal file lacks permissions that a new copy would get.
 func (t *taskRun) needsNewCopy(r *record.Record) bool {
-	lacksOnlySetID := len(r.Lost) == 1 && strings.HasSuffix(r.Lost[0], setIDReason)
-	return t.policy.refreshesAccess && lacksOnlySetID && !t.protectsKey(r.RawKey())
+	if !t.policy.refreshesAccess || t.protectsKey(r.RawKey()) {
+		return false
+	}
+	lacksOwner := slices.Contains(record.LossKinds(r.Lost), ownerLoss)
+	return !lacksOwner && slices.ContainsFunc(r.Lost, func(line string) bool { return strings.HasSuffix(line, setIDReason) })
 }
 
 // refreshesAccess reports whether a job that updates its copies keeps their owners and modes up to date.

@@ -1,0 +1,239 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
+)
+
+// A copy is unrecorded if the job wrote it, but committed no record of that: the task was killed,
+// its pass was abandoned, or the write seemed to fail. A later task finds such a copy equal and
+// does not write it again, so it has to work out the losses that the write would have recorded.
+
+const reasonMissingInCopy = move.ReasonMissing
+
+// mayBeUnrecorded reports whether dst, which counts as equal to src, may be an unrecorded copy. dst
+// may be nil, and failedClass is "" unless the key has failed before.
+func (t *taskRun) mayBeUnrecorded(src, dst *store.Object, failedClass string) bool {
+	switch {
+	case !t.policy.recoversLosses, !mayBeCopyOf(src, dst):
+		return false
+	case t.task.Takeover && t.job.mayHaveWrittenSince(src, dst, t.startTime()):
+		return true
+	case t.task.Retry, failedClass != "": // A write may have taken effect although it returned an error.
+		return t.job.mayHaveWrittenSince(src, dst, t.job.PassStart) || t.mayBeAbandonedCopy(src, dst)
+	}
+	return t.mayBeAbandonedCopy(src, dst)
+}
+
+// mayBeCopyOf reports whether dst exists, and is not an unrelated object that "compare: missing"
+// accepts.
+func mayBeCopyOf(src, dst *store.Object) bool {
+	if dst == nil {
+		return false
+	}
+	return !areObjects(src, dst) || src.Size == dst.Size
+}
+
+// mayBeAbandonedCopy reports whether an unfinished task of an earlier pass or follower may have
+// written dst.
+func (e *taskEnv) mayBeAbandonedCopy(src, dst *store.Object) bool {
+	since, abandoned := e.abandonedSince(src, dst)
+	return abandoned && mayBeCopyOf(src, dst) && e.job.mayHaveWrittenSince(src, dst, since)
+}
+
+// abandonedSince returns the time, by the source's clock, from which an unfinished task of an
+// earlier pass may have written the key. A backlog can outlast several passes, so a later record of
+// the copy ends the doubt.
+func (e *taskEnv) abandonedSince(src, dst *store.Object) (since time.Time, abandoned bool) {
+	if !e.policy.recoversLosses {
+		return since, false
+	}
+	since, abandoned = e.job.Carried.Since(src.Key)
+	return since, abandoned && !e.provenEarlier(src, dst)
+}
+
+// mayHaveUnrecordedVersions is mayBeUnrecorded for a history, whose times do not show who wrote it.
+func (t *taskRun) mayHaveUnrecordedVersions(src, dst *store.Object) bool {
+	if t.policy.recoversLosses && t.resumesHistory(src.Key) {
+		return true
+	}
+	_, abandoned := t.abandonedSince(src, dst)
+	return abandoned
+}
+
+// inspectCopy adds the losses of the unrecorded copy dst to r. Both objects may come from a
+// listing. An error must fail the key, because its record would claim a complete copy.
+func (e *taskEnv) inspectCopy(ctx context.Context, src, dst *store.Object, r *record.Record) error {
+	now, err := e.statSource(ctx, src)
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return nil
+	case err != nil:
+		return sourceErr(err)
+	case isLaterVersion(src, &now): // Its properties are not those that the copy was made from.
+		return nil
+	}
+	now.Key = src.Key
+	c := newCopier(*e, now, dst, nil)
+	c.res.Destination = *dst
+	lost, err := c.meta.lossesOfCopy(ctx)
+	if errors.Is(err, errVanished) {
+		return nil
+	}
+	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
+	return err
+}
+
+// isLaterVersion reports whether the result of a Stat shows that a listed source object has
+// changed.
+func isLaterVersion(listed, now *store.Object) bool {
+	if listed.Size+now.Size == 0 { // MinIO has two ETags for an encrypted folder.
+		return false
+	}
+	return listed.Size != now.Size || knownToDiffer(listed.ETag, now.ETag)
+}
+
+// lossesOfCopy returns the losses of the existing copy in res.Destination. It prepares the write
+// again to find those that can be predicted, and reads the copy only to find those that depend on
+// the server.
+func (b *metadataBuilder) lossesOfCopy(ctx context.Context) ([]store.Loss, error) {
+	if b.serverSide {
+		b.res.How = move.HowServerSide
+	}
+	if err := b.readDetails(ctx); err != nil {
+		return nil, err
+	}
+	b.buildOptions(b.listingsComparable(), nil)
+	if b.job.isFilledMarker(&b.src) {
+		b.addLosses(markerLoss(&b.src))
+	}
+	if err := b.statCopy(ctx); err != nil {
+		return nil, err
+	}
+	src, dst := b.src, &b.res.Destination
+	src.Features &^= dst.Features & store.FeatureTags                 // A server-side copy keeps them.
+	src.Features &^= store.FeatureHardLink.If(b.job.KeepsHardLinks()) // The Finish task reports those.
+	features, err := b.missingFeatures(ctx, &src, dst)
+	if err != nil {
+		return nil, err
+	}
+	dropped, err := b.droppedProperties(ctx)
+	if err != nil {
+		return nil, err
+	}
+	attributes, err := b.rejectedXattrs()
+	if err != nil {
+		return nil, err
+	}
+	predicted := slices.DeleteFunc(b.res.Lost, func(l store.Loss) bool { return hasNamedProperty(dst.Meta, l) })
+	lost := slices.Concat(features, b.unknownHeaders(), predicted, dropped, b.lostOwner(), b.lostTime(dst),
+		b.job.lostETag(&src, dst), b.job.lostChecksum(&src, dst))
+	if !hasLoss(lost, encryptionLoss) {
+		lost = append(lost, b.missingEncryption(dst)...)
+	}
+	return slices.Concat(lost, b.lostXattrs(), attributes), nil
+}
+
+// statCopy completes res.Destination if a loss depends on more than a listing shows. A copy that
+// the credentials may not read is taken to have no features.
+func (b *metadataBuilder) statCopy(ctx context.Context) error {
+	if b.res.Destination.Meta != nil || !b.needsStatOfCopy() {
+		return nil
+	}
+	now, err := b.requests.Destination().Stat(ctx, b.key)
+	if store.IsDenied(err) {
+		return nil
+	}
+	if err == nil {
+		b.res.Destination = now
+	}
+	return err
+}
+
+func (b *metadataBuilder) needsStatOfCopy() bool {
+	switch job := b.job; {
+	case !job.Destination.Abilities().Metadata:
+		return false
+	case len(b.res.Lost) > 0: // The copy may have such a property after all; see hasNamedProperty.
+		return true
+	case b.src.Features&^(job.keptFeatures()|store.FeatureVersions) != 0:
+		return true
+	case job.isEncrypted(&b.src), store.WritePolicyOf(job.Destination).Options.SSE != "":
+		return true
+	}
+	return len(b.job.lostChecksum(&b.src, &b.res.Destination)) > 0
+}
+
+// hasNamedProperty reports whether m, which may be nil, has the header or the user metadata that l
+// names. A server-side copy keeps some that no write can set, and a write knows the MD5 of its
+// content.
+func hasNamedProperty(m *store.Metadata, l store.Loss) (found bool) {
+	isNamed := l.What == "header" || l.What == "metadata"
+	if m == nil || !isNamed {
+		return false
+	}
+	eachProperty(m, func(what, name, _ string) {
+		if what == l.What && name == l.Name {
+			found = true
+		}
+	})
+	return found
+}
+
+func hasLoss(lost []store.Loss, what string) bool {
+	return slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == what })
+}
+
+// droppedProperties returns the properties in the latest putOptions that a copy lacks, if another
+// request wrote it or began its upload. The result teaches the job nothing about its destination,
+// because that request may have been another client's, or may have left out optional parts.
+func (b *metadataBuilder) droppedProperties(ctx context.Context) ([]store.Loss, error) {
+	sent := b.written
+	if !b.job.readsMetadataBack() {
+		sent = store.Metadata{Redirect: sent.Redirect, Class: sent.Class, Tags: sent.Tags}
+	}
+	return b.lostAtDestination(ctx, &sent, new(storedProperties))
+}
+
+// missingEncryption is like lostEncryption, which relies on the responses to this process's writes.
+func (b *metadataBuilder) missingEncryption(dst *store.Object) []store.Loss {
+	switch policy := store.WritePolicyOf(b.job.Destination); {
+	case policy.CustomerKey:
+		return nil
+	case policy.Options.SSE != "":
+		unencrypted := dst.Meta != nil && encryptionOf(dst) == store.EncryptionUnknown
+		if unencrypted && store.MayIgnoreHeaders(b.job.Destination) {
+			return unconfirmedEncryption(policy.Options.SSE)
+		}
+		return nil
+	case !b.job.lacksEncryption(&b.src, dst):
+		return nil
+	}
+	if lost := b.lostEncryption(); lost != nil {
+		return lost
+	}
+	reason := omissionReason(b.job.Keep.Encryption, encryptionOmitted)
+	return []store.Loss{{What: encryptionLoss, Name: string(encryptionOf(&b.src)), Reason: reason}}
+}
+
+// rejectedXattrs returns a loss if a file lacks one of the extended attributes that the job
+// preserves. Only a write shows which of them its file system rejects.
+func (b *metadataBuilder) rejectedXattrs() ([]store.Loss, error) {
+	_, toFile := b.job.Destination.(store.XattrStore)
+	if !toFile || b.xattrs == nil || b.src.Kind == store.KindDir {
+		return nil, nil
+	}
+	how := xattr.Comparison{Source: b.job.Source, Destination: b.job.Destination}
+	reason, err := how.Difference(&b.src, &b.res.Destination)
+	if reason == "" {
+		return nil, err
+	}
+	return []store.Loss{{What: "xattr", Reason: reason}}, nil
+}
