@@ -5,7 +5,10 @@
 // This package is not a supported API; only api/client is.
 package change
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Limits on changes.
 const (
@@ -44,4 +47,16 @@ type Sink interface {
 	// Dropped counts events that were malformed, oversized or meant for another bucket. A feed also
 	// calls Gap for those that may have been changes.
 	Dropped(n int64)
+}
+
+// Checker is implemented by a Sink that also takes a feed's findings about whether its source sends an
+// event for every change.
+type Checker interface {
+	// Incomplete is like Sink.Subscribed for a source that sends no events for some changes, so that the
+	// job must repeat passes. It may also follow Subscribed. The advice says why.
+	Incomplete(kind, advice string)
+	// AwaitCheck waits until a cutover is about to rely on the feed. The feed must then check its source,
+	// report what it finds, and call done. done is nil if the timeout passed or ctx ended first. Once a feed
+	// has called AwaitCheck, it must keep doing so, because cutovers wait for it.
+	AwaitCheck(ctx context.Context, timeout time.Duration) (done func())
 }

@@ -85,7 +85,7 @@ const (
 	FeedConnecting FeedState = ""
 	FeedLive       FeedState = "live"
 	FeedDown       FeedState = "down"    // the subscription failed and is being retried
-	FeedPolling    FeedState = "polling" // the source has no events
+	FeedPolling    FeedState = "polling" // the source has no events, or incomplete ones
 )
 
 // Feed is a job's subscription to the events of its source.
@@ -95,11 +95,15 @@ type Feed struct {
 	Epoch  uint64    `json:"epoch,omitempty" level:"2"`
 	State  FeedState `json:"state,omitempty" level:"2"`
 	Since  int64     `json:"since,omitempty" level:"2"`  // when State or Node last changed
-	Kind   string    `json:"kind,omitempty" level:"2"`   // the WatchSpec.Source in use while live
+	Kind   string    `json:"kind,omitempty" level:"2"`   // the WatchSpec.Source in use while live or incomplete
 	Detail string    `json:"detail,omitempty" level:"2"` // an error, or advice on what to configure
 	// Config is a digest of the keys of the spec that the subscription depends on.
 	Config string `json:"config,omitempty" level:"2"`
 }
+
+// Incomplete reports whether the source is known to send no events for some changes. Such a feed still
+// delivers the others, but is never FeedLive, so only passes prove anything.
+func (f Feed) Incomplete() bool { return f.State != FeedLive && f.Kind != "" }
 
 // MaxFeedDetail is the maximum length in bytes of Feed.Detail.
 const MaxFeedDetail = 4096

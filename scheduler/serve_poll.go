@@ -79,6 +79,7 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 		a.Close, a.Renew = sv.reviewOpened(state, s)
 		a.Shares, shared = sv.limits.SharesFor(state, s.node)
 		a.StartFeeds, a.StopFeeds = sv.reviewFeeds(state, s)
+		a.CheckFeeds = feedChecks(state, s)
 		a.Shared = sv.sharedUploadsOf(state, s)
 	})
 	if !final && !shared && resp.OpenedVersion == req.OpenedVersion && !s.hasNews(&a, yields) {
@@ -92,7 +93,8 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 }
 
 func (s *session) hasNews(a *protocol.SyncResponse, yields []fsm.TaskEpoch) bool {
-	return len(a.Assignments) > 0 || len(a.Preflight) > 0 || len(a.Split) > 0 || len(a.StartFeeds)+len(a.StopFeeds) > 0 ||
+	return len(a.Assignments) > 0 || len(a.Preflight) > 0 || len(a.Split) > 0 ||
+		len(a.StartFeeds)+len(a.StopFeeds)+len(a.CheckFeeds) > 0 ||
 		!slices.Equal(s.uploadsSent, summarizeUploads(a.Shared)) ||
 		slices.ContainsFunc(a.Renew, func(j fsm.Job) bool { return s.renewSent[protocol.KeyOf(&j, j.Pass)] < j.Revision }) ||
 		slices.ContainsFunc(a.Drop, func(te fsm.TaskEpoch) bool { return !s.dropSent[te] }) ||

@@ -66,6 +66,20 @@ func (sv *syncServer) reviewFeeds(state *fsm.State, s *session) (start []fsm.Job
 	return start, stop
 }
 
+// feedChecks returns the checks that the subscriptions of a node have yet to receive. The caller must hold mu.
+func feedChecks(state *fsm.State, s *session) (checks []protocol.FeedCheck) {
+	for _, f := range s.feeds {
+		job := state.Job(f.Job)
+		if !f.Checks || job == nil || job.Watch == nil {
+			continue
+		}
+		if check, due := follow.CheckOf(job); due && check.FeedID == f.FeedID && check.Cutover != f.Asked {
+			checks = append(checks, check)
+		}
+	}
+	return checks
+}
+
 // feedPollWait returns how long the subscriptions of a node allow its poll to wait. The caller must hold mu.
 func feedPollWait(state *fsm.State, s *session) time.Duration {
 	wait := protocol.MaxWait

@@ -20,11 +20,15 @@ func TestHeavyWatchSurvivesFaults(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			watchedBubble(t, fsm.WatchMinIO, deleteFreely, func(t *testing.T, w *watchedStores) {
 				rnd := rand.New(rand.NewPCG(seed, 1))
+				w.locked(func() { w.keepsRecords = seed%2 == 1 })
 				for range 600 {
 					after(time.Duration(rnd.IntN(300)) * time.Millisecond)
 					w.put(rnd.IntN(watchedKeys))
 					w.remove(rnd.IntN(watchedKeys))
 					w.injectFault(rnd)
+					if feed := w.job("w").Watch.Feed; feed.Incomplete() {
+						t.Fatalf("the feed is %+v, although every lost event has opened a gap", feed)
+					}
 				}
 				for _, n := range w.nodes {
 					n.wire.set(func(w *wire) { w.cut, w.lost = false, 0 })

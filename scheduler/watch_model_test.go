@@ -32,6 +32,9 @@ type watchedStores struct {
 	streams  map[change.Sink]context.CancelFunc
 	kind     string // what a subscription reports; "" means that there are no events
 	stalled  bool   // the subscriptions deliver nothing, without failing
+
+	written      map[string]time.Time // when each source object was written, by the source's clock
+	keepsRecords bool                 // passes store records, which tell copied keys from equal ones
 }
 
 // watchedBubble runs a test with a watching job and two nodes.
@@ -40,7 +43,7 @@ func watchedBubble(t *testing.T, kind string, deletes fsm.DeleteLimits, test fun
 	bubble(t, func(t *testing.T, r *rig) {
 		w := &watchedStores{
 			rig: r, kind: kind, src: map[string]int{}, dst: map[string]int{}, working: map[string]transfer.Lease{},
-			failing: map[string]bool{}, streams: map[change.Sink]context.CancelFunc{},
+			failing: map[string]bool{}, streams: map[change.Sink]context.CancelFunc{}, written: map[string]time.Time{},
 		}
 		for i := range watchedKeys {
 			w.put(i)
@@ -65,11 +68,23 @@ func (w *watchedStores) locked(f func()) {
 	f()
 }
 
-func (w *watchedStores) put(i int) {
-	w.mutate(i, func(k string) {
-		w.version++
-		w.src[k] = w.version
-	})
+func (w *watchedStores) put(i int) { w.mutate(i, w.write) }
+
+// putSilently is like put, but sends no event.
+func (w *watchedStores) putSilently(i int) { w.locked(func() { w.write(string(key(i))) }) }
+
+// write replaces a source object. The caller must hold mu.
+func (w *watchedStores) write(k string) {
+	w.version++
+	w.src[k], w.written[k] = w.version, time.Now().Add(time.Minute) // The nodes measure that offset.
+}
+
+func (w *watchedStores) eachStream(f func(change.Sink)) {
+	var sinks []change.Sink
+	w.locked(func() { sinks = slices.Collect(maps.Keys(w.streams)) })
+	for _, sink := range sinks {
+		f(sink)
+	}
 }
 
 func (w *watchedStores) remove(i int) { w.mutate(i, func(k string) { delete(w.src, k) }) }
@@ -167,17 +182,24 @@ func (w *watchedStores) Run(ctx context.Context, _ *transfer.Job, task transfer.
 		return w.applyChanges(ctx, task, lease, committer)
 	}
 	a := transfer.Advance{From: task.From, To: task.To, Done: true}
+	var records []record.Record
 	for i := number(task.From, 0); i < number(task.To, watchedKeys); i++ {
 		r, err := w.apply(ctx, lease, string(key(i)), true)
 		if err != nil {
 			return err
 		}
+		records = append(records, r)
 		if r.Outcome == record.Failed {
 			a.Counts.Failed++
 		} else {
 			a.Counts.Copied++
 		}
 		a.Objects, a.Bytes = a.Objects+1, a.Bytes+10
+	}
+	var keep bool
+	w.locked(func() { keep = w.keepsRecords })
+	if keep {
+		a.Audit = w.store(ctx, records)
 	}
 	_, err := committer.Advance(ctx, a)
 	return err
@@ -204,11 +226,15 @@ func (w *watchedStores) applyChanges(ctx context.Context, task transfer.Task, le
 		}
 		records = append(records, *r)
 	}
-	data, _ = record.Encode(records)
-	name, _ := w.spool.Put(ctx, data)
-	a.Audit = &transfer.Segment{Name: name, Lines: int64(len(records))}
+	a.Audit = w.store(ctx, records)
 	_, err = committer.Advance(ctx, a)
 	return err
+}
+
+func (w *watchedStores) store(ctx context.Context, records []record.Record) *transfer.Segment {
+	data, _ := record.Encode(records)
+	name, _ := w.spool.Put(ctx, data)
+	return &transfer.Segment{Name: name, Lines: int64(len(records))}
 }
 
 // apply reads a key at the source, and later writes what it read.
@@ -221,7 +247,7 @@ func (w *watchedStores) apply(ctx context.Context, lease transfer.Lease, k strin
 		if other := w.working[k]; other != nil && other.Check() == nil {
 			w.t.Errorf("key %s is in two tasks at once", k)
 		}
-		w.working[k], version = lease, w.src[k]
+		w.working[k], version, r.ModTime = lease, w.src[k], w.written[k]
 	})
 	sleep(ctx, 100*time.Millisecond)
 	w.mu.Lock()
@@ -232,6 +258,8 @@ func (w *watchedStores) apply(ctx context.Context, lease transfer.Lease, k strin
 		return r, err
 	case w.failing[k]:
 		r.Outcome, r.Class, r.Reason = record.Failed, "mismatch", "wrong checksum"
+	case version != 0 && version == w.dst[k] && w.keepsRecords:
+		r.Outcome = record.Skipped
 	case version != 0:
 		w.dst[k] = version
 	case w.dst[k] == 0:

@@ -82,6 +82,8 @@ func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Nod
 		return nil
 	case w.Feed.State == fsm.FeedLive && !feedCaughtUp(job, nodes, sv.quietSince):
 		return nil // A subscription that hangs is quiet too.
+	case awaitsCheck(job, nodes):
+		return nil
 	}
 	return sv.Propose(ctx, fsm.StepCutover{Job: sv.id, Nonce: sv.nonce, Step: fsm.StepDrained})
 }

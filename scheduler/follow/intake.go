@@ -75,6 +75,7 @@ func (in *intake) submit(ctx context.Context, s Submission) error {
 	if len(s.Changes) == 0 && s.Dropped == 0 && s.Gap == "" {
 		return nil
 	}
+	in.reported.add(s.Changes)
 	arrived, deadline := in.now(), in.Clock.Monotonic()+maxBackpressure
 	for {
 		g, err := in.join(s, arrived)
@@ -166,6 +167,9 @@ func (in *intake) commit(ctx context.Context, g *group) error {
 		cmd.Gap = protocol.OneLine("changes could not be stored: " + err.Error())
 	}
 	cmd.Batches = batches
+	if cmd.Gap != "" {
+		defer in.reported.losses.Add(1)
+	}
 	return in.Propose(ctx, cmd)
 }
 

@@ -129,17 +129,24 @@ func (w *watcher) start(ctx context.Context, running *sync.WaitGroup) {
 // Submit queues changes for a job, and returns once they are stored in the cluster. While the
 // job's queue is full, it waits briefly, and then stores a gap instead.
 func (m *Manager) Submit(ctx context.Context, job *fsm.Job, s Submission) error {
+	in, err := m.intakeOf(job)
+	if err != nil {
+		return err
+	}
+	return in.submit(ctx, s)
+}
+
+// intakeOf returns the intake of a job that has a subscription.
+func (m *Manager) intakeOf(job *fsm.Job) (*intake, error) {
 	if !job.Listening() {
-		return fsm.ErrJobState
+		return nil, fsm.ErrJobState
 	}
 	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.watchers == nil {
-		m.mu.Unlock()
-		return protocol.ErrNotLeader
+		return nil, protocol.ErrNotLeader
 	}
-	w := m.watcherOf(job)
-	m.mu.Unlock()
-	return w.intake.submit(ctx, s)
+	return m.watcherOf(job).intake, nil
 }
 
 // holdsFeed reports whether a node's subscription is the current one of a job, which may be nil.
@@ -158,24 +165,26 @@ func (m *Manager) Report(ctx context.Context, node string, r *protocol.FeedRepor
 	if !holdsFeed(job, node, r.FeedID) {
 		return fsm.ErrStaleEpoch
 	}
-	if s := r.Status; s != nil {
-		cmd := fsm.SetFeed{Job: job.ID, Nonce: job.Nonce, Feed: r.Epoch, State: s.State, Kind: s.Kind, Detail: s.Detail}
-		if err := m.cfg.Propose(ctx, cmd); err != nil {
-			return err
-		}
+	in, err := m.intakeOf(job)
+	if err == nil && r.Status != nil {
+		err = in.setFeed(ctx, job, *r.Status)
+	}
+	if err != nil {
+		return err
 	}
 	s := Submission{Dropped: r.Dropped, Gap: r.Gap}
 	for _, c := range r.Changes {
 		s.Changes = append(s.Changes, change.Change{Bucket: c.Bucket, Key: string(c.Key)})
 	}
-	return m.Submit(ctx, job, s)
+	return in.submit(ctx, s)
 }
 
 // jobEnv gives the components of a watcher access to their job.
 type jobEnv struct {
 	*Config
-	id    string
-	nonce []byte
+	id       string
+	nonce    []byte
+	reported reportedKeys
 }
 
 // read calls f with the job, unless it no longer exists or has stopped watching.
@@ -190,6 +199,7 @@ func (e *jobEnv) read(f func(*fsm.State, *fsm.Job)) {
 func (e *jobEnv) now() int64 { return e.Clock.Now().UnixNano() }
 
 func (e *jobEnv) openGap(ctx context.Context, reason string) error {
+	defer e.reported.losses.Add(1)
 	return e.Propose(ctx, fsm.QueueChanges{Job: e.id, Nonce: e.nonce, Gap: reason})
 }
 

@@ -56,6 +56,7 @@ type supervisor struct {
 	activity   activity      // as of the last round
 	sampled    sampleBasis   // of the latest sample
 	hold       hold
+	audit      audit
 }
 
 func newSupervisor(env *jobEnv) *supervisor {
@@ -67,6 +68,7 @@ func (sv *supervisor) round(ctx context.Context) error {
 	var job *fsm.Job
 	var drained bool
 	var level int
+	losses := sv.reported.losses.Load()
 	sv.read(func(s *fsm.State, root *fsm.Job) { job, drained, level = root, s.Drained(root), s.Level() })
 	if job == nil {
 		return nil
@@ -77,9 +79,10 @@ func (sv *supervisor) round(ctx context.Context) error {
 	drained = isDrained(job, drained, func() bool { return job.Verdict().Proven() })
 	now := sv.Clock.Monotonic()
 	nodes := slices.DeleteFunc(sv.Nodes(job), func(n Node) bool { return now-n.PolledAt >= silentAfter })
+	inDoubt, err := sv.auditPasses(ctx, job, nodes, losses)
 	return errors.Join(
-		sv.checkWebhook(ctx, job, nodes), sv.assignFeed(ctx, job, nodes), sv.planPass(ctx, job), sv.queueChanged(ctx, job),
-		sv.endDraining(ctx, job, nodes, drained, level),
+		err, sv.checkWebhook(ctx, job, nodes), sv.assignFeed(ctx, job, nodes), sv.planPass(ctx, job), sv.queueChanged(ctx, job),
+		sv.endDraining(ctx, job, nodes, drained && !inDoubt, level),
 	)
 }
 
@@ -109,6 +112,9 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 	current := slices.Index(candidates, feed.Node)
 	failing := (feed.State == fsm.FeedConnecting || feed.State == fsm.FeedDown) && now-sv.feedSince >= subscribeTimeout
 	cmd := fsm.SetFeed{Job: sv.id, Nonce: sv.nonce, Feed: feed.Epoch, Assign: true}
+	if feed.Incomplete() {
+		cmd.Kind = feed.Kind
+	}
 	switch {
 	case current >= 0 && !failing:
 		return nil

@@ -23,6 +23,17 @@ type RunningFeed struct {
 	// Idle is set if the leader has stored all changes up to Behind before the poll.
 	Idle   bool          `json:"idle,omitempty"`
 	Behind time.Duration `json:"behind,omitempty"`
+	// Checks is set if the feed checks its source when it receives a FeedCheck.
+	Checks bool `json:"checks,omitempty"`
+	// The Cutover of the latest FeedCheck that the feed has received, and of the latest that it has finished.
+	Asked   int64 `json:"asked,omitempty"`
+	Checked int64 `json:"checked,omitempty"`
+}
+
+// FeedCheck asks a feed to check again that its source sends an event for every change.
+type FeedCheck struct {
+	FeedID
+	Cutover int64 `json:"cutover"` // the fsm.Cutover.Stopped of the cutover that relies on the result
 }
 
 // FeedReport carries what a subscription has received since its previous report.

@@ -176,8 +176,9 @@ type SyncResponse struct {
 	Renew     []fsm.Job       `json:"renew,omitempty"`     // open jobs whose spec has changed
 	Shares    []Share         `json:"shares,omitempty"`    // new rates for the node's shares of rate limits
 
-	StartFeeds []fsm.Job `json:"start_feeds,omitempty"` // jobs whose source the node must watch
-	StopFeeds  []FeedID  `json:"stop_feeds,omitempty"`
+	StartFeeds []fsm.Job   `json:"start_feeds,omitempty"` // jobs whose source the node must watch
+	StopFeeds  []FeedID    `json:"stop_feeds,omitempty"`
+	CheckFeeds []FeedCheck `json:"check_feeds,omitempty"`
 
 	// OpenedVersion is the version of the list of open jobs that the leader has. Leaders of the
 	// first release never set it, and therefore always receive the list.

@@ -24,7 +24,7 @@ type feed struct {
 	cancel context.CancelFunc
 }
 
-// updateFeeds stops and starts subscriptions. Only the poll loop calls it.
+// updateFeeds stops, starts and checks subscriptions. Only the poll loop calls it.
 func (w *Worker) updateFeeds(ctx context.Context, resp *protocol.SyncResponse) {
 	for id, f := range w.feeds {
 		if slices.Contains(resp.StopFeeds, id) {
@@ -35,6 +35,11 @@ func (w *Worker) updateFeeds(ctx context.Context, resp *protocol.SyncResponse) {
 	for i := range resp.StartFeeds {
 		if job := &resp.StartFeeds[i]; job.Watch != nil && w.feeds[protocol.FeedOf(job)] == nil {
 			w.startFeed(ctx, job)
+		}
+	}
+	for _, check := range resp.CheckFeeds {
+		if f := w.feeds[check.FeedID]; f != nil {
+			f.buffer.askForCheck(check.Cutover)
 		}
 	}
 }

@@ -19,7 +19,7 @@ const (
 	maxBufferWait = 5 * time.Second
 )
 
-// feedBuffer collects the next report of a subscription. It implements change.Sink.
+// feedBuffer collects the next report of a subscription. It implements change.Sink and change.Checker.
 type feedBuffer struct {
 	id    protocol.FeedID
 	clock protocol.Clock
@@ -36,6 +36,10 @@ type feedBuffer struct {
 
 	caughtUp   bool // CaughtUp was called since the status last changed
 	caughtUpAt time.Duration
+
+	checks bool // AwaitCheck has been called
+	// The protocol.FeedCheck.Cutover of the latest check that the leader asked for, and that the feed made.
+	asked, checked int64
 }
 
 func newFeedBuffer(id protocol.FeedID, clock protocol.Clock) *feedBuffer {
@@ -93,6 +97,31 @@ func (b *feedBuffer) setStatus(state fsm.FeedState, kind, detail string) {
 func (b *feedBuffer) Subscribed(kind, detail string) { b.setStatus(fsm.FeedLive, kind, detail) }
 
 func (b *feedBuffer) Unavailable(advice string) { b.setStatus(fsm.FeedPolling, "", advice) }
+
+func (b *feedBuffer) Incomplete(kind, advice string) { b.setStatus(fsm.FeedPolling, kind, advice) }
+
+func (b *feedBuffer) AwaitCheck(ctx context.Context, timeout time.Duration) (done func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.checks = true
+	if !b.wait(ctx, time.After(timeout), func() bool { return b.asked != b.checked }) || ctx.Err() != nil {
+		return nil
+	}
+	asked := b.asked
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.checked = asked
+	}
+}
+
+// askForCheck makes AwaitCheck return, unless the feed has already made the check for that cutover.
+func (b *feedBuffer) askForCheck(cutover int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.asked = cutover
+	b.notify()
+}
 
 func (b *feedBuffer) hasRoom() bool { return len(b.seen) < change.MaxBatch && b.bytes < maxReportBytes }
 
@@ -192,5 +221,8 @@ func (b *feedBuffer) status() protocol.RunningFeed {
 		return r != nil && (len(r.Changes) > 0 || r.Gap != "" || r.Status != nil)
 	}
 	idle := b.caughtUp && !matters(b.next) && !matters(b.sending)
-	return protocol.RunningFeed{FeedID: b.id, Idle: idle, Behind: b.clock.Monotonic() - b.caughtUpAt}
+	return protocol.RunningFeed{
+		FeedID: b.id, Idle: idle, Behind: b.clock.Monotonic() - b.caughtUpAt,
+		Checks: b.checks, Asked: b.asked, Checked: b.checked,
+	}
 }
