@@ -13,7 +13,7 @@ const (
 	WatchApplying   = "applying"    // there is no gap, and changes are pending or objects were kept
 	WatchInSync     = "in_sync"     // there is no gap and no pending change
 	WatchDown       = "down"        // the subscription failed and is being retried
-	WatchPolling    = "polling"     // the source has no events, so passes are repeated
+	WatchPolling    = "polling"     // the source has no events or incomplete ones, so passes are repeated
 	WatchPaused     = "paused"      // changes are collected, but not applied
 	WatchEnded      = "ended"       // the job was canceled, or its cutover is ready or done
 )
@@ -26,6 +26,9 @@ type Watch struct {
 	InSync bool `json:"in_sync"`
 	// Live is true if the subscription works. It is kept until the switch of a cutover is confirmed.
 	Live bool `json:"live,omitempty"`
+	// Incomplete is true if the source is known to send no events for some changes. The job applies the
+	// events that arrive, but is polling and never live.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Source is the kind of subscription in use. Without one, it is the job key watch.source.
 	Source string `json:"source"`
 	Node   string `json:"node,omitempty"` // ID of the node that holds the subscription.

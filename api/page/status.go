@@ -109,6 +109,8 @@ func syncingGuidance(w *client.Watch, caughtUp bool) guidance {
 	switch {
 	case w.State == client.WatchConnecting:
 		return guidance{Sentence: say("The job is subscribing to the source's events.")}
+	case w.State == client.WatchPolling && w.Incomplete:
+		return guidance{say("The source sends no events for some changes, so the job also repeats full passes."), "cutover", false}
 	case w.State == client.WatchPolling:
 		return guidance{say("The source sends no events, so the job finds changes by repeating full passes."), "cutover", false}
 	case caughtUp:

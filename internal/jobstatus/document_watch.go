@@ -17,7 +17,7 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 	}
 	d := &client.Watch{
 		State: watchStateOf(job), InSync: job.InSync(), Live: w.Feed.State == fsm.FeedLive, Source: cmp.Or(w.Feed.Kind, spec.Source),
-		Node: w.Feed.Node, Since: TimeOf(w.Feed.Since), Detail: w.Feed.Detail,
+		Node: w.Feed.Node, Since: TimeOf(w.Feed.Since), Detail: w.Feed.Detail, Incomplete: w.Feed.Incomplete(),
 		MaxLagSeconds: cmp.Or(time.Duration(spec.MaxLag), fsm.DefaultMaxLag).Seconds(),
 		Backlog:       w.Queue.Keys, Failing: w.Queue.Failing, Held: w.Queue.Held, Problem: w.Queue.Problem,
 		Received: w.Received, Dropped: w.Dropped, LastChangeAt: TimeOf(w.LastChange),

@@ -71,6 +71,10 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 		return message.New("doubt.outdated", "the job, its directories or its remote changed after the last comparison began"),
 			message.New("remedy.run", "run another pass")
 	case fsm.DoubtNoEvents:
+		if j.Watch.Feed.Incomplete() {
+			return message.New("doubt.incomplete_events", "the source sends no events for some changes"),
+				message.New("remedy.stop_writes", "stop writes and run a full pass")
+		}
 		return message.New("doubt.no_events", "the job receives no events from its source"),
 			message.New("remedy.events", "set up events, or stop writes and run a full pass")
 	case fsm.DoubtGap:

@@ -41,6 +41,9 @@ func watchStateText(w *client.Watch) string {
 	case client.WatchDown:
 		return "the subscription is down and is being retried"
 	case client.WatchPolling:
+		if w.Incomplete {
+			return "following incomplete events, and repeating full passes"
+		}
 		return "repeating full passes instead of following events"
 	case client.WatchPaused:
 		return "not applying changes until the job resumes"

@@ -36,6 +36,7 @@ type watchConsole struct {
 	passEnded bool                 // the first pass has been reported
 	failure   string               // why the previous pass failed; "" if it succeeded
 	advised   bool                 // the advice for a source without events has been printed
+	doubted   bool                 // the warning about incomplete events has been printed
 	warned    map[string]time.Time // when each kind of warning was last printed
 
 	// passes holds the totals of the passes after the first. The retries of a pass add to its counts,
@@ -76,7 +77,13 @@ func (c *watchConsole) warn(kind, text string, more ...string) {
 
 // warnOfProblems warns about everything that keeps the job from being in sync.
 func (c *watchConsole) warnOfProblems(s importer.WatchStatus, w *client.Watch) {
-	if w.State == client.WatchPolling && !c.advised && s.Job.Limits.Watch.Source != fsm.WatchPoll {
+	switch {
+	case w.State != client.WatchPolling:
+	case w.Incomplete && !c.doubted:
+		c.doubted = true
+		c.warn("incomplete", "the source's events are incomplete, so a full pass is repeated after each watch.interval",
+			render.FeedAdvice(w)...)
+	case !w.Incomplete && !c.advised && s.Job.Limits.Watch.Source != fsm.WatchPoll:
 		c.advised = true
 		c.warn("polling", "cannot follow events, so full passes are repeated instead", render.FeedAdvice(w)...)
 	}

@@ -25,6 +25,9 @@ func TestWatchPrintsFewLines(t *testing.T) {
 			w.Received++
 		}, "\n", 60},
 		"polling": {func(w *fsm.Watch, _ time.Time) { w.Feed = fsm.Feed{State: fsm.FeedPolling, Detail: "advice"} }, "advice", 1},
+		"incomplete": {func(w *fsm.Watch, _ time.Time) {
+			w.Feed = fsm.Feed{State: fsm.FeedPolling, Kind: fsm.WatchMinIO, Detail: "replicas"}
+		}, "replicas", 1},
 		"down":    {func(w *fsm.Watch, now time.Time) { w.Feed = fsm.Feed{State: fsm.FeedDown, Detail: now.String()} }, "warning", 4},
 		"lagging": {func(w *fsm.Watch, _ time.Time) { w.Batches = []fsm.ChangeBatch{{Since: 1}} }, "max_lag", 4},
 	} {

@@ -46,9 +46,12 @@ func awaitEvents(ctx context.Context, caughtUp <-chan change.Sink) bool {
 // returns the resulting status. It does not wait for a pass.
 func (w *watchRun) finishChanges() WatchStatus {
 	j := w.current()
-	if j.Watch.Feed.State != fsm.FeedLive || w.reported == (passEnd{}) {
+	feed := j.Watch.Feed
+	hasSomeEvents := feed.State == fsm.FeedPolling && feed.Incomplete()
+	hasEvents := feed.State == fsm.FeedLive || hasSomeEvents
+	if !hasEvents || w.reported == (passEnd{}) {
 		w.ui.Notef("stopping: waiting up to %s for transfers in flight; interrupt again to exit immediately", job.StopTimeout)
-		return WatchStatus{Job: j, Unread: j.Watch.Feed.State == fsm.FeedLive && j.Watch.Gap == nil}
+		return WatchStatus{Job: j, Unread: feed.State == fsm.FeedLive && j.Watch.Gap == nil}
 	}
 	timeout := w.opts.TimeScale.Of(finishTimeout)
 	w.ui.Notef("stopping: applying pending changes for up to %s; interrupt again to exit immediately", timeout)

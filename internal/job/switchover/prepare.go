@@ -120,6 +120,10 @@ func isCurrent(j *client.Job, attempt string) bool {
 // obstacle returns an error for a state that waiting does not end.
 func obstacle(j *client.Job) error {
 	w := j.Watch
+	if w.Incomplete {
+		return errors.New("a switch through a gate needs an event for every change: " + display.OneLine(w.Detail) +
+			"; use an ordinary cutover, which runs a full pass after writes have stopped")
+	}
 	if w.State == client.WatchPolling {
 		return errors.New("a switch through a gate needs the source's events: " + display.OneLine(w.Detail))
 	}

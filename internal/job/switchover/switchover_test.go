@@ -135,6 +135,9 @@ func TestOutcomes(t *testing.T) {
 		{"lost events", Hold, func(_ context.Context, w *world) error {
 			return w.apply(fsm.SetFeed{Job: "j", Nonce: nonce, Feed: w.job().Watch.Feed.Epoch, State: fsm.FeedPolling})
 		}, exitcode.Fatal, "needs the source's events", held + " release"},
+		{"incomplete events", Hold, func(_ context.Context, w *world) error {
+			return w.apply(fsm.SetFeed{Job: "j", Nonce: nonce, Feed: w.job().Watch.Feed.Epoch, State: fsm.FeedPolling, Kind: fsm.WatchMinIO})
+		}, exitcode.Fatal, "use an ordinary cutover", held + " release"},
 		{"lapsed", Point, func(_ context.Context, w *world) error {
 			w.held = ""
 			return nil
