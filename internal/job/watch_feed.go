@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/change"
@@ -26,11 +27,12 @@ const relistenInterval = time.Minute
 
 // subscription is one call of Env.Watch.
 type subscription struct {
-	env    *Env
-	job    *fsm.Job
-	source *Side
-	scope  event.Scope
-	sink   change.Sink
+	env     *Env
+	job     *fsm.Job
+	source  *Side
+	scope   event.Scope
+	sink    change.Sink
+	checker change.Checker // nil if the sink takes no findings about the source
 }
 
 // Watch subscribes to the changes at a job's source, and blocks until ctx ends or the subscription
@@ -40,8 +42,9 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	if err != nil {
 		return err
 	}
+	checker, _ := sink.(change.Checker)
 	subscribe := func(ctx context.Context, sink change.Sink) error {
-		s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink}
+		s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink, checker: checker}
 		return s.run(ctx, spec.Delete.Mode != "")
 	}
 	to := sides.Destination
@@ -108,9 +111,14 @@ func (s subscription) unavailable(ctx context.Context, advice string) error {
 	return ctx.Err()
 }
 
-// awaitWebhook only keeps the feed live, because the API submits the changes.
+// awaitWebhook keeps the feed live, while the API submits the changes. The sender may be MinIO.
 func (s subscription) awaitWebhook(ctx context.Context) error {
 	s.sink.Subscribed(fsm.WatchWebhook, webhookDetail(s.job.ID, s.source.At))
+	if s.checker != nil && s.source.At.Scheme == "s3" {
+		var searching sync.WaitGroup
+		defer searching.Wait()
+		searching.Go(func() { s.newReplicaSearch(fsm.WatchWebhook).repeat(ctx) })
+	}
 	s.sink.CaughtUp()
 	for range tick.Every(ctx, time.Second) {
 		s.sink.CaughtUp()
@@ -183,5 +191,18 @@ func (s subscription) listen(ctx context.Context) error {
 		return err
 	}
 	defer stream.Close()
-	return minio.Follow(ctx, stream, s.scope, s.sink)
+	if s.checker == nil {
+		return minio.Follow(ctx, stream, s.scope, s.sink)
+	}
+	var searching sync.WaitGroup
+	defer searching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	subscribed := make(chan struct{})
+	searching.Go(func() {
+		search := s.newReplicaSearch(fsm.WatchMinIO)
+		search.confirm(ctx, s.sink, subscribed)
+		search.repeat(ctx)
+	})
+	return minio.Follow(ctx, stream, s.scope, heldSink{s.sink, subscribed})
 }

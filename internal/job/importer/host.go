@@ -85,7 +85,10 @@ func (im *Importer) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 
 // subscribe runs the job's subscription, so that a run that is stopping can wait for its last events.
 func (im *Importer) subscribe(ctx context.Context, j *fsm.Job, sink change.Sink) error {
-	return im.engine.stores.Watch(ctx, j, observedSink{sink, im.caughtUp})
+	return im.engine.stores.Watch(ctx, j, struct {
+		observedSink
+		change.Checker
+	}{observedSink{sink, im.caughtUp}, sink.(change.Checker)}) // The worker's sink is both.
 }
 
 // setUpBucket creates or configures a job's destination bucket.

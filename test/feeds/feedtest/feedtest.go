@@ -14,7 +14,8 @@ import (
 // Reports holds everything that a feed has reported.
 type Reports struct {
 	Kind, Detail, Advice string
-	Err                  error // the feed's result; nil while it runs
+	Incomplete           string // the advice of Checker.Incomplete
+	Err                  error  // the feed's result; nil while it runs
 	Gaps                 []string
 	Dropped              int64
 	CaughtUp             int      // number of calls
@@ -22,7 +23,7 @@ type Reports struct {
 	Keys                 []string // KEY or BUCKET/KEY, in order of arrival
 }
 
-// Sink implements change.Sink.
+// Sink implements change.Sink and change.Checker.
 type Sink struct {
 	// OnAdd and OnFlush are optional hooks that may block.
 	OnAdd, OnFlush func()
@@ -30,11 +31,12 @@ type Sink struct {
 	t       testing.TB
 	mu      sync.Mutex
 	reports Reports
+	checks  chan chan struct{} // each request for a check is closed when it is done
 }
 
 // Start runs a feed until the test ends, and returns s.
 func (s *Sink) Start(t testing.TB, follow func(context.Context, change.Sink) error) *Sink {
-	s.t = t
+	s.t, s.checks = t, make(chan chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
 		err := follow(t.Context(), s)
@@ -117,6 +119,30 @@ func (s *Sink) Subscribed(kind, detail string) {
 
 // Unavailable implements change.Sink.
 func (s *Sink) Unavailable(advice string) { s.update(func(r *Reports) { r.Advice = advice }) }
+
+// Incomplete implements change.Checker.
+func (s *Sink) Incomplete(kind, advice string) {
+	s.update(func(r *Reports) { r.Kind, r.Incomplete = kind, advice })
+}
+
+// AwaitCheck implements change.Checker.
+func (s *Sink) AwaitCheck(ctx context.Context, timeout time.Duration) (done func()) {
+	select {
+	case request := <-s.checks:
+		return func() { close(request) }
+	case <-time.After(timeout):
+	case <-ctx.Done():
+	}
+	return nil
+}
+
+// Check has the feed check its source as for a cutover, and returns the reports after that.
+func (s *Sink) Check() Reports {
+	request := make(chan struct{})
+	s.checks <- request
+	<-request
+	return s.Reports()
+}
 
 // CaughtUp implements change.Sink.
 func (s *Sink) CaughtUp() { s.update(func(r *Reports) { r.CaughtUp++ }) }

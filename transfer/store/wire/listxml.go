@@ -80,6 +80,7 @@ type Entry struct {
 	// The next fields come from MinIO's listings with metadata. Only the fast scanner sets them.
 
 	HasMetadata bool   `xml:"-"`
+	IsReplica   bool   `xml:"-"` // the object has arrived by replication
 	Tags        string `xml:"-"` // as a URL query
 	LockHeaders string `xml:"-"` // the XML of all stored headers if they may include a lock; otherwise ""
 
@@ -220,6 +221,7 @@ func (e *Entry) field(x *Scanner, child Element) error {
 		if bytes.Contains(headers, []byte("ock-")) {
 			e.LockHeaders = string(headers)
 		}
+		e.IsReplica = bytes.Contains(headers, []byte("<X-Amz-Replication-Status>REPLICA<"))
 		return err
 	case "Internal":
 		e.HasMetadata = true

@@ -1,0 +1,116 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
+)
+
+// MinIO sends no event for a write or deletion that arrives by replication (sendEvent in
+// https://github.com/minio/minio/blob/RELEASE.2025-01-20T14-49-07Z/cmd/event-notification.go). The
+// target of bucket replication has no setting that shows it. It must have versioning, and its
+// replicas have the header X-Amz-Replication-Status: REPLICA, which a listing with metadata
+// includes. Site replication goes in all directions, and gives each bucket rules whose IDs begin
+// with "site-repl-" (cmd/site-replication.go).
+
+// ReplicaQuery selects the requests of SearchReplicas.
+type ReplicaQuery struct {
+	Settings bool   // read the bucket's versioning and replication rules first
+	After    string // the listing begins after this key
+	Pages    int    // the maximum number of pages
+	// Ignores reports whether a key does not matter. It may be nil.
+	Ignores func(key string) bool
+}
+
+// ReplicaFindings is the result of SearchReplicas. Keys are relative to the location's prefix.
+type ReplicaFindings struct {
+	Impossible bool // the bucket has no versioning, or the server is not MinIO
+	Site       bool // the bucket takes part in site replication
+
+	Replica     string    // the key of the newest replica; "" if there was none
+	ReplicaTime time.Time // the upload time of that replica
+	DirectTime  time.Time // the upload time of the newest other object; zero if there was none
+	Next        string    // the ReplicaQuery.After that continues the listing; "" if it has ended
+}
+
+// SearchReplicas searches a bucket for signs that it receives MinIO's replicas. It ignores settings
+// that the credentials may not read. After an error, the findings cover the requests that have
+// succeeded.
+func SearchReplicas(ctx context.Context, cfg store.Config, q ReplicaQuery) (ReplicaFindings, error) {
+	found := ReplicaFindings{Next: q.After}
+	s, err := open(ctx, cfg)
+	if err != nil {
+		return found, err
+	}
+	defer s.client.CloseIdleConnections()
+	if q.Settings {
+		if found.Impossible = !s.mayReceiveReplicas(ctx); found.Impossible {
+			return found, nil
+		}
+		rules, _ := s.ReadConfig(ctx, store.ConfigReplication) // The listing shows any replica too.
+		if found.Site = bytes.Contains(rules, []byte("<ID>site-repl-")); found.Site {
+			return found, nil
+		}
+	}
+	for range q.Pages {
+		if err := s.searchPage(ctx, q.Ignores, &found); err != nil || found.Next == "" {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
+// mayReceiveReplicas reports whether neither the server's software nor the bucket's versioning
+// rules that out.
+func (s *Store) mayReceiveReplicas(ctx context.Context) bool {
+	if s.isPublicCloud() {
+		return false
+	}
+	versioning, err := s.ReadConfig(ctx, store.ConfigVersioning)
+	if software := s.Software(); software != "" && software != store.SoftwareMinIO {
+		return false
+	}
+	return err != nil || bytes.Contains(versioning, []byte("<Status>"))
+}
+
+// searchPage adds the page after found.Next to found. It sends no continuation token; see
+// avoidsToken.
+func (s *Store) searchPage(ctx context.Context, ignores func(string) bool, found *ReplicaFindings) error {
+	after := ""
+	if found.Next != "" {
+		after = s.prefix + found.Next
+	}
+	page, err := s.listPage(ctx, s.prefix, "", after, pageSize, store.FeatureTags)
+	if err != nil {
+		return s.wrap(ctx, "list", "", err)
+	}
+	for i := range page.Entries {
+		e := &page.Entries[i]
+		key := e.Key
+		if page.Encoding == "url" {
+			key = wire.Unescaped(key)
+		}
+		key = strings.TrimPrefix(key, s.prefix)
+		found.Next = key
+		if key != "" && (ignores == nil || !ignores(key)) {
+			found.add(key, e)
+		}
+	}
+	if page.Truncated != "true" {
+		found.Next = ""
+	}
+	return nil
+}
+
+func (f *ReplicaFindings) add(key string, e *wire.Entry) {
+	switch at := e.Written(); {
+	case e.IsReplica && !at.Before(f.ReplicaTime):
+		f.Replica, f.ReplicaTime = key, at
+	case !e.IsReplica && at.After(f.DirectTime):
+		f.DirectTime = at
+	}
+}
