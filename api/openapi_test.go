@@ -331,7 +331,7 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/invitations", `{"uses":2,"ttl_seconds":60}`, 201)
 	ask("GET /v1/invitations", "", 200)
 	ask("DELETE /v1/invitations/{id}", "", 200)
-	b.must(fsm.RaiseLevel{Level: 5})
+	b.must(fsm.RaiseLevel{Level: fsm.MaxLevel})
 	job = "w"
 	ask("POST /v1/jobs/{id}/gate", `{"step":"abort","attempt":"a"}`, 200)
 	ask("POST /v1/jobs/{id}/gate/inspection", `{"subject":"scope"}`, 200)

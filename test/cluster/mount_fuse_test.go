@@ -132,10 +132,17 @@ func filledNames(prefix string) (names []string) {
 	return names
 }
 
-// submit adds a job that is slow enough for all nodes to take part.
-func (n *node) submit(t *testing.T, id, source, destination string, flags ...string) {
+// slowJob returns the command line for a job that is slow enough for all nodes to take part.
+func slowJob(id, source, destination string) []string {
+	return []string{
+		"ctl", "add", "file://" + source + "/", "file://" + destination + "/", "--id", id,
+		"--bandwidth", "150K", "--set", "task.objects=4",
+	}
+}
+
+func (n *node) submit(t *testing.T, id, source, destination string) {
 	t.Helper()
-	n.must(t, append([]string{"ctl", "add", "file://" + source + "/", "file://" + destination + "/", "--id", id, "--bandwidth", "150K", "--set", "task.objects=4"}, flags...)...)
+	n.must(t, slowJob(id, source, destination)...)
 }
 
 // holdUntilAllAreReady submits a job that barely moves, and waits until all nodes have joined it.
@@ -179,8 +186,8 @@ func TestMountsOfUnknownTypes(t *testing.T) {
 		at.submit(t, "private-source", private, out)
 		at.awaitWorkers(t, "private-source", at.name)
 		wantFiles(t, out, filledNames(at.name)...)
-		if out, err := c.nodes[0].brigade("ctl", "add", "file://"+private+"/", "file://"+out+"/", "--id", "private-source", "--bandwidth", "150K", "--set", "task.objects=4"); err == nil {
-			t.Errorf("ctl add on a node with other files = %q, want a refusal", out)
+		if said, err := c.nodes[0].brigade(slowJob("private-source", private, out)...); err == nil {
+			t.Errorf("ctl add on a node with other files = %q, want a refusal", said)
 		}
 	})
 	t.Run("private destinations", func(t *testing.T) {

@@ -1,7 +1,7 @@
 // Package samefiles finds out whether two nodes see the same files at a path, for file systems whose
 // type does not show that. See "Evidence for other file systems" in scheduler/DESIGN.md.
 //
-// All evidence comes from one call, which asks a node to look at some files. The node that is known to
+// All evidence comes from one call, which asks a node to stat some files. The node that is known to
 // have the job's directory chooses them: a sample of a source, or a probe that it has written to a
 // destination. Nothing is ever written to a source, or to the directory of the other node.
 package samefiles
@@ -22,7 +22,7 @@ import (
 // The peer calls.
 const (
 	comparePath = "/paths/compare"
-	lookPath    = "/paths/look"
+	statPath    = "/paths/stat"
 )
 
 // findTimeout limits how long a task waits for the node that listed a file.
@@ -41,7 +41,7 @@ type Service struct {
 func New(c *peers.Cluster, open Open) *Service {
 	s := &Service{open: open, call: c.Call}
 	peers.Serve(c, comparePath, s.compareHere)
-	peers.Serve(c, lookPath, s.lookHere)
+	peers.Serve(c, statPath, s.statHere)
 	return s
 }
 
@@ -83,12 +83,12 @@ func (s *Service) compareBySample(ctx context.Context, at store.Location, req Re
 	if err != nil {
 		return err
 	}
-	defer dir.Close()
+	defer closeDir(dir)
 	keys, before := sample(ctx, dir)
 	if len(keys) == 0 {
 		return errors.New("there are no files to compare")
 	}
-	theirs, err := s.look(ctx, req.Other, Directory{at.String(), req.Mount}, keys)
+	theirs, err := s.statOn(ctx, req.Other, Directory{at.String(), req.Mount}, keys)
 	if err != nil {
 		return err
 	}
@@ -115,12 +115,12 @@ func (s *Service) compareBySample(ctx context.Context, at store.Location, req Re
 	return nil
 }
 
-// compareByProbe writes an empty file with a random name, has the other node look for it, and removes it.
+// compareByProbe writes an empty file with a random name, has the other node stat it, and removes it.
 // If the destination does not exist yet, the file goes to the directory in which the job will create it.
 func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Request) (err error) {
 	dir, id, err := s.openMount(ctx, at, store.RoleDestination, &req.Mount)
 	if err == nil && id.Missing > 0 {
-		dir.Close()
+		closeDir(dir)
 		for range id.Missing {
 			at.Path = path.Dir(path.Clean(at.Path))
 		}
@@ -129,7 +129,7 @@ func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Req
 	if err != nil {
 		return err
 	}
-	defer dir.Close()
+	defer closeDir(dir)
 	// The name is that of a temporary file, which every job ignores. It is new each time, because clients
 	// cache failed lookups.
 	key := fmt.Sprintf("%s0.%d%s", store.ProbePrefix(req.ProbeNonce, ""), rand.Uint64(), store.TempSuffix)
@@ -137,7 +137,7 @@ func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Req
 		return fmt.Errorf("write a probe: %w", err)
 	}
 	defer func() { err = errors.Join(err, dir.Delete(context.WithoutCancel(ctx), key)) }()
-	theirs, err := s.look(ctx, req.Other, Directory{at.String(), req.Mount}, []string{key})
+	theirs, err := s.statOn(ctx, req.Other, Directory{at.String(), req.Mount}, []string{key})
 	if err == nil && !theirs[0].Exists {
 		err = errors.New("it does not find a file that was just written there")
 	}
@@ -178,7 +178,7 @@ type listingNode struct {
 func (n listingNode) Find(ctx context.Context, key string) (*store.Object, error) {
 	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
-	found, err := n.service.look(ctx, n.node, n.source, []string{key})
+	found, err := n.service.statOn(ctx, n.node, n.source, []string{key})
 	if err != nil || !found[0].Exists {
 		return nil, err
 	}

@@ -21,8 +21,8 @@ type pair struct {
 	known      *Service
 	roots      map[string]string
 	mount      store.Identity
-	beforeLook func() // may be nil
-	looked     int    // number of keys that nodes were asked for
+	beforeStat func() // may be nil
+	asked      int    // number of keys that nodes were asked for
 }
 
 func newPair(t *testing.T, known, other string) *pair {
@@ -52,22 +52,22 @@ func (p *pair) node(name string) *Service {
 		at.Path = "/" + path
 		return file.Open(ctx, store.Config{Location: at, Role: role})
 	}
-	return &Service{open: open, call: p.look}
+	return &Service{open: open, call: p.statOn}
 }
 
-// look passes a call to lookPath to a node, in its encoded form.
-func (p *pair) look(ctx context.Context, node, _ string, request, response any) error {
+// statOn passes a call to statPath to a node, in its encoded form.
+func (p *pair) statOn(ctx context.Context, node, _ string, request, response any) error {
 	recode := func(from, to any) error {
 		text, err := json.Marshal(from)
 		return errors.Join(err, json.Unmarshal(text, to))
 	}
-	var req lookRequest
+	var req statRequest
 	p.must(recode(request, &req))
-	if p.beforeLook != nil {
-		p.beforeLook()
+	if p.beforeStat != nil {
+		p.beforeStat()
 	}
-	p.looked += len(req.Keys)
-	found, err := p.node(node).lookHere(ctx, req)
+	p.asked += len(req.Keys)
+	found, err := p.node(node).statHere(ctx, req)
 	return errors.Join(err, recode(found, response))
 }
 
@@ -104,8 +104,8 @@ func TestSampleOfOneStore(t *testing.T) {
 	for _, url := range []string{"file:///mnt/", "file:///mnt/deep/?names=escape", "file:///mnt/deep/er/f"} {
 		p := newPair(t, root, root)
 		wantError(t, p.compare(url, ""), "")
-		if p.looked > maxSampleFiles {
-			t.Errorf("the comparison of %s looked at %d files, want at most %d", url, p.looked, maxSampleFiles)
+		if p.asked > maxSampleFiles {
+			t.Errorf("the comparison of %s asked for %d files, want at most %d", url, p.asked, maxSampleFiles)
 		}
 	}
 }
@@ -131,9 +131,9 @@ func TestCopyThatKeptItsTimesIsNotTheSameStore(t *testing.T) {
 func TestSampleDisregardsFilesThatChange(t *testing.T) {
 	root := write(t, t.TempDir(), "a", "b")
 	p := newPair(t, root, root)
-	p.beforeLook = func() { p.must(os.Remove(filepath.Join(root, "a"))) }
+	p.beforeStat = func() { p.must(os.Remove(filepath.Join(root, "a"))) }
 	wantError(t, p.compare("file:///mnt/", ""), "")
-	p.beforeLook = func() { p.must(os.Remove(filepath.Join(root, "b"))) }
+	p.beforeStat = func() { p.must(os.Remove(filepath.Join(root, "b"))) }
 	wantError(t, p.compare("file:///mnt/", ""), "all files changed")
 }
 

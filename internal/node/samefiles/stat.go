@@ -3,6 +3,7 @@ package samefiles
 import (
 	"context"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -43,38 +44,38 @@ func stat(ctx context.Context, dir store.Source, key string) (fileState, error) 
 	return fileState{Exists: true, Kind: o.Kind, Size: o.Size, Modified: instantOf(o.ModTime), Changed: instantOf(o.Written)}, nil
 }
 
-// lookRequest is the request body for lookPath. The response has one fileState for each key.
-type lookRequest struct {
+// statRequest is the request body for statPath. The response has one fileState for each key.
+type statRequest struct {
 	Directory
 	Keys [][]byte `json:"keys"` // file names need not be UTF-8
 }
 
-// look returns the states of some files on another node.
-func (s *Service) look(ctx context.Context, node string, dir Directory, keys []string) (found []fileState, err error) {
-	req := lookRequest{Directory: dir}
+// statOn returns the states of some files on another node.
+func (s *Service) statOn(ctx context.Context, node string, dir Directory, keys []string) (found []fileState, err error) {
+	req := statRequest{Directory: dir}
 	for _, key := range keys {
 		req.Keys = append(req.Keys, []byte(key))
 	}
-	err = s.call(ctx, node, lookPath, req, &found)
+	err = s.call(ctx, node, statPath, req, &found)
 	if err == nil && len(found) != len(keys) {
 		err = fmt.Errorf("the node described %d files instead of %d", len(found), len(keys))
 	}
 	return found, err
 }
 
-func (s *Service) lookHere(ctx context.Context, req lookRequest) ([]fileState, error) {
+func (s *Service) statHere(ctx context.Context, req statRequest) ([]fileState, error) {
 	at, err := store.Parse(req.URL)
 	if err != nil {
 		return nil, err
 	}
 	if len(req.Keys) > maxSampleFiles {
-		return nil, fmt.Errorf("cannot look at more than %d files", maxSampleFiles)
+		return nil, fmt.Errorf("cannot stat more than %d files", maxSampleFiles)
 	}
 	dir, _, err := s.openMount(ctx, at, store.RoleSource, &req.Mount)
 	if err != nil {
 		return nil, err
 	}
-	defer dir.Close()
+	defer closeDir(dir)
 	found := make([]fileState, len(req.Keys))
 	for i, key := range req.Keys {
 		if name, isSingle := singleKey(ctx, dir); isSingle { // The job may have given the file another name.
@@ -94,3 +95,6 @@ func singleKey(ctx context.Context, dir store.Source) (key string, ok bool) {
 	}
 	return key, ok
 }
+
+// closeDir closes a directory. No write is pending there, so an error does not matter.
+func closeDir(dir io.Closer) { _ = dir.Close() }
