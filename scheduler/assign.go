@@ -233,11 +233,11 @@ func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm
 }
 
 // nodesLimitedToListedKeys returns the nodes that were admitted to a job by a sample of their files, or nil.
-// They may take any task only while the node that reported the job's directories cannot.
+// They may take any task only if the job deletes nothing, and the node that reported its directories cannot.
 func (as *assigner) nodesLimitedToListedKeys(b *planInput, job *fsm.Job) map[string]bool {
 	sampled := as.preflight.places.sampledNodes(job)
-	if sampled == nil {
-		return nil
+	if sampled == nil || deletesByListing(job) {
+		return sampled
 	}
 	owner := as.preflight.places.placesOf(job).Node
 	i := slices.IndexFunc(b.nodes, func(n nodeView) bool { return n.id == owner })

@@ -117,7 +117,8 @@ func (pc *placeChooser) choosePlaces(job *fsm.Job, key protocol.JobKey) choice {
 		return choice{early: true}
 	}
 	c := pc.chooseAmong(job, key, found, all, waited)
-	if c.best == nil && pc.places.awaitsComparison(job) {
+	isUndisputed := c.best != nil && (job.Places == nil || c.best.Node == pc.places.placesOf(job).Node)
+	if !isUndisputed && pc.places.awaitsComparison(job) {
 		return choice{early: true}
 	}
 	return c

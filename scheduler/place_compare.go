@@ -45,7 +45,11 @@ func isEnding(job *fsm.Job) bool {
 // startComparisons starts the comparisons that are due for an active pass. The caller must hold mu.
 func (mc *mountComparer) startComparisons(ctx context.Context, job *fsm.Job, key protocol.JobKey) {
 	mounts, now := mc.places.mountsOf(job), mc.cfg.Clock.Monotonic()
-	if len(mounts) < 2 || mc.cfg.Compare == nil || isEnding(job) {
+	if len(mounts) == 0 {
+		return
+	}
+	mc.places.watchOwner(job, key)
+	if mc.cfg.Compare == nil || isEnding(job) {
 		return
 	}
 	members, room := mc.participants(job, key), maxComparisons
@@ -60,7 +64,10 @@ func (mc *mountComparer) startComparisons(ctx context.Context, job *fsm.Job, key
 			continue
 		}
 		known, found := mc.reference(job, members, other)
-		if !found || mounts[known].group == m.group {
+		if !found || known == other {
+			continue
+		}
+		if mounts[known].group == m.group && !m.isStale() {
 			continue
 		}
 		c := place.Comparison{
@@ -69,7 +76,7 @@ func (mc *mountComparer) startComparisons(ctx context.Context, job *fsm.Job, key
 		m.comparing = true
 		room--
 		group := mounts[known].group
-		mc.running.Go(func() { mc.compare(ctx, job, c, m, group) })
+		mc.running.Go(func() { mc.compare(ctx, job, c, m, group, key) })
 	}
 }
 
@@ -108,7 +115,8 @@ func (mc *mountComparer) reference(job *fsm.Job, members []mountKey, other mount
 			continue
 		}
 		isOpen := want == nil || recorded.Node == ""
-		if isOpen || mounts[k].group == want.Volume {
+		isKnown := !isOpen && mounts[k].group == want.Volume && (k.node == recorded.Node || !mounts[k].isStale())
+		if isOpen || isKnown {
 			return k, true
 		}
 	}
@@ -116,7 +124,7 @@ func (mc *mountComparer) reference(job *fsm.Job, members []mountKey, other mount
 }
 
 // compare runs a comparison, and puts the directory of m into the given group if it succeeds.
-func (mc *mountComparer) compare(ctx context.Context, job *fsm.Job, c place.Comparison, m *mountMemo, group string) {
+func (mc *mountComparer) compare(ctx context.Context, job *fsm.Job, c place.Comparison, m *mountMemo, group string, key protocol.JobKey) {
 	ctx, cancel := context.WithTimeoutCause(ctx, compareTimeout, errors.New("the comparison timed out"))
 	defer cancel()
 	err := mc.cfg.Compare(ctx, job, c)
@@ -125,9 +133,10 @@ func (mc *mountComparer) compare(ctx context.Context, job *fsm.Job, c place.Comp
 	m.comparing, m.failure = false, err
 	mc.cfg.Logger.Debug("compared two nodes' files", "job", job.ID, "side", place.SideOf(c.Path), "node", c.Other, "with", c.Known, "error", err)
 	if err == nil {
-		m.group = group
+		m.group, m.joinedIn, m.failures = group, key, 0
 		mc.places.forgetReadiness()
 	} else {
+		m.group = m.dir.Volume
 		m.retryAt = mc.cfg.Clock.Monotonic() + min(firstCompareRetry<<min(m.failures, 16), maxCompareRetry)
 		m.failures++
 	}

@@ -28,6 +28,9 @@ type mountMemo struct {
 	dir     *store.Identity // from the node's latest preflight
 	written bool            // whether the job writes to the directory
 	group   string
+	// pass is that of the latest preflight, and joinedIn the last one in which the directory was compared or
+	// formed its group. A new mount can have the volume of the one before, so evidence lasts for one pass.
+	pass, joinedIn protocol.JobKey
 
 	comparing bool          // whether a comparison is in flight
 	failures  int           // number of comparisons that found no evidence
@@ -41,6 +44,12 @@ func (m *mountMemo) covers(dir *store.Identity, written bool) bool {
 		return false
 	}
 	return m.dir.Volume == dir.Volume && m.dir.Path == dir.Path
+}
+
+// isStale reports whether the directory is in another volume's group because of an earlier pass.
+func (m *mountMemo) isStale() bool {
+	isOwnGroup := m.group == m.dir.Volume || m.dir.Volume == ""
+	return m.joinedIn != m.pass && !isOwnGroup
 }
 
 // learnMounts records the directories in a successful preflight that need evidence. The caller must
@@ -58,15 +67,18 @@ func (pr *placeRegistry) learnMounts(job *fsm.Job, p *protocol.Preflight) {
 		}
 		before := mounts[key]
 		if before != nil && before.covers(dir, written) {
-			before.dir = dir
+			before.dir, before.pass = dir, p.Job
+			if before.isStale() && p.Sender == pr.placesOf(job).Node { // The others are compared with this one.
+				before.group = dir.Volume
+			}
 			continue
 		}
 		// Releases up to 0.9.0 report no volume, so each of their nodes is a group of its own.
-		group := cmp.Or(dir.Volume, p.Sender)
+		m := &mountMemo{dir: dir, written: written, group: cmp.Or(dir.Volume, p.Sender), pass: p.Job, joinedIn: p.Job}
 		if before == nil && pr.wasAdmitted(job, key) {
-			group = pr.groupedRecord(job, pr.placesOf(job)).Paths()[path].Volume
+			m.group, m.joinedIn = pr.groupedRecord(job, pr.placesOf(job)).Paths()[path].Volume, protocol.KeyOf(job, job.Pass)
 		}
-		mounts[key] = &mountMemo{dir: dir, written: written, group: group}
+		mounts[key] = m
 		pr.forgetReadiness() // The recorded node may have left its group.
 	}
 }
@@ -123,19 +135,60 @@ func (pr *placeRegistry) lacksEvidence(job *fsm.Job, recorded place.Record, p *p
 	}
 	for path, want := range recorded.Paths() {
 		have, m := place.PathsOf(p)[path], pr.mountsOf(job)[mountKey{p.Sender, path}]
-		if want == nil || have == nil || m == nil || !want.HasUnknownType() || have.Volume == want.Volume {
+		if want == nil || have == nil || m == nil || !want.HasUnknownType() {
 			continue
 		}
+		// Stale evidence may only choose the next pass's directories, in case the recorded node is gone.
+		isCurrent := !m.isStale() || recorded.Pass != m.pass.Pass
 		side, owner := place.SideOf(path), pr.cfg.nodeName(recorded.Node)
 		switch {
+		case have.Volume == want.Volume && isCurrent:
 		case have.Device:
 			return side, fmt.Sprintf("%s: the path is on another disk than on %s", side, owner)
 		case m.failure != nil:
 			return side, fmt.Sprintf("%s: the node is not known to see the same files as %s: %v", side, owner, m.failure)
+		default:
+			return side, fmt.Sprintf("%s: the node's files have not been compared with those on %s", side, owner)
 		}
-		return side, fmt.Sprintf("%s: the node's files have not been compared with those on %s", side, owner)
 	}
-	return "", ""
+	return pr.needsOwner(job, p)
+}
+
+// deletesByListing reports whether a job deletes objects because of what it sees at its source. A sample is
+// not enough for that, because it cannot distinguish a store from a replica that is a little behind.
+func deletesByListing(job *fsm.Job) bool { return job.Limits.Delete.Apply || job.Limits.Move }
+
+// needsOwner is the part of lacksEvidence for a node that may only help the recorded node.
+func (pr *placeRegistry) needsOwner(job *fsm.Job, p *protocol.Preflight) (side, how string) {
+	recorded, m := pr.placesOf(job), pr.mountsOf(job)[mountKey{p.Sender, place.SourcePath}]
+	if m == nil || !deletesByListing(job) || pr.hasOwner(job, m.pass) {
+		return "", ""
+	}
+	if !recorded.ReliesOnSample(job, &protocol.Preflight{Sender: p.Sender, Source: m.dir}) {
+		return "", ""
+	}
+	return place.SideOf(place.SourcePath), fmt.Sprintf("source: the job deletes objects, so it needs the directory on %s", pr.cfg.nodeName(recorded.Node))
+}
+
+// hasOwner reports whether the node that reported a job's directories has them open for a pass.
+func (pr *placeRegistry) hasOwner(job *fsm.Job, key protocol.JobKey) bool {
+	recorded := pr.placesOf(job)
+	s := pr.sessions[recorded.Node]
+	if s == nil || !s.takesWork() {
+		return false
+	}
+	p := s.preflights[key]
+	side, _ := recorded.Differs(key, &p.Preflight)
+	return p.OK && side == ""
+}
+
+// watchOwner makes the leader evaluate the preflights again if the result of hasOwner has changed. The caller
+// must hold mu.
+func (pr *placeRegistry) watchOwner(job *fsm.Job, key protocol.JobKey) {
+	if memo, has := pr.memos.getOrCreate(job.ID), pr.hasOwner(job, key); memo.hasOwner != has {
+		memo.hasOwner = has
+		pr.forgetReadiness()
+	}
 }
 
 // sharesDestination reports whether a comparison has shown that a node's destination is on a store that is

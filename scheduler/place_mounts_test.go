@@ -318,3 +318,81 @@ func TestOldJobWithoutANodeDoesNotGuess(t *testing.T) {
 		})
 	}
 }
+
+// finishFirstPass runs a job's first pass on a puppet named own, while the other hosts join it.
+func (f *fleet) finishFirstPass(limits fsm.JobLimits) *puppet {
+	own := f.puppet("own", 1)
+	own.source = onFUSE("a")
+	f.stores.Store("own", "")
+	own.poll()
+	f.must(fsm.SubmitJob{
+		ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: []byte(`{"version":1}`), Limits: limits,
+		Origin: f.originOn(&host{id: "own", paths: place.Paths{own.source}}),
+	})
+	scan := f.task(own.work()[0].Task.ID)
+	f.eventually("compared", func() bool { return f.standingOf("other").Ready })
+	if err := own.do(cutsOf(scan, 0, 0, true)); err != nil {
+		f.t.Fatal(err)
+	}
+	f.eventually("finished", func() bool { return f.job("a").State == fsm.Succeeded })
+	return own
+}
+
+// A mount of another store may get the device number of the one that it replaces.
+func TestEachPassNeedsNewEvidence(t *testing.T) {
+	for _, store := range []string{"", "another"} {
+		withFleet(t, fsm.MaxLevel, func(f *fleet) {
+			f.addFUSE("other", "")
+			own := f.finishFirstPass(fsm.JobLimits{})
+			f.stores.Store("other", store)
+			f.slowness.Store(int64(time.Second))
+			if err := requestPass(f.rig, own); err != nil {
+				f.t.Fatal(err)
+			}
+			if f.standingOf("other").Ready {
+				f.t.Error("the other node is ready before the second pass has compared it")
+			}
+			after(2 * time.Second)
+			if got := f.standingOf("other"); got.Ready != (store == "") {
+				f.t.Errorf("with the store %q, the other node's status is %+v", store, got)
+			}
+		})
+	}
+}
+
+func TestOnlyAJobThatDeletesNothingLeavesItsNode(t *testing.T) {
+	for name, limits := range map[string]fsm.JobLimits{"copy": {}, "sync": {Delete: fsm.DeleteLimits{Apply: true}}, "move": {Move: true}} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, fsm.MaxLevel, func(f *fleet) {
+				f.must(fsm.SetSettings{Settings: map[string]string{"allow_move": "on"}})
+				f.addFUSE("other", "")
+				f.finishFirstPass(limits)
+				after(stuckGracePeriod) // The leader forgets the puppet.
+				ctx, cancel := context.WithCancel(f.t.Context())
+				defer cancel()
+				go func() { _, _ = f.leader.RequestPass(ctx, "a", 1) }() // The status shows the result.
+				after(10 * time.Second)
+				st, _ := f.leader.Status("a")
+				if started := st.Job.Pass == 2; started != (name == "copy") || !started && !strings.Contains(st.Waits, "own, which is down") {
+					f.t.Errorf("the job is in pass %d and waits with %q, want only a copy to continue", st.Job.Pass, st.Waits)
+				}
+			})
+		})
+	}
+}
+
+func TestRunningSyncWaitsForItsNode(t *testing.T) {
+	withFleet(t, fsm.MaxLevel, func(f *fleet) {
+		f.addFUSE("other", "")
+		own := f.addFUSE("own", "")
+		f.must(fsm.SubmitJob{
+			ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: []byte(`{"version":1}`), Origin: f.originOn(own),
+			Limits: fsm.JobLimits{Delete: fsm.DeleteLimits{Apply: true}},
+		})
+		f.expect("other own", "")
+		own.stop()
+		f.expect("", "directories on own, which is down")
+		f.addFUSE("own", "")
+		f.expect("other own", "")
+	})
+}

@@ -27,7 +27,8 @@ type placeMemo struct {
 	nonce     []byte        // nonce of the job that origin belongs to
 	keepUntil time.Duration // keeps the memo alive while the job is being submitted
 
-	mounts map[mountKey]*mountMemo // the directories on file systems of unknown types
+	mounts   map[mountKey]*mountMemo // the directories on file systems of unknown types
+	hasOwner bool                    // see watchOwner
 }
 
 // placesOf returns a job's recorded directories in decoded form. The result is cached until the

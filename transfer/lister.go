@@ -39,9 +39,8 @@ func (h listerHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, e
 		return h.Handler.Handle(ctx, k)
 	}
 	listed := *it.src
-	if it.deferred == nil && it.listEntry == nil && w.seesOtherVersion(ctx, &listed) {
-		isUnchanged := func(there *store.Object) bool { return there != nil && looksLike(there, &listed) }
-		if done, err := w.askLister(ctx, &listed, isUnchanged); done != nil || err != nil {
+	if it.deferred == nil {
+		if done, err := w.confirmVersion(ctx, &listed, it.listEntry != nil); done != nil || err != nil {
 			return done, err
 		}
 	}
@@ -50,17 +49,42 @@ func (h listerHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, e
 		return done, err
 	}
 	exists := func(there *store.Object) bool { return there != nil }
-	if failed, err := w.askLister(ctx, &listed, exists); failed != nil || err != nil {
-		return failed, err
+	if err := w.askLister(ctx, listed.Key, exists); err != nil {
+		return w.settleListerError(ctx, &listed, err)
 	}
 	return done, nil
 }
 
-// seesOtherVersion reports whether this node has another file than the listed one. It leaves errors to the
-// copy.
-func (w *keyWorker) seesOtherVersion(ctx context.Context, listed *store.Object) bool {
-	now, err := w.statSource(ctx, listed)
-	return err == nil && !looksLike(&now, listed)
+// confirmVersion checks that this node's file is the one that the job means. Both results are nil if it is, or if
+// the copy has to find out. named is set if the key comes from a key list, so that no scan has described the file.
+func (w *keyWorker) confirmVersion(ctx context.Context, listed *store.Object, named bool) (*keyResult, error) {
+	own, statErr := w.statSource(ctx, listed)
+	switch {
+	case statErr != nil:
+		return nil, nil //nolint:nilerr // the copy meets the same error
+	case named:
+		return nil, w.confirmNamed(ctx, &own)
+	case looksLike(&own, listed):
+		return nil, nil
+	}
+	isUnchanged := func(there *store.Object) bool { return there != nil && looksLike(there, listed) }
+	return w.settleListerError(ctx, listed, w.askLister(ctx, listed.Key, isUnchanged))
+}
+
+// confirmNamed returns ErrOtherFiles if the ListingNode does not have the file own, although that is not being
+// changed. Without that node, this one's directory takes its place, as it does for a scan.
+func (w *keyWorker) confirmNamed(ctx context.Context, own *store.Object) error {
+	err := w.askLister(ctx, own.Key, func(there *store.Object) bool {
+		if there != nil && looksLike(there, own) {
+			return false
+		}
+		now, err := w.statSource(ctx, own)
+		return err == nil && looksLike(&now, own)
+	})
+	if errors.Is(err, ErrOtherFiles) {
+		return err
+	}
+	return nil
 }
 
 // looksLike reports whether a file is the listed version, as far as a task's list describes that.
@@ -71,24 +95,32 @@ func looksLike(now, listed *store.Object) bool {
 	return now.Size == listed.Size && now.ModTime.Equal(listed.ModTime)
 }
 
-// askLister returns ErrOtherFiles if the ListingNode's file contradicts this node's, and a failed result
-// if that node cannot be asked. Both results are nil if it agrees.
-func (w *keyWorker) askLister(ctx context.Context, src *store.Object, contradicts func(*store.Object) bool) (*keyResult, error) {
+// askLister returns ErrOtherFiles if the ListingNode's file contradicts this node's, and nil if it does not.
+func (w *keyWorker) askLister(ctx context.Context, key string, contradicts func(*store.Object) bool) error {
 	for try := 1; ; try++ {
-		there, err := w.job.ListingNode.Find(ctx, src.Key)
+		there, err := w.job.ListingNode.Find(ctx, key)
 		switch {
-		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
 		case err != nil:
-			reason := "this node does not find the file as it was listed, and cannot ask the node that listed it: "
-			return w.fail(src, string(store.Transient), reason+err.Error()), nil
+			return err
 		case !contradicts(there):
-			return nil, nil
+			return nil
 		case try == listerTries:
-			return nil, fmt.Errorf("%w, such as %.200q", ErrOtherFiles, src.Key)
+			return fmt.Errorf("%w, such as %.200q", ErrOtherFiles, key)
 		}
 		if err := w.engine.Sleep(ctx, listerPause); err != nil {
-			return nil, err
+			return err
 		}
 	}
+}
+
+// settleListerError fails a key if err, the result of askLister, means that the ListingNode gave no answer.
+func (w *keyWorker) settleListerError(ctx context.Context, src *store.Object, err error) (*keyResult, error) {
+	switch {
+	case err == nil, errors.Is(err, ErrOtherFiles):
+		return nil, err
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	}
+	const reason = "this node does not find the file as it was listed, and cannot ask the node that listed it: "
+	return w.fail(src, string(store.Transient), reason+err.Error()), nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -67,5 +68,55 @@ func TestListingNodeConfirmsDifferences(t *testing.T) {
 				t.Errorf("the destination has the file: %v, want %v", wrote, !wrote)
 			}
 		})
+	}
+}
+
+func TestListingNodeConfirmsTheFilesOfAKeyList(t *testing.T) {
+	src := newMemDisk()
+	src.set("f", []byte("x"))
+	own, newer := src.listed("f"), src.listed("f")
+	newer.Size++
+	for name, c := range map[string]struct {
+		there *store.Object
+		err   error
+		want  error
+	}{
+		"equal":         {&own, nil, nil},
+		"newer there":   {&newer, nil, ErrOtherFiles},
+		"only here":     {nil, nil, ErrOtherFiles},
+		"nobody to ask": {nil, errors.New("no route to the node"), nil},
+	} {
+		b := newBench(t, src, newMemStore())
+		b.job.List = &keylist.List{Text: pack(t, b.n.Spool, "f\n")}
+		if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
+			t.Fatal(err)
+		}
+		b.job.ListingNode = listerFunc(func() (*store.Object, error) { return c.there, c.err })
+		if _, err := b.one(&b.todo[0]); !errors.Is(err, c.want) || (b.totals.Copied == 1) != (c.want == nil) {
+			t.Errorf("%s: the task returned %v and copied %d files, want %v", name, err, b.totals.Copied, c.want)
+		}
+	}
+}
+
+// mountedDisk is a directory with an identity.
+type mountedDisk struct {
+	*memDisk
+	store.Identifier
+	kind string
+}
+
+func (d mountedDisk) Identity(context.Context) (store.Identity, error) {
+	return store.Identity{Type: d.kind}, nil
+}
+
+func TestCheckOfAnUnknownMountUsesLists(t *testing.T) {
+	for _, c := range []struct {
+		kind, mount string
+		ranges      bool
+	}{{TypeVerify, "fuse.x", false}, {TypeVerify, "ext4", true}, {TypeCopy, "fuse.x", true}} {
+		job := &Job{Type: c.kind, Source: newMemStore(), Destination: mountedDisk{memDisk: newMemDisk(), kind: c.mount}}
+		if got := job.RangeCuts(); got != c.ranges {
+			t.Errorf("RangeCuts() of a %s job on %s = %v, want %v", c.kind, c.mount, got, c.ranges)
+		}
 	}
 }

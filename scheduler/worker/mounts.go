@@ -48,7 +48,7 @@ func (w *Worker) doubt(key protocol.JobKey, reason error, period time.Duration) 
 		d.byPass = map[protocol.JobKey]mountDoubt{}
 	}
 	maps.DeleteFunc(d.byPass, func(_ protocol.JobKey, old mountDoubt) bool { return old.until <= now })
-	err := &store.Error{Op: "check", Class: store.Misconfigured, Err: reason}
+	err := &store.Error{Op: "open", Class: store.Misconfigured, Err: reason}
 	d.byPass[key] = mountDoubt{err, now + period}
 	return err
 }

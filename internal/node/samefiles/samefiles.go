@@ -11,9 +11,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
+	"net/url"
 	"path"
 	"time"
 
+	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -61,7 +64,22 @@ type Request struct {
 
 // Compare returns nil if there is evidence that req.Other sees the same files as the node known.
 func (s *Service) Compare(ctx context.Context, known string, req Request) error {
-	return s.call(ctx, known, comparePath, req, &struct{}{})
+	return plainError(s.call(ctx, known, comparePath, req, &struct{}{}))
+}
+
+// plainError returns the error of a call without the details of the call, which mean nothing to users.
+func plainError(err error) error {
+	response, responded := errors.AsType[*rpc.Error](err)
+	switch {
+	case responded && response.Status == http.StatusNotFound:
+		return errors.New("one of the nodes runs an older release")
+	case responded:
+		return errors.New(response.Message)
+	}
+	if transport, failed := errors.AsType[*url.Error](err); failed {
+		return fmt.Errorf("no response from the other node: %w", transport.Err)
+	}
+	return err
 }
 
 func (s *Service) compareHere(ctx context.Context, req Request) (struct{}, error) {
@@ -104,9 +122,9 @@ func (s *Service) compareBySample(ctx context.Context, at store.Location, req Re
 			return err
 		case after != before[i]:
 		case !theirs[i].Exists:
-			return fmt.Errorf("it lacks %.200q", key)
+			return fmt.Errorf("its mount lacks %.200q", key)
 		default:
-			return fmt.Errorf("it has another size or time for %.200q", key)
+			return fmt.Errorf("its mount has another size or time for %.200q", key)
 		}
 	}
 	if matches == 0 {
@@ -115,7 +133,7 @@ func (s *Service) compareBySample(ctx context.Context, at store.Location, req Re
 	return nil
 }
 
-// compareByProbe writes an empty file with a random name, has the other node stat it, and removes it.
+// compareByProbe writes a small file with a random name, has the other node stat it, and removes it.
 // If the destination does not exist yet, the file goes to the directory in which the job will create it.
 func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Request) (err error) {
 	dir, id, err := s.openMount(ctx, at, store.RoleDestination, &req.Mount)
@@ -133,13 +151,14 @@ func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Req
 	// The name is that of a temporary file, which every job ignores. It is new each time, because clients
 	// cache failed lookups.
 	key := fmt.Sprintf("%s0.%d%s", store.ProbePrefix(req.ProbeNonce, ""), rand.Uint64(), store.TempSuffix)
-	if _, err := dir.Put(ctx, key, store.Body{Bytes: []byte{}}, store.PutOptions{}); err != nil {
+	// rclone uploads an empty file only after it has been closed, and would then keep it under its first name.
+	if _, err := dir.Put(ctx, key, store.Body{Bytes: []byte{'\n'}, Size: 1}, store.PutOptions{}); err != nil {
 		return fmt.Errorf("write a probe: %w", err)
 	}
 	defer func() { err = errors.Join(err, dir.Delete(context.WithoutCancel(ctx), key)) }()
 	theirs, err := s.statOn(ctx, req.Other, Directory{at.String(), req.Mount}, []string{key})
 	if err == nil && !theirs[0].Exists {
-		err = errors.New("it does not find a file that was just written there")
+		err = errors.New("its mount does not show a new file; if the store is the same, shorten the mount's directory cache")
 	}
 	return err
 }

@@ -141,7 +141,7 @@ func TestProbe(t *testing.T) {
 	for _, url := range []string{"file:///mnt/", "file:///mnt/not/yet/"} {
 		known, other := t.TempDir(), t.TempDir()
 		wantError(t, newPair(t, known, known).compare(url, "00"), "")
-		wantError(t, newPair(t, known, other).compare(url, "00"), "does not find")
+		wantError(t, newPair(t, known, other).compare(url, "00"), "does not show")
 		for _, dir := range []string{known, other} {
 			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 				t.Errorf("the comparisons of %s left %v, %v; want nothing", url, left, err)

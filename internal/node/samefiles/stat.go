@@ -56,7 +56,7 @@ func (s *Service) statOn(ctx context.Context, node string, dir Directory, keys [
 	for _, key := range keys {
 		req.Keys = append(req.Keys, []byte(key))
 	}
-	err = s.call(ctx, node, statPath, req, &found)
+	err = plainError(s.call(ctx, node, statPath, req, &found))
 	if err == nil && len(found) != len(keys) {
 		err = fmt.Errorf("the node described %d files instead of %d", len(found), len(keys))
 	}

@@ -68,7 +68,7 @@ func unitOfTimes(set, kept time.Time) time.Duration {
 	return -1
 }
 
-// tryTime sets mtime on an empty temporary file and returns the time that was stored. If the test
+// tryTime sets mtime on a temporary file and returns the time that was stored. If the test
 // fails, it returns mtime.
 func (d *disk) tryTime(mtime time.Time) time.Time {
 	root, err := d.handle()
@@ -81,7 +81,9 @@ func (d *disk) tryTime(mtime time.Time) time.Time {
 		return mtime
 	}
 	defer func() { _ = folder{Root: root}.Remove(name) }() // a leftover is cleaned up like any temporary file
-	if err := f.Close(); err != nil {
+	// An rclone mount uploads an empty file only after it has been closed, and may then miss its removal.
+	_, err = f.WriteString("\n")
+	if errors.Join(err, f.Close()) != nil {
 		return mtime
 	}
 	if err := setTime(root, name, mtime); err != nil {
