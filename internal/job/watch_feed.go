@@ -33,6 +33,8 @@ type subscription struct {
 	scope   event.Scope
 	sink    change.Sink
 	checker change.Checker // nil if the sink takes no findings about the source
+
+	versions bool // the job copies the whole history of each key
 }
 
 // Watch subscribes to the changes at a job's source, and blocks until ctx ends or the subscription
@@ -45,6 +47,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	checker, _ := sink.(change.Checker)
 	subscribe := func(ctx context.Context, sink change.Sink) error {
 		s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink, checker: checker}
+		s.versions = spec.Versions == fsm.VersionsAll
 		return s.run(ctx, spec.Delete.Mode != "")
 	}
 	to := sides.Destination

@@ -35,10 +35,7 @@ const (
 	regularBuckets, thoroughBuckets = 16, 128
 	thoroughPages                   = 16
 
-	// replicaLifetime is how much older than a direct write a replica must be to count as a
-	// leftover. A standby that has become the primary keeps its replicas forever.
-	replicaLifetime = 7 * 24 * time.Hour
-	maxKeyInAdvice  = 200 // bytes
+	maxKeyInAdvice = 200 // bytes
 )
 
 // replicaSearch watches the buckets of one subscription for replicas.
@@ -60,7 +57,6 @@ type searchedBucket struct {
 	settingsAt time.Time // when the settings were read
 	impossible bool      // the settings rule out replicas
 	next       string    // where the listing continues
-	directTime time.Time // the upload time of the newest object seen that is not a replica
 	advice     string    // describes the evidence of replicas; "" if there is none
 }
 
@@ -81,7 +77,7 @@ func (s subscription) newReplicaSearch(kind string) *replicaSearch {
 	}
 	r.search = func(ctx context.Context, bucket string, q s3.ReplicaQuery) (s3.ReplicaFindings, error) {
 		cfg := s.storeConfig(1)
-		cfg.Location.Bucket, q.Ignores = bucket, s.scope.Ignores
+		cfg.Location.Bucket, q.Ignores, q.Versions = bucket, s.scope.Ignores, s.versions
 		return s3.SearchReplicas(ctx, cfg, q)
 	}
 	r.warn = func(err error) {
@@ -140,7 +136,7 @@ func (r *replicaSearch) report(advice string) {
 	r.checker.Incomplete(r.kind, advice)
 }
 
-// run makes one search, and returns the advice if a bucket receives replicas.
+// run makes one search, and returns the advice if a bucket may receive replicas.
 func (r *replicaSearch) run(ctx context.Context, thorough bool) (advice string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
@@ -217,17 +213,16 @@ func (r *replicaSearch) searchBucket(ctx context.Context, b *searchedBucket, tho
 	return err
 }
 
+// note records the findings of a search. Every replica counts, because its time is that of its
+// original and does not show when it arrived.
 func (b *searchedBucket) note(found s3.ReplicaFindings) {
 	b.next = found.Next
-	if found.DirectTime.After(b.directTime) {
-		b.directTime = found.DirectTime
-	}
-	isLeftover := b.directTime.Sub(found.ReplicaTime) > replicaLifetime
 	switch {
 	case found.Site:
 		b.advice = fmt.Sprintf("bucket %q takes part in site replication, and MinIO sends no events for replicas", b.name)
-	case found.Replica != "" && !isLeftover:
-		b.advice = fmt.Sprintf("bucket %q receives replicas, such as %q, and MinIO sends no events for them",
+	case found.Replica != "": // MinIO's server-side copy of a replica keeps the status.
+		b.advice = fmt.Sprintf("bucket %q has objects with the status REPLICA, such as %q, "+
+			"so it may receive replicas, for which MinIO sends no events",
 			b.name, clip.Bytes(found.Replica, maxKeyInAdvice, "…"))
 	}
 }

@@ -69,32 +69,19 @@ func (b *searchBench) after(d time.Duration) int {
 }
 
 func TestEvidenceOfReplicas(t *testing.T) {
-	now := time.Now()
 	for name, c := range map[string]struct {
 		found s3.ReplicaFindings
 		want  bool
 	}{
-		"none":          {s3.ReplicaFindings{DirectTime: now}, false},
-		"site":          {s3.ReplicaFindings{Site: true}, true},
-		"quiet standby": {s3.ReplicaFindings{Replica: "k", ReplicaTime: now.AddDate(-1, 0, 0)}, true},
-		"both kinds":    {s3.ReplicaFindings{Replica: "k", ReplicaTime: now.AddDate(0, 0, -6), DirectTime: now}, true},
-		"promoted":      {s3.ReplicaFindings{Replica: "k", ReplicaTime: now.AddDate(0, 0, -8), DirectTime: now}, false},
+		"none":    {s3.ReplicaFindings{}, false},
+		"site":    {s3.ReplicaFindings{Site: true}, true},
+		"replica": {s3.ReplicaFindings{Replica: "k"}, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			if r := startSearch(t, 1, c.found, nil).Reports(); (r.Incomplete != "") != c.want || r.Kind != fsm.WatchMinIO {
 				t.Errorf("%s: the feed reported %+v, want a subscription that is incomplete: %t", name, r, c.want)
 			}
 		})
-	}
-}
-
-func TestLeftoverReplicaOnAnotherPageDoesNotCount(t *testing.T) {
-	var b searchedBucket
-	now := time.Now()
-	b.note(s3.ReplicaFindings{DirectTime: now, Next: "page 2"})
-	b.note(s3.ReplicaFindings{Replica: "k", ReplicaTime: now.AddDate(0, -1, 0)})
-	if b.advice != "" {
-		t.Errorf("advice = %q, want none", b.advice)
 	}
 }
 

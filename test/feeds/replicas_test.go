@@ -9,8 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/feeds/feedtest"
@@ -99,6 +101,40 @@ func TestMinIOBucketReplicasMakeAFeedIncomplete(t *testing.T) {
 	sink.TakeOnly("direct") // If the replica has an event, MinIO has changed.
 	if r := watch(t, source(t, s.standby, "photos"), fsm.Spec{}, nil).AwaitLive(); r.Incomplete == "" {
 		t.Errorf("a new feed reported %+v, want it to be incomplete from the start", r)
+	}
+}
+
+func TestMinIOOldAndHiddenReplicasMakeAFeedIncomplete(t *testing.T) {
+	t.Parallel()
+	s := startSites(t)
+	from, to := newBucket(t, s.primary, "photos"), newBucket(t, s.standby, "photos")
+	s.mc("version", "enable", "primary/photos")
+	s.mc("version", "enable", "standby/photos")
+	s.mc("replicate", "add", "primary/photos", "--remote-bucket", loginURL(s.standby)+"/photos")
+	to.put("old/", "direct")
+	from.put("hidden/", "replica")
+	monthAgo := smithyhttp.SetHeaderValue("X-Minio-Source-Mtime", time.Now().AddDate(0, -1, 0).Format(time.RFC3339))
+	old := &s3.PutObjectInput{Bucket: from.name, Key: new("old/replica")}
+	_, err := from.PutObject(t.Context(), old, s3.WithAPIOptions(monthAgo))
+	check(t, err)
+	sink := watch(t, source(t, s.standby, "photos"), fsm.Spec{}, nil)
+	for _, key := range []string{"old/replica", "hidden/replica"} {
+		sink.Await(key, func(feedtest.Reports) bool {
+			_, err := to.HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: to.name, Key: &key})
+			return err == nil
+		})
+	}
+	s.mc("rm", "standby/photos/hidden/replica")
+
+	for path, spec := range map[string]fsm.Spec{"photos/old/": {}, "photos/hidden/": {Versions: fsm.VersionsAll}} {
+		r := watch(t, source(t, s.standby, path), spec, nil).AwaitLive()
+		if !strings.Contains(r.Incomplete, `"replica"`) {
+			t.Errorf("%s: the feed reported %+v, want it to be incomplete and to name the replica", path, r)
+		}
+	}
+	r := watch(t, source(t, s.primary, "photos"), fsm.Spec{Versions: fsm.VersionsAll}, nil).AwaitLive()
+	if r.Incomplete != "" || r.Detail != "" {
+		t.Errorf("the primary's feed reported %+v, want it to be live", r)
 	}
 }
 

@@ -2,9 +2,9 @@ package s3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"strings"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
@@ -20,6 +20,7 @@ import (
 // ReplicaQuery selects the requests of SearchReplicas.
 type ReplicaQuery struct {
 	Settings bool   // read the bucket's versioning and replication rules first
+	Versions bool   // list all versions, because a replica may be behind a newer one or a delete marker
 	After    string // the listing begins after this key
 	Pages    int    // the maximum number of pages
 	// Ignores reports whether a key does not matter. It may be nil.
@@ -31,10 +32,8 @@ type ReplicaFindings struct {
 	Impossible bool // the bucket has no versioning, or the server is not MinIO
 	Site       bool // the bucket takes part in site replication
 
-	Replica     string    // the key of the newest replica; "" if there was none
-	ReplicaTime time.Time // the upload time of that replica
-	DirectTime  time.Time // the upload time of the newest other object; zero if there was none
-	Next        string    // the ReplicaQuery.After that continues the listing; "" if it has ended
+	Replica string // the key of the first replica; "" if there was none
+	Next    string // the ReplicaQuery.After that continues the listing; "" if it has ended
 }
 
 // SearchReplicas searches a bucket for signs that it receives MinIO's replicas. It ignores settings
@@ -56,8 +55,12 @@ func SearchReplicas(ctx context.Context, cfg store.Config, q ReplicaQuery) (Repl
 			return found, nil
 		}
 	}
+	searchPage := s.searchObjects
+	if q.Versions {
+		searchPage = s.searchVersions
+	}
 	for range q.Pages {
-		if err := s.searchPage(ctx, q.Ignores, &found); err != nil || found.Next == "" {
+		if err := searchPage(ctx, q.Ignores, &found); err != nil || found.Next == "" {
 			return found, err
 		}
 	}
@@ -77,9 +80,9 @@ func (s *Store) mayReceiveReplicas(ctx context.Context) bool {
 	return err != nil || bytes.Contains(versioning, []byte("<Status>"))
 }
 
-// searchPage adds the page after found.Next to found. It sends no continuation token; see
-// avoidsToken.
-func (s *Store) searchPage(ctx context.Context, ignores func(string) bool, found *ReplicaFindings) error {
+// searchObjects adds the page of objects after found.Next to found. It sends no continuation token;
+// see avoidsToken.
+func (s *Store) searchObjects(ctx context.Context, ignores func(string) bool, found *ReplicaFindings) error {
 	after := ""
 	if found.Next != "" {
 		after = s.prefix + found.Next
@@ -89,16 +92,8 @@ func (s *Store) searchPage(ctx context.Context, ignores func(string) bool, found
 		return s.wrap(ctx, "list", "", err)
 	}
 	for i := range page.Entries {
-		e := &page.Entries[i]
-		key := e.Key
-		if page.Encoding == "url" {
-			key = wire.Unescaped(key)
-		}
-		key = strings.TrimPrefix(key, s.prefix)
-		found.Next = key
-		if key != "" && (ignores == nil || !ignores(key)) {
-			found.add(key, e)
-		}
+		found.Next = s.relativeKey(&page.Entries[i], page.Encoding)
+		found.add(found.Next, &page.Entries[i], ignores)
 	}
 	if page.Truncated != "true" {
 		found.Next = ""
@@ -106,11 +101,42 @@ func (s *Store) searchPage(ctx context.Context, ignores func(string) bool, found
 	return nil
 }
 
-func (f *ReplicaFindings) add(key string, e *wire.Entry) {
-	switch at := e.Written(); {
-	case e.IsReplica && !at.Before(f.ReplicaTime):
-		f.Replica, f.ReplicaTime = key, at
-	case !e.IsReplica && at.After(f.DirectTime):
-		f.DirectTime = at
+// searchVersions is like searchObjects for a page of versions. The page may end within the history
+// of its last key, so the next one repeats that key, unless it has filled the whole page.
+func (s *Store) searchVersions(ctx context.Context, ignores func(string) bool, found *ReplicaFindings) error {
+	page, err := s.fetchVersions(ctx, s.prefix, store.VersionQuery{KeyMarker: found.Next, Show: store.FeatureTags})
+	if err != nil {
+		return err
+	}
+	var last, beforeLast string
+	for i := range page.Entries {
+		e := &page.Entries[i].Entry
+		if key := s.relativeKey(e, page.Encoding); key != last {
+			last, beforeLast = key, last
+		}
+		found.add(last, e, ignores)
+	}
+	found.Next = cmp.Or(beforeLast, last)
+	if page.Truncated != "true" {
+		found.Next = ""
+	}
+	return nil
+}
+
+// relativeKey returns the key of a listing's entry without the store's prefix.
+func (s *Store) relativeKey(e *wire.Entry, encoding string) string {
+	key := e.Key
+	if encoding == "url" {
+		key = wire.Unescaped(key)
+	}
+	return strings.TrimPrefix(key, s.prefix)
+}
+
+func (f *ReplicaFindings) add(key string, e *wire.Entry, ignores func(string) bool) {
+	if !e.IsReplica || f.Replica != "" {
+		return
+	}
+	if ignores == nil || !ignores(key) {
+		f.Replica = key
 	}
 }

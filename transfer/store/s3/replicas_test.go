@@ -21,6 +21,23 @@ type standby struct {
 	requests          int
 }
 
+// versionPages holds the pages of a version listing by their key marker. The first page ends
+// between the delete marker of in/d and its replica, and the history of in/e fills a page.
+var versionPages = map[string]string{
+	"": versionPage(true, "<Version><Key>in/a</Key></Version><DeleteMarker><Key>in/d</Key></DeleteMarker>"),
+	"in/a": versionPage(true, "<DeleteMarker><Key>in/d</Key></DeleteMarker>"+replicaVersion+
+		"<Version><Key>in/e</Key></Version>"),
+	"in/d": versionPage(true, "<Version><Key>in/e</Key></Version><Version><Key>in/e</Key></Version>"),
+	"in/e": versionPage(false, ""),
+}
+
+const replicaVersion = "<Version><Key>in/d</Key>" +
+	"<UserMetadata><X-Amz-Replication-Status>REPLICA</X-Amz-Replication-Status></UserMetadata></Version>"
+
+func versionPage(truncated bool, entries string) string {
+	return fmt.Sprintf("<ListVersionsResult><IsTruncated>%t</IsTruncated>%s</ListVersionsResult>", truncated, entries)
+}
+
 func (s *standby) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.requests++
 	w.Header().Set("Server", s.software)
@@ -37,6 +54,8 @@ func (s *standby) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		setting("VersioningConfiguration", s.versioning)
 	case query.Has("replication"):
 		setting("ReplicationConfiguration", s.rules)
+	case query.Has("versions"):
+		io.WriteString(w, versionPages[query.Get("key-marker")])
 	default:
 		key, headers := map[string]string{"": "in/a", "in/a": "in/b%2B", "in/b+": "in/c"}[query.Get("start-after")], ""
 		if key == "in/b%2B" && query.Has("metadata") {
@@ -64,6 +83,7 @@ func TestSearchReplicas(t *testing.T) {
 		},
 		"first page": {func(_ *standby, q *ReplicaQuery) { *q = ReplicaQuery{Pages: 1} }, `replica "", next "a", 1 requests`},
 		"next page":  {func(_ *standby, q *ReplicaQuery) { *q = ReplicaQuery{After: "a", Pages: 1} }, `replica "b+", next "b+", 1 requests`},
+		"versions":   {func(_ *standby, q *ReplicaQuery) { q.Versions = true }, `replica "d", next "", 6 requests`},
 		"excluded": {
 			func(_ *standby, q *ReplicaQuery) {
 				q.Ignores = func(key string) bool { return strings.HasPrefix(key, "b") }
