@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -73,6 +74,47 @@ func TestUnreportedChangeEndsTheRelianceOnEvents(t *testing.T) {
 	}
 }
 
+// removeForGood deletes a key with an event, and runs passes until the leader has forgotten that.
+func (w *watchedStores) removeForGood(i int) {
+	w.remove(i)
+	w.awaitSync()
+	w.runPass()
+	w.runPass()
+}
+
+func TestUnreportedChangeWithoutARecentTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*watchedStores)
+		verb   string
+	}{
+		"old replica": {func(w *watchedStores) {
+			w.removeForGood(5)
+			w.replicate(5)
+		}, "copied"},
+		"deletion of a copied key": {func(w *watchedStores) { w.removeSilently(5) }, "deleted"},
+		"deletion of an equal key": {func(w *watchedStores) {
+			w.runPass()
+			w.removeSilently(5)
+		}, "deleted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			recordingBubble(t, fsm.WatchMinIO, func(t *testing.T, w *watchedStores) {
+				c.change(w)
+				w.runPass()
+				w.wantIncomplete(true)
+				want := fmt.Sprintf("%s %q", c.verb, key(5))
+				if detail := w.job("w").Watch.Feed.Detail; !strings.Contains(detail, want) {
+					t.Errorf("the feed's detail is %q, want it to contain %s", detail, want)
+				}
+				w.removeSilently(6)
+				w.step(fsm.StepStopped, false)
+				w.awaitStage(fsm.CutoverReady)
+				w.wantEqual("when it is safe to switch")
+			})
+		})
+	}
+}
+
 func TestExplainedCopiesKeepTheRelianceOnEvents(t *testing.T) {
 	loseCopy := func(w *watchedStores) { w.locked(func() { delete(w.dst, string(key(5))) }) }
 	for name, cause := range map[string]func(*watchedStores){
@@ -100,6 +142,52 @@ func TestExplainedCopiesKeepTheRelianceOnEvents(t *testing.T) {
 		"file from the future": func(w *watchedStores) {
 			w.locked(func() { w.written[string(key(5))] = time.Now().Add(time.Hour) })
 			loseCopy(w)
+		},
+		"object added at the destination": func(w *watchedStores) {
+			w.removeForGood(5)
+			w.locked(func() { w.dst[string(key(5))] = 1 })
+		},
+		"deleted copy restored at the destination": func(w *watchedStores) {
+			w.remove(5)
+			w.awaitSync()
+			w.locked(func() { w.dst[string(key(5))] = 1 })
+		},
+		"copy of a new key deleted": func(w *watchedStores) {
+			w.removeForGood(5)
+			w.put(5)
+			w.awaitSync()
+			loseCopy(w)
+		},
+		"object leaves and enters a filter": func(w *watchedStores) {
+			w.locked(func() { w.filtered[string(key(5))] = true })
+			w.runPass()
+			w.runPass()
+			w.locked(func() { clear(w.filtered) })
+		},
+		"edit that lists more keys": func(w *watchedStores) {
+			w.locked(func() { w.unlisted[string(key(5))] = true })
+			loseCopy(w)
+			w.runPass()
+			w.locked(func() { clear(w.unlisted) })
+			job := w.job("w")
+			base := job.SpecHash()
+			w.must(fsm.EditJob{
+				Job: "w", Nonce: job.Nonce, Base: base[:], Spec: []byte(`{"version":1,"compare":"size"}`),
+				Kind: fsm.TypeCopy, Limits: job.Limits, Scope: fsm.EditLive,
+			})
+			after(time.Minute)
+		},
+		"records of the previous pass lost": func(w *watchedStores) {
+			lost := w.job("w").Audit
+			loseCopy(w)
+			w.must(fsm.PlanPass{Job: "w", Nonce: nonceOf("w"), Pass: 1, Now: true})
+			w.eventually("the pass has begun", func() bool { return w.job("w").Pass == 2 })
+			w.spool.mu.Lock()
+			for _, segment := range lost {
+				delete(w.spool.segments, [32]byte(segment.Name))
+			}
+			w.spool.mu.Unlock()
+			after(time.Minute)
 		},
 		"broken stream": func(w *watchedStores) {
 			w.cutStreams()

@@ -35,6 +35,9 @@ type watchedStores struct {
 
 	written      map[string]time.Time // when each source object was written, by the source's clock
 	keepsRecords bool                 // passes store records, which tell copied keys from equal ones
+
+	filtered map[string]bool // source objects that a filter rejects, and whose copies are deleted
+	unlisted map[string]bool // source objects in a directory that the job does not list
 }
 
 // watchedBubble runs a test with a watching job and two nodes.
@@ -44,6 +47,7 @@ func watchedBubble(t *testing.T, kind string, deletes fsm.DeleteLimits, test fun
 		w := &watchedStores{
 			rig: r, kind: kind, src: map[string]int{}, dst: map[string]int{}, working: map[string]transfer.Lease{},
 			failing: map[string]bool{}, streams: map[change.Sink]context.CancelFunc{}, written: map[string]time.Time{},
+			filtered: map[string]bool{}, unlisted: map[string]bool{},
 		}
 		for i := range watchedKeys {
 			w.put(i)
@@ -72,6 +76,17 @@ func (w *watchedStores) put(i int) { w.mutate(i, w.write) }
 
 // putSilently is like put, but sends no event.
 func (w *watchedStores) putSilently(i int) { w.locked(func() { w.write(string(key(i))) }) }
+
+// replicate is like putSilently, but the object has the time of a write long ago.
+func (w *watchedStores) replicate(i int) {
+	w.locked(func() {
+		w.write(string(key(i)))
+		w.written[string(key(i))] = time.Now().AddDate(0, -1, 0)
+	})
+}
+
+// removeSilently is like remove, but sends no event.
+func (w *watchedStores) removeSilently(i int) { w.locked(func() { delete(w.src, string(key(i))) }) }
 
 // write replaces a source object. The caller must hold mu.
 func (w *watchedStores) write(k string) {
@@ -183,21 +198,28 @@ func (w *watchedStores) Run(ctx context.Context, _ *transfer.Job, task transfer.
 	}
 	a := transfer.Advance{From: task.From, To: task.To, Done: true}
 	var records []record.Record
+	var keep bool
+	w.locked(func() { keep = w.keepsRecords })
 	for i := number(task.From, 0); i < number(task.To, watchedKeys); i++ {
 		r, err := w.apply(ctx, lease, string(key(i)), true)
 		if err != nil {
 			return err
 		}
-		records = append(records, r)
-		if r.Outcome == record.Failed {
+		if r.Outcome != record.Vanished { // Neither listing has the key.
+			records = append(records, r)
+		}
+		switch {
+		case r.Outcome == record.Failed:
 			a.Counts.Failed++
-		} else {
+		case !keep, r.Outcome == record.Copied:
 			a.Counts.Copied++
+		case r.Outcome == record.Deleted:
+			a.Counts.Deleted++
+		default:
+			a.Counts.Skipped++
 		}
 		a.Objects, a.Bytes = a.Objects+1, a.Bytes+10
 	}
-	var keep bool
-	w.locked(func() { keep = w.keepsRecords })
 	if keep {
 		a.Audit = w.store(ctx, records)
 	}
@@ -258,6 +280,13 @@ func (w *watchedStores) apply(ctx context.Context, lease transfer.Lease, k strin
 		return r, err
 	case w.failing[k]:
 		r.Outcome, r.Class, r.Reason = record.Failed, "mismatch", "wrong checksum"
+	case w.unlisted[k]:
+		r.Outcome = record.Vanished
+	case w.filtered[k] && w.dst[k] != 0:
+		r.Outcome, r.Reason = record.Deleted, "excluded by the job's filters"
+		delete(w.dst, k)
+	case w.filtered[k]:
+		r.Outcome = record.Filtered
 	case version != 0 && version == w.dst[k] && w.keepsRecords:
 		r.Outcome = record.Skipped
 	case version != 0:
@@ -265,7 +294,7 @@ func (w *watchedStores) apply(ctx context.Context, lease transfer.Lease, k strin
 	case w.dst[k] == 0:
 		r.Outcome = record.Vanished
 	case mayDelete:
-		r.Outcome = record.Deleted
+		r.Outcome, r.Reason = record.Deleted, "not at the source"
 		delete(w.dst, k)
 	default:
 		r.Outcome, r.Reason = record.Extra, record.ReasonToDelete

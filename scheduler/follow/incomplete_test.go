@@ -38,8 +38,8 @@ func TestIsRecentChange(t *testing.T) {
 		job := &fsm.Job{PrevStart: at(100), PassClock: at(200), Started: at(900), Finished: at(910)}
 		r := &record.Record{Key: "k", Outcome: record.Copied, ModTime: time.Unix(150, 0)}
 		c.change(job, r)
-		if got := isRecentChange(job, r); got != c.want {
-			t.Errorf("%s: isRecentChange() = %t, want %t", name, got, c.want)
+		if got := mayMirrorChange(r) && isRecentChange(job, r); got != c.want {
+			t.Errorf("%s: mayMirrorChange() && isRecentChange() = %t, want %t", name, got, c.want)
 		}
 	}
 }

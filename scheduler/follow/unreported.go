@@ -15,13 +15,15 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
-// This file finds the changes that a pass has copied although no event reported them. One such
+// This file finds the changes that a pass has applied although no event reported them. One such
 // change makes the feed incomplete. See "Incomplete feeds" in docs/dev/watch.md.
 
 const (
-	// maxAuditReads is the number of segments with copies that are read after a pass.
+	// maxAuditReads is the number of segments with copies or deletions that are read after a pass.
 	maxAuditReads = 16
-	maxSuspects   = 100
+	// maxSuspects limits the suspects of a pass, and the keys that one owner looks up in the
+	// baseline.
+	maxSuspects = 100
 	// clockError is the possible error of a time on the source's clock. Stores report whole
 	// seconds.
 	clockError = time.Second
@@ -35,15 +37,19 @@ type audit struct {
 	began bool
 	// started is the Job.Started of the latest pass that was examined, or that began under another
 	// leader.
-	started int64
-	// hasBaseline is set if that pass has succeeded and left no gap, so that every later change is
-	// due an event.
-	hasBaseline bool
-	losses      int64 // reportedKeys.losses at that time
+	started  int64
+	baseline *baseline // that pass; nil if it left a gap, or events may have been lost since
+	losses   int64     // reportedKeys.losses when the baseline was last checked
 
-	// suspects holds keys that a pass has copied, and whose events may still be on their way.
-	suspects []change.Change
+	// suspects holds changes that a pass has applied, and whose events may still be on their way.
+	suspects []suspect
 	since    time.Duration // the monotonic time at which they were found
+}
+
+// suspect is a key that a pass has copied or deleted, and that no event has named so far.
+type suspect struct {
+	change.Change
+	outcome record.Outcome
 }
 
 // eventDelay returns how long the event of a change may take to arrive.
@@ -74,7 +80,7 @@ func (sv *supervisor) auditPasses(ctx context.Context, job *fsm.Job, nodes []Nod
 		a.began, a.started = true, job.Started
 	}
 	if losses != a.losses {
-		a.losses, a.hasBaseline, a.suspects = losses, false, nil
+		a.losses, a.baseline, a.suspects = losses, nil, nil
 	}
 	if !reliesOnEvents(job) {
 		return false, nil
@@ -82,7 +88,7 @@ func (sv *supervisor) auditPasses(ctx context.Context, job *fsm.Job, nodes []Nod
 	if job.State == fsm.Waiting && job.Started != a.started {
 		err = sv.examinePass(ctx, job)
 	}
-	a.suspects = slices.DeleteFunc(a.suspects, sv.reported.mayHave)
+	a.suspects = slices.DeleteFunc(a.suspects, func(s suspect) bool { return sv.reported.mayHave(s.Change) })
 	if err != nil || len(a.suspects) == 0 {
 		return len(a.suspects) > 0, err
 	}
@@ -90,65 +96,121 @@ func (sv *supervisor) auditPasses(ctx context.Context, job *fsm.Job, nodes []Nod
 	if !feedCaughtUp(job, nodes, due) && sv.Clock.Monotonic() < due+maxBusyWait {
 		return true, nil
 	}
-	key := clip.Bytes(path.Join(a.suspects[0].Bucket, a.suspects[0].Key), maxKeyText, "…")
+	first := a.suspects[0]
+	key := clip.Bytes(path.Join(first.Bucket, first.Key), maxKeyText, "…")
 	status := protocol.FeedStatus{
 		State: fsm.FeedPolling, Kind: job.Watch.Feed.Kind,
-		Detail: fmt.Sprintf("a full pass copied %q, whose change no event had reported; "+
-			"the source may receive replicas, or lose events", key),
+		Detail: fmt.Sprintf("a full pass %s %q, whose change no event had reported; "+
+			"the source may receive replicas, or lose events", first.outcome, key),
 	}
 	return true, sv.setFeed(ctx, job, status)
 }
 
 // examinePass searches a successful pass for suspects, and makes it the baseline of the next one.
 func (sv *supervisor) examinePass(ctx context.Context, job *fsm.Job) (err error) {
-	a := &sv.audit
-	if a.hasBaseline && len(a.suspects) == 0 {
-		a.suspects, err = sv.unreportedCopies(ctx, job)
+	a, owners := &sv.audit, sv.owners()
+	if a.baseline != nil && len(a.suspects) == 0 {
+		a.suspects, err = sv.findSuspects(ctx, job, owners)
 		a.since = sv.Clock.Monotonic()
 	}
-	a.started, a.hasBaseline = job.Started, job.Watch.Gap == nil
+	a.started, a.baseline = job.Started, nil
+	if job.Watch.Gap == nil {
+		a.baseline = newBaseline(job, owners)
+	}
 	sv.reported.age() // The keys from the whole of this pass remain.
 	return err
 }
 
-// unreportedCopies returns some of the keys that a pass has copied after a recent change, and that
-// no event has named so far.
-func (e *jobEnv) unreportedCopies(ctx context.Context, job *fsm.Job) (keys []change.Change, err error) {
-	reads := 0
-	isCopy := func(g record.Group) bool { return g.Outcome == record.Copied }
-	for _, owner := range e.owners() {
-		if owner.Counts.Copied == 0 || owner.Started < job.Started {
+// findSuspects returns some of the keys that have changed at the source since the baseline,
+// according to a pass, and that no event has named so far.
+func (sv *supervisor) findSuspects(ctx context.Context, job *fsm.Job, owners []*fsm.Job) ([]suspect, error) {
+	var suspects []suspect
+	reads, previous := 0, baselineReader{spool: sv.Spool}
+	for _, owner := range owners {
+		if owner.Counts.Copied+owner.Counts.Deleted == 0 || owner.Started < job.Started {
 			continue
 		}
-		err := manifest.Reader{Get: e.Spool.Get}.Walk(ctx, manifest.All(owner.Audit...), func(s fsm.Segment, _ int64) error {
-			groups, err := record.DecodeTotals(s.Totals, s.Lines)
-			hasNoCopies := err == nil && !slices.ContainsFunc(groups, isCopy)
-			if hasNoCopies || reads == maxAuditReads {
-				return nil
+		var undated []suspect // only the baseline can show whether these have changed
+		err := sv.readWrites(ctx, owner, &reads, func(r *record.Record) {
+			s := suspect{change.Change{Bucket: sv.lineOf(owner, r).Bucket, Key: r.RawKey()}, r.Outcome}
+			switch {
+			case sv.reported.mayHave(s.Change):
+			case isRecentChange(owner, r):
+				suspects = addSuspect(suspects, s)
+			default:
+				undated = addSuspect(undated, s)
 			}
-			reads++
-			return readRecords(ctx, e.Spool, s, func(r *record.Record) {
-				key := change.Change{Bucket: e.lineOf(owner, r).Bucket, Key: r.RawKey()}
-				if len(keys) < maxSuspects && isRecentChange(owner, r) && !e.reported.mayHave(key) {
-					keys = append(keys, key)
-				}
-			})
 		})
 		if err != nil {
-			return keys, fmt.Errorf("read the records of the last pass: %w", err)
+			return suspects, fmt.Errorf("read the records of the last pass: %w", err)
+		}
+		records, ok := sv.audit.baseline.recordsFor(job, owner)
+		if !ok || len(undated) == 0 {
+			continue
+		}
+		before := previous.lookUp(ctx, records, keysOf(undated))
+		for _, s := range undated {
+			isNew := s.outcome == record.Copied && before[s.Key] == absent
+			isGone := s.outcome == record.Deleted && before[s.Key] == mirrored
+			if isNew || isGone {
+				suspects = addSuspect(suspects, s)
+			}
 		}
 	}
-	return keys, nil
+	return suspects, nil
+}
+
+func addSuspect(list []suspect, s suspect) []suspect {
+	if len(list) == maxSuspects {
+		return list
+	}
+	return append(list, s)
+}
+
+func keysOf(list []suspect) (keys []string) {
+	for _, s := range list {
+		keys = append(keys, s.Key)
+	}
+	return keys
+}
+
+// readWrites calls f for the records of an owner's pass for which mayMirrorChange holds. It counts
+// the segments that it reads in reads, and skips those beyond maxAuditReads.
+func (e *jobEnv) readWrites(ctx context.Context, owner *fsm.Job, reads *int, f func(*record.Record)) error {
+	isWrite := func(g record.Group) bool { return g.Outcome == record.Copied || g.Outcome == record.Deleted }
+	return manifest.Reader{Get: e.Spool.Get}.Walk(ctx, manifest.All(owner.Audit...), func(s fsm.Segment, _ int64) error {
+		groups, err := record.DecodeTotals(s.Totals, s.Lines)
+		hasNoWrites := err == nil && !slices.ContainsFunc(groups, isWrite)
+		if hasNoWrites || *reads == maxAuditReads {
+			return nil
+		}
+		*reads++
+		return readRecords(ctx, e.Spool, s, func(r *record.Record) {
+			if mayMirrorChange(r) {
+				f(r)
+			}
+		})
+	})
+}
+
+// mayMirrorChange reports whether r is a copy or deletion that a change at the source can have
+// caused.
+func mayMirrorChange(r *record.Record) bool {
+	switch {
+	case r.IsFolder(): // A directory appears, changes and vanishes with its entries.
+		return false
+	case r.Outcome == record.Deleted: // An object can outgrow a filter without changing.
+		return r.WasMissingAtSource()
+	}
+	return r.Outcome == record.Copied
 }
 
 // isRecentChange reports whether r is the copy of an object that was written after the job's
-// previous pass began. Other copies have other causes, such as a deletion at the destination or an
-// edit of the job.
+// previous pass began. Other copies may have other causes, such as a deletion at the destination or
+// an edit of the job.
 func isRecentChange(job *fsm.Job, r *record.Record) bool {
 	switch {
 	case r.Outcome != record.Copied:
-		return false
-	case r.IsFolder(): // The time of a directory changes with its entries.
 		return false
 	case job.PrevStart == 0:
 		return false

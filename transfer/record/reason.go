@@ -8,7 +8,7 @@ import "strings"
 // These reasons and parts of reasons are also searched for in the JSON of records.
 const (
 	// ReasonToDelete is for a destination-only object that is marked for deletion.
-	ReasonToDelete = "not at the source" + toDeleteSuffix
+	ReasonToDelete = missingAtSource + toDeleteSuffix
 	// ReasonExcludedToDelete replaces ReasonToDelete for a destination object that is marked for
 	// deletion because the job's filters exclude it.
 	ReasonExcludedToDelete = "excluded by the job's filters" + toDeleteSuffix
@@ -41,7 +41,8 @@ const (
 	// SavedMark precedes the backup directory in a reason.
 	SavedMark = "the old object is saved in "
 
-	toDeleteSuffix = ": to be deleted"
+	missingAtSource = "not at the source"
+	toDeleteSuffix  = ": to be deleted"
 )
 
 // Code identifies a reason or a part of one. Codes are not stored, so their values may change.
@@ -149,6 +150,12 @@ func (r *Record) ToDelete() bool {
 
 // DeletionCause returns why an object was marked for deletion. ToDelete must be true.
 func (r *Record) DeletionCause() string { return strings.TrimSuffix(r.Reason, toDeleteSuffix) }
+
+// WasMissingAtSource reports whether r describes an object that was deleted because the source
+// lacked its key.
+func (r *Record) WasMissingAtSource() bool {
+	return r.Outcome == Deleted && strings.HasPrefix(r.Reason, missingAtSource)
+}
 
 // HasETagMismatch reports whether this pass or, according to r.Evidence, an earlier one copied the
 // object although its data did not match the source's multipart ETag.
