@@ -55,7 +55,9 @@ func TestRatesAddUp(t *testing.T) {
 	j.file(t, random, "large", 90<<20)
 	c := startCluster(t, 3)
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: 600 * time.Millisecond}})
-	j.add(t, c.nodes[0], 10)
+	// On a busy machine, a faster node may take over tasks. The rates would include the bytes that this
+	// discards, but the job's counts would not. There are no takeovers under stop_after.
+	c.nodes[0].must(t, "ctl", "add", j.jobFile(t, 10), "--set", "stop_after.bytes=1TB")
 	d := j.succeed(t, c.nodes[0])
 
 	var last *client.JobRates
