@@ -78,6 +78,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	if moved {
 		job.Ledger, job.Moved, job.Bucket, job.Survey = nil, nil, nil, nil
 		job.Lost, job.PropertiesDue, job.Sightings = nil, false, nil
+		s.noteDroppedLedger(old, job)
 		s.move(old, job)
 	} else if s.SpoilsHistories(old, text) {
 		return ErrHasHistories

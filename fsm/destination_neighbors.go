@@ -116,7 +116,7 @@ func (s *State) knowsAllCopies(job *Job) bool {
 		return false
 	case s.jobs[job.Root()].Watching(): // It may copy any key at any time.
 		return false
-	case job.Ledger != nil && len(job.Ledger.Unmerged) >= maxUnmerged: // It may have dropped a pass.
+	case job.LacksKeys, s.jobs[job.Root()].LacksKeys:
 		return false
 	}
 	return true

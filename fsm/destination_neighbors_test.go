@@ -46,9 +46,7 @@ func TestSharingFor(t *testing.T) {
 			s.other.State, s.other.Limits.Watch.Source, s.other.Watch = Waiting, WatchAuto, &Watch{}
 		}, unfinished},
 		{"it was a move", func(s *scene) { s.entry.Moves = true }, unfinished},
-		{"a full ledger", func(s *scene) {
-			s.other.Ledger.Unmerged = append(s.other.Ledger.Unmerged, make([]PassRecords, maxUnmerged-1)...)
-		}, unfinished},
+		{"its records lack keys", func(s *scene) { s.other.LacksKeys = true }, unfinished},
 		{"expired", expire, finished},
 		{"expired after a failure", func(s *scene) { s.other.State = Failed; expire(s) }, "own j, other  complete false"},
 		{"removed", func(s *scene) { s.leave(s.other, true) }, "none"},
@@ -77,14 +75,14 @@ func TestExpiredJobKeepsItsRecordsOnlyForANeighbor(t *testing.T) {
 	})
 }
 
-func TestLedgerStartsWithEqualObjectsOfANeighbor(t *testing.T) {
+func TestLedgerStartsWithEqualObjects(t *testing.T) {
 	given := func(s *scene) {
 		s.job.Counts.Skipped, s.job.Audit, s.job.Guard = 1, segmentsNamed("a"), &Guard{Shared: Spans{{Job: "o"}}}
 	}
 	call := func(s *scene) bool { return s.NextLedger(s.job) != nil }
 	checkRule(t, given, call, []ruleCase[bool]{
 		{"a neighbor", nil, true},
-		{"alone", func(s *scene) { s.job.Guard = nil }, false},
+		{"a neighbor may come later", func(s *scene) { s.job.Guard = nil }, true},
 		{"level 5", func(s *scene) { s.level = 5 }, false},
 	})
 }
@@ -120,7 +118,7 @@ func TestContestedChangeLastsUntilALaterPass(t *testing.T) {
 	}
 }
 
-func TestFirstSharedLedgerKeepsEarlierRecords(t *testing.T) {
+func TestFirstLedgerOfLevel6KeepsEarlierRecords(t *testing.T) {
 	given := func(s *scene) {
 		s.share()
 		s.job.Ledger.Joined, s.job.Counts.Skipped, s.job.Audit = true, 1, segmentsNamed("a")
@@ -129,7 +127,7 @@ func TestFirstSharedLedgerKeepsEarlierRecords(t *testing.T) {
 	checkRule(t, given, call, []ruleCase[string]{
 		{"after the upgrade", nil, "ja"},
 		{"a pass later", func(s *scene) { s.job.Ledger = s.NextLedger(s.job) }, "a"},
-		{"no neighbor", func(s *scene) { s.job.Guard = nil }, "a"},
+		{"a neighbor may come later", func(s *scene) { s.job.Guard = nil }, "ja"},
 		{"level 5", func(s *scene) { s.level = 5 }, "a"},
 	})
 }

@@ -28,9 +28,8 @@ type Ledger struct {
 	Unread bool `json:"unread,omitempty" level:"4"`
 	// Lost is like Job.Lost, for the records of the current pass. It is set only with Joined.
 	Lost map[string]int64 `json:"lost,omitempty" level:"4"`
-	// Shared is set if the current pass began at level 6 and with a neighbor, so that its records repeat which
-	// keys the job has had.
-	Shared bool `json:"shared,omitempty" level:"6"`
+	// Repeats is set if the current pass began at level 6, so that its records repeat which keys the job has had.
+	Repeats bool `json:"repeats,omitempty" level:"6"`
 
 	// Only CarryEvidence sets the following fields.
 
@@ -143,16 +142,21 @@ func (s *State) LedgerForCheck(id string, check *Job) *Ledger {
 
 // NextLedger returns the ledger that a job has once the records of its current pass are replaced.
 func (s *State) NextLedger(old *Job) *Ledger {
+	next, _ := s.nextLedger(old)
+	return next
+}
+
+// nextLedger implements NextLedger. dropsKeys is set if the result lacks records that no later one repeats.
+func (s *State) nextLedger(old *Job) (next *Ledger, dropsKeys bool) {
 	if s.level < 2 {
-		return nil
+		return nil, false
 	}
 	was := cmp.Or(old.Ledger, &Ledger{})
-	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged, Joined: s.level >= 4}
+	next = &Ledger{Merged: was.Merged, Unmerged: was.Unmerged, Joined: s.level >= 4, Repeats: s.level >= 6}
 	empty := next.Merged == nil && len(next.Unmerged) == 0
-	next.Shared = s.level >= 6 && old.hasNeighbor()
-	mayLackKeys := next.Shared && !was.Shared // The pass may have run below level 6.
-	if old.passCompleted() && old.replacesLedger() && !mayLackKeys {
-		next.Merged, next.Unmerged = nil, nil
+	ranBeforeUpgrade := next.Repeats && !was.Repeats
+	if old.passCompleted() && old.replacesLedger() && !ranBeforeUpgrade {
+		next.Merged, next.Unmerged, dropsKeys = nil, nil, was.Unread
 	}
 	hasNewRecords := old.hasEvidence() && countLines(old.Audit) > was.From
 	if hasNewRecords && (!empty || old.startsLedger(s.level)) {
@@ -167,17 +171,17 @@ func (s *State) NextLedger(old *Job) *Ledger {
 		})
 	}
 	if next.Merged == nil && len(next.Unmerged) == 0 {
-		return nil
+		return nil, dropsKeys
 	}
 	for s.level >= 4 && next.isTooLong() { // Each pass has the evidence for its own keys.
-		next.Unmerged = next.Unmerged[1:]
+		next.Unmerged, dropsKeys = next.Unmerged[1:], true
 	}
 	for len(next.Unmerged) > maxUnmerged {
 		fewest := slices.MinFunc(next.Unmerged, func(a, b PassRecords) int { return cmp.Compare(a.Copied, b.Copied) })
 		i := slices.IndexFunc(next.Unmerged, func(p PassRecords) bool { return p.Copied == fewest.Copied })
 		next.Unmerged = slices.Delete(next.Unmerged, i, i+1) // append has copied the slice
 	}
-	return next
+	return next, dropsKeys
 }
 
 // startsLedger reports whether the records of the pass are worth keeping for a job that has no ledger yet.
@@ -185,7 +189,7 @@ func (j *Job) startsLedger(level int) bool {
 	if j.Counts.Copied+j.Counts.Moved > 0 || len(j.Lost) > 0 {
 		return true
 	}
-	if level >= 6 && j.hasNeighbor() { // The keys that it has found equal decide what either job may delete.
+	if level >= 6 { // The keys that it has found equal decide what a neighbor may delete, even a later one.
 		return true
 	}
 	return level >= 4 && (j.LedgerKeepsMD5() || j.NeedsCheck()) // Both use the records of skipped objects.
@@ -201,7 +205,11 @@ func (l *Ledger) isTooLong() bool {
 
 // inheritLedger gives the job that follows old its ledger and its records of moved objects.
 func (s *State) inheritLedger(job, old *Job) {
-	job.Ledger = s.NextLedger(old)
+	next, dropsKeys := s.nextLedger(old)
+	job.Ledger = next
+	if s.level >= 6 && dropsKeys {
+		job.LacksKeys = true
+	}
 	if s.level >= 4 && s.hasMoved(old) {
 		job.Moved = s.movedRecords(old)
 	}

@@ -8,8 +8,9 @@ import (
 func TestNextLedger(t *testing.T) {
 	given := func(s *scene) {
 		s.job.Counts.Skipped, s.job.Audit = 1, segmentsNamed("n")
-		s.job.Ledger = &Ledger{Joined: true, Unmerged: []PassRecords{{Audit: segmentsNamed("o")}}}
+		s.job.Ledger = &Ledger{Joined: true, Repeats: true, Unmerged: []PassRecords{{Audit: segmentsNamed("o")}}}
 	}
+	firstAtLevel5 := func(s *scene) { s.job.Ledger, s.level = nil, 5 }
 	call := func(s *scene) string { return namesOf(s.NextLedger(s.job).Segments()) }
 	checkRule(t, given, call, []ruleCase[string]{
 		{"a whole pass replaces it", nil, "n"},
@@ -22,17 +23,18 @@ func TestNextLedger(t *testing.T) {
 		{"an empty source", func(s *scene) { s.job.Counts = Counts{Vanished: 1} }, "o"},
 		{"no records", func(s *scene) { s.job.Audit = nil }, "o"},
 		{"a merged ledger", func(s *scene) { s.job.Ledger = &Ledger{Merged: segment('m', 1)} }, "mn"},
-		{"the first pass only skipped", func(s *scene) { s.job.Ledger = nil }, ""},
-		{"it copied", func(s *scene) { s.job.Ledger, s.job.Counts.Copied = nil, 1 }, "n"},
-		{"it moved", func(s *scene) { s.job.Ledger, s.job.Counts.Moved = nil, 1 }, "n"},
-		{"it found losses", func(s *scene) { s.job.Ledger, s.job.Lost = nil, map[string]int64{"tag": 1} }, "n"},
-		{"it recorded MD5s", func(s *scene) { s.job.Ledger = nil; s.spec(`{"record_md5":true}`) }, "n"},
+		{"the first pass only skipped", firstAtLevel5, ""},
+		{"the same at level 6", func(s *scene) { s.job.Ledger = nil }, "n"},
+		{"it copied", func(s *scene) { firstAtLevel5(s); s.job.Counts.Copied = 1 }, "n"},
+		{"it moved", func(s *scene) { firstAtLevel5(s); s.job.Counts.Moved = 1 }, "n"},
+		{"it found losses", func(s *scene) { firstAtLevel5(s); s.job.Lost = map[string]int64{"tag": 1} }, "n"},
+		{"it recorded MD5s", func(s *scene) { firstAtLevel5(s); s.spec(`{"record_md5":true}`) }, "n"},
 		{"MD5s at level 3", func(s *scene) { s.job.Ledger, s.level = nil, 3; s.spec(`{"record_md5":true}`) }, ""},
 		{"MD5s of a move", func(s *scene) {
-			s.job.Ledger = nil
+			firstAtLevel5(s)
 			s.spec(`{"record_md5":true,"move":{"enabled":true}}`)
 		}, ""},
-		{"a check will follow", func(s *scene) { s.job.Ledger = nil; s.spec(`{"migration":{"check":true}}`) }, "n"},
+		{"a check will follow", func(s *scene) { firstAtLevel5(s); s.spec(`{"migration":{"check":true}}`) }, "n"},
 		{"a large pass", func(s *scene) { s.job.Audit[0].Lines = maxLedgerLines + 1 }, "n"},
 		{"many large passes", func(s *scene) {
 			s.job.Ledger = &Ledger{Unmerged: slices.Repeat(s.job.Ledger.Unmerged, 5)}

@@ -134,6 +134,8 @@ type Job struct {
 
 	// Ledger holds the records of earlier passes. It is nil if they have no evidence.
 	Ledger *Ledger `json:"ledger,omitempty" level:"2"`
+	// LacksKeys is set if the job may have copied a key, or found it equal, without a record that still shows it.
+	LacksKeys bool `json:"lacks_keys,omitempty" level:"6"`
 	// Moved holds the records of the objects that the job has ever moved, apart from those in ChangeRecords.
 	Moved []Segment `json:"moved,omitempty" level:"4"`
 	// Sightings holds the records that show what the job has found out about moved objects at its destination.
@@ -444,7 +446,7 @@ func (s *State) rescan(job *Job) {
 	job.Counts, job.Audit, job.ToDelete, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
 	job.Approved = ""
 	if l := job.Ledger; l != nil {
-		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged, Joined: l.Joined}
+		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged, Joined: l.Joined, Repeats: l.Repeats}
 	}
 	s.addTask(job, &Task{Kind: ScanTask})
 }

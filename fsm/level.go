@@ -52,7 +52,8 @@ func (s *State) raiseLevel(c RaiseLevel) error {
 	if was < 5 && s.level >= 5 {
 		s.upgradeDestinations()
 	}
-	if was < 6 {
+	if was < 6 && s.level >= 6 {
+		s.noteLackingKeys()
 		s.noteRoutes()
 	}
 	return nil

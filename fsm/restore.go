@@ -156,6 +156,7 @@ func (s *State) distrustPasses(job *Job, saved int64, morePasses bool) {
 	if s.level < 1 || job.Type != TypeCopy || !morePasses {
 		return
 	}
+	job.LacksKeys = s.level >= 6 // The records of those passes are not in the backup.
 	doubt := BacklogEntry{Since: saved + job.PassClock - job.Started, Window: job.PrevStart, Ended: job.PrevEnd, Kept: keptNext}
 	if job.passCompleted() {
 		doubt.Window, doubt.Ended, _ = job.passWindow(s.level)

@@ -261,6 +261,9 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 	excess := max(0, len(records)-MaxChangeRecords)
 	s.keepMovedChanges(owner, records[:excess])
 	owner.ChangeRecords = records[excess:]
+	if s.level >= 6 && excess > 0 {
+		owner.LacksKeys = true
+	}
 	owner.countDeletions(deletionCount{old.Counts.Deleted, old.Counts.OwnDeleted}, c.At)
 	s.countGrowth(owner, old.Counts)
 	if s.level >= 3 {
