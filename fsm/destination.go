@@ -50,6 +50,8 @@ type Ends struct {
 	Named []byte `json:"named,omitempty" level:"6"`
 	// SourceMoved is like Moved, for the source of a migration.
 	SourceMoved []Move `json:"source_moved,omitempty" level:"6"`
+	// SourceAliases holds other paths that lead to the source through links, in the form of Location.Path.
+	SourceAliases [][]byte `json:"source_aliases,omitempty" level:"6"`
 }
 
 // At returns the ends without the fields that a feature level lacks. e may be nil.
@@ -58,7 +60,7 @@ func (e *Ends) At(level int) *Ends {
 		return e
 	}
 	e = clone(e)
-	e.Named, e.SourceMoved = nil, nil
+	e.Named, e.SourceMoved, e.SourceAliases = nil, nil, nil
 	if level < 5 {
 		e.SourceInode, e.RetiredInode = "", ""
 	}
@@ -75,6 +77,10 @@ func (e *Ends) check() error {
 	}
 	if len(e.SourceMoved) > MaxMoves || len(e.Named) > 2*maxKey || slices.ContainsFunc(e.SourceMoved, tooLong) {
 		return invalid("a job has too many moved directories, or their paths are too long")
+	}
+	isLongAlias := func(alias []byte) bool { return len(alias) > 2*maxKey }
+	if len(e.SourceAliases) > MaxMoves || slices.ContainsFunc(e.SourceAliases, isLongAlias) {
+		return invalid("a job's source has too many other paths, or they are too long")
 	}
 	if max(len(e.SourceInode), len(e.RetiredInode)) > maxName {
 		return invalid("the identity of a job's source is too long")
@@ -209,6 +215,8 @@ type Writer struct {
 	BoundPass int64 `json:"bound_pass,omitempty" level:"6"`
 	// Named is the last Ends.Named that the job has had here.
 	Named []byte `json:"named,omitempty" level:"6"`
+	// SourceNamed is the path by which the job names its source, if that differs from Source.Path.
+	SourceNamed []byte `json:"source_named,omitempty" level:"6"`
 	// Relocated is set in the copy of an entry whose directory has been moved, and identifies the version that
 	// was copied. It outlasts a release of the copy.
 	Relocated string `json:"relocated,omitempty" level:"6"`
@@ -515,6 +523,9 @@ func (s *State) locate(old *Job, ends *Ends) {
 	s.updateWriter(job, func(w *Writer) {
 		if job.Limits.Move {
 			w.Moves, w.ReleasedMoves = true, nil
+		}
+		if s.level >= 6 {
+			w.SourceNamed = job.namedPath("source", &ends.Source)
 		}
 	})
 	if s.level >= 4 && job.writes() { // The guard also depends on the spec.

@@ -26,6 +26,9 @@ func (s *State) boundPass(job *Job) int64 {
 // copiesAlike reports whether the job of w, whose record is at the given location, puts the same source
 // objects under the same keys as a job with the given ends, where both write.
 func (w *Writer) copiesAlike(ends *Ends, at *Location) bool {
+	if at.Is(&ends.Destination) && w.hasSourceName(ends) {
+		return true
+	}
 	other := Ends{Source: w.Source, Destination: *at}
 	return ends.duplicates(&w.Source, at) || other.duplicates(&ends.Source, &ends.Destination)
 }

@@ -22,6 +22,8 @@ const (
 type Route struct {
 	Source      Location `json:"source,omitzero" level:"6"`
 	Destination Location `json:"destination,omitzero" level:"6"`
+	// Named is the path by which the jobs name the source, if that differs from Source.Path.
+	Named []byte `json:"named,omitempty" level:"6"`
 	// Job is the ID of the submitted job that ran last.
 	Job string `json:"job,omitempty" level:"6"`
 	// Arrived is when the first of the jobs began to write, and Ran when the latest pass began.
@@ -48,8 +50,22 @@ func (j *Job) arrival() int64 { return cmp.Or(j.Arrived, j.Submitted) }
 // route returns the route of a job that writes.
 func (j *Job) route() Route {
 	r := newRoute(j.Root(), &j.Ends.Source, &j.Ends.Destination)
-	r.Arrived, r.Ran = j.arrival(), j.Started
+	r.Named, r.Arrived, r.Ran = j.namedPath("source", &j.Ends.Source), j.arrival(), j.Started
 	return r
+}
+
+// sources returns r's source under its resolved path and its named one.
+func (r *Route) sources() []Location { return r.Source.spellings(r.Named) }
+
+// includesSource reports whether the source in ends is r's or a part of it, under any path of either.
+func (r *Route) includesSource(ends *Ends) bool {
+	return slices.ContainsFunc(r.sources(), func(own Location) bool { return ends.anySource(own.includes) })
+}
+
+// is reports whether two routes have the same ends.
+func (r *Route) is(other *Route) bool {
+	sameSource := r.Source.Is(&other.Source) && r.Source.View == other.Source.View
+	return sameSource && bytes.Equal(r.Named, other.Named) && r.Destination.Is(&other.Destination)
 }
 
 // includes reports whether the source m is l or a part of it.
@@ -66,26 +82,26 @@ func (l *Location) includes(m *Location) bool {
 // sharesSource reports whether a job with the given ends may bring the objects that r brought. A source that
 // only contains r's may be a whole disk, so it counts only if the destination contains r's too.
 func (r *Route) sharesSource(ends *Ends) bool {
-	if r.Source.includes(&ends.Source) {
+	if r.includesSource(ends) {
 		return true
 	}
-	containsSource := isDirectory(ends.Source.Path) && ends.Source.contains(&r.Source)
+	containsSource := isDirectory(ends.Source.Path) && slices.ContainsFunc(r.sources(), func(own Location) bool {
+		return ends.anySource(func(l *Location) bool { return l.contains(&own) })
+	})
 	return containsSource && bytes.HasPrefix(r.Destination.Path, ends.Destination.Path)
 }
 
 // covers reports whether a job with the given ends reads and writes only where r does. It ignores the
 // destination's server, because a copy of a switch at another address has the same routes.
 func (r *Route) covers(ends *Ends) bool {
-	return r.Source.includes(&ends.Source) && bytes.HasPrefix(ends.Destination.Path, r.Destination.Path)
+	return r.includesSource(ends) && bytes.HasPrefix(ends.Destination.Path, r.Destination.Path)
 }
 
 // withRoutes returns a list with more routes merged into it, ordered by Ran. It does not modify list.
 func withRoutes(list []Route, more ...Route) []Route {
 	list = slices.Clone(list)
 	for _, r := range more {
-		i := slices.IndexFunc(list, func(has Route) bool {
-			return has.Source.Is(&r.Source) && has.Source.View == r.Source.View && has.Destination.Is(&r.Destination)
-		})
+		i := slices.IndexFunc(list, func(has Route) bool { return has.is(&r) })
 		if i < 0 {
 			list = append(list, r)
 			continue
@@ -163,7 +179,9 @@ func (list destinations) routesOf(job string, at *Location) (routes []Route) {
 		for i := range d.Writers {
 			w := &d.Writers[i]
 			if root, _, _ := strings.Cut(w.Job, ChildSeparator); root == job && w.Found == nil {
-				routes = append(routes, newRoute(job, &w.Source, &d.At))
+				r := newRoute(job, &w.Source, &d.At)
+				r.Named = w.SourceNamed
+				routes = append(routes, r)
 			}
 		}
 	}
@@ -209,7 +227,8 @@ func (c *Carrier) NoteRoutes(routes []Route) {
 // routes must lead to at, the location of w's record.
 func (w *Writer) noteRoutes(routes []Route, at *Location) {
 	for _, r := range routes {
-		if r.Source.Is(&w.Source) || w.retires(&r.Source, at) { // The switch binds that source anyway.
+		isRetired := r.Source.Is(&w.Source) || w.retires(&r.Source, at)
+		if isRetired && r.Named == nil { // The switch binds that source anyway, unless a link leaves it.
 			continue
 		}
 		if r.Arrived < w.SwitchedAt() {

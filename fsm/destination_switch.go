@@ -44,8 +44,10 @@ func (r relation) binding() binding {
 
 // relationTo returns the relation of a located job to the switch in w, whose record is at the given location.
 func (w *Writer) relationTo(job *Job, at *Location) relation {
+	job = job.withinSwitch(at)
+	isRetired := func(source *Location) bool { return w.retires(source, at) }
 	return relation{
-		readsRetired: w.is(job.ID) || w.retires(&job.Ends.Source, at) || w.retiresDirectory(job.Ends, at),
+		readsRetired: w.is(job.ID) || job.Ends.anySource(isRetired) || w.retiresDirectory(job.Ends, at),
 		migration:    job.IsMigration(),
 		readsFormer:  w.CameFrom(&job.Ends.Source),
 		wroteBefore:  w.precededBy(job),
@@ -128,7 +130,7 @@ func (w *Writer) noteWave(at int64) {
 // wavesFor returns w or, for a job that arrived between two waves and is otherwise unbound, an entry that has
 // only the later waves.
 func (w *Writer) wavesFor(job *Job, at *Location) *Writer {
-	arrived := earliest(job.arrival(), w.sourceArrival(job.Ends))
+	arrived := earliest(job.arrival(), w.sourceArrival(job.withinSwitch(at).Ends))
 	i := slices.IndexFunc(w.Waves, func(wave Wave) bool { return arrived < wave.At })
 	if i < 0 || w.relationTo(job, at).binding() != unbound {
 		return w

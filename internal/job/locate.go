@@ -57,6 +57,10 @@ func (s *OpenedSides) ends() *fsm.Ends {
 	if s.source.single == nil {
 		ends.SourceInode = inodeOf(s.source.Place)
 	}
+	if named := namedPath(s.source.at, &ends.Source); named != nil {
+		key := ends.Source.Path[len(directoryOf(&ends.Source)):]
+		ends.SourceAliases = [][]byte{append(named, key...)}
+	}
 	if d := s.Destination; d != nil {
 		key := s.source.single
 		if s.name != "" {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,7 +39,7 @@ func resolveDirectory(dir string) string {
 	return asDirectory(filepath.ToSlash(store.ResolvePath(nativePath(dir))))
 }
 
-// namedPath returns the value of fsm.Ends.Named for a destination that has been resolved to own.
+// namedPath returns the value of fsm.Ends.Named for a location that has been resolved to own.
 func namedPath(at store.Location, own *fsm.Location) []byte {
 	if own.Server != "file" {
 		return nil
@@ -53,6 +54,29 @@ func namedPath(at store.Location, own *fsm.Location) []byte {
 		}
 	}
 	return nil
+}
+
+// FindSourceAliases adds the paths that now lead to the source of a job on this machine to ends.SourceAliases.
+// known is the result of fsm.SwitchedSources for the job's destination.
+func FindSourceAliases(ctx context.Context, known []fsm.Location, ends *fsm.Ends) {
+	var dirs []string
+	for i := range known {
+		if ends.Source.Overlaps(&fsm.Location{Server: known[i].Server, Machine: known[i].Machine}) {
+			dirs = append(dirs, directoryOf(&known[i]))
+		}
+	}
+	resolved := resolveAll(ctx, dirs, resolveDirectory)
+	for _, dir := range dirs {
+		now, responded := resolved[dir]
+		rest, leadsToSource := strings.CutPrefix(string(ends.Source.Path), now)
+		if !responded || now == dir || !leadsToSource {
+			continue
+		}
+		isKnown := slices.ContainsFunc(ends.SourceAliases, func(alias []byte) bool { return string(alias) == dir+rest })
+		if !isKnown && len(ends.SourceAliases) < fsm.MaxMoves {
+			ends.SourceAliases = append(ends.SourceAliases, []byte(dir+rest))
+		}
+	}
 }
 
 // spellingsOf returns the paths that a directory has while its links are replaced one by one, without the last,

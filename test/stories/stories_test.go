@@ -36,6 +36,7 @@ var nodeStories = []string{
 	"testdata/accident-unfinished-neighbor.txtar",
 	"testdata/feeding-under-dated-ids.txtar",
 	"testdata/relocating-an-archive.txtar",
+	"testdata/accident-linked-feed.txtar",
 	"testdata/sharing-a-site.txtar",
 }
 

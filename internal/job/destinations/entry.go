@@ -99,7 +99,10 @@ func storedForm(w fsm.Writer, stored *fsm.Writer) fsm.Writer {
 
 // blank returns the part of an entry that identifies it. It stands for an entry that is absent.
 func blank(w *fsm.Writer) fsm.Writer {
-	return fsm.Writer{ID: w.ID, Job: w.Job, Source: w.Source, Inode: w.Inode, Named: w.Named, Left: 1, Disowned: true}
+	return fsm.Writer{
+		ID: w.ID, Job: w.Job, Source: w.Source, SourceNamed: w.SourceNamed, Inode: w.Inode, Named: w.Named,
+		Left: 1, Disowned: true,
+	}
 }
 
 // put stores an entry in the record, or removes it if it does not matter.

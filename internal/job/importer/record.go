@@ -92,7 +92,7 @@ func (im *Importer) share(ctx context.Context, j *fsm.Job, ends *fsm.Ends) error
 }
 
 // loadRecords gives the job's state the entries that protect its destination, including those of former
-// addresses and paths, and returns them. It sets ends.Moved, ends.SourceMoved and ends.RetiredInode.
+// addresses and paths, and returns them. It sets the fields of ends that depend on those entries.
 func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends) (*destinations.View, error) {
 	view := &destinations.View{Spool: im.engine.spool}
 	load := func(carry func(*fsm.Carrier)) error {
@@ -107,6 +107,7 @@ func (im *Importer) loadRecords(ctx context.Context, j *fsm.Job, ends *fsm.Ends)
 		return nil, err
 	}
 	ends.RetiredInode = im.env.FindRetired(ctx, fsm.RetiredInodes(view.Records, &ends.Destination), &ends.Source)
+	job.FindSourceAliases(ctx, fsm.SwitchedSources(view.Records, &ends.Destination), ends)
 	im.env.FindMoves(ctx, im.engine.record.Records(), j, ends) // The state lacks the entries of other paths.
 	was := cmp.Or(im.engine.job(j.ID), j).Ends
 	leadsElsewhere := was != nil && !was.Destination.Is(&ends.Destination)
@@ -279,6 +280,7 @@ func (p *recordPreview) restrict(ctx context.Context, work *transfer.Job, spec f
 	}
 	j.Type, j.Spec, j.ProtectSince = spec.Type, text, 0
 	ends.RetiredInode = p.im.env.FindRetired(ctx, fsm.RetiredInodes(view.Records, &ends.Destination), &ends.Source)
+	job.FindSourceAliases(ctx, fsm.SwitchedSources(view.Records, &ends.Destination), ends)
 	view.Records = p.im.followDirectories(ctx, &j, ends, view.Records)
 	next := fsm.Preview(view.Records, &j, ends)
 	if since := next.Guard.ProtectedSince(); since != 0 {

@@ -105,6 +105,7 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	}
 	svc.Env.FindMoves(ctx, around.Directories, j, o.Preflight.Ends)
 	o.Preflight.Ends.RetiredInode = svc.Env.FindRetired(ctx, around.Retired, &o.Preflight.Ends.Source)
+	job.FindSourceAliases(ctx, around.Sources, o.Preflight.Ends)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
 	return svc.accountForMoves(ctx, j, o.Work, o.Preflight.Ends, around.Movers)
 }

@@ -28,6 +28,8 @@ const (
 type surroundings struct {
 	// Retired is the result of fsm.RetiredInodes.
 	Retired []string `json:"retired,omitempty"`
+	// Sources is the result of fsm.SwitchedSources.
+	Sources []fsm.Location `json:"sources,omitempty"`
 	// Opposed is the reason why the job must not move objects, or "".
 	Opposed string `json:"opposed,omitempty"`
 	// Movers holds the jobs that have moved objects to the destination.
@@ -128,6 +130,7 @@ func (svc *Service) surroundingsHere(req surroundingsRequest) (found surrounding
 	svc.Machine.Read(func(s *fsm.State) {
 		found.Movers = moved.Movers(s.DestinationsFor(req.Writer, &req.Ends), &req.Ends.Destination, s.Complete)
 		found.Retired = fsm.RetiredInodes(s.Destinations(), &req.Ends.Destination)
+		found.Sources = fsm.SwitchedSources(s.Destinations(), &req.Ends.Destination)
 		if req.Ends.Destination.Server == "file" || req.Ends.Source.Server == "file" {
 			found.Directories = job.ProtectedDirectories(s.Destinations())
 		}
