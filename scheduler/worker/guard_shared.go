@@ -14,6 +14,7 @@ import (
 
 // The suffixes under which protection caches the records that have a Record.Former.
 const (
+	lastName   = "\x00last"   // the record repeats the job's last copy
 	leftName   = "\x00left"   // the record describes a destination-only object that is, or may be, the job's copy
 	failedName = "\x00failed" // the pass did not replace the job's copy, and its record does not describe it
 	formerName = "\x00former" // the record only shows that the job has had the key
@@ -72,7 +73,9 @@ func (s *sharing) IsOwn(dst *store.Object, stored time.Time) transfer.Certainty 
 			own = transfer.Maybe
 		}
 	}
-	consult("", func(k filledKey) transfer.Author { return k.authorOf(dst, etag, stored) })
+	byCopy := func(k filledKey) transfer.Author { return k.authorOf(dst, etag, stored) }
+	consult("", byCopy)
+	consult(lastName, byCopy)
 	consult(leftName, func(k filledKey) transfer.Author { return k.authorOfLeft(dst, etag) })
 	consult(failedName, func(filledKey) transfer.Author { return transfer.AuthorAlike })
 	return own
@@ -134,9 +137,15 @@ func (p *protection) addShared(keys map[uint64]filledKey, r *record.Record) {
 	}
 	key := r.RawKey()
 	keys[p.hash(key+formerName)] = filledKey{}
+	if c := r.LastCopy; c != nil {
+		copied := record.Record{Size: c.Size, ModTime: c.ModTime, ETag: c.ETag, StoredAt: c.StoredAt}
+		keys[p.hash(key+lastName)] = p.describe(&copied)
+	}
 	switch r.Outcome {
 	case record.Filtered:
-		keys[p.hash(key)] = p.describe(r)
+		if r.DescribesCopy() {
+			keys[p.hash(key)] = p.describe(r)
+		}
 	case record.Failed, record.Changed, record.Vanished:
 		keys[p.hash(key+failedName)] = filledKey{}
 	case record.Extra:

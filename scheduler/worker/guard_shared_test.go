@@ -27,8 +27,11 @@ func TestIsOwn(t *testing.T) {
 		return r
 	}
 	selected := func(r *record.Record) { r.Reason = record.ReasonToDelete }
-	filtered := copied(record.Filtered, 5, at)
-	filtered.Former = record.FormerKey
+	last := &record.Copy{Size: 5, ETag: "e", StoredAt: at}
+	filtered := copied(record.Filtered, 9, at) // The source has grown.
+	filtered.Former, filtered.LastCopy = record.FormerKey, last
+	overwritten := copied(record.Filtered, 5, at) // It describes the source and another client's object.
+	overwritten.Former, overwritten.LastCopy = record.FormerKey, &record.Copy{Size: 5, ETag: "d"}
 	for name, c := range map[string]struct {
 		record record.Record
 		want   transfer.Certainty
@@ -39,6 +42,8 @@ func TestIsOwn(t *testing.T) {
 		"written again":           {copied(record.Copied, 5, at.Add(-time.Hour)), transfer.Maybe},
 		"filtered":                {copied(record.Filtered, 5, at), transfer.No},
 		"filtered after its copy": {filtered, transfer.Yes},
+		"filtered, and replaced":  {overwritten, transfer.No},
+		"left without deletion":   {extra(record.FormerKey, func(r *record.Record) { r.LastCopy = last }), transfer.Yes},
 		"failed":                  {record.Record{Outcome: record.Failed}, transfer.No},
 		"failed after its copy":   {record.Record{Outcome: record.Failed, Former: record.FormerKey}, transfer.Maybe},
 		"left by the last pass":   {extra(record.FormerCopy, nil), transfer.Yes},

@@ -117,6 +117,9 @@ func (s *recordScanner) record(r *Record) bool {
 	r.Created = s.skip(`,"created":true`)
 	r.OwnCopy = s.skip(`,"own_copy":true`)
 	s.field(`,"former":"`, (*string)(&r.Former))
+	if s.skip(`,"last_copy":{"size":`) {
+		r.LastCopy = s.lastCopy()
+	}
 	s.field(`,"fingerprint":"`, &r.Fingerprint)
 	s.field(`,"sighting":"`, (*string)(&r.Sighting))
 	s.time(`,"moved_at":"`, &r.MovedAt)
@@ -129,6 +132,15 @@ func (s *recordScanner) record(r *Record) bool {
 		s.time(`,"stored_at":"`, &r.StoredAt)
 	}
 	return s.ok && s.left == "}"
+}
+
+func (s *recordScanner) lastCopy() *Copy {
+	c := &Copy{Size: int64(s.digits())}
+	s.time(`,"mtime":"`, &c.ModTime)
+	s.field(`,"etag":"`, &c.ETag)
+	s.time(`,"stored_at":"`, &c.StoredAt)
+	s.expect("}")
+	return c
 }
 
 func (s *recordScanner) evidence() *Evidence {

@@ -17,7 +17,7 @@ import (
 
 // knownFields is the number of Record fields that appendRecord handles. The fast path is disabled
 // if Record has a different number.
-const knownFields = 40
+const knownFields = 41
 
 var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 
@@ -63,6 +63,7 @@ func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool)
 	w.flag(`,"created":true`, r.Created)
 	w.flag(`,"own_copy":true`, r.OwnCopy)
 	w.field(`,"former":`, string(r.Former))
+	w.lastCopy(r.LastCopy)
 	w.field(`,"fingerprint":`, r.Fingerprint)
 	w.field(`,"sighting":`, string(r.Sighting))
 	w.time(`,"moved_at":`, r.MovedAt)
@@ -120,6 +121,17 @@ func (w *recordWriter) field(name, s string) {
 		w.b = append(w.b, name...)
 		w.text(s)
 	}
+}
+
+func (w *recordWriter) lastCopy(c *Copy) {
+	if c == nil {
+		return
+	}
+	w.b = strconv.AppendInt(append(w.b, `,"last_copy":{"size":`...), c.Size, 10)
+	w.time(`,"mtime":`, c.ModTime)
+	w.field(`,"etag":`, c.ETag)
+	w.time(`,"stored_at":`, c.StoredAt)
+	w.b = append(w.b, '}')
 }
 
 func (w *recordWriter) list(name string, texts []string) {

@@ -106,6 +106,8 @@ func randomRecord(t *testing.T, random *rand.Rand) *Record {
 				r.Evidence.BeforeRestart = random.IntN(2) == 0
 				r.Evidence.ETagMismatch = random.IntN(4) == 0
 			}
+		case *Copy:
+			r.LastCopy = &Copy{Size: random.Int64N(9) - 1, ModTime: r.ModTime, ETag: text(), StoredAt: r.StoredAt}
 		case *History:
 			r.History = &History{Versions: random.Int64N(100), Deleted: random.IntN(2) == 0}
 		case *Entry:

@@ -58,6 +58,8 @@ type Record struct {
 	OwnCopy bool `json:"own_copy,omitempty"`
 	// Former is set if an earlier pass copied the key or found it equal, and no other field shows that.
 	Former Former `json:"former,omitempty"`
+	// LastCopy may be set with Former. The destination object may have changed since.
+	LastCopy *Copy `json:"last_copy,omitempty"`
 	// Fingerprint is set if a move wrote the object and verified it. It identifies the properties that
 	// the source object had.
 	Fingerprint string `json:"fingerprint,omitempty"`

@@ -31,5 +31,8 @@ func TestRecordsRepeatThatTheJobHadAKey(t *testing.T) {
 		if got := b.records[0].Former; got != c.want {
 			t.Errorf("%s: Former = %q, want %q", name, got, c.want)
 		}
+		if got := b.records[0].LastCopy; (got != nil) != (c.want != "") {
+			t.Errorf("%s: LastCopy = %+v, want one only with Former", name, got)
+		}
 	}
 }

@@ -4,6 +4,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -166,9 +167,9 @@ func mayLeaveCopy(r *record.Record) bool {
 	return r.Outcome != record.Copied && r.Outcome != record.Deleted
 }
 
-// noteFormer sets r.Former if only the records of the last lookup show that the job has had a copy of the key.
+// noteFormer sets r.Former and r.LastCopy if only the records of the last lookup describe the job's copy of the key.
 func (c *cursor) noteFormer(r *record.Record) {
-	if r.ShowsCopy() || !mayLeaveCopy(r) {
+	if r.DescribesCopy() || !mayLeaveCopy(r) {
 		return
 	}
 	for _, f := range c.found {
@@ -176,10 +177,21 @@ func (c *cursor) noteFormer(r *record.Record) {
 			return
 		}
 		if f.ShowsCopy() {
-			r.Former = record.FormerKey
-			return
+			r.Former = cmp.Or(r.Former, record.FormerKey)
+		}
+		// The records of changes may be older than those of the pass before them.
+		if known := f.KnownCopy(); known != nil && isLaterCopy(known, r.LastCopy) {
+			r.LastCopy = known
 		}
 	}
+}
+
+// isLaterCopy reports whether a copy was stored after another, which may be nil.
+func isLaterCopy(c, other *record.Copy) bool {
+	if other == nil {
+		return true
+	}
+	return !other.StoredAt.IsZero() && c.StoredAt.After(other.StoredAt)
 }
 
 // find returns the entry of a key. It reads the layers from the newest, until a record makes the
