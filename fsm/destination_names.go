@@ -96,3 +96,18 @@ func (w *Writer) hasSourceName(ends *Ends) bool {
 		return name.Machine == ends.Source.Machine && slices.ContainsFunc(ends.SourceAliases, isName)
 	})
 }
+
+// NoteNames gives the entries of directories the paths that their jobs name, which levels below 6 did not keep.
+func (c *Carrier) NoteNames() {
+	for _, job := range c.Jobs() {
+		if !job.writes() {
+			continue
+		}
+		at := job.Ends.Destination
+		if at.Path = job.namedPath("destination", &at); at.Path == nil {
+			continue
+		}
+		lacksName := func(w Writer) bool { return w.Job == job.ID && w.Origin == "" && w.Named == nil }
+		c.edit(&job.Ends.Destination, lacksName, func(w *Writer) { w.Named = at.directory() })
+	}
+}

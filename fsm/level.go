@@ -54,6 +54,7 @@ func (s *State) raiseLevel(c RaiseLevel) error {
 	}
 	if was < 6 && s.level >= 6 {
 		s.noteLackingKeys()
+		s.carry((*Carrier).NoteNames)
 		s.noteRoutes()
 	}
 	return nil

@@ -37,6 +37,7 @@ var nodeStories = []string{
 	"testdata/feeding-under-dated-ids.txtar",
 	"testdata/relocating-an-archive.txtar",
 	"testdata/accident-linked-feed.txtar",
+	"testdata/accident-linked-archive-of-0.9.0.txtar",
 	"testdata/sharing-a-site.txtar",
 }
 

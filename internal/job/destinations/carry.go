@@ -12,6 +12,9 @@ import (
 // carryLevel is the first level at which protection follows migrations and remotes.
 const carryLevel = 5
 
+// namesLevel is the first level at which an entry has the path that its job named.
+const namesLevel = 6
+
 // carry lets a function copy entries of c.
 func (r *Record) carry(c *contents, change func(*fsm.Carrier)) {
 	carrier := &fsm.Carrier{
@@ -23,11 +26,20 @@ func (r *Record) carry(c *contents, change func(*fsm.Carrier)) {
 	c.Destinations, c.Addresses, c.Links = carrier.Records, carrier.Addresses, carrier.Links
 }
 
-// upgrade makes the copies that a record lacks if an earlier release wrote it, or if it has been rebuilt.
+// upgrade adds the copies and the names that a record lacks if an earlier release wrote it, or if it has been rebuilt.
 func (r *Record) upgrade(c *contents) {
 	if c.Level < carryLevel && len(c.Destinations) > 0 {
 		r.carry(c, (*fsm.Carrier).Upgrade)
 	}
+	if c.lacksNames() {
+		r.carry(c, (*fsm.Carrier).NoteNames)
+	}
+}
+
+// lacksNames reports whether c has a directory, and was saved below namesLevel.
+func (c *contents) lacksNames() bool {
+	isDirectory := func(d *fsm.Destination) bool { return d.At.Server == "file" }
+	return c.Level < namesLevel && slices.ContainsFunc(c.Destinations, isDirectory)
 }
 
 // jobs returns the jobs of all states that can be read.

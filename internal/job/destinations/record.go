@@ -160,7 +160,7 @@ func (r *Record) update(ctx context.Context, change func(*contents) error) error
 func (r *Record) isSaved(c *contents) bool {
 	saved := &r.contents
 	switch {
-	case saved.Level < carryLevel:
+	case saved.Level < carryLevel, saved.lacksNames():
 		return false
 	case !maps.Equal(c.Addresses, saved.Addresses), !c.Links.Equal(saved.Links):
 		return false
