@@ -28,6 +28,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	s.noteDirectory(job, c.Directory)
 	s.noteProgress(job, &c)
 	s.countWork(job, &c)
+	s.noteContender(job, &c)
 	s.recordProgress(job, &c)
 	for i := range c.Cuts {
 		s.addCut(job, &c.Cuts[i])

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // A job does not delete under the destination of a neighbor, which is a job that copies other objects there
@@ -106,20 +107,88 @@ func (s *State) copiesOf(w *Writer) (records []Segment, complete bool) {
 		return w.Copies, w.Copies != nil
 	}
 	job := s.jobs[w.Job]
-	return job.knownCopies(), s.knowsAllCopies(job) && !w.Moves // The key of a moved object leaves the ledger.
+	return job.knownCopies(), s.contestOf(w) == ""
 }
 
-// knowsAllCopies reports whether a job has finished, and its knownCopies lack no key.
-func (s *State) knowsAllCopies(job *Job) bool {
-	switch {
-	case job.State != Succeeded && job.State != Waiting:
-		return false
-	case s.jobs[job.Root()].Watching(): // It may copy any key at any time.
-		return false
-	case job.LacksKeys, s.jobs[job.Root()].LacksKeys:
-		return false
+// Contest is the reason why the records of a neighbor cannot show that it does not need a key.
+type Contest string
+
+// The values of Contest.
+const (
+	ContestUnfinished Contest = "unfinished"
+	ContestWatching   Contest = "watching"   // it may copy any key at any time
+	ContestLacksKeys  Contest = "lacks_keys" // its records do not name every key that it has had
+	ContestExpired    Contest = "expired"    // the cluster has removed it, and kept no records
+)
+
+// Contender is a neighbor that keeps a job from deleting its own copies.
+type Contender struct {
+	Job   string  `json:"job,omitempty" level:"6"` // the ID of the submitted job
+	Cause Contest `json:"cause,omitempty" level:"6"`
+	// Destination is the ID of the record that has the neighbor's entry.
+	Destination string `json:"destination,omitempty" level:"6"`
+}
+
+// contestOf returns the Contest of an entry's job, or "" if it has none.
+func (s *State) contestOf(w *Writer) Contest {
+	if w.Left != 0 {
+		if w.Copies == nil {
+			return ContestExpired
+		}
+		return ""
 	}
-	return true
+	job := s.jobs[w.Job]
+	switch root := s.jobs[job.Root()]; {
+	case root.Watching():
+		return ContestWatching
+	case job.LacksKeys, root.LacksKeys:
+		return ContestLacksKeys
+	case w.Moves: // The key of a moved object leaves the ledger.
+		return ContestLacksKeys
+	case job.State != Succeeded && job.State != Waiting:
+		return ContestUnfinished
+	}
+	return ""
+}
+
+// contenderOf returns a neighbor of a job that has a Contest, or nil. It prefers one for which waiting does not
+// help.
+func (s *State) contenderOf(job *Job) (found *Contender) {
+	for d := range s.destinations.overlapping(&job.Ends.Destination) {
+		for i := range d.Writers {
+			w := &d.Writers[i]
+			if w.is(job.ID) || !isDirectory(d.At.Path) { // A job that copies a single object needs only its key.
+				continue
+			}
+			var g Guard
+			g.addWriter(job, d, w, s.level)
+			cause := s.contestOf(w)
+			if g.Shared == nil || cause == "" {
+				continue
+			}
+			root, _, _ := strings.Cut(w.Job, ChildSeparator)
+			found = &Contender{Job: root, Cause: cause, Destination: d.ID()}
+			if cause != ContestUnfinished {
+				return found
+			}
+		}
+	}
+	return found
+}
+
+// noteContender sets Job.Contender if an advance has contested objects. The caller must own job, and store it
+// afterwards.
+func (s *State) noteContender(job *Job, c *AdvanceTask) {
+	writer := cmp.Or(s.jobs[job.Owner], job)
+	if c.Counts.Contested <= 0 || !writer.writes() {
+		return
+	}
+	job.Contender = s.contenderOf(writer)
+	if job.Parent != "" {
+		root := clone(s.jobs[job.Root()])
+		root.Contender = job.Contender
+		s.storeJob(root)
+	}
 }
 
 // copiesToLeave returns the Writer.Copies for the entry w of a job that expires.

@@ -131,3 +131,23 @@ func TestFirstLedgerOfLevel6KeepsEarlierRecords(t *testing.T) {
 		{"level 5", func(s *scene) { s.level = 5 }, "a"},
 	})
 }
+
+func TestContenderOfAnAdvance(t *testing.T) {
+	call := func(s *scene) string {
+		s.noteContender(s.follower(), &AdvanceTask{Counts: Counts{Contested: 1}})
+		if c := s.stored().Contender; c != nil {
+			return c.Job + " " + string(c.Cause)
+		}
+		return ""
+	}
+	checkRule(t, (*scene).share, call, []ruleCase[string]{
+		{"finished", nil, ""},
+		{"failed", func(s *scene) { s.other.State = Failed }, "o unfinished"},
+		{"finishing would not help", func(s *scene) { s.other.State, s.other.LacksKeys = Running, true }, "o lacks_keys"},
+		{"watching", func(s *scene) {
+			s.other.State, s.other.Limits.Watch.Source, s.other.Watch = Waiting, WatchAuto, &Watch{}
+		}, "o watching"},
+		{"expired", func(s *scene) { s.entry.Left = 9 }, "o expired"},
+		{"removed", func(s *scene) { s.entry.Left, s.entry.Disowned = 9, true }, ""},
+	})
+}

@@ -251,6 +251,8 @@ type Job struct {
 	Filled []Filling `json:"filled,omitempty" level:"3"`
 	// Sharing is set only in an assignment; see State.SharingFor.
 	Sharing *Sharing `json:"sharing,omitempty" level:"6"`
+	// Contender is the cause of the latest Counts.Contested. It is nil if no neighbor explained that.
+	Contender *Contender `json:"contender,omitempty" level:"6"`
 	// BucketRecords is set only in a request to set up the job's bucket; see State.WithBucketRecords.
 	BucketRecords []Destination `json:"bucket_records,omitempty" level:"4"`
 	// Directory identifies the destination directory, if this pass created it.

@@ -18,7 +18,7 @@ var lifetimes = [...][]string{
 	perJob: {
 		"ID", "Nonce", "Spec", "Limits", "Type", "Priority", "Revision", "Submitted", "Origin", "Parent", "Child",
 		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "PropertiesDue",
-		"Health", "Unanswered", "Users", "Moved", "Sightings", "Arrived", "LacksKeys",
+		"Health", "Unanswered", "Users", "Moved", "Sightings", "Arrived", "LacksKeys", "Contender",
 	},
 	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey", "Attempt", "Check"},
 	perPass: {

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
+	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
@@ -109,10 +110,10 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 				message.Count(display.Plural(j.Counts.Withheld, "object was", "objects were"))),
 			message.New("remedy.after_move", "run another pass when the move has ended")
 	case fsm.DoubtContested:
-		return message.New("doubt.contested", "%s not deleted, because another job at the destination may need them",
-				message.Count(display.Plural(j.Contested(), "object was", "objects were"))),
-			message.New("remedy.after_neighbor",
-				"run another pass when that job has succeeded, or delete those objects yourself; the report lists them")
+		cause, remedy := explainContender(j.Contender)
+		return message.New("doubt.contested", "%s not deleted, because %s",
+				message.Count(display.Plural(j.Contested(), "object was", "objects were")), cause),
+			message.New("remedy.or_delete", "%s; or delete what the report lists yourself", remedy)
 	case fsm.DoubtUnmoved:
 		remedy = message.New("remedy.see_report", "see the reasons in the report, and run another pass")
 		if consultsDialects(j) {
@@ -161,6 +162,30 @@ func consultsDialects(j *fsm.Job) bool {
 
 func differ(n int64) *message.Message {
 	return message.Count(display.Plural(n, "object differs", "objects differ"))
+}
+
+// explainContender returns why a job has kept its own copies, and what lets it delete them. c may be nil.
+func explainContender(c *fsm.Contender) (cause, remedy *message.Message) {
+	if c == nil {
+		return message.New("contest.unknown", "the records do not rule out another job's copy"),
+			message.New("remedy.run", "run another pass")
+	}
+	switch c.Cause {
+	case fsm.ContestWatching:
+		return message.New("contest.watching", "job %s keeps watching its source, and has the same destination", c.Job),
+			message.New("remedy.replace_watcher",
+				"before this job runs again, remove job %s and add it again with a schedule instead of --watch", c.Job)
+	case fsm.ContestLacksKeys:
+		return message.New("contest.lacks_keys", "the records of job %s are incomplete, and it has the same destination", c.Job),
+			message.New("remedy.replace_neighbor", "before this job runs again, remove job %s and add it again", c.Job)
+	case fsm.ContestExpired:
+		return message.New("contest.expired", "job %s had the same destination, and expired without its records", c.Job),
+			message.New("remedy.release_neighbor", "let this job delete all objects of job %s, with %s",
+				c.Job, cmdline.New("ctl destinations release", c.Destination))
+	default:
+		return message.New("contest.unfinished", "job %s has the same destination, and has not finished", c.Job),
+			message.New("remedy.after_neighbor", "run another pass when job %s has succeeded", c.Job)
+	}
 }
 
 // conflictRemedy describes the choice that conflicts leave. Job.Remedy has the commands.

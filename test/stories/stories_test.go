@@ -38,6 +38,7 @@ var nodeStories = []string{
 	"testdata/relocating-an-archive.txtar",
 	"testdata/accident-linked-feed.txtar",
 	"testdata/accident-linked-archive-of-0.9.0.txtar",
+	"testdata/accident-neighbor-of-0.9.0.txtar",
 	"testdata/sharing-a-site.txtar",
 }
 

@@ -1,0 +1,23 @@
+package jobstatus
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func TestContestedNamesTheOtherJobAndItsRemedy(t *testing.T) {
+	for cause, want := range map[fsm.Contest]string{
+		fsm.ContestUnfinished: "when job other has succeeded",
+		fsm.ContestWatching:   "instead of --watch",
+		fsm.ContestLacksKeys:  "remove job other and add it again",
+		fsm.ContestExpired:    "ctl destinations release 3f9a",
+	} {
+		j := &fsm.Job{Counts: fsm.Counts{Contested: 1}, Contender: &fsm.Contender{Job: "other", Cause: cause, Destination: "3f9a"}}
+		text, remedy := explain(j, fsm.DoubtContested)
+		if !strings.Contains(text.Text, "job other") || !strings.Contains(remedy.Text, want) {
+			t.Errorf("%s: explain() = %q, %q; want the other job's ID, and %q", cause, text, remedy, want)
+		}
+	}
+}
