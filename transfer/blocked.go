@@ -21,6 +21,9 @@ import (
 // that the job may delete. It must equal fsm.BlockedClass.
 const classBlocked = "blocked"
 
+// hintSharedObstacle is the remedy for an obstacle under another job's destination.
+const hintSharedObstacle = "move it out of the way yourself, or exclude the source object"
+
 // obstacle describes a file or directory that blocks the path of a key at the destination.
 type obstacle struct {
 	// This is the path of the obstacle, or "" if there is none. It names either a file where a
@@ -99,6 +102,9 @@ func (t *taskRun) whyDirectoryStays(ctx context.Context, dir *store.Object) (str
 	if why := t.job.protectingFilter().ExcludedDirectory(dir.Key); why != "" {
 		return why, nil
 	}
+	if why := t.job.Deletes.sharedObstacleReason(dir.Key); why != "" {
+		return why, nil
+	}
 	if why, err := t.directoryKeepReason(ctx, dir); why != "" || err != nil {
 		return why, err
 	}
@@ -118,9 +124,6 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 	}
 	if t.job.Filter.Reserves(dir.Key) {
 		return "it belongs to the trash or backup directory", nil
-	}
-	if others := t.job.Deletes.Others; others != nil && others(dir.Key) != "" {
-		return others(dir.Key), nil
 	}
 	if why, err := t.destinationKeepReason(ctx, dir.Key); why != "" || err != nil {
 		return why, err
@@ -142,6 +145,9 @@ func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResu
 	case err != nil || in.path == "": // the failure keeps its class
 	case in.stays != "":
 		done.Record.Reason += "; " + in.stays
+		if t.job.Deletes.isShared(in.path) {
+			done.Record.Reason += "; " + hintSharedObstacle
+		}
 	default:
 		done.Class, done.Record.Class = classBlocked, classBlocked
 	}

@@ -62,6 +62,23 @@ func (d *Deletes) sharedReason(o *store.Object) (why string, contested bool) {
 	return "", false
 }
 
+// isShared reports whether a key is under another job's destination.
+func (d *Deletes) isShared(key string) bool { return d.Others != nil && d.Others(key) != "" }
+
+// sharedObstacleReason returns why another job keeps this one from removing a directory that blocks a copy, or "".
+// It does not judge the objects in the directory.
+func (d *Deletes) sharedObstacleReason(dir string) string {
+	if !d.isShared(dir) {
+		return ""
+	}
+	if d.Sharing != nil {
+		if needed, _ := d.Sharing.IsNeeded(dir); needed == No {
+			return ""
+		}
+	}
+	return d.Others(dir)
+}
+
 // former returns the Record.Former with which the next pass recognizes a destination-only object that stays.
 func (d *Deletes) former(o *store.Object) record.Former {
 	switch d.ownership(o) {

@@ -62,3 +62,14 @@ func TestContestedCopiesAreCountedAtEachStep(t *testing.T) {
 		}
 	}
 }
+
+func TestDirectoryInTheWayStaysIfAnotherJobMayNeedIt(t *testing.T) {
+	for sharing, want := range map[Sharing]string{
+		fixedSharing{needed: No}: "", fixedSharing{needed: Maybe}: "shared", fixedSharing{needed: Yes}: "shared", nil: "shared",
+	} {
+		d := &Deletes{Others: func(string) string { return "shared" }, Sharing: sharing}
+		if got := d.sharedObstacleReason("d/"); got != want {
+			t.Errorf("sharedObstacleReason() = %q with %+v, want %q", got, sharing, want)
+		}
+	}
+}

@@ -539,6 +539,9 @@ func (t *taskRun) pruneDirectory(ctx context.Context, dir string) (gone bool, er
 	if empty, err := t.isEmptied(ctx, dir); !empty || err != nil {
 		return false, err
 	}
+	if t.job.Deletes.isShared(found.Key) { // The other job may be about to write there.
+		return false, nil
+	}
 	if why, err := t.directoryKeepReason(ctx, found); why != "" || err != nil {
 		return false, err
 	}

@@ -39,6 +39,7 @@ var nodeStories = []string{
 	"testdata/accident-linked-feed.txtar",
 	"testdata/accident-linked-archive-of-0.9.0.txtar",
 	"testdata/accident-neighbor-of-0.9.0.txtar",
+	"testdata/reorganizing-a-shared-site.txtar",
 	"testdata/sharing-a-site.txtar",
 }
 
