@@ -52,6 +52,8 @@ type Ends struct {
 	SourceMoved []Move `json:"source_moved,omitempty" level:"6"`
 	// SourceAliases holds other paths that lead to the source through links, in the form of Location.Path.
 	SourceAliases [][]byte `json:"source_aliases,omitempty" level:"6"`
+	// WriteOnly is set if the destination denies listing, so that the pass records only the source's keys.
+	WriteOnly bool `json:"write_only,omitempty" level:"6"`
 }
 
 // At returns the ends without the fields that a feature level lacks. e may be nil.
@@ -60,7 +62,7 @@ func (e *Ends) At(level int) *Ends {
 		return e
 	}
 	e = clone(e)
-	e.Named, e.SourceMoved, e.SourceAliases = nil, nil, nil
+	e.Named, e.SourceMoved, e.SourceAliases, e.WriteOnly = nil, nil, nil, false
 	if level < 5 {
 		e.SourceInode, e.RetiredInode = "", ""
 	}

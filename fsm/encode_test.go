@@ -62,7 +62,7 @@ func everyCommand() []Command {
 		RecordCheck{Job: "j", Nonce: testNonce, Check: Check{Job: "c", At: 1, Attempt: 2, Pass: 3, Wrong: 4, Compared: Compared{Content: 5}}},
 		RemoveJob{Job: "j", Nonce: testNonce, Automatic: true},
 		LocateJob{Job: "j", Nonce: testNonce, Ends: Ends{Location{"s", []byte("a/"), "m", "v", "n", "d"}, Location{Server: "t"}, "i", []Move{{[]byte("b/"), []byte("c/")}}, "s", "r",
-			[]byte("l/"), []Move{{[]byte("d/"), []byte("e/")}}, [][]byte{[]byte("f/")}}},
+			[]byte("l/"), []Move{{[]byte("d/"), []byte("e/")}}, [][]byte{[]byte("f/")}, true}},
 		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}, Moves: true, Nested: true, Except: Paths{[]byte("b/")}, Selection: "s", Job: "j"},
 		LoadDestinations{Entries: []LoadedEntry{{"e", Digests{"job": 1}, &Writer{Job: "j", ID: "e", Moving: true}, Location{Server: "s"}}}},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},

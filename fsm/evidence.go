@@ -210,6 +210,9 @@ func (s *State) inheritLedger(job, old *Job) {
 	if s.level >= 6 && dropsKeys {
 		job.LacksKeys = true
 	}
+	if next != nil && job.Ends != nil && job.Ends.WriteOnly { // Its pass cannot repeat a key that the source has lost.
+		job.LacksKeys = true
+	}
 	if s.level >= 4 && s.hasMoved(old) {
 		job.Moved = s.movedRecords(old)
 	}

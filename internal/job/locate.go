@@ -67,7 +67,7 @@ func (s *OpenedSides) ends() *fsm.Ends {
 			key = &s.name
 		}
 		ends.Destination, ends.Inode = locate(d.at, d.Place, key), inodeOf(d.Place)
-		ends.Named = namedPath(d.at, &ends.Destination)
+		ends.Named, ends.WriteOnly = namedPath(d.at, &ends.Destination), d.WriteOnly()
 	}
 	return ends
 }
