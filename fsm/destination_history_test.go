@@ -32,7 +32,9 @@ func TestNextPassNotesDroppedKeys(t *testing.T) {
 		{"a segment is lost", unread, true},
 		{"the same at level 5", func(s *scene) { unread(s); s.level = 5 }, false},
 		{"it may still return", func(s *scene) { unread(s); s.job.Ledger.Unmerged = nil }, false},
-		{"a full ledger", func(s *scene) { s.job.TasksLost, s.job.Ledger.Unmerged = 1, make([]PassRecords, maxUnmerged) }, true},
+		{"a full ledger", func(s *scene) {
+			s.job.TasksLost, s.job.Ledger.Unmerged = 1, make([]PassRecords, maxUnmerged)
+		}, true},
 		{"it cannot list its destination", func(s *scene) { s.job.Ends.WriteOnly = true }, true},
 		{"it lacked keys before", func(s *scene) { s.job.LacksKeys = true }, true},
 	})

@@ -65,7 +65,8 @@ func TestContestedCopiesAreCountedAtEachStep(t *testing.T) {
 
 func TestDirectoryInTheWayStaysIfAnotherJobMayNeedIt(t *testing.T) {
 	for sharing, want := range map[Sharing]string{
-		fixedSharing{needed: No}: "", fixedSharing{needed: Maybe}: "shared", fixedSharing{needed: Yes}: "shared", nil: "shared",
+		fixedSharing{needed: No}: "", fixedSharing{needed: Maybe}: "shared", fixedSharing{needed: Yes}: "shared",
+		nil: "shared",
 	} {
 		d := &Deletes{Others: func(string) string { return "shared" }, Sharing: sharing}
 		if got := d.sharedObstacleReason("d/"); got != want {

@@ -176,7 +176,8 @@ func explainContender(c *fsm.Contender) (cause, remedy *message.Message) {
 			message.New("remedy.replace_watcher",
 				"before this job runs again, remove job %s and add it again with a schedule instead of --watch", c.Job)
 	case fsm.ContestLacksKeys:
-		return message.New("contest.lacks_keys", "the records of job %s are incomplete, and it has the same destination", c.Job),
+		return message.New("contest.lacks_keys",
+				"the records of job %s are incomplete, and it has the same destination", c.Job),
 			message.New("remedy.replace_neighbor", "before this job runs again, remove job %s and add it again", c.Job)
 	case fsm.ContestExpired:
 		return message.New("contest.expired", "job %s had the same destination, and expired without its records", c.Job),

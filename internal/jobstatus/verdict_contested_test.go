@@ -14,7 +14,8 @@ func TestContestedNamesTheOtherJobAndItsRemedy(t *testing.T) {
 		fsm.ContestLacksKeys:  "remove job other and add it again",
 		fsm.ContestExpired:    "ctl destinations release 3f9a",
 	} {
-		j := &fsm.Job{Counts: fsm.Counts{Contested: 1}, Contender: &fsm.Contender{Job: "other", Cause: cause, Destination: "3f9a"}}
+		j := &fsm.Job{Counts: fsm.Counts{Contested: 1}}
+		j.Contender = &fsm.Contender{Job: "other", Cause: cause, Destination: "3f9a"}
 		text, remedy := explain(j, fsm.DoubtContested)
 		if !strings.Contains(text.Text, "job other") || !strings.Contains(remedy.Text, want) {
 			t.Errorf("%s: explain() = %q, %q; want the other job's ID, and %q", cause, text, remedy, want)
