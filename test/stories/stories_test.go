@@ -20,7 +20,7 @@ const nightLength = 11 * time.Second
 
 var weeksLength = flag.Duration("weeks", defaultWeeks, "how long the command weeks waits")
 
-// nodeStories run on a node as well as with local commands.
+// nodeStories run on a node. Those outside testdata/cluster run with local commands as well.
 var nodeStories = []string{
 	"testdata/accident-renamed-source.txtar",
 	"testdata/editing-one-of-two-remotes.txtar",
@@ -33,14 +33,14 @@ var nodeStories = []string{
 	"testdata/accident-dated-feed.txtar",
 	"testdata/accident-linked-archive.txtar",
 	"testdata/accident-migrating-a-linked-archive.txtar",
-	"testdata/accident-unfinished-neighbor.txtar",
+	"testdata/cluster/accident-unfinished-neighbor.txtar",
 	"testdata/feeding-under-dated-ids.txtar",
 	"testdata/relocating-an-archive.txtar",
 	"testdata/accident-linked-feed.txtar",
 	"testdata/accident-linked-archive-of-0.9.0.txtar",
-	"testdata/accident-neighbor-of-0.9.0.txtar",
-	"testdata/reorganizing-a-shared-site.txtar",
-	"testdata/sharing-a-site.txtar",
+	"testdata/cluster/accident-neighbor-of-0.9.0.txtar",
+	"testdata/cluster/reorganizing-a-shared-site.txtar",
+	"testdata/cluster/sharing-a-site.txtar",
 }
 
 // currentProgram is the absolute path of the program under test.
