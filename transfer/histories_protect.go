@@ -26,9 +26,11 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	job := t.job
 	src, _ := r.Histories()
 	current, _ := r.Current()
-	moved := current != nil && !current.Marker && job.isMoved(&current.Object)
+	isVersion := current != nil && !current.Marker
+	moved := isVersion && job.isMoved(&current.Object)
+	movedFromElsewhere := isVersion && job.MovedHere != nil && job.MovedHere(&current.Object)
 	switch {
-	case moved && src.Latest.Marker:
+	case src.Latest.Marker && (moved || movedFromElsewhere):
 		return errHidesMoved
 	case job.Type != TypeCopy:
 		return nil

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func TestAppendAfterASwitch(t *testing.T) {
@@ -87,6 +88,19 @@ func TestAppendOverAMovedObject(t *testing.T) {
 		{"already hidden", historiesAre("a-b", "a-"), "copied"},
 		{"free key", historiesAre("a", ""), "copied"},
 	}.check(t, shared, func(s *scene) any {
+		r := s.runTask()
+		return cmp.Or(r.Class, string(r.Outcome))
+	})
+}
+
+// A check of current objects does not count such an object as extra either.
+func TestCheckOfAKeyThatAnotherSourceWasMovedTo(t *testing.T) {
+	movedHere := func(s *scene) { s.job.MovedHere = func(*store.Object) bool { return true } }
+	sceneRows{
+		{"deleted at the source", given(historiesAre("a-", "ax"), movedHere), "filtered"},
+		{"not moved", historiesAre("a-", "ax"), classDiffers},
+		{"replaced at the source", given(historiesAre("ab", "ax"), movedHere), classDiffers},
+	}.check(t, jobVerifies, func(s *scene) any {
 		r := s.runTask()
 		return cmp.Or(r.Class, string(r.Outcome))
 	})
