@@ -76,7 +76,7 @@ func (mc *mountComparer) startComparisons(ctx context.Context, job *fsm.Job, key
 		m.comparing = true
 		room--
 		group := mounts[known].group
-		mc.running.Go(func() { mc.compare(ctx, job, c, m, group, key) })
+		mc.running.Go(func() { mc.compare(ctx, job, key, c, m, group) })
 	}
 }
 
@@ -124,7 +124,9 @@ func (mc *mountComparer) reference(job *fsm.Job, members []mountKey, other mount
 }
 
 // compare runs a comparison, and puts the directory of m into the given group if it succeeds.
-func (mc *mountComparer) compare(ctx context.Context, job *fsm.Job, c place.Comparison, m *mountMemo, group string, key protocol.JobKey) {
+func (mc *mountComparer) compare(
+	ctx context.Context, job *fsm.Job, key protocol.JobKey, c place.Comparison, m *mountMemo, group string,
+) {
 	ctx, cancel := context.WithTimeoutCause(ctx, compareTimeout, errors.New("the comparison timed out"))
 	defer cancel()
 	err := mc.cfg.Compare(ctx, job, c)

@@ -167,7 +167,8 @@ func (pr *placeRegistry) needsOwner(job *fsm.Job, p *protocol.Preflight) (side, 
 	if !recorded.ReliesOnSample(job, &protocol.Preflight{Sender: p.Sender, Source: m.dir}) {
 		return "", ""
 	}
-	return place.SideOf(place.SourcePath), fmt.Sprintf("source: the job deletes objects, so it needs the directory on %s", pr.cfg.nodeName(recorded.Node))
+	side, owner := place.SideOf(place.SourcePath), pr.cfg.nodeName(recorded.Node)
+	return side, fmt.Sprintf("%s: the job deletes objects, so it needs the directory on %s", side, owner)
 }
 
 // hasOwner reports whether the node that reported a job's directories has them open for a pass.
