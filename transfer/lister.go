@@ -113,7 +113,7 @@ func (w *keyWorker) askLister(ctx context.Context, key string, contradicts func(
 	}
 }
 
-// settleListerError fails a key if err, the result of askLister, means that the ListingNode gave no answer.
+// settleListerError fails a key if err, the result of askLister, means that the ListingNode did not respond.
 func (w *keyWorker) settleListerError(ctx context.Context, src *store.Object, err error) (*keyResult, error) {
 	switch {
 	case err == nil, errors.Is(err, ErrOtherFiles):
