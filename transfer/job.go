@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -177,22 +176,11 @@ func (job *Job) hasDirectories() bool {
 // because a range task cannot record the upload of a backup, whose key is outside its range. So
 // are moves, whose tasks must know the versions that an earlier owner may have uploaded.
 func (job *Job) RangeCuts() bool {
-	a := job.Source.Abilities()
 	if job.checksUnknownMount() {
 		return false
 	}
+	a := job.Source.Abilities()
 	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == "" && job.Move == nil
-}
-
-// checksUnknownMount reports whether the job verifies a directory whose type does not show which nodes share
-// it. Other nodes then get only the keys that the scan has seen there, and list nothing themselves.
-func (job *Job) checksUnknownMount() bool {
-	dir, isDirectory := job.Destination.(store.Identifier)
-	if job.Type != TypeVerify || !isDirectory {
-		return false
-	}
-	id, err := dir.Identity(context.Background()) // The directory is open, so this makes no call.
-	return err == nil && id.HasUnknownType()
 }
 
 // copiesServerSide reports whether the job may try server-side copies.

@@ -124,3 +124,15 @@ func (w *keyWorker) settleListerError(ctx context.Context, src *store.Object, er
 	const reason = "this node does not find the file as it was listed, and cannot ask the node that listed it: "
 	return w.fail(src, string(store.Transient), reason+err.Error()), nil
 }
+
+// checksUnknownMount reports whether the job verifies a directory whose type does not show which nodes share
+// it. Other nodes then get only the keys that the scan has seen there, and list nothing themselves. It is
+// called once for each scan or split.
+func (job *Job) checksUnknownMount() bool {
+	dir, isDirectory := job.Destination.(store.Identifier)
+	if job.Type != TypeVerify || !isDirectory {
+		return false
+	}
+	id, err := dir.Identity(context.Background()) // The directory is open, so this makes no call.
+	return err == nil && id.HasUnknownType()
+}
