@@ -220,7 +220,7 @@ func (w *watchedStores) Run(ctx context.Context, _ *transfer.Job, task transfer.
 		}
 		a.Objects, a.Bytes = a.Objects+1, a.Bytes+10
 	}
-	if keep {
+	if keep && len(records) > 0 { // The state rejects an empty segment.
 		a.Audit = w.store(ctx, records)
 	}
 	_, err := committer.Advance(ctx, a)

@@ -139,6 +139,7 @@ func TestListAndWriteComparesByListing(t *testing.T) {
 	// The times hide these changes, as they do after a slow upload, so only the content shows them.
 	b.Write("d/1", "changed 1")
 	b.addLarge("c")
+	b.forget()
 	out, errs = b.Run(exitcode.OK, "copy", b.Src, b.url("p/"), "--dry-run")
 	output.Contains(t, "the dry run", out+errs, "the content differs")
 	b.expect(result{copied: 2, skipped: 9, denied: client.Denied{ListedChecksum: 9}})
