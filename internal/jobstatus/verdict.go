@@ -9,7 +9,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
-	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
@@ -174,15 +173,15 @@ func explainContender(c *fsm.Contender) (cause, remedy *message.Message) {
 	case fsm.ContestWatching:
 		return message.New("contest.watching", "job %s keeps watching its source, and has the same destination", c.Job),
 			message.New("remedy.replace_watcher",
-				"before this job runs again, remove job %s and add it again with a schedule instead of --watch", c.Job)
+				"before this job runs again, remove job %s and add it again with a schedule, so that it does not watch", c.Job)
 	case fsm.ContestLacksKeys:
 		return message.New("contest.lacks_keys",
 				"the records of job %s are incomplete, and it has the same destination", c.Job),
 			message.New("remedy.replace_neighbor", "before this job runs again, remove job %s and add it again", c.Job)
 	case fsm.ContestExpired:
 		return message.New("contest.expired", "job %s had the same destination, and expired without its records", c.Job),
-			message.New("remedy.release_neighbor", "let this job delete all objects of job %s, with %s",
-				c.Job, cmdline.New("ctl destinations release", c.Destination))
+			message.New("remedy.release_neighbor", "to let this job delete all objects of job %s, release the destination %s",
+				c.Job, c.Destination)
 	default:
 		return message.New("contest.unfinished", "job %s has the same destination, and has not finished", c.Job),
 			message.New("remedy.after_neighbor", "run another pass when job %s has succeeded", c.Job)

@@ -10,9 +10,9 @@ import (
 func TestContestedNamesTheOtherJobAndItsRemedy(t *testing.T) {
 	for cause, want := range map[fsm.Contest]string{
 		fsm.ContestUnfinished: "when job other has succeeded",
-		fsm.ContestWatching:   "instead of --watch",
+		fsm.ContestWatching:   "add it again with a schedule",
 		fsm.ContestLacksKeys:  "remove job other and add it again",
-		fsm.ContestExpired:    "ctl destinations release 3f9a",
+		fsm.ContestExpired:    "release the destination 3f9a",
 	} {
 		j := &fsm.Job{Counts: fsm.Counts{Contested: 1}}
 		j.Contender = &fsm.Contender{Job: "other", Cause: cause, Destination: "3f9a"}
