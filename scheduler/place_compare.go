@@ -114,9 +114,11 @@ func (mc *mountComparer) reference(job *fsm.Job, members []mountKey, other mount
 		if k.path != other.path || !mounts[k].dir.SameMount(mounts[other].dir) {
 			continue
 		}
-		isOpen := want == nil || recorded.Node == ""
-		isKnown := !isOpen && mounts[k].group == want.Volume && (k.node == recorded.Node || !mounts[k].isStale())
-		if isOpen || isKnown {
+		switch {
+		case want == nil, recorded.Node == "": // No node's directory has been chosen, so any member will do.
+			return k, true
+		case mounts[k].group != want.Volume: // It is not known to have the job's directory.
+		case k.node == recorded.Node, !mounts[k].isStale():
 			return k, true
 		}
 	}

@@ -135,7 +135,10 @@ func (pr *placeRegistry) lacksEvidence(job *fsm.Job, recorded place.Record, p *p
 	}
 	for path, want := range recorded.Paths() {
 		have, m := place.PathsOf(p)[path], pr.mountsOf(job)[mountKey{p.Sender, path}]
-		if want == nil || have == nil || m == nil || !want.HasUnknownType() {
+		if want == nil || have == nil {
+			continue
+		}
+		if m == nil || !want.HasUnknownType() { // The identities are enough.
 			continue
 		}
 		// Stale evidence may only choose the next pass's directories, in case the recorded node is gone.

@@ -396,3 +396,26 @@ func TestRunningSyncWaitsForItsNode(t *testing.T) {
 		f.expect("other own", "")
 	})
 }
+
+func TestStaleEvidenceIsNotPassedOn(t *testing.T) {
+	fix, err := place.FixCommand(&fsm.Job{}, protocol.JobKey{}, &protocol.Preflight{Sender: "own", Source: onFUSE("a")}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	job := &fsm.Job{ID: "a", Places: &fsm.Places{Pass: 2, Source: fix.Source}}
+	first, second := protocol.JobKey{Pass: 1}, protocol.JobKey{Pass: 2}
+	for name, c := range map[string]struct {
+		group    string
+		joinedIn protocol.JobKey
+		want     bool
+	}{"current": {"a", second, true}, "stale": {"a", first, false}, "another group": {"b", second, false}} {
+		r, member, other := newCrowd(t, 0, 0).r, mountKey{node: "member"}, mountKey{node: "other"}
+		r.places.memos.getOrCreate(job.ID).mounts = map[mountKey]*mountMemo{
+			member: {dir: onFUSE("b"), group: c.group, pass: second, joinedIn: c.joinedIn},
+			other:  {dir: onFUSE("c"), group: "c", pass: second, joinedIn: second},
+		}
+		if _, found := r.comparer.reference(job, []mountKey{member, other}, other); found != c.want {
+			t.Errorf("%s: reference() found a member: %v, want %v", name, found, c.want)
+		}
+	}
+}

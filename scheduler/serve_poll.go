@@ -93,12 +93,19 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 }
 
 func (s *session) hasNews(a *protocol.SyncResponse, yields []fsm.TaskEpoch) bool {
-	return len(a.Assignments) > 0 || len(a.Preflight) > 0 || len(a.Split) > 0 ||
-		len(a.StartFeeds)+len(a.StopFeeds)+len(a.CheckFeeds) > 0 ||
-		!slices.Equal(s.uploadsSent, summarizeUploads(a.Shared)) ||
-		slices.ContainsFunc(a.Renew, func(j fsm.Job) bool { return s.renewSent[protocol.KeyOf(&j, j.Pass)] < j.Revision }) ||
-		slices.ContainsFunc(a.Drop, func(te fsm.TaskEpoch) bool { return !s.dropSent[te] }) ||
-		slices.ContainsFunc(yields, func(te fsm.TaskEpoch) bool { return !s.yieldSent[te] })
+	switch {
+	case len(a.Assignments)+len(a.Preflight)+len(a.Split) > 0: // There is work.
+		return true
+	case len(a.StartFeeds)+len(a.StopFeeds)+len(a.CheckFeeds) > 0:
+		return true
+	case !slices.Equal(s.uploadsSent, summarizeUploads(a.Shared)):
+		return true
+	case slices.ContainsFunc(a.Renew, func(j fsm.Job) bool { return s.renewSent[protocol.KeyOf(&j, j.Pass)] < j.Revision }):
+		return true
+	case slices.ContainsFunc(a.Drop, func(te fsm.TaskEpoch) bool { return !s.dropSent[te] }):
+		return true
+	}
+	return slices.ContainsFunc(yields, func(te fsm.TaskEpoch) bool { return !s.yieldSent[te] })
 }
 
 // markSent records the contents of a response in the session.

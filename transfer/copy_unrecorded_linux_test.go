@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -25,7 +26,7 @@ func TestInspectionOfAFile(t *testing.T) {
 			writeNamed(t, dir, "data", "k")
 		}
 		if err := syscall.Setxattr(src+"/k", "user.a", []byte("1"), 0); err != nil {
-			t.Skipf("the file system has no extended attributes: %v", err)
+			needs.Lacks(t, "a temporary directory with extended attributes")
 		}
 		if err := os.Link(src+"/k", src+"/other"); err != nil {
 			t.Fatal(err)

@@ -86,12 +86,16 @@ func (r relocator) sameDirectory(j *fsm.Job, want, have *store.Identity) bool {
 	switch {
 	case !moved.Same(have):
 		return false
+	case want.Inode != 0 && have.Inode == 0: // The directory is missing here.
+		return false
 	case want.Inode != 0:
-		return have.Inode != 0 && (isRecognizable(want, have) || want.Born != 0 && have.Born != 0)
+		haveBirthTimes := want.Born != 0 && have.Born != 0
+		return haveBirthTimes || isRecognizable(want, have)
 	}
 	// The destination did not exist when it was recorded, so there is no inode to compare. It must be
 	// on a mount that can be recognized, or have been created while the job ran.
-	knownMount := isRecognizable(want, have) || want.MountBorn != 0 && have.MountBorn != 0
+	mountsHaveBirthTimes := want.MountBorn != 0 && have.MountBorn != 0
+	knownMount := mountsHaveBirthTimes || isRecognizable(want, have)
 	createdByJob := have.Born != 0 && have.Born >= j.Submitted && have.Born <= r.saved
 	samePath := want.Path == "" || want.Path == have.Path
 	return (knownMount || createdByJob) && samePath && (j.Counts.Copied == 0 || !have.Empty)

@@ -53,10 +53,12 @@ func TestRestoredNodeDoesNotTakeALookalike(t *testing.T) {
 	usb := store.Identity{Type: "fuseblk", Source: "/dev/sdb1", Volume: "boot/1", MountInode: 5, Inode: 64}
 	rebooted, nfs := usb, store.Identity{Type: "nfs4", Source: "nas:/", Inode: 64}
 	rebooted.Volume = "another boot/1"
+	missing := nfs
+	missing.Inode = 0
 	for _, c := range []struct {
 		recorded, found store.Identity
 		want            bool
-	}{{usb, usb, true}, {usb, rebooted, false}, {nfs, nfs, true}} {
+	}{{usb, usb, true}, {usb, rebooted, false}, {nfs, nfs, true}, {nfs, missing, false}} {
 		if got := (relocator{}).sameDirectory(&fsm.Job{}, &c.recorded, &c.found); got != c.want {
 			t.Errorf("sameDirectory(%+v, %+v) = %v, want %v", c.recorded, c.found, got, c.want)
 		}

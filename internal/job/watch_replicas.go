@@ -82,13 +82,13 @@ func (s subscription) newReplicaSearch(kind string) *replicaSearch {
 	}
 	r.warn = func(err error) {
 		if log := s.env.jobLog(); log != nil {
-			log.Warn(unchecked, "error", err)
+			log.Warn(replicasUnchecked, "error", err)
 		}
 	}
 	return r
 }
 
-const unchecked = "could not check whether the source receives replicas, for which MinIO sends no events"
+const replicasUnchecked = "could not check whether the source receives replicas, for which MinIO sends no events"
 
 // confirm searches the source while the subscription starts, and then reports it as live or
 // incomplete. The job would otherwise claim to be in sync until the search has ended.
@@ -103,7 +103,7 @@ func (r *replicaSearch) confirm(ctx context.Context, sink change.Sink, subscribe
 	case advice != "":
 		r.report(advice)
 	case err != nil:
-		sink.Subscribed(r.kind, unchecked+": "+err.Error())
+		sink.Subscribed(r.kind, replicasUnchecked+": "+err.Error())
 	default:
 		sink.Subscribed(r.kind, "")
 	}
