@@ -170,8 +170,11 @@ func lateWrite(w *world) {
 func differingHistory(w *world) {
 	w.create(account.Enabled, account.Enabled)
 	histories := map[string]string{"foreign": "x", "longer": "a-bc", "deleted": "a-b-"}
-	for key, entries := range histories {
+	for key := range histories {
 		w.src.write(key, "a-b")
+	}
+	account.PointInTime() // Two servers' entries from the same millisecond have no order.
+	for key, entries := range histories {
 		w.dst.write(key, entries)
 	}
 	w.wantText(w.runReadOnly(0, "copy", "--dry-run"), "3 objects would be rejected")
