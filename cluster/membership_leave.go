@@ -81,7 +81,7 @@ func (n *Node) serveLeave(ctx context.Context, in leaveRequest) (memberStatus, e
 	}
 	n.net.table.update(in.ID, func(m *Member) { m.Leaving = true })
 	// The caller remains a member until its successor is a voter.
-	if _, err := n.reconciler.await(ctx); err != nil {
+	if _, err := n.reconciler.await(ctx, in.ID, false); err != nil {
 		return memberStatus{}, err
 	}
 	return n.status(ctx, struct{}{})

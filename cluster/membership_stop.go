@@ -27,9 +27,14 @@ const (
 	unknownCallerProbes = 3
 )
 
+// stoppingRequest is the call of a node that is shutting down. Releases up to 0.9.0 have no fields.
+type stoppingRequest struct {
+	Yield bool `json:"yield,omitempty"` // see YieldVote
+}
+
 // stoppingResponse is the leader's response to a node that is shutting down.
 type stoppingResponse struct {
-	Wait bool `json:"wait"` // true if the node is still a voter and another node can replace it
+	Wait bool `json:"wait"` // true if the node is still a voter and its vote can move
 }
 
 // HandOverVote announces that this node is shutting down and, if it is a voter, has a healthy
@@ -40,14 +45,24 @@ type stoppingResponse struct {
 // node is likely to take it, only ctx limits the wait for a leader. The caller must call Shutdown
 // afterwards, whatever the result.
 func (n *Node) HandOverVote(ctx context.Context) error {
+	return n.handOverVote(ctx, stoppingRequest{}, n.reportStopping)
+}
+
+// YieldVote is like HandOverVote. In addition, if this node's exit would cost the quorum, it has the
+// leader demote the voters that have announced a clean stop, until the others form a majority. The
+// cluster then needs a majority of those others to start.
+func (n *Node) YieldVote(ctx context.Context) error {
+	return n.handOverVote(ctx, stoppingRequest{Yield: true}, n.reportStopping)
+}
+
+// stopReporter reports this node's shutdown to the leader.
+type stopReporter func(context.Context, stoppingRequest) (stoppingResponse, error)
+
+// handOverVote calls report until the vote has moved or cannot move.
+func (n *Node) handOverVote(ctx context.Context, req stoppingRequest, report stopReporter) error {
 	if n.net == nil {
 		return nil
 	}
-	return n.handOverVote(ctx, n.reportStopping)
-}
-
-// handOverVote calls report until the vote has moved or cannot move.
-func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (stoppingResponse, error)) error {
 	n.net.markStopping(n.net.nodeID) // the next refreshSelf gossips it
 	leaderTimeout := maxElections * n.raft.ReloadableConfig().ElectionTimeout
 	wait, lastResponse := false, time.Now()
@@ -55,7 +70,7 @@ func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (s
 	var err error
 	for range tick.NowAndEvery(ctx, min(leavePollInterval, n.net.conf.Timing.Plan)) {
 		var resp stoppingResponse
-		resp, err = report(ctx)
+		resp, err = report(ctx, req)
 		switch {
 		case !n.isNonvoter():
 			demotedBy = 0
@@ -77,6 +92,7 @@ func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (s
 				return nil
 			}
 			return errors.New("hand over the vote: the leader runs an older release, which reassigns the vote after two minutes")
+		case req.Yield && n.mayYield(): // The next leader decides.
 		case !n.mayHaveSuccessor() && (!wait || !n.Quorate()):
 			return nil
 		case !n.mayHaveSuccessor() && time.Since(lastResponse) > leaderTimeout:
@@ -94,32 +110,32 @@ func (n *Node) isNonvoter() bool {
 }
 
 // reportStopping reports this node's shutdown to the leader, which may be this node.
-func (n *Node) reportStopping(ctx context.Context) (resp stoppingResponse, err error) {
+func (n *Node) reportStopping(ctx context.Context, req stoppingRequest) (resp stoppingResponse, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stoppingTimeout)
 	defer cancel()
 	switch leader := n.LeaderID(); leader {
 	case "":
 		return resp, errNoLeader
 	case n.net.nodeID:
-		return n.planStop(ctx, leader)
+		return n.planStop(ctx, leader, req)
 	default:
-		err = n.Call(ctx, leader, stoppingPath, struct{}{}, &resp)
+		err = n.Call(ctx, leader, stoppingPath, req, &resp)
 		return resp, err
 	}
 }
 
 // serveStopping handles the call from a node that is shutting down. A node can only report its own
 // shutdown.
-func (n *Node) serveStopping(ctx context.Context, _ struct{}) (stoppingResponse, error) {
-	return n.planStop(ctx, rpc.Caller(ctx))
+func (n *Node) serveStopping(ctx context.Context, req stoppingRequest) (stoppingResponse, error) {
+	return n.planStop(ctx, rpc.Caller(ctx), req)
 }
 
 // planStop marks a node as stopping, and waits for a complete reconciler round that started after
 // that. If the node was being promoted, the promotion has by then either failed or is reflected in
 // the response.
-func (n *Node) planStop(ctx context.Context, id string) (stoppingResponse, error) {
+func (n *Node) planStop(ctx context.Context, id string, req stoppingRequest) (stoppingResponse, error) {
 	n.net.markStopping(id)
-	waiting, err := n.reconciler.await(ctx)
+	waiting, err := n.reconciler.await(ctx, id, req.Yield)
 	return stoppingResponse{Wait: waiting[id]}, err
 }
 
@@ -148,6 +164,25 @@ func (n *Node) mayHaveSuccessor() bool {
 	})
 }
 
+// mayYield estimates, without asking the leader, whether another node could continue without this
+// node's vote.
+func (n *Node) mayYield() bool {
+	if _, votes := n.VoterHealth()[n.net.nodeID]; !votes || !n.Quorate() {
+		return false
+	}
+	return slices.ContainsFunc(n.net.table.alive(), func(m Member) bool { return m.steady() && !m.WorkerOnly })
+}
+
+// stoppedCleanly reports whether a member announced its shutdown. If this process has never seen the
+// member running, the member may have started, stopped or crashed unseen, so the state decides.
+func (n *network) stoppedCleanly(m Member) bool {
+	seen := m.Alive || m.Version != "" // Saved members have no version.
+	if seen || n.conf.StoppedCleanly == nil {
+		return m.Stopped
+	}
+	return n.conf.StoppedCleanly(m.ID)
+}
+
 // steady reports whether the member is running and is expected to keep running.
 func (m Member) steady() bool { return m.Alive && !m.Stopping && !m.Stopped && !m.Leaving }
 
@@ -170,6 +205,47 @@ func (n *Node) VoterHealth() map[string]bool {
 		}
 	}
 	return voters
+}
+
+// CheckVoters is like VoterHealth, but also calls the voters. It therefore notices at once that one has
+// crashed or begun to stop, which takes gossip seconds.
+func (n *Node) CheckVoters(ctx context.Context) map[string]bool {
+	if n.net == nil {
+		return n.VoterHealth()
+	}
+	unresponsive := n.unresponsiveVoters(ctx)
+	voters := n.VoterHealth()
+	for id := range voters {
+		voters[id] = voters[id] && !slices.Contains(unresponsive, id)
+	}
+	return voters
+}
+
+// unresponsiveVoters calls the other healthy voters, and returns those that do not respond. It marks
+// those that respond that they are stopping.
+func (n *Node) unresponsiveVoters(ctx context.Context) (ids []string) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for id, healthy := range n.VoterHealth() {
+		if !healthy || id == n.net.nodeID {
+			continue
+		}
+		calls.Go(func() {
+			var status memberStatus
+			err := n.Call(ctx, id, statusPath, struct{}{}, &status)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				ids = append(ids, id)
+			} else if status.Stopping {
+				n.net.markStopping(id)
+			}
+		})
+	}
+	calls.Wait()
+	return ids
 }
 
 // transferLeadership makes another voter the leader. It may only be called on a node that is about

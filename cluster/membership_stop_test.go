@@ -207,12 +207,12 @@ func TestHandOverEndsWithoutTheLeadersResponse(t *testing.T) {
 	c.addNewcomer()
 	old := c.running()[slices.IndexFunc(c.running(), func(n *testNode) bool { return !n.IsLeader() })]
 	calls := 0
-	err := old.handOverVote(deadline(t), func(ctx context.Context) (stoppingResponse, error) {
+	err := old.handOverVote(deadline(t), stoppingRequest{}, func(ctx context.Context, req stoppingRequest) (stoppingResponse, error) {
 		calls++
 		if calls == 1 {
 			return stoppingResponse{Wait: true}, nil
 		}
-		_, err := old.reportStopping(ctx)
+		_, err := old.reportStopping(ctx, req)
 		return stoppingResponse{}, errors.Join(err, context.DeadlineExceeded)
 	})
 	if _, votes := old.VoterHealth()[old.name]; err != nil || votes {

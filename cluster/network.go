@@ -67,6 +67,9 @@ type Network struct {
 	// it wrote a response. If it is nil or returns false, the request is rejected with an error
 	// that gives the reason.
 	Outdated func(w http.ResponseWriter, r *http.Request, reason error) bool
+	// StoppedCleanly reports whether the replicated state records a clean stop of a node. It is called
+	// for the nodes that this process has never seen running, and may be nil.
+	StoppedCleanly func(nodeID string) bool
 
 	Timing Timing
 	// Dial opens all TCP connections to other nodes; nil means net.Dialer. Drop reports whether

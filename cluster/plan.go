@@ -34,6 +34,12 @@ type NodeHealth struct {
 	Stopping time.Time
 	Stopped  bool // the node shut down cleanly
 	Joining  bool // the node has not announced this cluster's ID yet, so it cannot be added
+	// Yielding is true while a stopping node offers its vote to save the quorum, and keeps running until
+	// the leader releases it.
+	Yielding bool
+	// Unresponsive is true if a voter did not respond to the latest call. Voters are called only while
+	// a node is yielding.
+	Unresponsive bool
 }
 
 // ChangeKind identifies a kind of change to the Raft configuration.
@@ -73,6 +79,8 @@ type Policy struct {
 	// Settle is how long a stopping voter keeps its vote, so that the leader first learns of other
 	// nodes that are stopping at the same time.
 	Settle time.Duration
+	// YieldAfter is like Settle, for a stop that reduces the number of voters.
+	YieldAfter time.Duration
 }
 
 // Voters returns the target number of voters for a cluster with the given number of members.
@@ -94,9 +102,10 @@ func (p Policy) Plan(config []Server, nodes []NodeHealth, now time.Time) []Chang
 	pl := p.newPlan(config, nodes, now)
 	pl.removeGone()
 	pl.addNew(nodes)
-	if !pl.handOver() && !pl.stepDown() {
-		pl.adjustVoters()
+	if pl.yieldVotes() || pl.handOver() || pl.stepDown() {
+		return pl.changes
 	}
+	pl.adjustVoters()
 	return pl.changes
 }
 

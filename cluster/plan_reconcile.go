@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -56,8 +57,16 @@ type reconciler struct {
 	term     uint64             // the term in which caughtUp was collected
 
 	heartbeats heartbeats
-	stopping   map[string]time.Time    // when each stopping member was first seen as stopping
-	requests   chan chan<- roundResult // result channels of callers that wait for the next round
+	stopping   map[string]time.Time // when each stopping member was first seen as stopping
+	yielding   map[string]bool      // the members for which NodeHealth.Yielding is true
+	requests   chan roundRequest
+}
+
+// roundRequest is a caller that waits for the next round.
+type roundRequest struct {
+	node   string // the member that is stopping or leaving
+	yields bool   // see NodeHealth.Yielding
+	result chan<- roundResult
 }
 
 // catchUp tracks how long a non-voter has been caught up.
@@ -73,12 +82,23 @@ type roundResult struct {
 	err     error
 }
 
+// releases reports whether a caller no longer waits for this leader.
+func (r roundResult) releases(node string) bool {
+	if r.err != nil {
+		return errors.Is(r.err, errNotLeaderResponse)
+	}
+	return !r.waiting[node]
+}
+
 func newReconciler(n *Node) *reconciler {
 	t := n.net.conf.Timing
 	policy := Policy{
 		Stable: t.Stable, FailedVoter: t.FailedVoter, Forget: t.Forget, ReplaceVoter: t.ReplaceVoter, Settle: t.Probe / 2,
+		YieldAfter: 2 * t.Probe,
 	}
-	return &reconciler{node: n, net: n.net, policy: policy, requests: make(chan chan<- roundResult, MaxServers)}
+	return &reconciler{
+		node: n, net: n.net, policy: policy, yielding: map[string]bool{}, requests: make(chan roundRequest, MaxServers),
+	}
 }
 
 func (r *reconciler) run(ctx context.Context) {
@@ -87,11 +107,14 @@ func (r *reconciler) run(ctx context.Context) {
 	observer := raft.NewObserver(nil, false, r.heartbeats.observe)
 	r.node.raft.RegisterObserver(observer)
 	defer r.node.raft.DeregisterObserver(observer)
-	var callers []chan<- roundResult
+	var callers []roundRequest
 	for ctx.Err() == nil {
 		changed := r.net.table.wait()
 		for len(r.requests) > 0 {
 			callers = append(callers, <-r.requests)
+		}
+		for _, c := range callers {
+			r.yielding[c.node] = c.yields
 		}
 		result := r.round(ctx)
 		if result.err != nil && ctx.Err() == nil && r.node.IsLeader() {
@@ -103,7 +126,10 @@ func (r *reconciler) run(ctx context.Context) {
 			continue
 		}
 		for _, c := range callers {
-			c <- result
+			if result.releases(c.node) {
+				delete(r.yielding, c.node)
+			}
+			c.result <- result
 		}
 		callers = nil
 		select {
@@ -118,10 +144,10 @@ func (r *reconciler) run(ctx context.Context) {
 
 // await starts a round and waits until there is nothing more to change. It returns the stopping
 // voters whose votes can still move, or an error if this node is not the leader.
-func (r *reconciler) await(ctx context.Context) (map[string]bool, error) {
+func (r *reconciler) await(ctx context.Context, node string, yields bool) (map[string]bool, error) {
 	done := make(chan roundResult, 1)
 	select {
-	case r.requests <- done:
+	case r.requests <- roundRequest{node: node, yields: yields, result: done}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -139,7 +165,7 @@ func (r *reconciler) round(ctx context.Context) roundResult {
 		return roundResult{err: errNotLeaderResponse}
 	}
 	if term := r.node.Term(); term != r.term {
-		r.term, r.caughtUp = term, nil
+		r.term, r.caughtUp, r.stopping = term, nil, nil
 	}
 	if err := r.storeClusterID(ctx); err != nil {
 		return roundResult{err: err}
@@ -149,7 +175,8 @@ func (r *reconciler) round(ctx context.Context) roundResult {
 		return roundResult{err: err}
 	}
 	r.pollNonvoters(ctx, config)
-	nodes, now := r.nodeHealth(config), time.Now()
+	unresponsive := r.pollVoters(ctx)
+	nodes, now := r.nodeHealth(config, unresponsive), time.Now()
 	changes := r.policy.Plan(config, nodes, now)
 	for _, c := range changes {
 		if err := r.apply(ctx, c); err != nil {
@@ -164,8 +191,7 @@ func (r *reconciler) round(ctx context.Context) roundResult {
 	for id := range r.stopping {
 		result.waiting[id] = r.policy.mustWait(id, config, nodes, now)
 	}
-	if result.waiting[r.net.nodeID] && len(r.node.VoterHealth())%2 == 0 {
-		// This node's successor is now a voter. Only another leader can safely demote this node.
+	if r.policy.mustTransfer(config, nodes, now) {
 		result.err = r.node.transferLeadership(ctx)
 	}
 	return result
@@ -195,7 +221,17 @@ func (r *reconciler) storeClusterID(ctx context.Context) error {
 	return r.node.refreshSelf()
 }
 
-// pollNonvoters determines which non-voters are caught up. Voters are not polled, because Raft
+// pollVoters returns the voters that do not respond although gossip reports them as alive. It calls
+// them only while a node is yielding, because a crash just before that node's stop decides whether the
+// stop costs the quorum.
+func (r *reconciler) pollVoters(ctx context.Context) (unresponsive []string) {
+	if !slices.Contains(slices.Collect(maps.Values(r.yielding)), true) {
+		return nil
+	}
+	return r.node.unresponsiveVoters(ctx)
+}
+
+// pollNonvoters determines which non-voters are caught up. Voters need no such check, because Raft
 // could not commit without them.
 func (r *reconciler) pollNonvoters(ctx context.Context, config []Server) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -233,7 +269,7 @@ func (r *reconciler) pollNonvoters(ctx context.Context, config []Server) {
 
 // nodeHealth collects the health of this cluster's nodes. A server that gossip has never reported
 // counts as dead since this node started.
-func (r *reconciler) nodeHealth(config []Server) []NodeHealth {
+func (r *reconciler) nodeHealth(config []Server, unresponsive []string) []NodeHealth {
 	own := r.net.identity.cluster()
 	var all []NodeHealth
 	stopping := map[string]time.Time{}
@@ -252,8 +288,10 @@ func (r *reconciler) nodeHealth(config []Server) []NodeHealth {
 		}
 		st := NodeHealth{
 			ID: m.ID, Address: m.Peer, Self: m.Self, Alive: m.Alive, Since: m.Since, Left: m.Leaving, WorkerOnly: m.WorkerOnly,
-			Draining: m.Draining, DiskLow: m.DiskLow, Stopping: stopping[m.ID], Stopped: m.Stopped,
+			Draining: m.Draining, DiskLow: m.DiskLow, Stopping: stopping[m.ID], Stopped: r.net.stoppedCleanly(m),
+			Unresponsive: slices.Contains(unresponsive, m.ID),
 		}
+		st.Yielding = st.stopping() && r.yielding[m.ID]
 		if c := r.caughtUp[m.ID]; c.current {
 			st.CaughtUp = c.since
 		}
@@ -263,9 +301,11 @@ func (r *reconciler) nodeHealth(config []Server) []NodeHealth {
 		all = append(all, st)
 	}
 	r.stopping = stopping
+	maps.DeleteFunc(r.yielding, func(id string, _ bool) bool { return stopping[id].IsZero() })
 	for _, s := range config {
 		if !slices.ContainsFunc(all, func(st NodeHealth) bool { return st.ID == s.ID }) {
-			all = append(all, NodeHealth{ID: s.ID, Self: s.ID == r.net.nodeID, Since: r.node.started})
+			stopped := r.net.stoppedCleanly(Member{ID: s.ID})
+			all = append(all, NodeHealth{ID: s.ID, Self: s.ID == r.net.nodeID, Since: r.node.started, Stopped: stopped})
 		}
 	}
 	if s, ok := r.net.joiningCaller(); ok && !slices.ContainsFunc(all, func(st NodeHealth) bool { return st.ID == s.ID }) {

@@ -79,11 +79,28 @@ func (p *plan) demoteStopping() bool {
 
 // mustWait reports whether a stopping node should keep running because its vote can still move.
 func (p Policy) mustWait(id string, config []Server, nodes []NodeHealth, now time.Time) bool {
+	if !slices.Contains(config, Server{ID: id, Voter: true}) {
+		return false
+	}
 	pl := p.newPlan(config, nodes, now)
-	if !slices.Contains(config, Server{ID: id, Voter: true}) || !pl.survives(pl.successors()) {
+	if state, _ := pl.nextYield(); state != yieldNone && pl.health[id].Yielding {
+		return true
+	}
+	if !pl.survives(pl.successors()) {
 		return false
 	}
 	return pl.successors() > 0 || pl.count(isVoter)%2 == 0
+}
+
+// mustTransfer reports whether a stopping leader should transfer its leadership now, because only
+// another leader can safely demote it.
+func (p Policy) mustTransfer(config []Server, nodes []NodeHealth, now time.Time) bool {
+	pl := p.newPlan(config, nodes, now)
+	if state, _ := pl.nextYield(); state != yieldNone {
+		return state == yieldTransfer
+	}
+	successorVotes := pl.count(isVoter)%2 == 0
+	return pl.leader.stopping() && successorVotes && p.mustWait(pl.leader.ID, config, nodes, now)
 }
 
 // awaitsSuccessor reports whether a leaving voter should keep its vote until a new node catches up.

@@ -54,6 +54,10 @@ func standingsOf(t *testing.T, text string) (all []NodeHealth) {
 				st.Joining = true
 			case "stopped":
 				st.Stopped = true
+			case "yielding":
+				st.Yielding = true
+			case "silent":
+				st.Unresponsive = true
 			case "stopping":
 				d, err := time.ParseDuration(value)
 				if err != nil {
