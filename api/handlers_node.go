@@ -38,6 +38,9 @@ type leaver interface {
 // starts.
 type leaveChecker interface{ MayLeave() error }
 
+// stopReporter is an optional extension of Control that reports what a shutdown leaves behind.
+type stopReporter interface{ StopReport() *client.StopReport }
+
 // health reports that the process is alive.
 func (h *nodeHandlers) health(context.Context, *request) (*response, error) {
 	return &response{document: &client.Health{Status: "ok"}}, nil
@@ -78,7 +81,11 @@ func (h *nodeHandlers) showDocument(context.Context, *request) (*response, error
 
 func (h *nodeHandlers) show(context.Context, *request) (*response, error) {
 	host, _ := os.Hostname() // empty on error
-	return &response{document: &client.Self{ID: h.node, Host: host, PID: os.Getpid(), Leave: h.leaveProgress()}}, nil
+	self := &client.Self{ID: h.node, Host: host, PID: os.Getpid(), Leave: h.leaveProgress()}
+	if c, ok := h.control.(stopReporter); ok {
+		self.Stop = c.StopReport()
+	}
+	return &response{document: self}, nil
 }
 
 func (h *nodeHandlers) stop(ctx context.Context, in *request) (*response, error) {

@@ -112,11 +112,16 @@ func TestPlanWithStoppingNodesIsSafe(t *testing.T) {
 // stopCleanly stops nodes at the same time, as SIGTERM does.
 func (c *testCluster) stopCleanly(nodes ...*testNode) {
 	c.t.Helper()
+	c.stopWith((*Node).HandOverVote, nodes)
+}
+
+func (c *testCluster) stopWith(handOver func(*Node, context.Context) error, nodes []*testNode) {
+	c.t.Helper()
 	var stops sync.WaitGroup
 	for _, n := range nodes {
 		stops.Go(func() {
-			if err := n.HandOverVote(deadline(c.t)); err != nil {
-				c.t.Errorf("HandOverVote of %s: %v", n.name, err)
+			if err := handOver(n.Node, deadline(c.t)); err != nil {
+				c.t.Errorf("hand-over of the vote of %s: %v", n.name, err)
 			}
 			if err := n.Shutdown(deadline(c.t)); err != nil {
 				c.t.Errorf("Shutdown of %s: %v", n.name, err)
@@ -304,4 +309,95 @@ func TestRestartedNodeRemembersHowOthersEnded(t *testing.T) {
 	if m := seen(outlivesID); m.Stopped || !m.Unobserved {
 		t.Errorf("the node that stopped last is %+v, want only Unobserved", m)
 	}
+}
+
+// yieldCleanly stops nodes at the same time, as SIGTERM does while a job is running.
+func (c *testCluster) yieldCleanly(nodes ...*testNode) {
+	c.t.Helper()
+	c.stopWith((*Node).YieldVote, nodes)
+}
+
+func (c *testCluster) followers() []*testNode {
+	leader := c.leader()
+	return slices.DeleteFunc(c.running(), func(n *testNode) bool { return n == leader })
+}
+
+func TestYieldingVotersLeaveALeader(t *testing.T) {
+	busy.Parallel(t)
+	for name, stop := range map[string]func(*testCluster){
+		"followers": func(c *testCluster) {
+			c.yieldCleanly(c.followers()[0])
+			c.yieldCleanly(c.followers()[0])
+		},
+		"leaders": func(c *testCluster) {
+			c.yieldCleanly(c.leader())
+			c.yieldCleanly(c.leader())
+		},
+		"two at once": func(c *testCluster) { c.yieldCleanly(c.leader(), c.followers()[0]) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			busy.Parallel(t)
+			c := newSettledCluster(t)
+			formUnhurried(c, 3)
+			stop(c)
+			c.checkVoters(1)
+			c.apply("alone")
+			for _, n := range c.nodes {
+				if n.Node == nil {
+					n.conf.Network.Join = []string{c.leader().GossipAddr()}
+					c.start(n)
+				}
+			}
+			c.everywhere("alone")
+		})
+	}
+}
+
+// TestYieldBesideARecentCrash stops the third of five voters before gossip has noticed that another one is
+// cut off.
+func TestYieldBesideARecentCrash(t *testing.T) {
+	busy.Parallel(t)
+	c := newSettledCluster(t)
+	formUnhurried(c, 5)
+	followers := c.followers()
+	c.yieldCleanly(followers[0])
+	c.wires.isolate(followers[1].name, true)
+	c.yieldCleanly(followers[2])
+	c.apply("continued")
+	voters := c.leader().VoterHealth()
+	if _, votes := voters[followers[1].name]; !votes || len(voters) != 3 {
+		t.Errorf("the voters are %v, want three that include %s", voters, followers[1].name)
+	}
+}
+
+// TestYieldAfterAStopThatOnlyTheStateRecords has a leader that was down when another voter stopped.
+func TestYieldAfterAStopThatOnlyTheStateRecords(t *testing.T) {
+	busy.Parallel(t)
+	c := newSettledCluster(t)
+	formUnhurried(c, 3)
+	first, unseen, last := c.nodes[0], c.nodes[1], c.nodes[2]
+	c.stopCleanly(first)
+	c.stopCleanly(unseen)
+	first.conf.Network.Join = []string{last.GossipAddr()}
+	first.conf.Network.StoppedCleanly = func(id string) bool { return id == unseen.name }
+	c.start(first)
+	c.apply("restarted")
+	c.everywhere("restarted")
+	if !first.IsLeader() {
+		eventually(t, "the first node leads", func() bool { return first.IsLeader() || last.transferLeadership(deadline(t)) == nil })
+	}
+	c.yieldCleanly(last)
+	c.checkVoters(1)
+}
+
+func TestYieldingAllKeepsTheVoters(t *testing.T) {
+	busy.Parallel(t)
+	c := newSettledCluster(t)
+	formUnhurried(c, 3)
+	followers := c.followers()
+	c.yieldCleanly(c.running()...)
+	c.start(followers[0])
+	followers[1].conf.Network.Join = []string{followers[0].GossipAddr()}
+	c.start(followers[1])
+	c.apply("restarted")
 }

@@ -158,6 +158,8 @@ const (
 	LeaderBack        Kind = "leader-back"
 	DiskLow           Kind = "disk-low"
 	DiskOK            Kind = "disk-ok"
+	SingleDisk        Kind = "single-disk" // clean stops have left one node, which has the only vote
+	StateReplicated   Kind = "state-replicated"
 	Test              Kind = "test"
 )
 
@@ -220,6 +222,8 @@ var kinds = []kindInfo{
 	{LeaderBack, Info, false},
 	{DiskLow, Critical, false},
 	{DiskOK, Info, false},
+	{SingleDisk, Warning, false},
+	{StateReplicated, Info, false},
 	{Test, Info, false},
 }
 

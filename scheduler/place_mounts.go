@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -172,6 +173,15 @@ func (pr *placeRegistry) needsOwner(job *fsm.Job, p *protocol.Preflight) (side, 
 	}
 	side, owner := place.SideOf(place.SourcePath), pr.cfg.nodeName(recorded.Node)
 	return side, fmt.Sprintf("%s: the job deletes objects, so it needs the directory on %s", side, owner)
+}
+
+// helpersOf returns the nodes that needsOwner would reject if the recorded node were down. The caller must
+// hold mu.
+func (pr *placeRegistry) helpersOf(job *fsm.Job) []string {
+	if !deletesByListing(job) {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(pr.sampledNodes(job)))
 }
 
 // hasOwner reports whether the node that reported a job's directories has them open for a pass.

@@ -190,7 +190,15 @@ type Self struct {
 	PID  int    `json:"pid,omitempty"`  // Process ID of the node.
 	// Leave is set once the node has been asked to leave the cluster.
 	Leave *LeaveProgress `json:"leave,omitempty"`
+	// Stop is set during the last moments of a shutdown, if the node has something to report.
+	Stop *StopReport `json:"stop,omitempty"`
 	Freshness
+}
+
+// StopReport describes what a stopping node leaves behind.
+type StopReport struct {
+	// Notes are sentences for people: which jobs continue or wait, and which nodes the cluster needs.
+	Notes []string `json:"notes"`
 }
 
 // LeaveOptions is the optional body of POST /v1/node/leave.

@@ -137,12 +137,26 @@ ended) # LOGS, or - for the service: prints the last log line if the node has ex
     tail -n 1 "$1/start.log" | grep . || echo "no log output"
   fi
   ;;
-stop) # PROGRAM DATA LOGS, or - for the service
+stop) # PROGRAM DATA LOGS, or - for the service, VOTE (keep or yield): prints the node's notes
+  if [ "$4" = keep ]; then
+    # Unlike a redirection, mkdir follows no link that the node's user may have put there.
+    mark=$2/keep-vote
+    mkdir "$mark" 2>/dev/null || true
+    trap 'rmdir "$mark" 2>/dev/null || true' EXIT
+  fi
+  # The command comes first, because systemd would not pass on the notes. Even with a service, a node
+  # may have been started by hand.
+  program=$(asker "$@")
+  if [ ! -s "$2/api.addr" ] || notes=$("$program" node stop --data "$2" 2>&1 >/dev/null); then
+    printf '%s' "${notes:-}"
+    notes=
+  fi
   if [ "$3" = - ]; then systemctl stop brigade; fi
   # A crash leaves a stale address behind, so a failed stop is an error only if the node responds.
-  # Even with a service, a node may have been started by hand.
-  program=$(asker "$@")
-  [ ! -s "$2/api.addr" ] || "$program" node stop --data "$2" || ! "$program" ctl status --machine --data "$2" >/dev/null 2>&1
+  if [ -n "$notes" ] && "$program" ctl status --machine --data "$2" >/dev/null 2>&1; then
+    printf '%s\n' "$notes" >&2
+    exit 1
+  fi
   [ "$3" != - ] || exit 0
   tries=0
   while runs "$3" && [ $tries -lt 60 ]; do # a leaving node exits on its own

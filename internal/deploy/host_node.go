@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
@@ -108,12 +109,31 @@ func poll(ctx context.Context, timeout time.Duration, check func() (done bool, w
 	return context.Cause(ctx)
 }
 
-// stop shuts the node down gracefully. It remains a member of the cluster.
+// voteRule says what a voter does if its stop would cost the quorum while a job is running.
+type voteRule string
+
+const (
+	keepVote  voteRule = "keep"  // any majority of the voters can start the cluster again
+	yieldVote voteRule = "yield" // the remaining nodes continue
+)
+
+// stop shuts the node down for a restart, or together with the rest of its cluster.
 func (h *host) stop(ctx context.Context) error {
-	if _, err := h.script(ctx, nil, "stop", h.program, h.data, h.logs); err != nil {
-		return fmt.Errorf("stop the node: %w", err)
+	_, err := h.stopWith(ctx, keepVote)
+	return err
+}
+
+// stopWith shuts the node down gracefully, and returns its notes on what it leaves behind. It remains a
+// member of the cluster.
+func (h *host) stopWith(ctx context.Context, rule voteRule) (notes []string, err error) {
+	text, err := h.script(ctx, nil, "stop", h.program, h.data, h.logs, string(rule))
+	if err != nil {
+		return nil, fmt.Errorf("stop the node: %w", err)
 	}
-	return nil
+	for line := range strings.Lines(text) {
+		notes = append(notes, display.Printable(strings.TrimSpace(line)))
+	}
+	return notes, nil
 }
 
 // leave removes the node from its cluster, and waits until its process has exited.

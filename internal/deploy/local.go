@@ -132,7 +132,11 @@ func (l Local) Stop(ctx context.Context) (string, error) {
 	if !h.running {
 		return "no node is running on this machine with data directory " + h.data, nil
 	}
-	return "the node has stopped", h.stop(ctx)
+	notes, err := h.stopWith(ctx, yieldVote)
+	for _, note := range notes {
+		l.note(note)
+	}
+	return "the node has stopped", err
 }
 
 // Restart stops this machine's node, and starts it again. It leaves a node running that could not

@@ -5,17 +5,29 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 )
 
-// Stop stops the nodes concurrently. They remain members of the cluster.
+// Stop stops the nodes concurrently. They remain members of the cluster. They give up their votes only if
+// they were selected from the host list, and other members remain.
 func (r *Rollout) Stop(ctx context.Context) {
-	r.each(ctx, r.distinct(r.each(ctx, r.hosts, r.prepare)), func(ctx context.Context, h *host) (string, error) {
+	hosts := r.distinct(r.each(ctx, r.hosts, r.prepare))
+	rule := keepVote
+	partial, _ := r.othersRemain(ctx, hosts) // If that is unknown, the whole cluster may be stopping.
+	if partial && len(r.opts.Only) > 0 {
+		rule = yieldVote
+	}
+	r.each(ctx, hosts, func(ctx context.Context, h *host) (string, error) {
 		if !h.running && !h.service { // A service may be in the middle of starting.
 			return "already stopped", nil
 		}
-		return "stopped", h.stop(ctx)
+		notes, err := h.stopWith(ctx, rule)
+		if !partial { // The notes of the first nodes would be outdated at once.
+			notes = nil
+		}
+		return strings.Join(append([]string{"stopped"}, notes...), "; "), err
 	})
 }
 

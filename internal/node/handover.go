@@ -3,7 +3,10 @@ package node
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -18,6 +21,10 @@ const (
 	// hand-overs.
 	stopReserve      = 6 * time.Second
 	handOverLogEvery = 5 * time.Second
+	// keepVoteName exists in the data directory during a stop that is part of a restart, or of stopping
+	// the whole cluster. The script in package deploy creates it, because neither a signal from systemd
+	// nor the command of an older release could carry that information.
+	keepVoteName = "keep-vote"
 )
 
 // runHandOver runs h, and logs its progress and its result.
@@ -52,10 +59,28 @@ func (n *node) runHandOver(ctx context.Context, h *spool.HandOver, stallTimeout 
 	return err
 }
 
-// handOverVote makes a non-voter a voter in this node's place. It runs while the node releases its
+// handOverVote makes a non-voter a voter in this node's place. If there is none and yield is set, the
+// node gives up its vote rather than cost the cluster its quorum. It runs while the node releases its
 // tasks.
-func (n *node) handOverVote(ctx context.Context) {
-	if err := n.replica.Raft.HandOverVote(ctx); err != nil {
+func (n *node) handOverVote(ctx context.Context, yield bool) {
+	handOver := n.replica.Raft.HandOverVote
+	if yield {
+		handOver = n.replica.Raft.YieldVote
+	}
+	if err := handOver(ctx); err != nil {
 		n.logger.Warn("stopping while still a voter; check ctl status --machine before stopping another node", "error", err)
+	}
+}
+
+// keepsVote reports whether the node must keep its vote even if its stop costs the quorum.
+func (n *node) keepsVote() bool {
+	_, err := os.Lstat(filepath.Join(n.dir.Path, keepVoteName))
+	return err == nil
+}
+
+// forgetKeepVote removes the mark of an earlier stop whose script was interrupted.
+func (n *node) forgetKeepVote() {
+	if err := os.Remove(filepath.Join(n.dir.Path, keepVoteName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		n.logger.Warn("cannot remove the mark of an earlier stop", "error", err)
 	}
 }

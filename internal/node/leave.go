@@ -161,7 +161,7 @@ func (n *node) leave(a *leaveAttempt) {
 		case <-n.life.Done():
 		}
 	}
-	n.Stop()
+	trySend(n.stop, struct{}{})
 }
 
 // warnIfLeft logs a warning on the first start after a leave. A supervisor that restarts the process

@@ -30,6 +30,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/machine"
+	"github.com/bucketbrigade/brigade/internal/node/departure"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
@@ -122,6 +123,9 @@ type node struct {
 	leaving atomic.Pointer[leaveAttempt] // the latest attempt to leave; nil if there was none
 	stop    chan struct{}                // signaled when the API asks the node to stop; capacity 1
 	failed  chan error                   // receives the error that stops the node; capacity 1
+
+	departures *departure.Service // nil on a standalone node
+	stopNotes  stopNotes
 }
 
 // Run runs a node until a signal or the API stops it, or until it fails.
@@ -135,6 +139,7 @@ func Run(cfg *Config, p Process) error {
 		machine: fsm.NewMachine(), cancel: func() {},
 		reloaded: make(chan struct{}, 1), stop: make(chan struct{}, 1), failed: make(chan error, 1),
 	}
+	n.stopNotes.read = make(chan struct{}, 1)
 	n.live.Store(cfg)
 	p.Env.Log = logging.Job.Logger(n.logger)
 	if cfg.DumpHeaders {
@@ -273,8 +278,10 @@ func (n *node) joinCluster(ctx context.Context) error {
 		return err
 	}
 	n.warnIfLeft()
+	n.forgetKeepVote()
 	n.cluster = peers.NewCluster(n.replica, n.log.names, n.self)
 	n.members = n.cluster
+	n.departures = departure.NewService(n.replica, n.cluster)
 	n.keysAPI = n.keys.Connect(n.cluster, n.dir.NodeID)
 	n.issuer = nodekeys.NewIssuer(n.keys, n.cluster, n.machine, n.dir.NodeID)
 	n.rates.Connect(n.cluster)
@@ -289,7 +296,8 @@ func (n *node) network() *cluster.Network {
 		PeerPort: n.cfg.PeerPort, GossipPort: n.cfg.GossipPort, Join: n.cfg.Join, Expect: n.cfg.BootstrapExpect,
 		API: n.address, Version: buildinfo.Version(), Name: n.cfg.Name, WorkerOnly: n.process.WorkerOnly,
 		Outdated: peers.RejectOutdated(n.logger), FindPeerPort: findPeerPort, Temporary: n.cfg.Temporary,
-		Found: func(id string) ([]byte, error) { return fsm.Encode(fsm.SetClusterID{ID: id}) },
+		Found:          func(id string) ([]byte, error) { return fsm.Encode(fsm.SetClusterID{ID: id}) },
+		StoppedCleanly: func(id string) bool { return notices.StoppedCleanly(n.machine, id) },
 		ClusterID: func() (id string) {
 			n.machine.Read(func(s *fsm.State) { id = s.ClusterID() })
 			return id

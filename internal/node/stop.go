@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
+	"github.com/bucketbrigade/brigade/internal/node/departure"
 )
 
 const (
@@ -79,25 +80,35 @@ func (n *node) drainAndClose(ctx context.Context, err error) error {
 	return errors.Join(err, n.close())
 }
 
-// drain releases the node's tasks. At the same time it hands the node's vote and segments to the
-// remaining nodes, because this one may never return. The segment hand-over need not wait for the
-// tasks, because a closed spool stores their last segments on two other nodes.
+// drain releases the node's tasks, and hands over whatever else the node holds.
 func (n *node) drain(ctx context.Context) {
-	handOverCtx, cancelHandOver := context.WithTimeout(ctx, n.stopBudget(stopReserve))
-	defer cancelHandOver()
-	if n.cfg.Temporary { // It has neither a vote nor segments.
+	handOverCtx, cancel := context.WithTimeout(ctx, n.stopBudget(stopReserve))
+	defer cancel()
+	switch {
+	case n.cfg.Temporary: // It has neither a vote nor segments.
 		n.worker.stop(handOverCtx)
-		return
+	case n.cluster == nil:
+		drainCtx, cancelDrain := context.WithTimeout(ctx, n.drainTimeout())
+		defer cancelDrain()
+		n.worker.stop(drainCtx)
+	default:
+		before := n.departures.Before(handOverCtx)
+		n.drainMember(handOverCtx, before.HasWork() && !n.keepsVote())
+		n.report(ctx, departure.Notes(before, n.departures.After(handOverCtx), n.dir.NodeID, n.log.names.Display))
 	}
+}
+
+// drainMember releases the tasks of a permanent member. At the same time it hands the node's vote and
+// segments to the remaining nodes, because this one may never return. The segment hand-over need not wait
+// for the tasks, because a closed spool stores their last segments on two other nodes.
+func (n *node) drainMember(ctx context.Context, yield bool) {
 	drainCtx, cancelDrain := context.WithTimeout(ctx, n.drainTimeout())
 	var steps sync.WaitGroup
-	steps.Go(func() { n.handOverVote(handOverCtx) })
-	if n.cluster != nil {
-		h := n.replica.Shared.BeginHandOver(false)
-		// runHandOver logs its error.
-		steps.Go(func() { _ = n.runHandOver(handOverCtx, h, stopStallTimeout) })
-		steps.Go(func() { n.watchQuorum(drainCtx, cancelDrain) })
-	}
+	steps.Go(func() { n.handOverVote(ctx, yield) })
+	h := n.replica.Shared.BeginHandOver(false)
+	// runHandOver logs its error.
+	steps.Go(func() { _ = n.runHandOver(ctx, h, stopStallTimeout) })
+	steps.Go(func() { n.watchQuorum(drainCtx, cancelDrain) })
 	n.worker.stop(drainCtx)
 	cancelDrain()
 	steps.Wait()
@@ -150,7 +161,10 @@ func (n *node) fail(err error) {
 }
 
 // Stop implements api.Control.
-func (n *node) Stop() { trySend(n.stop, struct{}{}) }
+func (n *node) Stop() {
+	n.stopNotes.awaited.Store(true)
+	trySend(n.stop, struct{}{})
+}
 
 // trySend sends v unless the channel is full.
 func trySend[T any](c chan<- T, v T) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"time"
 
@@ -111,8 +112,8 @@ const (
 )
 
 // StopSelf stops the node that c is connected to. It waits for the process to exit if it is on this
-// machine, and otherwise for the API to stop responding.
-func StopSelf(ctx context.Context, c *client.Client) (string, error) {
+// machine, and otherwise for the API to stop responding. It writes the node's last notes to w.
+func StopSelf(ctx context.Context, c *client.Client, w io.Writer) (string, error) {
 	self, err := c.Self(ctx)
 	if err != nil {
 		return "", err
@@ -121,8 +122,16 @@ func StopSelf(ctx context.Context, c *client.Client) (string, error) {
 		return "", err
 	}
 	var silent time.Time
+	reported := false
 	for range tick.Every(ctx, stopPollInterval) {
-		if _, err := c.Self(ctx); !errors.Is(err, client.ErrUnreachable) {
+		current, err := c.Self(ctx)
+		if err == nil && current.Stop != nil && !reported {
+			reported = true
+			for _, note := range current.Stop.Notes {
+				fmt.Fprintln(w, display.Printable(note))
+			}
+		}
+		if !errors.Is(err, client.ErrUnreachable) {
 			continue
 		}
 		if !runsHere(self) {

@@ -141,7 +141,7 @@ remains in the cluster and resumes work when it is restarted.
 
 The command returns once the node has exited, which takes no longer than the
 node's --stop-timeout.`, "  brigade node stop",
-			ctl.StopSelf))
+			func(ctx context.Context, c *client.Client) (string, error) { return ctl.StopSelf(ctx, c, a.Err) }))
 	return cmd
 }
 

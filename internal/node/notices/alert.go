@@ -63,7 +63,7 @@ func (w *watcher) nextStep(s subject) step {
 // by the kind, because such notices have no Closes below fsm.ClusterHealthLevel.
 func endsClusterAlert(n *fsm.Notice) bool {
 	switch notify.Kind(n.Kind) {
-	case notify.NodeBack, notify.NodeRemoved, notify.DiskOK, notify.LeaderBack:
+	case notify.NodeBack, notify.NodeRemoved, notify.DiskOK, notify.LeaderBack, notify.StateReplicated:
 		return true
 	}
 	return false

@@ -11,6 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/notify"
 )
 
+// keyCause is the prefix of the keys that hold the cause of the latest alert about a node.
+const keyCause = "cause/"
+
 // valueGone records that an alert has ended because its node is no longer a member.
 const valueGone = "gone"
 
@@ -45,6 +48,30 @@ func (w *watcher) watchMembership(ctx context.Context, m member) error {
 		return post(notify.NodeJoined, client.Alive)
 	}
 	return nil
+}
+
+// StoppedCleanly reports whether the latest event that a leader has recorded for a node is a clean stop.
+func StoppedCleanly(machine *fsm.Machine, id string) bool {
+	var last, cause fsm.LastNotified
+	machine.Read(func(s *fsm.State) {
+		last, _ = s.LastNotified(nodePart.prefix + id)
+		cause, _ = s.LastNotified(keyCause + id)
+	})
+	if last.Value == nodePart.sick {
+		return cause.Value == string(causeStopped)
+	}
+	return last.Value == client.Stopped
+}
+
+// recordCause records why a node is about to be reported, because the alert overwrites the record of a
+// clean stop.
+func (w *watcher) recordCause(ctx context.Context, id string, cause fsm.CauseCode) error {
+	last, _ := w.lastNotified(keyCause + id)
+	unchanged := (cause == causeStopped) == (last.Value == string(causeStopped))
+	if cause == "" || unchanged || w.openAlert(nodePart, id) != nil {
+		return nil
+	}
+	return w.Post(ctx, fsm.PostNotice{Key: keyCause + id, Value: string(cause)})
 }
 
 // hasUnrecordedRemoval reports whether a node was removed after its record last changed. A supervisor

@@ -89,10 +89,13 @@ func (w *watcher) watchNodes(ctx context.Context) error {
 		}
 		w.members[n.ID] = m
 		errs = append(errs, w.watchMembership(ctx, m))
-		errs = append(errs, w.watchPart(ctx, nodePart, n, w.assessNode(m, delays), delays))
+		found := w.assessNode(m, delays)
+		errs = append(errs, w.recordCause(ctx, n.ID, found.cause))
+		errs = append(errs, w.watchPart(ctx, nodePart, n, found, delays))
 		errs = append(errs, w.watchPart(ctx, diskPart, n, assessDisk(n), delays))
 	}
 	w.firstLeader = false
+	errs = append(errs, w.watchStateCopies(ctx))
 	if w.Now().Sub(w.leadsSince) >= delays.dead { // A new leader may not know all members yet.
 		errs = append(errs, w.watchFormerMembers(ctx))
 	}

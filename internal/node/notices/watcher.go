@@ -56,6 +56,7 @@ type watcher struct {
 	firstLeader bool // no earlier leader has been recorded, so existing nodes are not announced
 	leadsSince  time.Time
 	sweptAt     time.Time
+	aloneSince  time.Time // since when clean stops have left only this node; zero otherwise
 	members     map[string]member    // by node ID
 	clearSince  map[string]time.Time // by key, for the subjects that are about to recover
 }
@@ -108,7 +109,7 @@ func (w *watcher) takeOver(ctx context.Context) error {
 	}
 	_, known := w.lastNotified(keyLeader)
 	w.firstLeader, w.leadsSince = !known, w.Now()
-	w.members, w.clearSince = nil, map[string]time.Time{}
+	w.members, w.clearSince, w.aloneSince = nil, map[string]time.Time{}, time.Time{}
 	err := w.Post(ctx, fsm.PostNotice{Kind: string(notify.LeaderChanged), Key: keyLeader, Value: w.Self, Node: w.nodeName(w.Self), Reason: w.addressOf(w.Self)})
 	w.leads = err == nil
 	return err
