@@ -17,6 +17,7 @@ const (
 	leaveTwo    fault = "node leave on two nodes at once"
 	rollover    fault = "SIGTERM replacement of every machine"
 	scaleDown   fault = "scale-down to one"
+	stopDown    fault = "clean stops down to one"
 	restore     fault = "snapshot and restore"
 	recovery    fault = "raft recover"
 	restartLift fault = "limit lifted after a full restart"
@@ -28,7 +29,7 @@ const (
 )
 
 var (
-	clusterOperations = []fault{leaveOne, leaveTwo, rollover, scaleDown, restore, recovery, restartLift}
+	clusterOperations = []fault{leaveOne, leaveTwo, rollover, scaleDown, stopDown, restore, recovery, restartLift}
 	alertOperations   = []fault{stayDead, loseQuorum, stayFull}
 	allOperations     = slices.Concat(clusterOperations, alertOperations)
 )
@@ -36,7 +37,7 @@ var (
 func (f fault) isOperation() bool { return slices.Contains(allOperations, f) }
 
 func (f fault) destroysMachines() bool {
-	return slices.Contains(clusterOperations, f) && f != restartLift
+	return slices.Contains(clusterOperations, f) && f != restartLift && f != stopDown
 }
 
 // isRequired reports whether the event takes place even if the run is out of time.

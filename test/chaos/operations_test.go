@@ -42,6 +42,8 @@ func (w *world) perform(t *testing.T, e event) {
 		for _, n := range order[1:] {
 			w.leave(t, r, n)
 		}
+	case stopDown:
+		w.stopAllButOne(t, r, order, w.finishWitness(t, e))
 	case rollover:
 		w.rollOver(t, order)
 		all = w.nodes
@@ -106,10 +108,7 @@ func (w *world) leave(t *testing.T, r *rand.Rand, leaving ...*node) {
 	}
 	if r.IntN(3) == 0 {
 		sleep(ctx, time.Duration(r.Int64N(int64(time.Second))))
-		bystander := pick(r, remaining...)
-		t.Logf("%s crashes during the leave", bystander.name)
-		bystander.kill(t)
-		bystander.start(t)
+		w.crashAndRestart(t, pick(r, remaining...))
 	}
 	for _, n := range leaving {
 		n.awaitCleanExit(t)
@@ -117,6 +116,46 @@ func (w *world) leave(t *testing.T, r *rand.Rand, leaving ...*node) {
 	commands.Wait()
 	w.setNodes(remaining)
 	w.discard(t, leaving...)
+}
+
+// stopAllButOne sends SIGTERM to one node after another, while the watching job gives them a reason to
+// yield their votes. The first node must then run a job alone, and have the records of the witness job.
+// A remaining node may crash and restart between two stops, or during one.
+func (w *world) stopAllButOne(t *testing.T, r *rand.Rand, order []*node, witness string) {
+	t.Helper()
+	w.singleCopies = true
+	mayHalt := false
+	for last := len(order) - 1; last > 0; last-- {
+		stopping, remaining := order[last], order[:last]
+		w.setNodes(remaining)
+		stopping.signal(t, syscall.SIGTERM)
+		crash := r.IntN(6)
+		if crash == 0 {
+			sleep(t.Context(), time.Duration(r.Int64N(int64(3*time.Second))))
+			w.crashAndRestart(t, pick(r, remaining...))
+			mayHalt = true // The stopping node does not wait for one that gossip has declared dead.
+		}
+		stopping.awaitCleanExit(t)
+		if crash == 1 && !mayHalt {
+			bystander := pick(r, remaining...)
+			w.crashAndRestart(t, bystander)
+			w.awaitReady(t, bystander)
+		}
+	}
+	if mayHalt {
+		return
+	}
+	id := "alone-" + witness
+	w.addAt(t, order[0], w.probeJob(id))
+	w.awaitSuccess(t, order[0], id, "the last node runs a job alone")
+	w.judgeWitness(t, witness, stopDown)
+}
+
+func (w *world) crashAndRestart(t *testing.T, n *node) {
+	t.Helper()
+	t.Logf("%s crashes", n.name)
+	n.kill(t)
+	n.start(t)
 }
 
 // rollOver replaces the machines one after the other, as an autoscaler does: it starts a new one,

@@ -69,6 +69,7 @@ func TestNoticesOfEveryKind(t *testing.T) {
 		{"test", (*scene).test}, {"jobs that end", (*scene).jobsEnd}, {"jobs that pause", (*scene).jobsPause}, {"job that stalls", (*scene).jobStalls},
 		{"cutover", (*scene).cutover},
 		{"job that lags", (*scene).jobLags}, {"nodes", (*scene).nodesComeAndGo}, {"disk", (*scene).diskFills}, {"leaders", (*scene).leadersChange},
+		{"single disk", (*scene).shrinksToOne},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.do(s, t) }) {
 			return
@@ -239,6 +240,19 @@ func (s *scene) nodesComeAndGo(t *testing.T) {
 	s.nodes[0].must(t, "node", "rm", id)
 	s.wants(t, notify.NodeRemoved, id)
 	s.waitWhole(t)
+}
+
+func (s *scene) shrinksToOne(t *testing.T) {
+	s.startAll(t)
+	s.throttle(t)
+	j := s.another(t, "alone")
+	j.add(t, s.nodes[0], 20)
+	j.waitWrites(t, 1)
+	s.nodes[2].stop(t)
+	s.nodes[1].stop(t)
+	s.wants(t, notify.SingleDisk, s.nodes[0].id(t)[:12])
+	s.nodes[1].start(t)
+	s.wants(t, notify.StateReplicated)
 }
 
 func (s *scene) diskFills(t *testing.T) {

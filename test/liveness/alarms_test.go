@@ -4,6 +4,7 @@ package liveness
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -24,7 +25,7 @@ const (
 // alarmKey identifies a node, a disk or the quorum by the kind of its alarm.
 type alarmKey struct {
 	kind notify.Kind
-	node string // "" for the quorum
+	node string // "" for the quorum, and for the copies of the state
 }
 
 // alarmLedger records the real state of a node, a disk or the quorum, and what has been reported about it.
@@ -64,6 +65,7 @@ func (w *world) observeAlarms() {
 	leaderless := leader == nil || leader != w.lastLeader
 	w.lastLeader = leader
 	w.observeAlarm(alarmKey{notify.NoLeader, ""}, leader == nil, false, noLeaderAfter)
+	w.observeAlarm(alarmKey{notify.SingleDisk, ""}, w.hasShrunkToOne(), leaderless, 0)
 	for _, n := range w.cluster.nodes {
 		delay := nodeDeadAfter
 		if n.stopped {
@@ -72,6 +74,13 @@ func (w *world) observeAlarms() {
 		w.observeAlarm(alarmKey{notify.NodeDead, n.id}, n.state == client.Dead, leaderless, delay)
 		w.observeAlarm(alarmKey{notify.DiskLow, n.id}, n.diskLow && n.state != client.Left, leaderless || n.state == client.Dead, 0)
 	}
+}
+
+// hasShrunkToOne reports whether only one of at least three members runs, and another has stopped cleanly.
+func (w *world) hasShrunkToOne() bool {
+	alive, down := len(w.cluster.inState(client.Alive)), len(w.cluster.inState(client.Dead))
+	stopped := slices.ContainsFunc(w.cluster.nodes, func(n *node) bool { return n.stopped && n.state == client.Dead })
+	return alive == 1 && down >= 2 && stopped
 }
 
 func (w *world) observeAlarm(key alarmKey, broken, hidden bool, delay time.Duration) {
@@ -100,7 +109,7 @@ func (w *world) readClusterNotice(n *fsm.Notice) {
 	switch kind := notify.Kind(n.Kind); kind {
 	case notify.NodeDead, notify.DiskLow:
 		w.readAlarm(alarmKey{kind, n.Node}, n.Alert.Reminder)
-	case notify.NoLeader:
+	case notify.NoLeader, notify.SingleDisk:
 		w.readAlarm(alarmKey{kind, ""}, n.Alert.Reminder)
 	case notify.NodeBack:
 		w.readAllClear(node)
@@ -108,6 +117,8 @@ func (w *world) readClusterNotice(n *fsm.Notice) {
 		w.readAllClear(disk)
 	case notify.LeaderBack:
 		w.readAllClear(alarmKey{notify.NoLeader, ""})
+	case notify.StateReplicated:
+		w.readAllClear(alarmKey{notify.SingleDisk, ""})
 	case notify.NodeRemoved: // One notification closes both alerts.
 		if w.alarms[node].open || !w.alarms[disk].open {
 			w.readAllClear(node)

@@ -188,6 +188,7 @@ func (w *world) pauseJob(r *rand.Rand) func() {
 // machineProblems are the problems of nodes and the quorum. Each returns the function that ends it.
 var machineProblems = []func(*world, *rand.Rand) (undo func()){
 	(*world).crashNode, (*world).loseNode, (*world).stopNode, (*world).fillDisk, (*world).loseQuorum,
+	(*world).stopAllButOne,
 }
 
 func (w *world) loseNode(r *rand.Rand) func() {
@@ -204,6 +205,25 @@ func (w *world) stopNode(r *rand.Rand) func() {
 	w.cluster.stop(n, client.Dead)
 	w.announce(electionTime, "%s stops cleanly", n.id)
 	return func() { w.start(n) }
+}
+
+func (w *world) stopAllButOne(r *rand.Rand) func() {
+	for len(w.cluster.working()) < 3 {
+		w.start(w.cluster.add())
+	}
+	var stopped []*node
+	for len(w.cluster.working()) > 1 {
+		w.run(between(r, time.Second, time.Minute))
+		n := pick(r, w.cluster.working()...)
+		w.cluster.stop(n, client.Dead)
+		w.announce(electionTime, "%s stops cleanly", n.id)
+		stopped = append(stopped, n)
+	}
+	return func() {
+		for _, n := range stopped {
+			w.start(n)
+		}
+	}
 }
 
 func (w *world) fillDisk(r *rand.Rand) func() {
