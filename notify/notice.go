@@ -27,6 +27,14 @@ type Notice struct {
 	// Tolerance is the number of further voters that can fail without stopping the cluster, or nil if it
 	// is unknown or of no interest.
 	Tolerance *int
+	// Missing is set if the cluster has no leader because too few voters are running.
+	Missing *MissingNodes
+}
+
+// MissingNodes lists the nodes that a cluster needs to elect a leader.
+type MissingNodes struct {
+	Needed int      // how many of Nodes must start; exceeds their number if the cluster must be recovered
+	Nodes  []string // the name and the address of each
 }
 
 // Problem explains why a job or a node is not healthy. Only that of a job has a Remedy.
