@@ -202,9 +202,9 @@ func (m *mux) route(conn net.Conn) {
 func (m *mux) handshake(conn, whole net.Conn) (*peerConn, *muxListener, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
-	guest := false
+	guest, wanted := false, ""
 	secure := tls.Server(whole, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		guest = hello.ServerName == GuestServerName
+		guest, wanted = hello.ServerName == GuestServerName, hello.ServerName
 		if guest {
 			return m.guestConfig()
 		}
@@ -214,7 +214,11 @@ func (m *mux) handshake(conn, whole net.Conn) (*peerConn, *muxListener, error) {
 		return nil, nil, fmt.Errorf("set deadline: %w", err)
 	}
 	if err := secure.HandshakeContext(ctx); err != nil {
-		return nil, nil, keyring.ExplainHandshake(err)
+		err = keyring.ExplainHandshake(err)
+		if errors.Is(err, keyring.ErrNoKey) && m.isOtherNode(wanted) {
+			err = errMisdirected
+		}
+		return nil, nil, err
 	}
 	if guest {
 		return &peerConn{Conn: secure, closed: func() { m.forget(conn) }}, m.guests, nil
@@ -243,8 +247,20 @@ func (m *mux) handshake(conn, whole net.Conn) (*peerConn, *muxListener, error) {
 	return nil, nil, fmt.Errorf("unknown connection type %d from node %s", kind[0], peer)
 }
 
+// errMisdirected means that a caller wanted the node that had this address before, as after a
+// reinstallation. The caller rejects this node's certificate, which says nothing about its key.
+var errMisdirected = errors.New("the caller wanted another node")
+
+// isOtherNode reports whether the server name in a handshake is the ID of another node.
+func (m *mux) isOtherNode(serverName string) bool {
+	return serverName != "" && serverName != GuestServerName && serverName != m.raft.Addr().String()
+}
+
 // warn logs a failed peer connection, at most once per minute for each host.
 func (m *mux) warn(from net.Addr, err error) {
+	if errors.Is(err, errMisdirected) {
+		return
+	}
 	if err == nil || errors.Is(err, io.EOF) || !m.shouldWarn(from) {
 		return
 	}

@@ -82,6 +82,24 @@ func TestPeersProveWhoTheyAre(t *testing.T) {
 	eventually(t, "a line about the other key", func() bool { return strings.Contains(p.log.String(), "does not have this cluster's key") })
 }
 
+// A reinstalled node gets the calls for its former ID. Its callers have the right key.
+func TestCallForAnotherNodeIsNoWarning(t *testing.T) {
+	key := makeKey(t)
+	p := openPort(t, "server", key)
+	if _, err := p.to(t, "client", key).Call(deadline(t), "former", http.MethodGet, "/who", nil); err == nil {
+		t.Fatal("Call(former) succeeded, want an error")
+	}
+	eventually(t, "the server has dropped the connection", func() bool {
+		p.mux.mu.Lock()
+		defer p.mux.mu.Unlock()
+		return len(p.mux.conns) == 0
+	})
+	p.Close() // It waits for the goroutine that would log.
+	if log := p.log.String(); strings.Contains(log, "WARN") {
+		t.Errorf("log = %s, want no warning", log)
+	}
+}
+
 // TestTwoKeys is the time of a change of keys: some nodes have the new one first, others the old one.
 func TestTwoKeys(t *testing.T) {
 	before, after := makeKey(t), makeKey(t)
