@@ -59,6 +59,9 @@ func (rs *responder) respond(w http.ResponseWriter, in *request, out *response, 
 	f := rs.state.freshness()
 	f.Stale = f.Stale || in.stale
 	if d, ok := out.document.(stampable); ok {
+		if f.Stale {
+			f.Halt = rs.state.haltFor(in.Request)
+		}
 		d.Stamp(f)
 	}
 	h := w.Header()
@@ -92,6 +95,9 @@ func (rs *responder) fail(w http.ResponseWriter, r *http.Request, err error) {
 	h := w.Header()
 	p.Request = cmp.Or(p.Request, h.Get(client.RequestHeader))
 	rs.addVersions(&p, r)
+	if p.Code() == client.CodeNoLeader {
+		addHalt(&p, rs.state.haltFor(r))
+	}
 	switch p.Code() {
 	case client.CodeInternal:
 		rs.log.Error("request failed", "method", r.Method, "path", r.URL.Path, "by", callerOf(r.Context()), "error", err)
@@ -163,8 +169,9 @@ func problemOf(err error) *client.Problem {
 				"first (brigade ctl status --machine shows the versions)", early.What))
 	}
 	if isNoLeader(err) {
-		return problemf(http.StatusServiceUnavailable, client.CodeNoLeader, "no leader",
-			"no leader; if this persists, start a majority of the voters (brigade ctl status --machine lists them); if they are permanently lost, see brigade raft recover --help")
+		return leaderless("no leader", message.New("api.no_leader", "no leader"), message.New("api.no_leader.remedy",
+			"if this persists, start a majority of the voters (brigade ctl status --machine lists them); "+
+				"if they are permanently lost, see brigade raft recover --help"))
 	}
 	for _, k := range []struct {
 		err    error

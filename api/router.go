@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
@@ -279,8 +280,10 @@ func (ro *router) readAtLeader(w http.ResponseWriter, in *request, rt route) {
 		}
 		ro.log.Debug("leader did not respond to a read", "path", in.URL.Path, "error", err)
 	}
-	ro.out.fail(w, in.Request, stateUnavailable(client.CodeNoLeader,
-		"this node does not hold a copy of it and cannot reach the leader; try again, or use another node"))
+	ro.out.fail(w, in.Request, leaderless(client.StateUnavailableTitle,
+		message.New("api.no_copy",
+			"the cluster's state is unavailable: this node does not hold a copy of it and cannot reach the leader"),
+		message.New("api.no_copy.remedy", "try again, or use another node")))
 }
 
 func isNoLeader(err error) bool {

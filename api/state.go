@@ -82,8 +82,11 @@ func (s *localState) awaitFirstSync(ctx context.Context, timeout time.Duration) 
 	}
 	if err := poll(ctx, timeout, leaderPoll, s.tryFirstSync); err != nil {
 		s.log.Debug("this node's state is not up to date", "reason", err)
-		return stateUnavailable(client.CodeNotReady,
-			"this node has just started and cannot validate tokens yet; try again, or use another node")
+		reason := "this node has just started and cannot validate tokens yet; try again, or use another node"
+		if s.members.Leader() == "" { // The caller is not authenticated, so it gets no names.
+			reason += "; it has no leader, and its log names the nodes to start"
+		}
+		return stateUnavailable(client.CodeNotReady, reason)
 	}
 	return nil
 }
@@ -177,9 +180,14 @@ func (s *localState) requireState(ctx context.Context) error {
 			"this node has not caught up with the leader since it started; try again, or use another node")
 	}
 	if m, ok := s.members.(interface{ Waiting() string }); ok && m.Waiting() != "" {
-		return stateUnavailable(client.CodeNoLeader, "no leader is known; "+m.Waiting())
+		return leaderless(client.StateUnavailableTitle,
+			message.New("api.no_leader_known", "the cluster's state is unavailable: no leader is known"),
+			message.Stored(m.Waiting()))
 	}
-	return stateUnavailable(client.CodeNoLeader, "this node has not found a leader since it started; "+"start a majority of the voters (brigade ctl status --machine lists them)")
+	return leaderless(client.StateUnavailableTitle,
+		message.New("api.no_leader_yet",
+			"the cluster's state is unavailable: this node has not found a leader since it started"),
+		message.New("api.no_leader_yet.remedy", "start a majority of the voters (brigade ctl status --machine lists them)"))
 }
 
 // lacksState reports whether this node has no usable copy of the cluster state yet. If there is a

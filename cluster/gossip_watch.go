@@ -131,6 +131,7 @@ func (n *Node) refreshLoop(ctx context.Context) {
 	failing := false
 	for range tick.Every(ctx, min(refreshInterval, n.net.conf.Timing.Probe/2)) {
 		n.net.forgetVanished(time.Now())
+		n.forgetReinstalled()
 		err := n.refreshSelf()
 		if errors.Is(err, ErrOtherCluster) {
 			n.stuck(err)

@@ -35,6 +35,8 @@ type memberStatus struct {
 	// Unconfirmed is true until other nodes have reached the node's ports. Releases up to 0.8.0 never
 	// set it.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// Last is the end of the node's log. Releases up to 0.9.0 never set it.
+	Last logPosition `json:"last,omitzero"`
 }
 
 // mayVote reports whether the node is fit to become a voter.
@@ -400,7 +402,7 @@ func (n *Node) status(context.Context, struct{}) (memberStatus, error) {
 	self, _ := n.net.table.get(n.net.nodeID)
 	return memberStatus{
 		Applied: n.raft.AppliedIndex(), Leader: n.LeaderID(), Servers: servers, Stopping: self.Stopping,
-		Unconfirmed: !n.Reachable(),
+		Unconfirmed: !n.Reachable(), Last: n.lastEntry(),
 	}, err
 }
 

@@ -39,6 +39,7 @@ type Problem struct {
 	ClientVersion string `json:"client_version,omitempty"`
 
 	Message *Message `json:"message,omitempty"` // Detail as a code with arguments.
+	Halt    *Halt    `json:"halt,omitempty"`    // What the cluster needs, if the code is no-leader.
 }
 
 // Error returns the detail, or the title if there is none. For an internal error it includes the

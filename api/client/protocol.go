@@ -12,12 +12,14 @@ const (
 	VersionHeader = "Brigade-Version"      // the sender's version; nodes send it only to callers with a token
 )
 
-// Freshness identifies the version of the state that a response reflects. Both fields are empty if
+// Freshness identifies the version of the state that a response reflects. Its fields are empty if
 // the document does not come from a cluster.
 type Freshness struct {
 	Index uint64 `json:"index,omitempty"` // Log index, which increases with every change.
 	// Whether the node has no contact with a leader, so that the state may be out of date.
 	Stale bool `json:"stale,omitempty"`
+	// What the cluster needs to elect a leader. It is set only with stale, and only if the node knows.
+	Halt *Halt `json:"halt,omitempty"`
 }
 
 // Stamp sets f to v. The server calls it on every response that embeds a Freshness.

@@ -115,6 +115,7 @@ func (j *Job) Stamp(f Freshness) {
 func (l *JobList) Stamp(f Freshness) {
 	l.Freshness = f
 	for i := range l.Jobs {
+		l.Jobs[i].Stale = f.Stale
 		l.Jobs[i].doubtIfStale(f)
 	}
 }

@@ -88,6 +88,7 @@ func showCutover(x *exchange) error {
 		return err
 	}
 	d := &cutoverPage{jobRow: newRow(j), Operates: x.who.Operates() && j.State != fsm.Canceled && j.Parent == ""}
+	d.Operates = d.Operates && !j.Stale // Every step needs a leader.
 	if w := j.Watch; w != nil {
 		head, err := x.p.readHead(x.r, x.who, j)
 		if err != nil {

@@ -40,6 +40,7 @@ type stand struct {
 	index  uint64
 	at     time.Time
 	leader string
+	halt   *client.Halt
 	failed []client.KeyError
 	nodes  []client.Machine
 	edited []string // descriptions that were sent
@@ -313,4 +314,11 @@ func (b *browser) in(token string) *browser {
 		b.t.Fatalf("not signed in: %s: %s", a.Status, a.text)
 	}
 	return b
+}
+
+// Halt implements the API's optional extension of Members.
+func (s *stand) Halt() *client.Halt {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.halt
 }

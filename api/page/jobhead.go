@@ -89,7 +89,8 @@ func (x *exchange) showTab(j *client.Job, tab, name, title string, data any) err
 	return x.show("job-tab", title, struct {
 		jobHead
 		Body template.HTML
-	}{head, template.HTML(body)}) // already escaped by html/template
+		Live bool // the layout reports a missing leader only on static pages
+	}{head, template.HTML(body), x.live}) // already escaped by html/template
 }
 
 // Controls reports whether the visitor can change the job. A child is controlled through its parent.
@@ -120,6 +121,9 @@ func (h jobHead) Link(name string) *jobLink {
 
 // Offers returns the names of the actions that apply to the job's state, destructive ones last.
 func (h jobHead) Offers() (names []string) {
+	if h.Stale { // Every action needs a leader.
+		return nil
+	}
 	can := jobstatus.Actions(h.Job)
 	active := h.State != fsm.Paused && (can["pause"] || h.Watching() || h.NextPassAt != nil)
 	offer := func(name string, applies bool) {

@@ -195,7 +195,8 @@ func (p *Page) sendError(w http.ResponseWriter, r *http.Request, who *visitor, e
 	title, more := "Error", []string(nil)
 	switch {
 	case errors.As(err, &problem) && problem.Title == client.StateUnavailableTitle:
-		status, title, more = problem.Status, "State unavailable", []string{escapeUnprintable(problem.Error())}
+		status, title = problem.Status, "State unavailable"
+		more = []string{escapeUnprintable(TranslateMessage(lang, problem.Error(), problem.Message))}
 		text = p.translations.translate(lang, "The cluster's state is unavailable on this node. The page will reload when it is available again.")
 		w.Header().Set(unavailableHeader, "true")
 		if r.Method == http.MethodGet {

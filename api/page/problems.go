@@ -28,6 +28,9 @@ type problem struct {
 
 // problemsOf returns a job's problems, except for the failed objects of its pass; see failureList.
 func problemsOf(j *client.Job) (all []problem) {
+	if j.Stale { // Their remedies need a leader.
+		return nil
+	}
 	for _, o := range j.Outages {
 		all = append(all, problem{
 			Title: say("A store is not responding"), Cause: o.Reason,
@@ -192,7 +195,7 @@ func (r jobRow) WaitsFor() string {
 
 // slowdownsOf returns the conditions that slow a running job.
 func slowdownsOf(j *client.Job) []slowdown {
-	if j.State != fsm.Running {
+	if j.State != fsm.Running || j.Stale {
 		return nil
 	}
 	all := bottleneckSlowdowns(j.Bottleneck, j.Limits)

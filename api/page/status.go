@@ -25,6 +25,10 @@ type guidance struct {
 func statusOf(j *client.Job) jobStatus {
 	summary := jobstatus.Summarize(j)
 	s := jobStatus{summary, guidanceFor(j, summary.Status)}
+	if j.Stale { // The only next step is to start the missing nodes.
+		s.Next = ""
+		return s
+	}
 	s.NeedsUser = s.NeedsUser || j.Health.Sick()
 	reviewable := j.State != fsm.Running && j.State != fsm.Canceled && j.Objects.Failed == 0
 	if j.PendingDeletions > 0 && reviewable && j.Watch.Stage() == "" {
@@ -35,6 +39,8 @@ func statusOf(j *client.Job) jobStatus {
 
 func guidanceFor(j *client.Job, s jobstatus.Status) guidance {
 	switch {
+	case s.Health == jobstatus.Halted:
+		return guidance{Sentence: say("The job cannot continue until the cluster has a leader.")}
 	case s.Phase == jobstatus.Paused:
 		return guidance{say("The job is paused until someone resumes it."), "continue", s.Health != jobstatus.OK}
 	case s.Health == jobstatus.OK:

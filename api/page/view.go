@@ -245,7 +245,11 @@ func (p *Page) errorNotice(r *http.Request, err error) *notice {
 	}
 	lang := p.translations.language(r)
 	if problem.Code() == client.CodeNoLeader {
-		return &notice{Bad: true, Text: p.translations.translate(lang, "The cluster has no leader, so the change may not have been applied. Check again in a moment.")}
+		note := &notice{Bad: true, Text: p.translations.translate(lang, "The cluster has no leader, so the change may not have been applied. Check again in a moment.")}
+		if h := problem.Halt; h != nil {
+			note.More = []string{escapeUnprintable(TranslateMessage(lang, h.Remedy, h.Message))}
+		}
+		return note
 	}
 	return &notice{Bad: true, Text: p.translations.translate(lang, "The request was rejected."), More: []string{p.describe(lang, problem)}}
 }

@@ -15,13 +15,15 @@ import (
 
 // machineList is the data for the Nodes page.
 type machineList struct {
+	client.Freshness
 	Rows            []machineRow
 	Leader          string
 	Operates, Rules bool
-	Stale, Lively   bool
+	Lively          bool
 	NoState         bool // this node does not know which tasks the nodes hold
 
 	Alive          int // includes draining nodes
+	Members        int // excludes the nodes that have left
 	BytesPerSecond float64
 	// The counts of voters are zero if this node does not know the voters.
 	Voters, HealthyVoters, Tolerance int
@@ -51,8 +53,12 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 	slices.SortFunc(all.Nodes, func(a, b client.Machine) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
 	})
-	d := &machineList{Operates: who.Operates(), Rules: who.Rules(), Stale: all.Stale, NoState: all.StateUnavailable}
-	if all.FailureTolerance != nil {
+	d := &machineList{Freshness: all.Freshness, Members: countMembers(all.Nodes), NoState: all.StateUnavailable}
+	if !all.Stale { // Every action needs a leader.
+		d.Operates, d.Rules = who.Operates(), who.Rules()
+	}
+	// Without a leader, this node's list of voters may be outdated.
+	if all.FailureTolerance != nil && all.Halt == nil {
 		d.Voters, d.HealthyVoters, d.Tolerance = all.Voters, all.HealthyVoters, *all.FailureTolerance
 	}
 	for _, m := range all.Nodes {
@@ -70,9 +76,22 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 		if m.Activity != nil {
 			row.MachineActivity = *m.Activity
 		}
+		if all.Stale { // The leases in the state have expired.
+			row.Jobs = nil
+		}
 		d.Rows = append(d.Rows, row)
 	}
 	return d, nil
+}
+
+// countMembers returns the number of nodes that have not left the cluster.
+func countMembers(all []client.Machine) (n int) {
+	for _, m := range all {
+		if m.State != client.Left {
+			n++
+		}
+	}
+	return n
 }
 
 // tasksByJob counts tasks by job.
@@ -123,8 +142,9 @@ func machineStyle(m client.Machine) string {
 
 // eventList is the data for the History page, newest event first.
 type eventList struct {
-	Events        []client.Event
-	Stale, Lively bool
+	client.Freshness
+	Events []client.Event
+	Lively bool
 }
 
 const maxEvents = 200
@@ -136,7 +156,7 @@ func readHistory(p *Page, r *http.Request, who *visitor) (any, error) {
 		if err := p.get(r, who, "/v1/history?after="+strconv.FormatUint(after, 10), &page); err != nil {
 			return nil, err
 		}
-		d.Events, d.Stale = append(d.Events, page.Events...), page.Stale
+		d.Events, d.Freshness = append(d.Events, page.Events...), page.Freshness
 		if after = page.Next; after == 0 {
 			break
 		}
@@ -152,8 +172,8 @@ type settingList struct {
 	Mail          []mailField
 	Receivers     []client.NoticeReceiver
 	Rest          []client.Setting
-	Rules         bool
-	Stale, Lively bool
+	Rules, Lively bool
+	client.Freshness
 }
 
 // Groups returns the settings that are not in the email form.
@@ -190,7 +210,7 @@ func readSettings(p *Page, r *http.Request, who *visitor) (any, error) {
 	if err := p.get(r, who, "/v1/notices", &notices); err != nil {
 		return nil, err
 	}
-	d := &settingList{Mail: mailFields(), Receivers: notices.Receivers, Rules: who.Rules(), Stale: all.Stale}
+	d := &settingList{Mail: mailFields(), Receivers: notices.Receivers, Rules: who.Rules(), Freshness: all.Freshness}
 	for _, s := range all.Settings {
 		i := slices.IndexFunc(d.Mail, func(f mailField) bool { return f.Name == s.Name })
 		if i < 0 {

@@ -22,6 +22,7 @@ const (
 
 // jobList is the data for the overview page.
 type jobList struct {
+	client.Freshness
 	Overview    *overview
 	Rows        []jobRow
 	All, Found  int
@@ -31,7 +32,6 @@ type jobList struct {
 	First, Last int
 	Before      string // URL of the previous page; empty on the first page
 	After       string
-	Stale       bool
 	Lively      bool // a job is running, so the page should refresh often
 	Watching    bool // a job follows changes, which has the same effect
 	Operates    bool
@@ -146,7 +146,7 @@ func groupOf(j *client.Job) string {
 		return "in sync"
 	case isFinal(s.Phase):
 		return "done"
-	case s.Phase == jobstatus.Waiting, standsStill(j, s.Health):
+	case s.Phase == jobstatus.Waiting, s.Health == jobstatus.Halted, standsStill(j, s.Health):
 		return "waiting"
 	case j.State == fsm.Running, j.Watching() && s.Phase != jobstatus.Ready:
 		return "running"
@@ -159,40 +159,40 @@ func groupOf(j *client.Job) string {
 type cachedJobs struct {
 	fragment
 	all   []client.Job
-	stale bool
+	state client.Freshness
 }
 
 // jobs returns all jobs, from the cache if possible. Every role may see all jobs, so the cache is
 // shared. The caller must not modify the result.
-func (p *Page) jobs(r *http.Request, who *visitor) (all []client.Job, stale bool, err error) {
+func (p *Page) jobs(r *http.Request, who *visitor) (all []client.Job, state client.Freshness, err error) {
 	k := p.cache.allJobs()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.fresh(time.Now()) {
-		return k.all, k.stale, nil
+		return k.all, k.state, nil
 	}
 	began := time.Now()
 	for after := ""; ; {
 		var page client.JobList
 		if err := p.get(r, who, "/v1/jobs?locations=true&after="+url.QueryEscape(after), &page); err != nil {
-			return nil, false, err
+			return nil, state, err
 		}
-		all, stale = append(all, page.Jobs...), page.Stale
+		all, state = append(all, page.Jobs...), page.Freshness
 		if after = page.Next; after == "" {
 			break
 		}
 	}
-	k.all, k.stale, k.at, k.renderTime, k.text = all, stale, time.Now(), time.Since(began), []byte{}
-	return all, stale, nil
+	k.all, k.state, k.at, k.renderTime, k.text = all, state, time.Now(), time.Since(began), []byte{}
+	return all, state, nil
 }
 
 // readJobs returns the data for the overview page.
 func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
-	all, stale, err := p.jobs(r, who)
+	all, state, err := p.jobs(r, who)
 	if err != nil {
 		return nil, err
 	}
-	d := &jobList{query: r.URL.Query(), Stale: stale, Operates: who.Operates()}
+	d := &jobList{query: r.URL.Query(), Freshness: state, Operates: who.Operates() && !state.Stale}
 	d.Search, d.Group, d.Sort = strings.ToValidUTF8(d.query.Get("q"), ""), d.query.Get("state"), d.query.Get("sort")
 	if len(d.Search) > maxSearch {
 		d.Search = strings.ToValidUTF8(d.Search[:maxSearch], "")
@@ -211,7 +211,7 @@ func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
 		all = slices.Clone(all)
 		all[open] = *j
 	}
-	d.All, d.Overview = len(all), readOverview(p, r, who, all, stale)
+	d.All, d.Overview = len(all), readOverview(p, r, who, all, state.Stale)
 	d.filter(all)
 	for i, row := range d.Rows {
 		if row.ID == d.query.Get("expand") {
@@ -358,6 +358,9 @@ func orderOf(sort string) func(a, b *client.Job) int {
 	}
 }
 
+// Moving reports whether the job has a current rate.
+func (r jobRow) Moving() bool { return r.State == fsm.Running && !r.Stale }
+
 // Left returns the job's ETA in seconds, or nil if it is unknown or the job is idle.
 func (r jobRow) Left() *int64 { return etaOf(r.Job) }
 
@@ -371,12 +374,15 @@ func (r jobRow) KnowsLag() bool { return knowsLag(r.Job) }
 
 // knowsLag is false while changes may be missed, when a lag of zero would suggest a complete copy.
 func knowsLag(j *client.Job) bool {
+	if j.Stale {
+		return false
+	}
 	deaf := []string{client.WatchConnecting, client.WatchDown, client.WatchPolling}
 	return j.Watching() && j.Watch.LastFullPass != nil && j.Watch.Gap == nil && !slices.Contains(deaf, j.Watch.State)
 }
 
 func etaOf(j *client.Job) *int64 {
-	if isStalled(j) {
+	if j.Stale || isStalled(j) {
 		return nil
 	}
 	return j.ETASeconds

@@ -34,7 +34,7 @@ type overview struct {
 	BytesPerSecond  float64 // the sum of the running jobs' rates
 
 	Cards        []nodeCard
-	Alive, Nodes int
+	Alive, Nodes int // Nodes excludes those that have left
 }
 
 // nodeCard shows what one node is doing.
@@ -42,6 +42,7 @@ type nodeCard struct {
 	client.Machine
 	Called, Look string
 	Gone         bool
+	Superseded   bool // the node is down, and a live one has its name
 	Jobs         []jobTasks
 }
 
@@ -55,7 +56,7 @@ func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job, sta
 	for i, c := range o.Cards {
 		var held client.MachineTasks
 		// A card is still useful without its jobs.
-		if c.Busy > 0 && p.get(r, who, "/v1/machines/"+url.PathEscape(c.ID)+"/tasks", &held) == nil {
+		if !stale && c.Busy > 0 && p.get(r, who, "/v1/machines/"+url.PathEscape(c.ID)+"/tasks", &held) == nil {
 			for k, t := range held.Tasks {
 				held.Tasks[k].Job, _, _ = strings.Cut(t.Job, fsm.ChildSeparator) // Name a bucket's parent.
 			}
@@ -104,12 +105,19 @@ func (o *overview) addNodes(all []client.Machine) {
 	slices.SortFunc(all, func(a, b client.Machine) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
 	})
-	o.Nodes = len(all)
+	o.Nodes = countMembers(all)
 	for _, m := range all {
+		if m.State == client.Left {
+			continue
+		}
 		c := nodeCard{Machine: m, Called: displayName(all, m), Look: machineStyle(m)}
 		c.Gone = m.State != client.Alive && m.State != client.Draining
 		if !c.Gone {
 			o.Alive++
+		} else if m.Name != "" {
+			c.Superseded = slices.ContainsFunc(all, func(other client.Machine) bool {
+				return other.Name == m.Name && other.State == client.Alive
+			})
 		}
 		if len(o.Cards) < maxNodeCards {
 			o.Cards = append(o.Cards, c)

@@ -93,11 +93,14 @@ func (l Local) watchNoLeader() func(*client.Machines) {
 				down = append(down, m.Address)
 			}
 		}
-		others := "the other nodes"
-		if len(down) > 0 {
-			others = display.Printable(strings.Join(down, ", "))
+		remedy := "start the other nodes"
+		switch {
+		case status.Halt != nil:
+			remedy = display.Printable(status.Halt.Remedy)
+		case len(down) > 0:
+			remedy = "start " + display.Printable(strings.Join(down, ", "))
 		}
-		l.note("the node is running, and keeps running if you interrupt this command, but has no leader yet; start " + others +
+		l.note("the node is running, and keeps running if you interrupt this command, but has no leader yet; " + remedy +
 			", or check that ports 7461 (TCP) and 7462 (TCP and UDP) are open between the machines")
 	}
 }

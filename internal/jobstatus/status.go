@@ -49,10 +49,11 @@ const (
 	DoNotSwitch    Health = "do not switch" // SafeToSwitch has been withdrawn
 	Differs        Health = "differs"
 	Failed         Health = "failed"
+	Halted         Health = "halted" // the responding node has no leader
 )
 
 // Problems lists the values of Health other than OK. Each needs the same translations as a phase.
-var Problems = []Health{Delayed, Retrying, NeedsAttention, NotProven, DoNotSwitch, Differs, Failed}
+var Problems = []Health{Delayed, Retrying, NeedsAttention, NotProven, DoNotSwitch, Differs, Failed, Halted}
 
 // String returns the phase, followed by the health unless that is OK.
 func (s Status) String() string {
@@ -80,6 +81,14 @@ func (s Status) with(problem Health) Status {
 
 // StatusOf returns the phase and the health of a job.
 func StatusOf(j *client.Job) Status {
+	if j.Stale {
+		return storedStatus(j).withoutLeader()
+	}
+	return storedStatus(j)
+}
+
+// storedStatus is StatusOf for a node that has a leader.
+func storedStatus(j *client.Job) Status {
 	switch {
 	case j.State == fsm.Canceled:
 		return Status{Canceled, OK}

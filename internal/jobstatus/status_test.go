@@ -25,6 +25,8 @@ func jobWith(traits ...trait) *client.Job {
 func state(s fsm.JobState) trait { return func(j *client.Job) { j.State = s } }
 func class(c string) trait       { return func(j *client.Job) { j.Class = c } }
 
+func stale(j *client.Job) { j.Stale = true }
+
 func doubts(codes ...fsm.Doubt) trait {
 	return func(j *client.Job) {
 		j.Verdict = &client.Verdict{}
@@ -144,6 +146,11 @@ func TestStatusOf(t *testing.T) {
 		{"last pass is done", jobWith(final(migration.Done, client.CutoverReady)), "safe to switch"},
 		{"done without a cutover", jobWith(final(migration.Done, "")), "cutting over, not proven"},
 		{"done without a leader", jobWith(final(migration.Done, client.CutoverReady), doubts(fsm.DoubtNoLeader)), "cutting over, not proven"},
+		{"running on a stale node", jobWith(state(fsm.Running), stale), "waiting, halted"},
+		{"in sync on a stale node", jobWith(inSync, stale), "syncing, halted"},
+		{"safe to switch on a stale node", jobWith(final(migration.Done, client.CutoverReady), stale), "cutting over, halted"},
+		{"withdrawn on a stale node", jobWith(ready, doubts(fsm.DoubtNoLeader), stale), "cutting over, do not switch"},
+		{"finished on a stale node", jobWith(stale), "finished"},
 		{"done and switched", jobWith(final(migration.Done, client.CutoverDone)), "cut over"},
 		{"a pass after the switch", jobWith(final("", client.CutoverDone)), "finished"},
 	} {

@@ -15,7 +15,8 @@ import (
 type Summary struct {
 	Status
 	Tone string // one of the Tone constants
-	// Cause is why the job is paused, in trouble or not proven. It is "" for any other job.
+	// Cause is why the job is paused, in trouble or not proven. It is "" for any other job, and
+	// without a leader.
 	Cause        string
 	CauseMessage *client.Message // Cause as a code; may be nil
 	// Obstructed is set for a migration that cannot finish until someone acts, whatever its passes do.
@@ -29,7 +30,11 @@ type Summary struct {
 func Summarize(j *client.Job) Summary {
 	s := Summary{Status: StatusOf(j), Obstructed: isObstructed(j), NextRun: nextRun(j)}
 	s.Tone = toneOf(j, s.Status)
-	s.Cause, s.CauseMessage = causeOf(j, s.Status)
+	if j.Stale { // Nothing starts without a leader, and a cause may advise a change.
+		s.NextRun = nil
+	} else {
+		s.Cause, s.CauseMessage = causeOf(j, s.Status)
+	}
 	o := &j.Objects
 	s.Outcomes = outcome.Of(j.Type, &fsm.Counts{
 		Copied: o.Copied, Skipped: o.Skipped, Filtered: o.Filtered, Vanished: o.Vanished, Changed: o.Changed, Failed: o.Failed,

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -70,21 +71,36 @@ const (
 // logLeader logs when another node becomes the leader and when there is no leader, until ctx ends.
 // It also keeps the node names up to date. The scheduler logs this node's own leadership.
 func (n *node) logLeader(ctx context.Context) {
-	logged, since, warned := "", time.Now(), false
+	logged, since, warned := "", time.Now(), ""
 	for range tick.NowAndEvery(ctx, leaderCheckEvery) {
 		n.log.names.SetMembers(n.members.Nodes())
 		switch now := n.members.Leader(); {
 		case n.replica.Raft.LockedOut(): // The cluster may well have a leader.
-		case now == "" && !warned && time.Since(since) > noLeaderGrace:
-			warned, logged = true, ""
-			n.logger.Warn("no known leader; jobs will wait until a quorum elects one")
 		case now == "":
+			// Asking before the grace has passed gives slow nodes the time to respond.
+			warning := noLeaderWarning(n.members.Halt())
+			if warning != warned && time.Since(since) > noLeaderGrace {
+				warned, logged = warning, ""
+				n.logger.Warn(warning)
+			}
 		default:
-			since, warned = time.Now(), false
+			if warned != "" {
+				n.log.console.print("The cluster has a leader.")
+			}
+			since, warned = time.Now(), ""
 			if now != logged && now != n.dir.NodeID {
 				n.logger.Info("another node is the leader", "leader", now)
 			}
 			logged = now
 		}
 	}
+}
+
+// noLeaderWarning returns the warning of a node without a leader. halt may be nil.
+func noLeaderWarning(halt *client.Halt) string {
+	const text = "no known leader; jobs will wait until a quorum elects one"
+	if halt == nil {
+		return text
+	}
+	return text + "; " + halt.Remedy
 }

@@ -373,9 +373,7 @@ func (n *node) startLoops(ctx context.Context) {
 	n.running.Go(func() { n.followSettings(ctx) })
 	n.running.Go(func() { n.systemd.Run(ctx, n.serviceStatus) })
 	n.running.Go(func() { notices.Watch(ctx, r, n.members) })
-	if !n.cfg.Temporary { // A worker that is cut off would report a healthy cluster.
-		n.running.Go(func() { notices.WatchForNoLeader(ctx, r, n.members, n.notices) })
-	}
+	n.running.Go(func() { notices.WatchForNoLeader(ctx, r, n.members, n.notices, n.cfg.Temporary) })
 	n.running.Go(func() { n.jobs.RunURLSealing(ctx) })
 	n.running.Go(func() { n.jobs.RunRetention(ctx) })
 	n.running.Go(func() { n.jobs.RunMigrations(ctx) })
@@ -449,6 +447,9 @@ func (n *node) serviceStatus() (ready bool, status string) {
 	case "":
 		if !n.hasState() {
 			work = n.localAddress() + "; the cluster's state is unavailable"
+		}
+		if halt := n.members.Halt(); halt != nil {
+			work += "; " + halt.Remedy
 		}
 		return false, "waiting for a leader, " + work
 	case n.dir.NodeID:

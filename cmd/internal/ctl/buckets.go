@@ -55,7 +55,9 @@ func (a *app) listBuckets(ctx context.Context, out *bufio.Writer, j *queriedJob,
 		if err != nil {
 			return err
 		}
-		a.warnIfNoLeader(page.Stale && after == "")
+		if after == "" {
+			a.warnIfNoLeader(page.Freshness)
+		}
 		for i := range page.Buckets {
 			summary.Add(&page.Buckets[i])
 			if asJSON {

@@ -47,7 +47,7 @@ func (g *gatedCutover) Job(ctx context.Context) (*client.Job, error) {
 	j, err := retryTransient(ctx, func() (*client.Job, error) {
 		j, err := g.client.Job(ctx, g.id)
 		if err == nil && j.Stale {
-			err = fmt.Errorf("the cluster has no leader: %w", client.ErrUnreachable)
+			err = fmt.Errorf("the cluster has no leader: %w%s", client.ErrUnreachable, remedyAfter("; ", j.Freshness))
 		}
 		return j, err
 	})

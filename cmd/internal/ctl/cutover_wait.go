@@ -198,7 +198,7 @@ func (co *cutover) poll(ctx context.Context, log *waitLog, obstacle func() (stri
 		return "", err
 	}
 	if j.Stale {
-		return "the node cannot reach a leader", nil
+		return "the node cannot reach a leader" + remedyAfter(": ", j.Freshness), nil
 	}
 	if err := co.setStatus(j); err != nil {
 		return "", err

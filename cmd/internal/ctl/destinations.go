@@ -116,7 +116,7 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 	if err != nil {
 		return err
 	}
-	a.warnIfNoLeader(list.Stale)
+	a.warnIfNoLeader(list.Freshness)
 	if len(list.Destinations) == 0 {
 		return a.print(cmd, list, "there are no records of destinations")
 	}

@@ -56,7 +56,7 @@ func (a *app) history(ctx context.Context, cmd *cobra.Command, c *client.Client,
 	}
 	out := historyTable(h.Events)
 	if h.Stale {
-		out += "\n\nno leader is available, so this may be out of date"
+		out += "\n\n" + staleNote + remedyAfter("\n", h.Freshness)
 	}
 	_, err = fmt.Fprintln(a.Out, out)
 	return err

@@ -33,7 +33,7 @@ the job has no credentials. With --json, the comments are omitted.`,
 			// The configuration has no Stale field, so ask the node separately whether it has a
 			// leader.
 			if self, err := c.Self(ctx); err == nil {
-				a.warnIfNoLeader(self.Stale)
+				a.warnIfNoLeader(self.Freshness)
 			}
 			if term.WantsJSON(cmd) {
 				return a.PrintJSON(spec)

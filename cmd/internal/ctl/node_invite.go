@@ -97,7 +97,7 @@ func newInviteList(a *app, f *clientFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.warnIfNoLeader(list.Stale)
+			a.warnIfNoLeader(list.Freshness)
 			if len(list.Invitations) == 0 {
 				return a.print(cmd, list, "there are no invitations; create one with brigade node invite")
 			}

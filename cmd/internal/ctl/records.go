@@ -20,9 +20,9 @@ const errorsPageSize = 1000
 const recordsPageSize = 5000
 
 // eachLine calls visit with the JSON record of each object in a job, fetching them page by page. If
-// onStale is not nil, it is called first, with true if the responding node has no leader.
+// onStale is not nil, it is called first, with the freshness of the first page.
 func eachLine(
-	ctx context.Context, c job.Queries, id string, onStale func(bool), visit func(line []byte) error,
+	ctx context.Context, c job.Queries, id string, onStale func(client.Freshness), visit func(line []byte) error,
 ) (missing missingRecords, err error) {
 	for from := ""; ; {
 		page, err := c.Records(ctx, id, from, recordsPageSize)
@@ -30,7 +30,7 @@ func eachLine(
 			return missing, err
 		}
 		if onStale != nil && from == "" {
-			onStale(page.Stale)
+			onStale(page.Freshness)
 		}
 		for _, line := range page.Records {
 			if err := visit(line); err != nil {

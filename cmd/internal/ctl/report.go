@@ -97,16 +97,10 @@ func (a *app) printer(cmd *cobra.Command) *render.Printer {
 	return &render.Printer{W: a.Out, Brief: a.Terminals.Out && !verbose}
 }
 
-func (a *app) warnIfStale(stale bool) {
-	if stale {
-		fmt.Fprintln(a.Err, "warning: the node cannot reach a leader, so this may not be the job's latest pass")
-	}
-}
-
-// warnIfNoLeader prints a warning if the output comes from a node that has no leader.
-func (a *app) warnIfNoLeader(stale bool) {
-	if stale {
-		fmt.Fprintln(a.Err, "warning: no leader is available, so this may be out of date")
+func (a *app) warnIfStale(f client.Freshness) {
+	if f.Stale {
+		fmt.Fprintln(a.Err, "warning: the node cannot reach a leader, so this may not be the job's latest pass"+
+			remedyAfter("; ", f))
 	}
 }
 
@@ -197,7 +191,7 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob, brief bool) error
 	if err != nil {
 		return err
 	}
-	a.warnIfStale(t.Stale)
+	a.warnIfStale(t.Freshness)
 	failed := audit.NewFailureCollector()
 	missing, err := eachError(ctx, j, j.id, func(e *client.KeyError) error {
 		failed.Add(*e)

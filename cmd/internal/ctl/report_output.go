@@ -120,7 +120,7 @@ func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id strin
 	if err != nil {
 		return nil, err
 	}
-	a.warnIfStale(proof.Stale)
+	a.warnIfStale(proof.Freshness)
 	seal := report.SealOf(proof)
 	if to.format == report.HTML {
 		return seal, seal.WritePageIn(to.file, cmp.Or(to.lang, report.English))

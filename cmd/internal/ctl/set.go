@@ -203,7 +203,7 @@ func (a *app) set(ctx context.Context, cmd *cobra.Command, c *client.Client, cha
 			return err
 		}
 	}
-	a.warnIfNoLeader(now.Stale)
+	a.warnIfNoLeader(now.Freshness)
 	text := settingTable(now.Settings)
 	if len(change) > 0 {
 		text = changesOf(change, before.Settings, now.Settings)

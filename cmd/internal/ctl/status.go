@@ -149,8 +149,7 @@ func textOf(views []statusView) string {
 func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags) (views []statusView, err error) {
 	show := func(v statusView, f client.Freshness) {
 		if f.Stale {
-			v.text += "\nno leader is available, so this may be out of date"
-			v.line += " (no leader is available, so this may be out of date)"
+			markHalted(&v, f, a.Terminals.Out)
 		}
 		v.text, v.line = a.onNode(v.text), a.onNode(v.line)
 		views = append(views, v)
@@ -160,7 +159,13 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		if err != nil {
 			return nil, err
 		}
-		show(statusView{job, jobText(job, a.Terminals.Out, a.pastRates(ctx, c, s)...), jobLine(job), job}, job.Freshness)
+		v := statusView{document: job, line: jobLine(job), job: job}
+		if a.Terminals.Out && job.Stale {
+			v.text = haltedJobText(job)
+		} else {
+			v.text = jobText(job, a.Terminals.Out, a.pastRates(ctx, c, s)...)
+		}
+		show(v, job.Freshness)
 	}
 	if s.machines {
 		machines, err := c.Machines(ctx)
@@ -168,7 +173,9 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 			return nil, err
 		}
 		v := statusView{machines, machineTable(machines, a.painter()) + leaveLines(machines.Nodes), machineLine(machines.Nodes), nil}
-		if machines.StateUnavailable {
+		if a.Terminals.Out && machines.Halt != nil {
+			v.text = haltedMachineTable(machines.Nodes, a.painter()) + keptOutLines(machines) + leaveLines(machines.Nodes)
+		} else if machines.StateUnavailable {
 			const note = "the cluster's state is unavailable on this node, so it cannot show which nodes are busy"
 			v.text, v.line = v.text+"\n"+note, v.line+" ("+note+")"
 		}
@@ -180,7 +187,11 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		if err != nil {
 			return nil, err
 		}
-		show(statusView{at, machineText(at, a.painter()), machineLine(at.machines()), nil}, at.Freshness)
+		v := statusView{at, machineText(at, a.painter()), machineLine(at.machines()), nil}
+		if a.Terminals.Out && at.Stale {
+			v.text = haltedMachineTable(at.machines(), a.painter()) + warningLines(at.machines(), true)
+		}
+		show(v, at.Freshness)
 	}
 	if s.mail {
 		d, err := c.Notices(ctx)
@@ -202,6 +213,9 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 			table = terminalJobTable
 		}
 		v := statusView{list, table(list, a.painter()), jobsLine(list.Jobs), nil}
+		if a.Terminals.Out && list.Stale && len(list.Jobs) == 0 {
+			v.text = "no jobs"
+		}
 		if s.undelivered && !list.Stale { // Only the leader delivers.
 			addUndelivered(ctx, c, &v)
 		}

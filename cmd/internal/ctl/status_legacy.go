@@ -64,6 +64,7 @@ func (a *app) legacyStatus(ctx context.Context, cmd *cobra.Command, c *client.Cl
 		if err != nil {
 			return err
 		}
+		a.warnIfNoLeader(machines.Freshness)
 		_, err = io.WriteString(a.Out, osstransferMachines(machines))
 		return err
 	}
@@ -103,7 +104,9 @@ func (a *app) requestedJobs(ctx context.Context, cmd *cobra.Command, c *client.C
 		if err != nil {
 			return nil, err
 		}
-		a.warnIfNoLeader(job.Stale && len(jobs) == 0)
+		if len(jobs) == 0 {
+			a.warnIfNoLeader(job.Freshness)
+		}
 		jobs = append(jobs, *job)
 	}
 	if len(ids) > 0 {
@@ -113,7 +116,7 @@ func (a *app) requestedJobs(ctx context.Context, cmd *cobra.Command, c *client.C
 	if err != nil {
 		return nil, err
 	}
-	a.warnIfNoLeader(list.Stale)
+	a.warnIfNoLeader(list.Freshness)
 	return list.Jobs, nil
 }
 

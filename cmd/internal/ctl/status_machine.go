@@ -151,15 +151,20 @@ func machineTable(m *client.Machines, paint painter) string {
 	if m.Waiting != "" && len(m.KeptOut) == 0 {
 		return g.String() + "\n" + display.Printable(m.Waiting)
 	}
-	if len(m.KeptOut) > 0 {
-		return g.String() + toleranceLine(m) + "\nrejected because they belong to another cluster: " + display.Printable(strings.Join(m.KeptOut, ", ")) +
-			"\nAfter raft recover, keep the data directories of the recovered nodes and empty only the others. " +
-			"This node may be one of the others: check its log before you empty any directory." +
-			"\nA node that has run standalone forms its own cluster. " +
-			"To make it join, stop it, move its data directory away and start it again. Its jobs are not carried over." +
-			labelTable(m.Nodes)
+	return g.String() + toleranceLine(m) + keptOutLines(m) + labelTable(m.Nodes)
+}
+
+// keptOutLines returns a newline followed by the nodes of other clusters and what to do about them, or ""
+// if there are none.
+func keptOutLines(m *client.Machines) string {
+	if len(m.KeptOut) == 0 {
+		return ""
 	}
-	return g.String() + toleranceLine(m) + labelTable(m.Nodes)
+	return "\nrejected because they belong to another cluster: " + display.Printable(strings.Join(m.KeptOut, ", ")) +
+		"\nAfter raft recover, keep the data directories of the recovered nodes and empty only the others. " +
+		"This node may be one of the others: check its log before you empty any directory." +
+		"\nA node that has run standalone forms its own cluster. " +
+		"To make it join, stop it, move its data directory away and start it again. Its jobs are not carried over."
 }
 
 // machineRole returns a node's role. It shows "worker" for a node that does not replicate the

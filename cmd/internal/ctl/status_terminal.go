@@ -29,6 +29,9 @@ func healthWord(j *client.Job, s jobstatus.Status) string {
 	if j.Verdict == nil || s.Phase == jobstatus.Canceled {
 		return "-"
 	}
+	if j.Stale {
+		return cmp.Or(string(s.Health), "-")
+	}
 	return cmp.Or(string(s.Health), "ok")
 }
 
@@ -41,7 +44,8 @@ func terminalJobTable(list *client.JobList, paint painter) string {
 	}
 	var notes []string
 	for i := range list.Jobs {
-		j := &list.Jobs[i]
+		j := new(list.Jobs[i])
+		j.Stale = list.Stale // Releases up to 0.9.0 mark only the list.
 		s := summaryOf(j)
 		all, copied, size, started, next := s.Total, "-", "-", "-", "-"
 		if j.Type == "" && j.Pass > 0 {
@@ -55,6 +59,7 @@ func terminalJobTable(list *client.JobList, paint painter) string {
 		}
 		g.Add(j.ID, string(s.Phase), paint.as(s.Tone, healthWord(j, s.Status)), progressCell(j), copied, size, started, next)
 		switch {
+		case j.Stale:
 		case s.Cause != "":
 			notes = append(notes, j.ID+": "+display.Printable(s.Cause))
 		case len(j.Outages)+len(j.Failing) > 0, render.WaitText(j) != "", j.Settled, j.Watching() && j.Watch.Backlog > 0:
@@ -67,10 +72,11 @@ func terminalJobTable(list *client.JobList, paint painter) string {
 // progressCell describes the latest pass, as in "12%, 1.4 MB/s, 6m left".
 func progressCell(j *client.Job) string {
 	text := settledText(j)
-	if j.State == fsm.Running {
+	moving := j.State == fsm.Running && !j.Stale
+	if moving {
 		text += ", " + rateNow(j)
 	}
-	if j.ETASeconds != nil && j.State == fsm.Running {
+	if moving && j.ETASeconds != nil {
 		text += ", " + remaining(j) + " left"
 	}
 	if j.Objects.Failed > 0 {

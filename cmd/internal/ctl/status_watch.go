@@ -300,12 +300,13 @@ func statesOf(views []statusView) string {
 	for _, v := range views {
 		switch d := v.document.(type) {
 		case *client.Job:
-			fmt.Fprintf(&b, "%s %s %d %d;", d.ID, d.State, d.Pass, len(d.Failing))
+			fmt.Fprintf(&b, "%s %s %d %d %t;", d.ID, d.State, d.Pass, len(d.Failing), d.Stale)
 			if w := d.Watch; w != nil {
 				// A busy job alternates between in_sync and applying, which is not worth a line.
 				fmt.Fprintln(&b, strings.Replace(w.State, client.WatchApplying, client.WatchInSync, 1), w.Stage(), w.Problem != "")
 			}
 		case *client.JobList:
+			fmt.Fprint(&b, d.Stale)
 			for i := range d.Jobs {
 				fmt.Fprintf(&b, "%s %s %d;", d.Jobs[i].ID, d.Jobs[i].State, d.Jobs[i].Pass)
 			}

@@ -201,7 +201,7 @@ because the cluster does not store them.`,
 			if err != nil {
 				return err
 			}
-			a.warnIfNoLeader(list.Stale)
+			a.warnIfNoLeader(list.Freshness)
 			if len(list.Tokens) == 0 {
 				return a.print(cmd, list, "no tokens have been created; create one with brigade ctl token add")
 			}

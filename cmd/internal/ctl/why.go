@@ -148,7 +148,7 @@ func (a *app) printTrace(p *render.Printer, t *client.Trace, nameOf func(id stri
 		p.Line("\n%s, so this output may be incomplete", &m)
 	}
 	if t.Stale {
-		p.Line("\nno leader is available, so this may be out of date")
+		p.Line("\n%s%s", staleNote, remedyAfter("\n", t.Freshness))
 	}
 	return p.Err
 }

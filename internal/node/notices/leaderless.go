@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -27,12 +29,13 @@ const alarmFile = "no-leader.json"
 const noLeaderSendTimeout = time.Minute
 
 // WatchForNoLeader sends the no-leader alert and its all-clear whenever they are due, until ctx ends.
-func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Members, sender *Sender) {
+// A temporary worker sends it only in place of the permanent nodes; see standsIn.
+func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Members, sender *Sender, temporary bool) {
 	c, clustered := members.(*peers.Cluster)
 	cfg := noleader.Config{
 		Self: r.ID, Logger: r.Logger, Now: time.Now, RemindEvery: remindEvery, File: filepath.Join(sender.dir, alarmFile),
 		Send: func(ctx context.Context, receiver string, since time.Time, reminder bool) error {
-			return sender.sendDirectly(ctx, receiver, sender.noLeaderAlert(since, reminder, members.Nodes()))
+			return sender.sendDirectly(ctx, receiver, sender.noLeaderAlert(since, reminder, members))
 		},
 		Resolve: newResolver(r, c, sender).resolve,
 		Peers:   func(context.Context) map[string]noleader.Status { return nil },
@@ -42,8 +45,11 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 		},
 	}
 	if clustered {
-		cfg.Peers = func(ctx context.Context) map[string]noleader.Status { return noLeaderStatuses(ctx, c) }
+		cfg.Peers = func(ctx context.Context) map[string]noleader.Status { return noLeaderStatuses(ctx, c, r.ID) }
 		cfg.ConfirmLeader = func(ctx context.Context) bool { return leads(r) || confirmLeader(ctx, c, r) }
+	}
+	if temporary {
+		cfg.MaySend = func() bool { return standsIn(r.ID, members.Nodes()) }
 	}
 	alerter := noleader.New(cfg)
 	defer alerter.Wait()
@@ -56,11 +62,13 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 	}
 	saveFailed := false
 	for range tick.Every(ctx, checkEvery) {
-		err := sender.saved.update(r.Machine)
-		if err != nil && !saveFailed {
-			r.Logger.Warn("cannot save the notification settings, will retry", "error", err)
+		if !temporary { // A worker's disk may pass to a stranger, so it gets no copy of the secrets.
+			err := sender.saved.update(r.Machine)
+			if err != nil && !saveFailed {
+				r.Logger.Warn("cannot save the notification settings, will retry", "error", err)
+			}
+			saveFailed = err != nil
 		}
-		saveFailed = err != nil
 		if r.Raft.LockedOut() { // The cluster continues without this node.
 			continue
 		}
@@ -74,13 +82,23 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 func leads(r *replica.Replica) bool { return r.LeaderID() == r.ID && r.Leader.Established() }
 
 // noLeaderAlert returns the alert about an outage that began at since.
-func (s *Sender) noLeaderAlert(since time.Time, reminder bool, nodes []peers.Node) notify.Notice {
+func (s *Sender) noLeaderAlert(since time.Time, reminder bool, members peers.Members) notify.Notice {
 	lasted := s.currentConfig().noLeader
 	if reminder {
 		lasted = s.now().Sub(since).Truncate(time.Hour)
 	}
+	var missing *notify.MissingNodes
+	nodes := members.Nodes()
+	if halt := members.Halt(); halt != nil && halt.Needed > 0 {
+		missing = &notify.MissingNodes{Needed: halt.Needed, Nodes: jobstatus.NodeLabels(halt.Down)}
+		for i, n := range nodes { // Gossip may not have noticed yet.
+			if slices.ContainsFunc(halt.Down, func(down client.HaltedNode) bool { return down.ID == n.ID }) {
+				nodes[i].State = client.Dead
+			}
+		}
+	}
 	return notify.Notice{
-		Kind: notify.NoLeader, At: since.Add(lasted), Node: s.names.Display(s.node),
+		Kind: notify.NoLeader, At: since.Add(lasted), Node: s.names.Display(s.node), Missing: missing,
 		Reason:  fmt.Sprintf("there has been no contact with a leader for %s; %s", lasted, s.describeNodes(nodes)),
 		Problem: &notify.Problem{Condition: string(fsm.ConditionFailing), Since: since, Reminder: reminder},
 	}
@@ -142,24 +160,28 @@ func confirmLeader(ctx context.Context, c *peers.Cluster, r *replica.Replica) bo
 	return r.LeaderID() == leader && !r.Raft.Apart()
 }
 
-// noLeaderStatuses queries the other live nodes for their alert status. It omits nodes that do not
+// noLeaderStatuses queries the other alerting nodes for their status. It omits nodes that do not
 // respond, including those of releases 0.4.0 and 0.5.0, which may send a duplicate alert.
-func noLeaderStatuses(ctx context.Context, c *peers.Cluster) map[string]noleader.Status {
+func noLeaderStatuses(ctx context.Context, c *peers.Cluster, self string) map[string]noleader.Status {
+	alerting := alertingNodes(c.Nodes())
+	if !slices.Contains(alerting, self) {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.CallTimeout)
 	defer cancel()
 	statuses := map[string]noleader.Status{}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	for _, member := range c.Peers() {
-		if member.Self || !member.Alive || member.Temporary {
+	for _, id := range alerting {
+		if id == self {
 			continue
 		}
 		calls.Go(func() {
 			var status noleader.Status
-			if c.Call(ctx, member.ID, noLeaderPath, struct{}{}, &status) == nil {
+			if c.Call(ctx, id, noLeaderPath, struct{}{}, &status) == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				statuses[member.ID] = status
+				statuses[id] = status
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package notices
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -45,7 +46,10 @@ func (w *watcher) watchMembership(ctx context.Context, m member) error {
 	case last.Value == client.Stopped, w.firstLeader:
 		return post("", client.Alive)
 	default:
-		return post(notify.NodeJoined, client.Alive)
+		// After a reinstallation, gossip may still report the former node of that name as alive.
+		notice := w.nodeNotice(nodePart, m.Node, notify.NodeJoined, client.Alive)
+		notice.Node = cmp.Or(m.Name, notice.Node)
+		return w.Post(ctx, notice)
 	}
 	return nil
 }
@@ -101,7 +105,12 @@ func (w *watcher) closeAlerts(ctx context.Context, n peers.Node) error {
 		if w.openAlert(p, n.ID) == nil {
 			continue
 		}
-		if err := w.Post(ctx, w.nodeNotice(p, n, kind, valueGone)); err != nil {
+		notice := w.nodeNotice(p, n, kind, valueGone)
+		if next := w.members[w.names().Successor(n.ID)]; kind != "" && next.State == client.Alive {
+			// The machine has been reinstalled, so its users know the new node as the old one.
+			notice.Kind, notice.Node, notice.Reason = string(notify.NodeBack), next.Name, next.Address
+		}
+		if err := w.Post(ctx, notice); err != nil {
 			return err
 		}
 		delete(w.clearSince, p.prefix+n.ID)

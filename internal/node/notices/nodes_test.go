@@ -98,6 +98,27 @@ func TestAlertOfAForgottenNodeEnds(t *testing.T) {
 	})
 }
 
+func TestAlertOfAReinstalledNodeEndsUnderItsName(t *testing.T) {
+	watchingNode(t, func(b *watcherBench, n *peers.Node) {
+		n.Name, n.State = "nas", client.Dead
+		b.must(fsm.NameNodes{Names: []fsm.NodeName{{ID: otherID, Name: "nas"}}})
+		b.wants(time.Minute, "node-dead nas")
+		b.seen = append(b.seen, peers.Node{ID: "new", Name: "nas", State: client.Alive})
+		b.wants(time.Minute, "node-joined nas")
+		b.seen = []peers.Node{b.seen[0], b.seen[2]}
+		b.wants(2*remindEvery, "node-back nas")
+	})
+}
+
+func TestNodeJoinsUnderItsNameBeforeItsPredecessorIsMissed(t *testing.T) {
+	watchingNode(t, func(b *watcherBench, n *peers.Node) {
+		n.Name = "nas"
+		b.wants(time.Minute)
+		b.seen = append(b.seen, peers.Node{ID: "new", Name: "nas", State: client.Alive})
+		b.wants(time.Minute, "node-joined nas")
+	})
+}
+
 func TestTemporaryWorkerCausesNoNotices(t *testing.T) {
 	watchingNode(t, func(b *watcherBench, _ *peers.Node) {
 		for _, state := range []string{client.Alive, client.Dead, client.Left, client.Alive} {

@@ -116,11 +116,14 @@ func (w *watcher) takeOver(ctx context.Context) error {
 }
 
 // nodeName returns a node's display name.
-func (w *watcher) nodeName(id string) string {
-	var names peers.Names
+func (w *watcher) nodeName(id string) string { return w.names().Display(id) }
+
+// names returns the current names of the members and former members.
+func (w *watcher) names() *peers.Names {
+	names := &peers.Names{}
 	names.SetMembers(w.Nodes())
 	w.Machine.Read(func(s *fsm.State) { names.SetRecorded(s.NodeNames()) })
-	return names.Display(id)
+	return names
 }
 
 func (w *watcher) addressOf(id string) string {

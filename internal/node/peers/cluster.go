@@ -31,6 +31,7 @@ type Cluster struct {
 	inUse   segmentsInUse
 
 	contacts contacts
+	halt     haltCache
 
 	removedMu sync.Mutex
 	removed   map[string]time.Time // by node ID; see Node.RemovedAt
@@ -148,6 +149,7 @@ func (c *Cluster) Nodes() (all []Node) {
 		all = append(all, Node{
 			ID: member.ID, Name: member.Name, Address: member.Peer, State: StateOf(member), Temporary: member.Temporary,
 			Stopped: member.Stopped, Unobserved: member.Unobserved, DiskLow: member.DiskLow, RemovedAt: c.removedAt(member.ID),
+			Since: member.Since,
 		})
 	}
 	return all

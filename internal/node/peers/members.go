@@ -29,6 +29,8 @@ type Node struct {
 	DiskLow     bool
 	Temporary   bool // the node is a temporary worker, so its loss is no failure
 	Unobserved  bool // see cluster.Member.Unobserved
+	// Since is when this node last saw the member go up or down.
+	Since time.Time
 	// RemovedAt is when this process last removed the node from the cluster, or zero if it never did.
 	RemovedAt time.Time
 }
@@ -42,6 +44,9 @@ type Members interface {
 	// Health returns the number of members in each state, and the failure tolerance or nil if it is
 	// unknown. It calls other nodes, and reaches the same results as the API's list of machines.
 	Health() (states map[string]int, tolerance *int)
+	// Halt returns what the cluster needs to elect a leader, or nil if that is unknown. It is meant for a
+	// node without a leader. It calls other nodes, but waits only briefly for them.
+	Halt() *client.Halt
 	// MayLeave returns an error if the cluster cannot continue without this node.
 	MayLeave() error
 }
@@ -123,6 +128,9 @@ func (s Standalone) Nodes() []Node {
 func (s Standalone) Health() (states map[string]int, tolerance *int) {
 	return summarize(s.Machines(context.Background()), s.VoterHealth())
 }
+
+// Halt implements Members. A standalone node needs no other.
+func (Standalone) Halt() *client.Halt { return nil }
 
 // MayLeave implements Members.
 func (Standalone) MayLeave() error { return errOnlyMember() }

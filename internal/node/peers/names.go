@@ -29,8 +29,8 @@ type Names struct {
 // memberNames holds the names of the current members.
 type memberNames struct {
 	byID  map[string]string
-	count map[string]int // number of members with each name
-	left  []string       // IDs of members that have left but are still listed by gossip
+	owner map[string]string // by name; see ownerOf
+	left  []string          // IDs of members that have left but are still listed by gossip
 }
 
 // recordedNames holds the names in the replicated state, which include those of former members.
@@ -41,15 +41,41 @@ type recordedNames struct {
 
 // SetMembers replaces the names of the members.
 func (n *Names) SetMembers(nodes []Node) {
-	m := &memberNames{byID: make(map[string]string, len(nodes)), count: make(map[string]int, len(nodes))}
+	m := &memberNames{byID: make(map[string]string, len(nodes)), owner: make(map[string]string, len(nodes))}
+	namesakes := make(map[string][]Node, len(nodes))
 	for _, node := range nodes {
 		m.byID[node.ID] = node.Name
-		m.count[node.Name]++
+		namesakes[node.Name] = append(namesakes[node.Name], node)
 		if node.State == client.Left {
 			m.left = append(m.left, node.ID)
 		}
 	}
+	for name, all := range namesakes {
+		m.owner[name] = ownerOf(all)
+	}
 	n.members.Store(m)
+}
+
+// ownerOf returns the ID of the member that a shared name stands for, or "" if that is ambiguous. It is
+// the only live one or, if all are down, the last one that was up. A reinstalled node therefore keeps
+// its name while its former ID is still listed.
+func ownerOf(namesakes []Node) string {
+	for _, state := range []string{client.Alive, client.Dead} {
+		inState := slices.DeleteFunc(slices.Clone(namesakes), func(n Node) bool { return n.State != state })
+		if len(inState) > 0 {
+			namesakes = inState
+			break
+		}
+	}
+	slices.SortFunc(namesakes, func(a, b Node) int { return b.Since.Compare(a.Since) })
+	switch first := namesakes[0]; {
+	case len(namesakes) == 1:
+		return first.ID
+	case first.State == client.Alive, first.Since.Equal(namesakes[1].Since):
+		return ""
+	default:
+		return first.ID
+	}
 }
 
 // SetRecorded replaces the names from the replicated state.
@@ -94,7 +120,7 @@ func (n *Names) Display(id string) string {
 }
 
 // Lookup returns the name of a member or a former member. It returns "" if there is none, or if
-// another member has the same name.
+// the name stands for another member.
 func (n *Names) Lookup(id string) string {
 	if n == nil {
 		return ""
@@ -104,15 +130,25 @@ func (n *Names) Lookup(id string) string {
 		return ""
 	}
 	name, isMember := members.byID[id]
-	others := members.count[name] - 1
 	if !isMember {
 		name = n.recordedName(id)
-		others = members.count[name]
 	}
-	if others > 0 {
+	if owner, inUse := members.owner[name]; inUse && owner != id {
 		return ""
 	}
 	return name
+}
+
+// Successor returns the ID of the member that has the name of a former member, or "".
+func (n *Names) Successor(id string) string {
+	members, name := n.members.Load(), n.recordedName(id)
+	if members == nil || name == "" {
+		return ""
+	}
+	if _, isMember := members.byID[id]; isMember {
+		return ""
+	}
+	return members.owner[name]
 }
 
 // Departed reports whether a node is known to have left the cluster, or to have been removed.

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
@@ -43,5 +45,28 @@ func TestFormerMembersKeepTheirNames(t *testing.T) {
 	want := []fsm.NodeName{{ID: "b", Name: "renamed"}, {ID: "c", Name: "reused"}}
 	if got := names.unrecorded(members); !slices.Equal(got, want) {
 		t.Errorf("unrecorded() = %v, want %v", got, want)
+	}
+}
+
+func TestOwnerOfASharedName(t *testing.T) {
+	for _, test := range []struct {
+		older, newer string // the states of two nodes with one name, by the time of their last change
+		want         string // "" if the name is ambiguous
+	}{
+		{client.Dead, client.Alive, "newer"}, {client.Alive, client.Dead, "older"}, {client.Alive, client.Alive, ""},
+		{client.Left, client.Alive, "newer"}, {client.Dead, client.Left, "older"}, {client.Dead, client.Dead, "newer"},
+	} {
+		nodes := []Node{
+			{ID: "older", Name: "nas", State: test.older, Since: time.Unix(1, 0)},
+			{ID: "newer", Name: "nas", State: test.newer, Since: time.Unix(2, 0)},
+		}
+		names := &Names{}
+		names.SetMembers(nodes)
+		for _, n := range nodes {
+			if got := names.Lookup(n.ID); (got == "nas") != (n.ID == test.want) {
+				t.Errorf("Lookup(%s) = %q if the nodes are %s and %s, want the name only for %q",
+					n.ID, got, test.older, test.newer, test.want)
+			}
+		}
 	}
 }

@@ -49,6 +49,9 @@ type Config struct {
 	Settings func() (timeout time.Duration, receivers []string)
 	// Peers returns the Status of each other node that responds, by ID.
 	Peers func(ctx context.Context) map[string]Status
+	// MaySend reports whether this node may send the alert now. If not, it only learns of the others'
+	// deliveries, so that it does not repeat them later. A nil function always allows it.
+	MaySend func() bool
 	// ConfirmLeader reports whether the leader that would end an outage really is one. It may be nil.
 	ConfirmLeader func(ctx context.Context) bool
 	// Send delivers the alert to one recipient. The argument since is the time when the leader was
@@ -105,6 +108,17 @@ func New(cfg Config) *Alerter { return &Alerter{cfg: cfg, unresolved: loadAlarm(
 
 // Status returns this node's progress in sending the alert, for its peers.
 func (a *Alerter) Status() Status {
+	s := a.progress()
+	if !a.maySend() {
+		s.Offered = nil
+	}
+	return s
+}
+
+func (a *Alerter) maySend() bool { return a.cfg.MaySend == nil || a.cfg.MaySend() }
+
+// progress is like Status, but offers the recipients even if this node may not send.
+func (a *Alerter) progress() Status {
 	timeout, receivers := a.cfg.Settings()
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -146,7 +160,7 @@ func (a *Alerter) Tick(ctx context.Context, hasLeader bool) {
 	if o == nil {
 		return
 	}
-	offered := a.Status().Offered
+	offered, maySend := a.progress().Offered, a.maySend()
 	if len(offered) == 0 {
 		return
 	}
@@ -165,7 +179,7 @@ func (a *Alerter) Tick(ctx context.Context, hasLeader bool) {
 			}
 			taken = taken || peer.covers(name, id < a.cfg.Self)
 		}
-		if !taken {
+		if maySend && !taken {
 			a.identify(o)
 			d.sending = true
 			reminder := !d.remindAt.IsZero()
@@ -211,7 +225,7 @@ func (a *Alerter) overdue(hasLeader bool) *outage {
 	if a.cfg.Now().Sub(a.outage.since) < timeout {
 		return nil
 	}
-	if !a.outage.logged {
+	if !a.outage.logged && a.maySend() {
 		a.outage.logged = true
 		a.cfg.Logger.Error("the cluster has no leader", "for", timeout, "alert_receivers", len(receivers))
 	}

@@ -20,6 +20,7 @@ type peer struct {
 	unreachable string        // receiver that this node cannot deliver to
 	lag         time.Duration // how much later than the others it notices the outage
 	diesAfter   time.Duration // 0 if it stays alive
+	silentFor   time.Duration // how long it may not send
 }
 
 // play simulates an hour without a leader, and returns the messages as "sender>receiver", sorted.
@@ -33,6 +34,7 @@ func play(t *testing.T, peers []*peer) (sent []string) {
 			Now: time.Now, RemindEvery: 24 * time.Hour,
 			Self: p.id, Logger: slog.New(slog.DiscardHandler),
 			Settings: func() (time.Duration, []string) { return time.Minute, p.receivers },
+			MaySend:  func() bool { return time.Since(start) >= p.silentFor },
 			Peers: func(context.Context) map[string]Status {
 				all := map[string]Status{}
 				for _, other := range peers {
@@ -79,6 +81,7 @@ func TestEveryReceiverGetsOneAlert(t *testing.T) {
 		want   []string
 	}{
 		"the lowest ID sends":                {peer{receivers: both}, []string{"a>hook", "a>mail"}},
+		"it may not send until later":        {peer{receivers: both, silentFor: 5 * time.Minute}, []string{"b>hook", "b>mail"}},
 		"it has no settings":                 {peer{}, []string{"b>hook", "b>mail"}},
 		"its settings are old":               {peer{receivers: mail}, []string{"a>mail", "b>hook"}},
 		"it cannot reach the mail server":    {peer{receivers: both, unreachable: "mail"}, []string{"a>hook", "b>mail"}},
@@ -97,6 +100,17 @@ func TestEveryReceiverGetsOneAlert(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSilentNodeDoesNotRepeatTheAlertOfADeadOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mail := []string{"mail"}
+		worker := &peer{id: "a", receivers: mail, silentFor: 2 * time.Minute}
+		got := play(t, []*peer{worker, {id: "b", receivers: mail, diesAfter: 2 * time.Minute}})
+		if want := []string{"b>mail"}; !slices.Equal(got, want) {
+			t.Errorf("messages = %q, want %q", got, want)
+		}
+	})
 }
 
 func TestAlertIsRetriedAndRepeatedForTheNextOutage(t *testing.T) {

@@ -1,0 +1,19 @@
+package client
+
+// Halt says what a cluster without a leader needs, as the responding node sees it.
+type Halt struct {
+	// How many of the nodes in down must start. It is 0 if a majority of the voters is running, and
+	// exceeds their number if the cluster must be recovered.
+	Needed int `json:"needed"`
+	// The voters that do not respond, ordered by name. Absent if needed is 0.
+	Down    []HaltedNode `json:"down,omitempty"`
+	Remedy  string       `json:"remedy"`            // What to do, as a sentence.
+	Message *Message     `json:"message,omitempty"` // Remedy as a code with arguments.
+}
+
+// HaltedNode is a node that a cluster without a leader is waiting for.
+type HaltedNode struct {
+	ID      string `json:"id"`
+	Name    string `json:"name,omitempty"`
+	Address string `json:"address,omitempty"` // The last known address of its peer port, as host:port.
+}

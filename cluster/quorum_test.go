@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// logWith returns the status of a node whose log ends at the given position, and has the given voters.
+func logWith(term, index uint64, voters string) memberStatus {
+	status := memberStatus{Last: logPosition{term, index}, Servers: []Server{{ID: "spare"}}}
+	for _, id := range strings.Fields(voters) {
+		status.Servers = append(status.Servers, Server{ID: id, Voter: true})
+	}
+	return status
+}
+
+func TestQuorumOf(t *testing.T) {
+	type statuses = map[string]memberStatus
+	three := logWith(2, 10, "a b c")
+	for _, test := range []struct {
+		name     string
+		statuses statuses // of the nodes that respond
+		more     []Member // besides a, b and c
+		want     string
+	}{
+		{"one of three runs", statuses{"a": three}, nil, "1 of [b c]"},
+		{"a majority runs", statuses{"a": three, "b": three}, nil, "0 of [c]"},
+		{"only a non-voter runs", statuses{"spare": three}, nil, "2 of [a b c]"},
+		{"two voters", statuses{"b": logWith(2, 10, "a b")}, nil, "1 of [a]"},
+		{"the votes have moved", statuses{"b": logWith(2, 20, "a"), "c": three}, nil, "1 of [a]"},
+		{"a later term beats a longer log", statuses{"b": three, "c": logWith(3, 9, "a")}, nil, "1 of [a]"},
+		{"a voter is unknown", statuses{"a": logWith(2, 10, "a x y")}, nil, "1 of [x y]"},
+		{
+			"a voter was reinstalled", statuses{"a": three},
+			[]Member{{ID: "new", Name: "b", Peer: "b:1", Alive: true}}, "1 of [c]",
+		},
+		{
+			"no log responds", statuses{"worker": {}},
+			[]Member{
+				{ID: "worker", Temporary: true}, {ID: "gone", Leaving: true}, {ID: "joining", Alive: true},
+				{ID: "hung", Alive: true, HasState: true},
+			},
+			"4 of [hung a b c]",
+		},
+	} {
+		members := test.more
+		for _, id := range []string{"a", "b", "c"} {
+			_, alive := test.statuses[id]
+			members = append(members, Member{ID: id, Name: id, Peer: id + ":1", Alive: alive, HasState: alive})
+		}
+		q := quorumOf(members, test.statuses)
+		var down []string
+		for _, m := range q.Down {
+			down = append(down, m.ID)
+		}
+		if got := fmt.Sprint(q.Needed, " of ", down); got != test.want {
+			t.Errorf("%s: quorumOf() needs %s, want %s", test.name, got, test.want)
+		}
+	}
+}
+
+func TestReinstalled(t *testing.T) {
+	old := Member{ID: "old", Name: "nas", Peer: "nas:1", Cluster: "c"}
+	for name, test := range map[string]struct {
+		change func(old, other *Member)
+		want   bool
+	}{
+		"same name and address": {func(_, _ *Member) {}, true},
+		"another name":          {func(_, other *Member) { other.Name = "pod" }, false},
+		"another address":       {func(_, other *Member) { other.Peer = "nas:2" }, false},
+		"no names":              {func(old, other *Member) { old.Name, other.Name = "", "" }, false},
+		"not in the cluster":    {func(_, other *Member) { other.Cluster = "" }, false},
+		"both are down":         {func(_, other *Member) { other.Alive = false }, false},
+		"both are up":           {func(old, _ *Member) { old.Alive = true }, false},
+	} {
+		m, other := old, old
+		other.ID, other.Alive = "new", true
+		test.change(&m, &other)
+		if got := m.reinstalled([]Member{m, other}); got != test.want {
+			t.Errorf("%s: reinstalled() = %v, want %v", name, got, test.want)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package jobstatus
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
+)
+
+// NewHalt returns the API document for a cluster that needs the given number of the voters that are
+// down. full holds the running voters that are low on disk space.
+func NewHalt(needed int, down, full []client.HaltedNode) *client.Halt {
+	h := &client.Halt{Needed: needed}
+	if needed > 0 {
+		h.Down = slices.SortedFunc(slices.Values(down), func(a, b client.HaltedNode) int {
+			return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+		})
+	}
+	switch names := strings.Join(NodeLabels(h.Down), ", "); {
+	case needed > len(down):
+		h.Message = message.New("halt.lost", "too many voters have lost their data; see brigade raft recover --help")
+	case needed == 0 && len(full) > 0:
+		h.Message = message.New("halt.disks", "free disk space on %s", strings.Join(NodeLabels(full), ", "))
+	case needed == 0:
+		h.Message = message.New("halt.election",
+			"a majority of the voters is running; if this persists, check their logs and the network between them")
+	case needed == len(down):
+		h.Message = message.New("halt.start_all", "start %s", names)
+	case needed == 1:
+		h.Message = message.New("halt.start_one", "start one of %s", names)
+	default:
+		h.Message = message.New("halt.start_some", "start %d of %s", needed, names)
+	}
+	h.Remedy = h.Message.Text
+	return h
+}
+
+// NodeLabels describes each node by its name and address, as in "n2 (10.0.0.2:7461)".
+func NodeLabels(nodes []client.HaltedNode) (labels []string) {
+	for _, n := range nodes {
+		label := cmp.Or(n.Name, display.ShortID(n.ID))
+		if n.Address != "" {
+			label += " (" + n.Address + ")"
+		}
+		labels = append(labels, label)
+	}
+	return labels
+}
+
+// withoutLeader returns the status of a job that would have the status s if there were a leader.
+func (s Status) withoutLeader() Status {
+	switch s.Health {
+	case Failed, Differs, DoNotSwitch: // These remain true, and matter more.
+		return s
+	}
+	switch s.Phase {
+	case Finished, CutOver, Canceled, Paused: // The job has no work that the halt could stop.
+		return s
+	case Running, Ready:
+		return Status{Waiting, Halted}
+	}
+	return s.with(Halted)
+}

@@ -1,0 +1,33 @@
+package jobstatus
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+)
+
+func TestNewHalt(t *testing.T) {
+	a, b := client.HaltedNode{ID: "2", Name: "a", Address: "a:1"}, client.HaltedNode{ID: "1", Name: "b", Address: "b:1"}
+	unnamed := client.HaltedNode{ID: "0123456789abcdef"}
+	type nodes = []client.HaltedNode
+	for _, test := range []struct {
+		needed     int
+		down, full nodes
+		want       string // the beginning of the remedy
+	}{
+		{1, nodes{a}, nil, "start a (a:1)"},
+		{2, nodes{b, a}, nil, "start a (a:1), b (b:1)"},
+		{1, nodes{b, a}, nodes{unnamed}, "start one of a (a:1), b (b:1)"},
+		{2, nodes{b, a, unnamed}, nil, "start 2 of 0123456789ab, a (a:1), b (b:1)"},
+		{2, nodes{a}, nil, "too many voters have lost their data"},
+		{0, nodes{a}, nil, "a majority of the voters is running"},
+		{0, nodes{a}, nodes{b}, "free disk space on b (b:1)"},
+	} {
+		h := NewHalt(test.needed, test.down, test.full)
+		if !strings.HasPrefix(h.Remedy, test.want) || (test.needed == 0) != (h.Down == nil) {
+			t.Errorf("NewHalt(%d, %v, %v) = %+v, want the remedy %q, and nodes only if some are needed",
+				test.needed, test.down, test.full, h, test.want)
+		}
+	}
+}

@@ -1,0 +1,112 @@
+//go:build integration
+
+package cluster_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+// startNamed starts a cluster whose nodes have their names.
+func startNamed(t *testing.T, size int) *cluster {
+	t.Helper()
+	c := newCluster(t, size)
+	for _, n := range c.nodes {
+		n.args = append(n.args, "--name", n.name)
+		n.start(t)
+	}
+	c.waitWhole(t)
+	return c
+}
+
+// label returns the node as the advice to start it names it.
+func (n *node) label() string { return fmt.Sprintf("%s (127.0.0.1:%d)", n.name, n.ports.Peer) }
+
+// TestOutdatedVotersAskForTheNewOnes restarts two nodes that were a majority when the first one stopped.
+func TestOutdatedVotersAskForTheNewOnes(t *testing.T) {
+	parallel(t)
+	c := startNamed(t, 3)
+	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
+	third.stop(t)
+	first.must(t, "node", "rm", third.name)
+	eventually(t, "one voter is left", func() bool { return len(first.voters(t)) == 1 })
+	voter, other := first, second
+	if first.voters(t)[0] == second.id(t) {
+		voter, other = second, first
+	}
+	other.stop(t)
+	voter.stop(t)
+
+	third.start(t)
+	third.waitSaid(t, "no known leader", "start one of "+first.label()+", "+second.label())
+	other.start(t)
+	for _, n := range []*node{third, other} {
+		n.waitSaid(t, "no known leader", "; start "+voter.label())
+	}
+	_, err := third.brigade("ctl", "status")
+	if want := "; start " + voter.label(); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("ctl status: %v, want an error with %q", err, want)
+	}
+}
+
+func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {
+	parallel(t)
+	c, mail := startNamed(t, 1), servers.StartGoSMTP(t)
+	first := c.nodes[0]
+	c.sendBy(t, mail, "ops@test.local", "notify.no_leader=5s")
+	workers := c.startWorkers(t, 2)
+	for _, n := range workers {
+		eventually(t, n.name+" has the settings", func() bool {
+			out, err := n.brigade("ctl", "set")
+			return err == nil && strings.Contains(string(out), "ops@test.local")
+		})
+	}
+	first.proc.Kill()
+	e := waitMail(t, mail, "no-leader")
+	if want := "Start " + first.label(); !strings.Contains(unfolded(&e), want) {
+		t.Errorf("the alert lacks %q:\n%s", want, unfolded(&e))
+	}
+	for _, n := range workers {
+		eventually(t, n.name+" knows of the alert", func() bool {
+			_, err := os.Stat(filepath.Join(n.data, "no-leader.json"))
+			return err == nil
+		})
+		if _, err := os.Stat(filepath.Join(n.data, "notify.json")); err == nil {
+			t.Errorf("worker %s has saved the notification settings, want them only in memory", n.name)
+		}
+	}
+	first.start(t)
+	waitMail(t, mail, "leader-back")
+	c.emptied(t)
+	for _, kind := range []string{"no-leader", "leader-back"} {
+		if n := len(about(t, mail, kind)); n != 1 {
+			t.Errorf("got %d messages of kind %s, want 1", n, kind)
+		}
+	}
+}
+
+func TestReinstalledNodeReplacesItsEntry(t *testing.T) {
+	parallel(t)
+	c, mail := startNamed(t, 3), servers.StartGoSMTP(t)
+	c.sendBy(t, mail, "ops@test.local", "notify.node_dead=5s")
+	leader, followers := c.leader(t)
+	wiped := followers[0]
+	wiped.proc.Kill()
+	waitMail(t, mail, "node-dead", "Node "+wiped.name+" ")
+	if err := os.RemoveAll(wiped.data); err != nil {
+		t.Fatal(err)
+	}
+	wiped.start(t)
+	waitMail(t, mail, "node-back", "Node "+wiped.name+" ")
+	shown := leader.awaitStatus(t, "healthy voters: 3 of 3", "--machine")
+	for _, blame := range []string{"dead", "cluster's key", wiped.name + " ("} {
+		if strings.Contains(shown, blame) {
+			t.Errorf("the status contains %q:\n%s", blame, shown)
+		}
+	}
+}
