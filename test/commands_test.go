@@ -58,7 +58,7 @@ func applicationLayers() [][]string {
 
 		{"internal/node/nodekeys", "internal/node/rates", "internal/node/records"},
 
-		{"internal/node/samefiles"},
+		{"internal/node/samefiles", "internal/node/departure"},
 
 		{"internal/job/localrecords", "internal/node/jobservice", "internal/node/notices"},
 

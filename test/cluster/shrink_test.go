@@ -75,7 +75,7 @@ func waitMails(t *testing.T, m *servers.Mail, kind notify.Kind, count int) {
 func TestFiveNodesShrinkToOneAndGrowBack(t *testing.T) {
 	parallel(t)
 	c, mail, r := startNamed(t, 5), servers.StartMail(t), newRandom(t)
-	c.sendBy(t, mail, "ops@test.local", "allow_move=true", "notify.no_leader=15s")
+	c.sendBy(t, mail, "ops@test.local", "allow_move=on", "notify.no_leader=15s")
 	copying, moving := newJob(t), newJob(t)
 	copying.id = "copy"
 	copying.files(t, r, 800)
