@@ -240,7 +240,7 @@ type JobDescription map[string]any
 // documentSource holds the files that declare the JSON documents. The comments in them are the
 // descriptions in the OpenAPI document.
 //
-//go:embed client/actions.go client/health.go
+//go:embed client/actions.go client/halt.go client/health.go
 //go:embed client/invitations.go client/gate.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go

@@ -11,7 +11,7 @@ func (m Member) reinstalled(members []Member) bool {
 	}
 	return slices.ContainsFunc(members, func(other Member) bool {
 		sameMachine := other.Name == m.Name && other.Peer == m.Peer
-		return sameMachine && other.Alive && other.Cluster == m.Cluster
+		return sameMachine && other.Alive && other.Cluster != "" // Without an ID, it has not joined yet.
 	})
 }
 

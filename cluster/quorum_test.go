@@ -33,7 +33,7 @@ func TestQuorumOf(t *testing.T) {
 		{"a voter is unknown", statuses{"a": logWith(2, 10, "a x y")}, nil, "1 of [x y]"},
 		{
 			"a voter was reinstalled", statuses{"a": three},
-			[]Member{{ID: "new", Name: "b", Peer: "b:1", Alive: true}}, "1 of [c]",
+			[]Member{{ID: "new", Name: "b", Peer: "b:1", Cluster: "c", Alive: true}}, "1 of [c]",
 		},
 		{
 			"no log responds", statuses{"worker": {}},
@@ -66,13 +66,14 @@ func TestReinstalled(t *testing.T) {
 		change func(old, other *Member)
 		want   bool
 	}{
-		"same name and address": {func(_, _ *Member) {}, true},
-		"another name":          {func(_, other *Member) { other.Name = "pod" }, false},
-		"another address":       {func(_, other *Member) { other.Peer = "nas:2" }, false},
-		"no names":              {func(old, other *Member) { old.Name, other.Name = "", "" }, false},
-		"not in the cluster":    {func(_, other *Member) { other.Cluster = "" }, false},
-		"both are down":         {func(_, other *Member) { other.Alive = false }, false},
-		"both are up":           {func(old, _ *Member) { old.Alive = true }, false},
+		"same name and address":                {func(_, _ *Member) {}, true},
+		"another name":                         {func(_, other *Member) { other.Name = "pod" }, false},
+		"another address":                      {func(_, other *Member) { other.Peer = "nas:2" }, false},
+		"no names":                             {func(old, other *Member) { old.Name, other.Name = "", "" }, false},
+		"not in the cluster":                   {func(_, other *Member) { other.Cluster = "" }, false},
+		"lost before it announced the cluster": {func(old, _ *Member) { old.Cluster = "" }, true},
+		"both are down":                        {func(_, other *Member) { other.Alive = false }, false},
+		"both are up":                          {func(old, _ *Member) { old.Alive = true }, false},
 	} {
 		m, other := old, old
 		other.ID, other.Alive = "new", true

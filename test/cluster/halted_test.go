@@ -12,25 +12,13 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// startNamed starts a cluster whose nodes have their names.
-func startNamed(t *testing.T, size int) *cluster {
-	t.Helper()
-	c := newCluster(t, size)
-	for _, n := range c.nodes {
-		n.args = append(n.args, "--name", n.name)
-		n.start(t)
-	}
-	c.waitWhole(t)
-	return c
-}
-
 // label returns the node as the advice to start it names it.
 func (n *node) label() string { return fmt.Sprintf("%s (127.0.0.1:%d)", n.name, n.ports.Peer) }
 
 // TestOutdatedVotersAskForTheNewOnes restarts two nodes that were a majority when the first one stopped.
 func TestOutdatedVotersAskForTheNewOnes(t *testing.T) {
 	parallel(t)
-	c := startNamed(t, 3)
+	c := startNamedCluster(t, 3)
 	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
 	third.stop(t)
 	first.must(t, "node", "rm", third.name)
@@ -56,7 +44,7 @@ func TestOutdatedVotersAskForTheNewOnes(t *testing.T) {
 
 func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {
 	parallel(t)
-	c, mail := startNamed(t, 1), servers.StartGoSMTP(t)
+	c, mail := startNamedCluster(t, 1), servers.StartGoSMTP(t)
 	first := c.nodes[0]
 	c.sendBy(t, mail, "ops@test.local", "notify.no_leader=5s")
 	workers := c.startWorkers(t, 2)
@@ -92,7 +80,7 @@ func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {
 
 func TestReinstalledNodeReplacesItsEntry(t *testing.T) {
 	parallel(t)
-	c, mail := startNamed(t, 3), servers.StartGoSMTP(t)
+	c, mail := startNamedCluster(t, 3), servers.StartGoSMTP(t)
 	c.sendBy(t, mail, "ops@test.local", "notify.node_dead=5s")
 	leader, followers := c.leader(t)
 	wiped := followers[0]

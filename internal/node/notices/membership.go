@@ -1,7 +1,6 @@
 package notices
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -46,9 +45,8 @@ func (w *watcher) watchMembership(ctx context.Context, m member) error {
 	case last.Value == client.Stopped, w.firstLeader:
 		return post("", client.Alive)
 	default:
-		// After a reinstallation, gossip may still report the former node of that name as alive.
 		notice := w.nodeNotice(nodePart, m.Node, notify.NodeJoined, client.Alive)
-		notice.Node = cmp.Or(m.Name, notice.Node)
+		notice.Node = w.joinerName(m.Node)
 		return w.Post(ctx, notice)
 	}
 	return nil
@@ -76,6 +74,21 @@ func (w *watcher) recordCause(ctx context.Context, id string, cause fsm.CauseCod
 		return nil
 	}
 	return w.Post(ctx, fsm.PostNotice{Key: keyCause + id, Value: string(cause)})
+}
+
+// joinerName returns the name under which a new node is announced. One live namesake does not make it
+// ambiguous: after a reinstallation, gossip may still report the former node as alive.
+func (w *watcher) joinerName(n peers.Node) string {
+	namesakes := 0
+	for _, other := range w.Nodes() {
+		if other.ID != n.ID && other.Name == n.Name && other.State == client.Alive {
+			namesakes++
+		}
+	}
+	if n.Name == "" || namesakes > 1 {
+		return w.nodeName(n.ID)
+	}
+	return n.Name
 }
 
 // hasUnrecordedRemoval reports whether a node was removed after its record last changed. A supervisor

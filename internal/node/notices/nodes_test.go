@@ -116,6 +116,8 @@ func TestNodeJoinsUnderItsNameBeforeItsPredecessorIsMissed(t *testing.T) {
 		b.wants(time.Minute)
 		b.seen = append(b.seen, peers.Node{ID: "new", Name: "nas", State: client.Alive})
 		b.wants(time.Minute, "node-joined nas")
+		b.seen = append(b.seen, peers.Node{ID: "third", Name: "nas", State: client.Alive})
+		b.wants(time.Minute, "node-joined third")
 	})
 }
 
