@@ -185,31 +185,57 @@ were in progress resume from their last checkpoint, or start over.`, func(c *cli
 }
 
 func newCtlRedo(a *app, f *clientFlags) *cobra.Command {
-	var paused bool
-	cmd := newCtlVerb(a, f, "redo", "Restart finished, paused or canceled jobs from scratch",
-		`Restart jobs from scratch, discarding their passes, counters and failure lists.
+	var paused, yes bool
+	cmd := &cobra.Command{
+		Use:   "redo [job] JOB...",
+		Short: "Restart jobs from scratch",
+		Long: `Restart jobs from scratch, discarding their passes, counters and failure lists.
 Objects that were already copied to the destination are skipped, and later
 reports still carry the records of those copies. Unfinished multipart uploads
 are aborted.
 
+If a job is running, you are asked first. A script must pass --yes.
+
 With --paused, the job does not start until you resume it, so you can edit its
 source, destination or type first, which discards those records. To copy only
-the objects that failed, use "brigade ctl retry" instead.`, func(c *client.Client, ctx context.Context, id string) (*client.Job, error) {
-			return c.Redo(ctx, id, paused)
-		})
-	cmd.Example = "  brigade ctl redo photos\n  brigade ctl redo photos --paused && brigade ctl edit photos && brigade ctl continue photos"
+the objects that failed, use "brigade ctl retry" instead.`,
+		Example: "  brigade ctl redo photos\n  brigade ctl redo photos --paused && brigade ctl edit photos && brigade ctl continue photos",
+		Args:    jobIDs(1, maxIDs), ValidArgsFunction: a.completeJobs(f, maxIDs),
+		RunE: a.runWithJobs(f, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ids []string) error {
+			return each(ids, func(id string) error {
+				var job *client.Job
+				redo := interruption{
+					outcome: "restarted", question: "Stop it and restart it from scratch?",
+					command: a.command("redo", id),
+					do: func() (err error) {
+						job, err = c.Redo(ctx, id, paused)
+						return err
+					},
+				}
+				if paused {
+					redo.command = redo.command.With("--paused")
+				}
+				if err := a.interrupt(ctx, cmd, c, id, yes, redo); err != nil {
+					return err
+				}
+				return a.printState(cmd, job)
+			})
+		}),
+	}
 	cmd.Flags().BoolVar(&paused, "paused", false, "leave the job paused after resetting it")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, yesToRunningHelp)
 	return cmd
 }
 
 func newCtlRemove(a *app, f *clientFlags) *cobra.Command {
-	var ended bool
+	var ended, yes bool
 	cmd := &cobra.Command{
 		Use: "rm {[job] JOB... | --ended}", Aliases: []string{"clean"},
 		Short: "Remove jobs from the cluster without deleting any objects",
 		Long: `Remove jobs from the cluster and abort their unfinished multipart uploads.
-Objects at the destination are not deleted. To remove a running job, first pause
-it with "brigade ctl pause JOB".
+Objects at the destination are not deleted.
+
+If a job is running, you are asked first. A script must pass --yes.
 
 --ended removes every job that succeeded, failed or was canceled, along with its
 reports and failure lists. It keeps failed jobs that will be retried
@@ -237,23 +263,37 @@ because they may be waiting for a final pass; remove those by name.`,
 				return err
 			}
 			return each(ids, func(id string) error {
-				done, err := c.Remove(ctx, id)
-				if err != nil {
+				var done *client.Removed
+				remove := interruption{
+					outcome: "removed", question: "Stop and remove it?",
+					command: a.command("rm", id),
+					do: func() (err error) {
+						done, err = c.Remove(ctx, id)
+						return err
+					},
+				}
+				// --ended does not cover a job that has started again since it was listed.
+				if err := a.interrupt(ctx, cmd, c, id, yes && !ended, remove); err != nil {
 					return err
 				}
-				if term.WantsJSON(cmd) {
-					return a.PrintJSON(done)
-				}
-				if done.Warning != "" {
-					fmt.Fprintln(a.Err, a.onNode(display.Printable(done.Warning)))
-				}
-				_, err = fmt.Fprintf(a.Out, "%s removed\n", id)
-				return err
+				return a.printRemoved(cmd, done)
 			})
 		}),
 	}
 	cmd.Flags().BoolVar(&ended, "ended", false, "remove all jobs that succeeded, failed or were canceled")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, yesToRunningHelp)
 	return cmd
+}
+
+func (a *app) printRemoved(cmd *cobra.Command, done *client.Removed) error {
+	if term.WantsJSON(cmd) {
+		return a.PrintJSON(done)
+	}
+	if done.Warning != "" {
+		fmt.Fprintln(a.Err, a.onNode(display.Printable(done.Warning)))
+	}
+	_, err := fmt.Fprintf(a.Out, "%s removed\n", done.ID)
+	return err
 }
 
 // jobsWhere returns the IDs of the jobs that satisfy match.

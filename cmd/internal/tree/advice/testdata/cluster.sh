@@ -23,6 +23,9 @@ await 'no eligible' ctl status p $D; given 0 ctl status p $D; take 'ctl edit'; o
 ok ctl redo p --paused $D; given 1 ctl edit p --set destination.url=$PWD/j $D; add --yes; prints updated
 for flag in --rc --monitoring-address=:1; do given 2 copy src dst $flag; halt; launch run 'brigade node start' $D; done
 given 0 ctl token list $D; run 'with (.*)' mine --role viewer; again; prints mine
+head -c 1M /dev/zero >src/slow; ok ctl add src r --id r --bandwidth 1k $D; JOB=r reaches running
+given 1 ctl redo job r $D; from jobs_running.go; run 'restarted, run (.*)'; JOB=r reaches running
+given 1 ctl rm job r $D; from jobs_running.go; run 'removed, run (.*)'; prints removed; rm src/slow
 job q 'move: {enabled: true, min_age: 0s}'; given '[12]' ctl add q.yaml --yes $D; run 'with (.*=on)'; again; reaches succeeded; holds src
 
 ## failures on a node

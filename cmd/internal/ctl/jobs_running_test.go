@@ -1,0 +1,81 @@
+//go:build integration
+
+package ctl_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// startBlockedJob submits the job "photos", and returns once it is in the middle of a write. Writes
+// block until unblock is called.
+func startBlockedJob(t *testing.T) (n *treetest.Node, unblock func()) {
+	n = treetest.StartNode(t)
+	writing, unblocked := make(chan struct{}, 100), make(chan struct{})
+	n.Put = func(ctx context.Context, _ string) error {
+		writing <- struct{}{}
+		return await(ctx, unblocked)
+	}
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos"))
+	<-writing
+	return n, func() { close(unblocked) }
+}
+
+func TestRunningJobNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	n, _ := startBlockedJob(t)
+	before := n.Status("photos")
+	_, errs := n.Run(exitcode.Fatal, "ctl", "rm", "job", "photos")
+	output.Contains(t, "rm in a script", errs, "which is running", "brigade ctl rm photos --yes")
+	_, errs = n.Run(exitcode.Fatal, "ctl", "redo", "job", "photos", "--paused")
+	output.Contains(t, "redo in a script", errs, "which is running", "brigade ctl redo photos --paused --yes")
+	answers(n, "n")
+	_, errs = n.Run(exitcode.Fatal, "ctl", "rm", "job", "photos")
+	output.Contains(t, "rm on a terminal", errs, "Job photos is running. Stop and remove it?", "photos was not removed")
+	_, errs = n.Run(exitcode.Fatal, "ctl", "redo", "job", "photos")
+	output.Contains(t, "redo on a terminal", errs, "Stop it and restart it from scratch?", "photos was not restarted")
+	_, errs = n.Run(exitcode.Fatal, "ctl", "rm", "job", "photos", "--json")
+	if strings.Contains(errs, "[y/N]") {
+		t.Errorf("rm --json asked a question: %s", errs)
+	}
+	out, _ := n.Run(exitcode.OK, "ctl", "rm", "--ended", "--yes")
+	output.Contains(t, "rm --ended", out, "no finished jobs to remove")
+	if after := n.Status("photos"); after.State != fsm.Running || after.Instance != before.Instance {
+		t.Errorf("the job is %s with instance %s, want it running with instance %s", after.State, after.Instance, before.Instance)
+	}
+}
+
+func TestRunningJobIsRemovedOrRestarted(t *testing.T) {
+	t.Parallel()
+	for name, confirm := range map[string]func(*treetest.Node) []string{
+		"script":   func(*treetest.Node) []string { return []string{"job", "photos", "--yes"} },
+		"terminal": func(n *treetest.Node) []string { answers(n, "y"); return []string{"job", "photos"} },
+	} {
+		t.Run(name+"/rm", func(t *testing.T) {
+			t.Parallel()
+			n, _ := startBlockedJob(t)
+			out, _ := n.Run(exitcode.OK, append([]string{"ctl", "rm"}, confirm(n)...)...)
+			output.Contains(t, "rm", out, "photos removed")
+			_, errs := n.Run(exitcode.Fatal, "ctl", "status", "photos")
+			output.Contains(t, "status", errs, `job "photos" not found`)
+		})
+		t.Run(name+"/redo", func(t *testing.T) {
+			t.Parallel()
+			n, unblock := startBlockedJob(t)
+			before := n.Status("photos").Instance
+			n.Run(exitcode.OK, append([]string{"ctl", "redo"}, confirm(n)...)...)
+			unblock()
+			n.Reaches("photos", fsm.Succeeded)
+			n.CheckCopied()
+			if after := n.Status("photos").Instance; after == before {
+				t.Errorf("the job still has instance %s, want a new one", after)
+			}
+		})
+	}
+}
