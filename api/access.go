@@ -90,6 +90,7 @@ type authenticator struct {
 	node        string // this node's ID
 	version     string // this node's version
 	localToken  client.Token
+	authority   func() [32]byte // see Config.Authority
 	metricsOpen bool
 	state       *localState
 	failures    *ratelimit.Buckets // failed authentications, by client network
@@ -145,10 +146,11 @@ func forwardedCaller(h http.Header) (c Caller, ok bool) {
 
 // newCaller assigns an ID to a client's request and strips the headers that only nodes may send.
 func (a *authenticator) newCaller(w http.ResponseWriter, r *http.Request) Caller {
-	for _, name := range []string{ForwardedHeader, CallerHeader, seedHeader} {
+	for _, name := range []string{ForwardedHeader, CallerHeader, seedHeader, authorityHeader} {
 		r.Header.Del(name)
 	}
 	setTokenSeed(r)
+	setTokenAuthority(r, a.authority())
 	id := make([]byte, 8)
 	rand.Read(id) // rand.Read never returns an error
 	c := Caller{From: ratelimit.Host(r.RemoteAddr), Node: a.node, Request: hex.EncodeToString(id)}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -34,6 +35,10 @@ type tokenHandlers struct {
 // seedHeader carries the secret for a new token, so that a retried request creates the same token.
 // Only nodes may send it.
 const seedHeader = "Brigade-Token-Seed"
+
+// authorityHeader carries the CA hash of the node that received a request for a token. Only nodes may
+// send it.
+const authorityHeader = "Brigade-Token-Authority"
 
 const tokensPath = "/v1/tokens"
 
@@ -109,8 +114,27 @@ func (h *tokenHandlers) add(ctx context.Context, in *request) (*response, error)
 	if made == nil {
 		return nil, problemf(http.StatusConflict, client.CodeNoToken, "no such token", "token %q was created but has since been removed", wanted.Name)
 	}
-	document := &client.MadeToken{TokenInfo: h.describe(made), Token: auth.Line(token.For(h.authority()))}
+	document := &client.MadeToken{TokenInfo: h.describe(made), Token: auth.Line(token.For(h.authorityFor(in)))}
 	return &response{status: http.StatusCreated, document: document}, nil
+}
+
+// authorityFor returns the CA hash for a new token. A leader without TLS has none, but the token
+// must still work at the node that received the request.
+func (h *tokenHandlers) authorityFor(in *request) [auth.AuthoritySize]byte {
+	own := h.authority()
+	received, err := base64.RawURLEncoding.DecodeString(in.Header.Get(authorityHeader))
+	if err != nil || len(received) != auth.AuthoritySize {
+		return own // That node is of an earlier release.
+	}
+	return cmp.Or(own, [auth.AuthoritySize]byte(received))
+}
+
+// setTokenAuthority adds the CA hash of the node that receives a request for a token. It ignores all
+// other requests.
+func setTokenAuthority(r *http.Request, authority [auth.AuthoritySize]byte) {
+	if r.Method == http.MethodPost && r.URL.Path == tokensPath {
+		r.Header.Set(authorityHeader, base64.RawURLEncoding.EncodeToString(authority[:]))
+	}
 }
 
 // bindToJob limits a new token to the job with the given ID, unless that is empty.

@@ -56,7 +56,7 @@ func New(cfg Config) *Server {
 	s := &Server{state: state, waiting: newWaiters()}
 	s.auth = &authenticator{
 		node: node, version: cfg.Version, localToken: cfg.Token, metricsOpen: cfg.MetricsOpen, state: state,
-		failures: ratelimit.NewBuckets(failureBurst, failureInterval), out: out, now: now, log: log,
+		authority: cfg.Authority, failures: ratelimit.NewBuckets(failureBurst, failureInterval), out: out, now: now, log: log,
 	}
 	s.limits = &rateLimiter{
 		calls: ratelimit.NewBuckets(callBurst, callInterval), probes: ratelimit.NewBuckets(probeBurst, probeInterval),

@@ -30,8 +30,8 @@ func parseAddress(addr string, token Token) (*url.URL, error) {
 	_, pinned := auth.Pin(token)
 	switch {
 	case bare && !local && !pinned:
-		return nil, fmt.Errorf("the token for %s does not identify the cluster's CA; use a token file created by "+
-			"brigade ctl token add, or use https://%s to rely on this machine's trusted CAs", addr, addr)
+		return nil, fmt.Errorf("the token for %s does not identify the cluster's CA; create one with "+
+			"brigade ctl token add on that node, or use https://%s to rely on this machine's trusted CAs", addr, addr)
 	case bare && !local:
 		u.Scheme = "https"
 	case !local && u.Scheme == "http":
