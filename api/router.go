@@ -58,6 +58,18 @@ func (rt *route) readsState() bool {
 	return strings.HasPrefix(rt.pattern, "GET /v1/")
 }
 
+// concernsProcess reports whether a route is about this node's process, and so has no use for a
+// leader. Health checks must respond at once.
+func (rt *route) concernsProcess() bool {
+	switch rt.pattern {
+	case "GET " + healthPath, "GET " + readyPath, "GET " + metricsPath, "GET " + profilePath:
+		return true
+	case "GET /v1/node", "POST /v1/node/stop":
+		return true
+	}
+	return false
+}
+
 // router finds the route of a request and serves it on the right node: here or at the leader.
 type router struct {
 	routes   []route
@@ -138,6 +150,9 @@ func (ro *router) handle(rt route) http.Handler {
 		if err != nil {
 			ro.out.fail(w, r, err)
 			return
+		}
+		if !rt.concernsProcess() && !fromPeer(r.Context()) {
+			ro.state.awaitFirstElection(r.Context())
 		}
 		if rt.servedBy == atLeader {
 			ro.serveWrite(w, in, rt)

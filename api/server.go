@@ -21,6 +21,10 @@ const (
 	maxHeader    = 32 << 10       // in bytes
 	writeTimeout = 4500 * time.Millisecond
 	readTimeout  = 2 * time.Second // how long to wait for the leader before serving a read locally
+	// firstElectionTimeout is how long after its start a node holds requests back until it has a leader.
+	// It covers finding the other nodes, a heartbeat timeout and a second round of votes.
+	firstElectionTimeout = 6 * time.Second
+
 	abortTimeout = 3 * time.Second
 	readyTimeout = 500 * time.Millisecond
 	localTimeout = 20 * time.Second
@@ -48,7 +52,7 @@ func New(cfg Config) *Server {
 	peers := &peerClient{node: node, members: members, transport: cfg.Forwarder, log: log}
 	state := &localState{
 		State: cfg.State, node: node, leader: leader, members: members, peers: peers, mustSync: cfg.RequireState,
-		log: log, syncing: make(chan struct{}, 1),
+		log: log, syncing: make(chan struct{}, 1), started: time.Now(),
 	}
 	out := &responder{state: state, version: cfg.Version, log: log}
 	proposer := &proposer{node: node, state: state, leader: leader, peers: peers, now: now, log: log}

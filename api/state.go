@@ -23,6 +23,7 @@ type localState struct {
 	members  Members
 	peers    *peerClient
 	mustSync bool // see Config.RequireState
+	started  time.Time
 	log      *slog.Logger
 
 	// synced is set once the state has caught up with the leader since the node started. Until
@@ -89,6 +90,22 @@ func (s *localState) awaitFirstSync(ctx context.Context, timeout time.Duration) 
 		return stateUnavailable(client.CodeNotReady, reason)
 	}
 	return nil
+}
+
+// awaitFirstElection waits for a leader if this node has only just started. Having no leader is then
+// normal, and should neither fail a command nor be shown as a halted cluster.
+func (s *localState) awaitFirstElection(ctx context.Context) {
+	remaining := firstElectionTimeout - time.Since(s.started)
+	if s.caughtUp() || remaining <= 0 {
+		return
+	}
+	// A timeout is ignored, because each route has its own response for a node without a leader.
+	_ = poll(ctx, remaining, leaderPoll, func(context.Context) error {
+		if s.members.Leader() == "" {
+			return ErrNoLeader
+		}
+		return nil
+	})
 }
 
 // poll calls try at the given interval until it succeeds. After the timeout it returns the last error.

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
@@ -43,7 +44,7 @@ func OpenDir(path string) (*Dir, error) {
 	if err := fsutil.MakeDir(path); err != nil {
 		return nil, fmt.Errorf("open data directory: %w", err)
 	}
-	lock, err := takeLock(filepath.Join(path, "lock"))
+	lock, err := takeLock(filepath.Join(path, lockFile))
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w", path, err)
 	}
@@ -76,10 +77,34 @@ func (d *Dir) Journal() string { return filepath.Join(d.Path, "journal") }
 // Close releases the lock. It leaves the lock file in place, because removing it would let two
 // processes lock different files with the same name.
 func (d *Dir) Close() error {
+	_ = d.lock.Truncate(0) // The process ID is only a hint, which a crash leaves behind too.
 	if err := d.lock.Close(); err != nil {
 		return fmt.Errorf("close data directory %s: %w", d.Path, err)
 	}
 	return nil
+}
+
+// lockFile is locked by the process that uses the directory, and contains its ID.
+const lockFile = "lock"
+
+// LastOwner returns the ID of the process that opened a data directory and has not closed it, and
+// the time at which it did. The process may have crashed since. The ID is 0 if there is none.
+// LastOwner does not touch the lock, so it cannot make a starting node fail.
+func LastOwner(path string) (pid int, since time.Time) {
+	f, err := os.Open(filepath.Join(path, lockFile))
+	if err != nil {
+		return 0, time.Time{}
+	}
+	defer f.Close()
+	pid, err = strconv.Atoi(lockOwner(f))
+	if err != nil {
+		return 0, time.Time{}
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return 0, time.Time{}
+	}
+	return pid, info.ModTime()
 }
 
 func takeLock(path string) (*os.File, error) {

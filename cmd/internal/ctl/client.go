@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -62,6 +63,7 @@ func (a *app) runWithClient(f *clientFlags, do clientAction) func(*cobra.Command
 // withClient calls the function do with a client for the selected node, and a context that a signal
 // cancels. It maps the resulting error to an exit code.
 func (a *app) withClient(parent context.Context, f *clientFlags, do func(context.Context, *client.Client) error) (err error) {
+	a.awaitLocalNode(parent, f)
 	found, err := a.findNode(f)
 	if err != nil {
 		return err
@@ -94,6 +96,16 @@ func (a *app) withClient(parent context.Context, f *clientFlags, do func(context
 		return exitcode.FatalError(found.explain(err, f.data))
 	}
 	return exitcode.FatalOrNil(err)
+}
+
+// awaitLocalNode waits briefly if the command is for this machine's node and that is still starting.
+func (a *app) awaitLocalNode(ctx context.Context, f *clientFlags) {
+	if f.addr != "" || a.Getenv("BRIGADE_ADDR") != "" {
+		return
+	}
+	if data, err := a.DataDir(f.data); err == nil { // findNode reports the error.
+		cli.AwaitStartup(ctx, data)
+	}
 }
 
 // warnOfOpenToken prints a warning if other users of this machine can read the token file.
