@@ -29,17 +29,18 @@ type RemoteWarner interface {
 	Warnings(name string) []string
 }
 
-// RemoteAdviser is implemented by Remotes that can see the remotes of another tool.
+// RemoteAdviser is implemented by Remotes that can see remotes which they cannot use: those of another
+// tool, or of a cluster.
 type RemoteAdviser interface {
-	// ImportAdvice returns the way to use that tool's remote, or "" if it has none with the name.
-	ImportAdvice(name string) string
+	// Advice returns the way to use such a remote, or "" if there is none with the name.
+	Advice(name string) string
 }
 
-// foreignRemote describes a rejected location that names another tool's remote, or returns "".
+// foreignRemote describes a rejected location that names a remote defined elsewhere, or returns "".
 func (a *Env) foreignRemote(text string) string {
 	ref, named := remote.ParseRef(text)
 	if adviser, ok := a.Remotes.(RemoteAdviser); ok && named {
-		return adviser.ImportAdvice(ref.Name)
+		return adviser.Advice(ref.Name)
 	}
 	return ""
 }

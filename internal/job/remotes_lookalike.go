@@ -64,6 +64,12 @@ func (a *Env) remoteLookalike(text string, at store.Location) string {
 	return "no remote is named " + name
 }
 
+// ResemblesRemote reports whether text, which was resolved to the side s, is a new local path that has
+// the form of a remote. s may be nil.
+func (a *Env) ResemblesRemote(text string, s *Side) bool {
+	return s != nil && a.remoteLookalike(text, s.At) != ""
+}
+
 // warnOfMissingColon warns about a local path that starts with the name of a remote. mc writes its
 // locations that way, as in nas/bucket. The directory may exist only because of the same mistake.
 func (a *Env) warnOfMissingColon(key, text string, at store.Location) {

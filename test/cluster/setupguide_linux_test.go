@@ -92,6 +92,7 @@ func (m *guideMachine) start(line, token string) {
 		}
 	})
 	if token != "" {
+		m.await("To get a token, run brigade node invite on a node of the cluster.")
 		m.await("Invitation token: ")
 		fmt.Fprint(keyboard, strings.TrimSpace(token)+"\r")
 	}

@@ -27,17 +27,6 @@ func (n *node) stopBy(t *testing.T, command ...string) string {
 	return res.Stderr
 }
 
-// startNamed starts a cluster whose nodes have their names from the test.
-func startNamed(t *testing.T, size int) *cluster {
-	t.Helper()
-	c := newCluster(t, size)
-	for _, n := range c.nodes {
-		n.args = append(n.args, "--name", n.name)
-	}
-	c.start(t)
-	return c
-}
-
 func wantNote(t *testing.T, got, want string) {
 	t.Helper()
 	if !strings.Contains(got, want) {
@@ -74,7 +63,7 @@ func waitMails(t *testing.T, m *servers.Mail, kind notify.Kind, count int) {
 
 func TestFiveNodesShrinkToOneAndGrowBack(t *testing.T) {
 	parallel(t)
-	c, mail, r := startNamed(t, 5), servers.StartMail(t), newRandom(t)
+	c, mail, r := startNamedCluster(t, 5), servers.StartMail(t), newRandom(t)
 	c.sendBy(t, mail, "ops@test.local", "allow_move=on", "notify.no_leader=15s")
 	copying, moving := newJob(t), newJob(t)
 	copying.id = "copy"
@@ -149,7 +138,7 @@ func wantNoFiles(t *testing.T, dir string) {
 // TestStopsThatKeepTheVotes stops two of three nodes where the third must not continue alone.
 func TestStopsThatKeepTheVotes(t *testing.T) {
 	parallel(t)
-	c, j := startNamed(t, 3), newJob(t)
+	c, j := startNamedCluster(t, 3), newJob(t)
 	j.files(t, newRandom(t), 800)
 	lift := c.throttle(t)
 	j.add(t, c.nodes[0], 20)
@@ -196,7 +185,7 @@ func TestStopsThatKeepTheVotes(t *testing.T) {
 
 func TestStopNamesTheJobThatNeedsTheNode(t *testing.T) {
 	parallel(t)
-	c, j := startNamed(t, 3), newJob(t)
+	c, j := startNamedCluster(t, 3), newJob(t)
 	j.files(t, newRandom(t), 800)
 	c.throttle(t)
 	c.nodes[0].must(t, "ctl", "add", j.telling(t, 20, "placement: {nodes: [n1]}"))

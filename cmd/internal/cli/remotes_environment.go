@@ -17,11 +17,12 @@ type UserRemotes struct {
 	variables foreign.Environment
 	stores    store.Registry
 	inline    []*remote.Definition // see Env.DefineRemote
+	inCluster func() []string      // see Env.ClusterRemotes
 }
 
 // UserRemotes returns the remotes that locations can name.
 func (e *Env) UserRemotes() UserRemotes {
-	return UserRemotes{e.Remotes(), e.variables(), e.Stores, e.inline}
+	return UserRemotes{e.Remotes(), e.variables(), e.Stores, e.inline, e.ClusterRemotes}
 }
 
 func (e *Env) variables() foreign.Environment {
@@ -50,6 +51,18 @@ func (r UserRemotes) Names() ([]string, error) {
 		names = append(names, def.Name)
 	}
 	return slices.Compact(slices.Sorted(slices.Values(append(names, r.variables.Names()...)))), err
+}
+
+// Advice implements job.RemoteAdviser for the remotes of rclone and of this machine's node.
+func (r UserRemotes) Advice(name string) string {
+	if advice := r.importAdvice(name); advice != "" {
+		return advice
+	}
+	if !slices.Contains(r.inCluster(), name) {
+		return ""
+	}
+	return "only the cluster has a remote named " + name + " (see brigade ctl remote list); " +
+		"use it with brigade ctl add, or define it for this machine with brigade remote add"
 }
 
 // Warnings implements job.RemoteWarner. It names the settings in variables that have no effect.

@@ -53,7 +53,7 @@ func (e *Env) translateInline(in foreign.Inline) (def *remote.Definition, warnin
 		return nil, nil, err
 	}
 	if base == nil {
-		return nil, nil, errors.New(cmp.Or(e.UserRemotes().ImportAdvice(in.Base), "no remote is named "+in.Base))
+		return nil, nil, errors.New(cmp.Or(e.UserRemotes().Advice(in.Base), "no remote is named "+in.Base))
 	}
 	return in.Modify(e.Stores, base)
 }

@@ -117,8 +117,9 @@ func (r rcloneRemotes) Warnings(name string) []string {
 	return r.UserRemotes.Warnings(name)
 }
 
-// ImportAdvice implements job.RemoteAdviser for the configuration file that rclone would read.
-func (r UserRemotes) ImportAdvice(name string) string {
+// importAdvice returns the way to use a remote in the configuration file that rclone would read, or ""
+// if the file has none with the name.
+func (r UserRemotes) importAdvice(name string) string {
 	theirs := rcloneRemotes{r, r.variables.RcloneConfigPath()}
 	config, err := theirs.readFor(name)
 	if err != nil || !slices.Contains(config.Names(), name) {

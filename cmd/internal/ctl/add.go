@@ -287,6 +287,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 			a.Warnf("no live node matches the placement of %s, so the job will wait for one; its destination was not "+
 				"checked for existing objects", p.ID)
 		}
+		if err := a.confirmDirectories(cmd, d); err != nil {
+			return err
+		}
 		if err := a.confirmSource(ctx, cmd, c, d); err != nil {
 			return err
 		}
@@ -464,6 +467,7 @@ func (a *app) prepareJob(ctx context.Context, f *clientFlags, j *conf.Job, plan 
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
 	d := &preparedJob{job: j, text: text, sides: ends, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
+	d.directoryQuestions = directoryQuestions(env, j, ends)
 	if j.Move.Enabled {
 		d.moveQuestion = cli.MoveQuestion(j, false)
 	}

@@ -27,6 +27,8 @@ type preparedJob struct {
 
 	deletes      bool   // delete.mode is apply
 	moveQuestion string // asks whether to move; "" if the job does not
+
+	directoryQuestions []string // ask whether a path that resembles a remote is meant as a directory
 }
 
 // fallback is a job's text without some keys that nodes of earlier releases do not support.

@@ -2,10 +2,17 @@ package ctl
 
 import (
 	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
 // connector calls an action with a client, which it creates first if the caller has none.
@@ -38,4 +45,33 @@ func (a *app) remotesFor(connect connector, j *conf.Job, inUse ...string) (*job.
 		remotes.Cluster = list.Remotes
 		return err
 	})
+}
+
+// directoryQuestions returns a question for each side that is a new directory whose name, such as
+// new:x, was more likely meant as a remote.
+func directoryQuestions(env *job.Env, j *conf.Job, ends job.Sides) (questions []string) {
+	check := func(typed string, side *job.Side) {
+		if env.ResemblesRemote(typed, side) {
+			questions = append(questions, fmt.Sprintf("%s is not a remote. Use the directory %s?",
+				display.Printable(typed), display.Printable(side.At.Path)))
+		}
+	}
+	check(j.Source.URL, ends.Source)
+	check(j.Destination.URL, ends.Destination)
+	return questions
+}
+
+// confirmDirectories asks a job's directoryQuestions. A script gets only the warning that was printed
+// when the sides were resolved.
+func (a *app) confirmDirectories(cmd *cobra.Command, d *preparedJob) error {
+	if !a.Interactive() || term.WantsJSON(cmd) {
+		return nil
+	}
+	refusal := errors.New("the job was not submitted; see brigade ctl remote list for the cluster's remotes")
+	for _, question := range d.directoryQuestions {
+		if err := a.RequireYes(question, exitcode.FatalError(refusal)); err != nil {
+			return err
+		}
+	}
+	return nil
 }

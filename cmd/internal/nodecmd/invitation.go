@@ -28,6 +28,7 @@ func readInvitation(env *cli.Env, file string) (client.Token, error) {
 		text, origin = string(content), file
 	case text != "":
 	case env.Interactive():
+		fmt.Fprintln(env.Err, "To get a token, run brigade node invite on a node of the cluster.")
 		answers, err := env.AskSecrets([]string{prompt})
 		if err != nil {
 			return client.Token{}, err

@@ -2,6 +2,7 @@
 package remotecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -164,8 +165,14 @@ func newList(env *cli.Env) *cobra.Command {
 					out.Line("%s:", view.Name)
 				}
 				return out.Err
-			case term.WantsJSON(cmd) || len(views) == 0:
-				return confirm(env, cmd, map[string]any{"remotes": views}, "no remotes; add one with brigade remote add")
+			case term.WantsJSON(cmd):
+				return env.PrintJSON(map[string]any{"remotes": views})
+			case len(views) == 0:
+				if len(env.ClusterRemotes()) > 0 {
+					fmt.Fprintln(env.Err, "note: the cluster has remotes of its own; see brigade ctl remote list")
+				}
+				_, err := fmt.Fprintln(env.Out, "no remotes; add one with brigade remote add")
+				return err
 			}
 			return render.Remotes(env.Out, views, func(v remote.View) string { return endpointOf(cmd.Context(), env, v) })
 		},
@@ -249,12 +256,28 @@ func newRemove(env *cli.Env) *cobra.Command {
 				names = append(names, nameOf(arg))
 			}
 			noteAddresses(cmd.Context(), env, names...)
-			if err := env.Remotes().Remove(cmd.Context(), names...); err != nil {
+			err := env.Remotes().Remove(cmd.Context(), names...)
+			if errors.Is(err, remote.ErrNotFound) {
+				err = cmp.Or(explainMissing(env, names), err)
+			}
+			if err != nil {
 				return explain(err)
 			}
 			return confirm(env, cmd, map[string]any{"removed": names}, "removed %s", strings.Join(names, ", "))
 		},
 	}
+}
+
+// explainMissing returns an error for the first of the names that only the cluster has, or nil.
+func explainMissing(env *cli.Env, names []string) error {
+	own, _ := env.Remotes().Names() // The caller has just read the file.
+	inCluster := env.ClusterRemotes()
+	for _, name := range names {
+		if !slices.Contains(own, name) && slices.Contains(inCluster, name) {
+			return onlyInCluster(name)
+		}
+	}
+	return nil
 }
 
 // nameOf returns the name in an argument, which may end with a colon as it does in a location.
@@ -277,10 +300,19 @@ func find(env *cli.Env, arg string) (remote.View, error) {
 		}
 		names = append(names, view.Name)
 	}
+	if slices.Contains(env.ClusterRemotes(), name) {
+		return remote.View{}, onlyInCluster(name)
+	}
 	if near := suggest.Nearest(name, names); near != "" {
 		return remote.View{}, exitcode.FatalError(fmt.Errorf("remote %s does not exist; did you mean %s?", name, near))
 	}
 	return remote.View{}, explain(fmt.Errorf("remote %s %w", name, remote.ErrNotFound))
+}
+
+// onlyInCluster returns the error for a remote that this machine lacks and its node's cluster has.
+func onlyInCluster(name string) error {
+	return exitcode.FatalError(fmt.Errorf("remote %s %w on this machine, but the cluster has one; see brigade ctl remote list",
+		name, remote.ErrNotFound))
 }
 
 // findUsable is like find, but also accepts a remote that the environment defines.

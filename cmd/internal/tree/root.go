@@ -139,6 +139,10 @@ the node as draining with 0 busy slots.`,
 back its tasks, copies its records and key lists to other nodes, and exits. It
 remains in the cluster and resumes work when it is restarted.
 
+If you stop nodes one after another, running jobs continue down to the last one.
+The command names the jobs that continue or wait. To remove a machine for good,
+use "brigade node leave".
+
 The command returns once the node has exited, which takes no longer than the
 node's --stop-timeout.`, "  brigade node stop",
 			func(ctx context.Context, c *client.Client) (string, error) { return ctl.StopSelf(ctx, c, a.Err) }))
