@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/internal/auth"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -155,6 +156,7 @@ func restarted(t *testing.T) (follower, leader *bench, w *peerLink) {
 	t.Helper()
 	follower, leader, w = pair(t, func(c *Config) { c.RequireState = true })
 	follower.server.state.synced.Store(false)
+	follower.server.state.started = time.Now().Add(-firstElectionTimeout)
 	leader.bring(fsm.Running)
 	replicate(t, leader, follower)
 	leader.hold("later", fsm.Viewer, 0)
@@ -175,5 +177,29 @@ func TestNodeThatCaughtUpAnswersWithoutLeader(t *testing.T) {
 	}
 	if m, err := b.client.Machines(t.Context()); err != nil || m.StateUnavailable {
 		t.Errorf("Machines() = %+v, %v, want no StateUnavailable", m, err)
+	}
+}
+
+func TestRequestsWaitForTheFirstElection(t *testing.T) {
+	t.Parallel()
+	b, _, _ := restarted(t)
+	b.server.state.started = time.Now().Add(time.Hour) // The wait must not end by itself on a busy machine.
+	b.leads("")
+	previewed := make(chan error, 1)
+	go func() {
+		_, err := b.client.Preview(t.Context(), []byte(`{"id": "photos"}`))
+		previewed <- err
+	}()
+	for _, path := range []string{healthPath, readyPath, "/v1/node"} {
+		b.request(http.MethodGet, path, "", nil) // These never wait.
+	}
+	select {
+	case err := <-previewed:
+		t.Fatalf("Preview() = %v before the election, want it to wait", err)
+	case <-time.After(4 * leaderPoll):
+	}
+	b.leads("node-2")
+	if err := <-previewed; err != nil {
+		t.Errorf("Preview() = %v after the election, want no error", err)
 	}
 }

@@ -4,9 +4,16 @@ package ctl_test
 
 import (
 	"context"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -78,4 +85,46 @@ func TestRunningJobIsRemovedOrRestarted(t *testing.T) {
 			}
 		})
 	}
+}
+
+// failingAfterPause returns the address of a proxy for the node. Once a job has been paused through
+// it, the proxy rejects the requests whose path ends with one of the suffixes.
+func failingAfterPause(t *testing.T, n *treetest.Node, suffixes ...string) string {
+	address, err := client.ReadAddr(n.Env["BRIGADE_DATA"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
+	var paused atomic.Bool
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		matches := func(suffix string) bool { return strings.HasSuffix(r.URL.Path, suffix) }
+		if paused.Load() && slices.ContainsFunc(suffixes, matches) {
+			http.Error(w, "rejected", http.StatusForbidden)
+			return
+		}
+		if matches("/pause") {
+			paused.Store(true)
+		}
+		node.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	return proxy.URL
+}
+
+func TestFailedRedoResumesTheJob(t *testing.T) {
+	t.Parallel()
+	n, _ := startBlockedJob(t)
+	n.Run(exitcode.Fatal, "ctl", "redo", "photos", "--yes", "--addr", failingAfterPause(t, n, "/redo"))
+	if got := n.Status("photos").State; got != fsm.Running {
+		t.Errorf("the job is %s after a failed redo, want running", got)
+	}
+
+	address := failingAfterPause(t, n, "/redo", "/continue")
+	_, errs := n.Run(exitcode.Fatal, "ctl", "redo", "photos", "--yes", "--addr", address)
+	output.Contains(t, "redo", errs, "may have been left paused; to resume it, run brigade ctl continue photos")
+	if got := n.Status("photos").Reason; got != "paused by an operator, to be restarted" {
+		t.Errorf("the job's reason is %q, want one that explains the pause", got)
+	}
+	out, _ := n.Run(exitcode.OK, "ctl", "continue", "photos")
+	output.Contains(t, "continue", out, "photos is running")
 }

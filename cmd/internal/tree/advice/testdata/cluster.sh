@@ -24,8 +24,8 @@ ok ctl redo p --paused $D; given 1 ctl edit p --set destination.url=$PWD/j $D; a
 for flag in --rc --monitoring-address=:1; do given 2 copy src dst $flag; halt; launch run 'brigade node start' $D; done
 given 0 ctl token list $D; run 'with (.*)' mine --role viewer; again; prints mine
 head -c 1M /dev/zero >src/slow; ok ctl add src r --id r --bandwidth 1k $D; JOB=r reaches running
-given 1 ctl redo job r $D; from jobs_running.go; run 'restarted, run (.*)'; JOB=r reaches running
-given 1 ctl rm job r $D; from jobs_running.go; run 'removed, run (.*)'; prints removed; rm src/slow
+given 1 ctl redo job r $D; from ctl/jobs.go; run 'restarted, run (.*)'; JOB=r reaches running
+given 1 ctl rm job r $D; from ctl/jobs.go; run 'removed, run (.*)'; prints removed; rm src/slow
 job q 'move: {enabled: true, min_age: 0s}'; given '[12]' ctl add q.yaml --yes $D; run 'with (.*=on)'; again; reaches succeeded; holds src
 
 ## failures on a node
@@ -87,6 +87,11 @@ servers old
 AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= node
 new="--endpoint $old $keys"
 given 0 ctl remote list $D; run 'with (.*)' far $new; prints far
+on_node() { BRIGADE_DATA=data "$@"; }
+on_node given 2 ls far:bkt; on_node run 'see (brigade ctl remote list)'; prints far
+on_node given 1 remote show far; on_node run 'see (.*)'; prints far
+XDG_CONFIG_HOME=$PWD/none on_node given 0 remote list; on_node run 'see (.*)'; prints far
+answer=n given 1 ctl add src new:x $D; run 'submitted; see (.*) for'; prints far
 given 1 ctl remote show xx $D; run 'run (.*) to list'; prints far
 given 1 ctl remote add far $new $D; run 'with (.*), or' far $new; prints far
 ok remote edit old --proxy none --keep-credentials

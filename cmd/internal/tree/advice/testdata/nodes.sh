@@ -27,6 +27,7 @@ given 2 node start $D $first --http-tls always; launch add --cluster-key-file ke
 shown .node; from start.go; run 'brigade node invite .*' --json; [[ $out =~ \"id\":\"([^\"]+) ]]; id=${BASH_REMATCH[1]}
 given 1 node invite revoke ${id//[^0]/0} $D; run '; (.*) shows'; prints $id; ok node invite revoke $id $D
 given '[12]' node start $second --join $FREE2; run 'brigade node invite' $D; prints --join
+answer=x given '[12]' node start $second --join $FREE2; run 'token, run (.*) on a node' $D; prints --join
 BRIGADE_INVITATION=x given '[12]' node start $second --join $FREE2; run 'brigade node invite' $D --json
 [[ $out =~ \"token\":\"([^\"]+) ]]; export BRIGADE_INVITATION=${BASH_REMATCH[1]}
 advice=$out; from handlers_invitations.go; D='--data second' launch run 'brigade node start --join [0-9.:]+' $second
