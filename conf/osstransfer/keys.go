@@ -58,19 +58,6 @@ func SettingKeys() []conf.OldKey {
 	}
 }
 
-// UnreadKeys returns keys that identify unsupported files from other versions of osstransfer:
-// application.yml from the Java version, and config-worker from the first version, which sets a
-// worker's port.
-func UnreadKeys() (keys []conf.OldKey) {
-	for _, name := range []string{
-		"sourceType", "urlType", "filePath", "urlFilePrefix", "ContentDispositionTooLongContinue",
-		"task.limit.threadCount", "task.limit.qps", "transfer.coverFile", "transfer.put.maxsize",
-		"transfer.multipart.partsize", "transfer.multipart.threads",
-		"src.access.id", "src.secret.key", "src.endpoint", "src.bucket", "src.prefix",
-		"des.access.id", "des.secret.key", "des.endpoint", "des.bucket", "des.prefix",
-		"is-continue",
-	} {
-		keys = append(keys, conf.OldKey{Name: name})
-	}
-	return keys
-}
+// UnreadKeys returns the keys that identify config-worker, a file of osstransfer's first version
+// that only sets a worker's port.
+func UnreadKeys() []conf.OldKey { return []conf.OldKey{{Name: "is-continue"}} }

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/conf/osstransfer"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -44,9 +45,12 @@ func ReadLegacy(name string, data []byte) (*conf.Foreign, error) {
 }
 
 func readLegacy(name string, data []byte) (*conf.Foreign, error) {
+	if osstransfer.IsApplication(name, data) {
+		return osstransfer.ReadApplication(name, data, firstListedPath)
+	}
 	if n, key := conf.KnownOldKeys(name, data, osstransfer.UnreadKeys()); n > 0 {
 		return nil, &conf.Error{Origin: name, Line: key.Line, Column: 1, Key: key.Key,
-			Problem: "this key belongs to an unsupported version of osstransfer", Allowed: "a job.cfg or config-master file"}
+			Problem: "this key belongs to an unsupported version of osstransfer", Allowed: "a job.cfg, config-master or application.yml file"}
 	}
 	old, key := conf.KnownOldKeys(name, data, ossimport.Keys())
 	later, other := conf.KnownOldKeys(name, data, osstransfer.Keys())
@@ -70,6 +74,25 @@ func readLegacy(name string, data []byte) (*conf.Foreign, error) {
 		return osstransfer.Read(name, data, time.Local)
 	}
 	return nil, nil
+}
+
+// firstListedPath returns the first path in a list of files.
+func firstListedPath(list string) (string, error) {
+	f, err := os.Open(list)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	for lines := keylist.NewLineReader(f, 0); ; {
+		line, err := lines.Next()
+		path, _, _ := strings.Cut(strings.TrimSpace(line), "\t")
+		switch {
+		case err != nil:
+			return "", fmt.Errorf("read the first path in %s: %w", list, err)
+		case strings.HasPrefix(path, "/"):
+			return path, nil
+		}
+	}
 }
 
 // readSysProperties parses the optional sys.properties file next to an ossimport job file. data and

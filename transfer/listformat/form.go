@@ -16,6 +16,7 @@ import (
 type Form struct {
 	Prefix, Rest int    // the 1-based columns that hold a URL's prefix and its remainder, which is the key
 	Cut          string // the prefix to remove from each line to get the key
+	CutLength    int    // the number of characters to remove from each URL to get the key
 	URLs         bool   // the lines are URLs
 }
 
@@ -25,17 +26,29 @@ const blanks = " \t\v\f\r"
 
 // The names of the options that define a Form.
 const (
-	optionColumns = "columns"
-	optionCut     = "cut"
+	optionColumns   = "columns"
+	optionCut       = "cut"
+	optionCutLength = "cut_length"
 )
 
 // IsOption reports whether name is one of the list options that define a Form.
-func IsOption(name string) bool { return name == optionColumns || name == optionCut }
+func IsOption(name string) bool {
+	return name == optionColumns || name == optionCut || name == optionCutLength
+}
 
 // ReadForm returns the Form defined by the options of a URL list.
 func ReadForm(options url.Values) (f Form, err error) {
 	f = Form{Cut: options.Get(optionCut), URLs: true}
 	columns := options.Get(optionColumns)
+	if length := options.Get(optionCutLength); length != "" {
+		f.CutLength, err = strconv.Atoi(length)
+		switch {
+		case err != nil || f.CutLength < 1:
+			return f, fmt.Errorf("invalid cut_length option %q: expected a positive number of characters", length)
+		case f.Cut != "" || columns != "":
+			return f, errors.New("the cut_length option cannot be used with columns or cut")
+		}
+	}
 	if columns == "" {
 		return f, nil
 	}
@@ -75,7 +88,7 @@ func (f Form) JoinCut(file string) string {
 
 // NewFormed is like New, for a list whose lines have the form f.
 func NewFormed(file io.Reader, f Form) (r io.Reader, plain bool, err error) {
-	if f.Prefix == 0 && f.Cut == "" {
+	if f.Prefix == 0 && f.Cut == "" && f.CutLength == 0 {
 		return New(file)
 	}
 	text, _, err := openText(file)
@@ -107,6 +120,9 @@ func (f Form) line(text string) (string, error) {
 	// because the other tool writes 1 if it is unknown.
 	name, _, _ := strings.Cut(text, "\t")
 	name = strings.Trim(name, blanks)
+	if f.CutLength > 0 {
+		return f.cutByLength(name)
+	}
 	// Brigade encodes unusual names this way in the lists it writes
 	if in64, is := strings.CutPrefix(name, `\b64:`); is && !f.URLs {
 		exact, err := base64.StdEncoding.DecodeString(in64)
@@ -133,6 +149,17 @@ func (f Form) line(text string) (string, error) {
 		return name + "\t" + escapedBytes(key), nil
 	}
 	return escapedBytes(key), nil
+}
+
+// cutByLength builds a line of the list format from a URL whose key follows f.CutLength characters.
+func (f Form) cutByLength(address string) (string, error) {
+	base, _, _ := strings.Cut(address, "?") // No part of a signature may become a key.
+	characters := []rune(base)
+	key := keyFromURL(string(characters[min(f.CutLength, len(characters)):]))
+	if key == "" {
+		return "", fmt.Errorf("the key is empty after removing %d characters", f.CutLength)
+	}
+	return address + "\t" + escapedBytes(key), nil
 }
 
 // keyFromURL derives a key from the end of a URL by the same rule as for whole URLs: it removes the

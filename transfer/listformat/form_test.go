@@ -91,3 +91,22 @@ func TestFormsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestCutLength(t *testing.T) {
+	form, err := ReadForm(url.Values{"cut_length": {"10"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"http://a1/b%20c?s=1\t7": "http://a1/b%20c?s=1\tb c", "http://图2/d": "http://图2/d\td", "http://a?signature=1": "",
+	} {
+		if got, err := form.line(line); got != want || (err != nil) != (want == "") {
+			t.Errorf("line(%q) = %q, %v; want %q", line, got, err, want)
+		}
+	}
+	for _, options := range []url.Values{{"cut_length": {"0"}}, {"cut_length": {"7"}, "cut": {"http://"}}} {
+		if _, err := ReadForm(options); err == nil {
+			t.Errorf("ReadForm(%v) succeeded, want an error", options)
+		}
+	}
+}

@@ -29,7 +29,7 @@ func New(env *cli.Env) *cobra.Command {
 		Long: `Read an ossimport or osstransfer configuration file and print the Brigade
 equivalent. The output depends on the file:
 
-  job.cfg, local_job.cfg, config-master
+  job.cfg, local_job.cfg, config-master, application.yml
       a job file, with a comment for each key that is ignored or whose
       meaning has changed
   sys.properties, workers, machines_ip.cfg
@@ -91,7 +91,7 @@ func converted(name string, secrets bool) (string, error) {
 	hosts, err := conf.ReadHosts(name, data)
 	if err != nil {
 		return "", &conf.Error{Origin: name, Problem: "not a recognized ossimport or osstransfer file",
-			Allowed: "job.cfg, local_job.cfg, sys.properties, workers, ts.cfg, machines_ip.cfg"}
+			Allowed: "job.cfg, local_job.cfg, application.yml, sys.properties, workers, ts.cfg, machines_ip.cfg"}
 	}
 	return machines(name, conf.GossipAddresses(hosts)), nil
 }

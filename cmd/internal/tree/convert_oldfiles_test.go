@@ -202,7 +202,8 @@ func TestDocsOfOldKeys(t *testing.T) {
 	t.Parallel()
 	const page = "reference/ossimport-osstransfer-keys.md"
 	for tool, table := range map[string][]conf.OldKey{
-		"ossimport": slices.Concat(ossimport.Keys(), ossimport.MachineKeys()), "osstransfer": slices.Concat(osstransfer.Keys(), osstransfer.SettingKeys()),
+		"ossimport":   slices.Concat(ossimport.Keys(), ossimport.MachineKeys()),
+		"osstransfer": slices.Concat(osstransfer.Keys(), osstransfer.SettingKeys(), osstransfer.ApplicationKeys()),
 	} {
 		for _, file := range []string{page, "zh/" + page} {
 			text, err := os.ReadFile(filepath.Join("../../../docs", file))

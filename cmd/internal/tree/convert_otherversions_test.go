@@ -15,8 +15,7 @@ func TestOtherVersionsAreRefused(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	for name, c := range map[string]struct{ text, want string }{
-		"application.yml": {"jobType: transfer\nsourceType: s3file\nsrc.access.id: x\n", "application.yml:2:1: sourceType: "},
-		"config-worker":   {"port=6262\nis-continue=True\n", "config-worker:2:1: is-continue: "},
+		"config-worker": {"port=6262\nis-continue=True\n", "config-worker:2:1: is-continue: "},
 	} {
 		file := filepath.Join(b.Dir, name)
 		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {

@@ -30,8 +30,9 @@ const (
 	headerPrefix   = "header."   // header.NAME=VALUE adds a header to every request
 
 	// These options describe the list itself, and are read by transfer/listformat.
-	optionColumns = "columns"
-	optionCut     = "cut"
+	optionColumns   = "columns"
+	optionCut       = "cut"
+	optionCutLength = "cut_length"
 )
 
 // Limits that protect against slow or misbehaving servers.
@@ -57,7 +58,7 @@ type options struct {
 // to the list's own URL.
 func Options() store.Options {
 	return store.Options{optionAuthHost: store.AffectsHost, optionMaxSize: store.Harmless, headerPrefix: store.Harmless,
-		optionColumns: store.Harmless, optionCut: store.Harmless}
+		optionColumns: store.Harmless, optionCut: store.Harmless, optionCutLength: store.Harmless}
 }
 
 // Validate checks a location's options.
@@ -75,7 +76,7 @@ func readOptions(values url.Values) (options, error) {
 		value := values.Get(name)
 		header, isHeader := strings.CutPrefix(name, headerPrefix)
 		switch {
-		case name == optionColumns, name == optionCut:
+		case name == optionColumns, name == optionCut, name == optionCutLength:
 		case name == optionAuthHost:
 			for host := range strings.SplitSeq(value, ",") {
 				if host == "" || strings.ContainsAny(host, "/@ ") {
@@ -94,7 +95,7 @@ func readOptions(values url.Values) (options, error) {
 				return o, err
 			}
 		default:
-			return o, fmt.Errorf("unknown option %q for urllist; supported options: auth_host, max_size, header.NAME, columns, cut", name)
+			return o, fmt.Errorf("unknown option %q for urllist; supported options: auth_host, max_size, header.NAME, columns, cut, cut_length", name)
 		}
 	}
 	return o, nil
