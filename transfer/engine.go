@@ -59,6 +59,7 @@ type Engine struct {
 	concurrency int64 // the initial size of Slots
 	hub         request.Hub
 	journal     journal.Journal
+	failureLog  failureLog
 }
 
 // NewEngine returns an engine that allows at most concurrency requests in flight and memory bytes

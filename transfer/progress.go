@@ -209,16 +209,14 @@ func settledOf(r *record.Record) Settled {
 	return Settled{Key: r.RawKey(), Size: r.Size, Outcome: r.Outcome, Class: r.Class, Reason: r.Reason}
 }
 
-// announce passes an outcome to Engine.OnSettled, and logs it at debug level if it is a failure.
+// announce passes an outcome to Engine.OnSettled, and logs it if it is a failure.
 func (e *taskEnv) announce(s Settled) {
 	if e.engine.OnSettled != nil {
 		s.Job = e.job.ID
 		e.engine.OnSettled(s)
 	}
-	failed := s.Class != "" || s.Outcome == record.Failed || s.Outcome == record.Changed
-	if failed && store.Debugging(e.engine.Log) {
-		e.engine.Log.Debug("object failed", "job", e.job.ID, "task", e.task.ID, "key", store.RedactKey(s.Key),
-			"outcome", string(s.Outcome), "class", s.Class, "error", store.RedactURLs(s.Reason))
+	if s.Class != "" || s.Outcome == record.Failed || s.Outcome == record.Changed {
+		e.logFailure(s)
 	}
 }
 

@@ -202,3 +202,22 @@ func TestInvalidLogFlags(t *testing.T) {
 	_, errs := b.Run(exitcode.Fatal, "import", b.Src, b.Dst, "--log-file", b.Dir)
 	output.Contains(t, "stderr", errs, "check --log-file")
 }
+
+func TestNodeLogsFailedObjectsAtABoundedRate(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t, "--log-level", "info", "--log-format", "json")
+	const objects = 250 // more than two windows admit
+	for i := range objects {
+		key := fmt.Sprint("many/", i)
+		n.Write(key, "content")
+		must(t, os.MkdirAll(filepath.Join(n.Dst, key, "in the way"), 0o755))
+		must(t, os.WriteFile(filepath.Join(n.Dst, key, "in the way", "file"), nil, 0o600))
+	}
+	n.Run(exitcode.OK, "ctl", "add", "--yes", n.JobFile("files", "retries: 0"))
+	n.Reaches("files", fsm.Failed)
+	logged := entries(t, n.Log.String(), "object failed")
+	if len(logged) < 100 || len(logged) >= objects || !strings.HasPrefix(logged[0].Key, "many/") || logged[0].Error == "" {
+		t.Errorf("logged %d of %d failed objects, want at least 100 with their keys and errors, but not all", len(logged), objects)
+	}
+	output.Contains(t, "the node's log", n.Log.String(), "many objects are failing")
+}
