@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -36,6 +34,8 @@ type Job struct {
 	// Records calls visit once for each object, with its latest record. It returns the records that
 	// could not be read.
 	Records func(visit func(*record.Record) error) (missing client.Missing, err error)
+
+	partial bool // Records omits the objects that succeeded
 }
 
 // Result describes a finished export.
@@ -61,43 +61,21 @@ const extra record.Outcome = "extra"
 // ErrExists means that the export's target directory already exists.
 var ErrExists = errors.New("already exists")
 
-// Write exports a job to dir, using the directory layout of the tool that format names. The export
-// is atomic: either all files appear or none do.
+// Write exports a job to dir, using the directory layout of the tool that format names. It replaces
+// the job's automatic files, but no others. Either all files appear or none do.
 func Write(dir, format string, j *Job) (*Result, error) {
-	place := filepath.Join(dir, "jobs", j.ID)
-	if format == Ossimport {
-		place = filepath.Join(dir, "master", "jobs", j.ID)
-	}
-	if _, err := os.Lstat(place); err == nil {
+	f := folderOf(dir, format, j.ID)
+	if f.exists() && !f.isAutomatic() {
+		place := string(f)
 		return nil, fmt.Errorf("%s %w, and an export never overwrites files; to export again, choose a different "+
 			"directory, or rename this one first: %s", place, ErrExists, cmdline.Join("mv", place, unusedName(place)))
 	}
-	if err := os.MkdirAll(filepath.Dir(place), 0o755); err != nil {
-		return nil, fmt.Errorf("create directory: %w", err)
-	}
-	unfinished, err := os.MkdirTemp(filepath.Dir(place), "."+j.ID+".*")
-	if err != nil {
-		return nil, fmt.Errorf("create directory: %w", err)
-	}
-	result, err := fill(unfinished, format, j)
-	if err == nil {
-		err = os.Rename(unfinished, place)
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("export job %s: %w", j.ID, err), fsutil.RemoveAll(unfinished))
-	}
-	result.Folder = place
-	return result, nil
-}
-
-// unusedName returns the first of name.1, name.2 and so on that does not exist.
-func unusedName(name string) string {
-	for i := 1; ; i++ {
-		numbered := fmt.Sprintf("%s.%d", name, i)
-		if _, err := os.Lstat(numbered); err != nil {
-			return numbered
+	return f.build(format, j, func(built string, _ *Result) error {
+		if !f.hasStamps() {
+			return os.Rename(built, string(f))
 		}
-	}
+		return f.locked(func() error { return f.replace(built, stamp{Version: versionOf(&j.Job)}) })
+	})
 }
 
 // fill writes the export's files into dir.

@@ -50,6 +50,9 @@ func newOsstransfer(dir string, n *names) (*osstransfer, error) {
 		to         **list
 		name, what string
 	}{{&w.transfer, "transfer-error", "failed"}, {&w.check, "check-error", "failed"}, {&w.sums, "check-md5", "md5"}} {
+		if one.to == &w.sums && n.job.partial {
+			continue
+		}
 		l, err := open(filepath.Join(dir, n.job.ID+"-"+one.name+"-list.txt"))
 		if err != nil {
 			return nil, errors.Join(err, w.close())
@@ -112,8 +115,11 @@ func (w *osstransfer) end(notes []string) ([]string, error) {
 	if lack := w.copied - w.summed; lack > 0 {
 		notes = append(notes, display.Plural(lack, "object", "objects")+" without a recorded MD5")
 	}
-	err = errors.Join(err, remark(w.sums, notes), w.close())
-	return notes, errors.Join(err, os.WriteFile(filepath.Join(w.dir, "status"), []byte(Status(&w.names.job.Job)), 0o600))
+	if w.sums != nil {
+		err = errors.Join(err, remark(w.sums, notes))
+	}
+	err = errors.Join(err, w.close())
+	return notes, errors.Join(err, os.WriteFile(filepath.Join(w.dir, stateFile), []byte(Status(&w.names.job.Job)), 0o600))
 }
 
 var hexMD5 = regexp.MustCompile(`^[0-9a-f]{32}$`)
