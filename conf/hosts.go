@@ -17,6 +17,9 @@ var (
 	loginName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._\\$-]*$`)
 )
 
+// NoHosts is the Error.Problem of a host list that has only comments and blank lines.
+const NoHosts = "contains no hosts"
+
 // Host is one entry of a host list, with its SSH login details.
 type Host struct {
 	User string // empty if not specified
@@ -79,7 +82,7 @@ func ReadHosts(name string, data []byte) (hosts []Host, err error) {
 		}
 	}
 	if len(hosts) == 0 {
-		return nil, &Error{Origin: name, Problem: "contains no hosts", Allowed: allowed}
+		return nil, &Error{Origin: name, Problem: NoHosts, Allowed: allowed}
 	}
 	return hosts, nil
 }

@@ -64,11 +64,14 @@ func applicationLayers() [][]string {
 
 		{"internal/node"},
 
+		{"internal/oldtools"},
+
 		{"cmd/internal/term", "internal/render"},
 
 		{"cmd/internal/cli", "cmd/internal/switchwith", "internal/render/plantext"},
 
-		{"cmd/internal/compat", "cmd/internal/importjob", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd"},
+		{"cmd/internal/compat", "cmd/internal/importjob", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd",
+			"cmd/internal/oldtoolscmd"},
 
 		{"cmd/internal/tree"},
 

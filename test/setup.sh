@@ -87,7 +87,9 @@ wine                    wine                    the Windows build
 bindfs                  bindfs                  FUSE mounts that nodes share or do not share
 haproxy                 haproxy                 the gate in deploy/haproxy
 socat                   socat                   the gate in deploy/haproxy
-shellcheck              shellcheck              the scripts in deploy/haproxy
+shellcheck              shellcheck              the scripts in deploy
+mypy                    mypy                    the types of ts.py
+pyflakes3               pyflakes3               the linter of ts.py
 restic                  restic                  an application that is migrated
 s3fs                    s3fs                    an application that is migrated
 END

@@ -17,14 +17,23 @@ data=${BRIGADE_DATA:-$data}
 
 answers() { "$brigade" ctl status --machine >/dev/null 2>&1; }
 
+# step runs one of the steps that keep the log in logs/ and the failure lists in master/jobs/.
+step() { "$brigade" oldtools ossimport "$home" "$@" >&2; }
+
+# local_node starts or stops this machine's node.
+local_node() {
+  if [ "$1" = start ]; then step start; else "$brigade" ctl stop >&2; fi
+}
+
 # node starts or stops the local node or, if conf/workers exists, the nodes deployed to those hosts.
 # A cluster that was formed by invitation has a managed key, and may have no SSH.
 node() {
+  [ "$1" != stop ] || step stop
   if [ ! -f "$home/conf/workers" ]; then
-    "$brigade" ctl "$1" >&2
+    local_node "$1"
   elif [ -f "$data/managed.key" ] && [ ! -f "$home/conf/cluster.key" ]; then
     echo "The cluster was not deployed over SSH, so this acts only on this machine; run brigade ctl $1 on the others." >&2
-    "$brigade" ctl "$1" >&2
+    local_node "$1"
   elif ! (cd "$home" && "$brigade" ctl "$1" --machine >&2); then
     echo "The hosts in conf/workers are reached over SSH. Without SSH, run brigade ctl $1 on each machine." >&2
     return 1
@@ -121,7 +130,7 @@ import_retry() {
   case $(import_stat) in
   *JobState:Succeed*) echo "None failed tasks for job:$1." ;;
   *JobState:Running*) echo "import.sh is still running this job" >&2 && return 1 ;;
-  *) "$brigade" import "$home/conf/local_job.cfg" --yes && echo "Retry has been submitted." ;;
+  *) "$brigade" import "$home/conf/local_job.cfg" --ossimport-home "$home" --yes && echo "Retry has been submitted." ;;
   esac
 }
 
@@ -147,6 +156,9 @@ add() {
 
 started=
 verb=$(printf %s "$1" | tr '[:upper:]' '[:lower:]')
+case $verb in
+submit | start | stat | retry) trap 'step lists' EXIT ;; # last, so that the lists are as new as the output
+esac
 case $verb in
 submit)
   file=${2:-$config}
@@ -230,6 +242,7 @@ clean)
   job=${2:-$(job_name "$config")}
   import_clean "$(job_id "$job")" && need_node && clean "$(job_id "$job")"
   code=$?
+  [ $code != 0 ] || step forget "$(job_id "$job")"
   [ -z "$started" ] || node stop || code=1 # other jobs must not keep running
   [ $code = 0 ] || { echo "Error: clean job:$job failed" >&2; exit 1; }
   echo "Clean job:$job completed."

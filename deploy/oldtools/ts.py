@@ -3,80 +3,36 @@
 import hashlib
 import os
 import re
-import shlex
 import subprocess
 import sys
+from typing import List
 
 BRIGADE = os.environ.get("BRIGADE", "brigade")
 JOB_VERBS = ("rm", "pause", "continue", "redo", "look", "edit")
 VERBS = JOB_VERBS + ("add", "set", "status")
-
-CLUSTER_NOTE = """\
-warning: {list} lists several machines, but this one is not in a cluster, so it runs its jobs alone.
-Form the cluster once; after that, ts.py start works on each machine.
-  With SSH:     brigade deploy --hosts {list}
-  Without SSH:  on every machine:       ts.py stop
-                on the first machine:   brigade node start --bind ITS_ADDRESS
-                there, for each other:  brigade node invite
-                on each other machine:  brigade node start --join {list}
-A standalone node cannot join, so rename {data} before --join; its jobs stay there.
-To use this machine alone, remove the others from the list.
-"""
+USAGE = ("usage: ts.py start | stop | restart | add FILE | rm ID | pause ID | continue ID | redo ID | look ID | "
+         "edit ID | set ... | status ...")
 
 
-def read(path):
-    """Returns the text of a file, or "" if it cannot be read."""
-    try:
-        with open(path, encoding="utf-8-sig", errors="replace") as file:
-            return file.read()
-    except OSError:
-        return ""
+def step(*args: str) -> int:
+    """Runs a step that needs this directory, with its machines_ip.cfg, conf, logs and jobs."""
+    return subprocess.call([BRIGADE, "oldtools", "osstransfer", os.path.dirname(os.path.abspath(__file__)), *args])
 
 
-def machine_list():
-    """Returns the path of machines_ip.cfg if it lists several machines, and otherwise None."""
-    for folder in (os.path.dirname(os.path.abspath(__file__)), os.getcwd()):
-        for name in ("machines_ip.cfg", "conf/machines_ip.cfg"):
-            path = os.path.join(folder, name)
-            if len({line.split("#")[0].strip() for line in read(path).splitlines()} - {""}) > 1:
-                return path
-    return None
+def start(verb: str) -> int:
+    """Starts the node in the cluster of machines_ip.cfg, and lists the jobs."""
+    code = step(verb)
+    if code == 0:  # Without a leader there may be no list, and the step has said why.
+        subprocess.call([BRIGADE, "ctl", "status", "--format", "osstransfer"], stderr=subprocess.DEVNULL)
+    return code
 
 
-def data_dir():
-    """Returns the data directory that brigade uses for this machine's node."""
-    state = os.environ.get("XDG_STATE_HOME", "")
-    if not os.path.isabs(state):
-        state = os.path.expanduser("~/.local/state")
-    return os.environ.get("BRIGADE_DATA") or ("/var/lib/brigade" if os.geteuid() == 0 else state + "/brigade/node")
-
-
-def in_cluster():
-    """Reports whether the node is a member of a cluster, or is configured to become one."""
-    if any(os.path.exists(os.path.join(data_dir(), name)) for name in ("cluster.json", "managed.key")):
-        return True
-    if any(os.environ.get("BRIGADE_" + name) for name in ("BIND", "JOIN", "CLUSTER_KEY_FILE", "CONFIG")):
-        return True
-    config = read("/etc/brigade/node.yaml") + "\n" + read(os.path.expanduser("~/brigade/node.yaml"))
-    return bool(re.search(r"^(bind|join|cluster.key.file):", config, re.MULTILINE))
-
-
-def start(verb):
-    """Starts the deployed node and waits until it is ready."""
-    machines = machine_list()
-    if machines and not in_cluster():
-        sys.stderr.write(CLUSTER_NOTE.format(list=shlex.quote(machines), data=shlex.quote(data_dir())))
-    code = subprocess.call([BRIGADE, "ctl", verb])
-    return code or subprocess.call([BRIGADE, "ctl", "status", "--format", "osstransfer"])
-
-
-def succeeds(*args):
+def succeeds(*args: str) -> bool:
     """Runs a ctl command without output, and reports whether it succeeded."""
-    with open(os.devnull, "w") as nothing:
-        return subprocess.call([BRIGADE, "ctl"] + list(args), stdout=nothing, stderr=nothing) == 0
+    return subprocess.call([BRIGADE, "ctl", *args], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) == 0
 
 
-def job_id(name):
+def job_id(name: str) -> str:
     """Returns the ID that brigade derives from a job-ID, which may have spaces or Chinese characters."""
     plain = re.sub(r"[^a-zA-Z0-9._-]+", "-", name)
     if plain == name:
@@ -85,7 +41,7 @@ def job_id(name):
     return (plain + "-" if plain else "") + hashlib.sha256(os.fsencode(name)).hexdigest()[:6]
 
 
-def add(args):
+def add(args: List[str]) -> int:
     """Adds a job. As in osstransfer, it is an error if the job exists."""
     command = [BRIGADE, "ctl", "add"] + args
     if not sys.stdin.isatty():
@@ -99,16 +55,23 @@ def add(args):
     return done.returncode
 
 
-def run(verb, args):
+def discard(verb: str, args: List[str]) -> int:
+    """Removes or redoes jobs at once, as osstransfer does, and removes their failure lists."""
+    jobs = [a for a in args if not a.startswith("-")]
+    for job in jobs:
+        succeeds("pause", job)  # fails if the job is not running
+    code = subprocess.call([BRIGADE, "ctl", verb] + args)
+    return code or step("forget", *jobs)
+
+
+def run(verb: str, args: List[str]) -> int:
     """Runs a command that needs a node."""
     if verb == "add":
         return add(args)
     if verb in JOB_VERBS and len(args) == 1 and not args[0].startswith("-"):
         args = [job_id(args[0])]
-    if verb in ("rm", "redo"):  # osstransfer does not require the job to be paused
-        for job in args:
-            if not job.startswith("-"):
-                succeeds("pause", job)  # fails if the job is not running
+    if verb in ("rm", "redo"):
+        return discard(verb, args)
     if verb == "status":
         args = ["--jobID=" + job_id(a[len("--jobID="):]) if a.startswith("--jobID=") else a for a in args]
         if not any(a.startswith(("--mail", "--ip")) for a in args):
@@ -116,18 +79,21 @@ def run(verb, args):
     return subprocess.call([BRIGADE, "ctl", verb] + args)
 
 
-def main(args):
+def main(args: List[str]) -> int:
     verb = args[0] if args else "--help"
     if verb in ("start", "restart"):
         return start(verb)
     if verb == "stop":
+        step("stop")
         return subprocess.call([BRIGADE, "ctl", "stop"])
     if verb not in VERBS:
-        print("usage: ts.py start | stop | restart | add FILE | rm ID | pause ID | continue ID | redo ID | look ID | edit ID | set ... | status ...")
+        print(USAGE)
         return 0 if verb in ("--help", "-h") else 2
     code = run(verb, args[1:])
     if code != 0 and not succeeds("status", "--machine"):
         print("s3transfer is closed, please start it with command: s3transfer start")
+    else:
+        step("lists")  # last, so that the lists are as new as the output
     return code
 
 

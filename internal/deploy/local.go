@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,9 +27,17 @@ type Local struct {
 	Timeout  time.Duration // how long to wait for the node to become ready
 	Getenv   func(string) string
 	Warnings io.Writer // receives notes for the user
+	// LogFile is the log of a node that is configured with none. "" means start.log.
+	LogFile     string
+	BeforeStart func() // is called while the node is stopped, before it is started; may be nil
+	OnNoLeader  func() // is called once Warnings has been told that there is no leader; may be nil
 
 	environ []string // the environment of the commands; nil means that of this process
 }
+
+// DefaultLogVariable is the environment variable that passes Local.LogFile to the node. Unlike a
+// flag it is not remembered, so later starts do not depend on that directory.
+const DefaultLogVariable = "BRIGADE_DEFAULT_LOG_FILE"
 
 // leaderGrace is longer than an election takes if a quorum is running.
 const leaderGrace = 10 * time.Second
@@ -102,6 +112,9 @@ func (l Local) watchNoLeader() func(*client.Machines) {
 		}
 		l.note("the node is running, and keeps running if you interrupt this command, but has no leader yet; " + remedy +
 			", or check that ports 7461 (TCP) and 7462 (TCP and UDP) are open between the machines")
+		if l.OnNoLeader != nil {
+			l.OnNoLeader()
+		}
 	}
 }
 
@@ -111,19 +124,39 @@ func (l Local) note(text string) {
 
 // Start starts this machine's node in the background and waits until it is ready.
 func (l Local) Start(ctx context.Context) (string, error) {
+	if l.LogFile != "" {
+		if l.environ == nil {
+			l.environ = os.Environ()
+		}
+		l.environ = append(slices.Clip(l.environ), DefaultLogVariable+"="+l.LogFile)
+	}
 	h, deployed, err := l.localHost(ctx)
 	switch {
 	case err != nil:
 		return "", err
 	case h.running:
 		return "the node is already running", h.awaitReady(ctx, l.Timeout)
-	case deployed:
+	case l.BeforeStart != nil:
+		l.BeforeStart()
+	}
+	if deployed {
 		return "the node has started", h.start(ctx, l.Timeout)
 	}
 	if _, err = h.script(ctx, nil, "start", h.program, h.logs, "--data", h.data); err != nil {
 		return "", fmt.Errorf("start the node: %w", err)
 	}
-	return "the node has started; it logs to " + filepath.Join(h.logs, "start.log"), h.awaitReady(ctx, l.Timeout)
+	log := cmp.Or(l.LogFile, filepath.Join(h.logs, "start.log"))
+	return "the node has started; it logs to " + log, h.awaitReady(ctx, l.Timeout)
+}
+
+// Deployment returns the configuration file of an installed node, and whether systemd runs that node.
+// The file is "" if the node runs with the options that it remembers.
+func (l Local) Deployment(ctx context.Context) (config string, service bool, err error) {
+	h, _, err := l.localHost(ctx)
+	if err != nil {
+		return "", false, err
+	}
+	return h.config, h.service, nil
 }
 
 // Stop stops this machine's node.

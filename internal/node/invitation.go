@@ -70,18 +70,23 @@ func (n *node) obtainKey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return n.cfg.storeKeys(keys, n.remember)
+}
+
+// storeKeys writes the node's first managed keys. The caller must hold the data directory's lock.
+func (c *Config) storeKeys(keys []keyring.Key, remember func() error) error {
 	// The options come first. With the key but no join addresses, a restart would found a cluster.
-	if err := n.remember(); err != nil {
+	if err := remember(); err != nil {
 		return err
 	}
-	if err := nodekeys.WriteManaged(n.dir.Path, keys...); err != nil {
+	if err := nodekeys.WriteManaged(c.DataDir, keys...); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(n.dir.Path, claimFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(c.DataDir, claimFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("finish joining: %w", err)
 	}
-	if len(n.cfg.Join) == 0 {
-		return fsutil.WriteFile(founder, []byte("This node created its cluster.\n"))
+	if len(c.Join) == 0 {
+		return fsutil.WriteFile(filepath.Join(c.DataDir, founderFile), []byte("This node created its cluster.\n"))
 	}
 	return nil
 }

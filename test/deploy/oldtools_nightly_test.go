@@ -85,8 +85,8 @@ func TestOssimportDistributedProcedure(t *testing.T) {
 }
 
 // TestOsstransferMachinesProcedure follows the section on several machines in the readme of
-// osstransfer (https://github.com/Erician/s3transfer). Brigade needs one more step: its nodes form
-// a cluster only once they share a key, which brigade deploy distributes.
+// osstransfer (https://github.com/Erician/s3transfer). Here the nodes get their key from brigade
+// deploy, instead of a copy of the directory.
 func TestOsstransferMachinesProcedure(t *testing.T) {
 	busy.Parallel(t)
 	s := newSite(t, 2)

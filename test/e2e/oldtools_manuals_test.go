@@ -24,13 +24,17 @@ import (
 )
 
 // These tests follow the procedures in the manuals of ossimport and osstransfer, step by step.
-// Those for several machines are in test/deploy.
+// Those that need SSH are in test/deploy.
+
+// ts starts each command of osstransfer's readme. The function stands for Python 3.
+const ts = `python() { python3 "$@"; }; python ts.py `
 
 // installation is the directory of one tool, with Brigade's scripts in place of its own.
 type installation struct {
 	t      *testing.T
 	home   string
 	bucket *memory.Bucket
+	env    []string // overrides the usual environment
 }
 
 // install creates an installation whose source has the files a.jpg and b.jpg.
@@ -45,7 +49,7 @@ func install(t *testing.T, scripts ...string) *installation {
 	}
 	in.write("src/a.jpg", "a")
 	in.write("src/b.jpg", "b")
-	t.Cleanup(func() { in.try(`"$BRIGADE" ctl stop`) })
+	t.Cleanup(func() { in.try(`"$BRIGADE" oldtools ossimport . stop; "$BRIGADE" ctl stop`) })
 	return in
 }
 
@@ -60,6 +64,7 @@ func (in *installation) try(line string) (string, int) {
 	cmd.Env = append(binary.Environment(), "BRIGADE="+shared.binary, "BRIGADE_DATA="+filepath.Join(in.home, "data"),
 		"BRIGADE_HTTP=127.0.0.1:0", "BRIGADE_PEER_PORT=0", "BRIGADE_GOSSIP_PORT=0", "BRIGADE_PATHS="+in.home,
 		"BRIGADE_LOG_LEVEL=debug", "XDG_STATE_HOME="+filepath.Join(in.home, "state"))
+	cmd.Env = append(cmd.Env, in.env...)
 	out, _ := cmd.CombinedOutput()
 	return string(out), cmd.ProcessState.ExitCode()
 }
@@ -117,10 +122,11 @@ func TestOssimportOneClickProcedure(t *testing.T) {
 	in.wantCopy("a.jpg", "a")
 
 	// Look up the cause, and run the script again.
-	in.run(0, `"$BRIGADE" ctl export local_test . --format ossimport`)
 	in.run(0, "cat master/jobs/local_test/failed_tasks/*/audit.log", "b.jpg", "InvalidObjectName")
+	in.run(0, "cat logs/import.log", "object failed", "key=b.jpg")
+	in.run(0, `"$BRIGADE" ctl export local_test . --format ossimport; cat master/jobs/local_test/*/*/audit.log`, "Copied a.jpg")
 	allow()
-	in.run(0, "bash import.sh")
+	in.run(0, "bash import.sh; rmdir master/jobs/local_test/failed_tasks")
 	in.wantCopy("b.jpg", "b")
 }
 
@@ -167,31 +173,10 @@ func TestConsoleUsesSSHOnlyIfDeployed(t *testing.T) {
 	in.run(0, "BRIGADE=echo sh console.sh start", "ctl start --machine\n")
 	in.run(1, "BRIGADE=false sh console.sh start", "Without SSH, run brigade ctl start on each machine")
 	in.write("data/managed.key", "")
-	in.run(0, "BRIGADE=echo sh console.sh start", "ctl start\n", "only on this machine")
+	in.run(0, "BRIGADE=echo sh console.sh start", in.home+" start\n", "only on this machine")
 	in.run(0, "BRIGADE=echo sh console.sh stop", "ctl stop\n", "run brigade ctl stop on the others")
 	in.write("conf/cluster.key", "")
 	in.run(0, "BRIGADE=echo sh console.sh stop", "ctl stop --machine\n")
-}
-
-// TestOsstransferStartWithSeveralMachines checks that ts.py start starts a standalone node, with a
-// warning, on a machine that is meant for a cluster.
-func TestOsstransferStartWithSeveralMachines(t *testing.T) {
-	needs.Tool(t, "python3", "python3")
-	busy.Parallel(t)
-	in := install(t, "ts.py")
-	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
-	in.run(0, "python3 ts.py start", "runs its jobs alone", "node invite", "node start --join", "the node has started")
-
-	in.write("machines_ip.cfg", "# this machine\n127.0.0.1\n\n")
-	if out := in.run(0, "python3 ts.py start", "the node is already running"); strings.Contains(out, "node invite") {
-		t.Errorf("ts.py start with one machine printed %q, want no note", out)
-	}
-
-	in.write("machines_ip.cfg", "127.0.0.1\n127.0.0.2\n")
-	in.write("member/cluster.json", "{}")
-	if out := in.run(0, "BRIGADE=echo BRIGADE_DATA=member python3 ts.py start"); !strings.HasPrefix(out, "ctl start\n") {
-		t.Errorf("ts.py start on a member printed %q, want no note", out)
-	}
 }
 
 // TestOssimportStandaloneProcedure follows the step-by-step import on the same page, twice, and
@@ -201,7 +186,7 @@ func TestOssimportStandaloneProcedure(t *testing.T) {
 	in, allow := installOssimport(t)
 	for _, first := range []bool{true, false} {
 		// 1. Remove an earlier job of the same name. The service is stopped, and remains so.
-		in.run(0, "bash console.sh clean", "Clean job:local_test completed.")
+		in.run(0, "bash console.sh clean; test ! -e master/jobs/local_test", "Clean job:local_test completed.")
 		in.run(1, "bash console.sh stat", "run console.sh start")
 		// 2. Submit the job, which is possible only once.
 		in.run(0, "bash console.sh submit", "success!")
@@ -213,7 +198,7 @@ func TestOssimportStandaloneProcedure(t *testing.T) {
 		// 5. Retry the failed tasks.
 		if first {
 			output.Contains(t, "stat", stat, "JobState:Failed", "FailedTasks:1", "ScanFinished:true")
-			in.run(0, `"$BRIGADE" ctl export local_test . --format ossimport; cd master/jobs/local_test/failed_tasks/*; cat STATUS error.list`, "Failedb.jpg\n")
+			in.run(0, "cd master/jobs/local_test/failed_tasks/*; cat STATUS error.list", "Failedb.jpg\n")
 			allow()
 			in.run(0, "bash console.sh retry", "Retry has been submitted.")
 			in.await("bash console.sh stat", "JobState:Succeed")
@@ -225,8 +210,8 @@ func TestOssimportStandaloneProcedure(t *testing.T) {
 		// 6. Stop the service.
 		in.run(0, "bash console.sh stop", "Stop import service completed.")
 		in.write("src/c.jpg", "c")
-		in.run(0, "cat data.logs/start.log >>node.log")
 	}
+	in.run(0, "cp logs/import.log node.log")
 	in.run(0, "bash console.sh version", "brigade")
 	in.run(2, "bash console.sh status", "Support command:")
 
@@ -251,7 +236,6 @@ func TestOsstransferProcedure(t *testing.T) {
 	in := install(t, "ts.py")
 	server, endpoint := fakes3.Start(t, fakes3.Habits{})
 	in.bucket = server.Bucket
-	const ts = "python3 ts.py "
 	in.run(0, ts+"--help", "usage")
 	in.run(1, ts+"status", "s3transfer is closed")
 
@@ -274,7 +258,7 @@ func TestOsstransferProcedure(t *testing.T) {
 	in.run(0, ts+"pause"+name)
 	in.run(0, ts+"status --jobID='my photos'", "\tpaused\tenable-increment-sync\t1th\n")
 	in.write("editor", `sed -i 's/^priority:.*//; $a priority: 7' "$1"`)
-	in.run(0, `EDITOR="sh $PWD/editor" `+ts+"edit"+name)
+	in.run(0, `export EDITOR="sh $PWD/editor"; `+ts+"edit"+name)
 	if out := in.run(0, ts+"look"+name, "priority: 7"); strings.Contains(out, "secret-of-the-job") {
 		t.Errorf("look shows the secret key:\n%s", out)
 	}

@@ -67,9 +67,13 @@ func (e *Envelope) Header(t testing.TB, name string) string {
 
 // StartMail starts aiosmtpd with the faults described in mail.py. The server stops when the test
 // ends.
-func StartMail(t testing.TB) *Mail {
+func StartMail(t testing.TB) *Mail { return StartMailAs(t, "user") }
+
+// StartMailAs is like StartMail, with the given user name.
+func StartMailAs(t testing.TB, user string) *Mail {
 	t.Helper()
 	m := newMail(t)
+	m.User = user
 	program := filepath.Join(m.dir, "mail.py")
 	if err := os.WriteFile(program, []byte(mailProgram), 0o600); err != nil {
 		t.Fatal(err)
@@ -78,7 +82,7 @@ func StartMail(t testing.TB) *Mail {
 	m.keeps = func() ([]Envelope, error) { return readKept(filepath.Join(m.dir, "kept")) }
 	m.start = func() (*process, error) {
 		return startProcess(python, []string{program, filepath.Join(m.dir, "kept"), filepath.Join(m.dir, "cert.pem"), filepath.Join(m.dir, "key.pem"),
-			strconv.Itoa(m.StartTLS), strconv.Itoa(m.TLS), strconv.Itoa(m.Plain)}, []string{"MAIL_PASSWORD=" + m.Password})
+			strconv.Itoa(m.StartTLS), strconv.Itoa(m.TLS), strconv.Itoa(m.Plain)}, []string{"MAIL_USER=" + m.User, "MAIL_PASSWORD=" + m.Password})
 	}
 	err := attempt(func() error {
 		m.StartTLS, m.TLS, m.Plain = freePort(t), freePort(t), freePort(t)

@@ -2,7 +2,7 @@
 
 usage: mail.py DIR CERTIFICATE KEY STARTTLS_PORT TLS_PORT PLAIN_PORT
 
-The STARTTLS and implicit TLS ports require authentication as "user", with the password in
+The STARTTLS and implicit TLS ports require authentication as MAIL_USER, with the password in
 MAIL_PASSWORD or, with XOAUTH2, the token in the file DIR/../token. The plain port has neither
 TLS nor authentication. Each message is saved in DIR/NUMBER.eml, and its envelope in DIR/NUMBER.json.
 
@@ -71,7 +71,7 @@ class Handler:
 
 
 def authenticate(server, session, envelope, mechanism, data):
-    ok = getattr(data, "login", b"") == b"user" and getattr(data, "password", b"") == password
+    ok = getattr(data, "login", b"") == os.environb[b"MAIL_USER"] and getattr(data, "password", b"") == password
     return AuthResult(success=ok, handled=False)
 
 

@@ -105,6 +105,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		const text = "objects that were moved to the destination are in the way; if those only copies may be replaced"
 		c.flags.remedy = render.RemedyText(&client.Remedy{Text: text, Commands: commands}) + "\nthen run " + c.commandSetting()
 	}
+	c.listFailures(result)
 	c.noteHeldDeletions(result)
 	c.noteProtected(result)
 	if err := c.print(result, r); err != nil {

@@ -53,6 +53,7 @@ type importFlags struct {
 	outageTimeout                     time.Duration
 	diagnosis                         diagnosisFlags
 	migration                         migrateFlags
+	ossimport                         ossimportHome
 	// changed reports whether a flag was given. It is nil if there is no command line.
 	changed func(flag string) bool
 
@@ -127,6 +128,7 @@ Exit codes:
 		RunE: func(cmd *cobra.Command, args []string) error { return a.execute(cmd, f, args) },
 	}
 	f.register(cmd)
+	f.ossimport.register(cmd)
 	return cmd
 }
 
@@ -139,6 +141,7 @@ func (a *app) execute(cmd *cobra.Command, f *importFlags, args []string) error {
 	if err := a.Harden(false); err != nil {
 		return exitcode.FatalError(err)
 	}
+	a.logToHome(f)
 	return a.diagnose(f, func(a *app) error {
 		if f.repeats() {
 			return a.follow(cmd.Context(), f, args)

@@ -1,6 +1,7 @@
 package nodecmd
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/deploy"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
@@ -64,6 +66,7 @@ func (f *nodeFlags) config(getenv func(string) string) (*node.Config, error) {
 	if err := checkLog(c, f); err != nil {
 		return nil, err
 	}
+	c.LogFile = cmp.Or(c.LogFile, getenv(deploy.DefaultLogVariable))
 	for _, port := range []struct {
 		flag string
 		n    int

@@ -262,3 +262,13 @@ func CheckConfig(file string) error {
 	_, err := configSource{getenv: noEnv, config: file, given: map[string]string{"cluster-key-file": "cluster.key", "data": "data"}}.load()
 	return err
 }
+
+// Configure returns the configuration of a start with the given file, which may be "", and flags. The
+// function remember saves the flags for later starts.
+func Configure(getenv func(string) string, file string, flags map[string]string) (_ *node.Config, remember func() error, _ error) {
+	cfg, next, err := configSource{getenv: getenv, config: file, given: flags}.resolve()
+	if err != nil {
+		return nil, nil, err
+	}
+	return cfg, func() error { return next.save(cfg.DataDir) }, nil
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/deploycmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/nodecmd"
+	"github.com/bucketbrigade/brigade/cmd/internal/oldtoolscmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/remotecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
@@ -75,6 +76,7 @@ Exit codes:
 	addGroup(root, "cluster", "Clusters:",
 		newNode(a), newControl(a), deploycmd.New(a, nodecmd.CheckConfig), nodecmd.NewRaft(a), nodecmd.NewKeygen(a))
 	addGroup(root, "other", "Other commands:", newVersion(a), newCompletion(a), newMan(a))
+	root.AddCommand(oldtoolscmd.New(a, nodecmd.Configure))
 	root.SetHelpCommandGroupID("other")
 	root.SetHelpFunc(printHelp)
 	for _, cmd := range root.Commands() {

@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/export"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -142,4 +143,18 @@ func (r *Result) ListedKeys(visit func(key string, size int64) error) error {
 		}
 		return visit(head.Key, head.Size)
 	})
+}
+
+// Export returns the pass as the input of an export. The job must not be a parent.
+func (r *Result) Export() *export.Job {
+	e := r.im.engine
+	pass := audit.Pass{Job: r.Job, Get: e.spool.Get}
+	e.machine.Read(func(s *fsm.State) { pass.Tasks = slices.Collect(s.TasksOf(r.Job.ID)) })
+	return &export.Job{
+		Job: jobstatus.NewJob(r.Job), Type: r.Job.Type, Source: r.im.want.Source.URL,
+		Hosts: map[string]string{e.dir.NodeID: "localhost"},
+		Records: func(visit func(*record.Record) error) (client.Missing, error) {
+			return pass.Lines(r.im.stop.Hard, audit.Decoding(visit))
+		},
+	}
 }

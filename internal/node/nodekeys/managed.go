@@ -36,6 +36,16 @@ func HasUsedKey(data string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+// HasRetired reports whether a rotation has replaced key in the ManagedFile of a data directory.
+func HasRetired(data string, key keyring.Key) bool {
+	_, err := os.Lstat(retiredFile(data, key))
+	return err == nil
+}
+
+func retiredFile(data string, key keyring.Key) string {
+	return filepath.Join(data, "retired-"+key.ID()+".key")
+}
+
 func (m *Manager) isManaged() bool { return m.file == ManagedFile(m.dataDir()) }
 
 func (m *Manager) dataDir() string { return filepath.Dir(m.statePath) }
@@ -103,7 +113,7 @@ func (m *Manager) replaceManaged(keys []keyring.Key) error {
 			continue
 		}
 		// Snapshots from before the rotation cannot be restored without this key.
-		file := filepath.Join(m.dataDir(), "retired-"+key.ID()+".key")
+		file := retiredFile(m.dataDir(), key)
 		if err := cluster.WriteFile(file, keyring.FormatKeys(key)); err != nil {
 			return fmt.Errorf("keep the retired cluster key: %w", err)
 		}
