@@ -176,12 +176,13 @@ func TestOsstransferOnThreeMachines(t *testing.T) {
 	first.run(0, ts+"status --mail", "team@test.local")
 	s.awaitMachines(first, 3)
 
-	// Section 7: remove a machine without stopping a job.
+	// Section 7: remove machines without stopping a job.
 	s.rejects.Store(false)
 	s.holds.Store(true)
 	s.add(first, "later")
 	first.await(ts+"status", "later.running")
 	third.run(0, ts+"stop")
+	second.run(0, ts+"stop")
 	s.holds.Store(false)
 	first.await(ts+"status", "later.done")
 	first.wantCopy("later/b.jpg", "b")
