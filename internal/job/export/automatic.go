@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -55,6 +56,9 @@ func (a Automatic) Update(j *Job) error {
 		return f.locked(func() error { return a.markRunning(f, &j.Job) })
 	}
 	before := f.stamp()
+	if before.Version == "" && isNewerThanResults(f, &j.Job) {
+		return f.locked(func() error { return f.adopt(versionOf(&j.Job)) })
+	}
 	_, err := f.build(a.Format, onlyFailures(j), func(built string, r *Result) (err error) {
 		s := stamp{Version: versionOf(&j.Job)}
 		if r.Missing > 0 {
@@ -73,6 +77,14 @@ func (a Automatic) Update(j *Job) error {
 		})
 	})
 	return err
+}
+
+// isNewerThanResults reports whether a folder was written after a job's pass ended or, if the pass is
+// paused, began. Without a stamp, such a folder is an export of the current results.
+func isNewerThanResults(f folder, j *client.Job) bool {
+	since := cmp.Or(j.FinishedAt, j.StartedAt)
+	info, err := os.Stat(string(f))
+	return err == nil && since != nil && info.ModTime().After(*since)
 }
 
 // markRunning updates the state in an existing folder, if it is automatic.

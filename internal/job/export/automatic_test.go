@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -94,6 +95,28 @@ func TestExportReplacesAutomaticLists(t *testing.T) {
 	files := update(t, a, inState(fsm.Succeeded))
 	if files["jobs/photos.1/photos-check-md5-list.txt"] == "" || files["jobs/photos/status"] != "done" {
 		t.Errorf("files after newer results = %q, want the export in photos.1", files)
+	}
+}
+
+// Releases up to 0.9.0 wrote exports without a stamp, as do later ones before a script has run.
+func TestExportWithoutStampStaysUnlessOutdated(t *testing.T) {
+	t.Parallel()
+	for finishedAfter, want := range map[time.Duration]string{
+		-time.Hour: md5List,
+		time.Hour:  "jobs/photos.1/photos-check-md5-list.txt",
+	} {
+		a, j := Automatic{t.TempDir(), Osstransfer}, inState(fsm.Failed)
+		if _, err := Write(a.Dir, a.Format, j); err != nil {
+			t.Fatal(err)
+		}
+		j.FinishedAt = new(time.Now().Add(finishedAfter))
+		if files := update(t, a, j); files[want] == "" {
+			t.Errorf("files of a job that finished %v after its export = %q, want %s", finishedAfter, files, want)
+		}
+		j.Pass++
+		if files := update(t, a, j); files[md5List] != "" {
+			t.Errorf("files after the next pass = %q, want no %s", files, md5List)
+		}
 	}
 }
 

@@ -72,6 +72,14 @@ func (f folder) setStamp(s stamp) error {
 	return fsutil.WriteFile(f.stampFile(), text)
 }
 
+// adopt marks a folder without a stamp as an export of the given version. It requires the lock.
+func (f folder) adopt(version string) error {
+	if f.stamp().Version != "" {
+		return nil // Another process has just written the folder.
+	}
+	return f.setStamp(stamp{Version: version})
+}
+
 // isAutomatic reports whether the folder holds exactly the files that were written automatically.
 // Only such a folder may be deleted.
 func (f folder) isAutomatic() bool {
