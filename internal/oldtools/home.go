@@ -7,11 +7,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/internal/job/export"
 )
 
 const listName = "machines_ip.cfg"
+
+// programDirs names the directory in which Brigade ships the scripts, and those to which users copy
+// them. Logs and lists do not belong there.
+var programDirs = []string{"oldtools", "bin", "sbin"}
 
 // Home is the directory of an installation of ossimport or osstransfer.
 type Home struct {
@@ -20,7 +25,7 @@ type Home struct {
 }
 
 // FindHome returns the installation to which the script in scriptDir belongs. ok is false if the
-// script is run from the place where Brigade ships it, outside any installation.
+// script is run from a directory for programs, outside any installation.
 func FindHome(tool, scriptDir, workingDir string) (h Home, ok bool) {
 	candidates := []string{scriptDir}
 	if tool == export.Osstransfer { // ossimport's scripts have OSS_IMPORT_HOME instead.
@@ -31,7 +36,7 @@ func FindHome(tool, scriptDir, workingDir string) (h Home, ok bool) {
 			return Home{dir, tool}, true
 		}
 	}
-	return Home{scriptDir, tool}, filepath.Base(scriptDir) != "oldtools"
+	return Home{scriptDir, tool}, !slices.Contains(programDirs, filepath.Base(scriptDir))
 }
 
 // firstExisting returns the path of the first of the names that exists in dir, or "".

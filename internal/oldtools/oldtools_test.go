@@ -165,6 +165,7 @@ func TestFindHome(t *testing.T) {
 	installed, bare, shipped := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "oldtools")
 	must(t, os.Mkdir(filepath.Join(installed, "conf"), 0o755))
 	for _, c := range []struct{ script, working, want string }{
+		{filepath.Join(bare, "bin"), bare, ""}, {filepath.Join(bare, "bin"), installed, installed},
 		{installed, bare, installed}, {shipped, installed, installed}, {bare, shipped, bare}, {shipped, bare, ""},
 	} {
 		if h, ok := FindHome(export.Osstransfer, c.script, c.working); ok != (c.want != "") || ok && h.Dir != c.want {

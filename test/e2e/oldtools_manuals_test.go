@@ -128,6 +128,7 @@ func TestOssimportOneClickProcedure(t *testing.T) {
 	allow()
 	in.run(0, "bash import.sh; rmdir master/jobs/local_test/failed_tasks")
 	in.wantCopy("b.jpg", "b")
+	in.run(0, "bash import.sh --log-level debug", "level=DEBUG")
 }
 
 // TestConsoleActsOnOneClickJob uses console.sh on a job that import.sh has run. The job file has

@@ -1,10 +1,9 @@
 package importjob
 
 import (
-	"cmp"
-
 	"github.com/spf13/cobra"
 
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/internal/job/export"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/oldtools"
@@ -22,16 +21,18 @@ func (h *ossimportHome) home() oldtools.Home {
 	return oldtools.Home{Dir: h.dir, Tool: export.Ossimport}
 }
 
-// logToHome makes the log in ossimport's directory the default.
+// logToHome makes the log in ossimport's directory the default. A log that the user has asked for
+// stays where it is without the script.
 func (a *app) logToHome(f *importFlags) {
-	if f.ossimport.dir == "" {
+	asked := f.diagnosis.log != cli.LogFlags{} || a.Getenv("BRIGADE_LOG") != ""
+	if f.ossimport.dir == "" || asked {
 		return
 	}
 	file, err := f.ossimport.home().LogFile()
 	if err != nil {
 		a.Warnf("cannot keep the log in %s: %v", f.ossimport.dir, err)
 	}
-	f.diagnosis.log.File = cmp.Or(f.diagnosis.log.File, file)
+	f.diagnosis.log.File = file
 }
 
 // listFailures writes the failures of a pass to ossimport's directory.
