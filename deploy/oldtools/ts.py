@@ -10,8 +10,16 @@ from typing import List
 BRIGADE = os.environ.get("BRIGADE", "brigade")
 JOB_VERBS = ("rm", "pause", "continue", "redo", "look", "edit")
 VERBS = JOB_VERBS + ("add", "set", "status")
-USAGE = ("usage: ts.py start | stop | restart | add FILE | rm ID | pause ID | continue ID | redo ID | look ID | "
-         "edit ID | set ... | status ...")
+USAGE = """\
+usage: ts.py COMMAND
+
+  start, stop, restart    act on this machine; start joins the cluster in machines_ip.cfg
+  add FILE                add the job in job.cfg or application.yml
+  pause ID, continue ID   pause or resume a job
+  rm ID, redo ID          remove a job, or restart it from scratch, even if it is running
+  look ID, edit ID        show or change a job's configuration
+  set                     --max-master-num=N --max-worker-num=N --msg_from=ADDR:PASSWORD --msg_to=ADDR
+  status                  --job, --jobID=ID, --machine, --ip=IP or --mail"""
 
 
 def step(*args: str) -> int:
@@ -58,9 +66,7 @@ def add(args: List[str]) -> int:
 def discard(verb: str, args: List[str]) -> int:
     """Removes or redoes jobs at once, as osstransfer does, and removes their failure lists."""
     jobs = [a for a in args if not a.startswith("-")]
-    for job in jobs:
-        succeeds("pause", job)  # fails if the job is not running
-    code = subprocess.call([BRIGADE, "ctl", verb] + args)
+    code = subprocess.call([BRIGADE, "ctl", verb, "--yes"] + args)
     return code or step("forget", *jobs)
 
 

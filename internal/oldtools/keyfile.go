@@ -57,13 +57,14 @@ func publishKey(name, data string, first bool) error {
 		"and run ts.py start on the first machine", name)
 }
 
-// setAside renames files by appending the same timestamp to their common prefix. They need not exist.
-func setAside(prefix string, suffixes ...string) error {
-	aside := prefix + "." + time.Now().Format("20060102150405.000")
+// setAside renames files by appending the same timestamp to their common prefix, and returns the new
+// prefix. The files need not exist.
+func setAside(prefix string, suffixes ...string) (aside string, _ error) {
+	aside = prefix + "." + time.Now().Format("20060102150405.000")
 	for _, suffix := range suffixes {
 		if err := os.Rename(prefix+suffix, aside+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
+			return "", err
 		}
 	}
-	return nil
+	return aside, nil
 }

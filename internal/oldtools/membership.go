@@ -40,6 +40,7 @@ type Membership struct {
 	keyFile string // next to the list
 	keys    []keyring.Key
 	action  action
+	retired string // the new name of a data directory that Apply has replaced; "" if it had no state
 }
 
 // PlanMembership decides what the list of machines requires of the node. The plan is usable even with
@@ -156,10 +157,11 @@ func (m *Membership) Apply(ctx context.Context) error {
 	keys := m.keys
 	if m.action == found {
 		keys = []keyring.Key{keyring.NewKey()}
-		err = setAside(m.keyFile, "") // A key that came with the directory belongs to another cluster.
+		_, err = setAside(m.keyFile, "") // A key that came with the directory belongs to another cluster.
 	}
-	if err == nil && (m.action == join || nodekeys.HasManagedFile(cfg.DataDir)) {
-		err = retire(cfg.DataDir)
+	needsNewNode := m.action == join || nodekeys.HasManagedFile(cfg.DataDir)
+	if err == nil && needsNewNode {
+		err = m.retire(cfg.DataDir)
 	}
 	if err != nil {
 		return err
@@ -193,7 +195,7 @@ func (m *Membership) flags(ctx context.Context) map[string]string {
 
 // retire renames the data directory of a node without jobs, because a node that has had a state of its
 // own cannot join another cluster.
-func retire(data string) error {
+func (m *Membership) retire(data string) error {
 	if hasStoredJobs(data) {
 		return errors.New("the node has jobs of its own, which cannot move to another cluster")
 	}
@@ -204,7 +206,12 @@ func retire(data string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(setAside(data, "", job.KeySuffix), dir.Close())
+	hadState := dir.HasState()
+	aside, err := setAside(data, "", job.KeySuffix)
+	if hadState {
+		m.retired = aside
+	}
+	return errors.Join(err, dir.Close())
 }
 
 // PublishKey keeps the node's key in the tool's directory.

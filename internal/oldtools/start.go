@@ -36,6 +36,10 @@ func (s Starter) Start(ctx context.Context) (helper bool, err error) {
 	m, err := s.Home.PlanMembership(ctx, s.Node)
 	s.warn("this machine runs its jobs alone", err)
 	status, err := s.startNode(ctx, m)
+	if m.retired != "" {
+		fmt.Fprintln(s.Out, "this machine's earlier node had no jobs; its settings and remotes are kept in",
+			display.Printable(m.retired))
+	}
 	if err != nil && !errors.Is(err, errNoLeader) {
 		return false, err
 	}

@@ -124,6 +124,7 @@ func TestOsstransferOnThreeMachines(t *testing.T) {
 	first.write("conf/ts.cfg", "max-worker-num=3\nmsg_from="+mail.User+":"+mail.Password+"\nmsg_to=ops@test.local\n")
 	first.write("machines_ip.cfg", "127.0.0.2\n127.0.0.3\n")
 	s.start(first, "photos\trunning", "set from conf/ts.cfg: mail.from, mail.password, mail.to, mail.user")
+	first.run(0, "stat -c %a cluster.key", "600")
 	s.copyDirectory(first, second)
 	s.start(second)
 	s.copyDirectory(first, third)
@@ -148,7 +149,7 @@ func TestOsstransferOnThreeMachines(t *testing.T) {
 	first.await(ts+"status --job", "photos.running")
 	s.add(first, "unwanted")
 	first.await(ts+"status", "unwanted.running")
-	first.run(0, ts+"rm unwanted; test ! -e jobs/unwanted")
+	first.run(0, ts+"rm unwanted && test ! -e jobs/unwanted", "unwanted removed")
 	first.run(0, ts+"set --max-master-num=2")
 	first.run(0, ts+"set --max-worker-num=3")
 	first.run(0, ts+"set --msg_to=team@test.local")
@@ -182,10 +183,13 @@ func TestOsstransferOnThreeMachines(t *testing.T) {
 	s.add(first, "later")
 	first.await(ts+"status", "later.running")
 	third.run(0, ts+"stop")
-	second.run(0, ts+"stop")
+	second.run(0, ts+"stop", "job later continues on box1 alone")
 	s.holds.Store(false)
 	first.await(ts+"status", "later.done")
 	first.wantCopy("later/b.jpg", "b")
+	s.start(third, "later\tdone")
+	s.start(second, "later\tdone")
+	s.awaitMachines(first, 3)
 
 	key, err := os.ReadFile(filepath.Join(first.home, "cluster.key"))
 	if err != nil {
@@ -209,7 +213,7 @@ func TestOsstransferMachinesInAnyOrder(t *testing.T) {
 	}
 
 	// Only the first machine creates the key.
-	second.run(0, ts+"start; test ! -e cluster.key", "runs its jobs alone", "the cluster key is missing")
+	second.run(0, ts+"start && test ! -e cluster.key", "runs its jobs alone", "the cluster key is missing")
 	s.add(second, "own")
 	second.await(ts+"status", "own.done")
 	s.start(first)
@@ -218,14 +222,14 @@ func TestOsstransferMachinesInAnyOrder(t *testing.T) {
 
 	// Being listed first does not create a second cluster.
 	third.write("machines_ip.cfg", "127.0.0.4\n127.0.0.2\n")
-	third.run(0, ts+"start; test ! -e cluster.key", "already have a cluster")
+	third.run(0, ts+"start && test ! -e cluster.key", "already have a cluster")
 
 	// A machine keeps its jobs, whether or not it is running, and joins once they are gone.
 	s.copyDirectory(first, second)
 	second.run(0, ts+"start", "has jobs of its own", "own\tdone")
 	second.run(0, ts+"stop; "+ts+"start", "has jobs of its own", "own\tdone")
 	second.run(0, ts+"rm own")
-	s.start(second)
+	s.start(second, "its settings and remotes are kept in")
 	s.awaitMachines(first, 2)
 
 	// All machines lose power. A new one starts first, and then the others in reverse order.

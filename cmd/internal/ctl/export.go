@@ -41,8 +41,9 @@ osstransfer uses in its working directory:
 To copy the failed objects again, use a failure list as filter.keys_from in a
 Brigade job, or as src-file-list in osstransfer.
 
-The export is atomic and never overwrites existing files. If the job's records
-lack information that the format calls for, the command prints a note.
+The export is atomic. It replaces the failure lists that ts.py, console.sh or
+import.sh wrote, but no other files. If the job's records lack information that
+the format calls for, the command prints a note.
 
 JOB is looked up in the cluster. If there is no node on this machine, or the
 cluster has no such job, JOB is looked up among the local "brigade import" jobs.
