@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/conf"
@@ -157,6 +158,39 @@ func TestMailChange(t *testing.T) {
 	} {
 		if diff := cmp.Diff(c.want, mailChange(file, c.current, c.applied)); diff != "" {
 			t.Errorf("%s: mailChange() (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+// A copied directory may bring the record of another cluster, which must not suppress ts.cfg.
+func TestAppliedMailBelongsToOneCluster(t *testing.T) {
+	name := filepath.Join(t.TempDir(), appliedName)
+	must(t, os.WriteFile(name, []byte(`{"node":"n1","values":{"mail.to":"b@x"}}`), 0o600))
+	for member, want := range map[string]string{"n1": "b@x", "n2": ""} {
+		machines := &client.Machines{Nodes: []client.Machine{{ID: member}}}
+		if got := readApplied(name, machines)[settings.MailTo]; got != want {
+			t.Errorf("readApplied() in the cluster of %s has the recipient %q, want %q", member, got, want)
+		}
+	}
+}
+
+func TestOperatorsSetupIsLeftAlone(t *testing.T) {
+	for _, c := range []struct {
+		keyOrigin, joinOrigin string
+		temporary, want       bool
+	}{
+		{"default", "default", false, false},
+		{"default", "remembered", false, false},
+		{"default", "default", true, true},
+		{"remembered", "default", false, true},
+		{"default", "environment", false, true},
+	} {
+		cfg := &node.Config{
+			DataDir: t.TempDir(), Temporary: c.temporary,
+			Values: []node.ConfigValue{{Name: "cluster-key-file", Origin: c.keyOrigin}, {Name: "join", Origin: c.joinOrigin}},
+		}
+		if got := hasOwnSetup(cfg); got != c.want {
+			t.Errorf("hasOwnSetup() = %t, want %+v", got, c)
 		}
 	}
 }

@@ -109,7 +109,7 @@ func TestExportWithoutStampStaysUnlessOutdated(t *testing.T) {
 		if _, err := Write(a.Dir, a.Format, j); err != nil {
 			t.Fatal(err)
 		}
-		j.FinishedAt = new(time.Now().Add(finishedAfter))
+		j.StartedAt, j.FinishedAt = new(time.Now().Add(-2*time.Hour)), new(time.Now().Add(finishedAfter))
 		if files := update(t, a, j); files[want] == "" {
 			t.Errorf("files of a job that finished %v after its export = %q, want %s", finishedAfter, files, want)
 		}
