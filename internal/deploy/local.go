@@ -30,7 +30,7 @@ type Local struct {
 	// LogFile is the log of a node that is configured with none. "" means start.log.
 	LogFile     string
 	BeforeStart func() // is called while the node is stopped, before it is started; may be nil
-	OnNoLeader  func() // is called once Warnings has been told that there is no leader; may be nil
+	OnNoLeader  func() // is called after the note that there is no leader; may be nil
 
 	environ []string // the environment of the commands; nil means that of this process
 }

@@ -21,7 +21,7 @@ import (
 // appliedName is the file next to ts.cfg that holds an appliedMail.
 const appliedName = ".ts.cfg.applied"
 
-// appliedMail records the settings that came from ts.cfg, so that an edit of the file can be told
+// appliedMail records the settings that came from ts.cfg, to distinguish an edit of the file
 // from a change that was made another way.
 type appliedMail struct {
 	Node string `json:"node"` // ID of a node of the cluster that has these settings

@@ -59,7 +59,7 @@ func newTSSite(t *testing.T, count int) *tsSite {
 		s.machines = append(s.machines, m)
 	}
 	s.machines[0].run(0, `"$BRIGADE" copy src 's3://archive/?region=us-east-1&anonymous=true&endpoint=`+from+`'`)
-	if source.Bucket.Get("a.jpg") == nil {
+	if source.Get("a.jpg") == nil {
 		t.Fatal("the source bucket was not filled")
 	}
 	return s

@@ -34,7 +34,7 @@ type stamp struct {
 	// Digest identifies the automatic files, so that they are never confused with a user's. It is
 	// "" after an export.
 	Digest string `json:"digest,omitempty"`
-	// RetryAt is when to look again for records that could not be read, or zero if there were none.
+	// RetryAt is when to check again for records that could not be read, or zero if there were none.
 	RetryAt time.Time `json:"retry_at,omitzero"`
 }
 
