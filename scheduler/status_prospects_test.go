@@ -30,7 +30,7 @@ func TestProspects(t *testing.T) {
 		})
 	})
 	t.Run("outside its window", func(t *testing.T) {
-		healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		bubble(t, func(t *testing.T, r *rig) {
 			r.submitWithin(fsm.JobLimits{Window: "12:00-13:00 UTC"})
 			r.puppet("n", 1).pollFor(10*time.Second, true, nil)
 			want(t, r, false)
