@@ -151,6 +151,12 @@ func sortedIDs(t *testing.T, nodes []*node) (ids []string) {
 // may instead say which records are missing.
 func (j *job) checkSignedReport(t *testing.T, at *node, crashed bool) {
 	t.Helper()
+	j.checkReportRecords(t, at, len(j.want), crashed)
+}
+
+// checkReportRecords is checkSignedReport for the given number of records.
+func (j *job) checkReportRecords(t *testing.T, at *node, want int, crashed bool) {
+	t.Helper()
 	file := filepath.Join(t.TempDir(), "report.jsonl")
 	out := at.must(t, "ctl", "report", j.id, "-o", file, "--json")
 	var report struct {
@@ -160,11 +166,11 @@ func (j *job) checkSignedReport(t *testing.T, at *node, crashed bool) {
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatalf("ctl report -o printed %s: %v", out, err)
 	}
-	complete := report.Records == len(j.want) && len(report.Lacks) == 0
+	complete := report.Records == want && len(report.Lacks) == 0
 	if !complete && (!crashed || len(report.Lacks) == 0) {
-		t.Errorf("ctl report -o printed %s, want %d records and nothing missing", out, len(j.want))
+		t.Errorf("ctl report -o printed %s, want %d records and nothing missing", out, want)
 	}
-	t.Logf("the report has %d of %d records and lacks %q", report.Records, len(j.want), report.Lacks)
+	t.Logf("the report has %d of %d records and lacks %q", report.Records, want, report.Lacks)
 }
 
 // TestClusterRestartsWithoutTheSpare stops three voters and a spare at once. The spare must not get

@@ -100,10 +100,10 @@ func TestFiveNodesShrinkToOneAndGrowBack(t *testing.T) {
 		waitMails(t, mail, notify.SingleDisk, round+1)
 		if round == 1 { // The last node has all records, and finishes both jobs.
 			lift(last)
-			for _, j := range []*job{copying, moving} {
-				j.finish(t, last)
-				j.checkSignedReport(t, last, false)
-			}
+			copying.finish(t, last)
+			copying.checkSignedReport(t, last, false)
+			moving.finish(t, last)
+			moving.checkReportRecords(t, last, 2*len(moving.want), false) // one for the copy, and one for the deletion
 		}
 		c.startAll(t)
 		waitMails(t, mail, notify.StateReplicated, round+1)
