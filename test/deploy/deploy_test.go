@@ -162,5 +162,10 @@ func TestTakeOver(t *testing.T) {
 	if strings.Count(out, "  running\n") != 3 {
 		t.Errorf("the second update changed something:\n%s", out)
 	}
+
+	// Machines that are stopped one by one leave the job to the last one.
+	first.must(t, newer, "ctl", "stop", "--hosts", list, "--ip", second.Address())
+	out = first.must(t, newer, "ctl", "stop", "--hosts", list, "--ip", fourth.Address())
+	output.Contains(t, "the second stop", out, "job photos continues on ", " alone, which must be running for the cluster to start")
 	s.finish(t, files)
 }

@@ -88,8 +88,9 @@ func TestRunningJobIsRemovedOrRestarted(t *testing.T) {
 }
 
 // failingAfterPause returns the address of a proxy for the node. Once a job has been paused through
-// it, the proxy rejects the requests whose path ends with one of the suffixes.
-func failingAfterPause(t *testing.T, n *treetest.Node, suffixes ...string) string {
+// it, the proxy rejects the requests whose path ends with one of the suffixes. If applied is set, they
+// reach the node all the same.
+func failingAfterPause(t *testing.T, n *treetest.Node, applied bool, suffixes ...string) string {
 	address, err := client.ReadAddr(n.Env["BRIGADE_DATA"])
 	if err != nil {
 		t.Fatal(err)
@@ -99,6 +100,9 @@ func failingAfterPause(t *testing.T, n *treetest.Node, suffixes ...string) strin
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		matches := func(suffix string) bool { return strings.HasSuffix(r.URL.Path, suffix) }
 		if paused.Load() && slices.ContainsFunc(suffixes, matches) {
+			if applied {
+				node.ServeHTTP(httptest.NewRecorder(), r)
+			}
 			http.Error(w, "rejected", http.StatusForbidden)
 			return
 		}
@@ -114,12 +118,12 @@ func failingAfterPause(t *testing.T, n *treetest.Node, suffixes ...string) strin
 func TestFailedRedoResumesTheJob(t *testing.T) {
 	t.Parallel()
 	n, _ := startBlockedJob(t)
-	n.Run(exitcode.Fatal, "ctl", "redo", "photos", "--yes", "--addr", failingAfterPause(t, n, "/redo"))
+	n.Run(exitcode.Fatal, "ctl", "redo", "photos", "--yes", "--addr", failingAfterPause(t, n, false, "/redo"))
 	if got := n.Status("photos").State; got != fsm.Running {
 		t.Errorf("the job is %s after a failed redo, want running", got)
 	}
 
-	address := failingAfterPause(t, n, "/redo", "/continue")
+	address := failingAfterPause(t, n, false, "/redo", "/continue")
 	_, errs := n.Run(exitcode.Fatal, "ctl", "redo", "photos", "--yes", "--addr", address)
 	output.Contains(t, "redo", errs, "may have been left paused; to resume it, run brigade ctl continue photos")
 	if got := n.Status("photos").Reason; got != "paused by an operator, to be restarted" {
@@ -127,4 +131,23 @@ func TestFailedRedoResumesTheJob(t *testing.T) {
 	}
 	out, _ := n.Run(exitcode.OK, "ctl", "continue", "photos")
 	output.Contains(t, "continue", out, "photos is running")
+}
+
+func TestRedoThatOnlySeemsToFailStaysPaused(t *testing.T) {
+	t.Parallel()
+	n, _ := startBlockedJob(t)
+	n.Run(exitcode.Fatal, "ctl", "redo", "photos", "--yes", "--paused", "--addr", failingAfterPause(t, n, true, "/redo"))
+	if got := n.Status("photos").State; got != fsm.Paused {
+		t.Errorf("the job is %s after redo --paused, want paused", got)
+	}
+}
+
+func TestRedoOfAPendingJob(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos"), "--set", "placement.nodes=elsewhere", "--yes")
+	_, errs := n.Run(exitcode.Fatal, "ctl", "redo", "photos")
+	output.Contains(t, "redo", errs, "which is pending", "brigade ctl redo photos --yes")
+	out, _ := n.Run(exitcode.OK, "ctl", "redo", "photos", "--yes", "--paused")
+	output.Contains(t, "redo --yes", out, "photos is paused")
 }
