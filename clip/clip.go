@@ -23,6 +23,18 @@ func Fit(s string, n int, mark string) string {
 	return Bytes(s, n-len(mark), mark)
 }
 
+// Middle returns s if it has at most n bytes. Otherwise it replaces the middle of s with "…", so that
+// the result has at most n bytes, which must be at least 3. It suits errors, which end with their cause.
+func Middle(s string, n int) string {
+	const mark = "…"
+	if len(s) <= n {
+		return s
+	}
+	head := (n - len(mark)) / 3
+	tail := n - len(mark) - head
+	return strings.ToValidUTF8(s[:head], "") + mark + strings.ToValidUTF8(s[len(s)-tail:], "")
+}
+
 // Runes returns s if it has at most n characters, and otherwise n characters that end in "…".
 func Runes(s string, n int) string {
 	runes := []rune(s)

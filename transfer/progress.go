@@ -345,17 +345,19 @@ func (e *Engine) FailingJobs() map[string]Failing {
 	return all
 }
 
-// Trouble names an object whose requests hang or fail.
+// Trouble describes requests that hang or fail. Side and Key are "" if they do not concern one object.
 type Trouble struct {
 	Side string `json:"side"` // "source" or "destination"
 	Key  string `json:"key"`  // redacted; the URL for a URL list
+	// Error is the latest error, as store.Brief formats it. It is "" if no request has failed.
+	Error string `json:"error,omitempty"`
 }
 
 // Troubles returns the oldest Trouble of each job with tasks on this node that has one, keyed by job ID.
 func (e *Engine) Troubles() map[string]Trouble {
 	all := map[string]Trouble{}
 	for _, status := range e.hub.Jobs() {
-		name, atSource := status.Key.(*Job).requestJob().Blame.Oldest()
+		name, atSource, err := status.Key.(*Job).requestJob().Blame.Oldest()
 		if name == "" {
 			continue
 		}
@@ -363,7 +365,7 @@ func (e *Engine) Troubles() map[string]Trouble {
 		if atSource {
 			side = store.RoleSource
 		}
-		all[status.ID] = Trouble{Side: string(side), Key: store.RedactURLs(store.RedactKey(name))}
+		all[status.ID] = Trouble{Side: string(side), Key: store.RedactURLs(store.RedactKey(name)), Error: store.Brief(err)}
 	}
 	return all
 }

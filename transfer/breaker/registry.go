@@ -243,5 +243,8 @@ func Reason(err error) string {
 	if e != nil && e.Code != "" && !strings.Contains(text, e.Code) {
 		text += " (" + e.Code + ")"
 	}
+	if e != nil {
+		text = e.WithStatus(text)
+	}
 	return text
 }

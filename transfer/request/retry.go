@@ -41,6 +41,8 @@ func (c Client) Retry(ctx context.Context, operation func() error) error {
 		outages = new(outageLog)
 	}
 	var throttled throttleWait
+	var report retryReport
+	defer report.end()
 	unexplained := 0 // failures that count as rejections only if a later attempt succeeds
 	for attempt := 1; ; attempt++ {
 		if err := c.CheckLease(ctx); err != nil {
@@ -125,6 +127,7 @@ func (c Client) Retry(ctx context.Context, operation func() error) error {
 		failure.Retry, failure.Delay = true, pause
 		c.logAttempt(failure)
 		c.countRetry(err)
+		report.failed(ctx, err)
 		if stop := c.backOff(ctx, outages, pause); stop != nil {
 			return stop
 		}

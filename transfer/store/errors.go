@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"regexp"
 	"runtime/debug"
@@ -162,10 +163,34 @@ var requestID = regexp.MustCompile(` ?\[request [^\]]*\]`)
 // WithoutRequestIDs removes the request IDs from a message, so that equal errors have equal texts.
 func WithoutRequestIDs(text string) string { return requestID.ReplaceAllString(text, "") }
 
-// Plain returns the error message without the operation and key: the cause, the provider's error
-// code, the request ID and the hint, in that order. Secrets are redacted.
+// Brief returns the message of err without its operation, key and request ID, so that it stays the same
+// from one attempt to the next. It returns "" for nil. Secrets are redacted.
+func Brief(err error) string {
+	if err == nil {
+		return ""
+	}
+	e, classified := errors.AsType[*Error](err)
+	if !classified {
+		e = &Error{Err: err}
+	}
+	return WithoutRequestIDs(e.Plain())
+}
+
+// WithStatus prefixes text with the HTTP status of e, if that means that the server is failing or
+// overloaded. The message of such a response often comes from a proxy, and explains little.
+func (e *Error) WithStatus(text string) string {
+	unavailable := e.Status/100 == 5 || e.Status == http.StatusTooManyRequests
+	status := fmt.Sprintf("HTTP %d", e.Status)
+	if !unavailable || strings.Contains(text, status) {
+		return text
+	}
+	return strings.TrimSuffix(status+": "+text, ": ")
+}
+
+// Plain returns the error message without the operation and key: the status of an unavailable server,
+// the cause, the provider's error code, the request ID and the hint, in that order. Secrets are redacted.
 func (e *Error) Plain() string {
-	text := causeOf(e.Err)
+	text := e.WithStatus(causeOf(e.Err))
 	if e.Code != "" && !strings.Contains(text, e.Code) {
 		text = strings.TrimSpace(strings.TrimSuffix(text, ".") + " (" + e.Code + ")")
 	}

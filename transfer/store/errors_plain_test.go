@@ -31,6 +31,19 @@ func TestPlainErrors(t *testing.T) {
 	}
 }
 
+func TestPlainErrorHasTheStatusOfAnUnavailableServer(t *testing.T) {
+	for want, e := range map[string]*Error{
+		"HTTP 503: Try later (SlowDown)": {Status: 503, Code: "SlowDown", Err: asTold("Try later.")},
+		"HTTP 429":                       {Status: 429},
+		"HTTP 502 Bad Gateway":           {Status: 502, Err: asTold("HTTP 502 Bad Gateway")},
+		"Denied":                         {Status: 403, Err: asTold("Denied")},
+	} {
+		if got := e.Plain(); got != want {
+			t.Errorf("Plain() = %q, want %q", got, want)
+		}
+	}
+}
+
 func TestPlainLocations(t *testing.T) {
 	for raw, want := range map[string]string{
 		"/data/photos": "/data/photos",

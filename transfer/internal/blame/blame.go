@@ -147,16 +147,16 @@ func (t *Tracker) forget(k *Key) {
 	}
 }
 
-// Oldest returns the name of the key that has been failing for longest, and whether the source is to
-// blame. The name is "" if no key is failing.
-func (t *Tracker) Oldest() (name string, atSource bool) {
+// Oldest returns the name of the key that has been failing for longest, whether the source is to blame,
+// and the key's latest error. The name is "" if no key is failing, and the error is nil if it only hangs.
+func (t *Tracker) Oldest() (name string, atSource bool, latest error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.failing) == 0 {
-		return "", false
+		return "", false, nil
 	}
 	f := t.failing[0].fault
-	return f.name, f.kind&AtSource != 0
+	return f.name, f.kind&AtSource != 0, f.err
 }
 
 // Outage describes a destination that rejects all of a job's writes.

@@ -35,6 +35,7 @@ type fault struct {
 	hung        bool // the latest failed request had been hanging
 	interrupted bool // see Interrupt
 	failures    int
+	err         error // of the latest failed request; nil if requests have only hung
 
 	since  time.Time     // when the first request failed or began to hang
 	latest time.Time     // when the latest request failed or began to hang
@@ -93,6 +94,7 @@ func (t *Tracker) Failed(k *Key, kind Kind, began time.Time, err error) Verdict 
 	f := t.faultOf(k, kind, now)
 	f.hung, f.current, f.latest = f.hanging, true, now
 	f.failures++
+	f.err = err
 	f.setHanging(false)
 	// A host that accepts no connection is evidence enough, and has no breaker to wait for it.
 	op, _ := errors.AsType[*net.OpError](err)
