@@ -73,7 +73,7 @@ func (bm *blamer) review() (revoked []fsm.TaskEpoch) {
 					at, job := nodeJob{s.node, side.Job}, state.Job(side.Job)
 					current[at] = cmp.Or(bm.outages[at], now)
 					if job != nil && job.State == fsm.Running && bm.isRefuted(state, job, current[at]+suspectAfter) {
-						p := protocol.Preflight{Class: protocol.ClassOutage, Side: side.Side, Reason: protocol.OneLine(o.Reason)}
+						p := protocol.Preflight{Class: protocol.ClassOutage, Side: side.Side, Reason: protocol.ErrorLine(o.Reason)}
 						revoked = append(revoked, bm.leaveOut(state, s, job, p, unreachableHold)...)
 					}
 				}

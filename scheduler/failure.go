@@ -35,6 +35,7 @@ type failedAttempts struct {
 	line     int64
 	attempts int
 	since    time.Duration // monotonic time at which this leader saw the first of these failures
+	reason   string        // the latest error, without request IDs
 }
 
 // stamp fills in the fields of a worker's command that only the leader may set: the time, the
@@ -49,7 +50,7 @@ func (fp *failurePolicy) stamp(cmd fsm.Command) fsm.Command {
 	if isDisorder(c.Class) {
 		return c // the state machine decides, and the attempt does not count
 	}
-	failures := fp.countFailure(c.Task)
+	failures := fp.countFailure(c.Task, c.Reason)
 	if isSegmentLoss(c.Class) {
 		return fp.stampLoss(c, failures)
 	}
@@ -83,7 +84,7 @@ func (fp *failurePolicy) stopsOnError(c *fsm.FailTask) (stops bool) {
 
 // countFailure records a failed attempt, and returns the task's consecutive failures without
 // progress.
-func (fp *failurePolicy) countFailure(task uint64) failedAttempts {
+func (fp *failurePolicy) countFailure(task uint64, reason string) failedAttempts {
 	t := readTask(fp.cfg.Machine, task)
 	if t == nil {
 		return failedAttempts{attempts: 1}
@@ -94,12 +95,22 @@ func (fp *failurePolicy) countFailure(task uint64) failedAttempts {
 	switch last := fp.attempts[task]; {
 	case last == nil:
 		// Count attempts under earlier leaders too, since nothing shows that they made progress.
-		fp.attempts[task] = &failedAttempts{t.From, t.Line, min(t.Attempt, maxAttempts-2), now}
+		fp.attempts[task] = &failedAttempts{from: t.From, line: t.Line, attempts: min(t.Attempt, maxAttempts-2), since: now}
 	case last.line != t.Line || !bytes.Equal(last.from, t.From):
-		fp.attempts[task] = &failedAttempts{t.From, t.Line, 0, now}
+		fp.attempts[task] = &failedAttempts{from: t.From, line: t.Line, since: now}
 	}
 	fp.attempts[task].attempts++
+	fp.attempts[task].reason = store.WithoutRequestIDs(reason)
 	return *fp.attempts[task]
+}
+
+// latestError returns the error of a task's latest failed attempt, or "" if this leader has seen none.
+// The caller must hold mu.
+func (fp *failurePolicy) latestError(task uint64) string {
+	if failed := fp.attempts[task]; failed != nil {
+		return failed.reason
+	}
+	return ""
 }
 
 // backoff returns how long a task waits after n failed attempts: 1 s, 8 s, and then about a minute.

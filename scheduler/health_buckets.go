@@ -102,7 +102,8 @@ func (hm *healthMonitor) observeBucket(state *fsm.State, child *fsm.Job, memo *b
 		return
 	}
 	cause, wasFaulty := hm.bucketCause(state, child, memo), memo.faulty
-	memo.faulty = parentWorks && isBucketFault(cause.Code)
+	heldUp := isBucketFault(cause.Code) || failsToOpen(cause)
+	memo.faulty = parentWorks && heldUp
 	if memo.faulty && wasFaulty {
 		memo.wait.Cause = cause
 		memo.wait = accrue(memo.wait, now)
@@ -132,4 +133,10 @@ func isBucketFault(code fsm.CauseCode) bool {
 		return false
 	}
 	return !isExcused(code)
+}
+
+// failsToOpen reports whether an error is prolonging the steps that each bucket passes through.
+func failsToOpen(cause fsm.Cause) bool {
+	opens := cause.Code == fsm.CausePreflight || cause.Code == fsm.CauseBucketSetup
+	return opens && cause.Detail != ""
 }

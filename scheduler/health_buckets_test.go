@@ -19,6 +19,16 @@ func TestRuleForBucketFaults(t *testing.T) {
 	}
 }
 
+func TestOpeningABucketIsAFaultOnlyWithAnError(t *testing.T) {
+	for _, code := range []fsm.CauseCode{fsm.CausePreflight, fsm.CauseBucketSetup} {
+		for detail, want := range map[string]bool{"": false, "HTTP 503": true} {
+			if got := failsToOpen(fsm.Cause{Code: code, Detail: detail}); got != want {
+				t.Errorf("failsToOpen(%s with the detail %q) = %v, want %v", code, detail, got, want)
+			}
+		}
+	}
+}
+
 func TestRuleForTheTimeOfAStuckBucket(t *testing.T) {
 	var memo *bucketMemo
 	var parentWorks bool

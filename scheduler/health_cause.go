@@ -129,9 +129,14 @@ func (hm *healthMonitor) runningCause(state *fsm.State, job *fsm.Job) (cause fsm
 }
 
 // hangCause explains why a job's requests make no progress on the given nodes, as precisely as the first
-// of them knows.
+// of them knows. It prefers a node that has seen an error.
 func (hm *healthMonitor) hangCause(job *fsm.Job, nodes []string) fsm.Cause {
 	s := hm.sessions[slices.Min(nodes)]
+	for _, node := range slices.Backward(slices.Sorted(slices.Values(nodes))) {
+		if other := hm.sessions[node]; other.troubles[job.ID].Error != "" {
+			s = other
+		}
+	}
 	trouble, bottleneck := s.troubles[job.ID], s.bottlenecks[job.ID]
 	side := cmp.Or(trouble.Side, bottleneck.Side)
 	if side == "" && (bottleneck.Cause == request.BySource || bottleneck.Cause == request.ByDestination) {
@@ -141,10 +146,25 @@ func (hm *healthMonitor) hangCause(job *fsm.Job, nodes []string) fsm.Cause {
 	if dirs := hm.places.placesOf(job); mayBeDirectory(side, dirs.Source != nil, dirs.Destination != nil) {
 		cause = hm.fileCause(job, side, nodes)
 	}
-	if trouble.Key != "" {
-		cause.Detail = fmt.Sprintf("still waiting for %q", trouble.Key)
+	cause.Detail = trouble.Error
+	if trouble.Key != "" { // The key comes last, because the state may cut a long one.
+		cause.Detail = strings.TrimPrefix(fmt.Sprintf("%s; still waiting for %q", trouble.Error, trouble.Key), "; ")
 	}
 	return cause
+}
+
+// retriedError returns the error of a request of the job that a node is repeating, or "" if there is none.
+func (hm *healthMonitor) retriedError(job *fsm.Job) string {
+	var texts []string
+	for _, s := range hm.sessions {
+		if text := s.troubles[job.ID].Error; text != "" && !s.unheard {
+			texts = append(texts, text)
+		}
+	}
+	if len(texts) == 0 {
+		return ""
+	}
+	return slices.Min(texts) // The choice must not change from one round to the next.
 }
 
 // mayBeDirectory reports whether a side of a job, which is "" if it is unknown, may be a directory.
@@ -210,7 +230,7 @@ func (hm *healthMonitor) quietCause(job *fsm.Job, memo *healthMemo, nodes []fsm.
 	limited := slices.ContainsFunc(nodes, func(n fsm.NodeName) bool {
 		return hm.sessions[n.ID].bottlenecks[job.ID].Cause == request.ByLimit
 	})
-	troubled := hm.troubledNodes(job, nodes)
+	troubled, retried := hm.troubledNodes(job, nodes), hm.retriedError(job)
 	switch stuck := hm.stuckNodes(job); {
 	case len(stuck) > 0:
 		return hm.fileCause(job, "", stuck)
@@ -218,10 +238,12 @@ func (hm *healthMonitor) quietCause(job *fsm.Job, memo *healthMemo, nodes []fsm.
 		return fsm.Cause{Code: fsm.CauseResending, Nodes: nodes}
 	case limited && len(troubled) > 0: // The requests that get past the limit hang or fail.
 		return hm.hangCause(job, troubled)
-	case limited:
+	case limited && retried == "": // A limit does not excuse a listing that keeps failing.
 		return fsm.Cause{Code: fsm.CauseRateLimit}
 	case job.Awaited() > 0 && job.Retried != 0:
 		return fsm.Cause{Code: fsm.CauseArchive}
+	case retried != "":
+		return fsm.Cause{Code: fsm.CauseNoResponse, Detail: retried, Nodes: nodes}
 	case memo.hang.Code != "": // The tasks have started again, and have yet to run into the same hang.
 		return memo.hang
 	}
@@ -271,7 +293,7 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 	ready, cause := hm.readyNodes(state, job, key)
 	switch {
 	case awaitsBucket(job) && hasNodeForSetup(len(ready), cause.Code):
-		cause.Code = fsm.CauseBucketSetup
+		cause.Code, cause.Detail = fsm.CauseBucketSetup, cmp.Or(cause.Detail, hm.retriedError(job))
 		return cause
 	case len(ready) == 0:
 		return cause
@@ -343,7 +365,7 @@ func (hm *healthMonitor) readyNodes(state *fsm.State, job *fsm.Job, key protocol
 	case outage.Code != "":
 		return nil, outage
 	case len(checking) > 0:
-		return nil, fsm.Cause{Code: fsm.CausePreflight, Nodes: hm.named(checking...)}
+		return nil, fsm.Cause{Code: fsm.CausePreflight, Detail: hm.retriedError(job), Nodes: hm.named(checking...)}
 	}
 	return nil, fsm.Cause{Code: fsm.CauseCannotOpen, Side: failure.Side, Class: failure.Class, Detail: failure.Reason, Nodes: hm.named(failed...)}
 }
@@ -374,7 +396,7 @@ func (hm *healthMonitor) pendingCause(state *fsm.State, job *fsm.Job, ready []st
 				}
 			}
 		case t.NotBefore > now:
-			cause = fsm.Cause{Code: fsm.CauseBackoff}
+			cause = fsm.Cause{Code: fsm.CauseBackoff, Detail: cmp.Or(cause.Detail, hm.failures.latestError(t.ID))}
 			if spool, ok := hm.cfg.Spool.(SharedSpool); ok && t.Segment != nil && spool.HoldersAway() {
 				return fsm.Cause{Code: fsm.CauseLostSegment}
 			}

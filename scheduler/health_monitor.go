@@ -28,7 +28,8 @@ const (
 // for RecordAfter. It writes nothing about a job that works, or that waits for its turn and is not late.
 type healthMonitor struct {
 	*leadership
-	memos map[string]*healthMemo // by job ID, for the jobs that have work; guarded by mu
+	failures *failurePolicy
+	memos    map[string]*healthMemo // by job ID, for the jobs that have work; guarded by mu
 }
 
 // healthMemo holds the leader's observations of a job since its last progress.

@@ -283,6 +283,53 @@ func TestHangNamesItsObject(t *testing.T) {
 	})
 }
 
+func TestStuckJobNamesTheErrorThatIsRetried(t *testing.T) {
+	const status = "HTTP 503: busy"
+	for name, c := range map[string]struct {
+		opened  bool
+		stalled []string
+		key     string
+		want    fsm.CauseCode
+	}{
+		"an object":   {true, []string{"a"}, "k", fsm.CauseNoResponse},
+		"a listing":   {true, nil, "", fsm.CauseNoResponse},
+		"a preflight": {false, nil, "", fsm.CausePreflight},
+	} {
+		healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+			var p *puppet
+			if c.opened {
+				p = copyingOne(r)
+			} else {
+				p = r.puppet("n", 1)
+				r.submit("a", 0)
+			}
+			p.pollFor(time.Minute, c.opened, func(req *protocol.SyncRequest) {
+				req.Stalled, req.Troubles = c.stalled, map[string]transfer.Trouble{"a": {Key: c.key, Error: status}}
+			})
+			if got := r.wantHealth("a", fsm.ConditionOK, c.want).Cause.Detail; !strings.HasPrefix(got, status) {
+				t.Errorf("%s: the cause has the detail %q, want the prefix %q", name, got, status)
+			}
+		})
+	}
+}
+
+func TestBackoffNamesTheErrorOfItsTask(t *testing.T) {
+	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		p := copyingOne(r)
+		for _, reason := range []string{"an earlier error", "HTTP 502 [request 7]"} {
+			p.pollFor(time.Minute, true, nil)
+			h := p.running[0]
+			if err := p.do(fsm.FailTask{Task: h.Task, Epoch: h.Epoch, Class: "transient", Reason: reason}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		p.pollFor(2*time.Second, true, nil) // The second backoff lasts longer.
+		if got, want := r.wantHealth("a", fsm.ConditionOK, fsm.CauseBackoff).Cause.Detail, "HTTP 502"; got != want {
+			t.Errorf("the cause has the detail %q, want %q", got, want)
+		}
+	})
+}
+
 func TestBlockedJobDoesNotCountTowardMaxJobs(t *testing.T) {
 	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
 		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingMaxJobs: "1"}})

@@ -104,7 +104,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		activeJobs: r.activeJobs, limits: r.limits, places: r.places, preflight: r.preflight, progress: r.progress,
 		meter: r.meter, blame: r.blame, failures: failures, splitter: splits, balancer: balance, assigner: r.assigner, watches: r.watches,
 	}
-	r.health = &healthMonitor{leadership: r, memos: map[string]*healthMemo{}}
+	r.health = &healthMonitor{leadership: r, failures: failures, memos: map[string]*healthMemo{}}
 	r.leases.restore()
 	return r
 }

@@ -324,7 +324,7 @@ func (tab sessionTable) outagesOf(job *fsm.Job) (out []Outage) {
 		for _, o := range s.outages {
 			for _, side := range o.Sides {
 				if running && side.Job == job.ID {
-					add(Outage{Side: side.Side, Endpoint: o.Endpoint, Since: o.Since, Reason: protocol.OneLine(o.Reason), Nodes: []string{s.node}})
+					add(Outage{Side: side.Side, Endpoint: o.Endpoint, Since: o.Since, Reason: protocol.ErrorLine(o.Reason), Nodes: []string{s.node}})
 				}
 			}
 		}

@@ -83,7 +83,7 @@ func (r *leadership) unreachableFrom(state *fsm.State, s *session) (out []Unreac
 			if job := state.Job(side.Job); job != nil && job.State == fsm.Running {
 				out = append(out, UnreachableStore{
 					Jobs: []string{job.Root()}, Side: side.Side, Endpoint: o.Endpoint, Since: o.Since,
-					Reason: protocol.OneLine(o.Reason),
+					Reason: protocol.ErrorLine(o.Reason),
 				})
 			}
 		}

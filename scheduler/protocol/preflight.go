@@ -86,7 +86,7 @@ func (p *Preflight) IsOutage() bool { return !p.OK && p.Class == ClassOutage }
 
 // FailedPreflight returns the report of a node that could not open a job.
 func FailedPreflight(key JobKey, revision uint64, err error) Preflight {
-	p := Preflight{Job: key, Revision: revision, Class: string(store.ClassOf(err)), Reason: OneLine(err.Error())}
+	p := Preflight{Job: key, Revision: revision, Class: string(store.ClassOf(err)), Reason: ErrorLine(err.Error())}
 	var of interface{ Side() string }
 	if errors.As(err, &of) {
 		p.Side = of.Side()

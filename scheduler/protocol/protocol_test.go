@@ -38,6 +38,17 @@ func TestOneLine(t *testing.T) {
 	}
 }
 
+func TestErrorLineKeepsTheCauseAfterALongKey(t *testing.T) {
+	cause := strings.Repeat("the cause ", 50) + "ends"
+	got := ErrorLine("open " + strings.Repeat("é", 500) + ": " + cause)
+	if len(got) > maxError || !utf8.ValidString(got) {
+		t.Errorf("ErrorLine() = %q, want at most %d bytes of valid UTF-8", got, maxError)
+	}
+	if !strings.HasPrefix(got, "open é") || !strings.HasSuffix(got, cause) {
+		t.Errorf("ErrorLine() = %q, want the operation and the whole cause", got)
+	}
+}
+
 func TestSystemClock(t *testing.T) {
 	c := SystemClock{}
 	before := c.Monotonic()

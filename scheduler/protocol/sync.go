@@ -85,7 +85,7 @@ type SyncRequest struct {
 
 	// by job ID: jobs whose most recent objects all failed here
 	Failing map[string]transfer.Failing `json:"failing,omitempty"`
-	// by job ID: the object whose requests have been hanging or failing for longest
+	// by job ID: the requests that have been hanging or failing for longest
 	Troubles map[string]transfer.Trouble `json:"troubles,omitempty"`
 
 	// encoded commands, which must be independent of each other
@@ -243,6 +243,7 @@ const (
 	maxInstance = 64  // in bytes
 	maxNodeName = 64  // in bytes
 	maxReason   = 500 // in bytes
+	maxError    = 900 // in bytes; with its side and class, it must fit in 2*maxReason
 	maxOutages  = 1024
 )
 
@@ -301,4 +302,10 @@ func isOversized(o breaker.Outage) bool {
 // maxReason bytes.
 func OneLine(text string) string {
 	return clip.Fit(strings.ToValidUTF8(clip.OneLine(text), "?"), maxReason, "…")
+}
+
+// ErrorLine is like OneLine, for the error of a store, which may begin with a long key or path. It
+// allows maxError bytes, and keeps the end of a longer message.
+func ErrorLine(text string) string {
+	return clip.Middle(strings.ToValidUTF8(clip.OneLine(text), "?"), maxError)
 }

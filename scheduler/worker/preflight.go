@@ -37,6 +37,7 @@ func (w *Worker) startPreflight(ctx context.Context, p protocol.PreflightTask) {
 // preflight opens a job, sets up its bucket or lists the buckets of a parent job, and reports the
 // result to the leader.
 func (w *Worker) preflight(ctx context.Context, p protocol.PreflightTask) {
+	ctx = w.retrying.Track(ctx, p.Job.ID)
 	if p.Bucket {
 		w.reportPreflight(ctx, w.setUpBucket(ctx, &p))
 		return

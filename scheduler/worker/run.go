@@ -16,6 +16,7 @@ import (
 
 // run executes a task, from opening its job to sending its final command.
 func (w *Worker) run(ctx context.Context, t *leasedTask) {
+	ctx = w.retrying.Track(ctx, t.job.ID)
 	key := protocol.KeyOf(&t.job, t.job.Pass)
 	opened, err := w.open(ctx, key, &t.job)
 	if err != nil {
@@ -133,7 +134,7 @@ func (w *Worker) finish(ctx context.Context, t *leasedTask, err error) {
 	case w.cfg.Unable(err) == BlameNode:
 		cmd = fsm.ReleaseTasks{Tasks: []fsm.TaskEpoch{t.lease}}
 	default:
-		fail := fsm.FailTask{Task: t.lease.Task, Epoch: t.lease.Epoch, Class: string(store.ClassOf(err)), Reason: protocol.OneLine(err.Error())}
+		fail := fsm.FailTask{Task: t.lease.Task, Epoch: t.lease.Epoch, Class: string(store.ClassOf(err)), Reason: protocol.ErrorLine(err.Error())}
 		if jobErr, ok := errors.AsType[*transfer.JobError](err); ok {
 			fail.Class, fail.Pause = string(jobErr.Class), true
 		}

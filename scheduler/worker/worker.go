@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 const (
@@ -53,6 +54,7 @@ type Worker struct {
 	limits      *jobLimits
 	windows     jobWindows
 	doubts      mountDoubts
+	retrying    request.Retrying
 	feeds       map[protocol.FeedID]*feed // used only by the poll loop
 
 	stopCtx  context.Context // canceled when Stop is called
@@ -281,6 +283,23 @@ func (w *Worker) poll(parent context.Context) (protocol.SyncResponse, error) {
 	return resp, err
 }
 
+// troubles returns the requests that hang or fail, by job ID. Those for an object take precedence over
+// others, such as those that open a store or list it.
+func (w *Worker) troubles() map[string]transfer.Trouble {
+	all := map[string]transfer.Trouble{}
+	for id, err := range w.retrying.Errors() {
+		all[id] = transfer.Trouble{Error: protocol.ErrorLine(store.Brief(err))}
+	}
+	if r, ok := w.cfg.Runner.(interface {
+		Troubles() map[string]transfer.Trouble
+	}); ok {
+		for id, t := range r.Troubles() {
+			all[id] = transfer.Trouble{Side: t.Side, Key: protocol.OneLine(t.Key), Error: protocol.ErrorLine(t.Error)}
+		}
+	}
+	return all
+}
+
 // describeEngine adds the Runner's observations to a poll. Each of them is optional.
 func (w *Worker) describeEngine(req *protocol.SyncRequest) {
 	if r, ok := w.cfg.Runner.(interface{ Outages() []breaker.Outage }); ok {
@@ -294,20 +313,13 @@ func (w *Worker) describeEngine(req *protocol.SyncRequest) {
 	if r, ok := w.cfg.Runner.(interface{ Stalled(time.Duration) []string }); ok {
 		req.Stalled = r.Stalled(stalledAfter)
 	}
-	if r, ok := w.cfg.Runner.(interface {
-		Troubles() map[string]transfer.Trouble
-	}); ok {
-		req.Troubles = r.Troubles()
-		for id, t := range req.Troubles {
-			req.Troubles[id] = transfer.Trouble{Side: t.Side, Key: protocol.OneLine(t.Key)}
-		}
-	}
+	req.Troubles = w.troubles()
 	if r, ok := w.cfg.Runner.(interface {
 		FailingJobs() map[string]transfer.Failing
 	}); ok {
 		req.Failing = r.FailingJobs()
 		for id, f := range req.Failing {
-			f.Reason = protocol.OneLine(f.Reason)
+			f.Reason = protocol.ErrorLine(f.Reason)
 			req.Failing[id] = f
 		}
 	}
