@@ -11,10 +11,10 @@ func TestNoLeaderNamesTheMissingNodes(t *testing.T) {
 		missing *MissingNodes
 		en, zh  string
 	}{
-		{nil, "until a majority of the voters", "在多数投票节点恢复互通"},
-		{&MissingNodes{1, three}, "Start one of a, b, c.", "请启动 a、b、c 中的任意 1 个。"},
-		{&MissingNodes{2, three}, "Start 2 of a, b, c.", "请启动 a、b、c 中的任意 2 个。"},
-		{&MissingNodes{3, three}, "Start a, b, c.", "请启动 a、b、c。"},
+		{nil, "What to do: check the voters' machines", "处理办法：检查各投票节点"},
+		{&MissingNodes{1, three}, "What to do: start one of a, b, c\n", "处理办法：启动 a、b、c 中的任意 1 个\n"},
+		{&MissingNodes{2, three}, "What to do: start 2 of a, b, c\n", "处理办法：启动 a、b、c 中的任意 2 个\n"},
+		{&MissingNodes{3, three}, "What to do: start a, b, c\n", "处理办法：启动 a、b、c\n"},
 		{&MissingNodes{4, three}, "raft recover", "raft recover"},
 	} {
 		for lang, want := range map[string]string{"en": test.en, "zh": test.zh} {

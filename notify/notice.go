@@ -18,6 +18,7 @@ type Notice struct {
 	Node   string // the node concerned, if any
 	Reason string // a single line that explains the cause
 	Job    *Job   // nil if no job is concerned
+	Link   string // URL of the page of the web UI that shows the job or the node; "" if there is none
 
 	Problem   *Problem // set if the notification reports the health of a job, a node or the quorum
 	Recovered bool     // whether a problem, reported earlier, has ended
@@ -37,11 +38,15 @@ type MissingNodes struct {
 	Nodes  []string // the name and the address of each
 }
 
+// NeedsRecovery reports whether starting all of the nodes would not restore the quorum.
+func (m *MissingNodes) NeedsRecovery() bool { return m.Needed > len(m.Nodes) }
+
 // Problem explains why a job or a node is not healthy. Only that of a job has a Remedy.
 type Problem struct {
 	Condition     string    // failing, stalled, blocked or overdue
 	Code          string    // identifies Cause
 	Cause, Remedy string    // in the language of the message
+	Brief         string    // Cause for a subject, without the endpoint and the nodes; may be ""
 	Since         time.Time // zero if unknown
 	Reminder      bool      // whether the problem was reported before
 }
@@ -55,6 +60,7 @@ type Job struct {
 	State       string // as in the API, for webhooks
 	Status      string // the phase as the terminal and the web UI name it; empty if the job has moved on
 	Health      string // the health that goes with Status; empty if nothing is wrong
+	Cause       string // the reason for Health, in the language of the message; may be empty
 	Obstructed  bool   // the job is a migration that cannot finish until someone acts
 	// AwaitsCutover is set for a migration that has copied everything, so that writes can be stopped.
 	AwaitsCutover bool
@@ -82,6 +88,10 @@ type Job struct {
 	Obstacles []string
 	// KeyEdits has an entry for each side whose credentials may have been rejected.
 	KeyEdits []KeyEdit
+	// Abandoned is the error that made the pass abandon a range of keys, or "" if it abandoned none.
+	Abandoned string
+	// ReachedLimit is set if the job has paused at a limit that its user chose, and not for a fault.
+	ReachedLimit bool
 	// UnprovenMessage is Unproven as a code, for Renderer.Translate. It may be nil.
 	UnprovenMessage *message.Message
 }
@@ -142,7 +152,7 @@ type Cluster struct {
 // Kind is the type of event that a notification reports.
 type Kind string
 
-// Notification kinds. To add one, add an entry to kinds and a template for each language.
+// Notification kinds. To add one, add an entry to kinds and a template for each language; see readKind.
 const (
 	JobDone           Kind = "job-done"
 	JobFailed         Kind = "job-failed"

@@ -253,14 +253,14 @@ func TestFailureCountIsStatedOnce(t *testing.T) {
 		counts                tally.Counts
 		reason, subject, lead string
 	}{
-		{tally.Counts{Copied: 4, Failed: 1}, "1 object failed", "finished with 1 failed object", "finished: 1 of 5 objects failed. Run"},
-		{tally.Counts{Failed: 1}, "", "finished with 1 failed object", "finished: 1 of 1 object failed. Run"},
-		{tally.Counts{Failed: 2}, "2 objects failed; more", "finished with 2 failed objects", "failed. Details: 2 objects failed; more. Run"},
-		{tally.Counts{}, "the source is now empty", "photos-2026 failed: the source is now empty", "photos-2026 failed. Details: the source is now empty. Run"},
+		{tally.Counts{Copied: 4, Failed: 1}, "1 object failed", "finished with 1 failed object", "finished: 1 of 5 objects failed.\nWhat to do"},
+		{tally.Counts{Failed: 1}, "", "finished with 1 failed object", "finished: 1 of 1 object failed.\nWhat to do"},
+		{tally.Counts{Failed: 2}, "2 objects failed; more", "finished with 2 failed objects", "failed.\nCause: 2 objects failed; more\nWhat to do"},
+		{tally.Counts{}, "the source is now empty", "photos-2026 failed: the source is now empty", "photos-2026 failed.\nCause: the source is now empty\nWhat to do"},
 	} {
 		n := example(JobFailed, 1)
-		n.Job.Counts, n.Reason = c.counts, c.reason
-		if m := render(t, "en", n); !strings.HasSuffix(m.Subject, c.subject) || !strings.Contains(m.Text, c.lead) {
+		n.Job.Counts, n.Job.Failures, n.Reason = c.counts, nil, c.reason
+		if m := render(t, "en", n); !strings.HasSuffix(m.Subject, c.subject+" [test]") || !strings.Contains(m.Text, c.lead) {
 			t.Errorf("reason %q: got subject %q and text\n%s\nwant %q and %q", c.reason, m.Subject, m.Text, c.subject, c.lead)
 		}
 	}
@@ -328,7 +328,7 @@ func TestSubjectsSayWhatHappened(t *testing.T) {
 		"Job j is still blocked: no node accepts work": {Kind: JobStalled, Job: &Job{ID: "j"}, Problem: problem},
 		"Node n is unreachable, and is needed by a, b": {Kind: NodeDead, Node: "n", Dependents: &[]string{"a", "b"}},
 	} {
-		if got := render(t, "en", n).Subject; !strings.HasSuffix(got, "] "+want) {
+		if got := render(t, "en", n).Subject; got != want+" [test]" {
 			t.Errorf("subject = %q, want %q", got, want)
 		}
 		if got := render(t, "zh", n).Text; n.Problem != nil && !strings.Contains(got, problem.Remedy) {
@@ -378,11 +378,11 @@ func TestSubjectsAreShort(t *testing.T) {
 				n.Job.ID, n.Job.Rates = strings.Repeat("j", 63)+"9", nil
 			}
 			for _, m := range []*Message{render(t, lang, n), render(t, lang, n, n)} {
-				if length := len([]rune(m.Subject)); length >= 80 {
-					t.Errorf("the subject %q has %d characters, want fewer than 80", m.Subject, length)
+				if length := len([]rune(m.Subject)); length > 100+len(" [test]") {
+					t.Errorf("the subject %q has %d characters, want at most 100 before the cluster's name", m.Subject, length)
 				}
 			}
-			const want = "j9 succeeded: 12,300,000 copied, 45,000…"
+			const want = "j9 succeeded: 12,300,000 copied, 45,000 unchanged, 12 not found [test]"
 			if got := render(t, "en", n).Subject; kind == JobDone && !strings.HasSuffix(got, want) {
 				t.Errorf("subject = %q, want it to end with %q", got, want)
 			}
@@ -408,7 +408,7 @@ func TestBytesOfAnUnfinishedPass(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for size, want := range map[int64]string{5000: "listed so far 5 Bytes 5.0 kB --", 0: "listed so far 5 --"} {
+	for size, want := range map[int64]string{5000: "listed so far 5 Bytes 5.0 kB Job", 0: "listed so far 5 Job"} {
 		j := &Job{ID: "j", Counts: tally.Counts{Listed: 5, BytesListed: size}}
 		m, err := r.Render([]Notice{{Kind: JobStalled, Job: j}})
 		if err != nil {

@@ -1,48 +1,74 @@
 package notify
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 )
 
-// Limits on a subject, in characters.
+// Limits on titles, in characters.
 const (
-	maxSubject     = 79
-	maxSubjectName = 28 // of a name in a subject that is too long; it leaves room for the event
-	maxSubjectWord = 20 // of a word or number that is dropped instead of being cut
+	maxSubjectTitle = 100 // of a subject without the cluster's name
+	maxListedTitle  = 200 // in the list at the top of a digest
+	maxWholeNames   = 79  // of a title whose names are not abbreviated; about what a phone shows
+	maxSubjectName  = 28  // of an abbreviated name; it leaves room for the event and the cause
+	maxSubjectWord  = 20  // of a word or number that is dropped instead of being cut
 )
 
-// subjectOf returns the first notification's title as the subject, prefixed with a count if there
-// are several. The body has everything that is cut from it.
-func (r *Renderer) subjectOf(items []item) string {
-	prefix := "[" + shortName(r.cluster.Name) + "] "
-	if len(items) > 1 {
-		prefix += r.wordWith("several", count(int64(len(items)))) + ": "
+var (
+	// errorPlace matches the key or the location at the start of an error.
+	errorPlace = regexp.MustCompile(`^(?:(source|destination):? )?(?:[a-z ]+ "(?:[^"\\]|\\.)*"|\S+://\S*(?: at \S+)?): `)
+	// httpStatus matches the status in a store's error.
+	httpStatus = regexp.MustCompile(`HTTP \d{3}\b`)
+)
+
+// subjectOf returns the subject of a message with n items: the title of its headline, a count if there
+// are several, and the cluster's name. The name is always there, because mail filters rely on it. The
+// body has everything that is cut from the title.
+func (r *Renderer) subjectOf(headline item, n int) string {
+	prefix := ""
+	if n > 1 {
+		prefix = r.wordWith("several", count(int64(n))) + ": "
 	}
-	subject := prefix + items[0].Title
-	if utf8.RuneCountInString(subject) > maxSubject {
-		subject = cutSubject(prefix + items[0].shortTitle)
+	title := prefix + headline.Title
+	if utf8.RuneCountInString(title) > maxWholeNames {
+		title = cutTitle(prefix+headline.shortTitle, maxSubjectTitle)
 	}
-	return oneLine(subject, maxSubject)
+	return title + " [" + oneLine(shortName(r.cluster.Name), maxSubjectName) + "]"
 }
 
-// cutSubject shortens a subject between two words, so that a number is never shown in part.
-func cutSubject(subject string) string {
-	runes := []rune(subject)
-	if len(runes) <= maxSubject {
-		return subject
+// gist removes the key or the location from the start of an error, which would fill a title.
+func gist(text string) string {
+	return strings.TrimPrefix(errorPlace.ReplaceAllString(text, "$1: "), ": ")
+}
+
+// cutTitle shortens a title to limit characters. It keeps an HTTP status, wherever that is.
+func cutTitle(title string, limit int) string {
+	short, status := cutWords(title, limit), httpStatus.FindString(title)
+	if strings.Contains(short, status) {
+		return short
 	}
-	for end := maxSubject - 1; end >= maxSubject-maxSubjectWord; end-- {
+	suffix := " (" + status + ")"
+	return cutWords(title, limit-len(suffix)) + suffix
+}
+
+// cutWords shortens text between two words, so that a number is never shown in part.
+func cutWords(text string, limit int) string {
+	runes := []rune(text)
+	if len(runes) <= limit {
+		return text
+	}
+	for end := limit - 1; end >= limit-maxSubjectWord; end-- {
 		if runes[end] == ' ' {
 			return strings.TrimRight(string(runes[:end]), ",;:") + "…"
 		}
 	}
-	return string(runes[:maxSubject-1]) + "…"
+	return string(runes[:limit-1]) + "…"
 }
 
-// withShortNames returns a copy of n, which must have a Job, with its names abbreviated.
-func withShortNames(n Notice) Notice {
+// withShortNames returns a copy of n with its names abbreviated.
+func withShortNames(n wordingData) wordingData {
 	n.Job = new(*n.Job)
 	n.Node, n.Job.ID = shortName(n.Node), shortName(n.Job.ID)
 	return n

@@ -112,8 +112,8 @@ func TestEmailTranslatesStatesLikeThePages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := words[state]; !strings.HasSuffix(m.Subject, "："+want) {
-			t.Errorf("subject for %q = %q, want it to end with the page's word %q", state, m.Subject, want)
+		if want := words[state]; !strings.Contains(m.Subject, "："+want+" [") {
+			t.Errorf("subject for %q = %q, want its title to end with the page's word %q", state, m.Subject, want)
 		}
 	}
 }

@@ -353,6 +353,7 @@ func (n *node) newServices() {
 	if n.cluster != nil {
 		n.jobs.Connect(n.cluster)
 		n.remotes.Connect(n.cluster)
+		n.notices.Peers = n.cluster.Peers
 		sources.Singles = r.Shared.Singles
 	}
 	n.metrics.Observe(sources)

@@ -56,7 +56,7 @@ func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {
 	}
 	first.proc.Kill()
 	e := waitMail(t, mail, "no-leader")
-	if want := "Start " + first.label(); !strings.Contains(unfolded(&e), want) {
+	if want := "What to do: start " + first.label(); !strings.Contains(unfolded(&e), want) {
 		t.Errorf("the alert lacks %q:\n%s", want, unfolded(&e))
 	}
 	for _, n := range workers {

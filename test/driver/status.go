@@ -16,6 +16,7 @@ type Machines struct {
 // Machine is one node in Machines.
 type Machine struct {
 	ID      string `json:"id"`
+	Name    string `json:"name"`
 	Address string `json:"address"`
 	State   string `json:"state"`
 	Role    string `json:"role"`

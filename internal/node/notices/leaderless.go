@@ -2,17 +2,16 @@ package notices
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -97,17 +96,21 @@ func (s *Sender) noLeaderAlert(since time.Time, reminder bool, members peers.Mem
 			}
 		}
 	}
+	reason := message.New("no_leader.lasted", "there has been no contact with a leader for %s", lasted)
+	reason = message.Join(reason, s.describeNodes(nodes))
 	return notify.Notice{
-		Kind: notify.NoLeader, At: since.Add(lasted), Node: s.names.Display(s.node), Missing: missing,
-		Reason:  fmt.Sprintf("there has been no contact with a leader for %s; %s", lasted, s.describeNodes(nodes)),
-		Problem: &notify.Problem{Condition: string(fsm.ConditionFailing), Since: since, Reminder: reminder},
+		Kind: notify.NoLeader, At: since.Add(lasted), Node: s.names.Display(s.node), Missing: missing, Reason: reason.Text,
+		Problem: &notify.Problem{
+			Condition: string(fsm.ConditionFailing), Since: since, Reminder: reminder,
+			Cause: s.translate(reason.Text, reason),
+		},
 	}
 }
 
 // describeNodes counts the permanent nodes that are reachable, and names those with a known problem.
-func (s *Sender) describeNodes(nodes []peers.Node) string {
+func (s *Sender) describeNodes(nodes []peers.Node) *message.Message {
 	alive, all := 0, 0
-	var problems []string
+	var problems []*message.Message
 	for _, n := range nodes {
 		if n.Temporary || n.State == client.Left {
 			continue
@@ -117,13 +120,17 @@ func (s *Sender) describeNodes(nodes []peers.Node) string {
 		case n.State == client.Alive:
 			alive++
 			if n.DiskLow {
-				problems = append(problems, "; "+s.names.Display(n.ID)+" is low on disk space")
+				problems = append(problems, message.New("no_leader.disk", "%s is low on disk space", s.names.Display(n.ID)))
 			}
 		case n.Stopped:
-			problems = append(problems, "; "+s.names.Display(n.ID)+" is stopped")
+			problems = append(problems, message.New("no_leader.stopped", "%s is stopped", s.names.Display(n.ID)))
 		}
 	}
-	return fmt.Sprintf("%d of %d nodes reachable%s", alive, all, strings.Join(problems, ""))
+	description := message.New("no_leader.reachable", "%d of %d nodes reachable", alive, all)
+	for _, problem := range problems {
+		description = message.Join(description, problem)
+	}
+	return description
 }
 
 // sendDirectly delivers a notification to one recipient, bypassing the outbox.

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -60,6 +61,9 @@ type Sender struct {
 	Translate func(lang, text string, coded ...*message.Message) string
 
 	Members peers.Members // supplies the failure tolerance
+	// Peers supplies the addresses of the web UI. It is nil on a standalone node, which only its own
+	// machine can reach.
+	Peers func() []cluster.Member
 
 	names *peers.Names
 	dir   string // the data directory
@@ -212,6 +216,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	}
 	if s.Members != nil && (out.Kind == notify.NodeDead || out.Kind == notify.DiskLow) {
 		_, out.Tolerance = s.Members.Health()
+		out.Link = s.link("/machines")
 	}
 	if n.Job == "" {
 		return out
@@ -224,7 +229,8 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	if j == nil {
 		return out
 	}
-	out.Job.Type = j.Type
+	out.Link = s.link("/jobs/" + url.PathEscape(j.ID))
+	out.Job.Type, out.Job.ReachedLimit = j.Type, j.Class == fsm.StopAfterClass
 	s.addStatus(out.Job, n)
 	if at := j.HealthRecord().Succeeded; at != 0 && out.Problem != nil {
 		out.Job.Succeeded = time.Unix(0, at)
@@ -252,6 +258,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	var buckets []jobstatus.BucketJob
 	s.machine.Read(func(state *fsm.State) { buckets = jobstatus.BucketsOf(state, j) })
 	out.Job.Failures, out.Job.Buckets = s.failures(ctx, j, buckets), bucketsOf(j, buckets)
+	out.Job.Abandoned = abandonedBecause(j, buckets)
 	out.Job.Leftovers = leftoversOf(j, buckets)
 	out.Job.Obstacles = s.obstacles(j, buckets)
 	if s.RootHash != nil && !out.Job.Ended.IsZero() {
@@ -290,6 +297,7 @@ func (s *Sender) addStatus(out *notify.Job, n *fsm.Notice) {
 	// A later state would contradict the rest of the message. That about a cutover must be current.
 	if st.Job.Pass == n.Pass && st.Job.State == n.State || n.Kind == string(notify.Cutover) {
 		out.Status, out.Health = string(summary.Phase), string(summary.Health)
+		out.Cause = s.translate(summary.Cause, summary.CauseMessage)
 	}
 }
 
@@ -309,25 +317,32 @@ func locationOf(side *fsm.Side) string {
 // problem puts an alert into words, in the language of the cluster's messages.
 func (s *Sender) problem(a *fsm.Alert) *notify.Problem {
 	cause := jobstatus.NewCause(a.Cause)
+	bare := a.Cause
+	bare.Endpoint, bare.Nodes, bare.Class = "", nil, ""
+	brief := jobstatus.NewCause(bare)
 	p := &notify.Problem{
-		Condition: string(a.Condition), Code: string(cause.Code), Cause: cause.Text, Remedy: cause.Remedy, Reminder: a.Reminder,
+		Condition: string(a.Condition), Code: string(cause.Code), Reminder: a.Reminder,
+		Cause: s.translate(cause.Text, cause.Message), Brief: s.translate(brief.Text, brief.Message),
+		Remedy: s.translate(cause.Remedy, cause.RemedyMessage),
 	}
 	if a.Since != 0 {
 		p.Since = time.Unix(0, a.Since)
 	}
-	if lang := s.currentConfig().language; s.Translate != nil {
-		p.Cause, p.Remedy = s.Translate(lang, p.Cause, cause.Message), s.Translate(lang, p.Remedy, cause.RemedyMessage)
-	}
 	return p
+}
+
+// translate returns text in the language of the cluster's messages. coded may be nil.
+func (s *Sender) translate(text string, coded *message.Message) string {
+	if s.Translate == nil {
+		return text
+	}
+	return s.Translate(s.currentConfig().language, text, coded)
 }
 
 // obstacles describes a migration's obstacles, in the language of the cluster's messages.
 func (s *Sender) obstacles(j *fsm.Job, buckets []jobstatus.BucketJob) (texts []string) {
 	for _, o := range jobstatus.Obstacles(j, buckets) {
-		if s.Translate != nil {
-			o.Text = s.Translate(s.currentConfig().language, o.Text, o.Message)
-		}
-		texts = append(texts, o.Text)
+		texts = append(texts, s.translate(o.Text, o.Message))
 	}
 	return texts
 }
@@ -372,6 +387,20 @@ func bucketsOf(j *fsm.Job, buckets []jobstatus.BucketJob) *notify.Buckets {
 	}
 	out.Problems = out.Problems[:min(len(out.Problems), maxBucketProblems)]
 	return out
+}
+
+// abandonedBecause returns the error of the first range of keys that a job or one of its buckets has
+// abandoned, or "". The job's reason only counts those ranges.
+func abandonedBecause(j *fsm.Job, buckets []jobstatus.BucketJob) string {
+	if len(j.LostRanges) > 0 {
+		return fsm.DisplayReason(j.LostRanges[0].Reason)
+	}
+	for _, b := range buckets {
+		if b.Child != nil && len(b.Child.LostRanges) > 0 {
+			return fsm.DisplayReason(b.Child.LostRanges[0].Reason)
+		}
+	}
+	return ""
 }
 
 // failures returns a job's failure counts by error class, most frequent first. It includes an

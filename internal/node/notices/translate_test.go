@@ -3,9 +3,12 @@ package notices
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/page"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/notify"
 )
 
@@ -64,5 +67,41 @@ func TestUnprovenPassIsTranslatedByCode(t *testing.T) {
 			t.Errorf("notice() has Unproven %q, want the prefix %q", n.Job.Unproven, english)
 		}
 		wantTranslated(t, s, n, english, "2 个对象与源端不同")
+	})
+}
+
+// fixedMembers is a membership that does not know which nodes it needs.
+type fixedMembers struct {
+	peers.Members
+	nodes []peers.Node
+}
+
+func (m fixedMembers) Nodes() []peers.Node { return m.nodes }
+func (fixedMembers) Halt() *client.Halt    { return nil }
+
+func TestCauseOfNoLeaderIsTranslated(t *testing.T) {
+	watching(t, func(t *testing.T, b *watcherBench) {
+		s := b.submitCopy("s3://from/")
+		s.Translate = page.TranslateMessage
+		b.must(fsm.SetSettings{Settings: map[string]string{"mail.language": "zh", "notify.no_leader": "2m"}})
+		n := s.noLeaderAlert(time.Now(), false, fixedMembers{nodes: []peers.Node{
+			{ID: "a", State: client.Alive, DiskLow: true}, {ID: "b", State: client.Dead, Stopped: true},
+		}})
+		const english = "there has been no contact with a leader for 2m0s; 1 of 2 nodes reachable; " +
+			"a is low on disk space; b is stopped"
+		if n.Reason != english { // Webhooks give this field to programs.
+			t.Errorf("noLeaderAlert() has the reason %q, want %q", n.Reason, english)
+		}
+		r, err := s.renderer("zh")
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, err := r.Render([]notify.Notice{n})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := "2 个节点中有 1 个可达；a 磁盘空间不足；b 已停止"; !strings.Contains(m.Text, want) {
+			t.Errorf("text = %q, want it to contain %q", m.Text, want)
+		}
 	})
 }

@@ -56,7 +56,7 @@ type watcher struct {
 	firstLeader bool // no earlier leader has been recorded, so existing nodes are not announced
 	leadsSince  time.Time
 	sweptAt     time.Time
-	aloneSince  time.Time // since when clean stops have left only this node; zero otherwise
+	aloneSince  time.Time            // since when clean stops have left only this node; zero otherwise
 	members     map[string]member    // by node ID
 	clearSince  map[string]time.Time // by key, for the subjects that are about to recover
 }

@@ -37,9 +37,10 @@ from ctl/report.go; run 'keys\), (.*) \(with'; prints a.log
 from ctl/report.go; run 'brigade ctl report .*--json'; prints keep.db
 given 0 ctl why j a.log $D; from trace.go; run 'brigade ctl retry --data data j'; reaches failed
 for lang in en zh; do
-  for name in error-share job-failed mismatch job-lagging job-overdue job-stalled problem; do
+  for name in error-share mismatch job-lagging job-overdue job-stalled problem; do
     shown notice.$lang.$name; from $lang/$name.txt; run '`(brigade [^`]*)`' $D; prints 'a.log|failed'
   done
+  shown notice.$lang.job-failed; from $lang/job-failed.txt; run '`(brigade ctl errors[^`]*)`' $D; prints a.log
   shown notice.$lang.job-failed; run '`(brigade ctl retry[^`]*)`' $D; reaches failed
 done
 given 2 logs; run 'brigade ctl errors JOB' $D; prints a.log; run 'brigade ctl history' $D; prints retry

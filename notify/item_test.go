@@ -1,0 +1,110 @@
+package notify
+
+import (
+	"strings"
+	"testing"
+)
+
+// wantInOrder checks that text contains the parts in the given order.
+func wantInOrder(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	rest := text
+	for _, part := range parts {
+		var found bool
+		if _, rest, found = strings.Cut(rest, part); !found {
+			t.Errorf("the message lacks %q, or has it too early; want the order %q in:\n%s", part, parts, text)
+			return
+		}
+	}
+}
+
+func TestAlertsOpenWithEventCauseAndAction(t *testing.T) {
+	for lang, labels := range map[string][]string{"en": {"Cause: ", "What to do: "}, "zh": {"原因：", "处理办法："}} {
+		for _, kind := range Kinds() {
+			if SeverityOf(kind) == Info {
+				continue
+			}
+			n := example(kind, 1)
+			if n.Job != nil {
+				n.Job.Rates = nil
+			}
+			lines := strings.Split(render(t, lang, n).Text, "\n")
+			if !strings.HasPrefix(lines[1], labels[0]) || !strings.HasPrefix(lines[2], labels[1]) {
+				t.Errorf("%s in %s begins with %q, want the event, the cause and the action", kind, lang, lines[:3])
+			}
+			if strings.Count(lines[2], "brigade ") > 1 {
+				t.Errorf("%s in %s advises %q, want at most one command", kind, lang, lines[2])
+			}
+		}
+	}
+}
+
+func TestCountsFollowAndHashesComeLast(t *testing.T) {
+	n := example(JobFailed, 1)
+	n.Link, n.Job.Root, n.Job.SignedBy = "https://10.0.0.1:7460/jobs/photos-2026", "8ff081c2f78e", "79b940456be5"
+	m := render(t, "en", n)
+	for _, body := range []string{m.Text, m.HTML} {
+		wantInOrder(t, body, "666 of", "Cause: ", "gone from the source", "ctl retry", n.Link, "Totals", "Failures by class",
+			"Destination", "Duration", n.Job.Root, n.Job.SignedBy)
+	}
+}
+
+func TestNoCauseIsCutShort(t *testing.T) {
+	cause := strings.Repeat("a long error ", 150) + "with its end"
+	for name, n := range map[string]Notice{
+		"reason":    {Kind: JobPaused, Reason: cause},
+		"problem":   {Kind: JobStalled, Job: &Job{}, Problem: &Problem{Cause: cause}},
+		"abandoned": {Kind: JobFailed, Job: &Job{Abandoned: cause}},
+		"obstacle":  {Kind: JobDone, Job: &Job{Obstacles: []string{cause}}},
+		"object":    {Kind: JobDone, Job: &Job{Failures: []Failures{{Class: "auth", Key: "k", Cause: cause}}}},
+		"bucket":    {Kind: JobFailed, Job: &Job{Buckets: &Buckets{Problems: []BucketProblem{{Bucket: "b", Reason: cause}}}}},
+	} {
+		for _, lang := range Languages() {
+			if m := render(t, lang, n); !strings.Contains(m.Text, cause) || !strings.Contains(m.HTML, cause) {
+				t.Errorf("%s in %s: the text or the HTML lacks the whole cause:\n%s", name, lang, m.Text)
+			}
+		}
+	}
+}
+
+func TestFailedObjectsExplainOnlyAFailure(t *testing.T) {
+	job := &Job{Failures: []Failures{{Class: "auth", Cause: "denied"}}}
+	for code, want := range map[string]string{"failed": "Cause: why; typical error: denied", "outage": "Cause: why"} {
+		text := render(t, "en", Notice{Kind: JobFailed, Job: job, Problem: &Problem{Code: code, Cause: "why"}}).Text
+		if got := strings.Split(text, "\n")[1]; got != want {
+			t.Errorf("the second line for the cause %s is %q, want %q", code, got, want)
+		}
+	}
+}
+
+func TestChosenLimitIsNotAFault(t *testing.T) {
+	job := &Job{ID: "j", ReachedLimit: true, Failures: []Failures{{Class: "auth", Cause: "denied"}}}
+	text := render(t, "en", Notice{Kind: JobPaused, Job: job, Reason: "reached the limit"}).Text
+	wantInOrder(t, text, "Cause: reached the limit\nWhat to do: when you are ready")
+}
+
+func TestSubjectKeepsTheCauseAndTheClusterName(t *testing.T) {
+	job := &Job{ID: "customer-photos-2019-to-archive-frankfurt-wave-03"}
+	for reason, want := range map[string]string{
+		"source directory does not exist: /mnt/gone":                        "source directory does not exist",
+		`source: open "` + strings.Repeat("key/", 50) + `": it is damaged`:  "source: it is damaged",
+		"destination s3://archive/ at https://s3.example.com: wrong region": "destination: wrong region",
+		strings.Repeat("many words ", 20) + "HTTP 503":                      "(HTTP 503)",
+	} {
+		for _, lang := range Languages() {
+			subject := render(t, lang, Notice{Kind: JobPaused, Job: job, Reason: reason}).Subject
+			wantInOrder(t, subject, "wave-03", want, " [test]")
+		}
+	}
+}
+
+func TestDigestOpensWithTheProblemThatRemains(t *testing.T) {
+	about := func(kind Kind, id string) Notice { return Notice{Kind: kind, Job: &Job{ID: id}, Reason: "why " + id} }
+	m := render(t, "en", about(JobStalled, "a"), about(JobDone, "b"), about(JobStalled, "c"), about(JobRecovered, "a"))
+	if want := "4 notifications: Job c is stalled: why c [test]"; m.Subject != want {
+		t.Errorf("subject = %q, want %q", m.Subject, want)
+	}
+	if want := "Job c is making no progress.\nCause: why c\nWhat to do: "; !strings.HasPrefix(m.Text, want) {
+		t.Errorf("text = %q, want the prefix %q", m.Text, want)
+	}
+}
