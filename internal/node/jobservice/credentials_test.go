@@ -84,6 +84,7 @@ func optionSamples() map[string]optionSample {
 		"urllist header.":         {list, "one", "two"},
 		"urllist columns":         {list, "1,2", "2,3"},
 		"urllist cut":             {list, "one/", "two/"},
+		"urllist cut_length":      {list, "20", "21"},
 	}
 }
 
