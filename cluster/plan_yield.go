@@ -19,6 +19,15 @@ func (p *plan) awaitsLeader(s Server) bool {
 	return st.Alive && (st.Yielding || st.Left)
 }
 
+// yields reports whether a voter wants the votes moved so that it can exit. One that leaves for good always
+// does if stopped voters are in its way, because it would otherwise be needed until they return.
+func (p *plan) yields(s Server) bool {
+	st := p.health[s.ID]
+	isStopped := func(o Server) bool { return !p.alive(o) && p.health[o.ID].Stopped }
+	leavesBesideStopped := st.Alive && st.Left && p.countVoters(isStopped) > 0
+	return st.Yielding || leavesBesideStopped
+}
+
 // dependable reports whether a server will still be there to commit the next change.
 func (p *plan) dependable(s Server) bool { return p.stays(s) || p.awaitsLeader(s) }
 
@@ -51,8 +60,7 @@ const (
 
 // nextYield returns what the yielding voters wait for. The Change is set only with yieldChange.
 func (p *plan) nextYield() (yieldState, Change) {
-	yielding := p.countVoters(func(s Server) bool { return p.health[s.ID].Yielding })
-	if yielding == 0 || p.quorumStays(len(p.spares())) || !p.mayRegainQuorum() {
+	if p.countVoters(p.yields) == 0 || p.quorumStays(len(p.spares())) || !p.mayRegainQuorum() {
 		return yieldNone, Change{}
 	}
 	if p.leader.stopping() && p.countVoters(p.stays) > 0 {

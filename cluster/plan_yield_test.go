@@ -42,6 +42,9 @@ func TestPlanYieldsVotes(t *testing.T) {
 		{"released nodes commit nothing", "a b c d e", "a:self b:YIELDS c:stopping=3s d:stopping=3s e:STOPPED", "", ""},
 		{"a new leader waits for all calls", "a b c d e", "a:self b:stopping=1ms,yielding c:stopping=1ms d:STOPPED e:STOPPED", "", "b"},
 
+		{"a stopped voter does not hold up a leave", "a b c d-", "a:self b:left c:STOPPED d:STOPPED", "demote c, remove b", ""},
+		{"a crashed voter does", "a b c d-", "a:self b:left c:CRASHED d:STOPPED", "", ""},
+
 		{"one node returns", "a b- c-", "a:self b c:STOPPED", "", ""},
 		{"two nodes return", "a b- c-", "a:self b c", "promote b, promote c", ""},
 	}

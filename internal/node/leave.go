@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/node/departure"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 )
 
@@ -87,6 +88,12 @@ func (n *node) activeLeave() *client.LeaveProgress {
 	return nil
 }
 
+// hasLeft reports whether a leave has succeeded.
+func (n *node) hasLeft() bool {
+	p := n.leaving.Load().progress()
+	return p != nil && p.Phase == client.LeaveDone
+}
+
 // MayLeave returns the error with which a leave would be rejected, so that the API can check in
 // advance.
 func (n *node) MayLeave() error { return n.members.MayLeave() }
@@ -145,6 +152,7 @@ func (n *node) leave(a *leaveAttempt) {
 		return
 	}
 	a.set(client.LeaveRemoving, nil)
+	before := n.departures.Before(n.life)
 	if err := n.replica.Raft.Leave(n.life); err != nil {
 		n.fail(fmt.Errorf("leave the cluster: %w", err))
 		return
@@ -152,6 +160,10 @@ func (n *node) leave(a *leaveAttempt) {
 	n.logger.Info("the node has left the cluster")
 	if err := cluster.WriteFile(filepath.Join(n.dir.Path, leftFile), nil); err != nil {
 		n.logger.Warn("cannot record the leave in the data directory", "error", err)
+	}
+	if !n.cfg.Temporary {
+		n.stopNotes.awaited.Store(a.detached.Load())
+		n.report(n.life, departure.Notes(before, n.departures.After(n.life), n.dir.NodeID, n.log.names.Display))
 	}
 	a.set(client.LeaveDone, nil)
 	if a.detached.Load() {

@@ -91,6 +91,8 @@ func (n *node) drain(ctx context.Context) {
 		drainCtx, cancelDrain := context.WithTimeout(ctx, n.drainTimeout())
 		defer cancelDrain()
 		n.worker.stop(drainCtx)
+	case n.hasLeft(): // The leave has said what it leaves behind.
+		n.drainMember(handOverCtx, false)
 	default:
 		before := n.departures.Before(handOverCtx)
 		n.drainMember(handOverCtx, before.HasWork() && !n.keepsVote())

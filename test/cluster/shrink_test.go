@@ -193,3 +193,28 @@ func TestStopNamesTheJobThatNeedsTheNode(t *testing.T) {
 	wantNote(t, c.nodes[2].stopBy(t, "node", "stop"), "job move continues on n1\n")
 	wantNote(t, c.nodes[0].stopBy(t, "node", "stop"), "job move waits until you start this node again, because its directory is here")
 }
+
+// TestLeaveBesideStoppedNodes has a node leave whose vote is needed, because two others have stopped.
+func TestLeaveBesideStoppedNodes(t *testing.T) {
+	parallel(t)
+	c, j := startNamedCluster(t, 5), newJob(t)
+	j.files(t, newRandom(t), 800)
+	lift := c.throttle(t)
+	j.add(t, c.nodes[0], 20)
+	j.waitWrites(t, 3)
+	c.startAll(t)
+	c.nodes[2].stop(t)
+	c.nodes[1].stop(t)
+	var said string
+	for _, n := range c.nodes[3:] {
+		res, err := n.executable().Run(t.Context(), "node", "leave", "--data", n.data)
+		if err != nil || res.Code != 0 || strings.Contains(res.Stderr, "warning") {
+			t.Fatalf("brigade node leave on %s = %+v, %v; want success without a warning", n.name, res, err)
+		}
+		n.proc.Kill() // The machine is switched off as soon as the command returns.
+		said = res.Stderr
+	}
+	wantNote(t, said, "job move continues on n1 alone, which must be running for the cluster to start")
+	lift(c.nodes[0])
+	j.finish(t, c.nodes[0])
+}

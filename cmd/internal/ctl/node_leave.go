@@ -55,7 +55,8 @@ func (a *app) leave(ctx context.Context, c *client.Client, force bool) error {
 	if err != nil || p == nil { // nodes of earlier releases do not report progress
 		return err
 	}
-	if p, err = a.followLeave(ctx, c, p); err != nil {
+	p, notes, err := a.followLeave(ctx, c, p)
+	if err != nil {
 		return err
 	}
 	switch {
@@ -68,11 +69,15 @@ func (a *app) leave(ctx context.Context, c *client.Client, force bool) error {
 	default:
 		fmt.Fprintln(a.Err, "all segments have been handed over")
 	}
+	for _, note := range notes {
+		fmt.Fprintln(a.Err, display.Printable(note))
+	}
 	return nil
 }
 
-// followLeave polls the node, prints its progress, and returns the last progress that it saw.
-func (a *app) followLeave(ctx context.Context, c *client.Client, p *client.LeaveProgress) (*client.LeaveProgress, error) {
+// followLeave polls the node, prints its progress, and returns the last progress that it saw, with
+// notes on what the node leaves behind.
+func (a *app) followLeave(ctx context.Context, c *client.Client, p *client.LeaveProgress) (_ *client.LeaveProgress, notes []string, _ error) {
 	var printed string
 	var printedAt time.Time
 	heardAt := time.Now() // time of the last response before the removal began
@@ -84,26 +89,32 @@ func (a *app) followLeave(ctx context.Context, c *client.Client, p *client.Leave
 		select {
 		case <-time.After(leavePollEvery):
 		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+			return nil, nil, context.Cause(ctx)
 		}
 		self, err := c.Self(ctx)
 		overdue := time.Since(heardAt) > leaveTimeout
+		if err == nil && self.Stop != nil {
+			notes = self.Stop.Notes
+		}
 		switch {
 		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
-		case p.Phase == client.LeaveRemoving && (err != nil || overdue):
-			return p, nil // the segments are safe, and the node will finish on its own
+			return nil, nil, context.Cause(ctx)
+		case p.Phase == client.LeaveRemoving && err != nil:
+			return p, notes, nil // The segments are safe, and the node has probably exited.
+		case p.Phase == client.LeaveRemoving && overdue: // The node will finish on its own.
+			return p, []string{"warning: the cluster has not removed the node yet, and may need its vote; " +
+				"keep this machine running until the node exits"}, nil
 		case err == nil && self.Leave != nil:
 			p = self.Leave
 			if p.Phase != client.LeaveRemoving {
 				heardAt = time.Now()
 			}
 		case err == nil || overdue || errors.Is(err, client.ErrUnreachable):
-			return nil, exitcode.FatalError(errors.New("lost contact with the node before it confirmed the handover; " +
+			return nil, nil, exitcode.FatalError(errors.New("lost contact with the node before it confirmed the handover; " +
 				"check its log, and keep its data directory until brigade node leave succeeds"))
 		}
 	}
-	return p, nil
+	return p, notes, nil
 }
 
 // leaveText describes the progress of a node that is leaving.
