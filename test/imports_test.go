@@ -165,6 +165,11 @@ func mayImport() []importRule {
 		{"transfer/internal/verify", []string{
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/internal/proof", "transfer/record", "transfer/store",
 		}},
+		{"transfer/internal/properties", []string{
+			"transfer/compare", "transfer/history", "transfer/internal/move", "transfer/internal/proof", "transfer/mediatype", "transfer/request",
+			"transfer/store", "transfer/store/xattr",
+		}},
+		{"transfer/internal/uploadstate", []string{"transfer/internal/plainer", "transfer/record", "transfer/store"}},
 		{"transfer/internal/journal", nil},
 		{"transfer/bundle", nil},
 		{"transfer/workpool", nil},
@@ -176,7 +181,7 @@ func mayImport() []importRule {
 			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 			"transfer/internal/plainer", "transfer/internal/streamparts",
-			"transfer/internal/journal",
+			"transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
 			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
 		{"cluster/keyring", nil},

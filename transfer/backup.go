@@ -64,7 +64,7 @@ func backupError(key, prefix string, err error) error {
 	}
 	class := store.ClassOf(err)
 	switch {
-	case class == store.Changed, errors.Is(err, errVanished):
+	case class == store.Changed, errors.Is(err, handler.ErrVanished):
 		class = store.Precondition
 	case class == store.Archived, class == store.NotFound, class == store.Precondition:
 		class = store.Permanent

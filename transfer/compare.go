@@ -8,12 +8,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // sourceWindow allows for inaccurate store clocks. A source object is assumed to predate the
@@ -43,7 +43,7 @@ func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
 // mayHideKeys reports whether the listings leave open that writing a new key would hide keys below it.
 func (t *taskRun) mayHideKeys(j *listing.Joiner, key string) bool {
 	switch {
-	case !t.policy.checksHiding, j.Dst == nil, hidingOf(t.job.Destination) != store.HidesChildren:
+	case !t.policy.checksHiding, j.Dst == nil, proof.HidingOf(t.job.Destination) != store.HidesChildren:
 		return false
 	case t.job.keepsExtras() && j.Dst.MayHaveKeysBelow(key):
 		return true
@@ -79,7 +79,7 @@ func (job *Job) excludeReason(o *store.Object) string {
 		return o.Reason
 	}
 	if reason == "" {
-		return job.rootMarkerReason(o)
+		return job.rules().RootMarkerReason(o)
 	}
 	return reason
 }
@@ -163,7 +163,7 @@ func (e *taskEnv) examinesProperties(src, dst *store.Object) bool {
 func (h *copyHandler) compareByRule(src, dst *store.Object) compare.Result {
 	job := h.job
 	switch {
-	case job.isFilledMarker(src): // one pass copies it to report the loss
+	case job.rules().IsFilledMarker(src): // one pass copies it to report the loss
 		return compare.EqualIf(!job.PrevStart.IsZero() && src.ModTime.Before(job.PrevStart.Add(skewNoise)))
 	case src.Kind == store.KindDir || dst.Kind == store.KindDir:
 		return compare.EqualIf(src.Kind == dst.Kind)
@@ -279,10 +279,7 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 
 // comparesXattrs reports whether the attributes of two otherwise equal objects must be compared.
 func (e *taskEnv) comparesXattrs(src *store.Object) bool {
-	if !e.job.Keep.Xattrs || !e.policy.comparesProperties {
-		return false
-	}
-	return xattr.Comparable(e.job.Source, e.job.Destination, src.Kind, e.job.Metadata) && !e.job.isFilledMarker(src)
+	return e.policy.comparesProperties && e.job.rules().ComparesXattrs(src)
 }
 
 // comparesHeaders reports whether the headers of two objects with equal content must be compared.
@@ -318,7 +315,7 @@ func (job *Job) writtenSinceLastPass(src *store.Object) bool {
 // checksExisting reports whether an existing copy of src must have the requested values. With
 // "compare: missing", the object may not be a copy at all.
 func (e *taskEnv) checksExisting(src *store.Object) bool {
-	want := e.job.requestedFor(src)
+	want := e.job.rules().RequestedFor(src)
 	if want == nil || want.OnlyCopied && want.Lock == (store.VersionLock{}) {
 		return false
 	}
@@ -431,7 +428,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	differ := src.Sums.MD5 != "" && dst.Sums.MD5 != ""
 	fromDisk := e.job.Source.Abilities().KeepsModTime()
 	timesDecide := byTime && !differ
-	if timesDecide && (fromDisk || e.job.copiedTime(dst, src.ModTime, unit)) {
+	if timesDecide && (fromDisk || e.job.rules().CopiedTime(dst, src.ModTime, unit)) {
 		return e.compareTimeOrContent(ctx, src, dst, src.ModTime, unit)
 	}
 	if fromDisk {
@@ -453,7 +450,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	if compare.SameTime(full.ModTime, src.ModTime, compare.UnitOf(e.job.Source)) {
 		full.ModTime = src.ModTime // the time in the listing may be more precise
 	}
-	want, recorded := e.job.recordedSourceTime(&full)
+	want, recorded := e.job.rules().RecordedSourceTime(&full)
 	if recorded {
 		unit = time.Nanosecond
 	} else {
@@ -466,7 +463,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 // to compare. Such an object is copied, which records its time, unless KMS has hidden the checksums. A
 // copy cannot always foresee that, so it might be repeated in every pass.
 func (e *taskEnv) compareUntimed(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
-	if hasOwnKey(src) || hasOwnKey(dst) {
+	if properties.HasOwnKey(src) || properties.HasOwnKey(dst) {
 		return e.compareContent(ctx, src, dst)
 	}
 	// A store stops taking ETags for MD5s once it has seen KMS, but equal ones still prove equal content.
@@ -489,15 +486,8 @@ func (e *taskEnv) compareLinkStats(ctx context.Context, src, dst *store.Object) 
 
 // statSource stats the source object o and returns the result under o's destination key.
 func (e *taskEnv) statSource(ctx context.Context, o *store.Object) (store.Object, error) {
-	now, err := e.requests.Source().Stat(ctx, o.Name())
-	if o.Origin != "" {
-		now.Key, now.Origin = o.Key, o.Origin
-	}
-	return now, err
+	return proof.StatSource(ctx, e.requests, o)
 }
-
-// slowCopy is a pessimistic copy rate in bytes per second, used to estimate when a copy began.
-const slowCopy = 1 << 20
 
 // compareTimes compares the listed modification times. An object store lists only the upload time.
 // If either store is an object store, different times are therefore inconclusive, and the times
@@ -529,17 +519,6 @@ func (e *taskEnv) listedUnit(src *store.Object) time.Duration {
 	return compare.UnitOf(e.job.Source)
 }
 
-// copiedTime reports whether dst has the modification time that a copy would have set, which is the
-// file's time on a file system and the time in the metadata elsewhere. unit is the precision of
-// want.
-func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration) bool {
-	if job.Destination.Abilities().KeepsModTime() {
-		return compare.HasTime(job.Destination, dst, want, unit)
-	}
-	have, ok := compare.RecordedTime(dst.Meta)
-	return ok && compare.SameTime(have, want, unit)
-}
-
 // copyMayBeOlder reports whether dst may be a copy of an earlier version of a bucket object even
 // though their times are equal. This can happen if the object was uploaded after the copy began,
 // either within the same second or with the same recorded time. Once a pass with the same filter
@@ -557,7 +536,7 @@ func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	unit := max(compare.StepOf(src.ModTime), time.Millisecond)
 	// the latest possible upload time
 	uploaded := src.ModTime.Add(min(unit, compare.UnitOf(job.Source)))
-	copying := time.Duration(src.Size/slowCopy) * time.Second
+	copying := proof.CopyTime(src)
 	later, known := job.writtenSince(dst, uploaded.Add(skewNoise+copying))
 	if later || !known {
 		return false
@@ -580,7 +559,7 @@ func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 // compareTimeOrContent compares the modification time that dst was copied with, and falls back to
 // comparing content if that is inconclusive. want is the source's time and unit is its precision.
 func (e *taskEnv) compareTimeOrContent(ctx context.Context, src, dst *store.Object, want time.Time, unit time.Duration) (compare.Result, error) {
-	equal := e.job.copiedTime(dst, want, unit)
+	equal := e.job.rules().CopiedTime(dst, want, unit)
 	switch {
 	case equal && !e.job.copyMayBeOlder(src, dst):
 		return compare.Equal, nil
@@ -652,22 +631,9 @@ func (job *Job) mayHaveWrittenSince(src, dst *store.Object, since time.Time) boo
 // a round trip.
 const clockSlack = 10 * time.Second
 
-// writtenSince reports whether dst was stored at or after since, which is a time on the source's
-// clock. known is false if the destination does not report when it stored the object.
+// writtenSince is like proof.Stores.WrittenSince, for a time on the source's clock.
 func (job *Job) writtenSince(dst *store.Object, since time.Time) (written, known bool) {
-	at := dst.Written
-	if at.IsZero() {
-		if job.Destination.Abilities().KeepsModTime() {
-			// ModTime was copied from the source, so it does not show when the object was stored.
-			return false, false
-		}
-		at = dst.ModTime
-	}
-	since = since.Add(job.Skew)
-	if at.Nanosecond() == 0 {
-		since = since.Truncate(time.Second)
-	}
-	return !at.Before(since), true
+	return job.stores().WrittenSince(dst, since.Add(job.Skew))
 }
 
 // compareUnverified compares the content of an object whose write may never have been verified, or
@@ -775,9 +741,9 @@ type contentCheck struct {
 	sums store.Checksums // the checksums of the data that was read; zero if none was
 	note string          // the reason to record if a denied request weakened the comparison; otherwise ""
 
-	staleHeaders bool            // the content is equal, but the headers differ as note describes
-	rewrite      *keptValues     // set if the content is equal, but the object lacks a requested value
-	headers      *headerFindings // nil unless the headers were compared and are current
+	staleHeaders bool                // the content is equal, but the headers differ as note describes
+	rewrite      *properties.Rewrite // set if the content is equal, but the object lacks a requested value
+	headers      *headerFindings     // nil unless the headers were compared and are current
 }
 
 // stores returns the job's stores in the form that package proof needs.

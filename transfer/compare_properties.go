@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // maxHeaderDiffs is the maximum number of differences listed in one reason.
@@ -24,7 +24,7 @@ func (job *Job) headerDiffs(src, dst *store.Object) string {
 func (job *Job) metadataDiffs(src, dst *store.Object) (found []string) {
 	known := src.Meta != nil && dst.Meta != nil
 	if job.Metadata && known && job.storesHaveMetadata() {
-		want := job.requestedFor(src).overlay(*src.Meta)
+		want := job.rules().WithRequested(src, *src.Meta)
 		if f, ok := job.Destination.(store.MetadataAdapter); ok {
 			want, _ = f.Fit(want)
 		}
@@ -49,7 +49,7 @@ func joinDiffs(found []string) string {
 // timeDiffs compares the modification times of the content. A copy between object stores may have
 // no recorded time, in which case the destination object only has to be newer than the source.
 func (job *Job) timeDiffs(src, dst *store.Object) []string {
-	want, recorded := job.recordedSourceTime(src)
+	want, recorded := job.rules().RecordedSourceTime(src)
 	unit := time.Nanosecond
 	if !recorded {
 		want, unit = src.ModTime, compare.UnitOf(job.Source)
@@ -62,7 +62,7 @@ func (job *Job) timeDiffs(src, dst *store.Object) []string {
 	switch {
 	case want.IsZero():
 		return nil
-	case job.copiedTime(dst, want, unit):
+	case job.rules().CopiedTime(dst, want, unit):
 		return nil
 	case told && !exact && compare.SameDigits(have, want): // Other tools may truncate the time.
 		return nil
@@ -83,7 +83,7 @@ func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 // time shows such a write. Stores cannot change them in place, so a difference is copied like any other.
 
 // headerLosses holds the kinds of losses that a comparison of headers checks again.
-var headerLosses = append(store.FeatureRedirect.Names(), encryptionLoss)
+var headerLosses = []string{properties.RedirectLoss, properties.EncryptionLoss}
 
 // compareRequested completes the comparison of two objects that count as equal: they differ if dst needs
 // a new copy to get the requested values, and that copy is proven to leave its content as it is. It
@@ -100,8 +100,8 @@ func (t *taskRun) compareRequested(
 		return compare.Absent, nil, nil
 	}
 	found, err := t.needsRewrite(ctx, src.Key, now)
-	if t.job.PrevStart.IsZero() && len(unconfirmedHeaders(&t.job.Requested.Meta, now.Meta)) > 0 {
-		found = append(found, reasonUnconfirmed)
+	if t.job.PrevStart.IsZero() && len(properties.UnconfirmedHeaders(&t.job.Requested.Meta, now.Meta)) > 0 {
+		found = append(found, properties.ReasonUnconfirmed)
 	}
 	if err != nil || len(found) == 0 {
 		return compare.Equal, now, err
@@ -183,7 +183,7 @@ type headerFindings struct {
 // staleHeaders describes the properties of dst that a new copy of src would change.
 func (job *Job) staleHeaders(src, dst *store.Object) []string {
 	found := job.metadataDiffs(src, dst)
-	all := job.requestedFor(src).overlay(*src.Meta)
+	all := job.rules().WithRequested(src, *src.Meta)
 	want := all
 	if adapter, ok := job.Destination.(store.MetadataAdapter); ok {
 		want, _ = adapter.Fit(want)
@@ -196,30 +196,24 @@ func (job *Job) staleHeaders(src, dst *store.Object) []string {
 		for _, name := range surplusHeaders(&all, dst.Meta) {
 			found = append(found, fmt.Sprintf("%s exists only at the destination", name))
 		}
-		if len(unconfirmedHeaders(&want, dst.Meta)) > 0 && src.ModTime.Add(job.Skew).After(dst.ModTime) {
-			found = append(found, reasonUnconfirmed)
+		if len(properties.UnconfirmedHeaders(&want, dst.Meta)) > 0 && src.ModTime.Add(job.Skew).After(dst.ModTime) {
+			found = append(found, properties.ReasonUnconfirmed)
 		}
 	}
-	if job.keepsRedirect(src) && want.Redirect != dst.Meta.Redirect {
+	if job.rules().KeepsRedirect(src) && want.Redirect != dst.Meta.Redirect {
 		found = append(found, "the website redirect differs")
 	}
-	if want.Encryption != store.EncryptionUnknown && job.owesEncryption(src, dst) {
+	if want.Encryption != store.EncryptionUnknown && job.rules().OwesEncryption(src, dst) {
 		found = append(found, "the copy lacks the source's encryption")
 	}
 	return found
 }
 
-// owesEncryption reports whether dst lacks encryption that the job preserves. The option sse overrides
-// the source's encryption.
-func (job *Job) owesEncryption(src, dst *store.Object) bool {
-	return job.Keep.Encryption && job.lacksEncryption(src, dst) && store.WritePolicyOf(job.Destination).Options.SSE == ""
-}
-
 // surplusHeaders names the content headers, other than Content-Type, that only have has.
 func surplusHeaders(want, have *store.Metadata) (names []string) {
 	wanted := map[string]bool{}
-	eachProperty(want, func(what, name, _ string) { wanted[name] = wanted[name] || what == "header" })
-	eachProperty(have, func(what, name, value string) {
+	properties.Each(want, func(what, name, _ string) { wanted[name] = wanted[name] || what == "header" })
+	properties.Each(have, func(what, name, value string) {
 		if what == "header" && !wanted[name] && !want.MayHave(name, value) {
 			names = append(names, name)
 		}
@@ -230,37 +224,22 @@ func surplusHeaders(want, have *store.Metadata) (names []string) {
 // omittedHeaders returns the losses of the kinds in headerLosses that a copy with current headers has.
 func (job *Job) omittedHeaders(src, dst *store.Object) (lost []store.Loss) {
 	if src.Meta.Redirect != "" && dst.Meta.Redirect == "" {
-		lost = append(lost, store.Loss{What: headerLosses[0], Reason: omissionReason(job.keepsRedirect(src), redirectOmitted)})
+		lost = append(lost, store.Loss{What: properties.RedirectLoss, Reason: properties.OmissionReason(job.rules().KeepsRedirect(src), properties.RedirectOmitted)})
 	}
-	if job.lacksEncryption(src, dst) {
-		reason := omissionReason(job.Keep.Encryption, encryptionOmitted)
-		lost = append(lost, store.Loss{What: encryptionLoss, Name: string(encryptionOf(src)), Reason: reason})
+	if job.rules().LacksEncryption(src, dst) {
+		reason := properties.OmissionReason(job.Keep.Encryption, properties.EncryptionOmitted)
+		lost = append(lost, store.Loss{What: properties.EncryptionLoss, Name: string(properties.EncryptionOf(src)), Reason: reason})
 	}
 	return lost
-}
-
-func omissionReason(requested bool, otherwise string) string {
-	if requested {
-		return reasonMissingInCopy
-	}
-	return otherwise
 }
 
 // xattrDifference describes how the attributes of src differ from those of dst, which comes from a
 // Stat, or returns "" if they do not.
 func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (reason string, err error) {
-	if !e.comparesXattrs(src) {
+	if !e.policy.comparesProperties {
 		return "", nil
-	}
-	if src.Meta == nil && e.job.Source.Abilities().Metadata {
-		full, err := e.statSource(ctx, src)
-		if err != nil {
-			return "", err
-		}
-		src = &full
 	}
 	// The check of a migration accepts what its copy has listed as unsupported.
 	lenient := e.policy.repairsProperties || e.job.Keep.OptionalTags
-	how := xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: lenient}
-	return how.Difference(src, dst)
+	return e.job.rules().XattrDifference(ctx, e.requests, src, dst, lenient)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -71,10 +72,10 @@ func TestOmittedHeaders(t *testing.T) {
 	shared := bothStatted
 	sceneRows{
 		{"none", nil, nil},
-		{"redirect", theSrc.hasRedirect, redirectOmitted},
+		{"redirect", theSrc.hasRedirect, properties.RedirectOmitted},
 		{"copied redirect", given(theSrc.hasRedirect, theDst.hasRedirect), nil},
-		{"encryption", theSrc.usesKMS, encryptionOmitted},
-		{"requested encryption", given(theSrc.usesKMS, jobKeepsEncryption), reasonMissingInCopy},
+		{"encryption", theSrc.usesKMS, properties.EncryptionOmitted},
+		{"requested encryption", given(theSrc.usesKMS, jobKeepsEncryption), properties.ReasonMissing},
 	}.check(t, shared, func(s *scene) any {
 		if lost := s.job.omittedHeaders(s.src, s.dst); len(lost) > 0 {
 			return lost[0].Reason

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -40,7 +41,7 @@ func TestCompareRcloneKeepsTheHeadersOfEqualContent(t *testing.T) {
 func TestCompareRcloneKeepsAFileOfEqualSizeAndTime(t *testing.T) {
 	for rule, want := range map[string]string{"rclone": "L", "default": "R"} {
 		src, dst := secondsStore(), newMemDisk()
-		recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = formatTime(wholeSecond) }
+		recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = properties.FormatTime(wholeSecond) }
 		src.set("key", []byte("R"), recorded, modified(wholeSecond.Add(2*time.Hour)))
 		dst.set("key", []byte("L"), func(o *store.Object) { o.ModTime, o.Written = wholeSecond, wholeSecond.Add(time.Hour) })
 		b := newBench(t, src, dst)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -90,7 +91,7 @@ func TestOverwriteInTheSecondOfTheCopy(t *testing.T) {
 func TestRoundedTimesAreNotRecopied(t *testing.T) {
 	exact := wholeSecond.Add(123456789)
 	bucket := newMemStore()
-	bucket.set("k", []byte("A"), func(o *store.Object) { o.Meta.User[store.MTimeKey] = formatTime(wholeSecond) })
+	bucket.set("k", []byte("A"), func(o *store.Object) { o.Meta.User[store.MTimeKey] = properties.FormatTime(wholeSecond) })
 	destinations := map[string]testStore{"metadata of another tool": bucket}
 	for _, unit := range []time.Duration{100, time.Second} {
 		disk := newMemDisk()
@@ -124,7 +125,7 @@ func TestUpdateKeepsEditWithinAWholeSecond(t *testing.T) {
 // has no previous pass after a restart or a change of its filter or rule.
 func TestReplacedObjectWithTheSameRecordedTime(t *testing.T) {
 	copied, replaced := wholeSecond.Add(time.Hour+123456789), wholeSecond.Add(2*time.Hour)
-	recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = formatTime(wholeSecond) }
+	recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = properties.FormatTime(wholeSecond) }
 	src, dst := secondsStore(), newMemDisk()
 	src.reports = true
 	for key, data := range map[string]string{"k": "B", "same": "A"} {

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"runtime"
 	"sync/atomic"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -23,9 +23,6 @@ const maxRounds = 3
 // does not support range reads. It is S3's limit for a single PUT
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
 const maxSinglePut = 5 << 30
-
-// errVanished means that the source object no longer exists.
-var errVanished = errors.New("gone from the source")
 
 // copier copies one object. It chooses the copy method and performs the write. Its source field
 // reads and confirms the content, meta builds the metadata, and verifier checks the result.
@@ -182,7 +179,7 @@ const (
 func (c *copier) chooseMethod(declined method) method {
 	size, inParts := c.src.Size, c.partsThreshold()
 	switch {
-	case c.src.Kind == store.KindDir || c.job.isFilledMarker(&c.src):
+	case c.src.Kind == store.KindDir || c.job.rules().IsFilledMarker(&c.src):
 		return byMarker
 	case c.src.Kind == store.KindSymlink:
 		return bySymlink
@@ -359,7 +356,7 @@ func (c *copier) result(err error) Result {
 	r.dropLossesOfCopiedHeaders(c.serverSide, c.job.Requested)
 	r.Lost = append(r.Lost, c.meta.lostOwner()...)
 	r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
-	r.Lost = append(r.Lost, c.job.lostETag(&c.src, &r.Destination)...)
+	r.Lost = append(r.Lost, c.job.rules().LostETag(&c.src, &r.Destination)...)
 	r.Lost = append(r.Lost, c.job.lostChecksum(&c.src, &r.Destination)...)
 	r.Lost = append(r.Lost, c.meta.lostEncryption()...)
 	r.Lost = append(r.Lost, c.meta.lostXattrs()...)
@@ -400,18 +397,18 @@ const maxYieldSize = 64 << 10
 
 // putMarker writes a directory marker.
 func (c *copier) putMarker(ctx context.Context) error {
-	if reason := c.job.rootMarkerReason(&c.src); reason != "" { // only a retry gets here
+	if reason := c.job.rules().RootMarkerReason(&c.src); reason != "" { // only a retry gets here
 		return sourceErr(store.NoObject(reason))
 	}
-	if (c.job.Metadata || c.job.keepsXattrs()) && c.job.Source.Abilities().Metadata {
+	if (c.job.Metadata || c.job.rules().KeepsXattrs()) && c.job.Source.Abilities().Metadata {
 		if err := c.source.loadMetadata(ctx); err != nil {
 			return err
 		}
 	}
 	opts := c.meta.putOptions(true, nil)
 	opts.Kind = store.KindDir
-	if c.job.isFilledMarker(&c.src) {
-		c.meta.addLosses(markerLoss(&c.src))
+	if c.job.rules().IsFilledMarker(&c.src) {
+		c.meta.addLosses(properties.MarkerLoss(&c.src))
 	}
 	return c.putBytes(ctx, []byte{}, store.Checksums{}, opts)
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // A move keeps a source object whose copy lacks a property. If the next run preserves that
@@ -68,20 +68,20 @@ func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (cha
 	if have == nil {
 		return change, &store.Error{Op: "stat", Key: dst.Key, Class: store.Changed, Err: errors.New("cannot read the properties of the copy")}
 	}
-	eachProperty(&opts.Meta, func(what, name, value string) { want[store.Loss{What: what, Name: name}] = value })
+	properties.Each(&opts.Meta, func(what, name, value string) { want[store.Loss{What: what, Name: name}] = value })
 	_, retags := t.job.Destination.(store.TagWriter)
 	ignored := func(p store.Loss, _ string) bool {
-		isMD5 := p.Name == store.MD5Key || t.job.Keep.addsMD5(p.Name)
-		setInPlace := p.What == tagLoss && retags && t.policy.refreshesTags
-		return isMD5 || setInPlace || p.What == encryptionLoss
+		isMD5 := p.Name == store.MD5Key || t.job.rules().AddsMD5(p.Name)
+		setInPlace := p.What == properties.TagLoss && retags && t.policy.refreshesTags
+		return isMD5 || setInPlace || p.What == properties.EncryptionLoss
 	}
 	maps.DeleteFunc(have, ignored)
 	maps.DeleteFunc(want, ignored)
 	otherType := len(compare.UnmetHeaders(&store.Metadata{ContentType: opts.Meta.ContentType}, dst.Meta)) > 0
-	addsType := otherType && hasOwnType(src.Meta) && t.job.Metadata
-	addsHeader := addsType || len(unconfirmedHeaders(&opts.Meta, dst.Meta)) > 0
-	change.adds = !containsAll(have, want) || addsHeader || t.job.owesEncryption(src, dst)
-	dropsType := otherType && hasOwnType(dst.Meta)
+	addsType := otherType && properties.HasOwnType(src.Meta) && t.job.Metadata
+	addsHeader := addsType || len(properties.UnconfirmedHeaders(&opts.Meta, dst.Meta)) > 0
+	change.adds = !containsAll(have, want) || addsHeader || t.job.rules().OwesEncryption(src, dst)
+	dropsType := otherType && properties.HasOwnType(dst.Meta)
 	dropsTags := dst.Features&store.FeatureTags != 0 && len(opts.Meta.Tags) == 0
 	change.drops = !containsAll(want, have) || dropsType || dropsTags
 	return change, nil
@@ -103,12 +103,6 @@ func containsAll(all, some map[store.Loss]string) bool {
 	return true
 }
 
-// hasOwnType reports whether m, which may be nil, has a Content-Type other than the stores'
-// defaults.
-func hasOwnType(m *store.Metadata) bool {
-	return m != nil && len(fileSystemLosses(&store.Metadata{ContentType: m.ContentType})) > 0
-}
-
 // isSuperseded reports whether a move loses nothing if its copy replaces dst, which comes from a
 // Stat. With Keep.Refresh, the user has asked to replace the properties of equal content. If in
 // doubt, it returns false.
@@ -125,10 +119,10 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	}
 	if !t.job.Keep.Refresh {
 		_, timed := compare.RecordedTime(dst.Meta)
-		want, unit := t.job.contentTime(&src)
+		want, unit := t.job.rules().ContentTime(&src)
 		hasTime := timed || t.job.Destination.Abilities().KeepsModTime()
-		losesTime := hasTime && !t.job.copiedTime(dst, want, unit)
-		if losesTime || hasOwnXattrs(t.job.Destination, dst.Key) {
+		losesTime := hasTime && !t.job.rules().CopiedTime(dst, want, unit)
+		if losesTime || properties.HasOwnXattrs(t.job.Destination, dst.Key) {
 			return false
 		}
 		if change, err := t.changeByCopy(ctx, &src, dst); change.drops || err != nil {
@@ -137,18 +131,4 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	}
 	same, err := t.contents().SameContent(ctx, &src, dst)
 	return same && err == nil
-}
-
-// hasOwnXattrs reports whether key is a file with extended attributes that were not added by its
-// system.
-func hasOwnXattrs(s store.Source, key string) bool {
-	if files, ok := s.(store.XattrStore); ok {
-		attrs, _, _ := files.Xattrs(key) // Not every file system has attributes.
-		for name := range attrs {
-			if !xattr.IsLocal(name) {
-				return true
-			}
-		}
-	}
-	return false
 }

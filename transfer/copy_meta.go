@@ -18,7 +18,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -32,14 +34,14 @@ type metadataBuilder struct {
 	*copyState
 	source *sourceState
 
-	details      store.Metadata  // the source's tags and ACL, if the job preserves them
-	lost         []store.Loss    // losses found while reading details
-	unsetOwner   *store.Owner    // the source's owner if this process may not set it; otherwise nil
-	xattrs       *xattr.Transfer // nil unless the job preserves extended attributes
-	written      store.Metadata  // the metadata in the latest putOptions
-	rewrite      *keptValues     // nil unless the object is written only to get the requested values
-	tagsDue      bool            // the source's tags are yet to be added to details
-	beforeCommit func() error    // replaces the lease check before a rename; may be nil
+	details      store.Metadata      // the source's tags and ACL, if the job preserves them
+	lost         []store.Loss        // losses found while reading details
+	unsetOwner   *store.Owner        // the source's owner if this process may not set it; otherwise nil
+	xattrs       *xattr.Transfer     // nil unless the job preserves extended attributes
+	written      store.Metadata      // the metadata in the latest putOptions
+	rewrite      *properties.Rewrite // nil unless the object is written only to get the requested values
+	tagsDue      bool                // the source's tags are yet to be added to details
+	beforeCommit func() error        // replaces the lease check before a rename; may be nil
 }
 
 // putOptions returns the options for writing the version being copied. The argument content is nil
@@ -56,7 +58,7 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 
 // buildOptions is like putOptions, but announces no write in the journal.
 func (b *metadataBuilder) buildOptions(comparable bool, content []byte) store.PutOptions {
-	modTime, _ := b.job.contentTime(&b.src)
+	modTime, _ := b.job.rules().ContentTime(&b.src)
 	opts := store.PutOptions{ModTime: modTime, Task: b.task.ID, BeforeCommit: b.lease.Check, Kind: b.src.Kind, Meta: b.sourceMetadata()}
 	if b.beforeCommit != nil {
 		opts.BeforeCommit = b.beforeCommit
@@ -73,13 +75,13 @@ func (b *metadataBuilder) buildOptions(comparable bool, content []byte) store.Pu
 		opts.Meta.ContentType = b.contentType(content)
 	}
 	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().KeepsModTime() || !comparable ||
-		hasOwnKey(&b.src) || store.WritePolicyOf(b.job.Destination).CustomerKey
+		properties.HasOwnKey(&b.src) || store.WritePolicyOf(b.job.Destination).CustomerKey
 	if opts.ModTime.IsZero() { // the source reports no time
 		record = false
 	}
 	_, recorded := opts.Meta.User[store.MTimeKey]
 	if record && !recorded && dst.Metadata && !dst.KeepsModTime() && b.src.Kind != store.KindDir {
-		opts.Meta = withUser(opts.Meta, store.MTimeKey, formatTime(opts.ModTime))
+		opts.Meta = withUser(opts.Meta, store.MTimeKey, properties.FormatTime(opts.ModTime))
 	}
 	b.withOwner(&opts)
 	b.withXattrs(&opts)
@@ -115,28 +117,6 @@ func withUser(m store.Metadata, name, value string) store.Metadata {
 	return m
 }
 
-// formatTime formats t as decimal seconds since the Unix epoch, with up to nine fractional digits
-// and no needless zeros.
-func formatTime(t time.Time) string {
-	sec, nanos, sign := t.Unix(), int64(t.Nanosecond()), ""
-	if sec < 0 {
-		sign = "-"
-		sec = -sec
-		if nanos > 0 {
-			sec, nanos = sec-1, int64(time.Second)-nanos
-		}
-	}
-	text := sign + strconv.FormatInt(sec, 10)
-	if nanos == 0 && sec >= compare.FarSeconds {
-		return text + ".0" // a whole number would be read as milliseconds
-	}
-	if nanos == 0 {
-		return text
-	}
-	frac := strconv.FormatInt(int64(time.Second)+nanos, 10)[1:]
-	return text + "." + strings.TrimRight(frac, "0")
-}
-
 // withMD5 returns m with the MD5 of the content added. content is nil unless the object is in
 // memory.
 func (b *metadataBuilder) withMD5(m store.Metadata, content []byte) store.Metadata {
@@ -160,11 +140,6 @@ func (b *metadataBuilder) withMD5(m store.Metadata, content []byte) store.Metada
 	return withUser(m, store.MD5Key, base64.StdEncoding.EncodeToString([]byte(sum)))
 }
 
-// addsMD5 reports whether the job adds the user metadata name to its copies, with their MD5.
-func (k *Preserve) addsMD5(name string) bool {
-	return k.MD5 && name == store.MD5Key || k.MD5Hex && name == store.MD5HexKey
-}
-
 // infersType reports whether a Content-Type should be inferred if the source object has none, as is
 // the case for files. Without a Content-Type, browsers download a page instead of displaying it.
 func (b *metadataBuilder) infersType() bool {
@@ -178,102 +153,20 @@ func (b *metadataBuilder) needsHead() bool {
 }
 
 func (b *metadataBuilder) isTypedByName() bool {
-	_, final := b.typeByName()
+	_, final := b.job.rules().TypeByName(&b.src)
 	return final
-}
-
-// typeByName returns the content type for the object's name. final is false if the content decides.
-func (b *metadataBuilder) typeByName() (found string, final bool) {
-	name := cmp.Or(b.job.OriginalName, b.src.Key)
-	switch b.job.Keep.MediaTypes {
-	case "rclone":
-		return mediatype.LikeRclone(b.src.Key), true
-	case "aws":
-		return mediatype.LikeAWS(name), true
-	}
-	found = mediatype.ByName(name)
-	return found, found != ""
 }
 
 // contentType detects the content type from the key, or else from the first bytes. content is nil
 // unless the object is in memory.
 func (b *metadataBuilder) contentType(content []byte) string {
-	if found, final := b.typeByName(); final {
+	if found, final := b.job.rules().TypeByName(&b.src); final {
 		return found
 	}
 	if content == nil {
 		content = b.source.head
 	}
 	return mediatype.ByContent(content)
-}
-
-// overlay returns m with the requested values. It does not modify the maps of m, which are shared.
-// r may be nil.
-func (r *Requested) overlay(m store.Metadata) store.Metadata {
-	if r == nil {
-		return m
-	}
-	m.CacheControl = cmp.Or(r.Meta.CacheControl, m.CacheControl)
-	m.ContentType = cmp.Or(r.Meta.ContentType, m.ContentType)
-	m.ContentDisposition = cmp.Or(r.Meta.ContentDisposition, m.ContentDisposition)
-	m.ContentEncoding = cmp.Or(r.Meta.ContentEncoding, m.ContentEncoding)
-	m.ContentLanguage = cmp.Or(r.Meta.ContentLanguage, m.ContentLanguage)
-	m.Expires = cmp.Or(r.Meta.Expires, m.Expires)
-	m.User, m.Tags = overlayPairs(m.User, r.Meta.User), overlayPairs(m.Tags, r.Meta.Tags)
-	return m
-}
-
-func overlayPairs(base, top map[string]string) map[string]string {
-	if len(top) == 0 {
-		return base
-	}
-	all := make(map[string]string, len(base)+len(top))
-	maps.Copy(all, base)
-	maps.Copy(all, top)
-	return all
-}
-
-// keptValues holds the values that an object keeps when it is written again to get the requested ones.
-type keptValues struct {
-	kept   Requested
-	source store.Object // the version of the source whose content the object has
-}
-
-// overlay returns m with the kept values, unless src has changed since its content was compared. r may
-// be nil.
-func (r *keptValues) overlay(src *store.Object, m store.Metadata) store.Metadata {
-	if r == nil || !sameVersion(&r.source, src) {
-		return m
-	}
-	return r.kept.overlay(m)
-}
-
-// Preserve selects the properties that a copy keeps in addition to the content, content headers and
-// user metadata. The zero value selects none.
-type Preserve struct {
-	Tags        bool   // keep tags; may cost one request per object
-	Access      bool   // keep ACLs; costs one request per object
-	SourceClass bool   // use the storage class closest to the source's
-	Class       string // a fixed storage class, by the destination's name for it
-	Encryption  bool
-	AlwaysMTime bool // record the modification time in metadata even if comparisons do not need it
-	Owner       bool // keep file ownership: on the file if run as root, or in an object's metadata
-	MD5         bool // record the MD5 in metadata if it is known before the write
-	MD5Hex      bool // record it under ossimport's name too; requires MD5
-	ContentType bool // infer a missing Content-Type from the name or the first bytes
-	HardLinks   bool // link the copies of names that are hard links to one file
-	Xattrs      bool // keep extended attributes, including POSIX ACLs
-	DirTimes    bool // keep the modification times of directories
-	Redirects   bool // keep website redirects
-	// MediaTypes is "rclone" or "aws" to infer a Content-Type as that tool does, or "".
-	MediaTypes string
-	// UploadTime gives a file the upload time of its object, even if the metadata records another time.
-	UploadTime bool
-	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
-	// changed, and releases the legal holds that the source has released.
-	Refresh bool
-	// OptionalTags copies an object without its tags if the destination rejects them.
-	OptionalTags bool
 }
 
 // readDetails reads the source object's tags and ACL if the job preserves them. Each takes a
@@ -296,7 +189,7 @@ func (job *Job) mayKnowTags(src *store.Object) bool {
 	if job.Histories != nil {
 		from = job.Histories.Source
 	}
-	return job.Keep.Tags && job.Move == nil && (src.Listed.Shows(store.FeatureTags) || from.Abilities().Tags && !mustReadTags(from, false))
+	return job.Keep.Tags && job.Move == nil && (src.Listed.Shows(store.FeatureTags) || from.Abilities().Tags && !properties.MustReadTags(from, false))
 }
 
 // finishTags adds the tags that startDetails has left. It sends no request if a response has shown that
@@ -309,7 +202,7 @@ func (b *metadataBuilder) finishTags(ctx context.Context) error {
 	if b.src.Listed.Shows(store.FeatureTags) {
 		listed = b.src.Listed.Tags
 	}
-	tagged := (b.src.Features|store.Features(b.source.features.bits.Load()))&store.FeatureTags != 0
+	tagged := (b.src.Features|b.source.features.get())&store.FeatureTags != 0
 	if b.src.Meta != nil && tagged == (len(listed) > 0) {
 		b.details.Tags = listed
 	} else if err := b.addDetails(ctx, store.Details{Tags: true}); err != nil {
@@ -330,7 +223,7 @@ func (b *metadataBuilder) addDetails(ctx context.Context, want store.Details) er
 		return err
 	})
 	if store.ClassOf(err) == store.NotFound {
-		err = fmt.Errorf("%w: %w", errVanished, err)
+		err = fmt.Errorf("%w: %w", handler.ErrVanished, err)
 	}
 	return sourceErr(err)
 }
@@ -350,7 +243,7 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 		delete(m.Unknown, store.UnknownUserMetadata)
 	}
 	keep := &b.job.Keep
-	if !b.job.keepsRedirect(&b.src) {
+	if !b.job.rules().KeepsRedirect(&b.src) {
 		m.Redirect = ""
 	}
 	switch {
@@ -363,13 +256,7 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 		m.Encryption = store.EncryptionUnknown
 	}
 	m.Tags, m.Access = b.details.Tags, b.details.Access
-	return b.job.requestedFor(&b.src).overlay(b.rewrite.overlay(&b.src, m))
-}
-
-// keepsRedirect reports whether the job copies the website redirect of src. An empty object with a
-// redirect consists of nothing else.
-func (job *Job) keepsRedirect(src *store.Object) bool {
-	return job.Keep.Redirects || job.Metadata && src.Size == 0
+	return b.job.rules().WithRequested(&b.src, b.rewrite.WithKept(&b.src, m))
 }
 
 func (b *metadataBuilder) addLosses(losses ...store.Loss) { b.res.Lost = append(b.res.Lost, losses...) }
@@ -383,7 +270,7 @@ func (b *metadataBuilder) adapt(m store.Metadata) store.Metadata {
 		b.addLosses(lost...)
 		m = kept
 	} else if !dst.Abilities().Metadata {
-		b.addLosses(fileSystemLosses(&m)...)
+		b.addLosses(properties.FileSystemLosses(&m)...)
 		return store.Metadata{}
 	}
 	if class := b.job.Keep.Class; class != "" {
@@ -392,58 +279,9 @@ func (b *metadataBuilder) adapt(m store.Metadata) store.Metadata {
 	return b.withoutRejected(m)
 }
 
-// fileSystemLosses lists the metadata in m that a file system cannot store, which is everything
-// except the modification time. Default values, such as a generic Content-Type, do not count as
-// losses.
-func fileSystemLosses(m *store.Metadata) (lost []store.Loss) {
-	const reason = "not supported by file systems"
-	add := func(what, name string) { lost = append(lost, store.Loss{What: what, Name: name, Reason: reason}) }
-	if t := m.ContentType; t != "" && t != "application/octet-stream" && t != "binary/octet-stream" {
-		add("header", "Content-Type")
-	}
-	for _, h := range []struct{ name, value string }{
-		{"Cache-Control", m.CacheControl}, {"Content-Disposition", m.ContentDisposition}, {"Content-Encoding", m.ContentEncoding},
-		{"Content-Language", m.ContentLanguage}, {"Expires", m.Expires},
-	} {
-		if h.value != "" {
-			add("header", h.name)
-		}
-	}
-	for _, name := range sortedKeys(m.User) {
-		if _, isTime := compare.RecordedTime(m); name == store.MTimeKey && isTime || name == store.KindKey {
-			continue // stored as the file's modification time or type
-		}
-		add("metadata", name)
-	}
-	for _, name := range sortedKeys(m.Tags) {
-		add("tag", name)
-	}
-	if m.Redirect != "" {
-		add("website redirect", "")
-	}
-	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
-		add("storage class", m.Class.Name)
-	}
-	if m.Access != store.AccessUnknown && m.Access != store.AccessPrivate {
-		add("access", string(m.Access))
-	}
-	if m.Encryption != store.EncryptionUnknown {
-		add("encryption", string(m.Encryption))
-	}
-	return lost
-}
-
-// sortedKeys returns the keys of m in order. It does not allocate if m is empty, as most are.
-func sortedKeys(m map[string]string) []string {
-	if len(m) == 0 {
-		return nil
-	}
-	return slices.Sorted(maps.Keys(m))
-}
-
 // lostTime returns a loss if the destination file system could not store the modification time.
 func (b *metadataBuilder) lostTime(dst *store.Object) []store.Loss {
-	want, _ := b.job.contentTime(&b.src)
+	want, _ := b.job.rules().ContentTime(&b.src)
 	if !b.job.Destination.Abilities().KeepsModTime() || dst.Kind != store.KindObject || want.IsZero() || want.Sub(dst.ModTime).Abs() <= compare.CoarsestTime {
 		return nil
 	}
@@ -523,9 +361,9 @@ func (job *Job) KeepsDirOwners() bool {
 // losses that are already known.
 func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
 	// A server-side copy keeps the tags, or has reported why it did not.
-	tags := c.serverSide || len(c.meta.details.Tags) > 0 || hasLoss(lost, tagLoss)
-	kept := c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src))
-	return slices.Concat(c.source.features.losses(kept), c.meta.unknownHeaders(), c.meta.withheldMetadata())
+	tags := c.serverSide || len(c.meta.details.Tags) > 0 || properties.HasLoss(lost, properties.TagLoss)
+	kept := c.job.rules().KeptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.rules().KeepsRedirect(&c.src))
+	return slices.Concat(properties.FeatureLosses(c.source.features.get(), kept), c.meta.unknownHeaders(), c.meta.withheldMetadata())
 }
 
 // seenFeatures collects the store.Features of one source object from the responses that its copy
@@ -534,27 +372,7 @@ type seenFeatures struct{ bits atomic.Uint32 }
 
 func (s *seenFeatures) add(o *store.Object) { s.bits.Or(uint32(o.Features)) }
 
-// losses returns one loss for each feature seen that is not in kept. Versions are reported for the
-// whole bucket, because a version ID does not prove that the object has older versions.
-func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
-	for feature, name := range (store.Features(s.bits.Load()) &^ (kept | store.FeatureVersions)).All() {
-		reason := "Brigade does not copy it"
-		switch feature {
-		case store.FeatureHardLink:
-			reason = "the file was copied as a separate object; keeping links requires preserve.hard_links=true and a file system as the destination"
-		case store.FeatureRetention, store.FeatureLegalHold:
-			reason = "locks are copied only with versions: all and preserve.object_lock"
-		case store.FeatureTags:
-			reason = "tags are copied only with preserve.tags"
-		case store.FeatureRedirect:
-			reason = redirectOmitted
-		case store.FeatureXattrs:
-			reason = "extended attributes are copied only with preserve.xattrs"
-		}
-		lost = append(lost, store.Loss{What: name, Reason: reason})
-	}
-	return lost
-}
+func (s *seenFeatures) get() store.Features { return store.Features(s.bits.Load()) }
 
 // tagsLostByStreaming returns a loss if a denied server-side copy would have kept the object's tags.
 func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
@@ -568,7 +386,7 @@ func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
 
 // readXattrs reads the source file's extended attributes if the job preserves them.
 func (b *metadataBuilder) readXattrs(ctx context.Context) error {
-	if !b.job.keepsXattrs() {
+	if !b.job.rules().KeepsXattrs() {
 		return nil
 	}
 	err := b.requests.RetryRead(ctx, func() (err error) {
@@ -576,7 +394,7 @@ func (b *metadataBuilder) readXattrs(ctx context.Context) error {
 		return err
 	})
 	if store.ClassOf(err) == store.NotFound {
-		err = fmt.Errorf("%w: %w", errVanished, err)
+		err = fmt.Errorf("%w: %w", handler.ErrVanished, err)
 	}
 	return sourceErr(err)
 }
@@ -606,11 +424,6 @@ func (b *metadataBuilder) lostXattrs() []store.Loss {
 	return append(b.xattrs.Lost(), b.job.dirXattrs.Above(b.job.Source, b.job.Destination, b.src.Name())...)
 }
 
-const (
-	encryptionLoss    = "encryption" // the store.Loss.What of encryption
-	encryptionOmitted = "the copy was written without preserve.encryption, and has only the destination's default"
-)
-
 // lostEncryption returns a loss if the copy may lack the encryption that the job asked for, or else
 // that of its source.
 func (b *metadataBuilder) lostEncryption() []store.Loss {
@@ -619,73 +432,47 @@ func (b *metadataBuilder) lostEncryption() []store.Loss {
 		return nil
 	case policy.Unconfirmed:
 		return unconfirmedEncryption(policy.Options.SSE)
-	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && hasOwnKey(&b.src):
-		return []store.Loss{{What: encryptionLoss, Name: string(store.EncryptionKMS),
+	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && properties.HasOwnKey(&b.src):
+		return []store.Loss{{What: properties.EncryptionLoss, Name: string(store.EncryptionKMS),
 			Reason: "the copy has the bucket's default encryption, which could not be read; set sse_kms_key_id to choose a key"}}
-	case !b.job.Keep.Encryption && policy.Options.SSE == "" && encryptionOf(&b.src) == store.EncryptionCustomer:
-		return []store.Loss{{What: encryptionLoss, Name: string(store.EncryptionCustomer),
+	case !b.job.Keep.Encryption && policy.Options.SSE == "" && properties.EncryptionOf(&b.src) == store.EncryptionCustomer:
+		return []store.Loss{{What: properties.EncryptionLoss, Name: string(store.EncryptionCustomer),
 			Reason: "the copy was written without destination.sse_c_key, and has only the destination's default"}}
 	case !b.job.Keep.Encryption && policy.Options.SSE == "" && b.weakensEncryption(policy.Confirmed):
-		return []store.Loss{{What: encryptionLoss, Name: string(b.src.Meta.Encryption), Reason: encryptionOmitted}}
+		return []store.Loss{{What: properties.EncryptionLoss, Name: string(b.src.Meta.Encryption), Reason: properties.EncryptionOmitted}}
 	}
 	return nil
 }
 
 // unconfirmedEncryption returns the loss of the encryption that the option sse asks for.
 func unconfirmedEncryption(sse string) []store.Loss {
-	return []store.Loss{{What: encryptionLoss, Name: sse, Reason: "the server did not confirm it, and may not support the sse option"}}
+	return []store.Loss{{What: properties.EncryptionLoss, Name: sse, Reason: "the server did not confirm it, and may not support the sse option"}}
 }
 
 // weakensEncryption reports whether the source object has an encryption that the destination is not
 // known to apply by default. confirmed is the encryption that its responses have shown.
 func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
 	switch {
-	case encryptionOf(&b.src) == store.EncryptionUnknown || confirmed == store.EncryptionKMS:
+	case properties.EncryptionOf(&b.src) == store.EncryptionUnknown || confirmed == store.EncryptionKMS:
 		return false
-	case hasOwnKey(&b.src):
+	case properties.HasOwnKey(&b.src):
 		return true
 	}
 	// A source that encrypts every object shows no choice of its owner.
 	return confirmed == store.EncryptionUnknown && !b.job.Destination.Abilities().AlwaysEncrypts && !b.job.Source.Abilities().AlwaysEncrypts
 }
 
-// lacksEncryption reports whether dst has a weaker encryption than its source. Both come from a Stat.
-func (job *Job) lacksEncryption(src, dst *store.Object) bool {
-	if !job.isEncrypted(src) || hasOwnKey(dst) || encryptionOf(dst) == encryptionOf(src) {
-		return false
-	}
-	return hasOwnKey(src) || !job.Destination.Abilities().AlwaysEncrypts
-}
-
-// isEncrypted reports whether src has an encryption that its owner chose.
-func (job *Job) isEncrypted(src *store.Object) bool {
-	return encryptionOf(src) != store.EncryptionUnknown && (hasOwnKey(src) || !job.Source.Abilities().AlwaysEncrypts)
-}
-
 // DropsEncryption reports whether the job would not request the encryption of src for its copy, which
 // then has only the default of its bucket. src must come from a Stat.
 func (job *Job) DropsEncryption(src *store.Object) bool {
 	policy := store.WritePolicyOf(job.Destination)
-	return !job.Keep.Encryption && policy.Options.SSE == "" && !policy.CustomerKey && job.lacksEncryption(src, &store.Object{})
-}
-
-// hasOwnKey reports whether the metadata of o shows encryption with a KMS key or a customer key. The
-// ETag of such an object may look like an MD5, but is not derived from the content.
-func hasOwnKey(o *store.Object) bool {
-	return encryptionOf(o) == store.EncryptionKMS || encryptionOf(o) == store.EncryptionCustomer
+	return !job.Keep.Encryption && policy.Options.SSE == "" && !policy.CustomerKey && job.rules().LacksEncryption(src, &store.Object{})
 }
 
 // writesKMS reports whether the destination is known to encrypt new objects with a KMS key.
 func (b *metadataBuilder) writesKMS() bool {
 	policy := store.WritePolicyOf(b.job.Destination)
 	return policy.Confirmed == store.EncryptionKMS || policy.Options.KMSKeyID != ""
-}
-
-func encryptionOf(o *store.Object) store.Encryption {
-	if o.Meta == nil {
-		return store.EncryptionUnknown
-	}
-	return o.Meta.Encryption
 }
 
 // Some S3-compatible servers accept metadata and then drop or change it. Ceph, for example, stores
@@ -728,39 +515,6 @@ func (s *storedProperties) set(p property, kept bool) {
 	}
 }
 
-// eachProperty calls visit for the properties in m. It omits defaults, and also Content-Type and
-// the modification time, which nearly every object has, so that a plain copy needs no extra request.
-func eachProperty(m *store.Metadata, visit func(what, name, value string)) {
-	for _, h := range [...]struct{ name, value string }{
-		{"Cache-Control", m.CacheControl}, {"Content-Disposition", m.ContentDisposition}, {"Content-Encoding", m.ContentEncoding},
-		{"Content-Language", m.ContentLanguage}, {"Expires", m.Expires},
-	} {
-		if h.value != "" {
-			visit("header", h.name, h.value)
-		}
-	}
-	for name, value := range m.User {
-		if name != store.MTimeKey {
-			visit("metadata", name, value)
-		}
-	}
-	for name, value := range m.Tags {
-		visit("tag", name, value)
-	}
-	if m.Redirect != "" {
-		visit("website redirect", "", m.Redirect)
-	}
-	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
-		visit("storage class", m.Class.Name, "")
-	}
-	if m.Access != store.AccessUnknown && m.Access != store.AccessPrivate {
-		visit("access", string(m.Access), "")
-	}
-	if m.Encryption != store.EncryptionUnknown {
-		visit("encryption", string(m.Encryption), "")
-	}
-}
-
 func isUnusual(value string) bool {
 	return len(value) > 128 || value != strings.TrimSpace(value) || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' })
 }
@@ -793,7 +547,7 @@ func (b *metadataBuilder) lostAtDestination(
 			lost = append(lost, loss)
 		}
 	}
-	eachProperty(sent, check)
+	properties.Each(sent, check)
 	if b.checksFolderType() {
 		how = "folder of type " + b.written.ContentType // versitygw reports one type for all folders.
 		check("header", "Content-Type", b.written.ContentType)
@@ -813,7 +567,7 @@ func (c *copyState) unreadCopyError() error {
 
 // checksFolderType reports whether the object is a folder whose Content-Type a migration must keep or list.
 func (b *metadataBuilder) checksFolderType() bool {
-	return b.job.Same.Wanted && isFolderKey(&b.src) && b.written.ContentType != ""
+	return b.job.Same.Wanted && proof.IsFolderKey(&b.src) && b.written.ContentType != ""
 }
 
 // readStored returns the values of the properties that the written object has, or nil if they are
@@ -848,12 +602,12 @@ func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string 
 	if b.checksFolderType() {
 		values[store.Loss{What: "header", Name: "Content-Type"}] = m.ContentType
 	}
-	eachProperty(&b.written, func(what, name, value string) {
+	properties.Each(&b.written, func(what, name, value string) {
 		if what == "header" && m.MayHave(name, value) {
 			values[store.Loss{What: what, Name: name}] = value
 		}
 	})
-	eachProperty(&m, func(what, name, value string) { values[store.Loss{What: what, Name: name}] = value })
+	properties.Each(&m, func(what, name, value string) { values[store.Loss{What: what, Name: name}] = value })
 	return values
 }
 

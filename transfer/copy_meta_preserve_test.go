@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -225,7 +226,7 @@ func TestTimeIsRecordedAlways(t *testing.T) {
 	}
 	b.job.Keep.AlwaysMTime = true
 	b.copied(b.copy(t.Context(), src.listed("k"), ptr(dst.listed("k"))), src, dst, "k")
-	if got := dst.objects["k"].Meta.User[store.MTimeKey]; got != formatTime(src.listed("k").ModTime) {
+	if got := dst.objects["k"].Meta.User[store.MTimeKey]; got != properties.FormatTime(src.listed("k").ModTime) {
 		t.Errorf("recorded modification time = %q, want the source's", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -38,13 +39,13 @@ func TestFormatTime(t *testing.T) {
 		{time.Unix(-2, 500000000), "-1.5"},
 		{time.Unix(-1, 500000000), "-0.5"},
 	} {
-		if got := formatTime(tc.t); got != tc.want {
+		if got := properties.FormatTime(tc.t); got != tc.want {
 			t.Errorf("%v: %s, want %s", tc.t, got, tc.want)
 		}
 	}
 	for _, tm := range []time.Time{time.Unix(0, 0), time.Unix(1, 999999999), time.Unix(-5, 0), time.Unix(-7, 300), time.Unix(-1, 5), time.Unix(1714564800, 10)} {
-		if back, ok := compare.ParseTime(formatTime(tm)); !ok || !back.Equal(tm) {
-			t.Errorf("%v: %s reads as %v", tm, formatTime(tm), back)
+		if back, ok := compare.ParseTime(properties.FormatTime(tm)); !ok || !back.Equal(tm) {
+			t.Errorf("%v: %s reads as %v", tm, properties.FormatTime(tm), back)
 		}
 	}
 }
@@ -63,18 +64,18 @@ func TestCopyMetadata(t *testing.T) {
 		}{
 			{"kept as it is", full, true, true, func(o *store.Object, multipart bool) store.Metadata {
 				if multipart {
-					return withUser(full, store.MTimeKey, formatTime(o.ModTime))
+					return withUser(full, store.MTimeKey, properties.FormatTime(o.ModTime))
 				}
 				return full
 			}},
 			{"recorded time stays", withTime, true, false, func(*store.Object, bool) store.Metadata { return withTime }},
 			{"time recorded for want of sums", full, true, false, func(o *store.Object, _ bool) store.Metadata {
-				return withUser(full, store.MTimeKey, formatTime(o.ModTime))
+				return withUser(full, store.MTimeKey, properties.FormatTime(o.ModTime))
 			}},
 			{"not kept", full, false, true, func(o *store.Object, multipart bool) store.Metadata {
 				m := store.Metadata{User: map[string]string{}}
 				if multipart {
-					m = withUser(m, store.MTimeKey, formatTime(o.ModTime))
+					m = withUser(m, store.MTimeKey, properties.FormatTime(o.ModTime))
 				}
 				return m
 			}},
@@ -119,7 +120,7 @@ func TestCopyTimes(t *testing.T) {
 		from.set("k", content(size, 1), func(o *store.Object) { o.ModTime = at })
 		b := newCopyBench(t, from, memMultipart{there})
 		b.copied(b.copy(t.Context(), from.listed("k"), nil), from.memStore, there, "k")
-		if got := there.objects["k"].Meta.User[store.MTimeKey]; got != formatTime(at) {
+		if got := there.objects["k"].Meta.User[store.MTimeKey]; got != properties.FormatTime(at) {
 			t.Errorf("%d bytes: recorded %q", size, got)
 		}
 		b = newCopyBench(t, memMultipart{there}, back)

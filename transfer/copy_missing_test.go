@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -68,7 +69,7 @@ func TestMissingAfterTakeover(t *testing.T) {
 		during := d.job.PassStart.Add(time.Minute)
 		d.dst.set("a/1", []byte("theirs"), func(o *store.Object) { o.ModTime, o.Written = during, during })
 		d.dst.set("z", []byte("content of Z"), func(o *store.Object) { // a corrupt copy
-			o.Meta.User[store.MTimeKey] = formatTime(d.old)
+			o.Meta.User[store.MTimeKey] = properties.FormatTime(d.old)
 			o.ModTime, o.Written = d.old, during
 		})
 		if done, err := d.one(&Task{ID: 1, Kind: Range, Takeover: true}); err != nil || !done {

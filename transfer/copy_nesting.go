@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -17,20 +18,12 @@ import (
 // only the keys that the task wrote, so it would miss that the write has hidden another object. Such a
 // key therefore fails before it is written.
 
-// hidingOf returns which keys a write can hide in a store.
-func hidingOf(s store.Source) store.Hiding {
-	if h, ok := s.(store.KeyHider); ok {
-		return h.Hides()
-	}
-	return store.HidesNothing
-}
-
 // keepsExtras reports whether the objects that only the destination has must stay visible.
 func (job *Job) keepsExtras() bool { return !job.WriteOnly && job.Deletes == nil }
 
 // selectsNested reports whether the job may select both "a" and "a/b" at the source.
 func (job *Job) selectsNested() bool {
-	return job.listsSource() && job.Source.Abilities().ListsByKeys && hidingOf(job.Source) == store.HidesNothing
+	return job.listsSource() && job.Source.Abilities().ListsByKeys && proof.HidingOf(job.Source) == store.HidesNothing
 }
 
 // listsSource reports whether the job's keys come from a listing of its source.
@@ -41,7 +34,7 @@ func (job *Job) listsSource() bool {
 // checkNesting returns an error if the destination could not list the item's key together with one
 // that it has, or that the job selects.
 func (w *keyWorker) checkNesting(ctx context.Context, it *item, plain *recentDirectories) error {
-	hides := hidingOf(w.job.Destination)
+	hides := proof.HidingOf(w.job.Destination)
 	switch {
 	case it.dst != nil, hides == store.HidesNothing:
 		return nil
@@ -124,7 +117,7 @@ func objectBelow(ctx context.Context, s request.Store, key string, counts func(*
 
 // checkVisible returns an error if the destination has an object at the key, but does not list it.
 func (v verifier) checkVisible(ctx context.Context) error {
-	if hidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || !v.job.listsSource() {
+	if proof.HidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || !v.job.listsSource() {
 		return nil
 	}
 	if listed, err := listing.Contains(ctx, v.requests.Destination(), v.key); listed || err != nil {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -60,7 +62,7 @@ func (r *Result) setOutcome(err error) {
 		r.Outcome, r.Err = record.Filtered, errConflict
 	case errors.Is(err, errNewerEqual):
 		r.Outcome, r.SentChecked = record.Skipped, record.CheckContent.Text()
-	case errors.Is(err, errVanished):
+	case errors.Is(err, handler.ErrVanished):
 		r.Outcome = record.Vanished
 	case store.ClassOf(err) == store.Changed:
 		r.Outcome, r.Err = record.Changed, err
@@ -78,7 +80,7 @@ func (r *Result) dropLossesOfCopiedHeaders(serverSide bool, requested *Requested
 	case requested != nil: // The header may have the requested value instead of the source's.
 		return
 	}
-	eachProperty(r.Destination.Meta, func(what, name, _ string) {
+	properties.Each(r.Destination.Meta, func(what, name, _ string) {
 		if what == "header" {
 			r.Lost = slices.DeleteFunc(r.Lost, func(l store.Loss) bool { return isUnwritableHeader(l, name) })
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -67,12 +68,12 @@ func TestSetOutcome(t *testing.T) {
 		cause   any // see sceneRows
 	}{
 		{"success", nil, record.Copied, nil},
-		{"stopped", errors.Join(errVanished, ErrStopped), record.Failed, store.Canceled},
+		{"stopped", errors.Join(handler.ErrVanished, ErrStopped), record.Failed, store.Canceled},
 		{"newer", errNewer, record.Filtered, errNewer},
 		{"exists", errExists, record.Filtered, errExists},
 		{"conflict", errConflict, record.Filtered, errConflict},
 		{"newer and equal", errNewerEqual, record.Skipped, nil},
-		{"vanished", errVanished, record.Vanished, nil},
+		{"vanished", handler.ErrVanished, record.Vanished, nil},
 		{"changed", errorOfClass(store.Changed), record.Changed, store.Changed},
 		{"other failure", errInScene, record.Failed, errInScene},
 	} {

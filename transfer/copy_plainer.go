@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -67,16 +68,10 @@ func (c *copier) write(ctx context.Context) error {
 // nextForm selects a plainer form after a write has failed with err, or returns false.
 func (c *copier) nextForm(ctx context.Context, err error) bool {
 	suspects := c.suspects(err)
-	if suspects&optTags != 0 && c.job.policyUsesTags(ctx) {
+	if suspects&optTags != 0 && properties.PolicyUsesTags(ctx, c.job.DestinationBucket) {
 		suspects &^= optTags
 	}
 	return suspects != 0 && !c.isFutile(err) && c.form.trial.Next(err, suspects, optClass.If(namesClass(err)))
-}
-
-// policyUsesTags reports whether the destination's policy could publish a copy that lacks its tags.
-func (job *Job) policyUsesTags(ctx context.Context) bool {
-	bucket, ok := job.DestinationBucket.(interface{ PolicyUsesTags(context.Context) bool })
-	return ok && bucket.PolicyUsesTags(ctx)
 }
 
 // withTagsHint returns err, with a hint if tags that could not be left out may have caused it.
@@ -92,9 +87,9 @@ func (c *copier) withTagsHint(ctx context.Context, err error) error {
 	hinted := *e
 	hinted.Hint = "the destination may not accept the object's tags"
 	switch {
-	case c.job.policyUsesTags(ctx):
+	case properties.PolicyUsesTags(ctx, c.job.DestinationBucket):
 		hinted.Hint += ", which are required while its bucket policy depends on tags"
-	case !c.job.Requested.hasTags() && c.meta.rewrite == nil:
+	case !properties.HasTags(c.job.Requested) && c.meta.rewrite == nil:
 		hinted.Hint += "; to copy without them, set preserve.tags=false"
 	}
 	return &hinted
@@ -199,7 +194,7 @@ func (c *copier) conclude(err error, triedServer bool) {
 // optionalParts returns the parts of m that the job may leave out.
 func (b *metadataBuilder) optionalParts(m *store.Metadata) plainer.Parts {
 	keep := &b.job.Keep
-	needsTags := keep.Tags && !keep.OptionalTags || b.job.Requested.hasTags() || b.rewrite != nil
+	needsTags := keep.Tags && !keep.OptionalTags || properties.HasTags(b.job.Requested) || b.rewrite != nil
 	return optRedirect.If(m.Redirect != "") | optClass.If(m.Class.Name != "" && keep.Class == "") |
 		optTags.If(len(m.Tags) > 0 && !needsTags)
 }
@@ -230,14 +225,14 @@ func (b *metadataBuilder) withoutRejected(m store.Metadata) store.Metadata {
 	for part := optRedirect; part <= optional; part <<= 1 {
 		// A part is looked up only once, so that the forms of a trial differ in nothing else.
 		form.skipped |= part.If(optional&^form.recalled&part != 0 && b.isKnownRejected(part))
-		loss := store.Loss{Reason: reasonRejected}
+		loss := store.Loss{Reason: properties.ReasonRejected}
 		switch part & optional & (form.skipped | form.trial.Omit) {
 		case optRedirect:
-			loss.What, m.Redirect = headerLosses[0], ""
+			loss.What, m.Redirect = properties.RedirectLoss, ""
 		case optClass:
 			loss.What, loss.Name, m.Class = "storage class", m.Class.Name, store.StorageClass{}
 		case optTags:
-			loss.What, m.Tags = tagLoss, nil
+			loss.What, m.Tags = properties.TagLoss, nil
 		default:
 			continue
 		}
@@ -249,5 +244,3 @@ func (b *metadataBuilder) withoutRejected(m store.Metadata) store.Metadata {
 	form.recalled |= optional
 	return m
 }
-
-const reasonRejected = "rejected by the destination"

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -44,7 +45,7 @@ func TestOnlyRejectedPartsAreLeftOut(t *testing.T) {
 						for _, part := range parts[:4] {
 							want := part != a && part != b
 							lost := slices.ContainsFunc(res.Lost, func(l store.Loss) bool {
-								return l.What == part.loss && strings.HasPrefix(l.Reason, reasonRejected)
+								return l.What == part.loss && strings.HasPrefix(l.Reason, properties.ReasonRejected)
 							})
 							if got := p.wrote(how, part.header); got != want || part.loss != "" && lost == want {
 								t.Errorf("%s: wrote %s = %v with the losses %v, want %v", how, part.header, got, res.Lost, want)

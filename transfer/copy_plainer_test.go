@@ -13,6 +13,7 @@ import (
 
 	fakes3 "github.com/bucketbrigade/brigade/test/fakes/s3"
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
@@ -189,7 +190,7 @@ func TestRejectedTagsAffectOnlyTheirObjects(t *testing.T) {
 	}
 }
 
-func isTagLoss(l store.Loss) bool { return l.What == tagLoss }
+func isTagLoss(l store.Loss) bool { return l.What == properties.TagLoss }
 
 func TestPlainDenialIsNotMultiplied(t *testing.T) {
 	t.Parallel()

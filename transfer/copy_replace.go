@@ -9,6 +9,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -162,9 +164,9 @@ func (r *replacer) checkSeen(ctx context.Context) error {
 	switch {
 	case now == nil:
 		return err
-	case sameVersion(r.copier.verifier.damaged, now): // An earlier attempt of this copy wrote it.
+	case proof.SameVersion(r.copier.verifier.damaged, now): // An earlier attempt of this copy wrote it.
 		return nil
-	case sameVersion(r.seen, now) && hardlink.Untouched(r.seen, now):
+	case proof.SameVersion(r.seen, now) && hardlink.Untouched(r.seen, now):
 		return nil
 	}
 	return &store.Error{Op: "put", Key: r.copier.key, Class: store.Precondition, Err: errors.New("the destination object changed during the copy")}
@@ -186,15 +188,6 @@ func (r *replacer) current(ctx context.Context) (*store.Object, error) {
 	}
 	now.Key = r.copier.key
 	return &now, nil
-}
-
-// sameVersion reports whether two descriptions refer to the same version of an object. The first
-// may be nil.
-func sameVersion(was, now *store.Object) bool {
-	if was == nil || now.ETag != was.ETag || now.Size != was.Size {
-		return false
-	}
-	return now.ETag != "" || now.ModTime.Equal(was.ModTime) // A file has no ETag.
 }
 
 // KeptNewer is the reason recorded for an object that Job.Update did not overwrite. The outcome is
@@ -260,7 +253,7 @@ func keptError(err error) error {
 func (t *taskRun) statCopySource(ctx context.Context, listed *store.Object) (store.Object, error) {
 	src, err := t.statSource(ctx, listed)
 	if store.ClassOf(err) == store.NotFound {
-		err = fmt.Errorf("%w: %w", errVanished, err)
+		err = fmt.Errorf("%w: %w", handler.ErrVanished, err)
 	}
 	return src, sourceErr(err)
 }
@@ -299,34 +292,18 @@ func (t *taskRun) checkNewer(ctx context.Context, listed, dst *store.Object, fai
 			"the destination, or exclude it to keep it")}
 }
 
-// recordedSourceTime returns the time in the metadata of src, unless the job ignores it.
-func (job *Job) recordedSourceTime(src *store.Object) (time.Time, bool) {
-	if job.Keep.UploadTime && job.Destination.Abilities().KeepsModTime() {
-		return time.Time{}, false
-	}
-	return compare.RecordedTime(src.Meta)
-}
-
-// contentTime returns the modification time that a copy of src gets, and its precision.
-func (job *Job) contentTime(src *store.Object) (at time.Time, unit time.Duration) {
-	if at, recorded := job.recordedSourceTime(src); recorded {
-		return at, time.Nanosecond
-	}
-	return src.ModTime, compare.UnitOf(job.Source)
-}
-
 // newer reports whether the destination object was modified after the source object. A copy has the
 // same time as its source, so it is never newer.
 func (job *Job) newer(src, dst *store.Object) bool {
-	want, unit := job.contentTime(src)
-	if job.copiedTime(dst, want, unit) {
+	want, unit := job.rules().ContentTime(src)
+	if job.rules().CopiedTime(dst, want, unit) {
 		return false
 	}
 	skew := job.significantSkew()
 	if job.Destination.Abilities().KeepsModTime() {
 		// The modification time was set explicitly, so it did not come from the destination's
 		// clock.
-		if dst.Written.Sub(dst.ModTime).Abs() > ctimeStep {
+		if dst.Written.Sub(dst.ModTime).Abs() > proof.CtimeStep {
 			skew = 0
 		}
 		return dst.ModTime.After(want.Add(skew))
@@ -442,8 +419,8 @@ func (t *taskRun) mayBeCorruptCopy(ctx context.Context, src, dst *store.Object, 
 	case !t.mayBeUnverified(src, dst):
 		return false, nil
 	case t.job.hasContentTime(dst):
-		want, unit := t.job.contentTime(src)
-		return t.job.copiedTime(dst, want, unit), nil
+		want, unit := t.job.rules().ContentTime(src)
+		return t.job.rules().CopiedTime(dst, want, unit), nil
 	}
 	return t.resemblesCopy(ctx, src, dst)
 }

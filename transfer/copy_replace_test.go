@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -128,7 +129,7 @@ func TestUpdateKeeps(t *testing.T) {
 		{"equal, but lacks a requested value", given(theSrc.differs, jobRequestsHeader), nil},
 		{"equal checksum, rejected by a check", given(theDst.holds("data"), theDst.isCorrupt, rejectedByCheck), errNewer},
 		{"source without a time", given(theSrc.hasNoTime, theDst.isFile, theDst.hasNoTime), store.Permanent},
-		{"source deleted", given(afterListing, theSrc.isMissing), errVanished},
+		{"source deleted", given(afterListing, theSrc.isMissing), handler.ErrVanished},
 		{"failed earlier", failedEarlier, store.Mismatch},
 		{"failed earlier, written since", given(failedEarlier, inSecondPass, theDst.at(-1)), errNewer},
 		{"corrupt in this pass", given(failedWith(store.Mismatch), theDst.at(1)), store.Mismatch},

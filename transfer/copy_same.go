@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -17,19 +18,6 @@ import (
 // Only the job's own writes look older than they are; see mayHaveStamped.
 
 const uploadTimeLoss = "upload time" // the store.Loss.What of Last-Modified
-
-// Sameness selects the values that a store normally assigns itself, and that a copy keeps.
-type Sameness struct {
-	// Wanted is set if copies keep their ETags where possible, and any change is reported.
-	Wanted bool
-	// Stamps is set if copies are written with the upload times of their sources. The destination must
-	// have no versions, because MinIO takes the one with the latest time for the current one.
-	Stamps bool
-	// VersionStamps is like Stamps for a job with histories, but is only an expectation.
-	VersionStamps bool
-	// AllKinds is set if folder objects and symbolic links are compared and deleted like other objects.
-	AllKinds bool
-}
 
 // ConfirmStamps asks the destination whether it honors stamps, and turns them off if it does not.
 // It must be called before the first task. The request counts as a write, so a preview omits it.
@@ -70,7 +58,7 @@ func (job *Job) isOfUpload(src, dst *store.Object) bool {
 		return true
 	}
 	// A Stat reports whole seconds, but the metadata may have the exact time.
-	return hasStamp(src, dst) && job.copiedTime(dst, src.ModTime, time.Nanosecond)
+	return hasStamp(src, dst) && job.rules().CopiedTime(dst, src.ModTime, time.Nanosecond)
 }
 
 // mayHaveStamped reports whether dst may be a copy that the job has written but not yet recorded. Its
@@ -115,14 +103,6 @@ func (c *copier) oneRequestKeepsETag() bool {
 // isMD5 reports whether an ETag is the given raw MD5. Azure and Google report an MD5 beside another ETag.
 func isMD5(etag, md5 string) bool { return md5 != "" && store.SumsOfETag(etag).MD5 == md5 }
 
-// lostETag returns a loss if the finished copy dst should have the ETag of src, but has another.
-func (job *Job) lostETag(src, dst *store.Object) []store.Loss {
-	if !job.Same.Wanted || !knownToDiffer(src.ETag, dst.ETag) || src.Kind == store.KindDir {
-		return nil
-	}
-	return []store.Loss{{What: "etag", Reason: "the destination assigned another one"}}
-}
-
 // lostChecksum returns a loss if a client has stored a SHA checksum with src that the finished copy dst lacks.
 // CRCs do not count, because SDKs and servers add them unasked.
 func (job *Job) lostChecksum(src, dst *store.Object) []store.Loss {
@@ -139,7 +119,7 @@ func (job *Job) lostChecksum(src, dst *store.Object) []store.Loss {
 
 // lostClass returns a loss if the existing copy dst has another storage class than a new one would get.
 func (job *Job) lostClass(src, dst *store.Object) []store.Loss {
-	if !job.Keep.SourceClass || src.Class == dst.Class || isFolderKey(src) {
+	if !job.Keep.SourceClass || src.Class == dst.Class || proof.IsFolderKey(src) {
 		return nil
 	}
 	to := job.Destination.Abilities()
@@ -162,7 +142,7 @@ func (e *taskEnv) noteChangedValues(r *record.Record, src, dst *store.Object) {
 	if !e.policy.listsChangedValues || dst == nil || !hasTime {
 		return
 	}
-	lost := append(job.lostETag(src, dst), job.lostClass(src, dst)...)
+	lost := append(job.rules().LostETag(src, dst), job.lostClass(src, dst)...)
 	timesKnown := src.ModTime.Unix() > 0 && !dst.ModTime.IsZero()
 	if job.Same.Stamps && timesKnown && !hasStamp(src, dst) {
 		lost = append(lost, store.Loss{What: uploadTimeLoss, Reason: "the copy already existed with another one"})

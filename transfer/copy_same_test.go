@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -26,7 +27,7 @@ func newStampBench(t *testing.T) *deleteBench {
 func TestStampedCopyIsVerifiedAfterATakeover(t *testing.T) {
 	d := newStampBench(t)
 	d.dst.set("z", []byte("content of Z"), func(o *store.Object) { // corrupt, and without a checksum that would show it
-		o.ModTime, o.Sums, o.Meta.User[store.MTimeKey] = d.old, store.Checksums{}, formatTime(d.old)
+		o.ModTime, o.Sums, o.Meta.User[store.MTimeKey] = d.old, store.Checksums{}, properties.FormatTime(d.old)
 	})
 	if done, err := d.one(&Task{ID: 1, Kind: Range, Takeover: true}); err != nil || !done {
 		t.Fatalf("one() = %v, %v, want true, nil", done, err)

@@ -8,7 +8,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -37,7 +39,7 @@ func (c serverCopier) copyServerSide(ctx context.Context) error {
 		}
 	}
 	// A copy that is given tags no longer inherits those of its source.
-	if from, ok := c.job.Source.(store.TagACLReader); ok && c.job.Requested.hasTags() && !c.job.Keep.Tags {
+	if from, ok := c.job.Source.(store.TagACLReader); ok && properties.HasTags(c.job.Requested) && !c.job.Keep.Tags {
 		if err := c.meta.readOptionalTags(ctx, from); err != nil {
 			return err
 		}
@@ -57,17 +59,20 @@ func (c serverCopier) partUploader() store.MultipartUploader {
 	return nil
 }
 
-// statsBeforeCopy reports whether the source must be statted before a server-side copy. Metadata
-// can be replaced only if it is known, and the copy gets a storage class only if the request names
-// one. A move needs to know which properties the copy got.
+// statsBeforeCopy reports whether the source must be statted before a server-side copy.
 func (c *copier) statsBeforeCopy() bool {
-	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Requested != nil ||
-		c.job.Keep.needsStat(&c.src) || c.job.keepsRedirect(&c.src) || c.job.Move != nil
-}
-
-// needsStat reports whether the listing entry src lacks a property that has to be preserved.
-func (k *Preserve) needsStat(src *store.Object) bool {
-	return k.SourceClass && src.Class == (store.StorageClass{}) || k.Encryption || k.AlwaysMTime || k.MD5
+	job, keep := c.job, &c.job.Keep
+	switch {
+	case c.src.Sums.MD5 == "", job.Update, keep.AlwaysMTime, keep.MD5: // The copy gets additional metadata.
+		return true
+	case !job.Metadata, job.Requested != nil: // Metadata can be replaced only if it is known.
+		return true
+	case keep.SourceClass && c.src.Class == (store.StorageClass{}): // The request must name the class.
+		return true
+	case keep.Encryption, job.rules().KeepsRedirect(&c.src): // A listing shows neither.
+		return true
+	}
+	return job.Move != nil // A move needs to know which properties the copy got.
 }
 
 // copiesInParts reports whether a server-side copy should use parts, either to reproduce the
@@ -156,7 +161,7 @@ func (c serverCopier) trialCopy(ctx context.Context, to store.MultipartUploader)
 		err = errors.Join(err, m.abort(ctx, m.id))
 	}
 	if equal, known, name := m.sums[0].Match(c.src.Sums); err == nil && known && !equal {
-		return mismatchError(c.key, name, "the trial copy", m.sums[0], "the source", c.src.Sums)
+		return proof.MismatchError(c.key, name, "the trial copy", m.sums[0], "the source", c.src.Sums)
 	}
 	return err
 }
@@ -193,7 +198,7 @@ func (c serverCopier) blameChangedSource(ctx context.Context, failure error) err
 		return failure
 	}
 	_, err := c.source.statSameVersion(ctx)
-	if store.ClassOf(err) != store.Changed && !errors.Is(err, errVanished) {
+	if store.ClassOf(err) != store.Changed && !errors.Is(err, handler.ErrVanished) {
 		return failure
 	}
 	c.verifier.damaged, c.verifier.sumDiffers = nil, false

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -76,7 +77,7 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	switch store.ClassOf(err) {
 	case "":
 	case store.NotFound:
-		return nil, now, sourceErr(fmt.Errorf("%w: %w", errVanished, err))
+		return nil, now, sourceErr(fmt.Errorf("%w: %w", handler.ErrVanished, err))
 	case store.Precondition:
 		return nil, now, s.changedError(err)
 	default:
@@ -86,7 +87,7 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 		now.Size = s.src.Size
 	}
 	if s.openedOtherVersion(&now, whole) {
-		return nil, now, errors.Join(s.changedError(errVersionChanged), r.Close())
+		return nil, now, errors.Join(s.changedError(handler.ErrVersionChanged), r.Close())
 	}
 	s.features.add(&now)
 	return r, now, nil
@@ -146,7 +147,7 @@ func (s sourceReader) statStored(ctx context.Context) (store.Object, error) {
 func (s sourceReader) stat(ctx context.Context) (store.Object, error) {
 	now, err := s.statSource(ctx, &s.src)
 	if store.ClassOf(err) == store.NotFound {
-		err = fmt.Errorf("%w: %w", errVanished, err)
+		err = fmt.Errorf("%w: %w", handler.ErrVanished, err)
 	}
 	return now, sourceErr(err)
 }
@@ -170,7 +171,7 @@ func (s sourceReader) loadMetadata(ctx context.Context) error {
 		return err
 	}
 	if !s.sameVersion(&now) {
-		return s.changedError(errVersionChanged)
+		return s.changedError(handler.ErrVersionChanged)
 	}
 	if now.Archived {
 		if err := s.checkReadable(ctx); err != nil {
@@ -259,7 +260,7 @@ func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool,
 	s.attrs = store.FileAttrs{}
 	if now, attrs, ok := s.requests.Source().ReadSmall(s.src.Name(), content); ok {
 		if !s.sameVersion(&now) {
-			return false, s.changedError(errVersionChanged)
+			return false, s.changedError(handler.ErrVersionChanged)
 		}
 		s.attrs = attrs
 		s.recordCtimeAt(&now, began)
@@ -399,7 +400,7 @@ func (s sourceReader) checkSums(ctx context.Context, sums store.Checksums) error
 // sourceMismatch returns the error for content that contradicts the checksum that its source reports.
 // Damage looks the same as an ETag that is not an MD5 (https://github.com/treeverse/lakeFS/issues/2486).
 func sourceMismatch(key, by string, read, reported store.Checksums, etag string) error {
-	err := mismatchError(key, by, "the data read", read, "the source", reported)
+	err := proof.MismatchError(key, by, "the data read", read, "the source", reported)
 	if e, ok := errors.AsType[*store.Error](err); ok && by == "md5" && store.SumsOfETag(etag).MD5 == reported.MD5 {
 		e.Hint = "the data is damaged, or the ETag only looks like an MD5; if the object is intact, copy it with --verify size"
 	}
@@ -528,9 +529,6 @@ func (s sourceReader) hashContent(ctx context.Context, r io.Reader, length int64
 // again during the copy. If the two hashes match, the copy is the whole file as it was at that
 // point.
 
-// errVersionChanged means that the source changed after it was listed and before anything was read.
-var errVersionChanged = errors.New("it is no longer the version that was listed")
-
 // errRewritten means that a growing file was also modified in place, as happens with database
 // files.
 var errRewritten = errors.New("it is being modified in place, not just appended to; copy a snapshot of it instead")
@@ -617,7 +615,7 @@ func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiec
 	if equal, known, by := second.Match(first.sums); known && !equal {
 		s.job.learned.rereads.useful.Store(true)
 		what := fmt.Sprintf("the data read from offset %d to %d", first.off, first.off+first.length)
-		return sourceErr(mismatchError(s.key, by, what, first.sums, "a second read", second))
+		return sourceErr(proof.MismatchError(s.key, by, what, first.sums, "a second read", second))
 	}
 	return nil
 }

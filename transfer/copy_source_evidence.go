@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -94,7 +95,7 @@ func (s sourceReader) multipartETagRaisesDoubt() bool {
 	switch {
 	case s.res.SourceChecked != "": // The ETag or another checksum has matched.
 		return false
-	case hasOwnKey(&s.src): // With KMS or a customer key, the ETag is not made of MD5s.
+	case properties.HasOwnKey(&s.src): // With KMS or a customer key, the ETag is not made of MD5s.
 		return false
 	case s.job.keepsETags() && isOddFirstPart(s.partSize, s.src.Size, s.engine.Tuning.PartUnit):
 		return false

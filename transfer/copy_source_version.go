@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -97,17 +99,14 @@ func (s sourceReader) keepsGrowing(now *store.Object, failure error, round int) 
 		return false
 	case s.changes.growing: // It also grew in an earlier round.
 		return true
-	case !errors.Is(failure, errVersionChanged), s.sent.Load() > 0: // It grew during the copy.
+	case !errors.Is(failure, handler.ErrVersionChanged), s.sent.Load() > 0: // It grew during the copy.
 		return true
 	}
 	return round == maxRounds-1 // The next round is the last.
 }
 
-// The resolution of file system timestamps.
-const (
-	ctimeStep       = 20 * time.Millisecond
-	coarseCtimeStep = 2 * time.Second // for file systems that store whole seconds
-)
+// coarseCtimeStep replaces proof.CtimeStep for file systems that store whole seconds.
+const coarseCtimeStep = 2 * time.Second
 
 // mayBeModified reports whether a file may have been modified or replaced since recordCtime.
 func (s *sourceState) mayBeModified(now *store.Object) bool {
@@ -125,7 +124,7 @@ func (s *sourceState) mayBeModified(now *store.Object) bool {
 // ctimeWasRecent reports whether the file was written just before recordCtime. A second write
 // within the same clock tick would leave its ctime unchanged.
 func (s *sourceState) ctimeWasRecent() bool {
-	step := ctimeStep
+	step := proof.CtimeStep
 	if s.ctime.Nanosecond() == 0 {
 		step = coarseCtimeStep
 	}

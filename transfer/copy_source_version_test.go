@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -106,11 +108,11 @@ func TestKeepsGrowing(t *testing.T) {
 		round   int
 		want    bool
 	}{
-		{name: "grew before the read", size: 5, failure: errVersionChanged, round: 1},
-		{name: "grew in an earlier round", size: 5, growing: true, failure: errVersionChanged, round: 1, want: true},
+		{name: "grew before the read", size: 5, failure: handler.ErrVersionChanged, round: 1},
+		{name: "grew in an earlier round", size: 5, growing: true, failure: handler.ErrVersionChanged, round: 1, want: true},
 		{name: "grew during the read", size: 5, failure: errInScene, round: 1, want: true},
-		{name: "grew between two parts", size: 5, failure: errVersionChanged, sent: 1, round: 1, want: true},
-		{name: "one round is left", size: 5, failure: errVersionChanged, round: maxRounds - 1, want: true},
+		{name: "grew between two parts", size: 5, failure: handler.ErrVersionChanged, sent: 1, round: 1, want: true},
+		{name: "one round is left", size: 5, failure: handler.ErrVersionChanged, round: maxRounds - 1, want: true},
 		{name: "shrank", size: 3, growing: true, failure: errInScene, round: 1},
 	} {
 		s := newScene(t, theSrc.isFile, afterListing, theSrc.size(row.size))
@@ -132,12 +134,12 @@ func TestMayBeModified(t *testing.T) {
 		identity   int64
 		want       bool
 	}{
-		{name: "unchanged", ctime: fine, now: fine, age: ctimeStep},
+		{name: "unchanged", ctime: fine, now: fine, age: proof.CtimeStep},
 		{name: "no recorded ctime", now: fine, age: time.Hour},
 		{name: "no ctime in the response", ctime: fine, age: time.Hour},
 		{name: "other ctime", ctime: fine, now: fine.Add(1), age: time.Hour, want: true},
 		{name: "other file", ctime: fine, now: fine, age: time.Hour, identity: 1, want: true},
-		{name: "same tick", ctime: fine, now: fine, age: ctimeStep - 1, want: true},
+		{name: "same tick", ctime: fine, now: fine, age: proof.CtimeStep - 1, want: true},
 		{name: "same coarse tick", ctime: coarse, now: coarse, age: coarseCtimeStep - 1, want: true},
 		{name: "earlier coarse tick", ctime: coarse, now: coarse, age: coarseCtimeStep},
 	} {

@@ -6,7 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
@@ -15,8 +18,6 @@ import (
 // A copy is unrecorded if the job wrote it, but committed no record of that: the task was killed,
 // its pass was abandoned, or the write seemed to fail. A later task finds such a copy equal and
 // does not write it again, so it has to work out the losses that the write would have recorded.
-
-const reasonMissingInCopy = move.ReasonMissing
 
 // mayBeUnrecorded reports whether dst, which counts as equal to src, may be an unrecorded copy. dst
 // may be nil, and failedClass is "" unless the key has failed before.
@@ -84,7 +85,7 @@ func (e *taskEnv) inspectCopy(ctx context.Context, src, dst *store.Object, r *re
 	c := newCopier(*e, now, dst, nil)
 	c.res.Destination = *dst
 	lost, err := c.meta.lossesOfCopy(ctx)
-	if errors.Is(err, errVanished) {
+	if errors.Is(err, handler.ErrVanished) {
 		return nil
 	}
 	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
@@ -97,7 +98,7 @@ func isLaterVersion(listed, now *store.Object) bool {
 	if listed.Size+now.Size == 0 { // MinIO has two ETags for an encrypted folder.
 		return false
 	}
-	return listed.Size != now.Size || knownToDiffer(listed.ETag, now.ETag)
+	return listed.Size != now.Size || proof.KnownToDiffer(listed.ETag, now.ETag)
 }
 
 // lossesOfCopy returns the losses of the existing copy in res.Destination. It prepares the write
@@ -111,8 +112,8 @@ func (b *metadataBuilder) lossesOfCopy(ctx context.Context) ([]store.Loss, error
 		return nil, err
 	}
 	b.buildOptions(b.listingsComparable(), nil)
-	if b.job.isFilledMarker(&b.src) {
-		b.addLosses(markerLoss(&b.src))
+	if b.job.rules().IsFilledMarker(&b.src) {
+		b.addLosses(properties.MarkerLoss(&b.src))
 	}
 	if err := b.statCopy(ctx); err != nil {
 		return nil, err
@@ -120,7 +121,7 @@ func (b *metadataBuilder) lossesOfCopy(ctx context.Context) ([]store.Loss, error
 	src, dst := b.src, &b.res.Destination
 	src.Features &^= dst.Features & store.FeatureTags                 // A server-side copy keeps them.
 	src.Features &^= store.FeatureHardLink.If(b.job.KeepsHardLinks()) // The Finish task reports those.
-	features, err := b.missingFeatures(ctx, &src, dst)
+	features, err := b.job.rules().MissingFeatures(ctx, b.requests, &src, dst)
 	if err != nil {
 		return nil, err
 	}
@@ -134,8 +135,8 @@ func (b *metadataBuilder) lossesOfCopy(ctx context.Context) ([]store.Loss, error
 	}
 	predicted := slices.DeleteFunc(b.res.Lost, func(l store.Loss) bool { return hasNamedProperty(dst.Meta, l) })
 	lost := slices.Concat(features, b.unknownHeaders(), predicted, dropped, b.lostOwner(), b.lostTime(dst),
-		b.job.lostETag(&src, dst), b.job.lostChecksum(&src, dst))
-	if !hasLoss(lost, encryptionLoss) {
+		b.job.rules().LostETag(&src, dst), b.job.lostChecksum(&src, dst))
+	if !properties.HasLoss(lost, properties.EncryptionLoss) {
 		lost = append(lost, b.missingEncryption(dst)...)
 	}
 	return slices.Concat(lost, b.lostXattrs(), attributes), nil
@@ -163,9 +164,9 @@ func (b *metadataBuilder) needsStatOfCopy() bool {
 		return false
 	case len(b.res.Lost) > 0: // The copy may have such a property after all; see hasNamedProperty.
 		return true
-	case b.src.Features&^(job.keptFeatures()|store.FeatureVersions) != 0:
+	case b.src.Features&^(job.rules().KeptFeatures()|store.FeatureVersions) != 0:
 		return true
-	case job.isEncrypted(&b.src), store.WritePolicyOf(job.Destination).Options.SSE != "":
+	case job.rules().IsEncrypted(&b.src), store.WritePolicyOf(job.Destination).Options.SSE != "":
 		return true
 	}
 	return len(b.job.lostChecksum(&b.src, &b.res.Destination)) > 0
@@ -179,16 +180,12 @@ func hasNamedProperty(m *store.Metadata, l store.Loss) (found bool) {
 	if m == nil || !isNamed {
 		return false
 	}
-	eachProperty(m, func(what, name, _ string) {
+	properties.Each(m, func(what, name, _ string) {
 		if what == l.What && name == l.Name {
 			found = true
 		}
 	})
 	return found
-}
-
-func hasLoss(lost []store.Loss, what string) bool {
-	return slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == what })
 }
 
 // droppedProperties returns the properties in the latest putOptions that a copy lacks, if another
@@ -208,19 +205,19 @@ func (b *metadataBuilder) missingEncryption(dst *store.Object) []store.Loss {
 	case policy.CustomerKey:
 		return nil
 	case policy.Options.SSE != "":
-		unencrypted := dst.Meta != nil && encryptionOf(dst) == store.EncryptionUnknown
+		unencrypted := dst.Meta != nil && properties.EncryptionOf(dst) == store.EncryptionUnknown
 		if unencrypted && store.MayIgnoreHeaders(b.job.Destination) {
 			return unconfirmedEncryption(policy.Options.SSE)
 		}
 		return nil
-	case !b.job.lacksEncryption(&b.src, dst):
+	case !b.job.rules().LacksEncryption(&b.src, dst):
 		return nil
 	}
 	if lost := b.lostEncryption(); lost != nil {
 		return lost
 	}
-	reason := omissionReason(b.job.Keep.Encryption, encryptionOmitted)
-	return []store.Loss{{What: encryptionLoss, Name: string(encryptionOf(&b.src)), Reason: reason}}
+	reason := properties.OmissionReason(b.job.Keep.Encryption, properties.EncryptionOmitted)
+	return []store.Loss{{What: properties.EncryptionLoss, Name: string(properties.EncryptionOf(&b.src)), Reason: reason}}
 }
 
 // rejectedXattrs returns a loss if a file lacks one of the extended attributes that the job

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/backlog"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -37,7 +38,7 @@ func TestUpdate(t *testing.T) {
 	dated := func(at time.Duration) func(*deleteBench) {
 		return func(d *deleteBench) {
 			o := d.dst.objects["z"]
-			if o.Meta.User[store.MTimeKey] = formatTime(d.old.Add(at)); d.dst.ab.ExactModTime {
+			if o.Meta.User[store.MTimeKey] = properties.FormatTime(d.old.Add(at)); d.dst.ab.ExactModTime {
 				o.ModTime = d.old.Add(at)
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -67,17 +69,11 @@ func (v verifier) checkResponse(dst store.Object, size int64, sums store.Checksu
 		return nil
 	case v.sumDiffers:
 		v.markDamaged(dst)
-		return mismatchError(v.key, by, "the data sent", sums, "the destination", dst.Sums)
+		return proof.MismatchError(v.key, by, "the data sent", sums, "the destination", dst.Sums)
 	}
 	v.damaged = nil
 	v.res.SentChecked = by
 	return nil
-}
-
-// mismatchError returns the error for two checksums that differ.
-func mismatchError(key, by, what string, sums store.Checksums, side string, reported store.Checksums) error {
-	return &store.Error{Op: "verify", Key: key, Class: store.Mismatch,
-		Err: fmt.Errorf("%s of %s is %s, but %s reports %s", by, what, sums.Hex()[by], side, reported.Hex()[by])}
 }
 
 // errContentDiffers means that reading an object back returned different bytes than were sent. It
@@ -180,7 +176,7 @@ func (v verifier) renewCondition(ctx context.Context) (held bool, err error) {
 			return false, err
 		}
 	}
-	if now.Key = v.key; v.mayReplace != nil && !sameVersion(v.damaged, &now) {
+	if now.Key = v.key; v.mayReplace != nil && !proof.SameVersion(v.damaged, &now) {
 		if err := v.mayReplace(ctx, v.requests, &now); err != nil {
 			return false, err
 		}
@@ -220,8 +216,8 @@ func (v verifier) matchesDestination(ctx context.Context, now *store.Object) (by
 	if equal, known, by := src.Sums.Match(now.Sums); known {
 		return by, equal, nil
 	}
-	want, _ := v.job.contentTime(&v.src)
-	if !v.job.copiedTime(now, want, compare.UnitOf(v.job.Source)) {
+	want, _ := v.job.rules().ContentTime(&v.src)
+	if !v.job.rules().CopiedTime(now, want, compare.UnitOf(v.job.Source)) {
 		return "", false, nil
 	}
 	if v.job.Verify != "checksum" {
@@ -267,11 +263,8 @@ func (v verifier) checkServerCopy(ctx context.Context, dst store.Object) error {
 // listing. That alone does not prove corruption.
 func (v verifier) differsFromListed(dst *store.Object) bool {
 	listed := v.src.Sums
-	return v.job.Verify == "checksum" && listed.Provisional && knownToDiffer(listed.MD5, dst.Sums.MD5)
+	return v.job.Verify == "checksum" && listed.Provisional && proof.KnownToDiffer(listed.MD5, dst.Sums.MD5)
 }
-
-// knownToDiffer reports whether two ETags or checksums are both known, and differ.
-func knownToDiffer(a, b string) bool { return a != "" && b != "" && a != b }
 
 // checkServerCopyContent checks a server-side copy whose MD5 differs from the listed one. It stats
 // the source to learn whether the listed ETag is really an MD5, which it is not for encrypted
@@ -322,20 +315,6 @@ func (v verifier) dropDeniedCondition(ctx context.Context, err error) bool {
 	return true
 }
 
-// damageNote returns the corruption note in a failure reason, or "" if there is none. A key with
-// such a note remains failed if its source vanishes, because neither store has a good copy.
-func damageNote(reason string) string {
-	for _, code := range []record.Code{record.CodeDamagedRemoved, record.CodeDamagedKept} {
-		if code.In(reason) {
-			return code.Text()
-		}
-	}
-	return ""
-}
-
-// goneAfterDamage returns the failure reason for a key whose source vanished after a corrupt copy.
-func goneAfterDamage(note string) string { return "gone from the source; " + note }
-
 // markDamaged records that the stored object dst differs from the data sent, and makes the next
 // write conditional on it. It must not be called for problems at the source, which
 // sourceReader.confirm detects before the write becomes visible.
@@ -352,8 +331,8 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 	if v.damaged == nil {
 		return failure
 	}
-	if errors.Is(failure, errVanished) {
-		reason := goneAfterDamage(record.CodeDamagedKept.Text())
+	if errors.Is(failure, handler.ErrVanished) {
+		reason := handler.GoneAfterDamage(record.CodeDamagedKept.Text())
 		return &store.Error{Op: "verify", Key: v.key, Class: store.Mismatch, Err: errors.New(reason)}
 	}
 	if v.sumDiffers {
@@ -365,7 +344,7 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 		return failure
 	case err != nil:
 		return errors.Join(failure, fmt.Errorf("stat the corrupt copy: %w", err))
-	case !sameVersion(v.damaged, &now):
+	case !proof.SameVersion(v.damaged, &now):
 		return failure // another client has since written the key
 	case v.isPrevious(&now):
 		return failure // the destination acknowledged a write that it did not make

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -178,7 +179,7 @@ func TestDiscardDamaged(t *testing.T) {
 		{"corrupt object", nil, true},
 		{"corrupt file", theDst.isFile, true},
 		{"nothing was written", given(with(func(v verifier, _ *error) { v.damaged = nil }), theDst.gets(0, "stat")), false},
-		{"the source is gone", with(func(_ verifier, err *error) { *err = errVanished }), false},
+		{"the source is gone", with(func(_ verifier, err *error) { *err = handler.ErrVanished }), false},
 		{"unconfirmed", with(func(v verifier, _ *error) { v.sumDiffers = true }), false},
 		{"the previous copy", with(func(v verifier, _ *error) { v.previousETag = v.damaged.ETag }), false},
 		{"replaced by another client", given(afterListing, theDst.holds("else")), false},
@@ -193,7 +194,7 @@ func TestDiscardDamaged(t *testing.T) {
 		}
 		err := v.discardDamaged(s.ctx, failure)
 		deleted := s.sides[theDst].mem.count("delete") > 0
-		if err == nil || deleted != (damageNote(err.Error()) == record.CodeDamagedRemoved.Text()) {
+		if err == nil || deleted != (handler.DamageNote(err.Error()) == record.CodeDamagedRemoved.Text()) {
 			t.Errorf("discardDamaged = %v, want a failure that says deleted = %t", err, deleted)
 		}
 		return deleted

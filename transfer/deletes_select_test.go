@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -23,9 +24,9 @@ func newSinceBench(t *testing.T) *deleteBench {
 	t.Helper()
 	d := newDeleteBench(t, newMemStore(), newMemStore(), "m/unrecorded")
 	d.job.Filter.Since = d.old.Add(-24 * time.Hour)
-	d.putRecorded("m/old", formatTime(d.old.AddDate(-5, 0, 0)))
+	d.putRecorded("m/old", properties.FormatTime(d.old.AddDate(-5, 0, 0)))
 	d.putRecorded("m/malformed", "yesterday")
-	d.putRecorded("m/recent", formatTime(d.old.Add(-time.Hour)))
+	d.putRecorded("m/recent", properties.FormatTime(d.old.Add(-time.Hour)))
 	return d
 }
 

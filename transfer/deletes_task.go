@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -146,14 +147,14 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 }
 
 // isBareFolder reports whether o is a directory, or a folder marker without content.
-func isBareFolder(o *store.Object) bool { return o.Kind == store.KindDir || isFolderKey(o) }
+func isBareFolder(o *store.Object) bool { return o.Kind == store.KindDir || proof.IsFolderKey(o) }
 
 // remove deletes a destination-only object, unless the final checks find a reason to keep it. The
 // argument cause says why the object was selected. waits is called before the object waits for a batch; it may
 // be nil if the task has no batches.
 func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause string, waits func()) (*keyResult, error) {
 	asked := w.task.Takeover // the task's previous owner may have deleted it
-	if isFolderKey(listed) && w.job.Same.AllKinds {
+	if proof.IsFolderKey(listed) && w.job.Same.AllKinds {
 		asked = true // It may have been pruned after its last object.
 	}
 	w.noteDeletion(listed.Key)
@@ -201,7 +202,7 @@ func (t *taskRun) deleteOnce(ctx context.Context, listed *store.Object) error {
 	if t.job.Histories != nil {
 		return t.currentDestination().DeleteOnce(ctx, listed.Key, "")
 	}
-	if isFolderKey(listed) { // Its ETag shows nothing, and servers report several.
+	if proof.IsFolderKey(listed) { // Its ETag shows nothing, and servers report several.
 		return t.requests.Destination().DeleteOnce(ctx, listed.Key, "")
 	}
 	return t.requests.Destination().DeleteOnce(ctx, listed.Key, listed.ETag)
@@ -377,7 +378,7 @@ func (t *taskRun) changeReason(now, listed *store.Object) (why string) {
 	if t.task.Spares != "" {
 		return t.task.Spares
 	}
-	if now.Kind == store.KindDir && isFolderKey(listed) { // Its time may change as the objects in it are deleted.
+	if now.Kind == store.KindDir && proof.IsFolderKey(listed) { // Its time may change as the objects in it are deleted.
 		now.ETag, now.ModTime = listed.ETag, listed.ModTime
 	}
 	if now.Size != listed.Size || now.ETag != listed.ETag || !t.job.hasListedTime(now, listed) {

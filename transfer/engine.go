@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
+	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -122,60 +123,6 @@ type Task struct {
 	Priority int
 }
 
-// Upload is a multipart upload as recorded in the replicated state.
-type Upload struct {
-	Key      string
-	Known    []string  // the IDs of other clients' uploads that were open when this upload was planned
-	Planned  time.Time // when the upload was planned, by the destination's clock
-	ID       string    // "" until the upload has been created
-	Version  string    // the source version that is being uploaded
-	PartSize int64
-	Shares   []Share // ranges of parts assigned to other tasks
-
-	Checkpoint *Checkpoint
-}
-
-// Checkpoint refers to the segment that lists the verified parts of an upload.
-type Checkpoint struct {
-	Segment Segment
-	Bytes   int64 // the total size of those parts
-}
-
-// PartsOf identifies the upload that a Parts task contributes to.
-type PartsOf struct {
-	Key      string
-	UploadID string
-	Version  string // the source version that is being uploaded
-	PartSize int64
-	Size     int64 // the size of the whole object in bytes
-
-	Checkpoint *Checkpoint
-}
-
-// Share is a range of an upload's parts that was handed off to another task. The range is [First,
-// End), zero-based.
-type Share struct {
-	First, End int
-	Waits      bool         // no node is currently sending the parts
-	Result     *PartsResult // nil until the task has ended
-}
-
-// PartsResult is the result of sending a range of parts. Class is set if the parts could not be
-// sent.
-type PartsResult struct {
-	Tags   []byte // the SHA-256 digest of the parts as the store acknowledged them
-	CRC64  []byte // the CRC64NVME of the range; empty if it was not computed
-	CRC32C []byte
-	// CRC64ECMA is the checksum that OSS and similar stores report for multipart objects.
-	CRC64ECMA []byte
-	Shown     string // the checksum that verified every part; "" for none
-	Class     string
-	Reason    string
-
-	ChangeTime int64 // the file's ctime before the range was read, in Unix nanoseconds; 0 if unknown
-	Identity   int64 // the file's store.Object.Identity
-}
-
 // Advance reports the results for the keys in [From, To), or for the lines in [FromLine, ToLine).
 type Advance struct {
 	From, To         string
@@ -218,9 +165,7 @@ type Cut struct {
 type Committer interface {
 	// Advance commits a. If yield is true, the task should end now and release its slot.
 	Advance(ctx context.Context, a Advance) (yield bool, err error)
-	PlanUpload(ctx context.Context, u Upload) error
-	OpenUpload(ctx context.Context, u Upload) error
-	CloseUpload(ctx context.Context, key string) error
+	uploadstate.Recorder
 	// Split hands off the end of the task to a new task. For a range or scan, that is the keys in
 	// [at, To). For other tasks, it is the lines or parts in [atLine, EndLine). An error that wraps
 	// ErrSplitRefused means that nothing changed. After any other error the outcome is unknown.
@@ -234,27 +179,13 @@ type Committer interface {
 // CheckpointCommitter is a Committer that keeps checkpoints of uploads for the task's next owner.
 type CheckpointCommitter interface {
 	Committer
-	// KeepsCheckpoints returns false while the cluster has nodes that support neither checkpoints
-	// nor PartsResult.ChangeTime.
-	KeepsCheckpoints() bool
-	// CheckpointUpload replaces the task's checkpoint of an open upload; nil removes it.
-	CheckpointUpload(ctx context.Context, key, id string, c *Checkpoint) error
+	uploadstate.Checkpointer
 }
 
 // SharingCommitter is a Committer that can hand off parts of an open upload to other nodes.
 type SharingCommitter interface {
 	Committer
-	// ShareParts hands off the zero-based parts [first, end) of the open upload for key, whose
-	// object has size bytes. An error that wraps ErrSplitRefused means that nothing changed. After
-	// any other error the outcome is unknown, and the call may be repeated.
-	ShareParts(ctx context.Context, key string, size int64, first, end int) error
-	// ReclaimParts takes back exactly the parts [first, end), provided that no node is sending
-	// them. An error that wraps ErrSplitRefused means that a node is sending them or that the range
-	// has been split.
-	ReclaimParts(ctx context.Context, key string, size int64, first, end int) error
-	// Shares returns the last known state of the ranges of an upload's parts that were handed off,
-	// and a channel that is closed at the next update.
-	Shares(key, uploadID string) ([]Share, <-chan struct{})
+	uploadstate.Sharer
 }
 
 // SplitLease is a Lease that can ask its task to hand off work. A task is considered splittable
@@ -281,7 +212,7 @@ var (
 	ErrFenced  = limit.ErrFenced
 	ErrStopped = limit.ErrStopped
 	// ErrSplitRefused is returned by a Committer if a split was definitely not committed.
-	ErrSplitRefused = errors.New("split rejected")
+	ErrSplitRefused = uploadstate.ErrSplitRefused
 )
 
 // JobError is an error that prevents every task of the job from continuing, such as a destination
@@ -313,6 +244,16 @@ type (
 	Segment = record.Segment
 	// Digest summarizes the entries of a listing.
 	Digest = checksum.Digest
+	// Upload is a multipart upload as recorded in the replicated state.
+	Upload = uploadstate.Upload
+	// Checkpoint refers to the segment that lists the verified parts of an upload.
+	Checkpoint = uploadstate.Checkpoint
+	// PartsOf identifies the upload that a Parts task contributes to.
+	PartsOf = uploadstate.PartsOf
+	// Share is a range of an upload's parts that was handed off to another task.
+	Share = uploadstate.Share
+	// PartsResult is the result of sending a range of parts.
+	PartsResult = uploadstate.PartsResult
 )
 
 // taskEnv holds the dependencies of the work on one task. Work that needs another client, such as

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"maps"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -14,8 +13,6 @@ const (
 	inspectTimeout = 5 * time.Second
 	// versionSamplePage is the number of keys among which sampleVersions picks the newest.
 	versionSamplePage = 100
-
-	redirectOmitted = "the copy was written without preserve.redirects"
 )
 
 // SourceFeatures returns the features of the source bucket that a copy job does not copy. It sends
@@ -35,7 +32,7 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	if versioningHidden {
 		found |= job.sampleVersions(ctx)
 	}
-	return found&^job.keptFeatures() | times
+	return found&^job.rules().KeptFeatures() | times
 }
 
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent
@@ -61,33 +58,6 @@ func (job *Job) sampleVersions(ctx context.Context) store.Features {
 	}
 	o, err := job.Source.Stat(ctx, newest.Key)
 	return (o.Features & store.FeatureVersions).If(err == nil)
-}
-
-// missingFeatures returns the features of src that the job does not preserve and dst does not have.
-func (e *taskEnv) missingFeatures(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
-	features := src.Features
-	if dst != nil { // The other names of a copy are not those of its source.
-		features &^= dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect)
-	}
-	features |= store.FeatureXattrs.If(src.Kind == store.KindObject && !e.job.Keep.Xattrs && hasOwnXattrs(e.job.Source, src.Key))
-	if mustReadTags(e.job.Source, features&store.FeatureTags != 0) && !e.job.Keep.Tags {
-		tags, _, err := readTags(ctx, e.requests.Source(), e.job.Source, src.Key)
-		var have map[string]string
-		if len(tags) > 0 { // A server-side copy keeps them.
-			if to := e.requests.Destination(); dst != nil {
-				have, _, err = readTags(ctx, to, to.Raw, src.Key)
-			}
-			features = features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
-		}
-		// If the request is denied or unsupported, the Stat is all that is known.
-		if class := store.ClassOf(err); err != nil && class != store.Auth && class != store.Permanent {
-			return nil, err
-		}
-	}
-	var seen seenFeatures
-	seen.add(&store.Object{Features: features})
-	kept := e.job.keptFeatures() | store.FeatureXattrs.If(e.job.Keep.Xattrs) | store.FeatureRedirect.If(e.job.keepsRedirect(src))
-	return seen.losses(kept), nil
 }
 
 // abortedOnly returns err if it must end the task, and nil otherwise.

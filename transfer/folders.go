@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -103,12 +104,9 @@ func (w *keyWorker) retagReplacedFolder(ctx context.Context, it *item, r *record
 	return err
 }
 
-// isFolderKey reports whether o has the key and the size of a folder object. Records do not keep the kind.
-func isFolderKey(o *store.Object) bool { return o.Size == 0 && strings.HasSuffix(o.Key, "/") }
-
 // trashFor returns the trash directory for o, or "" if o is deleted without a copy.
 func (job *Job) trashFor(o *store.Object) string {
-	if isFolderKey(o) {
+	if proof.IsFolderKey(o) {
 		return ""
 	}
 	return job.trash()

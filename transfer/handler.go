@@ -130,7 +130,7 @@ func (h verifyHandler) compareListed(src, dst *store.Object, _ string) compare.R
 // compareByRule implements objectHandler.
 func (h verifyHandler) compareByRule(src, dst *store.Object) compare.Result {
 	switch {
-	case h.run.job.isFilledMarker(src):
+	case h.run.job.rules().IsFilledMarker(src):
 		return compare.Differs
 	case src.Kind == store.KindDir || dst.Kind == store.KindDir:
 		return compare.EqualIf(src.Kind == dst.Kind)
@@ -186,7 +186,7 @@ func (h passHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, err
 	case err != nil || done.Record.Outcome != record.Vanished:
 		return done, err
 	case it.damage != "":
-		return w.fail(it.src, string(store.Mismatch), goneAfterDamage(it.damage)), nil
+		return w.fail(it.src, string(store.Mismatch), handler.GoneAfterDamage(it.damage)), nil
 	}
 	done, err = w.confirmVanished(ctx, it, done)
 	if err != nil || done.Record.Outcome != record.Vanished {

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -185,7 +186,7 @@ func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
 	case differs:
 		return t.fail(src, string(store.Mismatch), record.JoinReasons(err.Error()+"; nothing was deleted", difference.Remedy()))
 	case errors.Is(err, history.ErrNoVersions):
-		return t.settle(src, record.Vanished, errVanished.Error())
+		return t.settle(src, record.Vanished, handler.ErrVanished.Error())
 	case isSourceErr(err) && store.ClassOf(err) == store.NotFound: // one version was deleted
 		return t.fail(src, string(store.Changed), err.Error())
 	}
@@ -229,7 +230,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 		r.Refreshed = history.LockLosses
 	}
 	if t.policy.refreshesTags {
-		r.Refreshed = append(slices.Clip(r.Refreshed), tagLoss)
+		r.Refreshed = append(slices.Clip(r.Refreshed), properties.TagLoss)
 	}
 	// An entry that expires at the source ends the evidence of the copy, which shows its author.
 	res.Own = res.Surplus > 0 && t.ownsProtected(src.Key, &res.Destination)
@@ -424,7 +425,7 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 		r.Reason = record.JoinReasons(r.Reason, res.etagMismatch)
 		e.progress.add(v.Size, 0)
 	case record.Vanished:
-		return c.changedError(errVanished)
+		return c.changedError(handler.ErrVanished)
 	}
 	return res.Err
 }

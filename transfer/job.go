@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -166,6 +166,16 @@ type Job struct {
 	partMD5s checksum.MD5Batcher
 }
 
+// These types are options of a Job, and are defined with the rules that interpret them.
+type (
+	// Preserve selects the properties that a copy keeps besides its content and metadata.
+	Preserve = properties.Preserve
+	// Sameness selects the values that a store normally assigns itself, and that a copy keeps.
+	Sameness = properties.Sameness
+	// Requested holds the values that every copy must have, whatever its source has.
+	Requested = properties.Requested
+)
+
 // hasDirectories reports whether the destination is a file system.
 func (job *Job) hasDirectories() bool {
 	return job.Destination != nil && job.Destination.Abilities().HasDirectories()
@@ -212,14 +222,14 @@ func (job *Job) readsBeforeOverwrite() bool {
 }
 
 // KeepsHardLinks reports whether the job preserves hard links and its destination can have them.
-func (job *Job) KeepsHardLinks() bool {
-	_, ok := job.Destination.(store.FileSystem)
-	return ok && job.Keep.HardLinks
-}
+func (job *Job) KeepsHardLinks() bool { return job.rules().KeepsHardLinks() }
 
-// keepsXattrs reports whether the job copies extended attributes from or to a file system.
-func (job *Job) keepsXattrs() bool {
-	return job.Keep.Xattrs && xattr.Involves(job.Source, job.Destination)
+// rules returns the options that determine the properties of the job's copies.
+func (job *Job) rules() *properties.Rules {
+	return &properties.Rules{
+		Source: job.Source, Destination: job.Destination, Histories: job.Histories, Metadata: job.Metadata,
+		Keep: job.Keep, Same: job.Same, Requested: job.Requested, OriginalName: job.OriginalName,
+	}
 }
 
 // keepPermissions configures a file system destination to copy file permissions from the original
@@ -239,19 +249,6 @@ func (job *Job) keepPermissions() {
 	}
 }
 
-// keptFeatures returns the features that the job's options preserve.
-func (job *Job) keptFeatures() store.Features {
-	return job.Histories.Features() | store.FeatureTags.If(job.Keep.Tags) | store.FeatureRedirect.If(job.Keep.Redirects)
-}
-
-// requestedFor returns the values that the copy of src must have, or nil. Directory markers get none.
-func (job *Job) requestedFor(src *store.Object) *Requested {
-	if src.Kind == store.KindDir {
-		return nil
-	}
-	return job.Requested
-}
-
 // multipartThreshold returns the size in bytes at which objects are uploaded in parts. A threshold
 // set by the job is capped by the destination's maximum part size, because every store accepts at
 // least that much in a single request.
@@ -264,33 +261,10 @@ func (job *Job) multipartThreshold(t *Tuning) int64 {
 	return min(job.PartsFrom, max(largest, t.MultipartMin))
 }
 
-// rootMarkerReason returns why src is filtered if it is the marker of the source's own prefix and is
-// bound for a file system or the top of a bucket, where it has no name. Otherwise it returns "".
-func (job *Job) rootMarkerReason(src *store.Object) string {
-	switch {
-	case src.Key != "" || !job.hasDirectories() && !rejectsKey(job.Destination, ""):
-		return ""
-	case src.Size > 0:
-		return "directory marker of the source itself; a directory cannot hold its content, which is lost"
-	}
-	return "directory marker of the source itself"
-}
-
-// isFilledMarker reports whether src is a directory marker with content that is bound for a file
-// system, where it becomes a plain directory.
-func (job *Job) isFilledMarker(src *store.Object) bool {
-	return proof.IsMarkerWithContent(src) && job.hasDirectories()
-}
-
 // wouldEmptyMarker reports whether copying the directory src from a file system would erase the
 // content of the marker dst. The bucket may have the only copy of that content.
 func (job *Job) wouldEmptyMarker(src, dst *store.Object) bool {
 	return src.Kind == store.KindDir && proof.IsMarkerWithContent(dst) && job.Source.Abilities().HasDirectories()
-}
-
-// markerLoss returns the loss for the content of a marker.
-func markerLoss(src *store.Object) store.Loss {
-	return store.Loss{What: "marker content", Reason: fmt.Sprintf("the marker became a directory, which cannot hold its %d B", src.Size)}
 }
 
 // learnedState holds the behavior of a job's stores that no capability declares, and that responses

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -150,7 +151,7 @@ func (t *taskRun) failedItem(line string) (item, error) {
 	}
 	src := &store.Object{Key: r.RawKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version, Origin: r.Origin}
 	it := item{src: src, verdict: compare.Undecided, failedClass: r.Class, failedBytes: r.Size}
-	it.damage = damageNote(r.Reason)
+	it.damage = handler.DamageNote(r.Reason)
 	if t.job.List != nil {
 		it.listEntry = listEntryOf(&r)
 	}

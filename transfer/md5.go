@@ -114,7 +114,7 @@ func (w *keyWorker) md5OfCopy(ctx context.Context, src *store.Object, done *keyR
 		read, err = contents.ReadSource(ctx, src, sent)
 	}
 	if equal, known, by := read.Match(sent); err == nil && known && !equal {
-		err = mismatchError(dst.Key, by, "the data sent", sent, "a second read", read)
+		err = proof.MismatchError(dst.Key, by, "the data sent", sent, "a second read", read)
 	}
 	return read.MD5, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -142,7 +143,7 @@ func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
 		}
 		if e := &v.Effort; v.ToMove && v.Kept == "" {
 			check := int64(1)
-			if mustReadTags(job.Source, false) {
+			if properties.MustReadTags(job.Source, false) {
 				check++
 			}
 			e.Reads += check + 1
@@ -363,9 +364,9 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	}
 	b.putOptions(true, nil)
 	// The job adds this entry, so the source loses nothing without it.
-	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return e.job.Keep.addsMD5(l.Name) })
+	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return e.job.rules().AddsMD5(l.Name) })
 	lost = slices.Concat(lost, b.lostOwner(), b.lostEncryption(), b.lostAccess())
-	features, err := e.missingFeatures(ctx, src, dst)
+	features, err := e.job.rules().MissingFeatures(ctx, e.requests, src, dst)
 	if err != nil {
 		return nil, err
 	}
@@ -392,21 +393,11 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	return lines, nil
 }
 
-// mustReadTags reports whether it takes a request to learn the tags of an object. tagged is set if
-// a Stat has shown that it has some.
-func mustReadTags(s store.Source, tagged bool) bool {
-	if !s.Abilities().Tags {
-		return false
-	}
-	counter, ok := s.(store.TagCounter)
-	return tagged || !ok || !counter.StatCountsTags()
-}
-
 // ReadDetails implements move.Env.
 func (e moveEnv) ReadDetails(
 	ctx context.Context, source request.Store, key string, tagged bool,
 ) (details store.Metadata, err error) {
-	want := store.Details{Tags: mustReadTags(source.Raw, tagged), Access: e.job.Keep.Access}
+	want := store.Details{Tags: properties.MustReadTags(source.Raw, tagged), Access: e.job.Keep.Access}
 	reader, ok := source.Raw.(store.TagACLReader)
 	if !ok || want == (store.Details{}) {
 		return details, nil
@@ -427,7 +418,7 @@ func (e moveEnv) InfersType(ctx context.Context, src *store.Object) bool {
 	if src.Meta == nil || src.Kind != store.KindObject || to.Raw.Abilities().Metadata {
 		return false
 	}
-	inferred, final := newCopier(*e.taskEnv, *src, nil, nil).meta.typeByName()
+	inferred, final := e.job.rules().TypeByName(src)
 	if !final {
 		// If the file cannot be read, its type counts as lost.
 		_ = to.Call(ctx, request.OpGet, func(ctx context.Context) error {
@@ -474,11 +465,11 @@ func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
 // missingProperties returns the properties in the latest putOptions that dst does not have.
 func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Object) (lost []store.Loss, err error) {
 	if b.hasChosenType() && b.lacksType(dst) {
-		lost = append(lost, store.Loss{What: "header", Name: "Content-Type", Reason: reasonMissingInCopy})
+		lost = append(lost, store.Loss{What: "header", Name: "Content-Type", Reason: properties.ReasonMissing})
 	}
 	wanted := map[store.Loss]string{}
-	eachProperty(&b.written, func(what, name, value string) {
-		if what != encryptionLoss && name != store.MD5Key && !b.job.Keep.addsMD5(name) {
+	properties.Each(&b.written, func(what, name, value string) {
+		if what != properties.EncryptionLoss && name != store.MD5Key && !b.job.rules().AddsMD5(name) {
 			wanted[store.Loss{What: what, Name: name}] = value
 		}
 	})
@@ -489,10 +480,10 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 	if stored == nil {
 		return nil, b.unreadCopyError()
 	}
-	lost = append(lost, unconfirmedHeaders(&b.written, dst.Meta)...)
+	lost = append(lost, properties.UnconfirmedHeaders(&b.written, dst.Meta)...)
 	for loss, value := range wanted {
 		if have, exists := stored[loss]; !exists || have != value {
-			loss.Reason = reasonMissingInCopy
+			loss.Reason = properties.ReasonMissing
 			lost = append(lost, loss)
 		}
 	}
@@ -506,7 +497,7 @@ func (b *metadataBuilder) hasChosenType() bool {
 	if b.src.Meta == nil || b.src.Meta.ContentType == "" {
 		return false
 	}
-	return b.job.Metadata && hasOwnType(&b.written)
+	return b.job.Metadata && properties.HasOwnType(&b.written)
 }
 
 // lacksType reports whether dst has another Content-Type than the latest putOptions.

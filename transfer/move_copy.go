@@ -6,7 +6,9 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -25,7 +27,7 @@ func (t *taskRun) checkMoveReplaces(ctx context.Context, c *copier, dst *store.O
 		return err
 	}
 	if read && !c.source.sameVersion(&src) {
-		return c.changedError(errVersionChanged)
+		return c.changedError(handler.ErrVersionChanged)
 	}
 	return move.CheckReplace(ctx, moveEnv{t}, &src, dst)
 }
@@ -63,7 +65,7 @@ func (c *copier) noteForMove(ctx context.Context, r *record.Record) {
 	switch {
 	case !verified:
 	case c.job.Move.Handoff || c.keepsProperties(ctx):
-		r.Fingerprint = c.job.fingerprint(&c.src, store.Features(c.source.features.bits.Load()), &c.meta.details)
+		r.Fingerprint = c.job.fingerprint(&c.src, c.source.features.get(), &c.meta.details)
 	default:
 		r.Fingerprint = move.UnknownProperties
 	}
@@ -88,7 +90,7 @@ func (c *copier) keepsProperties(ctx context.Context) bool {
 		return true
 	}
 	learned, all := &c.job.learned.storedProperties, true
-	eachProperty(&c.meta.written, func(what, name, value string) {
+	properties.Each(&c.meta.written, func(what, name, value string) {
 		kept, _ := learned.get(property{c.res.How, what, name, isUnusual(value)})
 		all = all && kept
 	})

@@ -171,7 +171,7 @@ func TestMoveFindsMissingTagsAndLocks(t *testing.T) {
 		"the copy has the hold": {change: func(s x) { s.o.Features = store.FeatureLegalHold }, features: store.FeatureLegalHold},
 	} {
 		s, run := newExtraScene(t, x.moves, c.change)
-		lost, err := moveEnv{run}.missingFeatures(t.Context(), &store.Object{Key: extraKey, Features: c.features}, s.o)
+		lost, err := run.job.rules().MissingFeatures(t.Context(), run.requests, &store.Object{Key: extraKey, Features: c.features}, s.o)
 		_, readErr := moveEnv{run}.ReadDetails(t.Context(), run.requests.Source(), extraKey, c.features == store.FeatureTags)
 		if (err != nil) != c.fails || (readErr != nil) != c.fails {
 			t.Errorf("%s: missingFeatures() = %v and ReadDetails() = %v, want errors: %t", name, err, readErr, c.fails)

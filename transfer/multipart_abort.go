@@ -3,9 +3,8 @@ package transfer
 import (
 	"context"
 	"fmt"
-	"slices"
-	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -23,15 +22,6 @@ func mustAbortUpload(id string, err error) bool {
 		return false
 	}
 	return true
-}
-
-// mayBeOrphan reports whether an open upload may have been created for plan.
-func mayBeOrphan(open store.Upload, plan *Upload) bool {
-	if slices.Contains(plan.Known, open.ID) { // It was open before the plan was made.
-		return false
-	}
-	// Some stores round the start time down to whole seconds, so round the plan's time too.
-	return !open.Began.Before(plan.Planned.Truncate(time.Second))
 }
 
 // isObsoleteUpload reports whether an inherited upload to uploadKey is aborted as soon as
@@ -71,59 +61,22 @@ func (m *multipart) abortPlanned(ctx context.Context, plan *Upload) error {
 
 // abortOrphans aborts any upload that was created for plan but whose ID was never received.
 func (m *multipart) abortOrphans(ctx context.Context, plan *Upload) error {
-	return abortOrphans(m.requests.WithHooks(ctx), m.uploader, plan)
-}
-
-// abortOrphans aborts an upload that was created for plan but whose ID was never received. Such an
-// upload is not in plan.Known, began after the plan was made, and has no parts. There is at most
-// one, because each is cleaned up before the next is created. If several uploads match, other
-// clients have just started some of them. They are indistinguishable, so none is aborted.
-func abortOrphans(ctx context.Context, to store.MultipartUploader, plan *Upload) error {
-	open, err := to.ListUploads(ctx, plan.Key)
-	if cannotList(err) {
-		return nil // an orphan has no parts, so it costs nothing
-	}
-	if err != nil {
-		return err
-	}
-	var orphans []string
-	for _, u := range open {
-		if !mayBeOrphan(u, plan) {
-			continue
-		}
-		parts, err := to.ListParts(ctx, plan.Key, u.ID)
-		switch {
-		case store.ClassOf(err) == store.NotFound:
-		case err != nil:
-			return err
-		case len(parts) == 0:
-			orphans = append(orphans, u.ID)
-		}
-	}
-	if len(orphans) != 1 {
-		return nil
-	}
-	return to.AbortUpload(ctx, plan.Key, orphans[0])
+	planned := *plan
+	planned.ID = ""
+	return uploadstate.Abort(m.requests.WithHooks(ctx), m.uploader, planned)
 }
 
 // AbortUpload aborts an upload that a task recorded and that will not be resumed. If the upload was
 // only planned, it aborts the one that may have been created for the plan. It does not touch other
 // clients' uploads.
 func AbortUpload(ctx context.Context, to store.MultipartUploader, u Upload) error {
-	return Retry(ctx, func() error { return abortOnce(ctx, to, u) })
+	return Retry(ctx, func() error { return uploadstate.Abort(ctx, to, u) })
 }
 
 // abortRecorded is like AbortUpload, for an upload recorded by a previous owner of the task.
 func (e *taskEnv) abortRecorded(ctx context.Context, u Upload) error {
 	to := e.job.Destination.(store.MultipartUploader)
-	return e.requests.RetryAbort(ctx, func() error { return abortOnce(e.requests.WithHooks(ctx), to, u) })
-}
-
-func abortOnce(ctx context.Context, to store.MultipartUploader, u Upload) error {
-	if u.ID == "" {
-		return abortOrphans(ctx, to, &u)
-	}
-	return to.AbortUpload(ctx, u.Key, u.ID)
+	return e.requests.RetryAbort(ctx, func() error { return uploadstate.Abort(e.requests.WithHooks(ctx), to, u) })
 }
 
 // abort aborts the upload and removes it from the task's state. If the store rejects the request,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -86,7 +87,7 @@ func TestAbortOfPlannedUpload(t *testing.T) {
 	}.check(t, nil, func(s *scene) any {
 		to := memMultipart{s.sides[theDst].mem}
 		plan := Upload{Key: "k", Known: []string{"known"}, Planned: hour(0).Add(time.Millisecond)}
-		err := abortOnce(s.ctx, to, plan)
+		err := uploadstate.Abort(s.ctx, to, plan)
 		return valueOr(len(to.uploads), err)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -50,7 +51,7 @@ func (s partSender) send(ctx context.Context) error {
 	if s.onPart != nil {
 		s.onPart()
 	}
-	if store.ClassOf(err) == store.NotFound && !errors.Is(err, errVanished) {
+	if store.ClassOf(err) == store.NotFound && !errors.Is(err, handler.ErrVanished) {
 		return fmt.Errorf("%w: %w", errUploadGone, err)
 	}
 	return err

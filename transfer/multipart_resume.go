@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
+	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -131,7 +131,7 @@ func (m *multipart) create(ctx context.Context) error {
 	if panicked := <-timed; panicked != nil {
 		return panicked
 	}
-	if cannotList(err) {
+	if uploadstate.CannotList(err) {
 		// Other clients' uploads are unknown, so no upload may ever count as an orphan of this plan.
 		u.Planned, m.unlisted, err = u.Planned.AddDate(100, 0, 0), true, nil
 	}
@@ -152,11 +152,6 @@ func (m *multipart) create(ctx context.Context) error {
 		return fmt.Errorf("open upload: %w", err)
 	}
 	return nil
-}
-
-// cannotList reports whether err means that the destination denies or lacks a listing of uploads or parts.
-func cannotList(err error) bool {
-	return store.IsDenied(err) || plainer.IsInvalid(err)
 }
 
 // destinationTime returns the current time on the destination's clock. If that is unavailable, it
@@ -209,7 +204,7 @@ func (m *multipart) resume(ctx context.Context, prev *Upload) (bool, error) {
 	if store.ClassOf(err) == store.NotFound {
 		return false, nil
 	}
-	if cannotList(err) {
+	if uploadstate.CannotList(err) {
 		m.engine.Log.Warn("cannot resume a multipart upload; starting it over",
 			"job", m.job.ID, "task", m.task.ID, "key", m.key, "error", err)
 		return false, m.abandon(ctx, prev.ID)

@@ -56,12 +56,6 @@ func (m *multipart) sharesLoseCheck(md5s bool) bool {
 	return s.CRC32 != "" || s.QETag != ""
 }
 
-// isUploadOf reports whether now, the source object as another node sees it, is the version that
-// the upload's owner is copying.
-func (p *PartsOf) isUploadOf(now *store.Object) bool {
-	return now.Size == p.Size && namesVersion(p.Version, now)
-}
-
 // shareVerdict is the conclusion that the owner of an upload draws from the state of a Share.
 type shareVerdict uint8
 
@@ -92,12 +86,13 @@ func (m *multipart) judgeShare(sh Share) shareVerdict {
 // mayBeStale reports whether the parts of a finished Share may contain data that was read before
 // this owner's first Stat of the source. sourceReader.confirm detects later changes.
 func (m *multipart) mayBeStale(sh Share) bool {
+	overlaps := func(other Share) bool { return sharesOverlap(sh, other) }
 	switch {
 	case m.job.Verify != "checksum": // Parts are never compared; see contentVersion.
 		return false
 	case m.source.pinned():
 		return false
-	case !slices.ContainsFunc(m.inheritedShares, sh.overlaps): // This owner has handed it off.
+	case !slices.ContainsFunc(m.inheritedShares, overlaps): // This owner has handed it off.
 		return false
 	case sh.Result.ChangeTime == 0: // Nothing shows which content the other node read.
 		return true
@@ -107,8 +102,8 @@ func (m *multipart) mayBeStale(sh Share) bool {
 	return !m.source.ctime.Equal(time.Unix(0, sh.Result.ChangeTime))
 }
 
-// overlaps reports whether two ranges have a part in common.
-func (sh Share) overlaps(other Share) bool { return other.First < sh.End && sh.First < other.End }
+// sharesOverlap reports whether two ranges have a part in common.
+func sharesOverlap(a, b Share) bool { return b.First < a.End && a.First < b.End }
 
 // partsDigest returns a digest of the numbers, sizes and ETags of parts. Equal digests mean that
 // the store lists the same parts that it acknowledged.

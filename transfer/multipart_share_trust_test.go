@@ -46,7 +46,7 @@ func TestIsUploadOf(t *testing.T) {
 		{"same version", nil, true},
 		{"other size", theSrc.size(5), false},
 		{"other ETag", theSrc.etag("other"), false},
-	}.check(t, theSrc.etag("e"), func(s *scene) any { return (&PartsOf{Size: 4, Version: "e"}).isUploadOf(s.src) })
+	}.check(t, theSrc.etag("e"), func(s *scene) any { return isUploadOf(&PartsOf{Size: 4, Version: "e"}, s.src) })
 }
 
 func TestJudgeShare(t *testing.T) {

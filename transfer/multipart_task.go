@@ -123,7 +123,7 @@ func (t *taskRun) prepareRange(ctx context.Context, m *multipart) error {
 	if err != nil {
 		return err
 	}
-	if !p.isUploadOf(&now) {
+	if !isUploadOf(p, &now) {
 		return m.changedError(fmt.Errorf("expected version %q, found %q", p.Version, store.VersionOf(&now)))
 	}
 	m.src = now

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -219,7 +220,7 @@ func TestTakeoverCompleted(t *testing.T) {
 	disk := newMemDisk()
 	o := newTakeover(t, disk.memStore, disk)
 	delete(o.dst.uploads, o.upload.ID)
-	o.dst.keep("k", o.data, store.PutOptions{Meta: store.Metadata{User: map[string]string{store.MTimeKey: formatTime(o.listed.ModTime)}}})
+	o.dst.keep("k", o.data, store.PutOptions{Meta: store.Metadata{User: map[string]string{store.MTimeKey: properties.FormatTime(o.listed.ModTime)}}})
 	res := o.run()
 	o.copied(res, o.src, o.dst, "k")
 	if !res.Found || o.dst.count("create")+o.dst.count("part") > 0 {

@@ -27,6 +27,12 @@ func namesVersion(version string, o *store.Object) bool {
 	return version == store.VersionOf(o) || strings.HasPrefix(version, store.VersionOf(o)+stampMark)
 }
 
+// isUploadOf reports whether now, the source object as another node sees it, is the version that
+// the upload's owner is copying.
+func isUploadOf(p *PartsOf, now *store.Object) bool {
+	return now.Size == p.Size && namesVersion(p.Version, now)
+}
+
 // mayResume reports whether an upload with the given version string can be resumed. layOut must
 // have been called.
 func (m *multipart) mayResume(version string) bool {

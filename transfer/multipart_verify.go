@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -79,7 +80,7 @@ func (s partSender) checkResponse(part store.Part, sums store.Checksums) error {
 		sums = s.learnSums(sums, part.Sums)
 	}
 	if known && !equal && s.job.Verify == "checksum" {
-		return mismatchError(s.key, by, fmt.Sprintf("part %d", s.index+1), sums, "the destination", part.Sums)
+		return proof.MismatchError(s.key, by, fmt.Sprintf("part %d", s.index+1), sums, "the destination", part.Sums)
 	}
 	if s.needsMD5 && by != "md5" {
 		s.progress.add(-part.Size, 0)
@@ -96,7 +97,7 @@ func (m *multipart) confirmCopiedParts(ctx context.Context) error {
 	equal, known, by := m.res.Sums.Match(m.src.Sums)
 	differs := known && !equal
 	if differs && m.job.Verify == "checksum" {
-		return mismatchError(m.key, by, "the parts", m.res.Sums, "the source", m.src.Sums)
+		return proof.MismatchError(m.key, by, "the parts", m.res.Sums, "the source", m.src.Sums)
 	}
 	m.copiedProof = by
 	switch {
@@ -149,7 +150,7 @@ func (m *multipart) verifyByParts(ctx context.Context, dst store.Object) error {
 	}
 	if foreign {
 		m.verifier.markDamaged(dst)
-		return mismatchError(m.key, "etag", "the data sent", m.res.Sums, "the destination", dst.Sums)
+		return proof.MismatchError(m.key, "etag", "the data sent", m.res.Sums, "the destination", dst.Sums)
 	}
 	m.res.SentChecked = by
 	return nil
@@ -174,7 +175,7 @@ func commonProof(shown []string) string {
 // multipart ETags from then on.
 func (m *multipart) hasForeignParts(ctx context.Context, dst *store.Object) (bool, error) {
 	switch {
-	case !knownToDiffer(m.res.Sums.PartsMD5, dst.Sums.PartsMD5):
+	case !proof.KnownToDiffer(m.res.Sums.PartsMD5, dst.Sums.PartsMD5):
 		return false, nil
 	case m.job.learned.ignoresPartETags():
 		return false, nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -37,7 +38,7 @@ func TestCoarseTimes(t *testing.T) {
 			record := func(mtime time.Time) func(*store.Object) {
 				return func(o *store.Object) {
 					if o.ModTime = mtime; name == "store" {
-						o.ModTime, o.Meta.User[store.MTimeKey] = at.Add(time.Hour), formatTime(mtime)
+						o.ModTime, o.Meta.User[store.MTimeKey] = at.Add(time.Hour), properties.FormatTime(mtime)
 					}
 				}
 			}
@@ -89,7 +90,7 @@ func TestRecordedTimes(t *testing.T) {
 		if ok == want.IsZero() || ok && !got.Equal(want) {
 			t.Errorf("RecordedTime(%q) = %v, %v, want %v, %v", text, got, ok, want, !want.IsZero())
 		}
-		if lost := fileSystemLosses(meta); (len(lost) == 0) != ok {
+		if lost := properties.FileSystemLosses(meta); (len(lost) == 0) != ok {
 			t.Errorf("fileSystemLosses(%q) = %v, want empty = %v", text, lost, ok)
 		}
 	}
@@ -107,7 +108,7 @@ func TestTimesWithinASecond(t *testing.T) {
 			put := func(data string, mtime time.Time) {
 				src.mem().set("k", []byte(data), func(o *store.Object) {
 					if o.ModTime = mtime; from == "store" {
-						o.ModTime, o.Meta.User[store.MTimeKey], o.ETag, o.Sums = time.Now(), formatTime(mtime), "", store.Checksums{}
+						o.ModTime, o.Meta.User[store.MTimeKey], o.ETag, o.Sums = time.Now(), properties.FormatTime(mtime), "", store.Checksums{}
 					}
 				})
 			}
@@ -130,8 +131,8 @@ func TestFarTimesAreCopiedOnce(t *testing.T) {
 	src, dst := newMemDisk(), newMemStore()
 	for _, year := range []int{1601, 10000, 30828} {
 		mtime := time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)
-		if got, ok := compare.ParseTime(formatTime(mtime)); !ok || !got.Equal(mtime) {
-			t.Errorf("ParseTime(%q) = %v, %v, want %v", formatTime(mtime), got, ok, mtime)
+		if got, ok := compare.ParseTime(properties.FormatTime(mtime)); !ok || !got.Equal(mtime) {
+			t.Errorf("ParseTime(%q) = %v, %v, want %v", properties.FormatTime(mtime), got, ok, mtime)
 		}
 		src.set(mtime.Format("2006"), []byte("x"), func(o *store.Object) { o.ModTime = mtime })
 	}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -202,7 +203,7 @@ func (f *outdatedFinder) judgeCopy(p listing.Pair) compare.Result {
 		return compare.EqualIf(!sourceWrittenSince(src, f.began.Add(-skewNoise)))
 	case dst == nil:
 		return compare.Absent
-	case job.isFilledMarker(src):
+	case job.rules().IsFilledMarker(src):
 		return compare.EqualIf(dst.Kind == store.KindDir)
 	}
 	if entriesDisagree(src, dst) {
@@ -223,7 +224,7 @@ func entriesDisagree(src, dst *store.Object) bool {
 	if equal, known, _ := src.Sums.Match(dst.Sums); known {
 		return !equal
 	}
-	return knownToDiffer(src.Sums.MD5, dst.Sums.MD5) // A listed ETag may not be an MD5.
+	return proof.KnownToDiffer(src.Sums.MD5, dst.Sums.MD5) // A listed ETag may not be an MD5.
 }
 
 // sourceWrittenSince reports whether src is known to have been written at or after since.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -134,7 +135,7 @@ func (p *pipeline) alteredReason(wrote *written, now *store.Object) string {
 	if equal, known, by := wrote.Sums.Match(now.Sums); known && !equal {
 		return fmt.Sprintf("the %s in the destination's listing differs from the one it returned for the write", by)
 	}
-	if knownToDiffer(wrote.ETag, now.ETag) {
+	if proof.KnownToDiffer(wrote.ETag, now.ETag) {
 		return "the ETag in the destination's listing differs from the one it returned for the write"
 	}
 	return ""

@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -59,7 +60,7 @@ type item struct {
 	attempted   bool                   // a copy of the item was attempted
 	resumed     bool                   // see Result.resumed
 	damage      string                 // in a retry, the damageNote of the failed attempt
-	rewrite     *keptValues            // nil unless the item is copied only to get the requested values
+	rewrite     *properties.Rewrite    // nil unless the item is copied only to get the requested values
 	deferred    *deferredWrite         // nil unless the item's write was left to a bundle
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -172,7 +173,7 @@ func (t *taskRun) previewComparison(
 	if verdict == compare.Undecided {
 		if verdict, check, _, err = t.compareByStat(ctx, p.Src, p.Dst); err != nil {
 			if store.ClassOf(err) == store.NotFound && t.hasVanished(ctx, p.Src) {
-				v.Action, v.Reason = "filter", errVanished.Error()
+				v.Action, v.Reason = "filter", handler.ErrVanished.Error()
 				return verdict, nil
 			}
 			if err = listing.AsObjectError(ctx, t.requests.Destination(), err); !listing.IsObjectError(err) {
@@ -189,7 +190,7 @@ func (t *taskRun) previewComparison(
 		v.Reason = "not at the destination"
 		if t.job.WriteOnly {
 			v.Reason = "the destination denies listing, so any existing object is overwritten"
-		} else if t.job.isFilledMarker(p.Src) {
+		} else if t.job.rules().IsFilledMarker(p.Src) {
 			v.Reason = verify.MarkerDiffers
 		}
 	default:

@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -161,7 +162,7 @@ func (t *taskRun) historyCost(r *history.Replay, pending history.Pending) (e Cos
 	if writes && (!listed.Shows(store.FeatureRetention) || listed.Lock != store.VersionLock{}) { // Set the lock, and read it back.
 		e.Writes, e.Looks = e.Writes+pending.Versions, e.Looks+readLock*pending.Versions
 	}
-	if writes && mustReadTags(t.job.Destination, false) { // Other servers than MinIO also need a first read, and two of the headers.
+	if writes && properties.MustReadTags(t.job.Destination, false) { // Other servers than MinIO also need a first read, and two of the headers.
 		e.Looks += (readLock + 2) * pending.Versions
 	}
 	return e

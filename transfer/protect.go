@@ -197,7 +197,7 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 		return err
 	}
 	c.res = Result{Source: src, Destination: *dst}
-	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.isFilledMarker(&src))
+	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.rules().IsFilledMarker(&src))
 	if !same {
 		same, err = t.contents().SameContent(ctx, &src, dst)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -49,7 +50,7 @@ func (e *taskEnv) noteWrite(o *store.Object, within time.Duration) {
 
 // noteIntent notes the ETag or the modification time that the next write is expected to produce.
 func (b *metadataBuilder) noteIntent(etag string, modTime time.Time) {
-	sending := time.Duration(b.src.Size/slowCopy) * time.Second
+	sending := proof.CopyTime(&b.src)
 	b.noteWrite(&store.Object{Key: b.key, Size: b.src.Size, ETag: etag, ModTime: modTime}, sending+maxWriteDelay)
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -17,13 +19,10 @@ import (
 // listings of the few servers that show them, and otherwise reads them for each object. It updates the
 // copy's in place, but only after requests have confirmed the difference.
 
-const (
-	tagLoss        = "tag" // the store.Loss.What of tags
-	reasonRetagged = "the tags were updated"
-)
+const reasonRetagged = "the tags were updated"
 
 // refreshedTags is the Record.Refreshed of the keys that a scan settles. It must not be modified.
-var refreshedTags = []string{tagLoss}
+var refreshedTags = []string{properties.TagLoss}
 
 var errTagsDiffer = errors.New("the tags differ at the destination")
 
@@ -63,7 +62,7 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 	var err error
 	src, r := it.src, &done.Record
 	if w.policy.refreshesTags {
-		r.Refreshed = append(r.Refreshed, tagLoss)
+		r.Refreshed = append(r.Refreshed, properties.TagLoss)
 		_, err = w.newTagRefresher(it).refresh(ctx, r)
 	}
 	if err == nil {
@@ -139,9 +138,9 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	}
 	adapter, ok := r.job.Destination.(store.MetadataAdapter)
 	if !ok {
-		return false, fileSystemLosses(&store.Metadata{Tags: want}), nil
+		return false, properties.FileSystemLosses(&store.Metadata{Tags: want}), nil
 	}
-	kept, lost := adapter.Fit(r.job.requestedFor(r.src).overlay(store.Metadata{Tags: want}))
+	kept, lost := adapter.Fit(r.job.rules().WithRequested(r.src, store.Metadata{Tags: want}))
 	have, _, err := listedOrReadTags(ctx, r.dst, r.requests.Destination(), r.to, r.src.Key)
 	switch {
 	case err != nil || maps.Equal(have, kept.Tags):
@@ -155,23 +154,23 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	}
 	if r.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
 		if store.LacksTagging(r.job.Destination, r.src.Key) {
-			return false, append(lost, store.Loss{What: tagLoss, Reason: reasonRejected}), nil
+			return false, append(lost, store.Loss{What: properties.TagLoss, Reason: properties.ReasonRejected}), nil
 		}
 		return false, nil, errConflict
 	}
 	err = r.write(ctx, kept.Tags)
 	if errors.Is(err, errors.ErrUnsupported) {
-		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
+		return false, append(lost, store.Loss{What: properties.TagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
 	}
 	mayOmit := r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err)
-	if mayOmit && !r.job.policyUsesTags(ctx) {
-		return false, append(lost, store.Loss{What: tagLoss, Reason: reasonRejected}), nil
+	if mayOmit && !properties.PolicyUsesTags(ctx, r.job.DestinationBucket) {
+		return false, append(lost, store.Loss{What: properties.TagLoss, Reason: properties.ReasonRejected}), nil
 	}
 	if err == nil {
-		have, _, err = readTags(ctx, r.requests.Destination(), r.to, r.src.Key)
+		have, _, err = properties.ReadTags(ctx, r.requests.Destination(), r.to, r.src.Key)
 	}
 	if err == nil && !maps.Equal(have, kept.Tags) {
-		return false, append(lost, store.Loss{What: tagLoss, Reason: "the destination accepted the tags, but dropped or changed them"}), nil
+		return false, append(lost, store.Loss{What: properties.TagLoss, Reason: "the destination accepted the tags, but dropped or changed them"}), nil
 	}
 	return err == nil, lost, err
 }
@@ -187,8 +186,8 @@ func (r tagRefresher) write(ctx context.Context, tags map[string]string) error {
 		return sourceErr(err)
 	}
 	// Empty objects are equal. MinIO has two ETags for an encrypted folder: one in listings, one in a Stat.
-	if knownToDiffer(now.ETag, r.src.ETag) && now.Size+r.src.Size > 0 {
-		return sourceErr(&store.Error{Op: "read tags", Key: r.src.Key, Class: store.Changed, Err: errVersionChanged})
+	if proof.KnownToDiffer(now.ETag, r.src.ETag) && now.Size+r.src.Size > 0 {
+		return sourceErr(&store.Error{Op: "read tags", Key: r.src.Key, Class: store.Changed, Err: handler.ErrVersionChanged})
 	}
 	return r.writeTags(ctx, writer, r.src.Key, tags)
 }
@@ -205,24 +204,7 @@ func listedOrReadTags(ctx context.Context, l *store.Listed, via request.Store, s
 	if l.Shows(store.FeatureTags) {
 		return l.Tags, nil, nil
 	}
-	return readTags(ctx, via, s, key)
-}
-
-// readTags returns the tags of an object in s, or a loss if it has some that cannot be read. The
-// requests pass through the layers of via.
-func readTags(ctx context.Context, via request.Store, s store.Source, key string) (tags map[string]string, lost []store.Loss, err error) {
-	reader, ok := s.(store.TagACLReader)
-	if !ok {
-		return nil, nil, nil
-	}
-	var m store.Metadata
-	err = via.Client().RetryRead(ctx, func() error {
-		return via.Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
-			lost, err = reader.Detail(ctx, key, store.Details{Tags: true}, &m)
-			return err
-		})
-	})
-	return m.Tags, lost, err
+	return properties.ReadTags(ctx, via, s, key)
 }
 
 // tagVerifier compares the tags of the objects that the embedded handler of a verify job finds equal.
@@ -240,7 +222,7 @@ func (h tagVerifier) Handle(ctx context.Context, k handler.Key) (*keyResult, err
 		return done, err
 	}
 	it, w := itemOf(k)
-	if w.job.requestedFor(it.src).hasTags() {
+	if properties.HasTags(w.job.rules().RequestedFor(it.src)) {
 		return done, nil // The check of requested values reports those tags, so that a copy only updates them.
 	}
 	switch _, _, err := w.newTagRefresher(it).run(ctx); {

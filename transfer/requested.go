@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -28,22 +29,9 @@ const (
 	reasonLockDiffers = "the copy was not locked, because its content differs from the source"
 )
 
-// Requested holds the values that every copy must have, whatever its source has.
-type Requested struct {
-	Meta store.Metadata // only the content headers, User and Tags are used
-	Lock store.VersionLock
-	// OnlyCopied exempts the objects that are up to date from everything but Lock.
-	OnlyCopied bool
-	// ForbidsLock returns the reason why Lock must not be set now, or "". It may be nil.
-	ForbidsLock func() string
-}
-
 // errRewrite reports that an object which the job would keep has the content of its source, and must be
 // written again to get the requested values.
 var errRewrite = errors.New("the object lacks a requested value")
-
-// hasTags reports whether any tags are requested. r may be nil.
-func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
 
 // hasSourceContent reports whether dst, which comes from a Stat, is proven to have the content of src.
 func (e *taskEnv) hasSourceContent(ctx context.Context, src, dst *store.Object) (bool, error) {
@@ -57,22 +45,22 @@ func (e *taskEnv) hasSourceContent(ctx context.Context, src, dst *store.Object) 
 }
 
 // prepareRewrite reads the values of dst, which comes from a Stat and has the content of src.
-func (e *taskEnv) prepareRewrite(ctx context.Context, src, dst *store.Object) (*keptValues, error) {
+func (e *taskEnv) prepareRewrite(ctx context.Context, src, dst *store.Object) (*properties.Rewrite, error) {
 	m := *cmp.Or(dst.Meta, &store.Metadata{})
 	m.User = maps.Clone(m.User)
 	delete(m.User, store.MTimeKey) // Later comparisons need the source's time.
-	tags, _, err := readTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
+	tags, _, err := properties.ReadTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
 	if store.IsDenied(err) || store.CodeOf(err) == "NotImplemented" {
 		err = nil // A job that sets only headers does not need access to tags.
 	}
 	m.Tags = tags
-	return &keptValues{kept: Requested{Meta: m}, source: *src}, err
+	return &properties.Rewrite{Kept: m, Source: *src}, err
 }
 
 // lacksCustomerKey reports whether dst, which comes from a Stat, is not encrypted with the job's key.
 func (job *Job) lacksCustomerKey(dst *store.Object) bool {
 	return store.WritePolicyOf(job.Destination).CustomerKey && dst.Kind != store.KindDir &&
-		encryptionOf(dst) != store.EncryptionCustomer
+		properties.EncryptionOf(dst) != store.EncryptionCustomer
 }
 
 // needsRewrite describes the requested values that dst lacks and that only a new copy can give it. dst
@@ -83,10 +71,10 @@ func (e *taskEnv) needsRewrite(ctx context.Context, key string, dst *store.Objec
 	if e.job.lacksCustomerKey(dst) {
 		found = append(found, reasonNotKeyed)
 	}
-	if _, inPlace := e.job.Destination.(store.TagWriter); inPlace || !want.hasTags() {
+	if _, inPlace := e.job.Destination.(store.TagWriter); inPlace || !properties.HasTags(want) {
 		return found, nil
 	}
-	tags, _, err := readTags(ctx, e.requests.Destination(), e.job.Destination, key)
+	tags, _, err := properties.ReadTags(ctx, e.requests.Destination(), e.job.Destination, key)
 	return append(found, compare.UnmetPairs("tag", want.Meta.Tags, tags)...), err
 }
 
@@ -152,7 +140,7 @@ func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyRes
 func (w *keyWorker) needsConfirmation(it *item, outcome record.Outcome) bool {
 	job := w.job
 	switch {
-	case it.src == nil || job.requestedFor(it.src) == nil || job.Histories != nil:
+	case it.src == nil || job.rules().RequestedFor(it.src) == nil || job.Histories != nil:
 		return false
 	case outcome == record.Copied:
 		return job.Verify != verify.None && !job.WriteOnly || job.Requested.Lock != store.VersionLock{}
@@ -179,7 +167,7 @@ func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Recor
 		return w.meetLock(ctx, it.src, dst, r)
 	}
 	if r.Outcome == record.Skipped && w.policy.repairsProperties {
-		r.Lost = record.MergeLosses(r.Lost, record.LossLines(unconfirmedHeaders(&w.job.Requested.Meta, dst.Meta)))
+		r.Lost = record.MergeLosses(r.Lost, record.LossLines(properties.UnconfirmedHeaders(&w.job.Requested.Meta, dst.Meta)))
 	}
 	protected := r.Outcome == record.Skipped && w.protectsKey(key)
 	found, err := w.needsRewrite(ctx, key, dst)
@@ -209,15 +197,15 @@ func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Recor
 // the copy's other tags.
 func (e *taskEnv) meetTags(ctx context.Context, key string, r *record.Record, mayWrite bool) ([]string, error) {
 	writer, inPlace := e.job.Destination.(store.TagWriter)
-	if !inPlace || !e.job.Requested.hasTags() {
+	if !inPlace || !properties.HasTags(e.job.Requested) {
 		return nil, nil
 	}
 	want, to := e.job.Requested.Meta.Tags, e.requests.Destination()
-	have, _, err := readTags(ctx, to, e.job.Destination, key)
+	have, _, err := properties.ReadTags(ctx, to, e.job.Destination, key)
 	if unmet := compare.UnmetPairs("tag", want, have); err != nil || len(unmet) == 0 || !mayWrite {
 		return unmet, err
 	}
-	if err := e.writeTags(ctx, writer, key, overlayPairs(have, want)); err != nil {
+	if err := e.writeTags(ctx, writer, key, properties.OverlayPairs(have, want)); err != nil {
 		return nil, err
 	}
 	r.Reason = record.JoinReasons(r.Reason, reasonRetagged)

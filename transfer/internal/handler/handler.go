@@ -7,7 +7,6 @@ package handler
 
 import (
 	"context"
-	"errors"
 
 	"github.com/bucketbrigade/brigade/tally"
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -125,28 +124,3 @@ const (
 	ClassMissing = "missing" // the key does not exist at the destination
 	ClassDiffers = "differs" // the source and destination objects differ
 )
-
-// SourceError marks an error as coming from the source, so that it is not attributed to the
-// destination. It has the same class as the error it wraps.
-type SourceError struct{ Err error }
-
-// Error returns the cause, after the text of record.CodeSourceError.
-func (e *SourceError) Error() string { return record.CodeSourceError.Text() + e.Err.Error() }
-
-// Unwrap returns the cause.
-func (e *SourceError) Unwrap() error { return e.Err }
-
-// FromSource marks err as coming from the source. It returns nil, already marked and task-aborting
-// errors unchanged.
-func FromSource(err error) error {
-	if err == nil || request.IsAborted(err) || IsFromSource(err) {
-		return err
-	}
-	return &SourceError{err}
-}
-
-// IsFromSource reports whether err came from the source.
-func IsFromSource(err error) bool {
-	var marked *SourceError
-	return errors.As(err, &marked)
-}
