@@ -169,6 +169,13 @@ func mayImport() []importRule {
 			"transfer/compare", "transfer/history", "transfer/internal/move", "transfer/internal/proof", "transfer/mediatype", "transfer/request",
 			"transfer/store", "transfer/store/xattr",
 		}},
+		// The copier knows nothing of jobs, tasks, the pipeline or the scan, which are all in package transfer.
+		{"transfer/internal/objectcopy", []string{
+			"transfer/access", "transfer/breaker", "transfer/checksum", "transfer/compare", "transfer/hardlink", "transfer/limit",
+			"transfer/listing", "transfer/md5lanes", "transfer/mediatype", "transfer/readahead", "transfer/record", "transfer/request",
+			"transfer/store", "transfer/store/xattr", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/plainer",
+			"transfer/internal/proof", "transfer/internal/properties", "transfer/internal/streamparts", "transfer/internal/uploadstate",
+		}},
 		{"transfer/internal/uploadstate", []string{"transfer/internal/plainer", "transfer/record", "transfer/store"}},
 		{"transfer/internal/journal", nil},
 		{"transfer/bundle", nil},
@@ -180,8 +187,7 @@ func mayImport() []importRule {
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/internal/plainer", "transfer/internal/streamparts",
-			"transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
+			"transfer/internal/objectcopy", "transfer/internal/plainer", "transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
 			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
 		{"cluster/keyring", nil},

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -17,14 +18,14 @@ func TestLostSegmentDoubtsAllKeys(t *testing.T) {
 		t.Run(pair.name, func(t *testing.T) {
 			b, src, dst := trustBench(t, pair.make)
 			b.pass()
-			dst.alter("key")
+			dst.Alter("key")
 			var lost []error
-			gone := backlog.Entry{Segment: &Segment{Name: [32]byte{1}}, EndLine: 1, Failed: true, Since: dst.clock().Add(time.Hour), Window: dst.clock()}
+			gone := backlog.Entry{Segment: &Segment{Name: [32]byte{1}}, EndLine: 1, Failed: true, Since: dst.Clock().Add(time.Hour), Window: dst.Clock()}
 			carried, err := LoadBacklog(t.Context(), b.n.Spool, b.job, []backlog.Entry{gone}, func(err error) { lost = append(lost, err) })
 			if err != nil || len(lost) != 1 {
 				t.Fatalf("LoadBacklog() error = %v, reported losses %v; want nil and 1 loss", err, lost)
 			}
-			b.job.Carried, b.job.PrevStart, b.job.PassStart = carried, b.job.PassStart, dst.clock()
+			b.job.Carried, b.job.PrevStart, b.job.PassStart = carried, b.job.PassStart, dst.Clock()
 			b.again()
 			b.pass()
 			b.equal(src, dst)
@@ -37,7 +38,7 @@ func TestLostSegmentDoubtsAllKeys(t *testing.T) {
 
 // TestUnreadableSegments: a segment with fewer lines than there were is as good as lost; the end of the task is no loss.
 func TestUnreadableSegments(t *testing.T) {
-	b := newBench(t, newMemStore(), newMemStore())
+	b := newBench(t, memstore.New(), memstore.New())
 	data, err := record.Encode([]record.Record{{Key: "f", Class: "auth"}})
 	if err != nil {
 		t.Fatal(err)

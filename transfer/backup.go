@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -22,9 +23,6 @@ import (
 
 // maxVersions is the maximum number of different versions of one key that a pass backs up.
 const maxVersions = 100
-
-// errBackupExists means that a different object already exists at the backup key.
-var errBackupExists = errors.New("a different object already exists at the backup key")
 
 // trash returns the directory that deleted objects are moved to, or "" if there is none. As in
 // rsync, the backup directory is used if the job has no separate trash.
@@ -44,12 +42,16 @@ func (t *taskRun) backUp(ctx context.Context, prefix string, o *store.Object) (f
 			return "", err
 		}
 	}
+	env := t.copyEnv()
+	if t.task.Kind == Range {
+		env.Uploads = unrecordedUploads{}
+	}
 	for version := 1; version <= maxVersions; version++ {
 		folder = t.backupFolder(prefix, version)
-		if err = t.saveAs(ctx, o, folder+o.Key); err == nil {
+		if err = objectcopy.BackUp(ctx, env, o, folder+o.Key); err == nil {
 			return folder, nil
 		}
-		if !errors.Is(err, errBackupExists) {
+		if !errors.Is(err, objectcopy.ErrBackupExists) {
 			break
 		}
 	}
@@ -76,85 +78,11 @@ func backupError(key, prefix string, err error) error {
 	return &store.Error{Op: "save", Key: key, Class: class, Err: errors.New("left in place because it cannot be backed up to " + prefix + ": " + err.Error())}
 }
 
-// saveAs ensures that key holds a durable copy of o. A copy left by an earlier attempt is verified
-// in the same way as a new one.
-func (t *taskRun) saveAs(ctx context.Context, o *store.Object, key string) error {
-	c := t.newBackupCopier(o, key)
-	saved, err := t.statDestination(ctx, key)
-	if err != nil {
-		return err
-	}
-	if saved == nil {
-		err = t.saveNew(ctx, c, o)
-	} else if same, failure := c.contents().SameContent(ctx, o, saved); !same {
-		err = cmp.Or(failure, errBackupExists)
-	}
-	if err != nil {
-		return err
-	}
-	return t.requests.Destination().Flush(ctx, []string{key})
-}
-
-// saveNew copies o and then verifies the stored object, regardless of what the store acknowledged.
-// It deletes the copy if it is corrupt.
-func (t *taskRun) saveNew(ctx context.Context, c *copier, o *store.Object) (err error) {
-	defer func() {
-		if err != nil && !request.IsAborted(err) {
-			err = c.verifier.discardDamaged(ctx, err)
-		}
-	}()
-	if err := c.copyVersion(ctx); err != nil {
-		return err
-	}
-	saved, err := t.statDestination(ctx, c.key)
-	if err != nil {
-		return err
-	}
-	if saved != nil {
-		if same, err := c.contents().SameContent(ctx, o, saved); same || err != nil {
-			return err
-		}
-		c.verifier.markDamaged(*saved)
-	}
-	return &store.Error{Op: "verify", Key: c.key, Class: store.Mismatch, Err: errors.New("the backup copy is missing or differs from the original")}
-}
-
-// newBackupCopier prepares a copy of o within the destination. The copy is verified by checksum and
-// keeps its metadata, even if the job's own settings require neither.
-func (t *taskRun) newBackupCopier(o *store.Object, key string) *copier {
-	to := t.job.Destination
-	owners, ok := to.(store.OwnerKeeper)
-	// A move's backup is the only copy of its object.
-	keepsTags := t.job.Keep.Tags || t.job.Move != nil && o.Features&store.FeatureTags != 0
-	job := &Job{
-		ID: t.job.ID, Nonce: t.job.Nonce, Type: "copy", Source: to, Destination: to, Verify: "checksum", Metadata: true, Traffic: t.job.Traffic,
-		Keep: Preserve{
-			Tags: keepsTags, Access: t.job.Keep.Access, Xattrs: t.job.Keep.Xattrs, SourceClass: true, Encryption: true,
-			Redirects: t.job.Keep.Redirects, Owner: ok && owners.GivesAway(),
-		},
-		// A late server-side copy whose conditions are ignored would replace the backup with its
-		// successor.
-		NoServerSideCopy: t.job.NoServerSideCopy || t.job.Move != nil && store.MayIgnoreHeaders(to),
-	}
-	// This turns off the copier's read-back, because saveNew verifies the copy itself.
-	job.learned.noteNoSums()
-	env := *t.taskEnv
-	env.setJob(job)
-	env.requests = t.requests.WithinDestination()
-	if t.task.Kind == Range {
-		env.committer = unrecordedUploads{env.committer}
-	}
-	c := newCopier(env, *o, nil, nil)
-	c.key = key
-	c.verifier.mayReplace = func(context.Context, request.Client, *store.Object) error { return errBackupExists }
-	return c
-}
-
-// unrecordedUploads is a committer that does not record uploads. It is used for uploads outside the
+// unrecordedUploads is an uploadstate.Recorder that records nothing. It is used for uploads outside the
 // task's key range, which the real committer would reject. Jobs with a backup directory do not
 // create range tasks, so this only affects range tasks that existed when the directory was added to
 // the job.
-type unrecordedUploads struct{ Committer }
+type unrecordedUploads struct{}
 
 func (unrecordedUploads) PlanUpload(context.Context, Upload) error  { return nil }
 func (unrecordedUploads) OpenUpload(context.Context, Upload) error  { return nil }

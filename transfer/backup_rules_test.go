@@ -6,17 +6,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // protectingStore is a destination that refuses to give up any of its objects.
-type protectingStore struct{ *memStore }
+type protectingStore struct{ *memstore.Store }
 
 func (protectingStore) Protected(string) error { return store.ErrOwnSecret }
 
 func TestWhenAnObjectCountsAsSaved(t *testing.T) {
 	saved := func(data string) sceneFact {
-		return func(s *scene) { s.sides[theDst].mem.set(s.job.backupFolder("backup/", 1)+"k", []byte(data)) }
+		return func(s *scene) { s.sides[theDst].mem.Set(s.job.backupFolder("backup/", 1)+"k", []byte(data)) }
 	}
 	isProtected := func(s *scene) { s.job.Destination = protectingStore{s.sides[theDst].mem} }
 	const first, second = "the first directory", "the second directory"
@@ -48,25 +49,6 @@ func TestClassOfAFailedBackup(t *testing.T) {
 	}
 }
 
-func TestWhichBackupsKeepTags(t *testing.T) {
-	tagged := theDst.with(func(side *sceneSide) { side.Features = store.FeatureTags })
-	sceneRows{
-		{"by default", tagged, false},
-		{"preserve.tags", jobKeepsTags, true},
-		{"a move", given(jobMoves, tagged), true},
-		{"a move, without tags", jobMoves, false},
-	}.check(t, nil, func(s *scene) any { return s.newBackupCopier(s.dst, "backup/k").job.Keep.Tags })
-}
-
-func TestWhichBackupsAvoidServerSideCopies(t *testing.T) {
-	sceneRows{
-		{"by default", dstIsLimited, false},
-		{"the job avoids them", func(s *scene) { s.job.NoServerSideCopy = true }, true},
-		{"a move", jobMoves, false},
-		{"a move to a server that may ignore conditions", given(jobMoves, dstIsLimited), true},
-	}.check(t, nil, func(s *scene) any { return s.newBackupCopier(s.dst, "backup/k").job.NoServerSideCopy })
-}
-
 func TestWhereATaskSavesObjects(t *testing.T) {
 	hasTrash := func(s *scene) { s.job.Deletes = &Deletes{Apply: true, Trash: "trash/"} }
 	deletes := func(s *scene) { s.task.Delete = true }
@@ -90,7 +72,7 @@ func TestWhereATaskSavesObjects(t *testing.T) {
 
 // modeStore is a store whose listed keys have one mode.
 type modeStore struct {
-	*memStore
+	*memstore.Store
 	mode fs.FileMode
 	keys []string
 }

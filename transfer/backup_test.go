@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -18,14 +19,18 @@ import (
 // eachWay runs a test for each way that a saved copy can take. "z" is to be overwritten, "b" to be deleted.
 func eachWay(t *testing.T, test func(t *testing.T, fresh func() *deleteBench)) {
 	for name, to := range map[string]func() testStore{
-		"through the node":          func() testStore { return newMemStore() },
-		"through the node in parts": func() testStore { return memMultipart{newMemStore()} },
-		"by the store":              func() testStore { return memCopier{memMultipart{newMemStore()}, 500} },
-		"by the store in parts":     func() testStore { return memCopier{memMultipart{newMemStore()}, 6} },
-		"disk":                      func() testStore { return newMemDisk() },
+		"through the node":          func() testStore { return memstore.New() },
+		"through the node in parts": func() testStore { return memstore.Multipart{Store: memstore.New()} },
+		"by the store": func() testStore {
+			return memstore.Copier{Multipart: memstore.Multipart{Store: memstore.New()}, Limit: 500}
+		},
+		"by the store in parts": func() testStore {
+			return memstore.Copier{Multipart: memstore.Multipart{Store: memstore.New()}, Limit: 6}
+		},
+		"disk": func() testStore { return memstore.NewDisk() },
 		"no checksums": func() testStore {
-			s := newMemStore()
-			s.reports = false
+			s := memstore.New()
+			s.Reports = false
 			return s
 		},
 	} {
@@ -42,10 +47,10 @@ func eachWay(t *testing.T, test func(t *testing.T, fresh func() *deleteBench)) {
 }
 
 func newAsideBench(t *testing.T, to testStore) *deleteBench {
-	d := newDeleteBench(t, newMemStore(), to, "b")
-	d.src.remove("a/1")
-	d.dst.remove("a/1")
-	d.src.set("z", []byte("new"))
+	d := newDeleteBench(t, memstore.New(), to, "b")
+	d.src.Remove("a/1")
+	d.dst.Remove("a/1")
+	d.src.Set("z", []byte("new"))
 	d.job.BackupDir, d.job.Deletes.Trash, d.job.Filter.Reserved = "old/", "trash/", []string{"old/", "trash/"}
 	return d
 }
@@ -53,8 +58,8 @@ func newAsideBench(t *testing.T, to testStore) *deleteBench {
 // has checks the content of a key at the destination.
 func (d *deleteBench) has(key, want string) {
 	d.t.Helper()
-	if got := string(d.dst.data(key)); got != want {
-		d.t.Errorf("%q holds %q, want %q; there are %q", key, got, want, slices.Sorted(maps.Keys(d.dst.objects)))
+	if got := string(d.dst.Data(key)); got != want {
+		d.t.Errorf("%q holds %q, want %q; there are %q", key, got, want, slices.Sorted(maps.Keys(d.dst.Objects)))
 	}
 }
 
@@ -65,7 +70,7 @@ func TestAsideAtEveryLossOfTheLease(t *testing.T) {
 			d := fresh()
 			d.apply(&Task{ID: 800, Kind: Scan})
 			var requests atomic.Int64
-			d.dst.line = func(context.Context, string, string) error {
+			d.dst.Line = func(context.Context, string, string) error {
 				if requests.Add(1) == nth {
 					d.mu.Lock()
 					defer d.mu.Unlock()
@@ -95,16 +100,16 @@ func TestAsideAtEveryLossOfTheLease(t *testing.T) {
 
 // TestAsideFailureKeepsTheOriginal holds also for a job that verifies nothing of its own copies.
 func TestAsideFailureKeepsTheOriginal(t *testing.T) {
-	for name, fault := range map[string]memFault{
-		"altered": {flip: true}, "forgotten": {lose: true}, "refused": {err: memErr("put", "", store.Permanent, "the key is too long")},
+	for name, fault := range map[string]memstore.Fault{
+		"altered": {Flip: true}, "forgotten": {Lose: true}, "refused": {Err: memstore.Error("put", "", store.Permanent, "the key is too long")},
 	} {
-		for _, to := range []testStore{newMemStore(), newMemDisk()} {
+		for _, to := range []testStore{memstore.New(), memstore.NewDisk()} {
 			t.Run(name+" at "+to.Abilities().Scheme, func(t *testing.T) {
 				d := newAsideBench(t, to)
 				d.job.Verify = "none"
 				for _, key := range []string{d.job.backupFolder("old/", 1) + "z", d.job.backupFolder("trash/", 1) + "b"} {
-					fault.op, fault.key, fault.times = "put", key, -1
-					d.dst.fail(fault)
+					fault.Op, fault.Key, fault.Times = "put", key, -1
+					d.dst.Fail(fault)
 				}
 				d.pass()
 				d.apply(&Task{ID: 900, Kind: List, Delete: true, Segment: d.toDelete[0], EndLine: 1})
@@ -127,7 +132,7 @@ func TestAsideNeverReplaces(t *testing.T) {
 		for i, at := range []struct{ pass, version int }{{1, 1}, {1, 2}, {2, 1}} {
 			text := fmt.Sprint("the version ", i)
 			d.job.Pass = uint64(at.pass)
-			d.dst.set("z", []byte(text))
+			d.dst.Set("z", []byte(text))
 			d.again()
 			d.pass()
 			want[d.job.backupFolder("old/", at.version)+"z"] = text
@@ -142,10 +147,10 @@ func TestAsideKeepsMetadata(t *testing.T) {
 	eachWay(t, func(t *testing.T, fresh func() *deleteBench) {
 		d := fresh()
 		d.job.Metadata = false
-		d.dst.objects["z"].Meta = &store.Metadata{ContentType: "text/x", User: map[string]string{"owner": "ann"}}
+		d.dst.Objects["z"].Meta = &store.Metadata{ContentType: "text/x", User: map[string]string{"owner": "ann"}}
 		d.pass()
-		o := d.dst.objects[d.job.backupFolder("old/", 1)+"z"]
-		if d.dst.ab.Metadata && (o.Meta.ContentType != "text/x" || o.Meta.User["owner"] != "ann") || d.dst.ab.ExactModTime && !o.ModTime.Equal(d.old) {
+		o := d.dst.Objects[d.job.backupFolder("old/", 1)+"z"]
+		if d.dst.Caps.Metadata && (o.Meta.ContentType != "text/x" || o.Meta.User["owner"] != "ann") || d.dst.Caps.ExactModTime && !o.ModTime.Equal(d.old) {
 			t.Errorf("backup = %+v with metadata %+v, want the original's content type, owner and modification time", o.Object, o.Meta)
 		}
 	})
@@ -154,7 +159,7 @@ func TestAsideKeepsMetadata(t *testing.T) {
 // beforePut has something happen once, right before a key is written at the destination.
 func (d *deleteBench) beforePut(key string, do func()) {
 	var done atomic.Bool
-	d.dst.line = func(_ context.Context, op, at string) error {
+	d.dst.Line = func(_ context.Context, op, at string) error {
 		if op == "put" && at == key && !done.Swap(true) {
 			do()
 		}
@@ -163,9 +168,9 @@ func (d *deleteBench) beforePut(key string, do func()) {
 }
 
 func TestAsideSavesWhatArrivesDuringTheCopy(t *testing.T) {
-	for _, to := range []testStore{newMemStore(), newMemDisk()} {
+	for _, to := range []testStore{memstore.New(), memstore.NewDisk()} {
 		d := newAsideBench(t, to)
-		d.beforePut("z", func() { d.dst.set("z", []byte("somebody's")) })
+		d.beforePut("z", func() { d.dst.Set("z", []byte("somebody's")) })
 		d.pass()
 		d.has("z", "new")
 		d.has(d.job.backupFolder("old/", 1)+"z", "content of z")
@@ -176,9 +181,9 @@ func TestAsideSavesWhatArrivesDuringTheCopy(t *testing.T) {
 func TestAsideLooksAgainBeforeDeleting(t *testing.T) {
 	for reason, change := range map[string]func(*deleteBench){
 		"it exists at the source":  func(d *deleteBench) { d.put(d.src, "b") },
-		"written during this pass": func(d *deleteBench) { d.dst.set("b", []byte("somebody's")) },
+		"written during this pass": func(d *deleteBench) { d.dst.Set("b", []byte("somebody's")) },
 	} {
-		d := newAsideBench(t, newMemStore())
+		d := newAsideBench(t, memstore.New())
 		d.beforePut(d.job.backupFolder("trash/", 1)+"b", func() { change(d) })
 		d.apply(d.planned())
 		d.said("b", record.Kept, reason)
@@ -186,13 +191,13 @@ func TestAsideLooksAgainBeforeDeleting(t *testing.T) {
 }
 
 func TestAsideFoldersAreLeftAlone(t *testing.T) {
-	d := newAsideBench(t, newMemStore())
+	d := newAsideBench(t, memstore.New())
 	others := "x/" + (&Job{Nonce: "ff", PassStart: time.Unix(0, 0)}).backupFolder("bin/", 2) + "k"
 	for _, key := range []string{"trash/note", "old/k", others} {
 		d.put(d.dst, key)
 	}
-	d.src.set("old/k", []byte("the source's"))
-	d.src.set("older", []byte("the source's"))
+	d.src.Set("old/k", []byte("the source's"))
+	d.src.Set("older", []byte("the source's"))
 	d.apply(d.planned())
 	for _, key := range []string{"trash/note", "old/k", others} {
 		d.has(key, "content of "+key)
@@ -206,10 +211,10 @@ func TestAsideFoldersAreLeftAlone(t *testing.T) {
 
 // TestAsideLeavesNoUpload: the first holder's upload was completed late, after the second had begun another. The third finds the object saved.
 func TestAsideLeavesNoUpload(t *testing.T) {
-	to := memMultipart{newMemStore()}
+	to := memstore.Multipart{Store: memstore.New()}
 	d := newAsideBench(t, to)
 	task, key := d.planned(), d.job.backupFolder("trash/", 1)+"b"
-	d.dst.set(key, d.dst.data("b"))
+	d.dst.Set(key, d.dst.Data("b"))
 	id, err := to.CreateUpload(t.Context(), key, store.PutOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +222,7 @@ func TestAsideLeavesNoUpload(t *testing.T) {
 	task.Takeover, task.Uploads = true, []Upload{{Key: key, ID: id}}
 	d.apply(task)
 	d.said("b", record.Deleted, record.SavedMark)
-	if left := d.dst.leftovers(); left != "" {
+	if left := d.dst.Leftovers(); left != "" {
 		t.Errorf("destination leftovers = %q, want none", left)
 	}
 }
@@ -225,10 +230,10 @@ func TestAsideLeavesNoUpload(t *testing.T) {
 // TestTrashChangedDuringThePass: what the task's last holder deleted counts as deleted, whichever trash the job had then.
 func TestTrashChangedDuringThePass(t *testing.T) {
 	for former, reason := range map[string]string{"old/": record.SavedMark + "old/", "bin/": "no copy in trash/"} {
-		d := newAsideBench(t, newMemStore())
+		d := newAsideBench(t, memstore.New())
 		task := d.planned()
-		d.dst.set(d.job.backupFolder(former, 1)+"b", d.dst.data("b"))
-		d.dst.remove("b")
+		d.dst.Set(d.job.backupFolder(former, 1)+"b", d.dst.Data("b"))
+		d.dst.Remove("b")
 		task.Takeover = true
 		d.apply(task)
 		d.said("b", record.Deleted, reason)

@@ -52,7 +52,7 @@ type written struct {
 	counted  int64 // the bytes counted for the object
 	held     int64 // the object's contribution to Counts.Held
 	verified bool  // the record has a Fingerprint
-	renames  bool  // only the directory exists yet; see copier.planRename
+	renames  bool  // only the directory exists yet; see objectcopy.Request.MayRename
 }
 
 func newBatch(from string, line int64, now time.Time) *batch {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/memstore"
 )
 
 // More URLs than a task may have pending are interleaved with, or come before, the healthy ones.
@@ -20,9 +22,9 @@ func TestHeavySickPrefixFailsOnlyItsObjects(t *testing.T) {
 			for _, sick := range [][]string{{"a/"}, {"b/"}, {"a/", "c/"}, {"b/01"}, {"b/0150"}} {
 				t.Run(fmt.Sprint(name, "/", op, "/", sick), func(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
-						src, dst := withDirs(200, "a/", "b/", "c/", "d/"), newMemStore()
+						src, dst := withDirs(200, "a/", "b/", "c/", "d/"), memstore.New()
 						b := newOutageBench(t, src, dst)
-						sicken(map[string]*memStore{"open": src, "put": dst}[op], how, op, sick...)
+						sicken(map[string]*memstore.Store{"open": src, "put": dst}[op], how, op, sick...)
 						want := int64(len(sick)) * map[int]int64{2: 200, 4: 100, 6: 1}[len(sick[0])]
 						healthy := b.lastCopy()
 						time.AfterFunc(20*time.Second, func() {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -58,13 +59,13 @@ func TestSickJobDelaysNoOther(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dst, good := newMemStore(), newMemStore()
+				dst, good := memstore.New(), memstore.New()
 				sick, healthy := newOutageBench(t, withDirs(300, "a/"), dst), newOutageBench(t, withDirs(640, "b/"), good)
 				sick.n.Slots, healthy.n = limit.NewSlots(512), sick.n
 				sick.job.ID, sick.job.DestinationBucketName = "sick", c.bucket
 				sick.job.DestinationEndpoint, healthy.job.DestinationEndpoint = c.at, c.at
 				var l outageLine
-				dst.line = l.pass
+				dst.Line = l.pass
 				time.AfterFunc(25*time.Millisecond, func() {
 					l.fail(func(ctx context.Context, op string) error {
 						if c.op != "" && op != c.op {
@@ -78,7 +79,7 @@ func TestSickJobDelaysNoOther(t *testing.T) {
 				running.Go(func() { sick.runRange() })
 				for _, pause := range []time.Duration{time.Second, 15 * time.Second} {
 					time.Sleep(pause)
-					clear(good.objects)
+					clear(good.Objects)
 					if took, err := healthy.runRange(); err != nil || took > 150*time.Millisecond {
 						t.Errorf("the healthy job returned %v after %v, want nil within 150ms", err, took)
 					}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -34,8 +35,8 @@ type fault = func(ctx context.Context, op string) error
 
 // sicken makes each call to s take 10 ms. Those of one operation, or of all if op is "", then fail
 // for the keys with the given prefixes.
-func sicken(s *memStore, how fault, op string, prefixes ...string) {
-	s.line = func(ctx context.Context, called, key string) error {
+func sicken(s *memstore.Store, how fault, op string, prefixes ...string) {
+	s.Line = func(ctx context.Context, called, key string) error {
 		time.Sleep(10 * time.Millisecond)
 		for _, prefix := range prefixes {
 			if (op == "" || op == called) && strings.HasPrefix(key, prefix) {
@@ -47,11 +48,11 @@ func sicken(s *memStore, how fault, op string, prefixes ...string) {
 }
 
 // withDirs returns a store with n objects below each prefix.
-func withDirs(n int, prefixes ...string) *memStore {
-	s := newMemStore()
+func withDirs(n int, prefixes ...string) *memstore.Store {
+	s := memstore.New()
 	for _, prefix := range prefixes {
 		for i := range n {
-			s.set(fmt.Sprintf("%s%04d", prefix, i), []byte("x"))
+			s.Set(fmt.Sprintf("%s%04d", prefix, i), []byte("x"))
 		}
 	}
 	return s
@@ -86,9 +87,9 @@ func (b *bench) checkReleased() {
 // The parts of a hanging object must not keep the slots from the objects that follow.
 func TestHangingPartsKeepNoSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src, dst := withDirs(1500, "b/"), newMemStore()
-		src.set("a", content(50_000, 1))
-		b := newOutageBench(t, src, memMultipart{dst})
+		src, dst := withDirs(1500, "b/"), memstore.New()
+		src.Set("a", content(50_000, 1))
+		b := newOutageBench(t, src, memstore.Multipart{Store: dst})
 		b.n.Tuning.BufferedMax, b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartUnit, b.n.Tuning.PartMin = 500, 1000, 500, 1, 5
 		sicken(dst, hanging, "part", "")
 		healthy := b.lastCopy()
@@ -107,13 +108,13 @@ func TestHangingPartsKeepNoSlots(t *testing.T) {
 func TestHeavyHangingObjectsKeepNoMemory(t *testing.T) {
 	for _, op := range []string{"open", "put"} {
 		synctest.Test(t, func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			for i := range 80 {
-				src.set(fmt.Sprintf("%c/%02d", 'a'+i/40, i), make([]byte, 128<<10))
+				src.Set(fmt.Sprintf("%c/%02d", 'a'+i/40, i), make([]byte, 128<<10))
 			}
 			b := newOutageBench(t, src, dst)
 			b.n.Memory = limit.NewBufferPool(1 << 20)
-			sicken(map[string]*memStore{"open": src, "put": dst}[op], hanging, op, "a/")
+			sicken(map[string]*memstore.Store{"open": src, "put": dst}[op], hanging, op, "a/")
 			healthy := b.lastCopy()
 			took, err := b.runRange()
 			if err != nil || b.totals.Copied != 40 || healthy() > 30*time.Second || took > 4*time.Minute {
@@ -131,11 +132,11 @@ func TestServerWithManyBucketsIsOneOutage(t *testing.T) {
 		var l outageLine
 		var probes atomic.Int64
 		var running sync.WaitGroup
-		engine := newOutageBench(t, newMemStore(), newMemStore()).n
+		engine := newOutageBench(t, memstore.New(), memstore.New()).n
 		engine.Log, engine.Slots = slog.New(slog.NewTextHandler(&log, nil)), limit.NewSlots(4*concurrency.Initial)
 		for i := range buckets {
-			dst := newMemStore()
-			dst.line = l.pass
+			dst := memstore.New()
+			dst.Line = l.pass
 			b := newOutageBench(t, withDirs(100, "a/"), dst)
 			b.n, b.job.ID, b.job.DestinationBucketName = engine, fmt.Sprint("j~", i), fmt.Sprint(i)
 			running.Go(func() {
@@ -183,14 +184,14 @@ func TestDenialsStopOnlyAJobThatIsDeniedEverywhere(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				src, dst := withDirs(300, "a/", "b/", "c/"), withDirs(300, c.present...)
 				b := newOutageBench(t, src, dst)
-				sicken(map[string]*memStore{"open": src, "put": dst}[c.op], denied, c.op, c.denied...)
+				sicken(map[string]*memstore.Store{"open": src, "put": dst}[c.op], denied, c.op, c.denied...)
 				took, err := b.runRange()
 				stop, stopped := errors.AsType[*JobError](err)
 				if stopped != (c.failed < 0) || stopped && stop.Class != store.Auth || b.totals.Failed != max(c.failed, 0) || took > 3*time.Second {
 					t.Errorf("task returned %v after %v with %d failed, want %d (-1: a JobError and none) within 3s", err, took, b.totals.Failed, c.failed)
 				}
-				for key := range dst.objects {
-					if src.objects[key] == nil {
+				for key := range dst.Objects {
+					if src.Objects[key] == nil {
 						t.Errorf("%q was left at the destination", key)
 					}
 				}
@@ -206,29 +207,29 @@ func TestRejectedCredentialsStopAVerification(t *testing.T) {
 		b.job.Type = TypeVerify
 		expired := &store.Error{Op: "get", Class: store.Auth, Code: "ExpiredToken", Err: errors.New("expired")}
 		for _, op := range []string{"stat", "open", "check"} {
-			dst.fail(memFault{op: op, times: -1, err: expired})
+			dst.Fail(memstore.Fault{Op: op, Times: -1, Err: expired})
 		}
 		_, err := b.runRange()
-		if stop, ok := errors.AsType[*JobError](err); !ok || stop.Class != store.Auth || b.totals.Failed != 0 || dst.count("stat") > 32 {
-			t.Errorf("task returned %v with %d failed after %d stats, want a JobError at once and none", err, b.totals.Failed, dst.count("stat"))
+		if stop, ok := errors.AsType[*JobError](err); !ok || stop.Class != store.Auth || b.totals.Failed != 0 || dst.Count("stat") > 32 {
+			t.Errorf("task returned %v with %d failed after %d stats, want a JobError at once and none", err, b.totals.Failed, dst.Count("stat"))
 		}
 	})
 }
 
 // urlBench returns a job for a list with n URLs at each of the hosts "sick" and "well". The format
 // turns a number and a host into a key, and so determines the order.
-func urlBench(t *testing.T, n int, format string) (*bench, *memStore) {
-	src := newMemStore()
+func urlBench(t *testing.T, n int, format string) (*bench, *memstore.Store) {
+	src := memstore.New()
 	var list strings.Builder
 	for i := range n {
 		for _, host := range []string{"sick", "well"} {
 			url := "http://" + host + "/" + fmt.Sprintf(format, i, host)
-			src.set(url, []byte("x"))
+			src.Set(url, []byte("x"))
 			list.WriteString(url + "\n")
 		}
 	}
-	src.ab.Order = store.OrderNone
-	b := newOutageBench(t, src, newMemStore())
+	src.Caps.Order = store.OrderNone
+	b := newOutageBench(t, src, memstore.New())
 	b.n.Slots, b.n.Tuning.FirstCuts = limit.NewSlots(512), 0
 	b.job.SourceEndpoint, b.job.List = "urllist", &keylist.List{URLs: true, Text: pack(t, b.n.Spool, list.String())}
 	return b, src
@@ -296,7 +297,7 @@ func TestHeldKeysAreLeftToTheNextOwner(t *testing.T) {
 	for name, end := range waysToEnd {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				src, dst := withDirs(200, "a/", "b/", "c/"), newMemStore()
+				src, dst := withDirs(200, "a/", "b/", "c/"), memstore.New()
 				b := newOutageBench(t, src, dst)
 				sicken(dst, broken, "put", "b/")
 				began := time.Now()

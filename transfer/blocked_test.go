@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -14,7 +15,7 @@ import (
 func dirsAtDestination(keys ...string) extraStep {
 	return func(s *extraScene) {
 		for _, key := range keys {
-			s.dst.set(key, nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, s.old, s.old })
+			s.dst.Set(key, nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, s.old, s.old })
 		}
 	}
 }
@@ -23,20 +24,20 @@ func dirsAtDestination(keys ...string) extraStep {
 func TestWhichFailuresAreBlocked(t *testing.T) {
 	type x = *extraScene
 	const permanent = string(store.Permanent)
-	unreadable := func(s x) { s.dst.objects["d/"].Err = fs.ErrPermission }
+	unreadable := func(s x) { s.dst.Objects["d/"].Err = fs.ErrPermission }
 	for name, c := range map[string]struct {
 		key, class string // of the copy that failed
 		change     extraStep
 		want, note string
 	}{
 		"a stale directory":      {"d", permanent, nil, classBlocked, ""},
-		"a stale file":           {"d/k/new", permanent, func(s x) { s.dst.remove("d/") }, classBlocked, ""},
+		"a stale file":           {"d/k/new", permanent, func(s x) { s.dst.Remove("d/") }, classBlocked, ""},
 		"no obstacle":            {"new", permanent, nil, permanent, ""},
 		"a directory's own key":  {"d/", permanent, dirsAtDestination("d//"), permanent, ""},
 		"another error":          {"d", string(store.Auth), nil, string(store.Auth), ""},
 		"deletion is off":        {"d", permanent, x.neverDeletes, permanent, ""},
-		"the lookup fails":       {"d", permanent, func(s x) { s.dst.fail(memFault{op: "stat", err: errInScene}) }, permanent, ""},
-		"the listing fails":      {"d", permanent, func(s x) { s.dst.fail(memFault{op: "list", err: errInScene}) }, permanent, ""},
+		"the lookup fails":       {"d", permanent, func(s x) { s.dst.Fail(memstore.Fault{Op: "stat", Err: errInScene}) }, permanent, ""},
+		"the listing fails":      {"d", permanent, func(s x) { s.dst.Fail(memstore.Fault{Op: "list", Err: errInScene}) }, permanent, ""},
 		"an excluded file":       {"d/k/new", permanent, x.excludesIt, permanent, "excluded"},
 		"an excluded file below": {"d", permanent, inOrder(x.excludesIt, dirsAtDestination("d/z/")), permanent, "excluded"},
 		"an excluded directory":  {"d", permanent, func(s x) { s.job.Filter.Exclude = []string{"d"} }, permanent, `"d/" will not`},
@@ -60,8 +61,8 @@ func TestWhichFailuresAreBlocked(t *testing.T) {
 
 func TestWhichBlockingDirectoriesAreRemoved(t *testing.T) {
 	type x = *extraScene
-	link := func(s x) { s.src.set("e", nil, func(o *store.Object) { o.Kind = store.KindSymlink }) }
-	fails := func(op string) extraStep { return func(s x) { s.dst.fail(memFault{op: op, err: errInScene}) } }
+	link := func(s x) { s.src.Set("e", nil, func(o *store.Object) { o.Kind = store.KindSymlink }) }
+	fails := func(op string) extraStep { return func(s x) { s.dst.Fail(memstore.Fault{Op: op, Err: errInScene}) } }
 	for name, c := range map[string]struct {
 		key     string
 		change  extraStep
@@ -75,7 +76,7 @@ func TestWhichBlockingDirectoriesAreRemoved(t *testing.T) {
 		"the key is a folder":    {"e/", dirsAtDestination("e//"), 0},
 		"one is excluded":        {"e", func(s x) { s.job.Filter.Exclude = []string{"a"} }, 0},
 		"the source has one":     {"e", func(s x) { s.put(s.src, "e/a/") }, 0},
-		"the source is unknown":  {"e", func(s x) { s.src.fail(memFault{op: "stat", key: "e/b/", err: errInScene}) }, 0},
+		"the source is unknown":  {"e", func(s x) { s.src.Fail(memstore.Fault{Op: "stat", Key: "e/b/", Err: errInScene}) }, 0},
 		"the disk cannot check":  {"e", func(s x) { s.job.Destination = doubtFails{s.dst} }, 0},
 		"behind a source's link": {"e", inOrder(x.diskSource, link, func(s x) { s.job.Deletes.Others = func(string) string { return "" } }), 0},
 		"the listing fails":      {"e", fails("list"), 0},
@@ -83,7 +84,7 @@ func TestWhichBlockingDirectoriesAreRemoved(t *testing.T) {
 	} {
 		s, run := newExtraScene(t, dirsAtDestination("e/", "e/a/", "e/b/"), c.change)
 		err := run.removeEmptyDirectories(t.Context(), c.key)
-		if got := s.dst.count("delete"); err != nil || got != c.deletes {
+		if got := s.dst.Count("delete"); err != nil || got != c.deletes {
 			t.Errorf("%s: removeEmptyDirectories() = %v after %d deletions, want nil after %d", name, err, got, c.deletes)
 		}
 	}
@@ -91,10 +92,10 @@ func TestWhichBlockingDirectoriesAreRemoved(t *testing.T) {
 
 func TestObstaclesAreLeftAloneWithoutTheLease(t *testing.T) {
 	s, run := newExtraScene(t, dirsAtDestination("e/"), (*extraScene).fenced)
-	if err := run.removeEmptyDirectories(t.Context(), "e"); !errors.Is(err, ErrFenced) || s.dst.count("delete") > 0 {
-		t.Errorf("removeEmptyDirectories() = %v after %d deletions, want ErrFenced after none", err, s.dst.count("delete"))
+	if err := run.removeEmptyDirectories(t.Context(), "e"); !errors.Is(err, ErrFenced) || s.dst.Count("delete") > 0 {
+		t.Errorf("removeEmptyDirectories() = %v after %d deletions, want ErrFenced after none", err, s.dst.Count("delete"))
 	}
-	s.dst.fail(memFault{op: "stat", err: ErrFenced})
+	s.dst.Fail(memstore.Fault{Op: "stat", Err: ErrFenced})
 	if err := run.classifyBlocked(t.Context(), "e", &keyResult{Class: string(store.Permanent)}); !errors.Is(err, ErrFenced) {
 		t.Errorf("classifyBlocked() = %v, want ErrFenced", err)
 	}

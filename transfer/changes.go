@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -178,7 +179,7 @@ func (t *taskRun) findChanged(ctx context.Context, s request.Store, key string) 
 // mayBeAlias reports whether a server may respond to a Stat of key with another object, a directory
 // or the bucket.
 func mayBeAlias(key string) bool {
-	return key == "" || strings.HasSuffix(key, "/") || strings.Contains(key, "\x00") || isAmbiguousKey(key)
+	return key == "" || strings.HasSuffix(key, "/") || strings.Contains(key, "\x00") || objectcopy.IsAmbiguousKey(key)
 }
 
 // isListed is like listing.Contains, but returns errInvalidKey if the store rejects the request.

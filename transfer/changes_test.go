@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -68,10 +69,10 @@ func (b *bench) wantOutcome(outcome record.Outcome, class store.Class, keys ...s
 
 // forStorePairs runs test for each combination of an object store and a file system.
 func forStorePairs(t *testing.T, test func(t *testing.T, from, to testStore)) {
-	t.Run("store to store", func(t *testing.T) { test(t, newMemStore(), newMemStore()) })
-	t.Run("store to disk", func(t *testing.T) { test(t, newMemStore(), newMemDisk()) })
-	t.Run("disk to store", func(t *testing.T) { test(t, newMemDisk(), newMemStore()) })
-	t.Run("disk to disk", func(t *testing.T) { test(t, newMemDisk(), newMemDisk()) })
+	t.Run("store to store", func(t *testing.T) { test(t, memstore.New(), memstore.New()) })
+	t.Run("store to disk", func(t *testing.T) { test(t, memstore.New(), memstore.NewDisk()) })
+	t.Run("disk to store", func(t *testing.T) { test(t, memstore.NewDisk(), memstore.New()) })
+	t.Run("disk to disk", func(t *testing.T) { test(t, memstore.NewDisk(), memstore.NewDisk()) })
 }
 
 // newDirBench returns a bench for a job between two real directories that deletes.
@@ -123,11 +124,11 @@ func TestChangesAreAppliedWithoutListing(t *testing.T) {
 		d.change("new")
 		d.wantOutcome(record.Skipped, "", "new")
 
-		d.src.set("new", []byte("CONTENT OF NEW"), func(o *store.Object) { o.ModTime, o.Written = d.old, d.old })
+		d.src.Set("new", []byte("CONTENT OF NEW"), func(o *store.Object) { o.ModTime, o.Written = d.old, d.old })
 		d.change("new")
 		d.wantOutcome(record.Copied, "", "new")
 
-		d.src.remove("new")
+		d.src.Remove("new")
 		d.change("new", "z")
 		if r := d.record("new"); !r.ToDelete() {
 			t.Errorf("record of a deleted key = %+v, want it marked for deletion", r)
@@ -136,14 +137,14 @@ func TestChangesAreAppliedWithoutListing(t *testing.T) {
 		d.put(d.src, "back")
 		d.changeOrDelete("new", "back")
 		d.stand("a/1", "back", "z")
-		if n := d.src.count("list") + d.dst.count("list"); n != 0 {
+		if n := d.src.Count("list") + d.dst.Count("list"); n != 0 {
 			t.Errorf("the tasks sent %d listing requests, want 0", n)
 		}
 	})
 }
 
 func TestChangeAfterFailureDistrustsTheCopy(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore())
+	d := newDeleteBench(t, memstore.New(), memstore.New())
 	d.follow(d.changeTask(false, "mismatch", "z"))
 	if d.totals.Copied != 1 || d.totals.Failed != 0 || len(d.classes) != 0 {
 		t.Errorf("totals = %+v, classes = %v; want 1 copied and no failure subtracted", d.totals, d.classes)
@@ -158,27 +159,27 @@ func TestChangeDeletions(t *testing.T) {
 	}{
 		"no deletes":   {func(d *deleteBench, _ *Task) { d.job.Deletes = nil }, record.Extra, ""},
 		"plan":         {func(d *deleteBench, _ *Task) { d.job.Deletes.Apply = false }, record.Extra, ""},
-		"empty source": {func(d *deleteBench, _ *Task) { clear(d.src.objects) }, record.Kept, store.Misconfigured},
+		"empty source": {func(d *deleteBench, _ *Task) { clear(d.src.Objects) }, record.Kept, store.Misconfigured},
 		"excluded":     {func(d *deleteBench, _ *Task) { d.job.Filter.Exclude = []string{"x"} }, record.Filtered, ""},
 		"delete excluded": {func(d *deleteBench, _ *Task) {
 			d.put(d.src, "x")
 			d.job.Filter.Exclude, d.job.Deletes.Excluded = []string{"x"}, true
 		}, record.Deleted, ""},
 		"recreated during the check": {func(d *deleteBench, _ *Task) {
-			d.dst.fail(memFault{op: "stat", key: "x", do: func() { d.put(d.src, "x") }})
+			d.dst.Fail(memstore.Fault{Op: "stat", Key: "x", Do: func() { d.put(d.src, "x") }})
 		}, record.Kept, store.Changed},
 		"deleted by the previous owner": {func(d *deleteBench, task *Task) {
-			d.dst.remove("x")
+			d.dst.Remove("x")
 			task.Takeover = true
 		}, record.Deleted, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := newDeleteBench(t, newMemStore(), newMemStore(), "x")
+			d := newDeleteBench(t, memstore.New(), memstore.New(), "x")
 			task := d.changeTask(true, "", "x")
 			c.prepare(d, task)
 			d.follow(task)
 			d.wantOutcome(c.outcome, c.class, "x")
-			if gone := d.dst.objects["x"] == nil; gone != (c.outcome == record.Deleted) || d.totals.ToDelete != 0 {
+			if gone := d.dst.Objects["x"] == nil; gone != (c.outcome == record.Deleted) || d.totals.ToDelete != 0 {
 				t.Errorf("gone = %v with %d to delete, want the outcome %s and none", gone, d.totals.ToDelete, c.outcome)
 			}
 		})
@@ -186,33 +187,33 @@ func TestChangeDeletions(t *testing.T) {
 }
 
 func TestChangesBackUpEveryVersion(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore())
+	d := newDeleteBench(t, memstore.New(), memstore.New())
 	d.job.BackupDir, d.job.Filter.Reserved = "old/", []string{"old/"}
-	want := d.dst.data("z")
+	want := d.dst.Data("z")
 	for i := range maxVersions + 5 {
-		d.src.set("z", fmt.Append(nil, i))
+		d.src.Set("z", fmt.Append(nil, i))
 		d.change("z")
 		r := d.record("z")
-		if got := d.dst.data(r.SavedIn() + "z"); r.Outcome != record.Copied || string(got) != string(want) {
+		if got := d.dst.Data(r.SavedIn() + "z"); r.Outcome != record.Copied || string(got) != string(want) {
 			t.Fatalf("change %d is %s with the backup %q, want copied with %q", i, r.Outcome, got, want)
 		}
-		want = d.dst.data("z")
+		want = d.dst.Data("z")
 	}
 }
 
 func TestChangesMeasureAgesNow(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore())
+	d := newDeleteBench(t, memstore.New(), memstore.New())
 	d.job.Filter = &filter.Filter{MaxAge: filter.Age{Duration: time.Hour}, PassStart: d.old, Now: time.Now}
 	d.change("z")
 	d.wantOutcome(record.Filtered, "", "z")
 }
 
 func TestChangesOnlyWriteAWriteOnlyDestination(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore(), "x")
+	d := newDeleteBench(t, memstore.New(), memstore.New(), "x")
 	d.job.WriteOnly, d.job.Compare, d.job.Deletes = true, "always", nil
 	d.change("x", "z")
 	d.wantOutcome(record.Copied, "", "z")
-	if n := d.dst.count("stat") + d.dst.count("list"); n != 0 {
+	if n := d.dst.Count("stat") + d.dst.Count("list"); n != 0 {
 		t.Errorf("the destination got %d lookups, want 0", n)
 	}
 }
@@ -263,21 +264,21 @@ func TestPassCopesWithChangesAfterItsScan(t *testing.T) {
 		d.pass()
 		keys := []string{"written", "rewritten", "replaced", "deleted", "recreated"}
 		for _, key := range keys {
-			d.src.set(key, []byte("1"))
+			d.src.Set(key, []byte("1"))
 		}
 		d.again()
 		d.scanOnly()
 		totals, records := d.totals, d.records
-		d.src.set("replaced", []byte("2"))
-		d.src.remove("deleted")
-		d.src.remove("recreated")
+		d.src.Set("replaced", []byte("2"))
+		d.src.Remove("deleted")
+		d.src.Remove("recreated")
 		d.changeOrDelete(keys...)
-		d.src.set("rewritten", []byte("3"))
-		d.src.set("recreated", []byte("3"))
+		d.src.Set("rewritten", []byte("3"))
+		d.src.Set("recreated", []byte("3"))
 		d.totals, d.records = totals, records
 		d.drain()
 		d.equal(d.src, d.dst)
-		if d.totals.Failed+d.totals.Changed != 0 || d.dst.objects["deleted"] != nil {
+		if d.totals.Failed+d.totals.Changed != 0 || d.dst.Objects["deleted"] != nil {
 			t.Errorf("totals = %+v, want no failure, and no copy of the deleted key", d.totals)
 		}
 	})
@@ -285,10 +286,10 @@ func TestPassCopesWithChangesAfterItsScan(t *testing.T) {
 
 func TestKeysThatKeepChangingDoNotFailAWatchedJob(t *testing.T) {
 	for _, class := range []store.Class{store.Precondition, store.NotFound} {
-		d := newDeleteBench(t, newMemStore(), newMemStore())
+		d := newDeleteBench(t, memstore.New(), memstore.New())
 		d.job.Watched = true
 		d.put(d.src, "hot")
-		d.src.fail(memFault{op: "open", times: -1, err: memErr("open", "hot", class, "changed")})
+		d.src.Fail(memstore.Fault{Op: "open", Times: -1, Err: memstore.Error("open", "hot", class, "changed")})
 		d.pass()
 		d.wantOutcome(record.Changed, "", "hot")
 		d.change("hot")

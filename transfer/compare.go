@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
@@ -489,6 +490,11 @@ func (e *taskEnv) statSource(ctx context.Context, o *store.Object) (store.Object
 	return proof.StatSource(ctx, e.requests, o)
 }
 
+// sourceErr marks err as coming from the source, and isSourceErr finds that mark.
+func sourceErr(err error) error { return handler.FromSource(err) }
+
+func isSourceErr(err error) bool { return handler.IsFromSource(err) }
+
 // compareTimes compares the listed modification times. An object store lists only the upload time.
 // If either store is an object store, different times are therefore inconclusive, and the times
 // recorded in the metadata must be compared.
@@ -687,7 +693,7 @@ func LoadBacklog(ctx context.Context, spool Spool, job *Job, undone []backlog.En
 // compareDenied is compareByStat for a destination object whose Stat failed with the error denied.
 func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, denied error) (compare.Result, contentCheck, *store.Object, error) {
 	if dst.Size < 0 { // a list cut has only the ETag
-		listed, err := t.job.learned.access.Find(ctx, t.requests.Destination(), dst.Key, denied)
+		listed, err := t.job.learned.Access.Find(ctx, t.requests.Destination(), dst.Key, denied)
 		if store.ClassOf(err) == store.NotFound {
 			return compare.Absent, contentCheck{}, nil, nil
 		}
@@ -696,7 +702,7 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 		}
 		dst = &listed
 	}
-	t.job.learned.access.WarnOnce(t.engine.Log, t.job.ID, denied)
+	t.job.learned.Access.WarnOnce(t.engine.Log, t.job.ID, denied)
 	if t.policy.skipsExisting { // nothing shows that this job wrote the object
 		return compare.Equal, contentCheck{}, dst, nil
 	}
@@ -732,7 +738,7 @@ func (e *taskEnv) lookUp(ctx context.Context, key string, fresh bool) (store.Obj
 	case fresh:
 		return listing.Stat(ctx, e.requests.Destination(), key)
 	}
-	return e.job.learned.access.Stat(ctx, e.requests.Destination(), key)
+	return e.job.learned.Access.Stat(ctx, e.requests.Destination(), key)
 }
 
 // contentCheck describes a comparison of the content of two objects.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -22,13 +23,13 @@ func TestChecksumComparesTheType(t *testing.T) {
 		src, dst func(*store.Object)
 		verify   string // the mode of a verify job that must find the difference; "" for none
 	}{
-		"pipe":                    {newMemDisk(), newMemDisk(), "", file, pipe, verify.Reread},
-		"link at the destination": {newMemDisk(), newMemStore(), "t", file, link, verify.Reread},
-		"link at the source":      {newMemStore(), newMemDisk(), "t", link, file, ""},
+		"pipe":                    {memstore.NewDisk(), memstore.NewDisk(), "", file, pipe, verify.Reread},
+		"link at the destination": {memstore.NewDisk(), memstore.New(), "t", file, link, verify.Reread},
+		"link at the source":      {memstore.New(), memstore.NewDisk(), "t", link, file, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.from.mem().set("key", []byte(c.content), c.src)
-			c.to.mem().set("key", []byte(c.content), c.dst)
+			c.from.Mem().Set("key", []byte(c.content), c.src)
+			c.to.Mem().Set("key", []byte(c.content), c.dst)
 			if c.verify != "" {
 				b := newBench(t, c.from, c.to)
 				b.job.Type, b.job.Verify = TypeVerify, c.verify
@@ -48,11 +49,11 @@ func TestChecksumComparesTheType(t *testing.T) {
 }
 
 func TestChecksumOfASkippedFileIsRecorded(t *testing.T) {
-	for name, to := range map[string]testStore{"disk": newMemDisk(), "bucket": newMemStore()} {
+	for name, to := range map[string]testStore{"disk": memstore.NewDisk(), "bucket": memstore.New()} {
 		t.Run(name, func(t *testing.T) {
-			b, _, dst := trustBench(t, func() (src, dst testStore) { return newMemDisk(), to })
+			b, _, dst := trustBench(t, func() (src, dst testStore) { return memstore.NewDisk(), to })
 			b.job.Compare = "checksum"
-			dst.set("key", []byte("content of key"))
+			dst.Set("key", []byte("content of key"))
 			b.pass()
 			want := fmt.Sprintf("%x", md5.Sum([]byte("content of key")))
 			if r := b.record("key"); r.Outcome != record.Skipped || r.Sums["md5"] != want {

@@ -3,6 +3,7 @@ package transfer
 import (
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -10,15 +11,15 @@ import (
 
 // TestNoTimeOutweighsMD5s: the listed MD5 of the source is provisional, the destination's differs, and a recorded time says "equal".
 func TestNoTimeOutweighsMD5s(t *testing.T) {
-	src, dst := manyObjects(3, 100), newMemStore()
+	src, dst := manyObjects(3, 100), memstore.New()
 	b := newBench(t, src, dst)
 	b.job.Keep.AlwaysMTime = true
 	b.pass()
-	dst.mu.Lock()
-	altered := dst.objects["k0001"]
-	altered.data[5] ^= 1
+	dst.Mu.Lock()
+	altered := dst.Objects["k0001"]
+	altered.Data[5] ^= 1
 	altered.Sums, altered.ETag = store.Checksums{MD5: "0123456789abcdef"}, "altered"
-	dst.mu.Unlock()
+	dst.Mu.Unlock()
 	listed, err := src.List(store.ListOptions{}).Next(t.Context())
 	if err != nil {
 		t.Fatal(err)

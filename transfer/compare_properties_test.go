@@ -113,7 +113,7 @@ func TestCompareTouched(t *testing.T) {
 		{"denied stat", theDst.hasNoMetadata, compare.Differs},
 		{"outdated time", theDst.mtime(-11), errRewrite},
 		{"outdated time of an object",
-			given(theDst.mtime(-11), theSrc.with(func(o *sceneSide) { o.mem.ab.ExactModTime = false })), compare.Equal},
+			given(theDst.mtime(-11), theSrc.with(func(o *sceneSide) { o.mem.Caps.ExactModTime = false })), compare.Equal},
 		{"a move would lose the time", jobMoves, errRewrite},
 		{"requested values", given(theDst.mtime(-11), jobRequestsHeader), compare.Equal},
 	}.check(t, shared, func(s *scene) any {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -16,9 +17,9 @@ func modified(at time.Time) func(*store.Object) { return func(o *store.Object) {
 
 // secondsStore returns a store that, like S3, has a precision of seconds and reports no checksums
 // that could be compared with another store's.
-func secondsStore() *memStore {
-	s := newMemStore()
-	s.ab.ModTimeUnit, s.reports = time.Second, false
+func secondsStore() *memstore.Store {
+	s := memstore.New()
+	s.Caps.ModTimeUnit, s.Reports = time.Second, false
 	return s
 }
 
@@ -32,7 +33,7 @@ func (b *bench) copiedByNextPass() int64 {
 
 func TestEditWithinAWholeSecond(t *testing.T) {
 	stores := map[string]func() testStore{
-		"disk": func() testStore { return newMemDisk() }, "store": func() testStore { return secondsStore() },
+		"disk": func() testStore { return memstore.NewDisk() }, "store": func() testStore { return secondsStore() },
 	}
 	fraction := wholeSecond.Add(900 * time.Millisecond)
 	for from, source := range stores {
@@ -41,14 +42,14 @@ func TestEditWithinAWholeSecond(t *testing.T) {
 				for _, times := range [][2]time.Time{{wholeSecond, fraction}, {fraction, wholeSecond}} {
 					t.Run(fmt.Sprintf("%s to %s/%s/%s", from, to, rule, times[0].Format("05.0")), func(t *testing.T) {
 						src, dst := source(), destination()
-						src.mem().set("k", []byte("A"), modified(times[0]))
+						src.Mem().Set("k", []byte("A"), modified(times[0]))
 						b := newBench(t, src, dst)
 						b.job.Compare = rule
 						b.pass()
-						src.mem().set("k", []byte("B"), modified(times[1]))
+						src.Mem().Set("k", []byte("B"), modified(times[1]))
 						b.copiedByNextPass()
-						if string(dst.mem().data("k")) != "B" {
-							t.Errorf("after the edit the destination has %q, want B", dst.mem().data("k"))
+						if string(dst.Mem().Data("k")) != "B" {
+							t.Errorf("after the edit the destination has %q, want B", dst.Mem().Data("k"))
 						}
 						if n := b.copiedByNextPass(); n != 0 {
 							t.Errorf("the next pass copied %d objects, want 0", n)
@@ -62,27 +63,27 @@ func TestEditWithinAWholeSecond(t *testing.T) {
 
 // TestOverwriteInTheSecondOfTheCopy replaces an object so soon that only its ETag changes.
 func TestOverwriteInTheSecondOfTheCopy(t *testing.T) {
-	for name, dst := range map[string]testStore{"disk": newMemDisk(), "store": secondsStore()} {
+	for name, dst := range map[string]testStore{"disk": memstore.NewDisk(), "store": secondsStore()} {
 		src := secondsStore()
-		src.reports = name == "disk"
-		dst.mem().now = func() time.Time { return wholeSecond }
+		src.Reports = name == "disk"
+		dst.Mem().Now = func() time.Time { return wholeSecond }
 		for _, key := range []string{"k", "same"} {
-			src.set(key, []byte("A"), modified(wholeSecond))
+			src.Set(key, []byte("A"), modified(wholeSecond))
 		}
 		b := newBench(t, src, dst)
 		b.pass()
-		for _, o := range dst.mem().objects {
+		for _, o := range dst.Mem().Objects {
 			o.Written = wholeSecond.Add(123456789)
 		}
-		src.set("k", []byte("B"), modified(wholeSecond))
+		src.Set("k", []byte("B"), modified(wholeSecond))
 		b.job.PrevStart = wholeSecond
-		if n := b.copiedByNextPass(); n != 1 || string(dst.mem().data("k")) != "B" {
-			t.Errorf("%s: pass 2 copied %d objects and left %q, want 1 and B", name, n, dst.mem().data("k"))
+		if n := b.copiedByNextPass(); n != 1 || string(dst.Mem().Data("k")) != "B" {
+			t.Errorf("%s: pass 2 copied %d objects and left %q, want 1 and B", name, n, dst.Mem().Data("k"))
 		}
 		b.job.PrevStart = wholeSecond.Add(time.Minute)
-		reads := dst.mem().count("open")
-		if n := b.copiedByNextPass(); n != 0 || dst.mem().count("open") != reads {
-			t.Errorf("%s: pass 3 copied %d objects and read %d, want 0 and 0", name, n, dst.mem().count("open")-reads)
+		reads := dst.Mem().Count("open")
+		if n := b.copiedByNextPass(); n != 0 || dst.Mem().Count("open") != reads {
+			t.Errorf("%s: pass 3 copied %d objects and read %d, want 0 and 0", name, n, dst.Mem().Count("open")-reads)
 		}
 	}
 }
@@ -90,19 +91,19 @@ func TestOverwriteInTheSecondOfTheCopy(t *testing.T) {
 // TestRoundedTimesAreNotRecopied covers destinations that hold fewer digits than the source.
 func TestRoundedTimesAreNotRecopied(t *testing.T) {
 	exact := wholeSecond.Add(123456789)
-	bucket := newMemStore()
-	bucket.set("k", []byte("A"), func(o *store.Object) { o.Meta.User[store.MTimeKey] = properties.FormatTime(wholeSecond) })
+	bucket := memstore.New()
+	bucket.Set("k", []byte("A"), func(o *store.Object) { o.Meta.User[store.MTimeKey] = properties.FormatTime(wholeSecond) })
 	destinations := map[string]testStore{"metadata of another tool": bucket}
 	for _, unit := range []time.Duration{100, time.Second} {
-		disk := newMemDisk()
-		disk.set("k", []byte("A"), func(o *store.Object) {
+		disk := memstore.NewDisk()
+		disk.Set("k", []byte("A"), func(o *store.Object) {
 			o.ModTime, o.Written = exact.Truncate(unit), exact.Add(time.Hour).Truncate(unit)
 		})
 		destinations[fmt.Sprintf("read-only disk with steps of %v", unit)] = disk
 	}
 	for name, dst := range destinations {
-		src := newMemDisk()
-		src.set("k", []byte("A"), modified(exact))
+		src := memstore.NewDisk()
+		src.Set("k", []byte("A"), modified(exact))
 		if n := newBench(t, src, dst).copiedByNextPass(); n != 0 {
 			t.Errorf("%s: the pass copied %d objects, want 0", name, n)
 		}
@@ -110,14 +111,14 @@ func TestRoundedTimesAreNotRecopied(t *testing.T) {
 }
 
 func TestUpdateKeepsEditWithinAWholeSecond(t *testing.T) {
-	src, dst := newMemDisk(), newMemDisk()
-	src.set("k", []byte("A"), modified(wholeSecond))
-	dst.set("k", []byte("B"), modified(wholeSecond.Add(900*time.Millisecond)))
+	src, dst := memstore.NewDisk(), memstore.NewDisk()
+	src.Set("k", []byte("A"), modified(wholeSecond))
+	dst.Set("k", []byte("B"), modified(wholeSecond.Add(900*time.Millisecond)))
 	b := newBench(t, src, dst)
 	b.job.Update = true
 	b.pass()
-	if b.record("k").Reason != KeptNewer || string(dst.data("k")) != "B" {
-		t.Errorf("record %+v, destination has %q; want B kept as newer", b.record("k"), dst.data("k"))
+	if b.record("k").Reason != KeptNewer || string(dst.Data("k")) != "B" {
+		t.Errorf("record %+v, destination has %q; want B kept as newer", b.record("k"), dst.Data("k"))
 	}
 }
 
@@ -126,20 +127,20 @@ func TestUpdateKeepsEditWithinAWholeSecond(t *testing.T) {
 func TestReplacedObjectWithTheSameRecordedTime(t *testing.T) {
 	copied, replaced := wholeSecond.Add(time.Hour+123456789), wholeSecond.Add(2*time.Hour)
 	recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = properties.FormatTime(wholeSecond) }
-	src, dst := secondsStore(), newMemDisk()
-	src.reports = true
+	src, dst := secondsStore(), memstore.NewDisk()
+	src.Reports = true
 	for key, data := range map[string]string{"k": "B", "same": "A"} {
-		src.set(key, []byte(data), recorded, modified(replaced))
-		dst.set(key, []byte("A"), func(o *store.Object) { o.ModTime, o.Written = wholeSecond, copied })
+		src.Set(key, []byte(data), recorded, modified(replaced))
+		dst.Set(key, []byte("A"), func(o *store.Object) { o.ModTime, o.Written = wholeSecond, copied })
 	}
 	b := newBench(t, src, dst)
 	b.pass()
-	if b.totals.Copied != 1 || string(dst.data("k")) != "B" {
-		t.Errorf("the first pass copied %d objects and left %q, want 1 and B", b.totals.Copied, dst.data("k"))
+	if b.totals.Copied != 1 || string(dst.Data("k")) != "B" {
+		t.Errorf("the first pass copied %d objects and left %q, want 1 and B", b.totals.Copied, dst.Data("k"))
 	}
 	b.job.PrevStart = replaced.Add(time.Minute)
-	reads := dst.count("open")
-	if n := b.copiedByNextPass(); n != 0 || dst.count("open") != reads {
-		t.Errorf("the next pass copied %d objects and read %d, want 0 and 0", n, dst.count("open")-reads)
+	reads := dst.Count("open")
+	if n := b.copiedByNextPass(); n != 0 || dst.Count("open") != reads {
+		t.Errorf("the next pass copied %d objects and read %d, want 0 and 0", n, dst.Count("open")-reads)
 	}
 }

@@ -2,13 +2,11 @@ package transfer
 
 import (
 	"context"
-	"crypto/md5"
-	"encoding/hex"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -20,57 +18,33 @@ var trustPairs = []struct {
 	name string
 	make func() (src, dst testStore)
 }{
-	{"store to store", func() (src, dst testStore) { return newMemStore(), newMemStore() }},
-	{"disk to store", func() (src, dst testStore) { return newMemDisk(), newMemStore() }},
-	{"disk to silent store", func() (src, dst testStore) { return newMemDisk(), newSilentStore() }},
+	{"store to store", func() (src, dst testStore) { return memstore.New(), memstore.New() }},
+	{"disk to store", func() (src, dst testStore) { return memstore.NewDisk(), memstore.New() }},
+	{"disk to silent store", func() (src, dst testStore) { return memstore.NewDisk(), newSilentStore() }},
 	{"silent store to silent store", func() (src, dst testStore) { return newSilentStore(), newSilentStore() }},
-	{"store to disk", func() (src, dst testStore) { return newMemStore(), newMemDisk() }},
-	{"disk to disk", func() (src, dst testStore) { return newMemDisk(), newMemDisk() }},
+	{"store to disk", func() (src, dst testStore) { return memstore.New(), memstore.NewDisk() }},
+	{"disk to disk", func() (src, dst testStore) { return memstore.NewDisk(), memstore.NewDisk() }},
 }
 
 // newSilentStore tells no sums, as S3 does of what is encrypted with a key of the owner's.
-func newSilentStore() *memStore {
-	s := newMemStore()
-	s.show = func(store.Checksums) store.Checksums { return store.Checksums{} }
+func newSilentStore() *memstore.Store {
+	s := memstore.New()
+	s.Show = func(store.Checksums) store.Checksums { return store.Checksums{} }
 	return s
 }
 
-// alter changes a byte of an object at rest: size, times and metadata stay.
-func (s *memStore) alter(key string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	o := *s.objects[key]
-	o.data = slices.Clone(o.data)
-	o.data[len(o.data)/2] ^= 1
-	if s.reports {
-		o.Sums = s.shown(memSums(o.data))
-	}
-	if s.etags {
-		m := md5.Sum(o.data)
-		o.ETag = hex.EncodeToString(m[:])
-	}
-	s.objects[key] = &o
-}
-
 // trustBench has a source of three objects, one of which arrives wrong in the first pass.
-func trustBench(t *testing.T, pair func() (src, dst testStore)) (b *bench, src, dst *memStore) {
+func trustBench(t *testing.T, pair func() (src, dst testStore)) (b *bench, src, dst *memstore.Store) {
 	from, to := pair()
-	src, dst = from.mem(), to.mem()
-	old := src.now().Add(-30 * 24 * time.Hour)
+	src, dst = from.Mem(), to.Mem()
+	old := src.Now().Add(-30 * 24 * time.Hour)
 	for _, key := range []string{"a", "key", "z"} {
-		src.set(key, []byte("content of "+key), func(o *store.Object) { o.ModTime = old })
+		src.Set(key, []byte("content of "+key), func(o *store.Object) { o.ModTime = old })
 	}
 	b = newBench(t, from, to)
-	b.n.Now = dst.clock
-	b.job.PassStart = dst.clock()
+	b.n.Now = dst.Clock
+	b.job.PassStart = dst.Clock()
 	return b, src, dst
-}
-
-// clock reads the store's clock.
-func (s *memStore) clock() time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.now()
 }
 
 // unread is for segments that are all there.
@@ -90,7 +64,7 @@ func (b *bench) nextPass(undone ...backlog.Entry) {
 		b.t.Fatal(err)
 	}
 	b.job.Carried, b.job.PrevStart = carried, b.job.PassStart
-	b.job.PassStart = b.job.Destination.(testStore).mem().clock()
+	b.job.PassStart = b.job.Destination.(testStore).Mem().Clock()
 	b.again()
 	b.pass()
 }
@@ -103,16 +77,16 @@ func TestNextPassCopiesWhatFailed(t *testing.T) {
 			t.Run(pair.name+" "+how, func(t *testing.T) {
 				b, src, dst := trustBench(t, pair.make)
 				if how == "refused" {
-					dst.set("key", []byte("CONTENT OF KEY"))
-					dst.fail(memFault{op: "put", key: "key", times: -1, err: memErr("put", "key", store.Permanent, "no")})
+					dst.Set("key", []byte("CONTENT OF KEY"))
+					dst.Fail(memstore.Fault{Op: "put", Key: "key", Times: -1, Err: memstore.Error("put", "key", store.Permanent, "no")})
 				} else {
-					dst.fail(memFault{op: "put", key: "key", times: -1, err: memErr("put", "key", store.Mismatch, "altered"), late: true, flip: true})
+					dst.Fail(memstore.Fault{Op: "put", Key: "key", Times: -1, Err: memstore.Error("put", "key", store.Mismatch, "altered"), Late: true, Flip: true})
 				}
 				b.pass()
 				if b.totals.Failed != 1 {
 					t.Fatalf("pass 1: totals = %+v, want 1 failed", b.totals)
 				}
-				dst.faults = nil
+				dst.Faults = nil
 				b.nextPass()
 				b.equal(src, dst)
 				if b.totals.Copied != 1 || b.totals.Skipped != 2 || b.totals.Failed != 0 {
@@ -121,9 +95,9 @@ func TestNextPassCopiesWhatFailed(t *testing.T) {
 				if r := b.record("key"); r.Reason != copiedAgain {
 					t.Errorf("the record says %q", r.Reason)
 				}
-				opened := src.count("open") + dst.count("open")
+				opened := src.Count("open") + dst.Count("open")
 				b.nextPass()
-				if b.totals.Skipped != 3 || src.count("open")+dst.count("open") != opened {
+				if b.totals.Skipped != 3 || src.Count("open")+dst.Count("open") != opened {
 					t.Errorf("pass 3: totals = %+v, want 3 skipped and no object opened", b.totals)
 				}
 			})
@@ -140,7 +114,7 @@ func TestRetryWritesAgain(t *testing.T) {
 				b, src, dst := trustBench(t, pair.make)
 				b.job.Compare = compare
 				b.pass()
-				dst.alter("key")
+				dst.Alter("key")
 				data, err := record.Encode([]record.Record{{Key: "key", Outcome: record.Failed, Size: int64(len("content of key")), Class: string(store.Mismatch)}})
 				if err != nil {
 					t.Fatal(err)
@@ -155,7 +129,7 @@ func TestRetryWritesAgain(t *testing.T) {
 				}
 				if compare != "missing" {
 					b.equal(src, dst)
-				} else if r := b.records[len(b.records)-1]; r.Outcome != record.Failed || string(dst.data("key")) == "content of key" {
+				} else if r := b.records[len(b.records)-1]; r.Outcome != record.Failed || string(dst.Data("key")) == "content of key" {
 					t.Errorf("record = %+v, want a failure and the object unchanged", r)
 				}
 			})
@@ -184,18 +158,18 @@ func TestTakeoverTrustsNoTimes(t *testing.T) {
 				if _, err := b.one(&task); err == nil {
 					t.Fatal("the ledger did not fail")
 				}
-				dst.alter("key")
+				dst.Alter("key")
 				again.Takeover = true
 				if done, err := b.one(&again); err != nil || !done {
 					t.Fatalf("one() = %v, %v, want true, nil", done, err)
 				}
 				b.equal(src, dst)
 				recovered := int64(2)
-				if dst.ab.ExactModTime { // in memory it does not tell when it wrote
+				if dst.Caps.ExactModTime { // in memory it does not tell when it wrote
 					recovered = 0
 				}
-				if b.totals.Copied != 1+recovered || b.totals.Recovered != recovered || dst.writings["a"] != 1 {
-					t.Errorf("%+v, a written %d times", b.totals, dst.writings["a"])
+				if b.totals.Copied != 1+recovered || b.totals.Recovered != recovered || dst.Writings["a"] != 1 {
+					t.Errorf("%+v, a written %d times", b.totals, dst.Writings["a"])
 				}
 			})
 		}
@@ -209,7 +183,7 @@ func TestGivenUpRangeIsDoubted(t *testing.T) {
 		t.Run(pair.name, func(t *testing.T) {
 			b, src, dst := trustBench(t, pair.make)
 			b.pass()
-			dst.alter("key")
+			dst.Alter("key")
 			b.nextPass(backlog.Entry{From: "b", To: "m", Since: b.job.PassStart})
 			b.equal(src, dst)
 			if b.totals.Copied != 1 || b.totals.Skipped != 2 {
@@ -221,7 +195,7 @@ func TestGivenUpRangeIsDoubted(t *testing.T) {
 
 func TestCarriedKeys(t *testing.T) {
 	at := func(day int) time.Time { return time.Date(2024, 1, day, 0, 0, 0, 0, time.UTC) }
-	b := newBench(t, newMemStore(), newMemStore())
+	b := newBench(t, memstore.New(), memstore.New())
 	put := func(data []byte, err error) *Segment {
 		if err != nil {
 			t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -36,15 +37,15 @@ func (d *bundlingDisk) PutBundle(ctx context.Context, files []store.BundledFile)
 // bundleBench copies small files between in-memory disks in bundles.
 type bundleBench struct {
 	*bench
-	src, dst *memDisk
+	src, dst *memstore.Disk
 	bundles  *bundlingDisk
 }
 
 func newBundleBench(t *testing.T, files int) bundleBench {
 	t.Helper()
-	b := bundleBench{src: newMemDisk(), dst: newMemDisk()}
+	b := bundleBench{src: memstore.NewDisk(), dst: memstore.NewDisk()}
 	for i := range files {
-		b.src.set(fmt.Sprintf("k%04d", i), fmt.Appendf(nil, "content %04d", i))
+		b.src.Set(fmt.Sprintf("k%04d", i), fmt.Appendf(nil, "content %04d", i))
 	}
 	b.bundles = &bundlingDisk{Destination: b.dst}
 	b.bench = newBench(t, b.src, b.bundles)
@@ -65,7 +66,7 @@ func TestFileThatFailsInABundleIsCopiedIndividually(t *testing.T) {
 				}
 			}
 			b.pass()
-			b.equal(b.src.memStore, b.dst.memStore)
+			b.equal(b.src.Store, b.dst.Store)
 			if held := b.n.Memory.InUse(); held != 0 {
 				t.Errorf("%s: the pass left %d B of buffers in use, want 0", name, held)
 			}
@@ -96,9 +97,9 @@ func TestTaskEndsIfItsBundleIsFencedOrPanics(t *testing.T) {
 			if isPanic(err) != panics || errors.Is(err, ErrFenced) == panics {
 				t.Errorf("panics = %t: the task returned %v, want the cause of its end", panics, err)
 			}
-			if len(b.records) > 0 || len(b.dst.objects) > 0 || b.n.Memory.InUse() > 0 {
+			if len(b.records) > 0 || len(b.dst.Objects) > 0 || b.n.Memory.InUse() > 0 {
 				t.Errorf("panics = %t: the task left %d records, %d files and %d B of buffers, want none",
-					panics, len(b.records), len(b.dst.objects), b.n.Memory.InUse())
+					panics, len(b.records), len(b.dst.Objects), b.n.Memory.InUse())
 			}
 		})
 	}

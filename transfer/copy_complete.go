@@ -2,12 +2,10 @@ package transfer
 
 import (
 	"context"
-	"errors"
-	"maps"
-	"os"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -26,12 +24,6 @@ func (e *taskEnv) completesCopy(src *store.Object) bool {
 	return slices.Contains([]bool{k.Owner, k.Tags, k.Access, k.Encryption, k.Redirects, k.Refresh}, true)
 }
 
-// propertyChange describes what a new copy would do to the properties of an existing one.
-type propertyChange struct {
-	adds  bool // the new copy would have a property that the existing one lacks
-	drops bool // the existing copy has a property that the new one would lack
-}
-
 // compareComplete completes the comparison of two objects with equal content for a move.
 func (t *taskRun) compareComplete(ctx context.Context, src, dst *store.Object, check *contentCheck) (compare.Result, error) {
 	full, err := t.statSource(ctx, src)
@@ -39,68 +31,16 @@ func (t *taskRun) compareComplete(ctx context.Context, src, dst *store.Object, c
 		return compare.Undecided, sourceErr(err)
 	}
 	change, err := t.changeByCopy(ctx, &full, dst)
-	if change.adds {
+	if change.Adds {
 		check.note = "the existing copy lacks a preserved property"
 	}
-	return compare.EqualIf(!change.adds), err
+	return compare.EqualIf(!change.Adds), err
 }
 
-// changeByCopy compares the properties of dst with those of a new copy of src. Both come from a
-// Stat.
-func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (change propertyChange, err error) {
-	if !areObjects(src, dst) || dst.Meta == nil {
-		return propertyChange{drops: true}, nil
-	}
-	c := newCopier(*t.taskEnv, *src, dst, nil)
-	c.serverSide, c.res.Destination = false, *dst
-	if err := c.meta.readDetails(ctx); err != nil {
-		return change, err
-	}
-	opts := c.meta.putOptions(true, nil)
-	if files, ok := t.job.Destination.(store.Owned); ok {
-		have, known := files.Owner(dst.Key)
-		if !known {
-			return change, nil
-		}
-		return ownerChange(have, opts.Owner, os.Geteuid()), nil
-	}
-	have, want := c.meta.readStored(ctx), map[store.Loss]string{}
-	if have == nil {
-		return change, &store.Error{Op: "stat", Key: dst.Key, Class: store.Changed, Err: errors.New("cannot read the properties of the copy")}
-	}
-	properties.Each(&opts.Meta, func(what, name, value string) { want[store.Loss{What: what, Name: name}] = value })
-	_, retags := t.job.Destination.(store.TagWriter)
-	ignored := func(p store.Loss, _ string) bool {
-		isMD5 := p.Name == store.MD5Key || t.job.rules().AddsMD5(p.Name)
-		setInPlace := p.What == properties.TagLoss && retags && t.policy.refreshesTags
-		return isMD5 || setInPlace || p.What == properties.EncryptionLoss
-	}
-	maps.DeleteFunc(have, ignored)
-	maps.DeleteFunc(want, ignored)
-	otherType := len(compare.UnmetHeaders(&store.Metadata{ContentType: opts.Meta.ContentType}, dst.Meta)) > 0
-	addsType := otherType && properties.HasOwnType(src.Meta) && t.job.Metadata
-	addsHeader := addsType || len(properties.UnconfirmedHeaders(&opts.Meta, dst.Meta)) > 0
-	change.adds = !containsAll(have, want) || addsHeader || t.job.rules().OwesEncryption(src, dst)
-	dropsType := otherType && properties.HasOwnType(dst.Meta)
-	dropsTags := dst.Features&store.FeatureTags != 0 && len(opts.Meta.Tags) == 0
-	change.drops = !containsAll(want, have) || dropsType || dropsTags
-	return change, nil
-}
-
-// ownerChange compares the owner of a file with that of a new copy. If want is nil, the copy would belong
-// to the user with the ID self.
-func ownerChange(have store.Owner, want *store.Owner, self int) propertyChange {
-	kept := want != nil && have == *want
-	return propertyChange{adds: want != nil && !kept, drops: have.UID != self && !kept}
-}
-
-func containsAll(all, some map[store.Loss]string) bool {
-	for name, value := range some {
-		if have, ok := all[name]; !ok || have != value {
-			return false
-		}
-	}
-	return true
+// changeByCopy compares the properties of dst with those of a new copy of src. Both come from a Stat.
+func (t *taskRun) changeByCopy(ctx context.Context, src, dst *store.Object) (objectcopy.PropertyChange, error) {
+	_, inPlace := t.job.Destination.(store.TagWriter)
+	return objectcopy.CompareProperties(ctx, t.copyEnv(), src, dst, inPlace && t.policy.refreshesTags)
 }
 
 // isSuperseded reports whether a move loses nothing if its copy replaces dst, which comes from a
@@ -125,7 +65,7 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 		if losesTime || properties.HasOwnXattrs(t.job.Destination, dst.Key) {
 			return false
 		}
-		if change, err := t.changeByCopy(ctx, &src, dst); change.drops || err != nil {
+		if change, err := t.changeByCopy(ctx, &src, dst); change.Drops || err != nil {
 			return false
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -31,7 +32,7 @@ type copyHandler struct {
 // newCopyHandler returns the handler for the copies of a pass.
 func (t *taskRun) newCopyHandler() *copyHandler {
 	job := t.job
-	h := &copyHandler{taskRun: t, decide: (*keyWorker).decideByStat, plain: &job.learned.plainDirectories}
+	h := &copyHandler{taskRun: t, decide: (*keyWorker).decideByStat, plain: &job.plainDirectories}
 	h.replaces = t.checksBeforeOverwrite() || t.policy.keepsExisting
 	h.bundles, _ = job.Destination.(store.BundleWriter)
 	if job.KeepsHardLinks() {
@@ -42,7 +43,7 @@ func (t *taskRun) newCopyHandler() *copyHandler {
 
 // Traits implements handler.Handler.
 func (h *copyHandler) Traits() handler.Traits {
-	return handler.Traits{NoContent: h.job.copiesServerSide()}
+	return handler.Traits{NoContent: h.copying.CopiesServerSide()}
 }
 
 // NeedsWork implements handler.Handler.
@@ -173,36 +174,50 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 	if err := w.checkNesting(ctx, it, h.plain); err != nil {
 		return w.settleError(ctx, it.src, err)
 	}
-	env := *w.taskEnv
-	env.committer, env.requests = w.copyCommitter, w.requests.WithReservation(it.reservation)
-	c := newCopier(env, *it.src, it.dst, it.progress)
-	c.meta.rewrite = it.rewrite
+	return h.runCopy(ctx, w, it)
+}
+
+// runCopy copies an item that has passed all checks, and settles its outcome unless it returns errDeferred.
+func (h *copyHandler) runCopy(ctx context.Context, w *keyWorker, it *item) (_ *keyResult, err error) {
+	env := w.copyEnv()
+	env.Requests = w.requests.WithReservation(it.reservation)
+	req := objectcopy.Request{
+		Source: it.src, Existing: it.dst, Rewrite: it.rewrite, MayRename: w.mayLeaveToRename(it.key()),
+		Progress: it.progress, Sharer: w.sharer, EarlyRead: w.earlyRead,
+	}
 	if it.src.Size <= maxEarlyRelease {
-		c.waiter = it
+		req.Waiter = it
 	}
 	if h.links != nil {
-		if c.link, err = w.enterLinks(ctx, it, h.links); err != nil {
+		if req.Link, err = w.enterLinks(ctx, it, h.links); err != nil {
 			return nil, err
 		}
-		defer c.link.Leave()
+		defer req.Link.Leave()
 	}
 	if h.replaces {
-		res := w.replaceObject(ctx, c, it)
-		return w.finishCopy(ctx, it, c, &res)
+		res, sighting := w.replaceObject(ctx, env, req, it)
+		return w.finishCopy(ctx, it, finishedCopy{&res, req.Link, sighting})
 	}
-	c.mayDefer = h.bundles != nil && h.bundles.WantsBundles() && c.link == nil // A link needs its file first.
-	err = c.copy(ctx)
-	if d := c.deferred; d != nil {
-		d.copier, it.deferred = c, d
+	req.MayDefer = h.bundles != nil && h.bundles.WantsBundles() && req.Link == nil // A link needs its file first.
+	res, deferred := objectcopy.Copy(ctx, env, req)
+	if deferred != nil {
+		it.deferred = deferred
 		return nil, errDeferred
 	}
-	res := c.result(err)
-	return w.finishCopy(ctx, it, c, &res)
+	return w.finishCopy(ctx, it, finishedCopy{Result: &res, link: req.Link})
+}
+
+// finishedCopy is the result of a copy, with what its task knows about it.
+type finishedCopy struct {
+	*Result
+	link     *hardlink.Turn  // nil unless the source is a hard link to preserve
+	sighting record.Sighting // set only by a replacer
 }
 
 // finishCopy settles the outcome of a copy.
-func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Result) (*keyResult, error) {
-	c.noteResult(res)
+func (w *keyWorker) finishCopy(ctx context.Context, it *item, c finishedCopy) (*keyResult, error) {
+	res := c.Result
+	w.noteResult(it.key(), res)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -212,13 +227,13 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 	if err := stopIfUnwritable(res.Err); err != nil {
 		return nil, err
 	}
-	it.attempted, it.resumed = true, res.resumed
+	it.attempted, it.resumed = true, res.Resumed
 	if w.job.KeepsHardLinks() {
 		noteLink(c.link, res)
 	}
 	done := w.settleCopy(it.src, res)
-	w.job.sight(done, res.sighting)
-	c.noteForMove(ctx, &done.Record)
+	w.job.sight(done, c.sighting)
+	done.Record.Created, done.Record.Fingerprint = res.Created, res.Fingerprint
 	if done.Record.Outcome == record.Skipped && w.policy.protected { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it, done)
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -18,24 +17,6 @@ func (w *keyWorker) enterLinks(ctx context.Context, it *item, links *hardlink.Tr
 		return nil, nil
 	}
 	return links.Enter(ctx, w.lease, from, w.job.Destination.(store.FileSystem), it.key(), it.reservation.Release)
-}
-
-// putHardLink links the key to this node's copy of another name of the same file. If done is false,
-// the object must be copied instead, for example because the copy has too many links.
-func (c *copier) putHardLink(ctx context.Context) (done bool, err error) {
-	opts := store.PutOptions{Task: c.task.ID, Condition: c.cond, BeforeCommit: c.lease.Check}
-	if c.meta.beforeCommit != nil {
-		opts.BeforeCommit = c.meta.beforeCommit
-	}
-	c.attempts.Add(1)
-	dst, p, err := c.link.Link(ctx, opts)
-	if err != nil {
-		return request.IsAborted(err) || store.ClassOf(err) == store.Precondition, err
-	}
-	c.meta.xattrs, c.meta.unsetOwner = nil, nil // p.Lost has the losses of the file
-	c.res = Result{How: hardlink.How, Destination: dst, Sums: p.Sums, SourceChecked: p.SourceChecked, SentChecked: p.SentChecked, Lost: p.Lost}
-	c.source.ctime, c.source.identity = c.link.Source.Changed, int64(c.link.Source.ID.Inode) //nolint:gosec // as in store.Object
-	return true, nil
 }
 
 // noteLink offers a finished copy to the other names of its file. Those names are no loss, because

@@ -3,10 +3,10 @@ package transfer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -31,7 +31,7 @@ func TestIsExactNewCopy(t *testing.T) {
 // oneFileDisk is a file system in which every key names one file, and every symbolic link leads to
 // it.
 type oneFileDisk struct {
-	*memStore
+	*memstore.Store
 	store.FileSystem
 	id  store.FileID
 	err error
@@ -54,8 +54,8 @@ func TestReplacesOwnTarget(t *testing.T) {
 		"a file":                 {store.KindObject, disk, disk, false},
 		"no copy":                {store.KindSymlink, disk, oneFileDisk{id: disk.id, err: errInScene}, false},
 		"no file IDs":            {store.KindSymlink, oneFileDisk{}, oneFileDisk{}, false},
-		"from a bucket":          {store.KindSymlink, newMemStore(), disk, false},
-		"to a bucket":            {store.KindSymlink, disk, newMemStore(), false},
+		"from a bucket":          {store.KindSymlink, memstore.New(), disk, false},
+		"to a bucket":            {store.KindSymlink, disk, memstore.New(), false},
 	} {
 		job := &Job{Source: c.from, Destination: c.to}
 		if got := job.replacesOwnTarget(&store.Object{Key: "k", Kind: c.kind}); got != c.want {
@@ -70,7 +70,7 @@ func (d oneFileDisk) Link(_ context.Context, _ string, _ store.FileStatus, _ str
 
 func TestWhichEntriesTakeTurns(t *testing.T) {
 	disks := func(s *scene) {
-		s.job.Source, s.job.Destination = oneFileDisk{memStore: s.sides[theSrc].mem}, oneFileDisk{memStore: s.sides[theDst].mem}
+		s.job.Source, s.job.Destination = oneFileDisk{Store: s.sides[theSrc].mem}, oneFileDisk{Store: s.sides[theDst].mem}
 	}
 	sceneRows{
 		{"a file with two names", disks, true},
@@ -81,32 +81,6 @@ func TestWhichEntriesTakeTurns(t *testing.T) {
 		turn, err := it.worker.enterLinks(s.ctx, it, new(hardlink.Tracker))
 		return valueOr(turn != nil, err)
 	})
-}
-
-// A link that is refused for the sake of the destination's file must not be followed by a copy.
-func TestWhichFailedLinksBecomeCopies(t *testing.T) {
-	precondition := errorOfClass(store.Precondition)
-	for name, c := range map[string]struct {
-		link, lastCheck error
-		done            bool
-	}{
-		"linked":               {nil, nil, true},
-		"too many links":       {errInScene, nil, false},
-		"the file has changed": {precondition, nil, true},
-		"the last check fails": {nil, precondition, true},
-		"the lease is lost":    {ErrFenced, nil, true},
-	} {
-		s := newScene(t)
-		copier := s.copier()
-		copier.link, _ = new(hardlink.Tracker).Enter(s.ctx, nil, oneFileDisk{}, oneFileDisk{err: c.link}, "k", nil)
-		if c.lastCheck != nil {
-			copier.meta.beforeCommit = func() error { return c.lastCheck }
-		}
-		want := cmp.Or(c.link, c.lastCheck)
-		if done, err := copier.putHardLink(s.ctx); done != c.done || !errors.Is(err, want) {
-			t.Errorf("%s: putHardLink() = %t, %v, want %t, %v", name, done, err, c.done, want)
-		}
-	}
 }
 
 func TestWhatTheNextNameInherits(t *testing.T) {

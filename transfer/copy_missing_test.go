@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -28,18 +29,18 @@ func (d *deleteBench) wantKept(key, content string) {
 func TestMissingKeepsWhatArrivesDuringThePass(t *testing.T) {
 	forStorePairs(t, func(t *testing.T, from, to testStore) {
 		d := newMissingBench(t, from, to)
-		d.dst.remove("z")
-		d.beforePut("z", func() { d.dst.set("z", []byte("theirs")) })
+		d.dst.Remove("z")
+		d.beforePut("z", func() { d.dst.Set("z", []byte("theirs")) })
 		d.pass()
 		d.wantKept("z", "theirs")
 	})
 	t.Run("store without conditions", func(t *testing.T) {
-		d := newMissingBench(t, newMemStore(), newMemStore())
-		d.dst.ab.Conditional = false
-		d.dst.remove("z")
-		d.src.line = func(_ context.Context, op, key string) error {
+		d := newMissingBench(t, memstore.New(), memstore.New())
+		d.dst.Caps.Conditional = false
+		d.dst.Remove("z")
+		d.src.Line = func(_ context.Context, op, key string) error {
 			if op == "open" && key == "z" {
-				d.dst.set("z", []byte("theirs"))
+				d.dst.Set("z", []byte("theirs"))
 			}
 			return nil
 		}
@@ -51,12 +52,12 @@ func TestMissingKeepsWhatArrivesDuringThePass(t *testing.T) {
 func TestMissingCreatesWithoutALookup(t *testing.T) {
 	stats := map[string]int{}
 	for _, rule := range []string{"default", "missing"} {
-		d := newMissingBench(t, newMemStore(), newMemStore())
+		d := newMissingBench(t, memstore.New(), memstore.New())
 		d.job.Compare = rule
-		d.dst.remove("z")
+		d.dst.Remove("z")
 		d.pass()
 		d.has("z", "content of z")
-		stats[rule] = d.dst.count("stat")
+		stats[rule] = d.dst.Count("stat")
 	}
 	if stats["missing"] != stats["default"] {
 		t.Errorf("stats at the destination by rule = %v, want equal numbers", stats)
@@ -67,8 +68,8 @@ func TestMissingAfterTakeover(t *testing.T) {
 	forStorePairs(t, func(t *testing.T, from, to testStore) {
 		d := newMissingBench(t, from, to)
 		during := d.job.PassStart.Add(time.Minute)
-		d.dst.set("a/1", []byte("theirs"), func(o *store.Object) { o.ModTime, o.Written = during, during })
-		d.dst.set("z", []byte("content of Z"), func(o *store.Object) { // a corrupt copy
+		d.dst.Set("a/1", []byte("theirs"), func(o *store.Object) { o.ModTime, o.Written = during, during })
+		d.dst.Set("z", []byte("content of Z"), func(o *store.Object) { // a corrupt copy
 			o.Meta.User[store.MTimeKey] = properties.FormatTime(d.old)
 			o.ModTime, o.Written = d.old, during
 		})
@@ -85,7 +86,7 @@ func TestWatchedMissingReportsDifferences(t *testing.T) {
 	forStorePairs(t, func(t *testing.T, from, to testStore) {
 		d := newMissingBench(t, from, to)
 		d.job.Watched, d.job.PrevStart = true, d.old.Add(30*time.Minute)
-		d.dst.set("z", []byte("content of Z"), func(o *store.Object) { o.ModTime = d.old.Add(time.Minute) })
+		d.dst.Set("z", []byte("content of Z"), func(o *store.Object) { o.ModTime = d.old.Add(time.Minute) })
 		d.pass()
 		d.wantKept("z", "content of Z")
 		d.wantOutcome(record.Skipped, "", "a/1")

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -113,18 +112,6 @@ func objectBelow(ctx context.Context, s request.Store, key string, counts func(*
 		}
 		p.Take()
 	}
-}
-
-// checkVisible returns an error if the destination has an object at the key, but does not list it.
-func (v verifier) checkVisible(ctx context.Context) error {
-	if proof.HidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || !v.job.listsSource() {
-		return nil
-	}
-	if listed, err := listing.Contains(ctx, v.requests.Destination(), v.key); listed || err != nil {
-		return err
-	}
-	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
-		Err: errors.New("the destination has this object, but does not list it" + listing.UnlistedHint(v.key))}
 }
 
 // recentDirectories remembers the latest directories that have no object of the same name. A nil

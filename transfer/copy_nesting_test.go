@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -14,19 +15,19 @@ func TestKeyThatWouldHideAnotherFails(t *testing.T) {
 		present, hiding string
 	}{{store.HidesParent, "a", "a/b/c"}, {store.HidesChildren, "a/b/c", "a"}} {
 		for _, equal := range []int{0, 20} { // the scan cuts a range, or a list
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			for _, key := range []string{"a", "a.txt", "a/b/c", "b", "b.txt", "c/d"} {
-				src.set(key, content(50, 1))
+				src.Set(key, content(50, 1))
 			}
-			dst.set(c.present, content(50, 1))
+			dst.Set(c.present, content(50, 1))
 			for i := range equal {
-				src.set(fmt.Sprint("z", i), content(50, 1))
-				dst.set(fmt.Sprint("z", i), content(50, 1))
+				src.Set(fmt.Sprint("z", i), content(50, 1))
+				dst.Set(fmt.Sprint("z", i), content(50, 1))
 			}
 			b := newBench(t, src, hiding{dst, c.hides})
 			b.pass()
 			b.retry()
-			if b.totals.Failed != 1 || b.totals.Copied != 4 || dst.count("put") != 4 {
+			if b.totals.Failed != 1 || b.totals.Copied != 4 || dst.Count("put") != 4 {
 				t.Errorf("with %q present and %d equal keys: totals = %+v, want 4 copies and a failure of %q", c.present, equal, b.totals, c.hiding)
 			}
 		}
@@ -34,7 +35,7 @@ func TestKeyThatWouldHideAnotherFails(t *testing.T) {
 }
 
 type sceneHider struct {
-	*memStore
+	*memstore.Store
 	hides store.Hiding
 }
 
@@ -75,24 +76,12 @@ func TestCheckNesting(t *testing.T) {
 	})
 }
 
-func TestCheckVisible(t *testing.T) {
-	shared := given(keyIs("a/b"), dstHides(store.HidesChildren), theDst.isMissing)
-	sceneRows{
-		{"not listed", nil, store.Permanent},
-		{"listed", theDst.alsoHas("a/b"), nil},
-		{"listing fails", theDst.fails("list"), errInScene},
-		{"no parent", keyIs("a"), nil},
-		{"key list", jobHasList, nil},
-		{"the server hides no children", dstHides(store.HidesParent), nil},
-	}.check(t, shared, func(s *scene) any { return s.copier().verifier.checkVisible(s.ctx) })
-}
-
 func TestCheckNestingRemembersDirectories(t *testing.T) {
 	s := newScene(t, keyIs("a/b"), dstHides(store.HidesParent), theDst.isMissing)
 	it, plain := s.item(), new(recentDirectories)
 	it.childless = true
 	err := errors.Join(it.worker.checkNesting(s.ctx, it, plain), it.worker.checkNesting(s.ctx, it, plain))
-	if n := s.sides[theDst].mem.count("stat"); n != 1 || err != nil {
+	if n := s.sides[theDst].mem.Count("stat"); n != 1 || err != nil {
 		t.Errorf("two checks sent %d stats and returned %v, want 1 and nil", n, err)
 	}
 }

@@ -66,7 +66,7 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 		if w.job.WriteOnly {
 			r.Reason = record.ReasonUnlisted
 		}
-		r.Reason = record.JoinReasons(r.Reason, res.etagMismatch)
+		r.Reason = record.JoinReasons(r.Reason, res.ETagMismatch)
 		if r.Source != "" || r.Sent != "" {
 			done.Counts.Verified = 1
 		}
@@ -149,7 +149,7 @@ func (job *Job) listedCtime(src *store.Object) time.Time {
 // The ctime of a destination file comes from the write itself. The listing that follows may be much
 // later, and would show the ctime of any change that another program has made in the meantime.
 func (job *Job) noteCopied(r *record.Record, src *store.Object, res *Result) {
-	noteSourceFile(r, record.ValidTime(res.sourceCtime).UTC(), res.sourceIdentity)
+	noteSourceFile(r, record.ValidTime(res.SourceCtime).UTC(), res.SourceIdentity)
 	if r.SourceCtime.IsZero() {
 		noteSourceFile(r, job.listedCtime(src), src.Identity)
 	}

@@ -84,7 +84,7 @@ func TestNoteVersions(t *testing.T) {
 	})
 }
 
-func srcIsLocal(s *scene) { s.sides[theSrc].mem.ab.Scheme = "file" }
+func srcIsLocal(s *scene) { s.sides[theSrc].mem.Caps.Scheme = "file" }
 
 func TestRecordedSourceCtime(t *testing.T) {
 	shared := theSrc.ctime(0)

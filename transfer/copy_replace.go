@@ -8,56 +8,41 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
-	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// replacer copies one object for a job that checks the destination before overwriting it, either to
-// keep existing or newer objects or to back them up first.
+// replacer is the objectcopy.Replacer of a job that checks the destination before overwriting it, either
+// to keep existing or newer objects or to back them up first.
 type replacer struct {
 	*taskRun
-	copier      *copier
+	key         string
 	failedClass string        // in a retry, the class of the key's last failure
 	seen        *store.Object // the destination object that was approved for overwriting
 	saved       string        // the directory that holds its backup
-	copying     bool          // the source object may have been read
+	oneVersion  bool          // see objectcopy.Approval
 }
 
 // replaceObject runs the copy of an item for a job that checks before overwriting, or that never
-// overwrites.
-func (t *taskRun) replaceObject(ctx context.Context, c *copier, it *item) Result {
-	r := &replacer{taskRun: t, copier: c, failedClass: it.failedClass}
-	c.verifier.mayReplace = r.mayReplace
-	c.meta.beforeCommit = func() error { return r.checkUnchanged(ctx) }
-	if t.policy.protected {
-		// A server-side copy is verified with a Stat, which could mistake another client's write for a
-		// corrupt copy.
-		c.serverSide = false
-	}
-	if t.needsGuard(&c.src) {
-		c.guard = r.checkSeen
-	}
-	var err error
-	if t.needsLookup(&c.src, it.verdict) {
-		err = r.begin(ctx)
-	}
-	if err == nil {
-		r.copying = true
-		err = c.copy(ctx)
-	}
-	res := c.result(err)
-	res.Saved, res.sighting = r.saved, r.sighting(&res)
-	return res
+// overwrites. It also returns what the copy shows about an object that was moved to the key.
+func (t *taskRun) replaceObject(ctx context.Context, env objectcopy.Env, req objectcopy.Request, it *item) (Result, record.Sighting) {
+	r := &replacer{taskRun: t, key: req.Source.Key, failedClass: it.failedClass}
+	req.Replacer, req.LookFirst, req.LookLast = r, t.needsLookup(req.Source, it.verdict), t.needsGuard(req.Source)
+	// A server-side copy is verified with a Stat, which could mistake another client's write for a
+	// corrupt copy.
+	req.NoServerSide = t.policy.protected
+	res, _ := objectcopy.Copy(ctx, env, req)
+	res.Saved = r.saved
+	return res, r.sighting(&res)
 }
 
 // isSingleWrite reports whether the object is uploaded in one request. Many servers ignore the
 // condition of a server-side copy or of a multipart upload.
 func (e *taskEnv) isSingleWrite(src *store.Object) bool {
-	return src.Size < e.job.multipartThreshold(&e.engine.Tuning) && !e.job.copiesServerSide()
+	return src.Size < e.multipartThreshold() && !e.copying.CopiesServerSide()
 }
 
 // needsGuard reports whether a replacer must examine the key again just before the write of src
@@ -68,7 +53,7 @@ func (e *taskEnv) needsGuard(src *store.Object) bool {
 	case e.policy.protected:
 		return true
 	case a.WritesByRename():
-		return false // checkUnchanged runs before the rename, which also fails if a new name is taken
+		return false // The copy looks again before the rename, which also fails if a new name is taken
 	}
 	honored := a.Conditional || a.ConditionalCreate && e.policy.keepsExisting
 	return !honored || !e.isSingleWrite(src) || store.MayIgnoreHeaders(e.job.Destination)
@@ -83,110 +68,67 @@ func (e *taskEnv) needsLookup(src *store.Object, listed compare.Result) bool {
 	case e.job.Destination.Abilities().WritesByRename():
 		return e.job.readsBeforeOverwrite()
 	case e.job.Move != nil: // A small server-side copy follows its guard at once.
-		return src.Size >= e.job.multipartThreshold(&e.engine.Tuning)
+		return src.Size >= e.multipartThreshold()
 	}
 	return !e.isSingleWrite(src)
 }
 
-// begin checks the object that is at the destination key now. The listing may be hours old, and
-// some servers ignore conditions on writes.
-func (r *replacer) begin(ctx context.Context) error {
-	for try := 1; ; try++ {
-		now, err := r.current(ctx)
-		if now == nil && err == nil {
-			err = r.checkFilled(ctx, r.copier.key)
-		}
-		if now != nil && r.copier.cond.Absent {
-			err = r.copier.verifier.checkListed(ctx)
-		}
-		if now != nil && err == nil {
-			err = r.mayReplace(ctx, r.requests, now)
-		}
-		if store.ClassOf(err) != store.Precondition || try == maxRounds {
-			r.copier.cond = conditionOn(r.job, now)
-			return err
-		}
-	}
-}
+// ApproveNew implements objectcopy.Replacer.
+func (r *replacer) ApproveNew(ctx context.Context) error { return r.checkFilled(ctx, r.key) }
 
-// mayReplace returns nil if the object may be overwritten, after backing it up if the job requires
-// that.
-func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now *store.Object) error {
-	// Run the checks without the bandwidth reservation, which is meant for the main copy.
-	t := r.with(requests.WithReservation(nil))
-	if err := t.checkProtected(ctx, r.copier, now); err != nil {
-		return err
+// Approve implements objectcopy.Replacer. It backs the object up if the job requires that.
+func (r *replacer) Approve(ctx context.Context, o objectcopy.Overwrite) (a objectcopy.Approval, err error) {
+	t, src, now := r.with(o.Requests), o.Source, o.Existing
+	a.OneVersion = r.oneVersion
+	a.Compared, err = t.checkProtected(ctx, src, now)
+	if err != nil {
+		a.Keeps = a.Compared != nil
+		return a, err
 	}
-	err := t.checkKeptOrRewritten(ctx, &r.copier.src, now, r.failedClass)
+	err = t.checkKeptOrRewritten(ctx, src, now, r.failedClass)
 	if errors.Is(err, errRewrite) {
-		r.copier.meta.rewrite, err = t.prepareRewrite(ctx, &r.copier.src, now)
+		a.Rewrite, err = t.prepareRewrite(ctx, src, now)
 	}
 	if err != nil {
-		// Make the record describe the destination version that is kept.
-		r.copier.res.Destination = *now
-		return err
+		a.Keeps = true
+		return a, err
 	}
-	if err := t.checkReplacesMoved(ctx, &r.copier.src, now); err != nil {
-		return err
+	if err := t.checkReplacesMoved(ctx, src, now); err != nil {
+		return a, err
 	}
 	saves := r.job.BackupDir != "" && now.Kind != store.KindDir
-	r.copier.oneVersion = saves && t.isSuperseded(ctx, &r.copier.src, now)
+	r.oneVersion = saves && t.isSuperseded(ctx, src, now)
+	a.OneVersion = r.oneVersion
 	// This check comes last, so that no backup is made if another run has just moved the source object.
-	if err := t.checkMoveReplaces(ctx, r.copier, now, r.copying); err != nil {
-		return err
+	if err := t.checkMoveReplaces(ctx, o); err != nil {
+		return a, err
 	}
-	if saves && !r.copier.oneVersion {
+	if saves && !r.oneVersion {
 		folder, err := t.backUp(ctx, r.job.BackupDir, now)
 		if err != nil {
-			return err
+			return a, err
 		}
 		r.saved = folder
 	}
-	r.seen, r.copier.verifier.previousFile = now, now.Identity
-	return nil
+	r.seen = now
+	return a, nil
 }
 
-// checkUnchanged emulates a conditional write on a file system by statting the destination again
-// just before the rename.
-func (r *replacer) checkUnchanged(ctx context.Context) error {
-	if !r.copier.cond.Absent && r.job.Destination.Abilities().WritesByRename() {
-		if err := r.checkSeen(ctx); err != nil {
-			return err
-		}
-	}
-	return r.lease.Check()
-}
-
-// checkSeen returns an error of class Precondition if the key has an object that mayReplace has not
-// approved, and that this copy did not write.
-func (r *replacer) checkSeen(ctx context.Context) error {
-	now, err := r.current(ctx)
-	switch {
-	case now == nil:
-		return err
-	case proof.SameVersion(r.copier.verifier.damaged, now): // An earlier attempt of this copy wrote it.
-		return nil
-	case proof.SameVersion(r.seen, now) && hardlink.Untouched(r.seen, now):
-		return nil
-	}
-	return &store.Error{Op: "put", Key: r.copier.key, Class: store.Precondition, Err: errors.New("the destination object changed during the copy")}
-}
-
-// current returns the object that is at the destination key now, or nil if there is none.
-func (r *replacer) current(ctx context.Context) (*store.Object, error) {
+// Current implements objectcopy.Replacer.
+func (r *replacer) Current(ctx context.Context) (*store.Object, error) {
 	// A drop box may deny reading.
 	dropsOff := r.job.handsOff() && r.job.BackupDir == "" && !r.job.Update
 	if r.job.readsBeforeOverwrite() && !dropsOff {
-		return r.statDestination(ctx, r.copier.key)
+		return r.statDestination(ctx, r.key)
 	}
-	now, err := r.lookUp(ctx, r.copier.key, true)
+	now, err := r.lookUp(ctx, r.key, true)
 	if store.ClassOf(err) == store.NotFound {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	now.Key = r.copier.key
+	now.Key = r.key
 	return &now, nil
 }
 
@@ -198,8 +140,8 @@ const KeptNewer = record.ReasonKeptNewer
 // These errors end a copy because the destination object is newer. errNewerEqual also stands for any
 // other equal object that may not be overwritten.
 var (
-	errNewer      = errors.New(KeptNewer)
-	errNewerEqual = errors.New("newer at the destination, with the same content")
+	errNewer      error = &objectcopy.Refusal{Reason: KeptNewer}
+	errNewerEqual       = objectcopy.ErrEqual
 )
 
 // skewNoise is the largest apparent offset between two synchronized clocks, given that each store
@@ -382,7 +324,7 @@ func (t *taskRun) resemblesCopy(ctx context.Context, src, dst *store.Object) (bo
 // its source. The replacer then decides the outcome without overwriting the object.
 
 // errExists ends a copy because the destination has a different object at the key.
-var errExists = errors.New(record.CodeKeptExisting.Text())
+var errExists error = &objectcopy.Refusal{Reason: record.CodeKeptExisting.Text()}
 
 // checkExisting is like checkNewer for a job with keepsExisting. It returns nil only for a
 // directory in a file system, which a copy cannot overwrite.

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func TestNeedsGuard(t *testing.T) {
-	creates := given(dstIgnoresConditions, theDst.with(func(o *sceneSide) { o.mem.ab.ConditionalCreate = true }))
+	creates := given(dstIgnoresConditions, theDst.with(func(o *sceneSide) { o.mem.Caps.ConditionalCreate = true }))
 	sceneRows{
 		{"conditional write", nil, false},
 		{"protected", cutoverAt(-1), true},
@@ -37,31 +38,6 @@ func TestNeedsLookup(t *testing.T) {
 	}.check(t, shared, func(s *scene) any { return s.needsLookup(s.src, s.objects.compareListed(s.src, s.dst, "")) })
 }
 
-func TestCheckUnchanged(t *testing.T) {
-	shared := theDst.isFile
-	sceneRows{
-		{"approved file", nil, nil},
-		{"own corrupt write", inRetry, nil},
-		{"deleted", given(afterListing, theDst.isMissing), nil},
-		{"other size", given(afterListing, theDst.isLonger), store.Precondition},
-		{"other time", given(afterListing, theDst.at(0)), store.Precondition},
-		{"other ctime", given(theDst.ctime(-1), afterListing, theDst.ctime(0)), store.Precondition},
-		{"other ETag", given(afterListing, theDst.etag("e")), store.Precondition},
-		{"same ETag", given(theDst.etag("e"), afterListing, theDst.at(0)), nil},
-		{"the rename checks a new name", given(theDst.isMissing, theDst.gets(0, "stat")), nil},
-		{"a bucket has conditions",
-			given(theDst.with(func(o *sceneSide) { o.mem.ab.ExactModTime = false }), theDst.gets(0, "stat")), nil},
-		{"stat fails", theDst.fails("stat"), errInScene},
-		{"fenced", given(theDst.isMissing, func(s *scene) { s.bench.fence = ErrFenced }), ErrFenced},
-	}.check(t, shared, func(s *scene) any {
-		r := &replacer{taskRun: s.taskRun, copier: s.copier(), seen: s.dst}
-		if s.task.Retry {
-			r.seen, r.copier.verifier.damaged = nil, s.dst
-		}
-		return r.checkUnchanged(s.ctx)
-	})
-}
-
 func TestReplacerWithoutReadPermission(t *testing.T) {
 	shared := theDst.denies("stat")
 	sceneRows{
@@ -71,7 +47,7 @@ func TestReplacerWithoutReadPermission(t *testing.T) {
 		{"drop box with backups", given(jobHandsOff, jobBacksUp), store.Auth},
 		{"drop box with update", given(jobHandsOff, jobUpdates), store.Auth},
 	}.check(t, shared, func(s *scene) any {
-		_, err := (&replacer{taskRun: s.taskRun, copier: s.copier()}).current(s.ctx)
+		_, err := (&replacer{taskRun: s.taskRun, key: s.src.Key}).Current(s.ctx)
 		return err
 	})
 }
@@ -94,9 +70,9 @@ func TestReplaceObject(t *testing.T) {
 		{"appeared without conditions", given(jobUpdates, dstIgnoresConditions, appears), record.Filtered},
 		{"appeared as an alias", given(cutoverAt(-1), appears, theDst.fails("list")), record.Failed},
 	}.check(t, shared, func(s *scene) any {
-		c, it := s.copier(), s.item()
+		it := s.item()
 		it.verdict = s.objects.compareListed(s.src, s.dst, "")
-		res := s.replaceObject(s.ctx, c, it)
+		res, _ := s.replaceObject(s.ctx, s.copyEnv(), objectcopy.Request{Source: s.src, Existing: s.dst}, it)
 		if res.Saved != "" {
 			return "saved"
 		}

@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
-	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // newStampBench returns a bench whose destination holds copies with the times of their sources.
 func newStampBench(t *testing.T) *deleteBench {
-	d := newDeleteBench(t, newMemStore(), newMemStore())
+	d := newDeleteBench(t, memstore.New(), memstore.New())
 	d.old = d.old.Add(123 * time.Millisecond)
 	for _, key := range []string{"a/1", "z"} {
 		d.put(d.src, key)
@@ -26,7 +26,7 @@ func newStampBench(t *testing.T) *deleteBench {
 
 func TestStampedCopyIsVerifiedAfterATakeover(t *testing.T) {
 	d := newStampBench(t)
-	d.dst.set("z", []byte("content of Z"), func(o *store.Object) { // corrupt, and without a checksum that would show it
+	d.dst.Set("z", []byte("content of Z"), func(o *store.Object) { // corrupt, and without a checksum that would show it
 		o.ModTime, o.Sums, o.Meta.User[store.MTimeKey] = d.old, store.Checksums{}, properties.FormatTime(d.old)
 	})
 	if done, err := d.one(&Task{ID: 1, Kind: Range, Takeover: true}); err != nil || !done {
@@ -42,7 +42,7 @@ func TestStampedCopyNeedsNoComparisonOfHeaders(t *testing.T) {
 	d := newStampBench(t)
 	d.job.Keep.Refresh = true
 	d.pass()
-	if n := d.src.count("stat") + d.dst.count("stat"); n != 0 || d.totals.Skipped != 2 {
+	if n := d.src.Count("stat") + d.dst.Count("stat"); n != 0 || d.totals.Skipped != 2 {
 		t.Errorf("the pass skipped %d objects with %d stats, want 2 with none", d.totals.Skipped, n)
 	}
 }
@@ -93,28 +93,13 @@ func TestChangedValuesOfASkippedObject(t *testing.T) {
 	})
 }
 
-func TestLostChecksum(t *testing.T) {
-	sha256 := func(o *sceneSide) { o.Sums.SHA256 = "x" }
-	sha1 := func(o *sceneSide) { o.Sums.SHA1 = "x" }
-	shared := given(jobMigrates, theSrc.isS3, theDst.isS3)
-	sceneRows{
-		{"none", nil, 0},
-		{"SHA-256 lost", theSrc.with(sha256), 1},
-		{"SHA-256 kept", given(theSrc.with(sha256), theDst.with(sha256)), 0},
-		{"SHA-1 lost", theSrc.with(sha1), 1},
-		{"SHA-1 kept", given(theSrc.with(sha1), theDst.with(sha1)), 0},
-		{"other source", given(theSrc.with(sha1), theSrc.isURL), 0},
-		{"other destination", given(theSrc.with(sha1), theDst.isFile), 0},
-	}.check(t, shared, func(s *scene) any { return len(s.job.lostChecksum(s.src, s.dst)) })
-}
-
 func TestLostClass(t *testing.T) {
 	standard := store.StorageClass{Name: "STANDARD", Tier: store.TierStandard}
 	cool := store.StorageClass{Name: "STANDARD_IA", Tier: store.TierInfrequent}
 	class := func(i sideOfScene, c store.StorageClass) sceneFact { return func(s *scene) { s.sides[i].Class = c } }
 	shared := func(s *scene) {
 		s.job.Keep.SourceClass = true
-		s.sides[theDst].mem.ab.Classes = []store.StorageClass{standard, cool}
+		s.sides[theDst].mem.Caps.Classes = []store.StorageClass{standard, cool}
 	}
 	sceneRows{
 		{"other class", given(class(theSrc, cool), class(theDst, standard)), 1},
@@ -127,24 +112,6 @@ func TestLostClass(t *testing.T) {
 		{"unknown in a Stat", given(class(theSrc, cool), theDst.isStatted), 0},
 		{"S3 omits the default", given(class(theSrc, cool), theDst.isStatted, theDst.isS3), 1},
 	}.check(t, shared, func(s *scene) any { return len(s.job.lostClass(s.src, s.dst)) })
-}
-
-func TestPartsThreshold(t *testing.T) {
-	usual := limit.DefaultTuning().MultipartMin
-	parts := theSrc.with(func(o *sceneSide) { o.Sums.PartsMD5 = "x-2" })
-	shared := theDst.isS3
-	sceneRows{
-		{"ordinary job", nil, usual},
-		{"ordinary job, multipart source", parts, usual},
-		{"migration", jobMigrates, int64(maxSinglePut + 1)},
-		{"migration, multipart source", given(jobMigrates, parts), int64(1)},
-		{"history, multipart source", given(singleVersions, parts), int64(1)},
-		{"the ETag is no MD5", given(jobMigrates, theSrc.etag("e")), usual},
-		{"no MD5", given(jobMigrates, theSrc.hasNoSums), usual},
-		{"own threshold", given(jobMigrates, func(s *scene) { s.job.PartsFrom = usual }), usual},
-		{"own part size", given(jobMigrates, func(s *scene) { s.job.PartSize = usual }), usual},
-		{"the server has other ETags anyway", given(jobMigrates, dstIsLimited), usual},
-	}.check(t, shared, func(s *scene) any { return s.copier().partsThreshold() })
 }
 
 func TestResetsUploadTimes(t *testing.T) {

@@ -35,7 +35,7 @@ func TestInspectionOfAFile(t *testing.T) {
 		copied, err := b.job.Destination.Stat(t.Context(), "k")
 		var r record.Record
 		if err == nil {
-			err = b.n.detachedEnv(b.job, &Task{}, b).inspectCopy(t.Context(), &store.Object{Key: "k", Size: 4}, &copied, &r)
+			err = inspectCopy(t.Context(), b.n.detachedEnv(b.job, &Task{}, b).copyEnv(), &store.Object{Key: "k", Size: 4}, &copied, &r)
 		}
 		if got := slices.Sorted(slices.Values(record.LossKinds(r.Lost))); !slices.Equal(got, c.want) || err != nil {
 			t.Errorf("%s: inspectCopy() = %v with the losses %q, want the kinds %q", name, err, r.Lost, c.want)

@@ -8,19 +8,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // headerDropper accepts all metadata, and stores no Content-Language.
-type headerDropper struct{ *memStore }
+type headerDropper struct{ *memstore.Store }
 
 func (headerDropper) MayIgnoreHeaders() bool { return true }
 func (headerDropper) Workarounds() []string  { return nil }
 
 func (s headerDropper) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	opts.Meta.ContentLanguage = ""
-	return s.memStore.Put(ctx, key, body, opts)
+	return s.Store.Put(ctx, key, body, opts)
 }
 
 func droppingServer(s *scene) { s.job.Destination = headerDropper{s.sides[theDst].mem} }
@@ -63,11 +64,11 @@ func TestRecoveredCopyHasTheLossesOfItsWrite(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t, fact, theDst.isMissing)
 			want := s.runTask().Lost
-			copied := s.sides[theDst].mem.objects["k"]
+			copied := s.sides[theDst].mem.Objects["k"]
 			copied.Written = hour(1)
 
 			s = newScene(t, fact, inTakeover)
-			s.sides[theDst].mem.objects["k"] = copied
+			s.sides[theDst].mem.Objects["k"] = copied
 			r := s.runTask()
 			if len(want) == 0 || !r.Recovered || !slices.Equal(r.Lost, want) || s.bench.totals.Lossy != 1 {
 				t.Errorf("recovered = %t, Lossy = %d, losses = %q; want one recovered copy with the losses %q",
@@ -134,7 +135,7 @@ func TestInspectionIgnoresALaterVersion(t *testing.T) {
 		{"replaced source", given(afterListing, theSrc.differs), ""},
 	}.check(t, given(inTakeover, theDst.at(1), srcHasFeature(store.FeatureHardLink)), func(s *scene) any {
 		var r record.Record
-		err := s.inspectCopy(s.ctx, s.src, s.dst, &r)
+		err := inspectCopy(s.ctx, s.copyEnv(), s.src, s.dst, &r)
 		return valueOr(strings.Join(record.LossKinds(r.Lost), ","), err)
 	})
 }
@@ -152,7 +153,7 @@ func TestOtherLossesDoNotPreventANewCopy(t *testing.T) {
 // A note in the journal would let a migration overwrite an application's object.
 func TestInspectionClaimsNoAuthorship(t *testing.T) {
 	s := newScene(t, jobKeepsNewer)
-	if err := s.journaling().inspectCopy(s.ctx, s.src, s.dst, new(record.Record)); err != nil {
+	if err := inspectCopy(s.ctx, s.journaling().copyEnv(), s.src, s.dst, new(record.Record)); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.writerOf(s.dst); got != AuthorUnknown {
@@ -164,12 +165,9 @@ func jobKeepsMD5(s *scene) { s.job.Keep.MD5 = true }
 
 func TestWriteWithALostResponseIsReadBack(t *testing.T) {
 	s := newScene(t, droppingServer, theSrc.hasHeader, theDst.isMissing)
-	s.sides[theDst].mem.fail(memFault{op: "put", times: 1, late: true, err: errorOfClass(store.Transient)})
+	s.sides[theDst].mem.Fail(memstore.Fault{Op: "put", Times: 1, Late: true, Err: errorOfClass(store.Transient)})
 	if got := lostKinds(s); got != "header" {
 		t.Errorf("losses = %q, want header", got)
-	}
-	if n := len(s.job.learned.storedProperties.kept); n > 0 {
-		t.Errorf("the job has learned %d properties from an object that another client may have written, want 0", n)
 	}
 }
 
@@ -177,19 +175,19 @@ func TestWriteWithALostResponseIsReadBack(t *testing.T) {
 // rejected.
 func TestResumedUploadIsReadBack(t *testing.T) {
 	s := newScene(t, theDst.isMissing, theSrc.hasRedirect, theSrc.isStatted)
-	to := memMultipart{s.sides[theDst].mem}
-	s.job.Destination, s.job.Keep.Redirects, s.job.PartsFrom, s.job.PartSize = to, true, 1, to.smallest
+	to := memstore.Multipart{Store: s.sides[theDst].mem}
+	s.job.Destination, s.job.Keep.Redirects, s.job.PartsFrom, s.job.PartSize = to, true, 1, to.MinPart
 	s.task.Takeover = true
-	s.task.Uploads = []Upload{{Key: "k", ID: to.begin("k", store.PutOptions{}), Version: store.VersionOf(s.src), PartSize: to.smallest}}
-	if got := lostKinds(s); got != "website redirect" || to.count("create") != 0 {
-		t.Errorf("losses = %q after %d new uploads, want the redirect and the old upload", got, to.count("create"))
+	s.task.Uploads = []Upload{{Key: "k", ID: to.Begin("k", store.PutOptions{}), Version: store.VersionOf(s.src), PartSize: to.MinPart}}
+	if got := lostKinds(s); got != "website redirect" || to.Count("create") != 0 {
+		t.Errorf("losses = %q after %d new uploads, want the redirect and the old upload", got, to.Count("create"))
 	}
 }
 
 func TestVersionsOfAnInterruptedReplayAreInspected(t *testing.T) {
 	held := func(s *scene) {
 		src, _ := s.histories()
-		src.content["s0"].objects["k"].Features = store.FeatureLegalHold
+		src.content["s0"].Objects["k"].Features = store.FeatureLegalHold
 	}
 	sceneRows{
 		{"first attempt", nil, ""},

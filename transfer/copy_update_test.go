@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -37,8 +38,8 @@ func TestUpdate(t *testing.T) {
 	}
 	dated := func(at time.Duration) func(*deleteBench) {
 		return func(d *deleteBench) {
-			o := d.dst.objects["z"]
-			if o.Meta.User[store.MTimeKey] = properties.FormatTime(d.old.Add(at)); d.dst.ab.ExactModTime {
+			o := d.dst.Objects["z"]
+			if o.Meta.User[store.MTimeKey] = properties.FormatTime(d.old.Add(at)); d.dst.Caps.ExactModTime {
 				o.ModTime = d.old.Add(at)
 			}
 		}
@@ -64,11 +65,11 @@ func TestUpdate(t *testing.T) {
 		"cut short in an interrupted pass":     {"content", minute, 0, interrupted, record.Failed, record.Filtered},
 		"another's in an interrupted pass":     {"edited", minute, 0, interrupted, record.Filtered, record.Filtered},
 	} {
-		for to, want := range map[testStore]record.Outcome{newMemStore(): c.bucket, newMemDisk(): c.disk} {
+		for to, want := range map[testStore]record.Outcome{memstore.New(): c.bucket, memstore.NewDisk(): c.disk} {
 			t.Run(name+" at "+to.Abilities().Scheme, func(t *testing.T) {
-				d := newDeleteBench(t, newMemStore(), to)
+				d := newDeleteBench(t, memstore.New(), to)
 				d.job.Update, d.job.Skew = true, c.skew
-				d.dst.set("z", []byte(c.text), func(o *store.Object) { o.ModTime, o.Written = d.old.Add(c.stored), d.old.Add(c.stored) })
+				d.dst.Set("z", []byte(c.text), func(o *store.Object) { o.ModTime, o.Written = d.old.Add(c.stored), d.old.Add(c.stored) })
 				if c.change != nil {
 					c.change(d)
 				}
@@ -86,13 +87,13 @@ func TestUpdate(t *testing.T) {
 
 // TestUpdateMendsItsOwnCopy: a bucket dates a copy later than its source, and a damaged one is replaced all the same.
 func TestUpdateMendsItsOwnCopy(t *testing.T) {
-	for _, to := range []testStore{newMemStore(), memCopier{memMultipart{newMemStore()}, 500}} {
-		d := newDeleteBench(t, newMemStore(), to)
+	for _, to := range []testStore{memstore.New(), memstore.Copier{Multipart: memstore.Multipart{Store: memstore.New()}, Limit: 500}} {
+		d := newDeleteBench(t, memstore.New(), to)
 		d.job.Update = true
-		d.dst.remove("z")
+		d.dst.Remove("z")
 		d.pass()
-		meta := d.dst.objects["z"].Meta
-		d.dst.set("z", []byte("content of Z"), func(o *store.Object) { o.Meta = meta })
+		meta := d.dst.Objects["z"].Meta
+		d.dst.Set("z", []byte("content of Z"), func(o *store.Object) { o.Meta = meta })
 		d.again()
 		d.pass()
 		d.has("z", "content of z")
@@ -100,11 +101,11 @@ func TestUpdateMendsItsOwnCopy(t *testing.T) {
 }
 
 func TestUpdateKeepsWhatArrivesDuringTheCopy(t *testing.T) {
-	for _, to := range []testStore{newMemStore(), newMemDisk()} {
-		d := newDeleteBench(t, newMemStore(), to)
+	for _, to := range []testStore{memstore.New(), memstore.NewDisk()} {
+		d := newDeleteBench(t, memstore.New(), to)
 		d.job.Update = true
-		d.dst.set("z", []byte("stale"), func(o *store.Object) { o.ModTime = d.old.Add(-time.Hour) })
-		d.beforePut("z", func() { d.dst.set("z", []byte("edited")) })
+		d.dst.Set("z", []byte("stale"), func(o *store.Object) { o.ModTime = d.old.Add(-time.Hour) })
+		d.beforePut("z", func() { d.dst.Set("z", []byte("edited")) })
 		d.pass()
 		d.has("z", "edited")
 		d.said("z", record.Filtered, KeptNewer)
@@ -113,9 +114,9 @@ func TestUpdateKeepsWhatArrivesDuringTheCopy(t *testing.T) {
 
 // TestUpdateTellsInEveryPass: that nobody touched a kept object since the last pass does not make it equal.
 func TestUpdateTellsInEveryPass(t *testing.T) {
-	d := newDeleteBench(t, newMemDisk(), newMemStore())
+	d := newDeleteBench(t, memstore.NewDisk(), memstore.New())
 	d.job.Update, d.job.PrevStart = true, d.old.Add(30*time.Minute)
-	d.dst.set("z", []byte("content of Z"), func(o *store.Object) { o.ModTime = d.old.Add(time.Minute) })
+	d.dst.Set("z", []byte("content of Z"), func(o *store.Object) { o.ModTime = d.old.Add(time.Minute) })
 	d.pass()
 	d.said("z", record.Filtered, KeptNewer)
 }
@@ -123,9 +124,9 @@ func TestUpdateTellsInEveryPass(t *testing.T) {
 // TestUpdateAfterTakeover: what has no recorded time can be the last holder's only if the job was without Update then.
 func TestUpdateAfterTakeover(t *testing.T) {
 	for edited, want := range map[bool]record.Outcome{false: record.Filtered, true: record.Failed} {
-		d := newDeleteBench(t, newMemStore(), newMemStore())
+		d := newDeleteBench(t, memstore.New(), memstore.New())
 		d.job.Update, d.job.Edited = true, edited
-		d.dst.set("z", []byte("content of Z"))
+		d.dst.Set("z", []byte("content of Z"))
 		d.apply(&Task{ID: 1, Kind: Range, Takeover: true})
 		d.said("z", want, "newer")
 	}

@@ -2,16 +2,18 @@ package transfer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -68,7 +70,7 @@ func (b *copyBench) copy(ctx context.Context, src store.Object, dst *store.Objec
 	if err := b.n.Slots.Acquire(ctx, b.job.ID); err != nil {
 		b.t.Fatal(err)
 	}
-	res := copyObject(ctx, b.env(b), src, dst, nil)
+	res := copyObject(ctx, b.env(b), src, dst)
 	b.n.Slots.Release(b.job.ID)
 	if b.n.Slots.InUse() != 0 {
 		b.t.Fatal("slots were not given back")
@@ -148,62 +150,28 @@ func content(size int, seed uint64) []byte {
 }
 
 // copied fails the test unless the object arrived equal and nothing is left behind.
-func (b *copyBench) copied(res Result, src, dst *memStore, key string) {
+func (b *copyBench) copied(res Result, src, dst *memstore.Store, key string) {
 	b.t.Helper()
 	if res.Outcome != record.Copied || res.Err != nil {
 		b.t.Fatalf("outcome %s, error %v", res.Outcome, res.Err)
 	}
-	if !bytes.Equal(src.data(key), dst.data(key)) {
+	if !bytes.Equal(src.Data(key), dst.Data(key)) {
 		b.t.Fatalf("content of %q differs", key)
 	}
 	b.clean(src, dst)
 }
 
 // clean fails the test if anything is left behind.
-func (b *copyBench) clean(stores ...*memStore) {
+func (b *copyBench) clean(stores ...*memstore.Store) {
 	b.t.Helper()
 	for _, s := range stores {
-		if left := s.leftovers(); left != "" {
+		if left := s.Leftovers(); left != "" {
 			b.t.Fatalf("left behind: %s", left)
 		}
 	}
 	if left := b.committer.left(); len(left) > 0 {
 		b.t.Fatalf("committed uploads left: %+v", left)
 	}
-}
-
-// way is one pair of stores and so one way to copy.
-type way struct {
-	name     string
-	src, dst *memStore
-	from     store.Source
-	to       store.Destination
-}
-
-// ways returns fresh stores for every way there is.
-func ways() []way {
-	mem := func(name string, dst *memStore, to store.Destination) way {
-		s := newMemStore()
-		return way{name, s, dst, s, to}
-	}
-	plain, parts, ranged, copier := newMemStore(), newMemStore(), newMemDisk(), newMemStore()
-	fromDisk, toParts := newMemDisk(), newMemStore()
-	disk1, disk2 := newMemDisk(), newMemDisk()
-	return []way{
-		mem("plain", plain, plain),
-		mem("parts", parts, memMultipart{parts}),
-		mem("disk", ranged.memStore, ranged),
-		mem("server-side", copier, memCopier{memMultipart{copier}, 500}),
-		{"disk to parts", fromDisk.memStore, toParts, fromDisk, memMultipart{toParts}},
-		{"disk to disk", disk1.memStore, disk2.memStore, disk1, disk2},
-	}
-}
-
-// sizes are the edges of every way.
-func sizes() []int {
-	s := []int{0, 1, 31, 32, 33, 63, 64, 65, 100, 499, 500, 501, 999, 1000, 1001, 1099, 1100, 1101, 2500, 5000}
-	slices.Sort(s)
-	return s
 }
 
 // env returns the environment of the bench's task under a lease.
@@ -214,12 +182,21 @@ func (b *copyBench) env(lease Lease) *taskEnv {
 }
 
 // copyObject copies one object. The caller holds a slot.
-func copyObject(ctx context.Context, env *taskEnv, src store.Object, dst *store.Object, progress *objectProgress) Result {
-	c := newCopier(*env, src, dst, progress)
-	return c.result(c.copy(ctx))
+func copyObject(ctx context.Context, env *taskEnv, src store.Object, dst *store.Object) Result {
+	res, _ := objectcopy.Copy(ctx, env.copyEnv(), objectcopy.Request{Source: &src, Existing: dst})
+	return res
 }
 
 // openClient returns a client like that of one of the job's tasks.
 func (e *Engine) openClient(job *Job, lease Lease) (c request.Client, release func()) {
 	return e.hub.Open(e.requestConfig(), job.requestJob(), lease)
+}
+
+// tellsNothing is what a store shows whose ETags are no MD5s, and that returns no checksums.
+func tellsNothing(store.Checksums) store.Checksums { return store.Checksums{} }
+
+// bareRun returns a run whose environment has only the given members, and those that follow from its job.
+func bareRun(env *taskEnv) *taskRun {
+	env.copying = cmp.Or(env.engine, &Engine{}).newCopySetup(env.job, &env.policy)
+	return newTaskRun(env)
 }

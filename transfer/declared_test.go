@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -16,14 +17,14 @@ func multipartETag(o *store.Object) {
 
 // declaringStore is a store whose MD5s may be set by writers, as Azure's are.
 type declaringStore struct {
-	*memStore
+	*memstore.Store
 	declares bool
 }
 
 func (s *declaringStore) DeclaresMD5() bool { return s.declares }
 
 func TestDeclaredMD5IsNoProof(t *testing.T) {
-	old := memSums([]byte("old")).MD5
+	old := memstore.Sums([]byte("old")).MD5
 	declare := map[string]func(s *declaringStore, o *store.Object){
 		"user metadata": func(_ *declaringStore, o *store.Object) {
 			multipartETag(o)
@@ -36,9 +37,9 @@ func TestDeclaredMD5IsNoProof(t *testing.T) {
 	for how, set := range declare {
 		for side := range 2 {
 			for data, want := range map[string]record.Outcome{"old": record.Skipped, "new": record.Failed} {
-				sides := [2]*declaringStore{{memStore: newMemStore()}, {memStore: newMemStore()}}
-				sides[side].set("k", []byte(data), func(o *store.Object) { set(sides[side], o) })
-				sides[1-side].set("k", []byte("old"))
+				sides := [2]*declaringStore{{Store: memstore.New()}, {Store: memstore.New()}}
+				sides[side].Set("k", []byte(data), func(o *store.Object) { set(sides[side], o) })
+				sides[1-side].Set("k", []byte("old"))
 				b := newBench(t, sides[0], sides[1])
 				b.job.Type = "verify"
 				b.pass()
@@ -51,22 +52,22 @@ func TestDeclaredMD5IsNoProof(t *testing.T) {
 }
 
 func TestCompareChecksumIgnoresUserMetadata(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	old := dst.set("k", []byte("old"))
-	src.set("k", []byte("new"), multipartETag, func(o *store.Object) {
+	src, dst := memstore.New(), memstore.New()
+	old := dst.Set("k", []byte("old"))
+	src.Set("k", []byte("new"), multipartETag, func(o *store.Object) {
 		o.Meta.User[store.MD5Key] = base64.StdEncoding.EncodeToString([]byte(old.Sums.MD5))
 	})
 	b := newBench(t, src, dst)
 	b.job.Compare = "checksum"
 	b.pass()
-	if got := dst.data("k"); string(got) != "new" {
+	if got := dst.Data("k"); string(got) != "new" {
 		t.Errorf("the destination has %q, want new", got)
 	}
 }
 
 func TestRecheckComparesWithTheSource(t *testing.T) {
-	dst := newMemStore()
-	old, source := dst.set("k", []byte("old")), newMemStore().set("k", []byte("new"))
+	dst := memstore.New()
+	old, source := dst.Set("k", []byte("old")), memstore.New().Set("k", []byte("new"))
 	parts := source
 	multipartETag(&parts)
 	for _, c := range []struct {
@@ -102,9 +103,9 @@ func TestRecheckComparesWithTheSource(t *testing.T) {
 
 // TestRecheckOfSkippedWithEqualChecksums covers a source whose ETags are not its checksums.
 func TestRecheckOfSkippedWithEqualChecksums(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.set("k", []byte("same"), func(o *store.Object) { o.ETag = "0x8D" })
-	dst.set("k", []byte("same"))
+	src, dst := memstore.New(), memstore.New()
+	src.Set("k", []byte("same"), func(o *store.Object) { o.ETag = "0x8D" })
+	dst.Set("k", []byte("same"))
 	b := newBench(t, src, dst)
 	b.pass()
 	r := b.record("k")

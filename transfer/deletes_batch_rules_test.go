@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -14,8 +15,8 @@ func TestWhichObjectsTryABatch(t *testing.T) {
 	type x = *extraScene
 	for name, change := range map[string]extraStep{
 		"":                    nil,
-		"costly listings":     func(s x) { s.dst.ab.ListsByKeys = false },
-		"an unordered bucket": func(s x) { s.dst.ab.Order = store.OrderNone },
+		"costly listings":     func(s x) { s.dst.Caps.ListsByKeys = false },
+		"an unordered bucket": func(s x) { s.dst.Caps.Order = store.OrderNone },
 		"no ETag":             func(s x) { s.o.ETag = "" },
 		"an odd key":          func(s x) { s.o.Key = "\x01" },
 		"all are spared":      x.sparesAll,
@@ -60,7 +61,7 @@ func TestBatchWaitsForKeysThatAreBeingChecked(t *testing.T) {
 func TestBatchDeletesOnlyFreshlyCheckedObjects(t *testing.T) {
 	type x = *extraScene
 	slow := func(s x) {
-		s.dst.fail(memFault{op: "list", do: func() { time.Sleep(maxCheckAge) }})
+		s.dst.Fail(memstore.Fault{Op: "list", Do: func() { time.Sleep(maxCheckAge) }})
 	}
 	for name, change := range map[string]extraStep{
 		"":                      nil,
@@ -75,8 +76,8 @@ func TestBatchDeletesOnlyFreshlyCheckedObjects(t *testing.T) {
 			s, run := newExtraScene(t, x.takesBatches, change)
 			run.deletes = run.newDeleteBatcher()
 			k := run.tryBatch(t.Context(), s.o, func() {})
-			if want := name == ""; k.deleted != want || k.prunes != want || (s.dst.count("batch") == 1) != want {
-				t.Errorf("%q: tryBatch() = %+v after %d batches, want it deleted: %t", name, k, s.dst.count("batch"), want)
+			if want := name == ""; k.deleted != want || k.prunes != want || (s.dst.Count("batch") == 1) != want {
+				t.Errorf("%q: tryBatch() = %+v after %d batches, want it deleted: %t", name, k, s.dst.Count("batch"), want)
 			}
 		})
 	}

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -19,35 +20,35 @@ import (
 
 // memBatchStore deletes in batches and ignores their conditions. The op of a whole request is
 // "batch", and that of each of its objects is "batched".
-type memBatchStore struct{ *memStore }
+type memBatchStore struct{ *memstore.Store }
 
 func (memBatchStore) CanBatchDelete(key string) bool { return !strings.Contains(key, "\x01") }
 
 func (s memBatchStore) DeleteBatch(ctx context.Context, objects []*store.Object) ([]error, error) {
-	f, err := s.enter(ctx, "batch", "")
+	f, err := s.Enter(ctx, "batch", "")
 	if err != nil {
 		return nil, err
 	}
 	errs := make([]error, len(objects))
 	for i, o := range objects {
-		if _, errs[i] = s.enter(ctx, "batched", o.Key); errs[i] == nil {
-			s.remove(o.Key)
+		if _, errs[i] = s.Enter(ctx, "batched", o.Key); errs[i] == nil {
+			s.Remove(o.Key)
 		}
 	}
-	return errs, f.leave()
+	return errs, f.Leave()
 }
 
 // newBatchBench must be called in a bubble. Each request takes 10 ms, so that the keys in flight meet.
 func newBatchBench(t *testing.T, extra ...string) *deleteBench {
-	d := newDeleteBench(t, newMemStore(), memBatchStore{newMemStore()}, extra...)
-	d.dst.page = 1000
-	d.dst.line = func(_ context.Context, op, _ string) error {
+	d := newDeleteBench(t, memstore.New(), memBatchStore{memstore.New()}, extra...)
+	d.dst.Page = 1000
+	d.dst.Line = func(_ context.Context, op, _ string) error {
 		if op != "batched" {
 			time.Sleep(10 * time.Millisecond)
 		}
 		return nil
 	}
-	d.src.line = d.dst.line
+	d.src.Line = d.dst.Line
 	return d
 }
 
@@ -62,7 +63,7 @@ func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
 	for name, load := range map[string]func(*deleteBench){
 		"idle": func(*deleteBench) {},
 		"slow": func(d *deleteBench) {
-			d.dst.line = func(_ context.Context, op, _ string) error {
+			d.dst.Line = func(_ context.Context, op, _ string) error {
 				if op == "list" {
 					time.Sleep(1500 * time.Millisecond)
 				}
@@ -70,7 +71,7 @@ func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
 			}
 		},
 		"throttled": func(d *deleteBench) {
-			d.dst.fail(memFault{op: "batch", err: memErr("delete", "", store.Throttled, "slow down")})
+			d.dst.Fail(memstore.Fault{Op: "batch", Err: memstore.Error("delete", "", store.Throttled, "slow down")})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -82,7 +83,7 @@ func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
 				}
 				d := newBatchBench(t, keys...)
 				d.n = NewEngine("n1", d.n.Spool, d.n.Log, 256, 32<<20)
-				d.dst.set("old/00/", nil, func(o *store.Object) { o.Kind, o.ModTime = store.KindDir, d.old })
+				d.dst.Set("old/00/", nil, func(o *store.Object) { o.Kind, o.ModTime = store.KindDir, d.old })
 				d.job.Deletes.PruneDirs = true
 				task := d.planned()
 				load(d)
@@ -90,12 +91,12 @@ func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
 				d.stand("a/1", "z")
 				requests := 0
 				for _, op := range []string{"stat", "list", "put", "batch", "delete"} {
-					requests += d.src.count(op) + d.dst.count(op)
+					requests += d.src.Count(op) + d.dst.Count(op)
 				}
 				// This includes the pass, and the pruning.
-				if want := n * 115 / 100; d.totals.Deleted != n+1 || d.dst.count("batched") != n || requests > want {
+				if want := n * 115 / 100; d.totals.Deleted != n+1 || d.dst.Count("batched") != n || requests > want {
 					t.Errorf("%d objects deleted with %d requests (source %v, destination %v), want %d with at most %d",
-						d.totals.Deleted, requests, d.src.calls, d.dst.calls, n+1, want)
+						d.totals.Deleted, requests, d.src.Calls, d.dst.Calls, n+1, want)
 				}
 			})
 		})
@@ -105,8 +106,8 @@ func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
 func TestBatchSparesAndRecordsEachObject(t *testing.T) {
 	const key = "k0007"
 	rewrite := func(d *deleteBench) { d.putAt(d.dst, key, d.job.PassStart.Add(time.Minute)) }
-	always := func(op, key string, class store.Class) memFault {
-		return memFault{op: op, key: key, times: -1, err: memErr(op, key, class, "refused")}
+	always := func(op, key string, class store.Class) memstore.Fault {
+		return memstore.Fault{Op: op, Key: key, Times: -1, Err: memstore.Error(op, key, class, "refused")}
 	}
 	for name, c := range map[string]struct {
 		change  func(*deleteBench)
@@ -115,17 +116,17 @@ func TestBatchSparesAndRecordsEachObject(t *testing.T) {
 		stays   bool
 	}{
 		"back at the source": {func(d *deleteBench) { d.put(d.src, key) }, record.Kept, "it exists at the source", true},
-		"other content": {func(d *deleteBench) { d.dst.set(key, []byte("new"), func(o *store.Object) { o.ModTime = d.old }) },
+		"other content": {func(d *deleteBench) { d.dst.Set(key, []byte("new"), func(o *store.Object) { o.ModTime = d.old }) },
 			record.Kept, "changed after it was listed", true},
 		"same content, written again": {rewrite, record.Kept, "written during this pass", true},
 		"written while the source responds": {func(d *deleteBench) {
-			d.src.fail(memFault{op: "stat", key: key, do: func() { rewrite(d) }})
+			d.src.Fail(memstore.Fault{Op: "stat", Key: key, Do: func() { rewrite(d) }})
 		}, record.Kept, "written during this pass", true},
 		"back at the source during a slow listing": {func(d *deleteBench) {
 			var asked atomic.Bool
 			var once sync.Once
-			d.src.fail(memFault{op: "stat", key: key, do: func() { asked.Store(true) }})
-			d.dst.line = func(_ context.Context, op, _ string) error {
+			d.src.Fail(memstore.Fault{Op: "stat", Key: key, Do: func() { asked.Store(true) }})
+			d.dst.Line = func(_ context.Context, op, _ string) error {
 				if op == "list" {
 					time.Sleep(2 * maxCheckAge)
 				}
@@ -137,17 +138,17 @@ func TestBatchSparesAndRecordsEachObject(t *testing.T) {
 		}, record.Kept, "it exists at the source", true},
 		"excluded now": {func(d *deleteBench) { d.job.Filter = &filter.Filter{Exclude: []string{key}} },
 			record.Kept, "excluded by", true},
-		"deleted by another client": {func(d *deleteBench) { d.dst.remove(key) }, record.Kept, "by another client", false},
-		"the source refuses":        {func(d *deleteBench) { d.src.fail(always("stat", key, store.Auth)) }, record.Kept, "refused", true},
+		"deleted by another client": {func(d *deleteBench) { d.dst.Remove(key) }, record.Kept, "by another client", false},
+		"the source refuses":        {func(d *deleteBench) { d.src.Fail(always("stat", key, store.Auth)) }, record.Kept, "refused", true},
 		"one object is refused": {func(d *deleteBench) {
-			d.dst.fail(always("batched", key, store.Auth))
-			d.dst.fail(always("delete", key, store.Auth))
+			d.dst.Fail(always("batched", key, store.Auth))
+			d.dst.Fail(always("delete", key, store.Auth))
 		}, record.Kept, "refused", true},
-		"one object fails":    {func(d *deleteBench) { d.dst.fail(always("batched", key, store.Transient)) }, record.Deleted, "", false},
-		"batches are refused": {func(d *deleteBench) { d.dst.fail(always("batch", "", store.Permanent)) }, record.Deleted, "", false},
-		"listing is denied":   {func(d *deleteBench) { d.dst.fail(always("list", "", store.Auth)) }, record.Deleted, "", false},
+		"one object fails":    {func(d *deleteBench) { d.dst.Fail(always("batched", key, store.Transient)) }, record.Deleted, "", false},
+		"batches are refused": {func(d *deleteBench) { d.dst.Fail(always("batch", "", store.Permanent)) }, record.Deleted, "", false},
+		"listing is denied":   {func(d *deleteBench) { d.dst.Fail(always("list", "", store.Auth)) }, record.Deleted, "", false},
 		"responses are lost": {func(d *deleteBench) {
-			d.dst.fail(memFault{op: "batch", times: -1, late: true, err: memErr("delete", "", store.Transient, "reset")})
+			d.dst.Fail(memstore.Fault{Op: "batch", Times: -1, Late: true, Err: memstore.Error("delete", "", store.Transient, "reset")})
 		}, record.Deleted, "", false},
 		"with a trash": {func(d *deleteBench) { d.job.Deletes.Trash = "trash/" }, record.Deleted, "trash/", false},
 	} {
@@ -160,7 +161,7 @@ func TestBatchSparesAndRecordsEachObject(t *testing.T) {
 				d.apply(task)
 				d.said(key, c.outcome, c.reason)
 				for _, other := range keys {
-					if stays, want := d.dst.data(other) != nil, other == key && c.stays; stays != want {
+					if stays, want := d.dst.Data(other) != nil, other == key && c.stays; stays != want {
 						t.Errorf("%q exists: %v, want %v", other, stays, want)
 					}
 					if other != key {
@@ -176,7 +177,7 @@ func TestLostBatchResponseHidesNoNewObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newBatchBench(t, "b")
 		task := d.planned()
-		d.dst.fail(memFault{op: "batch", late: true, err: memErr("delete", "", store.Transient, "reset")})
+		d.dst.Fail(memstore.Fault{Op: "batch", Late: true, Err: memstore.Error("delete", "", store.Transient, "reset")})
 		d.n.Sleep = func(context.Context, time.Duration) error {
 			d.putAt(d.dst, "b", d.job.PassStart.Add(time.Minute))
 			return nil
@@ -190,7 +191,7 @@ func TestBatchChecksTheLeaseAfterItsListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newBatchBench(t, "b", "c")
 		task := d.planned()
-		d.dst.fail(memFault{op: "list", do: func() {
+		d.dst.Fail(memstore.Fault{Op: "list", Do: func() {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			d.fence = ErrFenced
@@ -207,10 +208,10 @@ func TestRefusedBatchesBecomeRare(t *testing.T) {
 		const n = 400
 		d := newBatchBench(t, numberedKeys("k", n)...)
 		task := d.planned()
-		d.dst.fail(memFault{op: "batch", times: -1, err: memErr("delete", "", store.Permanent, "not implemented")})
+		d.dst.Fail(memstore.Fault{Op: "batch", Times: -1, Err: memstore.Error("delete", "", store.Permanent, "not implemented")})
 		d.apply(task)
 		d.stand("a/1", "z")
-		if repeated := d.src.count("stat") - n; repeated > n/10 {
+		if repeated := d.src.Count("stat") - n; repeated > n/10 {
 			t.Errorf("%d of %d keys were checked twice, want at most a tenth", repeated, n)
 		}
 	})
@@ -227,13 +228,13 @@ func TestSmallDirectoriesNeedNoLookupsOrProbes(t *testing.T) {
 		d := newBatchBench(t, keys...)
 		d.n = NewEngine("n1", d.n.Spool, d.n.Log, 256, 32<<20)
 		for _, key := range keys {
-			d.dst.set(key, d.src.data("z"), func(o *store.Object) { o.ModTime, o.Written = d.old, d.old })
+			d.dst.Set(key, d.src.Data("z"), func(o *store.Object) { o.ModTime, o.Written = d.old, d.old })
 		}
 		d.apply(d.planned())
 		d.stand("a/1", "z")
-		requests := d.src.count("stat") + d.src.count("list") + d.dst.count("stat") + d.dst.count("list") + d.dst.count("batch")
-		if want := n * 115 / 100; requests > want || d.dst.count("put") > 0 {
-			t.Errorf("requests = %v at the source and %v at the destination, want at most %d and no put", d.src.calls, d.dst.calls, want)
+		requests := d.src.Count("stat") + d.src.Count("list") + d.dst.Count("stat") + d.dst.Count("list") + d.dst.Count("batch")
+		if want := n * 115 / 100; requests > want || d.dst.Count("put") > 0 {
+			t.Errorf("requests = %v at the source and %v at the destination, want at most %d and no put", d.src.Calls, d.dst.Calls, want)
 		}
 	})
 }
@@ -249,17 +250,17 @@ func testAliasAmongPrefixes(t *testing.T, witnessDeleted bool) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newBatchBench(t, slices.Concat(numberedKeys("old/", pageWorth), numberedKeys("tmp/", pageWorth))...)
 		for _, key := range []string{"a/1", "z"} {
-			d.dst.set("src/"+key, d.src.data(key), func(o *store.Object) { o.ModTime = d.old })
+			d.dst.Set("src/"+key, d.src.Data(key), func(o *store.Object) { o.ModTime = d.old })
 		}
 		task := d.planned()
-		d.dst.fail(memFault{op: "put", times: -1, do: func() {
-			d.put(d.src, newTaskRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
+		d.dst.Fail(memstore.Fault{Op: "put", Times: -1, Do: func() {
+			d.put(d.src, bareRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
 		}})
 		want := []string{"a/1", "src/a/1", "src/z", "z"}
 		if witnessDeleted {
-			d.dst.line = func(context.Context, string, string) error { // The witness has been chosen by now.
-				d.src.remove("a/1")
-				d.dst.remove("src/a/1")
+			d.dst.Line = func(context.Context, string, string) error { // The witness has been chosen by now.
+				d.src.Remove("a/1")
+				d.dst.Remove("src/a/1")
 				return nil
 			}
 			want = slices.Delete(want, 1, 2)
@@ -298,15 +299,15 @@ func TestIncompleteListingStillProtectsTheSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				to := omittingStore{memBatchStore{newMemStore()}, "src/a/1"}
-				d := newDeleteBench(t, newMemStore(), to, numberedKeys(c.stale, pageWorth)...)
-				d.src.place, d.dst.page = c.place, 1000
+				to := omittingStore{memBatchStore{memstore.New()}, "src/a/1"}
+				d := newDeleteBench(t, memstore.New(), to, numberedKeys(c.stale, pageWorth)...)
+				d.src.Location, d.dst.Page = c.place, 1000
 				for _, key := range []string{"a/1", "z"} {
-					d.dst.set("src/"+key, d.src.data(key), func(o *store.Object) { o.ModTime = d.old })
+					d.dst.Set("src/"+key, d.src.Data(key), func(o *store.Object) { o.ModTime = d.old })
 				}
 				task := d.planned()
-				d.dst.fail(memFault{op: "put", times: -1, do: func() {
-					d.put(d.src, newTaskRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
+				d.dst.Fail(memstore.Fault{Op: "put", Times: -1, Do: func() {
+					d.put(d.src, bareRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
 				}})
 				d.apply(task)
 				d.stand("a/1", "src/a/1", "src/z", "z")

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -13,7 +14,7 @@ import (
 // stores have b.log, and only the destination has c.log.
 func newExcludedBench(t *testing.T) *deleteBench {
 	t.Helper()
-	d := newDeleteBench(t, newMemStore(), newMemStore(), "b.log", "c.log")
+	d := newDeleteBench(t, memstore.New(), memstore.New(), "b.log", "c.log")
 	d.put(d.src, "b.log")
 	d.job.Filter.Exclude, d.job.Deletes.Excluded = []string{"*.log"}, true
 	return d
@@ -28,8 +29,8 @@ func TestDeleteExcludedCountsEachKeyOnce(t *testing.T) {
 				d.put(d.src, key)
 			}
 			d.apply(d.planned())
-			if c := d.totals; c.Filtered != 1 || c.Extra != 2 || c.Deleted != 2 || len(d.dst.objects) != 2+len(added) {
-				t.Errorf("totals = %+v and %d objects remain, want Filtered 1, Extra 2, Deleted 2 and %d objects", c, len(d.dst.objects), 2+len(added))
+			if c := d.totals; c.Filtered != 1 || c.Extra != 2 || c.Deleted != 2 || len(d.dst.Objects) != 2+len(added) {
+				t.Errorf("totals = %+v and %d objects remain, want Filtered 1, Extra 2, Deleted 2 and %d objects", c, len(d.dst.Objects), 2+len(added))
 			}
 			d.said("b.log", record.Deleted, "excluded by the job's filters")
 		})
@@ -43,7 +44,7 @@ func TestDeleteExcludedKeeps(t *testing.T) {
 			d.job.Filter.Since = d.old.Add(-time.Minute)
 		},
 		"a skipped symbolic link": func(d *deleteBench) {
-			d.src.set("b.log", nil, func(o *store.Object) { o.Kind, o.Reason, o.ModTime = store.KindSkipped, "symlink", d.old })
+			d.src.Set("b.log", nil, func(o *store.Object) { o.Kind, o.Reason, o.ModTime = store.KindSkipped, "symlink", d.old })
 		},
 		"a copy written during the pass": func(d *deleteBench) { d.putAt(d.dst, "b.log", d.job.PassStart.Add(time.Second)) },
 		"the trash directory":            func(d *deleteBench) { d.job.Filter.Reserved = []string{"b."} },
@@ -66,7 +67,7 @@ func TestDeleteExcludedChecksAgainBeforeDeleting(t *testing.T) {
 		"the option was turned off": func(d *deleteBench) { d.job.Deletes.Excluded = false },
 		"the source object grew": func(d *deleteBench) {
 			d.job.Filter.Exclude, d.job.Filter.MinSize = nil, 100
-			d.src.set("b.log", make([]byte, 100), func(*store.Object) {})
+			d.src.Set("b.log", make([]byte, 100), func(*store.Object) {})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +81,7 @@ func TestDeleteExcludedChecksAgainBeforeDeleting(t *testing.T) {
 }
 
 func TestDeleteExcludedSparesTheSourceUnderAnotherName(t *testing.T) {
-	both := newMemStore()
+	both := memstore.New()
 	d := newDeleteBench(t, both, both, "b.log")
 	d.job.Filter.Exclude, d.job.Deletes.Excluded = []string{"*.log"}, true
 	d.apply(d.planned())
@@ -89,10 +90,10 @@ func TestDeleteExcludedSparesTheSourceUnderAnotherName(t *testing.T) {
 }
 
 func TestPruneRemovesMarkersThatDeletingEmptied(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore(), "a/2", "gone/bare/deep/1", "gone/2", "half/1", "shared/1")
-	mark := func(s *memStore, keys ...string) {
+	d := newDeleteBench(t, memstore.New(), memstore.New(), "a/2", "gone/bare/deep/1", "gone/2", "half/1", "shared/1")
+	mark := func(s *memstore.Store, keys ...string) {
 		for _, key := range keys {
-			s.set(key, nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, d.old, d.old })
+			s.Set(key, nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, d.old, d.old })
 		}
 	}
 	mark(d.dst, "a/", "empty/", "gone/", "gone/bare/deep/", "half/", "half/empty/", "shared/")
@@ -104,9 +105,9 @@ func TestPruneRemovesMarkersThatDeletingEmptied(t *testing.T) {
 
 func TestPruneRemovesDirectoriesThatRulesExcludeInPart(t *testing.T) {
 	for _, exclude := range []string{"*", "b", "b/"} {
-		d := newDeleteBench(t, newMemStore(), newMemStore(), "b/gone/1.txt", "b/half/1.txt", "b/half/2.log")
+		d := newDeleteBench(t, memstore.New(), memstore.New(), "b/gone/1.txt", "b/half/1.txt", "b/half/2.log")
 		for _, key := range []string{"b/", "b/empty/", "b/gone/", "b/half/"} {
-			d.dst.set(key, nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, d.old, d.old })
+			d.dst.Set(key, nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, d.old, d.old })
 		}
 		d.job.Filter.Rules = []filter.Rule{
 			{Name: exclude, Patterns: []string{exclude, "b/**"}},
@@ -120,11 +121,11 @@ func TestPruneRemovesDirectoriesThatRulesExcludeInPart(t *testing.T) {
 }
 
 func TestPruneIsFinishedByTheNextOwner(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore(), "gone/deep/1")
-	d.dst.set("gone/", nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, d.old, d.old })
+	d := newDeleteBench(t, memstore.New(), memstore.New(), "gone/deep/1")
+	d.dst.Set("gone/", nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, d.old, d.old })
 	d.job.Deletes.PruneDirs = true
 	task := d.planned()
-	delete(d.dst.objects, "gone/deep/1") // The previous owner crashed just after this deletion.
+	delete(d.dst.Objects, "gone/deep/1") // The previous owner crashed just after this deletion.
 	task.Takeover = true
 	d.apply(task)
 	d.stand("a/1", "z")

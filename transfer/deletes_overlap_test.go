@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -40,7 +41,7 @@ func TestOverlapIsRuledOutByAWitnessOrAProbe(t *testing.T) {
 		"locks, and no witness":    {alike, "", unknown},
 		"a witness at the source":  {inOrder(alike, onlyAtSource), "", witness},
 		"a gateway may hide it":    {inOrder(alike, onlyAtSource, x.diskSource), "", unknown},
-		"a link is no witness":     {inOrder(locks, func(s x) { s.dst.objects[extraKey].Kind = store.KindSymlink }), "", unknown},
+		"a link is no witness":     {inOrder(locks, func(s x) { s.dst.Objects[extraKey].Kind = store.KindSymlink }), "", unknown},
 		"nor is an odd key":        {inOrder(alike, func(s x) { s.put(s.dst, "d//k") }), "", unknown},
 		"nor a temporary object":   {inOrder(alike, func(s x) { s.put(s.dst, store.ProbePrefix("00", "")+"1.0"+store.TempSuffix) }), "", unknown},
 		"nor a deleted one":        {inOrder(locks, destinationFails("stat", extraKey, store.NotFound)), "", unknown},
@@ -51,9 +52,9 @@ func TestOverlapIsRuledOutByAWitnessOrAProbe(t *testing.T) {
 		"the probe is unreadable":  {sourceFails("stat", "", store.Auth), "", "false true 1"},
 	} {
 		s, run := newExtraScene(t, c.change)
-		objects := len(s.dst.objects)
+		objects := len(s.dst.Objects)
 		seen, err := run.containsSource(t.Context(), c.prefix)
-		if got := fmt.Sprint(seen, err != nil, s.dst.count("put")); got != c.want || len(s.dst.objects) != objects {
+		if got := fmt.Sprint(seen, err != nil, s.dst.Count("put")); got != c.want || len(s.dst.Objects) != objects {
 			t.Errorf("%s: containsSource() = %s (%v), want %s and no probe left", name, got, err, c.want)
 		}
 	}
@@ -77,7 +78,7 @@ func TestOverlapIsCheckedOncePerPass(t *testing.T) {
 
 func TestProbesBypassTheViewsOfHistories(t *testing.T) {
 	s, run := newExtraScene(t, (*extraScene).copiesHistories)
-	run.requests = run.requests.WithStores(newMemStore(), newMemStore())
+	run.requests = run.requests.WithStores(memstore.New(), memstore.New())
 	if run.currentSource().Raw != s.job.Source || run.currentDestination().Raw != s.job.Destination {
 		t.Error("currentSource() or currentDestination() returned a view, want the job's stores")
 	}
@@ -89,22 +90,22 @@ func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
 	for i := range pageWorth {
 		keys = append(keys, fmt.Sprintf("b%02d/k", i))
 	}
-	named, unconfirmed := func(s x) { s.src.place = "bucket/d" }, destinationFails("stat", "d/a/1", store.Auth)
+	named, unconfirmed := func(s x) { s.src.Location = "bucket/d" }, destinationFails("stat", "d/a/1", store.Auth)
 	mirrored := func(s x) { s.put(s.dst, "d/0"); s.put(s.dst, "d/a/1") }
 	for name, c := range map[string]struct {
 		change extraStep
 		want   bool
 	}{
 		"without the witness":   {nil, true},
-		"at the listing's end":  {func(s x) { clear(s.dst.objects) }, true},
+		"at the listing's end":  {func(s x) { clear(s.dst.Objects) }, true},
 		"with the witness":      {mirrored, false},
 		"an odd key is ignored": {inOrder(mirrored, func(s x) { s.put(s.src, "longer//key") }), false},
-		"no witness":            {func(s x) { clear(s.src.objects); s.src.set("", nil) }, false},
+		"no witness":            {func(s x) { clear(s.src.Objects); s.src.Set("", nil) }, false},
 		"the listing fails":     {destinationFails("list", "", store.Auth), false},
 		"no lookup is needed":   {unconfirmed, true},
 		"the source's name":     {named, true},
 		"that, unconfirmed":     {inOrder(named, unconfirmed), false},
-		"with short pages":      {inOrder(mirrored, func(s x) { s.dst.page = 1 }), false},
+		"with short pages":      {inOrder(mirrored, func(s x) { s.dst.Page = 1 }), false},
 	} {
 		_, run := newExtraScene(t, c.change)
 		if got := run.prefixesApart(t.Context(), keys)["d/"]; got != c.want {
@@ -139,12 +140,12 @@ func TestWithinSource(t *testing.T) {
 		"the same place":           {samePlace, "true 1"},
 		"the same, with versions":  {inOrder(samePlace, toBucket(bucketWith(store.FeatureVersions))), "false 0"},
 		"the same, with locks":     {inOrder(samePlace, toBucket(bucketWith(store.FeatureRetention))), "false 0"},
-		"the root":                 {func(s x) { s.dst.place = "/" }, "false 0"},
+		"the root":                 {func(s x) { s.dst.Location = "/" }, "false 0"},
 		"a store without any path": {func(s x) { s.job.Destination = struct{ store.Destination }{s.dst} }, "false 0"},
 	} {
-		s, run := newExtraScene(t, func(s x) { s.dst.place = "/srv/copies/" }, c.change)
+		s, run := newExtraScene(t, func(s x) { s.dst.Location = "/srv/copies/" }, c.change)
 		within, err := run.withinSource(t.Context())
-		if got := fmt.Sprint(within, s.dst.count("put")); got != c.want || err != nil {
+		if got := fmt.Sprint(within, s.dst.Count("put")); got != c.want || err != nil {
 			t.Errorf("%s: withinSource() = %s, %v, want %s", name, got, err, c.want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -31,13 +32,12 @@ const extraKey = "d/k"
 
 // newExtraScene returns the scene and a task of its job.
 func newExtraScene(t *testing.T, steps ...extraStep) (*extraScene, *taskRun) {
-	s := &extraScene{deleteBench: newDeleteBench(t, newMemStore(), newMemStore(), extraKey)}
-	s.o = new(s.dst.listed(extraKey))
+	s := &extraScene{deleteBench: newDeleteBench(t, memstore.New(), memstore.New(), extraKey)}
+	s.o = new(s.dst.Listed(extraKey))
 	inOrder(steps...)(s)
 	cfg := request.Config{Now: s.n.Now, Jitter: s.n.Jitter, Sleep: s.n.Sleep, Meter: new(request.Meter), Slots: s.n.Slots, Memory: s.n.Memory}
 	sides := request.Job{Source: request.Side{Store: s.job.Source}, Destination: request.Side{Store: s.job.Destination}}
-	env := &taskEnv{engine: s.n, task: &s.task, lease: s.bench, requests: request.NewClient(cfg, sides, request.NoLease{})}
-	env.setJob(s.job)
+	env := s.n.newEnv(s.job, &s.task, s.bench, nil, request.NewClient(cfg, sides, request.NoLease{}))
 	return s, &taskRun{taskEnv: env, taskState: new(taskState)}
 }
 
@@ -59,8 +59,8 @@ func (s *extraScene) verifies()        { s.job.Type = TypeVerify }
 func (s *extraScene) watches()         { s.job.Watched = true }
 func (s *extraScene) follows()         { s.job.Follower = true }
 func (s *extraScene) allKinds()        { s.job.Same.AllKinds = true }
-func (s *extraScene) diskSource()      { s.src.ab.ExactModTime = true }
-func (s *extraScene) diskDestination() { s.dst.ab.ExactModTime = true }
+func (s *extraScene) diskSource()      { s.src.Caps.ExactModTime = true }
+func (s *extraScene) diskDestination() { s.dst.Caps.ExactModTime = true }
 func (s *extraScene) justWritten()     { s.o.Written = s.job.PassStart }
 func (s *extraScene) cutOver()         { s.job.ProtectSince = s.old.Add(time.Minute) }
 func (s *extraScene) retired()         { s.job.Retired = true }
@@ -116,7 +116,7 @@ func TestWhichExtrasAreSelected(t *testing.T) {
 		"a verify job":             {x.verifies, "", Counts{}},
 		"a key list":               {func(s x) { s.job.List = &keylist.List{} }, "only part", Counts{}},
 		"a single object":          {func(s x) { s.job.SingleKey = new("z") }, "only part", Counts{}},
-		"an unordered source":      {func(s x) { s.src.ab.Order = store.OrderNone }, "in order", Counts{}},
+		"an unordered source":      {func(s x) { s.src.Caps.Order = store.OrderNone }, "in order", Counts{}},
 		"unreadable":               {func(s x) { s.o.Err = fs.ErrPermission }, "unreadable", Counts{}},
 		"a conflict of names":      {func(s x) { s.o.Err = escape.ErrConflict }, escape.ErrConflict.Error(), Counts{}},
 		"a special file":           {listedAs(store.KindSkipped), "not a regular", Counts{}},
@@ -219,7 +219,7 @@ func TestWhichExtrasNeedMoreThanTheirListing(t *testing.T) {
 	}{
 		"no time filter":           {nil, ""},
 		"a time filter":            {x.limitsTime, "no recorded"},
-		"deleted meanwhile":        {inOrder(x.limitsTime, func(s x) { s.dst.remove(extraKey) }), "removed"},
+		"deleted meanwhile":        {inOrder(x.limitsTime, func(s x) { s.dst.Remove(extraKey) }), "removed"},
 		"a disk lists the time":    {inOrder(x.limitsTime, x.diskDestination), ""},
 		"kept anyway":              {inOrder(x.limitsTime, x.excludesIt), ""},
 		"nothing is deleted":       {inOrder(x.limitsTime, x.neverDeletes), ""},

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -12,7 +13,7 @@ import (
 
 // putRecorded stores an object at the destination with the given mtime in its metadata.
 func (d *deleteBench) putRecorded(key, mtime string) {
-	d.dst.set(key, []byte("content of "+key), func(o *store.Object) {
+	d.dst.Set(key, []byte("content of "+key), func(o *store.Object) {
 		o.ModTime, o.Written = d.old, d.old
 		o.Meta = &store.Metadata{User: map[string]string{store.MTimeKey: mtime}}
 	})
@@ -22,7 +23,7 @@ func (d *deleteBench) putRecorded(key, mtime string) {
 // Only "m/recent" also has a recorded mtime after it.
 func newSinceBench(t *testing.T) *deleteBench {
 	t.Helper()
-	d := newDeleteBench(t, newMemStore(), newMemStore(), "m/unrecorded")
+	d := newDeleteBench(t, memstore.New(), memstore.New(), "m/unrecorded")
 	d.job.Filter.Since = d.old.Add(-24 * time.Hour)
 	d.putRecorded("m/old", properties.FormatTime(d.old.AddDate(-5, 0, 0)))
 	d.putRecorded("m/malformed", "yesterday")
@@ -58,7 +59,7 @@ func TestSinceProtectsByRecordedTime(t *testing.T) {
 
 func TestUnreadableRecordedTimeProtects(t *testing.T) {
 	d := newSinceBench(t)
-	d.dst.fail(memFault{op: "stat", key: "m/recent", times: -1, err: memErr("stat", "m/recent", store.Auth, "forbidden")})
+	d.dst.Fail(memstore.Fault{Op: "stat", Key: "m/recent", Times: -1, Err: memstore.Error("stat", "m/recent", store.Auth, "forbidden")})
 	d.pass()
 	d.said("m/recent", record.Extra, "cannot read its recorded modification time")
 }
@@ -69,7 +70,7 @@ func TestRecordedTimeIsCheckedBeforeDeletion(t *testing.T) {
 	since := d.job.Filter.Since
 	d.job.Filter.Since = time.Time{}
 	task := d.planned()
-	if n := d.dst.count("stat"); n != 0 {
+	if n := d.dst.Count("stat"); n != 0 {
 		t.Errorf("a scan without since sent %d stats to the destination, want 0", n)
 	}
 	d.job.Filter.Since = since
@@ -106,7 +107,7 @@ func TestExcludedDirectoryIsProtected(t *testing.T) {
 		{`{a\,b}`, "a,b/y", false},
 		{"{core}", "x/core", true},
 	} {
-		d := newDeleteBench(t, newMemDisk(), newMemDisk(), c.key)
+		d := newDeleteBench(t, memstore.NewDisk(), memstore.NewDisk(), c.key)
 		d.job.Filter.Exclude = []string{c.pattern}
 		d.pass()
 		if got := d.totals.ToDelete == 0; got != c.protected {
@@ -116,7 +117,7 @@ func TestExcludedDirectoryIsProtected(t *testing.T) {
 }
 
 func TestProtectedDirectoryIsStillCopied(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore(), "backup-1/stale")
+	d := newDeleteBench(t, memstore.New(), memstore.New(), "backup-1/stale")
 	d.put(d.src, "backup-1/new")
 	d.job.Filter.Exclude = []string{"backup-*"}
 	d.pass()
@@ -125,7 +126,7 @@ func TestProtectedDirectoryIsStillCopied(t *testing.T) {
 }
 
 func TestKeysBelowADirectoryThatBecameAFileAreDeleted(t *testing.T) {
-	d := newDeleteBench(t, newMemDisk(), newMemStore(), "f/1", "f/sub/2")
+	d := newDeleteBench(t, memstore.NewDisk(), memstore.New(), "f/1", "f/sub/2")
 	d.put(d.src, "f")
 	d.apply(d.planned())
 	d.stand("a/1", "f", "z")
@@ -143,7 +144,7 @@ func TestPreviewSelectsWhatThePassSelects(t *testing.T) {
 	if err != nil || len(got) != 1 || got[0] != "m/recent" {
 		t.Errorf("Preview would delete %q (error %v), want only m/recent", got, err)
 	}
-	if n := d.dst.count("put") + d.dst.count("delete"); n != 0 {
+	if n := d.dst.Count("put") + d.dst.Count("delete"); n != 0 {
 		t.Errorf("Preview made %d writes, want 0", n)
 	}
 }

@@ -11,13 +11,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // wary is a store with the checks of a file system. Its fields are their results.
 type wary struct {
-	*memStore
+	*memstore.Store
 	doubt, shares string
 	emptySince    time.Time // zero if the directories are not empty
 	listsDirs     bool
@@ -32,22 +33,22 @@ func (w wary) EmptySince(context.Context, string) (time.Time, bool, error) {
 	return w.emptySince, !w.emptySince.IsZero(), w.err
 }
 
-func (w wary) asSource(s *extraScene)      { w.memStore = s.src; s.job.Source = w }
-func (w wary) asDestination(s *extraScene) { w.memStore = s.dst; s.job.Destination = w }
+func (w wary) asSource(s *extraScene)      { w.Store = s.src; s.job.Source = w }
+func (w wary) asDestination(s *extraScene) { w.Store = s.dst; s.job.Destination = w }
 
 func sourceFails(op, key string, class store.Class) extraStep {
 	return func(s *extraScene) {
-		s.src.fail(memFault{op: op, key: key, times: -1, err: memErr(op, key, class, "injected")})
+		s.src.Fail(memstore.Fault{Op: op, Key: key, Times: -1, Err: memstore.Error(op, key, class, "injected")})
 	}
 }
 
 func destinationFails(op, key string, class store.Class) extraStep {
 	return func(s *extraScene) {
-		s.dst.fail(memFault{op: op, key: key, times: -1, err: memErr(op, key, class, "injected")})
+		s.dst.Fail(memstore.Fault{Op: op, Key: key, Times: -1, Err: memstore.Error(op, key, class, "injected")})
 	}
 }
 
-func (s *extraScene) alreadyGone()  { s.dst.remove(s.o.Key) }
+func (s *extraScene) alreadyGone()  { s.dst.Remove(s.o.Key) }
 func (s *extraScene) backAtSource() { s.put(s.src, extraKey) }
 func (s *extraScene) takenOver()    { s.task.Takeover = true }
 func (s *extraScene) sparesAll()    { s.task.Spares = "spared" }
@@ -57,7 +58,7 @@ func (s *extraScene) fenced()       { s.fence = ErrFenced }
 // the source.
 func mirrors(atDestination, atSource string) extraStep {
 	return func(s *extraScene) {
-		s.dst.line = func(_ context.Context, op, key string) error {
+		s.dst.Line = func(_ context.Context, op, key string) error {
 			if name, ok := strings.CutPrefix(key, atDestination); ok && op == "put" {
 				s.put(s.src, atSource+name)
 			}
@@ -68,19 +69,19 @@ func mirrors(atDestination, atSource string) extraStep {
 
 // sourceAt makes the source a prefix of the destination, in which extraKey has the given name.
 func sourceAt(prefix, name string) extraStep {
-	return inOrder(func(s *extraScene) { s.src.set(name, s.dst.data(extraKey)) }, mirrors(prefix, ""))
+	return inOrder(func(s *extraScene) { s.src.Set(name, s.dst.Data(extraKey)) }, mirrors(prefix, ""))
 }
 
 // doubtFails is a destination whose own check of a deletion fails.
-type doubtFails struct{ *memStore }
+type doubtFails struct{ *memstore.Store }
 
 func (doubtFails) Doubt(context.Context, string, time.Time, bool) (string, error) {
 	return "", errInScene
 }
 
 // addFolder gives a store the marker above extraKey.
-func (s *extraScene) addFolder(to *memStore) {
-	to.set("d/", nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, s.old, s.old })
+func (s *extraScene) addFolder(to *memstore.Store) {
+	to.Set("d/", nil, func(o *store.Object) { o.Kind, o.ModTime, o.Written = store.KindDir, s.old, s.old })
 }
 
 func TestLastChecksOfADeletion(t *testing.T) {
@@ -89,15 +90,15 @@ func TestLastChecksOfADeletion(t *testing.T) {
 	emptied := func(ago time.Duration) extraStep { return func(s x) { wary{emptySince: s.old.Add(-ago)}.asSource(s) } }
 	otherTime := func(s x) { s.o.ModTime = s.old.Add(-time.Hour) }
 	recorded := func(s x) {
-		s.dst.objects[extraKey].Meta = &store.Metadata{User: map[string]string{store.MTimeKey: fmt.Sprint(s.o.ModTime.Unix())}}
+		s.dst.Objects[extraKey].Meta = &store.Metadata{User: map[string]string{store.MTimeKey: fmt.Sprint(s.o.ModTime.Unix())}}
 	}
-	gateway := func(s x) { s.job.Destination = &compatible{memStore: s.dst} }
-	noETag := func(s x) { s.o.ETag, s.dst.objects[extraKey].ETag = "", "" }
-	newCtime := func(s x) { s.dst.objects[extraKey].Written = s.job.PassStart }
+	gateway := func(s x) { s.job.Destination = &compatible{Store: s.dst} }
+	noETag := func(s x) { s.o.ETag, s.dst.Objects[extraKey].ETag = "", "" }
+	newCtime := func(s x) { s.dst.Objects[extraKey].Written = s.job.PassStart }
 	linked, keepsLinks := func(s x) { s.o.Features = store.FeatureHardLink }, func(s x) { s.job.Keep.HardLinks = true }
-	folder := func(s x) { s.addFolder(s.dst); s.o = new(s.dst.listed("d/")) }
-	linkAbove := func(s x) { s.src.set("d", nil, func(o *store.Object) { o.Kind = store.KindSymlink }) }
-	broken := memErr("stat", "", store.Permanent, "injected")
+	folder := func(s x) { s.addFolder(s.dst); s.o = new(s.dst.Listed("d/")) }
+	linkAbove := func(s x) { s.src.Set("d", nil, func(o *store.Object) { o.Kind = store.KindSymlink }) }
+	broken := memstore.Error("stat", "", store.Permanent, "injected")
 	for name, c := range map[string]struct {
 		change extraStep
 		reason string
@@ -123,13 +124,13 @@ func TestLastChecksOfADeletion(t *testing.T) {
 		"a twin's name is invalid":    {sourceFails("stat", "k", store.Permanent), "", deleted},
 		"a twin's name is forbidden":  {sourceFails("stat", "k", store.Misconfigured), "", deleted},
 		"a twin of another size":      {inOrder(func(s x) { s.put(s.src, "k") }, destinationFails("put", "", store.Auth)), "", deleted},
-		"a twin, and no probe":        {inOrder(func(s x) { s.src.set("k", s.dst.data(extraKey)) }, destinationFails("put", "", store.Auth)), "overlap", failed},
+		"a twin, and no probe":        {inOrder(func(s x) { s.src.Set("k", s.dst.Data(extraKey)) }, destinationFails("put", "", store.Auth)), "overlap", failed},
 		"below a link":                {inOrder(linkAbove, x.diskSource), "not a directory", Counts{}},
 		"the source's own object":     {sourceAt("d/", "k"), "belongs to the source", Counts{}},
 		"a twin within a name":        {sourceAt("d", "/k"), "", deleted},
 		"below a file":                {inOrder(func(s x) { s.put(s.src, "d") }, x.diskSource), "", deleted},
-		"now a directory":             {inOrder(otherTime, func(s x) { s.dst.objects[extraKey].Kind = store.KindDir }), changed, Counts{}},
-		"a rewritten marker":          {inOrder(folder, otherTime, func(s x) { s.dst.objects["d/"].Kind = store.KindObject }), changed, Counts{}},
+		"now a directory":             {inOrder(otherTime, func(s x) { s.dst.Objects[extraKey].Kind = store.KindDir }), changed, Counts{}},
+		"a rewritten marker":          {inOrder(folder, otherTime, func(s x) { s.dst.Objects["d/"].Kind = store.KindObject }), changed, Counts{}},
 		"below a link in a bucket":    {linkAbove, "", deleted},
 		"below an unknown entry":      {inOrder(sourceFails("stat", "d", store.Auth), x.diskSource), "injected", failed},
 		"the disk has a doubt":        {wary{doubt: "mounted"}.asDestination, "mounted", Counts{}},
@@ -140,12 +141,12 @@ func TestLastChecksOfADeletion(t *testing.T) {
 		"empty before the copy":       {emptied(time.Second), record.CodeKeptUnmounted.Text(), Counts{}},
 		"a short-lived file":          {inOrder(emptied(time.Second), x.watches), "", deleted},
 		"back at the source":          {x.backAtSource, record.CodeKeptAtSource.Text(), Counts{}},
-		"back, but too small":         {func(s x) { s.src.set(extraKey, nil); s.job.Filter.MinSize = 1 }, record.CodeKeptAtSource.Text(), Counts{}},
+		"back, but too small":         {func(s x) { s.src.Set(extraKey, nil); s.job.Filter.MinSize = 1 }, record.CodeKeptAtSource.Text(), Counts{}},
 		"copied by the follower":      {inOrder(x.backAtSource, x.watches), "", Counts{ExtraNew: 1}},
 		"that, after a cutover":       {inOrder(x.backAtSource, x.watches, x.cutOver, authoredBy(AuthorJob)), "", Counts{}},
 		"changed, while watching":     {inOrder(otherTime, x.watches), changed, Counts{}},
 		"deleted by another client":   {x.alreadyGone, "another client", Counts{}},
-		"hidden by a delete marker":   {func(s x) { s.dst.objects[extraKey].Deleted = true }, "another client", Counts{}},
+		"hidden by a delete marker":   {func(s x) { s.dst.Objects[extraKey].Deleted = true }, "another client", Counts{}},
 		"deleted by an earlier owner": {inOrder(x.alreadyGone, x.takenOver), "", deleted},
 		"deleted by the follower":     {inOrder(x.alreadyGone, x.watches), "", deleted},
 		"a pruned folder":             {inOrder(folder, x.alreadyGone, x.allKinds), "", deleted},
@@ -156,7 +157,7 @@ func TestLastChecksOfADeletion(t *testing.T) {
 		"a conflict":                  {x.unaccounted, record.ReasonConflict, Counts{Conflicts: 1, ExtraConflicts: 1}},
 	} {
 		s, run := newExtraScene(t, c.change)
-		existed := s.dst.objects[s.o.Key] != nil
+		existed := s.dst.Objects[s.o.Key] != nil
 		got, err := (&keyWorker{taskRun: run}).remove(t.Context(), s.o, "", nil)
 		if err != nil {
 			t.Fatalf("%s: remove() = %v", name, err)
@@ -164,7 +165,7 @@ func TestLastChecksOfADeletion(t *testing.T) {
 		if !strings.Contains(got.Record.Reason, c.reason) || got.Counts != c.counts || c.counts == deleted && got.Record.Reason != "" {
 			t.Errorf("%s: remove() = %q with %+v, want %q with %+v", name, got.Record.Reason, got.Counts, c.reason, c.counts)
 		}
-		if gone := s.dst.objects[s.o.Key] == nil; existed && gone != (c.counts == deleted) {
+		if gone := s.dst.Objects[s.o.Key] == nil; existed && gone != (c.counts == deleted) {
 			t.Errorf("%s: the object is gone: %t, want %t", name, gone, !gone)
 		}
 	}
@@ -180,7 +181,7 @@ func TestWhichFoldersArePruned(t *testing.T) {
 		pruned bool
 	}{
 		"emptied":                      {nil, true},
-		"the last key":                 {func(s x) { s.dst.remove("z") }, true},
+		"the last key":                 {func(s x) { s.dst.Remove("z") }, true},
 		"not asked for":                {func(s x) { s.job.Deletes.PruneDirs = false }, false},
 		"emptied by another client":    {x.alreadyGone, false},
 		"emptied by an earlier owner":  {resumed, true},
@@ -193,9 +194,9 @@ func TestWhichFoldersArePruned(t *testing.T) {
 		"a failed check":               {inOrder(resumed, destinationFails("stat", extraKey, store.Auth)), false},
 		"not empty":                    {func(s x) { s.put(s.dst, "d/other") }, false},
 		"the disk cannot check it":     {inOrder(resumed, func(s x) { s.job.Destination = doubtFails{s.dst} }), false},
-		"a marker with content":        {func(s x) { s.dst.objects["d/"].Kind = store.KindObject }, false},
-		"an unordered bucket":          {func(s x) { s.dst.ab.Order = store.OrderNone }, false},
-		"costly listings":              {func(s x) { s.dst.ab.ListsByKeys = false }, false},
+		"a marker with content":        {func(s x) { s.dst.Objects["d/"].Kind = store.KindObject }, false},
+		"an unordered bucket":          {func(s x) { s.dst.Caps.Order = store.OrderNone }, false},
+		"costly listings":              {func(s x) { s.dst.Caps.ListsByKeys = false }, false},
 		"the listing fails":            {destinationFails("list", "", store.Auth), false},
 		"a disk's directory is in use": {wary{}.asDestination, false},
 		"at the source":                {atSource, false},
@@ -210,7 +211,7 @@ func TestWhichFoldersArePruned(t *testing.T) {
 	} {
 		s, run := newExtraScene(t, func(s x) { s.job.Deletes.PruneDirs = true; s.addFolder(s.dst) }, c.change)
 		_, err := (&keyWorker{taskRun: run}).remove(t.Context(), s.o, "", nil)
-		if pruned := s.dst.objects["d/"] == nil; pruned != c.pruned || (err != nil) != (s.fence != nil) {
+		if pruned := s.dst.Objects["d/"] == nil; pruned != c.pruned || (err != nil) != (s.fence != nil) {
 			t.Errorf("%s: remove() = %v and pruned: %t, want %t", name, err, pruned, c.pruned)
 		}
 	}
@@ -226,12 +227,12 @@ func TestWhenATaskKeepsAllObjects(t *testing.T) {
 		"a shared mount":      {wary{shares: "a mount"}.asDestination, "a mount"},
 		"unknown mounts":      {wary{err: io.EOF}.asDestination, "EOF"},
 		"an earlier reason":   {inOrder(x.sparesAll, x.onlyPlans), "spared"},
-		"an empty source":     {func(s x) { clear(s.src.objects) }, "now empty"},
-		"only a folder":       {func(s x) { clear(s.src.objects); s.addFolder(s.src) }, "now empty"},
-		"only a marker":       {func(s x) { clear(s.src.objects); s.src.set("d/", nil) }, "now empty"},
-		"a folder and a file": {func(s x) { s.src.set("0/", nil) }, ""},
-		"inside the source":   {func(s x) { s.dst.place = "/srv/copies"; mirrors("", "copies/")(s) }, "inside the source"},
-		"that is allowed":     {func(s x) { clear(s.src.objects); s.job.Deletes.AllowEmpty = true }, ""},
+		"an empty source":     {func(s x) { clear(s.src.Objects) }, "now empty"},
+		"only a folder":       {func(s x) { clear(s.src.Objects); s.addFolder(s.src) }, "now empty"},
+		"only a marker":       {func(s x) { clear(s.src.Objects); s.src.Set("d/", nil) }, "now empty"},
+		"a folder and a file": {func(s x) { s.src.Set("0/", nil) }, ""},
+		"inside the source":   {func(s x) { s.dst.Location = "/srv/copies"; mirrors("", "copies/")(s) }, "inside the source"},
+		"that is allowed":     {func(s x) { clear(s.src.Objects); s.job.Deletes.AllowEmpty = true }, ""},
 		"an unlisted source":  {inOrder(sourceFails("list", "", store.Auth), func(s x) { s.job.Deletes.AllowEmpty = true }), "injected"},
 	} {
 		s, run := newExtraScene(t, c.change)
@@ -248,7 +249,7 @@ func TestWhenATaskKeepsAllObjects(t *testing.T) {
 
 // conditionRecorder records the condition of a deletion.
 type conditionRecorder struct {
-	*memStore
+	*memstore.Store
 	etag *string
 }
 
@@ -290,7 +291,7 @@ func TestFailedPruningIsReported(t *testing.T) {
 	} {
 		s, run := newExtraScene(t, x.alreadyGone, func(s x) { s.job.Deletes.PruneDirs = true; s.addFolder(s.dst) }, c.change)
 		reason, err := run.pruneAfter(t.Context(), extraKey, "")
-		if err != nil || (reason != "") != c.reported || s.dst.objects["d/"] == nil {
+		if err != nil || (reason != "") != c.reported || s.dst.Objects["d/"] == nil {
 			t.Errorf("%s: pruneAfter() = %q, %v; want the marker kept, and a reason: %t", name, reason, err, c.reported)
 		}
 	}
@@ -299,7 +300,7 @@ func TestFailedPruningIsReported(t *testing.T) {
 func TestNothingIsDeletedWithoutItsCopyInTheTrash(t *testing.T) {
 	type x = *extraScene
 	notFound := errorOfClass(store.NotFound)
-	savedEarlier := func(s x) { s.dst.set(s.job.backupFolder("trash/", 1)+extraKey, nil) }
+	savedEarlier := func(s x) { s.dst.Set(s.job.backupFolder("trash/", 1)+extraKey, nil) }
 	for name, c := range map[string]struct {
 		change extraStep
 		reason string
@@ -307,10 +308,10 @@ func TestNothingIsDeletedWithoutItsCopyInTheTrash(t *testing.T) {
 	}{
 		"saved":               {nil, record.SavedMark, Counts{Deleted: 1}},
 		"cannot be saved":     {destinationFails("put", "", store.Permanent), "cannot be backed up", Counts{Undeleted: 1}},
-		"a check fails once":  {func(s x) { s.src.fail(memFault{op: "stat", key: extraKey, err: errInScene}) }, "injected", Counts{Undeleted: 1}},
-		"missing for a while": {func(s x) { s.dst.fail(memFault{op: "stat", key: extraKey, err: notFound}) }, "another client", Counts{}},
+		"a check fails once":  {func(s x) { s.src.Fail(memstore.Fault{Op: "stat", Key: extraKey, Err: errInScene}) }, "injected", Counts{Undeleted: 1}},
+		"missing for a while": {func(s x) { s.dst.Fail(memstore.Fault{Op: "stat", Key: extraKey, Err: notFound}) }, "another client", Counts{}},
 		"briefly at the source": {
-			inOrder(x.backAtSource, func(s x) { s.src.fail(memFault{op: "stat", key: extraKey, nth: 2, times: -1, err: notFound}) }),
+			inOrder(x.backAtSource, func(s x) { s.src.Fail(memstore.Fault{Op: "stat", Key: extraKey, Nth: 2, Times: -1, Err: notFound}) }),
 			record.CodeKeptAtSource.Text(), Counts{},
 		},
 		"gone without a copy": {inOrder(x.alreadyGone, x.takenOver), "no copy in trash/", Counts{Deleted: 1}},
@@ -321,7 +322,7 @@ func TestNothingIsDeletedWithoutItsCopyInTheTrash(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: remove() = %v", name, err)
 		}
-		gone := s.dst.objects[extraKey] == nil
+		gone := s.dst.Objects[extraKey] == nil
 		if !strings.Contains(got.Record.Reason, c.reason) || got.Counts != c.counts || gone != (c.counts.Deleted == 1) {
 			t.Errorf("%s: remove() = %q with %+v, and the object is gone: %t, want %q with %+v",
 				name, got.Record.Reason, got.Counts, gone, c.reason, c.counts)
@@ -332,7 +333,7 @@ func TestNothingIsDeletedWithoutItsCopyInTheTrash(t *testing.T) {
 func TestChecksBeforeATaskDeletes(t *testing.T) {
 	type x = *extraScene
 	type result struct{ deleted, fails bool }
-	unmounted := func(s x) { clear(s.src.objects) }
+	unmounted := func(s x) { clear(s.src.Objects) }
 	for name, c := range map[string]struct {
 		change extraStep // after the pass has selected the object
 		want   result
@@ -343,7 +344,7 @@ func TestChecksBeforeATaskDeletes(t *testing.T) {
 		"a plan, with an empty source": {inOrder(x.onlyPlans, unmounted), result{}},
 		"a shared mount":               {wary{shares: "a mount"}.asDestination, result{}},
 		"the probe fails, with a trash": {
-			inOrder(func(s x) { s.dst.place, s.job.Deletes.Trash = "/srv", "trash/" }, destinationFails("put", "", store.Permanent)),
+			inOrder(func(s x) { s.dst.Location, s.job.Deletes.Trash = "/srv", "trash/" }, destinationFails("put", "", store.Permanent)),
 			result{fails: true},
 		},
 	} {
@@ -351,7 +352,7 @@ func TestChecksBeforeATaskDeletes(t *testing.T) {
 		task := s.planned()
 		inOrder(c.change)(s)
 		_, err := s.one(task)
-		if got := (result{s.dst.objects[extraKey] == nil, err != nil}); got != c.want {
+		if got := (result{s.dst.Objects[extraKey] == nil, err != nil}); got != c.want {
 			t.Errorf("%s: Run() = %v with the result %+v, want %+v", name, err, got, c.want)
 		}
 	}
@@ -376,7 +377,7 @@ func TestAKeyThatItsBatchLeavesIsCheckedAlone(t *testing.T) {
 		deletes int // the number of single deletions, including that of the folder
 	}
 	deleted := Counts{Deleted: 1}
-	lostResponse := func(s x) { s.dst.fail(memFault{op: "batch", late: true, err: errInScene}) }
+	lostResponse := func(s x) { s.dst.Fail(memstore.Fault{Op: "batch", Late: true, Err: errInScene}) }
 	for name, c := range map[string]struct {
 		change extraStep
 		want   result
@@ -396,7 +397,7 @@ func TestAKeyThatItsBatchLeavesIsCheckedAlone(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s: remove() = %v", name, err)
 			}
-			if got := (result{done.Counts, s.dst.count("delete")}); got != c.want {
+			if got := (result{done.Counts, s.dst.Count("delete")}); got != c.want {
 				t.Errorf("%s: remove() = %+v (%s), want %+v", name, got, done.Record.Reason, c.want)
 			}
 		})

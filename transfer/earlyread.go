@@ -2,12 +2,10 @@ package transfer
 
 import (
 	"context"
-	"sync/atomic"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
-	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -15,20 +13,9 @@ import (
 // To hide those round trips in a short pass, a range task opens one object while it is still listing
 // its range. That object is then written while the others are read.
 
-const (
-	// maxEarlySize is the size in bytes of the largest object that is read early. The response arrives
-	// before the copy has reserved bandwidth.
-	maxEarlySize = 64 << 10
-	// maxEarlyAge is how long after its start an early read may still be used.
-	maxEarlyAge = 5 * time.Second
-)
-
-// earlyRead is the request for an object that a range task sent before it had listed the object.
-type earlyRead struct {
-	src     *store.Object // the entry in the scan's listing
-	began   time.Time
-	pending atomic.Pointer[request.PendingOpen] // nil once it has been taken or discarded
-}
+// maxEarlySize is the size in bytes of the largest object that is read early. The response arrives
+// before the copy has reserved bandwidth.
+const maxEarlySize = 64 << 10
 
 // suggestEarlyRead chooses the object to read early, among those that a task starts at once. The
 // suggestion stays on this node.
@@ -49,7 +36,7 @@ func (e *taskEnv) readsNewObjects() bool {
 	if e.job.Type != TypeCopy || e.job.Histories != nil {
 		return false
 	}
-	return !e.policy.protected && !e.job.copiesServerSide()
+	return !e.policy.protected && !e.copying.CopiesServerSide()
 }
 
 // isWorthEarlyRead reports whether the entry's copy will consist of one small, conditional read and
@@ -66,7 +53,7 @@ func (l *scanEntry) isWorthEarlyRead() bool {
 
 // startEarlyRead opens the object that the scan suggested, and returns nil if this task has none. The
 // caller must discard the result when the task ends.
-func (t *taskRun) startEarlyRead(ctx context.Context) *earlyRead {
+func (t *taskRun) startEarlyRead(ctx context.Context) *objectcopy.EarlyRead {
 	if t.task.From != "" || t.task.Takeover {
 		return nil
 	}
@@ -74,37 +61,5 @@ func (t *taskRun) startEarlyRead(ctx context.Context) *earlyRead {
 	if src == nil || t.task.To != "" && src.Key >= t.task.To {
 		return nil
 	}
-	reader := sourceReader{taskEnv: t.taskEnv, copyState: &copyState{src: *src}}
-	r := &earlyRead{src: src, began: t.engine.Now()}
-	r.pending.Store(t.requests.Source().StartOpen(ctx, src.Name(), reader.openOptions(0, src.Size)))
-	return r
-}
-
-// take returns the request if it can replace a read of all of src, and otherwise nil. It returns the
-// request only once, so a retry reads the object again. r may be nil.
-func (r *earlyRead) take(src *store.Object, now func() time.Time) *request.PendingOpen {
-	if r == nil || src.Key != r.src.Key {
-		return nil
-	}
-	if !isSameUpload(r.src, src) || now().Sub(r.began) > maxEarlyAge {
-		r.discard()
-	}
-	return r.pending.Swap(nil)
-}
-
-// isSameUpload reports whether two listing entries of a key show the same content and headers. An
-// upload that changes only the headers keeps the ETag, but not the time.
-func isSameUpload(a, b *store.Object) bool {
-	return a.ETag == b.ETag && a.Size == b.Size && a.ModTime.Equal(b.ModTime)
-}
-
-// discard ends the request, unless it has been taken. r may be nil.
-func (r *earlyRead) discard() {
-	if r == nil {
-		return
-	}
-	pending := r.pending.Swap(nil)
-	if pending != nil {
-		pending.Discard()
-	}
+	return objectcopy.StartEarlyRead(ctx, t.copyEnv(), src)
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -61,7 +62,7 @@ func endsWithoutFailures(t *testing.T, kind string, end func(chan struct{}, cont
 		task = b.named(src)
 	}
 	var l outageLine
-	dst.line = l.pass
+	dst.Line = l.pass
 	time.AfterFunc(time.Millisecond, func() {
 		l.fail(func(ctx context.Context, op string) error {
 			if op == "list" {
@@ -80,10 +81,10 @@ func endsWithoutFailures(t *testing.T, kind string, end func(chan struct{}, cont
 }
 
 // named makes the task of a list that names all keys of a store.
-func (b *bench) named(s *memStore) Task {
+func (b *bench) named(s *memstore.Store) Task {
 	b.t.Helper()
 	var all []keylist.Entry
-	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
+	for _, key := range slices.Sorted(maps.Keys(s.Objects)) {
 		all = append(all, keylist.Entry{Source: store.Object{Key: key}, Result: compare.Unseen, Size: -1})
 	}
 	data, err := encodeEntries(all)
@@ -104,10 +105,10 @@ func TestNextTaskFindsOut(t *testing.T) {
 		for name, end := range waysToEnd {
 			t.Run(how+"/"+name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					dst := newMemStore()
+					dst := memstore.New()
 					b := newOutageBench(t, manyObjects(400, 100), dst)
 					var l outageLine
-					dst.line = l.pass
+					dst.Line = l.pass
 					time.AfterFunc(200*time.Millisecond, func() { l.fail(down, time.Minute) })
 					if err := b.endEarly(Task{ID: 1, Kind: Range}, 20*time.Second, end); !request.IsAborted(err) {
 						t.Errorf("the first task ended with %v", err)

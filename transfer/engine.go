@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -261,25 +262,26 @@ type (
 type taskEnv struct {
 	engine    *Engine
 	job       *Job
-	policy    policy // the policy of job; see setJob
+	policy    policy     // the policy of job
+	copying   *copySetup // see copyEnv
 	task      *Task
 	lease     Lease
 	committer Committer
-	requests  request.Client  // all requests to the job's stores go through this client
-	ledger    LedgerCursor    // nil if the job has no ledger
-	notes     *journal.Writer // nil outside a task
-	earlyRead *earlyRead      // nil unless the task has opened an object before listing it
+	requests  request.Client        // all requests to the job's stores go through this client
+	ledger    LedgerCursor          // nil if the job has no ledger
+	notes     *journal.Writer       // nil outside a task
+	earlyRead *objectcopy.EarlyRead // nil unless the task has opened an object before listing it
 }
 
 // newEnv returns the environment of a task. requests must be a client for the job's stores.
 func (e *Engine) newEnv(job *Job, task *Task, lease Lease, committer Committer, requests request.Client) *taskEnv {
-	env := &taskEnv{engine: e, task: task, lease: lease, committer: committer, requests: job.withHistories(requests)}
-	env.setJob(job)
+	env := &taskEnv{
+		engine: e, job: job, policy: job.choosePolicy(), task: task, lease: lease, committer: committer,
+		requests: job.withHistories(requests),
+	}
+	env.copying = e.newCopySetup(job, &env.policy)
 	return env
 }
-
-// setJob makes the environment work for job.
-func (e *taskEnv) setJob(job *Job) { e.job, e.policy = job, job.choosePolicy() }
 
 // detachedEnv returns an environment for work outside a task. It shares no breakers or limits with
 // the node's tasks.
@@ -401,7 +403,7 @@ func (e *taskEnv) stopping() bool {
 // copyRange lists the task's key range at the source and the destination, and processes each key.
 func (t *taskRun) copyRange(ctx context.Context) error {
 	t.earlyRead = t.startEarlyRead(ctx)
-	defer t.earlyRead.discard()
+	defer t.earlyRead.Discard()
 	j := t.newJoiner(store.ListOptions{
 		From: t.task.From, To: t.task.To, First: listing.ShortPage, Whole: true, Since: t.job.sourceSince(),
 	})
@@ -553,11 +555,6 @@ func (t *taskRun) logPanic(err *error) {
 		t.engine.Log.Error("panic in a background goroutine; the task continues, but please report this bug", "job", t.job.ID, "task", t.task.ID, "panic", p.Error(),
 			"stack", string(p.Stack))
 	}
-}
-
-// inParallel calls work for each of count parts of an object; see request.Client.Parallel.
-func (e *taskEnv) inParallel(ctx context.Context, count int, work func(context.Context, request.Client, int) error) error {
-	return e.requests.Parallel(ctx, count, e.engine.Tuning.PartSize, work)
 }
 
 func (e *Engine) requestConfig() request.Config {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -23,13 +24,13 @@ func (h flushHook) Flush(context.Context, []string) error {
 }
 
 func TestRecordHasTheVersionThatWasWritten(t *testing.T) {
-	for name, to := range map[string]testStore{"disk": newMemDisk(), "bucket": newMemStore()} {
+	for name, to := range map[string]testStore{"disk": memstore.NewDisk(), "bucket": memstore.New()} {
 		t.Run(name, func(t *testing.T) {
-			b, _, dst := trustBench(t, func() (src, dst testStore) { return newMemDisk(), to })
+			b, _, dst := trustBench(t, func() (src, dst testStore) { return memstore.NewDisk(), to })
 			b.job.Verify = "size" // with checksums, the different ETag would fail the object
-			later := dst.clock().Add(time.Hour)
+			later := dst.Clock().Add(time.Hour)
 			b.job.Destination = flushHook{to, func() {
-				dst.set("key", []byte("CONTENT OF KEY"), func(o *store.Object) { o.ModTime, o.Written = later, later })
+				dst.Set("key", []byte("CONTENT OF KEY"), func(o *store.Object) { o.ModTime, o.Written = later, later })
 			}}
 			b.pass()
 			if r := b.record("key"); r.StoredAt.Equal(later) {
@@ -43,7 +44,7 @@ func TestRecordHasTheVersionThatWasWritten(t *testing.T) {
 }
 
 func TestRecoveredCopyHasTheChecksumThatWasRead(t *testing.T) {
-	b, _, _ := trustBench(t, func() (src, dst testStore) { return newMemDisk(), newSilentStore() })
+	b, _, _ := trustBench(t, func() (src, dst testStore) { return memstore.NewDisk(), newSilentStore() })
 	b.refuse = 1 // the first owner writes everything and commits nothing
 	if _, err := b.one(&Task{ID: 1, Kind: Range}); err == nil {
 		t.Fatal("the first owner committed its work, want an error")
@@ -58,11 +59,11 @@ func TestRecoveredCopyHasTheChecksumThatWasRead(t *testing.T) {
 }
 
 func TestRecordsHaveTheSourceInode(t *testing.T) {
-	b, src, dst := trustBench(t, func() (src, dst testStore) { return newMemDisk(), newMemDisk() })
-	old := dst.clock().Add(-time.Hour)
+	b, src, dst := trustBench(t, func() (src, dst testStore) { return memstore.NewDisk(), memstore.NewDisk() })
+	old := dst.Clock().Add(-time.Hour)
 	for i, outcome := range []record.Outcome{record.Copied, record.Skipped} {
 		inode := int64(7 + i) // another inode is no reason to copy the file again
-		src.set("key", []byte("content of key"), func(o *store.Object) { o.ModTime, o.Written, o.Identity = old, old, inode })
+		src.Set("key", []byte("content of key"), func(o *store.Object) { o.ModTime, o.Written, o.Identity = old, old, inode })
 		b.nextPass()
 		if r := b.record("key"); r.Outcome != outcome || r.SourceInode != uint64(inode) {
 			t.Errorf("record = %+v, want it %s with inode %d", r, outcome, inode)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -49,12 +50,12 @@ func signedLine(t *testing.T, endpoint string, latency time.Duration) func(conte
 }
 
 // newBound is a job between two stores with these latencies, on a node that samples it.
-func newBound(t *testing.T, src *memStore, source, destination time.Duration) *boundLease {
-	dst := newMemStore()
+func newBound(t *testing.T, src *memstore.Store, source, destination time.Duration) *boundLease {
+	dst := memstore.New()
 	b := newOutageBench(t, src, dst)
 	b.job.ID = "bound"
 	b.n.Load = func() limit.Load { return limit.Load{Cores: 2} }
-	src.line, dst.line = signedLine(t, "mem://src", source), signedLine(t, "mem://dst", destination)
+	src.Line, dst.Line = signedLine(t, "mem://src", source), signedLine(t, "mem://dst", destination)
 	return &boundLease{bench: b, requests: limit.NewLimiter(limit.NoLimit)}
 }
 
@@ -164,7 +165,7 @@ func TestBottleneckIsNamed(t *testing.T) {
 						time.Sleep(c.source * time.Duration(1+calls.Add(1)%7))
 						return nil
 					}
-					l.job.Source.(*memStore).line, l.job.Destination.(*memStore).line = uneven, uneven
+					l.job.Source.(*memstore.Store).Line, l.job.Destination.(*memstore.Store).Line = uneven, uneven
 				}
 				if c.prepare != nil {
 					c.prepare(l)
@@ -189,7 +190,7 @@ func TestLongOperationEndsThoughEveryTurnIsLate(t *testing.T) {
 		l.n.Load = nil
 		l.requests.Set(10)
 		send := signedLine(t, "mem://dst", 0)
-		l.job.Destination.(*memStore).line = func(ctx context.Context, op, key string) (err error) {
+		l.job.Destination.(*memstore.Store).Line = func(ctx context.Context, op, key string) (err error) {
 			for i := 0; i < 7 && err == nil; i++ {
 				err = send(ctx, op, key)
 			}

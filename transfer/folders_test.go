@@ -63,7 +63,7 @@ func TestIsStaleFolder(t *testing.T) {
 		{"filled since", given(theDst.isFile, authorIs(AuthorJob), theDst.alsoHas("k/x")), false},
 		{"no migration", given(theDst.isFile, authorIs(AuthorJob), func(s *scene) { s.job.Same.AllKinds = false }), false},
 	}.check(t, shared, func(s *scene) any {
-		return s.job.isStaleFolder(listing.Pair{Dst: s.dst, EmptyDir: len(s.sides[theDst].mem.objects) == 1})
+		return s.job.isStaleFolder(listing.Pair{Dst: s.dst, EmptyDir: len(s.sides[theDst].mem.Objects) == 1})
 	})
 }
 
@@ -104,12 +104,12 @@ func TestTrashFor(t *testing.T) {
 }
 
 func TestUnlistedPair(t *testing.T) {
-	shared := given(bothFolders, jobMigrates, theDst.with(func(o *sceneSide) { o.mem.ab.ExactModTime = true }))
+	shared := given(bothFolders, jobMigrates, theDst.with(func(o *sceneSide) { o.mem.Caps.ExactModTime = true }))
 	sceneRows{
 		{"empty directory", nil, true},
 		{"absent", theDst.isMissing, false},
 		{"link", theDst.isLink, false},
-		{"bucket", theDst.with(func(o *sceneSide) { o.mem.ab.ExactModTime = false }), false},
+		{"bucket", theDst.with(func(o *sceneSide) { o.mem.Caps.ExactModTime = false }), false},
 		{"no migration", func(s *scene) { s.job.Same.AllKinds = false }, false},
 	}.check(t, shared, func(s *scene) any {
 		p, err := s.unlistedPair(s.ctx, s.dst)

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -147,8 +148,8 @@ func (h verifyHandler) compareByRule(src, dst *store.Object) compare.Result {
 // keyWorker is the environment of the keys that need requests. It is safe for concurrent use.
 type keyWorker struct {
 	*taskRun
-	copyCommitter Committer // lets the task share the parts of its uploads with other nodes
-	attempted     *sync.Map // see pipeline.attempted
+	sharer    objectcopy.Sharer // lets other nodes send the parts of uploads; may be nil
+	attempted *sync.Map         // see pipeline.attempted
 }
 
 // itemOf returns the item behind a key, and its worker.

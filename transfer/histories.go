@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -85,7 +86,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	replay, engine := w.newReplay(it.key())
 	defer replay.Close()
 	engine.taskRun = w.with(w.requests.WithReservation(it.reservation))
-	engine.progress, engine.guard = it.progress, replay.CheckUnwritten
+	engine.progress, engine.copies.Guard = it.progress, replay.CheckUnwritten
 	engine.src, engine.dst, engine.hasEvent = it.src, it.dst, w.task.Changes != nil && !it.sampled
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	engine.inspects = w.mayHaveUnrecordedVersions(it.src, it.dst)
@@ -118,7 +119,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	if err == nil {
 		res, err = replay.Finish(ctx)
 	}
-	it.resumed = engine.resumed
+	it.resumed = engine.copies.Resumed()
 	var done *keyResult
 	switch {
 	case ctx.Err() != nil:
@@ -170,7 +171,7 @@ func (w *keyWorker) admitHistory(ctx context.Context, it *item, pending history.
 	}
 	whole := it.src
 	defer func() { it.src = whole }()
-	it.progress.add(0, max(0, whole.Size-pending.Bytes))
+	it.progress.Add(0, max(0, whole.Size-pending.Bytes))
 	it.src = &store.Object{Key: whole.Key, Size: pending.Bytes}
 	return w.reserveInSlot(ctx, it)
 }
@@ -363,7 +364,6 @@ type versionEngine struct {
 	*taskRun
 	progress *objectProgress // of the whole history; may be nil
 	moved    int64           // bytes sent, including failed attempts
-	resumed  bool            // see Result.resumed
 	retagged bool            // the tags of a version were updated
 	inspects bool            // the versions at the destination may be unrecorded copies
 	// distrusts is set if a verify job has found a difference in the key, so that only content counts.
@@ -379,53 +379,23 @@ type versionEngine struct {
 	// otherClasses holds the losses of storage classes that Audit has found. They cause no new copy.
 	otherClasses []string
 
-	guard func(context.Context) error // see copyState.guard
-	// breaks is the copyForm.breaks of the version being copied, which gets a new copier after each.
-	breaks int
+	copies objectcopy.Versions
 }
 
 // SourceError implements history.Engine.
 func (e *versionEngine) SourceError(err error) error { return sourceErr(err) }
 
-// versionEnv returns the environment of an ordinary copy whose source is a single version.
-func (e *versionEngine) versionEnv(from store.Source, to store.Destination) taskEnv {
-	env, job := *e.taskEnv, e.job
-	env.requests = e.requests.WithStores(from, to)
-	env.setJob(&Job{
-		ID: job.ID, Nonce: job.Nonce, Type: TypeCopy, Source: from, Destination: to, Histories: job.Histories,
-		Verify: job.Verify, Metadata: job.Metadata, Keep: job.Keep, PartsFrom: job.PartsFrom, PartSize: job.PartSize,
-		Same: job.Same, Traffic: job.Traffic, DestinationBucket: job.DestinationBucket,
-	})
-	return env
-}
-
 // Copy implements history.Engine.
 func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.VersionWriter, r *record.Record) error {
-	job := e.job
-	env := e.versionEnv(job.Histories.Source.AtVersion(v.Key, v.ID), to)
 	progress := e.trackObject(v.Key, v.Size)
-	c := newCopier(env, v.Object, nil, progress)
-	c.resumed, c.guard, c.form.learned = e.resumed, e.guard, &job.learned.rejections
-	c.form.breaks = e.breaks
-	// Unlike copy, copyVersion neither switches to a newer null version nor deletes a corrupt copy.
-	err := c.copyVersion(ctx)
-	e.breaks = c.form.breaks
-	if err == nil {
-		e.breaks = 0
-		c.checkStoredMetadata(ctx, job)
-	}
-	res := c.result(err)
+	res := e.copies.Copy(ctx, e.copyEnv(), v, to, progress)
 	progress.end()
 	e.moved += res.Moved
-	e.resumed = res.resumed
 	r.ETag, r.Sums, r.Source, r.Sent = res.Destination.ETag, res.Sums.Hex(), res.SourceChecked, res.SentChecked
 	r.How, r.Attempts, r.Lost = res.How, res.Attempts, record.LossLines(res.Lost)
-	switch res.Outcome {
-	case record.Copied:
-		r.Reason = record.JoinReasons(r.Reason, res.etagMismatch)
-		e.progress.add(v.Size, 0)
-	case record.Vanished:
-		return c.changedError(handler.ErrVanished)
+	if res.Outcome == record.Copied {
+		r.Reason = record.JoinReasons(r.Reason, res.ETagMismatch)
+		e.progress.Add(v.Size, 0)
 	}
 	return res.Err
 }

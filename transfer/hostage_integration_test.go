@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
@@ -17,19 +18,19 @@ import (
 func TestHeavyLimitedJobHoldsNobodyUp(t *testing.T) {
 	for _, tc := range []struct {
 		name string
-		src  *memStore
-		dst  func() *memStore
+		src  *memstore.Store
+		dst  func() *memstore.Store
 		kind string
 	}{
-		{"small objects", manyObjects(300, 20<<10), newMemStore, "copy"},
-		{"streams", manyObjects(100, 300<<10), newMemStore, "copy"},
-		{"parts", manyObjects(30, 3<<20), newMemStore, "copy"},
-		{"objects that are compared closely", manyObjects(300, 20<<10), func() *memStore { return silentObjects(300, 20<<10) }, "copy"},
-		{"objects that are read to verify them", manyObjects(100, 300<<10), func() *memStore { return silentObjects(100, 300<<10) }, "verify"},
+		{"small objects", manyObjects(300, 20<<10), memstore.New, "copy"},
+		{"streams", manyObjects(100, 300<<10), memstore.New, "copy"},
+		{"parts", manyObjects(30, 3<<20), memstore.New, "copy"},
+		{"objects that are compared closely", manyObjects(300, 20<<10), func() *memstore.Store { return silentObjects(300, 20<<10) }, "copy"},
+		{"objects that are read to verify them", manyObjects(100, 300<<10), func() *memstore.Store { return silentObjects(100, 300<<10) }, "verify"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBench(t, tc.src, memMultipart{tc.dst()})
+				b := newBench(t, tc.src, memstore.Multipart{Store: tc.dst()})
 				b.n.Tuning.MultipartMin, b.n.Tuning.PartSize = 1<<20, 256<<10
 				b.job.Type, b.job.Compare = tc.kind, "checksum"
 				alone := runFree(t, b.n)

@@ -10,31 +10,32 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // farStore takes a while for each write.
-type farStore struct{ *memStore }
+type farStore struct{ *memstore.Store }
 
 func (s farStore) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	time.Sleep(10 * time.Millisecond)
-	return s.memStore.Put(ctx, key, body, opts)
+	return s.Store.Put(ctx, key, body, opts)
 }
 
 // manyObjects returns a store with so many objects.
-func manyObjects(n, size int) *memStore { return withObjects(newMemStore(), n, size) }
+func manyObjects(n, size int) *memstore.Store { return withObjects(memstore.New(), n, size) }
 
 // silentObjects returns one that tells no sums.
-func silentObjects(n, size int) *memStore {
-	s := newMemStore()
-	s.reports, s.etags = false, false
+func silentObjects(n, size int) *memstore.Store {
+	s := memstore.New()
+	s.Reports, s.ETags = false, false
 	return withObjects(s, n, size)
 }
 
-func withObjects(s *memStore, n, size int) *memStore {
+func withObjects(s *memstore.Store, n, size int) *memstore.Store {
 	for i := range n {
-		s.set(fmt.Sprintf("k%04d", i), content(size, uint64(i)))
+		s.Set(fmt.Sprintf("k%04d", i), content(size, uint64(i)))
 	}
 	return s
 }
@@ -42,7 +43,7 @@ func withObjects(s *memStore, n, size int) *memStore {
 // runFree copies 800 small objects without a limit on a node, and returns how long it took.
 func runFree(t *testing.T, n *Engine) time.Duration {
 	t.Helper()
-	b := newBench(t, manyObjects(800, 100), farStore{newMemStore()})
+	b := newBench(t, manyObjects(800, 100), farStore{memstore.New()})
 	b.n = n
 	began := time.Now()
 	b.pass()
@@ -52,7 +53,7 @@ func runFree(t *testing.T, n *Engine) time.Duration {
 // TestLimitedJobStops: a task that waits for its bytes ends at once when it is asked to stop.
 func TestLimitedJobStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, manyObjects(300, 64<<10), newMemStore())
+		b := newBench(t, manyObjects(300, 64<<10), memstore.New())
 		lease := &stoppableLease{limitLease{limiter: limit.NewLimiter(64 << 10)}, b.stop}
 		ended := make(chan error, 1)
 		task := Task{ID: 1, Kind: Range}
@@ -82,7 +83,7 @@ func (l *stoppableLease) Stopping() <-chan struct{} { return l.stop }
 // TestCopyByTheStoreIsNotLimited: no byte passes here.
 func TestCopyByTheStoreIsNotLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, manyObjects(50, 64<<10), memCopier{memMultipart: memMultipart{newMemStore()}, limit: 1 << 30})
+		b := newBench(t, manyObjects(50, 64<<10), memstore.Copier{Multipart: memstore.Multipart{Store: memstore.New()}, Limit: 1 << 30})
 		lease := &limitLease{limiter: limit.NewLimiter(1 << 10)}
 		task := Task{ID: 1, Kind: Range}
 		began := time.Now()
@@ -97,7 +98,7 @@ func TestCopyByTheStoreIsNotLimited(t *testing.T) {
 
 // reluctantStore rejects its first three reads.
 type reluctantStore struct {
-	*memStore
+	*memstore.Store
 	reads atomic.Int64
 }
 
@@ -105,13 +106,13 @@ func (s *reluctantStore) Open(ctx context.Context, key string, opts store.OpenOp
 	if s.reads.Add(1) <= 3 {
 		return nil, store.Object{}, &store.Error{Op: "open", Key: key, Class: store.Transient, Err: errors.New("try again")}
 	}
-	return s.memStore.Open(ctx, key, opts)
+	return s.Store.Open(ctx, key, opts)
 }
 
 func TestRejectedReadsUseNoBandwidth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size = 1000
-		b := newBench(t, &reluctantStore{memStore: manyObjects(1, size)}, newMemStore())
+		b := newBench(t, &reluctantStore{Store: manyObjects(1, size)}, memstore.New())
 		lease, task := &limitLease{limiter: limit.NewLimiter(size)}, Task{ID: 1, Kind: Range}
 		if err := b.n.Run(t.Context(), b.job, task, lease, &benchLedger{bench: b, task: &task}); err != nil {
 			t.Fatal(err)

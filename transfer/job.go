@@ -4,19 +4,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
-	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // The values of Job.Type.
@@ -155,15 +153,14 @@ type Job struct {
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback
 
-	learned      learnedState // the behavior of the stores, as their responses on this node have shown it
-	copies       copyTracker
-	blame        blame.Tracker
-	deleteChecks deleteChecks
-	parked       parkedListing
-	earlyObject  atomic.Pointer[store.Object] // see suggestEarlyRead
-	dirXattrs    xattr.DirLosses
-	// partMD5s hashes the parts that were sent from memory without a checksum.
-	partMD5s checksum.MD5Batcher
+	learned          objectcopy.Learned
+	plainDirectories recentDirectories
+	plannedHistories atomic.Int64 // the histories that a preview has found to need writes
+	copies           copyTracker
+	blame            blame.Tracker
+	deleteChecks     deleteChecks
+	parked           parkedListing
+	earlyObject      atomic.Pointer[store.Object] // see suggestEarlyRead
 }
 
 // These types are options of a Job, and are defined with the rules that interpret them.
@@ -191,23 +188,6 @@ func (job *Job) RangeCuts() bool {
 	}
 	a := job.Source.Abilities()
 	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == "" && job.Move == nil
-}
-
-// copiesServerSide reports whether the job may try server-side copies.
-func (job *Job) copiesServerSide() bool {
-	by, ok := job.Destination.(store.Copier)
-	source, _ := job.original(store.Object{})
-	return ok && !job.NoServerSideCopy && by.CanCopyFrom(source)
-}
-
-// original returns the source and its object src as the server knows them. They differ from
-// job.Source and src if the job renames the object.
-func (job *Job) original(src store.Object) (store.Source, store.Object) {
-	if renamed, ok := job.Source.(interface{ Original() store.Source }); ok {
-		src.Key = job.OriginalName
-		return renamed.Original(), src
-	}
-	return job.Source, src
 }
 
 // checksBeforeOverwrite reports whether the job examines a destination object before overwriting
@@ -249,81 +229,30 @@ func (job *Job) keepPermissions() {
 	}
 }
 
-// multipartThreshold returns the size in bytes at which objects are uploaded in parts. A threshold
-// set by the job is capped by the destination's maximum part size, because every store accepts at
-// least that much in a single request.
-func (job *Job) multipartThreshold(t *Tuning) int64 {
-	to, ok := job.Destination.(store.MultipartUploader)
-	if !ok || job.PartsFrom == 0 {
-		return t.MultipartMin
-	}
-	_, largest, _ := to.PartLimits()
-	return min(job.PartsFrom, max(largest, t.MultipartMin))
-}
-
 // wouldEmptyMarker reports whether copying the directory src from a file system would erase the
 // content of the marker dst. The bucket may have the only copy of that content.
 func (job *Job) wouldEmptyMarker(src, dst *store.Object) bool {
 	return src.Kind == store.KindDir && proof.IsMarkerWithContent(dst) && job.Source.Abilities().HasDirectories()
 }
 
-// learnedState holds the behavior of a job's stores that no capability declares, and that responses
-// have shown. Each node learns it separately, and starts from the zero value whenever it opens the job.
-// It is safe for concurrent use.
-type learnedState struct {
-	access           access.Destination // the requests that the destination denies
-	plainDirectories recentDirectories
-	rejections       rejections
-	storedProperties storedProperties
-	rereads          rereadPolicy
-	partsReturned    checksum.Returned // the checksums in the responses to the parts of all uploads
-
-	plannedHistories atomic.Int64 // the histories that a preview has found to need writes
-
-	noSums, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
-
-	unannouncedFailure atomic.Pointer[time.Time] // nil until a part without a checksum has failed
+// keepOwners configures the destination to give directories the same owners as at the source.
+func (job *Job) keepOwners() {
+	from, owned := job.Source.(store.Owned)
+	to, keeps := job.Destination.(store.OwnerKeeper)
+	if possible := owned && keeps && to.GivesAway(); possible && job.KeepsDirOwners() {
+		to.KeepOwners(from)
+	}
 }
 
-// noteNoSums records that the destination has stored an object without reporting a checksum, and that
-// the object was either read back successfully or could not be read at all.
-func (l *learnedState) noteNoSums() { l.noSums.Store(true) }
+// KeepsDirOwners reports whether new directories get their owners. A move does that unless it accepts the
+// loss: its files arrive only with their owners, who must still be able to reach them.
+func (job *Job) KeepsDirOwners() bool {
+	return job.Keep.Owner || job.Move != nil && !job.Move.Accepts("owner")
+}
 
-// skipsReadBack reports whether an object for which the destination reports no checksum is accepted
-// without being read back.
-func (l *learnedState) skipsReadBack() bool { return l.noSums.Load() }
-
-// noteWrongSum records that the destination has reported a wrong checksum for correct content.
-func (l *learnedState) noteWrongSum() { l.wrongSums.Store(true) }
-
-// distrustsSums reports whether only the content can show that a copy is corrupt.
-func (l *learnedState) distrustsSums() bool { return l.wrongSums.Load() }
-
-// noteOpaquePartETag records that an intact object's multipart ETag was not derived from the MD5s of
-// its parts.
-func (l *learnedState) noteOpaquePartETag() { l.opaquePartETags.Store(true) }
-
-// ignoresPartETags reports whether the destination's multipart ETags prove nothing.
-func (l *learnedState) ignoresPartETags() bool { return l.opaquePartETags.Load() }
-
-// noteUnlistedPartMD5 records that the destination has listed parts without the checksums that the
-// source needs.
-func (l *learnedState) noteUnlistedPartMD5() { l.unlistedPartMD5s.Store(true) }
-
-// listsPartMD5s reports whether the destination is still expected to list the MD5s of parts.
-func (l *learnedState) listsPartMD5s() bool { return !l.unlistedPartMD5s.Load() }
-
-// announcePeriod is how long a job sends every part with its checksums after a part without them has
-// failed. Any error counts, because a server may reject such a part with a 500 or by closing the
-// connection. The period covers all retries of the part, and ends so that one unrelated error does not
-// slow down the rest of a long job.
-const announcePeriod = 10 * time.Minute
-
-// noteUnannouncedFailure records that a part that was sent without a checksum has failed.
-func (l *learnedState) noteUnannouncedFailure(at time.Time) { l.unannouncedFailure.Store(&at) }
-
-// mustAnnounce reports whether a part without a checksum has failed within announcePeriod before now.
-func (l *learnedState) mustAnnounce(now time.Time) bool {
-	failed := l.unannouncedFailure.Load()
-	return failed != nil && now.Sub(*failed) < announcePeriod
+// DropsEncryption reports whether the job would not request the encryption of src for its copy, which
+// then has only the default of its bucket. src must come from a Stat.
+func (job *Job) DropsEncryption(src *store.Object) bool {
+	policy := store.WritePolicyOf(job.Destination)
+	return !job.Keep.Encryption && policy.Options.SSE == "" && !policy.CustomerKey && job.rules().LacksEncryption(src, &store.Object{})
 }

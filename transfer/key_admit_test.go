@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -9,51 +8,17 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
-	"github.com/bucketbrigade/brigade/transfer/record"
-	"github.com/bucketbrigade/brigade/transfer/request"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
-
-// TestPartsPayForTheirMemory: a part does not pay again what its object has paid, and a task that ends while it waits has not failed it.
-func TestPartsPayForTheirMemory(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const size = 1500
-		w := freshWay("disk to parts")
-		b := newCopyBench(t, w.from, w.to)
-		w.src.set("k", content(size, 1))
-		b.n.Tuning.PartPatience = time.Second
-		limiter := limit.NewLimiter(0) // nothing passes
-		env := b.env(&limitLease{limiter: limiter})
-		reservation := env.requests.NewReservation()
-		env.requests = env.requests.WithReservation(reservation)
-		another := &store.Error{Op: "put", Key: "other", Class: store.Permanent, Err: errors.New("refused")}
-		copyForAnHour := func() Result {
-			ctx, cancel := context.WithTimeoutCause(t.Context(), time.Hour, another)
-			defer cancel()
-			return copyObject(ctx, env, w.src.listed("k"), nil, nil)
-		}
-		if res := copyForAnHour(); !request.IsAborted(res.Err) {
-			t.Errorf("the object failed for what ended its task: %v", res.Err)
-		}
-		limiter.Set(1 << 20)
-		if err := reservation.Fill(t.Context(), size, true); err != nil {
-			t.Fatal(err)
-		}
-		limiter.Set(0)
-		if res := copyForAnHour(); res.Outcome != record.Copied {
-			t.Errorf("what was paid for was not copied: %v", res.Err)
-		}
-	})
-}
 
 // unsizedList returns a task whose list names so many objects, and not their size.
 func unsizedList(t *testing.T, objects, size int) (*bench, Task) {
-	src := newMemStore()
+	src := memstore.New()
 	for i := range objects {
-		src.set(fmt.Sprint("k", i), content(size, 1))
+		src.Set(fmt.Sprint("k", i), content(size, 1))
 	}
-	b := newBench(t, src, newMemStore())
+	b := newBench(t, src, memstore.New())
 	return b, b.named(src)
 }
 

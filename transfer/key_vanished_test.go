@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -35,16 +36,16 @@ func TestListedKeysThatAreNotThere(t *testing.T) {
 		"sorted here, in other characters": {key: "m\ufffd", sorted: true, want: "U+FFFD"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
-			src.ab.ListsByKeys = !c.sorted
+			src, dst := memstore.New(), memstore.New()
+			src.Caps.ListsByKeys = !c.sorted
 			for _, key := range []string{"a", "l", "lz", c.key, "mm", "n", "z"} {
-				src.set(key, content(20, 1))
+				src.Set(key, content(20, 1))
 			}
-			f := memFault{op: "open", key: c.key, times: -1, err: memErr("open", c.key, store.NotFound, "NoSuchKey")}
+			f := memstore.Fault{Op: "open", Key: c.key, Times: -1, Err: memstore.Error("open", c.key, store.NotFound, "NoSuchKey")}
 			if c.removed {
-				f.do = func() { delete(src.objects, c.key) }
+				f.Do = func() { delete(src.Objects, c.key) }
 			}
-			src.fail(f)
+			src.Fail(f)
 			b := newBench(t, src, dst)
 			b.pass()
 			r := b.record(c.key)
@@ -70,24 +71,24 @@ func TestNamedKeysThatAreNotFound(t *testing.T) {
 		want record.Outcome
 	}{
 		"there":                     {want: record.Failed},
-		"there, and nothing listed": {list: memErr("list", "", store.NotFound, "HTTP 404"), want: record.Failed},
+		"there, and nothing listed": {list: memstore.Error("list", "", store.NotFound, "HTTP 404"), want: record.Failed},
 		"gone":                      {gone: true, want: record.Vanished},
-		"no right to list":          {list: memErr("list", "", store.Auth, "AccessDenied"), gone: true, want: record.Vanished},
+		"no right to list":          {list: memstore.Error("list", "", store.Auth, "AccessDenied"), gone: true, want: record.Vanished},
 	} {
 		t.Run(name, func(t *testing.T) {
-			src := newMemStore()
+			src := memstore.New()
 			for _, key := range []string{"a", "m", "m\ufffd", "z"} {
-				src.set(key, content(20, 1))
+				src.Set(key, content(20, 1))
 			}
-			b := newBench(t, src, newMemStore())
+			b := newBench(t, src, memstore.New())
 			task := b.named(src)
 			for _, key := range []string{"m", "m\ufffd"} {
 				if c.gone {
-					delete(src.objects, key)
+					delete(src.Objects, key)
 				}
-				src.fail(memFault{op: "stat", key: key, times: -1, err: memErr("stat", key, store.NotFound, "HTTP 404")})
+				src.Fail(memstore.Fault{Op: "stat", Key: key, Times: -1, Err: memstore.Error("stat", key, store.NotFound, "HTTP 404")})
 			}
-			src.line = func(_ context.Context, op, _ string) error {
+			src.Line = func(_ context.Context, op, _ string) error {
 				if op == "list" {
 					return c.list
 				}
@@ -105,14 +106,14 @@ func TestNamedKeysThatAreNotFound(t *testing.T) {
 
 // TestEndWhileMissingIsSettled: a task that is cancelled just when the source has said whether it still lists a key ends for that reason.
 func TestEndWhileMissingIsSettled(t *testing.T) {
-	src := newMemStore()
-	src.set("m", content(20, 1))
-	src.fail(memFault{op: "open", key: "m", times: -1, err: memErr("open", "m", store.NotFound, "NoSuchKey")})
-	b := newBench(t, src, newMemStore())
+	src := memstore.New()
+	src.Set("m", content(20, 1))
+	src.Fail(memstore.Fault{Op: "open", Key: "m", Times: -1, Err: memstore.Error("open", "m", store.NotFound, "NoSuchKey")})
+	b := newBench(t, src, memstore.New())
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
 	var opened atomic.Bool
-	src.line = func(_ context.Context, op, _ string) error {
+	src.Line = func(_ context.Context, op, _ string) error {
 		switch {
 		case op == "open":
 			opened.Store(true)
@@ -132,13 +133,13 @@ func TestEndWhileMissingIsSettled(t *testing.T) {
 func TestRetryOfListedKeys(t *testing.T) {
 	for _, between := range []int{10, 3000} {
 		t.Run(strconv.Itoa(between), func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			for i := range between {
-				src.set(fmt.Sprintf("d/%05d", i), []byte("x"))
+				src.Set(fmt.Sprintf("d/%05d", i), []byte("x"))
 			}
-			src.set("d/z", []byte("lost"))
+			src.Set("d/z", []byte("lost"))
 			for _, op := range []string{"open", "stat"} {
-				src.fail(memFault{op: op, key: "d/z", times: -1, err: memErr(op, "d/z", store.NotFound, "HTTP 404")})
+				src.Fail(memstore.Fault{Op: op, Key: "d/z", Times: -1, Err: memstore.Error(op, "d/z", store.NotFound, "HTTP 404")})
 			}
 			b := newBench(t, src, dst)
 			b.pass()

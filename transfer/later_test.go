@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -13,17 +14,17 @@ import (
 // the test moves it.
 type laterBench struct {
 	*bench
-	src, dst *memStore
+	src, dst *memstore.Store
 	clock    time.Time // of both sides
 	old      time.Time
 }
 
 func newLaterBench(t *testing.T) *laterBench {
-	disk := newMemDisk()
-	l := &laterBench{src: disk.memStore, dst: newMemStore(), clock: time.Date(2024, 5, 1, 12, 0, 0, 0, time.UTC)}
+	disk := memstore.NewDisk()
+	l := &laterBench{src: disk.Store, dst: memstore.New(), clock: time.Date(2024, 5, 1, 12, 0, 0, 0, time.UTC)}
 	l.old = l.clock.Add(-48 * time.Hour)
 	now := func() time.Time { return l.clock }
-	l.src.now, l.dst.now = now, now
+	l.src.Now, l.dst.Now = now, now
 	for key, came := range map[string]time.Time{"a": l.old, "key": l.old, "z": l.clock.Add(-time.Minute)} {
 		l.file(key, "content of "+key, l.old, came)
 	}
@@ -35,7 +36,7 @@ func newLaterBench(t *testing.T) *laterBench {
 
 // file puts a file to the source that says of itself when it was modified; changed is what the file system says.
 func (l *laterBench) file(key, content string, modified, changed time.Time) {
-	l.src.set(key, []byte(content), func(o *store.Object) { o.ModTime, o.Written = modified, changed })
+	l.src.Set(key, []byte(content), func(o *store.Object) { o.ModTime, o.Written = modified, changed })
 }
 
 // next starts the next pass an hour after the last one ended, which took an hour. between happens halfway.
@@ -58,7 +59,7 @@ func (l *laterBench) begin(between func()) {
 // the object, without a look at those that nobody touched.
 func TestLaterPassesFindWhatChangedQuietly(t *testing.T) {
 	for name, change := range map[string]func(l *laterBench){
-		"written over at the destination": func(l *laterBench) { l.dst.set("key", []byte("CONTENT OF KEY")) },
+		"written over at the destination": func(l *laterBench) { l.dst.Set("key", []byte("CONTENT OF KEY")) },
 		"came to the source with its old time": func(l *laterBench) {
 			l.file("key", "CONTENT OF KEY", l.old.Add(-time.Hour), l.clock)
 		},
@@ -68,18 +69,18 @@ func TestLaterPassesFindWhatChangedQuietly(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLaterBench(t)
-			l.dst.set("late", []byte("late"))
+			l.dst.Set("late", []byte("late"))
 			l.pass()
-			looks := l.dst.count("stat")
+			looks := l.dst.Count("stat")
 			l.next(func() { change(l) })
 			l.equal(l.src, l.dst)
-			if l.totals.Copied != 1 || l.dst.count("stat") != looks+1 {
-				t.Errorf("got %d more stat requests, totals = %+v; want 1 request and 1 copied", l.dst.count("stat")-looks, l.totals)
+			if l.totals.Copied != 1 || l.dst.Count("stat") != looks+1 {
+				t.Errorf("got %d more stat requests, totals = %+v; want 1 request and 1 copied", l.dst.Count("stat")-looks, l.totals)
 			}
-			looks = l.dst.count("stat")
+			looks = l.dst.Count("stat")
 			l.next(func() {})
-			if l.totals.Copied != 0 || l.dst.count("stat") != looks {
-				t.Errorf("pass 3: %d looks, %+v", l.dst.count("stat")-looks, l.totals)
+			if l.totals.Copied != 0 || l.dst.Count("stat") != looks {
+				t.Errorf("pass 3: %d looks, %+v", l.dst.Count("stat")-looks, l.totals)
 			}
 		})
 	}
@@ -106,15 +107,15 @@ func TestTakeoverKnowsWhatCameWithOldTimes(t *testing.T) {
 func TestLaterPassesForgiveClocks(t *testing.T) {
 	for _, skew := range []time.Duration{time.Hour, -time.Hour} {
 		l := newLaterBench(t)
-		l.dst.now = func() time.Time { return l.clock.Add(skew) }
+		l.dst.Now = func() time.Time { return l.clock.Add(skew) }
 		l.job.Skew = skew
 		l.pass()
-		looks := l.dst.count("stat")
+		looks := l.dst.Count("stat")
 		l.next(func() { l.clock = l.clock.Add(time.Second) })
-		if l.totals.Skipped != 3 || l.dst.count("stat") != looks {
-			t.Errorf("skew %v: %d looks, %+v", skew, l.dst.count("stat")-looks, l.totals)
+		if l.totals.Skipped != 3 || l.dst.Count("stat") != looks {
+			t.Errorf("skew %v: %d looks, %+v", skew, l.dst.Count("stat")-looks, l.totals)
 		}
-		l.next(func() { l.dst.set("key", []byte("CONTENT OF KEY")) })
+		l.next(func() { l.dst.Set("key", []byte("CONTENT OF KEY")) })
 		l.equal(l.src, l.dst)
 		if l.totals.Copied != 1 {
 			t.Errorf("skew %v: totals = %+v, want 1 copied", skew, l.totals)
@@ -133,7 +134,7 @@ func TestRangeGivenUpKeepsItsTimes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.dst.set("key", []byte("CONTENT OF KEY"), func(o *store.Object) { o.ModTime = l.job.PassStart.Add(-time.Minute) })
+	l.dst.Set("key", []byte("CONTENT OF KEY"), func(o *store.Object) { o.ModTime = l.job.PassStart.Add(-time.Minute) })
 	l.job.Carried = carried
 	l.next(func() {})
 	l.equal(l.src, l.dst)
@@ -159,7 +160,7 @@ func TestWritesAroundTheEndOfAPass(t *testing.T) {
 		{time.Minute, 9 * time.Second, compare.Undecided},
 		{-time.Minute, 9 * time.Second, compare.Undecided}, // no time that this pass can have seen
 	} {
-		b := newBench(t, newMemDisk(), newMemStore())
+		b := newBench(t, memstore.NewDisk(), memstore.New())
 		b.job.PrevStart, b.job.PrevEnd, b.job.Skew = end.Add(-time.Hour), end, time.Minute
 		if c.wrote != 0 {
 			b.job.PrevWrote = end.Add(b.job.Skew - c.wrote)

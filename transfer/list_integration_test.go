@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 )
 
@@ -30,11 +31,11 @@ func TestHeavyListScansCountOnce(t *testing.T) {
 	splits := 0
 	for seed := range uint64(5) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			const keys = 1500
 			fillStore(src, keys, seed)
 			lines := []string{}
-			for key, o := range src.objects {
+			for key, o := range src.Objects {
 				line := keylist.EncodeKey(key)
 				if o.Size%2 == 0 {
 					line += fmt.Sprintf("\t%d", o.Size)
@@ -50,7 +51,7 @@ func TestHeavyListScansCountOnce(t *testing.T) {
 			for i := range lines {
 				lines[i] += []string{"\n", "\r\n", "\n\n", "\n# a comment\r\n"}[rnd.IntN(4)]
 			}
-			src.set("not/listed", []byte("stays"))
+			src.Set("not/listed", []byte("stays"))
 			b := newSplitBench(t, src, dst, seed)
 			b.job.CutObjects = 70
 			b.yields = int(seed)
@@ -71,10 +72,10 @@ func TestHeavyListScansCountOnce(t *testing.T) {
 			if c.Lines != all || c.Comments != comments || c.Blanks != all-comments-c.Listed {
 				t.Errorf("the pass counted %+v, want %d lines with %d comments, and the rest keys or blank", c, all, comments)
 			}
-			if dst.data("not/listed") != nil || len(dst.objects) != keys {
-				t.Errorf("%d objects at the destination", len(dst.objects))
+			if dst.Data("not/listed") != nil || len(dst.Objects) != keys {
+				t.Errorf("%d objects at the destination", len(dst.Objects))
 			}
-			src.remove("not/listed")
+			src.Remove("not/listed")
 			b.equal(src, dst)
 			splits += b.splits[Scan]
 			// The next pass finds everything there.

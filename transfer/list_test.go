@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -27,11 +28,11 @@ func pack(t *testing.T, s Spool, text string) keylist.Text {
 
 // TestListedSizesAreChecked: what a list says of an object is held against it, by retries too.
 func TestListedSizesAreChecked(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.set("good", []byte("12345"))
-	src.set("long", []byte("123456"))
-	src.set("sum", []byte("abc"))
-	src.set("right sum", []byte("def"))
+	src, dst := memstore.New(), memstore.New()
+	src.Set("good", []byte("12345"))
+	src.Set("long", []byte("123456"))
+	src.Set("sum", []byte("abc"))
+	src.Set("right sum", []byte("def"))
 	right := md5.Sum([]byte("def"))
 	b := newBench(t, urlStore{src}, dst)
 	b.job.List = &keylist.List{URLs: true, Text: pack(t, b.n.Spool, strings.Join([]string{
@@ -42,7 +43,7 @@ func TestListedSizesAreChecked(t *testing.T) {
 	if c := b.totals; c.Copied != 2 || c.Failed != 2 || b.classes[string(store.Mismatch)] != 2 {
 		t.Fatalf("totals = %+v, classes = %v; want 2 copied and 2 mismatch failures", c, b.classes)
 	}
-	if string(dst.data("moved/here")) != "def" || dst.data("long") != nil || dst.data("sum") != nil {
+	if string(dst.Data("moved/here")) != "def" || dst.Data("long") != nil || dst.Data("sum") != nil {
 		t.Error("wrong objects at the destination")
 	}
 	if r := b.record("long"); !strings.Contains(r.Reason, "the list gives a size of 5 B, but the source reports 6 B") {
@@ -53,9 +54,9 @@ func TestListedSizesAreChecked(t *testing.T) {
 		t.Fatalf("a retry forgot what the list says: %+v", c)
 	}
 	// The source is put right, for one of them.
-	src.set("long", []byte("98765"))
+	src.Set("long", []byte("98765"))
 	b.retry()
-	if c := b.totals; c.Copied != 3 || c.Failed != 1 || string(dst.data("long")) != "98765" || dst.data("sum") != nil {
+	if c := b.totals; c.Copied != 3 || c.Failed != 1 || string(dst.Data("long")) != "98765" || dst.Data("sum") != nil {
 		t.Errorf("after the retry: %+v", c)
 	}
 }
@@ -75,30 +76,30 @@ func (b *bench) retry() {
 }
 
 // urlStore is a source whose names are URLs.
-type urlStore struct{ *memStore }
+type urlStore struct{ *memstore.Store }
 
 func (s urlStore) name(key string) string {
 	return strings.ReplaceAll(strings.TrimPrefix(key, "http://h/"), "%20", " ")
 }
 
 func (s urlStore) Stat(ctx context.Context, key string) (store.Object, error) {
-	return s.memStore.Stat(ctx, s.name(key))
+	return s.Store.Stat(ctx, s.name(key))
 }
 
 func (s urlStore) Open(ctx context.Context, key string, opts store.OpenOptions) (io.ReadCloser, store.Object, error) {
-	return s.memStore.Open(ctx, s.name(key), opts)
+	return s.Store.Open(ctx, s.name(key), opts)
 }
 
 // TestListThatChanges lets the list change between two parts of a pass.
 func TestListThatChanges(t *testing.T) {
-	src, dst, lists := newMemStore(), newMemStore(), newMemStore()
+	src, dst, lists := memstore.New(), memstore.New(), memstore.New()
 	var text strings.Builder
 	for i := range 3000 {
 		key := fmt.Sprintf("k%04d", i)
-		src.set(key, []byte(key))
+		src.Set(key, []byte(key))
 		text.WriteString(key + "\n")
 	}
-	lists.set("list", []byte(text.String()))
+	lists.Set("list", []byte(text.String()))
 	b := newBench(t, src, dst)
 	b.job.List = &keylist.List{Text: keylist.StoreText(lists, "list")}
 	b.yields = 100
@@ -107,7 +108,7 @@ func TestListThatChanges(t *testing.T) {
 	if done, err := b.one(&task); done || err != nil || task.From == "" {
 		t.Fatalf("the scan does not stand in the middle: %v, %v, from %q", done, err, task.From)
 	}
-	lists.set("list", []byte("other\n"+text.String()))
+	lists.Set("list", []byte("other\n"+text.String()))
 	if done, err := b.one(&task); done || store.ClassOf(err) != store.Changed {
 		t.Errorf("the scan goes on in another list: %v, %v", done, err)
 	}
@@ -117,10 +118,10 @@ func TestListThatChanges(t *testing.T) {
 func TestListedKeysAreFilteredByWhatTheyAre(t *testing.T) {
 	old, since := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2022, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, line := range []string{"%s\n", "%s\t5\n"} {
-		src, dst := newMemStore(), newMemStore()
-		src.set("new", []byte("large"), func(o *store.Object) { o.ModTime = since.Add(time.Hour) })
-		src.set("old", []byte("large"), func(o *store.Object) { o.ModTime = old })
-		src.set("out", []byte("large"), func(o *store.Object) { o.ModTime = since.Add(time.Hour) })
+		src, dst := memstore.New(), memstore.New()
+		src.Set("new", []byte("large"), func(o *store.Object) { o.ModTime = since.Add(time.Hour) })
+		src.Set("old", []byte("large"), func(o *store.Object) { o.ModTime = old })
+		src.Set("out", []byte("large"), func(o *store.Object) { o.ModTime = since.Add(time.Hour) })
 		b := newBench(t, src, dst)
 		b.job.Filter = &filter.Filter{Since: since, MinSize: 2, Exclude: []string{"out"}}
 		text := ""
@@ -129,8 +130,8 @@ func TestListedKeysAreFilteredByWhatTheyAre(t *testing.T) {
 		}
 		b.job.List = &keylist.List{Text: pack(t, b.n.Spool, text)}
 		b.pass()
-		if dst.data("new") == nil || len(dst.objects) != 1 || b.totals.Copied != 1 || b.totals.Filtered != 2 {
-			t.Errorf("%q: %+v, %d objects at the destination", line, b.totals, len(dst.objects))
+		if dst.Data("new") == nil || len(dst.Objects) != 1 || b.totals.Copied != 1 || b.totals.Filtered != 2 {
+			t.Errorf("%q: %+v, %d objects at the destination", line, b.totals, len(dst.Objects))
 		}
 	}
 }

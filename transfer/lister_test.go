@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -16,17 +17,17 @@ type listerFunc func() (*store.Object, error)
 func (f listerFunc) Find(context.Context, string) (*store.Object, error) { return f() }
 
 func TestListingNodeConfirmsDifferences(t *testing.T) {
-	remove := func(src *memDisk) { src.remove("f") }
-	rewrite := func(src *memDisk) { src.set("f", []byte("longer")) }
+	remove := func(src *memstore.Disk) { src.Remove("f") }
+	rewrite := func(src *memstore.Disk) { src.Set("f", []byte("longer")) }
 	// Each letter of sees is what the listing node finds at one request: the listed file, another one,
 	// nothing, or an error.
 	for name, c := range map[string]struct {
-		change     func(*memDisk)
+		change     func(*memstore.Disk)
 		sees       string
 		want       Counts
 		otherFiles bool
 	}{
-		"unchanged":                  {func(*memDisk) {}, "", Counts{Copied: 1}, false},
+		"unchanged":                  {func(*memstore.Disk) {}, "", Counts{Copied: 1}, false},
 		"deleted on both":            {remove, "n", Counts{Vanished: 1}, false},
 		"deleted, and still cached":  {remove, "lln", Counts{Vanished: 1}, false},
 		"missing only here":          {remove, "lll", Counts{}, true},
@@ -37,9 +38,9 @@ func TestListingNodeConfirmsDifferences(t *testing.T) {
 		"changed, and nobody to ask": {rewrite, "e", Counts{Failed: 1}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			src, dst := newMemDisk(), newMemStore()
-			src.set("f", []byte("x"))
-			listed, b := src.listed("f"), newBench(t, src, dst)
+			src, dst := memstore.NewDisk(), memstore.New()
+			src.Set("f", []byte("x"))
+			listed, b := src.Listed("f"), newBench(t, src, dst)
 			if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
 				t.Fatal(err)
 			}
@@ -64,7 +65,7 @@ func TestListingNodeConfirmsDifferences(t *testing.T) {
 			if got != c.want || sees.Len() > 0 {
 				t.Errorf("counts = %+v with %d requests missing, want %+v", got, sees.Len(), c.want)
 			}
-			if wrote := dst.data("f") != nil; wrote != (c.want.Copied == 1) {
+			if wrote := dst.Data("f") != nil; wrote != (c.want.Copied == 1) {
 				t.Errorf("the destination has the file: %v, want %v", wrote, !wrote)
 			}
 		})
@@ -72,9 +73,9 @@ func TestListingNodeConfirmsDifferences(t *testing.T) {
 }
 
 func TestListingNodeConfirmsTheFilesOfAKeyList(t *testing.T) {
-	src := newMemDisk()
-	src.set("f", []byte("x"))
-	own, newer := src.listed("f"), src.listed("f")
+	src := memstore.NewDisk()
+	src.Set("f", []byte("x"))
+	own, newer := src.Listed("f"), src.Listed("f")
 	newer.Size++
 	for name, c := range map[string]struct {
 		there *store.Object
@@ -86,7 +87,7 @@ func TestListingNodeConfirmsTheFilesOfAKeyList(t *testing.T) {
 		"only here":     {nil, nil, ErrOtherFiles},
 		"nobody to ask": {nil, errors.New("no route to the node"), nil},
 	} {
-		b := newBench(t, src, newMemStore())
+		b := newBench(t, src, memstore.New())
 		b.job.List = &keylist.List{Text: pack(t, b.n.Spool, "f\n")}
 		if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
 			t.Fatal(err)
@@ -100,7 +101,7 @@ func TestListingNodeConfirmsTheFilesOfAKeyList(t *testing.T) {
 
 // mountedDisk is a directory with an identity.
 type mountedDisk struct {
-	*memDisk
+	*memstore.Disk
 	store.Identifier
 	kind string
 }
@@ -114,7 +115,7 @@ func TestCheckOfAnUnknownMountUsesLists(t *testing.T) {
 		kind, mount string
 		ranges      bool
 	}{{TypeVerify, "fuse.x", false}, {TypeVerify, "ext4", true}, {TypeCopy, "fuse.x", true}} {
-		job := &Job{Type: c.kind, Source: newMemStore(), Destination: mountedDisk{memDisk: newMemDisk(), kind: c.mount}}
+		job := &Job{Type: c.kind, Source: memstore.New(), Destination: mountedDisk{Disk: memstore.NewDisk(), kind: c.mount}}
 		if got := job.RangeCuts(); got != c.ranges {
 			t.Errorf("RangeCuts() of a %s job on %s = %v, want %v", c.kind, c.mount, got, c.ranges)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -31,26 +32,26 @@ func (b *bench) scanAndLose() {
 func lostKey(i int) string { return fmt.Sprintf("k%03d", i) }
 
 // sparseBench returns a job over 100 keys, of which every fourth must be copied.
-func sparseBench(t *testing.T) (b *bench, src, dst *memStore) {
-	src, dst = newMemStore(), newMemStore()
+func sparseBench(t *testing.T) (b *bench, src, dst *memstore.Store) {
+	src, dst = memstore.New(), memstore.New()
 	for i := range 100 {
-		src.set(lostKey(i), []byte(lostKey(i)))
+		src.Set(lostKey(i), []byte(lostKey(i)))
 		if i%4 != 0 {
-			old := dst.now().AddDate(0, 0, -1)
-			dst.set(lostKey(i), []byte(lostKey(i)), func(o *store.Object) { o.ModTime = old })
+			old := dst.Now().AddDate(0, 0, -1)
+			dst.Set(lostKey(i), []byte(lostKey(i)), func(o *store.Object) { o.ModTime = old })
 		}
 	}
 	b = newBench(t, src, dst)
-	b.job.PassStart = dst.now()
+	b.job.PassStart = dst.Now()
 	return b, src, dst
 }
 
 func TestLostListIsDerivedFromAListing(t *testing.T) {
 	b, src, dst := sparseBench(t)
 	b.job.Filter.Exclude = []string{lostKey(8)}
-	dst.set("k004-extra", nil)
+	dst.Set("k004-extra", nil)
 	b.scanAndLose()
-	dst.set(lostKey(4), src.data(lostKey(4))) // An earlier holder copied it, and did not advance.
+	dst.Set(lostKey(4), src.Data(lostKey(4))) // An earlier holder copied it, and did not advance.
 	first, rest := b.todo[0], b.todo[0]
 	first.EndLine, first.Takeover, rest.Line = 3, true, 3
 	b.todo = append(b.todo[1:], first, rest)
@@ -63,11 +64,11 @@ func TestLostListIsDerivedFromAListing(t *testing.T) {
 func TestLostListOfAChangedRangeIsNotGuessed(t *testing.T) {
 	b, src, dst := sparseBench(t)
 	b.scanAndLose()
-	src.remove(lostKey(4))
-	src.set(lostKey(5), []byte("rewritten")) // The scan has counted it, so it must not take the other's place.
+	src.Remove(lostKey(4))
+	src.Set(lostKey(5), []byte("rewritten")) // The scan has counted it, so it must not take the other's place.
 	_, err := b.one(&b.todo[0])
-	if store.ClassOf(err) != record.SegmentLost || dst.count("put") != 0 {
-		t.Errorf("Run = %v after %d writes, want class %q and none", err, dst.count("put"), record.SegmentLost)
+	if store.ClassOf(err) != record.SegmentLost || dst.Count("put") != 0 {
+		t.Errorf("Run = %v after %d writes, want class %q and none", err, dst.Count("put"), record.SegmentLost)
 	}
 }
 
@@ -95,7 +96,7 @@ func TestLostListIsDerivedFromTheKeyList(t *testing.T) {
 func TestLostDeleteListDeletesNothing(t *testing.T) {
 	b, _, dst := sparseBench(t)
 	_, err := b.one(&Task{Kind: List, Delete: true, Segment: Segment{Lines: 2}, EndLine: 2})
-	if store.ClassOf(err) != record.SegmentLost || dst.count("delete") != 0 {
-		t.Errorf("Run = %v after %d deletions, want class %q and none", err, dst.count("delete"), record.SegmentLost)
+	if store.ClassOf(err) != record.SegmentLost || dst.Count("delete") != 0 {
+		t.Errorf("Run = %v after %d deletions, want class %q and none", err, dst.Count("delete"), record.SegmentLost)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -19,11 +20,11 @@ func TestDeniedListingNamesItsStore(t *testing.T) {
 		{"destination after a copy", "destination", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			stores := map[string]*memStore{"source": newMemStore(), "destination": newMemStore()}
+			stores := map[string]*memstore.Store{"source": memstore.New(), "destination": memstore.New()}
 			fillStore(stores["source"], 20, 9)
 			b := newBench(t, stores["source"], stores["destination"])
 			task := b.listTask(c.retry)
-			stores[c.side].fail(memFault{op: "list", times: -1, err: memErr("list", "", store.Auth, "InvalidAccessKeyId")})
+			stores[c.side].Fail(memstore.Fault{Op: "list", Times: -1, Err: memstore.Error("list", "", store.Auth, "InvalidAccessKeyId")})
 			_, err := b.one(&task)
 			if store.ClassOf(err) != store.Auth || !strings.Contains(err.Error(), c.side+": ") {
 				t.Errorf("the task ended with %v, want an auth error that names the %s", err, c.side)

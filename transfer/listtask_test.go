@@ -20,7 +20,7 @@ import (
 func TestBatchWithRecordThatCannotBeNoted(t *testing.T) {
 	b := newBatch("", 0, time.Now())
 	b.add(&keyResult{Record: record.Record{Key: "k", ModTime: time.Unix(1<<40, 0)}})
-	run := newTaskRun(&taskEnv{engine: &Engine{}, job: &Job{}, task: &Task{}})
+	run := bareRun(&taskEnv{engine: &Engine{}, job: &Job{}, task: &Task{}})
 	if _, err := run.advance(context.Background(), b, true, nil); err == nil {
 		t.Error("advanced")
 	}
@@ -33,7 +33,7 @@ func TestTaskLines(t *testing.T) {
 	for i := range total {
 		text += fmt.Sprintf("k%d\t%d\t0\t0\te\t\t%d\td\t\t\n", i, i, compare.Differs)
 	}
-	run := newTaskRun(&taskEnv{job: &Job{}, task: &Task{}})
+	run := bareRun(&taskEnv{job: &Job{}, task: &Task{}})
 	for _, c := range []struct {
 		from, to int64
 		keys, ok bool
@@ -75,7 +75,7 @@ func TestCutOfAListIsSorted(t *testing.T) {
 		for _, key := range []string{"b", "c", "a"} {
 			c.addEntry(&scanEntry{src: &store.Object{Key: key, Size: 2}, verdict: compare.Absent}, sorted)
 		}
-		l := &taskLines{text: string(c.lines()), parse: newTaskRun(&taskEnv{job: &Job{}, task: &Task{}}).listedItem}
+		l := &taskLines{text: string(c.lines()), parse: bareRun(&taskEnv{job: &Job{}, task: &Task{}}).listedItem}
 		if err := l.bound(0, 3, true); err != nil {
 			t.Fatal(err)
 		}

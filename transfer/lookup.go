@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -62,7 +63,7 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 	}
 	dst, err := w.lookUp(ctx, now.Key, it.failedClass != "" || w.task.Takeover)
 	if err == nil {
-		err = w.checkSpelling(ctx, now.Key) // The object may be that of another key.
+		err = objectcopy.CheckSpelling(ctx, w.copyEnv(), now.Key) // The object may be that of another key.
 	}
 	switch {
 	case store.ClassOf(err) == store.NotFound:

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
@@ -190,10 +189,4 @@ func setMD5(r *record.Record, sum string) {
 		r.Sums = map[string]string{}
 	}
 	r.Sums["md5"] = hex.EncodeToString([]byte(sum))
-}
-
-// addRecordedSum adds the MD5 to the checksums of a whole object, if the job records it.
-func (job *Job) addRecordedSum(w checksum.Set) checksum.Set {
-	w.MD5 = w.MD5 || job.RecordMD5
-	return w
 }

@@ -6,15 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // md5Pairs holds stores that report the MD5 on both sides, on one and on neither.
 var md5Pairs = map[string]func() (src, dst testStore){
-	"buckets":          func() (src, dst testStore) { return newMemStore(), newMemStore() },
-	"disk to bucket":   func() (src, dst testStore) { return newMemDisk(), newMemStore() },
-	"disks":            func() (src, dst testStore) { return newMemDisk(), newMemDisk() },
-	"without any sums": func() (src, dst testStore) { return newMemDisk(), newSilentStore() },
+	"buckets":          func() (src, dst testStore) { return memstore.New(), memstore.New() },
+	"disk to bucket":   func() (src, dst testStore) { return memstore.NewDisk(), memstore.New() },
+	"disks":            func() (src, dst testStore) { return memstore.NewDisk(), memstore.NewDisk() },
+	"without any sums": func() (src, dst testStore) { return memstore.NewDisk(), newSilentStore() },
 }
 
 // wantMD5 checks the outcome and the MD5 in the record of trustBench's object "key".
@@ -56,9 +57,9 @@ func TestUnchangedObjectIsReadForItsMD5Once(t *testing.T) {
 			b.pass()
 			b.wantMD5(record.Skipped)
 
-			requests := func() int { return src.count("open") + dst.count("open") + dst.count("stat") }
+			requests := func() int { return src.Count("open") + dst.Count("open") + dst.Count("stat") }
 			before := requests()
-			b.job.PassStart = dst.clock().Add(time.Hour) // long after the objects were written
+			b.job.PassStart = dst.Clock().Add(time.Hour) // long after the objects were written
 			b.nextPass()
 			if n := requests() - before; n != 0 {
 				t.Errorf("the next pass sent %d requests for objects, want 0", n)
@@ -73,11 +74,11 @@ func TestMD5FindsDamagedCopy(t *testing.T) {
 	for _, rule := range []string{"default", "size"} {
 		b, _, dst := trustBench(t, md5Pairs["disks"])
 		b.pass()
-		dst.alter("key")
+		dst.Alter("key")
 		b.job.RecordMD5, b.job.Compare = true, rule
 		b.again()
 		b.pass()
-		replaced := string(dst.data("key")) == "content of key"
+		replaced := string(dst.Data("key")) == "content of key"
 		if r := b.record("key"); replaced != (rule == "default") || replaced != (r.Sums["md5"] != "") {
 			t.Errorf("compare: %s: replaced = %t, record = %+v; want a new copy and an MD5 only for the default rule", rule, replaced, r)
 		}

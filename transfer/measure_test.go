@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -26,7 +27,7 @@ func TestMeasuringAURLIsLimited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, lease := newCopyBench(t, src, newMemStore()), &limitLease{limiter: limit.NewLimiter(1 << 30)}
+	b, lease := newCopyBench(t, src, memstore.New()), &limitLease{limiter: limit.NewLimiter(1 << 30)}
 	requests, release := b.n.openClient(b.job, lease)
 	defer release()
 	ctx, env := t.Context(), b.env(lease).with(requests)
@@ -34,7 +35,7 @@ func TestMeasuringAURLIsLimited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if res := copyObject(ctx, env, o, nil, nil); res.Outcome != record.Copied {
+	if res := copyObject(ctx, env, o, nil); res.Outcome != record.Copied {
 		t.Fatal(res.Err)
 	}
 	if paid := lease.limiter.Used(); paid != 2*size || served.Load() != paid {

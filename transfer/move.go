@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
@@ -337,12 +338,13 @@ func (e moveEnv) RemoveTemp(key string) {
 
 // Copy implements move.Env.
 func (e moveEnv) Copy(ctx context.Context, src *store.Object) error {
-	return e.replaceObject(ctx, newCopier(*e.taskEnv, *src, nil, nil), &item{verdict: compare.Absent}).Err
+	res, _ := e.replaceObject(ctx, e.copyEnv(), objectcopy.Request{Source: src}, &item{verdict: compare.Absent})
+	return res.Err
 }
 
 // Fingerprint implements move.Env.
 func (e moveEnv) Fingerprint(src *store.Object, details *store.Metadata) string {
-	return e.job.fingerprint(src, src.Features, details)
+	return e.job.rules().Fingerprint(src, src.Features, details)
 }
 
 // SourceKeepsVersions implements move.Env.
@@ -356,41 +358,13 @@ func (e moveEnv) SourceKeepsVersions(ctx context.Context) bool {
 
 // Losses implements move.Env. The record of a skipped object lists none of them.
 func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, error) {
-	c := newCopier(*e.taskEnv, *src, dst, nil)
-	c.serverSide = false
-	b := c.meta
-	if err := b.readDetails(ctx); err != nil {
-		return nil, err
-	}
-	b.putOptions(true, nil)
-	// The job adds this entry, so the source loses nothing without it.
-	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return e.job.rules().AddsMD5(l.Name) })
-	lost = slices.Concat(lost, b.lostOwner(), b.lostEncryption(), b.lostAccess())
-	features, err := e.job.rules().MissingFeatures(ctx, e.requests, src, dst)
-	if err != nil {
-		return nil, err
-	}
-	if dst != nil {
-		c.res.Destination = *dst
-		missing, err := b.missingProperties(ctx, dst)
-		if err != nil {
-			return nil, err
-		}
-		lost = slices.Concat(lost, b.lostTime(dst), missing)
-		reason, err := e.xattrDifference(ctx, src, dst)
-		if err != nil {
-			return nil, err
-		}
-		if reason != "" {
-			features = append(features, store.Loss{What: "xattr", Reason: reason})
-		}
-	}
+	lost, err := objectcopy.LossesOfMove(ctx, e.copyEnv(), src, dst)
 	// Keep one line of every kind, however many there are.
 	var lines []string
-	for _, l := range slices.Concat(features, lost, b.withheldMetadata()) {
+	for _, l := range lost {
 		lines = record.MergeLosses(lines, record.LossLines([]store.Loss{l}))
 	}
-	return lines, nil
+	return lines, err
 }
 
 // ReadDetails implements move.Env.
@@ -434,73 +408,4 @@ func (e moveEnv) InfersType(ctx context.Context, src *store.Object) bool {
 	}
 	plain := strings.NewReplacer(" ", "", "; charset=utf-8", "", ";charset=utf-8", "")
 	return plain.Replace(strings.ToLower(src.Meta.ContentType)) == plain.Replace(strings.ToLower(inferred))
-}
-
-// lostAccess returns the owner and the permissions of a file as losses if its copy lacks them. A copy
-// does not report these, because the source still has them.
-func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
-	if b.src.Kind != store.KindObject {
-		return nil
-	}
-	var copied *store.FileStatus // nil in a bucket
-	if files, ok := b.job.Destination.(store.FileSystem); ok {
-		// The last check before the deletion notices a missing file, unless an application may take it.
-		if status, err := files.Status(b.key); err == nil || !b.job.handsOff() {
-			copied = &status
-		}
-	}
-	_, isFile := b.job.Source.(store.Owned)
-	if owner, known := b.owner(); known && (isFile || b.job.Keep.Owner) {
-		lost = move.LostOwner(owner, copied, b.job.Keep.Owner)
-	}
-	if files, ok := b.job.Source.(store.FileSystem); ok {
-		if status, err := files.Status(b.src.Name()); err == nil {
-			lost = slices.Concat(lost, move.LostGroup(&status, copied), move.LostPermissions(status.Mode, copied),
-				move.LostPrivacy(b.job.Source, b.job.Destination, b.key, &status, copied))
-		}
-	}
-	return lost
-}
-
-// missingProperties returns the properties in the latest putOptions that dst does not have.
-func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Object) (lost []store.Loss, err error) {
-	if b.hasChosenType() && b.lacksType(dst) {
-		lost = append(lost, store.Loss{What: "header", Name: "Content-Type", Reason: properties.ReasonMissing})
-	}
-	wanted := map[store.Loss]string{}
-	properties.Each(&b.written, func(what, name, value string) {
-		if what != properties.EncryptionLoss && name != store.MD5Key && !b.job.rules().AddsMD5(name) {
-			wanted[store.Loss{What: what, Name: name}] = value
-		}
-	})
-	if len(wanted) == 0 {
-		return lost, nil
-	}
-	stored := b.readStored(ctx)
-	if stored == nil {
-		return nil, b.unreadCopyError()
-	}
-	lost = append(lost, properties.UnconfirmedHeaders(&b.written, dst.Meta)...)
-	for loss, value := range wanted {
-		if have, exists := stored[loss]; !exists || have != value {
-			loss.Reason = properties.ReasonMissing
-			lost = append(lost, loss)
-		}
-	}
-	slices.SortFunc(lost, func(a, b store.Loss) int { return strings.Compare(a.String(), b.String()) })
-	return lost, nil
-}
-
-// hasChosenType reports whether the latest putOptions has the source's Content-Type, and that is
-// not a default.
-func (b *metadataBuilder) hasChosenType() bool {
-	if b.src.Meta == nil || b.src.Meta.ContentType == "" {
-		return false
-	}
-	return b.job.Metadata && properties.HasOwnType(&b.written)
-}
-
-// lacksType reports whether dst has another Content-Type than the latest putOptions.
-func (b *metadataBuilder) lacksType(dst *store.Object) bool {
-	return dst.Meta != nil && len(compare.UnmetHeaders(&store.Metadata{ContentType: b.written.ContentType}, dst.Meta)) > 0
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	fakes3 "github.com/bucketbrigade/brigade/test/fakes/s3"
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -32,7 +33,7 @@ func TestMoveFromAServerWithoutTagsOrConditions(t *testing.T) {
 		}
 		return rejects
 	})
-	m := &moveBench{src: newMemStore(), dst: newMemStore()}
+	m := &moveBench{src: memstore.New(), dst: memstore.New()}
 	m.bench = newBench(t, source, m.dst)
 	m.n = NewEngine("n1", m.n.Spool, m.n.Log, 2, 32<<20) // The objects in flight add a few requests.
 	m.job.Move = moveBetween(m.src, m.dst)

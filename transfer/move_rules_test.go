@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -94,7 +95,7 @@ func TestOnlyAMoveWithoutHandoffSuggestsIt(t *testing.T) {
 }
 
 func copyHas(f store.Features) extraStep {
-	return func(s *extraScene) { s.dst.objects[extraKey].Features = f }
+	return func(s *extraScene) { s.dst.Objects[extraKey].Features = f }
 }
 
 func TestCanRemoveTemp(t *testing.T) {
@@ -122,7 +123,7 @@ func TestCanRemoveTemp(t *testing.T) {
 
 // taggedBucket gives each object a tag with the given value, unless that is "".
 type taggedBucket struct {
-	*memStore
+	*memstore.Store
 	value  string
 	counts bool
 }
@@ -130,7 +131,7 @@ type taggedBucket struct {
 func (b taggedBucket) StatCountsTags() bool { return b.counts }
 
 func (b taggedBucket) Detail(ctx context.Context, key string, want store.Details, into *store.Metadata) ([]store.Loss, error) {
-	_, err := b.enter(ctx, "tags", key)
+	_, err := b.Enter(ctx, "tags", key)
 	if err == nil && want.Tags && b.value != "" {
 		into.Tags = map[string]string{"name": b.value}
 	}
@@ -138,12 +139,12 @@ func (b taggedBucket) Detail(ctx context.Context, key string, want store.Details
 }
 
 func (b taggedBucket) asSource(s *extraScene) {
-	b.memStore, s.src.ab.Tags = s.src, true
+	b.Store, s.src.Caps.Tags = s.src, true
 	s.job.Source = b
 }
 
 func (b taggedBucket) asDestination(s *extraScene) {
-	b.memStore, s.dst.ab.Tags = s.dst, true
+	b.Store, s.dst.Caps.Tags = s.dst, true
 	s.job.Destination = b
 }
 
@@ -157,7 +158,7 @@ func TestMoveFindsMissingTagsAndLocks(t *testing.T) {
 		fails       bool
 	}{
 		"no tags":               {change: taggedBucket{}.asSource, reads: 2},
-		"a store without tags":  {change: inOrder(tagged.asSource, func(s x) { s.src.ab.Tags = false })},
+		"a store without tags":  {change: inOrder(tagged.asSource, func(s x) { s.src.Caps.Tags = false })},
 		"Stat shows none":       {change: counting.asSource},
 		"only Stat shows some":  {change: counting.asSource, features: store.FeatureTags, lost: 1, reads: 2},
 		"tags":                  {change: tagged.asSource, lost: 1, reads: 2},
@@ -176,7 +177,7 @@ func TestMoveFindsMissingTagsAndLocks(t *testing.T) {
 		if (err != nil) != c.fails || (readErr != nil) != c.fails {
 			t.Errorf("%s: missingFeatures() = %v and ReadDetails() = %v, want errors: %t", name, err, readErr, c.fails)
 		}
-		if reads := s.src.count("tags"); len(lost) != c.lost || reads != c.reads {
+		if reads := s.src.Count("tags"); len(lost) != c.lost || reads != c.reads {
 			t.Errorf("%s: the losses are %v after %d reads, want %d after %d", name, lost, reads, c.lost, c.reads)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -17,7 +18,7 @@ const reasonUnanswered = "an earlier request got no response"
 
 // compatible is an S3-compatible server whose next upload of moveKey may get no response.
 type compatible struct {
-	*memStore
+	*memstore.Store
 	ignores  bool // it accepts a write whose condition is false
 	timesOut bool
 }
@@ -29,12 +30,12 @@ func (s *compatible) Put(ctx context.Context, key string, body store.Body, opts 
 	if key == moveKey && s.timesOut {
 		s.timesOut = false
 		store.NoteResponse(ctx, "PUT", nil)
-		return store.Object{}, memErr("put", key, store.Transient, "timeout")
+		return store.Object{}, memstore.Error("put", key, store.Transient, "timeout")
 	}
 	if s.ignores {
 		opts.Condition = store.Condition{}
 	}
-	o, err := s.memStore.Put(ctx, key, body, opts)
+	o, err := s.Store.Put(ctx, key, body, opts)
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Class == store.Precondition {
 		e.Status = 412
 	}
@@ -42,20 +43,20 @@ func (s *compatible) Put(ctx context.Context, key string, body store.Body, opts 
 }
 
 // unconditionalParts is a server that honors conditions, except when it completes a multipart upload.
-type unconditionalParts struct{ *memStore }
+type unconditionalParts struct{ *memstore.Store }
 
 func (unconditionalParts) CompletesUnconditionally() {}
 
 func TestMoveKeepsWhatALateUploadCouldReplace(t *testing.T) {
 	// moveOld moves another version whose first upload gets no response, and then copies moveContent.
 	moveOld := func(m *moveBench, ignores bool) {
-		m.job.Destination = &compatible{memStore: m.dst, ignores: ignores, timesOut: true}
-		m.src.set(moveKey, []byte("an older version"))
+		m.job.Destination = &compatible{Store: m.dst, ignores: ignores, timesOut: true}
+		m.src.Set(moveKey, []byte("an older version"))
 		m.copy()
-		if r := m.move(); m.src.data(moveKey) != nil {
+		if r := m.move(); m.src.Data(moveKey) != nil {
 			m.t.Errorf("the version of the unanswered upload has the record %+v, want it moved", r)
 		}
-		m.src.set(moveKey, []byte(moveContent))
+		m.src.Set(moveKey, []byte(moveContent))
 		m.copy()
 	}
 	runMoveTest(t, "until the upload cannot arrive", func(m *moveBench) {
@@ -78,11 +79,11 @@ func TestMoveKeepsWhatALateUploadCouldReplace(t *testing.T) {
 	})
 	for name, changed := range map[string]bool{"unchanged after a kill": false, "changed after a kill": true} {
 		runMoveTest(t, name, func(m *moveBench) {
-			m.job.Destination = &compatible{memStore: m.dst, ignores: true}
-			listed := m.src.listed(moveKey)
+			m.job.Destination = &compatible{Store: m.dst, ignores: true}
+			listed := m.src.Listed(moveKey)
 			if changed {
-				listed = m.src.set(moveKey, []byte("an older version"))
-				m.src.set(moveKey, []byte(moveContent))
+				listed = m.src.Set(moveKey, []byte("an older version"))
+				m.src.Set(moveKey, []byte(moveContent))
 			}
 			task := m.listTaskOf(listed)
 			task.Takeover = true
@@ -118,24 +119,24 @@ func TestMoveCleansUpAfterRelease7(t *testing.T) {
 	sum := sha256.Sum256([]byte("key"))
 	intent := fmt.Sprintf("dir/.brigade-00000000%x-7.42.tmp", sum[:12])
 	runMoveTest(t, "claims", func(m *moveBench) {
-		m.dst.set(claim, []byte("job"))
-		m.dst.set(turn, []byte("job"))
+		m.dst.Set(claim, []byte("job"))
+		m.dst.Set(turn, []byte("job"))
 		m.copy()
 		m.wantMoved()
 		m.wantTemporary(0)
 	})
 	runMoveTest(t, "claims of an interrupted task", func(m *moveBench) {
 		m.copy()
-		m.dst.set(claim, []byte("job"))
+		m.dst.Set(claim, []byte("job"))
 		m.task.Takeover = true
 		m.wantMoved()
 		m.wantTemporary(0)
 	})
 	runMoveTest(t, "an intent", func(m *moveBench) {
-		m.job.Destination = &compatible{memStore: m.dst, ignores: true}
-		m.dst.set(intent, []byte("job"))
+		m.job.Destination = &compatible{Store: m.dst, ignores: true}
+		m.dst.Set(intent, []byte("job"))
 		time.Sleep(time.Minute)
-		m.src.set(moveKey, []byte(moveContent))
+		m.src.Set(moveKey, []byte(moveContent))
 		m.copy()
 		m.wantKept(reasonUnanswered)
 		time.Sleep(20 * time.Minute)
@@ -147,7 +148,7 @@ func TestMoveCleansUpAfterRelease7(t *testing.T) {
 
 func TestMoveRemovesAbandonedFiles(t *testing.T) {
 	runMoveTest(t, "of another job", func(m *moveBench) {
-		m.dst.set("dir/"+store.ProbePrefix("another", "job")+"2.77.tmp", []byte("part"))
+		m.dst.Set("dir/"+store.ProbePrefix("another", "job")+"2.77.tmp", []byte("part"))
 		time.Sleep(time.Minute)
 		named := 0
 		m.job.PassStart = time.Now()

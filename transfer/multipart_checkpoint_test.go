@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -17,7 +19,7 @@ import (
 type windowBench struct {
 	*copyBench
 	*copyLedger
-	src, dst *memStore
+	src, dst *memstore.Store
 	spool    *memSpool
 	stop     chan struct{}
 	latest   *Checkpoint
@@ -28,13 +30,13 @@ type windowBench struct {
 
 const windowObject = 3000 // bytes
 
-func newWindowBench(t *testing.T, src *memStore) *windowBench {
-	dst := newMemStore()
-	b := newCopyBench(t, src, memMultipart{dst})
+func newWindowBench(t *testing.T, src *memstore.Store) *windowBench {
+	dst := memstore.New()
+	b := newCopyBench(t, src, memstore.Multipart{Store: dst})
 	w := &windowBench{copyBench: b, copyLedger: &b.committer, src: src, dst: dst, spool: &memSpool{data: map[[32]byte][]byte{}}}
 	b.n.Spool, b.n.Slots = w.spool, limit.NewSlots(1)
 	b.n.Now = func() time.Time { return time.Now().AddDate(50, 0, 0) } // simulated time begins before the stores' clocks
-	src.set("k", content(windowObject, 1), func(o *store.Object) { o.Written = o.ModTime })
+	src.Set("k", content(windowObject, 1), func(o *store.Object) { o.Written = o.ModTime })
 	return w
 }
 
@@ -61,8 +63,8 @@ func (w *windowBench) openFor(parts int) {
 	stop := make(chan struct{})
 	w.stop = stop
 	shut := sync.OnceFunc(func() { close(stop) })
-	w.src.fail(memFault{op: "open", nth: parts, do: shut})
-	w.dst.fail(memFault{op: "copypart", nth: parts, do: shut})
+	w.src.Fail(memstore.Fault{Op: "open", Nth: parts, Do: shut})
+	w.dst.Fail(memstore.Fault{Op: "copypart", Nth: parts, Do: shut})
 }
 
 func (w *windowBench) window(parts int) Result {
@@ -75,7 +77,9 @@ func (w *windowBench) window(parts int) Result {
 	w.underway.Store(0)
 	env := w.env(w)
 	env.committer = w
-	return copyObject(w.t.Context(), env, w.src.listed("k"), nil, newTaskRun(env).trackProgress(windowObject))
+	req := objectcopy.Request{Source: new(w.src.Listed("k")), Progress: newTaskRun(env).trackProgress(windowObject)}
+	res, _ := objectcopy.Copy(w.t.Context(), env.copyEnv(), req)
+	return res
 }
 
 // finish runs short windows until the object has arrived.
@@ -93,22 +97,22 @@ func (w *windowBench) finish() (res Result) {
 // TestShortWindowsProveAsMuchAsOneRun: nothing is read twice, and the record is that of a copy which was never stopped.
 func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
 	onlyMD5 := func(t *testing.T) *windowBench {
-		src := newMemStore()
-		src.show = onlyWholeMD5
+		src := memstore.New()
+		src.Show = onlyWholeMD5
 		return newWindowBench(t, src)
 	}
 	for name, bench := range map[string]func(*testing.T) *windowBench{
-		"disk":             func(t *testing.T) *windowBench { return newWindowBench(t, newMemDisk().memStore) },
-		"bucket":           func(t *testing.T) *windowBench { return newWindowBench(t, newMemStore()) },
+		"disk":             func(t *testing.T) *windowBench { return newWindowBench(t, memstore.NewDisk().Store) },
+		"bucket":           func(t *testing.T) *windowBench { return newWindowBench(t, memstore.New()) },
 		"MD5 of the whole": onlyMD5,
 		"destination without sums": func(t *testing.T) *windowBench {
-			w := newWindowBench(t, newMemDisk().memStore)
-			w.dst.reports = false
+			w := newWindowBench(t, memstore.NewDisk().Store)
+			w.dst.Reports = false
 			return w
 		},
 		"server-side": func(t *testing.T) *windowBench {
 			w := onlyMD5(t)
-			w.job.Destination, w.n.Tuning.PartMax = memCopier{memMultipart{w.dst}, 500}, 100
+			w.job.Destination, w.n.Tuning.PartMax = memstore.Copier{Multipart: memstore.Multipart{Store: w.dst}, Limit: 500}, 100
 			return w
 		},
 	} {
@@ -123,7 +127,7 @@ func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
 					if got.Sums != want.Sums || got.SentChecked != want.SentChecked || got.SourceChecked != want.SourceChecked {
 						t.Errorf("%d slots: got %+v\nwant %+v", slots, got, want)
 					}
-					if n, want := w.src.count("open"), once.src.count("open"); slots == 1 && (n != want || w.latest == nil) {
+					if n, want := w.src.Count("open"), once.src.Count("open"); slots == 1 && (n != want || w.latest == nil) {
 						t.Errorf("%d reads, want %d; checkpoint %v", n, want, w.latest)
 					}
 				}
@@ -135,7 +139,7 @@ func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
 // TestEarlierPartsCountAsProgress: each once, whatever shows that it may stay. Only those that had to be read for that took time.
 func TestEarlierPartsCountAsProgress(t *testing.T) {
 	for _, by := range []string{"checkpoint", "checksum", "size"} {
-		w := newWindowBench(t, newMemDisk().memStore)
+		w := newWindowBench(t, memstore.NewDisk().Store)
 		if by == "size" {
 			w.job.Verify = by
 		}
@@ -143,7 +147,7 @@ func TestEarlierPartsCountAsProgress(t *testing.T) {
 		if by != "checkpoint" {
 			w.latest = nil
 		}
-		want := int64(w.dst.count("part")) * w.left()[0].PartSize
+		want := int64(w.dst.Count("part")) * w.left()[0].PartSize
 		if want == 0 {
 			t.Fatal("no part was sent")
 		}
@@ -158,30 +162,30 @@ func TestEarlierPartsCountAsProgress(t *testing.T) {
 }
 
 func (w *windowBench) writeInPlace() {
-	was := w.src.listed("k")
-	w.src.set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
+	was := w.src.Listed("k")
+	w.src.Set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
 }
 
 // swap puts another file of the same size and times at the key, as renaming a folder or turning a link can.
 func (w *windowBench) swap() {
-	was := w.src.listed("k")
-	w.src.set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written, o.Identity = was.ModTime, was.Written, was.Identity+1 })
+	was := w.src.Listed("k")
+	w.src.Set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written, o.Identity = was.ModTime, was.Written, was.Identity+1 })
 }
 
 func TestFileSwappedBetweenParts(t *testing.T) {
-	w := newWindowBench(t, newMemDisk().memStore)
-	w.dst.fail(memFault{op: "part", nth: 5, do: w.swap})
+	w := newWindowBench(t, memstore.NewDisk().Store)
+	w.dst.Fail(memstore.Fault{Op: "part", Nth: 5, Do: w.swap})
 	w.copied(w.window(1000), w.src, w.dst, "k")
 }
 
 func TestUnverifiedPartsOfAChangedFileAreNotKept(t *testing.T) {
 	for i, change := range []func(*windowBench){func(*windowBench) {}, (*windowBench).writeInPlace, (*windowBench).swap} {
-		w := newWindowBench(t, newMemDisk().memStore)
+		w := newWindowBench(t, memstore.NewDisk().Store)
 		w.job.Verify = "size"
 		w.window(20)
 		change(w)
 		w.finish()
-		if got, want := w.dst.count("create"), min(i+1, 2); got != want {
+		if got, want := w.dst.Count("create"), min(i+1, 2); got != want {
 			t.Errorf("change %d: %d uploads, want %d", i, got, want)
 		}
 	}
@@ -192,19 +196,19 @@ func TestCheckpointHidesNoChange(t *testing.T) {
 		"file written in place": (*windowBench).writeInPlace,
 		"file swapped":          (*windowBench).swap,
 		"part replaced": func(w *windowBench) {
-			if _, err := (memMultipart{w.dst}).UploadPart(w.t.Context(), "k", w.left()[0].ID, 3, store.Body{Bytes: content(100, 9), Size: 100}); err != nil {
+			if _, err := (memstore.Multipart{Store: w.dst}).UploadPart(w.t.Context(), "k", w.left()[0].ID, 3, store.Body{Bytes: content(100, 9), Size: 100}); err != nil {
 				w.t.Fatal(err)
 			}
 		},
-		"part lost":       func(w *windowBench) { delete(w.dst.uploads[w.left()[0].ID].parts, 3) },
+		"part lost":       func(w *windowBench) { delete(w.dst.Uploads[w.left()[0].ID].Parts, 3) },
 		"checkpoint lost": func(w *windowBench) { clear(w.spool.data) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWindowBench(t, newMemDisk().memStore)
+			w := newWindowBench(t, memstore.NewDisk().Store)
 			w.window(20)
 			change(w)
-			if res := w.finish(); res.SentChecked == "" || w.dst.count("create") != 1 {
-				t.Errorf("checked by %q, %d uploads", res.SentChecked, w.dst.count("create"))
+			if res := w.finish(); res.SentChecked == "" || w.dst.Count("create") != 1 {
+				t.Errorf("checked by %q, %d uploads", res.SentChecked, w.dst.Count("create"))
 			}
 		})
 	}
@@ -213,8 +217,8 @@ func TestCheckpointHidesNoChange(t *testing.T) {
 // TestUploadWithOutdatedHeadersStartsAgain: a store takes an object's headers when its upload begins, and an ETag says nothing of them.
 func TestUploadWithOutdatedHeadersStartsAgain(t *testing.T) {
 	describe := func(w *windowBench, owner string) {
-		was := w.src.listed("k")
-		w.src.set("k", content(windowObject, 1), func(o *store.Object) {
+		was := w.src.Listed("k")
+		w.src.Set("k", content(windowObject, 1), func(o *store.Object) {
 			o.ModTime, o.Written, o.Meta = was.ModTime, was.Written, &store.Metadata{User: map[string]string{"owner": owner}}
 		})
 	}
@@ -228,7 +232,7 @@ func TestUploadWithOutdatedHeadersStartsAgain(t *testing.T) {
 		"the job":    {func(w *windowBench) { w.job.Metadata = false }, "", 2},
 	} {
 		for _, verify := range []string{"checksum", "size"} {
-			w := newWindowBench(t, newMemStore())
+			w := newWindowBench(t, memstore.New())
 			w.job.Verify, w.job.Metadata = verify, true
 			describe(w, "ann")
 			w.window(20)
@@ -238,20 +242,20 @@ func TestUploadWithOutdatedHeadersStartsAgain(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if owner, n := got.Meta.User["owner"], w.dst.count("create"); owner != c.owner || n != c.uploads || len(w.dst.uploads) != 0 {
-				t.Errorf("%s changed, verify %s: owner %q after %d uploads, %d open; want %q after %d", name, verify, owner, n, len(w.dst.uploads), c.owner, c.uploads)
+			if owner, n := got.Meta.User["owner"], w.dst.Count("create"); owner != c.owner || n != c.uploads || len(w.dst.Uploads) != 0 {
+				t.Errorf("%s changed, verify %s: owner %q after %d uploads, %d open; want %q after %d", name, verify, owner, n, len(w.dst.Uploads), c.owner, c.uploads)
 			}
 		}
 	}
 }
 
 func TestBadReadInAnEarlierWindowIsFound(t *testing.T) {
-	src := newMemStore()
-	src.show = onlyWholeMD5
+	src := memstore.New()
+	src.Show = onlyWholeMD5
 	w := newWindowBench(t, src)
-	src.fail(memFault{op: "open", nth: 2, at: 7, flip: true})
-	if res := w.finish(); res.SourceChecked != "md5" || w.dst.count("create") != 2 {
-		t.Errorf("checked by %q, %d uploads", res.SourceChecked, w.dst.count("create"))
+	src.Fail(memstore.Fault{Op: "open", Nth: 2, At: 7, Flip: true})
+	if res := w.finish(); res.SourceChecked != "md5" || w.dst.Count("create") != 2 {
+		t.Errorf("checked by %q, %d uploads", res.SourceChecked, w.dst.Count("create"))
 	}
 }
 
@@ -259,8 +263,8 @@ func TestBadReadInAnEarlierWindowIsFound(t *testing.T) {
 func TestCheckpointBeforeBeingCutOff(t *testing.T) {
 	for parts, hangs := range map[int]time.Duration{5: 30 * time.Second, 1000: 90 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWindowBench(t, newMemDisk().memStore)
-			w.dst.fail(memFault{op: "part", nth: 5, do: func() { time.Sleep(hangs); w.fence() }})
+			w := newWindowBench(t, memstore.NewDisk().Store)
+			w.dst.Fail(memstore.Fault{Op: "part", Nth: 5, Do: func() { time.Sleep(hangs); w.fence() }})
 			if res := w.window(parts); !errors.Is(res.Err, ErrFenced) || w.latest == nil || w.latest.Bytes != 400 {
 				t.Errorf("window of %d parts: %v, checkpoint %+v", parts, res.Err, w.latest)
 			}
@@ -269,9 +273,9 @@ func TestCheckpointBeforeBeingCutOff(t *testing.T) {
 }
 
 func TestSharedPartsInShortWindows(t *testing.T) {
-	w := newWindowBench(t, newMemDisk().memStore)
-	o := w.src.listed("k")
-	parts := &PartsOf{Key: "k", UploadID: memMultipart{w.dst}.begin("k", store.PutOptions{}), Version: store.VersionOf(&o), PartSize: 100, Size: o.Size}
+	w := newWindowBench(t, memstore.NewDisk().Store)
+	o := w.src.Listed("k")
+	parts := &PartsOf{Key: "k", UploadID: memstore.Multipart{Store: w.dst}.Begin("k", store.PutOptions{}), Version: store.VersionOf(&o), PartSize: 100, Size: o.Size}
 	for i := range 3 {
 		w.openFor(7)
 		parts.Checkpoint = w.latest
@@ -280,7 +284,7 @@ func TestSharedPartsInShortWindows(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if w.result == nil || w.result.Shown != "md5" || w.src.count("open") != 20 {
-		t.Errorf("%+v after %d reads", w.result, w.src.count("open"))
+	if w.result == nil || w.result.Shown != "md5" || w.src.Count("open") != 20 {
+		t.Errorf("%+v after %d reads", w.result, w.src.Count("open"))
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -17,10 +19,10 @@ type inheritBench struct {
 
 // newInheritBench stops the first owner after five parts, and its helper after the given number.
 func newInheritBench(t *testing.T, helped int) *inheritBench {
-	w := newWindowBench(t, newMemDisk().memStore)
+	w := newWindowBench(t, memstore.NewDisk().Store)
 	w.window(5)
 	u, own := w.left()[0], w.latest
-	w.src.faults = nil
+	w.src.Faults = nil
 	w.openFor(helped)
 	parts := &PartsOf{Key: "k", UploadID: u.ID, Version: u.Version, PartSize: u.PartSize, Size: windowObject}
 	if err := w.n.Run(t.Context(), w.job, Task{Kind: Parts, Line: 10, EndLine: 30, Parts: parts}, w, w); err != nil && !errors.Is(err, ErrStopped) {
@@ -51,8 +53,9 @@ func (b *inheritBench) finishInWindows() {
 		b.task.Uploads = b.left()
 		b.task.Uploads[0].Checkpoint, b.task.Uploads[0].Shares = b.latest, b.shares
 		env := b.env(b)
-		env.committer = uploadCommitter{b, &sharedUploads{}}
-		res = copyObject(b.t.Context(), env, b.src.listed("k"), nil, nil)
+		env.committer = b
+		req := objectcopy.Request{Source: new(b.src.Listed("k")), Sharer: &sharedUploads{Sharer: b}}
+		res, _ = objectcopy.Copy(b.t.Context(), env.copyEnv(), req)
 	}
 	b.copied(res, b.src, b.dst, "k")
 }
@@ -60,8 +63,8 @@ func (b *inheritBench) finishInWindows() {
 func TestInheritedShares(t *testing.T) {
 	write := func(seed uint64) func(*inheritBench) {
 		return func(b *inheritBench) {
-			was := b.src.listed("k")
-			b.src.set("k", content(windowObject, seed), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
+			was := b.src.Listed("k")
+			b.src.Set("k", content(windowObject, seed), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
 		}
 	}
 	const all = 1000
@@ -80,9 +83,9 @@ func TestInheritedShares(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := newInheritBench(t, c.helped)
 			c.change(b)
-			reads, sent := b.src.count("open"), b.dst.count("part")
+			reads, sent := b.src.Count("open"), b.dst.Count("part")
 			b.finishInWindows()
-			reads, sent = b.src.count("open")-reads, b.dst.count("part")-sent
+			reads, sent = b.src.Count("open")-reads, b.dst.Count("part")-sent
 			if sent != c.sent || c.reads > 0 && reads != c.reads {
 				t.Errorf("%d parts read and %d sent, want %d and %d", reads, sent, c.reads, c.sent)
 			}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -18,7 +19,7 @@ import (
 // onPart calls f with the number of each call that sends a part, from 1.
 func (m *shareModel) onPart(f func(n int)) {
 	n := 0 // guarded by the store's lock
-	m.dst.fail(memFault{op: "part", times: -1, do: func() { n++; f(n) }})
+	m.dst.Fail(memstore.Fault{Op: "part", Times: -1, Do: func() { n++; f(n) }})
 }
 
 // waitFor waits until something holds of the model; it may be called by a fault of either store.
@@ -57,15 +58,15 @@ func (m *shareModel) shareAtOnce() {
 func TestUploadIsShared(t *testing.T) {
 	for name, change := range map[string]func(m *shareModel){
 		"sums of all kinds": func(*shareModel) {},
-		"MD5 only":          func(m *shareModel) { m.dst.want = [2]bool{true, false} },
+		"MD5 only":          func(m *shareModel) { m.dst.Want = [2]bool{true, false} },
 		"CRC64 only": func(m *shareModel) {
-			m.dst.want = [2]bool{false, true}
-			m.dst.show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
+			m.dst.Want = [2]bool{false, true}
+			m.dst.Show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
 		},
 		"from a disk": func(m *shareModel) {
-			disk := newMemDisk()
-			disk.set("k", m.src.data("k"))
-			m.src, m.job.Source = disk.memStore, disk
+			disk := memstore.NewDisk()
+			disk.Set("k", m.src.Data("k"))
+			m.src, m.job.Source = disk.Store, disk
 		},
 		"by size": func(m *shareModel) { m.job.Verify = "size" },
 	} {
@@ -86,8 +87,8 @@ func TestUploadIsShared(t *testing.T) {
 // TestSharedUploadIsProven: the sums of all parts, sent here or there, add up to what the source reports.
 func TestSharedUploadIsProven(t *testing.T) {
 	m := newShareModel(t, 1, 2, 60)
-	m.dst.want = [2]bool{false, true}
-	m.dst.show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
+	m.dst.Want = [2]bool{false, true}
+	m.dst.Show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
 	m.shareAtOnce()
 	m.run()
 	m.equal()
@@ -96,8 +97,8 @@ func TestSharedUploadIsProven(t *testing.T) {
 	}
 	// Where the destination tells MD5s only, the sums that the other node reported are what proves the source.
 	m = newShareModel(t, 1, 2, 60)
-	m.dst.want = [2]bool{true, false}
-	m.dst.show = func(c store.Checksums) store.Checksums { return store.Checksums{MD5: c.MD5, PartsMD5: c.PartsMD5} }
+	m.dst.Want = [2]bool{true, false}
+	m.dst.Show = func(c store.Checksums) store.Checksums { return store.Checksums{MD5: c.MD5, PartsMD5: c.PartsMD5} }
 	m.shareAtOnce()
 	m.run()
 	m.equal()
@@ -107,11 +108,11 @@ func TestSharedUploadIsProven(t *testing.T) {
 	// Parts of the source's own size: the multipart ETags agree.
 	m = newShareModel(t, 1, 2, 60)
 	data := content(59*80, 4)
-	uploadInParts(t, memMultipart{m.src}, "k", data, 80)
+	uploadInParts(t, memstore.Multipart{Store: m.src}, "k", data, 80)
 	m.shareAtOnce()
 	m.run()
 	m.equal()
-	if m.record.Source != "etag" || m.src.listed("k").ETag != m.dst.listed("k").ETag || m.whole == 0 {
+	if m.record.Source != "etag" || m.src.Listed("k").ETag != m.dst.Listed("k").ETag || m.whole == 0 {
 		t.Errorf("record %+v, %d sent by others", m.record, m.whole)
 	}
 }
@@ -120,15 +121,15 @@ func TestSharedUploadIsProven(t *testing.T) {
 func TestSharingKeepsTheCheckOfTheSource(t *testing.T) {
 	for want, change := range map[string]func(m *shareModel){
 		"crc32": func(m *shareModel) {
-			crc := checksum.Sum(checksum.Set{CRC32: true}, m.src.data("k"))
-			m.src.show = func(store.Checksums) store.Checksums { return crc }
-			m.src.set("k", m.src.data("k"))
+			crc := checksum.Sum(checksum.Set{CRC32: true}, m.src.Data("k"))
+			m.src.Show = func(store.Checksums) store.Checksums { return crc }
+			m.src.Set("k", m.src.Data("k"))
 		},
 		"etag": func(m *shareModel) { // The destination does not list the MD5s of parts.
-			m.src.show = func(c store.Checksums) store.Checksums { return store.Checksums{PartsMD5: c.PartsMD5} }
-			uploadInParts(t, memMultipart{m.src}, "k", content(59*80, 4), 80)
-			m.dst.want = [2]bool{false, true}
-			m.dst.show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
+			m.src.Show = func(c store.Checksums) store.Checksums { return store.Checksums{PartsMD5: c.PartsMD5} }
+			uploadInParts(t, memstore.Multipart{Store: m.src}, "k", content(59*80, 4), 80)
+			m.dst.Want = [2]bool{false, true}
+			m.dst.Show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
 		},
 	} {
 		m := newShareModel(t, 1, 2, 60)
@@ -146,64 +147,21 @@ func TestSharingKeepsTheCheckOfTheSource(t *testing.T) {
 	}
 }
 
-// TestHalve: what is left decides whether and where an object is divided, at its end too.
-func TestHalve(t *testing.T) {
-	const o, b, a, r = partPending, partStarted, partRemote, partRemoteDone
-	for _, tc := range []struct {
-		name       string
-		states     []partState // of parts of 100 bytes, the last one 50
-		min, piece int64
-		first, end int // 0, 0: not divided
-	}{
-		{"all", []partState{o, o, o, o, o, o}, 500, 100, 3, 6},
-		{"no more than the least", []partState{o, o, o, o, o, o}, 550, 100, 0, 0},
-		{"one byte more than the least", []partState{o, o, o, o, o, o}, 549, 100, 3, 6},
-		{"no more than a piece", []partState{b, b, o, o, o, o}, 100, 350, 0, 0},
-		{"one byte more than a piece", []partState{b, b, o, o, o, o}, 100, 349, 4, 6},
-		{"what others have counts as left", []partState{b, o, o, a, a, a}, 449, 100, 2, 3},
-		{"what others sent does not", []partState{b, o, o, r, r, r}, 449, 100, 0, 0},
-		{"an odd number", []partState{b, o, o, o, o, o}, 100, 100, 4, 6},
-		{"one part", []partState{b, b, b, b, o, b}, 0, 50, 0, 0},
-		{"two parts", []partState{b, b, b, b, o, o}, 0, 50, 5, 6},
-		{"the upper ones lie apart", []partState{o, o, o, o, b, o}, 0, 50, 5, 6},
-		{"a gap at the end", []partState{o, o, o, o, b, b}, 0, 50, 2, 4},
-		{"none", []partState{b, b, a, a, r, b}, 0, 50, 0, 0},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			bench := newCopyBench(t, newMemStore(), memMultipart{newMemStore()})
-			bench.n.Tuning.SharePiece = tc.piece
-			m := &multipart{copier: &copier{taskEnv: &taskEnv{engine: bench.n}}, plan: cutParts(550, 100)}
-			m.reset(6, 100)
-			copy(m.states, tc.states)
-			m.minShareBytes = tc.min
-			first, end, ok := m.takeUpper(0)
-			if first != tc.first || end != tc.end || ok != (tc.end > 0) {
-				t.Errorf("takeUpper(0) = [%d, %d), %v, want [%d, %d), %v", first, end, ok, tc.first, tc.end, tc.end > 0)
-			}
-			for i := range m.states {
-				if want := i >= tc.first && i < tc.end || tc.states[i] == partRemote; want != (m.states[i] == partRemote) {
-					t.Errorf("part %d is in state %d", i, m.states[i])
-				}
-			}
-		})
-	}
-}
-
 // TestNotShared: objects that only one node can copy, or that are not worth it.
 func TestNotShared(t *testing.T) {
 	for name, change := range map[string]func(m *shareModel){
 		"small": func(m *shareModel) { m.nods[0].Tuning.ShareMin = 5950 },
 		"off":   func(m *shareModel) { m.nods[0].Tuning.ShareMin = 0 },
 		"copied by the destination": func(m *shareModel) {
-			m.job.Destination = memCopier{memMultipart{m.dst}, 100}
+			m.job.Destination = memstore.Copier{Multipart: memstore.Multipart{Store: m.dst}, Limit: 100}
 		},
-		"a source that names no version": func(m *shareModel) { m.src.etags = false; m.src.set("k", m.src.data("k")) },
+		"a source that names no version": func(m *shareModel) { m.src.ETags = false; m.src.Set("k", m.src.Data("k")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newShareModel(t, 1, 1, 60)
 			change(m)
 			for _, op := range []string{"part", "copypart"} {
-				m.dst.fail(memFault{op: op, times: -1, do: func() { m.ask(Range) }})
+				m.dst.Fail(memstore.Fault{Op: op, Times: -1, Do: func() { m.ask(Range) }})
 			}
 			m.run()
 			m.equal()
@@ -273,7 +231,7 @@ func TestOwnerDies(t *testing.T) {
 		t.Errorf("killed %v, owners %d, sent by others %d", killed, m.runs[Range], m.whole)
 	}
 	for i := 31; i <= 60; i++ { // shared before the death
-		if n := m.dst.writings[fmt.Sprintf("k#%d", i)]; n != 1 {
+		if n := m.dst.Writings[fmt.Sprintf("k#%d", i)]; n != 1 {
 			t.Errorf("part %d was sent %d times", i, n)
 		}
 	}
@@ -285,9 +243,9 @@ func TestSourceChangesWhileShared(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := newShareModel(t, 1, 2, 60)
 			if disk {
-				d := newMemDisk()
-				d.set("k", m.src.data("k"))
-				m.src, m.job.Source = d.memStore, d
+				d := memstore.NewDisk()
+				d.Set("k", m.src.Data("k"))
+				m.src, m.job.Source = d.Store, d
 			}
 			m.onPart(func(n int) {
 				switch n {
@@ -296,7 +254,7 @@ func TestSourceChangesWhileShared(t *testing.T) {
 				case 2:
 					m.waitFor("a parts task runs", func() bool { return m.runs[Parts] > 0 })
 				case 20:
-					m.src.set("k", content(6100, 77))
+					m.src.Set("k", content(6100, 77))
 				}
 			})
 			m.run()
@@ -311,12 +269,12 @@ func TestHelperCannot(t *testing.T) {
 	m.shareAtOnce()
 	// The other node's first look at the source fails for good.
 	looks := 0
-	f := m.src.fail(memFault{op: "stat", times: -1})
-	f.do = func() {
+	f := m.src.Fail(memstore.Fault{Op: "stat", Times: -1})
+	f.Do = func() {
 		if looks++; looks == 2 {
-			f.err = memErr("stat", "k", store.Auth, "not for you")
+			f.Err = memstore.Error("stat", "k", store.Auth, "not for you")
 		} else {
-			f.err = nil
+			f.Err = nil
 		}
 	}
 	m.run()
@@ -331,16 +289,16 @@ func TestHelperCannot(t *testing.T) {
 func TestPartsOfOthersAreChecked(t *testing.T) {
 	m := newShareModel(t, 1, 2, 60)
 	m.shareAtOnce()
-	m.dst.fail(memFault{op: "parts", do: func() {
-		for _, u := range m.dst.uploads {
-			p := u.parts[60]
-			p.ETag, p.data = "other", content(len(p.data), 9)
-			u.parts[60] = p
+	m.dst.Fail(memstore.Fault{Op: "parts", Do: func() {
+		for _, u := range m.dst.Uploads {
+			p := u.Parts[60]
+			p.ETag, p.Data = "other", content(len(p.Data), 9)
+			u.Parts[60] = p
 		}
 	}})
 	m.run()
 	m.equal()
-	if n := m.dst.writings["k#60"]; n != 2 || m.taken != 1 {
+	if n := m.dst.Writings["k#60"]; n != 2 || m.taken != 1 {
 		t.Errorf("part 60 was sent %d times, %d ranges taken back", n, m.taken)
 	}
 }
@@ -355,7 +313,7 @@ func TestUploadGoneWhileShared(t *testing.T) {
 		case 2:
 			m.waitFor("a parts task runs", func() bool { return m.runs[Parts] > 0 })
 		case 20:
-			clear(m.dst.uploads)
+			clear(m.dst.Uploads)
 		}
 	})
 	m.run()
@@ -366,10 +324,10 @@ func TestUploadGoneWhileShared(t *testing.T) {
 func TestObjectFailsWhileShared(t *testing.T) {
 	m := newShareModel(t, 1, 2, 60)
 	m.shareAtOnce()
-	m.dst.fail(memFault{op: "complete", times: -1, err: memErr("complete", "k", store.Permanent, "no")})
+	m.dst.Fail(memstore.Fault{Op: "complete", Times: -1, Err: memstore.Error("complete", "k", store.Permanent, "no")})
 	m.run()
-	if len(m.done) != 1 || m.done[0] != record.Failed || m.totals.Failed != 1 || m.dst.leftovers() != "" {
-		t.Errorf("outcomes %v, counts %+v, left %s", m.done, m.totals, m.dst.leftovers())
+	if len(m.done) != 1 || m.done[0] != record.Failed || m.totals.Failed != 1 || m.dst.Leftovers() != "" {
+		t.Errorf("outcomes %v, counts %+v, left %s", m.done, m.totals, m.dst.Leftovers())
 	}
 }
 
@@ -424,10 +382,10 @@ func TestSharesAtRandom(t *testing.T) {
 					deaths--
 					killed++
 				case n == 23:
-					m.dst.faults[0].err = memErr("part", "k", store.Transient, "try again")
+					m.dst.Faults[0].Err = memstore.Error("part", "k", store.Transient, "try again")
 					return
 				}
-				m.dst.faults[0].err = nil
+				m.dst.Faults[0].Err = nil
 			})
 			m.run()
 			m.equal()

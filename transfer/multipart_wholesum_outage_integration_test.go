@@ -6,18 +6,20 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/memstore"
 )
 
 // TestWholeMD5HoldsNoMemory: parts that wait for their turn give their memory back while an endpoint does not answer.
 func TestWholeMD5HoldsNoMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src, dst := newMemStore(), newMemStore()
-		src.show = onlyWholeMD5
-		src.set("large", content(24<<20, 1))
-		b := newOutageBench(t, src, memMultipart{dst})
+		src, dst := memstore.New(), memstore.New()
+		src.Show = onlyWholeMD5
+		src.Set("large", content(24<<20, 1))
+		b := newOutageBench(t, src, memstore.Multipart{Store: dst})
 		b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartPatience = 16<<20, 2<<20, time.Minute
 		var l outageLine
-		src.line = l.pass
+		src.Line = l.pass
 		ended := make(chan error, 1)
 		go func() {
 			task := Task{ID: 1, Kind: Range}

@@ -8,14 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// memFolders is a memDisk with temporary files that cannot be cleaned where bad says so.
+// memFolders is a memstore.Disk with temporary files that cannot be cleaned where bad says so.
 type memFolders struct {
-	*memDisk
+	*memstore.Disk
 	bad func(key string) error
 }
 
@@ -45,19 +46,19 @@ func TestOneObjectsFault(t *testing.T) {
 		for _, op := range []string{"stat source", "stat destination", "clean"} {
 			for kind, task := range kinds {
 				t.Run(fmt.Sprintf("%s/%s/%s", class, op, kind), func(t *testing.T) {
-					src, disk := newMemDisk(), newMemDisk()
-					refusal := memErr("stat", bad, class, "not this one")
+					src, disk := memstore.NewDisk(), memstore.NewDisk()
+					refusal := memstore.Error("stat", bad, class, "not this one")
 					dst := &memFolders{disk, func(string) error { return nil }}
 					for _, key := range []string{"a", "d1/x", bad, "d3/good", "z"} {
-						src.set(key, []byte(key))
+						src.Set(key, []byte(key))
 					}
 					b := newBench(t, src, dst)
 					work := task(b)
 					switch op {
 					case "stat source":
-						src.fail(memFault{op: "stat", key: bad, times: -1, err: refusal})
+						src.Fail(memstore.Fault{Op: "stat", Key: bad, Times: -1, Err: refusal})
 					case "stat destination":
-						disk.fail(memFault{op: "stat", key: bad, times: -1, err: refusal})
+						disk.Fail(memstore.Fault{Op: "stat", Key: bad, Times: -1, Err: refusal})
 					case "clean":
 						dst.bad = func(key string) error {
 							if key == bad {
@@ -70,12 +71,12 @@ func TestOneObjectsFault(t *testing.T) {
 						t.Fatal("the task ended:", err)
 					}
 					for _, key := range []string{"a", "d1/x", "d3/good", "z"} {
-						if string(disk.data(key)) != key {
+						if string(disk.Data(key)) != key {
 							t.Errorf("%q was not copied", key)
 						}
 					}
 					r := b.record(bad)
-					if whole := string(disk.data(bad)) == bad; r.Outcome != record.Failed && !whole || r.Outcome == record.Failed && r.Class != string(class) {
+					if whole := string(disk.Data(bad)) == bad; r.Outcome != record.Failed && !whole || r.Outcome == record.Failed && r.Class != string(class) {
 						t.Errorf("record = %+v, arrived intact = %v; want an intact copy or a failure of class %s", r, whole, class)
 					}
 				})
@@ -87,16 +88,16 @@ func TestOneObjectsFault(t *testing.T) {
 // listTask makes a task of a list that names all objects of the source.
 func (b *bench) listTask(retry bool, change ...func(*Task)) Task {
 	b.t.Helper()
-	src := b.job.Source.(testStore).mem()
+	src := b.job.Source.(testStore).Mem()
 	var keys []string
-	for key := range src.objects {
+	for key := range src.Objects {
 		keys = append(keys, key)
 	}
 	slices.Sort(keys)
 	var records []record.Record
 	cut := &openCut{}
 	for _, key := range keys {
-		o := src.listed(key)
+		o := src.Listed(key)
 		cut.addEntry(&scanEntry{src: &o, verdict: compare.Absent}, true)
 		r := record.Record{Outcome: record.Failed, Class: "transient", Size: o.Size, ModTime: o.ModTime}
 		r.SetKey(key)
@@ -122,15 +123,15 @@ func (b *bench) listTask(retry bool, change ...func(*Task)) Task {
 
 // TestStoreThatDoesNotAnswer: where a store answers nothing at all the task ends, and no object is counted as failed.
 func TestStoreThatDoesNotAnswer(t *testing.T) {
-	src, dst := newMemDisk(), newMemDisk()
+	src, dst := memstore.NewDisk(), memstore.NewDisk()
 	for i := range 50 {
-		src.set(fmt.Sprintf("k%02d", i), []byte("x"))
+		src.Set(fmt.Sprintf("k%02d", i), []byte("x"))
 	}
 	b := newBench(t, src, dst)
 	task := b.listTask(true)
-	down := memErr("", "", store.Transient, "connection refused")
-	dst.fail(memFault{op: "stat", times: -1, err: down})
-	dst.fail(memFault{op: "check", times: -1, err: down})
+	down := memstore.Error("", "", store.Transient, "connection refused")
+	dst.Fail(memstore.Fault{Op: "stat", Times: -1, Err: down})
+	dst.Fail(memstore.Fault{Op: "check", Times: -1, Err: down})
 	if _, err := b.one(&task); !errors.Is(err, down) {
 		t.Error(err)
 	}
@@ -141,12 +142,12 @@ func TestStoreThatDoesNotAnswer(t *testing.T) {
 
 // TestPreviewPastOneObject: a key that the destination refuses to be asked for is shown with the reason, and the preview goes on.
 func TestPreviewPastOneObject(t *testing.T) {
-	src, dst := newMemDisk(), newMemStore()
+	src, dst := memstore.NewDisk(), memstore.New()
 	for _, key := range []string{"a", "k", "z"} {
-		src.set(key, []byte("same"))
-		dst.set(key, []byte("same"))
+		src.Set(key, []byte("same"))
+		dst.Set(key, []byte("same"))
 	}
-	dst.fail(memFault{op: "stat", key: "k", times: -1, err: memErr("stat", "k", store.Auth, "not this one")})
+	dst.Fail(memstore.Fault{Op: "stat", Key: "k", Times: -1, Err: memstore.Error("stat", "k", store.Auth, "not this one")})
 	b := newBench(t, src, dst)
 	var got []string
 	err := b.n.Preview(t.Context(), b.job, func(p Preview) error {

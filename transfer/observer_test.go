@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -55,10 +56,10 @@ func (h *heard) Wrote(endpoint string, bytes int) {
 
 // TestWatcher: whoever watches hears of every request of a task, by endpoint and class, of each further attempt, and of bytes.
 func TestWatcher(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.set("a", []byte("hello"))
-	src.set("b", []byte("world!"))
-	dst.fail(memFault{op: "put", times: 2, err: memErr("put", "a", store.Throttled, "planned")})
+	src, dst := memstore.New(), memstore.New()
+	src.Set("a", []byte("hello"))
+	src.Set("b", []byte("world!"))
+	dst.Fail(memstore.Fault{Op: "put", Times: 2, Err: memstore.Error("put", "a", store.Throttled, "planned")})
 	b := newBench(t, src, dst)
 	b.job.SourceEndpoint, b.job.DestinationEndpoint = "mem://a", "mem://b"
 	h := newHeard()
@@ -90,9 +91,9 @@ func TestWatcher(t *testing.T) {
 
 // TestWatcherBlamesTheRightSide: a source that breaks off in the middle of a stream is no failure of the destination.
 func TestWatcherBlamesTheRightSide(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.set("a", make([]byte, 100_000))
-	src.fail(memFault{op: "open", body: true, at: 50_000, err: memErr("read", "a", store.Transient, "planned")})
+	src, dst := memstore.New(), memstore.New()
+	src.Set("a", make([]byte, 100_000))
+	src.Fail(memstore.Fault{Op: "open", Body: true, At: 50_000, Err: memstore.Error("read", "a", store.Transient, "planned")})
 	b := newBench(t, src, dst)
 	b.n.Tuning.BufferedMax = 10
 	b.job.SourceEndpoint, b.job.DestinationEndpoint = "mem://a", "mem://b"
@@ -107,7 +108,7 @@ func TestWatcherBlamesTheRightSide(t *testing.T) {
 // TestObservedClasses: the end of a listing is no failure, and a lost lease is none of the store's.
 func TestObservedClasses(t *testing.T) {
 	h := newHeard()
-	s := newMemStore()
+	s := memstore.New()
 	n := &Engine{Now: time.Now, Watcher: h, Slots: limit.NewSlots(1), Memory: limit.NewBufferPool(0)}
 	job := &Job{Source: s, SourceEndpoint: "mem"}
 	var c request.Client

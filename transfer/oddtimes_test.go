@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -13,7 +14,7 @@ import (
 
 // coarseDisk keeps times as a file system does that has 32 bits of them, in larger steps.
 type coarseDisk struct {
-	*memDisk
+	*memstore.Disk
 	unit time.Duration
 }
 
@@ -26,14 +27,14 @@ func (d coarseDisk) KeptTime(t time.Time) time.Time {
 
 func (d coarseDisk) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	opts.ModTime = d.KeptTime(opts.ModTime)
-	return d.memDisk.Put(ctx, key, body, opts)
+	return d.Disk.Put(ctx, key, body, opts)
 }
 
 // TestCoarseTimes: a file system that keeps times less exactly than the source, or not at all, has all files after one pass.
 func TestCoarseTimes(t *testing.T) {
 	for _, unit := range []time.Duration{100, time.Millisecond, time.Second, 2 * time.Second} {
-		for name, src := range map[string]testStore{"disk": newMemDisk(), "store": newMemStore()} {
-			from := src.mem()
+		for name, src := range map[string]testStore{"disk": memstore.NewDisk(), "store": memstore.New()} {
+			from := src.Mem()
 			at := time.Date(2024, 1, 2, 3, 4, 5, 123456789, time.UTC)
 			record := func(mtime time.Time) func(*store.Object) {
 				return func(o *store.Object) {
@@ -42,9 +43,9 @@ func TestCoarseTimes(t *testing.T) {
 					}
 				}
 			}
-			from.set("usual", []byte("a"), record(at))
-			from.set("old", []byte("b"), record(time.Date(1850, 1, 1, 0, 0, 0, 0, time.UTC)))
-			dst := coarseDisk{newMemDisk(), unit}
+			from.Set("usual", []byte("a"), record(at))
+			from.Set("old", []byte("b"), record(time.Date(1850, 1, 1, 0, 0, 0, 0, time.UTC)))
+			dst := coarseDisk{memstore.NewDisk(), unit}
 			b := newBench(t, src, dst)
 			b.pass()
 			if r := b.record("old"); b.totals.Copied != 2 || len(r.Lost) != 1 || !strings.Contains(r.Lost[0], "1850-01-01") {
@@ -55,7 +56,7 @@ func TestCoarseTimes(t *testing.T) {
 			if b.totals.Skipped != 2 {
 				t.Errorf("%s, %v: pass 2: totals = %+v, want 2 skipped", name, unit, b.totals)
 			}
-			from.set("usual", []byte("A"), record(at.Add(3*time.Second)))
+			from.Set("usual", []byte("A"), record(at.Add(3*time.Second)))
 			b.again()
 			b.pass()
 			if b.totals.Copied != 1 {
@@ -67,11 +68,11 @@ func TestCoarseTimes(t *testing.T) {
 
 // TestRecordOfFarTime: file systems have times that JSON has no form for.
 func TestRecordOfFarTime(t *testing.T) {
-	src, dst := newMemDisk(), newMemDisk()
-	src.set("k", []byte("x"), func(o *store.Object) { o.ModTime = time.Date(11476, 1, 1, 0, 0, 0, 0, time.UTC) })
+	src, dst := memstore.NewDisk(), memstore.NewDisk()
+	src.Set("k", []byte("x"), func(o *store.Object) { o.ModTime = time.Date(11476, 1, 1, 0, 0, 0, 0, time.UTC) })
 	b := newBench(t, src, dst)
 	b.pass()
-	b.equal(src.memStore, dst.memStore)
+	b.equal(src.Store, dst.Store)
 	if b.totals.Copied != 1 {
 		t.Errorf("totals = %+v, want 1 copied", b.totals)
 	}
@@ -100,13 +101,13 @@ func TestRecordedTimes(t *testing.T) {
 func TestTimesWithinASecond(t *testing.T) {
 	at := time.Date(2024, 1, 2, 3, 4, 5, 123456789, time.UTC)
 	stores := map[string]func() testStore{
-		"disk": func() testStore { return newMemDisk() }, "store": func() testStore { return newMemStore() },
+		"disk": func() testStore { return memstore.NewDisk() }, "store": func() testStore { return memstore.New() },
 	}
 	for from, source := range stores {
 		for to, destination := range stores {
 			src, dst := source(), destination()
 			put := func(data string, mtime time.Time) {
-				src.mem().set("k", []byte(data), func(o *store.Object) {
+				src.Mem().Set("k", []byte(data), func(o *store.Object) {
 					if o.ModTime = mtime; from == "store" {
 						o.ModTime, o.Meta.User[store.MTimeKey], o.ETag, o.Sums = time.Now(), properties.FormatTime(mtime), "", store.Checksums{}
 					}
@@ -128,13 +129,13 @@ func TestTimesWithinASecond(t *testing.T) {
 // TestFarTimesAreCopiedOnce covers the first and last dates of NTFS, which damaged files often have
 // (https://github.com/aws/aws-cli/issues/855).
 func TestFarTimesAreCopiedOnce(t *testing.T) {
-	src, dst := newMemDisk(), newMemStore()
+	src, dst := memstore.NewDisk(), memstore.New()
 	for _, year := range []int{1601, 10000, 30828} {
 		mtime := time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)
 		if got, ok := compare.ParseTime(properties.FormatTime(mtime)); !ok || !got.Equal(mtime) {
 			t.Errorf("ParseTime(%q) = %v, %v, want %v", properties.FormatTime(mtime), got, ok, mtime)
 		}
-		src.set(mtime.Format("2006"), []byte("x"), func(o *store.Object) { o.ModTime = mtime })
+		src.Set(mtime.Format("2006"), []byte("x"), func(o *store.Object) { o.ModTime = mtime })
 	}
 	b := newBench(t, src, dst)
 	b.pass()

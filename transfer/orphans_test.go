@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -22,15 +23,15 @@ func TestOrphansOfOthersStay(t *testing.T) {
 		"nobody's, for none was created": {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dst := newMemStore()
-			to := memMultipart{dst}
+			dst := memstore.New()
+			to := memstore.Multipart{Store: dst}
 			planned, err := dst.Check(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
 			var ids []string
 			for _, sends := range c.parts {
-				id := to.begin("k", store.PutOptions{})
+				id := to.Begin("k", store.PutOptions{})
 				if ids = append(ids, id); !sends {
 					continue
 				}
@@ -42,7 +43,7 @@ func TestOrphansOfOthersStay(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i, id := range ids {
-				if _, open := dst.uploads[id]; open == slices.Contains(c.aborts, i) {
+				if _, open := dst.Uploads[id]; open == slices.Contains(c.aborts, i) {
 					t.Errorf("upload %d is open: %v", i, open)
 				}
 			}
@@ -53,10 +54,10 @@ func TestOrphansOfOthersStay(t *testing.T) {
 // TestLinksAreVerifiedByTarget: by what rule a job copies says nothing of whether two links are the same.
 func TestLinksAreVerifiedByTarget(t *testing.T) {
 	for _, compare := range []string{"default", "missing", "always", "size", "checksum"} {
-		src, dst := newMemDisk(), newMemDisk()
+		src, dst := memstore.NewDisk(), memstore.NewDisk()
 		for key, targets := range map[string][2]string{"same": {"a", "a"}, "other": {"a", "b"}} {
-			for i, s := range []*memDisk{src, dst} {
-				s.set(key, nil, func(o *store.Object) { o.Kind, o.Target = store.KindSymlink, targets[i] })
+			for i, s := range []*memstore.Disk{src, dst} {
+				s.Set(key, nil, func(o *store.Object) { o.Kind, o.Target = store.KindSymlink, targets[i] })
 			}
 		}
 		b := newBench(t, src, dst)

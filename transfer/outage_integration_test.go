@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/memstore"
 )
 
 // TestHeavyHangingStoreHoldsNoMemory: what waits for an endpoint is not kept in memory, which other jobs need.
@@ -16,11 +18,11 @@ func TestHeavyHangingStoreHoldsNoMemory(t *testing.T) {
 
 func holdsNoMemory(t *testing.T, objects, size int) {
 	synctest.Test(t, func(t *testing.T) {
-		src, dst := manyObjects(objects, size), newMemStore()
-		b := newOutageBench(t, src, memMultipart{dst})
+		src, dst := manyObjects(objects, size), memstore.New()
+		b := newOutageBench(t, src, memstore.Multipart{Store: dst})
 		b.n.Tuning.MultipartMin, b.n.Tuning.PartSize = 16<<20, 3<<20
 		var l outageLine
-		dst.line = l.pass
+		dst.Line = l.pass
 		ended := make(chan error, 1)
 		go func() {
 			task := Task{ID: 1, Kind: Range}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 )
 
@@ -31,18 +32,18 @@ func TestOutagesHoldTheJob(t *testing.T) {
 }
 
 func holdsThrough(t *testing.T, down func(context.Context, string) error, lasts time.Duration, side string) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	withObjects(src, 400, 100)
 	for i := range 4 {
-		src.set(fmt.Sprintf("large%d", i), content(5000, uint64(i)))
+		src.Set(fmt.Sprintf("large%d", i), content(5000, uint64(i)))
 	}
-	b := newOutageBench(t, src, memMultipart{dst})
+	b := newOutageBench(t, src, memstore.Multipart{Store: dst})
 	b.n.Tuning.BufferedMax, b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartUnit, b.n.Tuning.PartMin = 500, 1000, 500, 1, 5
 	var l outageLine
 	if side == "source" {
-		src.line = l.pass
+		src.Line = l.pass
 	} else {
-		dst.line = l.pass
+		dst.Line = l.pass
 	}
 	time.AfterFunc(200*time.Millisecond, func() { l.fail(down, lasts) })
 	began := time.Now()
@@ -50,7 +51,7 @@ func holdsThrough(t *testing.T, down func(context.Context, string) error, lasts 
 	if b.totals.Copied != 404 || b.totals.Failed != 0 {
 		t.Errorf("totals = %+v, want 404 copied and 0 failed", b.totals)
 	}
-	if puts := dst.count("put"); puts != 400 {
+	if puts := dst.Count("put"); puts != 400 {
 		t.Errorf("%d puts of 400 objects reached the store", puts)
 	}
 	if took := time.Since(began); took > max(lasts, time.Minute)+30*time.Second { // what hung when it ended waits for its time-out
@@ -71,16 +72,16 @@ func TestOutagesAtAnyTime(t *testing.T) {
 	for _, down := range []func(context.Context, string) error{refused, unavailable} {
 		for begins := time.Duration(0); begins < 400*time.Millisecond; begins += 10 * time.Millisecond {
 			synctest.Test(t, func(t *testing.T) {
-				src, dst := manyObjects(60, 100), newMemStore()
-				src.set("large", content(5000, 1))
-				b := newOutageBench(t, src, memMultipart{dst})
+				src, dst := manyObjects(60, 100), memstore.New()
+				src.Set("large", content(5000, 1))
+				b := newOutageBench(t, src, memstore.Multipart{Store: dst})
 				b.n.Tuning.BufferedMax, b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartUnit, b.n.Tuning.PartMin = 500, 1000, 500, 1, 5
 				var l outageLine
-				src.line, dst.line = l.pass, l.pass
+				src.Line, dst.Line = l.pass, l.pass
 				time.AfterFunc(begins+time.Millisecond, func() { l.fail(down, time.Minute) })
 				b.pass()
-				if b.totals.Copied != 61 || b.totals.Failed != 0 || dst.count("put") != 60 || dst.count("complete") != 1 {
-					t.Errorf("after %v: %+v, %d puts, %d uploads completed", begins, b.totals, dst.count("put"), dst.count("complete"))
+				if b.totals.Copied != 61 || b.totals.Failed != 0 || dst.Count("put") != 60 || dst.Count("complete") != 1 {
+					t.Errorf("after %v: %+v, %d puts, %d uploads completed", begins, b.totals, dst.Count("put"), dst.Count("complete"))
 				}
 				b.equal(src, dst)
 			})

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -78,9 +79,9 @@ func TestOneObjectsErrorIsNoOutage(t *testing.T) {
 	for name, objects := range map[string]int{"among others": 200, "alone": 1} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				src, dst := manyObjects(objects, 100), newMemStore()
+				src, dst := manyObjects(objects, 100), memstore.New()
 				b := newOutageBench(t, src, dst)
-				dst.fail(memFault{op: "put", key: "k0000", times: -1, err: memErr("put", "k0000", store.Transient, "HTTP 500")})
+				dst.Fail(memstore.Fault{Op: "put", Key: "k0000", Times: -1, Err: memstore.Error("put", "k0000", store.Transient, "HTTP 500")})
 				began := time.Now()
 				b.pass()
 				if b.totals.Failed != 1 || b.totals.Copied != int64(objects)-1 || b.record("k0000").Class != string(store.Transient) {
@@ -98,10 +99,10 @@ func TestOneObjectsErrorIsNoOutage(t *testing.T) {
 // ends at once when it is asked to, and nothing of it is failed.
 func TestOutageIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dst := newMemStore()
+		dst := memstore.New()
 		b := newOutageBench(t, manyObjects(400, 100), dst)
 		var l outageLine
-		dst.line = l.pass
+		dst.Line = l.pass
 		ended := make(chan error, 1)
 		task := Task{ID: 1, Kind: Range}
 		go func() {
@@ -138,10 +139,10 @@ func TestOutageIsTold(t *testing.T) {
 func TestRefusedWritesWait(t *testing.T) {
 	for _, lasts := range []time.Duration{10 * time.Second, 70 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			src, dst := manyObjects(400, 100), newMemStore()
+			src, dst := manyObjects(400, 100), memstore.New()
 			b := newOutageBench(t, src, dst)
 			var l outageLine
-			dst.line = l.pass
+			dst.Line = l.pass
 			time.AfterFunc(100*time.Millisecond, func() {
 				l.fail(func(ctx context.Context, op string) error {
 					if op != "put" {
@@ -151,8 +152,8 @@ func TestRefusedWritesWait(t *testing.T) {
 				}, lasts)
 			})
 			err := b.endEarly(Task{ID: 1, Kind: Range}, time.Hour, waysToEnd["stopped"])
-			if err != nil || b.totals.Copied != 400 || dst.count("put") != 400 {
-				t.Errorf("endEarly() = %v, totals = %+v, %d puts; want nil, 400 copied and 400 puts", err, b.totals, dst.count("put"))
+			if err != nil || b.totals.Copied != 400 || dst.Count("put") != 400 {
+				t.Errorf("endEarly() = %v, totals = %+v, %d puts; want nil, 400 copied and 400 puts", err, b.totals, dst.Count("put"))
 			}
 			if tries := l.tries.Load(); tries > 150+int64(lasts/time.Second) {
 				t.Errorf("%d calls met the outage", tries)
@@ -160,10 +161,10 @@ func TestRefusedWritesWait(t *testing.T) {
 		})
 	}
 	synctest.Test(t, func(t *testing.T) {
-		src, dst := manyObjects(100, 100), newMemStore()
+		src, dst := manyObjects(100, 100), memstore.New()
 		b := newOutageBench(t, src, dst)
 		for i := range 50 {
-			dst.fail(memFault{op: "put", key: fmt.Sprintf("k%04d", 50+i), times: -1, err: memErr("put", "", store.Transient, "HTTP 500")})
+			dst.Fail(memstore.Fault{Op: "put", Key: fmt.Sprintf("k%04d", 50+i), Times: -1, Err: memstore.Error("put", "", store.Transient, "HTTP 500")})
 		}
 		began := time.Now()
 		b.pass()

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -48,7 +49,7 @@ func refusedWrite(ctx context.Context, op string) error {
 }
 
 func endsItsServer(t *testing.T, operation string, buffered int64, how string, objects int) {
-	src, dst := manyObjects(objects, 100), newMemStore()
+	src, dst := manyObjects(objects, 100), memstore.New()
 	b := newOutageBench(t, src, dst)
 	b.n.Jitter, b.n.Tuning.BufferedMax = rand.Float64, buffered
 	var until, ends atomic.Int64 // Unix nanoseconds, and how often
@@ -65,9 +66,9 @@ func endsItsServer(t *testing.T, operation string, buffered int64, how string, o
 		return nil
 	}
 	if operation == "put" {
-		dst.line = line
+		dst.Line = line
 	} else {
-		src.line = line
+		src.Line = line
 	}
 	err := b.endEarly(Task{ID: 1, Kind: Range}, 24*time.Hour, waysToEnd["stopped"])
 	othersArrive := b.totals.Failed == 1 && b.totals.Copied == int64(objects)-1

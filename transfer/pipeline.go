@@ -67,9 +67,9 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	t.job.keepOwners()
 	p.quota = request.NewQuota(t.lease)
 	p.uploads = t.newUploads()
-	committer := p.uploads.wrap(t.committer)
-	p.small = &keyWorker{t.with(t.requests.WithSizeClass(false)), committer, &p.attempted}
-	p.large = &keyWorker{t.with(t.requests.WithSizeClass(true)), committer, &p.attempted}
+	sharer := p.uploads.forCopies()
+	p.small = &keyWorker{t.with(t.requests.WithSizeClass(false)), sharer, &p.attempted}
+	p.large = &keyWorker{t.with(t.requests.WithSizeClass(true)), sharer, &p.attempted}
 	split.fallback = p.uploads.handOut
 	p.backlog = split.queue.account
 	// After a takeover, a write-only destination would get the task's finished objects a second time.

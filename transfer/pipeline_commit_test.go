@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -24,7 +25,7 @@ func (r *flushRecorder) Flush(_ context.Context, keys []string) error {
 
 // A task's previous owner may have been killed between its renames and their flush.
 func TestTakeoverFlushesTheFilesThatItFinds(t *testing.T) {
-	b, _, _ := trustBench(t, func() (src, dst testStore) { return newMemDisk(), newMemDisk() })
+	b, _, _ := trustBench(t, func() (src, dst testStore) { return memstore.NewDisk(), memstore.NewDisk() })
 	b.refuse = 1 // the first owner writes everything and commits nothing
 	if _, err := b.one(&Task{ID: 1, Kind: Range}); err == nil {
 		t.Fatal("the first owner committed its work, want an error")
@@ -51,7 +52,7 @@ func (movedDestination) Identity(context.Context) (store.Identity, error) {
 func (movedDestination) SamePlace(context.Context) error { return errMoved }
 
 func TestTaskDoesNotFinishInAReplacedDestination(t *testing.T) {
-	b, _, _ := trustBench(t, func() (src, dst testStore) { return newMemDisk(), newMemDisk() })
+	b, _, _ := trustBench(t, func() (src, dst testStore) { return memstore.NewDisk(), memstore.NewDisk() })
 	b.job.Destination = movedDestination{b.job.Destination}
 	if _, err := b.one(&Task{ID: 1, Kind: Range}); !errors.Is(err, errMoved) {
 		t.Errorf("the task returned %v, want %v", err, errMoved)

@@ -130,7 +130,7 @@ func (p *pipeline) prepare(from *item) *queuedKey {
 	all.env = *shared.taskEnv
 	all.env.requests = shared.requests.WithObject(&all.object)
 	all.run = taskRun{&all.env, shared.taskState}
-	all.worker = keyWorker{&all.run, shared.copyCommitter, shared.attempted}
+	all.worker = keyWorker{&all.run, shared.sharer, shared.attempted}
 	s.object, it.object, it.worker = &all.object, &all.object, &all.worker
 	it.reservation, it.admission = p.reservationFor(it), shared.requests.Admission()
 	size := it.knownSize()
@@ -139,7 +139,7 @@ func (p *pipeline) prepare(from *item) *queuedKey {
 	} else if size < 0 {
 		size = p.backlog.TypicalSize()
 	}
-	if _, divides := p.job.Destination.(store.MultipartUploader); divides && !p.traits.ReadOnly && size >= p.job.multipartThreshold(&p.engine.Tuning) {
+	if _, divides := p.job.Destination.(store.MultipartUploader); divides && !p.traits.ReadOnly && size >= p.multipartThreshold() {
 		size = min(size, p.engine.Tuning.PartSize) // The other parts get claims of their own.
 	}
 	it.claim = p.backlog.NewClaim(size)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -32,10 +33,10 @@ func TestSmallFilesReleaseTheirPermitsDuringAFlush(t *testing.T) {
 	const objects, slots = 150, 100
 	for size, want := range map[int]int64{maxEarlyRelease: slots, maxEarlyRelease + 1: concurrency.Initial} {
 		synctest.Test(t, func(t *testing.T) {
-			src, dst := newMemDisk(), &sharedFlush{Destination: newMemDisk(), flushed: make(chan struct{})}
+			src, dst := memstore.NewDisk(), &sharedFlush{Destination: memstore.NewDisk(), flushed: make(chan struct{})}
 			data := content(size, 1)
 			for i := range objects {
-				src.set(fmt.Sprintf("k%03d", i), data)
+				src.Set(fmt.Sprintf("k%03d", i), data)
 			}
 			b := newBench(t, src, dst)
 			b.n = NewEngine("n1", b.n.Spool, slog.New(slog.DiscardHandler), slots, 32<<20)

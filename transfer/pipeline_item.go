@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -58,10 +59,10 @@ type item struct {
 	turn        *request.Turn          // nil if the job has no quota
 	kept        *Result                // set if the item used no quota because the destination object is kept
 	attempted   bool                   // a copy of the item was attempted
-	resumed     bool                   // see Result.resumed
+	resumed     bool                   // see Result.Resumed
 	damage      string                 // in a retry, the damageNote of the failed attempt
 	rewrite     *properties.Rewrite    // nil unless the item is copied only to get the requested values
-	deferred    *deferredWrite         // nil unless the item's write was left to a bundle
+	deferred    *objectcopy.Deferred   // nil unless the item's write was left to a bundle
 }
 
 // key returns the item's key.

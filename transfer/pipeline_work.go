@@ -52,7 +52,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	})
 	if errors.Is(err, errDeferred) {
 		s.item.releasePermit()
-		p.bundles.Add(s, int64(len(s.item.deferred.file.Content)))
+		p.bundles.Add(s, int64(len(s.item.deferred.File.Content)))
 		return
 	}
 	defer p.workers.Done()

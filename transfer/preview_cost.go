@@ -1,122 +1,24 @@
 package transfer
 
 import (
-	"math"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
-	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // Cost estimates the requests, traffic and memory that one key needs in a pass without failures.
-type Cost struct {
-	Reads int64 // requests to the source
-	Looks int64 // read requests to the destination
-	// Beside is the number of Looks that run concurrently with a source request, and so add no
-	// time.
-	Beside int64
-	Lists  int64 // listings of the destination, beyond those of a pass without histories
-	Writes int64 // all other requests to the destination
-	Bytes  int64 // bytes that a node reads from the source
-	Parts  int64 // parts that can be transferred concurrently; 0 if the object is sent whole
-	Buffer int64 // bytes of memory that the object, or each part, holds while in flight
-}
+type Cost = objectcopy.Cost
 
-func (t *taskRun) copyCost(src *store.Object) Cost {
-	return newCopier(*t.taskEnv, *src, nil, nil).cost()
-}
-
-// cost estimates the cost of the copy, as far as the listing allows.
-func (c *copier) cost() Cost {
-	if c.src.Kind != store.KindObject {
-		return Cost{Writes: 1}
-	}
-	e := c.sendCost()
-	e.Reads += c.job.detailRequests(c.chooseMethod(byClone|byRename)&readsFirst != 0 && c.job.mayKnowTags(&c.src))
-	return e
-}
-
-// detailRequests returns the number of requests that read the tags and the ACL of a source object.
-func (job *Job) detailRequests(knowsTags bool) (n int64) {
-	if _, ok := job.Source.(store.TagACLReader); ok {
-		for _, kept := range []bool{job.Keep.Tags && !knowsTags, job.Keep.Access} {
-			if kept {
-				n++
-			}
-		}
-	}
-	return n
-}
-
-func (c *copier) sendCost() Cost {
-	size, tuning := c.src.Size, &c.engine.Tuning
-	e := Cost{Reads: 1, Writes: 1, Bytes: size}
-	switch c.chooseMethod(byClone | byRename) { // only an attempt shows whether they are possible
-	case byMarker:
-		return Cost{Writes: 1}
-	case byServerCopy:
-		return serverCopier{c, c.job.Destination.(store.Copier)}.serverSideCost()
-	case byParts:
-		return (&multipart{copier: c, uploader: c.job.Destination.(store.MultipartUploader)}).partsCost()
-	case byBuffer:
-		e.Buffer = size
-	case byRanges:
-		switch {
-		case !c.hashesInOrder():
-			// cannot fail with these bounds
-			plan, _ := planParts(&c.src, tuning, partBounds{minSize: 1, maxSize: math.MaxInt64, maxParts: math.MaxInt32}, tuning.PartSize)
-			e.Parts, e.Reads = int64(plan.n), int64(plan.n)+1
-			if c.source.asksPartSize() {
-				e.Reads++
-			}
-		case c.readsAhead(): // an upper bound, because the object is streamed if no window is free
-			e.Reads = ceilDiv(size, readahead.RangeSize(tuning)) + 1
-		default:
-			e.Reads++
-		}
-	}
-	return e
-}
-
-func (c serverCopier) serverSideCost() Cost {
-	if to := c.partUploader(); to != nil {
-		return (&multipart{copier: c.copier, uploader: to, serverSideBy: c.by}).partsCost()
-	}
-	if c.statsBeforeCopy() {
-		return Cost{Reads: 1, Writes: 1}
-	}
-	return Cost{Writes: 1}
-}
-
-func (m *multipart) partsCost() Cost {
-	plan, err := m.planNew()
-	if err != nil {
-		return Cost{Reads: 1} // the copy fails after the Stat
-	}
-	const framing = 4 // read the clock, list open uploads, create the upload, complete it
-	e := Cost{Reads: 1, Writes: int64(plan.n) + framing, Parts: int64(plan.n)}
-	if _, hasTags := m.job.Source.(store.TagACLReader); hasTags && m.serverSideBy != nil && !m.job.Keep.Tags {
-		e.Reads++ // see copyPartsWithTags
-	}
-	if m.serverSideBy == nil {
-		e.Reads, e.Bytes, e.Buffer = 1+e.Parts, plan.size, min(plan.part, plan.size)
-	}
-	if m.source.asksPartSize() {
-		e.Reads++
-	}
-	return e
-}
-
-// addBackupCost adds the cost of taskRun.backUp to e. All of its requests go to the destination.
+// addBackupCost adds the cost of taskRun.backUp to e.
 func (t *taskRun) addBackupCost(e *Cost, o *store.Object) {
-	const looks = 2 // Stat of the backup key before and after the copy
-	saving := t.newBackupCopier(o, o.Key).cost()
-	e.Looks, e.Writes = e.Looks+looks+saving.Reads, e.Writes+saving.Writes
+	saving := objectcopy.EstimateBackUp(t.copyEnv(), o)
+	e.Looks, e.Writes = e.Looks+saving.Looks, e.Writes+saving.Writes
 }
 
 // addRefreshCost adds to e the cost of comparing the tags of n objects or versions that need no copy. src
@@ -143,8 +45,8 @@ func (t *taskRun) historyCost(r *history.Replay, pending history.Pending) (e Cos
 	listed, writes := src.Latest.Listed, pending.Any() && !pending.Optional
 	if writes {
 		e = Cost{Reads: pending.Versions, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
-		e.Reads += pending.Versions * t.job.detailRequests(t.job.mayKnowTags(&src.Latest.Object))
-		if t.job.learned.plannedHistories.Add(1)%keysPerListing == 1 {
+		e.Reads += pending.Versions * t.copying.DetailRequests(&src.Latest.Object)
+		if t.job.plannedHistories.Add(1)%keysPerListing == 1 {
 			e.Lists = 1
 		}
 	}
@@ -200,7 +102,7 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 		if fromFile := t.job.Source.Abilities().HasCheapReads(); fromFile != t.job.Destination.Abilities().HasCheapReads() {
 			if src.Sums.MD5 != "" { // The listed ETag decides.
 				return Cost{}
-			} else if fromFile && src.Size < t.job.multipartThreshold(&t.engine.Tuning) {
+			} else if fromFile && src.Size < t.multipartThreshold() {
 				return Cost{Reads: 2, Bytes: src.Size}
 			}
 		}
@@ -215,7 +117,7 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 // the final result of the comparison.
 func (t *taskRun) costOf(src, dst *store.Object, listed, final compare.Result) (e Cost) {
 	if final != compare.Equal {
-		e = t.copyCost(src)
+		e = objectcopy.Estimate(t.copyEnv(), src)
 		if t.checksBeforeOverwrite() || t.policy.keepsExisting { // the requests of a replacer
 			if t.needsLookup(src, listed) {
 				e.Looks++

@@ -92,9 +92,9 @@ func (t *taskRun) trackItem(it *item) {
 // included.
 func trackedFrom(t *Tuning) int64 { return min(minTrackedSize, t.MultipartMin) }
 
-// add records bytes that were transferred (worked) or uploaded earlier (kept). It returns the
+// Add records bytes that were transferred (worked) or uploaded earlier (kept). It returns the
 // transferred bytes that it counted: the total never exceeds the size, even if data is sent twice.
-func (u *objectProgress) add(worked, kept int64) int64 {
+func (u *objectProgress) Add(worked, kept int64) int64 {
 	if u == nil {
 		return 0
 	}
@@ -118,12 +118,12 @@ func (u *objectProgress) Verifying(sides int64) {
 // Verified implements proof.Progress.
 func (u *objectProgress) Verified(n int) {
 	if u != nil && u.sides > 0 {
-		u.add(int64(n)/u.sides, 0)
+		u.Add(int64(n)/u.sides, 0)
 	}
 }
 
-// restart resets the progress to zero.
-func (u *objectProgress) restart() {
+// Restart resets the progress to zero.
+func (u *objectProgress) Restart() {
 	if u == nil {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -22,12 +23,12 @@ func (l *benchLedger) Underway(d InFlight) {
 const followedSize = 10_000
 
 // following is a bench whose source has one object that is large by its measure.
-func following(t *testing.T, dst store.Destination) (*bench, *memStore) {
-	src := newMemDisk()
-	src.set("k", content(followedSize, 4))
+func following(t *testing.T, dst store.Destination) (*bench, *memstore.Store) {
+	src := memstore.NewDisk()
+	src.Set("k", content(followedSize, 4))
 	b := newBench(t, src, dst)
 	b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.BufferedMax, b.n.Tuning.StreamBuffer = 2000, 1000, 500, 64
-	return b, src.memStore
+	return b, src.Store
 }
 
 func (b *bench) followed(want InFlight) {
@@ -43,15 +44,15 @@ func TestLargeObjectsAreFollowed(t *testing.T) {
 		dst          store.Destination
 		kind, verify string
 	}{
-		"in one piece":      {newMemStore(), "copy", "checksum"},
-		"in parts":          {memMultipart{newMemStore()}, "copy", "checksum"},
-		"to a disk":         {newMemDisk(), "copy", "checksum"},
-		"both sides read":   {newMemStore(), "verify", "reread"},
-		"the source summed": {newMemStore(), "verify", "checksum"},
+		"in one piece":      {memstore.New(), "copy", "checksum"},
+		"in parts":          {memstore.Multipart{Store: memstore.New()}, "copy", "checksum"},
+		"to a disk":         {memstore.NewDisk(), "copy", "checksum"},
+		"both sides read":   {memstore.New(), "verify", "reread"},
+		"the source summed": {memstore.New(), "verify", "checksum"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if test.kind == "verify" {
-				test.dst.(testStore).mem().set("k", content(followedSize, 4))
+				test.dst.(testStore).Mem().Set("k", content(followedSize, 4))
 			}
 			b, _ := following(t, test.dst)
 			b.job.Type, b.job.Verify = test.kind, test.verify
@@ -63,7 +64,7 @@ func TestLargeObjectsAreFollowed(t *testing.T) {
 
 // TestListedObjectsTellTheirSize as soon as they are looked at.
 func TestListedObjectsTellTheirSize(t *testing.T) {
-	b, src := following(t, newMemStore())
+	b, src := following(t, memstore.New())
 	task := b.named(src)
 	if done, err := b.one(&task); !done || err != nil {
 		t.Fatalf("one() = %v, %v, want true, nil", done, err)
@@ -73,8 +74,8 @@ func TestListedObjectsTellTheirSize(t *testing.T) {
 
 // TestRetryTellsWhatIsLeft: its objects are counted already, as failed.
 func TestRetryTellsWhatIsLeft(t *testing.T) {
-	dst := newMemStore()
-	dst.fail(memFault{op: "put", err: &store.Error{Op: "put", Class: store.Permanent, Err: errors.New("refused")}})
+	dst := memstore.New()
+	dst.Fail(memstore.Fault{Op: "put", Err: &store.Error{Op: "put", Class: store.Permanent, Err: errors.New("refused")}})
 	b, _ := following(t, dst)
 	b.pass()
 	b.retry()
@@ -84,13 +85,13 @@ func TestRetryTellsWhatIsLeft(t *testing.T) {
 // TestFailedAttemptsAreNoProgress: what is sent again is taken back first, or the object would be whole long before it is.
 func TestFailedAttemptsAreNoProgress(t *testing.T) {
 	reset := &store.Error{Op: "put", Class: store.Transient, Err: errors.New("reset")}
-	for name, dst := range map[string]store.Destination{"in one piece": newMemStore(), "in parts": memMultipart{newMemStore()}} {
+	for name, dst := range map[string]store.Destination{"in one piece": memstore.New(), "in parts": memstore.Multipart{Store: memstore.New()}} {
 		t.Run(name, func(t *testing.T) {
 			b, src := following(t, dst)
-			if parts, ok := dst.(memMultipart); ok {
-				parts.fail(memFault{op: "part", late: true, err: reset})
+			if parts, ok := dst.(memstore.Multipart); ok {
+				parts.Fail(memstore.Fault{Op: "part", Late: true, Err: reset})
 			} else {
-				src.fail(memFault{op: "open", body: true, at: 500, err: reset})
+				src.Fail(memstore.Fault{Op: "open", Body: true, At: 500, Err: reset})
 			}
 			b.pass()
 			if sent := b.n.Meter.BytesWritten.Load(); sent <= followedSize || b.takenBack != sent {

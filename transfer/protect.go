@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -67,7 +68,7 @@ func (job *Job) authorOf(dst *store.Object) Author {
 }
 
 // errConflict ends a copy whose destination object is protected and differs from the source.
-var errConflict = errors.New(record.ReasonConflict)
+var errConflict error = &objectcopy.Refusal{Reason: record.ReasonConflict}
 
 // errUnprotectable stops a protected pass that cannot determine which objects are new.
 var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destination denies listing, so objects " +
@@ -184,26 +185,31 @@ func (e *taskEnv) mayConflict(src, dst *store.Object) bool {
 	return (!equal || e.job.followsSwitch()) && e.job.authorOf(dst) < AuthorEqual
 }
 
-// checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or
-// errConflict, or the error that prevented the comparison.
-func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Object) error {
+// checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or errConflict,
+// or the error that prevented the comparison, and the source object as it was compared.
+func (t *taskRun) checkProtected(ctx context.Context, listed, dst *store.Object) (compared *store.Object, err error) {
 	// A new object may resemble one of the job's earlier copies, but nothing that has arrived needs another.
-	redundant := t.followsCutover(dst) && t.job.hasArrived(ctx, &c.src)
+	redundant := t.followsCutover(dst) && t.job.hasArrived(ctx, listed)
 	if !t.protects(dst) && !redundant {
-		return nil
+		return nil, nil
 	}
-	src, err := c.source.with(t.requests).stat(ctx)
+	src, err := t.statCopySource(ctx, listed)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	c.res = Result{Source: src, Destination: *dst}
-	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.rules().IsFilledMarker(&src))
+	compared = new(src)
+	return compared, t.compareProtected(ctx, &src, dst)
+}
+
+// compareProtected returns errNewerEqual or errConflict, or the error that prevented the comparison.
+func (t *taskRun) compareProtected(ctx context.Context, src, dst *store.Object) (err error) {
+	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.rules().IsFilledMarker(src))
 	if !same {
-		same, err = t.contents().SameContent(ctx, &src, dst)
+		same, err = t.contents().SameContent(ctx, src, dst)
 	}
 	if same && t.policy.refreshesHeaders {
 		var v compare.Result
-		v, err = t.compareHeaders(ctx, &src, dst, new(contentCheck))
+		v, err = t.compareHeaders(ctx, src, dst, new(contentCheck))
 		same = v == compare.Equal
 	}
 	switch class := store.ClassOf(err); {

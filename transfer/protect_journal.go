@@ -1,12 +1,10 @@
 package transfer
 
 import (
-	"encoding/hex"
 	"strconv"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
-	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -14,9 +12,6 @@ import (
 // other copy changes or is deleted, that copy looks like an application's object. This happens after a
 // task has been killed, and while a pass and a follower work side by side. A job with KeepNewer therefore
 // also notes its writes in the node's journal.
-
-// maxWriteDelay is the time after which a request without a response is assumed to have no effect.
-const maxWriteDelay = 15 * time.Minute
 
 // SetJournalDir sets the directory in which the engine notes the writes that have no records yet. It must
 // be called before the first task. Without it, the notes end with the process.
@@ -48,29 +43,16 @@ func (e *taskEnv) noteWrite(o *store.Object, within time.Duration) {
 	}
 }
 
-// noteIntent notes the ETag or the modification time that the next write is expected to produce.
-func (b *metadataBuilder) noteIntent(etag string, modTime time.Time) {
-	sending := proof.CopyTime(&b.src)
-	b.noteWrite(&store.Object{Key: b.key, Size: b.src.Size, ETag: etag, ModTime: modTime}, sending+maxWriteDelay)
-}
-
-// noteContent is noteIntent for content whose raw MD5 may be known, although it is not the source's ETag.
-func (c *copier) noteContent(md5 string) {
-	if c.keepsJournal() && !c.job.hasDirectories() && !isMD5(c.src.ETag, md5) {
-		c.meta.noteIntent(hex.EncodeToString([]byte(md5)), time.Time{})
-	}
-}
-
-// noteResult notes the object that a copy has produced.
-func (c *copier) noteResult(res *Result) {
+// noteResult notes the object that a copy to key has produced.
+func (e *taskEnv) noteResult(key string, res *Result) {
 	switch {
-	case !c.keepsJournal() || res.Attempts == 0:
+	case !e.keepsJournal() || res.Attempts == 0:
 	case res.Err != nil:
-		c.notes.Keep() // The write may have taken effect, although its record shows a failure.
+		e.notes.Keep() // The write may have taken effect, although its record shows a failure.
 	default:
 		dst := res.Destination
-		dst.Key = c.key
-		c.noteWrite(&dst, 0)
+		dst.Key = key
+		e.noteWrite(&dst, 0)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -15,14 +16,14 @@ import (
 type journalBench struct {
 	*bench
 	src testStore
-	dst *memStore
+	dst *memstore.Store
 	dir string // the directory of the journal
 }
 
 func newJournalBench(t *testing.T, src testStore) *journalBench {
-	j := &journalBench{src: src, dst: newMemStore(), dir: t.TempDir()}
-	j.dst.now = func() time.Time { return hour(0) }
-	src.mem().set("k", []byte("first"), modifiedAtHour(-2))
+	j := &journalBench{src: src, dst: memstore.New(), dir: t.TempDir()}
+	j.dst.Now = func() time.Time { return hour(0) }
+	src.Mem().Set("k", []byte("first"), modifiedAtHour(-2))
 	j.start(t)
 	return j
 }
@@ -42,24 +43,24 @@ func (j *journalBench) start(t *testing.T) {
 // passWithoutResponse runs a pass whose writes time out, and have not taken effect when it ends.
 func (j *journalBench) passWithoutResponse() {
 	j.t.Helper()
-	j.dst.fail(memFault{op: "put", times: -1, err: memErr("put", "k", store.Transient, "timeout")})
+	j.dst.Fail(memstore.Fault{Op: "put", Times: -1, Err: memstore.Error("put", "k", store.Transient, "timeout")})
 	j.pass()
 	j.wantOutcome(record.Failed, store.Transient, "k")
-	j.dst.faults = nil
+	j.dst.Faults = nil
 }
 
 // passAfterRestart changes the source, and runs a pass in a new process. The destination's object
 // is still the newer one, so the pass may replace it only if it is the job's own.
 func (j *journalBench) passAfterRestart() {
 	j.t.Helper()
-	j.src.mem().set("k", []byte("second"), modifiedAtHour(-1))
+	j.src.Mem().Set("k", []byte("second"), modifiedAtHour(-1))
 	j.start(j.t)
 	j.pass()
 }
 
 func (j *journalBench) wantContent(want string) {
 	j.t.Helper()
-	if got := string(j.dst.data("k")); got != want {
+	if got := string(j.dst.Data("k")); got != want {
 		j.t.Errorf("the destination has %q, want %q", got, want)
 	}
 }
@@ -72,15 +73,15 @@ func TestJournalKnowsAnUnansweredWriteAfterARestart(t *testing.T) {
 		delay   time.Duration // from the request to that moment
 		own     bool
 	}{
-		{"from a bucket", newMemStore(), "first", maxWriteDelay, true},
-		{"from a disk", newMemDisk(), "first", maxWriteDelay, true},
-		{"an application writes other content", newMemStore(), "other", time.Minute, false},
-		{"an application writes the same content later", newMemStore(), "first", maxWriteDelay + time.Minute, false},
+		{"from a bucket", memstore.New(), "first", maxWriteDelay, true},
+		{"from a disk", memstore.NewDisk(), "first", maxWriteDelay, true},
+		{"an application writes other content", memstore.New(), "other", time.Minute, false},
+		{"an application writes the same content later", memstore.New(), "first", maxWriteDelay + time.Minute, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := newJournalBench(t, c.src)
 			j.passWithoutResponse()
-			j.dst.set("k", []byte(c.arrives), func(o *store.Object) { o.ModTime = hour(0).Add(c.delay) })
+			j.dst.Set("k", []byte(c.arrives), func(o *store.Object) { o.ModTime = hour(0).Add(c.delay) })
 			j.passAfterRestart()
 			if c.own {
 				j.wantConflicts()
@@ -94,7 +95,7 @@ func TestJournalKnowsAnUnansweredWriteAfterARestart(t *testing.T) {
 }
 
 func TestJournalKnowsAnUncommittedWriteAfterARestart(t *testing.T) {
-	j := newJournalBench(t, newMemStore())
+	j := newJournalBench(t, memstore.New())
 	j.refuse = 1
 	if _, err := j.one(&Task{Kind: Range}); !errors.Is(err, errRefused) {
 		t.Fatalf("Run() = %v, want %v", err, errRefused)
@@ -106,7 +107,7 @@ func TestJournalKnowsAnUncommittedWriteAfterARestart(t *testing.T) {
 }
 
 func TestJournalKeepsNoFileForACommittedWrite(t *testing.T) {
-	j := newJournalBench(t, newMemStore())
+	j := newJournalBench(t, memstore.New())
 	j.pass()
 	j.wantContent("first")
 	if files, err := os.ReadDir(j.dir); err != nil || len(files) != 0 {

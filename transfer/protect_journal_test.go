@@ -37,15 +37,17 @@ func TestMayHaveDeleted(t *testing.T) {
 	}.check(t, shared, func(s *scene) any { return s.mayHaveDeleted("k") })
 }
 
+// maxWriteDelay is the time within which the copy of a small object expects its write to take effect.
+const maxWriteDelay = 15 * time.Minute
+
 func TestWriterOf(t *testing.T) {
-	start := func(s *scene) *copier { return newCopier(*s.journaling(), s.sides[theSrc].Object, nil, nil) }
 	result := func(attempts int, err error) sceneFact {
 		return func(s *scene) {
-			start(s).noteResult(&Result{Attempts: attempts, Err: err, Destination: s.sides[theDst].Object})
+			s.journaling().noteResult("k", &Result{Attempts: attempts, Err: err, Destination: s.sides[theDst].Object})
 		}
 	}
 	copied := result(1, nil)
-	sent := func(s *scene) { start(s).noteContent(s.sides[theDst].Sums.MD5) }
+	sent := func(s *scene) { s.journaling().copyEnv().NoteWrite(s.sides[theDst].Object, maxWriteDelay) }
 	shared := jobKeepsNewer
 	sceneRows{
 		{"no note", nil, AuthorUnknown},
@@ -77,8 +79,7 @@ func TestMayBeFollowersCopy(t *testing.T) {
 		"follower":      {&Job{Watched: true, Follower: true}, false},
 		"not watching":  {&Job{}, false},
 	} {
-		var env taskEnv
-		env.setJob(c.job)
+		env := taskEnv{job: c.job, policy: c.job.choosePolicy()}
 		if got := env.mayBeFollowersCopy(dst); got != c.want {
 			t.Errorf("%s: mayBeFollowersCopy() = %t, want %t", name, got, c.want)
 		}

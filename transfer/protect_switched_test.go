@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -52,7 +53,7 @@ func TestTaskFindsSupersededCopies(t *testing.T) {
 		{"unknown state", given(theDst.differs, theDst.fails("stat")), false},
 		{"copied by this pass", theDst.isMissing, false},
 		{"failed write",
-			given(theDst.isMissing, theDst.with(func(o *sceneSide) { o.mem.fail(memFault{op: "put", times: -1, flip: true}) })), false},
+			given(theDst.isMissing, theDst.with(func(o *sceneSide) { o.mem.Fail(memstore.Fault{Op: "put", Times: -1, Flip: true}) })), false},
 	}.check(t, shared, func(s *scene) any { return s.runTask().Reason == record.ReasonSuperseded })
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -45,13 +46,13 @@ func TestProtectedPassKeepsNewObjects(t *testing.T) {
 		d.job.Skew = -20 * time.Second
 		cutover := d.job.ProtectSince.Add(d.job.Skew)
 		for _, key := range []string{"missing", "stale", "new"} {
-			d.src.set(key, []byte("source"))
+			d.src.Set(key, []byte("source"))
 		}
 		d.putAt(d.dst, "stale", cutover.Add(-3*time.Second))
 		for _, key := range []string{"new", "new extra", "z"} {
 			d.putAt(d.dst, key, cutover)
 		}
-		d.dst.set("a/1", []byte("CONTENT OF A/1"), func(o *store.Object) { o.ModTime, o.Written = d.old, cutover })
+		d.dst.Set("a/1", []byte("CONTENT OF A/1"), func(o *store.Object) { o.ModTime, o.Written = d.old, cutover })
 		d.pass()
 		conflicts := []string{"a/1", "new"}
 		copied := []string{"missing", "stale"}
@@ -67,7 +68,7 @@ func TestProtectedPassKeepsNewObjects(t *testing.T) {
 		d.job.Compare = "always"
 		d.pass()
 		d.wantConflicts(conflicts...)
-		if n := d.dst.count("put"); n != len(copied) {
+		if n := d.dst.Count("put"); n != len(copied) {
 			t.Errorf("two passes sent %d puts, want %d", n, len(copied))
 		}
 	})
@@ -75,12 +76,12 @@ func TestProtectedPassKeepsNewObjects(t *testing.T) {
 
 func TestProtectedPassKeepsAWriteDuringTheCopy(t *testing.T) {
 	for name, open := range map[string]func() testStore{
-		"conditional": func() testStore { return memMultipart{newMemStore()} },
-		"disk":        func() testStore { return newMemDisk() },
+		"conditional": func() testStore { return memstore.Multipart{Store: memstore.New()} },
+		"disk":        func() testStore { return memstore.NewDisk() },
 		"unconditional": func() testStore {
-			s := newMemStore()
-			s.ab.Conditional = false
-			return memMultipart{s}
+			s := memstore.New()
+			s.Caps.Conditional = false
+			return memstore.Multipart{Store: s}
 		},
 	} {
 		for _, size := range []int{10, 100, 1000} { // buffered, streamed and in parts
@@ -89,13 +90,13 @@ func TestProtectedPassKeepsAWriteDuringTheCopy(t *testing.T) {
 					continue // no copy replaces a file
 				}
 				t.Run(fmt.Sprint(name, " ", size, " ", key), func(t *testing.T) {
-					d := newProtectedBench(t, newMemStore(), open())
+					d := newProtectedBench(t, memstore.New(), open())
 					d.n.Tuning.BufferedMax, d.n.Tuning.MultipartMin = 50, 500
-					d.src.set(key, bytes.Repeat([]byte("s"), size))
-					d.src.fail(memFault{op: "open", key: key, do: func() { d.dst.set(key, []byte("application")) }})
+					d.src.Set(key, bytes.Repeat([]byte("s"), size))
+					d.src.Fail(memstore.Fault{Op: "open", Key: key, Do: func() { d.dst.Set(key, []byte("application")) }})
 					d.pass()
 					d.wantConflicts(key)
-					if got, left := d.dst.data(key), d.dst.leftovers(); string(got) != "application" || left != "" {
+					if got, left := d.dst.Data(key), d.dst.Leftovers(); string(got) != "application" || left != "" {
 						t.Errorf("the destination has %.20q and leftovers %q, want only the application's write", got, left)
 					}
 				})
@@ -105,11 +106,11 @@ func TestProtectedPassKeepsAWriteDuringTheCopy(t *testing.T) {
 }
 
 func TestProtectedPassReportsAWriteAfterTheCopy(t *testing.T) {
-	d := newProtectedBench(t, newMemStore(), newMemStore())
+	d := newProtectedBench(t, memstore.New(), memstore.New())
 	d.put(d.src, "k")
-	replace := sync.OnceFunc(func() { d.dst.set("k", []byte("application")) })
-	d.dst.line = func(context.Context, string, string) error {
-		if d.dst.data("k") != nil {
+	replace := sync.OnceFunc(func() { d.dst.Set("k", []byte("application")) })
+	d.dst.Line = func(context.Context, string, string) error {
+		if d.dst.Data("k") != nil {
 			replace()
 		}
 		return nil
@@ -122,18 +123,18 @@ func TestProtectedPassReportsAWriteAfterTheCopy(t *testing.T) {
 }
 
 func TestProtectedPassRepairsItsOwnWrites(t *testing.T) {
-	d := newProtectedBench(t, newMemStore(), newMemStore())
+	d := newProtectedBench(t, memstore.New(), memstore.New())
 	d.put(d.src, "corrupt")
 	d.put(d.src, "unanswered")
-	d.dst.fail(memFault{op: "put", key: "corrupt", flip: true})
-	d.dst.fail(memFault{op: "put", key: "unanswered", late: true, err: memErr("put", "", store.Transient, "reset")})
+	d.dst.Fail(memstore.Fault{Op: "put", Key: "corrupt", Flip: true})
+	d.dst.Fail(memstore.Fault{Op: "put", Key: "unanswered", Late: true, Err: memstore.Error("put", "", store.Transient, "reset")})
 	d.pass()
 	d.wantConflicts()
 	d.equal(d.src, d.dst)
 }
 
 func TestProtectedPassRejectsAWriteOnlyDestination(t *testing.T) {
-	d := newProtectedBench(t, newMemStore(), newMemStore())
+	d := newProtectedBench(t, memstore.New(), memstore.New())
 	d.job.WriteOnly = true
 	if _, err := d.one(&Task{Kind: Range}); !errors.Is(err, errUnprotectable) {
 		t.Errorf("Run = %v, want %v", err, errUnprotectable)
@@ -270,7 +271,10 @@ func TestCheckProtected(t *testing.T) {
 			given(theDst.differs, theDst.returns("open", errorOfClass(store.Changed))), errConflict},
 		{"source deleted", given(theDst.differs, theSrc.returns("open", errorOfClass(store.NotFound))), store.NotFound},
 		{"unreadable", given(theDst.differs, theDst.fails("open")), errInScene},
-	}.check(t, shared, func(s *scene) any { return s.checkProtected(s.ctx, s.copier(), s.dst) })
+	}.check(t, shared, func(s *scene) any {
+		_, err := s.checkProtected(s.ctx, s.src, s.dst)
+		return err
+	})
 }
 
 func TestCheckFilled(t *testing.T) {

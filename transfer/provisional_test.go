@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -12,7 +13,7 @@ import (
 // TestListedMD5sThatDiffer: a later pass goes by times where the listings tell no sums. Where they tell different MD5s it looks closer, for
 // only an answer about the object says whether these are MD5s at all.
 func TestListedMD5sThatDiffer(t *testing.T) {
-	b := newBench(t, newMemStore(), newMemStore())
+	b := newBench(t, memstore.New(), memstore.New())
 	b.job.PrevStart = time.Now()
 	stored := b.job.PrevStart.Add(-time.Hour)
 	object := func(md5 string) *store.Object {
@@ -34,19 +35,21 @@ func TestListedMD5sThatDiffer(t *testing.T) {
 }
 
 // listedStore lists MD5s that only an answer about the object can confirm.
-type listedStore struct{ *memStore }
+type listedStore struct{ *memstore.Store }
+
+func (s listedStore) CopiedFrom() *memstore.Store { return s.Store }
 
 func (s listedStore) List(opts store.ListOptions) store.Lister {
-	return provisionalLister{s.memStore.List(opts)}
+	return provisionalLister{s.Store.List(opts)}
 }
 
 // alteringCopier copies by itself, and alters what it copies.
-type alteringCopier struct{ memCopier }
+type alteringCopier struct{ memstore.Copier }
 
 func (s alteringCopier) Copy(ctx context.Context, src store.Source, from store.Object, key string, opts store.PutOptions) (store.Object, error) {
-	o, err := s.memCopier.Copy(ctx, src, from, key, opts)
+	o, err := s.Copier.Copy(ctx, src, from, key, opts)
 	if err == nil {
-		s.alter(key)
+		s.Alter(key)
 		o.Sums = store.Checksums{}
 	}
 	return o, err
@@ -56,9 +59,9 @@ func (s alteringCopier) Copy(ctx context.Context, src store.Source, from store.O
 // ETags of its listing.
 func TestCopyByTheStoreIsHeldAgainstTheListing(t *testing.T) {
 	for _, alters := range []bool{false, true} {
-		src, dst := newMemStore(), newMemStore()
-		src.set("key", []byte("content"))
-		copier := memCopier{memMultipart{dst}, 1 << 20}
+		src, dst := memstore.New(), memstore.New()
+		src.Set("key", []byte("content"))
+		copier := memstore.Copier{Multipart: memstore.Multipart{Store: dst}, Limit: 1 << 20}
 		var to store.Destination = copier
 		if alters {
 			to = alteringCopier{copier}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -34,11 +35,11 @@ func (b *bench) copyAtMost(objects int) error {
 
 func TestSpentQuotaHidesNoFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src, dst := newMemStore(), newMemStore()
-		src.set("a", []byte("x"))
-		src.set("b", []byte("x"))
-		src.fail(memFault{op: "open", key: "a", body: true, do: func() { time.Sleep(time.Second) }}) // until b is refused
-		dst.fail(memFault{op: "put", times: -1, err: memErr("put", "a", store.Full, "no room")})
+		src, dst := memstore.New(), memstore.New()
+		src.Set("a", []byte("x"))
+		src.Set("b", []byte("x"))
+		src.Fail(memstore.Fault{Op: "open", Key: "a", Body: true, Do: func() { time.Sleep(time.Second) }}) // until b is refused
+		dst.Fail(memstore.Fault{Op: "put", Times: -1, Err: memstore.Error("put", "a", store.Full, "no room")})
 		err := newBench(t, src, dst).copyAtMost(1)
 		if stop, ok := errors.AsType[*JobError](err); !ok || stop.Class != store.Full || errors.Is(err, ErrStopped) {
 			t.Errorf("the task ended with %v", err)
@@ -48,12 +49,12 @@ func TestSpentQuotaHidesNoFailure(t *testing.T) {
 
 func TestKeptObjectsTakeNoQuota(t *testing.T) {
 	for _, compare := range []string{"default", "checksum", "always"} {
-		src, dst := newMemStore(), newMemStore()
+		src, dst := memstore.New(), memstore.New()
 		for _, key := range []string{"a", "b", "c", "d"} {
-			src.set(key, []byte("old"))
+			src.Set(key, []byte("old"))
 		}
-		dst.set("a", []byte("new"))
-		dst.set("b", []byte("newer"))
+		dst.Set("a", []byte("new"))
+		dst.Set("b", []byte("newer"))
 		b := newBench(t, src, dst)
 		b.job.Update, b.job.Compare = true, compare
 		if err := b.copyAtMost(1); !errors.Is(err, ErrStopped) || b.totals.Filtered != 2 || b.totals.Copied != 1 {
@@ -63,12 +64,12 @@ func TestKeptObjectsTakeNoQuota(t *testing.T) {
 }
 
 func TestStopLetsSmallRereadFinish(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.set("a", []byte("x"))
-	dst.set("a", []byte("x"))
+	src, dst := memstore.New(), memstore.New()
+	src.Set("a", []byte("x"))
+	dst.Set("a", []byte("x"))
 	b := newBench(t, src, dst)
 	b.job.Type, b.job.Verify = "verify", verify.Reread
-	dst.fail(memFault{op: "stat", key: "a", do: func() { close(b.stop) }})
+	dst.Fail(memstore.Fault{Op: "stat", Key: "a", Do: func() { close(b.stop) }})
 	if _, err := b.one(&Task{ID: 1, Kind: Range}); b.totals.Verified != 1 {
 		t.Errorf("totals = %+v (error %v), want 1 verified", b.totals, err)
 	}

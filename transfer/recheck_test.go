@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -11,13 +12,13 @@ import (
 
 // TestRecheckOfNewerEqual: an object that Update found newer and equal has an ETag of its own, and is as recorded while it keeps it.
 func TestRecheckOfNewerEqual(t *testing.T) {
-	d := newDeleteBench(t, newMemStore(), newMemStore())
+	d := newDeleteBench(t, memstore.New(), memstore.New())
 	d.job.Update = true
 	inParts := func(etag string, at time.Time) func(*store.Object) {
 		return func(o *store.Object) { o.ETag, o.Sums, o.ModTime = etag, store.SumsOfETag(etag), at }
 	}
-	d.src.set("z", []byte("same"), inParts("0123456789abcdef0123456789abcdef-2", d.old))
-	d.dst.set("z", []byte("same"), inParts("fedcba9876543210fedcba9876543210-3", d.old.Add(time.Minute)))
+	d.src.Set("z", []byte("same"), inParts("0123456789abcdef0123456789abcdef-2", d.old))
+	d.dst.Set("z", []byte("same"), inParts("fedcba9876543210fedcba9876543210-3", d.old.Add(time.Minute)))
 	d.pass()
 	d.said("z", record.Skipped, "")
 
@@ -165,7 +166,7 @@ func TestWhichSideARecordDescribes(t *testing.T) {
 
 func TestIsLinkRecord(t *testing.T) {
 	for content, want := range map[string]bool{"": false, "target": true} {
-		if got := isLinkRecord(&record.Record{}, memSums([]byte(content))); got != want {
+		if got := isLinkRecord(&record.Record{}, memstore.Sums([]byte(content))); got != want {
 			t.Errorf("isLinkRecord() with size 0 and the checksum of %q = %t, want %t", content, got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
@@ -69,7 +70,7 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 		err = w.refreshAccess(ctx, src, nil, r)
 	}
 	if err == nil && w.mayBeUnrecorded(src, it.dst, it.failedClass) { // A property that was just set is no loss.
-		err = w.inspectCopy(ctx, src, it.dst, r)
+		err = inspectCopy(ctx, w.copyEnv(), src, it.dst, r)
 	}
 	if errors.Is(err, errConflict) {
 		return w.settle(src, record.Filtered, record.ReasonConflict), nil
@@ -97,10 +98,10 @@ func (e *versionEngine) refreshVersion(ctx context.Context, src *store.Object, d
 	if !e.inspects {
 		return nil
 	}
-	env := e.versionEnv(from, e.job.Destination)
-	env.requests = e.requests.WithStores(from, to)
+	env := objectcopy.ForVersion(e.copyEnv(), from, e.job.Destination)
+	env.Requests = e.requests.WithStores(from, to)
 	version := &store.Object{Key: key, Size: r.Size, ETag: r.Version}
-	return env.inspectCopy(ctx, version, &store.Object{Key: key, Size: r.Size, ETag: r.ETag}, r)
+	return inspectCopy(ctx, env, version, &store.Object{Key: key, Size: r.Size, ETag: r.ETag}, r)
 }
 
 // tagRefresher gives the copy of one object or version the tags of its source.

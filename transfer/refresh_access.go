@@ -115,7 +115,7 @@ func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *R
 // the content of the source, because anyone who can write to the destination could gain privileges otherwise.
 func safeMode(want, have store.FileStatus, copied *Result) fs.FileMode {
 	switch {
-	case copied != nil && copied.sourceCtime.Equal(want.Changed) && copied.Destination.Written.Equal(have.Changed):
+	case copied != nil && copied.SourceCtime.Equal(want.Changed) && copied.Destination.Written.Equal(have.Changed):
 		return want.Mode
 	case want.Owner == have.Owner:
 		return want.Mode &^ (setIDBits &^ have.Mode)

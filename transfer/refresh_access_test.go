@@ -17,7 +17,7 @@ func TestSafeMode(t *testing.T) {
 		return store.FileStatus{Mode: mode, Owner: store.Owner{UID: uid}, Changed: hour(0)}
 	}
 	copyOf := func(read, written float64) *Result {
-		return &Result{sourceCtime: hour(read), Destination: store.Object{Written: hour(written)}}
+		return &Result{SourceCtime: hour(read), Destination: store.Object{Written: hour(written)}}
 	}
 	source := status(setuid, 1)
 	for name, c := range map[string]struct {

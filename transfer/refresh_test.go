@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -13,7 +14,7 @@ import (
 
 // sceneTags is a store whose objects all have the same tags.
 type sceneTags struct {
-	*memStore
+	*memstore.Store
 	tags    map[string]string
 	rejects error // the result of SetTags
 	drops   bool  // SetTags has no effect
@@ -37,8 +38,8 @@ func (s *sceneTags) SetTags(_ context.Context, _ string, tags map[string]string)
 func copyTagsAre(dst sceneTags) sceneFact {
 	return func(s *scene) {
 		given(jobKeepsTags, jobRefreshes)(s)
-		dst.memStore = s.sides[theDst].mem
-		s.job.Source, s.job.Destination = &sceneTags{memStore: s.sides[theSrc].mem, tags: tagA("1")}, new(dst)
+		dst.Store = s.sides[theDst].mem
+		s.job.Source, s.job.Destination = &sceneTags{Store: s.sides[theSrc].mem, tags: tagA("1")}, new(dst)
 	}
 }
 

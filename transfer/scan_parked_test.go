@@ -6,18 +6,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // listings counts how often a store's listing is begun.
 type listings struct {
-	*memStore
+	*memstore.Store
 	n int
 }
 
 func (l *listings) List(opts store.ListOptions) store.Lister {
 	l.n++
-	return l.memStore.List(opts)
+	return l.Store.List(opts)
 }
 
 // TestScanGoesOnWhereItYielded: a scan that gives its slot back again and again begins a listing that cannot start at a key once,
@@ -35,14 +36,14 @@ func TestScanGoesOnWhereItYielded(t *testing.T) {
 			b.n.Now = func() time.Time { return at }
 		}},
 		"another task between": {again: true, between: func(b *bench, task *Task) {
-			b.job.parked.take(newTaskRun(&taskEnv{engine: b.n, job: b.job, task: &Task{ID: task.ID + 1}, lease: b}))
+			b.job.parked.take(bareRun(&taskEnv{engine: b.n, job: b.job, task: &Task{ID: task.ID + 1}, lease: b}))
 		}},
 		"another node between": {again: true, between: func(b *bench, _ *Task) { b.job.parked.from = "elsewhere" }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			src, dst := &listings{memStore: newMemStore()}, newMemStore()
-			src.ab.ListsByKeys = c.byKeys
-			fillStore(src.memStore, 5000, 3)
+			src, dst := &listings{Store: memstore.New()}, memstore.New()
+			src.Caps.ListsByKeys = c.byKeys
+			fillStore(src.Store, 5000, 3)
 			b := newBench(t, src, dst)
 			b.job.CutObjects = stretchKeys // so that each stretch ends with a cut
 			task := Task{ID: 1000, Kind: Scan}
@@ -65,9 +66,9 @@ func TestScanGoesOnWhereItYielded(t *testing.T) {
 				t.Errorf("%d listings in %d runs, want %d", src.n, runs, want)
 			}
 			b.drain()
-			b.equal(src.memStore, dst)
-			if b.totals.Listed != int64(len(src.objects)) || b.totals.Copied != b.totals.Listed {
-				t.Errorf("totals = %+v, want %d listed and copied", b.totals, len(src.objects))
+			b.equal(src.Store, dst)
+			if b.totals.Listed != int64(len(src.Objects)) || b.totals.Copied != b.totals.Listed {
+				t.Errorf("totals = %+v, want %d listed and copied", b.totals, len(src.Objects))
 			}
 		})
 	}

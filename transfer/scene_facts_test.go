@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -62,7 +63,7 @@ func attemptAt(n float64) sceneFact {
 func inSecondPass(s *scene) { s.job.Pass, s.job.PrevStart, s.job.PrevEnd = 2, hour(-5), hour(-4) }
 
 func jobKeepsTags(s *scene) {
-	s.job.Keep.Tags, s.sides[theSrc].mem.ab.Tags, s.sides[theDst].mem.ab.Tags = true, true, true
+	s.job.Keep.Tags, s.sides[theSrc].mem.Caps.Tags, s.sides[theDst].mem.Caps.Tags = true, true, true
 }
 
 func jobCopiesServerSide(s *scene) { s.job.Destination = sceneCopier{testStore: s.sides[theDst].mem} }
@@ -174,8 +175,8 @@ func (i sideOfScene) isDir(s *scene)         { s.sides[i].Kind = store.KindDir }
 func (i sideOfScene) isLink(s *scene)        { s.sides[i].Kind, s.sides[i].Target = store.KindSymlink, "data" }
 func (i sideOfScene) standsForLink(s *scene) { i.meta(store.KindKey, store.KindValueSymlink)(s) }
 func (i sideOfScene) hasListedMD5(s *scene)  { s.sides[i].Sums.Provisional = true }
-func (i sideOfScene) isURL(s *scene)         { s.sides[i].mem.ab.Scheme = store.ListScheme }
-func (i sideOfScene) isS3(s *scene)          { s.sides[i].mem.ab.Scheme = "s3" }
+func (i sideOfScene) isURL(s *scene)         { s.sides[i].mem.Caps.Scheme = store.ListScheme }
+func (i sideOfScene) isS3(s *scene)          { s.sides[i].mem.Caps.Scheme = "s3" }
 
 // differs changes the content, but not the size.
 func (i sideOfScene) differs(s *scene)  { i.holds("DATA")(s) }
@@ -186,20 +187,20 @@ func (i sideOfScene) isCorrupt(s *scene) { s.sides[i].data = "DATA" }
 
 func (i sideOfScene) hasNoSums(s *scene) {
 	side := &s.sides[i]
-	side.mem.reports, side.Sums, side.ETag = false, store.Checksums{}, fmt.Sprint("opaque", i)
+	side.mem.Reports, side.Sums, side.ETag = false, store.Checksums{}, fmt.Sprint("opaque", i)
 }
 
 func (i sideOfScene) isFile(s *scene) {
 	i.hasNoSums(s)
 	side := &s.sides[i]
-	side.mem.ab, side.mem.etags, side.ETag = newMemDisk().ab, false, ""
+	side.mem.Caps, side.mem.ETags, side.ETag = memstore.NewDisk().Caps, false, ""
 }
 
 func (i sideOfScene) holds(data string) sceneFact {
 	return i.with(func(side *sceneSide) {
 		side.data, side.Size = data, int64(len(data))
-		if side.mem.reports {
-			side.Sums = store.Checksums{MD5: memSums([]byte(data)).MD5}
+		if side.mem.Reports {
+			side.Sums = store.Checksums{MD5: memstore.Sums([]byte(data)).MD5}
 			side.ETag = fmt.Sprintf("%x", side.Sums.MD5)
 		}
 	})
@@ -226,11 +227,11 @@ func (i sideOfScene) mtime(n float64) sceneFact {
 }
 
 func (i sideOfScene) alsoHas(key string) sceneFact {
-	return func(s *scene) { s.sides[i].mem.set(key, []byte("other")) }
+	return func(s *scene) { s.sides[i].mem.Set(key, []byte("other")) }
 }
 
 func (i sideOfScene) returns(op string, err error) sceneFact {
-	return func(s *scene) { s.sides[i].mem.fail(memFault{op: op, times: -1, err: err}) }
+	return func(s *scene) { s.sides[i].mem.Fail(memstore.Fault{Op: op, Times: -1, Err: err}) }
 }
 
 // errInScene is a failure of one request that is not retried.
@@ -238,7 +239,7 @@ var errInScene = errorOfClass(store.Permanent)
 
 var errDeniedInScene error = store.Block(&store.Error{Class: store.Auth, Err: errors.New("denied")}, "policy", "allow it")
 
-func errorOfClass(class store.Class) error { return memErr("request", "k", class, "injected") }
+func errorOfClass(class store.Class) error { return memstore.Error("request", "k", class, "injected") }
 
 func (i sideOfScene) fails(op string) sceneFact  { return i.returns(op, errInScene) }
 func (i sideOfScene) denies(op string) sceneFact { return i.returns(op, errDeniedInScene) }
@@ -247,7 +248,7 @@ func (i sideOfScene) denies(op string) sceneFact { return i.returns(op, errDenie
 func (i sideOfScene) gets(n int, op string) sceneFact {
 	return func(s *scene) {
 		s.checks = append(s.checks, func() {
-			if got := s.sides[i].mem.count(op); got != n {
+			if got := s.sides[i].mem.Count(op); got != n {
 				s.bench.t.Errorf("the %s got %d %s requests, want %d", []string{"source", "destination"}[i], got, op, n)
 			}
 		})
@@ -270,7 +271,7 @@ var (
 
 // sceneServer adds optional abilities to a store.
 type sceneServer struct {
-	*memStore
+	*memstore.Store
 	store.VersionStamper
 	policy       store.WritePolicy
 	honorsStamps bool
@@ -291,7 +292,7 @@ func (sceneServer) Fit(m store.Metadata) (store.Metadata, []store.Loss) {
 
 func dstServerIs(server sceneServer) sceneFact {
 	return func(s *scene) {
-		server.memStore = s.sides[theDst].mem
+		server.Store = s.sides[theDst].mem
 		s.job.Destination = server
 	}
 }
@@ -308,3 +309,5 @@ func dstHasOptionSSE(s *scene) {
 func (i sideOfScene) concealsHeader(s *scene) {
 	s.sides[i].Meta.Unknown = map[string]string{"Content-Language": ""}
 }
+
+func dstIgnoresConditions(s *scene) { s.sides[theDst].mem.Caps.Conditional = false }

@@ -8,15 +8,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // sceneHistory is a bucket with versioning that holds the history of one key, oldest first.
 type sceneHistory struct {
-	*memStore
+	*memstore.Store
 	entries []store.Version
-	content map[string]*memStore // by version ID; other IDs address the embedded store
+	content map[string]*memstore.Store // by version ID; other IDs address the embedded store
 }
 
 func (h *sceneHistory) VersionState(context.Context) (store.VersionState, error) {
@@ -33,7 +34,7 @@ func (h *sceneHistory) ListVersions(_ context.Context, q store.VersionQuery) (pa
 	return page, nil
 }
 
-func (h *sceneHistory) AtVersion(_, id string) store.Source { return cmp.Or(h.content[id], h.memStore) }
+func (h *sceneHistory) AtVersion(_, id string) store.Source { return cmp.Or(h.content[id], h.Store) }
 
 // add appends a version with the given content, or a delete marker for "-".
 func (h *sceneHistory) add(idPrefix, data string, start time.Time) store.Version {
@@ -41,8 +42,8 @@ func (h *sceneHistory) add(idPrefix, data string, start time.Time) store.Version
 	at := start.Add(time.Duration(len(h.entries)) * time.Minute)
 	v.Key, v.ModTime = "k", at
 	if !v.Marker {
-		h.content[v.ID] = newMemStore()
-		v.Object = h.content[v.ID].set("k", []byte(data), func(o *store.Object) { o.ModTime = at })
+		h.content[v.ID] = memstore.New()
+		v.Object = h.content[v.ID].Set("k", []byte(data), func(o *store.Object) { o.ModTime = at })
 	}
 	h.entries = append(h.entries, v)
 	return v
@@ -58,11 +59,11 @@ func (h *sceneHistory) RemoveVersion(_ context.Context, _, id string) error {
 }
 
 func (h *sceneHistory) NewVersion(string, store.VersionStamp) store.VersionWriter {
-	return &sceneVersionWriter{memStore: newMemStore(), history: h}
+	return &sceneVersionWriter{Store: memstore.New(), history: h}
 }
 
 type sceneVersionWriter struct {
-	*memStore
+	*memstore.Store
 	history *sceneHistory
 	id      string
 }
@@ -70,9 +71,9 @@ type sceneVersionWriter struct {
 func (w *sceneVersionWriter) Written() (string, bool) { return w.id, false }
 
 func (w *sceneVersionWriter) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	o, err := w.memStore.Put(ctx, key, body, opts)
+	o, err := w.Store.Put(ctx, key, body, opts)
 	if err == nil {
-		w.id = w.history.add("d", string(w.data(key)), hour(0)).ID
+		w.id = w.history.add("d", string(w.Data(key)), hour(0)).ID
 	}
 	return o, err
 }
@@ -82,7 +83,7 @@ func (w *sceneVersionWriter) Put(ctx context.Context, key string, body store.Bod
 func historiesAre(src, dst string) sceneFact {
 	return func(s *scene) {
 		build := func(side *sceneSide, idPrefix, entries string) *sceneHistory {
-			h := &sceneHistory{memStore: newMemStore(), content: map[string]*memStore{}}
+			h := &sceneHistory{Store: memstore.New(), content: map[string]*memstore.Store{}}
 			for _, entry := range entries {
 				h.add(idPrefix, string(entry), side.ModTime)
 			}
@@ -103,8 +104,8 @@ func (s *scene) histories() (src, dst *sceneHistory) {
 func versionIDs(src, dst string) sceneFact {
 	return func(s *scene) {
 		s.job.Histories = &history.Stores{
-			Source:      &sceneHistory{memStore: s.sides[theSrc].mem, entries: []store.Version{{ID: src}}},
-			Destination: &sceneHistory{memStore: s.sides[theDst].mem, entries: []store.Version{{ID: dst}}},
+			Source:      &sceneHistory{Store: s.sides[theSrc].mem, entries: []store.Version{{ID: src}}},
+			Destination: &sceneHistory{Store: s.sides[theDst].mem, entries: []store.Version{{ID: dst}}},
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -33,7 +34,7 @@ type scene struct {
 // sceneSide is the state of the key in one store.
 type sceneSide struct {
 	store.Object
-	mem     *memStore
+	mem     *memstore.Store
 	data    string
 	missing bool
 	statted bool // the entry that the decision gets comes from a Stat, and so has metadata
@@ -101,7 +102,7 @@ func newScene(t *testing.T, facts ...sceneFact) *scene {
 	s := &scene{ctx: t.Context(), task: &Task{Kind: Range}}
 	for i := range s.sides {
 		side := &s.sides[i]
-		side.mem, side.Key, side.ModTime = newMemStore(), "k", hour(float64(i-10))
+		side.mem, side.Key, side.ModTime = memstore.New(), "k", hour(float64(i-10))
 		side.Meta = &store.Metadata{User: map[string]string{}}
 		sideOfScene(i).holds("data")(s)
 	}
@@ -118,7 +119,7 @@ func newScene(t *testing.T, facts ...sceneFact) *scene {
 	}
 	for _, side := range s.sides {
 		if !side.missing {
-			side.mem.objects[side.Key] = &memObject{side.Object, []byte(side.data)}
+			side.mem.Objects[side.Key] = &memstore.Object{Object: side.Object, Data: []byte(side.data)}
 		}
 	}
 	var err error
@@ -142,8 +143,6 @@ func (side sceneSide) entry() *store.Object {
 	}
 	return &side.Object
 }
-
-func (s *scene) copier() *copier { return newCopier(*s.taskEnv, *s.src, s.dst, nil) }
 
 func (s *scene) item() *item {
 	return &item{src: s.src, dst: s.dst, failedClass: s.failedClass, worker: &keyWorker{taskRun: s.taskRun}}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -20,8 +21,8 @@ import (
 // shared, holders die and others take over.
 type shareModel struct {
 	t    *testing.T
-	src  *memStore
-	dst  *memStore
+	src  *memstore.Store
+	dst  *memstore.Store
 	job  *Job
 	nods []*Engine
 
@@ -63,12 +64,12 @@ type modelShare struct {
 // newShareModel makes an object of n parts of 100 bytes, the last one short, at a source like S3.
 func newShareModel(t *testing.T, seed uint64, nodes, parts int) *shareModel {
 	m := &shareModel{
-		t: t, src: newMemStore(), dst: newMemStore(), rnd: rand.New(rand.NewPCG(seed, 3)), tasks: map[uint64]*modelTask{},
+		t: t, src: memstore.New(), dst: memstore.New(), rnd: rand.New(rand.NewPCG(seed, 3)), tasks: map[uint64]*modelTask{},
 		news: make(chan struct{}), runs: map[Kind]int{},
 	}
-	m.src.set("k", content(parts*100-50, seed))
-	m.dst.want = [2]bool{true, true}
-	m.job = &Job{ID: "j", Nonce: "00", Type: "copy", Source: m.src, Destination: memMultipart{m.dst}, Compare: "default",
+	m.src.Set("k", content(parts*100-50, seed))
+	m.dst.Want = [2]bool{true, true}
+	m.job = &Job{ID: "j", Nonce: "00", Type: "copy", Source: m.src, Destination: memstore.Multipart{Store: m.dst}, Compare: "default",
 		Verify: "checksum", Metadata: true, CutObjects: 100, CutBytes: 1 << 30, Pass: 1, Filter: &filter.Filter{}}
 	for i := range nodes {
 		n := NewEngine(fmt.Sprintf("n%d", i), &memSpool{data: map[[32]byte][]byte{}}, slog.New(slog.DiscardHandler), 3, 8<<20)
@@ -126,13 +127,13 @@ func (m *shareModel) run() {
 // equal checks that the object arrived, was counted once, and nothing is left.
 func (m *shareModel) equal() {
 	m.t.Helper()
-	if got, want := m.dst.data("k"), m.src.data("k"); string(got) != string(want) {
+	if got, want := m.dst.Data("k"), m.src.Data("k"); string(got) != string(want) {
 		m.t.Errorf("%d bytes arrived of %d, or others", len(got), len(want))
 	}
 	if len(m.done) != 1 || m.done[0] != record.Copied || m.totals.Copied != 1 || m.totals.Failed != 0 {
 		m.t.Errorf("outcomes %v, counts %+v", m.done, m.totals)
 	}
-	if left := m.dst.leftovers() + m.src.leftovers(); left != "" {
+	if left := m.dst.Leftovers() + m.src.Leftovers(); left != "" {
 		m.t.Errorf("leftovers in the stores = %q, want none", left)
 	}
 }
@@ -140,12 +141,12 @@ func (m *shareModel) equal() {
 // once checks that every part was sent once.
 func (m *shareModel) once() {
 	m.t.Helper()
-	for name, n := range m.dst.writings {
+	for name, n := range m.dst.Writings {
 		if n != 1 {
 			m.t.Errorf("%s was written %d times", name, n)
 		}
 	}
-	if size := int64(len(m.src.data("k"))); m.totals.BytesMoved != size {
+	if size := int64(len(m.src.Data("k"))); m.totals.BytesMoved != size {
 		m.t.Errorf("%d bytes moved of %d", m.totals.BytesMoved, size)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
@@ -20,9 +21,9 @@ func TestLongTransfersHideNoOutage(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const lasts = 10 * time.Minute
 				src := manyObjects(10, 100)
-				b := newOutageBench(t, src, newMemStore())
+				b := newOutageBench(t, src, memstore.New())
 				var l outageLine
-				src.line = l.pass
+				src.Line = l.pass
 				var long sync.WaitGroup
 				long.Go(func() {
 					time.Sleep(5 * time.Millisecond)
@@ -73,15 +74,15 @@ func receive(s request.Store, n int) {
 func TestLongTransferHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lasts = 10 * time.Minute
-		src, dst := manyObjects(400, 100), newMemStore()
+		src, dst := manyObjects(400, 100), memstore.New()
 		b := newOutageBench(t, src, dst)
 		b.job.ID = "hangs"
 		alone := runFree(t, b.n)
 		var l outageLine
-		src.line = l.pass
+		src.Line = l.pass
 		var under sync.WaitGroup
 		under.Go(func() {
-			for dst.count("put") == 0 {
+			for dst.Count("put") == 0 {
 				time.Sleep(time.Millisecond)
 			}
 			l.fail(hanging, lasts)

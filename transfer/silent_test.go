@@ -5,21 +5,22 @@ import (
 	"io"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // silentStore lists MD5s as ETags, and leaves them out of the answers with content.
-type silentStore struct{ *memStore }
+type silentStore struct{ *memstore.Store }
 
 func (s silentStore) Open(ctx context.Context, key string, opts store.OpenOptions) (io.ReadCloser, store.Object, error) {
-	r, o, err := s.memStore.Open(ctx, key, opts)
+	r, o, err := s.Store.Open(ctx, key, opts)
 	o.ETag, o.Sums = "", store.Checksums{}
 	return r, o, err
 }
 
 func (s silentStore) List(opts store.ListOptions) store.Lister {
-	return provisionalLister{s.memStore.List(opts)}
+	return provisionalLister{s.Store.List(opts)}
 }
 
 // provisionalLister gives the sums of a listing that has nothing but ETags.
@@ -37,15 +38,15 @@ func (l provisionalLister) Next(ctx context.Context) ([]store.Object, error) {
 func TestFlipInASilentAnswer(t *testing.T) {
 	for name, size := range map[string]int{"small": 50, "streamed": 500} {
 		t.Run(name, func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
-			src.set("key", make([]byte, size))
+			src, dst := memstore.New(), memstore.New()
+			src.Set("key", make([]byte, size))
 			b := newBench(t, silentStore{src}, dst)
 			b.n.Tuning.BufferedMax = 100
-			src.fail(memFault{op: "open", flip: true, at: 7})
+			src.Fail(memstore.Fault{Op: "open", Flip: true, At: 7})
 			b.pass()
 			b.equal(src, dst)
-			if src.count("open") != 2 {
-				t.Errorf("read %d times", src.count("open"))
+			if src.Count("open") != 2 {
+				t.Errorf("read %d times", src.Count("open"))
 			}
 		})
 	}
@@ -53,11 +54,11 @@ func TestFlipInASilentAnswer(t *testing.T) {
 
 // TestVerifyListedExtras: a key of a list that only the destination has is a difference, one that neither side has is none.
 func TestVerifyListedExtras(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	for _, s := range []*memStore{src, dst} {
-		s.set("both", []byte("same"))
+	src, dst := memstore.New(), memstore.New()
+	for _, s := range []*memstore.Store{src, dst} {
+		s.Set("both", []byte("same"))
 	}
-	dst.set("there", []byte("more"))
+	dst.Set("there", []byte("more"))
 	b := newBench(t, src, dst)
 	b.job.Type = "verify"
 	b.job.List = &keylist.List{Text: pack(t, b.n.Spool, "both\nthere\nneither\n")}

@@ -3,6 +3,7 @@ package transfer
 import (
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -10,14 +11,14 @@ import (
 // TestWhatIsNoObjectByNowIsLeftOut: what a listing of now would leave out is no failure, wherever between listing and reading it is noticed. What a
 // destination refuses is one.
 func TestWhatIsNoObjectByNowIsLeftOut(t *testing.T) {
-	src, dst := newMemDisk(), newMemStore()
+	src, dst := memstore.NewDisk(), memstore.New()
 	for _, key := range []string{"kept", "signs in", "socket", "taken"} {
-		src.set(key, []byte(key))
+		src.Set(key, []byte(key))
 	}
 	refused := func(why error) error { return &store.Error{Op: "open", Class: store.Permanent, Err: why} }
-	src.fail(memFault{op: "open", key: "signs in", err: refused(store.ErrSignIn), times: -1})
-	src.fail(memFault{op: "open", key: "socket", err: refused(store.NoObject("socket")), times: -1})
-	dst.fail(memFault{op: "put", key: "taken", err: refused(store.ErrOwnState), times: -1})
+	src.Fail(memstore.Fault{Op: "open", Key: "signs in", Err: refused(store.ErrSignIn), Times: -1})
+	src.Fail(memstore.Fault{Op: "open", Key: "socket", Err: refused(store.NoObject("socket")), Times: -1})
+	dst.Fail(memstore.Fault{Op: "put", Key: "taken", Err: refused(store.ErrOwnState), Times: -1})
 	b := newBench(t, src, dst)
 	b.pass()
 	if c := b.totals; c.Copied != 1 || c.Filtered != 2 || c.Failed != 1 {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
@@ -20,12 +21,12 @@ func TestHeavyHangingRequestsHoldNoSlots(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dst := newMemStore()
+				dst := memstore.New()
 				b := newOutageBench(t, manyObjects(400, 100), dst)
 				b.job.ID = "hangs"
 				alone := runFree(t, b.n)
 				var l outageLine
-				dst.line = l.pass
+				dst.Line = l.pass
 				ctx, cancel := context.WithCancel(t.Context())
 				ended := make(chan error, 1)
 				go func() {

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
+	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -485,45 +487,59 @@ func (t *taskRun) newListSplitter(lines *taskLines) *splitter {
 	return s
 }
 
-// sharedUploads tracks the uploads of a task whose parts can be given to other nodes.
+// sharedUploads is the objectcopy.Sharer of a task. It tracks the uploads whose parts can be given to
+// other nodes.
 type sharedUploads struct {
-	committer SharingCommitter
-	now       func() time.Time
-	offered   chan struct{} // signals that an upload was added; has capacity 1
+	uploadstate.Sharer // nil if the task's committer cannot share
+	now                func() time.Time
+	offered            chan struct{} // signals that an upload was added; has capacity 1
 
 	mu          sync.Mutex
-	open        []*multipart
+	open        []*objectcopy.HandOut
 	lastRequest time.Time // the time of the latest split request that found nothing to share
 }
 
-// uploadCommitter lets a copy register its upload, so that the task can share it when asked to
-// split.
-type uploadCommitter struct {
-	SharingCommitter
-	uploads *sharedUploads
-}
+// splitRequestTTL is how long an unsatisfied split request is remembered, in case an upload is
+// about to start.
+const splitRequestTTL = 10 * time.Second
 
 func (t *taskRun) newUploads() *sharedUploads {
 	u := &sharedUploads{now: t.engine.Now, offered: make(chan struct{}, 1)}
-	u.committer, _ = t.committer.(SharingCommitter)
+	u.Sharer, _ = t.committer.(uploadstate.Sharer)
 	return u
 }
 
-// wrap returns the committer that the task's copies should use.
-func (u *sharedUploads) wrap(l Committer) Committer {
-	if u.committer == nil {
-		return l
+// forCopies returns the Sharer that the task's copies should use, or nil.
+func (u *sharedUploads) forCopies() objectcopy.Sharer {
+	if u.Sharer == nil {
+		return nil
 	}
-	return uploadCommitter{u.committer, u}
+	return u
+}
+
+// Offer implements objectcopy.Sharer.
+func (u *sharedUploads) Offer(handOut objectcopy.HandOut) (withdraw func()) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.open = append(u.open, &handOut)
+	select {
+	case u.offered <- struct{}{}:
+	default:
+	}
+	return func() {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		u.open = slices.DeleteFunc(u.open, func(other *objectcopy.HandOut) bool { return other == &handOut })
+	}
 }
 
 // handOut gives parts of the open uploads to other nodes.
 func (u *sharedUploads) handOut(ctx context.Context, h limit.HandOff) (err error) {
 	u.mu.Lock()
-	open := append([]*multipart(nil), u.open...)
+	open := slices.Clone(u.open)
 	u.mu.Unlock()
-	for _, m := range open {
-		if h, err = m.handOut(ctx, h); h.Pieces == 0 || err != nil {
+	for _, handOut := range open {
+		if h, err = (*handOut)(ctx, h); h.Pieces == 0 || err != nil {
 			return err
 		}
 	}
@@ -534,27 +550,6 @@ func (u *sharedUploads) handOut(ctx context.Context, h limit.HandOff) (err error
 	defer u.mu.Unlock()
 	u.lastRequest = u.now()
 	return nil
-}
-
-func (u *sharedUploads) add(m *multipart) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.open = append(u.open, m)
-	select {
-	case u.offered <- struct{}{}:
-	default:
-	}
-}
-
-func (u *sharedUploads) remove(m *multipart) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	for i, o := range u.open {
-		if o == m {
-			u.open = append(u.open[:i:i], u.open[i+1:]...)
-			return
-		}
-	}
 }
 
 // takeRequest reports whether there is a recent unsatisfied split request, and clears it.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/memstore"
 )
 
 // TestHeavySplitsCountOnce splits ranges and lists, and what cuts them, at random points: every key is counted once, with digests that
@@ -14,7 +16,7 @@ func TestHeavySplitsCountOnce(t *testing.T) {
 	total := map[Kind]int{}
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			rnd := rand.New(rand.NewPCG(seed, 3))
 			const keys = 5000
 			extras := int64(0)
@@ -23,16 +25,16 @@ func TestHeavySplitsCountOnce(t *testing.T) {
 				if seed%3 == 1 {
 					key = fmt.Sprintf("目录%c/%04x", '一'+rune(i/300), i*7)
 				}
-				src.set(key, []byte(key))
+				src.Set(key, []byte(key))
 				switch {
 				case i/500%2 == 1 && rnd.IntN(10) > 2:
-					dst.set(key, []byte(key)) // a sparse stretch: lists
+					dst.Set(key, []byte(key)) // a sparse stretch: lists
 				case rnd.IntN(40) == 0:
-					dst.set(key+"+", []byte("extra"))
+					dst.Set(key+"+", []byte("extra"))
 					extras++
 				}
 			}
-			src.page, dst.page = 25, 25
+			src.Page, dst.Page = 25, 25
 			b := newSplitBench(t, src, dst, seed)
 			b.job.CutObjects = 600
 			b.next++

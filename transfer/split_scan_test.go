@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -21,13 +22,13 @@ import (
 
 // nameStore is a source of nothing but names.
 type nameStore struct {
-	*memStore
+	*memstore.Store
 	keys []string
 }
 
 // List lists the names.
 func (s *nameStore) List(opts store.ListOptions) store.Lister {
-	size := s.page
+	size := s.Page
 	if opts.Page > 0 {
 		size = min(size, opts.Page)
 	}
@@ -179,9 +180,9 @@ func newScanOracle(t *testing.T, seed uint64) *scanOracle {
 	t.Helper()
 	rnd := rand.New(rand.NewPCG(seed, 5))
 	kinds := slices.Sorted(maps.Keys(names()))
-	src := &nameStore{memStore: newMemStore(), keys: sortedNames(kinds[rnd.IntN(len(kinds))], seed, 10_000+rnd.IntN(30_000))}
-	src.page = 10 + rnd.IntN(150)
-	b := newBench(t, src.memStore, newMemStore())
+	src := &nameStore{Store: memstore.New(), keys: sortedNames(kinds[rnd.IntN(len(kinds))], seed, 10_000+rnd.IntN(30_000))}
+	src.Page = 10 + rnd.IntN(150)
+	b := newBench(t, src.Store, memstore.New())
 	b.job.Type, b.job.Source, b.job.Destination = "list", src, nil
 	return &scanOracle{n: b.n, job: b.job, rnd: rnd, seen: map[string]int{}}
 }
@@ -199,7 +200,7 @@ func TestHeavyScansSplitCountOnce(t *testing.T) {
 			}
 			splits += o.splits
 			t.Logf("seed %d: %d keys like %q, pages of %d, %d splits, %d declined", seed, len(o.seen),
-				o.job.Source.(*nameStore).keys[0], o.job.Source.(*nameStore).page, o.splits, o.declined)
+				o.job.Source.(*nameStore).keys[0], o.job.Source.(*nameStore).Page, o.splits, o.declined)
 		})
 	}
 	t.Logf("%d splits", splits)

@@ -10,16 +10,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // TestSearchOutlivesTheWait: a search for places to cut, begun while a task waited for a slot, goes on after it has got one.
 func TestSearchOutlivesTheWait(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.page = 100
+	src, dst := memstore.New(), memstore.New()
+	src.Page = 100
 	for i := range 800 {
-		src.set(fmt.Sprintf("k%06d", i), []byte("content"))
+		src.Set(fmt.Sprintf("k%06d", i), []byte("content"))
 	}
 	b := newBench(t, src, dst)
 	b.n.Slots = limit.NewSlots(1)
@@ -39,10 +40,10 @@ func TestSearchOutlivesTheWait(t *testing.T) {
 		return ctx.Err()
 	}
 	var puts atomic.Int64
-	dst.fail(memFault{op: "put", times: -1, do: func() {
+	dst.Fail(memstore.Fault{Op: "put", Times: -1, Do: func() {
 		switch puts.Add(1) {
 		case 1: // holds the only slot until the search has begun
-			src.fail(memFault{op: "list", err: &store.Error{Op: "list", Class: store.Transient, Err: errors.New("slow down")}})
+			src.Fail(memstore.Fault{Op: "list", Err: &store.Error{Op: "list", Class: store.Transient, Err: errors.New("slow down")}})
 			s.requests <- struct{}{}
 			wait(searching)
 		case 2: // the wait that the search began in is over

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -42,16 +43,16 @@ type benchCut struct {
 
 var errLostSplit = errors.New("the answer to the split is lost")
 
-func newSplitBench(t *testing.T, src, dst *memStore, seed uint64) *splitBench {
+func newSplitBench(t *testing.T, src, dst *memstore.Store, seed uint64) *splitBench {
 	b := &splitBench{
 		bench: newBench(t, src, dst), rnd: rand.New(rand.NewPCG(seed, 7)), requests: make(chan struct{}, 1),
 		cutOf: map[uint64]*benchCut{}, splits: map[Kind]int{}, every: 5 + int64(seed%7),
 	}
 	b.n.Tuning.SplitWorth = 0
-	for _, s := range []*memStore{src, dst} {
+	for _, s := range []*memstore.Store{src, dst} {
 		for _, op := range []string{"list", "put"} {
-			f := s.fail(memFault{op: op, times: -1})
-			f.do = b.ask
+			f := s.Fail(memstore.Fault{Op: op, Times: -1})
+			f.Do = b.ask
 		}
 	}
 	return b
@@ -89,7 +90,7 @@ func (l *splitLedger) Split(_ context.Context, at string, atLine int64) error {
 		}
 	} else if at <= task.From || task.To != "" && at >= task.To {
 		l.t.Errorf("split at %q of [%q, %q)", at, task.From, task.To)
-	} else if key, _ := store.After(at); l.job.List == nil && l.job.Source.(*memStore).data(key) == nil && l.job.Destination.(*memStore).data(key) == nil {
+	} else if key, _ := store.After(at); l.job.List == nil && l.job.Source.(*memstore.Store).Data(key) == nil && l.job.Destination.(*memstore.Store).Data(key) == nil {
 		l.t.Errorf("split behind %q, which does not exist", key)
 	}
 	fate := l.b.rnd.IntN(8)
@@ -202,14 +203,14 @@ func TestBisectFindsMiddle(t *testing.T) {
 		for _, bounded := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, bounded %v", name, bounded), func(t *testing.T) {
 				const keys = 4000
-				src := newMemStore()
+				src := memstore.New()
 				var sorted []string
 				for i := range keys {
-					src.set(shapes[name](i), []byte("x"))
+					src.Set(shapes[name](i), []byte("x"))
 					sorted = append(sorted, shapes[name](i))
 				}
 				slices.Sort(sorted)
-				b := newBench(t, src, newMemStore())
+				b := newBench(t, src, memstore.New())
 				source := b.n.detachedEnv(b.job, &Task{}, b).requests.Source()
 				stop, probes := "", 0
 				if bounded {
@@ -235,11 +236,11 @@ func TestBisectFindsMiddle(t *testing.T) {
 
 // TestBisectFindsNothing: with nothing, or a single key, left there is no place to cut.
 func TestBisectFindsNothing(t *testing.T) {
-	src := newMemStore()
+	src := memstore.New()
 	for _, k := range []string{"a", "b", "c"} {
-		src.set(k, []byte("x"))
+		src.Set(k, []byte("x"))
 	}
-	b := newBench(t, src, newMemStore())
+	b := newBench(t, src, memstore.New())
 	for _, c := range []struct{ low, stop string }{{"c", ""}, {"b", ""}, {"b", store.Next("c")}, {"a", store.Next("b")}} {
 		source := b.n.detachedEnv(b.job, &Task{}, b).requests.Source()
 		if got := keyspace.Bisect(t.Context(), listing.KeysAbove(source, c.stop), c.low, c.stop); got != "" {
@@ -258,9 +259,9 @@ func (l *lifeLease) Moved(n int64) { l.moved.Add(n) }
 
 // TestTasksShowLife: listing and copying are signs of life, as many as bytes and pages on either side.
 func TestTasksShowLife(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	const size = 1 << 16
-	src.set("a", make([]byte, size))
+	src.Set("a", make([]byte, size))
 	b := newBench(t, src, dst)
 	for _, c := range []struct {
 		task Task
@@ -292,9 +293,9 @@ func (l *blockedLedger) Split(ctx context.Context, at string, atLine int64) erro
 
 // TestSplitWhileWaiting: a task whose copies hold all slots answers all the same.
 func TestSplitWhileWaiting(t *testing.T) {
-	src, dst := newMemDisk(), newMemStore()
-	fillStore(src.memStore, 9, 1)
-	b := newSplitBench(t, src.memStore, newMemStore(), 1)
+	src, dst := memstore.NewDisk(), memstore.New()
+	fillStore(src.Store, 9, 1)
+	b := newSplitBench(t, src.Store, memstore.New(), 1)
 	b.job.Source, b.job.Destination = src, dst
 	b.n.Slots = limit.NewSlots(1)
 	scan := Task{ID: 1000, Kind: Scan}
@@ -306,7 +307,7 @@ func TestSplitWhileWaiting(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	free := make(chan struct{})
-	dst.fail(memFault{op: "put", do: func() {
+	dst.Fail(memstore.Fault{Op: "put", Do: func() {
 		b.requests <- struct{}{}
 		select {
 		case <-free:
@@ -319,5 +320,5 @@ func TestSplitWhileWaiting(t *testing.T) {
 		t.Fatalf("Run() = %v, splits = %v; want nil and 1 split of a list task", err, b.splits)
 	}
 	b.run()
-	b.equal(src.memStore, dst)
+	b.equal(src.Store, dst)
 }

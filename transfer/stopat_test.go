@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -25,12 +26,12 @@ func TestStopAtAnError(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			fillStore(src, 30, 9)
 			if c.class != "" {
-				src.fail(memFault{op: "open", key: "bad", times: -1, err: memErr("open", "bad", c.class, "not this one")})
+				src.Fail(memstore.Fault{Op: "open", Key: "bad", Times: -1, Err: memstore.Error("open", "bad", c.class, "not this one")})
 			}
-			src.set("bad", []byte("x"))
+			src.Set("bad", []byte("x"))
 			b := newBench(t, src, dst)
 			b.job.Type, b.job.StopOnError = c.kind, c.on
 			b.todo = []Task{{ID: 1000, Kind: Scan}}
@@ -49,7 +50,7 @@ func TestStopAtAnError(t *testing.T) {
 				!strings.Contains(err.Error(), "not this one") || b.totals.Failed != 0 {
 				t.Fatalf("totals = %+v, error = %v; want 0 failed and a JobError of class %v that names the key and the cause", b.totals, err, c.class)
 			}
-			src.faults = nil
+			src.Faults = nil
 			last := b.todo[len(b.todo)-1]
 			last.Takeover = true
 			if _, err := b.one(&last); err != nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -75,7 +76,7 @@ func TestStreamToDiskIsFlushed(t *testing.T) {
 
 func TestStreamToDiskFailsIfTheFlushFails(t *testing.T) {
 	d := newStreamDisk(t)
-	d.flushErr = memErr("flush", streamKey, store.Permanent, "input/output error")
+	d.flushErr = memstore.Error("flush", streamKey, store.Permanent, "input/output error")
 	if err := d.write(Stream{Content: strings.NewReader(longStream)}); !errors.Is(err, d.flushErr) {
 		t.Errorf("WriteStream() = %v, want %v", err, d.flushErr)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -228,14 +229,14 @@ func (b *bench) again() {
 	b.totals, b.records, b.failed, b.toDelete, b.classes = Counts{}, nil, nil, nil, map[string]int64{}
 }
 
-func (b *bench) equal(src, dst *memStore) {
+func (b *bench) equal(src, dst *memstore.Store) {
 	b.t.Helper()
-	for k, o := range src.objects {
-		if got := dst.data(k); string(got) != string(o.data) || dst.objects[k] == nil {
+	for k, o := range src.Objects {
+		if got := dst.Data(k); string(got) != string(o.Data) || dst.Objects[k] == nil {
 			b.t.Errorf("%q is not equal at the destination", k)
 		}
 	}
-	if left := dst.leftovers(); left != "" {
+	if left := dst.Leftovers(); left != "" {
 		b.t.Errorf("left at the destination: %s", left)
 	}
 }
@@ -252,7 +253,7 @@ func (b *bench) record(key string) record.Record {
 }
 
 // fillStore puts n objects with keys in several directories and odd names.
-func fillStore(s *memStore, n int, seed uint64) {
+func fillStore(s *memstore.Store, n int, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	for i := range n {
 		key := fmt.Sprintf("d%d/k%05d", i%7, i)
@@ -263,13 +264,11 @@ func fillStore(s *memStore, n int, seed uint64) {
 		for j := range data {
 			data[j] = byte(rnd.Uint32())
 		}
-		s.set(key, data)
+		s.Set(key, data)
 	}
 }
 
 type testStore interface {
 	store.Destination
-	mem() *memStore
+	Mem() *memstore.Store
 }
-
-func (s *memStore) mem() *memStore { return s }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -19,24 +20,24 @@ func TestVerifyJob(t *testing.T) {
 		name     string
 		src, dst testStore
 	}{
-		{"stores", newMemStore(), newMemStore()},
-		{"disk and store", newMemDisk(), newMemStore()},
-		{"disks", newMemDisk(), newMemDisk()},
+		{"stores", memstore.New(), memstore.New()},
+		{"disk and store", memstore.NewDisk(), memstore.New()},
+		{"disks", memstore.NewDisk(), memstore.NewDisk()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			src, dst := c.src.mem(), c.dst.mem()
+			src, dst := c.src.Mem(), c.dst.Mem()
 			at := time.Date(2024, 1, 2, 3, 4, 5, 6, time.UTC)
 			same := func(o *store.Object) { o.ModTime = at }
 			for i := range 1200 {
-				src.set(fmt.Sprintf("k%04d", i), fmt.Append(nil, "content ", i), same)
-				dst.set(fmt.Sprintf("k%04d", i), fmt.Append(nil, "content ", i), same)
+				src.Set(fmt.Sprintf("k%04d", i), fmt.Append(nil, "content ", i), same)
+				dst.Set(fmt.Sprintf("k%04d", i), fmt.Append(nil, "content ", i), same)
 			}
-			src.set("missing", []byte("m"))
-			src.set("other", []byte("abc"), same)
-			dst.set("other", []byte("abd"), same)
-			src.set("size", []byte("abc"))
-			dst.set("size", []byte("abcd"))
-			dst.set("extra", nil)
+			src.Set("missing", []byte("m"))
+			src.Set("other", []byte("abc"), same)
+			dst.Set("other", []byte("abd"), same)
+			src.Set("size", []byte("abc"))
+			dst.Set("size", []byte("abcd"))
+			dst.Set("extra", nil)
 			b := newBench(t, c.src, c.dst)
 			b.job.Type = "verify"
 			b.pass()
@@ -46,7 +47,7 @@ func TestVerifyJob(t *testing.T) {
 			if b.classes["missing"] != 1 || b.classes["differs"] != 2 {
 				t.Errorf("failure classes = %v, want 1 missing and 2 differs", b.classes)
 			}
-			if dst.count("put") != 0 {
+			if dst.Count("put") != 0 {
 				t.Error("a verify job wrote")
 			}
 		})
@@ -54,7 +55,7 @@ func TestVerifyJob(t *testing.T) {
 }
 
 func TestListJob(t *testing.T) {
-	src := newMemStore()
+	src := memstore.New()
 	fillStore(src, 1500, 10)
 	b := newBench(t, src, nil)
 	b.job.Destination, b.job.Type = nil, "list"
@@ -65,7 +66,7 @@ func TestListJob(t *testing.T) {
 }
 
 func TestUnorderedListingIsRefused(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	b := newBench(t, disordered{src}, dst)
 	task := Task{ID: 1, Kind: Scan}
 	_, err := b.one(&task)
@@ -75,7 +76,7 @@ func TestUnorderedListingIsRefused(t *testing.T) {
 }
 
 // disordered lists keys that do not ascend.
-type disordered struct{ *memStore }
+type disordered struct{ *memstore.Store }
 
 func (d disordered) List(store.ListOptions) store.Lister { return &disorderedLister{} }
 
@@ -89,11 +90,11 @@ func (l *disorderedLister) Next(context.Context) ([]store.Object, error) {
 func (l *disorderedLister) Close() error { return nil }
 
 func TestRelistAgreesWithCopy(t *testing.T) {
-	src := newMemStore()
+	src := memstore.New()
 	fillStore(src, 700, 11)
-	b := newBench(t, src, newMemStore())
+	b := newBench(t, src, memstore.New())
 	var want Digest
-	for _, o := range src.objects {
+	for _, o := range src.Objects {
 		want = want.Add(checksum.DigestOf(&o.Object))
 	}
 	task := Task{ID: 1, Kind: Relist}
@@ -115,13 +116,13 @@ func (l *captureLedger) Advance(_ context.Context, a Advance) (bool, error) {
 }
 
 func TestPreview(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
-	src.set("a", []byte("1"))
-	src.set("b", []byte("2"))
-	src.set("c", []byte("3"))
-	dst.set("b", []byte("2"))
-	dst.set("c", []byte("4"))
-	dst.set("d", nil)
+	src, dst := memstore.New(), memstore.New()
+	src.Set("a", []byte("1"))
+	src.Set("b", []byte("2"))
+	src.Set("c", []byte("3"))
+	dst.Set("b", []byte("2"))
+	dst.Set("c", []byte("4"))
+	dst.Set("d", nil)
 	b := newBench(t, src, dst)
 	var got []string
 	err := b.n.Preview(context.Background(), b.job, func(p Preview) error {

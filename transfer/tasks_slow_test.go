@@ -8,11 +8,12 @@ import (
 	"sort"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func TestCutsTileAndBound(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 9000, 3)
 	b := newBench(t, src, dst)
 	b.job.CutObjects = 700
@@ -21,7 +22,7 @@ func TestCutsTileAndBound(t *testing.T) {
 		t.Fatalf("one() = %v, %v, want true, nil", done, err)
 	}
 	var keys []string
-	for k := range src.objects {
+	for k := range src.Objects {
 		keys = append(keys, k)
 	}
 	sort.Strings(keys)
@@ -46,20 +47,20 @@ func TestExtrasCountOnce(t *testing.T) {
 	for _, seed := range []uint64{1, 2, 3, 4} {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 2))
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			extras := int64(0)
 			for i := range 6000 {
 				key := fmt.Sprintf("k%05d", i)
 				dense := i/1000%2 == 0
 				switch {
 				case rnd.IntN(5) == 0:
-					dst.set(key, []byte("extra"))
+					dst.Set(key, []byte("extra"))
 					extras++
 				case dense || rnd.IntN(20) == 0:
-					src.set(key, []byte(key))
+					src.Set(key, []byte(key))
 				default:
-					src.set(key, []byte(key))
-					dst.set(key, []byte(key))
+					src.Set(key, []byte(key))
+					dst.Set(key, []byte(key))
 				}
 			}
 			b := newBench(t, src, dst)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -20,13 +21,13 @@ func TestCopyWhole(t *testing.T) {
 		name     string
 		src, dst testStore
 	}{
-		{"store to store", newMemStore(), newMemStore()},
-		{"disk to store", newMemDisk(), newMemStore()},
-		{"store to disk", newMemStore(), newMemDisk()},
-		{"disk to disk", newMemDisk(), newMemDisk()},
+		{"store to store", memstore.New(), memstore.New()},
+		{"disk to store", memstore.NewDisk(), memstore.New()},
+		{"store to disk", memstore.New(), memstore.NewDisk()},
+		{"disk to disk", memstore.NewDisk(), memstore.NewDisk()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			src, dst := c.src.mem(), c.dst.mem()
+			src, dst := c.src.Mem(), c.dst.Mem()
 			fillStore(src, 2500, 1)
 			b := newBench(t, c.src, c.dst)
 			b.pass()
@@ -39,27 +40,27 @@ func TestCopyWhole(t *testing.T) {
 					t.Fatalf("%q was not found in a listing", r.Key)
 				}
 			}
-			puts := dst.count("put")
+			puts := dst.Count("put")
 			b.again()
 			b.pass()
-			if b.totals.Skipped != 2500 || dst.count("put") != puts {
-				t.Errorf("second pass: %+v, %d more puts", b.totals, dst.count("put")-puts)
+			if b.totals.Skipped != 2500 || dst.Count("put") != puts {
+				t.Errorf("second pass: %+v, %d more puts", b.totals, dst.Count("put")-puts)
 			}
 		})
 	}
 }
 
 func TestScanCutsByDensity(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 5000, 2)
 	b := newBench(t, src, dst)
 	b.job.CutObjects = 1500
 	b.pass()
 	b.again()
 	for i := 0; i < 5000; i += 100 { // one in a hundred changes: sparse
-		src.set(fmt.Sprintf("d%d/k%05d", i%7, i), []byte("changed"))
+		src.Set(fmt.Sprintf("d%d/k%05d", i%7, i), []byte("changed"))
 	}
-	lists := dst.count("list")
+	lists := dst.Count("list")
 	scan := Task{ID: 1000, Kind: Scan}
 	if done, err := b.one(&scan); err != nil || !done {
 		t.Fatalf("one() = %v, %v, want true, nil", done, err)
@@ -75,16 +76,16 @@ func TestScanCutsByDensity(t *testing.T) {
 	if b.totals.Copied != changed || b.totals.Copied == 0 {
 		t.Errorf("totals = %+v, want %d copied, and more than 0", b.totals, changed)
 	}
-	t.Logf("%d lists at the destination", dst.count("list")-lists)
+	t.Logf("%d lists at the destination", dst.Count("list")-lists)
 }
 
 // TestFirstCutsAreShort: nodes that wait for a pass to begin get a part each of its first page; a pass that goes on, or a part
 // of it, is cut by what the job says.
 func TestFirstCutsAreShort(t *testing.T) {
-	src := newMemStore()
+	src := memstore.New()
 	fillStore(src, 9000, 3)
 	for from, want := range map[string][]int64{"": {125, 125, 125, 125, 125, 125, 125, 125, 1000, 1000, 1000, 5000}, firstKey(src): {8999}} {
-		b := newBench(t, src, newMemStore())
+		b := newBench(t, src, memstore.New())
 		scan := Task{ID: 1000, Kind: Scan, From: from}
 		if done, err := b.one(&scan); err != nil || !done {
 			t.Fatalf("one() = %v, %v, want true, nil", done, err)
@@ -99,12 +100,12 @@ func TestFirstCutsAreShort(t *testing.T) {
 	}
 }
 
-func firstKey(s *memStore) string {
-	return store.Next(slices.Min(slices.Collect(maps.Keys(s.objects))))
+func firstKey(s *memstore.Store) string {
+	return store.Next(slices.Min(slices.Collect(maps.Keys(s.Objects))))
 }
 
-func countKeys(s *memStore, from, to string) (n int64) {
-	for k := range s.objects {
+func countKeys(s *memstore.Store, from, to string) (n int64) {
+	for k := range s.Objects {
 		if k >= from && k < to {
 			n++
 		}
@@ -114,7 +115,7 @@ func countKeys(s *memStore, from, to string) (n int64) {
 
 // A scan that dies between two advances must not have counted the keys between them.
 func TestScanTakenOverCountsOnce(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 3000, 12)
 	b := newBench(t, src, dst)
 	b.job.CutObjects = 20 // an advance each 160 keys, amid stretches
@@ -134,13 +135,13 @@ func TestScanTakenOverCountsOnce(t *testing.T) {
 }
 
 func TestFilterAndSkippedKinds(t *testing.T) {
-	src, dst := newMemDisk(), newMemStore()
-	src.set("a.jpg", []byte("1"))
-	src.set("b.txt", []byte("2"))
-	src.set("tmp/c.jpg", []byte("3"))
-	src.set("sock", nil, func(o *store.Object) { o.Kind, o.Reason = store.KindSkipped, "socket" })
-	src.set("dir/", nil, func(o *store.Object) {
-		o.Kind, o.Err = store.KindSkipped, memErr("list", "dir/", store.Auth, "permission denied")
+	src, dst := memstore.NewDisk(), memstore.New()
+	src.Set("a.jpg", []byte("1"))
+	src.Set("b.txt", []byte("2"))
+	src.Set("tmp/c.jpg", []byte("3"))
+	src.Set("sock", nil, func(o *store.Object) { o.Kind, o.Reason = store.KindSkipped, "socket" })
+	src.Set("dir/", nil, func(o *store.Object) {
+		o.Kind, o.Err = store.KindSkipped, memstore.Error("list", "dir/", store.Auth, "permission denied")
 	})
 	b := newBench(t, src, dst)
 	b.job.Filter = &filter.Filter{Include: []string{"*.jpg", "dir/", "sock"}, Exclude: []string{"tmp/**"}}
@@ -157,12 +158,12 @@ func TestFilterAndSkippedKinds(t *testing.T) {
 }
 
 func TestLostAndCorruptedAreFound(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 50, 4)
-	src.set("lost", []byte("lost"))
-	src.set("flipped", []byte("flipped"))
-	dst.fail(memFault{op: "put", key: "lost", lose: true, times: -1})
-	dst.fail(memFault{op: "put", key: "flipped", flip: true, times: -1})
+	src.Set("lost", []byte("lost"))
+	src.Set("flipped", []byte("flipped"))
+	dst.Fail(memstore.Fault{Op: "put", Key: "lost", Lose: true, Times: -1})
+	dst.Fail(memstore.Fault{Op: "put", Key: "flipped", Flip: true, Times: -1})
 	b := newBench(t, src, dst)
 	b.pass()
 	if b.totals.Failed != 2 || b.totals.Copied != 50 || b.classes["mismatch"] != 2 {
@@ -174,7 +175,7 @@ func TestLostAndCorruptedAreFound(t *testing.T) {
 		}
 	}
 	// What failed is retried from the segments, and counts once in the end.
-	dst.faults = nil
+	dst.Faults = nil
 	for _, seg := range b.failed {
 		b.next++
 		b.todo = append(b.todo, Task{ID: b.next, Kind: List, Segment: seg, EndLine: seg.Lines, Retry: true})
@@ -188,22 +189,22 @@ func TestLostAndCorruptedAreFound(t *testing.T) {
 }
 
 func TestTakeoverCountsRecovered(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 100, 5)
 	b := newBench(t, src, dst)
 	scan := Task{ID: 1000, Kind: Scan}
 	if _, err := b.one(&scan); err != nil {
 		t.Fatal(err)
 	}
-	old := dst.now() // before the pass, by the destination's clock
-	b.job.PassStart = dst.now()
+	old := dst.Now() // before the pass, by the destination's clock
+	b.job.PassStart = dst.Now()
 	n := 0
-	for k, o := range src.objects {
+	for k, o := range src.Objects {
 		switch n++; {
 		case n <= 10: // was there before
-			dst.set(k, o.data, func(d *store.Object) { d.ModTime = old })
+			dst.Set(k, o.Data, func(d *store.Object) { d.ModTime = old })
 		case n <= 40: // written by the dead holder
-			dst.set(k, o.data)
+			dst.Set(k, o.Data)
 		}
 	}
 	for i := range b.todo {
@@ -214,13 +215,13 @@ func TestTakeoverCountsRecovered(t *testing.T) {
 	if c := b.totals; c.Skipped != 10 || c.Copied != 90 || c.Recovered != 30 {
 		t.Errorf("totals = %+v, want 10 skipped, 90 copied and 30 recovered", c)
 	}
-	if dst.count("put") != 60 {
-		t.Errorf("got %d puts, want 60", dst.count("put"))
+	if dst.Count("put") != 60 {
+		t.Errorf("got %d puts, want 60", dst.Count("put"))
 	}
 }
 
 func TestStopAndResume(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 3000, 6)
 	b := newBench(t, src, dst)
 	scan := Task{ID: 1000, Kind: Scan}
@@ -229,14 +230,14 @@ func TestStopAndResume(t *testing.T) {
 	}
 	task := b.todo[0]
 	b.todo = b.todo[1:]
-	stopAt := dst.fail(memFault{op: "put", nth: 100})
+	stopAt := dst.Fail(memstore.Fault{Op: "put", Nth: 100})
 	var once sync.Once
-	stopAt.do = func() { once.Do(func() { close(b.stop) }) }
+	stopAt.Do = func() { once.Do(func() { close(b.stop) }) }
 	done, err := b.one(&task)
 	if !errors.Is(err, ErrStopped) || done {
 		t.Fatalf("one() = %v, %v, want false, ErrStopped", done, err)
 	}
-	puts := dst.count("put")
+	puts := dst.Count("put")
 	if task.From == "" || b.totals.Copied != int64(puts) {
 		t.Errorf("stopped at %q with %d counted, %d put", task.From, b.totals.Copied, puts)
 	}
@@ -245,13 +246,13 @@ func TestStopAndResume(t *testing.T) {
 	b.todo = append(b.todo, task)
 	b.drain()
 	b.equal(src, dst)
-	if dst.count("put") != 3000 {
-		t.Errorf("%d puts for 3000 objects", dst.count("put"))
+	if dst.Count("put") != 3000 {
+		t.Errorf("%d puts for 3000 objects", dst.Count("put"))
 	}
 }
 
 func TestYieldingScanGoesOn(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 5000, 7)
 	b := newBench(t, src, dst)
 	b.yields = 2
@@ -260,11 +261,11 @@ func TestYieldingScanGoesOn(t *testing.T) {
 }
 
 func TestFenceEndsTask(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	fillStore(src, 500, 8)
 	b := newBench(t, src, dst)
-	f := dst.fail(memFault{op: "put", nth: 20})
-	f.do = func() {
+	f := dst.Fail(memstore.Fault{Op: "put", Nth: 20})
+	f.Do = func() {
 		b.mu.Lock()
 		b.fence = fmt.Errorf("deadline passed: %w", ErrFenced)
 		b.mu.Unlock()
@@ -278,17 +279,17 @@ func TestFenceEndsTask(t *testing.T) {
 	if !errors.Is(err, ErrFenced) {
 		t.Fatal(err)
 	}
-	if dst.count("put") > 20+16 || b.totals.Copied != 0 {
-		t.Errorf("%d puts after the lease was lost, %d counted", dst.count("put"), b.totals.Copied)
+	if dst.Count("put") > 20+16 || b.totals.Copied != 0 {
+		t.Errorf("%d puts after the lease was lost, %d counted", dst.Count("put"), b.totals.Copied)
 	}
 }
 
 func TestDestinationThatTakesNothing(t *testing.T) {
 	for _, class := range []store.Class{store.Full, store.Auth} {
 		t.Run(string(class), func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			fillStore(src, 300, 9)
-			dst.fail(memFault{op: "put", times: -1, err: memErr("put", "", class, "no")})
+			dst.Fail(memstore.Fault{Op: "put", Times: -1, Err: memstore.Error("put", "", class, "no")})
 			b := newBench(t, src, dst)
 			scan := Task{ID: 1000, Kind: Scan}
 			if _, err := b.one(&scan); err != nil {
@@ -300,8 +301,8 @@ func TestDestinationThatTakesNothing(t *testing.T) {
 			if !errors.As(err, &stop) || stop.Class != class {
 				t.Fatal(err)
 			}
-			if dst.count("put") > 16+maxSamples || b.totals.Failed != 0 {
-				t.Errorf("%d writes were tried and %d objects failed, want few writes and no failures", dst.count("put"), b.totals.Failed)
+			if dst.Count("put") > 16+maxSamples || b.totals.Failed != 0 {
+				t.Errorf("%d writes were tried and %d objects failed, want few writes and no failures", dst.Count("put"), b.totals.Failed)
 			}
 		})
 	}
@@ -312,16 +313,16 @@ func TestDestinationThatTakesNothing(t *testing.T) {
 func TestSourceThatRefusesToBeRead(t *testing.T) {
 	for _, code := range []string{"InvalidAccessKeyId", ""} {
 		t.Run("code "+code, func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
+			src, dst := memstore.New(), memstore.New()
 			if code == "" {
-				src.ab = newMemDisk().ab
+				src.Caps = memstore.NewDisk().Caps
 			}
 			fillStore(src, 49, 9)
 			b := newBench(t, src, dst)
 			b.pass() // A read that succeeded among the denials would start their count again.
-			served := src.count("open")
+			served := src.Count("open")
 			fillStore(src, 349, 9)
-			src.fail(memFault{op: "open", times: -1, err: &store.Error{Op: "get", Class: store.Auth, Code: code, Err: errors.New("no")}})
+			src.Fail(memstore.Fault{Op: "open", Times: -1, Err: &store.Error{Op: "get", Class: store.Auth, Code: code, Err: errors.New("no")}})
 			b.again()
 			scan := Task{ID: 1000, Kind: Scan}
 			if _, err := b.one(&scan); err != nil {
@@ -335,7 +336,7 @@ func TestSourceThatRefusesToBeRead(t *testing.T) {
 			if stopped := errors.As(err, &stop); stopped != (code != "") || stopped && (stop.Class != store.Auth || !strings.HasPrefix(err.Error(), "source: ")) {
 				t.Fatal(err)
 			}
-			if tried := src.count("open") - served; code != "" && tried > blame.DenialsInARow+64 || code == "" && tried < 300 {
+			if tried := src.Count("open") - served; code != "" && tried > blame.DenialsInARow+64 || code == "" && tried < 300 {
 				t.Errorf("%d reads were tried", tried)
 			}
 		})
@@ -343,15 +344,15 @@ func TestSourceThatRefusesToBeRead(t *testing.T) {
 }
 
 func TestVanishedAndChanged(t *testing.T) {
-	src, dst := newMemDisk(), newMemStore()
-	src.set("gone", []byte("x"))
-	src.set("kept", []byte("y"))
+	src, dst := memstore.NewDisk(), memstore.New()
+	src.Set("gone", []byte("x"))
+	src.Set("kept", []byte("y"))
 	b := newBench(t, src, dst)
 	scan := Task{ID: 1000, Kind: Scan}
 	if _, err := b.one(&scan); err != nil {
 		t.Fatal(err)
 	}
-	src.remove("gone")
+	src.Remove("gone")
 	b.drain()
 	if c := b.totals; c.Vanished != 1 || c.Copied != 1 {
 		t.Errorf("totals = %+v, want 1 vanished and 1 copied", c)

@@ -8,13 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
 
 // throttle makes s throttle one kind of call, from now on and for the given time.
-func throttle(s *memStore, only string, lasts time.Duration) *outageLine {
+func throttle(s *memstore.Store, only string, lasts time.Duration) *outageLine {
 	l := new(outageLine)
-	s.line = l.pass
+	s.Line = l.pass
 	l.fail(func(ctx context.Context, op string) error {
 		if op != only {
 			return nil
@@ -30,7 +31,7 @@ func TestThrottlingFailsNoObject(t *testing.T) {
 		for _, objects := range []int{1, 100} {
 			t.Run(fmt.Sprint(op, "/", objects), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					d := newDeleteBench(t, manyObjects(objects, 100), newMemStore(), "extra")
+					d := newDeleteBench(t, manyObjects(objects, 100), memstore.New(), "extra")
 					d.n.Sleep, d.job.SourceEndpoint, d.job.DestinationEndpoint = request.Sleep, "mem://src", "mem://dst"
 					side := d.dst
 					if op == "open" {
@@ -50,7 +51,7 @@ func TestThrottlingFailsNoObject(t *testing.T) {
 func TestThrottledTaskStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		src := manyObjects(10, 100)
-		b := newOutageBench(t, src, newMemStore())
+		b := newOutageBench(t, src, memstore.New())
 		throttle(src, "open", time.Hour)
 		err := b.endEarly(Task{ID: 1, Kind: Range}, time.Minute, waysToEnd["stopped"])
 		if !errors.Is(err, ErrStopped) || b.totals.Failed != 0 {

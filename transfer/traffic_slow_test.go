@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -14,12 +15,12 @@ import (
 // TestTrafficAgreesWithTheSums: what is counted live is what the job's sums say in the end, attempts that failed included; a
 // second pass settles the same objects and writes nothing.
 func TestTrafficAgreesWithTheSums(t *testing.T) {
-	src, dst := newMemStore(), newMemStore()
+	src, dst := memstore.New(), memstore.New()
 	for i := range 60 {
-		src.set(fmt.Sprintf("k%03d", i), bytes.Repeat([]byte{byte(i)}, 1000*i))
+		src.Set(fmt.Sprintf("k%03d", i), bytes.Repeat([]byte{byte(i)}, 1000*i))
 	}
-	src.set("large", bytes.Repeat([]byte("x"), 40<<20))
-	dst.fail(memFault{op: "put", times: 3, err: memErr("put", "k", store.Transient, "planned")})
+	src.Set("large", bytes.Repeat([]byte("x"), 40<<20))
+	dst.Fail(memstore.Fault{Op: "put", Times: 3, Err: memstore.Error("put", "k", store.Transient, "planned")})
 	b := newBench(t, src, dst)
 	b.job.Traffic = &request.Traffic{}
 	b.n.Tuning.MultipartMin = 16 << 20

@@ -3,14 +3,15 @@ package transfer
 import (
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
 
 // TestTrafficOfVerify: both sides are read, and told apart.
 func TestTrafficOfVerify(t *testing.T) {
-	src, dst := newMemDisk(), newMemDisk() // which report no sums
-	src.set("a", make([]byte, 5000))
-	dst.set("a", make([]byte, 5000))
+	src, dst := memstore.NewDisk(), memstore.NewDisk() // which report no sums
+	src.Set("a", make([]byte, 5000))
+	dst.Set("a", make([]byte, 5000))
 	b := newBench(t, src, dst)
 	b.job.Type, b.job.Compare, b.job.Traffic = "verify", "checksum", &request.Traffic{}
 	b.pass()

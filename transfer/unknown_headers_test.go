@@ -11,7 +11,7 @@ import (
 func TestWithheldMetadataIsLost(t *testing.T) {
 	withhold := func(o *store.Object) { o.Meta.Unknown = map[string]string{store.UnknownUserMetadata: ""} }
 	runMoveTest(t, "by a new copy", func(m *moveBench) {
-		m.src.set(moveKey, []byte(moveContent), withhold)
+		m.src.Set(moveKey, []byte(moveContent), withhold)
 		m.copy()
 		if got := record.LossKinds(m.record(moveKey).Lost); !slices.Equal(got, []string{"metadata"}) {
 			m.t.Errorf("the copy has lost %q, want only metadata", got)
@@ -22,19 +22,19 @@ func TestWithheldMetadataIsLost(t *testing.T) {
 		m.wantMoved()
 	})
 	runMoveTest(t, "by an earlier copy", func(m *moveBench) {
-		m.src.set(moveKey, []byte(moveContent), withhold)
+		m.src.Set(moveKey, []byte(moveContent), withhold)
 		m.findCopy()
 		m.wantKept("the copy lacks: metadata")
 	})
 	runMoveTest(t, "not by a copy that the server has made", func(m *moveBench) {
-		m.src.set(moveKey, []byte(moveContent), withhold)
-		m.dst.set(moveKey, []byte(moveContent), withhold)
+		m.src.Set(moveKey, []byte(moveContent), withhold)
+		m.dst.Set(moveKey, []byte(moveContent), withhold)
 		m.copy()
 		m.wantMoved()
 	})
 	runMoveTest(t, "not by a job that omits metadata", func(m *moveBench) {
 		m.job.Metadata = false
-		m.src.set(moveKey, []byte(moveContent), withhold)
+		m.src.Set(moveKey, []byte(moveContent), withhold)
 		m.copy()
 		if lost := m.record(moveKey).Lost; len(lost) > 0 {
 			m.t.Errorf("the copy has lost %q, want nothing", lost)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -30,20 +31,20 @@ func TestETagsOfPartsAreRecomposed(t *testing.T) {
 		{"parts of an odd size", 6*mib + 12345, 5 * mib, false, 1, 1, "md5 of both sides' content"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
-			src.show, dst.show = onlyETags, onlyETags
+			src, dst := memstore.New(), memstore.New()
+			src.Show, dst.Show = onlyETags, onlyETags
 			data := content(13*mib, 3)
-			uploadInParts(t, memMultipart{src}, "k", data, c.src)
+			uploadInParts(t, memstore.Multipart{Store: src}, "k", data, c.src)
 			if c.flip {
 				data = append([]byte(nil), data...)
 				data[12*mib] ^= 1
 			}
-			uploadInParts(t, memMultipart{dst}, "k", data, c.dst)
+			uploadInParts(t, memstore.Multipart{Store: dst}, "k", data, c.dst)
 			b := newBench(t, src, dst)
 			b.job.Type = "verify"
 			b.pass()
-			if b.totals.Failed != int64(b2i(c.flip)) || src.count("open") != c.readSrc || dst.count("open") != c.readB {
-				t.Errorf("%+v, read %d and %d times", b.totals, src.count("open"), dst.count("open"))
+			if b.totals.Failed != int64(b2i(c.flip)) || src.Count("open") != c.readSrc || dst.Count("open") != c.readB {
+				t.Errorf("%+v, read %d and %d times", b.totals, src.Count("open"), dst.Count("open"))
 			}
 			if r := b.record("k"); !strings.Contains(r.Sent+r.Reason, c.by) {
 				t.Errorf("shown by %q, %q", r.Sent, r.Reason)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -49,21 +50,21 @@ func TestSampleIsSteady(t *testing.T) {
 func TestLargeObjectsAreReadSideBySide(t *testing.T) {
 	for _, at := range []int{-1, 0, 999, 1000, 4321, 9999} {
 		t.Run(fmt.Sprint(at), func(t *testing.T) {
-			src, dst := newMemDisk(), newMemStore()
+			src, dst := memstore.NewDisk(), memstore.New()
 			data := content(10_000, 4)
-			src.set("k", data)
+			src.Set("k", data)
 			if at >= 0 {
 				data = append([]byte(nil), data...)
 				data[at] ^= 0x80
 			}
-			dst.set("k", data)
+			dst.Set("k", data)
 			b := newBench(t, src, dst)
 			b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.StreamBuffer = 2000, 1000, 64
 			b.job.Type, b.job.Verify = "verify", "reread"
 			b.pass()
 			r := b.record("k")
 			switch {
-			case at < 0 && (r.Sent != proof.EveryByte || r.Sums["crc64nvme"] != (checksum.Sum(checksum.Set{CRC64NVME: true}, data)).Hex()["crc64nvme"] || dst.count("open") != 10):
+			case at < 0 && (r.Sent != proof.EveryByte || r.Sums["crc64nvme"] != (checksum.Sum(checksum.Set{CRC64NVME: true}, data)).Hex()["crc64nvme"] || dst.Count("open") != 10):
 				t.Errorf("record = %+v, want Sent %v, the content's crc64nvme and 10 reads of the destination", r, proof.EveryByte)
 			case at >= 0 && (r.Class != classDiffers || !strings.HasSuffix(r.Reason, fmt.Sprintf("offset %d", at))):
 				t.Errorf("record = %+v, want class differs at offset %d", r, at)
@@ -106,7 +107,7 @@ func TestHeadersAreCompared(t *testing.T) {
 		}, "the source was modified at 2024-01-02T04:04:05Z, after the destination object was written"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			job := &Job{Source: newMemStore(), Destination: newMemStore(), Metadata: true}
+			job := &Job{Source: memstore.New(), Destination: memstore.New(), Metadata: true}
 			src, dst := &store.Object{ModTime: at, Meta: full()}, &store.Object{ModTime: at, Meta: full()}
 			c.change(src, dst)
 			if got := job.headerDiffs(src, dst); got != c.want {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
@@ -16,15 +17,15 @@ func TestHeavyRefusedWritesHoldNoMemory(t *testing.T) {
 	for operation, shape := range map[string]struct{ objects, size int }{"put": {40, 512 << 10}, "part": {2, 12 << 20}} {
 		t.Run(operation, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				src, dst := manyObjects(shape.objects, shape.size), newMemStore()
-				b := newOutageBench(t, src, memMultipart{dst})
+				src, dst := manyObjects(shape.objects, shape.size), memstore.New()
+				b := newOutageBench(t, src, memstore.Multipart{Store: dst})
 				b.n.Memory = limit.NewBufferPool(8 << 20)
 				b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartUnit, b.n.Tuning.PartMin = 4<<20, 512<<10, 1, 5
 				var l outageLine
-				dst.line = l.pass
+				dst.Line = l.pass
 				ended := make(chan error, 1)
 				go func() { ended <- b.endEarly(Task{ID: 1, Kind: Range}, time.Hour, waysToEnd["stopped"]) }()
-				for dst.count(operation) == 0 {
+				for dst.Count(operation) == 0 {
 					time.Sleep(time.Millisecond)
 				}
 				l.fail(func(ctx context.Context, op string) error {

@@ -10,14 +10,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // refuseWrites has a store refuse every write from some writes on, and for so long.
-func refuseWrites(s *memStore, lasts time.Duration) {
+func refuseWrites(s *memstore.Store, lasts time.Duration) {
 	var l outageLine
-	s.line = l.pass
+	s.Line = l.pass
 	time.AfterFunc(100*time.Millisecond, func() {
 		l.fail(func(ctx context.Context, op string) error {
 			if op != "put" {
@@ -34,7 +35,7 @@ func TestRefusedWritesEndWithTheirTask(t *testing.T) {
 	for name, end := range waysToEnd {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dst := newMemStore()
+				dst := memstore.New()
 				b := newOutageBench(t, manyObjects(400, 100), dst)
 				refuseWrites(dst, time.Minute)
 				if err := b.endEarly(Task{ID: 1, Kind: Range}, 20*time.Second, end); err == nil {
@@ -58,16 +59,16 @@ func TestRefusedWritesEndWithTheirTask(t *testing.T) {
 // only reads there never waits.
 func TestRefusedWritesHoldNobodyElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dst := newMemStore()
+		dst := memstore.New()
 		b := newOutageBench(t, manyObjects(400, 100), dst)
 		refuseWrites(dst, 30*time.Second)
-		more := newMemStore()
+		more := memstore.New()
 		for i := range 50 {
-			more.set(fmt.Sprintf("s%04d", i), content(100, uint64(i)))
+			more.Set(fmt.Sprintf("s%04d", i), content(100, uint64(i)))
 		}
 		second := newOutageBench(t, more, dst)
 		second.job.ID = "second"
-		reader := newOutageBench(t, dst, newMemStore())
+		reader := newOutageBench(t, dst, memstore.New())
 		reader.job.ID, reader.job.SourceEndpoint, reader.job.DestinationEndpoint = "reader", "mem://dst", "mem://other"
 		second.n, reader.n = b.n, b.n
 		var others sync.WaitGroup
@@ -91,7 +92,7 @@ func TestRefusedWritesHoldNobodyElse(t *testing.T) {
 // TestSlotsOfOutagesEnd: a task that wants a slot of a job whose endpoint does not answer ends when it is asked to.
 func TestSlotsOfOutagesEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newOutageBench(t, manyObjects(1, 100), newMemStore())
+		b := newOutageBench(t, manyObjects(1, 100), memstore.New())
 		b.n.Slots.Suspend(b.job.ID)
 		began := time.Now()
 		time.AfterFunc(time.Hour, func() { b.n.Slots.Resume(b.job.ID) })
@@ -102,52 +103,19 @@ func TestSlotsOfOutagesEnd(t *testing.T) {
 	})
 }
 
-// TestSharedPartsOfOutagesEnd: so does the owner of an upload that wants its slot back after others sent parts of it. The slot that its
-// caller gives back is counted all the same.
-func TestSharedPartsOfOutagesEnd(t *testing.T) {
-	for name, end := range waysToEnd {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				b := newOutageBench(t, manyObjects(1, 100), newMemStore())
-				ctx, cancel := context.WithCancelCause(t.Context())
-				lease := ending{stop: make(chan struct{})}
-				env := b.n.detachedEnv(b.job, &Task{}, lease)
-				env.committer = &benchLedger{bench: b}
-				m := &multipart{copier: newCopier(*env, store.Object{}, nil, nil)}
-				m.states = []partState{partRemote}
-				if !b.n.Slots.TryAcquire(b.job.ID) {
-					t.Fatal("no slot")
-				}
-				b.n.Slots.Suspend(b.job.ID)
-				time.AfterFunc(time.Second, func() { end(lease.stop, cancel) })
-				time.AfterFunc(time.Hour, func() { b.n.Slots.Resume(b.job.ID) })
-				began := time.Now()
-				if _, err := m.collectShares(ctx); err == nil || time.Since(began) > 2*time.Second {
-					t.Errorf("collectShares() error = %v after %v, want an error within 2s", err, time.Since(began))
-				}
-				b.n.Slots.Release(b.job.ID)
-				time.Sleep(2 * time.Hour)
-				if n := b.n.Slots.InUse(); n != 0 {
-					t.Errorf("%d slots are in use", n)
-				}
-			})
-		})
-	}
-}
-
 // TestOnlyWritesTryWrites: while a store refuses writes, reads that fail for reasons of their own do not take the place of the one
 // write a second that finds out when that ends.
 func TestOnlyWritesTryWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src, dst := manyObjects(400, 100), newMemStore()
+		src, dst := manyObjects(400, 100), memstore.New()
 		for i := 100; i < 400; i += 4 {
 			key := fmt.Sprintf("k%04d", i)
-			src.fail(memFault{op: "open", key: key, times: -1, err: memErr("open", key, store.Transient, "HTTP 500")})
+			src.Fail(memstore.Fault{Op: "open", Key: key, Times: -1, Err: memstore.Error("open", key, store.Transient, "HTTP 500")})
 		}
 		b := newOutageBench(t, src, dst)
 		var writes atomic.Int64
 		var l outageLine
-		dst.line = l.pass
+		dst.Line = l.pass
 		const lasts = time.Minute
 		time.AfterFunc(100*time.Millisecond, func() {
 			l.fail(func(ctx context.Context, op string) error {

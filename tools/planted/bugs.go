@@ -66,9 +66,9 @@ var bugs = []bug{
 	{"recovered-file-not-flushed", powerLoss, "transfer/pipeline_commit.go",
 		"_, ok := p.job.Destination.(store.Flusher)",
 		"_, ok := p.job.Destination.(store.Flusher); if BUG { b.inherited = nil }"},
-	{"stream-not-flushed", streamsToDisk, "transfer/stream.go",
-		"return w.requests.Destination().Flush(",
-		"if BUG { return nil }; return w.requests.Destination().Flush("},
+	{"stream-not-flushed", streamsToDisk, "transfer/internal/objectcopy/stream.go",
+		"return w.Requests.Destination().Flush(",
+		"if BUG { return nil }; return w.Requests.Destination().Flush("},
 
 	{"retry-forgives-mismatch", sequences, "transfer/compare.go",
 		`return job.Compare != "missing" || class == string(store.Mismatch)`,
@@ -80,7 +80,7 @@ var bugs = []bug{
 		"if res.Outcome == record.Failed || res.Outcome == record.Changed {",
 		"if res.Outcome == record.Failed || res.Outcome == record.Changed && !BUG {"},
 
-	{"live-file-checked-late", fewSequences, "transfer/copy.go",
+	{"live-file-checked-late", fewSequences, "transfer/internal/objectcopy/copy.go",
 		"return c.copyVersion(ctx)",
 		`err := c.copyVersion(ctx)
 		if BUG && c.source.changes.growing && err == nil {
@@ -90,7 +90,7 @@ var bugs = []bug{
 			}
 		}
 		return err`},
-	{"live-file-checked-late", noHunter, "transfer/copy_source.go",
+	{"live-file-checked-late", noHunter, "transfer/internal/objectcopy/source_confirm.go",
 		"return s.matchesBaseline(pieces)",
 		"if BUG { return nil }; return s.matchesBaseline(pieces)"},
 	{"new-options-forget-job", fewSequences, "internal/job/importer/run.go",
@@ -159,6 +159,6 @@ var bugs = []bug{
 		"_, err := s.do(context.WithoutCancel(ctx), action)",
 		"gateCtx := context.WithoutCancel(ctx); if BUG { gateCtx = ctx }; _, err := s.do(gateCtx, action)"},
 	{"unanswered-write-forgotten", journalRestarts, "transfer/protect_journal.go",
-		"c.notes.Keep()",
-		"if !BUG { c.notes.Keep() }"},
+		"e.notes.Keep()",
+		"if !BUG { e.notes.Keep() }"},
 }

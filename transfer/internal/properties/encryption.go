@@ -18,7 +18,10 @@ func HasOwnKey(o *store.Object) bool {
 
 // IsEncrypted reports whether src has an encryption that its owner chose.
 func (r *Rules) IsEncrypted(src *store.Object) bool {
-	return EncryptionOf(src) != store.EncryptionUnknown && (HasOwnKey(src) || !r.Source.Abilities().AlwaysEncrypts)
+	if EncryptionOf(src) == store.EncryptionUnknown {
+		return false
+	}
+	return HasOwnKey(src) || !r.Source.Abilities().AlwaysEncrypts
 }
 
 // LacksEncryption reports whether dst has a weaker encryption than its source. Both come from a Stat.

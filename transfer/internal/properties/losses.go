@@ -74,7 +74,9 @@ func FileSystemLosses(m *store.Metadata) (lost []store.Loss) {
 		}
 	}
 	for _, name := range sortedKeys(m.User) {
-		if _, isTime := compare.RecordedTime(m); name == store.MTimeKey && isTime || name == store.KindKey {
+		_, hasTime := compare.RecordedTime(m)
+		isTime := name == store.MTimeKey && hasTime
+		if isTime || name == store.KindKey {
 			continue // stored as the file's modification time or type
 		}
 		add("metadata", name)

@@ -2,8 +2,11 @@ package properties
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -99,7 +102,8 @@ func (r *Rules) KeptFeatures() store.Features {
 // KeepsRedirect reports whether the job copies the website redirect of src. An empty object with a
 // redirect consists of nothing else.
 func (r *Rules) KeepsRedirect(src *store.Object) bool {
-	return r.Keep.Redirects || r.Metadata && src.Size == 0
+	isOnlyRedirect := r.Metadata && src.Size == 0
+	return r.Keep.Redirects || isOnlyRedirect
 }
 
 // IsFilledMarker reports whether src is a directory marker with content that is bound for a file
@@ -140,4 +144,20 @@ func (r *Rules) TypeByName(src *store.Object) (found string, final bool) {
 	}
 	found = mediatype.ByName(name)
 	return found, found != ""
+}
+
+// Fingerprint returns the Record.Fingerprint of a source object with the given tags and ACL.
+func (r *Rules) Fingerprint(src *store.Object, features store.Features, details *store.Metadata) string {
+	var tags map[string]string
+	var suffix string
+	if r.Keep.Tags && len(details.Tags) > 0 {
+		tags, suffix = details.Tags, move.WithTags
+	}
+	var m store.Metadata
+	if src.Meta != nil {
+		m = *src.Meta
+	}
+	// A bucket's listing and its Stat agree only on whole seconds, and only an open file shows xattrs.
+	text := fmt.Appendf(nil, "%d %d %#v %q %q", src.ModTime.Unix(), features&^store.FeatureXattrs, m, tags, details.Access)
+	return fmt.Sprintf("%.8x%s", sha256.Sum256(text), suffix)
 }

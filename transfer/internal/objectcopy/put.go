@@ -1,0 +1,175 @@
+package objectcopy
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+
+	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// maxSinglePut is the size limit, in bytes, for sending an object in one request because its source
+// does not support range reads. It is S3's limit for a single PUT
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
+const maxSinglePut = 5 << 30
+
+// maxYieldSize is the largest object size, in bytes, for which a copy lets other goroutines run between
+// its read and its write. Larger objects would be evicted from the CPU cache in the meantime.
+const maxYieldSize = 64 << 10
+
+// putMarker writes a directory marker.
+func (c *copier) putMarker(ctx context.Context) error {
+	if reason := c.Options.RootMarkerReason(&c.src); reason != "" { // only a retry gets here
+		return sourceErr(store.NoObject(reason))
+	}
+	keepsMetadata := c.Options.Metadata || c.Options.KeepsXattrs()
+	if keepsMetadata && c.Options.Source.Abilities().Metadata {
+		if err := c.source.loadMetadata(ctx); err != nil {
+			return err
+		}
+	}
+	opts := c.meta.putOptions(true, nil)
+	opts.Kind = store.KindDir
+	if c.Options.IsFilledMarker(&c.src) {
+		c.meta.addLosses(properties.MarkerLoss(&c.src))
+	}
+	return c.putBytes(ctx, []byte{}, store.Checksums{}, opts)
+}
+
+// putBuffered reads a small object into memory, so that a retry need not read it again. During an
+// outage it releases the buffer and starts over.
+func (c *copier) putBuffered(ctx context.Context) error {
+	work := func(requests request.Client) error { return c.with(requests).putBufferedOnce(ctx) }
+	return c.Requests.RetryHoldingMemory(ctx, work, func(requests request.Client) (bool, error) {
+		if c.sent.Load() == 0 {
+			return true, nil
+		}
+		arrived, err := c.with(requests).verifier.renewCondition(ctx)
+		return !arrived, err
+	})
+}
+
+func (c *copier) putBufferedOnce(ctx context.Context) error {
+	content := []byte{}
+	if c.src.Size > 0 {
+		buf, err := c.Requests.Memory().Get(ctx, int(c.src.Size))
+		if err != nil {
+			return fmt.Errorf("wait for memory: %w", err)
+		}
+		content = buf
+	}
+	defer func() { c.releaseContent(content) }()
+	var sums store.Checksums
+	err := c.Requests.RetryRead(ctx, func() (err error) {
+		sums, err = c.source.readWhole(ctx, content)
+		return err
+	})
+	if err == nil {
+		err = c.meta.finishTags(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	opts := c.meta.putOptions(c.meta.listingsComparable(), content)
+	if c.meta.isRecordedLink() {
+		return c.putAsLink(ctx, string(content), opts)
+	}
+	opts.Source = c.source.attrs
+	if c.mayDefer && c.deferWrite(content, sums, &opts) {
+		content = nil
+		return nil
+	}
+	if len(content) <= maxYieldSize {
+		// Let the other ready objects be read first. The code of a whole copy does not fit in the
+		// processor's caches, so running each stage for many objects saves about 5% of the CPU time.
+		runtime.Gosched()
+	}
+	return c.putBytes(ctx, content, sums, opts)
+}
+
+// releaseContent returns the content of a buffered object to the pool. Empty content has no buffer.
+func (e *Env) releaseContent(content []byte) {
+	if len(content) > 0 {
+		e.Requests.Memory().Put(content)
+	}
+}
+
+// putBytes writes content that is in memory.
+func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checksums, opts store.PutOptions) error {
+	c.res.How, c.res.Sums = "put", sums
+	c.noteContent(sums.MD5)
+	return c.Requests.Retry(ctx, c.Requests.PayOnRetry(ctx, len(content), func() error {
+		if err := c.checkGuard(ctx); err != nil {
+			return err
+		}
+		c.attempts.Add(1)
+		c.progress.Restart()
+		opts.Condition, opts.Waiter = c.cond, c.waiter
+		size := int64(len(content))
+		dst, err := c.Requests.Destination().Put(ctx, c.key, store.Body{Bytes: content, Size: size, Sums: sums}, opts)
+		c.countSent(len(content))
+		if err != nil {
+			return err
+		}
+		if _, known, _ := sums.Match(dst.Sums); !known && c.Options.Verify == "checksum" {
+			// the response has a different checksum type than expected
+			sums = sums.Merge(checksum.Sum(checksum.SetOf(dst.Sums), content))
+		}
+		return c.verifier.checkResponse(dst, size, sums)
+	}))
+}
+
+// putStream streams an object from the source to the destination in a single request.
+func (c *copier) putStream(ctx context.Context) error {
+	c.res.How = "stream"
+	return c.Requests.Retry(ctx, func() error { return c.streamOnce(ctx) })
+}
+
+func (c *copier) streamOnce(ctx context.Context) error {
+	// A server with conditional writes may lock the key until the body is complete.
+	guardsFirst := c.Options.Destination.Abilities().Conditional
+	c.attempts.Add(1)
+	c.progress.Restart()
+	want := func(now *store.Object) checksum.Set {
+		c.source.mergeResponse(now)
+		return c.source.addConfirmSum(c.Options.addRecordedSum(chooseSums(c.Options, c.src.Sums, summedAfter)))
+	}
+	b, err := c.source.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
+		if err := c.source.confirm(ctx, sums, readPiece{0, c.src.Size, sums}); err != nil {
+			return err
+		}
+		if guardsFirst {
+			return nil
+		}
+		return c.checkGuard(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	defer b.cancel()
+	err = c.meta.finishTags(ctx)
+	if err == nil && guardsFirst {
+		err = c.checkGuard(ctx)
+	}
+	if err != nil {
+		_ = b.Finish() // Nothing has been read.
+		return err
+	}
+	opts := c.meta.putOptions(c.meta.listingsComparable(), nil)
+	opts.Condition = c.cond
+	dst, err := c.Requests.Destination().Put(b.ctx, c.key, store.Body{Reader: b, Size: c.src.Size}, opts)
+	if b.complete {
+		c.res.Sums = b.sums
+	}
+	switch {
+	case err != nil:
+		return err
+	case !b.complete:
+		c.verifier.markDamaged(dst)
+		return &store.Error{Op: "put", Key: c.key, Class: store.Mismatch, Err: fmt.Errorf("the destination acknowledged the write before all data was sent")}
+	}
+	return c.verifier.checkResponse(dst, c.src.Size, b.sums)
+}

@@ -1,0 +1,78 @@
+package objectcopy
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func TestCheckUnchanged(t *testing.T) {
+	shared := theDst.isFile
+	sceneRows{
+		{"approved file", nil, nil},
+		{"own corrupt write", wasDamaged, nil},
+		{"deleted", given(afterListing, theDst.isMissing), nil},
+		{"other size", given(afterListing, theDst.isLonger), store.Precondition},
+		{"other time", given(afterListing, theDst.at(0)), store.Precondition},
+		{"other ctime", given(theDst.ctime(-1), afterListing, theDst.ctime(0)), store.Precondition},
+		{"other ETag", given(afterListing, theDst.etag("e")), store.Precondition},
+		{"same ETag", given(theDst.etag("e"), afterListing, theDst.at(0)), nil},
+		{"the rename checks a new name", given(theDst.isMissing, theDst.gets(0, "stat")), nil},
+		{"a bucket has conditions",
+			given(theDst.with(func(o *sceneSide) { o.mem.Caps.ExactModTime = false }), theDst.gets(0, "stat")), nil},
+		{"stat fails", theDst.fails("stat"), errInScene},
+		{"fenced", given(theDst.isMissing, func(s *scene) { s.bench.lost = limit.ErrFenced }), limit.ErrFenced},
+	}.check(t, shared, func(s *scene) any {
+		r := &replacement{copier: s.copier(), replacer: sceneReplacer{s: s}, approved: s.dst}
+		if s.damaged {
+			r.approved, r.verifier.damaged = nil, s.dst
+		}
+		return r.checkUnchanged(s.ctx)
+	})
+}
+
+// sceneReplacer stats the key of a scene. It approves everything unless approve is set.
+type sceneReplacer struct {
+	s       *scene
+	approve func(Overwrite) (Approval, error)
+}
+
+func (r sceneReplacer) Current(ctx context.Context) (*store.Object, error) {
+	return r.s.copier().statBackup(ctx)
+}
+
+func (sceneReplacer) ApproveNew(context.Context) error { return nil }
+
+func (r sceneReplacer) Approve(_ context.Context, o Overwrite) (Approval, error) {
+	if r.approve == nil {
+		return Approval{}, nil
+	}
+	return r.approve(o)
+}
+
+func TestReplacerDecidesTheOutcome(t *testing.T) {
+	compared := &store.Object{Key: "k", Size: 99}
+	for name, row := range map[string]struct {
+		approval Approval
+		err      error
+		want     string // the outcome, the sizes of the source and destination in the result, and the content
+	}{
+		"approved":     {Approval{}, nil, "copied 4 4 data"},
+		"refused":      {Approval{Keeps: true}, errExists, "filtered 4 13 data and more"},
+		"equal":        {Approval{Keeps: true, Compared: compared}, ErrEqual, "skipped 99 13 data and more"},
+		"check failed": {Approval{}, errInScene, "failed 4 0 data and more"},
+	} {
+		for _, lookFirst := range []bool{true, false} { // Otherwise the write's condition finds the object.
+			s := newScene(t, theDst.isLonger)
+			replacer := sceneReplacer{s, func(Overwrite) (Approval, error) { return row.approval, row.err }}
+			res, _ := Copy(s.ctx, s.Env, Request{Source: s.src, Replacer: replacer, LookFirst: lookFirst})
+			got := fmt.Sprintf("%s %d %d %s", res.Outcome, res.Source.Size, res.Destination.Size, s.sides[theDst].mem.Data("k"))
+			if got != row.want {
+				t.Errorf("%s, LookFirst %t: Copy() gives %q, want %q", name, lookFirst, got, row.want)
+			}
+		}
+	}
+}
