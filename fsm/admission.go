@@ -162,7 +162,7 @@ func (g *Guard) addWriter(job *Job, d *Destination, w *Writer, level int) {
 		}
 	case !same:
 		g.Shared = g.Shared.with(all)
-	case level >= 4 && string(objectOf(objectOf(job.Spec)["delete"])["excluded"]) == "true":
+	case level >= 4 && job.deletesExcluded():
 		g.Selected = g.Selected.with(all)
 	}
 	if level >= 5 {

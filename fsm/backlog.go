@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"encoding/json"
 	"reflect"
 	"slices"
 )
@@ -137,7 +136,7 @@ func (s *State) refilter(old, job *Job) {
 		job.Limits.Delete = old.refiltered(job.Limits.Delete, job.filterKey(), s.heldLevel())
 	}
 	relinked := s.level >= 2 && coverageOf(old.Spec).follows != coverageOf(job.Spec).follows
-	if relinked || !sameKeys(old.Spec, job.Spec, "filter", "list", "compare", "archived", "update", "versions", "at", "record_md5") {
+	if relinked || !sameComparison(old.Spec, job.Spec) {
 		job.PrevStart, job.PrevEnd, job.PrevWrote, job.Unseen = 0, 0, 0, job.Pass > 0
 	}
 	if s.sameCoverage(old.Spec, job.Spec) {
@@ -151,15 +150,6 @@ func (s *State) refilter(old, job *Job) {
 		}
 		job.Carried[i].Kept = keptNext
 	}
-}
-
-// sameKeys reports whether two JSON specs have identical values for the given top-level keys.
-func sameKeys(a, b []byte, keys ...string) bool {
-	var x, y map[string]json.RawMessage
-	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil {
-		return false
-	}
-	return !slices.ContainsFunc(keys, func(key string) bool { return !bytes.Equal(x[key], y[key]) })
 }
 
 // backlog returns, in a new slice, the backlog entries that the job's current pass hands on to the

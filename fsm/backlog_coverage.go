@@ -123,5 +123,5 @@ func (c coverage) settles(u BacklogEntry) bool {
 // sameCoverage reports whether passes with the specs a and b recheck the same backlog entries.
 // Below level 2, only the filter and the key list are compared.
 func (s *State) sameCoverage(a, b []byte) bool {
-	return sameKeys(a, b, "filter", "list") && (s.level < 2 || coverageOf(a) == coverageOf(b))
+	return sameFilter(a, b) && (s.level < 2 || coverageOf(a) == coverageOf(b))
 }

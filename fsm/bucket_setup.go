@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"encoding/json"
 	"slices"
 	"strings"
 )
@@ -192,7 +191,7 @@ func markUntagged(old, job *Job) {
 	if old.State == Running && old.Revision == job.Revision {
 		return
 	}
-	if !preserves(job.Spec, "tags") {
+	if !job.preserved().tags {
 		job.Bucket = clone(job.Bucket)
 		job.Bucket.Untagged = true
 	}
@@ -207,10 +206,7 @@ func (s *State) markSaveDirs(old, job *Job) {
 	if old.Revision == job.Revision && (job.State != Running || old.State == Running) {
 		return
 	}
-	spec := objectOf(job.Spec)
-	for _, field := range []json.RawMessage{spec["backup_dir"], objectOf(spec["delete"])["trash"]} {
-		var dir string
-		_ = json.Unmarshal(field, &dir) // An absent field leaves dir empty.
+	for _, dir := range []string{job.backupDir(), job.trashDir()} {
 		if dirs := job.Bucket.SaveDirs; dir != "" && len(dirs) < maxSaveDirs && !slices.Contains(dirs, dir) {
 			job.Bucket = clone(job.Bucket)
 			job.Bucket.SaveDirs = append(slices.Clip(dirs), dir)

@@ -26,17 +26,6 @@ func marshal[T string | rawObject](v T) json.RawMessage {
 	return text
 }
 
-// bucketsOf returns the buckets key of a spec. An unreadable spec has none.
-func bucketsOf(spec []byte) BucketsSpec {
-	var s struct {
-		Buckets BucketsSpec `json:"buckets"`
-	}
-	if json.Unmarshal(spec, &s) != nil {
-		return BucketsSpec{}
-	}
-	return s.Buckets
-}
-
 func sameSelection(a, b BucketsSpec) bool {
 	return slices.Equal(a.Include, b.Include) && slices.Equal(a.Exclude, b.Exclude) && slices.Equal(a.Rename, b.Rename)
 }
@@ -82,12 +71,6 @@ func (s Side) InBucket(bucket string) Side {
 	path, _, _ := strings.Cut(s.URL, "?")
 	s.URL, s.Subdirs = strings.TrimSuffix(path, "/")+"/"+bucket+s.URL[len(path):], false
 	return s
-}
-
-// hasSubdirs reports whether a parent copies its buckets to or from the subdirectories of one directory.
-func (j *Job) hasSubdirs() bool {
-	spec := objectOf(j.Spec)
-	return objectOf(spec["destination"])["subdirs"] != nil || objectOf(spec["source"])["subdirs"] != nil
 }
 
 // withoutSecrets returns a spec without its sealed values. Only running children hold a copy of

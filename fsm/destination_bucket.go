@@ -67,9 +67,7 @@ func bucketRecords(records []*Destination, name string, complete func(Writer) Wr
 // WithBucketRecords returns a copy of a job that has Job.BucketRecords.
 func (s *State) WithBucketRecords(job *Job) *Job {
 	job = clone(job)
-	text := objectOf(objectOf(job.Spec)["destination"])["url"]
-	_, rest, _ := bytes.Cut(text, []byte("://"))
-	job.BucketRecords = s.BucketRecords(string(rest[:max(bytes.IndexAny(rest, `/?"`), 0)]))
+	job.BucketRecords = s.BucketRecords(job.destinationBucket())
 	return job
 }
 

@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"encoding/json"
-	"strings"
-)
+import "strings"
 
 // A neighbor's records let a sync delete a key only if they name every key that the neighbor has had. From level
 // 6, each pass repeats those keys (record.Former), and Job.LacksKeys is set wherever that chain breaks.
@@ -55,12 +52,4 @@ func (s *State) noteDroppedLedger(old, job *Job) {
 	if s.level >= 6 && hadLedger && mayOverlap {
 		job.LacksKeys = true
 	}
-}
-
-// locationURL returns the URL of a spec's "source" or "destination" without its options, or "".
-func locationURL(spec []byte, side string) string {
-	var url string
-	_ = json.Unmarshal(objectOf(objectOf(spec)[side])["url"], &url) // An unreadable spec has no URL.
-	url, _, _ = strings.Cut(url, "?")
-	return url
 }

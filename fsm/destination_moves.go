@@ -105,9 +105,6 @@ func (g *Guard) addMoves(job *Job, d *Destination, w *Writer) {
 	}
 }
 
-// handsOff returns the job's MoveSpec.Handoff.
-func (j *Job) handsOff() bool { return objectOf(objectOf(j.Spec)["move"])["handoff"] != nil }
-
 // keepSightings adds the records of an advance to Job.Sightings if it has any. The caller must own job.
 func (s *State) keepSightings(job *Job, c *AdvanceTask) {
 	if c.Counts.Sighted <= 0 || c.Audit == nil {

@@ -52,7 +52,7 @@ func (j *Job) sharesDeletions() bool {
 	if !j.hasNeighbor() {
 		return false
 	}
-	return j.Limits.Delete.Apply || objectOf(objectOf(j.Spec)["delete"])["mode"] != nil
+	return j.Limits.Delete.Apply || j.hasDeleteMode()
 }
 
 // SharingFor returns the Job.Sharing for an assignment, or nil if the job needs none.

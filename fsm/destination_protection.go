@@ -168,9 +168,6 @@ func (s *State) reopenMigration(old *Job) *Job {
 // records returns the records of a job's pass, followed by those of the changes since it began.
 func (j *Job) records() []Segment { return slices.Concat(j.Audit, j.ChangeRecords) }
 
-// keepsNewer returns the job's MigrationSpec.KeepNewer.
-func (j *Job) keepsNewer() bool { return objectOf(objectOf(j.Spec)["migration"])["keep_newer"] != nil }
-
 // remembersCopies reports whether the job's entry needs Writer.Filled.
 func (j *Job) remembersCopies() bool { return j.Guard.ProtectedSince() != 0 || j.keepsNewer() }
 

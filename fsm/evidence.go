@@ -1,9 +1,7 @@
 package fsm
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"slices"
 )
 
@@ -79,16 +77,6 @@ type CarryEvidence struct {
 // it. A pass that found an empty source does neither, because the source was probably not mounted.
 func (j *Job) hasEvidence() bool {
 	return j.Type == TypeCopy && j.Counts.Found() > j.Counts.Vanished && countLines(j.Audit) > 0
-}
-
-// LedgerKeepsMD5 reports whether the job's ledger also has the MD5s of objects that it did not
-// copy. A move needs none, because its objects are gone in the next pass.
-func (j *Job) LedgerKeepsMD5() bool {
-	var spec struct {
-		RecordMD5 bool     `json:"record_md5"`
-		Move      MoveSpec `json:"move"`
-	}
-	return json.Unmarshal(j.Spec, &spec) == nil && spec.RecordMD5 && !spec.Move.Enabled
 }
 
 // ListedAll reports whether the current pass, once it has no tasks left, has a record for every
@@ -296,19 +284,4 @@ func (l *Ledger) Segments() (all []Segment) {
 		all = append(all, l.Unmerged[i].Audit...)
 	}
 	return all
-}
-
-// sameLocations reports whether two specs have the same source and destination URLs.
-func sameLocations(a, b json.RawMessage) bool {
-	type side struct {
-		URL json.RawMessage `json:"url"`
-	}
-	var x, y struct {
-		Source      side `json:"source"`
-		Destination side `json:"destination"`
-	}
-	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil {
-		return false
-	}
-	return bytes.Equal(x.Source.URL, y.Source.URL) && bytes.Equal(x.Destination.URL, y.Destination.URL)
 }

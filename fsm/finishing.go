@@ -1,7 +1,5 @@
 package fsm
 
-import "encoding/json"
-
 // beginFinishing creates the task that finishes the destination's hard links and directories, and
 // reports whether it did. The task runs once nothing else in the pass can change the destination,
 // so a pass that is about to be retried postpones it.
@@ -12,14 +10,6 @@ func (s *State) beginFinishing(job *Job, c FinishPass) bool {
 	}
 	s.addTask(job, &Task{Kind: FinishTask})
 	return true
-}
-
-// needsFinishing reports whether a spec preserves properties that no single copy can set.
-func needsFinishing(spec json.RawMessage) bool {
-	var s struct {
-		Preserve Preserve `json:"preserve"`
-	}
-	return json.Unmarshal(spec, &s) == nil && (s.Preserve.HardLinks || s.Preserve.DirTimes || s.Preserve.Xattrs)
 }
 
 // MayStillDelete reports whether a retry of the pass could begin to delete objects. The FinishTask

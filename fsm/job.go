@@ -3,7 +3,6 @@ package fsm
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/tally"
 )
@@ -427,19 +426,6 @@ func (j *Job) NothingReason() string {
 		return "the source does not have the only object that the list names"
 	}
 	return fmt.Sprintf("the source has none of the %d objects that the list names", j.Counts.Vanished)
-}
-
-// selectsByList reports whether a spec selects its objects by a list of keys or URLs.
-func selectsByList(spec json.RawMessage) bool {
-	var s struct {
-		Source struct {
-			URL string `json:"url"`
-		} `json:"source"`
-		Filter struct {
-			KeysFrom string `json:"keys_from"`
-		} `json:"filter"`
-	}
-	return json.Unmarshal(spec, &s) == nil && (s.Filter.KeysFrom != "" || strings.HasPrefix(s.Source.URL, listScheme))
 }
 
 // rescan retries a pass that found no objects by starting a new scan. An ordinary retry would do

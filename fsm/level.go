@@ -111,7 +111,7 @@ func checkSpecLevel(level int, c Command) error {
 	if level < 3 && spec.Preserve.MTime == "upload" { // Older nodes would give files the recorded time.
 		return &LevelError{"preserve.mtime: upload", 3, level}
 	}
-	if level < 4 && objectOf(objectOf(text)["source"])["subdirs"] != nil { // Older nodes would drop the origin.
+	if level < 4 && readsSubdirs(text) { // Older nodes would drop the origin.
 		return &LevelError{"buckets.all with a directory as the source", 4, level}
 	}
 	return nil

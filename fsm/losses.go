@@ -63,23 +63,19 @@ func addLosses(sums, more map[string]int64, sign int64) map[string]int64 {
 	return sums
 }
 
-// preserves reports whether a spec has the boolean key preserve.NAME.
-func preserves(spec []byte, name string) bool {
-	return string(objectOf(objectOf(spec)["preserve"])[name]) == "true"
-}
-
 // notePreserveEdit sets PropertiesDue if an edit asks for a property that existing copies may lack, and
 // that a pass can add. The caller must own job.
 func (s *State) notePreserveEdit(old, job *Job) {
 	if s.level < 3 || job.IsParent() || old.Pass == 0 && old.Incarnation == 0 {
 		return
 	}
-	added := func(name string) bool { return preserves(job.Spec, name) && !preserves(old.Spec, name) }
-	refreshes := preserves(job.Spec, "refresh")
+	was, now := old.preserved(), job.preserved()
+	addsTags, addsRefresh := now.tags && !was.tags, now.refresh && !was.refresh
+	addsEncryption, addsRedirects := now.encryption && !was.encryption, now.redirects && !was.redirects
 	switch {
-	case added("tags"), refreshes && (added("refresh") || added("encryption") || added("redirects")):
+	case addsTags, addsRefresh, now.refresh && addsEncryption, now.refresh && addsRedirects:
 		job.PropertiesDue, job.RefreshesProperties = true, false
-	case !refreshes && !preserves(job.Spec, "tags"):
+	case !now.refresh && !now.tags:
 		job.PropertiesDue, job.RefreshesProperties = false, false
 	}
 }

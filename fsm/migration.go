@@ -66,20 +66,12 @@ func CheckID(job string) string {
 
 // IsMigration reports whether the job has settings or precautions that wait for a cutover.
 func (j *Job) IsMigration() bool {
-	return j.Type == TypeCopy && (objectOf(j.Spec)["migration"] != nil || bucketsOf(j.Spec).LateSettings == LateAtCutover)
+	return j.Type == TypeCopy && (j.hasMigration() || bucketsOf(j.Spec).LateSettings == LateAtCutover)
 }
 
 // AwaitsPause reports whether the job is a migration whose source may still be written to.
 func (j *Job) AwaitsPause() bool {
 	return j.IsMigration() && j.OpenAttempt() == nil && j.Cutover().Stopped == 0
-}
-
-// NeedsCheck returns the job's MigrationSpec.Check.
-func (j *Job) NeedsCheck() bool { return objectOf(objectOf(j.Spec)["migration"])["check"] != nil }
-
-// KeepsSameObjects returns the job's MigrationSpec.SameObjects.
-func (j *Job) KeepsSameObjects() bool {
-	return objectOf(objectOf(j.Spec)["migration"])["same_objects"] != nil
 }
 
 // OpenAttempt returns the attempt that has been neither completed nor given up, or nil.
@@ -131,15 +123,15 @@ func (j *Job) awaitsCheck(a *Attempt) bool {
 // AgeLimits returns the keys under filter that may have kept the pass from applying the last changes. Those
 // that leave out old objects can only have kept it from deleting.
 func (j *Job) AgeLimits() []string {
-	c, filter := j.Counts, objectOf(objectOf(j.Spec)["filter"])
+	c := j.Counts
 	var keys []string
 	switch {
 	case c.Extra > c.Deleted:
-		keys = []string{"min_age", "max_age", "since"}
+		keys = []string{keyMinAge, keyMaxAge, keySince}
 	case c.Filtered > c.Conflicts-c.ExtraConflicts, j.Watching() && j.Watch.Counts.Filtered > 0:
-		keys = []string{"min_age"}
+		keys = []string{keyMinAge}
 	}
-	return slices.DeleteFunc(keys, func(key string) bool { return filter[key] == nil })
+	return slices.DeleteFunc(keys, func(key string) bool { return !j.filtersBy(key) })
 }
 
 // stepAttempt begins, postpones or aborts the attempt of a job that does not watch its source, or
@@ -311,7 +303,7 @@ func (s *State) recordCheck(old *Job, c RecordCheck) error {
 func CheckOf(verifier *Job) Check {
 	extra := verifier.Counts.Extra
 	return Check{
-		Job: verifier.ID, At: verifier.Started, Verify: strings.Trim(string(objectOf(verifier.Spec)["verify"]), `"`),
+		Job: verifier.ID, At: verifier.Started, Verify: verifier.verifyMode(),
 		Reason: verifier.Reason, Wrong: verifier.Differences() - extra, Extra: extra,
 	}
 }

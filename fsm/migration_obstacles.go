@@ -15,7 +15,7 @@ func (j *Job) SourceMayBeMistyped() bool {
 		return false
 	case j.State != Succeeded && j.State != Waiting, j.hasFoundObjects():
 		return false
-	case j.Limits.Delete.AllowEmpty, objectOf(objectOf(j.Spec)["migration"])["allow_empty"] != nil:
+	case j.Limits.Delete.AllowEmpty, j.migratesEmptySource():
 		return false
 	}
 	return j.IsMigration()

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strconv"
 )
 
 // The bucket settings that a survey reads, but that no job copies.
@@ -156,6 +155,6 @@ func (j *Job) CopiedHistories(selection BucketsSpec) bool {
 // only current versions with the given spec.
 func (s *State) SpoilsHistories(job *Job, spec json.RawMessage) bool {
 	selection := bucketsOf(spec)
-	return string(objectOf(spec)["versions"]) != strconv.Quote(VersionsAll) &&
+	return !copiesAllVersions(spec) &&
 		slices.ContainsFunc(s.family(job), func(j *Job) bool { return j.CopiedHistories(selection) })
 }

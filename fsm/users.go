@@ -73,9 +73,7 @@ func (u *Users) AtLevel(level int) *Users {
 }
 
 // CarriesUsers returns the job's MigrationSpec.Users, which applies only to a parent.
-func (j *Job) CarriesUsers() bool {
-	return j.IsParent() && objectOf(objectOf(j.Spec)["migration"])["users"] != nil
-}
+func (j *Job) CarriesUsers() bool { return j.IsParent() && j.migratesUsers() }
 
 // VerifiedKeys returns the number of access keys that were verified on both servers before the switch.
 func (j *Job) VerifiedKeys() int {

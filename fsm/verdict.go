@@ -1,7 +1,5 @@
 package fsm
 
-import "slices"
-
 // Proof records what a successful pass has shown: that the destination had everything that the job
 // selected at the source when the pass began. It is immutable.
 type Proof struct {
@@ -222,16 +220,10 @@ func (j *Job) InSync() bool {
 // pass.
 func (j *Job) InStep() bool { return j.Type == TypeCopy && j.Rests() && j.Verdict().Proven() }
 
-func (j *Job) comparesOnlyKeys() bool { return string(objectOf(j.Spec)["compare"]) == `"missing"` }
-
 // keepsOnlyByVeto reports whether a veto is the only possible cause of the job's Counts.Kept.
 func (j *Job) keepsOnlyByVeto() bool {
-	spec := objectOf(j.Spec)
-	filter := objectOf(spec["filter"])
-	patternKeys := []string{"typed_rules", "exclude", "rules", "rclone_rules", "packed"}
-	hasPatterns := slices.ContainsFunc(patternKeys, func(key string) bool { return filter[key] != nil })
-	keepsByOption := j.comparesOnlyKeys() || string(spec["update"]) == "true"
-	return hasPatterns && j.Limits.Delete.Apply && !keepsByOption
+	keepsByOption := j.comparesOnlyKeys() || j.onlyUpdates()
+	return j.hasExcludingPatterns() && j.Limits.Delete.Apply && !keepsByOption
 }
 
 // newGeneration invalidates a job's proof and its unfinished pass. The caller must own job.

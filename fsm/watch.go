@@ -2,8 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 	"time"
 )
@@ -294,17 +292,6 @@ func (j *Job) feedEpoch() uint64 {
 		return 0
 	}
 	return j.Watch.Feed.Epoch
-}
-
-// feedConfig returns the value of Feed.Config for the job's current spec.
-func (j *Job) feedConfig() string {
-	fields := objectOf(j.Spec)
-	deletes := objectOf(fields["delete"])
-	sum := sha256.Sum256(slices.Concat(
-		fields["source"], fields["buckets"], fields["filter"], deletes["mode"], deletes["excluded"],
-		[]byte(j.Limits.Watch.Source+" "+j.Limits.Watch.Queue),
-	))
-	return hex.EncodeToString(sum[:8])
 }
 
 // reconcileWatch makes a job's Watch and its followers match the job, after a command has changed

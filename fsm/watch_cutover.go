@@ -234,11 +234,6 @@ func (s *State) closeAgain(old *Job, at int64) {
 	}
 }
 
-// HasRelativeMinAge reports whether the job always leaves out the newest objects.
-func (j *Job) HasRelativeMinAge() bool {
-	return objectOf(objectOf(objectOf(j.Spec)["filter"])["min_age"])["nanos"] != nil
-}
-
 // beginCutover ends the job's schedule. Without events, only a pass can find the last changes. A check
 // must precede the switch, so it makes the cutover strict.
 func (j *Job) beginCutover(c StepCutover) {
