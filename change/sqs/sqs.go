@@ -76,16 +76,17 @@ func Follow(ctx context.Context, queue Queue, scope event.Scope, sink change.Sin
 
 // receiveWithPauses calls receive, and pauses whenever it finds the queue suspect.
 func (f *feed) receiveWithPauses(ctx context.Context) error {
-	for pause := minPause; ; pause = min(2*pause, maxPause) {
+	pauses := backoff.ExponentialBackOff{InitialInterval: minPause, Multiplier: 2, MaxInterval: maxPause}
+	for {
 		began := time.Now()
 		if err := f.receive(ctx); !errors.Is(err, errSuspect) {
 			return err
 		}
 		if time.Since(began) > maxPause {
-			pause = minPause
+			pauses.Reset()
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(pauses.NextBackOff()):
 		case <-ctx.Done():
 			return ctx.Err()
 		}

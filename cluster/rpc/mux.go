@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 )
 
@@ -106,14 +108,14 @@ func newMux(l net.Listener, id *atomic.Pointer[keyring.PeerIdentity], conf Confi
 }
 
 func (m *mux) serve() {
-	var delay time.Duration
+	delays := backoff.ExponentialBackOff{InitialInterval: 5 * time.Millisecond, Multiplier: 2, MaxInterval: time.Second}
 	for {
 		conn, err := m.listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		if err != nil { // The process may be temporarily out of file descriptors.
-			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
+			delay := delays.NextBackOff()
 			m.log.Warn("cannot accept peer connections", "error", err, "retry_in", delay)
 			select {
 			case <-m.done:
@@ -122,7 +124,7 @@ func (m *mux) serve() {
 			}
 			continue
 		}
-		delay = 0
+		delays.Reset()
 		m.adopt(conn)
 	}
 }

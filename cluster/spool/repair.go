@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
@@ -27,13 +29,15 @@ func (s *Shared) MaintainReplicas(ctx context.Context, used func(context.Context
 	interval := min(repairTick, soon)
 	var peers []Peer
 	var failed bool // whether the previous check failed
-	due, retry, followUp := time.Now().Add(soon), interval, false
+	retries := backoff.ExponentialBackOff{InitialInterval: interval, Multiplier: 2, MaxInterval: soon}
+	due, followUp := time.Now().Add(soon), false
 	for range tick.Every(ctx, interval) {
 		before := peers
 		peers = s.eligiblePeers()
 		lost := slices.ContainsFunc(before, func(p Peer) bool { return !slices.Contains(peers, p) })
 		if lost || len(before) == 0 && len(peers) > 0 {
-			due, retry, followUp = time.Now(), interval, true
+			due, followUp = time.Now(), true
+			retries.Reset()
 		}
 		if time.Now().Before(due) || len(peers) == 0 || s.closed() || !s.conf.Cluster.Settled(time.Now()) {
 			continue
@@ -45,11 +49,13 @@ func (s *Shared) MaintainReplicas(ctx context.Context, used func(context.Context
 			if failed { // One failure is normal while a new peer is starting.
 				s.conf.Logger.Warn("some segments may have only one copy", "error", err)
 			}
-			due, retry = time.Now().Add(retry), min(2*retry, soon)
+			due = time.Now().Add(retries.NextBackOff())
 		case followUp:
-			due, retry, followUp = time.Now().Add(soon), interval, false
+			due, followUp = time.Now().Add(soon), false
+			retries.Reset()
 		default:
-			due, retry = time.Now().Add(every), interval
+			due = time.Now().Add(every)
+			retries.Reset()
 		}
 		failed = err != nil
 	}

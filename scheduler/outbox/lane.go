@@ -79,6 +79,7 @@ func (l *lane) finish(now time.Time, delivered bool) {
 		l.sent, l.backoff = append(l.sent, now), 0
 		return
 	}
+	// Package backoff does not expose the current delay, which the outbox logs.
 	l.backoff = min(max(2*l.backoff, minBackoff), MaxBackoff)
 	l.retryAt = now.Add(l.backoff)
 }

@@ -59,10 +59,10 @@ func (w *Worker) commitBucket(ctx context.Context, cmd fsm.SetBucket) (uint64, e
 	if ctx.Err() != nil {
 		return 0, context.Cause(ctx)
 	}
-	for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
+	for delays := leaderBackoff(); ; {
 		resp, err := w.sync(ctx, protocol.SyncRequest{Commands: [][]byte{data}})
 		if err != nil {
-			if w.sleep(ctx, retry) {
+			if w.sleep(ctx, delays.NextBackOff()) {
 				continue
 			}
 			return 0, fmt.Errorf("%w: %w", errBucketLost, err)

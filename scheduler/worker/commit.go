@@ -172,7 +172,7 @@ func (t *leasedTask) commit(ctx context.Context, cmd fsm.Command) error {
 }
 
 func (t *leasedTask) send(ctx context.Context, req protocol.SyncRequest) error {
-	for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
+	for delays := leaderBackoff(); ; {
 		if err := t.Check(); err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ func (t *leasedTask) send(ctx context.Context, req protocol.SyncRequest) error {
 			return err
 		}
 		select {
-		case <-time.After(retry):
+		case <-time.After(delays.NextBackOff()):
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

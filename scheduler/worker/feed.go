@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
@@ -61,7 +63,8 @@ func (w *Worker) subscribe(ctx context.Context, job *fsm.Job, buffer *feedBuffer
 		buffer.Unavailable("this node cannot subscribe to events")
 		return
 	}
-	for delay := minResubscribe; ; delay = min(2*delay, maxResubscribe) {
+	delays := backoff.ExponentialBackOff{InitialInterval: minResubscribe, Multiplier: 2, MaxInterval: maxResubscribe}
+	for {
 		began := w.cfg.Clock.Monotonic()
 		err := catchPanic(w.cfg.Logger, job.ID, 0, func() error { return w.cfg.Watch(ctx, job, buffer) })
 		if ctx.Err() != nil {
@@ -69,8 +72,9 @@ func (w *Worker) subscribe(ctx context.Context, job *fsm.Job, buffer *feedBuffer
 		}
 		err = cmp.Or(err, errors.New("the subscription ended"))
 		if w.cfg.Clock.Monotonic()-began > maxResubscribe {
-			delay = minResubscribe
+			delays.Reset()
 		}
+		delay := delays.NextBackOff()
 		w.cfg.Logger.Warn("cannot follow the source's changes, will retry", "job", job.ID, "in", delay, "error", err)
 		buffer.setStatus(fsm.FeedDown, "", protocol.OneLine(err.Error()))
 		if !w.sleep(ctx, delay) {
@@ -83,11 +87,11 @@ func (w *Worker) subscribe(ctx context.Context, job *fsm.Job, buffer *feedBuffer
 func (w *Worker) reportFeed(ctx context.Context, buffer *feedBuffer) {
 	for buffer.awaitReport(ctx) {
 		report := buffer.take()
-		for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
+		for delays := leaderBackoff(); ; {
 			if _, err := w.sync(ctx, protocol.SyncRequest{Feed: report}); err == nil {
 				break
 			}
-			if !w.sleep(ctx, retry) {
+			if !w.sleep(ctx, delays.NextBackOff()) {
 				return
 			}
 		}

@@ -105,9 +105,9 @@ func (w *Worker) listBuckets(ctx context.Context, p *protocol.PreflightTask) pro
 
 // reportPreflight sends a report until the leader has received it or ctx is canceled.
 func (w *Worker) reportPreflight(ctx context.Context, report protocol.Preflight) {
-	for retry := firstRetry; ctx.Err() == nil; retry = min(2*retry, maxRetry) {
+	for delays := leaderBackoff(); ctx.Err() == nil; {
 		_, err := w.sync(ctx, protocol.SyncRequest{Preflights: []protocol.Preflight{report}})
-		if err == nil || !w.sleep(ctx, retry) {
+		if err == nil || !w.sleep(ctx, delays.NextBackOff()) {
 			return
 		}
 	}

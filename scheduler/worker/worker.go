@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -199,9 +201,14 @@ func (w *Worker) checkDrained() {
 	w.drained()
 }
 
+// leaderBackoff returns the delays between attempts to reach the leader.
+func leaderBackoff() backoff.ExponentialBackOff {
+	return backoff.ExponentialBackOff{InitialInterval: firstRetry, Multiplier: 2, MaxInterval: maxRetry}
+}
+
 // pollUntil polls the leader until ctx is canceled or the worker is drained.
 func (w *Worker) pollUntil(ctx context.Context) {
-	retry := firstRetry
+	delays := leaderBackoff()
 	silent, heard, waiting := false, false, false
 	for ctx.Err() == nil && w.drainCtx.Err() == nil {
 		resp, err := w.poll(ctx)
@@ -209,7 +216,8 @@ func (w *Worker) pollUntil(ctx context.Context) {
 			if silent {
 				w.cfg.Logger.Info("connected to the leader")
 			}
-			retry, silent, heard = firstRetry, false, true
+			silent, heard = false, true
+			delays.Reset()
 			w.handleResponse(ctx, &resp)
 			continue
 		}
@@ -223,10 +231,9 @@ func (w *Worker) pollUntil(ctx context.Context) {
 			waiting = w.logNoLeader(err, heard)
 			silent = true
 		}
-		if !w.sleep(ctx, retry) {
+		if !w.sleep(ctx, delays.NextBackOff()) {
 			return
 		}
-		retry = min(2*retry, maxRetry)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
@@ -23,8 +25,9 @@ const (
 // written is the version's time, or zero if the version has not been listed yet.
 func AwaitVersion(ctx context.Context, c request.Client, written time.Time, isMissing func(error) bool, access func() error) error {
 	isNew := written.IsZero() || time.Since(written) < newVersionAge
-	for pause := listing.LagPause; ; pause *= 2 {
-		err := access()
+	pauses := backoff.ExponentialBackOff{InitialInterval: listing.LagPause, Multiplier: 2, MaxInterval: time.Minute}
+	for {
+		err, pause := access(), pauses.NextBackOff()
 		if !isNew || !isMissing(err) || pause > maxVisibilityPause {
 			return err
 		}

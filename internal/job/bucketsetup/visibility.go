@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -26,8 +28,9 @@ const (
 // poll calls done with a growing delay, until it returns true or the deadline has passed. It fails
 // only if ctx ends.
 func poll(ctx context.Context, deadline time.Time, done func() bool) error {
-	for delay := firstPollDelay; !done() && time.Now().Before(deadline); delay = min(2*delay, maxPollDelay) {
-		if err := request.Sleep(ctx, min(delay, time.Until(deadline))); err != nil {
+	delays := backoff.ExponentialBackOff{InitialInterval: firstPollDelay, Multiplier: 2, MaxInterval: maxPollDelay}
+	for !done() && time.Now().Before(deadline) {
+		if err := request.Sleep(ctx, min(delays.NextBackOff(), time.Until(deadline))); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -104,7 +106,8 @@ func (s *Switch) Run(ctx context.Context) error {
 	if err := s.UI.Confirm(ctx, j); err != nil {
 		return err
 	}
-	for n, pause := 1, firstPause; ; n, pause = n+1, 2*pause {
+	pauses := backoff.ExponentialBackOff{InitialInterval: firstPause, Multiplier: 2, MaxInterval: time.Minute}
+	for n := 1; ; n++ {
 		err := s.attempt(ctx)
 		if err == nil || errors.Is(err, errUnsettled) {
 			return err
@@ -114,7 +117,7 @@ func (s *Switch) Run(ctx context.Context) error {
 			return s.giveUp(ctx, err)
 		}
 		s.UI.Notef("attempt %d of %d failed, and applications still use the source: %s", n, maxAttempts, display.Printable(err.Error()))
-		sleep(ctx, pause)
+		sleep(ctx, pauses.NextBackOff())
 		if errors.Is(cause.error, errSettingsChanged) { // A pass removes the outdated settings, and surveys the users.
 			if _, err := s.compare(ctx); err != nil {
 				return s.giveUp(ctx, err)

@@ -242,6 +242,7 @@ func (a *Alerter) send(ctx context.Context, receiver string, o *outage, reminder
 		a.recordDelivery(o, d, a.cfg.Now())
 	}
 	if err != nil && ctx.Err() == nil {
+		// Unlike the state of package backoff, this one works in the zero value of a delivery.
 		d.backoff = min(max(2*d.backoff, minBackoff), maxBackoff)
 		d.retryAt = a.cfg.Now().Add(d.backoff)
 		a.cfg.Logger.Warn("no-leader alert not delivered, will retry", "receiver", receiver, "in", d.backoff, "error", err)
