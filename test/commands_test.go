@@ -48,7 +48,8 @@ func applicationLayers() [][]string {
 
 		{"internal/job", "internal/remote/foreign", "internal/remote/probe"},
 
-		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/plan", "internal/job/browse", "internal/job/trail"},
+		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/plan", "internal/job/browse", "internal/job/trail",
+			"internal/job/gatecheck"},
 
 		{"internal/job/importer"},
 

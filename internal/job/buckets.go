@@ -17,9 +17,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
-// anyBucket stands in for the bucket when a location without one is validated. It has the form that
+// AnyBucket stands in for the bucket when a location without one is validated. It has the form that
 // COS requires, which all other stores accept too.
-const anyBucket = "bucket-1250000000"
+const AnyBucket = "bucket-1250000000"
 
 // NotBuckets starts the warning about the entries of a source directory that are not copied.
 const NotBuckets = "only subdirectories become buckets; other entries at the top of the source are left out"
@@ -45,23 +45,23 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 	case known && role == store.RoleSource && provider.ListBuckets == nil:
 		return fmt.Errorf("the buckets of %s locations cannot be listed; copy each bucket with a job of its own", at.Scheme)
 	}
-	at.Bucket = anyBucket
+	at.Bucket = AnyBucket
 	return a.Stores.Validate(at)
 }
 
 // sameServer reports whether a bucket name means the same bucket at the source and the destination.
-func (s Sides) sameServer() bool {
+func (s Sides) sameServer(stores store.Registry) bool {
 	if s.Destination == nil || s.Destination.At.Scheme == "file" || s.Source.At.Scheme == "file" {
 		return false
 	}
 	source, destination := s.Source.At, s.Destination.At
-	source.Bucket, destination.Bucket = anyBucket, anyBucket
-	return Providers().SameBucket(s3.Place(source), s3.Place(destination))
+	source.Bucket, destination.Bucket = AnyBucket, AnyBucket
+	return stores.SameBucket(s3.Place(source), s3.Place(destination))
 }
 
 // checkServers rejects a job with buckets.all that could only copy each bucket onto itself, or
 // that has no server.
-func checkServers(job *conf.Job, s Sides) error {
+func checkServers(stores store.Registry, job *conf.Job, s Sides) error {
 	if s.sharesBucket() {
 		return checkSharedBucket(job, s)
 	}
@@ -70,7 +70,7 @@ func checkServers(job *conf.Job, s Sides) error {
 	} else if fromDisk && job.Watch.Enabled() {
 		return exitcode.UsageError(job.Fail("buckets.all", "cannot be used to watch a directory", ""))
 	}
-	if !s.sameServer() || len(job.Buckets.Rename) > 0 {
+	if !s.sameServer(stores) || len(job.Buckets.Rename) > 0 {
 		return nil
 	}
 	return exitcode.UsageError(errors.New("source and destination are the same server; " +
@@ -129,15 +129,15 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(err)
 	}
-	if s.sharesBucket() && s.sameServer() { // Its exclusion is no typo, even if it does not exist yet.
+	if s.sharesBucket() && s.sameServer(a.Stores) { // Its exclusion is no typo, even if it does not exist yet.
 		listed = append(listed, store.Bucket{Name: s.Destination.At.Bucket})
 	}
-	pairs, warnings, err := selection.Select(listed, spec.Buckets, s.sameServer() && !s.sharesBucket())
+	pairs, warnings, err := selection.Select(listed, spec.Buckets, s.sameServer(a.Stores) && !s.sharesBucket())
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(&store.Error{Op: "select buckets", Class: store.Misconfigured, Err: err})
 	}
 	warnings = append(warnings, conf.BucketPatternWarnings(spec.Filter, pairs)...)
-	if s.sharesBucket() && s.sameServer() && s.Destination.At.Path != "" {
+	if s.sharesBucket() && s.sameServer(a.Stores) && s.Destination.At.Path != "" {
 		warnings = append(warnings, fmt.Sprintf("bucket %s holds the destination, so it is not copied", s.Destination.At.Bucket))
 	}
 	others = slices.DeleteFunc(others, func(name string) bool { return !spec.Buckets.Selects(name) })
@@ -188,7 +188,7 @@ func (a *Env) ListBuckets(ctx context.Context, s *Side) (buckets []store.Bucket,
 	cfg := s.Config()
 	cfg.Guard, cfg.Concurrency, cfg.Endpoint = a.Own, 1, s.endpoint()
 	cfg.Diagnostics = a.StoreDiagnostics(cfg)
-	err = a.retry(ctx, func() (err error) {
+	err = a.Retry(ctx, func() (err error) {
 		buckets, err = a.Stores.ListBuckets(ctx, cfg)
 		return err
 	})

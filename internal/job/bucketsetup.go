@@ -36,14 +36,14 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 			return to.WrapError(err)
 		}
 	}
-	dst, err := a.openUnchecked(ctx, to)
+	dst, err := a.OpenUnchecked(ctx, to)
 	if err != nil {
 		return to.WrapError(err)
 	}
 	defer func() { _ = dst.Close() }() // no object was written
 	return bucketsetup.Run(ctx, bucketsetup.Config{
-		Job: j, Spec: spec, Retry: a.retry, Commit: commit, Warn: func(text string) { a.Warnf("%s", text) },
-		Ends: s.locate(), Advise: func(assignments ...string) string { return a.advise(j, assignments) },
+		Job: j, Spec: spec, Retry: a.Retry, Commit: commit, Warn: func(text string) { a.Warnf("%s", text) },
+		Ends: s.locate(a.Stores), Advise: func(assignments ...string) string { return a.advise(j, assignments) },
 		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
 		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) {
@@ -60,12 +60,12 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 }
 
 // locate returns the locations of the sides that are buckets.
-func (s Sides) locate() (ends fsm.Ends) {
+func (s Sides) locate(stores store.Registry) (ends fsm.Ends) {
 	if s.Source.At.Bucket != "" {
-		ends.Source = locate(s.Source.At, nil, nil)
+		ends.Source = locate(stores, s.Source.At, nil, nil)
 	}
 	if s.Destination.At.Bucket != "" {
-		ends.Destination = locate(s.Destination.At, nil, nil)
+		ends.Destination = locate(stores, s.Destination.At, nil, nil)
 	}
 	return ends
 }
@@ -123,7 +123,7 @@ func (a *Env) PreviewSettings(
 		return nil, nil
 	}
 	return bucketsetup.Preview(ctx, bucketsetup.Config{
-		Job: stored, Spec: spec, Retry: a.retry, Ends: *open.ends(),
+		Job: stored, Spec: spec, Retry: a.Retry, Ends: *open.ends(a.Stores),
 		Source:      bucketsetup.Side{Store: open.source.Store, Bucket: open.source.Bucket, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: open.Destination.Store, Bucket: open.Destination.Bucket, At: s.Destination.At, WrapError: s.Destination.WrapError},
 	}, creates)

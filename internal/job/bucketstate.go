@@ -39,7 +39,7 @@ func (a *Env) BucketStatus(ctx context.Context, s *Side) (BucketStatus, error) {
 	if err := a.Stores.Validate(s.At); err != nil {
 		return BucketStatus{BucketInvalid, err.Error()}, nil
 	}
-	st, err := a.openUnchecked(ctx, s)
+	st, err := a.OpenUnchecked(ctx, s)
 	if err != nil {
 		return BucketStatus{}, s.WrapError(err)
 	}
@@ -47,8 +47,8 @@ func (a *Env) BucketStatus(ctx context.Context, s *Side) (BucketStatus, error) {
 	return status, s.WrapError(errors.Join(err, st.Close()))
 }
 
-// openUnchecked opens the store of a side whose bucket may not exist.
-func (a *Env) openUnchecked(ctx context.Context, s *Side) (store.Destination, error) {
+// OpenUnchecked opens the store of a side whose bucket may not exist.
+func (a *Env) OpenUnchecked(ctx context.Context, s *Side) (store.Destination, error) {
 	cfg := s.Config()
 	cfg.Concurrency, cfg.Endpoint = 1, s.endpoint()
 	return a.openStore(ctx, cfg)
@@ -61,7 +61,7 @@ func (a *Env) statusOf(ctx context.Context, s *Side, st store.Destination) (Buck
 		return BucketStatus{State: BucketExists}, nil
 	}
 	var exists bool
-	err := a.retry(ctx, func() (err error) {
+	err := a.Retry(ctx, func() (err error) {
 		exists, err = creator.BucketExists(ctx)
 		return err
 	})

@@ -18,7 +18,7 @@ type credentialPlace struct {
 
 // credentialPlaces returns all stores that receive the credentials of a source or destination. For
 // a source, these can include the store that holds its list.
-func credentialPlaces(role store.Role, spec *fsm.Spec) ([]credentialPlace, error) {
+func credentialPlaces(stores store.Registry, role store.Role, spec *fsm.Spec) ([]credentialPlace, error) {
 	kept := &spec.Source
 	if role == store.RoleDestination {
 		kept = spec.Destination
@@ -31,7 +31,7 @@ func credentialPlaces(role store.Role, spec *fsm.Spec) ([]credentialPlace, error
 		return nil, fmt.Errorf("%s: %w", role, err)
 	}
 	key := string(role) + ".url"
-	places := []credentialPlace{{key, Providers()[at.Scheme].Options.Targets(at)}}
+	places := []credentialPlace{{key, stores[at.Scheme].Options.Targets(at)}}
 	list := listOfSpec(*spec, Sides{Source: &Side{At: at}})
 	if role != store.RoleSource || list == nil || list.Local() {
 		return places, nil
@@ -51,7 +51,7 @@ func credentialPlaces(role store.Role, spec *fsm.Spec) ([]credentialPlace, error
 	if !list.URLs {
 		key = "filter.keys_from"
 	}
-	return append(places, credentialPlace{key, Providers()[from.Scheme].Options.Targets(from)}), nil
+	return append(places, credentialPlace{key, stores[from.Scheme].Options.Targets(from)}), nil
 }
 
 // listTakesCredentials reports whether the store that holds a list is accessed with the source's
@@ -64,12 +64,12 @@ func listTakesCredentials(list *KeyList, from, source store.Location) bool {
 // ChangedCredentialTarget returns the name of the job setting whose change would send the
 // credentials of the source or destination to a different store. It returns "" if they still go to
 // the same stores.
-func ChangedCredentialTarget(role store.Role, before, now *fsm.Spec) (string, error) {
-	had, err := credentialPlaces(role, before)
+func ChangedCredentialTarget(stores store.Registry, role store.Role, before, now *fsm.Spec) (string, error) {
+	had, err := credentialPlaces(stores, role, before)
 	if err != nil {
 		return "", err
 	}
-	gets, err := credentialPlaces(role, now)
+	gets, err := credentialPlaces(stores, role, now)
 	if err != nil {
 		return "", err
 	}

@@ -46,7 +46,7 @@ func TestChangedCredentialTarget(t *testing.T) {
 		"renamed":                            {spec{}, renames, "", "buckets.rename"},
 	} {
 		for role, want := range map[store.Role]string{store.RoleSource: c.source, store.RoleDestination: c.destination} {
-			if got, err := ChangedCredentialTarget(role, &c.before, &c.now); got != want || err != nil {
+			if got, err := ChangedCredentialTarget(Providers(), role, &c.before, &c.now); got != want || err != nil {
 				t.Errorf("%s: ChangedCredentialTarget(%s) = %q, %v, want %q", name, role, got, err, want)
 			}
 		}

@@ -175,8 +175,8 @@ func describeSide(s *fsm.Side) sideDescription {
 
 // DescribeForNode returns the configuration to send to a node. It contains the secrets in plain
 // text. Its URLs are absolute, and are escaped so that the node does not reject them as typos.
-func DescribeForNode(job *conf.Job, ends Sides) Description {
-	d := Describe(SpecOf(job, ends))
+func DescribeForNode(stores store.Registry, job *conf.Job, ends Sides) Description {
+	d := Describe(SpecOf(stores, job, ends))
 	d.Source.reveal(ends.Source)
 	if ends.Destination != nil {
 		d.Destination.reveal(ends.Destination)

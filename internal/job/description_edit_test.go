@@ -26,7 +26,7 @@ func TestEditKeepsStoredPatterns(t *testing.T) {
 			continue
 		}
 		ends := Sides{Source: &Side{}}
-		sent, err := json.Marshal(DescribeForNode(atCtl, ends))
+		sent, err := json.Marshal(DescribeForNode(Providers(), atCtl, ends))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestEditKeepsStoredPatterns(t *testing.T) {
 			t.Errorf("ParseEdited() at the node with patterns %q = %v, want nil", patterns, err)
 			continue
 		}
-		now := SpecOf(atNode, ends).Filter
+		now := SpecOf(Providers(), atNode, ends).Filter
 		if KeepPatterns(&stored.Filter, &now); !slices.Equal(now.Include, patterns) || !slices.Equal(now.Exclude, patterns) {
 			t.Errorf("%q became %q and %q", patterns, now.Include, now.Exclude)
 		}

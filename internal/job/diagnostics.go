@@ -81,7 +81,7 @@ func (d Diagnostics) Requests(source store.Source) request.Client {
 	return request.Logged(source, d.jobLog()).WithThrottleTimeout(d.ThrottleTimeout)
 }
 
-// retry runs an operation outside any task, and logs its failed attempts.
-func (d Diagnostics) retry(ctx context.Context, operation func() error) error {
+// Retry runs an operation outside any task, and logs its failed attempts.
+func (d Diagnostics) Retry(ctx context.Context, operation func() error) error {
 	return d.Requests(nil).Retry(ctx, operation)
 }

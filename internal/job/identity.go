@@ -16,11 +16,11 @@ import (
 //
 // A source without a trailing slash is either a prefix or a single object, and this can change
 // between two passes. It has the place of the prefix in both cases.
-func place(at store.Location) store.Location {
+func place(stores store.Registry, at store.Location) store.Location {
 	if at.Scheme == store.ListScheme {
 		return at
 	}
-	targets := Providers()[at.Scheme].Options.Targets(at)
+	targets := stores[at.Scheme].Options.Targets(at)
 	at.Options = maps.Clone(at.Options)
 	maps.DeleteFunc(at.Options, func(name string, _ []string) bool { return targets[name] == "" || name == "path_style" })
 	if endpoints := endpointSpellings(at.Options.Get("endpoint")); len(endpoints) > 0 {
@@ -67,7 +67,7 @@ func endpointSpellings(text string) (all []string) {
 
 // ChangesIdentity reports whether the difference makes the two configurations different jobs. That
 // is the case if they have different types, or refer to different places.
-func (d Difference) ChangesIdentity() bool {
+func (d Difference) ChangesIdentity(stores store.Registry) bool {
 	if d.Key != "source.url" && d.Key != "destination.url" {
 		// An import starts a new pass after each edit, so no pass mixes two points in time.
 		return conf.IsIdentity(d.Key) && d.Key != "at"
@@ -81,7 +81,7 @@ func (d Difference) ChangesIdentity() bool {
 		if err != nil {
 			return value
 		}
-		return place(at).String()
+		return place(stores, at).String()
 	}
 	return placeOf(d.before) != placeOf(d.now)
 }
@@ -89,18 +89,18 @@ func (d Difference) ChangesIdentity() bool {
 // ImportID derives the ID of a new job that runs on this machine. The ID depends only on the job's
 // type and places, so that a job keeps its deletion baseline when a URL is spelled differently or
 // an option such as --links changes.
-func ImportID(kind string, ends Sides) string {
+func ImportID(stores store.Registry, kind string, ends Sides) string {
 	destination := ""
 	if d := ends.Destination; d != nil {
-		destination = place(d.At).String()
+		destination = place(stores, d.At).String()
 	}
-	return defaultID(kind, place(ends.Source.At).String(), destination)
+	return defaultID(kind, place(stores, ends.Source.At).String(), destination)
 }
 
 // MatchingImports returns the IDs of the saved jobs with the given type and places. There can be
 // several, because releases up to 0.5.0 derived the ID from the complete URLs. The job with exactly the
 // given URLs comes first, followed by the one that ImportID names.
-func MatchingImports(kind string, ends Sides, isSaved func(id string) bool) (found []string) {
+func MatchingImports(stores store.Registry, kind string, ends Sides, isSaved func(id string) bool) (found []string) {
 	tried := map[string]bool{}
 	try := func(id string) {
 		if !tried[id] && isSaved(id) {
@@ -110,11 +110,11 @@ func MatchingImports(kind string, ends Sides, isSaved func(id string) bool) (fou
 	}
 	destinations := []string{""}
 	if d := ends.Destination; d != nil {
-		destinations = spellings(d.At)
+		destinations = spellings(stores, d.At)
 	}
 	try(defaultID(kind, ends.Source.At.String(), destinations[0]))
-	try(ImportID(kind, ends))
-	for _, source := range spellings(ends.Source.At) {
+	try(ImportID(stores, kind, ends))
+	for _, source := range spellings(stores, ends.Source.At) {
 		for _, destination := range destinations {
 			try(defaultID(kind, source, destination))
 		}
@@ -124,7 +124,7 @@ func MatchingImports(kind string, ends Sides, isSaved func(id string) bool) (fou
 
 // spellings returns the usual URLs for the place of at, starting with its own. The result may
 // contain duplicates.
-func spellings(at store.Location) []string {
+func spellings(stores store.Registry, at store.Location) []string {
 	urls := []string{at.String()}
 	if at.Scheme == store.ListScheme {
 		return urls
@@ -138,7 +138,7 @@ func spellings(at store.Location) []string {
 	if !strings.HasSuffix("/"+prefix, "//") { // Without its last slash, "a//" is another prefix.
 		paths = append(paths, strings.TrimSuffix(prefix, "/"))
 	}
-	for _, variant := range []store.Location{at, place(at)} {
+	for _, variant := range []store.Location{at, place(stores, at)} {
 		for _, spelling := range append(endpointSpellings(endpoint), endpoint) {
 			variant = withOption(variant, "endpoint", spelling)
 			for _, path := range paths {

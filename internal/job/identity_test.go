@@ -9,7 +9,7 @@ import (
 
 func TestOnlyThePlaceIdentifiesAJob(t *testing.T) {
 	idOf := func(source string) string {
-		return ImportID("list", Sides{Source: &Side{At: parse(t, source)}})
+		return ImportID(Providers(), "list", Sides{Source: &Side{At: parse(t, source)}})
 	}
 	for _, test := range []struct {
 		a, b string
@@ -35,7 +35,7 @@ func TestOnlyThePlaceIdentifiesAJob(t *testing.T) {
 			t.Errorf("%s and %s have the same ID: %t, want %t", test.a, test.b, got, test.same)
 		}
 		d := Difference{"source.url", strconv.Quote(test.a), strconv.Quote(test.b)}
-		if got := d.ChangesIdentity(); got == test.same {
+		if got := d.ChangesIdentity(Providers()); got == test.same {
 			t.Errorf("ChangesIdentity from %s to %s = %t, want %t", test.a, test.b, got, !test.same)
 		}
 	}
@@ -50,7 +50,7 @@ func TestJobsOfEarlierReleasesMatchOtherSpellings(t *testing.T) {
 	saved := []string{want[2], idOf("s3://a/p/", destination), want[1], idOf(source, "s3://b/q/?endpoint=http://h"), want[0]}
 	ends := Sides{Source: &Side{At: parse(t, source)}, Destination: &Side{At: parse(t, destination)}}
 	isSaved := func(id string) bool { return slices.Contains(saved, id) }
-	if got := MatchingImports("copy", ends, isSaved); !slices.Equal(got, want) {
+	if got := MatchingImports(Providers(), "copy", ends, isSaved); !slices.Equal(got, want) {
 		t.Errorf("MatchingImports = %q, want %q", got, want)
 	}
 }

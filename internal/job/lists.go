@@ -257,7 +257,7 @@ func (a *Env) openList(ctx context.Context, to *keylist.List, list *KeyList, sou
 		return fail(err)
 	}
 	var loaded loadedList
-	err = a.retry(ctx, func() (err error) {
+	err = a.Retry(ctx, func() (err error) {
 		loaded, err = a.loadList(ctx, list, text, source)
 		if bad, ok := errors.AsType[*keylist.Error](err); ok {
 			invalid := &store.Error{Op: "check", Class: store.Misconfigured, Err: fmt.Errorf("list %s: %w", list.ref, bad)}

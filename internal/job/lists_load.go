@@ -95,7 +95,7 @@ func (a *Env) inventoryFiles(list *KeyList, text keylist.Text, source *Side) inv
 		return inventory.Files{Path: filepath.ToSlash(list.ref), Open: openRegularFile}
 	}
 	at, _ := store.Parse(list.ref) // It was parsed when text was opened.
-	files := inventory.Files{Path: at.Path, InBucket: at.Scheme != "file", Retry: a.retry}
+	files := inventory.Files{Path: at.Path, InBucket: at.Scheme != "file", Retry: a.Retry}
 	locate := func(path string) string {
 		file := at
 		file.Path = path

@@ -39,7 +39,7 @@ func (l *sourceLookup) has(ctx context.Context, key string) (bool, error) {
 		ctx, cancel = context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 	}
-	err := l.env.retry(ctx, func() error {
+	err := l.env.Retry(ctx, func() error {
 		_, err := l.store.Stat(ctx, key)
 		return err
 	})

@@ -18,7 +18,7 @@ import (
 
 // locate returns the form of a location that the records of destinations use. dir is the identity
 // of a directory, or nil. key is the only object that the job copies, or nil.
-func locate(at store.Location, dir *store.Identity, key *string) fsm.Location {
+func locate(stores store.Registry, at store.Location, dir *store.Identity, key *string) fsm.Location {
 	l := fsm.Location{Server: at.Scheme}
 	var path string
 	switch at = s3.Place(at); at.Scheme {
@@ -34,7 +34,7 @@ func locate(at store.Location, dir *store.Identity, key *string) fsm.Location {
 		}
 		l.View = digestOf(fmt.Sprintln(view...))
 	default:
-		l.Server, path = at.Scheme+" "+Providers().Namespace(at), at.Bucket+"/"+at.Path
+		l.Server, path = at.Scheme+" "+stores.Namespace(at), at.Bucket+"/"+at.Path
 	}
 	if key != nil && !strings.HasSuffix(path, "/") && strings.HasSuffix(path, "/"+*key) {
 		path = strings.TrimSuffix(path, *key)
@@ -52,8 +52,8 @@ func digestOf(text string) string {
 }
 
 // ends returns the locations of the opened stores.
-func (s *OpenedSides) ends() *fsm.Ends {
-	ends := &fsm.Ends{Source: locate(s.source.at, s.source.Place, s.source.single)}
+func (s *OpenedSides) ends(stores store.Registry) *fsm.Ends {
+	ends := &fsm.Ends{Source: locate(stores, s.source.at, s.source.Place, s.source.single)}
 	if s.source.single == nil {
 		ends.SourceInode = inodeOf(s.source.Place)
 	}
@@ -66,7 +66,7 @@ func (s *OpenedSides) ends() *fsm.Ends {
 		if s.name != "" {
 			key = &s.name
 		}
-		ends.Destination, ends.Inode = locate(d.at, d.Place, key), inodeOf(d.Place)
+		ends.Destination, ends.Inode = locate(stores, d.at, d.Place, key), inodeOf(d.Place)
 		ends.Named, ends.WriteOnly = namedPath(d.at, &ends.Destination), d.WriteOnly()
 	}
 	return ends
@@ -74,7 +74,7 @@ func (s *OpenedSides) ends() *fsm.Ends {
 
 // LocateStored returns the locations of a copy job from its spec and its recorded directories, without
 // opening its stores. It returns nil for any other job, and if the spec cannot be read.
-func LocateStored(j *fsm.Job) *fsm.Ends {
+func LocateStored(stores store.Registry, j *fsm.Job) *fsm.Ends {
 	spec, err := DecodeSpec(j)
 	if err != nil || spec.Type != fsm.TypeCopy || spec.Destination == nil || j.IsParent() {
 		return nil
@@ -89,7 +89,8 @@ func LocateStored(j *fsm.Job) *fsm.Ends {
 	if name != nil { // The source is then known to be an object.
 		key = new(path.Base(source.Path))
 	}
-	ends := &fsm.Ends{Source: locate(source, dirs.Source, key), Destination: locate(destination, dirs.Destination, cmp.Or(name, key))}
+	ends := &fsm.Ends{Source: locate(stores, source, dirs.Source, key)}
+	ends.Destination = locate(stores, destination, dirs.Destination, cmp.Or(name, key))
 	ends.Inode = inodeOf(dirs.Destination)
 	if dirs.Source != nil {
 		ends.Source.Node = dirs.Node
@@ -98,9 +99,14 @@ func LocateStored(j *fsm.Job) *fsm.Ends {
 }
 
 // ServerOf returns the fsm.Location.Server of the buckets of a remote, or "" if it has no provider.
-func ServerOf(def *remote.Definition) string {
+func ServerOf(stores store.Registry, def *remote.Definition) string {
 	if def.Provider == "" {
 		return ""
 	}
-	return locate(def.Location("bucket", ""), nil, nil).Server
+	return ServerAt(stores, def.Location("bucket", ""))
+}
+
+// ServerAt returns the fsm.Location.Server of a location.
+func ServerAt(stores store.Registry, at store.Location) string {
+	return locate(stores, at, nil, nil).Server
 }

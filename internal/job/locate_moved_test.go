@@ -49,7 +49,7 @@ func (root linkedTree) record(path, named string) *fsm.Destination {
 // movesFor returns the moves that a job with the given destination finds, as "FROM TO".
 func (root linkedTree) movesFor(ctx context.Context, destination string, records ...*fsm.Destination) (found []string) {
 	at := store.Location{Scheme: "file", Path: string(root) + destination}
-	ends := &fsm.Ends{Destination: locate(at, nil, nil)}
+	ends := &fsm.Ends{Destination: locate(Providers(), at, nil, nil)}
 	ends.Named = namedPath(at, &ends.Destination)
 	(&Env{}).FindMoves(ctx, records, &fsm.Job{}, ends)
 	for _, m := range ends.Moved {

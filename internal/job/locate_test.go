@@ -46,7 +46,7 @@ func endsOf(t *testing.T, spec fsm.Spec) *fsm.Ends {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return LocateStored(&fsm.Job{ID: spec.ID, Spec: text})
+	return LocateStored(Providers(), &fsm.Job{ID: spec.ID, Spec: text})
 }
 
 func TestLocationsDoNotDependOnSpelling(t *testing.T) {

@@ -21,14 +21,14 @@ func (a *Env) MakeLocation(ctx context.Context, s *Side, want NewBucket) (create
 		dir := nativePath(s.At.Path)
 		return !exists(dir), os.MkdirAll(dir, 0o777)
 	}
-	st, err := a.openUnchecked(ctx, s)
+	st, err := a.OpenUnchecked(ctx, s)
 	if err != nil {
 		return false, s.WrapError(err)
 	}
 	defer func() { _ = st.Close() }() // No object was written.
 	creator, canCreate := st.(store.BucketCreator)
 	if !canCreate { // The check fails if the bucket is missing.
-		return false, s.WrapError(a.retry(ctx, func() error {
+		return false, s.WrapError(a.Retry(ctx, func() error {
 			_, err := st.Check(ctx)
 			return err
 		}))
@@ -51,7 +51,7 @@ func (a *Env) MakeLocation(ctx context.Context, s *Side, want NewBucket) (create
 	if err == nil && want.Versioning {
 		const enabled = `<VersioningConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` +
 			"<Status>Enabled</Status></VersioningConfiguration>"
-		err = a.retry(ctx, func() error { return configurer.WriteConfig(ctx, store.ConfigVersioning, []byte(enabled)) })
+		err = a.Retry(ctx, func() error { return configurer.WriteConfig(ctx, store.ConfigVersioning, []byte(enabled)) })
 	}
 	return err == nil, s.WrapError(err)
 }
@@ -59,7 +59,7 @@ func (a *Env) MakeLocation(ctx context.Context, s *Side, want NewBucket) (create
 // createBucket creates a missing bucket. A failed attempt may have done so, so a retry checks first.
 func (a *Env) createBucket(ctx context.Context, creator store.BucketCreator, opts store.BucketOptions) error {
 	attempted := false
-	return a.retry(ctx, func() error {
+	return a.Retry(ctx, func() error {
 		if attempted {
 			if found, err := creator.BucketExists(ctx); found || err != nil {
 				return err

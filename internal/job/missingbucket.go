@@ -35,11 +35,11 @@ func (a *Env) OpenBeforeCreation(ctx context.Context, s Sides, nonce string, con
 	if err != nil {
 		return nil, err
 	}
-	st, err := a.openUnchecked(ctx, s.Destination)
+	st, err := a.OpenUnchecked(ctx, s.Destination)
 	if err != nil {
 		return nil, errors.Join(s.Destination.WrapError(err), open.Close())
 	}
-	open.Destination = &OpenedSide{Store: st, Bucket: survey.MissingBucket(st), retry: a.retry, unlisted: true}
+	open.Destination = &OpenedSide{Store: st, Bucket: survey.MissingBucket(st), retry: a.Retry, unlisted: true}
 	return open, nil
 }
 

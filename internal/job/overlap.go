@@ -28,9 +28,9 @@ var errSourceInside = errors.New("is inside the destination")
 // overlap returns an error if a job could read its own output, or write to the objects that it
 // reads. One location may be inside the other if the selected keys rule that out. dst includes any
 // new name.
-func overlap(src, dst store.Location, spec *fsm.Spec) error {
+func overlap(stores store.Registry, src, dst store.Location, spec *fsm.Spec) error {
 	var sourceInside error
-	for _, o := range overlapsOf(src, dst) {
+	for _, o := range overlapsOf(stores, src, dst) {
 		if isHarmless(o, src, spec) {
 			continue
 		}
@@ -44,7 +44,7 @@ func overlap(src, dst store.Location, spec *fsm.Spec) error {
 }
 
 // overlapsOf returns the places that belong to both locations.
-func overlapsOf(src, dst store.Location) []file.Overlap {
+func overlapsOf(stores store.Registry, src, dst store.Location) []file.Overlap {
 	a, b := s3.Place(src), s3.Place(dst)
 	below := func(inner, outer string) string {
 		return strings.TrimSuffix(asDirectory("/" + inner)[len(asDirectory("/"+outer)):], "/")
@@ -53,7 +53,7 @@ func overlapsOf(src, dst store.Location) []file.Overlap {
 	case a.Scheme != b.Scheme:
 	case a.Scheme == "file":
 		return file.Overlaps(nativePath(src.Path), nativePath(dst.Path))
-	case !Providers().SameBucket(a, b):
+	case !stores.SameBucket(a, b):
 	case within(dst.Path, src.Path):
 		return []file.Overlap{{Source: below(dst.Path, src.Path)}}
 	case within(src.Path, dst.Path):
@@ -66,7 +66,7 @@ func overlapsOf(src, dst store.Location) []file.Overlap {
 // result depends on whether that is an object.
 func (a *Env) checkOverlap(ctx context.Context, s Sides, spec fsm.Spec, unchanged bool) error {
 	src, dst := s.Source.At, s.Destination.Target()
-	err := overlapInTime(src, dst, &spec, unchanged)
+	err := overlapInTime(a.Stores, src, dst, &spec, unchanged)
 	if errors.Is(err, errSourceInside) && isRestore(&spec, s) {
 		s.Source.At = withKeepLinks(src)
 		return nil
@@ -75,7 +75,7 @@ func (a *Env) checkOverlap(ctx context.Context, s Sides, spec fsm.Spec, unchange
 		return err
 	}
 	spec.Source.SingleKey = new(path.Base(src.Path))
-	if overlap(src, dst, &spec) != nil || !unchanged && !a.isObject(ctx, s.Source) {
+	if overlap(a.Stores, src, dst, &spec) != nil || !unchanged && !a.isObject(ctx, s.Source) {
 		return err
 	}
 	return nil
@@ -95,12 +95,12 @@ func (a *Env) isObject(ctx context.Context, source *Side) bool {
 
 // overlapInTime is like overlap, but does not wait for a hung mount. An edit may be the way to move a job
 // off that mount, so it is accepted if the locations are unchanged. Nodes check again when they open them.
-func overlapInTime(src, dst store.Location, spec *fsm.Spec, unchanged bool) error {
+func overlapInTime(stores store.Registry, src, dst store.Location, spec *fsm.Spec, unchanged bool) error {
 	timeout := 30 * time.Second
 	if unchanged {
 		timeout = 2 * time.Second
 	}
-	err, ok := fsutil.WithTimeout(src.Path+"\x00"+dst.Path, timeout, func() error { return overlap(src, dst, spec) })
+	err, ok := fsutil.WithTimeout(src.Path+"\x00"+dst.Path, timeout, func() error { return overlap(stores, src, dst, spec) })
 	if !ok && !unchanged {
 		return fmt.Errorf("the file system of %s or %s does not respond; check for a hung mount", src.Plain(), dst.Plain())
 	}
@@ -209,12 +209,12 @@ func savesInto(dir string, spec *fsm.Spec) bool {
 // checkOverlapHere repeats the overlap check on the machine that opens a copy job. Its mounts and
 // symbolic links may differ from those of the machine that submitted the job, and may have changed
 // since then. single is the source's only key, or nil if it is a directory.
-func checkOverlapHere(ends Sides, spec fsm.Spec, single *string) error {
+func checkOverlapHere(stores store.Registry, ends Sides, spec fsm.Spec, single *string) error {
 	if spec.Type != fsm.TypeCopy || spec.Buckets.All {
 		return nil
 	}
 	spec.Source.SingleKey = single
-	err := overlap(ends.Source.At, ends.Destination.Target(), &spec)
+	err := overlap(stores, ends.Source.At, ends.Destination.Target(), &spec)
 	if err == nil || errors.Is(err, errSourceInside) && isRestore(&spec, ends) {
 		return nil
 	}
@@ -223,11 +223,11 @@ func checkOverlapHere(ends Sides, spec fsm.Spec, single *string) error {
 
 // keepApart prepares a job that has passed checkOverlapHere, although one of its locations is
 // inside the other. A key list may name any key, so the filter also excludes the destination.
-func keepApart(job *transfer.Job, ends Sides, spec *fsm.Spec) {
+func keepApart(stores store.Registry, job *transfer.Job, ends Sides, spec *fsm.Spec) {
 	if ends.Destination == nil || job.SingleKey != nil {
 		return
 	}
-	for _, o := range overlapsOf(ends.Source.At, ends.Destination.At) {
+	for _, o := range overlapsOf(stores, ends.Source.At, ends.Destination.At) {
 		if !o.Mounted && isHarmless(o, ends.Source.At, spec) {
 			job.Nested = true
 			if o.Destination == "" {

@@ -48,7 +48,7 @@ func TestOverlapOfURLs(t *testing.T) {
 		{"uss://b/x/", "uss://b/?endpoint=v1.api.upyun.com", "is inside the destination"},
 		{"bos://b/?region=bj", "bos://c/?region=bj", ""},
 	} {
-		err := overlap(parse(t, tc.src), parse(t, tc.dst), &fsm.Spec{Type: "copy"})
+		err := overlap(Providers(), parse(t, tc.src), parse(t, tc.dst), &fsm.Spec{Type: "copy"})
 		checkError(t, tc.src+" to "+tc.dst, err, tc.want)
 	}
 }
@@ -82,7 +82,7 @@ func TestOverlapOfFiles(t *testing.T) {
 		{"src/file", "src", "the same location"},
 		{"src/file", "src/file", "is inside the source"},
 	} {
-		err := overlap(parse(t, filepath.Join(dir, tc.src)), parse(t, filepath.Join(dir, tc.dst)), &fsm.Spec{Type: "copy"})
+		err := overlap(Providers(), parse(t, filepath.Join(dir, tc.src)), parse(t, filepath.Join(dir, tc.dst)), &fsm.Spec{Type: "copy"})
 		checkError(t, tc.src+" to "+tc.dst, err, tc.want)
 	}
 }
@@ -120,7 +120,7 @@ func TestOverlapBySelectedKeys(t *testing.T) {
 		{"in/done/", "in/", saves, "two separate locations"},
 	} {
 		tc.spec.Type = fsm.TypeCopy
-		err := overlap(parse(t, "s3://b/"+tc.src), parse(t, "s3://b/"+tc.dst), &tc.spec)
+		err := overlap(Providers(), parse(t, "s3://b/"+tc.src), parse(t, "s3://b/"+tc.dst), &tc.spec)
 		checkError(t, tc.src+" to "+tc.dst, err, tc.want)
 	}
 }
@@ -209,14 +209,14 @@ func TestOverlapIsCheckedAtSubmissionAndOnEachNode(t *testing.T) {
 	} {
 		c.spec.Type = fsm.TypeCopy
 		s := sidesAt(t, root+c.src, root+c.dst)
-		checkError(t, name+": checkOverlapHere()", checkOverlapHere(s, c.spec, nil), c.want)
+		checkError(t, name+": checkOverlapHere()", checkOverlapHere(Providers(), s, c.spec, nil), c.want)
 		checkError(t, name+": checkOverlap()", new(Env).checkOverlap(WithoutStores(t.Context()), s, c.spec, false), c.want)
 		if got := s.Source.At.Options.Get("links"); got != c.links {
 			t.Errorf("%s: checkOverlap() set links=%q, want %q", name, got, c.links)
 		}
 	}
 	for _, writesNothing := range []fsm.Spec{{Type: fsm.TypeVerify}, {Type: fsm.TypeCopy, Buckets: fsm.BucketsSpec{All: true}}} {
-		checkError(t, "checkOverlapHere() for a job that writes nothing", checkOverlapHere(sidesAt(t, root, root), writesNothing, nil), "")
+		checkError(t, "checkOverlapHere() for a job that writes nothing", checkOverlapHere(Providers(), sidesAt(t, root, root), writesNothing, nil), "")
 	}
 }
 
@@ -262,7 +262,7 @@ func TestKeepApart(t *testing.T) {
 			t.Fatal(err)
 		}
 		j := transfer.Job{Filter: patterns, SingleKey: c.single}
-		keepApart(&j, c.sides, &spec)
+		keepApart(Providers(), &j, c.sides, &spec)
 		if j.Nested != c.nested || patterns.Output != c.output {
 			t.Errorf("%s: keepApart() set Nested = %t and Output = %q, want %t and %q", name, j.Nested, patterns.Output, c.nested, c.output)
 		}

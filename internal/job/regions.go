@@ -8,7 +8,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// located returns the location that the side's requests go to.
+// located returns the location that the side's requests go to. It cannot use Env.Stores, because a
+// side's errors depend on the result too, and have no Env.
 func (s *Side) located() store.Location {
 	if s.Region == "" {
 		return s.At

@@ -26,7 +26,7 @@ func TestBucketsAreReachedInTheirRegions(t *testing.T) {
 		{"gs", "endpoint=store.invalid", "EU", ""},
 	} {
 		parse := func(options string) store.Location {
-			at, err := store.Parse(c.scheme + "://" + anyBucket + "/?" + options)
+			at, err := store.Parse(c.scheme + "://" + AnyBucket + "/?" + options)
 			if err == nil {
 				err = Providers().Validate(at)
 			}

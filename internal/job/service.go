@@ -58,7 +58,7 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 	}
 	if err == nil {
 		env.AllowSorting(o.Work, o.Sides)
-		o.Preflight = stores.Preflight()
+		o.Preflight = stores.Preflight(s.Env.Stores)
 		if j.State != fsm.Running {
 			o.Preflight.Survey = stores.Survey(ctx, spec)
 			env.warnHazards(j, o)

@@ -119,9 +119,9 @@ func (a *Env) ParseSides(ctx context.Context, job *conf.Job, credentials Credent
 		return Sides{}, err
 	}
 	if job.Buckets.All {
-		return s, checkServers(job, s)
+		return s, checkServers(a.Stores, job, s)
 	}
-	spec := SpecOf(job, s)
+	spec := SpecOf(a.Stores, job, s)
 	spec.Filter.Patterns = job.Filter.Patterns // A job without patterns stores no dialect, but the advice needs it.
 	if err := a.checkOverlap(ctx, s, spec, unchanged); err != nil {
 		return Sides{}, exitcode.UsageError(err)
@@ -308,9 +308,9 @@ func (a *Env) newOpenedSide(ctx context.Context, s *Side, nonce string, concurre
 	if err != nil {
 		return nil, s.WrapError(err)
 	}
-	bucket := survey.NewBucket(st, a.retry)
+	bucket := survey.NewBucket(st, a.Retry)
 	bucket.Tiers = a.Tiers
-	return &OpenedSide{Store: st, Bucket: bucket, at: s.At, retry: a.retry}, nil
+	return &OpenedSide{Store: st, Bucket: bucket, at: s.At, retry: a.Retry}, nil
 }
 
 // checkOrClose checks that the store of s is usable, and closes it if not.
@@ -509,10 +509,10 @@ func (s *OpenedSides) Survey(ctx context.Context, spec fsm.Spec) *fsm.Survey {
 
 // Preflight returns the clock offsets, directory identities and locations that were found when the
 // stores were opened.
-func (s *OpenedSides) Preflight() protocol.Preflight {
+func (s *OpenedSides) Preflight(stores store.Registry) protocol.Preflight {
 	return protocol.Preflight{
 		SourceClockOffset: s.source.clockOffset(), DestinationClockOffset: s.Destination.clockOffset(),
-		Source: s.source.identity(), Destination: s.Destination.identity(), Ends: s.ends(),
+		Source: s.source.identity(), Destination: s.Destination.identity(), Ends: s.ends(stores),
 	}
 }
 

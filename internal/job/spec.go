@@ -8,11 +8,12 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // SpecOf converts a job's configuration to the spec that the cluster stores. The spec does not
 // include credentials.
-func SpecOf(job *conf.Job, s Sides) fsm.Spec {
+func SpecOf(stores store.Registry, job *conf.Job, s Sides) fsm.Spec {
 	spec := job.Spec
 	spec.Version, spec.List = fsm.SpecVersion, UploadedList(job.List)
 	spec.Buckets = job.BucketsWithDefaults()
@@ -57,7 +58,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 		spec.Destination.Subdirs = spec.Buckets.All && s.Destination.At.Scheme == "file"
 		if spec.Buckets.All && s.sharesBucket() {
 			spec.Destination.Subdirs = true
-			spec.Buckets = sharedBucketSpec(spec.Buckets, s.Destination.At.Bucket, s.sameServer())
+			spec.Buckets = sharedBucketSpec(spec.Buckets, s.Destination.At.Bucket, s.sameServer(stores))
 		}
 	}
 	return spec

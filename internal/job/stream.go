@@ -72,7 +72,8 @@ func (a *Env) OpenStream(ctx context.Context, to *Side, spec fsm.Spec, concurren
 	work := newTransferJob(&OpenedSides{source: &OpenedSide{single: &to.Name}, Destination: dst}, spec, &filter.Filter{})
 	work.DestinationEndpoint, work.DestinationBucketName = to.endpoint(), to.At.Bucket
 	ends := &fsm.Ends{
-		Source: fsm.Location{Server: streamScheme}, Destination: locate(to.At, dst.Place, &to.Name), Inode: inodeOf(dst.Place),
+		Source: fsm.Location{Server: streamScheme}, Destination: locate(a.Stores, to.At, dst.Place, &to.Name),
+		Inode: inodeOf(dst.Place),
 	}
 	ends.Named = namedPath(to.At, &ends.Destination)
 	return work, ends, nil
@@ -83,7 +84,7 @@ func (a *Env) createStreamBucket(ctx context.Context, to *Side, spec fsm.Spec) e
 	if missing, err := a.WouldCreateBucket(ctx, to, spec, false); !missing || err != nil {
 		return err
 	}
-	dst, err := a.openUnchecked(ctx, to)
+	dst, err := a.OpenUnchecked(ctx, to)
 	if err != nil {
 		return to.WrapError(err)
 	}
@@ -92,7 +93,7 @@ func (a *Env) createStreamBucket(ctx context.Context, to *Side, spec fsm.Spec) e
 	if !ok {
 		return nil // Opening the store reports the missing bucket.
 	}
-	return to.WrapError(a.retry(ctx, func() error {
+	return to.WrapError(a.Retry(ctx, func() error {
 		if exists, err := creator.BucketExists(ctx); exists || err != nil {
 			return err
 		}

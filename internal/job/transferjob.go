@@ -66,7 +66,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if err != nil {
 		return nil, &sideError{ends.Source, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
 	}
-	if err := checkOverlapHere(ends, spec, open.source.single); err != nil {
+	if err := checkOverlapHere(a.Stores, ends, spec, open.source.single); err != nil {
 		return nil, err
 	}
 	if spec.At != 0 && open.source.snapshot == nil {
@@ -76,7 +76,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return nil, errWatchesObject
 	}
 	job := newTransferJob(open, spec, selection)
-	keepApart(job, ends, &spec)
+	keepApart(a.Stores, job, ends, &spec)
 	if err := rename(ctx, job, ends, &spec); err != nil {
 		return nil, err
 	}

@@ -80,13 +80,20 @@ func (a *Env) openServer(ctx context.Context, s *Side) serverClient {
 	if s.At.Scheme != "s3" {
 		return serverClient{}
 	}
-	cfg := s.InBucket(anyBucket, "").Config()
+	cfg := s.InBucket(AnyBucket, "").Config()
 	cfg.Concurrency, cfg.Endpoint = users.Concurrency, s.endpoint()
 	opened, err := a.openStore(ctx, cfg)
 	if err != nil {
 		return serverClient{err: err}
 	}
 	return serverClient{env: a, store: opened}
+}
+
+// OpenAdmin returns a function that sends requests to the admin API of a side's server, and one that
+// releases its connections.
+func (a *Env) OpenAdmin(ctx context.Context, s *Side) (call users.Server, done func()) {
+	server := a.openServer(ctx, s)
+	return server.callAdmin, server.close
 }
 
 func (c serverClient) close() {
@@ -100,7 +107,7 @@ func (c serverClient) callAdmin(ctx context.Context, r store.AdminRequest) (body
 	if !ok {
 		return nil, cmp.Or(c.err, errors.ErrUnsupported)
 	}
-	err = c.env.retry(ctx, func() (err error) {
+	err = c.env.Retry(ctx, func() (err error) {
 		body, err = caller.CallAdmin(ctx, r)
 		return err
 	})
@@ -109,7 +116,7 @@ func (c serverClient) callAdmin(ctx context.Context, r store.AdminRequest) (body
 
 func (c serverClient) tryKey(ctx context.Context, trial store.KeyTrial) (result store.KeyResult) {
 	if tester, ok := c.store.(store.AccessTester); ok {
-		_ = c.env.retry(ctx, func() (err error) { // A failed trial is inconclusive.
+		_ = c.env.Retry(ctx, func() (err error) { // A failed trial is inconclusive.
 			result, err = tester.TryKey(ctx, trial)
 			return err
 		})

@@ -94,7 +94,7 @@ func (a *Env) CheckSupported(ctx context.Context, job *conf.Job, ends Sides) err
 	if err != nil {
 		return nil
 	}
-	m := cmp.Or(findUnsupported(dst, class, job.Multipart.PartSize), unsupportedRequest(dst, new(SpecOf(job, ends))))
+	m := cmp.Or(findUnsupported(dst, class, job.Multipart.PartSize), unsupportedRequest(dst, new(SpecOf(a.Stores, job, ends))))
 	if err := dst.Close(); err != nil {
 		return exitcode.FatalError(fmt.Errorf("close %s: %w", d.At, err))
 	}

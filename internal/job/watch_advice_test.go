@@ -43,7 +43,7 @@ func TestEventScopeLeavesOutTheJobsOwnDestinations(t *testing.T) {
 			Version: fsm.SpecVersion, Source: fsm.Side{URL: "s3://?endpoint=old.example"}, Destination: &fsm.Side{URL: destination},
 			Buckets: fsm.BucketsSpec{All: true, Rename: []string{"photos=copy"}},
 		})
-		scope, err := EventScope(&fsm.Job{Spec: spec})
+		scope, err := EventScope(Providers(), &fsm.Job{Spec: spec})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -46,7 +46,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	}
 	checker, _ := sink.(change.Checker)
 	subscribe := func(ctx context.Context, sink change.Sink) error {
-		s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink, checker: checker}
+		s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(a.Stores, sides, &spec), sink: sink, checker: checker}
 		s.versions = spec.Versions == fsm.VersionsAll
 		return s.run(ctx, spec.Delete.Mode != "")
 	}
@@ -55,7 +55,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 		return subscribe(ctx, sink)
 	}
 	// A link may have changed since the job was submitted, and nothing may be created in the source.
-	if err := checkOverlapHere(sides, spec, nil); err != nil {
+	if err := checkOverlapHere(a.Stores, sides, spec, nil); err != nil {
 		return err
 	}
 	if err := a.createDestination(ctx, sides, j, &spec); err != nil {

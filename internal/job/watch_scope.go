@@ -12,7 +12,7 @@ import (
 
 // EventScope returns the buckets and the prefix whose events concern a job. It needs no credentials.
 // The scope of a local directory contains no events.
-func EventScope(j *fsm.Job) (event.Scope, error) {
+func EventScope(stores store.Registry, j *fsm.Job) (event.Scope, error) {
 	spec, err := DecodeSpec(j)
 	if err != nil {
 		return event.Scope{}, err
@@ -25,13 +25,13 @@ func EventScope(j *fsm.Job) (event.Scope, error) {
 	if err != nil {
 		return event.Scope{}, err
 	}
-	return eventScope(sides, &spec), nil
+	return eventScope(stores, sides, &spec), nil
 }
 
 // eventScope leaves out the keys that the job's patterns exclude. Writes to them may continue during
 // a cutover, and must not keep it from draining.
-func eventScope(sides Sides, spec *fsm.Spec) event.Scope {
-	scope := bucketScope(sides, spec.Buckets)
+func eventScope(stores store.Registry, sides Sides, spec *fsm.Spec) event.Scope {
+	scope := bucketScope(stores, sides, spec.Buckets)
 	// A job whose patterns are invalid reports that when it is opened.
 	if patterns, err := filterOf(spec); err == nil && !spec.Delete.Excluded {
 		scope.Ignores = func(key string) bool { return !strings.HasSuffix(key, "/") && patterns.SkipsKey(key) }
@@ -39,7 +39,7 @@ func eventScope(sides Sides, spec *fsm.Spec) event.Scope {
 	return scope
 }
 
-func bucketScope(sides Sides, buckets fsm.BucketsSpec) event.Scope {
+func bucketScope(stores store.Registry, sides Sides, buckets fsm.BucketsSpec) event.Scope {
 	at := sides.Source.At
 	if at.Bucket != "" {
 		return event.Scope{Bucket: at.Bucket, Prefix: wire.Folder(at.Path)}
@@ -48,7 +48,7 @@ func bucketScope(sides Sides, buckets fsm.BucketsSpec) event.Scope {
 		return event.Scope{Paths: at.Scheme == "file" && at.Options.Get("names") != "escape"}
 	}
 	var output []string // the job's own destinations, which selection.Select also leaves out
-	if sides.sameServer() {
+	if sides.sameServer(stores) {
 		for _, entry := range buckets.Rename {
 			_, target, _ := strings.Cut(entry, "=")
 			output = append(output, target)

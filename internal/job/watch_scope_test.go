@@ -13,7 +13,7 @@ func TestEventScopeIgnoresExcludedKeys(t *testing.T) {
 	message := event.Message{Records: []event.Record{{Bucket: "b", Keys: []string{"data/photo", "data/logs/today"}}}}
 	for deletesExcluded, want := range map[bool]int{false: 1, true: 2} {
 		spec := fsm.Spec{Filter: fsm.FilterSpec{Exclude: []string{"logs/**"}}, Delete: fsm.DeleteSpec{Excluded: deletesExcluded}}
-		if changes, dropped := eventScope(sides, &spec).Changes(message); len(changes) != want || changes[0].Key != "photo" || dropped != 0 {
+		if changes, dropped := eventScope(Providers(), sides, &spec).Changes(message); len(changes) != want || changes[0].Key != "photo" || dropped != 0 {
 			t.Errorf("with delete.excluded = %v, Changes = %v, %d, want %d changes and none dropped", deletesExcluded, changes, dropped, want)
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
@@ -36,7 +35,7 @@ func (n *node) serve(listener net.Listener, access *apiAccess) error {
 		Members: n.members, Keys: n.keysAPI, Control: n, Logger: n.logger, Authority: access.authority,
 		Spool: n.replica.Spool, Sealer: n.sealer, Version: buildinfo.Version(), Notices: notices.API{Sender: n.notices},
 		Rates: n.rates, Remotes: n.remotes, Metrics: n.metrics.Handler(), MetricsOpen: n.cfg.MetricsOpen, RequireState: true,
-		Changes: n.replica.Leader, EventScope: job.EventScope, Drafts: n.jobs, WriteTimeout: n.process.WriteTimeout,
+		Changes: n.replica.Leader, EventScope: n.jobs.EventScope, Drafts: n.jobs, WriteTimeout: n.process.WriteTimeout,
 	}
 	if n.cluster != nil {
 		cfg.Forwarder, cfg.Issuer = n.cluster, n.issuer

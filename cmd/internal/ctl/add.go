@@ -462,11 +462,11 @@ func (a *app) prepareJob(ctx context.Context, f *clientFlags, j *conf.Job, plan 
 	if err != nil {
 		return nil, err
 	}
-	text, err := json.Marshal(job.DescribeForNode(j, ends))
+	text, err := json.Marshal(job.DescribeForNode(a.Stores, j, ends))
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
-	d := &preparedJob{job: j, text: text, sides: ends, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
+	d := &preparedJob{job: j, text: text, sides: ends, env: env, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
 	d.directoryQuestions = directoryQuestions(env, j, ends)
 	if j.Move.Enabled {
 		d.moveQuestion = cli.MoveQuestion(j, false)

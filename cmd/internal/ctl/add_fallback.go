@@ -20,6 +20,7 @@ type preparedJob struct {
 	file  string // the job file; "" if the job was given as SRC and DST
 	list  *job.LocalList
 	sides job.Sides
+	env   *job.Env
 	// fallbacks are tried in order if a node rejects text. Each omits more keys than the one
 	// before.
 	fallbacks []fallback
@@ -137,7 +138,7 @@ func (d *preparedJob) previewWithStoredPreset(ctx context.Context, c *client.Cli
 	if err != nil {
 		return nil, err
 	}
-	text, err := json.Marshal(job.DescribeForNode(j, sides))
+	text, err := json.Marshal(job.DescribeForNode(d.env.Stores, j, sides))
 	if err != nil {
 		return nil, fmt.Errorf("encode job: %w", err)
 	}

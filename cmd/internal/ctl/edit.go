@@ -346,18 +346,18 @@ func (a *app) describeEdited(
 		// The list's contents are unchanged, so a new file name does not count as a change.
 		j.Filter.KeysFrom = was.Filter.KeysFrom
 	}
-	text, err := json.Marshal(job.DescribeForNode(j, ends))
+	text, err := json.Marshal(job.DescribeForNode(a.Stores, j, ends))
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
 	redirects := slices.ContainsFunc(job.Diff(before, text), func(d job.Difference) bool {
-		return d.Key == "type" || d.Key == "destination.url" && d.ChangesIdentity()
+		return d.Key == "type" || d.Key == "destination.url" && d.ChangesIdentity(a.Stores)
 	})
 	hasPath := ends.Source.At.Scheme == "file" || ends.Destination != nil && ends.Destination.At.Scheme == "file"
 	relocates := j.Source.URL != was.Source.URL || hasPath && !j.Placement.Equal(was.Placement)
 	edited := &editedJob{text: text, list: list, redirects: (redirects || relocates) && j.Type == fsm.TypeCopy}
 	edited.newSource = slices.ContainsFunc(job.Diff(before, text), func(d job.Difference) bool {
-		return d.Key == "source.url" && d.ChangesIdentity()
+		return d.Key == "source.url" && d.ChangesIdentity(a.Stores)
 	})
 	if redirects || j.ObjectLock != was.ObjectLock {
 		edited.locking = j

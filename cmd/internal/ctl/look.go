@@ -55,7 +55,7 @@ the job has no credentials. With --json, the comments are omitted.`,
 // remarksOn returns comments for a job's configuration, by key. They mark default values and stores
 // that have no credentials.
 func remarksOn(doc json.RawMessage) (map[string]string, error) {
-	initial, err := json.Marshal(job.Describe(job.SpecOf(conf.New(""), job.Sides{Source: &job.Side{}})))
+	initial, err := json.Marshal(job.Describe(job.SpecOf(nil, conf.New(""), job.Sides{Source: &job.Side{}})))
 	if err != nil {
 		return nil, fmt.Errorf("encode defaults: %w", err)
 	}

@@ -24,7 +24,7 @@ func mirrored(t *testing.T, names ...string) *treetest.Bench {
 	t.Helper()
 	b := treetest.NewBench(t)
 	disks := b.App.Stores["file"]
-	disks.Open = file.Open
+	disks.Open, disks.Options = file.Open, file.Options()
 	b.App.Stores = store.Registry{"file": disks}
 	removeFromSource(b, "d")
 	for _, name := range names {

@@ -154,7 +154,7 @@ func (p *Planner) Plan(ctx context.Context, env *cli.Env, j *conf.Job) (*plantex
 		return nil, err
 	}
 	if j.ID == "" {
-		j.ID = job.ImportID(j.Type, s.Sides)
+		j.ID = job.ImportID(env.Stores, j.Type, s.Sides)
 	}
 	if _, err := s.Env.ReadList(ctx, j, s.Sides); err != nil {
 		return nil, err

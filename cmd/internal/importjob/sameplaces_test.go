@@ -235,6 +235,9 @@ func TestCheckAndSyncExplainAStaleLink(t *testing.T) {
 func TestBadCopyBehindALinkIsRemembered(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
+	disks := b.App.Stores["file"]
+	disks.Options = job.Providers()["file"].Options // Otherwise links=follow would name another place.
+	b.App.Stores["file"] = disks
 	outside := filepath.Join(b.Dir, "outside")
 	mustSucceed(t, os.Rename(filepath.Join(b.Src, "d"), outside))
 	if err := os.Symlink(outside, filepath.Join(b.Src, "d")); err != nil {

@@ -21,7 +21,7 @@ func noteAddresses(ctx context.Context, env *cli.Env, names ...string) {
 		if def == nil {
 			continue
 		}
-		if err := record.NoteAddress(ctx, fsm.Address{Remote: name, Server: job.ServerOf(def)}); err != nil {
+		if err := record.NoteAddress(ctx, fsm.Address{Remote: name, Server: job.ServerOf(env.Stores, def)}); err != nil {
 			env.Warnf("moved objects and switched locations may not be protected at a new address of %s: %v", name, err)
 		}
 	}

@@ -61,13 +61,13 @@ func open(ctx context.Context, env *job.Env, j *conf.Job, ends job.Sides) (*Loca
 		return nil, err
 	}
 	if j.At != 0 {
-		ends = ends.For(job.SpecOf(j, ends))
+		ends = ends.For(job.SpecOf(env.Stores, j, ends))
 	}
 	sides, err := env.OpenSides(ctx, ends, hex.EncodeToString(nonce), 1)
 	if err != nil {
 		return nil, err
 	}
-	work, err := env.TransferJob(ctx, sides, ends, job.SpecOf(j, ends), nil)
+	work, err := env.TransferJob(ctx, sides, ends, job.SpecOf(env.Stores, j, ends), nil)
 	if err != nil {
 		return nil, errors.Join(err, sides.Close())
 	}

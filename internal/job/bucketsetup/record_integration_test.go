@@ -28,7 +28,7 @@ func (r *rig) replaceJob() *fsm.Writer {
 	spec.Source, spec.Destination = fsm.Side{URL: r.sides.Source.At.String()}, &fsm.Side{URL: r.sides.Destination.At.String()}
 	text, err := job.EncodeSpec(spec)
 	r.must(err)
-	ends := job.LocateStored(&fsm.Job{Spec: text})
+	ends := job.LocateStored(job.Providers(), &fsm.Job{Spec: text})
 	record := fsm.Destination{At: ends.Destination, Writers: []fsm.Writer{{Source: ends.Source, Bucket: r.job.Bucket}}}
 	r.job = fsm.Job{ID: "j", Type: fsm.TypeCopy, BucketRecords: []fsm.Destination{record}}
 	return &record.Writers[0]

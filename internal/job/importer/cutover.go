@@ -58,7 +58,7 @@ func (im *Importer) PlanMigration(ctx context.Context, stopped bool) (*Migration
 	s.Stored, s.BucketRecords = state.Find, record.bucketRecords
 	action := submit
 	if state.Job != nil && state.Job.Pass > 0 && !im.opts.Restart {
-		action = nextAction(state.Job, im.want)
+		action = nextAction(im.env.Stores, state.Job, im.want)
 	}
 	s.Restrict = func(ctx context.Context, work *transfer.Job, spec fsm.Spec, ends *fsm.Ends) error {
 		if stored := state.Find(spec.ID); stored != nil && action == startPass {

@@ -31,7 +31,7 @@ const (
 // decide returns the action needed to turn the stored job j into the wanted one. j is nil if no job
 // is stored, and the argument before is its spec. For startOver and edit, decide also returns the
 // differences.
-func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
+func decide(stores store.Registry, j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 	if j == nil {
 		return submit, nil
 	}
@@ -45,7 +45,7 @@ func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 			// Omit the differences that are merely a consequence of the changed type.
 			return startOver, slices.DeleteFunc(diffs, func(d job.Difference) bool { return !conf.IsIdentity(d.Key) })
 		}
-		if d.ChangesIdentity() {
+		if d.ChangesIdentity(stores) {
 			return startOver, diffs
 		}
 	}

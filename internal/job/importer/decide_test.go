@@ -86,7 +86,7 @@ func TestDecide(t *testing.T) {
 		{"other filter", j(fsm.Running, 1), func(s *fsm.Spec) { s.Filter.Include = []string{"*.jpg"} }, edit,
 			`filter.include was none, now ["*.jpg"]`},
 	} {
-		got, diffs := decide(tc.job, specFor(t, nil), specFor(t, tc.change))
+		got, diffs := decide(job.Providers(), tc.job, specFor(t, nil), specFor(t, tc.change))
 		if got != tc.want || job.JoinDifferences(diffs) != tc.diffs {
 			t.Errorf("%s: got %d, %q, want %d, %q", tc.name, got, job.JoinDifferences(diffs), tc.want, tc.diffs)
 		}

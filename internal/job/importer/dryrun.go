@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/scheduler/worker"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // Survey returns a survey of the job that applies the record of destinations, but ignores the rest of
@@ -49,7 +50,7 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 			im.keepDialect(before)
 		}
 	}
-	if stored != nil && !im.opts.Restart && im.want.Versions != fsm.VersionsAll && nextAction(stored, im.want) == edit {
+	if stored != nil && !im.opts.Restart && im.want.Versions != fsm.VersionsAll && nextAction(im.env.Stores, stored, im.want) == edit {
 		family := slices.AppendSeq([]*fsm.Job{stored}, maps.Values(state.Children))
 		if slices.ContainsFunc(family, func(j *fsm.Job) bool { return j.CopiedHistories(im.want.Buckets) }) {
 			return nil, spoiledError(stored.ID)
@@ -63,7 +64,7 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 	if im.want.Buckets.All {
 		return im.dryRunBuckets(ctx, s, state)
 	}
-	if stored == nil || nextAction(stored, im.want) == startOver {
+	if stored == nil || nextAction(im.env.Stores, stored, im.want) == startOver {
 		return s.DryRun(ctx, stored)
 	}
 	// Apply the stored state to the opened job, and fail if that state would make the real run
@@ -77,13 +78,13 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 		}
 		if !im.opts.Restart {
 			pass := stored.Pass + 1
-			if act := nextAction(stored, im.want); act == resume || act == unpause {
+			if act := nextAction(im.env.Stores, stored, im.want); act == resume || act == unpause {
 				pass, s.Resumes = stored.Pass, true
 			}
 			if err := place.Check(stored, pass, found); err != nil {
 				return err
 			}
-			if nextAction(stored, im.want) == startPass {
+			if nextAction(im.env.Stores, stored, im.want) == startPass {
 				plan.FollowPass(work, stored)
 			}
 		}
@@ -101,7 +102,7 @@ func FollowSaved(s *plan.Survey) {
 	}
 	var stored *fsm.Job
 	saved.Machine.Read(func(state *fsm.State) { stored = state.Job(s.Job.ID) })
-	if !stored.IsParent() && nextAction(stored, job.SpecOf(s.Job, s.Sides)) == startPass {
+	if !stored.IsParent() && nextAction(s.Env.Stores, stored, job.SpecOf(s.Env.Stores, s.Job, s.Sides)) == startPass {
 		s.Prepare = func(_ context.Context, work *transfer.Job, _ protocol.Preflight) error {
 			plan.FollowPass(work, stored)
 			return nil
@@ -113,7 +114,7 @@ func FollowSaved(s *plan.Survey) {
 func (im *Importer) dryRunBuckets(ctx context.Context, s *plan.Survey, state job.ImportState) (*plan.DryRun, error) {
 	act := startOver
 	if state.Job != nil {
-		act = nextAction(state.Job, im.want)
+		act = nextAction(im.env.Stores, state.Job, im.want)
 	}
 	if act == startOver {
 		return s.DryRunBuckets(ctx, func(*plan.Survey, fsm.Spec) *fsm.Job { return nil })
@@ -163,7 +164,7 @@ func (im *Importer) loadBacklog(
 }
 
 // nextAction returns the action that a run with the wanted spec would take on the stored job.
-func nextAction(stored *fsm.Job, want fsm.Spec) action {
+func nextAction(stores store.Registry, stored *fsm.Job, want fsm.Spec) action {
 	before, err := job.DecodeSpec(stored)
 	if err != nil {
 		return startOver
@@ -171,7 +172,7 @@ func nextAction(stored *fsm.Job, want fsm.Spec) action {
 	if before.Source.Hidden {
 		want.Source.URL = job.RedactedURL(want.Source.URL)
 	}
-	act, _ := decide(stored, before, want)
+	act, _ := decide(stores, stored, before, want)
 	return act
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/gatecheck"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/job/switchover"
@@ -59,14 +60,14 @@ func (h gateHost) Step(ctx context.Context, step client.GateStep) error {
 func (h gateHost) Inspect(ctx context.Context, query client.GateQuery) (*client.GateFindings, error) {
 	im := h.im
 	if im.engine == nil {
-		return im.env.InspectGate(ctx, im.sides, im.want, nil, query)
+		return gatecheck.Inspect(ctx, im.env, im.sides, im.want, nil, query)
 	}
 	j := im.engine.job(im.want.ID)
 	sides, _, err := im.Unseal(j)
 	if err != nil {
 		return nil, err
 	}
-	return im.env.InspectGate(ctx, sides, im.want, im.engine.children(j), query)
+	return gatecheck.Inspect(ctx, im.env, sides, im.want, im.engine.children(j), query)
 }
 
 // AdmitSwitch must precede Run if Options.NewSwitch is set. It refuses a job that the gate must not switch.

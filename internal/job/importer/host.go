@@ -93,7 +93,7 @@ func (im *Importer) subscribe(ctx context.Context, j *fsm.Job, sink change.Sink)
 
 // setUpBucket creates or configures a job's destination bucket.
 func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol.CommitBucket) error {
-	if err := im.share(ctx, j, job.LocateStored(j)); err != nil {
+	if err := im.share(ctx, j, job.LocateStored(im.env.Stores, j)); err != nil {
 		return err
 	}
 	if im.opts.Repeats && j.BucketClosing() { // The state does not know that a run repeats its passes.

@@ -22,16 +22,16 @@ import (
 // pass as objects that were always there.
 func chooseID(env *job.Env, stateDir string, j *conf.Job, ends job.Sides) (string, error) {
 	if d := ends.Destination; d != nil && d.Name != "" {
-		return job.ImportID(j.Type+" to "+d.Name, ends), nil
+		return job.ImportID(env.Stores, j.Type+" to "+d.Name, ends), nil
 	}
 	silent := *env
 	silent.Warnings = io.Discard
 	paths, err := pathsOf(&silent, stateDir, "any") // A run that needs the directory reports the error.
-	ids := job.MatchingImports(j.Type, ends, func(id string) bool { return err == nil && hasState(paths.of(id).dir) })
+	ids := job.MatchingImports(env.Stores, j.Type, ends, func(id string) bool { return err == nil && hasState(paths.of(id).dir) })
 	switch {
 	case len(ids) == 0:
-		return job.ImportID(j.Type, ends), nil
-	case len(ids) == 1 || job.SpecOf(j, ends).Delete.Mode == "":
+		return job.ImportID(env.Stores, j.Type, ends), nil
+	case len(ids) == 1 || job.SpecOf(env.Stores, j, ends).Delete.Mode == "":
 		return ids[0], nil
 	}
 	chosen, most := ids[0], int64(0)
@@ -80,7 +80,7 @@ func (im *Importer) keepDialect(stored fsm.Spec) {
 		return
 	}
 	since := im.want.Filter.Since // planSince may have changed it
-	im.want.Filter = job.SpecOf(im.job, im.sides).Filter
+	im.want.Filter = job.SpecOf(im.env.Stores, im.job, im.sides).Filter
 	im.want.Filter.Since = since
 }
 

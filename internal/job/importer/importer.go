@@ -182,7 +182,7 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 	if err != nil {
 		return nil, err
 	}
-	im := &Importer{env: env, opts: opts, job: j, check: check, sides: ends, want: job.SpecOf(j, ends), list: list}
+	im := &Importer{env: env, opts: opts, job: j, check: check, sides: ends, want: job.SpecOf(env.Stores, j, ends), list: list}
 	if ends.Source.At.Options.Get("links") == "follow" {
 		im.broken.observe(&im.opts)
 	}

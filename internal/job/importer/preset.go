@@ -41,16 +41,16 @@ func (im *Importer) addMigrationKeys(ctx context.Context) error {
 // from resuming the pass of the stored job j. A run that can finish the migration needs them now.
 func (im *Importer) postponeNewDefaults(j *fsm.Job, stored fsm.Spec) error {
 	mayFinish := im.opts.Final || im.want.Watch.Enabled()
-	if act, _ := decide(j, stored, im.want); act != edit || mayFinish {
+	if act, _ := decide(im.env.Stores, j, stored, im.want); act != edit || mayFinish {
 		return nil
 	}
 	earlier, sides, err := job.KeepPreset(im.job, im.sides, stored)
 	if err != nil {
 		return err
 	}
-	want := job.SpecOf(earlier, sides)
+	want := job.SpecOf(im.env.Stores, earlier, sides)
 	want.Filter = im.want.Filter // planSince may have changed it
-	if act, _ := decide(j, stored, want); act == resume || act == unpause {
+	if act, _ := decide(im.env.Stores, j, stored, want); act == resume || act == unpause {
 		im.want, im.sides.Source.At = want, sides.Source.At
 	}
 	return nil

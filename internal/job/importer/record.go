@@ -219,7 +219,7 @@ func (im *Importer) release(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if ends := job.LocateStored(&fsm.Job{ID: spec.ID, Spec: text}); ends != nil {
+		if ends := job.LocateStored(im.env.Stores, &fsm.Job{ID: spec.ID, Spec: text}); ends != nil {
 			commands = append(commands, migration.Releases(records, &spec, ends.Destination)...)
 		}
 	}

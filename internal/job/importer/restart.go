@@ -22,7 +22,7 @@ func (im *Importer) canRedo(j *fsm.Job) bool {
 		return false
 	}
 	_, err = job.LoadSealer(im.paths.key)
-	act, _ := decide(j, before, im.want)
+	act, _ := decide(im.env.Stores, j, before, im.want)
 	return err == nil && act != startOver
 }
 

@@ -126,7 +126,7 @@ func (im *Importer) begin(ctx context.Context) error {
 	if err := im.postponeNewDefaults(j, before); err != nil {
 		return exitcode.FatalError(err)
 	}
-	act, diffs := decide(j, before, im.want)
+	act, diffs := decide(im.env.Stores, j, before, im.want)
 	if replaced := im.replacedKeys(j, &before); len(replaced) > 0 {
 		act, diffs = edit, append(diffs, replaced...)
 	}
@@ -166,7 +166,7 @@ func (im *Importer) storedJob() (*fsm.Job, fsm.Spec, error) {
 	}
 	im.keepDestination(before)
 	im.keepDialect(before)
-	act, diffs := decide(j, before, im.want)
+	act, diffs := decide(im.env.Stores, j, before, im.want)
 	switch {
 	case act != startOver:
 		return j, before, nil

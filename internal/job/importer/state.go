@@ -169,7 +169,7 @@ func (im *Importer) isWatched() (watched bool) {
 func (im *Importer) movedMeanwhile() *fsm.Job {
 	j := im.engine.job(im.want.ID)
 	if j == nil || !job.MovesObject(j) || j.State != fsm.Succeeded ||
-		j.Counts.Moved == 0 || j.Finished < im.started.UnixNano() || nextAction(j, im.want) != startPass {
+		j.Counts.Moved == 0 || j.Finished < im.started.UnixNano() || nextAction(im.env.Stores, j, im.want) != startPass {
 		return nil
 	}
 	return j

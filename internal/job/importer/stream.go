@@ -39,7 +39,7 @@ func NewStreamer(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (
 		return nil, err
 	}
 	j.ID = fmt.Sprintf("stream-%x", nonce[:4]) // No entry in the record may count as the stream's own.
-	im := &Importer{env: env, opts: opts, job: j, sides: sides, want: job.SpecOf(j, sides)}
+	im := &Importer{env: env, opts: opts, job: j, sides: sides, want: job.SpecOf(env.Stores, j, sides)}
 	im.paths, im.pathsErr = pathsOf(env, opts.StateDir, j.ID)
 	if im.pathsErr == nil {
 		protectStates(env.Own, im.paths)

@@ -133,7 +133,7 @@ type Options struct {
 // Forecast surveys the job, measures both stores, and estimates the requests, duration and cost of
 // a pass.
 func (s *Survey) Forecast(ctx context.Context, opts Options) (*Forecast, error) {
-	limits, rate := job.LimitsOf(job.SpecOf(s.Job, s.Sides)), opts.Rate
+	limits, rate := job.LimitsOf(job.SpecOf(s.Env.Stores, s.Job, s.Sides)), opts.Rate
 	if limit := maxRate(limits.Bandwidth); rate == 0 || limit > 0 && limit < rate {
 		rate = limit
 	}

@@ -75,7 +75,7 @@ func (s *Survey) spec() fsm.Spec {
 	if s.childSpec != nil {
 		return *s.childSpec
 	}
-	return job.SpecOf(s.Job, s.Sides)
+	return job.SpecOf(s.Env.Stores, s.Job, s.Sides)
 }
 
 // stored returns the state of the job with the given spec, or nil if that is unknown.
@@ -196,10 +196,10 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 	}()
 	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, s.Spool)
 	if err == nil && s.Prepare != nil {
-		err = s.Prepare(stop.Soft, work, open.Preflight())
+		err = s.Prepare(stop.Soft, work, open.Preflight(s.Env.Stores))
 	}
 	if err == nil && s.Restrict != nil {
-		err = s.Restrict(stop.Soft, work, spec, open.Preflight().Ends)
+		err = s.Restrict(stop.Soft, work, spec, open.Preflight(s.Env.Stores).Ends)
 	}
 	if err != nil {
 		return stop.WrapError(exitcode.FatalError(err))

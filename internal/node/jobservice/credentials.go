@@ -49,7 +49,7 @@ func literalCredentials(j *conf.Job, side string, from conf.Side, _ string) (sto
 // resealBoth seals the source and destination credentials for the edited spec, and returns the job
 // keys of those that changed.
 func (svc *Service) resealBoth(j *fsm.Job, sides job.Sides, before, now *fsm.Spec) (changed []string, err error) {
-	elsewhere, err := job.ChangedCredentialTarget(store.RoleSource, before, now)
+	elsewhere, err := job.ChangedCredentialTarget(svc.Env.Stores, store.RoleSource, before, now)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (svc *Service) resealBoth(j *fsm.Job, sides job.Sides, before, now *fsm.Spe
 		return changed, err
 	}
 	old := cmp.Or(before.Destination, &fsm.Side{})
-	if elsewhere, err = job.ChangedCredentialTarget(store.RoleDestination, before, now); err != nil {
+	if elsewhere, err = job.ChangedCredentialTarget(svc.Env.Stores, store.RoleDestination, before, now); err != nil {
 		return nil, err
 	}
 	more, err := svc.resealSide(j, sides.Destination, old, now.Destination, elsewhere)

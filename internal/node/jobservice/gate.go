@@ -5,6 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/gatecheck"
 )
 
 // InspectGate examines a job's servers for a switch through a gate.
@@ -15,5 +16,5 @@ func (svc *Service) InspectGate(ctx context.Context, j *fsm.Job, query client.Ga
 	}
 	var children []*fsm.Job
 	svc.Machine.Read(func(s *fsm.State) { children = s.Children(j.ID) })
-	return svc.Env.ForJob(j.ID).InspectGate(ctx, sides, spec, children, query)
+	return gatecheck.Inspect(ctx, svc.Env.ForJob(j.ID), sides, spec, children, query)
 }

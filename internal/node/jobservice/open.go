@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -133,7 +134,7 @@ func (svc *Service) opposesMove(id string, ends *fsm.Ends) string {
 	others := map[string][]*fsm.Ends{}
 	for _, j := range jobs {
 		if j.Limits.Move && j.Root() != id {
-			others[j.Root()] = append(others[j.Root()], j.Ends, job.LocateStored(j))
+			others[j.Root()] = append(others[j.Root()], j.Ends, job.LocateStored(svc.Env.Stores, j))
 		}
 	}
 	if other := moved.Opposite(ends, others); other != "" {
@@ -164,10 +165,10 @@ func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 		})
 		ends := map[string]*fsm.Ends{}
 		for _, other := range jobs {
-			ends[other.ID] = job.LocateStored(other)
+			ends[other.ID] = job.LocateStored(svc.Env.Stores, other)
 		}
 		if ends[id] == nil {
-			ends[id] = job.LocateStored(j)
+			ends[id] = job.LocateStored(svc.Env.Stores, j)
 		}
 		guard, checked = fsm.GuardAmong(id, ends), time.Now()
 		return guard.KeepReason(key)
@@ -261,4 +262,9 @@ func (svc *Service) LogLostKeys(keyFile string) {
 					"credentials again with %s", keyFile, cmdline.New("ctl edit", job.ID)))
 		}
 	}
+}
+
+// EventScope returns the events that concern a watching job.
+func (svc *Service) EventScope(j *fsm.Job) (event.Scope, error) {
+	return job.EventScope(svc.Env.Stores, j)
 }

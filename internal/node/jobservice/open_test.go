@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
 )
 
 // TestNeighborsThatComeLater: a job that is added while another one is open counts. What it finds at its destination, and leaves as it is, is not newer
@@ -31,7 +32,7 @@ func TestNeighborsThatComeLater(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		d := &Service{Machine: fsm.NewMachine()}
+		d := &Service{Env: &job.Env{Stores: job.Providers()}, Machine: fsm.NewMachine()}
 		keepReason := d.guardWithoutRecords(&fsm.Job{ID: "all", Spec: own})
 		if why := keepReason("team/1"); why != "" {
 			t.Errorf("nobody copies there yet: %s", why)

@@ -110,7 +110,7 @@ func (svc *Service) newSurvey(j *conf.Job, sides job.Sides) *plan.Survey {
 			if err != nil {
 				return err
 			}
-			spec, err := json.Marshal(job.SpecOf(j, sides))
+			spec, err := json.Marshal(job.SpecOf(svc.Env.Stores, j, sides))
 			if work.Deletes != nil {
 				work.Deletes.Others = svc.guardWithoutRecords(&fsm.Job{ID: j.ID, Spec: spec, Origin: origin})
 			}

@@ -37,7 +37,7 @@ func (svc *Service) Preview(ctx context.Context, text []byte) (*client.Preview, 
 		return nil, api.InvalidJob(err)
 	}
 	p := &client.Preview{ID: j.ID, Eligible: placement.Rule(j.Placement).Allows}
-	spec := job.SpecOf(j, sides)
+	spec := job.SpecOf(svc.Env.Stores, j, sides)
 	var known *fsm.Job
 	svc.Machine.Read(func(s *fsm.State) { known = s.Job(j.ID) })
 	switch {
@@ -87,7 +87,7 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 		svc.previewOtherMachine(ctx, p, known, sides, spec)
 		return p, nil
 	}
-	if known.Type == fsm.TypeCopy && !changesStorage(known, &edited) {
+	if known.Type == fsm.TypeCopy && !changesStorage(svc.Env.Stores, known, &edited) {
 		return p, nil
 	}
 	// The job's paths mean the directories of its origin, whichever node has the request.
@@ -100,14 +100,14 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 }
 
 // changesStorage reports whether an edit gives a copy job another source or destination.
-func changesStorage(known, edited *fsm.Job) bool {
+func changesStorage(stores store.Registry, known, edited *fsm.Job) bool {
 	var ends [2]*fsm.Ends
 	for i, j := range []*fsm.Job{known, edited} {
 		if spec, err := job.DecodeSpec(j); err == nil && j.IsParent() { // Any bucket shows the servers.
 			text, _ := job.EncodeSpec(job.ChildSpec(spec, fsm.BucketPair{Source: "bucket", Destination: "bucket"}))
 			j = &fsm.Job{Spec: text}
 		}
-		if ends[i] = job.LocateStored(j); ends[i] == nil {
+		if ends[i] = job.LocateStored(stores, j); ends[i] == nil {
 			return true
 		}
 	}
@@ -237,7 +237,7 @@ func (svc *Service) isSameSpec(known *fsm.Job, j *conf.Job, sides job.Sides) boo
 	if err != nil {
 		return false
 	}
-	now := job.SpecOf(j, sides)
+	now := job.SpecOf(svc.Env.Stores, j, sides)
 	now.Filter.KeysRequired = spec.Filter.KeysRequired // ctl add of release 0.6.0 did not set it
 	if len(job.CompareSpecs(spec, now)) > 0 || spec.Limits != now.Limits || !slices.Equal(spec.Notify.Mail, now.Notify.Mail) {
 		return false

@@ -33,7 +33,7 @@ func (svc *Service) envWithRemotes(ctx context.Context) *job.Env {
 // specOf is like job.SpecOf, but also records which stores the job's remotes point at. The state
 // machine then adds their definitions.
 func (svc *Service) specOf(j *conf.Job, sides job.Sides) fsm.Spec {
-	spec := job.SpecOf(j, sides)
+	spec := job.SpecOf(svc.Env.Stores, j, sides)
 	if j.Preset != "" && svc.Machine.Level() < 4 {
 		spec.Migration = j.WithoutPresetMigration()
 		j.DropPresetQuestions(&spec.Buckets)

@@ -200,12 +200,12 @@ func (svc *Service) rejectOppositeMove(j *conf.Job, sides job.Sides, before *fsm
 	if !j.Move.Enabled {
 		return nil
 	}
-	spec, err := json.Marshal(job.SpecOf(j, sides))
+	spec, err := json.Marshal(job.SpecOf(svc.Env.Stores, j, sides))
 	if err != nil {
 		return err
 	}
 	id := cmp.Or(before, &j.Spec).ID
-	if why := svc.opposesMove(id, job.LocateStored(&fsm.Job{ID: id, Spec: spec})); why != "" {
+	if why := svc.opposesMove(id, job.LocateStored(svc.Env.Stores, &fsm.Job{ID: id, Spec: spec})); why != "" {
 		return j.Fail("move.enabled", "is set, but "+why, "")
 	}
 	return nil

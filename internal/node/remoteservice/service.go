@@ -69,7 +69,7 @@ func (svc *Service) Put(old *fsm.Remote, d client.RemoteDefinition) (cmd fsm.Put
 		return fsm.PutRemote{}, nil, api.InvalidRemote(errors.New("invalid vendor: use up to 32 lowercase letters and digits"))
 	}
 	if svc.Machine.Level() >= 5 {
-		cmd.FormerServer, cmd.Server = job.ServerOf(before), job.ServerOf(def)
+		cmd.FormerServer, cmd.Server = job.ServerOf(svc.Env.Stores, before), job.ServerOf(svc.Env.Stores, def)
 	}
 	changed, err = changedFields(before, def)
 	cmd.Vendor = svc.vendorAfter(old, cmd.Store, d.Vendor)

@@ -1,4 +1,4 @@
-package job
+package gatecheck
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
@@ -25,16 +26,16 @@ const (
 
 // findUploads finds the oldest upload in progress in the source buckets. If maxAge is not 0, it ignores
 // the uploads that began earlier, which saves a request for each abandoned one.
-func (a *Env) findUploads(ctx context.Context, buckets []Sides, maxAge time.Duration) (*client.GateFindings, error) {
+func findUploads(ctx context.Context, env *job.Env, buckets []job.Sides, maxAge time.Duration) (*client.GateFindings, error) {
 	var found client.GateFindings
 	var mu sync.Mutex
 	var requests errgroup.Group
-	requests.SetLimit(gateConcurrency)
+	requests.SetLimit(concurrency)
 	for _, s := range buckets {
 		requests.Go(func() error {
 			var oldest *s3.OpenUpload
-			err := a.withS3(ctx, s.Source, func(bucket *s3.Store) error {
-				return a.retry(ctx, func() (err error) {
+			err := withS3(ctx, env, s.Source, func(bucket *s3.Store) error {
+				return env.Retry(ctx, func() (err error) {
 					oldest, err = oldestActiveUpload(ctx, bucket, maxAge)
 					return err
 				})
@@ -82,12 +83,12 @@ func oldestActiveUpload(ctx context.Context, bucket *s3.Store, maxAge time.Durat
 
 // whyUploadsAreUnlisted says why a server may omit uploads from its listing, or returns "". MinIO lists
 // them from the memory of the node that is asked (mpCache in cmd/erasure-server-pool.go).
-func (a *Env) whyUploadsAreUnlisted(ctx context.Context, source *Side) string {
+func whyUploadsAreUnlisted(ctx context.Context, env *job.Env, source *job.Side) string {
 	ctx, cancel := context.WithTimeout(ctx, serverInfoTimeout)
 	defer cancel()
-	server := a.openServer(ctx, source)
-	defer server.close()
-	body, err := server.callAdmin(ctx, store.AdminRequest{Path: "info", Action: "admin:ServerInfo"})
+	callAdmin, done := env.OpenAdmin(ctx, source)
+	defer done()
+	body, err := callAdmin(ctx, store.AdminRequest{Path: "info", Action: "admin:ServerInfo"})
 	var info struct{ Servers []struct{ Version string } }
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):

@@ -1,4 +1,4 @@
-package job
+package gatecheck
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/job/users"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -20,23 +21,23 @@ import (
 
 // digestSettings summarizes the source's late settings and users, as far as the job carries them.
 // No event reports a change to those.
-func (a *Env) digestSettings(ctx context.Context, buckets []Sides, spec *fsm.Spec) (*client.GateFindings, error) {
+func digestSettings(ctx context.Context, env *job.Env, buckets []job.Sides, spec *fsm.Spec) (*client.GateFindings, error) {
 	names := slices.DeleteFunc(fsm.LateSettings(), func(name string) bool { return !slices.Contains(spec.Buckets.Settings, name) })
 	var requests errgroup.Group
-	requests.SetLimit(gateConcurrency)
+	requests.SetLimit(concurrency)
 	var usersDigest string
 	if spec.Migration.Users {
 		requests.Go(func() (err error) {
-			server := a.openServer(ctx, buckets[0].Source)
-			defer server.close()
-			usersDigest, err = users.Digest(ctx, server.callAdmin)
+			callAdmin, done := env.OpenAdmin(ctx, buckets[0].Source)
+			defer done()
+			usersDigest, err = users.Digest(ctx, callAdmin)
 			return err
 		})
 	}
 	lines := make([]string, len(buckets))
 	for i, s := range buckets {
 		requests.Go(func() (err error) {
-			lines[i], err = a.describeSettings(ctx, s.Source, names)
+			lines[i], err = describeSettings(ctx, env, s.Source, names)
 			return err
 		})
 	}
@@ -50,10 +51,10 @@ func (a *Env) digestSettings(ctx context.Context, buckets []Sides, spec *fsm.Spe
 
 // describeSettings returns a line for each of the named settings that a bucket has. It omits those that
 // the job can never read, which the passes report.
-func (a *Env) describeSettings(ctx context.Context, side *Side, names []string) (string, error) {
+func describeSettings(ctx context.Context, env *job.Env, side *job.Side, names []string) (string, error) {
 	var lines strings.Builder
-	err := a.withS3(ctx, side, func(opened *s3.Store) error {
-		bucket := survey.NewBucket(opened, a.retry)
+	err := withS3(ctx, env, side, func(opened *s3.Store) error {
+		bucket := survey.NewBucket(opened, env.Retry)
 		for _, name := range names {
 			value, err := bucket.Setting(ctx, name)
 			if store.ClassOf(err).MayPass() {

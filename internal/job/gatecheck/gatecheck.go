@@ -1,4 +1,6 @@
-package job
+// Package gatecheck examines a job's servers for package switchover. It is separate because it opens
+// stores, and so runs on the job's host instead of in the operator's command.
+package gatecheck
 
 import (
 	"context"
@@ -13,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
@@ -20,49 +23,51 @@ import (
 const (
 	// heldAfter is how long a write may go without a response before it counts as held by the gate.
 	heldAfter = 2 * time.Second
-	// gateConcurrency is the number of buckets that an inspection examines at once.
-	gateConcurrency = 16
+	// concurrency is the number of buckets that an inspection examines at once.
+	concurrency = 16
 )
 
-// InspectGate runs a query of package switchover. children holds the children of a job with buckets.all.
-func (a *Env) InspectGate(ctx context.Context, s Sides, spec fsm.Spec, children []*fsm.Job, q client.GateQuery) (*client.GateFindings, error) {
-	if why := gateRefusal(s, &spec); why != "" {
+// Inspect runs a query of package switchover. children holds the children of a job with buckets.all.
+func Inspect(
+	ctx context.Context, env *job.Env, s job.Sides, spec fsm.Spec, children []*fsm.Job, q client.GateQuery,
+) (*client.GateFindings, error) {
+	if why := refusal(s, &spec); why != "" {
 		return &client.GateFindings{Refusal: why}, nil
 	}
-	var buckets []Sides
+	var buckets []job.Sides
 	for _, child := range children {
 		if child.Child.Listed() {
 			buckets = append(buckets, s.Of(child))
 		}
 	}
 	if !spec.Buckets.All {
-		buckets = []Sides{s}
+		buckets = []job.Sides{s}
 	} else if buckets == nil {
-		buckets = []Sides{s.Bucket(fsm.BucketPair{Source: anyBucket, Destination: anyBucket})}
+		buckets = []job.Sides{s.Bucket(fsm.BucketPair{Source: job.AnyBucket, Destination: job.AnyBucket})}
 	}
 	switch q.Subject {
 	case client.GateUploads:
-		return a.findUploads(ctx, buckets, time.Duration(q.MaxAgeSeconds*float64(time.Second)))
+		return findUploads(ctx, env, buckets, time.Duration(q.MaxAgeSeconds*float64(time.Second)))
 	case client.GateSettings:
-		return a.digestSettings(ctx, buckets, &spec)
+		return digestSettings(ctx, env, buckets, &spec)
 	case client.GateBypass:
-		return a.probeBypass(ctx, buckets[0])
+		return probeBypass(ctx, env, buckets[0])
 	}
-	found := &client.GateFindings{Partial: gateOmission(s.Source.At, &spec), Unlisted: a.whyUploadsAreUnlisted(ctx, s.Source)}
+	found := &client.GateFindings{Partial: omission(s.Source.At, &spec), Unlisted: whyUploadsAreUnlisted(ctx, env, s.Source)}
 	for _, address := range q.Addresses {
-		at := store.Location{Scheme: "s3", Bucket: anyBucket, Options: url.Values{"endpoint": {address}}}
-		found.Servers = append(found.Servers, locate(at, nil, nil).Server)
+		at := store.Location{Scheme: "s3", Bucket: job.AnyBucket, Options: url.Values{"endpoint": {address}}}
+		found.Servers = append(found.Servers, job.ServerAt(env.Stores, at))
 	}
-	for _, side := range []*Side{buckets[0].Destination, buckets[0].Source} {
-		if slices.Contains(found.Servers, locate(side.At, nil, nil).Server) || a.markedByGate(ctx, side) {
+	for _, side := range []*job.Side{buckets[0].Destination, buckets[0].Source} {
+		if slices.Contains(found.Servers, job.ServerAt(env.Stores, side.At)) || markedByGate(ctx, env, side) {
 			found.Gated = string(side.Role)
 		}
 	}
 	return found, nil
 }
 
-// gateRefusal says why the requests of the source's clients would not work at the destination, or returns "".
-func gateRefusal(s Sides, spec *fsm.Spec) string {
+// refusal says why the requests of the source's clients would not work at the destination, or returns "".
+func refusal(s job.Sides, spec *fsm.Spec) string {
 	if spec.Type != fsm.TypeCopy || spec.Move.Enabled {
 		return "it is not a copy"
 	}
@@ -81,8 +86,8 @@ func gateRefusal(s Sides, spec *fsm.Spec) string {
 	return ""
 }
 
-// gateOmission says what a job leaves out of its source's server, or returns "".
-func gateOmission(source store.Location, spec *fsm.Spec) string {
+// omission says what a job leaves out of its source's server, or returns "".
+func omission(source store.Location, spec *fsm.Spec) string {
 	filter := spec.Filter
 	filter.Patterns, filter.IgnoreCase = "", false // They only say how to read the other fields.
 	switch {
@@ -99,10 +104,8 @@ func gateOmission(source store.Location, spec *fsm.Spec) string {
 }
 
 // withS3 opens the bucket of a side for the duration of a call.
-func (a *Env) withS3(ctx context.Context, side *Side, use func(*s3.Store) error) error {
-	cfg := side.Config()
-	cfg.Concurrency, cfg.Endpoint = 1, side.endpoint()
-	opened, err := a.openStore(ctx, cfg)
+func withS3(ctx context.Context, env *job.Env, side *job.Side, use func(*s3.Store) error) error {
+	opened, err := env.OpenUnchecked(ctx, side)
 	if err != nil {
 		return side.WrapError(err)
 	}
@@ -115,8 +118,8 @@ func (a *Env) withS3(ctx context.Context, side *Side, use func(*s3.Store) error)
 }
 
 // markedByGate ignores errors, because probeBypass has the last word.
-func (a *Env) markedByGate(ctx context.Context, side *Side) (marked bool) {
-	_ = a.withS3(ctx, side, func(bucket *s3.Store) (err error) {
+func markedByGate(ctx context.Context, env *job.Env, side *job.Side) (marked bool) {
+	_ = withS3(ctx, env, side, func(bucket *s3.Store) (err error) {
 		marked, err = bucket.MarkedByGate(ctx)
 		return err
 	})
@@ -124,10 +127,10 @@ func (a *Env) markedByGate(ctx context.Context, side *Side) (marked bool) {
 }
 
 // probeBypass finds the side whose reads pass while its writes are held. It must be called during a hold.
-func (a *Env) probeBypass(ctx context.Context, s Sides) (*client.GateFindings, error) {
+func probeBypass(ctx context.Context, env *job.Env, s job.Sides) (*client.GateFindings, error) {
 	found := &client.GateFindings{}
-	for _, side := range []*Side{s.Source, s.Destination} {
-		err := a.withS3(ctx, side, func(bucket *s3.Store) error {
+	for _, side := range []*job.Side{s.Source, s.Destination} {
+		err := withS3(ctx, env, side, func(bucket *s3.Store) error {
 			if _, err := bucket.MarkedByGate(ctx); err != nil { // A server that hangs is not behind the gate.
 				return err
 			}
