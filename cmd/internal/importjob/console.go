@@ -19,7 +19,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/render"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // console implements importer.UI on the terminal.
@@ -76,6 +75,43 @@ func (c *console) Stopped(j *fsm.Job) error {
 // Finished prints the report. It then either offers to retry failures, or returns an error that
 // carries the run's exit code.
 func (c *console) Finished(result *importer.Result) (retry bool, err error) {
+	j, r := result.Job, c.newReport(result)
+	e := c.decideEnding(result, r)
+	c.flags.last = e
+	c.listFailures(result)
+	if err := c.printEnding(result, r, &e); err != nil {
+		return false, err
+	}
+	if e.fatal != nil {
+		return false, e.fatal
+	}
+	if result.Resumed && j.Type == fsm.TypeList { // Only a copy or a check is compared again.
+		c.Notef("this listing started at %s and was resumed, so it may lack later changes",
+			time.Unix(0, j.Started).Format(time.DateTime))
+	}
+	if c.flags.repair && job.Repairable(j) > 0 {
+		if result.Stopping() {
+			return false, process.InterruptedError(j.ID)
+		}
+		if c.flags.repairPlan, err = result.PlanRepair(c.flags.repairBase); err != nil {
+			return false, exitcode.FatalError(err)
+		}
+	}
+	if e.retryQuestion != "" && !result.Stopping() && c.Confirm(e.retryQuestion) {
+		return true, nil
+	}
+	if e.outrun {
+		c.Warnf("the source's listings kept changing, so the copy may be incomplete; that is normal while applications " +
+			"use the source: do not switch yet, but run the command again, or stop all writes and finish with --final")
+	}
+	if e.ignoresExtras {
+		c.Notef("every source object is at the destination; --one-way ignores the others")
+	}
+	return false, exitcode.Reported(e.code)
+}
+
+// newReport returns the report of a pass.
+func (c *console) newReport(result *importer.Result) *render.Report {
 	j := result.Job
 	r := render.NewReport(j)
 	r.Run, r.HashedBefore, r.Colored = result.Run, result.HashedBeforeWrite, c.Colored()
@@ -98,63 +134,29 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if result.LaterPass {
 		r.Span = "this pass"
 	}
-	c.flags.migration.withheld = leftbehind.HasCause(result.Leftovers, leftbehind.CauseCoversRetained)
-	c.flags.migration.obstacles = c.remedyText(result.Obstacles)
-	c.flags.noneIncluded, c.flags.remedy = r.NoneIncluded(), c.remedyText(result.Remedy)
-	if commands := result.MovedReleases(); commands != nil && j.Counts.Failed > 0 && c.flags.migration.final {
-		const text = "objects that were moved to the destination are in the way; if those only copies may be replaced"
-		c.flags.remedy = render.RemedyText(&client.Remedy{Text: text, Commands: commands}) + "\nthen run " + c.commandSetting()
+	return r
+}
+
+// printEnding prints the report, with the warnings and hints around it.
+func (c *console) printEnding(result *importer.Result, r *render.Report, e *ending) error {
+	for _, warning := range e.warnings {
+		c.Warnf("%s", warning)
 	}
-	c.listFailures(result)
-	c.noteHeldDeletions(result)
-	c.noteProtected(result)
-	if err := c.print(result, r); err != nil {
-		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))
+	if err := c.print(result, r, e.remedy); err != nil {
+		return exitcode.FatalError(fmt.Errorf("print report: %w", err))
 	}
 	c.warnReserved(result)
 	c.warnUnmatched(c.flags, r.Unmatched)
 	c.warnAmbiguous(r.Summary.Ambiguous)
-	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
+	c.warnLeftOut(e.namesLeftOut)
 	c.warnSettings(r)
 	c.warnLosses(result)
-	c.warnDenied(result.Final)
+	c.warnDenied(e.outlook)
 	c.warnKeptRecent(r)
-	repairable := c.flags.command == checkCommand && !j.IsParent() && r.Job.Versions == nil &&
-		job.Repairable(j) == j.Counts.Failed+j.TasksLost
-	if !r.Outrun && (!r.Brief || !repairable) { // The repair is the better next step.
+	if e.hintsAtFailures {
 		c.hintAtFailures(result)
 	}
-	if j.State == fsm.Paused {
-		const format = "%s is paused: %s; its state is saved, so run the same command to resume"
-		return false, exitcode.FatalError(fmt.Errorf(format, j.ID, display.Printable(fsm.DisplayReason(j.Reason))))
-	}
-	if r.Missing.Records > 0 {
-		return false, incompleteError(r)
-	}
-	if result.Resumed && j.Type == fsm.TypeList { // Only a copy or a check is compared again.
-		c.Notef("this listing started at %s and was resumed, so it may lack later changes",
-			time.Unix(0, j.Started).Format(time.DateTime))
-	}
-	if c.flags.repair && job.Repairable(j) > 0 {
-		if result.Stopping() {
-			return false, process.InterruptedError(j.ID)
-		}
-		if c.flags.repairPlan, err = result.PlanRepair(c.flags.repairBase); err != nil {
-			return false, exitcode.FatalError(err)
-		}
-	}
-	if !result.Stopping() && !r.Outrun && c.confirmRetry(result) {
-		return true, nil
-	}
-	code := jobstatus.ExitCode(&r.Job)
-	if r.Outrun && code == exitcode.Failed {
-		c.Warnf("the source's listings kept changing, so the copy may be incomplete; that is normal while applications " +
-			"use the source: do not switch yet, but run the command again, or stop all writes and finish with --final")
-	}
-	if c.flags.ignoresExtras(code, j) {
-		c.Notef("every source object is at the destination; --one-way ignores the others")
-	}
-	return false, exitcode.Reported(c.flags.passExitCode(code, j))
+	return nil
 }
 
 // leavesToLaterPass reports whether listings that disagree are presented as normal. Only a migration
@@ -181,7 +183,6 @@ func (c *console) warnSettings(r *render.Report) {
 
 // warnDenied warns about the requests that would make a migration's last pass fail. final may be nil.
 func (c *console) warnDenied(final *client.Final) {
-	c.flags.migration.outlook = final
 	if final == nil {
 		return
 	}
@@ -199,7 +200,7 @@ func (c *console) warnKeptRecent(r *render.Report) {
 }
 
 // print writes the keys of a list job, followed by the report as JSON or text.
-func (c *console) print(result *importer.Result, r *render.Report) error {
+func (c *console) print(result *importer.Result, r *render.Report, remedy string) error {
 	to := c.Out
 	if result.Job.Type == fsm.TypeList {
 		out := bufio.NewWriterSize(c.Out, 64<<10)
@@ -214,8 +215,8 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	if !c.flags.json {
 		p := &render.Printer{W: to, Err: r.Write(to), Brief: r.Brief}
 		c.adviseRepair(p, result.Job, result.AfterMove)
-		if c.flags.remedy != "" && !c.flags.migration.final && result.Job.OpenAttempt() == nil {
-			p.Line("\n%s", c.flags.remedy)
+		if remedy != "" && !c.flags.migration.final && result.Job.OpenAttempt() == nil {
+			p.Line("\n%s", remedy)
 		}
 		c.adviseHideNewer(p, result.Failures.Errors)
 		return p.Err
@@ -225,34 +226,6 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	d.Denied, d.ETagMismatch, d.Buckets = r.Summary.Denied, r.Summary.ETagMismatch, result.Buckets
 	d.Leftovers, d.Remedy, d.Final = r.Job.Leftovers, c.releaseRemedy(result.Remedy), result.Final
 	return c.PrintJSON(d)
-}
-
-// confirmRetry asks whether to retry failures. It returns false if a retry cannot help or the
-// user cannot be prompted.
-func (c *console) confirmRetry(result *importer.Result) bool {
-	j := result.Job
-	failed := j.State == fsm.Failed && !j.FoundNothing() && j.Counts.Failed+j.TasksLost > 0
-	if !failed || j.Type != fsm.TypeCopy || j.Watching() || !c.canAsk() {
-		return false
-	}
-	if result.RetriesWithPass() {
-		return c.Confirm("The source may have changed while it was listed. Run another pass?")
-	}
-	permanent := j.TasksLost == 0 && j.Classes[string(store.Permanent)] == j.Counts.Failed
-	if permanent && c.flags.command != importCommand { // The replacement for ossimport's import.sh always asks.
-		return false
-	}
-	what := display.Plural(j.Counts.Failed, "failed object", "failed objects")
-	if j.Counts.Failed == 0 {
-		what = display.Plural(j.TasksLost, "abandoned key range", "abandoned key ranges")
-	}
-	return c.Confirm("Retry the " + what + "?")
-}
-
-// incompleteError returns the error for a run that lost some of its records.
-func incompleteError(r *render.Report) error {
-	return exitcode.FatalError(fmt.Errorf("the report is incomplete: %s missing%s; run the same command again to get a complete report",
-		display.Plural(r.Missing.Records, "record is", "records are"), audit.MissingKeysText(r.Missing.Ranges)))
 }
 
 // documentOf returns the JSON document for a job at the end of a run.
@@ -286,13 +259,10 @@ func (a *app) warnAmbiguous(n int64) {
 	}
 }
 
-// warnLeftOut warns about the names in --files-from that a pass did not find or skipped as symbolic
-// links. It reports whether there are any, in which case the command must not succeed.
-func (a *app) warnLeftOut(f *importFlags, missing, links int64) bool {
-	n := f.NamesLeftOut(missing, links)
+// warnLeftOut warns if a pass did not find n names in --files-from, or skipped them as symbolic links.
+func (a *app) warnLeftOut(n int64) {
 	if n > 0 {
 		a.Warnf("%s in --files-from matched no object at the source; a directory does not stand for its contents, "+
 			"so list each object, and a symbolic link needs --links", display.Plural(n, "name", "names"))
 	}
-	return n > 0
 }

@@ -13,11 +13,11 @@ import (
 // them depends on a terminal.
 
 // passExitCode applies a command's flags to the exit code of its pass.
-func (f *importFlags) passExitCode(code int, j *fsm.Job) int {
+func (f *importFlags) passExitCode(code int, j *fsm.Job, namesLeftOut int64) int {
 	if f.ignoresExtras(code, j) {
 		code = exitcode.OK
 	}
-	if code == exitcode.OK && f.namesLeftOut {
+	if code == exitcode.OK && namesLeftOut > 0 {
 		return exitcode.Failed
 	}
 	return code
@@ -58,7 +58,7 @@ func (f *importFlags) unrepairedExitCode(check *fsm.Job) int {
 		return exitcode.Differs
 	case c.Failed > job.Repairable(check), c.Changed+check.TasksLost > 0: // Some objects were not compared.
 		return exitcode.Failed
-	case f.namesLeftOut:
+	case f.last.namesLeftOut > 0:
 		return exitcode.Failed
 	}
 	return exitcode.OK

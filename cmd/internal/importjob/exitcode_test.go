@@ -64,10 +64,10 @@ func TestPassExitCode(t *testing.T) {
 		{"--one-way", &importFlags{oneWay: true}, exitcode.Differs, extra, exitcode.OK},
 		{"--one-way and another code", &importFlags{oneWay: true}, exitcode.Fatal, extra, exitcode.Fatal},
 		{"--one-way and a failure", &importFlags{oneWay: true}, exitcode.Differs, endedCheck(fsm.Counts{Failed: 1}), exitcode.Differs},
-		{"--one-way and names left out", &importFlags{oneWay: true, namesLeftOut: true}, exitcode.Differs, extra, exitcode.Failed},
-		{"differences and names left out", &importFlags{namesLeftOut: true}, exitcode.Differs, extra, exitcode.Differs},
+		{"--one-way and names left out", &importFlags{oneWay: true, last: ending{namesLeftOut: 1}}, exitcode.Differs, extra, exitcode.Failed},
+		{"differences and names left out", &importFlags{last: ending{namesLeftOut: 1}}, exitcode.Differs, extra, exitcode.Differs},
 	} {
-		if got := c.flags.passExitCode(c.code, c.job); got != c.want {
+		if got := c.flags.passExitCode(c.code, c.job, c.flags.last.namesLeftOut); got != c.want {
 			t.Errorf("%s: passExitCode() = %v, want %v", c.name, got, c.want)
 		}
 	}
@@ -84,7 +84,7 @@ func TestUnrepairedExitCode(t *testing.T) {
 		{"an unreadable object", &importFlags{}, endedCheck(fsm.Counts{Failed: 2}, withMissingObject), exitcode.Failed},
 		{"a changed object", &importFlags{}, endedCheck(fsm.Counts{Changed: 1}), exitcode.Failed},
 		{"a lost range", &importFlags{}, endedCheck(fsm.Counts{}, withLostRange), exitcode.Failed},
-		{"names left out", &importFlags{namesLeftOut: true}, endedCheck(fsm.Counts{}), exitcode.Failed},
+		{"names left out", &importFlags{last: ending{namesLeftOut: 1}}, endedCheck(fsm.Counts{}), exitcode.Failed},
 		{"extras", &importFlags{}, endedCheck(fsm.Counts{Extra: 1}), exitcode.Differs},
 		{"extras with --one-way", &importFlags{oneWay: true}, endedCheck(fsm.Counts{Extra: 1}), exitcode.OK},
 		{"a setting", &importFlags{oneWay: true}, endedCheck(fsm.Counts{}, withDifferentSetting), exitcode.Differs},

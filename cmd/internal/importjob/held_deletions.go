@@ -23,21 +23,20 @@ func onlyRaisesLimits(r *migration.Remedy) bool {
 const emptySourceRemedy = "check the source and the filters; to delete everything on purpose, set delete.allow_empty for one run"
 
 // noteHeldDeletions states the problem and its remedy in one line, for the runs that print no report.
-func (c *console) noteHeldDeletions(result *importer.Result) {
+func (c *console) noteHeldDeletions(e *ending, result *importer.Result) {
 	f, why := c.flags, result.HeldDeletions()
-	f.withheld = ""
 	if why == "" || result.Job.Watching() {
 		return
 	}
 	if result.Remedy == nil { // Only an empty source has none.
-		f.remedy = emptySourceRemedy
+		e.remedy = emptySourceRemedy
 	}
-	line := display.Printable(why) + "; " + strings.ReplaceAll(f.remedy, "\n  ", " ")
+	line := display.Printable(why) + "; " + strings.ReplaceAll(e.remedy, "\n  ", " ")
 	switch {
 	case f.json && !f.migration.final: // printResult prints the remedy of a last pass.
-		c.Warnf("%s", line)
+		e.warnings = append(e.warnings, line)
 	case f.quiet && !f.json:
-		f.withheld = line
+		e.withheld = line
 	}
 }
 

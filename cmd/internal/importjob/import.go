@@ -72,11 +72,8 @@ type importFlags struct {
 	ended         *fsm.Job         // the job's state after the pass
 	repairBase    conf.Job         // the job of a check, including the options that only a repair uses
 	repairPlan    *importer.Repair // nil unless --repair found something to repair
-	namesLeftOut  bool             // see warnLeftOut
 	confirmedLock fsm.LockSpec     // the lock that the user has confirmed
-	remedy        string           // the advice for the state in which the pass has left the job; "" if there is none
-	withheld      string           // with --quiet, the line that replaces the report; see noteHeldDeletions
-	noneIncluded  bool             // no key matched the include patterns
+	last          ending           // the decisions about the latest pass
 }
 
 // isList reports whether the flags ask for a list job.
@@ -320,9 +317,12 @@ func (a *app) dryRun(ctx context.Context, f *importFlags, im *importer.Importer,
 	a.warnUnmatched(f, p.Unmatched)
 	a.warnAmbiguous(p.Ambiguous)
 	a.noteMisses(ctx, f, im, p.Objects.Listed == 0)
-	leftOut := a.warnLeftOut(f, p.Objects.Missing, p.Symlinks)
-	if err == nil && (leftOut || p.FailingBuckets() > 0 || p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed) {
-		return exitcode.Reported(exitcode.Failed) // the real run would fail too
+	leftOut := f.NamesLeftOut(p.Objects.Missing, p.Symlinks)
+	a.warnLeftOut(leftOut)
+	allMissing := p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed
+	wouldFail := leftOut > 0 || p.FailingBuckets() > 0 || allMissing
+	if err == nil && wouldFail {
+		return exitcode.Reported(exitcode.Failed)
 	}
 	return cmp.Or(err, f.checkTransferred(p.Objects.Copy))
 }
@@ -346,11 +346,11 @@ func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) err
 	err := (&app{quiet}).runImport(ctx, f, args)
 	var exit *exitcode.Error
 	failed := errors.As(err, &exit) && exit.Err == nil && exit.Code != exitcode.NoTransfer
-	if failed && f.withheld != "" {
-		_, printErr := fmt.Fprintln(a.Out, f.withheld)
+	if failed && f.last.withheld != "" {
+		_, printErr := fmt.Fprintln(a.Out, f.last.withheld)
 		return errors.Join(err, printErr)
 	}
-	if !asked && (failed || err == nil && f.tool == "" && (f.noneIncluded || missesObjects(f.ended))) {
+	if !asked && (failed || err == nil && f.tool == "" && (f.last.noneIncluded || missesObjects(f.ended))) {
 		_, printErr := report.WriteTo(a.Out)
 		return errors.Join(err, printErr)
 	}

@@ -39,16 +39,11 @@ type migrateFlags struct {
 	final, release bool
 	strict, users  bool
 	gate           switchwith.Flags
-	report         string // the file of the signed report; "" for a name with the time
-	lang           string // the language of the report; "" means English
-	// withheld is set if the last pass left out a public policy because of retained data.
-	withheld bool
-	checked  *bytes.Buffer // the output of the check; nil if none has started
-	stopped  bool          // the user has answered that writes have stopped
-	settled  bool          // settleDeletions has run
-	outlook  *client.Final // what the pass has found out about the last one; nil if nothing
-	// obstacles is the advice to follow before the last pass; "" if there is none.
-	obstacles string
+	report         string        // the file of the signed report; "" for a name with the time
+	lang           string        // the language of the report; "" means English
+	checked        *bytes.Buffer // the output of the check; nil if none has started
+	stopped        bool          // the user has answered that writes have stopped
+	settled        bool          // settleDeletions has run
 }
 
 // NewMigrate returns the `brigade migrate` command.
@@ -260,17 +255,17 @@ func (a *app) runMigration(ctx context.Context, f *importFlags, j *conf.Job, im 
 			"for the check and the signed report, repeat the command with --final instead of --watch")
 	case err == nil && f.ended.Cutover().Stage != fsm.CutoverDone:
 		text := "do not switch yet: stop all writes to the source, and then finish with --final"
-		if m.obstacles != "" {
+		if f.last.obstacles != "" {
 			text = "do not switch yet: an obstacle keeps the migration from finishing"
 		}
-		if m.outlook != nil && m.outlook.PauseSeconds > 0 {
-			text += "\n" + render.PauseText(m.outlook)
+		if f.last.outlook != nil && f.last.outlook.PauseSeconds > 0 {
+			text += "\n" + render.PauseText(f.last.outlook)
 		}
-		if m.obstacles == "" || !a.printer(f).Brief { // Scripts may look for the text.
+		if f.last.obstacles == "" || !a.printer(f).Brief { // Scripts may look for the text.
 			a.announce(f, text)
 		}
-		if m.obstacles != "" {
-			a.announce(f, "do not stop writes or switch yet: "+m.obstacles)
+		if f.last.obstacles != "" {
+			a.announce(f, "do not stop writes or switch yet: "+f.last.obstacles)
 		}
 	}
 	return err
@@ -487,8 +482,8 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		r.Check = f.migration.checked.Bytes()
 	}
 	if f.json {
-		if f.remedy != "" && verdict != nil {
-			_, _ = fmt.Fprintln(a.Err, f.remedy)
+		if f.last.remedy != "" && verdict != nil {
+			_, _ = fmt.Fprintln(a.Err, f.last.remedy)
 		}
 		return cmp.Or(verdict, exitcode.FatalOrNil(a.PrintJSON(r)))
 	}
@@ -497,8 +492,8 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	}
 	_, _ = a.Out.Write(r.Check) // The lines below return any write error.
 	p := cmp.Or(f.unmuted, a).printer(f)
-	if f.withheld != "" && exitcode.Of(verdict) == exitcode.Failed {
-		f.withheld = "the migration is NOT complete, so do not switch; " + f.withheld
+	if f.last.withheld != "" && exitcode.Of(verdict) == exitcode.Failed {
+		f.last.withheld = "the migration is NOT complete, so do not switch; " + f.last.withheld
 		return verdict
 	}
 	p.Line("")
@@ -517,7 +512,7 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		if r.keepSource != "" {
 			p.Line("%s", r.keepSource)
 		}
-		if f.migration.withheld {
+		if f.last.policyWithheld {
 			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")
 		}
 	case code == exitcode.Differs && f.ended.FollowsSwitch && f.ended.Counts.Conflicts > 0:
@@ -526,12 +521,12 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	case code == exitcode.Differs && f.ended.ProtectSince != 0 && f.ended.UsersProblem() == "" &&
 		!slices.Contains(f.ended.Verdict().Doubts, fsm.DoubtUndecided):
 		p.Line("the destination differs from the source, which is expected if applications have switched")
-		if f.remedy != "" {
-			p.Line("%s", f.remedy)
+		if f.last.remedy != "" {
+			p.Line("%s", f.last.remedy)
 		}
 	default:
 		p.Line("the migration is NOT complete, so do not switch")
-		p.Line("%s", cmp.Or(f.remedy, "when the cause has been fixed, run "+a.commandSetting()))
+		p.Line("%s", cmp.Or(f.last.remedy, "when the cause has been fixed, run "+a.commandSetting()))
 	}
 	if r.Report != "" {
 		format := "signed report: %s\nsigned by:     %s"

@@ -12,7 +12,7 @@ import (
 
 // noteProtected prepares the one line with which --quiet reports that a switch or a move has withheld work. If
 // anything else went wrong too, the whole report is printed instead.
-func (c *console) noteProtected(result *importer.Result) {
+func (c *console) noteProtected(e *ending, result *importer.Result) {
 	j, f := result.Job, c.flags
 	if f.migration.final || j.Watching() { // They end with verdicts of their own.
 		return
@@ -25,34 +25,34 @@ func (c *console) noteProtected(result *importer.Result) {
 		}
 		line = display.Plural(n, "object was", "objects were") +
 			" not replaced, because objects that were moved to the destination have no other copy; " + remedy
-		f.remedy = strings.TrimSpace(f.remedy + "\n" + line)
+		e.remedy = strings.TrimSpace(e.remedy + "\n" + line)
 		if n < j.Counts.Failed+j.TasksLost {
 			return
 		}
 	} else {
-		line = c.keptLine(result)
+		line = c.keptLine(result, e.remedy)
 	}
 	switch {
 	case line == "":
 	case f.json:
-		c.Warnf("%s", line)
+		e.warnings = append(e.warnings, line)
 	case f.quiet:
-		f.withheld = line
+		e.withheld = line
 	}
 }
 
 // keptLine describes the objects that an otherwise successful pass has had to keep, or returns "".
-func (c *console) keptLine(result *importer.Result) string {
+func (c *console) keptLine(result *importer.Result, remedy string) string {
 	d := jobstatus.Verdict(result.Job).Find(fsm.DoubtConflicts, fsm.DoubtMoving)
 	if d == nil || result.Job.State != fsm.Succeeded {
 		return ""
 	}
-	if d.Code == fsm.DoubtMoving || c.flags.remedy == "" {
+	if d.Code == fsm.DoubtMoving || remedy == "" {
 		return d.Text + "; " + d.Remedy
 	}
 	kept := display.Plural(result.Job.Counts.Conflicts, "object differs", "objects differ") + " from the source: "
 	if release := c.releaseRemedy(result.Remedy); release != nil {
 		return kept + display.Printable(release.Text+", run "+strings.Join(release.Commands, " && "))
 	}
-	return kept + strings.ReplaceAll(c.flags.remedy, "\n ", "")
+	return kept + strings.ReplaceAll(remedy, "\n ", "")
 }
