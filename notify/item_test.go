@@ -85,15 +85,15 @@ func TestChosenLimitIsNotAFault(t *testing.T) {
 
 func TestSubjectKeepsTheCauseAndTheClusterName(t *testing.T) {
 	job := &Job{ID: "customer-photos-2019-to-archive-frankfurt-wave-03"}
-	for reason, want := range map[string]string{
-		"source directory does not exist: /mnt/gone":                        "source directory does not exist",
-		`source: open "` + strings.Repeat("key/", 50) + `": it is damaged`:  "source: it is damaged",
-		"destination s3://archive/ at https://s3.example.com: wrong region": "destination: wrong region",
-		strings.Repeat("many words ", 20) + "HTTP 503":                      "(HTTP 503)",
+	for reason, wants := range map[string][2]string{
+		"source directory does not exist: /mnt/gone":                        {"source directory does not exist", "源目录不存在"},
+		`source: open "` + strings.Repeat("key/", 50) + `": it is damaged`:  {"source: it is damaged", "源端：it is damaged"},
+		"destination s3://archive/ at https://s3.example.com: wrong region": {"destination: wrong region", "目标端：wrong region"},
+		strings.Repeat("many words ", 20) + "HTTP 503":                      {"(HTTP 503)", "(HTTP 503)"},
 	} {
-		for _, lang := range Languages() {
+		for i, lang := range Languages() {
 			subject := render(t, lang, Notice{Kind: JobPaused, Job: job, Reason: reason}).Subject
-			wantInOrder(t, subject, "wave-03", want, " [test]")
+			wantInOrder(t, subject, "wave-03", wants[i], " [test]")
 		}
 	}
 }

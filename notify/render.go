@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"html"
 	htmltemplate "html/template"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
@@ -54,7 +56,8 @@ type Chart struct {
 // Renderer renders messages in one language. It is safe for concurrent use.
 type Renderer struct {
 	// Translate returns a reason in the given language. It affects only the subject and the bodies, so
-	// Message.Notices stays in English for programs. It may be nil, and must be set before Render is called.
+	// Message.Notices stays in English for programs. If it is nil, Brigade's own translations are used.
+	// It must be set before Render is called.
 	Translate func(lang, text string, coded ...*message.Message) string
 
 	cluster Cluster
@@ -85,10 +88,14 @@ func NewRenderer(cluster Cluster, lang string) (*Renderer, error) {
 	return r, r.readLayouts()
 }
 
-// readWords loads the labels shared by all messages from words.txt, which has one name=text pair
-// per line.
+// readWords loads the labels shared by all messages. The English words.txt has one name=text pair per
+// line, and the catalog translates them by name.
 func (r *Renderer) readWords() error {
-	data, err := templates.ReadFile("templates/" + r.lang + "/words.txt")
+	if r.lang == catalog.Chinese {
+		r.words = maps.Collect(catalog.Mail.All())
+		return nil
+	}
+	data, err := templates.ReadFile("templates/en/words.txt")
 	if err != nil {
 		return err
 	}
@@ -152,10 +159,10 @@ func (r *Renderer) Render(notices []Notice) (*Message, error) {
 	return m, nil
 }
 
-// translate returns a reason in the renderer's language, as far as Translate knows it.
+// translate returns a reason in the renderer's language, as far as it is known.
 func (r *Renderer) translate(text string, coded ...*message.Message) string {
 	if r.Translate == nil {
-		return text
+		return catalog.Translate(r.lang, text, coded...)
 	}
 	return r.Translate(r.lang, text, coded...)
 }

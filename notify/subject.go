@@ -19,6 +19,8 @@ const (
 var (
 	// errorPlace matches the key or the location at the start of an error.
 	errorPlace = regexp.MustCompile(`^(?:(source|destination):? )?(?:[a-z ]+ "(?:[^"\\]|\\.)*"|\S+://\S*(?: at \S+)?): `)
+	// chinesePlace is errorPlace for an error that has been translated.
+	chinesePlace = regexp.MustCompile(`^(?:(源端|目标端)[： ])?(?:\p{Han}+ "(?:[^"\\]|\\.)*"|\S+://[^：]*)：`)
 	// httpStatus matches the status in a store's error.
 	httpStatus = regexp.MustCompile(`HTTP \d{3}\b`)
 )
@@ -40,6 +42,7 @@ func (r *Renderer) subjectOf(headline item, n int) string {
 
 // gist removes the key or the location from the start of an error, which would fill a title.
 func gist(text string) string {
+	text = strings.TrimPrefix(chinesePlace.ReplaceAllString(text, "${1}："), "：")
 	return strings.TrimPrefix(errorPlace.ReplaceAllString(text, "$1: "), ": ")
 }
 

@@ -1,7 +1,6 @@
 package test
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -139,21 +138,12 @@ func TestChineseManualUsesTheGlossarysTerms(t *testing.T) {
 	}
 }
 
-// translationTables returns the paths of the tables that translate the help texts and the web UI.
+// translationTables returns the paths of the catalog's files.
 func translationTables(t *testing.T) []string {
 	t.Helper()
-	var tables []string
-	for _, dir := range []string{"../internal/leaf/helptext", "../api/page"} {
-		before := len(tables)
-		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-			if strings.HasSuffix(path, ".tsv") && strings.Contains(filepath.Base(path), "zh") {
-				tables = append(tables, path)
-			}
-			return err
-		})
-		if err != nil || len(tables) == before {
-			t.Fatalf("found no translation table in %s (error: %v)", dir, err)
-		}
+	tables, err := filepath.Glob("../internal/leaf/catalog/zh/*.tsv")
+	if err != nil || len(tables) == 0 {
+		t.Fatalf("found no translation table (error: %v)", err)
 	}
 	return tables
 }

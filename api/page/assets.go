@@ -22,15 +22,6 @@ func readAsset(name, media string) (file, error) {
 	return file{media, `"` + hex.EncodeToString(sum[:8]) + `"`, text}, err
 }
 
-// readTranslationFiles returns the lines of all translation files.
-func readTranslationFiles() ([]byte, error) {
-	names, err := fs.Glob(site, "site/zh*.tsv")
-	if err != nil {
-		return nil, err
-	}
-	return concatFiles(names)
-}
-
 func concatFiles(names []string) (all []byte, err error) {
 	for _, name := range names {
 		text, err := site.ReadFile(name)

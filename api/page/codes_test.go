@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
@@ -58,6 +60,8 @@ func messageCalls(t *testing.T) (calls [][]string) {
 }
 
 func TestCodesMatchTheirTranslations(t *testing.T) {
+	const codeFile = "internal/leaf/catalog/zh/codes.tsv"
+	argument := regexp.MustCompile(`\{\d\}`)
 	formats := map[string]string{}
 	for _, call := range messageCalls(t) {
 		code, format := strings.Trim(call[0], `"`), call[1]
@@ -69,8 +73,8 @@ func TestCodesMatchTheirTranslations(t *testing.T) {
 		for i := range call[2:] {
 			want = append(want, fmt.Sprintf("{%d}", i+1))
 		}
-		translation := chineseByCode()[code]
-		got := slices.Sorted(slices.Values(messageArgument.FindAllString(translation, -1)))
+		translation := catalog.Codes.Lookup(code)
+		got := slices.Sorted(slices.Values(argument.FindAllString(translation, -1)))
 		if translation == "" {
 			t.Errorf("code %s has no translation in %s", code, codeFile)
 		} else if !slices.Equal(got, want) {
@@ -78,9 +82,9 @@ func TestCodesMatchTheirTranslations(t *testing.T) {
 		}
 	}
 	for _, code := range openapi.ProblemCodes() {
-		formats[headingPrefix+code] = "heading"
+		formats["problem."+code] = "heading"
 	}
-	for code := range chineseByCode() {
+	for code := range catalog.Codes.All() {
 		if formats[code] == "" && code != message.CodeJoin && code != message.CodeCount {
 			t.Errorf("nothing produces code %q; remove it from %s", code, codeFile)
 		}
@@ -95,14 +99,8 @@ func TestTranslateMessage(t *testing.T) {
 		m    *client.Message
 		want string
 	}{
-		{"name that matches a pattern", cause.Message, "存储不可用；存储桶：tags；错误：" + allMessages().translate(chinese, "the server is unreachable")},
+		{"name that matches a pattern", cause.Message, "存储不可用；存储桶：tags；错误：" + TranslateMessage(chinese, "the server is unreachable")},
 		{"count", conflicts.Find(fsm.DoubtConflicts).Message, "1,200 个对象与源端不同，但可能是应用写入或删除的"},
-		{"reworded", message.New("api.no_job", "there is no %s", "{1}"), "找不到任务“{1}”"},
-		{"unknown code", message.Join(message.New("later", "new text"), message.New("remedy.fix", "fix it")), "new text；请排除原因"},
-		{"too few arguments", message.New("api.no_job", "no job"), "no job"},
-		{"too many arguments", message.New("api.no_job", "no %s or %s", "a", "b"), "no a or b"},
-		{"empty argument", message.New("doubt.gap", "missed: %s", message.Stored("")), "可能遗漏了变更："},
-		{"stored lines", message.Stored("the job was edited\n  a command"), "任务被修改过\n  a command"},
 	} {
 		for lang, want := range map[string]string{chinese: tc.want, english: tc.m.Text} {
 			if got := TranslateMessage(lang, tc.m.Text, tc.m); got != want {

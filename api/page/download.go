@@ -98,7 +98,7 @@ const (
 // report. A rejection is returned immediately. The function waits until the records have been read,
 // which takes a while for a large job.
 func (p *Page) signedReportWriter(r *http.Request, who *visitor) (func(*http.Request, *visitor, io.Writer) error, error) {
-	lang := cmp.Or(r.URL.Query().Get("lang"), p.translations.language(r))
+	lang := cmp.Or(r.URL.Query().Get("lang"), languageOf(r))
 	if !slices.Contains(languages(), lang) {
 		return nil, &client.Problem{Title: "unknown language; allowed: en, zh", Status: http.StatusBadRequest}
 	}

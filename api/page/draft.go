@@ -37,7 +37,7 @@ func draftOf(form url.Values, secret func(string) bool) url.Values {
 // sign-in form that posts the draft to the same URL, and returns nil. When that form arrives, restored
 // is set, and the caller must show the draft instead of acting on it.
 func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, s screen) (who *visitor, restored *notice) {
-	lang, renewing := p.translations.language(r), r.PostForm.Has(renewField)
+	lang, renewing := languageOf(r), r.PostForm.Has(renewField)
 	problem := "You have been signed out. No changes were made."
 	who, err := p.visitor(r)
 	if bearer := strings.TrimSpace(r.PostForm.Get(renewField)); bearer != "" {
@@ -54,15 +54,15 @@ func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, s screen) (wh
 			s.scrub(r.PostForm)
 		}
 		p.sendPage(w, r, http.StatusForbidden, &layoutData{
-			Lang: lang, Title: p.translations.translate(lang, "Sign in"), Renew: true, Draft: draftOf(r.PostForm, s.secret),
-			Notice: &notice{Bad: true, Text: p.translations.translate(lang, problem)},
+			Lang: lang, Title: translate(lang, "Sign in"), Renew: true, Draft: draftOf(r.PostForm, s.secret),
+			Notice: &notice{Bad: true, Text: translate(lang, problem)},
 		})
 		return nil, nil
 	case err != nil:
 		p.sendError(w, r, nil, err)
 		return nil, nil
 	case renewing:
-		return who, &notice{Text: p.translations.translate(lang, "Nothing has been changed yet. Enter any secrets again, then submit the form.")}
+		return who, &notice{Text: translate(lang, "Nothing has been changed yet. Enter any secrets again, then submit the form.")}
 	}
 	return who, nil
 }

@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 func TestMaskSecrets(t *testing.T) {
@@ -27,10 +29,7 @@ func TestMaskSecrets(t *testing.T) {
 }
 
 func TestFormsAreTranslated(t *testing.T) {
-	w, err := readTranslations()
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := maps.Collect(catalog.Page.All())
 	var texts []string
 	for _, v := range vendors() {
 		texts = append(texts, v.Name, cmp.Or(v.accessKey, "Access key"), cmp.Or(v.secretKey, "Secret key"))

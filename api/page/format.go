@@ -1,7 +1,6 @@
 package page
 
 import (
-	"cmp"
 	"encoding/base64"
 	"fmt"
 	"html/template"
@@ -18,7 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
-	"github.com/bucketbrigade/brigade/internal/leaf/helptext"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 // escapeUnprintable escapes characters that are invisible or affect the surrounding text: control
@@ -88,29 +87,29 @@ func formatCount(n any) string {
 }
 
 // formatDuration formats a duration in the given language, using at most two units.
-func (w translations) formatDuration(lang string, seconds int64) string {
+func formatDuration(lang string, seconds int64) string {
 	minutes, hours := seconds/60, seconds/3600
 	switch {
 	case seconds < 60:
-		return w.translate(lang, "%d s", max(0, seconds))
+		return translate(lang, "%d s", max(0, seconds))
 	case minutes < 60:
-		return w.translate(lang, "%d min", minutes)
+		return translate(lang, "%d min", minutes)
 	case hours < 48:
-		return w.translate(lang, "%d h %d min", hours, minutes%60)
+		return translate(lang, "%d h %d min", hours, minutes%60)
 	}
-	return w.translate(lang, "%d days", hours/24)
+	return translate(lang, "%d days", hours/24)
 }
 
 // formatLasted formats a measured duration precisely enough to agree with an average rate.
-func (w translations) formatLasted(lang string, d time.Duration) string {
+func formatLasted(lang string, d time.Duration) string {
 	seconds := int64(d.Round(time.Second) / time.Second)
 	switch {
 	case seconds < 60:
-		return w.translate(lang, "%s s", fmt.Sprintf("%.1f", d.Seconds()))
+		return translate(lang, "%s s", fmt.Sprintf("%.1f", d.Seconds()))
 	case seconds < 3600:
-		return w.translate(lang, "%d min %d s", seconds/60, seconds%60)
+		return translate(lang, "%d min %d s", seconds/60, seconds%60)
 	}
-	return w.formatDuration(lang, seconds)
+	return formatDuration(lang, seconds)
 }
 
 // formatRFC3339 formats a time for the datetime attribute. It returns "" for a zero or nil time.
@@ -156,44 +155,13 @@ func traceURL(e client.KeyError) template.URL {
 // Supported languages. The API always responds in English; see TranslateMessage.
 const (
 	english = "en"
-	chinese = "zh"
+	chinese = catalog.Chinese
 )
 
 func languages() []string { return []string{english, chinese} }
 
-// translations maps English text to Chinese.
-type translations map[string]string
-
-// readTranslations parses zh.tsv. Each line has the English text, a tab, and the Chinese text.
-func readTranslations() (translations, error) {
-	text, err := readTranslationFiles()
-	if err != nil {
-		return nil, err
-	}
-	w := translations{}
-	for line := range strings.Lines(string(text)) {
-		from, to, ok := strings.Cut(strings.TrimSpace(line), "\t")
-		if !ok {
-			return nil, fmt.Errorf("zh.tsv: %q has no translation", line)
-		}
-		w[from] = to
-	}
-	return w, nil
-}
-
-// translate translates text from English into lang, and formats it with args as fmt.Sprintf does.
-func (w translations) translate(lang, text string, args ...any) string {
-	if lang == chinese {
-		text = cmp.Or(w[text], helptext.Translate(lang, text))
-	}
-	if len(args) == 0 {
-		return text
-	}
-	return fmt.Sprintf(text, args...)
-}
-
-// language returns the supported language that best matches the request's Accept-Language header.
-func (translations) language(r *http.Request) string {
+// languageOf returns the supported language that best matches the request's Accept-Language header.
+func languageOf(r *http.Request) string {
 	wanted, _, err := language.ParseAcceptLanguage(r.Header.Get("Accept-Language"))
 	if err != nil {
 		return english
@@ -202,13 +170,13 @@ func (translations) language(r *http.Request) string {
 	return languages()[i]
 }
 
-// functions returns the template functions for a language.
-func (w translations) functions(lang string) template.FuncMap {
+// templateFuncs returns the template functions for a language.
+func templateFuncs(lang string) template.FuncMap {
 	return template.FuncMap{
-		"t":   func(text string, args ...any) string { return w.translate(lang, text, args...) },
-		"say": func(p phrase) string { return w.phrase(lang, p) },
+		"t":   func(text string, args ...any) string { return translate(lang, text, args...) },
+		"say": func(p phrase) string { return p.in(lang) },
 		"count": func(n any, one, many string) string {
-			return w.phrase(lang, counted(reflect.ValueOf(n).Int(), one, many))
+			return counted(reflect.ValueOf(n).Int(), one, many).in(lang)
 		},
 		"translated": func(text string, m *client.Message) string { return TranslateMessage(lang, text, m) },
 		"message": func(text string, coded ...*client.Message) string {
@@ -220,8 +188,8 @@ func (w translations) functions(lang string) template.FuncMap {
 		"bytes":     formatBytes,
 		"rate":      func(perSecond float64) string { return formatBytes(int64(perSecond)) + "/s" },
 		"n":         formatCount,
-		"span":      func(seconds int64) string { return w.formatDuration(lang, seconds) },
-		"lasted":    func(d time.Duration) string { return w.formatLasted(lang, d) },
+		"span":      func(seconds int64) string { return formatDuration(lang, seconds) },
+		"lasted":    func(d time.Duration) string { return formatLasted(lang, d) },
 		"stamp":     formatRFC3339,
 		"local":     formatTime,
 		"readable":  readableURL,

@@ -43,7 +43,8 @@ type stand struct {
 	halt   *client.Halt
 	failed []client.KeyError
 	nodes  []client.Machine
-	edited []string // descriptions that were sent
+	live   func(*scheduler.Status) // adds what only a leader knows; may be nil
+	edited []string                // descriptions that were sent
 }
 
 const ownNode = "node-1"
@@ -122,6 +123,9 @@ func (s *stand) Status(id string) (st scheduler.Status, ok bool) {
 		return st, false
 	}
 	st.Counts, st.ListingDone = st.Job.Counts, st.Job.Pass > 0 && st.Job.Listing == 0
+	if s.live != nil {
+		s.live(&st)
+	}
 	return st, true
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 //go:embed site
@@ -38,8 +39,7 @@ type Page struct {
 	cfg          Config
 	mux          *http.ServeMux
 	templates    map[string]*template.Template // by language
-	translations translations
-	files        map[string]file // by path
+	files        map[string]file               // by path
 	cache        cache
 	machineCache machineCache
 }
@@ -60,14 +60,8 @@ func New(cfg Config) (*Page, error) {
 	}
 	p := &Page{cfg: cfg, mux: http.NewServeMux(), templates: map[string]*template.Template{}, files: map[string]file{}}
 	var err error
-	if p.translations, err = readTranslations(); err != nil {
-		return nil, err
-	}
-	if _, err = readMessages(); err != nil {
-		return nil, err
-	}
 	for _, lang := range languages() {
-		if p.templates[lang], err = template.New("").Funcs(p.translations.functions(lang)).ParseFS(site, "site/*.html"); err != nil {
+		if p.templates[lang], err = template.New("").Funcs(templateFuncs(lang)).ParseFS(site, "site/*.html"); err != nil {
 			return nil, err
 		}
 	}
@@ -173,8 +167,8 @@ func (p *Page) render(lang, name string, data any) ([]byte, error) {
 // sendPage renders the layout template and sends the result.
 func (p *Page) sendPage(w http.ResponseWriter, r *http.Request, status int, l *layoutData) {
 	// Only known messages are shown, so that a link cannot put its own text on the page.
-	if done := r.URL.Query().Get(noteField); l.Notice == nil && l.Who != nil && p.translations[done] != "" {
-		l.Notice = &notice{Text: p.translations.translate(l.Lang, done)}
+	if done := r.URL.Query().Get(noteField); l.Notice == nil && l.Who != nil && catalog.Page.Lookup(done) != "" {
+		l.Notice = &notice{Text: translate(l.Lang, done)}
 	}
 	text, err := p.render(l.Lang, "page.html", l)
 	if err != nil {
@@ -189,15 +183,15 @@ func (p *Page) sendPage(w http.ResponseWriter, r *http.Request, status int, l *l
 
 // sendError sends an error page, or plain text if the script requested a fragment.
 func (p *Page) sendError(w http.ResponseWriter, r *http.Request, who *visitor, err error) {
-	lang := p.translations.language(r)
-	status, text := http.StatusInternalServerError, p.translations.translate(lang, "The page could not be rendered. See the node's log for details.")
+	lang := languageOf(r)
+	status, text := http.StatusInternalServerError, translate(lang, "The page could not be rendered. See the node's log for details.")
 	var problem *client.Problem
 	title, more := "Error", []string(nil)
 	switch {
 	case errors.As(err, &problem) && problem.Title == client.StateUnavailableTitle:
 		status, title = problem.Status, "State unavailable"
 		more = []string{escapeUnprintable(TranslateMessage(lang, problem.Error(), problem.Message))}
-		text = p.translations.translate(lang, "The cluster's state is unavailable on this node. The page will reload when it is available again.")
+		text = translate(lang, "The cluster's state is unavailable on this node. The page will reload when it is available again.")
 		w.Header().Set(unavailableHeader, "true")
 		if r.Method == http.MethodGet {
 			w.Header().Set("Refresh", "5")
@@ -211,7 +205,7 @@ func (p *Page) sendError(w http.ResponseWriter, r *http.Request, who *visitor, e
 		http.Error(w, text, status)
 		return
 	}
-	p.sendPage(w, r, status, &layoutData{Lang: lang, Title: p.translations.translate(lang, title), Who: who, Notice: &notice{Bad: true, Text: text, More: more}})
+	p.sendPage(w, r, status, &layoutData{Lang: lang, Title: translate(lang, title), Who: who, Notice: &notice{Bad: true, Text: text, More: more}})
 }
 
 // unavailableHeader signals to the script that the node is running but has no state to show.

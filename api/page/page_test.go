@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html"
 	"io/fs"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -18,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 func TestRoles(t *testing.T) {
@@ -263,10 +265,7 @@ func TestOtherNodes(t *testing.T) {
 
 // TestEveryWordIsTranslated reads what templates and code say.
 func TestEveryWordIsTranslated(t *testing.T) {
-	w, err := readTranslations()
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := maps.Collect(catalog.Page.All())
 	used := map[string]bool{}
 	note := func(text string) {
 		if used[text] = true; w[text] == "" {
@@ -312,7 +311,7 @@ func TestEveryWordIsTranslated(t *testing.T) {
 	for _, state := range []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed, fsm.Canceled} {
 		note(string(state))
 	}
-	code := regexp.MustCompile(`(?:x\.t\(|translate\(lang, |translate\(p\.translations\.language\(r\), |signInForm\(w, r, [a-zA-Z.]+, |slowdown\{|say\(|counted\([^"]+"[^"]+",\s*)"([^"]+)"`)
+	code := regexp.MustCompile(`(?:x\.t\(|translate\(lang, |translate\(languageOf\(r\), |signInForm\(w, r, [a-zA-Z.]+, |slowdown\{|say\(|counted\([^"]+"[^"]+",\s*)"([^"]+)"`)
 	sources, _ := filepath.Glob("*.go")
 	for _, file := range sources {
 		if strings.HasSuffix(file, "_test.go") {

@@ -2,12 +2,14 @@ package page
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
@@ -15,6 +17,7 @@ import (
 type problem struct {
 	Title   phrase
 	Subject string            // the affected endpoint, nodes or bucket; optional
+	Side    string            // "source" or "destination"; precedes Subject if the endpoint is unknown
 	Cause   string            // a message from the server; may have several lines
 	Keys    []client.KeyError // examples; optional
 	Remedy  phrase
@@ -26,17 +29,28 @@ type problem struct {
 	Message, AdviceMessage *client.Message // Cause and Advice as codes; optional
 }
 
+// Tag returns what the problem concerns. side is Side in the page's language.
+func (p problem) Tag(side string) string { return commaList(side, p.Subject) }
+
+// commaList joins the items that are not empty.
+func commaList(items ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(items), func(item string) bool { return item == "" }), ", ")
+}
+
 // problemsOf returns a job's problems, except for the failed objects of its pass; see failureList.
 func problemsOf(j *client.Job) (all []problem) {
 	if j.Stale { // Their remedies need a leader.
 		return nil
 	}
 	for _, o := range j.Outages {
-		all = append(all, problem{
-			Title: say("A store is not responding"), Cause: o.Reason,
-			Subject: strings.Join(append([]string{cmp.Or(o.Endpoint, o.Side)}, o.Buckets...), ", "),
-			Remedy:  say("Check the store and the network. The job continues when the store responds."),
-		})
+		p := problem{
+			Title: say("A store is not responding"), Cause: o.Reason, Subject: commaList(o.Endpoint, commaList(o.Buckets...)),
+			Remedy: say("Check the store and the network. The job continues when the store responds."),
+		}
+		if o.Endpoint == "" {
+			p.Side = o.Side
+		}
+		all = append(all, p)
 	}
 	for _, f := range j.Failing {
 		title := say("All recent objects failed at the destination")
@@ -89,9 +103,24 @@ func obstacleProblems(j *client.Job) (all []problem) {
 		})
 	}
 	if r := j.Remedy; r != nil && all != nil {
-		all[len(all)-1].Advice = r.Text + ", run " + strings.Join(r.Commands, ", then run ")
+		last := &all[len(all)-1]
+		last.AdviceMessage = adviceOf(r)
+		last.Advice = last.AdviceMessage.String()
 	}
 	return all
+}
+
+// adviceOf returns a remedy as one sentence, which ends with its commands.
+func adviceOf(r *client.Remedy) *message.Message {
+	advice := message.Stored(r.Text)
+	for i, command := range r.Commands {
+		if i == 0 {
+			advice = message.New("remedy.commands", "%s, run %s", advice, command)
+		} else {
+			advice = message.New("remedy.then_run", "%s, then run %s", advice, command)
+		}
+	}
+	return advice
 }
 
 // hasOwnProblem reports whether the job's page shows a cause in more detail than its health has.

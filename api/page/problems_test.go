@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 const (
@@ -74,14 +75,13 @@ func TestFailedJobNeedsAttentionDespiteItsRetry(t *testing.T) {
 }
 
 func TestBlockedMigrationIsTranslated(t *testing.T) {
-	p := newStand(t).page
 	for _, text := range []string{strayVersion, deletionsOnHold} {
 		if got := TranslateMessage(chinese, text); strings.Contains(got, " the ") || strings.Contains(got, "deleting") {
 			t.Errorf("translate(%q) = %q, want no English", text, got)
 		}
 	}
 	g := failureGroup{Keys: blockedMigration().Errors[:1]}
-	if p.translations[g.Name()] == "" || p.translations[g.Fix()] == "" {
+	if catalog.Page.Lookup(g.Name()) == "" || catalog.Page.Lookup(g.Fix()) == "" {
 		t.Errorf("%q or %q has no translation", g.Name(), g.Fix())
 	}
 }

@@ -57,7 +57,7 @@ type exchange struct {
 
 // t translates and formats text.
 func (x *exchange) t(text string, args ...any) string {
-	return x.p.translations.translate(x.lang, text, args...)
+	return translate(x.lang, text, args...)
 }
 
 // get fetches an API document with the visitor's token.
@@ -82,7 +82,7 @@ func (x *exchange) show(name, title string, data any) error {
 		return nil
 	}
 	l := &layoutData{
-		Lang: x.lang, Title: x.p.translations.translate(x.lang, title), Here: x.r.URL.Path, Who: x.who,
+		Lang: x.lang, Title: translate(x.lang, title), Here: x.r.URL.Path, Who: x.who,
 		Notice: x.notice, Static: !x.live,
 		Main: template.HTML(text), // already escaped by html/template
 	}
@@ -127,7 +127,7 @@ func (x *exchange) confirm(c *confirmation) error { return x.show("confirm.html"
 // serveScreen returns the handler for both GET and POST requests to a screen.
 func (p *Page) serveScreen(s screen) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{p: p, w: w, r: r, lang: p.translations.language(r)}
+		x := &exchange{p: p, w: w, r: r, lang: languageOf(r)}
 		if r.Method != http.MethodPost {
 			x.who = p.pageVisitor(w, r)
 		} else if p.parseForm(w, r, cmp.Or(s.maxForm, maxForm)) {

@@ -191,13 +191,13 @@ func (p *Page) parseForm(w http.ResponseWriter, r *http.Request, limit int64) bo
 
 // signInForm shows the sign-in form, which redirects to the requested page afterwards.
 func (p *Page) signInForm(w http.ResponseWriter, r *http.Request, status int, problem string) {
-	lang := p.translations.language(r)
-	l := &layoutData{Lang: lang, Title: p.translations.translate(lang, "Sign in"), Back: r.URL.RequestURI()}
+	lang := languageOf(r)
+	l := &layoutData{Lang: lang, Title: translate(lang, "Sign in"), Back: r.URL.RequestURI()}
 	if r.Method != http.MethodGet {
 		l.Back = r.PostForm.Get("back")
 	}
 	if problem != "" {
-		l.Notice = &notice{Bad: true, Text: p.translations.translate(lang, problem)}
+		l.Notice = &notice{Bad: true, Text: translate(lang, problem)}
 	}
 	p.sendPage(w, r, status, l)
 }
@@ -205,8 +205,8 @@ func (p *Page) signInForm(w http.ResponseWriter, r *http.Request, status int, pr
 // open serves the target of sign-in links. The script reads the code from the URL fragment, which
 // is never sent to a server, and submits it in a form.
 func (p *Page) open(w http.ResponseWriter, r *http.Request) {
-	lang := p.translations.language(r)
-	p.sendPage(w, r, http.StatusOK, &layoutData{Lang: lang, Title: p.translations.translate(lang, "Sign in"), Back: "/", Link: true})
+	lang := languageOf(r)
+	p.sendPage(w, r, http.StatusOK, &layoutData{Lang: lang, Title: translate(lang, "Sign in"), Back: "/", Link: true})
 }
 
 // proxyEvents serves the API's event stream to a signed-in browser.

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/helptext"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 func settingScreens() []screen {
@@ -54,7 +54,7 @@ func showSettingsForm(x *exchange) error {
 
 func newSettingInput(x *exchange, s labeledSetting) settingInput {
 	in := settingInput{labeledSetting: s, Secret: settings.IsSecret(s.Name)}
-	in.Meaning = helptext.Translate(x.lang, s.Meaning)
+	in.Meaning = catalog.Help.Text(x.lang, s.Meaning)
 	switch {
 	case x.form.Has("set:"+s.Name) && !in.Secret:
 		in.Input, in.Was = x.form.Get("set:"+s.Name), x.form.Get("was:"+s.Name)

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/notify"
 )
 
@@ -92,10 +94,7 @@ func TestMigrationIsUnfinishedBeforeItsCutover(t *testing.T) {
 }
 
 func TestEmailTranslatesStatesLikeThePages(t *testing.T) {
-	words, err := readTranslations()
-	if err != nil {
-		t.Fatal(err)
-	}
+	words := maps.Collect(catalog.Page.All())
 	r, err := notify.NewRenderer(notify.Cluster{}, chinese)
 	if err != nil {
 		t.Fatal(err)

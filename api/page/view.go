@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 // fragmentHeader is the request header with which the script asks for only the changing part of a
@@ -107,7 +108,7 @@ func (s *cache) clear() {
 
 // fragment returns the changing part of a page, from the cache if possible.
 func (p *Page) fragment(r *http.Request, who *visitor, v view) (*fragment, error) {
-	lang := p.translations.language(r)
+	lang := languageOf(r)
 	query := r.URL.Query()
 	query.Del(noteField)
 	if r.Method == http.MethodPost {
@@ -165,7 +166,7 @@ func (p *Page) show(v view) http.HandlerFunc {
 		}
 		var note *notice
 		if text := confirmations()[r.URL.Query().Get(noteField)]; text != "" {
-			note = &notice{Text: p.translations.translate(p.translations.language(r), text)}
+			note = &notice{Text: translate(languageOf(r), text)}
 		}
 		p.sendView(w, r, http.StatusOK, who, v, m, note)
 	}
@@ -173,9 +174,9 @@ func (p *Page) show(v view) http.HandlerFunc {
 
 // sendView sends a fragment wrapped in the page layout.
 func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who *visitor, v view, m *fragment, note *notice) {
-	lang := p.translations.language(r)
+	lang := languageOf(r)
 	l := &layoutData{
-		Lang: lang, Title: p.translations.translate(lang, v.title(r)), Here: r.URL.Path, Who: who, Notice: note,
+		Lang: lang, Title: translate(lang, v.title(r)), Here: r.URL.Path, Who: who, Notice: note,
 		Main: template.HTML(m.text), // already escaped by html/template
 	}
 	if status != http.StatusPreconditionFailed { // outdated input would undo another user's change
@@ -243,22 +244,22 @@ func (p *Page) errorNotice(r *http.Request, err error) *notice {
 	if !ok {
 		return nil
 	}
-	lang := p.translations.language(r)
+	lang := languageOf(r)
 	if problem.Code() == client.CodeNoLeader {
-		note := &notice{Bad: true, Text: p.translations.translate(lang, "The cluster has no leader, so the change may not have been applied. Check again in a moment.")}
+		note := &notice{Bad: true, Text: translate(lang, "The cluster has no leader, so the change may not have been applied. Check again in a moment.")}
 		if h := problem.Halt; h != nil {
 			note.More = []string{escapeUnprintable(TranslateMessage(lang, h.Remedy, h.Message))}
 		}
 		return note
 	}
-	return &notice{Bad: true, Text: p.translations.translate(lang, "The request was rejected."), More: []string{p.describe(lang, problem)}}
+	return &notice{Bad: true, Text: translate(lang, "The request was rejected."), More: []string{p.describe(lang, problem)}}
 }
 
 // describe returns the message of an API problem, escaped and translated. If only the problem's
 // code has a translation, that precedes the English message.
 func (p *Page) describe(lang string, problem *client.Problem) string {
 	english := filePosition.ReplaceAllString(problem.Error(), "")
-	text, heading := TranslateMessage(lang, english, problem.Message), chineseByCode()[headingPrefix+problem.Code()]
+	text, heading := TranslateMessage(lang, english, problem.Message), catalog.Codes.Lookup("problem."+problem.Code())
 	if lang == chinese && text == english && heading != "" {
 		text = heading + "：" + text
 	}

@@ -264,12 +264,12 @@ func testMail(p *Page, r *http.Request, who *visitor) (*notice, error) {
 	if _, err := p.call(r, who, http.MethodPost, "/v1/notices/test", nil, client.NoticeTest{To: strings.TrimSpace(r.PostForm.Get("to"))}, &done); err != nil {
 		return nil, err
 	}
-	lang := p.translations.language(r)
-	note := &notice{Text: p.translations.translate(lang, "Test email sent.")}
+	lang := languageOf(r)
+	note := &notice{Text: translate(lang, "Test email sent.")}
 	for _, one := range done.Results {
 		line := one.Name + ": OK"
 		if !one.OK {
-			note.Bad, note.Text = true, p.translations.translate(lang, "The test email could not be delivered.")
+			note.Bad, note.Text = true, translate(lang, "The test email could not be delivered.")
 			line = one.Name + ": " + one.Problem
 		}
 		note.More = append(note.More, escapeUnprintable(line))

@@ -26,7 +26,7 @@ func TestSettingDescriptionsAreTranslated(t *testing.T) {
 	b.lang = chinese
 	text := b.get("/settings").text
 	for _, h := range settings.Helps() {
-		if s.page.translations.translate(chinese, h.Meaning) == h.Meaning || strings.Contains(text, h.Meaning) {
+		if translate(chinese, h.Meaning) == h.Meaning || strings.Contains(text, h.Meaning) {
 			t.Errorf("the description of %s is in English, want Chinese", h.Name)
 		}
 	}

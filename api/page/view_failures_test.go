@@ -3,10 +3,12 @@ package page
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 func TestFailureSearch(t *testing.T) {
@@ -36,7 +38,7 @@ func TestFailureSearchReportsWhatItMissed(t *testing.T) {
 }
 
 func TestEveryClassHasATranslatedFix(t *testing.T) {
-	w := newStand(t).page.translations
+	w := maps.Collect(catalog.Page.All())
 	for class := range classNames() {
 		if fix := (failureGroup{Class: class}).Fix(); fix == (failureGroup{}).Fix() || w[fix] == "" {
 			t.Errorf("Fix(%s) = %q, want specific advice with a translation", class, fix)

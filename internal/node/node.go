@@ -20,7 +20,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/api/page"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -344,7 +343,6 @@ func (n *node) newServices() {
 		Unreachable: func(ctx context.Context) []string { return peers.Unreachable(ctx, n.members) },
 	}
 	n.notices.Spool, n.notices.Rates, n.notices.RootHash = r.Spool, n.rates, n.records.RootHash
-	n.notices.Translate = page.TranslateMessage
 	n.notices.Status, n.notices.Members = r.Leader.Status, n.members
 	sources := metrics.Sources{
 		State: n.machine, Status: r.Leader.Status, Mover: n.engine, DiskLow: n.diskLow.get, Now: time.Now,

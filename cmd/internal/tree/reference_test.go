@@ -24,9 +24,9 @@ const (
 // committed pages differ. Run "make docs" to update them.
 //
 // Each page has a handwritten introduction, followed by generated text between two markers. The
-// Chinese pages take their sentences from zh.tsv, so a changed help text needs a new translation.
+// Chinese pages take their sentences from help.tsv, so a changed help text needs a new translation.
 func TestReferenceMatchesTheCode(t *testing.T) {
-	chinese := loadTranslations(t, "../../../internal/leaf/helptext/zh.tsv")
+	chinese := loadTranslations(t, "../../../internal/leaf/catalog/zh/help.tsv")
 	for name, generate := range map[string]func(*testing.T, *page){
 		"commands.md":           writeCommands,
 		"other-tools.md":        writeOtherTools,
@@ -47,12 +47,12 @@ func TestReferenceMatchesTheCode(t *testing.T) {
 	}
 	for _, text := range slices.Sorted(maps.Keys(chinese.used)) {
 		if chinese.texts[text] == "" {
-			t.Errorf("internal/leaf/helptext/zh.tsv has no translation of:\n%s", text)
+			t.Errorf("internal/leaf/catalog/zh/help.tsv has no translation of:\n%s", text)
 		}
 	}
 	for _, text := range slices.Sorted(maps.Keys(chinese.texts)) {
 		if !chinese.used[text] {
-			t.Errorf("internal/leaf/helptext/zh.tsv translates text that no longer exists:\n%s", text)
+			t.Errorf("internal/leaf/catalog/zh/help.tsv translates text that no longer exists:\n%s", text)
 		}
 	}
 }

@@ -332,7 +332,7 @@ func Rows(list []client.Leftover, lang string) []Group {
 	names, known := Unchecked(Translate(list, lang))
 	rows := Groups(known)
 	if c := causes[CauseUnknown]; len(names) > 0 {
-		what := strings.Join(names, text{"; ", "；"}.in(lang))
+		what := strings.Join(names, separator.in(lang))
 		rows = append(rows, Group{Cause: CauseUnknown, What: what, Reason: c.reason.in(lang), Remedy: c.remedy.in(lang)})
 	}
 	return rows

@@ -7,42 +7,39 @@ import (
 
 // usersCauses replaces the texts of causes for CodeUsers.
 var usersCauses = map[string]struct{ reason, remedy text }{
-	CauseNotRequested: {causes[CauseNotRequested].reason, text{
-		"between MinIO servers, add --users or set migration.users=true; otherwise create them at the destination",
-		"在 MinIO 服务器之间，请加上 --users 或设置 migration.users=true；否则请在目标端手动创建",
-	}},
+	CauseNotRequested: {causes[CauseNotRequested].reason, "between MinIO servers, add --users or set migration.users=true; otherwise create them at the destination"},
 	CauseUnsupported: {
-		text{"the destination lacks MinIO's admin API", "目标端没有 MinIO 的管理 API"},
-		text{"create the ones that you need at the destination", "请按需在目标端手动创建"},
+		"the destination lacks MinIO's admin API",
+		"create the ones that you need at the destination",
 	},
 	CauseNoAccess: {
-		text{"these keys cannot use their buckets at the destination yet", "这些密钥在目标端还无法使用各自的存储桶"},
-		text{"grant the access there, or give the applications new keys, before you switch", "请在切换前于目标端授权，或为应用换用新密钥"},
+		"these keys cannot use their buckets at the destination yet",
+		"grant the access there, or give the applications new keys, before you switch",
 	},
-	CauseManual: {text{"these are not carried", "以下各项不会迁移"}, causes[CauseManual].remedy},
+	CauseManual: {"these are not carried", causes[CauseManual].remedy},
 	CauseDiffers: {
-		text{"carried keys may STILL WORK after their expiry dates", "已迁移的密钥在到期后可能仍然有效"},
-		text{"correct or remove them at the destination", "请在目标端更正或删除它们"},
+		"carried keys may STILL WORK after their expiry dates",
+		"correct or remove them at the destination",
 	},
 	CausePending: {
-		text{"wait for the last pass", "等待最后一轮"},
-		text{"the cutover or --final creates and verifies them", "将由 --final 或割接创建并验证"},
+		"wait for the last pass",
+		"the cutover or --final creates and verifies them",
 	},
 	CauseFailed: {
-		text{"the migration cannot finish like this", "迁移无法就此完成"},
-		text{"remove the cause before you stop writes", "请在停止写入前排除原因"},
+		"the migration cannot finish like this",
+		"remove the cause before you stop writes",
 	},
 	CauseStopsWrites: {
-		text{"these keys have lost write access, at the destination too", "这些密钥已失去写权限，在目标端也是如此"},
-		text{"if their applications must write, grant that at the destination", "如果相应的应用需要写入，请在目标端授权"},
+		"these keys have lost write access, at the destination too",
+		"if their applications must write, grant that at the destination",
 	},
 	CauseAdapted: {
-		text{"these keys get rights at the destination that they have lost at the source", "这些密钥在目标端恢复了已在源端失去的权限"},
-		text{"check that each of them should have those rights", "请确认每个密钥都应当拥有这些权限"},
+		"these keys get rights at the destination that they have lost at the source",
+		"check that each of them should have those rights",
 	},
 	CauseOnlyDestination: {
-		text{"these keys exist only at the destination, and can access migrated buckets", "这些密钥只存在于目标端，且可以访问已迁移的存储桶"},
-		text{"remove them there, or accept them with migration.users_exclude", "请在目标端删除它们，或用 migration.users_exclude 接受"},
+		"these keys exist only at the destination, and can access migrated buckets",
+		"remove them there, or accept them with migration.users_exclude",
 	},
 }
 

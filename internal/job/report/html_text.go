@@ -9,13 +9,14 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // The languages of an HTML report.
 const (
 	English = "en"
-	Chinese = "zh"
+	Chinese = catalog.Chinese
 )
 
 // Languages returns the languages of the HTML report of a copy job. Other reports are in English.
@@ -24,6 +25,10 @@ func Languages() []string { return []string{English, Chinese} }
 // phrase is a text in both languages. $1 to $9 stand for arguments, and {one|many} for the form that
 // agrees with the first argument.
 type phrase struct{ en, zh string }
+
+// phraseOf adds the catalog's Chinese to an English text. Only the legacy pages spell out both
+// languages, because their signatures cover the wording, and the catalog may change.
+func phraseOf(english string) phrase { return phrase{english, catalog.Report.Text(Chinese, english)} }
 
 var placeholder = regexp.MustCompile(`\$[1-9]|\{([^{|}]*)\|([^{|}]*)\}`)
 
@@ -61,9 +66,7 @@ func formatArgument(arg any) string {
 // as its arguments. To reword a text of legacyConcernTexts, add its code here.
 var concernTexts = func() map[string]phrase {
 	texts := maps.Clone(legacyConcernTexts)
-	texts[leftbehind.RiskPublicACL] = phrase{
-		"$1 {bucket is|buckets are} public by an ACL, which was not copied. Anonymous requests fail at the destination.",
-		"$1 个存储桶通过 ACL 公开，而 ACL 未被复制。目标端的匿名请求会失败。",
-	}
+	texts[leftbehind.RiskPublicACL] = phraseOf(
+		"$1 {bucket is|buckets are} public by an ACL, which was not copied. Anonymous requests fail at the destination.")
 	return texts
 }()

@@ -1,5 +1,5 @@
 // Package message gives an English sentence a code and arguments, from which the web UI and
-// notifications build it in another language. The translations are in api/page/site/codes.zh.tsv.
+// notifications build it in another language. The translations are in package catalog.
 package message
 
 import (
@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The codes that need no translation of their own.
+// The codes that this package produces.
 const (
 	CodeStored = "stored" // see Stored
 	CodeJoin   = "join"   // see Join

@@ -7,7 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/leaf/helptext"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -21,7 +21,7 @@ func (svc *Service) JobKeys(lang string) *client.JobKeys {
 	for _, path := range conf.FieldKeys() {
 		h := helps[path]
 		k := client.JobKey{
-			Key: path, Help: helptext.Translate(lang, h.Help), Default: h.Default + helptext.Translate(lang, h.Unset),
+			Key: path, Help: catalog.Help.Text(lang, h.Help), Default: h.Default + catalog.Help.Text(lang, h.Unset),
 			Choices: conf.Words(path), List: conf.IsList(path), Secret: conf.IsSecret(path), Live: conf.IsLive(path),
 		}
 		if h.Type == "boolean" {

@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -57,8 +58,6 @@ type Sender struct {
 	Status func(job string) (scheduler.Status, bool) // supplies the job's state and totals
 	// RootHash returns the root hash of a job's records, its signer, and the number of missing records.
 	RootHash func(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64)
-	// Translate returns a cause or a remedy in the given language.
-	Translate func(lang, text string, coded ...*message.Message) string
 
 	Members peers.Members // supplies the failure tolerance
 	// Peers supplies the addresses of the web UI. It is nil on a standalone node, which only its own
@@ -152,7 +151,7 @@ func (s *Sender) Notify(ctx context.Context, receiver string, notices []*fsm.Not
 
 // send renders notifications into one message and delivers it to a recipient.
 func (s *Sender) send(ctx context.Context, p *config, receiver string, notices []notify.Notice) error {
-	renderer, err := s.renderer(p.language)
+	renderer, err := notify.NewRenderer(s.cluster(), p.language)
 	if err != nil {
 		return err
 	}
@@ -174,16 +173,6 @@ func (s *Sender) send(ctx context.Context, p *config, receiver string, notices [
 		return p.mailErr
 	}
 	return p.mailer.Send(ctx, m, strings.TrimPrefix(receiver, client.MailReceiver))
-}
-
-// renderer returns a Renderer for the cluster's messages in the given language.
-func (s *Sender) renderer(lang string) (*notify.Renderer, error) {
-	r, err := notify.NewRenderer(s.cluster(), lang)
-	if err != nil {
-		return nil, err
-	}
-	r.Translate = s.Translate
-	return r, nil
 }
 
 // cluster returns the cluster's identity as it appears in messages.
@@ -333,10 +322,7 @@ func (s *Sender) problem(a *fsm.Alert) *notify.Problem {
 
 // translate returns text in the language of the cluster's messages. coded may be nil.
 func (s *Sender) translate(text string, coded *message.Message) string {
-	if s.Translate == nil {
-		return text
-	}
-	return s.Translate(s.currentConfig().language, text, coded)
+	return catalog.Translate(s.currentConfig().language, text, coded)
 }
 
 // obstacles describes a migration's obstacles, in the language of the cluster's messages.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/api/page"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/notify"
@@ -15,9 +14,8 @@ import (
 // wantTranslated checks that n shows english in an English message, and only chinese in a Chinese one.
 func wantTranslated(t *testing.T, s *Sender, n notify.Notice, english, chinese string) {
 	t.Helper()
-	s.Translate = page.TranslateMessage
 	for lang, want := range map[string]string{"en": english, "zh": chinese} {
-		r, err := s.renderer(lang)
+		r, err := notify.NewRenderer(s.cluster(), lang)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +80,6 @@ func (fixedMembers) Halt() *client.Halt    { return nil }
 func TestCauseOfNoLeaderIsTranslated(t *testing.T) {
 	watching(t, func(t *testing.T, b *watcherBench) {
 		s := b.submitCopy("s3://from/")
-		s.Translate = page.TranslateMessage
 		b.must(fsm.SetSettings{Settings: map[string]string{"mail.language": "zh", "notify.no_leader": "2m"}})
 		n := s.noLeaderAlert(time.Now(), false, fixedMembers{nodes: []peers.Node{
 			{ID: "a", State: client.Alive, DiskLow: true}, {ID: "b", State: client.Dead, Stopped: true},
@@ -92,7 +89,7 @@ func TestCauseOfNoLeaderIsTranslated(t *testing.T) {
 		if n.Reason != english { // Webhooks give this field to programs.
 			t.Errorf("noLeaderAlert() has the reason %q, want %q", n.Reason, english)
 		}
-		r, err := s.renderer("zh")
+		r, err := notify.NewRenderer(s.cluster(), "zh")
 		if err != nil {
 			t.Fatal(err)
 		}

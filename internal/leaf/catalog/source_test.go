@@ -1,0 +1,99 @@
+package catalog
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/chinese"
+	"github.com/bucketbrigade/brigade/test/messages"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+const moduleDir = "../../.."
+
+// assembled lists the parts of keys in zh/stored*.tsv that the code builds from pieces, or that only
+// earlier releases produce.
+var assembled = []string{
+	fsm.DisplayReason("2 objects were not deleted from the source"), ", and the bucket already existed",
+	"outside its time window until", "objects failed, 1 key range abandoned", "its copy was kept",
+	"to install the missing settings", "to install the earlier policy", "to use the present policy",
+	"to install the policy, and let anyone read them", "to finish without the policy",
+	"fix that, or leave the users to yourself with migration.users=false",
+	record.ReasonListedTime, record.ReasonListedChecksum, record.ReasonUnlisted,
+	"is a file at the destination, so nothing can be written below it",
+	"is a symbolic link at the destination, so nothing can be written below it",
+}
+
+// A reworded message would silently lose its translation.
+func TestStoredTextsExist(t *testing.T) {
+	texts := slices.Clone(assembled)
+	for _, m := range messages.InModule(t, moduleDir) {
+		texts = append(texts, m.Text)
+	}
+	source := strings.Join(texts, "\n")
+	paths, _ := files.ReadDir("zh")
+	for _, file := range paths {
+		name := file.Name()
+		if !strings.HasPrefix(name, "stored") || name == "stored-system.tsv" || name == "stored-hints.tsv" {
+			continue // The tests of package page compare the hints with the providers.
+		}
+		for key := range readEntries("zh/" + name) {
+			// The code derives singulars, and assembles sentences around punctuation.
+			longest := strings.Trim(newPattern(key, "").literal, " ,;:(")
+			if strings.Contains(longest, " ") && !strings.HasPrefix(key, "1 ") && !strings.Contains(source, longest) {
+				t.Errorf("no message contains %q; add its new wording to %s, and the old one to assembled", longest, name)
+			}
+		}
+	}
+}
+
+// storingFiles matches the files in which every sentence is shown to users without a code.
+var storingFiles = []string{
+	"internal/job/migration/remedy*.go", "internal/job/migration/waves.go", "scheduler/health.go", "scheduler/health_buckets.go",
+	"scheduler/health_cause.go",
+}
+
+func TestStoredTextsAreTranslated(t *testing.T) {
+	sentence := regexp.MustCompile(`^[a-z]+( \S+){4}`) // excludes the pieces that continue another text
+	value, checked := regexp.MustCompile(`\x00|%[sdv]`), 0
+	for _, m := range messages.InModule(t, moduleDir) {
+		stores := slices.ContainsFunc(storingFiles, func(glob string) bool { ok, _ := path.Match(glob, m.File); return ok })
+		if !stores || m.IsBuilt || !sentence.MatchString(m.Text) {
+			continue
+		}
+		checked++
+		text := strings.ReplaceAll(value.ReplaceAllString(m.Text, "7"), "%q", `"k"`)
+		if words := chinese.English(Translate(Chinese, text)); words != nil {
+			t.Errorf("%s:%d: %q keeps the English words %q; add its clauses to zh/stored*.tsv", m.File, m.Line, text, words)
+		}
+	}
+	if checked < 20 {
+		t.Errorf("checked %d texts, want at least 20", checked)
+	}
+}
+
+func TestReportLabelsAreTranslated(t *testing.T) {
+	label, used := regexp.MustCompile(`(?:\.T[ (]|phraseOf\(\s*)"([^"]+)"`), map[string]bool{}
+	for _, name := range []string{"page_migration.html", "html_migration.go", "html_text.go"} {
+		source, err := os.ReadFile(moduleDir + "/internal/job/report/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range label.FindAllStringSubmatch(string(source), -1) {
+			used[match[1]] = true
+			if Report.Lookup(match[1]) == "" {
+				t.Errorf("%s: %q has no translation; add it to zh/report.tsv", name, match[1])
+			}
+		}
+	}
+	for key := range Report.All() {
+		if !used[key] {
+			t.Errorf("the report does not use %q; remove it from zh/report.tsv", key)
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package catalog
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// This file translates text that has no code, because its format has no room for one: the reasons and
+// errors in the state, in records and in signed reports, and the API's fields that repeat them or, like
+// a migration's remedy, are assembled from them. Do not add a pattern for text that can have a code.
+//
+// Such text is a chain of clauses, separated by "; " or ": ". A key in zh/stored*.tsv is usually one
+// clause, and may have slots, to which the Chinese refers as {1}, {2} and so on.
+
+// slots holds the regular expression for each kind of slot.
+var slots = map[string]string{
+	"{n}": `(\d[\d,]*)`,          // a number
+	"{q}": `("(?:[^"\\]|\\.)*")`, // a name in quotes, as %q formats it
+	"{w}": `(\S+?)`,              // a value without spaces, such as the name of a bucket
+	"{s}": `((?:[^;]|;\S)+?)`,    // a value that is not translated, and ends before the next "; "
+	"{m}": `(.+?)`,               // text that is translated in turn
+}
+
+var slot = regexp.MustCompile(`\{[nqwsm]\}`)
+
+// maxStored is the length in bytes above which a line is not translated. It bounds the recursion,
+// because errors quote text that others have chosen.
+const maxStored = 2048
+
+// pattern is an entry whose key has slots.
+type pattern struct {
+	key, chinese string
+	literal      string // the longest part of key between slots; most patterns are ruled out without compiling them
+	slots        []string
+	compiled     func() *regexp.Regexp
+}
+
+func newPattern(key, chinese string) pattern {
+	literals := slot.Split(key, -1)
+	p := pattern{key: key, chinese: chinese, slots: slot.FindAllString(key, -1)}
+	p.literal = slices.MaxFunc(literals, func(a, b string) int { return len(a) - len(b) })
+	p.compiled = sync.OnceValue(func() *regexp.Regexp {
+		expr := "^" + regexp.QuoteMeta(literals[0])
+		for i, name := range p.slots {
+			expr += slots[name] + regexp.QuoteMeta(literals[i+1])
+		}
+		return regexp.MustCompile(expr + "$")
+	})
+	return p
+}
+
+// patterns has the longest key first, because that is the most specific one.
+var patterns = sync.OnceValue(func() (all []pattern) {
+	for key, chinese := range stored.All() {
+		if slot.MatchString(key) {
+			all = append(all, newPattern(key, chinese))
+		}
+	}
+	slices.SortFunc(all, func(a, b pattern) int { return cmp.Or(len(b.key)-len(a.key), strings.Compare(a.key, b.key)) })
+	return all
+})
+
+// translate returns text in Chinese, if the pattern matches all of it.
+func (p *pattern) translate(text string) (chinese string, ok bool) {
+	if !strings.Contains(text, p.literal) {
+		return "", false
+	}
+	found := p.compiled().FindStringSubmatch(text)
+	if found == nil {
+		return "", false
+	}
+	return fill(p.chinese, func(i int) string {
+		if p.slots[i] == "{m}" {
+			return translateStored(found[i+1])
+		}
+		return found[i+1]
+	}), true
+}
+
+// translateStored returns one line in Chinese, as far as its clauses are known.
+func translateStored(text string) string {
+	if text == "" || len(text) > maxStored {
+		return text
+	}
+	if chinese := stored.Lookup(text); chinese != "" && !slot.MatchString(text) {
+		return chinese
+	}
+	for _, p := range patterns() {
+		if chinese, ok := p.translate(text); ok {
+			return chinese
+		}
+	}
+	if first, rest, ok := strings.Cut(text, "; "); ok {
+		return translateParts(text, first, "；", rest)
+	}
+	if first, rest, ok := strings.Cut(text, ": "); ok {
+		return translateParts(text, first, "：", rest)
+	}
+	return text
+}
+
+// translateParts translates the two parts of text separately. It returns text if it knows neither, so
+// that a quotation keeps its punctuation.
+func translateParts(text, first, separator, rest string) string {
+	a, b := translateClause(first), translateClause(rest)
+	if a == first && b == rest {
+		return text
+	}
+	return a + separator + b
+}
+
+// translateClause leaves a single word as it is, because that may be the name of a bucket or a node.
+func translateClause(text string) string {
+	if !strings.Contains(text, " ") {
+		return text
+	}
+	return translateStored(text)
+}
