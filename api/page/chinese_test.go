@@ -105,6 +105,16 @@ func TestChinesePagesOfAHaltedCluster(t *testing.T) {
 	s.wantChinese("请启动 nas", "/jobs/j/cutover", "/jobs/j/reports", "/machines", "/history")
 }
 
+func TestChineseNodesPageMarksQuotedLogLines(t *testing.T) {
+	s := newChineseStand(t, "")
+	s.nodes[0].Activity = &client.MachineActivity{}
+	if err := json.Unmarshal([]byte(`{"warnings":[{"message":"job paused","details":"it is full"}]}`), s.nodes[0].Activity); err != nil {
+		t.Fatal(err)
+	}
+	s.wantChinese("运行", "/machines")
+	wantVisible(t, s.get("/machines").text, "job paused", "it is full")
+}
+
 func TestChinesePagesOfAMove(t *testing.T) {
 	s := newChineseStand(t, `,"move":{}`)
 	s.finish(fsm.Counts{Listed: 3, Copied: 3, Moved: 1, Unmoved: 2})

@@ -270,7 +270,7 @@ func testMail(p *Page, r *http.Request, who *visitor) (*notice, error) {
 		line := one.Name + ": OK"
 		if !one.OK {
 			note.Bad, note.Text = true, translate(lang, "The test email could not be delivered.")
-			line = one.Name + ": " + one.Problem
+			line = one.Name + ": " + TranslateMessage(lang, one.Problem)
 		}
 		note.More = append(note.More, escapeUnprintable(line))
 	}

@@ -22,6 +22,12 @@ const (
 	internal = "We encountered an internal error, please try again"
 )
 
+// serverError is the message in a response.
+type serverError string
+
+// Error implements error.
+func (e serverError) Error() string { return string(e) }
+
 // Quotations lists the only English that a Chinese text may have.
 var Quotations = []string{Denied, noBucket, internal}
 
@@ -31,10 +37,10 @@ func Failures() (texts []string) {
 	permissions := &store.Permissions{List: "s3:ListBucket", Read: "s3:GetObject", Write: "s3:PutObject", HidesMissing: true}
 	denied := func(op string) *store.Error {
 		return permissions.Deny(&store.Error{
-			Op: op, Key: key, Class: store.Auth, Err: errors.New(Denied), Code: "AccessDenied", RequestID: "17A", Hint: wire.HintRights,
+			Op: op, Key: key, Class: store.Auth, Err: serverError(Denied), Code: "AccessDenied", RequestID: "17A", Hint: wire.HintRights,
 		})
 	}
-	missing := &store.Error{Err: errors.New(noBucket), Code: "NoSuchBucket", Hint: wire.HintBucket}
+	missing := &store.Error{Err: serverError(noBucket), Code: "NoSuchBucket", Hint: wire.HintBucket}
 	refused := &store.Error{Hint: "the server is unreachable; check the endpoint", Err: &net.OpError{
 		Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9000}, Err: errors.New("connection refused"),
 	}}
@@ -43,7 +49,7 @@ func Failures() (texts []string) {
 		fmt.Errorf("source: %w", denied("open")),
 		fmt.Errorf("destination %s: %s", place, missing.Plain()),
 		fmt.Errorf("source %s: %s", place, refused.Plain()),
-		&store.Error{Op: "list", Status: 500, Err: errors.New(internal), Code: "InternalError", RequestID: "17B"},
+		&store.Error{Op: "list", Status: 500, Err: serverError(internal), Code: "InternalError", RequestID: "17B"},
 		&store.Error{Op: "upload part", Key: key, Err: fmt.Errorf("the connection was closed without a response: %w", io.ErrUnexpectedEOF)},
 		&store.Error{Op: "put", Key: key, Err: syscall.ENOSPC},
 		&store.Error{Op: "open", Key: key, Err: os.ErrPermission},

@@ -248,10 +248,13 @@ var causes = map[string]struct{ reason, remedy text }{
 // remedies replaces the remedy of a cause for one code.
 var remedies = map[[2]string]text{
 	{CodePublicACL, CauseManual}: "anonymous requests fail at the destination until you give it a public policy or ACL",
+
 	// Versioning cannot be removed, and every B2 bucket has it.
-	{"bucket.versioning", CauseOnlyDestination}:  "replaced and deleted copies stay there as older versions, unless a lifecycle rule expires them",
+	{"bucket.versioning", CauseOnlyDestination}: "replaced and deleted copies stay there as older versions, " +
+		"unless a lifecycle rule expires them",
 	{"bucket.object_lock", CauseOnlyDestination}: "it cannot be turned off; use another bucket unless you want it",
-	{CodeExtra, CauseRetained}:                   "unless you need them, let a pass delete them; a job with delete.mode=apply does so if nothing fails, and if the limits allow it or you approve",
+	{CodeExtra, CauseRetained}: "unless you need them, let a pass delete them; a job with delete.mode=apply does so " +
+		"if nothing fails, and if the limits allow it or you approve",
 }
 
 // listings holds the text that follows the remedy of a cause if the entry has a Report, for which

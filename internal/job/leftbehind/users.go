@@ -7,7 +7,10 @@ import (
 
 // usersCauses replaces the texts of causes for CodeUsers.
 var usersCauses = map[string]struct{ reason, remedy text }{
-	CauseNotRequested: {causes[CauseNotRequested].reason, "between MinIO servers, add --users or set migration.users=true; otherwise create them at the destination"},
+	CauseNotRequested: {
+		causes[CauseNotRequested].reason,
+		"between MinIO servers, add --users or set migration.users=true; otherwise create them at the destination",
+	},
 	CauseUnsupported: {
 		"the destination lacks MinIO's admin API",
 		"create the ones that you need at the destination",

@@ -25,6 +25,7 @@ var assembled = []string{
 	"to install the policy, and let anyone read them", "to finish without the policy",
 	"fix that, or leave the users to yourself with migration.users=false",
 	record.ReasonListedTime, record.ReasonListedChecksum, record.ReasonUnlisted,
+	"an age such as 90m, 12h, 7d, 2w, 6M or 1y, off, or a date such as 2024-01-31 (UTC)",
 	"is a file at the destination, so nothing can be written below it",
 	"is a symbolic link at the destination, so nothing can be written below it",
 }

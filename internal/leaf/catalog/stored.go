@@ -9,8 +9,9 @@ import (
 )
 
 // This file translates text that has no code, because its format has no room for one: the reasons and
-// errors in the state, in records and in signed reports, and the API's fields that repeat them or, like
-// a migration's remedy, are assembled from them. Do not add a pattern for text that can have a code.
+// errors that releases store in the state, in records and in signed reports. The same holds for three
+// plain strings of the API: a migration's remedy, a delivery problem, and the error for invalid input.
+// Do not add a pattern for text that can have a code.
 //
 // Such text is a chain of clauses, separated by "; " or ": ". A key in zh/stored*.tsv is usually one
 // clause, and may have slots, to which the Chinese refers as {1}, {2} and so on.
