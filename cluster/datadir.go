@@ -77,18 +77,18 @@ func (d *Dir) Journal() string { return filepath.Join(d.Path, "journal") }
 // Close releases the lock. It leaves the lock file in place, because removing it would let two
 // processes lock different files with the same name.
 func (d *Dir) Close() error {
-	_ = d.lock.Truncate(0) // The process ID is only a hint, which a crash leaves behind too.
 	if err := d.lock.Close(); err != nil {
 		return fmt.Errorf("close data directory %s: %w", d.Path, err)
 	}
 	return nil
 }
 
-// lockFile is locked by the process that uses the directory, and contains its ID.
+// lockFile is locked by the process that uses the directory, and contains its ID. The ID stays after
+// Close: console.sh reads it to find an import that is waiting for its next pass.
 const lockFile = "lock"
 
-// LastOwner returns the ID of the process that opened a data directory and has not closed it, and
-// the time at which it did. The process may have crashed since. The ID is 0 if there is none.
+// LastOwner returns the ID of the process that last opened a data directory, and the time at which
+// it did. The process may have ended since. The ID is 0 if there is none.
 // LastOwner does not touch the lock, so it cannot make a starting node fail.
 func LastOwner(path string) (pid int, since time.Time) {
 	f, err := os.Open(filepath.Join(path, lockFile))
