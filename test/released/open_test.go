@@ -322,6 +322,12 @@ func documents(t *testing.T, text string) (all []any) {
 // passing are the fields that tell of the moment or are words for people.
 var passing = []string{"index", "stale", "rate", "eta_seconds", "nodes", "meaning", "reason", "next_retry_at", "retries", "feature_level"}
 
+// isUnnamedNode reports whether a release showed the start of a node's ID because it did not know the name.
+func isUnnamedNode(document map[string]any) bool {
+	id, _ := document["id"].(string)
+	return len(document) == 2 && len(id) == 32 && document["name"] == id[:12]
+}
+
 // holds reports whether all of an old document is in a new one. Settings that nobody set may have other defaults.
 func holds(now, then any) bool {
 	switch then := then.(type) {
@@ -333,6 +339,9 @@ func holds(now, then any) bool {
 		// 0.7.0 listed a server's quotas, tiers and users without looking, which is now "not checked".
 		if code, _ := then["code"].(string); strings.HasPrefix(code, "server.") && then["cause"] == "manual" {
 			return m["code"] == code && m["cause"] == "unknown"
+		}
+		if isUnnamedNode(then) {
+			return m["id"] == then["id"]
 		}
 		for name, v := range then {
 			if slices.Contains(passing, name) || name == "value" && then["origin"] != "set" {
