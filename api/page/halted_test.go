@@ -58,3 +58,32 @@ func TestFormerNodesAreNotCounted(t *testing.T) {
 	wantVisible(t, b.get("/machines").text, "Nodes alive1 / 2")
 	wantVisible(t, b.get("/").text, "Nodes alive1 / 2", "If the machine was reinstalled")
 }
+
+// haltOnWorker turns the node into a temporary worker that has lost the permanent node nas.
+func (s *stand) haltOnWorker() {
+	s.mu.Lock()
+	s.worker, s.leader = true, ""
+	s.halt = jobstatus.NewHalt(1, []client.HaltedNode{{Name: "nas", Address: "10.0.0.2:7461"}}, nil)
+	s.mu.Unlock()
+	s.page.cache.clear()
+}
+
+func TestWorkerNamesTheMissingNodes(t *testing.T) {
+	s := newStand(t)
+	s.addJob("j", map[string]any{"id": "j"})
+	b := s.browser().in(s.token("ann", fsm.Admin, 0))
+	s.haltOnWorker()
+	for lang, want := range map[string]string{"en": "start nas (10.0.0.2:7461)", "zh": "请启动 nas (10.0.0.2:7461)"} {
+		for _, path := range []string{"/", "/jobs/j"} {
+			for _, part := range []string{"", "live"} {
+				page := b.do(http.MethodGet, path, nil, func(h http.Header) {
+					h.Set("Accept-Language", lang)
+					h.Set(fragmentHeader, part)
+				}).text
+				if !strings.Contains(page, want) {
+					t.Errorf("%s with %s: %q lacks %q:\n%.3000s", path, fragmentHeader, part, want, page)
+				}
+			}
+		}
+	}
+}

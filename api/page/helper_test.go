@@ -41,6 +41,7 @@ type stand struct {
 	at     time.Time
 	leader string
 	halt   *client.Halt
+	worker bool // the node holds no copy of the state
 	failed []client.KeyError
 	nodes  []client.Machine
 	live   func(*scheduler.Status) // adds what only a leader knows; may be nil
@@ -325,4 +326,11 @@ func (s *stand) Halt() *client.Halt {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.halt
+}
+
+// Stateless implements an optional extension of api.Members.
+func (s *stand) Stateless() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.worker
 }

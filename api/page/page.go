@@ -202,7 +202,7 @@ func (p *Page) sendError(w http.ResponseWriter, r *http.Request, who *visitor, e
 		p.cfg.Logger.Error("failed to render page", "path", r.URL.Path, "error", err)
 	}
 	if r.Header.Get(fragmentHeader) != "" {
-		http.Error(w, text, status)
+		http.Error(w, strings.Join(append([]string{text}, more...), "\n"), status)
 		return
 	}
 	p.sendPage(w, r, status, &layoutData{Lang: lang, Title: translate(lang, title), Who: who, Notice: &notice{Bad: true, Text: text, More: more}})

@@ -116,7 +116,7 @@
     if (!text) return;
     const p = document.createElement("p");
     p.className = "notice" + (bad ? " bad" : " held");
-    p.textContent = text;
+    p.innerText = text; // keeps the line breaks
     notice.append(p);
   };
 
@@ -175,12 +175,15 @@
         if (question && !question.matches(":popover-open")) question.showPopover();
       }
       if (lost) say("");
+      live.hidden = false;
       lost = 0;
       if (!stream) follow();
     } catch {
       stream?.close();
       stream = null;
       lost++;
+      // The content would show a halted cluster as working. It is only hidden, to keep unsaved input.
+      if (unavailable) live.hidden = true;
       if (unavailable || lost > 1) say(unavailable || body.dataset.lost);
       if (lost > 2 && !unavailable) await elsewhere();
     } finally {

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -39,6 +40,14 @@ func markHalted(v *statusView, f client.Freshness, terminal bool) {
 	} else {
 		v.text += "\n" + staleNote + remedyAfter("\n", f)
 	}
+}
+
+// unavailableText is shown by a watch in place of a status that the node could not provide.
+func unavailableText(err error) string {
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Halt != nil {
+		return "halted: no leader is available" + remedyAfter("\nto continue: ", client.Freshness{Halt: p.Halt})
+	}
+	return "waiting for the node to respond: " + display.OneLine(err.Error())
 }
 
 // haltedJobText is the terminal's form of jobText without a leader. It shows what the job has done,

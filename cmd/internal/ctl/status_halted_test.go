@@ -49,3 +49,15 @@ func TestMarkHalted(t *testing.T) {
 		}
 	}
 }
+
+func TestUnavailableText(t *testing.T) {
+	halted := &client.Problem{Detail: "no state", Halt: &client.Halt{Remedy: "start nas"}}
+	for want, err := range map[string]error{
+		"halted: no leader is available\nto continue: start nas": halted,
+		"waiting for the node to respond: no state":              &client.Problem{Detail: "no state"},
+	} {
+		if got := unavailableText(err); got != want {
+			t.Errorf("unavailableText(%+v) = %q, want %q", err, got, want)
+		}
+	}
+}

@@ -82,7 +82,7 @@ func (w *watcher) poll(ctx context.Context) (code int, over bool, err error) {
 		if !isTransient(err) || w.lastResponse.IsZero() || now.Sub(w.lastResponse) > watchTimeout {
 			return 0, false, err
 		}
-		return 0, false, w.note("waiting for the node to respond: " + display.OneLine(err.Error()))
+		return 0, false, w.note(unavailableText(err))
 	}
 	views = w.hidePreviousPass(views)
 	w.lastResponse = now

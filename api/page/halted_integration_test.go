@@ -1,0 +1,40 @@
+//go:build integration
+
+package page
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func TestOpenPageHidesItsContentWhileTheStateIsUnavailable(t *testing.T) {
+	s := newStand(t)
+	s.addJob("photographs", specBetween("s3://old/", "s3://new/"))
+	b := startPhone(t)
+	if err := b.Go(s.http.URL); err != nil {
+		t.Fatal(err)
+	}
+	waitInPage(t, b, "!!document.getElementById('token') && document.readyState === 'complete'")
+	signIn := fmt.Sprintf("token.value = %q; token.form.submit()", s.token("ann", fsm.Viewer, 0))
+	if err := b.Run(signIn, nil); err != nil {
+		t.Fatal(err)
+	}
+	shows := func(text string) string { return fmt.Sprintf("document.body.innerText.includes(%q)", text) }
+	waitInPage(t, b, shows("photographs"))
+
+	s.haltOnWorker()
+	waitInPage(t, b, shows("state is unavailable"))
+	for text, want := range map[string]bool{"start nas (10.0.0.2:7461)": true, "photographs": false} {
+		var got bool
+		if err := b.Run(shows(text), &got); err != nil || got != want {
+			t.Errorf("%s = %v, %v; want %v", shows(text), got, err, want)
+		}
+	}
+
+	s.mu.Lock()
+	s.leader = ownNode
+	s.mu.Unlock()
+	waitInPage(t, b, shows("photographs")+" && !"+shows("state is unavailable"))
+}
