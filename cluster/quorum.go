@@ -19,7 +19,7 @@ type Quorum struct {
 	// Running holds the voters that respond.
 	Running []Member
 	// Source is the ID of the node whose Raft configuration lists the voters. It is "" if no node with
-	// a log responds; every permanent node then counts as needed.
+	// a log responds; all of likelyVoters then count as needed.
 	Source string
 }
 
@@ -91,14 +91,7 @@ func (n *Node) pollStatus(ctx context.Context, members []Member) map[string]memb
 func quorumOf(members []Member, statuses map[string]memberStatus) Quorum {
 	q := Quorum{Source: newestLog(statuses)}
 	if q.Source == "" {
-		for _, m := range members {
-			switch {
-			case m.Self, m.Temporary, m.Leaving, m.reinstalled(members):
-			case m.Alive && !m.HasState: // It is running, but waits for a leader to add it.
-			default:
-				q.Down = append(q.Down, m)
-			}
-		}
+		q.Down = likelyVoters(members)
 		q.Needed = len(q.Down)
 		return q
 	}
@@ -120,6 +113,33 @@ func quorumOf(members []Member, statuses map[string]memberStatus) Quorum {
 	}
 	q.Needed = max(0, voters/2+1-len(q.Running))
 	return q
+}
+
+// likelyVoters returns the permanent nodes to start if no log responds. It omits those that stopped
+// cleanly before another one crashed, because they have probably given up their votes. If they have
+// not, the crashed node names them once it runs.
+func likelyVoters(members []Member) []Member {
+	var down []Member
+	for _, m := range members {
+		switch {
+		case m.Self, m.Temporary, m.Leaving, m.reinstalled(members):
+		case m.Alive && !m.HasState: // It is running, but waits for a leader to add it.
+		default:
+			down = append(down, m)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(down), func(m Member) bool {
+		return m.Stopped && slices.ContainsFunc(down, func(other Member) bool { return other.crashedAfter(m) })
+	})
+}
+
+// crashedAfter reports whether m, which does not respond, crashed after the other member went down. If
+// gossip still reports m as alive, it has only just crashed.
+func (m Member) crashedAfter(other Member) bool {
+	if m.Stopped || m.Stopping {
+		return false
+	}
+	return m.Alive || m.Since.After(other.Since)
 }
 
 // newestLog returns the ID of the node with the most up to date log, or "" if none has a log.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 // logWith returns the status of a node whose log ends at the given position, and has the given voters.
@@ -13,6 +14,15 @@ func logWith(term, index uint64, voters string) memberStatus {
 		status.Servers = append(status.Servers, Server{ID: id, Voter: true})
 	}
 	return status
+}
+
+// neededOf formats the nodes that q needs, as in "1 of [a b]".
+func neededOf(q Quorum) string {
+	var down []string
+	for _, m := range q.Down {
+		down = append(down, m.ID)
+	}
+	return fmt.Sprint(q.Needed, " of ", down)
 }
 
 func TestQuorumOf(t *testing.T) {
@@ -49,13 +59,29 @@ func TestQuorumOf(t *testing.T) {
 			_, alive := test.statuses[id]
 			members = append(members, Member{ID: id, Name: id, Peer: id + ":1", Alive: alive, HasState: alive})
 		}
-		q := quorumOf(members, test.statuses)
-		var down []string
-		for _, m := range q.Down {
-			down = append(down, m.ID)
-		}
-		if got := fmt.Sprint(q.Needed, " of ", down); got != test.want {
+		if got := neededOf(quorumOf(members, test.statuses)); got != test.want {
 			t.Errorf("%s: quorumOf() needs %s, want %s", test.name, got, test.want)
+		}
+	}
+}
+
+func TestWorkerOmitsNodesThatStoppedBeforeACrash(t *testing.T) {
+	stopped := func(id string, at int64) Member { return Member{ID: id, Stopped: true, Since: time.Unix(at, 0)} }
+	crashed := func(id string, at int64) Member { return Member{ID: id, Since: time.Unix(at, 0)} }
+	unnoticed := Member{ID: "a", Alive: true, HasState: true, Since: time.Unix(1, 0)}
+	for name, test := range map[string]struct {
+		members []Member
+		want    string
+	}{
+		"the last node crashes":         {[]Member{crashed("a", 9), stopped("b", 2), stopped("c", 3)}, "1 of [a]"},
+		"gossip has not seen the crash": {[]Member{unnoticed, stopped("b", 2)}, "1 of [a]"},
+		"two crashes":                   {[]Member{crashed("a", 1), stopped("b", 2), crashed("c", 3)}, "2 of [a c]"},
+		"a stop after the crash":        {[]Member{crashed("a", 2), stopped("b", 1), stopped("c", 3)}, "2 of [a c]"},
+		"no crash":                      {[]Member{stopped("a", 1), stopped("b", 2)}, "2 of [a b]"},
+		"another worker vanishes":       {[]Member{stopped("a", 1), {Temporary: true, Since: time.Unix(2, 0)}}, "1 of [a]"},
+	} {
+		if got := neededOf(quorumOf(test.members, nil)); got != test.want {
+			t.Errorf("%s: quorumOf() needs %s, want %s", name, got, test.want)
 		}
 	}
 }
