@@ -36,6 +36,8 @@ type Notice struct {
 type MissingNodes struct {
 	Needed int      // how many of Nodes must start; exceeds their number if the cluster must be recovered
 	Nodes  []string // the name and the address of each
+	// VotesMayHaveMoved is true if only the node that stopped last is sure to know the voters.
+	VotesMayHaveMoved bool
 }
 
 // NeedsRecovery reports whether starting all of the nodes would not restore the quorum.

@@ -6,9 +6,13 @@ type Halt struct {
 	// exceeds their number if the cluster must be recovered.
 	Needed int `json:"needed"`
 	// The voters that do not respond, ordered by name. Absent if needed is 0.
-	Down    []HaltedNode `json:"down,omitempty"`
-	Remedy  string       `json:"remedy"`            // What to do, as a sentence.
-	Message *Message     `json:"message,omitempty"` // Remedy as a code with arguments.
+	Down []HaltedNode `json:"down,omitempty"`
+	// True if needed and down may be outdated, because nodes kept running after those that respond had
+	// stopped. The node that stopped last knows the voters.
+	VotesMayHaveMoved bool `json:"votes_may_have_moved,omitempty"`
+
+	Remedy  string   `json:"remedy"`            // What to do, as a sentence.
+	Message *Message `json:"message,omitempty"` // Remedy as a code with arguments.
 }
 
 // HaltedNode is a node that a cluster without a leader is waiting for.

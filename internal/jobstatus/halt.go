@@ -38,6 +38,18 @@ func NewHalt(needed int, down, full []client.HaltedNode) *client.Halt {
 	return h
 }
 
+// NoteMovedVotes adds to h that its voters may be outdated. It does nothing unless h offers several
+// nodes to start.
+func NoteMovedVotes(h *client.Halt) {
+	if len(h.Down) < 2 || h.Needed > len(h.Down) {
+		return
+	}
+	h.VotesMayHaveMoved = true
+	h.Message = message.Join(h.Message,
+		message.New("halt.moved", "votes may have moved, so begin with the node that stopped last"))
+	h.Remedy = h.Message.Text
+}
+
 // NodeLabels describes each node by its name and address, as in "n2 (10.0.0.2:7461)".
 func NodeLabels(nodes []client.HaltedNode) (labels []string) {
 	for _, n := range nodes {

@@ -31,3 +31,18 @@ func TestNewHalt(t *testing.T) {
 		}
 	}
 }
+
+func TestNoteMovedVotes(t *testing.T) {
+	nodes := []client.HaltedNode{{Name: "a"}, {Name: "b"}}
+	const note = "; votes may have moved, so begin with the node that stopped last"
+	for _, test := range []struct {
+		needed, down int
+		want         bool
+	}{{1, 2, true}, {2, 2, true}, {1, 1, false}, {0, 2, false}, {3, 2, false}} {
+		h := NewHalt(test.needed, nodes[:test.down], nil)
+		NoteMovedVotes(h)
+		if h.VotesMayHaveMoved != test.want || strings.HasSuffix(h.Remedy, note) != test.want {
+			t.Errorf("NoteMovedVotes(%d of %d) = %+v, want the note: %v", test.needed, test.down, h, test.want)
+		}
+	}
+}

@@ -42,6 +42,26 @@ func TestOutdatedVotersAskForTheNewOnes(t *testing.T) {
 	}
 }
 
+// TestOutdatedVoterAsksForTheLastNode restarts a node that cannot know whether the votes have moved.
+func TestOutdatedVoterAsksForTheLastNode(t *testing.T) {
+	parallel(t)
+	c := startNamedCluster(t, 3)
+	for _, n := range c.nodes {
+		n.stop(t)
+	}
+	const advice = "votes may have moved, so begin with the node that stopped last"
+	first, second := c.nodes[0], c.nodes[1]
+	first.start(t)
+	first.waitSaid(t, "no known leader", advice)
+	first.stop(t)
+
+	second.start(t) // Only one voter outlived it, so no vote can have moved.
+	second.waitSaid(t, "no known leader", "start one of")
+	if _, err := second.brigade("ctl", "status"); err == nil || strings.Contains(err.Error(), advice) {
+		t.Errorf("ctl status: %v, want an error without %q", err, advice)
+	}
+}
+
 func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {
 	parallel(t)
 	c, mail := startNamedCluster(t, 1), servers.StartGoSMTP(t)

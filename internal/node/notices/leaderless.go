@@ -89,7 +89,9 @@ func (s *Sender) noLeaderAlert(since time.Time, reminder bool, members peers.Mem
 	var missing *notify.MissingNodes
 	nodes := members.Nodes()
 	if halt := members.Halt(); halt != nil && halt.Needed > 0 {
-		missing = &notify.MissingNodes{Needed: halt.Needed, Nodes: jobstatus.NodeLabels(halt.Down)}
+		missing = &notify.MissingNodes{
+			Needed: halt.Needed, Nodes: jobstatus.NodeLabels(halt.Down), VotesMayHaveMoved: halt.VotesMayHaveMoved,
+		}
 		for i, n := range nodes { // Gossip may not have noticed yet.
 			if slices.ContainsFunc(halt.Down, func(down client.HaltedNode) bool { return down.ID == n.ID }) {
 				nodes[i].State = client.Dead

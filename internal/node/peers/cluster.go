@@ -271,7 +271,8 @@ type goneNode struct {
 	Stopped bool   `json:"stopped,omitempty"`
 	Address string `json:"address,omitempty"` // host:port of the peer port
 
-	Seen time.Time `json:"seen,omitzero"` // see lastAlive
+	Seen       time.Time `json:"seen,omitzero"`        // see lastAlive
+	Unobserved bool      `json:"unobserved,omitempty"` // see cluster.Member.Unobserved
 }
 
 func (c *Cluster) serveSelf(w http.ResponseWriter, r *http.Request) {
@@ -280,13 +281,18 @@ func (c *Cluster) serveSelf(w http.ResponseWriter, r *http.Request) {
 		c.Reject(w, http.StatusBadRequest, "bad_request", err)
 		return
 	}
-	a := selfResponse{Machine: limitWarnings(c.self(), req.Warnings), Gone: map[string]goneNode{}}
+	c.Respond(w, selfResponse{Machine: limitWarnings(c.self(), req.Warnings), Gone: c.goneNodes()})
+}
+
+// goneNodes returns the dead nodes whose names this node knows, by ID.
+func (c *Cluster) goneNodes() map[string]goneNode {
+	gone := map[string]goneNode{}
 	for _, member := range c.raft.Members() {
 		if !member.Alive && member.Name != "" {
-			a.Gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer, lastAlive(member)}
+			gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer, lastAlive(member), member.Unobserved}
 		}
 	}
-	c.Respond(w, a)
+	return gone
 }
 
 // completeGone fills in the names and addresses of dead or departed nodes from other nodes'

@@ -80,17 +80,10 @@ func (c *Cluster) findHalt() *client.Halt {
 	if q.Source == "" && q.Needed == 0 { // This node knows no permanent node.
 		return nil
 	}
-	// Only the node with the newest log may know the voters that joined while this one was stopped.
-	var known selfResponse
-	isStranger := func(m cluster.Member) bool { return m.Peer == "" }
-	if q.Source != c.replica.ID && slices.ContainsFunc(q.Down, isStranger) {
-		if err := c.raft.Call(ctx, q.Source, selfPath, selfRequest{}, &known); err != nil {
-			c.log.Debug("cannot get the names of the voters", "node", q.Source, "error", err)
-		}
-	}
+	known := c.goneAtSource(ctx, q)
 	var down, full []client.HaltedNode
 	for _, m := range q.Down {
-		gone := known.Gone[m.ID]
+		gone := known[m.ID]
 		name := cmp.Or(m.Name, gone.Name, c.Names.recordedName(m.ID))
 		down = append(down, client.HaltedNode{ID: m.ID, Name: name, Address: cmp.Or(m.Peer, gone.Address)})
 	}
@@ -99,5 +92,40 @@ func (c *Cluster) findHalt() *client.Halt {
 			full = append(full, client.HaltedNode{ID: m.ID, Name: m.Name, Address: m.Peer})
 		}
 	}
-	return jobstatus.NewHalt(q.Needed, down, full)
+	halt := jobstatus.NewHalt(q.Needed, down, full)
+	if votesMayHaveMoved(q, known) {
+		jobstatus.NoteMovedVotes(halt)
+	}
+	return halt
+}
+
+// goneAtSource returns the dead nodes as the node with the newest log knows them. Only that node may
+// know the voters that joined while this one was stopped.
+func (c *Cluster) goneAtSource(ctx context.Context, q cluster.Quorum) map[string]goneNode {
+	switch {
+	case q.Source == "", q.Needed == 0:
+		return nil
+	case q.Source == c.replica.ID:
+		return c.goneNodes()
+	}
+	var source selfResponse
+	if err := c.raft.Call(ctx, q.Source, selfPath, selfRequest{}, &source); err != nil {
+		c.log.Debug("cannot get the names of the voters", "node", q.Source, "error", err)
+	}
+	return source.Gone
+}
+
+// votesMayHaveMoved reports whether the voters in q may have changed without a trace in any log that
+// responds. known is the result of goneAtSource.
+func votesMayHaveMoved(q cluster.Quorum, known map[string]goneNode) bool {
+	if q.Source == "" { // Only a clean stop moves a vote at once.
+		return slices.ContainsFunc(q.Down, func(m cluster.Member) bool { return m.Stopped })
+	}
+	outlivedSource := 0
+	for _, m := range q.Down {
+		if gone := known[m.ID]; gone.Unobserved && !gone.Stopped {
+			outlivedSource++
+		}
+	}
+	return outlivedSource >= 2 // One to give up its vote, and one to continue.
 }

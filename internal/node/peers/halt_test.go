@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cluster"
 )
 
 func TestHaltCache(t *testing.T) {
@@ -40,4 +41,26 @@ func TestHaltCache(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestVotesMayHaveMoved(t *testing.T) {
+	type known = map[string]goneNode
+	outlived, stopping := goneNode{Unobserved: true}, goneNode{Unobserved: true, Stopped: true}
+	logged := cluster.Quorum{Source: "a", Down: []cluster.Member{{ID: "b"}, {ID: "c"}}}
+	for name, test := range map[string]struct {
+		q     cluster.Quorum
+		known known
+		want  bool
+	}{
+		"two voters outlived the source": {logged, known{"b": outlived, "c": outlived}, true},
+		"one voter and a non-voter did":  {logged, known{"b": outlived, "spare": outlived}, false},
+		"the source saw them crash":      {logged, known{"b": {}, "c": {}}, false},
+		"all stopped at once":            {logged, known{"b": stopping, "c": stopping}, false},
+		"a worker saw crashes":           {cluster.Quorum{Down: logged.Down}, nil, false},
+		"a worker saw a clean stop":      {cluster.Quorum{Down: []cluster.Member{{}, {Stopped: true}}}, nil, true},
+	} {
+		if got := votesMayHaveMoved(test.q, test.known); got != test.want {
+			t.Errorf("%s: votesMayHaveMoved() = %v, want %v", name, got, test.want)
+		}
+	}
 }
