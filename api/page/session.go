@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/internal/auth"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
@@ -18,6 +19,9 @@ const (
 	cookieName    = "brigade"
 	maxSessionAge = 30 * 24 * time.Hour // applies even if the token lives longer
 	maxForm       = 64 << 10            // in bytes
+	// maxLocalLinkAge limits the session from a link with the token in the node's data directory. That
+	// token never expires, and removing a token cannot end the session.
+	maxLocalLinkAge = time.Hour
 )
 
 // session is the content of the sealed cookie. The cookie grants the token's role in the web UI,
@@ -112,6 +116,9 @@ func (p *Page) signIn(w http.ResponseWriter, r *http.Request) {
 		p.sendError(w, r, nil, err)
 		return
 	}
+	if code != "" && isLocalToken(bearer) {
+		who.ExpiresAt = new(p.cfg.Now().Add(maxLocalLinkAge))
+	}
 	if err := p.startSession(w, r, who); err != nil {
 		p.sendError(w, r, nil, err)
 		return
@@ -120,6 +127,12 @@ func (p *Page) signIn(w http.ResponseWriter, r *http.Request) {
 		back = "/"
 	}
 	http.Redirect(w, r, back, http.StatusSeeOther)
+}
+
+// isLocalToken reports whether bearer is the token in a node's data directory.
+func isLocalToken(bearer string) bool {
+	token, ok := auth.Parse(bearer)
+	return ok && auth.ID(token) == auth.LocalID
 }
 
 // startSession sets the cookie that signs a visitor in.

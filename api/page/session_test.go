@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/internal/auth"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
@@ -117,6 +118,31 @@ func TestLinksSignInOnce(t *testing.T) {
 	}
 	if a := s.browser().post("/session", url.Values{"code": {code}}); a.StatusCode != http.StatusForbidden || !strings.Contains(a.text, "already used") {
 		t.Errorf("the link signs in twice: %s", a.Status)
+	}
+}
+
+func TestLinkWithTheLocalTokenLastsAnHour(t *testing.T) {
+	s := newStand(t)
+	signIn := func(token string) *browser {
+		link, err := s.admin.Link(t.Context(), token)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := s.browser()
+		b.post("/session", url.Values{"code": {link.Code}})
+		return b
+	}
+	local, named := signIn(""), signIn(s.token("ann", fsm.Viewer, 0))
+	pasted := s.browser().in(auth.Bearer(s.local))
+	isSignedIn := func(b *browser) bool { return strings.Contains(b.get("/").text, "Sign out") }
+	s.later(59 * time.Minute)
+	if !isSignedIn(local) {
+		t.Error("the session of the local token ended within 59 minutes, want an hour")
+	}
+	s.later(time.Minute)
+	if isSignedIn(local) || !isSignedIn(named) || !isSignedIn(pasted) {
+		t.Errorf("signed in after an hour: local link %v, named link %v, pasted token %v; want false, true, true",
+			isSignedIn(local), isSignedIn(named), isSignedIn(pasted))
 	}
 }
 

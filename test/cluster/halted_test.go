@@ -4,6 +4,9 @@ package cluster_test
 
 import (
 	"fmt"
+	"io"
+	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -60,6 +63,56 @@ func TestOutdatedVoterAsksForTheLastNode(t *testing.T) {
 	if _, err := second.brigade("ctl", "status"); err == nil || strings.Contains(err.Error(), advice) {
 		t.Errorf("ctl status: %v, want an error without %q", err, advice)
 	}
+}
+
+// overview signs in with a link from ctl open, and returns the overview page.
+func (n *node) overview(t *testing.T) string {
+	t.Helper()
+	base, code, _ := strings.Cut(strings.TrimSpace(string(n.must(t, "ctl", "open", "--print"))), "/open#")
+	request := func(method, path, form string, cookies []*http.Cookie) ([]*http.Cookie, string) {
+		r, err := http.NewRequestWithContext(t.Context(), method, base+path, strings.NewReader(form))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Header = http.Header{
+			"Accept": {"text/html"}, "Content-Type": {"application/x-www-form-urlencoded"}, "Origin": {base},
+		}
+		for _, cookie := range cookies {
+			r.AddCookie(cookie)
+		}
+		resp, err := http.DefaultTransport.RoundTrip(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		body, err := io.ReadAll(resp.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp.Cookies(), string(body)
+	}
+	session, _ := request(http.MethodPost, "/session", url.Values{"code": {code}}.Encode(), nil)
+	_, page := request(http.MethodGet, "/", "", session)
+	return page
+}
+
+func TestWebUIOpensWithoutALeader(t *testing.T) {
+	parallel(t)
+	c := startNamedCluster(t, 3)
+	survivor, followers := c.leader(t)
+	for _, n := range followers {
+		n.proc.Kill()
+	}
+	namesTheVoters := func() bool { return strings.Contains(survivor.overview(t), followers[0].label()) }
+	eventually(t, "the overview names the voters", namesTheVoters)
+	for _, limit := range []string{"--role=viewer", "--expires=1m"} { // The node's own token would exceed it.
+		if out, err := survivor.brigade("ctl", "open", "--print", limit); err == nil {
+			t.Errorf("ctl open %s printed %s, want an error", limit, out)
+		}
+	}
+	survivor.proc.Kill()
+	survivor.start(t)
+	eventually(t, "the overview names the voters after a restart", namesTheVoters)
 }
 
 func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {

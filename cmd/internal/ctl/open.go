@@ -46,7 +46,7 @@ If you are not an admin, the browser is signed in with your own token.`,
 				return err
 			}
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *client.Client) error {
-				address, err := pageLink(ctx, c, wanted, cmd.Flag("role").Changed || cmd.Flag("expires").Changed)
+				address, err := a.pageLink(ctx, c, wanted, cmd.Flag("role").Changed || cmd.Flag("expires").Changed)
 				if err != nil {
 					return err
 				}
@@ -72,30 +72,48 @@ If you are not an admin, the browser is signed in with your own token.`,
 
 // pageLink returns a sign-in link for the web UI. If the caller is an admin or needToken is
 // set, it creates a token for the browser, because the token in a data directory is not valid on
-// other nodes.
-func pageLink(ctx context.Context, c *client.Client, wanted client.NewToken, needToken bool) (string, error) {
+// other nodes. That takes a leader, so without one the link has the caller's token, unless needToken
+// is set.
+func (a *app) pageLink(ctx context.Context, c *client.Client, wanted client.NewToken, needToken bool) (string, error) {
 	own, err := c.OwnToken(ctx)
 	if err != nil {
 		return "", err
 	}
-	token := ""
-	if needToken || own.Role == fsm.Admin {
-		wanted.Role = cmp.Or(wanted.Role, own.Role)
-		removeExpiredBrowserTokens(ctx, c)
-		var random [4]byte
-		rand.Read(random[:]) // rand.Read never returns an error
-		wanted.Name = browserPrefix + hex.EncodeToString(random[:])
-		made, err := c.AddToken(ctx, wanted)
-		if err != nil {
-			return "", err
+	wanted.Role = cmp.Or(wanted.Role, own.Role)
+	token := "" // the caller's
+	switch {
+	case needToken:
+		token, err = addBrowserToken(ctx, c, wanted)
+	case own.Role == fsm.Admin:
+		if !own.Stale {
+			token, err = addBrowserToken(ctx, c, wanted)
 		}
-		token = made.Token
+		if own.Stale || hasCode(err, client.CodeNoLeader) {
+			fmt.Fprintln(a.Err, "note: the cluster has no leader, so the link signs in with your own token")
+			err = nil
+		}
+	}
+	if err != nil {
+		return "", err
 	}
 	link, err := c.Link(ctx, token)
 	if err != nil {
 		return "", err
 	}
 	return c.URL(link), nil
+}
+
+// addBrowserToken creates a token for a single browser.
+func addBrowserToken(ctx context.Context, c *client.Client, wanted client.NewToken) (string, error) {
+	removeExpiredBrowserTokens(ctx, c)
+	var random [4]byte
+	rand.Read(random[:]) // rand.Read never returns an error
+	wanted.Name = browserPrefix + hex.EncodeToString(random[:])
+	made, err := c.AddToken(ctx, wanted)
+	if err != nil {
+		return "", err
+	}
+	return made.Token, nil
 }
 
 const browserPrefix = "browser-"
