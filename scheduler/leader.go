@@ -63,6 +63,8 @@ type LeaderConfig struct {
 	Alive func() []string
 	// Called returns a node's display name. If it is nil, a prefix of the ID is used.
 	Called func(id string) string
+	// WorkerName returns a node's name in Status.Workers. If it is nil, Called is used.
+	WorkerName func(id string) string
 	// Departed reports whether a node is known to have left the cluster. It may be nil.
 	Departed func(id string) bool
 	// Deprecated: CarryEvidence is never called, because tasks add the evidence to their records.
@@ -151,8 +153,11 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	cfg.RetryAfter = positiveOr(cfg.RetryAfter, time.Minute)
 	cfg.ArchivedEvery = positiveOr(cfg.ArchivedEvery, defaultArchivedEvery)
 	cfg.TaskStall = positiveOr(cfg.TaskStall, defaultTaskStall)
+	if cfg.WorkerName == nil {
+		cfg.WorkerName = cfg.Called
+	}
 	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads",
-		"Compare", "Locate", "TimeScale", "Standalone")
+		"WorkerName", "Compare", "Locate", "TimeScale", "Standalone")
 	return &Leader{cfg: cfg, changed: make(chan struct{})}
 }
 

@@ -113,8 +113,8 @@ func (l *Leader) Status(id string) (Status, bool) {
 	}
 	l.cfg.Machine.Read(func(state *fsm.State) { st.addLimits(state, l.cfg.Clock.Now()) })
 	progress.addRates(&st, l.cfg.Clock)
-	if l.cfg.Called != nil { // An import runs on a single node, so do not list its workers.
-		st.Workers = WorkersOf(st.Job, l.cfg.Called)
+	if l.cfg.WorkerName != nil { // An import runs on a single node, so do not list its workers.
+		st.Workers = WorkersOf(st.Job, l.cfg.WorkerName)
 	}
 	// A job that is failing or waiting must not appear to make progress.
 	if st.Waits != "" || len(st.Failing) > 0 {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/internal/wire"
@@ -198,12 +199,13 @@ func workUnits(objects, bytes int64) float64 {
 	return float64(max(0, bytes)) + bytesPerObject*float64(max(0, objects))
 }
 
-// WorkerNames returns the names of the nodes that worked on the job's current pass.
+// WorkerNames returns the names of the nodes that worked on the job's current pass. A node that was
+// reinstalled during the pass has two IDs, but is named once.
 func (j *Job) WorkerNames() (names []string) {
 	for _, w := range j.WorkedBy {
 		names = append(names, w.Name)
 	}
-	return names
+	return slices.Compact(names)
 }
 
 // PlacementClass is the Class of a pending or running job that is waiting because of its placement,

@@ -144,3 +144,9 @@ func TestSucceededJobShowsItsFailedCheck(t *testing.T) {
 	wantVisible(t, page, "has not proven that both sides match")
 	wantVisible(t, page, "a check has found that 2 objects differ")
 }
+
+func TestReinstalledWorkerIsNamedOnce(t *testing.T) {
+	j := &client.Job{ID: "j", State: fsm.Running, Pass: 1}
+	j.WorkedBy = []client.Worker{{ID: "old", Name: "nas"}, {ID: "new", Name: "nas"}, {ID: "other", Name: "pod"}}
+	wantVisible(t, jobPage(t, j), "Nodesnas, pod")
+}

@@ -310,10 +310,10 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 		Dir: n.dir, Machine: n.machine, Logger: n.logger, OnStuck: n.fail, Watcher: n.metrics, Network: network,
 		Leader: scheduler.LeaderConfig{
 			Node: n.dir.NodeID, Called: n.log.names.Display, Departed: n.log.names.Departed,
-			TimeScale: n.process.TimeScale,
-			Locate:    func(j *fsm.Job) *fsm.Ends { return job.LocateStored(n.process.Env.Stores, j) },
-			Alive:     func() []string { return peers.Alive(n.members) },
-			Retries:   scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
+			WorkerName: n.log.names.WorkerName, TimeScale: n.process.TimeScale,
+			Locate:  func(j *fsm.Job) *fsm.Ends { return job.LocateStored(n.process.Env.Stores, j) },
+			Alive:   func() []string { return peers.Alive(n.members) },
+			Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
 			// The job service is created later, but before the leader runs.
 			AbortUploads: func(ctx context.Context, j *fsm.Job) error { return n.jobs.AbortUploads(ctx, j) },
 			Compare:      func(ctx context.Context, j *fsm.Job, c place.Comparison) error { return n.jobs.Compare(ctx, j, c) },

@@ -119,6 +119,15 @@ func (n *Names) Display(id string) string {
 	return display.ShortID(id)
 }
 
+// WorkerName is like Display, but a former member keeps its name even if another node has taken it, as
+// after a reinstallation. It is meant for past work, where the name blames no running node.
+func (n *Names) WorkerName(id string) string {
+	if n.Departed(id) {
+		return cmp.Or(n.recordedName(id), n.Display(id))
+	}
+	return n.Display(id)
+}
+
 // Lookup returns the name of a member or a former member. It returns "" if there is none, or if
 // the name stands for another member.
 func (n *Names) Lookup(id string) string {

@@ -42,6 +42,11 @@ func TestFormerMembersKeepTheirNames(t *testing.T) {
 			t.Errorf("of(%q) = %q, want %q", id, got, want)
 		}
 	}
+	for id, want := range map[string]string{"b": "renamed", "c": "reused", "replaced": "reused", "unknown": "unknown"} {
+		if got := names.WorkerName(id); got != want {
+			t.Errorf("WorkerName(%q) = %q, want %q", id, got, want)
+		}
+	}
 	want := []fsm.NodeName{{ID: "b", Name: "renamed"}, {ID: "c", Name: "reused"}}
 	if got := names.unrecorded(members); !slices.Equal(got, want) {
 		t.Errorf("unrecorded() = %v, want %v", got, want)

@@ -213,7 +213,7 @@ func summarize(ctx context.Context, p *page, j *fsm.Job, from string, e *audit.S
 
 // workersOf returns the nodes that worked on a job's current pass.
 func (rd *Reader) workersOf(j *fsm.Job) (workers []client.Worker) {
-	for _, w := range scheduler.WorkersOf(j, rd.Names.Display) {
+	for _, w := range scheduler.WorkersOf(j, rd.Names.WorkerName) {
 		workers = append(workers, client.Worker(w))
 	}
 	return workers
