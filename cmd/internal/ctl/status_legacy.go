@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -214,13 +215,31 @@ func osstransferLine(j *client.Job, incremental bool, now time.Time) string {
 	if objects > 0 {
 		percent = j.Objects.Found * 100 / objects
 	}
-	left := time.Duration(0)
-	if j.ETASeconds != nil {
-		left = time.Duration(*j.ETASeconds) * time.Second
-	}
+	left := legacyTimeLeft(j)
 	// The column for the master's port shows "-", because any node can serve requests.
 	return fmt.Sprintf("\t%s\trunning\t%s-\t%s\t%d/%d\t%d/%d\t%s\t%d%%\t%d KB/s\t%s left\n", j.ID, mode, phase, j.Objects.Found, objects, j.Bytes.Found, bytes,
 		j.StartedAt.In(now.Location()).Format(time.DateTime), percent, int64(j.Rate.BytesPerSecond)/1024, legacyDuration(left))
+}
+
+// maxLegacyTimeLeft caps an estimate from a rate that is close to zero.
+const maxLegacyTimeLeft = 365 * 24 * time.Hour
+
+// legacyTimeLeft returns a running job's time left. osstransfer's format cannot say that it is unknown,
+// so until the node has a reliable estimate, it is derived from the work listed so far and the current
+// rate. It is 0 if the job is making no progress.
+func legacyTimeLeft(j *client.Job) time.Duration {
+	done := j.WorkDone()
+	var seconds float64
+	switch {
+	case j.ETASeconds != nil:
+		return time.Duration(*j.ETASeconds) * time.Second
+	case j.Stale:
+	case done.OfBytes > done.Bytes && j.Rate.BytesPerSecond > 0:
+		seconds = float64(done.OfBytes-done.Bytes) / j.Rate.BytesPerSecond
+	case j.Objects.Listed > done.Objects && j.Rate.ObjectsPerSecond > 0:
+		seconds = float64(j.Objects.Listed-done.Objects) / j.Rate.ObjectsPerSecond
+	}
+	return time.Duration(math.Ceil(min(seconds, maxLegacyTimeLeft.Seconds()))) * time.Second
 }
 
 // legacyDuration formats a duration as osstransfer does.

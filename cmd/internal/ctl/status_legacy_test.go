@@ -49,6 +49,31 @@ RunningTasks Progress:
 	}
 }
 
+func TestOsstransferTimeLeftWithoutAnETA(t *testing.T) {
+	now := time.Now()
+	for name, test := range map[string]struct {
+		change func(*client.Job)
+		want   string
+	}{
+		"by bytes":    {func(*client.Job) {}, "0h 1m 30s"},
+		"by objects":  {func(j *client.Job) { j.Bytes = client.Bytes{} }, "0h 0m 9s"},
+		"large file":  {func(j *client.Job) { j.Done = &client.Done{Bytes: 995, OfBytes: 1000} }, "0h 0m 1s"},
+		"with an ETA": {func(j *client.Job) { j.ETASeconds = new(int64(7)) }, "0h 0m 7s"},
+		"very slow":   {func(j *client.Job) { j.Rate.BytesPerSecond = 1e-12 }, "8760h 0m 0s"},
+		"no rate":     {func(j *client.Job) { j.Rate = client.Rate{} }, "0h 0m 0s"},
+		"no leader":   {func(j *client.Job) { j.Stale = true }, "0h 0m 0s"},
+	} {
+		j := &client.Job{
+			State: fsm.Running, StartedAt: &now, Rate: client.Rate{BytesPerSecond: 10, ObjectsPerSecond: 1},
+			Objects: client.Objects{Found: 1, Listed: 10}, Bytes: client.Bytes{Found: 100, Listed: 1000},
+		}
+		test.change(j)
+		if got := osstransferLine(j, false, now); !strings.HasSuffix(got, "\t"+test.want+" left\n") {
+			t.Errorf("%s: osstransferLine() = %q, want %s left", name, got, test.want)
+		}
+	}
+}
+
 func TestOsstransferMachinesWithoutALeader(t *testing.T) {
 	const want = "10.0.0.1, s3transfer is closed\n\tthe node runs, but the cluster has no leader\n"
 	for _, m := range []client.Machines{{}, {Leader: "b", Freshness: client.Freshness{Stale: true}}} {
