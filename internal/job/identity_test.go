@@ -56,7 +56,7 @@ func TestJobsOfEarlierReleasesMatchOtherSpellings(t *testing.T) {
 }
 
 func TestAdviceForAConnectionStringHasNoShortenedPath(t *testing.T) {
-	got := lookalikeText("r1,region=x:bk1", "of a comma")
+	got := new(Env).lookalikeText("r1,region=x:bk1", "of a comma")
 	if want := "or write ./ before it if it is a path"; !strings.HasSuffix(got, want) {
 		t.Errorf("lookalikeText = %q, want the suffix %q", got, want)
 	}

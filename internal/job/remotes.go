@@ -36,6 +36,13 @@ type RemoteAdviser interface {
 	Advice(name string) string
 }
 
+// ClusterRemotes is implemented by Remotes that are, or include, those of a cluster. Another command
+// lists them than those of a machine.
+type ClusterRemotes interface {
+	// OfCluster is a marker method.
+	OfCluster()
+}
+
 // foreignRemote describes a rejected location that names a remote defined elsewhere, or returns "".
 func (a *Env) foreignRemote(text string) string {
 	ref, named := remote.ParseRef(text)

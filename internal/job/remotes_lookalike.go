@@ -89,11 +89,15 @@ func (a *Env) hasRemote(name string) bool {
 
 // lookalikeText describes a path for which remoteLookalike returned why. It leaves out the values
 // in an rclone connection string, which may be secrets.
-func lookalikeText(text, why string) string {
+func (a *Env) lookalikeText(text, why string) string {
 	advice := "write ./" + text + " for the path"
 	if before, _, found := strings.Cut(text, "="); found && strings.Contains(before, ",") {
 		text, advice = before+"=...", "write ./ before it if it is a path"
 	}
-	return fmt.Sprintf("%s looks like a remote but is a local path that does not exist, because %s; "+
-		"see brigade remote list, or %s", text, why, advice)
+	list := "see brigade remote list"
+	if _, ok := a.Remotes.(ClusterRemotes); ok {
+		list = "see brigade ctl remote list"
+	}
+	return fmt.Sprintf("%s looks like a remote but is a local path that does not exist, because %s; %s, or %s",
+		text, why, list, advice)
 }

@@ -85,6 +85,9 @@ func (s *SubmitRemotes) Names() ([]string, error) {
 	return slices.Compact(slices.Sorted(slices.Values(names))), err
 }
 
+// OfCluster implements ClusterRemotes.
+func (*SubmitRemotes) OfCluster() {}
+
 // Warnings implements RemoteWarner.
 func (s *SubmitRemotes) Warnings(name string) []string {
 	if own, ok := s.Env.Remotes.(RemoteWarner); ok {

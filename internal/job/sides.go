@@ -169,7 +169,7 @@ func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix str
 		return nil, exitcode.UsageError(keepWildcard(err, job.Fail(key, err.Error(), "a URL such as s3://BUCKET/PREFIX/, or a path")))
 	}
 	if why := a.remoteLookalike(c.URL, at); why != "" && a.RejectLookalikes {
-		return nil, exitcode.UsageError(job.Fail(key, cmp.Or(a.foreignRemote(c.URL), lookalikeText(c.URL, why)), ""))
+		return nil, exitcode.UsageError(job.Fail(key, cmp.Or(a.foreignRemote(c.URL), a.lookalikeText(c.URL, why)), ""))
 	}
 	if err := a.validateSide(job, role, at); err != nil {
 		return nil, exitcode.UsageError(job.Fail(key, err.Error(), ""))

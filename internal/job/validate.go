@@ -106,7 +106,7 @@ func (a *Env) noteUploadAges(job *conf.Job, source *Side) {
 // warnOfOddLocation warns about a location that can be used, but looks like a typo.
 func (a *Env) warnOfOddLocation(key string, s *Side, text string) {
 	if why := a.remoteLookalike(text, s.At); why != "" {
-		a.Warnf("%s: %s", key, lookalikeText(text, why))
+		a.Warnf("%s: %s", key, a.lookalikeText(text, why))
 		return // The other checks would report the same colon.
 	}
 	for _, err := range checkLocation(s.Role, text) {

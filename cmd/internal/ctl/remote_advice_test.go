@@ -135,3 +135,17 @@ func TestNodeUsesTheCertificatesOfARemote(t *testing.T) {
 	b.Reaches("out", fsm.Succeeded)
 	b.CheckCopied()
 }
+
+func TestLookalikeWarningPointsToTheClustersRemotes(t *testing.T) {
+	t.Parallel()
+	b := newRemoteBench(t)
+	_, added := b.Run(exitcode.OK, "ctl", "add", b.Src, "new:x", "--dry-run")
+	b.Run(exitcode.OK, "ctl", "add", b.Src, b.Dst, "--id", "j")
+	b.Run(exitcode.OK, "ctl", "redo", "j", "--paused", "--yes")
+	_, edited := b.Run(exitcode.OK, "ctl", "edit", "j", "--set", "destination.url=other:x")
+	for command, errs := range map[string]string{"ctl add": added, "ctl edit": edited} {
+		if !strings.Contains(errs, "see brigade ctl remote list") || strings.Contains(errs, "brigade remote list") {
+			t.Errorf("%s warned %q, want only a pointer to brigade ctl remote list", command, errs)
+		}
+	}
+}

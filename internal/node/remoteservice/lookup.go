@@ -62,6 +62,9 @@ type requestRemotes struct {
 	svc *Service
 }
 
+// OfCluster implements job.ClusterRemotes.
+func (requestRemotes) OfCluster() {}
+
 func (r requestRemotes) Lookup(name string) (*remote.Definition, error) {
 	found, err := r.svc.lookup(r.ctx, name)
 	if err != nil || found.Remote == nil {

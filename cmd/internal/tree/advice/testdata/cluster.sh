@@ -93,6 +93,7 @@ on_node given 2 ls far:bkt; on_node run 'see (brigade ctl remote list)'; prints 
 on_node given 1 remote show far; on_node run 'see (.*)'; prints far
 XDG_CONFIG_HOME=$PWD/none on_node given 0 remote list; on_node run 'see (.*)'; prints far
 answer=n given 1 ctl add src new:x $D; run 'submitted; see (.*) for'; prints far
+given 0 ctl add src new:x --dry-run $D; from remotes_lookalike.go; run 'see (brigade ctl remote list), or' $D; prints far
 given 1 ctl remote show xx $D; run 'run (.*) to list'; prints far
 given 1 ctl remote add far $new $D; run 'with (.*), or' far $new; prints far
 ok remote edit old --proxy none --keep-credentials
