@@ -218,6 +218,9 @@ the objects that failed, use "brigade ctl retry" instead.`,
 				if err := a.interrupt(ctx, cmd, c, id, yes, redo); err != nil {
 					return err
 				}
+				if a.Terminals.Out {
+					return a.print(cmd, job, "%s %s", job.ID, redoneText(job))
+				}
 				return a.printState(cmd, job)
 			})
 		}),
@@ -225,6 +228,17 @@ the objects that failed, use "brigade ctl retry" instead.`,
 	cmd.Flags().BoolVar(&paused, "paused", false, "leave the job paused after resetting it")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, yesToRunningHelp)
 	return cmd
+}
+
+// redoneText describes on a terminal what ctl redo has done to a job.
+func redoneText(job *client.Job) string {
+	switch {
+	case job.State == fsm.Paused:
+		return "was reset and is paused"
+	case job.WaitsUntil != nil:
+		return "restarted from scratch and is waiting: " + display.Printable(job.Reason)
+	}
+	return "restarted from scratch"
 }
 
 func newCtlRemove(a *app, f *clientFlags) *cobra.Command {

@@ -87,6 +87,24 @@ func TestRunningJobIsRemovedOrRestarted(t *testing.T) {
 	}
 }
 
+func TestRedoSaysWhatItDidOnATerminal(t *testing.T) {
+	t.Parallel()
+	n, _ := startBlockedJob(t)
+	for _, test := range []struct {
+		terminal   bool
+		flag, want string
+	}{
+		{true, "--paused=false", "photos restarted from scratch\n"},
+		{true, "--paused", "photos was reset and is paused\n"},
+		{false, "--paused", "photos is paused\n"},
+	} {
+		n.App.Terminals.Out = test.terminal
+		if out, _ := n.Run(exitcode.OK, "ctl", "redo", "job", "photos", "--yes", test.flag); out != test.want {
+			t.Errorf("redo %s (terminal: %v) printed %q, want %q", test.flag, test.terminal, out, test.want)
+		}
+	}
+}
+
 // failingAfterPause returns the address of a proxy for the node. Once a job has been paused through
 // it, the proxy rejects the requests whose path ends with one of the suffixes. If applied is set, they
 // reach the node all the same.
