@@ -9,9 +9,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -115,6 +118,21 @@ func TestWebUIOpensWithoutALeader(t *testing.T) {
 	eventually(t, "the overview names the voters after a restart", namesTheVoters)
 }
 
+func TestWorkerOmitsANodeThatStoppedCleanly(t *testing.T) {
+	parallel(t)
+	c := startNamedCluster(t, 2)
+	voter, others := c.leader(t)
+	worker := c.startWorkers(t, 1)[0]
+	worker.awaitStatus(t, others[0].name, "--machine")
+	others[0].stop(t)
+	worker.awaitStatus(t, "stopped", "--machine")
+	voter.proc.Kill()
+	eventually(t, "the worker asks for the voter alone", func() bool {
+		_, err := worker.brigade("ctl", "status")
+		return err != nil && strings.Contains(err.Error(), "; start "+voter.label()+"; after a permanent loss")
+	})
+}
+
 func TestOneWorkerReportsTheOnlyPermanentNode(t *testing.T) {
 	parallel(t)
 	c, mail := startNamedCluster(t, 1), servers.StartGoSMTP(t)
@@ -156,7 +174,11 @@ func TestReinstalledNodeReplacesItsEntry(t *testing.T) {
 	c, mail := startNamedCluster(t, 3), servers.StartGoSMTP(t)
 	c.sendBy(t, mail, "ops@test.local", "notify.node_dead=5s")
 	leader, followers := c.leader(t)
-	wiped := followers[0]
+	wiped, dir := followers[0], t.TempDir()
+	writeText(t, filepath.Join(dir, "in", "a"), "a")
+	wiped.must(t, "ctl", "add", filepath.Join(dir, "in"), filepath.Join(dir, "out"), "--id", "j",
+		"--set", "placement.nodes="+wiped.name)
+	leader.awaitWorkers(t, "j", wiped.name)
 	wiped.proc.Kill()
 	waitMail(t, mail, "node-dead", "Node "+wiped.name+" ")
 	if err := os.RemoveAll(wiped.data); err != nil {
@@ -169,5 +191,12 @@ func TestReinstalledNodeReplacesItsEntry(t *testing.T) {
 		if strings.Contains(shown, blame) {
 			t.Errorf("the status contains %q:\n%s", blame, shown)
 		}
+	}
+	job := leader.awaitJob(t, "j", "names its worker", func(d *client.Job) bool {
+		return slices.Equal(d.WorkerNames(), []string{wiped.name})
+	})
+	formerID := display.ShortID(job.WorkedBy[0].ID)
+	if report := string(leader.must(t, "ctl", "report", "j")); strings.Contains(report, formerID) {
+		t.Errorf("the report contains the former ID %s, want the name %s:\n%s", formerID, wiped.name, report)
 	}
 }
