@@ -69,6 +69,8 @@ func TestWorkerOmitsNodesThatStoppedBeforeACrash(t *testing.T) {
 	stopped := func(id string, at int64) Member { return Member{ID: id, Stopped: true, Since: time.Unix(at, 0)} }
 	crashed := func(id string, at int64) Member { return Member{ID: id, Since: time.Unix(at, 0)} }
 	unnoticed := Member{ID: "a", Alive: true, HasState: true, Since: time.Unix(1, 0)}
+	stopping := Member{ID: "a", Alive: true, HasState: true, Stopping: true}
+	vanished := Member{Temporary: true, Since: time.Unix(2, 0)}
 	for name, test := range map[string]struct {
 		members []Member
 		want    string
@@ -78,7 +80,8 @@ func TestWorkerOmitsNodesThatStoppedBeforeACrash(t *testing.T) {
 		"two crashes":                   {[]Member{crashed("a", 1), stopped("b", 2), crashed("c", 3)}, "2 of [a c]"},
 		"a stop after the crash":        {[]Member{crashed("a", 2), stopped("b", 1), stopped("c", 3)}, "2 of [a c]"},
 		"no crash":                      {[]Member{stopped("a", 1), stopped("b", 2)}, "2 of [a b]"},
-		"another worker vanishes":       {[]Member{stopped("a", 1), {Temporary: true, Since: time.Unix(2, 0)}}, "1 of [a]"},
+		"another worker vanishes":       {[]Member{stopped("a", 1), vanished}, "1 of [a]"},
+		"the last node is stopping":     {[]Member{stopping, stopped("b", 2)}, "2 of [a b]"},
 	} {
 		if got := neededOf(quorumOf(test.members, nil)); got != test.want {
 			t.Errorf("%s: quorumOf() needs %s, want %s", name, got, test.want)
