@@ -51,7 +51,7 @@ func applicationLayers() [][]string {
 		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/plan", "internal/job/browse", "internal/job/trail",
 			"internal/job/gatecheck"},
 
-		{"internal/job/importer"},
+		{"internal/job/localrun"},
 
 		{"internal/node/peers", "internal/node/systemd", "internal/node/vitals"},
 
@@ -71,7 +71,7 @@ func applicationLayers() [][]string {
 
 		{"cmd/internal/cli", "cmd/internal/switchwith", "internal/render/plantext"},
 
-		{"cmd/internal/compat", "cmd/internal/importjob", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd",
+		{"cmd/internal/compat", "cmd/internal/localcmd", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd",
 			"cmd/internal/oldtoolscmd"},
 
 		{"cmd/internal/tree"},

@@ -279,7 +279,7 @@ func TestOnlyCmdAndTestImportConfAndTest(t *testing.T) {
 	}
 }
 
-// Only importjob and node start an engine. The client must not depend on them, not even through another package.
+// Only localcmd and node start an engine. The client must not depend on them, not even through another package.
 func TestCtlCannotStartAnEngine(t *testing.T) {
 	imports := map[string][]string{}
 	for _, p := range packages(t) {
@@ -288,7 +288,7 @@ func TestCtlCannotStartAnEngine(t *testing.T) {
 	reached := []string{"cmd/internal/ctl"}
 	for i := 0; i < len(reached); i++ {
 		for _, imported := range imports[reached[i]] {
-			if withinAny(imported, "cmd/internal/importjob", "internal/job/importer", "internal/job/plan", "internal/node", "internal/machine") {
+			if withinAny(imported, "cmd/internal/localcmd", "internal/job/localrun", "internal/job/plan", "internal/node", "internal/machine") {
 				t.Errorf("%s imports %s, so ctl depends on it: hand that work in through ctl.Local", reached[i], imported)
 			}
 			if !slices.Contains(reached, imported) {

@@ -16,7 +16,7 @@ concurrent=(./cluster/... ./scheduler/... ./transfer/... ./change/... ./api/... 
 # These start no goroutines, or count allocations.
 sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|tally|transfer/listformat'
 # These take the longest, mostly by waiting. They start first, so that the others fill their idle time.
-slowest=(./test/cluster ./test/e2e ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/importjob
+slowest=(./test/cluster ./test/e2e ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/localcmd
   ./cmd/internal/nodecmd ./test/released ./test/histories)
 
 # has_memory_dir reports whether /dev/shm has 8 GiB free, lets programs run, and supports the extended

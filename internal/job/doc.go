@@ -4,6 +4,6 @@
 // reading key lists and opening stores. A job's source and destination are called its sides.
 //
 // The subpackages read a job's records (audit), predict what a job will do (plan), run a job on
-// this machine (importer), write signed reports (report) and write the older tools' file formats
+// this machine (localrun), write signed reports (report) and write the older tools' file formats
 // (export).
 package job

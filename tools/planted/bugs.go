@@ -93,7 +93,7 @@ var bugs = []bug{
 	{"live-file-checked-late", noHunter, "transfer/internal/objectcopy/source_confirm.go",
 		"return s.matchesBaseline(pieces)",
 		"if BUG { return nil }; return s.matchesBaseline(pieces)"},
-	{"new-options-forget-job", fewSequences, "internal/job/importer/run.go",
+	{"new-options-forget-job", fewSequences, "internal/job/localrun/run.go",
 		"err = im.edit(ctx, j)",
 		`if BUG && j.Rests() {
 			if j.State != fsm.Succeeded { im.doubted = j.PassClock }

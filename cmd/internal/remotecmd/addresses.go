@@ -6,13 +6,13 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/localrun"
 )
 
 // noteAddresses stores in the record of the user's state directory where remotes point before they change. Jobs
 // do that too, but the protected objects may come from a job that named the server in another way.
 func noteAddresses(ctx context.Context, env *cli.Env, names ...string) {
-	record, err := importer.OpenDestinations(env.Jobs(), "")
+	record, err := localrun.OpenDestinations(env.Jobs(), "")
 	if err != nil { // The user has no state directory.
 		return
 	}

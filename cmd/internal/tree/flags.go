@@ -13,7 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
-	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
+	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
@@ -60,7 +60,7 @@ func compatEnv(a *cli.Env) compat.Env {
 	}
 	return compat.Env{
 		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
-		Define: a.DefineRemote, Aliases: a.AliasesOfMC, Exists: func(location string) (bool, error) { return importjob.Exists(a, location) },
+		Define: a.DefineRemote, Aliases: a.AliasesOfMC, Exists: func(location string) (bool, error) { return localcmd.Exists(a, location) },
 	}
 }
 

@@ -16,15 +16,15 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/convert"
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
 	"github.com/bucketbrigade/brigade/cmd/internal/deploycmd"
-	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
+	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/nodecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/oldtoolscmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/remotecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/localrecords"
+	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
@@ -67,12 +67,12 @@ Exit codes:
 	root.SetVersionTemplate("brigade {{.Version}}\n")
 	root.CompletionOptions.DisableDefaultCmd = true
 	addGroup(root, "objects", "Copy, compare and list:",
-		importjob.NewCopy(a), importjob.NewCopyTo(a), importjob.NewMove(a), importjob.NewMoveTo(a),
-		importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
-		importjob.NewList(a), importjob.NewSize(a), importjob.NewCat(a), importjob.NewRcat(a),
-		importjob.NewRemove(a), importjob.NewMakeDir(a), importjob.NewForeignList(a), remotecmd.New(a))
-	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a),
-		importjob.NewState(a))
+		localcmd.NewCopy(a), localcmd.NewCopyTo(a), localcmd.NewMove(a), localcmd.NewMoveTo(a),
+		localcmd.NewSync(a), localcmd.NewCheck(a), localcmd.NewMigrate(a),
+		localcmd.NewList(a), localcmd.NewSize(a), localcmd.NewCat(a), localcmd.NewRcat(a),
+		localcmd.NewRemove(a), localcmd.NewMakeDir(a), localcmd.NewForeignList(a), remotecmd.New(a))
+	addGroup(root, "jobs", "Jobs and reports:", localcmd.New(a), localcmd.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a),
+		localcmd.NewState(a))
 	addGroup(root, "cluster", "Clusters:",
 		newNode(a), newControl(a), deploycmd.New(a, nodecmd.CheckConfig), nodecmd.NewRaft(a), nodecmd.NewKeygen(a))
 	addGroup(root, "other", "Other commands:", newVersion(a), newCompletion(a), newMan(a))
@@ -154,16 +154,16 @@ node's --stop-timeout.`, "  brigade node stop",
 // newControl returns the `brigade ctl` command. It also includes the commands that manage machines,
 // because the old tools offer those and the job commands in one program.
 func newControl(a *cli.Env) *cobra.Command {
-	var planner importjob.Planner
+	var planner localcmd.Planner
 	cmd := ctl.New(a, ctl.Local{
 		PlanFlags: planner.Register,
 		Plan: func(ctx context.Context, env *cli.Env, j *conf.Job, clusterBandwidth string) (ctl.Plan, error) {
 			planner.Shared = clusterBandwidth
 			return planner.Plan(ctx, env, j)
 		},
-		ReadImport: importer.ReadState, QueryImport: localrecords.Open, ImportIDs: importer.SavedIDs,
+		ReadImport: localrun.ReadState, QueryImport: localrecords.Open, ImportIDs: localrun.SavedIDs,
 		Destinations: func(env *job.Env, stateDir string) (ctl.Destinations, error) {
-			return importer.OpenDestinations(env, stateDir)
+			return localrun.OpenDestinations(env, stateDir)
 		},
 	})
 	cmd.AddCommand(deploycmd.Verbs(a)...)

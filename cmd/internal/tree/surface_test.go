@@ -25,7 +25,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
-	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
+	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/nodecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
@@ -250,7 +250,7 @@ func TestReleasedMetrics(t *testing.T) {
 func TestReleasedDocuments(t *testing.T) {
 	t.Parallel()
 	facts := slices.Concat(
-		released.Fields("dry run", reflect.TypeFor[plan.DryRun]()), released.Fields("listed object", reflect.TypeFor[importjob.ListedKey]()),
+		released.Fields("dry run", reflect.TypeFor[plan.DryRun]()), released.Fields("listed object", reflect.TypeFor[localcmd.ListedKey]()),
 		released.Fields("report", reflect.TypeFor[ctl.TotalsLine]()), released.Fields("new key", reflect.TypeFor[nodecmd.KeyFile]()),
 		released.Fields("record", reflect.TypeFor[record.Record]()), hookFacts(t),
 	)

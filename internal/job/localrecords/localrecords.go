@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/records"
 )
@@ -18,7 +18,7 @@ import (
 // Open opens the records of a job, which may be running. If stateDir is "", it uses the user's state
 // directory. If there is no such job, the error wraps job.ErrNoState.
 func Open(env *job.Env, stateDir, id string) (*job.LocalQueries, error) {
-	s, err := importer.Peek(env, stateDir, id)
+	s, err := localrun.Peek(env, stateDir, id)
 	if err != nil {
 		return nil, err
 	}

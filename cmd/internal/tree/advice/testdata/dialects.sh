@@ -32,7 +32,7 @@ for line in 'rm -r old:bkt --include *.log' "s3 rm s3://bkt --recursive --exclud
 done
 fill; mkdir {1,2,3}; touch {1,2,3}/{x,y,z.mine}; sleep 3
 for line in 'sync old:bkt 1' "s3 sync --delete --endpoint-url $old s3://bkt 2" 'mirror --remove old/bkt ./3'; do
-  given 3 $line --exclude *.mine --set delete.max=1; from importjob/migrate.go; run '^  (brigade .*)'; holds ${line##* } $all z.mine
+  given 3 $line --exclude *.mine --set delete.max=1; from localcmd/migrate.go; run '^  (brigade .*)'; holds ${line##* } $all z.mine
 done
 
 ## nested directories

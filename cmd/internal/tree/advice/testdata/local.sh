@@ -28,7 +28,7 @@ rm -r dst; given 2 copy src dst --links --copy-links; undo 2; add 'use (--links)
 rm -r dst; given 2 copy src dst --links follow; undo 2; add --links=follow; test -f dst/link -a ! -L dst/link
 rm -r dst; echo link >list; given 3 copy src dst --files-from list; add 'needs (--links)'; holds dst link
 fresh; ln src/a.log src/link; ok copy src dst; given 0 ctl report @last; from ctl/report.go; run 'brigade ctl report .*--lost'; prints 'hard link'
-answer=y given 0 copy src other; from importjob/console.go; run 'details, run (.*)'; prints 'hard links'
+answer=y given 0 copy src other; from localcmd/console.go; run 'details, run (.*)'; prints 'hard links'
 add '--set preserve.hard_links=true'; test other/a.log -ef other/link
 answer=y given 0 ctl report @last; from ctl/report.go; answer=y run 'details, run (.*)'; prints 'all records'
 
@@ -50,7 +50,7 @@ given 0 check src dst --verify size; from report_matches.go; code=4 add '--verif
 ## saved state
 ok copy src dst --id j; given '[12]' copy src other --id j; add --restart; holds other $all
 rm -r dst; XDG_STATE_HOME=$PWD/src/a.log; given '[12]' copy src dst; add --state-dir s; holds dst $all
-rm -r dst; XDG_STATE_HOME= HOME= given '[12]' copy src dst; from importer/state.go; XDG_STATE_HOME= HOME= add --state-dir s; holds dst $all
+rm -r dst; XDG_STATE_HOME= HOME= given '[12]' copy src dst; from localrun/state.go; XDG_STATE_HOME= HOME= add --state-dir s; holds dst $all
 XDG_STATE_HOME=$PWD/state
 fresh; code='*' ok copy src dst --stop-after objects=1; given 0 copy src dst --since 1d --dry-run; swap --restart; holds dst a.log
 fresh; ok copy src dst --id j; find state/brigade/jobs/j -type f -exec sh -c 'for f; do yes | head -c 9000 >"$f"; done' sh {} +
@@ -100,7 +100,7 @@ s3 -X PUT -H x-amz-bucket-object-lock-enabled:true $old/locked; s3 -T src/a.log 
 s3 -X PUT "$old/bkt?policy=" -d '{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::bkt/*"}]}'
 ok copy src old:locked --lock-mode compliance --lock-until $(date -ud tomorrow +%FT%TZ) --yes
 given 2 migrate old: new: --state-dir s; add 'add (--yes)'; holds .new/locked $all
-advice=$out; from importjob/console.go; run 'brigade ctl buckets .*'; prints locked
+advice=$out; from localcmd/console.go; run 'brigade ctl buckets .*'; prints locked
 add 'wait for (--final)' --yes; curl -sf $new/bkt/a.log | cmp - src/a.log
 given 1 ctl export @last out --format ossimport --state-dir s; from export.go; FILE=r.csv run 'use (.*) instead'; grep -q a.log r.csv
 given '*' migrate old:bkt new:one --yes --final; from migrate_settings.go; run '^  (brigade .*=configure)'; curl -sf $new/one/a.log | cmp - src/a.log

@@ -28,7 +28,7 @@ fresh; awk 'BEGIN { for (i = 0; i < 5000; i++) { for (j = 0; j < 14; j++) printf
 ## leftovers of a migration
 extra; records='surplus: (brigade ctl report [^<"]*--json)' keep='--set delete.mode=off --set migration.check=false'
 answer=$'y\ny\ny' given 0 migrate src dst --watch --yes $keep -o r.html --state-dir s
-advice=${advice#*for details, run}; from importjob/migrate.go; run "$records"; prints '"key":"extra"'
+advice=${advice#*for details, run}; from localcmd/migrate.go; run "$records"; prints '"key":"extra"'
 shown r.html; from report/migration.go; run "$records"; prints '"key":"extra"'
 extra; node; ok ctl add src dst --id j --set preset=migrate $keep --yes $D; reaches succeeded
 given 0 ctl status j --json $D; from leftbehind.go; run "$records" $D; prints '"key":"extra"'

@@ -1,7 +1,0 @@
-//go:build integration
-
-package importjob_test
-
-import "syscall"
-
-func setUserXattr(path string) error { return syscall.Setxattr(path, "user.k", []byte("v"), 0) }

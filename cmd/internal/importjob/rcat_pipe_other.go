@@ -1,8 +1,0 @@
-//go:build !linux
-
-package importjob
-
-import "io"
-
-// growPipe does nothing, because only Linux lets the reader of a pipe enlarge its buffer.
-func growPipe(io.Reader) {}

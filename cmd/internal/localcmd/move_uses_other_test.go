@@ -1,0 +1,7 @@
+//go:build integration && !linux
+
+package localcmd_test
+
+import "errors"
+
+func setUserXattr(string) error { return errors.ErrUnsupported }
