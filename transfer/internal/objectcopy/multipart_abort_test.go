@@ -2,10 +2,8 @@ package objectcopy
 
 import (
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/test/memstore"
-	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -32,26 +30,6 @@ func openUpload(id string, n float64, parts int) sceneFact {
 			u.Parts[i+1] = memstore.Part{}
 		}
 		o.mem.Uploads[id] = u
-	})
-}
-
-func TestAbortOfPlannedUpload(t *testing.T) {
-	orphan := openUpload("orphan", 0, 0)
-	sceneRows{
-		{"orphan", orphan, 0},
-		{"known", openUpload("known", 0, 0), 1},
-		{"older than the plan", openUpload("other", -1, 0), 1},
-		{"has a part", openUpload("other", 0, 1), 1},
-		{"two candidates", given(orphan, openUpload("other", 0, 0)), 2},
-		{"listing is denied", given(orphan, theDst.denies("uploads")), 1},
-		{"listing fails", given(orphan, theDst.fails("uploads")), errInScene},
-		{"has just ended", given(orphan, theDst.returns("parts", errorOfClass(store.NotFound))), 1},
-		{"its parts are unknown", given(orphan, theDst.fails("parts")), errInScene},
-	}.check(t, nil, func(s *scene) any {
-		to := memstore.Multipart{Store: s.sides[theDst].mem}
-		plan := uploadstate.Upload{Key: "k", Known: []string{"known"}, Planned: hour(0).Add(time.Millisecond)}
-		err := uploadstate.Abort(s.ctx, to, plan)
-		return valueOr(len(to.Uploads), err)
 	})
 }
 

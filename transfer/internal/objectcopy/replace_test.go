@@ -76,3 +76,94 @@ func TestReplacerDecidesTheOutcome(t *testing.T) {
 		}
 	}
 }
+
+// recordingReplacer approves everything, and notes the calls that it gets.
+type recordingReplacer struct {
+	sceneReplacer
+	calls []string
+}
+
+func (r *recordingReplacer) Current(ctx context.Context) (*store.Object, error) {
+	r.calls = append(r.calls, "Current")
+	return r.sceneReplacer.Current(ctx)
+}
+
+func (r *recordingReplacer) ApproveNew(context.Context) error {
+	r.calls = append(r.calls, "ApproveNew")
+	return nil
+}
+
+func (r *recordingReplacer) Approve(context.Context, Overwrite) (Approval, error) {
+	r.calls = append(r.calls, "Approve")
+	return Approval{}, nil
+}
+
+func TestWhenAReplacerIsAsked(t *testing.T) {
+	first, last := Request{LookFirst: true}, Request{LookFirst: true, LookLast: true}
+	appears := func(s *scene) { s.src = s.sides[theSrc].entry() } // The listing lacks the destination object.
+	for name, row := range map[string]struct {
+		request Request
+		fact    sceneFact
+		want    string // the outcome and the calls
+	}{
+		"the condition holds":       {Request{}, nil, "copied []"},
+		"a listed object":           {first, theDst.gets(0, "list"), "copied [Current Approve]"},
+		"an unlisted object":        {first, given(appears, theDst.gets(1, "list")), "copied [Current Approve]"},
+		"it may be an alias":        {first, given(appears, theDst.fails("list")), "failed [Current]"},
+		"a new key":                 {first, given(theDst.isMissing, theDst.gets(0, "list")), "copied [Current ApproveNew]"},
+		"the key cannot be checked": {first, theDst.fails("stat"), "failed [Current]"},
+		"again before the write":    {last, nil, "copied [Current Approve Current]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, theDst.isLonger, row.fact)
+			replacer := &recordingReplacer{sceneReplacer: sceneReplacer{s: s}}
+			req := row.request
+			req.Source, req.Existing, req.Replacer = s.src, s.dst, replacer
+			res, _ := Copy(s.ctx, s.Env, req)
+			if got := fmt.Sprint(res.Outcome, " ", replacer.calls); got != row.want {
+				t.Errorf("Copy() gives %q, want %q", got, row.want)
+			}
+			for _, check := range s.checks {
+				check()
+			}
+		})
+	}
+}
+
+func TestSourceOfAnOverwriteMustBeTheOneThatWasRead(t *testing.T) {
+	for name, row := range map[string]struct {
+		lookFirst, changed bool
+		want               any
+	}{
+		"not read yet": {true, true, nil},
+		"unchanged":    {false, false, nil},
+		"changed":      {false, true, store.Changed},
+	} {
+		s := newScene(t, theDst.isLonger)
+		now := *s.src
+		if row.changed {
+			now.ETag = "other"
+		}
+		var got any = "no call"
+		replacer := sceneReplacer{s, func(o Overwrite) (Approval, error) {
+			got = o.CheckSource(&now)
+			return Approval{}, nil
+		}}
+		Copy(s.ctx, s.Env, Request{Source: s.src, Replacer: replacer, LookFirst: row.lookFirst})
+		if !isWanted(got, row.want) {
+			t.Errorf("%s: CheckSource() = %v, want %v", name, got, row.want)
+		}
+	}
+}
+
+func TestOnlyAnApprovedObjectMayBeOverwritten(t *testing.T) {
+	for err, want := range map[error]any{nil: nil, errInScene: store.Precondition} {
+		s := newScene(t)
+		replacer := sceneReplacer{s, func(Overwrite) (Approval, error) { return Approval{}, err }}
+		r := &replacement{copier: s.copier(), replacer: replacer}
+		_ = r.approve(s.ctx, s.Requests, s.dst)
+		if got := r.checkApproved(s.ctx); !isWanted(got, want) {
+			t.Errorf("after Approve() = %v, checkApproved() = %v, want %v", err, got, want)
+		}
+	}
+}

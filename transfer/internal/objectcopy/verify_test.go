@@ -35,7 +35,7 @@ func TestCheckResponse(t *testing.T) {
 
 func TestCheckContent(t *testing.T) {
 	corrupt := given(theDst.hasNoSums, theDst.differs)
-	trusted := func(s *scene) { s.bench.learned.noteNoSums() }
+	trusted := func(s *scene) { s.bench.learned.stopReadingBack() }
 	large := func(s *scene) { s.bench.node.Tuning.MultipartMin = 4 }
 	sceneRows{
 		{"checked by the response", nothingIsRead, true},
