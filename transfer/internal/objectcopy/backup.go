@@ -50,7 +50,7 @@ func newBackupCopier(env Env, o *store.Object, key string) *copier {
 		JobID: job.JobID, Verify: "checksum", NoServerSideCopy: job.NoServerSideCopy || mayBeOvertaken, Order: new(listing.Fallback),
 	}
 	env.Learned, env.Requests, env.NoteWrite = new(Learned), env.Requests.WithinDestination(), nil
-	env.Learned.noteNoSums() // This turns off the read-back, because writeBackup verifies the copy itself.
+	env.Learned.stopReadingBack() // writeBackup verifies the copy itself.
 	c := newCopier(env, Request{Source: o})
 	c.key = key
 	c.verifier.mayReplace = func(context.Context, request.Client, *store.Object) error { return ErrBackupExists }

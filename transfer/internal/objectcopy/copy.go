@@ -212,7 +212,7 @@ func (c *copier) copyVersion(ctx context.Context) error {
 		if !mayRenewCondition(err, try) {
 			return err
 		}
-		if held, err := c.verifier.renewCondition(ctx); held || err != nil {
+		if arrived, err := c.verifier.renewCondition(ctx); arrived || err != nil {
 			return err
 		}
 	}

@@ -15,11 +15,16 @@
 // # Adding an option
 //
 // An option that determines a property of the copy, such as a header, belongs in properties.Rules, because
-// comparisons must know it too. Any other option of a job goes in [Options], and one that varies between
-// objects in [Request]. newCopySetup in transfer/copy_env.go fills in the former from a transfer.Job, and
-// runCopy in transfer/copy_handler.go the latter. [ForVersion] and newBackupCopier derive their own
-// options, and drop any that they do not name. docs/dev/recipes.md describes the way from a job file to
-// transfer.Job. In a test, newCopyBench copies an object between two in-memory stores.
+// comparisons must know it too. Any other option of a job goes in [Options], which newCopySetup in
+// transfer/copy_env.go fills in from a transfer.Job. [ForVersion] and newBackupCopier derive their own
+// options, and TestDerivedOptions fails until it is told whether they keep a new one. docs/dev/recipes.md
+// describes the way from a job file to transfer.Job.
+//
+// An option that varies between objects goes in [Request], and newCopier passes it on to copyState. runCopy
+// in transfer/copy_handler.go sets it. The other entry points make their own requests, without it.
+//
+// In a test, newCopyBench copies an object between two in-memory stores. A table of sceneRows tests a
+// decision, and sceneHistory is a store with versions.
 //
 // # The parts of a copy
 //
@@ -31,7 +36,17 @@
 //   - verifier checks the stored object, renews a failed condition, and deletes a corrupt copy (verify.go).
 //
 // For a small object, Copy reaches putBufferedOnce in put.go through copy, run, copyVersion, write and
-// attempt. That function calls readWhole, putOptions and putBytes, which ends with checkResponse.
+// attempt. That function calls readWhole, putOptions and putBytes, which ends with checkResponse. Back in
+// copyVersion, checkContent reads the copy if the response has not settled the matter. Package proof does
+// the reading and comparing.
+//
+// Three paths end without checkContent, so a new check must consider them:
+//
+//   - With Request.MayDefer, a small new file becomes a [Deferred], which the caller writes in a bundle with
+//     others. Deferred.Check then calls only checkResponse.
+//   - If a write's condition fails, as it does after a lost response, renewCondition may find an equal object
+//     in place. Another client may have written that, so it must never be deleted.
+//   - [BackUp] writes nothing if an earlier attempt has left an equal backup.
 //
 // chooseMethod prefers the methods in this order, and takes the next if a store declines one. The sizes are
 // those of limit.DefaultTuning.

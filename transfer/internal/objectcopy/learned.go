@@ -22,18 +22,18 @@ type Learned struct {
 	partsReturned    checksum.Returned   // the checksums in the responses to the parts of all uploads
 	partMD5s         checksum.MD5Batcher // hashes the parts that were sent from memory without a checksum
 
-	noSums, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
+	readBackStopped, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
 
 	unannouncedFailure atomic.Pointer[time.Time] // nil until a part without a checksum has failed
 }
 
-// noteNoSums records that the destination has stored an object without reporting a checksum, and that
-// the object was either read back successfully or could not be read at all.
-func (l *Learned) noteNoSums() { l.noSums.Store(true) }
+// stopReadingBack makes later copies accept an object for which the destination reports no checksum. It
+// is called once such an object has been read back successfully, or could not be read at all.
+func (l *Learned) stopReadingBack() { l.readBackStopped.Store(true) }
 
 // skipsReadBack reports whether an object for which the destination reports no checksum is accepted
 // without being read back.
-func (l *Learned) skipsReadBack() bool { return l.noSums.Load() }
+func (l *Learned) skipsReadBack() bool { return l.readBackStopped.Load() }
 
 // noteWrongSum records that the destination has reported a wrong checksum for correct content.
 func (l *Learned) noteWrongSum() { l.wrongSums.Store(true) }

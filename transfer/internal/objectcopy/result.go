@@ -26,7 +26,7 @@ type Result struct {
 	// if there was no such comparison.
 	SourceChecked string
 	SentChecked   string
-	How           string // put, stream, multipart, ranged, reflink, renamed or server-side
+	How           string // put, stream, multipart, ranged, reflink, server-side, move.HowRenamed or hardlink.How
 	Parts         int
 	Attempts      int
 	// Found is true if a conditional write failed because the destination already had an equal

@@ -83,8 +83,8 @@ var errContentDiffers = errors.New("the content at the destination differs from 
 // checkContent reads the object back if the checksums differ, because some stores have ETags that
 // only look like MD5s. If the store reports no checksum, it reads objects back until one object of
 // the job has matched. Later objects are not read back, and their records show that they were not
-// checked.
-func (v verifier) checkContent(ctx context.Context, told error) error {
+// checked. The argument mismatch is the error of checkResponse, or nil.
+func (v verifier) checkContent(ctx context.Context, mismatch error) error {
 	dst := &v.res.Destination
 	switch {
 	case v.sumDiffers:
@@ -110,24 +110,24 @@ func (v verifier) checkContent(ctx context.Context, told error) error {
 		// the credentials or storage class do not allow reading
 		if v.sumDiffers {
 			v.damaged = nil // corruption is unconfirmed, so keep the object
-			return told
+			return mismatch
 		}
-		v.Learned.noteNoSums()
+		v.Learned.stopReadingBack()
 		return nil
 	case err != nil:
 		return err
 	case !equal:
 		v.markDamaged(*dst)
 		v.sumDiffers = false
-		if told != nil {
-			return told
+		if mismatch != nil {
+			return mismatch
 		}
 		return &store.Error{Op: "verify", Key: v.key, Class: store.Mismatch, Err: fmt.Errorf("%w (detected by reading it back)", errContentDiffers)}
 	}
 	if v.sumDiffers {
 		v.Learned.noteWrongSum()
 	} else {
-		v.Learned.noteNoSums()
+		v.Learned.stopReadingBack()
 	}
 	v.damaged, v.sumDiffers, v.res.SentChecked = nil, false, by
 	return nil
@@ -147,10 +147,10 @@ func (e *Env) conditionOn(dst *store.Object) store.Condition {
 	return store.Condition{}
 }
 
-// renewCondition stats the destination after a conditional write failed. It sets the result held if
-// the destination object already equals the one being written. Otherwise it makes the next write
+// renewCondition stats the destination after a conditional write failed. It returns true if the
+// destination object already equals the one being written. Otherwise it makes the next write
 // conditional on the object that it found.
-func (v verifier) renewCondition(ctx context.Context) (held bool, err error) {
+func (v verifier) renewCondition(ctx context.Context) (arrived bool, err error) {
 	now, err := v.lookUp(ctx, v.key)
 	if store.ClassOf(err) == store.NotFound {
 		v.cond = v.conditionOn(nil)

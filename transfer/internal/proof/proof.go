@@ -272,8 +272,8 @@ func readBackError(err error) error {
 	return fmt.Errorf("the object exists at the destination but cannot be read: %w", err)
 }
 
-// SameContent compares two objects returned by Stat. If their checksums do not match, it reads both
-// objects.
+// SameContent compares two objects returned by Stat. It reads nothing if their checksums match, and both
+// objects otherwise.
 func (c Reader) SameContent(ctx context.Context, src, dst *store.Object) (bool, error) {
 	if src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink {
 		return compare.SameLink(src, dst), nil
