@@ -141,8 +141,11 @@ func matchesParent(pattern, key string) bool {
 var wildcards = regexp.MustCompile(`\*\*|\\?.`)
 
 // matches compares a pattern with a whole name if the pattern has a slash, and otherwise with the
-// last element of the name.
+// last element of the name. A pattern such as "tmp/**" also matches "tmp".
 func matches(pattern, name string) bool {
+	if dir, ok := strings.CutSuffix(pattern, "/**"); ok && matches("/"+strings.TrimPrefix(dir, "/"), name) {
+		return true
+	}
 	if !strings.Contains(pattern, "/") {
 		name = name[strings.LastIndexByte(name, '/')+1:]
 	}

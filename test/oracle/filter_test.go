@@ -23,6 +23,8 @@ func TestExcludePatterns(t *testing.T) {
 		{"m/*", "m/n", false, false},
 		{"m/*", "m/n/o", true, false},
 		{"m/**", "m/n/o", false, false},
+		{"m/**", "m", false, false},
+		{"m/**", "a/m", true, true},
 		{"?", "ü", false, false},
 		{"backup-*", "a/backup-1/db", true, false},
 		{`Photos \[2019\]`, "Photos [2019]/p", true, false},

@@ -261,7 +261,7 @@ func (d *drawer) changeSource() {
 		d.add(Step{Do: Remove, Key: key})
 	case n < 7:
 		d.swap(key)
-	case n < 8: // A file is moved in, and keeps its old modification time.
+	case n < 8 && !slices.Contains(d.keys, "incoming"): // A file is moved in, and keeps its old modification time.
 		key = fmt.Sprint("incoming/", len(d.Steps))
 		d.keys = append(d.keys, key)
 		d.add(Step{Do: Write, Key: key, Size: d.size(), Old: true})

@@ -228,8 +228,6 @@ func (m *mover) runWithFaults(s Step) (out *said, err error) {
 	m.endFaults()
 	if m.LosesPower {
 		m.losePower()
-		_, errDirs := newDisk(m.dst.(*disk).root) // The test's own directories may be gone.
-		err = errors.Join(err, errDirs)
 	}
 	return out, errors.Join(err, m.writerErr)
 }

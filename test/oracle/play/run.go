@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/oracle"
 )
@@ -419,6 +420,12 @@ func Play(s *Sequence, by Program, dir string) *Finding {
 	w, err := newWorld(s, by.Path, dir, to)
 	if err != nil {
 		return &Finding{Sequence: s, Err: err}
+	}
+	if s.LosesPower {
+		// A job does not continue in a directory that has been lost and created again.
+		if err := fsutil.SyncDir(to); err != nil {
+			return &Finding{Sequence: s, Err: err}
+		}
 	}
 	if s.ByNode {
 		w.job = by.Node.newJob()
