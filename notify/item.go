@@ -9,6 +9,7 @@ import (
 	"text/template"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
 // maxText is the maximum length of a line of a message, in characters. It is more than the state stores
@@ -59,7 +60,7 @@ func (r *Renderer) readKind(k Kind) error {
 	r.wording[k] = template.New(string(k)).Funcs(template.FuncMap{
 		"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word,
 		"time": formatTime, "outcomes": r.outcomes, "join": strings.Join, "tolerance": r.tolerance,
-		"translate": r.translate, "gist": gist, "withExample": r.withExample,
+		"translate": r.translate, "gist": gist, "withExample": r.withExample, "isDeletionLimit": isDeletionLimit,
 	})
 	for name, text := range parts {
 		if _, err := r.wording[k].New(name).Parse(text); err != nil {
@@ -120,6 +121,11 @@ func exampleOf(j *Job, p *Problem) string {
 		return cmp.Or(j.Failures[0].Cause, j.Abandoned)
 	}
 	return j.Abandoned
+}
+
+// isDeletionLimit reports whether a pass has failed only because of a deletion limit.
+func isDeletionLimit(reason string) bool {
+	return reasoncode.OfJob("", reason).Has(reasoncode.DeleteLimit)
 }
 
 // withExample appends an error to a cause, which may give no more than the number of failures.

@@ -3,6 +3,8 @@ package notify
 import (
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/tally"
 )
 
 // wantInOrder checks that text contains the parts in the given order.
@@ -106,5 +108,50 @@ func TestDigestOpensWithTheProblemThatRemains(t *testing.T) {
 	}
 	if want := "Job c is making no progress.\nCause: why c\nWhat to do: "; !strings.HasPrefix(m.Text, want) {
 		t.Errorf("text = %q, want the prefix %q", m.Text, want)
+	}
+}
+
+func TestMessageNamesItsOwnCauseAndRemedy(t *testing.T) {
+	const (
+		denied   = `destination: put "a": permission denied (EACCES)`
+		limit    = "nothing was deleted: 3 objects would go, more than delete.max: 1"
+		noBucket = "destination: no bucket (NoSuchBucket) [request 18F76DE7601BE39C]; check its name"
+	)
+	differs := []Failures{{Class: "mismatch", Count: 1, Key: "k", Cause: "odd content"}}
+	for name, c := range map[string]struct {
+		notice                    Notice
+		subject, en, zh, unwanted string
+	}{
+		"a directory has no keys": {
+			Notice{Kind: CredentialRefused, Reason: denied, Job: &Job{DeniedPath: "/data/in"}},
+			"(EACCES)", "access to /data/in", "访问 /data/in", "credentials"},
+		"rejected keys": {
+			Notice{Kind: CredentialRefused, Reason: "source: odd signature", Job: &Job{}},
+			"odd signature", "correct the keys", "更正密钥", "file system"},
+		"a mismatch": {
+			Notice{Kind: Mismatch, Job: &Job{Failures: differs}},
+			"odd content", "expected size or checksum", "预期的大小或校验和", "at the destination do not match"},
+		"a failed verification": {
+			Notice{Kind: Mismatch, Job: &Job{Type: "verify", Failures: differs}},
+			"odd content", "ctl errors", "ctl errors", "resent"},
+		"a deletion limit": {
+			Notice{Kind: JobFailed, Reason: limit, Job: &Job{}},
+			"", "approve the deletions", "批准删除", "current state"},
+		"missing objects": {
+			Notice{Kind: JobDone, Job: &Job{Counts: tally.Counts{Copied: 1, Vanished: 2}}},
+			"", "2 objects were listed, but not found at the source", "2 个对象已列出", "Every object"},
+		"a request ID": {
+			Notice{Kind: JobPaused, Reason: noBucket, Job: &Job{}},
+			"(NoSuchBucket)", "18F76DE7601BE39C", "18F76DE7601BE39C", "18F76DE7601BE39C]; check its name [test]"},
+	} {
+		for lang, want := range map[string]string{"en": c.en, "zh": c.zh} {
+			m := render(t, lang, c.notice)
+			if !strings.Contains(m.Subject, c.subject) || strings.Contains(m.Subject, "18F76") {
+				t.Errorf("%s in %s: subject = %q, want %q and no request ID", name, lang, m.Subject, c.subject)
+			}
+			if !strings.Contains(m.Text, want) || strings.Contains(m.Subject+m.Text, c.unwanted) {
+				t.Errorf("%s in %s: want %q and not %q in:\n%s\n%s", name, lang, want, c.unwanted, m.Subject, m.Text)
+			}
+		}
 	}
 }

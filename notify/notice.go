@@ -90,6 +90,8 @@ type Job struct {
 	Obstacles []string
 	// KeyEdits has an entry for each side whose credentials may have been rejected.
 	KeyEdits []KeyEdit
+	// DeniedPath is the job's file or directory if its file system, and not a server, has denied access.
+	DeniedPath string
 	// Abandoned is the error that made the pass abandon a range of keys, or "" if it abandoned none.
 	Abandoned string
 	// ReachedLimit is set if the job has paused at a limit that its user chose, and not for a fault.

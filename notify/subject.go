@@ -21,6 +21,8 @@ var (
 	errorPlace = regexp.MustCompile(`^(?:(source|destination):? )?(?:[a-z ]+ "(?:[^"\\]|\\.)*"|\S+://\S*(?: at \S+)?): `)
 	// chinesePlace is errorPlace for an error that has been translated.
 	chinesePlace = regexp.MustCompile(`^(?:(源端|目标端)[： ])?(?:\p{Han}+ "(?:[^"\\]|\\.)*"|\S+://[^：]*)：`)
+	// requestID matches the ID that a server has given to a request.
+	requestID = regexp.MustCompile(` ?\[(?:request|请求) [^\]]*\]`)
 	// httpStatus matches the status in a store's error.
 	httpStatus = regexp.MustCompile(`HTTP \d{3}\b`)
 )
@@ -40,8 +42,10 @@ func (r *Renderer) subjectOf(headline item, n int) string {
 	return title + " [" + oneLine(shortName(r.cluster.Name), maxSubjectName) + "]"
 }
 
-// gist removes the key or the location from the start of an error, which would fill a title.
+// gist removes the key or the location from the start of an error, and its request ID. They would fill
+// a title.
 func gist(text string) string {
+	text = requestID.ReplaceAllString(text, "")
 	text = strings.TrimPrefix(chinesePlace.ReplaceAllString(text, "${1}："), "：")
 	return strings.TrimPrefix(errorPlace.ReplaceAllString(text, "$1: "), ": ")
 }

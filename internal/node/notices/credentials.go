@@ -39,6 +39,20 @@ func keyEdits(job, rejecting string, source, destination *fsm.Side) (edits []not
 	return edits
 }
 
+// deniedPath returns the path of the rejecting side, or "" if that side is unknown or not on a file
+// system. destination may be nil.
+func deniedPath(rejecting string, source, destination *fsm.Side) string {
+	side := map[string]*fsm.Side{"source": source, "destination": destination}[rejecting]
+	if side == nil {
+		return ""
+	}
+	at, err := store.Parse(side.URL)
+	if err != nil || at.Scheme != "file" {
+		return ""
+	}
+	return at.Path
+}
+
 // takesKeys reports whether a location is in an object store.
 func takesKeys(url string) bool {
 	at, err := store.Parse(url)

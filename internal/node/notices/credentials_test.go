@@ -63,3 +63,22 @@ func TestKeyEditsAreForTheSideThatRejectedTheKeys(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyAFileSystemThatDeniedAccessIsNamed(t *testing.T) {
+	for name, c := range map[string]struct{ source, reason, want string }{
+		"directory":      {"file:///from", "source: permission denied", "/from"},
+		"the other side": {"file:///from", `destination: put "a": denied`, ""},
+		"unknown side":   {"file:///from", "none of the 2 nodes can run the job", ""},
+		"bucket":         {"s3://from/dir/", "source: denied", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			watching(t, func(t *testing.T, b *watcherBench) {
+				s := b.submitCopy(c.source)
+				b.must(fsm.PauseJob{Job: "j", Nonce: jobNonce, Class: "auth", Reason: c.reason})
+				if got := s.notice(t.Context(), b.mail(0)[0]).Job.DeniedPath; got != c.want {
+					t.Errorf("notice() has DeniedPath %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}

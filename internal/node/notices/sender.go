@@ -226,7 +226,9 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	}
 	if spec, err := job.DecodeSpec(j); err == nil {
 		out.Job.Source = locationOf(&spec.Source)
-		out.Job.KeyEdits = keyEdits(j.ID, rejectingSide(n, j), &spec.Source, spec.Destination)
+		rejecting := rejectingSide(n, j)
+		out.Job.KeyEdits = keyEdits(j.ID, rejecting, &spec.Source, spec.Destination)
+		out.Job.DeniedPath = deniedPath(rejecting, &spec.Source, spec.Destination)
 		if spec.Destination != nil {
 			out.Job.Destination = locationOf(spec.Destination)
 		}
