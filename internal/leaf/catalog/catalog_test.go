@@ -98,7 +98,9 @@ func TestTranslateStored(t *testing.T) {
 
 // A pattern could refer to a slot that it lacks, or be hidden by a longer one.
 func TestEveryPatternTranslatesItsOwnText(t *testing.T) {
-	samples := map[string]string{"{n}": "7", "{q}": `"k"`, "{w}": "W", "{s}": "S", "{m}": "M"}
+	samples := map[string]string{
+		"{n}": "7", "{q}": `"k"`, "{w}": "W", "{i}": "I", "{v}": "V", "{s}": "S", "{p}": "P", "{m}": "M",
+	}
 	for _, p := range patterns() {
 		english := slot.ReplaceAllStringFunc(p.key, func(name string) string { return samples[name] })
 		want := fill(p.chinese, func(i int) string {

@@ -34,7 +34,10 @@ var assembled = []string{
 func TestStoredTextsExist(t *testing.T) {
 	texts := slices.Clone(assembled)
 	for _, m := range messages.InModule(t, moduleDir) {
-		texts = append(texts, m.Text)
+		texts = append(texts, strings.ReplaceAll(m.Text, "%%", "%"))
+	}
+	for _, sentences := range readAssembled(t) {
+		texts = append(texts, sentences...)
 	}
 	source := strings.Join(texts, "\n")
 	paths, _ := files.ReadDir("zh")

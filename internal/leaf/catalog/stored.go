@@ -18,14 +18,17 @@ import (
 
 // slots holds the regular expression for each kind of slot.
 var slots = map[string]string{
-	"{n}": `(\d[\d,]*)`,          // a number
-	"{q}": `("(?:[^"\\]|\\.)*")`, // a name in quotes, as %q formats it
-	"{w}": `(\S+?)`,              // a value without spaces, such as the name of a bucket
-	"{s}": `((?:[^;]|;\S)+?)`,    // a value that is not translated, and ends before the next "; "
-	"{m}": `(.+?)`,               // text that is translated in turn
+	"{n}": `(\d[\d,]*)`,           // a number
+	"{q}": `("(?:[^"\\]|\\.)*")`,  // a name in quotes, as %q formats it
+	"{w}": `(\S+?)`,               // a value without spaces, such as the name of a bucket
+	"{i}": `(\S*[^a-z\s]\S*)`,     // like {w}, but not an ordinary word, which could be a server's
+	"{v}": `((?:[^;:]|[;:]\S)+?)`, // a value such as a path, which has neither "; " nor ": "
+	"{s}": `((?:[^;]|;\S)+?)`,     // a value that is not translated, and ends before the next "; "
+	"{p}": `((?:[^;:]|[;:]\S)+?)`, // a phrase that is translated in turn, and ends like {v}
+	"{m}": `(.+?)`,                // any number of clauses, which are translated in turn
 }
 
-var slot = regexp.MustCompile(`\{[nqwsm]\}`)
+var slot = regexp.MustCompile(`\{[nqwivspm]\}`)
 
 // maxStored is the length in bytes above which a line is not translated. It bounds the recursion,
 // because errors quote text that others have chosen.
@@ -74,7 +77,7 @@ func (p *pattern) translate(text string) (chinese string, ok bool) {
 		return "", false
 	}
 	return fill(p.chinese, func(i int) string {
-		if p.slots[i] == "{m}" {
+		if p.slots[i] == "{m}" || p.slots[i] == "{p}" {
 			return translateStored(found[i+1])
 		}
 		return found[i+1]
@@ -94,13 +97,26 @@ func translateStored(text string) string {
 			return chinese
 		}
 	}
-	if first, rest, ok := strings.Cut(text, "; "); ok {
+	if first, rest, ok := cutOutsideQuotes(text, "; "); ok {
 		return translateParts(text, first, "；", rest)
 	}
-	if first, rest, ok := strings.Cut(text, ": "); ok {
+	if first, rest, ok := cutOutsideQuotes(text, ": "); ok {
 		return translateParts(text, first, "：", rest)
 	}
 	return text
+}
+
+// quoted matches a name in quotes, which is a user's text.
+var quoted = regexp.MustCompile(`\B` + slots["{q}"])
+
+// cutOutsideQuotes is like strings.Cut, but ignores the separators in names.
+func cutOutsideQuotes(text, separator string) (before, after string, found bool) {
+	masked := quoted.ReplaceAllStringFunc(text, func(name string) string { return strings.Repeat("_", len(name)) })
+	at := strings.Index(masked, separator)
+	if at < 0 {
+		return text, "", false
+	}
+	return text[:at], text[at+len(separator):], true
 }
 
 // translateParts translates the two parts of text separately. It returns text if it knows neither, so
