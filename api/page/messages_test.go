@@ -45,7 +45,7 @@ func TestEveryHintIsTranslated(t *testing.T) {
 	continued := regexp.MustCompile(`" \+\s+"`)
 	literal := regexp.MustCompile(`(?:[hH]int\w* *[:=] (?:store\.\w+, )?|Rule[({]store\.\w+, )"(\w[^"\\]+)"[,)}\n]`)
 	hints := []string{wire.HintUSSAccess}
-	for _, dir := range []string{"transfer", "transfer/request", "transfer/store/*"} {
+	for _, dir := range []string{"transfer", "transfer/internal/*", "transfer/request", "transfer/store/*"} {
 		files, _ := filepath.Glob("../../" + dir + "/*.go")
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "test") }) {
 			text, err := os.ReadFile(file)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
@@ -24,9 +25,25 @@ import (
 //go:embed page.html
 var pageText string
 
-// page is the template of the HTML report of one pass, which verify and list jobs get. Pages are
-// self-contained and load no external resources.
-var page = template.Must(template.New("page").Funcs(pageFuncs).Parse(pageText))
+// passPage returns the template of the HTML report of one pass, which verify and list jobs get. Pages
+// are self-contained and load no external resources.
+func passPage(lang string) *template.Template {
+	view := migrationView{&legacyView{Lang: lang}}
+	words := template.FuncMap{
+		"t":        view.T,
+		"stored":   func(text string) string { return catalog.Translate(lang, text) },
+		"language": func() string { return "en" },
+		"location": display.EscapeControls,
+		// label translates a value from the statement, such as a state or an outcome.
+		"label": func(value any) string {
+			return display.EscapeControls(catalog.Page.Text(lang, catalog.Report.Text(lang, fmt.Sprint(value))))
+		},
+	}
+	if lang == Chinese {
+		words["language"], words["location"] = func() string { return "zh-Hans" }, view.Location
+	}
+	return template.Must(template.New("page").Funcs(pageFuncs).Funcs(words).Parse(pageText))
+}
 
 var pageFuncs = template.FuncMap{
 	"count": humanize.Comma, "bytes": display.Bytes, "plain": display.EscapeControls, "time": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
@@ -132,7 +149,7 @@ func renderPages(s *Statement, fingerprint string) (map[string][]byte, error) {
 		var out bytes.Buffer
 		var err error
 		if s.Migration == nil {
-			err = page.Execute(&out, newPageData(s, fingerprint, s.Lacks()))
+			err = passPage(lang).Execute(&out, newPageData(s, fingerprint, s.Lacks()))
 		} else {
 			err = migrationPage.Execute(&out, migrationView{&legacyView{s, s.Migration, lang, fingerprint}})
 		}

@@ -18,7 +18,7 @@ func TestTimeChartInventsNoPeak(t *testing.T) {
 	}
 	p := newPageData(&Statement{Started: start, Finished: end, Sums: sums.Sums}, "", nil)
 	var out strings.Builder
-	if err := page.Execute(&out, p); err != nil {
+	if err := passPage(English).Execute(&out, p); err != nil {
 		t.Fatal(err)
 	}
 	for phrase, want := range map[string]bool{

@@ -19,15 +19,15 @@ const (
 	Chinese = catalog.Chinese
 )
 
-// Languages returns the languages of the HTML report of a copy job. Other reports are in English.
+// Languages returns the languages of an HTML report.
 func Languages() []string { return []string{English, Chinese} }
 
 // phrase is a text in both languages. $1 to $9 stand for arguments, and {one|many} for the form that
 // agrees with the first argument.
 type phrase struct{ en, zh string }
 
-// phraseOf adds the catalog's Chinese to an English text. Only the legacy pages spell out both
-// languages, because their signatures cover the wording, and the catalog may change.
+// phraseOf adds the catalog's Chinese to an English text. The legacy pages use legacyPhrase, because
+// their signatures cover the wording.
 func phraseOf(english string) phrase { return phrase{english, catalog.Report.Text(Chinese, english)} }
 
 var placeholder = regexp.MustCompile(`\$[1-9]|\{([^{|}]*)\|([^{|}]*)\}`)

@@ -12,9 +12,9 @@ import (
 )
 
 // Releases up to 0.7.0 signed only the statement of an HTML report, so their pages are verified by
-// rendering them again. The directory legacy and the files legacy*.go hold that rendering. Never change
-// its output, which the pages in testdata record. During an upgrade, it also serves a ctl and a node of
-// which only one signs pages.
+// rendering them again. The directory legacy, the files legacy*.go and catalog.Legacy hold that rendering.
+// Never change its output, which the pages in testdata record. During an upgrade, it also serves a ctl
+// and a node of which only one signs pages.
 
 //go:embed legacy
 var legacyTemplates embed.FS

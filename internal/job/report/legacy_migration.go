@@ -19,14 +19,14 @@ type legacyView struct {
 }
 
 // T returns a phrase in the page's language.
-func (v *legacyView) T(en, zh string, args ...any) string {
-	return phrase{en, zh}.in(v.Lang, args...)
+func (v *legacyView) T(english string, args ...any) string {
+	return legacyPhrase(english).in(v.Lang, args...)
 }
 
 // Location returns a source or destination for display. A whole server has no path to show.
 func (v *legacyView) Location(plain string) string {
 	if _, server, ok := strings.Cut(plain, ":/// at "); ok {
-		return v.T("all buckets at $1", "$1 上的所有存储桶", server)
+		return v.T("all buckets at $1", server)
 	}
 	return display.EscapeControls(plain)
 }
@@ -57,9 +57,9 @@ func (v *legacyView) Headlines() (lines []string) {
 	for i, name := range names {
 		switch {
 		case i == maxHeadlines-1 && len(names) > maxHeadlines:
-			return append(lines, v.T("and $1 more, listed below", "另有 $1 项，见下表", int64(len(names)-i)))
+			return append(lines, v.T("and $1 more, listed below", int64(len(names)-i)))
 		case objects[name] > 0:
-			lines = append(lines, v.T("$2 ($1 {object|objects})", "$2（$1 个对象）", objects[name], name))
+			lines = append(lines, v.T("$2 ($1 {object|objects})", objects[name], name))
 		default:
 			lines = append(lines, display.EscapeControls(name))
 		}
@@ -71,9 +71,9 @@ func (v *legacyView) Headlines() (lines []string) {
 func (v *legacyView) Where(l Leftover) string {
 	const maxNamed = 4
 	named := l.Buckets[:min(len(l.Buckets), maxNamed)]
-	text := strings.Join(named, v.T(", ", "、"))
+	text := strings.Join(named, v.T(", "))
 	if more := l.MoreBuckets + int64(len(l.Buckets)-len(named)); more > 0 {
-		return v.T("$2 and $1 more", "$2，另有 $1 个", more, text)
+		return v.T("$2 and $1 more", more, text)
 	}
 	return display.EscapeControls(text)
 }
@@ -108,26 +108,26 @@ type proofRow struct {
 func (v *legacyView) ProofRows() (rows []proofRow) {
 	p := v.Proof
 	all, before := p.Arrived()+p.Missing, int64(0)
-	add := func(n int64, class, en, zh string) {
+	add := func(n int64, class, english string) {
 		if n <= 0 || all <= 0 {
 			return
 		}
 		const minWidth = 8
 		x := min(before*1000/all, 1000-minWidth)
-		rows = append(rows, proofRow{class, v.T(en, zh), n, x, 1000 - x})
+		rows = append(rows, proofRow{class, v.T(english), n, x, 1000 - x})
 		before += n
 	}
-	add(p.ReadBack, "good", "read back from the destination, and identical", "已从目标端读回，内容一致")
-	add(p.Checksum, "good", "checksum confirmed by the destination", "校验和已由目标端确认")
-	add(p.Empty, "good", "empty, so nothing to compare", "空对象，没有内容需要比较")
+	add(p.ReadBack, "good", "read back from the destination, and identical")
+	add(p.Checksum, "good", "checksum confirmed by the destination")
+	add(p.Empty, "good", "empty, so nothing to compare")
 	if v.M.AllChecked {
-		add(p.unproven(), "good", "same checksum or content in a separate check", "独立核对确认校验和或内容一致")
+		add(p.unproven(), "good", "same checksum or content in a separate check")
 		p.Hashed, p.Unchecked, p.Existing = 0, 0, 0
 	}
-	add(p.Hashed, "weak", "checksum recorded, but the copy not read back", "已记录校验和，但未读回副本")
-	add(p.Unchecked, "weak", "copied without a confirmed checksum", "已复制，但没有经确认的校验和")
-	add(p.Existing, "weak", "found at the destination, with no record of the copy", "目标端已有，但没有复制记录")
-	add(p.Missing, "bad", "missing or different at the destination", "目标端缺失或不一致")
+	add(p.Hashed, "weak", "checksum recorded, but the copy not read back")
+	add(p.Unchecked, "weak", "copied without a confirmed checksum")
+	add(p.Existing, "weak", "found at the destination, with no record of the copy")
+	add(p.Missing, "bad", "missing or different at the destination")
 	return rows
 }
 
@@ -136,13 +136,13 @@ func (v *legacyView) Duration() string {
 	seconds := max(1, int64(v.M.Ended.Sub(v.M.Began).Round(time.Second)/time.Second))
 	switch minutes, hours := seconds/60, seconds/3600; {
 	case hours >= 24:
-		return v.T("$1 {day|days} $2 h", "$1 天 $2 小时", hours/24, hours%24)
+		return v.T("$1 {day|days} $2 h", hours/24, hours%24)
 	case hours > 0:
-		return v.T("$1 h $2 min", "$1 小时 $2 分", hours, minutes%60)
+		return v.T("$1 h $2 min", hours, minutes%60)
 	case minutes > 0:
-		return v.T("$1 min $2 s", "$1 分 $2 秒", minutes, seconds%60)
+		return v.T("$1 min $2 s", minutes, seconds%60)
 	}
-	return v.T("$1 s", "$1 秒", seconds)
+	return v.T("$1 s", seconds)
 }
 
 // Work returns the work of all passes and changes.
@@ -168,13 +168,13 @@ func (v *legacyView) CountedSince() time.Time { return timeOf(v.M.Totals.Began) 
 func (v *legacyView) StateText(state fsm.BucketState) string {
 	switch state {
 	case fsm.BucketSucceeded:
-		return v.T("copied", "已复制")
+		return v.T("copied")
 	case fsm.BucketFailed:
-		return v.T("failed", "失败")
+		return v.T("failed")
 	case fsm.BucketVanished:
-		return v.T("gone from the source", "源端已不存在")
+		return v.T("gone from the source")
 	default:
-		return v.T("unfinished", "未完成")
+		return v.T("unfinished")
 	}
 }
 

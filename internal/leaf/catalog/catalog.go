@@ -32,7 +32,8 @@ type Section struct{ entries func() map[string]string }
 var (
 	Page      = newSection("page")      // the labels of the web UI
 	Help      = newSection("help")      // the help of commands, job keys and settings
-	Report    = newSection("report")    // the HTML report of a copy job
+	Report    = newSection("report")    // the HTML reports
+	Legacy    = newSection("legacy")    // the HTML report of release 0.7.0, which must not change
 	Leftovers = newSection("leftovers") // the list of what a job leaves behind
 	Mail      = newSection("mail")      // keyed by the names in notify/templates/en/words.txt
 	Codes     = newSection("codes")     // keyed by message.Message.Code; {1} is the first argument

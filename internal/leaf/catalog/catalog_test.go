@@ -1,20 +1,26 @@
 package catalog
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/test/chinese"
 	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 func TestFilesAreValid(t *testing.T) {
 	sections := map[string]Section{
 		"page": Page, "help": Help, "report": Report, "leftovers": Leftovers, "mail": Mail, "codes": Codes, "stored": stored,
+		"legacy": Legacy,
 	}
 	paths, err := fs.Glob(files, "zh/*")
 	if err != nil || len(paths) < len(sections) {
@@ -135,6 +141,61 @@ func TestQuotationsSurvive(t *testing.T) {
 		english := strings.Join(parts, []string{"; ", ": "}[r.IntN(2)])
 		if got := Translate(Chinese, english); !strings.Contains(got, quotation) || !utf8.ValidString(got) {
 			t.Errorf("Translate(%q) = %q, want it to keep %q", english, got, quotation)
+		}
+	}
+}
+
+// Short patterns could match what a server or the operating system says.
+func TestServersKeepTheirWords(t *testing.T) {
+	for _, words := range []string{
+		"Access Denied", "Request has expired", "The specified key does not exist.", "The bucket is in this region: eu-west-1",
+		"The request signature we calculated does not match the signature you provided. Check your key and signing method.",
+		"Your proposed upload exceeds the maximum allowed size", "Please reduce your request rate.",
+		"The authorization header is malformed; the region 'a' is wrong; expecting 'b'",
+		"Invalid according to Policy: Policy expired.", "Forbidden: No such key: GK1", "bad token", "no such bucket",
+		"invalid argument", "invalid signature", "invalid token", "check failed", "delete failed", "read timeout", "get failed",
+		"unexpected error", "proxy error", "type mismatch", "region mismatch", "file exists", "3 of 5", "up to date",
+		"upstream connect error or disconnect/reset before headers. reset reason: connection failure",
+	} {
+		if got := Translate(Chinese, words); got != words {
+			t.Errorf("Translate(%q) = %q, want it unchanged", words, got)
+		}
+		english := `put "k": ` + words + " (Code); check the path"
+		if got, want := Translate(Chinese, english), `写入 "k"：`+words+" (Code)；请检查路径"; !strings.Contains(words, "; ") && got != want {
+			t.Errorf("Translate(%q) = %q, want %q", english, got, want)
+		}
+	}
+}
+
+// A name in quotes stays as it is, even if it reads like one of Brigade's messages.
+func TestUsersKeepTheirText(t *testing.T) {
+	r := rand.New(rand.NewPCG(seeds.For(t), 0))
+	all := patterns()
+	for _, p := range all {
+		if !slices.Contains(p.slots, "{q}") {
+			continue
+		}
+		name := strconv.Quote("a; the job was edited: " + slot.ReplaceAllString(all[r.IntN(len(all))].key, "7") + "; is missing")
+		english := "job.yaml:1:2: id: " + slot.ReplaceAllString(strings.ReplaceAll(p.key, "{q}", name), "7")
+		if got := Translate(Chinese, english); !strings.Contains(got, name) {
+			t.Errorf("Translate(%q) = %q, want it to keep %s", english, got, name)
+		}
+	}
+}
+
+// Signed reports of release 0.7.0 are verified by rendering them again.
+func TestLegacyWordingNeverChanges(t *testing.T) {
+	const want = "4c22f965723cdcce5eff01fae8dbb5632823e214d8aafd94eaaa7cb63756b915"
+	if got := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, maps.Collect(Legacy.All())))); got != want {
+		t.Errorf("the entries of zh/legacy.tsv have the hash %s, want %s; undo the change", got, want)
+	}
+}
+
+func BenchmarkPageWith100Errors(b *testing.B) {
+	failures := chinese.Failures()
+	for b.Loop() {
+		for i := range 100 {
+			Translate(Chinese, failures[i%len(failures)])
 		}
 	}
 }

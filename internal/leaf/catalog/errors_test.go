@@ -2,6 +2,8 @@ package catalog_test
 
 import (
 	"errors"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/conf"
@@ -27,5 +29,33 @@ func TestErrorsOfInputAndDeliveryAreTranslated(t *testing.T) {
 	}
 	for _, err := range errs {
 		chinese.WantText(t, err.Error(), catalog.Translate(catalog.Chinese, err.Error()), "id", "off", "never")
+	}
+}
+
+// The code assembles these errors from a problem, its cause and the allowed values.
+func TestErrorsOfEveryJobKeyAreTranslated(t *testing.T) {
+	const job = "source: {url: /a}\ndestination: {url: /b}\n"
+	values := []string{"", "X1", "-1", "[X1]", "[[X1]]", "{X1: X2}", "true", "99999999999999999999", `"X1: X2; X3"`, "'[X1'"}
+	others := []string{"", "type: list\n", "type: verify\n", "versions: all\n", "watch: true\n", "buckets: {all: true}\n", "move: {enabled: true}\n"}
+	seen := map[string]bool{}
+	for _, help := range conf.KeyHelps() {
+		for _, value := range append(values, help.Example) {
+			line := strings.ReplaceAll(help.Key, ".", ": {") + ": " + value + strings.Repeat("}", strings.Count(help.Key, "."))
+			for _, other := range others {
+				if _, err := conf.Parse("job.yaml", []byte(job+other+line)); err != nil {
+					seen[err.Error()] = true
+				}
+			}
+		}
+	}
+	choices := regexp.MustCompile(`allowed: (?:any of: .*|[\w:%]+(?:, [\w:%]+)+)(\)?)$`) // Users type these words.
+	for text := range seen {
+		text = choices.ReplaceAllString(text, "allowed: X$1")
+		if words := catalog.EnglishIn(text); words != nil {
+			t.Errorf("Translate(%q) = %q, want it without the English words %q", text, catalog.Translate(catalog.Chinese, text), words)
+		}
+	}
+	if len(seen) < 500 {
+		t.Errorf("checked %d errors, want at least 500", len(seen))
 	}
 }

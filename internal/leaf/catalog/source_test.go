@@ -43,8 +43,11 @@ func TestStoredTextsExist(t *testing.T) {
 	paths, _ := files.ReadDir("zh")
 	for _, file := range paths {
 		name := file.Name()
-		if !strings.HasPrefix(name, "stored") || name == "stored-system.tsv" || name == "stored-hints.tsv" {
-			continue // The tests of package page compare the hints with the providers.
+		// The tests of package page compare the hints with the providers, and those of package report
+		// render its sentences.
+		checkedElsewhere := slices.Contains([]string{"stored-system.tsv", "stored-hints.tsv", "stored-report.tsv"}, name)
+		if !strings.HasPrefix(name, "stored") || checkedElsewhere {
+			continue
 		}
 		for key := range readEntries("zh/" + name) {
 			// The code derives singulars, and assembles sentences around punctuation.
@@ -82,8 +85,8 @@ func TestStoredTextsAreTranslated(t *testing.T) {
 }
 
 func TestReportLabelsAreTranslated(t *testing.T) {
-	label, used := regexp.MustCompile(`(?:\.T[ (]|phraseOf\(\s*)"([^"]+)"`), map[string]bool{}
-	for _, name := range []string{"page_migration.html", "html_migration.go", "html_text.go"} {
+	label, used := regexp.MustCompile(`(?:\.T[ (]|\{\{t |phraseOf\(\s*)"([^"]+)"`), map[string]bool{}
+	for _, name := range []string{"page.html", "page_migration.html", "html_migration.go", "html_text.go"} {
 		source, err := os.ReadFile(moduleDir + "/internal/job/report/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -95,7 +98,7 @@ func TestReportLabelsAreTranslated(t *testing.T) {
 			}
 		}
 	}
-	for key := range Report.All() {
+	for key := range readEntries("zh/report.tsv") {
 		if !used[key] {
 			t.Errorf("the report does not use %q; remove it from zh/report.tsv", key)
 		}

@@ -9,8 +9,8 @@ import (
 )
 
 // This file translates text that has no code, because its format has no room for one: the reasons and
-// errors that releases store in the state, in records and in signed reports. The same holds for three
-// plain strings of the API: a migration's remedy, a delivery problem, and the error for invalid input.
+// errors that releases store in the state, in records and in signed reports. The same holds for the
+// plain strings of the API: a migration's remedy, a delivery problem, and the errors and warnings for input.
 // Do not add a pattern for text that can have a code.
 //
 // Such text is a chain of clauses, separated by "; " or ": ". A key in zh/stored*.tsv is usually one
@@ -38,13 +38,14 @@ const maxStored = 2048
 type pattern struct {
 	key, chinese string
 	literal      string // the longest part of key between slots; most patterns are ruled out without compiling them
+	prefix       string // the part of key before the first slot
 	slots        []string
 	compiled     func() *regexp.Regexp
 }
 
-func newPattern(key, chinese string) pattern {
+func newPattern(key, chinese string) *pattern {
 	literals := slot.Split(key, -1)
-	p := pattern{key: key, chinese: chinese, slots: slot.FindAllString(key, -1)}
+	p := &pattern{key: key, chinese: chinese, prefix: literals[0], slots: slot.FindAllString(key, -1)}
 	p.literal = slices.MaxFunc(literals, func(a, b string) int { return len(a) - len(b) })
 	p.compiled = sync.OnceValue(func() *regexp.Regexp {
 		expr := "^" + regexp.QuoteMeta(literals[0])
@@ -57,19 +58,19 @@ func newPattern(key, chinese string) pattern {
 }
 
 // patterns has the longest key first, because that is the most specific one.
-var patterns = sync.OnceValue(func() (all []pattern) {
+var patterns = sync.OnceValue(func() (all []*pattern) {
 	for key, chinese := range stored.All() {
 		if slot.MatchString(key) {
 			all = append(all, newPattern(key, chinese))
 		}
 	}
-	slices.SortFunc(all, func(a, b pattern) int { return cmp.Or(len(b.key)-len(a.key), strings.Compare(a.key, b.key)) })
+	slices.SortFunc(all, func(a, b *pattern) int { return cmp.Or(len(b.key)-len(a.key), strings.Compare(a.key, b.key)) })
 	return all
 })
 
 // translate returns text in Chinese, if the pattern matches all of it.
 func (p *pattern) translate(text string) (chinese string, ok bool) {
-	if !strings.Contains(text, p.literal) {
+	if !strings.HasPrefix(text, p.prefix) || !strings.Contains(text, p.literal) {
 		return "", false
 	}
 	found := p.compiled().FindStringSubmatch(text)

@@ -1,0 +1,4 @@
+package catalog
+
+// EnglishIn lets the external tests use englishIn.
+var EnglishIn = englishIn
