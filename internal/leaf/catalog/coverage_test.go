@@ -24,7 +24,10 @@ import (
 // code. "/..." includes the packages below.
 var coveredPackages = []string{
 	"conf", "schedule", "placement", "fsm", "api/settings", "internal/job", "internal/remote", "internal/node/jobservice",
-	"internal/node/remoteservice", "scheduler/...", "transfer/...",
+	"internal/node/remoteservice", "internal/node/samefiles", "change/...", "scheduler/...", "transfer/...",
+	"internal/job/bucketsetup/...", "internal/job/browse", "internal/job/destinations", "internal/job/gatecheck",
+	"internal/job/inventory", "internal/job/ledger", "internal/job/moved", "internal/job/plan", "internal/job/selection",
+	"internal/job/survey", "internal/job/switchover",
 }
 
 // notForPages matches the functions whose string arguments no page shows: logs, programming errors, text
@@ -208,8 +211,8 @@ var keptWords = sync.OnceValue(func() map[string]bool {
 
 var (
 	clauseEnd = regexp.MustCompile("；|：|: |\n")
-	// verbatim matches a command on its own line, and a list of names.
-	verbatim = regexp.MustCompile(`(?m)^  .*|支持的选项：.*|有效的设置：.*|：sed .*`)
+	// verbatim matches a command on its own line or after a colon, a comment in a key list, and a list of names.
+	verbatim = regexp.MustCompile(`(?m)^(  |# ).*|支持的选项：.*|有效的设置：.*|：(sed|sysctl) .*`)
 )
 
 // englishIn returns the English words that remain in the translation of a text.
