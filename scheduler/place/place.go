@@ -123,8 +123,11 @@ func (p Record) Differs(key protocol.JobKey, found *protocol.Preflight) (side, h
 			continue
 		}
 		how = fmt.Sprintf("%s: the node sees %s, but the job uses %s", pathNames[i], have, want)
-		if have.Machine != want.Machine && have.Type == want.Type {
+		switch {
+		case have.Machine != want.Machine && have.Type == want.Type:
 			how += " on another machine"
+		case have.String() == want.String(): // Only their birth times differ.
+			how += ", which has been removed and created again"
 		}
 		return pathNames[i], how
 	}

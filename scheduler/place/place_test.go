@@ -138,3 +138,14 @@ func TestIsPath(t *testing.T) {
 		}
 	}
 }
+
+// A new directory often gets the inode number of the one that it replaces.
+func TestDirectoryThatLooksTheSameIsSaidToBeNew(t *testing.T) {
+	born := func(at int64) trait { return func(id *store.Identity) { id.Born = at } }
+	for found, want := range map[*store.Identity]bool{dir(born(2)): true, dir(born(1), replaced): false} {
+		err := Check(placedJob(t, "a", dir(born(1))), 1, protocol.Preflight{Source: found})
+		if err == nil || strings.Contains(err.Error(), "created again") != want {
+			t.Errorf("Check() = %v, want an error about a directory that was created again: %t", err, want)
+		}
+	}
+}
