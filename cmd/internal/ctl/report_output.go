@@ -31,7 +31,7 @@ type reportOutput struct {
 
 // registerLang adds the flag for the language of the report.
 func (h *reportOutput) registerLang(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&h.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
+	cmd.Flags().StringVar(&h.lang, "lang", "", "`LANGUAGE` of the HTML report: en or zh (default: en)")
 	term.CompleteFlag(cmd, "lang", term.OneOf(report.Languages()...))
 }
 

@@ -85,7 +85,7 @@ Exit codes:
 	fs.BoolVar(&f.migration.release, "release", false, "after a rehearsal, stop protecting the objects that were written to DST since --final")
 	fs.BoolVar(&f.migration.users, "users", false, "carry the users, groups, policies and service accounts from one MinIO server to another")
 	fs.VarP(term.NonEmpty(&f.migration.report), "output", "o", "write the signed report to `FILE` (default: migration-TIME.html)")
-	fs.StringVar(&f.migration.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
+	fs.StringVar(&f.migration.lang, "lang", "", "`LANGUAGE` of the HTML report: en or zh (default: en)")
 	f.migration.gate.Register(fs)
 	term.CompleteFlag(cmd, "lang", term.OneOf(report.Languages()...))
 	cmd.Flag("dry-run").Usage = "show the plan, without writing anything"
