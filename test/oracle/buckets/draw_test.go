@@ -83,6 +83,7 @@ func draw(seed uint64, ordersNull bool) sequence {
 		s.passes = append(s.passes, e)
 	}
 	s.job.Deletes = s.job.Versions && oneIn(2)
+	s.job.RemovesMarkers = s.job.Versions && seed%3 == 1
 	s.hides = s.job.Versions && seed%2 == 1
 	return s
 }
@@ -110,7 +111,7 @@ func (s *sequence) flags() (flags []string) {
 	// These options must change nothing unless the source does. The seed selects them without a draw.
 	add(j.Tags && s.plan.Seed%2 == 0, "--set", "preserve.refresh=true")
 	add(s.plan.Seed%3 == 0, "--set", "preserve.redirects=true")
-	add(j.Versions && s.plan.Seed%3 == 1, "--set", "remove_stale_markers=true")
+	add(j.RemovesMarkers, "--set", "remove_stale_markers=true")
 	add(j.Deletes && s.plan.Seed%5 == 2, "--set", "migration.check=true")
 	add(s.plan.Seed%5 == 3, "--set", "migration.keep_newer=false")
 	add(s.hides, "--set", "migration.hide_newer=true")

@@ -22,6 +22,7 @@ type Job struct {
 	At               time.Time // the zero time selects the current versions
 	Locks, Tags      bool      // preserve.object_lock and preserve.tags
 	Deletes          bool      // the job deletes the objects that the source no longer has
+	RemovesMarkers   bool      // remove_stale_markers
 }
 
 // Selects reports whether the job copies a source bucket.
@@ -215,10 +216,31 @@ func (b *bucketJudge) mayDelete(key string) bool {
 	return b.Job.Deletes && !b.copiesHistories() && !b.Job.excludes(key) && b.source.Keys[key] == nil
 }
 
+// withoutStaleMarkers returns an earlier history of the destination without the markers that the pass has
+// rightly removed. Those are at most as many as the source has lost.
+func (b *bucketJudge) withoutStaleMarkers(key string, was []account.Version) []account.Version {
+	if !b.Job.RemovesMarkers {
+		return was
+	}
+	isMarkerMissingFrom := func(history []account.Version) func(account.Version) bool {
+		return func(v account.Version) bool {
+			return v.Marker && !slices.ContainsFunc(history, func(other account.Version) bool { return sameEntry(v, other) })
+		}
+	}
+	past := b.Past[[2]string{b.name, key}]
+	stale := len(past) - len(slices.DeleteFunc(slices.Clone(past), isMarkerMissingFrom(b.source.Keys[key])))
+	rest := slices.DeleteFunc(slices.Clone(was), isMarkerMissingFrom(b.after.Keys[key]))
+	if len(was)-len(rest) > stale {
+		return was
+	}
+	return rest
+}
+
 // judgeWrites checks the promises that hold whatever the outcome of the pass.
 func (b *bucketJudge) judgeWrites() {
 	for key, was := range b.before.Keys {
 		got := b.after.Keys[key]
+		was = b.withoutStaleMarkers(key, was)
 		kept := len(got) >= len(was) && slices.EqualFunc(was, got[:len(was)], sameEntry)
 		if len(got) == 0 && !b.mayDelete(key) || b.copiesHistories() && !kept {
 			b.breach(Preserves, key, "the history %v became %v", was, got)

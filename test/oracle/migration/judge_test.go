@@ -33,6 +33,10 @@ func withReport(p *Pass) *KeyClaim {
 
 func TestJudgeFindsEachBreach(t *testing.T) {
 	lock := func(p *Pass) { p.After["b"].Keys["k"][0].Lock.LegalHold = true }
+	losesMarker := func(p *Pass) {
+		p.Past = Past{{"b", "k"}: server("a-")["b"].Keys["k"]}
+		p.Source, p.Before, p.After = server("a"), server("a-"), server("a")
+	}
 	for name, c := range map[string]struct {
 		change func(*Pass)
 		want   []Promise
@@ -57,6 +61,11 @@ func TestJudgeFindsEachBreach(t *testing.T) {
 		"missing setting":    {func(p *Pass) { p.Source["b"].Settings[account.Tags] = "x" }, []Promise{Completes}},
 		"overwritten setting": {func(p *Pass) {
 			p.Foreign, p.After["b"].Settings[account.Tags] = map[string]bool{"b": true}, "x"
+		}, []Promise{Preserves}},
+		"removed stale marker": {func(p *Pass) { losesMarker(p); p.Job.RemovesMarkers = true }, nil},
+		"that, unasked":        {losesMarker, []Promise{Preserves}},
+		"removed marker that the source has": {func(p *Pass) {
+			p.Job.RemovesMarkers, p.Succeeded, p.Before, p.After = true, false, server("a-"), server("a")
 		}, []Promise{Preserves}},
 		"wrong ID": {func(p *Pass) { withReport(p).Entries[0].DestinationID = "x" }, []Promise{Reports}},
 		"duplicate named as surplus": {func(p *Pass) {
