@@ -15,13 +15,25 @@ const maxStale = 10000
 
 // noteStray notes a surplus entry that follows the copy of the source's oldest entry.
 func (a *aligner) noteStray(d *store.Version) {
-	// Without versioning, a write could give the ID "null" to a version before the removal arrives.
-	reusableID := d.ID == store.NullVersion && !a.Stores.DestinationState.Enabled
-	if !d.Marker || reusableID || len(a.stale) == maxStale {
-		a.hasStrays = true
-	} else {
+	if a.isRemovable(d) && len(a.stale) < maxStale {
 		a.stale = append(a.stale, d.ID)
+	} else {
+		a.hasStrays = true
 	}
+}
+
+// isRemovable reports whether d is a marker that can safely be deleted by its ID.
+func (a *aligner) isRemovable(d *store.Version) bool {
+	switch {
+	case !d.Marker:
+		return false
+	case d.ID != store.NullVersion:
+		return true
+	case store.SoftwareOf(a.Stores.Destination) == store.SoftwareMinIO:
+		return false // It would replace the null marker with a new one, which hides the current version.
+	}
+	// Without versioning, a write could give the ID "null" to a version before the removal arrives.
+	return a.Stores.DestinationState.Enabled
 }
 
 // RemoveStale removes the destination's stale markers if Pending.Stale is set, and then aligns the

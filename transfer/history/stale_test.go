@@ -6,7 +6,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+type minioStore struct{ *sceneStore }
+
+func (minioStore) Software() string { return store.SoftwareMinIO }
+
 func TestRemoveStale(t *testing.T) {
+	toMinIO := func(s *scene) { s.Stores.Destination = minioStore{&s.sides[theDst]} }
 	cannotRemove := func(s *scene) { s.Stores.Destination = struct{ store.VersionDestination }{s.Stores.Destination} }
 	sceneRows{
 		{"restored at the source", both("a", "a-"), 1},
@@ -14,6 +19,8 @@ func TestRemoveStale(t *testing.T) {
 		{"expired marker", both("b", "a-b"), 0},
 		{"beside a surplus version", both("a", "ax-"), 0},
 		{"null marker", given(both("a", "a-"), theDst.isNull), 1},
+		{"null marker at MinIO", given(both("a", "a-"), theDst.isNull, toMinIO), 0},
+		{"another marker at MinIO", given(both("a", "a-"), toMinIO), 1},
 		{"no versioning", given(both("a", "a-"), suspended), 1},
 		{"null marker without versioning", given(both("a", "a-"), theDst.isNull, suspended), 0},
 		{"the store cannot remove it", given(both("a", "a-"), cannotRemove), different},
