@@ -124,7 +124,7 @@ func TestMessageNamesItsOwnCauseAndRemedy(t *testing.T) {
 	}{
 		"a directory has no keys": {
 			Notice{Kind: CredentialRefused, Reason: denied, Job: &Job{DeniedPath: "/data/in"}},
-			"(EACCES)", "access to /data/in", "访问 /data/in", "credentials"},
+			"EACCES", "access to /data/in", "访问 /data/in", "credentials"},
 		"rejected keys": {
 			Notice{Kind: CredentialRefused, Reason: "source: odd signature", Job: &Job{}},
 			"odd signature", "correct the keys", "更正密钥", "file system"},

@@ -428,3 +428,20 @@ func TestTotalsUseTheWordsOfTheSubject(t *testing.T) {
 		}
 	}
 }
+
+func TestLocationsNameTheirEndpointInTheLanguage(t *testing.T) {
+	job := &Job{Source: "s3://a/ at http://h:1", Destination: "s3://b/c d at h.example"}
+	for lang, want := range map[string][2]string{
+		"en": {job.Source, job.Destination},
+		"zh": {"s3://a/（端点 http://h:1）", "s3://b/c d（端点 h.example）"},
+	} {
+		r, err := NewRenderer(Cluster{}, lang)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rows := r.facts(job)
+		if got := [2]string{rows[1].Value, rows[2].Value}; got != want {
+			t.Errorf("facts() in %s has the locations %q, want %q", lang, got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/tally"
 )
@@ -20,9 +21,12 @@ type row struct {
 
 // facts returns the table rows that describe a job.
 func (r *Renderer) facts(j *Job) []row {
-	rows := []row{{Name: r.word("job"), Value: fmt.Sprintf("%s (%s, %s %d)", j.ID, r.word(j.Type), r.word("pass"), j.Pass)}, {Name: r.word("source"), Value: j.Source}}
+	rows := []row{
+		{Name: r.word("job"), Value: fmt.Sprintf("%s (%s, %s %d)", j.ID, r.word(j.Type), r.word("pass"), j.Pass)},
+		{Name: r.word("source"), Value: catalog.Location(r.lang, j.Source)},
+	}
 	if j.Destination != "" {
-		rows = append(rows, row{Name: r.word("destination"), Value: j.Destination})
+		rows = append(rows, row{Name: r.word("destination"), Value: catalog.Location(r.lang, j.Destination)})
 	}
 	if j.Status != "" {
 		rows = append(rows, row{Name: r.word("phase"), Value: r.word(j.Status)})

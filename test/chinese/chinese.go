@@ -21,9 +21,9 @@ var (
 	word = regexp.MustCompile(`\b[A-Z]?[a-z]{2,}\b`)
 )
 
-// terms are the words that Chinese text keeps: product names, and the names of job keys, values and
-// error classes, which the manual explains.
-var terms = strings.Fields("Amazon Brigade Webhook Parquet auth transient permanent config compare missing update put list open")
+// terms are the words that Chinese text keeps: product names, and the names of job keys and values,
+// which the manual explains.
+var terms = strings.Fields("Amazon Brigade Webhook Parquet config compare missing update put list open")
 
 // English returns the English words in a plain text, apart from the Quotations and the given names.
 func English(text string, names ...string) (words []string) {

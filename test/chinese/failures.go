@@ -51,8 +51,8 @@ func Failures() (texts []string) {
 		fmt.Errorf("source %s: %s", place, refused.Plain()),
 		&store.Error{Op: "list", Status: 500, Err: serverError(internal), Code: "InternalError", RequestID: "17B"},
 		&store.Error{Op: "upload part", Key: key, Err: fmt.Errorf("the connection was closed without a response: %w", io.ErrUnexpectedEOF)},
-		&store.Error{Op: "put", Key: key, Err: syscall.ENOSPC},
-		&store.Error{Op: "open", Key: key, Err: os.ErrPermission},
+		&store.Error{Op: "put", Key: key, Err: syscall.ENOSPC, Code: "ENOSPC"},
+		&store.Error{Op: "open", Key: key, Err: os.ErrPermission, Code: "EACCES"},
 		&store.Error{Op: "open", Key: key, Hint: wire.HintArchived, Code: "InvalidObjectState"},
 		&store.Error{Op: "verify", Key: key, Err: errors.New("md5 of the data sent is 0a1, but the destination reports 0b2")},
 	} {

@@ -32,6 +32,7 @@ func passPage(lang string) *template.Template {
 	words := template.FuncMap{
 		"t":        view.T,
 		"stored":   func(text string) string { return catalog.Translate(lang, text) },
+		"class":    view.ClassText,
 		"language": func() string { return "en" },
 		"location": display.EscapeControls,
 		// label translates a value from the statement, such as a state or an outcome.

@@ -30,6 +30,11 @@ func (v migrationView) Stored(text string) string {
 	return display.EscapeControls(catalog.Translate(v.Lang, text))
 }
 
+// ClassText returns the class of an error. Chinese uses the name that emails have for it.
+func (v migrationView) ClassText(class string) string {
+	return display.EscapeControls(catalog.Mail.Text(v.Lang, class))
+}
+
 // Location returns a source or destination for display, with its endpoint.
 func (v migrationView) Location(plain string) string {
 	place, endpoint, ok := strings.Cut(plain, " at ")

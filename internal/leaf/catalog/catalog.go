@@ -35,6 +35,7 @@ var (
 	Report    = newSection("report")    // the HTML reports
 	Legacy    = newSection("legacy")    // the HTML report of release 0.7.0, which must not change
 	Leftovers = newSection("leftovers") // the list of what a job leaves behind
+	Plan      = newSection("plan")      // the labels in the text of a plan
 	Mail      = newSection("mail")      // keyed by the names in notify/templates/en/words.txt
 	Codes     = newSection("codes")     // keyed by message.Message.Code; {1} is the first argument
 

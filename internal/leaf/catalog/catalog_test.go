@@ -20,7 +20,7 @@ import (
 func TestFilesAreValid(t *testing.T) {
 	sections := map[string]Section{
 		"page": Page, "help": Help, "report": Report, "leftovers": Leftovers, "mail": Mail, "codes": Codes, "stored": stored,
-		"legacy": Legacy,
+		"legacy": Legacy, "plan": Plan,
 	}
 	paths, err := fs.Glob(files, "zh/*")
 	if err != nil || len(paths) < len(sections) {
@@ -89,12 +89,16 @@ func TestTranslateStored(t *testing.T) {
 		"the copy lacks: tag; run again with Y, or accept the loss with X": "副本缺少：tag；请加上 Y 重新运行，或用 X 接受这一损失",
 		"an error; from a store: with a colon":                             "an error; from a store: with a colon",
 		// A value ends with its clause, and a key is never translated.
-		"the source directory is on node a; run another pass": "源目录位于节点 a；请再运行一轮",
-		`put "a\"; the job was edited: b": permission denied`: `写入 "a\"; the job was edited: b"：权限不足`,
-		"tags: the job was edited":                            "tags：任务被修改过",
-		"paused by an operator":                               "由操作员暂停",
-		"{n} objects failed":                                  "{n} objects failed",
-		tooLong:                                               tooLong,
+		"the source directory is on node a; run another pass":   "源目录位于节点 a；请再运行一轮",
+		`put "a\"; the job was edited: b": permission denied`:   `写入 "a\"; the job was edited: b"：权限不足`,
+		"tags: the job was edited":                              "tags：任务被修改过",
+		`put "a, affecting keys b": permission denied (EACCES)`: `写入 "a, affecting keys b"：权限不足（EACCES）`,
+
+		"the destination s3://b/a b at http://h:1 is inside the source s3://b/meet at noon": "目标端 s3://b/a b（端点 http://h:1） 位于源端 s3://b/meet at noon 之内",
+
+		"paused by an operator": "由操作员暂停",
+		"{n} objects failed":    "{n} objects failed",
+		tooLong:                 tooLong,
 	} {
 		if got := Translate(Chinese, english); got != want {
 			t.Errorf("Translate(%q) = %q, want %q", english, got, want)
@@ -105,7 +109,7 @@ func TestTranslateStored(t *testing.T) {
 // A pattern could refer to a slot that it lacks, or be hidden by a longer one.
 func TestEveryPatternTranslatesItsOwnText(t *testing.T) {
 	samples := map[string]string{
-		"{n}": "7", "{q}": `"k"`, "{w}": "W", "{i}": "I", "{v}": "V", "{s}": "S", "{p}": "P", "{m}": "M",
+		"{n}": "7", "{q}": `"k"`, "{w}": "W", "{i}": "I", "{v}": "V", "{s}": "S", "{p}": "P", "{m}": "M", "{h}": "H", "{l}": "L",
 	}
 	for _, p := range patterns() {
 		english := slot.ReplaceAllStringFunc(p.key, func(name string) string { return samples[name] })

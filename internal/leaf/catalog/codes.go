@@ -36,7 +36,7 @@ func translateCode(m *message.Message) string {
 	}
 	translation := Codes.Lookup(m.Code)
 	if translation == "" || len(argument.FindAllString(translation, -1)) != len(m.Args) {
-		return m.Text
+		return Location(Chinese, m.Text) // An argument has no code.
 	}
 	return fill(translation, func(i int) string { return translateCode(m.Args[i]) })
 }

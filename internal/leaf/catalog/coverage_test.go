@@ -23,16 +23,13 @@ import (
 // coveredPackages lists the packages whose errors and warnings reach pages, emails and reports without a
 // code. "/..." includes the packages below.
 var coveredPackages = []string{
-	"conf", "schedule", "placement", "fsm", "api/settings", "internal/job", "internal/remote", "internal/node/jobservice",
-	"internal/node/remoteservice", "internal/node/samefiles", "change/...", "scheduler/...", "transfer/...",
-	"internal/job/bucketsetup/...", "internal/job/browse", "internal/job/destinations", "internal/job/gatecheck",
-	"internal/job/inventory", "internal/job/ledger", "internal/job/moved", "internal/job/plan", "internal/job/selection",
-	"internal/job/survey", "internal/job/switchover",
+	"conf", "schedule", "placement", "fsm", "api", "api/settings", "internal/job/...", "internal/node/...",
+	"internal/remote", "internal/remote/probe", "change/...", "scheduler/...", "transfer/...",
 }
 
 // notForPages matches the functions whose string arguments no page shows: logs, programming errors, text
-// that is searched for or sent in a header, and messages that have a code.
-var notForPages = regexp.MustCompile(`^(panic|message\.New|regexp\.\w+|slog\.\w+|` +
+// that is searched for or sent in a header, messages that have a code, and the OpenAPI document.
+var notForPages = regexp.MustCompile(`^(panic|message\.New|op|openapi\.\w+|.*\.Param|regexp\.\w+|slog\.\w+|` +
 	`(strings|bytes)\.(Contains|Cut|Has|Trim|Index|Split|EqualFold)\w*|.*\.(Debug|Info|Warn|Error)(Context)?|.*\.Log|.*Header\.Set)$`)
 
 // sourceText is a string literal or a concatenation, in which %s replaces the other operands.
@@ -56,6 +53,12 @@ func textsIn(t *testing.T, file string) (texts []sourceText) {
 		case *ast.Field: // Its only string is a tag.
 			return false
 		case *ast.CallExpr:
+			if name := types.ExprString(n.Fun); name == "problemf" || name == "problemWith" {
+				for _, detail := range n.Args[3:] { // Pages show the detail instead of the title.
+					ast.Inspect(detail, visit)
+				}
+				return false
+			}
 			return !notForPages.MatchString(types.ExprString(n.Fun))
 		case *ast.BasicLit, *ast.BinaryExpr:
 			format, operands := formatOf(n.(ast.Expr))
@@ -231,6 +234,11 @@ func englishIn(text string) (words []string) {
 	return words
 }
 
+// isLabel reports whether a text is translated as a whole, by the code that shows it.
+func isLabel(text string) bool {
+	return slices.ContainsFunc([]Section{Help, Leftovers, Report, Legacy}, func(s Section) bool { return s.Lookup(text) != "" })
+}
+
 // With -v, the test logs the number of texts in each package.
 func TestEveryErrorIsTranslated(t *testing.T) {
 	type count struct{ found, translated, exempt int }
@@ -247,14 +255,14 @@ func TestEveryErrorIsTranslated(t *testing.T) {
 		c.found++
 		exemption := slices.IndexFunc(exemptions, func(e exemption) bool { return e.covers(text) })
 		switch words := englishIn(sentence); {
-		case words == nil, Help.Lookup(text.format) != "": // Pages look up a help text as a label.
+		case words == nil, isLabel(text.format):
 			c.translated++
 		case exemption >= 0:
 			c.exempt++
 			usedExemptions[exemption] = true
 		default:
-			t.Errorf("%s:%d: Translate(%q) keeps the English words %q; add its clauses to zh/stored*.tsv, "+
-				"or see testdata/assembled.txt and testdata/exempt.txt", text.file, text.line, sentence, words)
+			t.Errorf("%s:%d: %s: Translate(%q) keeps the English words %q; add its clauses to zh/stored*.tsv, "+
+				"or see testdata/assembled.txt and testdata/exempt.txt", text.file, text.line, text.declaration, sentence, words)
 		}
 		counts[path.Dir(text.file)] = c
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/notify"
@@ -57,5 +58,21 @@ func TestErrorsOfEveryJobKeyAreTranslated(t *testing.T) {
 	}
 	if len(seen) < 500 {
 		t.Errorf("checked %d errors, want at least 500", len(seen))
+	}
+}
+
+// The allowed values of a setting are a text of the help.
+func TestErrorsOfEverySettingAreTranslated(t *testing.T) {
+	choices := regexp.MustCompile(`^\w+(, \w+)+$`) // Users type these words.
+	for _, help := range settings.Helps() {
+		name := strings.Replace(help.Name, "NAME", "a1", 1)
+		err := settings.Check(map[string]string{name: "\n"})
+		if err == nil || choices.MatchString(help.Allowed) {
+			continue
+		}
+		got, want := catalog.Translate(catalog.Chinese, err.Error()), "允许的值："+catalog.Help.Text(catalog.Chinese, help.Allowed)
+		if !strings.HasSuffix(got, want) || strings.HasSuffix(got, help.Allowed) {
+			t.Errorf("Translate(%q) = %q, want it to end with %q in Chinese", err, got, want)
+		}
 	}
 }

@@ -24,6 +24,7 @@ var assembled = []string{
 	"to install the missing settings", "to install the earlier policy", "to use the present policy",
 	"to install the policy, and let anyone read them", "to finish without the policy",
 	"fix that, or leave the users to yourself with migration.users=false",
+	"internal error; see the node's log for details (request",
 	record.ReasonListedTime, record.ReasonListedChecksum, record.ReasonUnlisted,
 	"an age such as 90m, 12h, 7d, 2w, 6M or 1y, off, or a date such as 2024-01-31 (UTC)",
 	"is a file at the destination, so nothing can be written below it",
@@ -43,9 +44,11 @@ func TestStoredTextsExist(t *testing.T) {
 	paths, _ := files.ReadDir("zh")
 	for _, file := range paths {
 		name := file.Name()
-		// The tests of package page compare the hints with the providers, and those of package report
-		// render its sentences.
-		checkedElsewhere := slices.Contains([]string{"stored-system.tsv", "stored-hints.tsv", "stored-report.tsv"}, name)
+		// The tests of package page compare the hints with the providers, and render plans. Those of package
+		// report render its sentences.
+		checkedElsewhere := slices.Contains([]string{
+			"stored-system.tsv", "stored-hints.tsv", "stored-plan.tsv", "stored-report.tsv",
+		}, name)
 		if !strings.HasPrefix(name, "stored") || checkedElsewhere {
 			continue
 		}

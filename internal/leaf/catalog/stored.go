@@ -26,9 +26,11 @@ var slots = map[string]string{
 	"{s}": `((?:[^;]|;\S)+?)`,     // a value that is not translated, and ends before the next "; "
 	"{p}": `((?:[^;:]|[;:]\S)+?)`, // a phrase that is translated in turn, and ends like {v}
 	"{m}": `(.+?)`,                // any number of clauses, which are translated in turn
+	"{h}": `(.+?)`,                // like {m}, or else a text of the help, such as the values of a setting
+	"{l}": `(\w+(?: \w+)?)`,       // a label of the web UI, such as the state of a job
 }
 
-var slot = regexp.MustCompile(`\{[nqwivspm]\}`)
+var slot = regexp.MustCompile(`\{[nqwivspmhl]\}`)
 
 // maxStored is the length in bytes above which a line is not translated. It bounds the recursion,
 // because errors quote text that others have chosen.
@@ -73,16 +75,51 @@ func (p *pattern) translate(text string) (chinese string, ok bool) {
 	if !strings.HasPrefix(text, p.prefix) || !strings.Contains(text, p.literal) {
 		return "", false
 	}
-	found := p.compiled().FindStringSubmatch(text)
+	found := p.compiled().FindStringSubmatchIndex(text)
 	if found == nil {
 		return "", false
 	}
-	return fill(p.chinese, func(i int) string {
-		if p.slots[i] == "{m}" || p.slots[i] == "{p}" {
-			return translateStored(found[i+1])
+	values := slices.Collect(slices.Chunk(found[2:], 2))
+	if splitsName(text, values) {
+		return "", false
+	}
+	return fill(p.chinese, func(i int) string { return translateSlot(p.slots[i], text[values[i][0]:values[i][1]]) }), true
+}
+
+// splitsName reports whether one of the spans has only one end within a name in quotes. The pattern has
+// then matched words of the name.
+func splitsName(text string, spans [][]int) bool {
+	for _, name := range quoted.FindAllStringIndex(text, -1) {
+		inside := func(at int) bool { return name[0] < at && at < name[1] }
+		if slices.ContainsFunc(spans, func(span []int) bool { return inside(span[0]) != inside(span[1]) }) {
+			return true
 		}
-		return found[i+1]
-	}), true
+	}
+	return false
+}
+
+// translateSlot returns the Chinese for the value of a slot.
+func translateSlot(name, value string) string {
+	switch name {
+	case "{h}":
+		return cmp.Or(Help.Lookup(value), translateStored(value))
+	case "{l}":
+		return Page.Text(Chinese, value)
+	case "{m}", "{p}":
+		return translateStored(value)
+	}
+	return Location(Chinese, value)
+}
+
+// locationAtEndpoint matches a bucket with an endpoint, as store.Location.Plain formats it.
+var locationAtEndpoint = regexp.MustCompile(`^(\w+://[^/ ]+/.*) at ([^ ]+[.:][^ ]+)$`)
+
+// Location returns a source or a destination in the language "en" or "zh". Any other text stays as it is.
+func Location(lang, text string) string {
+	if lang != Chinese {
+		return text
+	}
+	return locationAtEndpoint.ReplaceAllString(text, "${1}（端点 ${2}）")
 }
 
 // translateStored returns one line in Chinese, as far as its clauses are known.
