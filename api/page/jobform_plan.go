@@ -215,6 +215,9 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 		}
 	}
 	f.explainWarnings(step)
+	if f.lang == chinese {
+		step.Text = translatePlan(step.Text, step.Messages)
+	}
 	if err := f.warnOfOtherNode(step, planned.Job); err != nil {
 		return err
 	}
