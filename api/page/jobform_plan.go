@@ -216,7 +216,7 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 	}
 	f.explainWarnings(step)
 	if f.lang == chinese {
-		step.Text = translatePlan(step.Text, step.Messages)
+		step.Text = translatePlan(&step.Plan)
 	}
 	if err := f.warnOfOtherNode(step, planned.Job); err != nil {
 		return err

@@ -1,63 +1,65 @@
 package page
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
-	"unicode"
+	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 // The API returns the text of a plan in English, as package plantext formats it. A line that is not
-// indented is a sentence, and the heading of the indented lines below it.
-var (
-	leftoversHeading = regexp.MustCompile(`^(obstacles to the switch|not installed yet|what stays behind|not checked):`)
-	// namesHeading introduces lines that have only the names of objects.
-	namesHeading = regexp.MustCompile(`^[\d,]+ (objects?,|names? differ)`)
-	// reasonsHeading introduces lines that have a name and a reason.
-	reasonsHeading = regexp.MustCompile(`^[\d,]+ (objects?|buckets?) would `)
+// indented is the heading of the indented lines below it, whose cells are separated by planGap or more.
+const planGap = "  "
 
-	// planCell matches the spaces before a cell, and the cell. Two spaces separate cells.
+var (
 	planCell = regexp.MustCompile(`( *)(\S+(?: \S+)*)`)
-	// bucketRow matches a row in the table of buckets: the name, which has no spaces, and two pairs of figures.
+	// labeledRow matches a label that is followed by a figure, and the header of the table of buckets.
+	labeledRow = regexp.MustCompile(`^  \S+( \S+)*  +(\d|OBJECTS )`)
+	// bucketRow matches a bucket's name with its two pairs of figures, and the note that follows them.
 	bucketRow = regexp.MustCompile(`^(  \S+(?: -> \S+)?(?: +(?:-|[\d,]+) +(?:-|[\d.]+ \w+)){2})(.*)`)
 )
 
-const planGap = "  "
-
-// translatePlan returns the text of a plan in Chinese. It omits what stays behind, which the page lists
-// just above the text.
-func translatePlan(text string, coded []*client.Message) string {
-	var lines []string
-	var heading string
-	for line := range strings.SplitSeq(text, "\n") {
+// translatePlan returns the text of a plan in Chinese.
+func translatePlan(p *client.Plan) string {
+	lines, heading := strings.Split(p.Text, "\n"), ""
+	for i, line := range lines {
 		if !strings.HasPrefix(line, planGap) {
 			heading = line
 		}
-		if !leftoversHeading.MatchString(heading) {
-			names, words := cutNames(heading, line)
-			lines = append(lines, names+translateCells(words, coded))
-		}
+		at := endOfNames(heading, line)
+		lines[i] = cmp.Or(translateLeftover(line, p.Leftovers), line[:at]+translateCells(line[at:], p.Messages))
 	}
 	return strings.Join(lines, "\n")
 }
 
-// cutNames splits a line into the part that is the user's text, and the rest.
-func cutNames(heading, line string) (names, words string) {
-	switch {
-	case line == heading, strings.HasPrefix(line, planGap+"… and "):
-		return "", line
-	case namesHeading.MatchString(heading):
-		return line, ""
-	case reasonsHeading.MatchString(heading):
-		at := strings.LastIndex(line, planGap)
-		return line[:at], line[at:]
+// translateLeftover returns "" unless the line describes a leftover. It omits the counts and buckets.
+func translateLeftover(line string, list []client.Leftover) string {
+	for i, e := range list {
+		if strings.HasPrefix(line, planGap+e.What) && strings.HasSuffix(line, e.Reason+"; "+e.Remedy) {
+			e = leftbehind.Translate(list[i:i+1], chinese)[0]
+			return planGap + e.What + "：" + e.Reason + "；" + e.Remedy
+		}
 	}
-	if row := bucketRow.FindStringSubmatch(line); row != nil {
-		return row[1], row[2]
+	return ""
+}
+
+// endOfNames returns the length of the start of a line that is the user's text, which is not translated.
+func endOfNames(heading, line string) int {
+	switch row := bucketRow.FindStringSubmatch(line); {
+	case row != nil:
+		return len(row[1])
+	case line == heading, labeledRow.MatchString(line), strings.HasPrefix(line, planGap+"…"):
+		return 0
+	case strings.LastIndex(line, planGap) > 0: // a name and a reason, or a leftover's detail
+		return strings.LastIndex(line, planGap)
+	case strings.HasSuffix(heading, ":") && catalog.Plan.Lookup(heading) == "": // Names never follow a label.
+		return len(line)
 	}
-	return "", line
+	return 0
 }
 
 // translateCells translates the cells of a line, and keeps the columns aligned.
@@ -66,12 +68,8 @@ func translateCells(line string, coded []*client.Message) (translated string) {
 	for i, cell := range planCell.FindAllStringSubmatch(line, -1) {
 		gap, text := cell[1], translateCell(cell[2], coded)
 		end += columns(cell[0])
-		if i > 0 {
-			room := end - columns(translated) - columns(text)
-			gap = strings.Repeat(" ", max(len(planGap), room))
-			if cell[1] == planGap { // The cell is aligned on the left.
-				gap = planGap
-			}
+		if i > 0 && gap != planGap { // The cell is aligned on the right.
+			gap = strings.Repeat(" ", max(len(planGap), end-columns(translated+text)))
 		}
 		translated += gap + text
 	}
@@ -80,31 +78,17 @@ func translateCells(line string, coded []*client.Message) (translated string) {
 
 // translateCell translates a label, a sentence, or a note that follows the name of its bucket.
 func translateCell(text string, coded []*client.Message) string {
-	if label := catalog.Plan.Lookup(text); label != "" {
-		return label
-	}
 	bucket, note, _ := strings.Cut(text, ": ")
-	if bucket == "bucket" { // A job of one bucket does not name it.
-		bucket = catalog.Plan.Lookup(bucket)
-	}
 	for _, m := range coded {
-		if m.Code == "plan.bucket" && len(m.Args) == 2 {
-			m = m.Args[1]
+		if bucket == "bucket" && m.Text == note { // A job of one bucket does not name it.
+			return catalog.Plan.Text(chinese, bucket) + "：" + TranslateMessage(chinese, note, m)
 		}
-		if m.String() == note {
-			return bucket + "：" + TranslateMessage(chinese, note, m)
+		if m.Code == "plan.bucket" && len(m.Args) == 2 && m.Args[1].String() == note {
+			return bucket + "：" + TranslateMessage(chinese, note, m.Args[1])
 		}
 	}
-	return TranslateMessage(chinese, text)
+	return TranslateMessage(chinese, catalog.Plan.Text(chinese, text))
 }
 
-// columns returns the width of text in a fixed-width font, in which Chinese takes two columns.
-func columns(text string) (n int) {
-	for _, r := range text {
-		n++
-		if unicode.Is(unicode.Han, r) || strings.ContainsRune("（）", r) {
-			n++
-		}
-	}
-	return n
-}
+// columns returns the width of text. A Chinese character has three bytes, and takes two columns.
+func columns(text string) int { return (len(text) + utf8.RuneCountInString(text)) / 2 }

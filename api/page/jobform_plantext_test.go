@@ -33,7 +33,12 @@ func fullForecast(kind string, n int64, note *message.Message) *plan.Forecast {
 	f.SameNames.Count, f.SameNames.First = n, [][]string{{"empty", "EMPTY"}}
 	f.Symlinks, f.EmptyDirs, f.MarkersToCopy, f.CreateBucket = n, n, n, "b0"
 	f.Histories = &history.Survey{Versions: n, Markers: n, Compliance: locked, Governance: locked, LegalHold: history.Locked{Versions: n}}
-	f.Leftovers = leftbehind.Translate([]client.Leftover{{Code: leftbehind.CodeUsers, Cause: leftbehind.CauseUnknown}}, english)
+	f.Leftovers = leftbehind.Translate([]client.Leftover{
+		{Code: "object.tags", Cause: leftbehind.CauseNotStored, Count: n, Bucket: "b3", Detail: "permission denied"},
+		{Code: "bucket.policy", Cause: leftbehind.CausePending, Bucket: "b3"},
+		{Code: leftbehind.CodeUsers, Cause: leftbehind.CauseUnknown},
+	}, english)
+	f.Lost = map[string]int64{"tags": n}
 	f.BucketNotes = []string{note.Text}
 	f.Buckets = []plan.Bucket{
 		{Name: "copied", Create: true, Notes: f.BucketNotes}, {Name: "larger", Problem: "permission denied"},
@@ -44,7 +49,7 @@ func fullForecast(kind string, n int64, note *message.Message) *plan.Forecast {
 
 func TestFullPlanIsTranslated(t *testing.T) {
 	note := message.New("hazard.lifecycle", "the destination bucket has lifecycle rules, which may expire the copies")
-	coded := []*client.Message{message.New("plan.bucket", "%s: %s", "copied", note)}
+	coded := []*client.Message{note, message.New("plan.bucket", "%s: %s", "copied", note)}
 	variants := []func(*plan.Forecast){
 		func(f *plan.Forecast) { f.BoundBy, f.Measured.ReadRate = "listing", 1000 },
 		func(f *plan.Forecast) { f.BoundBy, f.Rate = "bandwidth", 1000 },
@@ -59,7 +64,7 @@ func TestFullPlanIsTranslated(t *testing.T) {
 				f := fullForecast(kind, n, note)
 				vary(f)
 				source := plantext.Format(f)
-				got := translatePlan(source, coded)
+				got := translatePlan(&client.Plan{Text: source, Messages: coded, Leftovers: f.Leftovers})
 				for _, name := range []string{"  " + keyLikeAMessage, "  empty  EMPTY", "  copied：", "  larger  权限不足"} {
 					want := max(1, strings.Count(source, name))
 					if strings.Count(got, name) != want {
@@ -88,7 +93,7 @@ func TestTranslatedPlanKeepsItsColumnsAndBucketNames(t *testing.T) {
   将复制                              3  18 B
   跳过（已存在）                  1,200  1.5 kB
 `
-	if got := translatePlan(source, nil); got != want {
+	if got := translatePlan(&client.Plan{Text: source}); got != want {
 		t.Errorf("translatePlan() =\n%s\nwant\n%s", got, want)
 	}
 }
