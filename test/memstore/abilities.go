@@ -28,7 +28,7 @@ func (s Multipart) CreateUpload(ctx context.Context, key string, opts store.PutO
 	return id, f.Leave()
 }
 
-// Begin opens an upload as CreateUpload or a stranger would.
+// Begin opens an upload as CreateUpload or another client would.
 func (s Multipart) Begin(key string, opts store.PutOptions) string {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
@@ -184,7 +184,7 @@ func (s Multipart) AbortUpload(ctx context.Context, key, id string) error {
 	return f.Leave()
 }
 
-// Copier is a Multipart that copies from other stores of its kind by itself.
+// Copier is a Multipart that copies server-side from other stores of its kind.
 type Copier struct {
 	Multipart
 	Limit int64

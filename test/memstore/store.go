@@ -21,21 +21,21 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Store is an object store in memory with programmable faults. By itself it is a Source and a Destination;
+// Store is an object store in memory with programmable faults. It is a Source and a Destination;
 // Multipart, Disk and Copier add abilities. Its fields may be changed before it is used.
 type Store struct {
 	Caps     store.Capabilities
-	Page     int                                   // keys a page where the caller lets the store choose
+	Page     int                                   // keys per page, unless the caller sets a limit
 	Now      func() time.Time                      // the store's clock
 	ETags    bool                                  // objects have ETags
-	Reports  bool                                  // answers carry sums
-	Show     func(store.Checksums) store.Checksums // what answers show of sums; nil for all
-	Checks   bool                                  // a body whose known sums do not fit is refused, as with Content-MD5
+	Reports  bool                                  // responses include checksums
+	Show     func(store.Checksums) store.Checksums // selects the checksums in responses; nil for all
+	Checks   bool                                  // a body that differs from its declared checksums is rejected
 	MinPart  int64                                 // part limits
 	MaxPart  int64
 	MaxParts int
-	Want     [2]bool                                         // md5, crc64: what WantSums answers
-	Line     func(ctx context.Context, op, key string) error // what lies between: an error ends a call before the store has it
+	Want     [2]bool                                         // whether WantSums returns MD5 and CRC64NVME
+	Line     func(ctx context.Context, op, key string) error // the network; an error ends a call before it reaches the store
 
 	Location string
 
@@ -73,19 +73,18 @@ type Part struct {
 type Fault struct {
 	Op     string // see Store's methods: stat, open, list, put, delete, create, uploads, part, parts, complete, abort, copy, copypart, ranged, writeat, commit
 	Key    string // "" is any key
-	Nth    int    // the first call it strikes, counted from 1 over matching calls; 0 is 1
-	Times  int    // how many calls it strikes; 0 is 1, < 0 is all
-	Err    error  // the call, or with body the reader at offset at, answers this
-	Late   bool   // err comes after the effect: the answer is lost
-	Body   bool   // err, do and short strike the reader that open returned, at offset at
-	Short  bool   // the reader ends early, at offset at
+	Nth    int    // the first matching call that is affected, counted from 1; 0 means 1
+	Times  int    // the number of calls affected; 0 means 1, and a negative value all
+	Err    error  // returned by the call or, with Body, by the reader at offset At
+	Late   bool   // Err is returned after the call has taken effect, like a lost response
+	Body   bool   // Err, Do and Short apply to the reader that Open returned, at offset At
+	Short  bool   // the reader ends early, at offset At
 	At     int64  // offset in the body
-	Flip   bool   // one byte, at offset at, arrives changed
+	Flip   bool   // the byte at offset At is corrupted
 	Lose   bool   // the write is acknowledged and forgotten
-	Do     func() // called when it strikes; must not call the store while body is false
+	Do     func() // called when the fault applies; may call the store only if Body is set
 	seen   int    // matching calls so far
-	Struck int    // calls struck
-
+	Struck int    // calls affected so far
 }
 
 // New returns a store that behaves as S3 does: byte order, conditions, pinned reads, MD5 ETags, metadata.
@@ -129,7 +128,7 @@ func (s *Store) Fail(f Fault) *Fault {
 	return s.Faults[len(s.Faults)-1]
 }
 
-// fault counts a call and returns what strikes it, nil for nothing. s.Mu is held.
+// fault counts a call and returns the fault that applies to it, or nil. s.Mu is held.
 func (s *Store) fault(op, key string) *Fault {
 	s.Calls[op]++
 	var hit *Fault
@@ -168,7 +167,7 @@ func (s *Store) Enter(ctx context.Context, op, key string) (*Fault, error) {
 	return f, nil
 }
 
-// Leave is the error of a call whose answer is lost.
+// Leave returns the error of a call whose response is lost.
 func (f *Fault) Leave() error {
 	if f != nil && f.Late {
 		return f.Err
@@ -188,14 +187,14 @@ func (s *Store) Count(op string) int {
 	return s.Calls[op]
 }
 
-// Set stores an object as somebody else would.
+// Set stores an object as another client would.
 func (s *Store) Set(key string, data []byte, change ...func(*store.Object)) store.Object {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
 	return s.Keep(key, data, store.PutOptions{}, change...)
 }
 
-// Remove deletes an object as somebody else would.
+// Remove deletes an object as another client would.
 func (s *Store) Remove(key string) {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
@@ -221,7 +220,7 @@ func (s *Store) Listed(key string) store.Object {
 	return o
 }
 
-// Leftovers tells what was not given back: readers, uploads, ranged writes; "" if nothing.
+// Leftovers describes the readers, uploads and writes that are still open, or returns "".
 func (s *Store) Leftovers() string {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
@@ -231,7 +230,7 @@ func (s *Store) Leftovers() string {
 	return fmt.Sprintf("%d readers, %d uploads, %d ranged, %d writes", s.Readers, len(s.Uploads), s.Unfinished, s.Writes)
 }
 
-// Shown is what an answer shows of sums.
+// Shown returns the checksums that a response includes.
 func (s *Store) Shown(c store.Checksums) store.Checksums {
 	if s.Show == nil {
 		return c

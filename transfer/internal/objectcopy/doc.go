@@ -17,7 +17,7 @@
 // An option that determines a property of the copy, such as a header, belongs in properties.Rules, because
 // comparisons must know it too. Any other option of a job goes in [Options], which newCopySetup in
 // transfer/copy_env.go fills in from a transfer.Job. [ForVersion] and newBackupCopier derive their own
-// options, and TestDerivedOptions fails until it is told whether they keep a new one. docs/dev/recipes.md
+// options, and TestDerivedOptions fails until its table says whether they keep a new one. docs/dev/recipes.md
 // describes the way from a job file to transfer.Job.
 //
 // An option that varies between objects goes in [Request], and newCopier passes it on to copyState. runCopy
