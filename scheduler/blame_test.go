@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -160,6 +161,7 @@ func TestDeniedObjectsAreTriedOnEachNodeOnce(t *testing.T) {
 				return err
 			})).end(t)
 		}
+		synctest.Wait() // The leader must know all nodes before the first attempt fails.
 		r.submit("a", 0)
 		after(time.Minute)
 		mu.Lock()
