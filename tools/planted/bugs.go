@@ -94,12 +94,12 @@ var bugs = []bug{
 		"return s.matchesBaseline(pieces)",
 		"if BUG { return nil }; return s.matchesBaseline(pieces)"},
 	{"new-options-forget-job", fewSequences, "internal/job/localrun/run.go",
-		"err = im.edit(ctx, j)",
+		"err = rn.edit(ctx, j)",
 		`if BUG && j.Rests() {
-			if j.State != fsm.Succeeded { im.doubted = j.PassClock }
-			err = errors.Join(im.engine.propose(ctx, fsm.RemoveJob{Job: j.ID, Nonce: j.Nonce}), im.submit(ctx))
+			if j.State != fsm.Succeeded { rn.doubted = j.PassClock }
+			err = errors.Join(rn.engine.propose(ctx, fsm.RemoveJob{Job: j.ID, Nonce: j.Nonce}), rn.submit(ctx))
 		} else {
-			err = im.edit(ctx, j)
+			err = rn.edit(ctx, j)
 		}`},
 	{"since-deletes-by-upload-time", fewSequences, "transfer/deletes_select.go",
 		"return job.protectingFilter().LimitsTime() &&",
