@@ -10,12 +10,28 @@ import (
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
+
+// openBucket opens the bucket of a fake S3 server.
+func openBucket(t *testing.T, url string) store.Destination {
+	at, err := store.Parse("s3://bucket/?region=us-east-1&endpoint=" + url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys := store.Credentials{AccessKey: "access", SecretKey: "secret"}
+	s, err := s3.Provider().Open(t.Context(), store.Config{Location: at, Role: store.RoleDestination, Concurrency: 4, Credentials: keys})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	return s
+}
 
 func TestMoveFromAServerWithoutTagsOrConditions(t *testing.T) {
 	const objects = 40
 	server, url := fakes3.Start(t, fakes3.Habits{})
-	source := (&pickyServer{url: url}).open(t, "")
+	source := openBucket(t, url)
 	opts := store.PutOptions{Meta: store.Metadata{ContentType: "text/plain"}}
 	for i := range objects {
 		body := store.Body{Bytes: []byte(moveContent), Size: int64(len(moveContent))}

@@ -21,8 +21,6 @@ var (
 	etagSource      = sourceKind{"multipart ETag", true, checksum.Set{}, "etag"}
 	etagCRCSource   = sourceKind{"multipart ETag and CRC", true, checksum.Set{CRC64NVME: true}, "crc64nvme"}
 	etagCRC32Source = sourceKind{"multipart ETag and CRC32", true, checksum.Set{CRC32: true}, "crc32"}
-	md5Source       = sourceKind{"whole MD5", false, checksum.Set{MD5: true}, "md5"}
-	encryptedSource = sourceKind{"encrypted with CRC", false, checksum.Set{CRC64NVME: true}, "crc64nvme"}
 )
 
 // replace stores data in src as the object "k", in parts of 100 bytes.
@@ -36,38 +34,12 @@ func (k sourceKind) replace(t *testing.T, src *memstore.Store, data []byte) {
 	}
 }
 
-// destinationKind describes the checksums that a destination returns.
-type destinationKind struct {
-	name       string
-	md5, crc64 bool
-	// hidden is set if WantSums asks for MD5s although none is returned, as in a bucket that
-	// encrypts by default and has not shown that yet.
-	hidden bool
-	// ignoresCRC is set if WantSums asks for a CRC although none is returned for parts.
-	ignoresCRC bool
-}
-
-var (
-	fullDestination      = destinationKind{name: "MD5 and CRC", md5: true, crc64: true}
-	md5Destination       = destinationKind{name: "MD5 only", md5: true}
-	encryptedDestination = destinationKind{name: "encrypted", crc64: true, hidden: true}
-)
-
-// create returns an empty store. Like MinIO, it reports no CRC of a completed upload unless its
-// ETags are opaque.
-func (k destinationKind) create() *memstore.Store {
-	dst := memstore.New()
-	dst.Want = [2]bool{k.md5 || k.hidden, k.crc64}
-	dst.Show = func(c store.Checksums) store.Checksums {
-		if !k.md5 {
-			c.MD5, c.PartsMD5 = "", ""
-		}
-		if !k.crc64 || k.ignoresCRC || c.PartsMD5 != "" {
-			c.CRC64NVME = ""
-		}
-		return c
+// showLikeMinIO hides the CRC of a completed upload.
+func showLikeMinIO(c store.Checksums) store.Checksums {
+	if c.PartsMD5 != "" {
+		c.CRC64NVME = ""
 	}
-	return dst
+	return c
 }
 
 // A checkpoint keeps the MD5s that the destination returned for parts that a CRC has verified.
@@ -76,7 +48,7 @@ func TestCheckpointsKeepTheMultipartETag(t *testing.T) {
 		t.Run(from.name, func(t *testing.T) {
 			w := newWindowBench(t, memstore.New())
 			from.replace(t, w.src, content(windowObject, 1))
-			w.dst.Want, w.dst.Show = [2]bool{true, true}, fullDestination.create().Show
+			w.dst.Want, w.dst.Show = [2]bool{true, true}, showLikeMinIO
 			inMemory(w.copyBench)
 			res := w.finish()
 			if res.SourceChecked != from.proof || res.SentChecked != "etag" || w.latest == nil {

@@ -15,10 +15,12 @@ import (
 // Multipart is a Store that takes objects in parts.
 type Multipart struct{ *Store }
 
+// PartLimits implements store.MultipartUploader.
 func (s Multipart) PartLimits() (smallest, largest int64, most int) {
 	return s.MinPart, s.MaxPart, s.MaxParts
 }
 
+// CreateUpload implements store.MultipartUploader.
 func (s Multipart) CreateUpload(ctx context.Context, key string, opts store.PutOptions) (string, error) {
 	f, err := s.Enter(ctx, "create", key)
 	if err != nil {
@@ -38,6 +40,7 @@ func (s Multipart) Begin(key string, opts store.PutOptions) string {
 	return id
 }
 
+// ListUploads implements store.MultipartUploader.
 func (s Multipart) ListUploads(ctx context.Context, key string) ([]store.Upload, error) {
 	if _, err := s.Enter(ctx, "uploads", key); err != nil {
 		return nil, err
@@ -54,6 +57,7 @@ func (s Multipart) ListUploads(ctx context.Context, key string) ([]store.Upload,
 	return out, nil
 }
 
+// UploadPart implements store.MultipartUploader.
 func (s Multipart) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
 	f, err := s.Enter(ctx, "part", key)
 	if err != nil {
@@ -87,6 +91,7 @@ func (s Multipart) keepPart(op, key, id string, n int, data []byte, f *Fault) (s
 	return p, f.Leave()
 }
 
+// ListParts implements store.MultipartUploader.
 func (s Multipart) ListParts(ctx context.Context, key, id string) ([]store.Part, error) {
 	if _, err := s.Enter(ctx, "parts", key); err != nil {
 		return nil, err
@@ -105,6 +110,7 @@ func (s Multipart) ListParts(ctx context.Context, key, id string) ([]store.Part,
 	return out, nil
 }
 
+// CompleteUpload implements store.MultipartUploader.
 func (s Multipart) CompleteUpload(ctx context.Context, key, id string, parts []store.Part, opts store.PutOptions) (store.Object, error) {
 	f, err := s.Enter(ctx, "complete", key)
 	if err != nil {
@@ -171,6 +177,7 @@ func (s Multipart) assemble(u *Upload, parts []store.Part) (data []byte, etag st
 	return data, fmt.Sprintf("%x-%d", m, len(parts)), nil
 }
 
+// AbortUpload implements store.MultipartUploader.
 func (s Multipart) AbortUpload(ctx context.Context, key, id string) error {
 	f, err := s.Enter(ctx, "abort", key)
 	if err != nil {
@@ -190,8 +197,10 @@ type Copier struct {
 	Limit int64
 }
 
+// CanCopyFrom implements store.Copier.
 func (s Copier) CanCopyFrom(src store.Source) bool { return sourceOf(src) != nil }
 
+// CopyLimit implements store.Copier.
 func (s Copier) CopyLimit() int64 { return s.Limit }
 
 // CopySource is a wrapper of a Store from which a Copier may copy. Other wrappers count as other servers.
@@ -227,6 +236,7 @@ func pick(op string, src store.Source, from store.Object) (*Object, error) {
 	return o, nil
 }
 
+// Copy implements store.Copier.
 func (s Copier) Copy(ctx context.Context, src store.Source, from store.Object, key string, opts store.PutOptions) (store.Object, error) {
 	f, err := s.Enter(ctx, "copy", key)
 	if err != nil {
@@ -257,6 +267,7 @@ func (s Copier) Copy(ctx context.Context, src store.Source, from store.Object, k
 	return s.Keep(key, data, opts), f.Leave()
 }
 
+// CopyPart implements store.Copier.
 func (s Copier) CopyPart(ctx context.Context, c store.PartCopy) (store.Part, error) {
 	f, err := s.Enter(ctx, "copypart", c.Key)
 	if err != nil {
@@ -278,6 +289,7 @@ func (s Copier) CopyPart(ctx context.Context, c store.PartCopy) (store.Part, err
 // Disk is a Store that takes ranges of one object in any order.
 type Disk struct{ *Store }
 
+// CreateRanged implements store.RangeWriter.
 func (s *Disk) CreateRanged(ctx context.Context, key string, size int64, opts store.PutOptions) (store.Ranged, error) {
 	if _, err := s.Enter(ctx, "ranged", key); err != nil {
 		return nil, err
@@ -299,6 +311,7 @@ type Ranged struct {
 	done bool
 }
 
+// WriteAt implements store.Ranged.
 func (r *Ranged) WriteAt(p []byte, off int64) (int, error) {
 	f, err := r.s.Enter(r.ctx, "writeat", r.key)
 	if err != nil {
@@ -316,6 +329,7 @@ func (r *Ranged) WriteAt(p []byte, off int64) (int, error) {
 	return n, f.Leave()
 }
 
+// Commit implements store.Ranged.
 func (r *Ranged) Commit(ctx context.Context) (store.Object, error) {
 	f, err := r.s.Enter(ctx, "commit", r.key)
 	if err != nil {
@@ -340,6 +354,7 @@ func (r *Ranged) Commit(ctx context.Context) (store.Object, error) {
 	return o, f.Leave()
 }
 
+// Abort implements store.Ranged.
 func (r *Ranged) Abort() error {
 	r.s.Mu.Lock()
 	defer r.s.Mu.Unlock()

@@ -52,11 +52,13 @@ type Store struct {
 	Writings   map[string]int
 }
 
+// Object is a stored object with its content.
 type Object struct {
 	store.Object
 	Data []byte
 }
 
+// Upload is an open multipart upload.
 type Upload struct {
 	Key   string
 	Began time.Time
@@ -64,6 +66,7 @@ type Upload struct {
 	Parts map[int]Part
 }
 
+// Part is an uploaded part with its content.
 type Part struct {
 	store.Part
 	Data []byte
@@ -281,12 +284,15 @@ func (s *Store) Keep(key string, data []byte, opts store.PutOptions, change ...f
 	return o.Object
 }
 
+// Abilities implements store.Source.
 func (s *Store) Abilities() store.Capabilities { return s.Caps }
 
+// WantSums implements store.Destination.
 func (s *Store) WantSums() store.SumKinds {
 	return store.SumKinds{MD5: s.Want[0], CRC64NVME: s.Want[1]}
 }
 
+// Check implements store.Source.
 func (s *Store) Check(ctx context.Context) (time.Time, error) {
 	if _, err := s.Enter(ctx, "check", ""); err != nil {
 		return time.Time{}, err
@@ -296,6 +302,7 @@ func (s *Store) Check(ctx context.Context) (time.Time, error) {
 	return s.Now(), nil
 }
 
+// Stat implements store.Source.
 func (s *Store) Stat(ctx context.Context, key string) (store.Object, error) {
 	if _, err := s.Enter(ctx, "stat", key); err != nil {
 		return store.Object{}, err
@@ -309,6 +316,7 @@ func (s *Store) Stat(ctx context.Context, key string) (store.Object, error) {
 	return o.Object, nil
 }
 
+// Open implements store.Source.
 func (s *Store) Open(ctx context.Context, key string, opts store.OpenOptions) (io.ReadCloser, store.Object, error) {
 	f, err := s.Enter(ctx, "open", key)
 	if err != nil {
@@ -386,6 +394,7 @@ func (r *memReader) Close() error {
 	return nil
 }
 
+// Close implements store.Source.
 func (s *Store) Close() error { return nil }
 
 // take reads a body as a server does and applies a fault to it.
@@ -436,6 +445,7 @@ func (s *Store) allowed(op, key string, c store.Condition) error {
 	return nil
 }
 
+// Put implements store.Destination.
 func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	f, err := s.Enter(ctx, "put", key)
 	if err != nil {
@@ -463,6 +473,7 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	return o, f.Leave()
 }
 
+// Delete implements store.Destination.
 func (s *Store) Delete(ctx context.Context, key string) error {
 	f, err := s.Enter(ctx, "delete", key)
 	if err != nil {
@@ -480,6 +491,7 @@ type memLister struct {
 	done bool
 }
 
+// List implements store.Source.
 func (s *Store) List(opts store.ListOptions) store.Lister {
 	return &memLister{s: s, opts: opts, from: opts.From}
 }
@@ -523,6 +535,7 @@ func (l *memLister) Close() error {
 	return nil
 }
 
+// ErrLostAnswer is the error of a request whose response is lost.
 var ErrLostAnswer = errors.New("connection reset")
 
 // Alter changes a byte of an object at rest: size, times and metadata stay.

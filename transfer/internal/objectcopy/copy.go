@@ -127,15 +127,15 @@ func newCopier(env Env, req Request) *copier {
 		destination destinationState
 		meta        metadataBuilder
 		copier      copier
-	}{env: env}
-	e, state := &all.env, &all.state
-	*state = copyState{
-		key: req.Source.Key, src: *req.Source, cond: e.conditionOn(req.Existing),
-		serverSide: !req.NoServerSide && e.Options.CopiesServerSide(),
-		form:       copyForm{learned: &e.Learned.rejections},
-		progress:   req.Progress, sharer: req.Sharer, link: req.Link, earlyRead: req.EarlyRead, waiter: req.Waiter,
+	}{env: env, state: copyState{
+		key: req.Source.Key, src: *req.Source,
+		progress: req.Progress, sharer: req.Sharer, link: req.Link, earlyRead: req.EarlyRead, waiter: req.Waiter,
 		mayRename: req.MayRename, mayDefer: req.MayDefer,
-	}
+	}}
+	e, state := &all.env, &all.state
+	state.cond = e.conditionOn(req.Existing)
+	state.serverSide = !req.NoServerSide && e.Options.CopiesServerSide()
+	state.form.learned = &e.Learned.rejections
 	if req.Progress == nil {
 		state.progress = noProgress{}
 	}

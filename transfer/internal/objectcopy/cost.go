@@ -47,9 +47,9 @@ func (c *copier) cost() Cost {
 }
 
 // detailRequests returns the number of requests that read the tags and the ACL of a source object.
-func (job *Options) detailRequests(knowsTags bool) (n int64) {
-	if _, ok := job.Source.(store.TagACLReader); ok {
-		for _, kept := range []bool{job.Keep.Tags && !knowsTags, job.Keep.Access} {
+func (o *Options) detailRequests(knowsTags bool) (n int64) {
+	if _, ok := o.Source.(store.TagACLReader); ok {
+		for _, kept := range []bool{o.Keep.Tags && !knowsTags, o.Keep.Access} {
 			if kept {
 				n++
 			}

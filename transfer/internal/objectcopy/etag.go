@@ -3,8 +3,8 @@ package objectcopy
 import "github.com/bucketbrigade/brigade/transfer/store"
 
 // keepsETags reports whether copies are divided like their sources in order to get the same ETags.
-func (job *Options) keepsETags() bool {
-	return job.Same.Wanted && job.Destination.Abilities().Scheme == "s3"
+func (o *Options) keepsETags() bool {
+	return o.Same.Wanted && o.Destination.Abilities().Scheme == "s3"
 }
 
 // partsThreshold returns the size in bytes from which the object is written in parts. To keep its
@@ -39,10 +39,10 @@ func isMD5(etag, md5 string) bool { return md5 != "" && store.SumsOfETag(etag).M
 
 // lostChecksum returns a loss if a client has stored a SHA checksum with src that the finished copy dst lacks.
 // CRCs do not count, because SDKs and servers add them unasked.
-func (job *Options) lostChecksum(src, dst *store.Object) []store.Loss {
+func (o *Options) lostChecksum(src, dst *store.Object) []store.Loss {
 	const reason = "the copy is stored with another kind of checksum"
 	switch {
-	case !job.keepsETags(), job.Source.Abilities().Scheme != "s3":
+	case !o.keepsETags(), o.Source.Abilities().Scheme != "s3":
 	case src.Sums.SHA256 != "" && dst.Sums.SHA256 == "":
 		return []store.Loss{{What: "checksum", Name: "sha256", Reason: reason}}
 	case src.Sums.SHA1 != "" && dst.Sums.SHA1 == "":

@@ -27,13 +27,13 @@ func (b *metadataBuilder) startDetails(ctx context.Context, laterTags bool) erro
 
 // mayKnowTags reports whether the job preserves the tags of src, and the response to a read may spare the
 // request for them.
-func (job *Options) mayKnowTags(src *store.Object) bool {
-	from := job.Source
-	if job.Histories != nil {
-		from = job.Histories.Source
+func (o *Options) mayKnowTags(src *store.Object) bool {
+	from := o.Source
+	if o.Histories != nil {
+		from = o.Histories.Source
 	}
 	switch {
-	case !job.Keep.Tags, job.Move != nil: // A move relies on no listing.
+	case !o.Keep.Tags, o.Move != nil: // A move relies on no listing.
 		return false
 	case src.Listed.Shows(store.FeatureTags):
 		return true

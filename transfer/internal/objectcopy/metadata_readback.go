@@ -166,6 +166,6 @@ func (c *copier) checkStoredMetadata(ctx context.Context, env *Env) {
 }
 
 // readsMetadataBack reports whether the job checks that its destination stores the metadata that it accepts.
-func (job *Options) readsMetadataBack() bool {
-	return store.MayIgnoreHeaders(job.Destination) && !job.WriteOnly && job.Verify != "none"
+func (o *Options) readsMetadataBack() bool {
+	return store.MayIgnoreHeaders(o.Destination) && !o.WriteOnly && o.Verify != "none"
 }

@@ -49,9 +49,9 @@ type partBounds struct {
 }
 
 // partBounds returns the destination's limits on parts together with the job's part size.
-func (job *Options) partBounds(to store.MultipartUploader) partBounds {
+func (o *Options) partBounds(to store.MultipartUploader) partBounds {
 	smallest, largest, most := to.PartLimits()
-	return partBounds{minSize: smallest, maxSize: largest, maxParts: most, chosen: job.PartSize, anySize: job.keepsETags()}
+	return partBounds{minSize: smallest, maxSize: largest, maxParts: most, chosen: o.PartSize, anySize: o.keepsETags()}
 }
 
 // choose returns the job's part size, increased if the object would otherwise have too many parts.

@@ -27,8 +27,6 @@ func jobKeepsXattrs(s *scene) { s.job.Keep.Xattrs = true }
 
 func jobMigrates(s *scene) { s.job.Same.Wanted, s.job.Same.AllKinds = true, true }
 
-func jobStamps(s *scene) { s.job.Same.Stamps = true }
-
 func wasDamaged(s *scene) { s.damaged = true }
 
 func wasFound(s *scene) { s.found = true }
@@ -170,12 +168,9 @@ func keyIs(key string) sceneFact {
 
 var (
 	bothStatted   = given(theSrc.isStatted, theDst.isStatted)
-	bothFiles     = given(theSrc.isFile, theDst.isFile)
 	bothFolders   = given(keyIs("k/"), theSrc.holds(""), theDst.holds(""), theSrc.isDir, theDst.isDir)
 	noCommonSum   = given(theSrc.hasNoSums, theDst.hasNoSums)
 	nothingIsRead = given(theSrc.gets(0, "open"), theDst.gets(0, "open"))
-	// exactStamp gives the copy the upload time of its source, with a fraction of a second.
-	exactStamp = given(jobStamps, theSrc.later(time.Millisecond), theDst.at(-10), theDst.later(time.Millisecond))
 )
 
 // sceneServer adds optional abilities to a store.

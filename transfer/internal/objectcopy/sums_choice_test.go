@@ -89,7 +89,8 @@ func TestWantedSums(t *testing.T) {
 		{chooser{s, false, false}, "checksum", ecmaSum.Merge(md5), summedBefore, checksum.Set{CRC64ECMA: true}},
 		{chooser{s, true, true}, "checksum", ecmaSum, summedAfter, checksum.Set{MD5: true, CRC64NVME: true, CRC64ECMA: true}},
 	} {
-		if diff := cmp.Diff(tc.want, chooseSums(&Options{Rules: properties.Rules{Destination: tc.dst}, Verify: tc.verify}, tc.src, tc.sent), cmp.AllowUnexported(checksum.Set{})); diff != "" {
+		options := &Options{Rules: properties.Rules{Destination: tc.dst}, Verify: tc.verify}
+		if diff := cmp.Diff(tc.want, chooseSums(options, tc.src, tc.sent), cmp.AllowUnexported(checksum.Set{})); diff != "" {
 			t.Errorf("row %d: chooseSums() mismatch (-want +got):\n%s", i, diff)
 		}
 	}
