@@ -138,3 +138,24 @@ func TestBundlesDoNotChangeTheResultOfAPass(t *testing.T) {
 		t.Error("no file was bundled, want most of them to be")
 	}
 }
+
+// The other names of a file are linked to its copy, which a bundle would not have written yet.
+func TestFileWithHardLinksIsNotBundled(t *testing.T) {
+	from, to := t.TempDir(), t.TempDir()
+	first := filepath.Join(from, "a")
+	err := errors.Join(os.WriteFile(first, []byte("data"), 0o600), os.Link(first, filepath.Join(from, "b")),
+		os.WriteFile(filepath.Join(from, "single"), []byte("data"), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dst := &switchedDisk{realDisk: openRealDisk(t, to, store.RoleDestination).(realDisk), bundles: true}
+	b := newBench(t, openRealDisk(t, from, store.RoleSource), dst)
+	b.job.Keep.HardLinks = true
+	if _, err := b.one(&Task{Kind: Scan}); err != nil {
+		t.Fatal(err)
+	}
+	b.drain()
+	if got := dst.files.Load(); got != 1 {
+		t.Errorf("%d files were bundled, want only the one without links", got)
+	}
+}
