@@ -119,7 +119,7 @@ func KeyHelps() []KeyHelp {
 		{"preserve.hard_links", "boolean", "false", "", "true",
 			"Keep the names of a hard-linked file linked. The source and destination must be file systems."},
 		{"preserve.xattrs", "boolean", "false", "", "true",
-			"Copy the extended attributes of files, including POSIX ACLs."},
+			"Copy the extended attributes of files, including POSIX and NFSv4 ACLs."},
 		{"preserve.dir_times", "boolean", "false", "", "true",
 			"Give directories the same modification times and permissions as at the source. The source and destination must be file systems."},
 		{"preserve.object_lock", "boolean", "false", "", "true",

@@ -252,7 +252,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 			SkewNanos: int64(passed.DestinationClockOffset - passed.SourceClockOffset),
 		}
 		if state.Level() >= 2 {
-			start.LeftBehind = passed.LeftBehind.Names()
+			start.LeftBehind = passed.FeatureNames()
 		}
 		if state.Level() >= 3 {
 			start.Ends, start.Survey = passed.ResolvedEnds().At(state.Level()), passed.Survey.At(state.Level())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -234,12 +235,36 @@ func (job *Job) omittedHeaders(src, dst *store.Object) (lost []store.Loss) {
 }
 
 // xattrDifference describes how the attributes of src differ from those of dst, which comes from a
-// Stat, or returns "" if they do not.
+// Stat, or returns "" if they do not. In a job that refreshes files, it adds FeatureXattrs to src if dst
+// lacks only attributes that it cannot have; see noteUnstorableXattrs.
 func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (reason string, err error) {
 	if !e.policy.comparesProperties {
 		return "", nil
 	}
 	// The check of a migration accepts what its copy has listed as unsupported.
 	lenient := e.policy.repairsProperties || e.job.Keep.OptionalTags
-	return e.job.rules().XattrDifference(ctx, e.requests, src, dst, lenient)
+	rules := e.job.rules()
+	if !e.policy.refreshesAccess {
+		return rules.XattrDifference(ctx, e.requests, src, dst, lenient)
+	}
+	if reason, err = rules.XattrDifference(ctx, e.requests, src, dst, false); reason == "" || err != nil {
+		return "", err
+	}
+	reason, err = rules.XattrDifference(ctx, e.requests, src, dst, lenient)
+	src.Features |= store.FeatureXattrs.If(reason == "" && err == nil)
+	return reason, err
+}
+
+// noteUnstorableXattrs adds a loss to r if xattrDifference has found an attribute that the copy cannot have.
+// The source may have gained it since it was copied, in which case no write has reported it.
+func (e *taskEnv) noteUnstorableXattrs(ctx context.Context, src, dst *store.Object, r *record.Record) error {
+	marked := e.policy.refreshesAccess && src.Features&store.FeatureXattrs != 0
+	if !marked || dst == nil {
+		return nil
+	}
+	reason, err := e.job.rules().XattrDifference(ctx, e.requests, src, dst, false)
+	if reason != "" {
+		r.Lost = record.MergeLosses(r.Lost, record.LossLines([]store.Loss{{What: "xattr", Reason: reason}}))
+	}
+	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -13,6 +14,8 @@ const (
 	inspectTimeout = 5 * time.Second
 	// versionSamplePage is the number of keys among which sampleVersions picks the newest.
 	versionSamplePage = 100
+	// smbACLs is the name of the feature of a source on an SMB mount.
+	smbACLs = "smb acl"
 )
 
 // SourceFeatures returns the features of the source bucket that a copy job does not copy. It sends
@@ -33,6 +36,21 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 		found |= job.sampleVersions(ctx)
 	}
 	return found&^job.rules().KeptFeatures() | times
+}
+
+// FileFeatures is like SourceFeatures for the properties of a source's files, and returns their names.
+func (job *Job) FileFeatures() (names []string) {
+	files, ok := job.Source.(store.ACLStore)
+	if !ok || job.Type != TypeCopy {
+		return nil
+	}
+	if job.Keep.AccessTimes && !job.rules().KeepsAccessTimes() {
+		names = append(names, properties.AccessTimeLoss)
+	}
+	if files.HasUncheckedACLs() {
+		names = append(names, smbACLs)
+	}
+	return names
 }
 
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent

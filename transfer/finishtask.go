@@ -22,6 +22,7 @@ func (t *taskRun) finishDestination(ctx context.Context) (err error) {
 		Protects:  t.timeProtector(), Join: t.newJoiner(store.ListOptions{Whole: true}),
 	}
 	defer f.Join.Close()
+	f.AccessTimes = keep.AccessTimes
 	if t.job.List != nil {
 		f.Keys = func(visit func(string) error) error { return t.eachListedKey(ctx, visit) }
 	}

@@ -222,6 +222,9 @@ func (job *Job) keepPermissions() {
 	if files, ok := to.(store.FileSystem); ok && job.Type == TypeCopy && (job.Keep.DirTimes || job.Keep.Xattrs) {
 		files.UnlockDirs() // the Finish task restores their permissions
 	}
+	if files, ok := to.(store.ACLStore); ok && job.Keep.Xattrs {
+		files.KeepACLs(job.Type == TypeVerify)
+	}
 	if job.BackupDir != "" || job.trash() != "" {
 		to.KeepPermissions(originals{job})
 	} else if from, ok := job.Source.(store.PermissionSource); ok {

@@ -69,6 +69,9 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 	if err == nil {
 		err = w.refreshAccess(ctx, src, nil, r)
 	}
+	if err == nil {
+		err = w.noteUnstorableXattrs(ctx, src, it.dst, r)
+	}
 	if err == nil && w.mayBeUnrecorded(src, it.dst, it.failedClass) { // A property that was just set is no loss.
 		err = inspectCopy(ctx, w.copyEnv(), src, it.dst, r)
 	}

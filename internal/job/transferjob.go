@@ -36,6 +36,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 	// Settings that depend on tags must wait for the same pass.
 	job.DeferTags = spec.Migration.DeferTags && spec.Buckets.LateSettings == fsm.LateAtCutover
 	job.Move = moveOf(spec.Move)
+	job.Keep.AccessTimes = spec.Migration.SameObjects && !spec.Move.Enabled
 	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.
 		job.SourceBucket = open.source.Bucket

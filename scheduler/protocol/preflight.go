@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -33,6 +34,9 @@ type Preflight struct {
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
 	// LeftBehind holds the features of the source bucket that the job does not copy.
 	LeftBehind store.Features `json:"left_behind,omitempty"`
+	// FileFeatures is like LeftBehind for a source on a file system. It holds names, separated by commas,
+	// because an older leader could not decode further bits.
+	FileFeatures string `json:"file_features,omitempty"`
 	// Survey holds the facts of the buckets. It is set only for a pass that has yet to start.
 	Survey *fsm.Survey `json:"survey,omitempty"`
 	// Listing is the result of the preflight of a parent job, which lists buckets instead of opening them.
@@ -136,4 +140,13 @@ func (e *transientError) As(target any) bool {
 		*to = &store.Error{Op: "open", Class: ClassOutage, Err: e.error}
 	}
 	return ok
+}
+
+// FeatureNames returns the names of the features in LeftBehind and FileFeatures.
+func (p *Preflight) FeatureNames() []string {
+	names := p.LeftBehind.Names()
+	if p.FileFeatures != "" {
+		names = append(names, strings.Split(p.FileFeatures, ",")...)
+	}
+	return names
 }

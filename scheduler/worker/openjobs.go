@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
@@ -124,6 +125,7 @@ func (o *openJobs) acquire(ctx context.Context, key protocol.JobKey, job *fsm.Jo
 		e.job.Traffic = cmp.Or(e.job.Traffic, &request.Traffic{})
 		e.job.ConfirmStamps(ctx)
 		e.preflight.LeftBehind = e.job.SourceFeatures(ctx)
+		e.preflight.FileFeatures = strings.Join(e.job.FileFeatures(), ",")
 	}
 	close(e.ready)
 	o.mu.Lock()

@@ -69,7 +69,7 @@ func (t *Task) copyAttributes(key string, from, to *os.File) error {
 	if !t.DirTimes || have.ModTime().Equal(want.ModTime()) {
 		return nil
 	}
-	return t.setTime(key, to, want.ModTime())
+	return t.setTime(key, to, want)
 }
 
 func (t *Task) isRoot() bool {
@@ -100,13 +100,23 @@ func (t *Task) setMode(key string, dir *os.File, want, have fs.FileMode) {
 	if want == have {
 		return
 	}
-	if err := dir.Chmod(want); err != nil {
+	chmod := (*os.File).Chmod
+	if t.Xattrs {
+		chmod = xattr.Chmod // keeps an NFSv4 ACL
+	}
+	if err := chmod(dir, want); err != nil {
 		t.lose(key, store.Loss{What: "permissions", Reason: causeOf(err)})
 	}
 }
 
-func (t *Task) setTime(key string, dir *os.File, want time.Time) error {
-	if err := t.to.SetDirTime(key, want); err != nil {
+func (t *Task) setTime(key string, dir *os.File, source fs.FileInfo) (err error) {
+	want := source.ModTime()
+	if to, ok := t.to.(store.DirTimesWriter); ok && t.AccessTimes {
+		err = to.SetDirTimes(key, source)
+	} else {
+		err = t.to.SetDirTime(key, want)
+	}
+	if err != nil {
 		return err
 	}
 	now, err := dir.Stat()

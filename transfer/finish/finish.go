@@ -38,6 +38,8 @@ type Task struct {
 	Filter   *filter.Filter
 	// The properties to preserve. Owner applies to directories only together with DirTimes or Xattrs.
 	HardLinks, DirTimes, Xattrs, Owner bool
+	// AccessTimes gives a directory its access time too, whenever it gets its modification time.
+	AccessTimes bool
 	// Update prevents changing the modification time of a file by linking it.
 	Update bool
 	// KeepFiles prevents changing any attribute of a file by linking it. It is for jobs that must not

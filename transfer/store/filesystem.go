@@ -39,6 +39,12 @@ type AccessWriter interface {
 	SetAccess(key string, have FileStatus, owner Owner, mode fs.FileMode) error
 }
 
+// DirTimesWriter is a FileSystem that can also set the access time of a directory.
+type DirTimesWriter interface {
+	// SetDirTimes is like SetDirTime for both times of the directory that like describes.
+	SetDirTimes(key string, like fs.FileInfo) error
+}
+
 // FileID identifies a file on one machine. Clients of the same network file system have different
 // device numbers, so a FileID must never be stored or sent to another node.
 type FileID struct{ Device, Inode uint64 }

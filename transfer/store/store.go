@@ -316,6 +316,8 @@ type FlushWaiter interface {
 type PutOptions struct {
 	Meta    Metadata
 	ModTime time.Time // the content's modification time, which a file system sets on the file
+	// AccessTime is the access time that a file system sets together with ModTime. Zero sets none.
+	AccessTime time.Time
 	// UploadTime is the time that a VersionStamper reports for the object. Zero means that of the write.
 	UploadTime time.Time
 	Owner      *Owner       // used by an OwnerKeeper; nil means the current user
@@ -411,6 +413,8 @@ type Object struct {
 	// number or a hash of a weak ETag, or 0 if unknown. It may also differ for identical content,
 	// for example between two mounts.
 	Identity int64
+	// Accessed is a file's access time in Unix nanoseconds, or 0 if unknown. It is never compared.
+	Accessed int64
 
 	// The small fields are adjacent to avoid padding, because listings hold many objects.
 

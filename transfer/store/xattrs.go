@@ -23,6 +23,16 @@ type XattrStore interface {
 	// "/". For a regular file, version describes the file that they were read from.
 	Xattrs(key string) (attrs Xattrs, version Object, err error)
 	// StorableXattrs returns the attributes in want that a new copy of the existing file at key
-	// would keep. It makes no visible change.
+	// would keep. It makes no visible change, unless ACLStore.KeepACLs allows that.
 	StorableXattrs(key string, want Xattrs) Xattrs
+}
+
+// ACLStore is a store whose files may have the ACLs of a file server.
+type ACLStore interface {
+	// KeepACLs makes AccessWriter.SetAccess keep a file's NFSv4 ACL, which a chmod would rewrite, and lets
+	// StorableXattrs try such ACLs on temporary files. If the caller only checks the store, the times of
+	// their directories are restored.
+	KeepACLs(onlyChecks bool)
+	// HasUncheckedACLs reports whether files may have SMB ACLs, which Xattrs does not return.
+	HasUncheckedACLs() bool
 }

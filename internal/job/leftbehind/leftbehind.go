@@ -163,7 +163,11 @@ func (b *builder) addLosses() {
 		b.add(client.Leftover{Code: codeMarkers, Cause: CauseUnsupported})
 	}
 	for kind, n := range b.Lost {
-		if code := objectCode(kind); n > 0 {
+		switch code := objectCode(kind); {
+		case n <= 0:
+		case code == codeAccessTime: // Only the first copy that lacks it reports it.
+			b.add(client.Leftover{Code: code, Cause: b.objectCause(code)})
+		default:
 			b.add(client.Leftover{Code: code, Cause: b.objectCause(code), Count: n})
 		}
 	}
@@ -204,6 +208,10 @@ func (b *builder) objectCause(code string) string {
 	switch {
 	case code == codeStricterLock:
 		return CauseStricter
+	case code == codeSMBACL:
+		return CauseUnknown
+	case code == codeAccessTime:
+		return CauseUnsupported
 	case code == codeUploadTime && b.Lost["upload time"] == 0: // Otherwise the copies are older than the job.
 		return CauseUnsupported
 	case (code == CodeEncryption || code == CodeRedirects) && b.Survey.PassMode() == fsm.ModeHistories:

@@ -32,6 +32,8 @@ const (
 	codeMarkers      = "object.markers"
 	codeUploadTime   = "object.upload_time"
 	codeVersionID    = "object.version_id"
+	codeAccessTime   = "object.access_time"
+	codeSMBACL       = "object.smb_acl"
 
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
@@ -102,6 +104,8 @@ var properties = map[string]struct {
 	"object.unreadable_header":      {name: "headers that a server hides, if any"},
 	"object.metadata":               {name: "user metadata"},
 	"object.mtime":                  {name: "modification times"},
+	codeAccessTime:                  {name: "access times"},
+	codeSMBACL:                      {name: "SMB ACLs"},
 	"object.checksum":               {name: "stored SHA256 and SHA1 checksums"},
 	"object.etag":                   {name: "ETags"},
 	codeUploadTime:                  {name: "Last-Modified times"},

@@ -89,7 +89,7 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 	o.EmptyDirs = work.PreviewedEmptyDirs
 	o.kept = work.Histories.Features() | store.FeatureRedirect.If(work.Keep.Redirects) |
 		store.FeatureTags.If(work.Keep.Tags && work.Destination.Abilities().Tags)
-	o.LeftBehind = work.SourceFeatures(ctx).Names()
+	o.LeftBehind = append(work.SourceFeatures(ctx).Names(), work.FileFeatures()...)
 	if _, ok := work.Source.(store.BucketInspector); ok {
 		o.settingRequests = maxSettingRequests
 	}

@@ -24,6 +24,8 @@ type Learned struct {
 
 	readBackStopped, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
 
+	lostAccessTime atomic.Bool // a copy has been reported to lack its access time
+
 	unannouncedFailure atomic.Pointer[time.Time] // nil until a part without a checksum has failed
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"maps"
 	"strconv"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
@@ -27,6 +28,7 @@ type metadataBuilder struct {
 	unsetOwner   *store.Owner        // the source's owner if this process may not set it; otherwise nil
 	xattrs       *xattr.Transfer     // nil unless the job preserves extended attributes
 	written      store.Metadata      // the metadata in the latest putOptions
+	sentAtime    time.Time           // the access time in the latest putOptions; zero if it had none
 	rewrite      *properties.Rewrite // nil unless the object is written only to get the requested values
 	tagsDue      bool                // the source's tags are yet to be added to details
 	beforeCommit func() error        // replaces the lease check before a rename; may be nil
@@ -54,6 +56,8 @@ func (b *metadataBuilder) buildOptions(comparable bool, content []byte) store.Pu
 	if b.Options.Same.Stamps && b.src.ModTime.Unix() > 0 { // MinIO takes an earlier time for a missing one.
 		opts.UploadTime = b.src.ModTime
 	}
+	opts.AccessTime = b.accessTime()
+	b.sentAtime = opts.AccessTime
 	b.res.Lost = nil
 	if b.Options.Keep.MD5 && b.src.Kind == store.KindObject {
 		opts.Meta = b.withMD5(opts.Meta, content)

@@ -31,6 +31,7 @@ func (c *copier) putMarker(ctx context.Context) error {
 			return err
 		}
 	}
+	c.meta.loadDirAccessTime(ctx)
 	opts := c.meta.putOptions(true, nil)
 	opts.Kind = store.KindDir
 	if c.Options.IsFilledMarker(&c.src) {

@@ -72,6 +72,7 @@ func (c *copier) result(err error) Result {
 	r.dropLossesOfCopiedHeaders(c.serverSide, c.Options.Requested)
 	r.Lost = append(r.Lost, c.meta.lostOwner()...)
 	r.Lost = append(r.Lost, c.meta.lostTime(&r.Destination)...)
+	r.Lost = append(r.Lost, c.meta.lostAccessTime(&r.Destination)...)
 	r.Lost = append(r.Lost, c.Options.LostETag(&c.src, &r.Destination)...)
 	r.Lost = append(r.Lost, c.Options.lostChecksum(&c.src, &r.Destination)...)
 	r.Lost = append(r.Lost, c.meta.lostEncryption()...)

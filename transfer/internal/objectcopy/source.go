@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
@@ -35,9 +36,10 @@ type sourceState struct {
 	changes sourceChanges
 	noETag  bool // the latest response had no ETag
 
-	ctime     time.Time // the file's change time before it was read; see recordCtime
-	identity  int64     // the file's store.Object.Identity at that time
-	ctimeSeen time.Time // when ctime and identity were recorded
+	ctime     time.Time    // the file's change time before it was read; see recordCtime
+	identity  int64        // the file's store.Object.Identity at that time
+	ctimeSeen time.Time    // when ctime and identity were recorded
+	accessed  atomic.Int64 // the file's store.Object.Accessed before its first read, in any round
 
 	head      []byte          // the first bytes, if they were read to find the content type
 	prehashed *readPiece      // the result of reading the file in advance for its MD5

@@ -29,6 +29,7 @@ func (s sourceReader) recordCtime(now *store.Object) { s.recordCtimeAt(now, s.No
 
 // recordCtimeAt is like recordCtime, for a read that began no earlier than the time seen.
 func (s sourceReader) recordCtimeAt(now *store.Object, seen time.Time) {
+	s.accessed.CompareAndSwap(0, now.Accessed)
 	if s.ctime.IsZero() {
 		s.ctime, s.identity, s.ctimeSeen = now.Written, now.Identity, seen
 	}

@@ -18,6 +18,7 @@ const (
 	TagLoss        = "tag"
 	EncryptionLoss = "encryption"
 	RedirectLoss   = "website redirect"
+	AccessTimeLoss = "access time"
 )
 
 // The values of store.Loss.Reason that a later pass recognizes or repeats.

@@ -40,8 +40,9 @@ type Preserve struct {
 	MD5Hex      bool // record it under ossimport's name too; requires MD5
 	ContentType bool // infer a missing Content-Type from the name or the first bytes
 	HardLinks   bool // link the copies of names that are hard links to one file
-	Xattrs      bool // keep extended attributes, including POSIX ACLs
+	Xattrs      bool // keep extended attributes, including POSIX and NFSv4 ACLs
 	DirTimes    bool // keep the modification times of directories
+	AccessTimes bool // give files and directories the access times of their sources
 	Redirects   bool // keep website redirects
 	// MediaTypes is "rclone" or "aws" to infer a Content-Type as that tool does, or "".
 	MediaTypes string
@@ -92,6 +93,13 @@ func (r *Rules) KeepsHardLinks() bool {
 // KeepsXattrs reports whether the job copies extended attributes from or to a file system.
 func (r *Rules) KeepsXattrs() bool {
 	return r.Keep.Xattrs && xattr.Involves(r.Source, r.Destination)
+}
+
+// KeepsAccessTimes reports whether the job preserves access times, and both of its stores have them.
+func (r *Rules) KeepsAccessTimes() bool {
+	_, from := r.Source.(store.FileSystem)
+	_, to := r.Destination.(store.FileSystem)
+	return r.Keep.AccessTimes && from && to
 }
 
 // KeptFeatures returns the features that the job's options preserve.

@@ -37,12 +37,16 @@ func (d *disk) SetAccess(key string, have store.FileStatus, owner store.Owner, m
 	if now := statusOf(info); !now.SameVersion(have) || now.Owner != have.Owner {
 		return newError(store.Changed, op, key, "the file has changed")
 	}
-	return classify(op, key, setAccess(f, have.Owner, owner, mode))
+	return classify(op, key, d.setAccess(f, have.Owner, owner, mode))
 }
 
-func setAccess(f *os.File, was, owner store.Owner, mode fs.FileMode) error {
+func (d *disk) setAccess(f *os.File, was, owner store.Owner, mode fs.FileMode) error {
+	keepsACL := d.acls.preserved.Load()
 	if owner != was {
-		attrs, _ := xattr.Of(f).Read() // Not every file system has attributes.
+		attrs, err := xattr.Of(f).Read() // Not every file system has attributes.
+		if err == nil && attrs[xattr.NFS4ACL] == "" {
+			keepsACL = false
+		}
 		complete, err := changeOwner(f.Chown, owner)
 		if err == nil && len(attrs) > 0 { // A chown removes security.capability.
 			_, err = xattr.Of(f).Apply(&store.XattrUpdate{Want: attrs})
@@ -53,6 +57,9 @@ func setAccess(f *os.File, was, owner store.Owner, mode fs.FileMode) error {
 		if !complete {
 			mode &^= fs.ModeSetuid | fs.ModeSetgid
 		}
+	}
+	if keepsACL {
+		return unlessRefused(xattr.Chmod(f, mode))
 	}
 	return unlessRefused(f.Chmod(mode))
 }

@@ -24,6 +24,11 @@ func (d *disk) OpenDir(key string) (*os.File, error) {
 
 // SetDirTime implements store.FileSystem.
 func (d *disk) SetDirTime(key string, mtime time.Time) error {
+	return d.setDirTimes(key, time.Time{}, mtime)
+}
+
+// setDirTimes sets the times of a directory. A zero atime leaves the access time unchanged.
+func (d *disk) setDirTimes(key string, atime, mtime time.Time) error {
 	const op = "set time"
 	if d.role == store.RoleSource {
 		return newError(store.Permanent, op, key, "the store was opened as a source and is read-only")
@@ -33,7 +38,7 @@ func (d *disk) SetDirTime(key string, mtime time.Time) error {
 		return err
 	}
 	defer dir.close()
-	return classify(op, key, setTime(dir.Root, ".", mtime))
+	return classify(op, key, setTimes(dir.Root, ".", atime, mtime))
 }
 
 // DirOwner implements store.FileSystem.

@@ -2,6 +2,7 @@ package file
 
 import (
 	"context"
+	"io/fs"
 	"os"
 	"time"
 
@@ -50,4 +51,9 @@ func (e escaped) OpenDir(key string) (*os.File, error) {
 // SetDirTime implements store.FileSystem.
 func (e escaped) SetDirTime(key string, mtime time.Time) error {
 	return keyError(e.disk.SetDirTime(e.PathOf(key), mtime))
+}
+
+// SetDirTimes implements store.DirTimesWriter.
+func (e escaped) SetDirTimes(key string, like fs.FileInfo) error {
+	return keyError(e.disk.SetDirTimes(e.PathOf(key), like))
 }

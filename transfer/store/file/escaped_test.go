@@ -191,7 +191,7 @@ func TestEscapedTranslatesEveryKey(t *testing.T) {
 	for _, keyless := range []string{
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
 		"Single", "SweepTemp", "DirChanged", "DirOwner", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
-		"AssumeSingle",
+		"AssumeSingle", "KeepACLs", "HasUncheckedACLs",
 	} {
 		handled[keyless] = true
 	}

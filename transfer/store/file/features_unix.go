@@ -22,7 +22,7 @@ func hasHardLinks(info fs.FileInfo) bool {
 }
 
 // hasXattrs reports whether an open file has extended attributes that a user would miss in a copy.
-// It makes one system call.
+// It makes one system call, and two more on an NFSv4 mount.
 func hasXattrs(f *os.File) bool {
 	raw, err := f.SyscallConn()
 	if err != nil {
@@ -43,10 +43,13 @@ func listsXattrs(fd int) bool {
 	if err != nil {
 		return errors.Is(err, unix.ERANGE)
 	}
+	listsACL := false
 	for name := range bytes.SplitSeq(names[:n], []byte{0}) {
-		if len(name) > 0 && !xattr.IsLocal(string(name)) {
+		if string(name) == xattr.NFS4ACL {
+			listsACL = true
+		} else if len(name) > 0 && !xattr.IsLocal(string(name)) {
 			return true
 		}
 	}
-	return false
+	return listsACL && xattr.HasNFS4ACL(fd)
 }

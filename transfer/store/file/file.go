@@ -74,6 +74,7 @@ type disk struct {
 	folds     foldCache
 	recent    recentFolders
 	failures  entryFailures
+	acls      aclState
 	permitted atomic.Pointer[store.PermissionSource] // source of permissions to copy; nil if none
 	owners    atomic.Pointer[store.Owned]            // source of directory owners to copy; nil if none
 	recovers  atomic.Bool                            // see RecoverWhileListing

@@ -63,7 +63,7 @@ func (d *disk) guardText(dir *os.Root, key, name string, size int64) error {
 	if d.role != store.RoleSource || !d.guard.MayBeOwn(name, size) {
 		return nil
 	}
-	f, err := d.openNamed(dir, key, name)
+	f, err := d.openNamed(dir, key, name, nil)
 	if err != nil {
 		return nil // the error is reported when the file is read
 	}

@@ -57,7 +57,7 @@ func (d *disk) openFile(dir folder, key, name string) (*os.File, fs.FileInfo, er
 		if err != nil {
 			return nil, nil, err
 		}
-		f, err := d.openNamed(dir.Root, key, name)
+		f, err := d.openNamed(dir.Root, key, name, before)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -80,12 +80,14 @@ func (d *disk) openFile(dir folder, key, name string) (*os.File, fs.FileInfo, er
 }
 
 // openNamed opens the file for key, which is name in dir. It does not block if the file has been
-// replaced by a pipe.
-func (d *disk) openNamed(dir *os.Root, key, name string) (*os.File, error) {
-	if d.options.links == linksFollow {
-		return os.OpenFile(d.native(key), os.O_RDONLY|openNonblock, 0)
-	}
-	return dir.OpenFile(name, os.O_RDONLY|openNonblock, 0)
+// replaced by a pipe. info describes the file, and may be nil.
+func (d *disk) openNamed(dir *os.Root, key, name string, info fs.FileInfo) (*os.File, error) {
+	return openKeepingAtime(info, func(flag int) (*os.File, error) {
+		if d.options.links == linksFollow {
+			return os.OpenFile(d.native(key), os.O_RDONLY|openNonblock|flag, 0)
+		}
+		return dir.OpenFile(name, os.O_RDONLY|openNonblock|flag, 0)
+	})
 }
 
 func (d *disk) statBeforeOpen(dir folder, key, name string) (fs.FileInfo, error) {

@@ -29,7 +29,7 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	var fd int
 	err = dir.withFD(func(dirFD int) (err error) {
 		const flags = syscall.O_RDONLY | syscall.O_NOFOLLOW | syscall.O_NONBLOCK | syscall.O_NOCTTY | syscall.O_CLOEXEC
-		fd, err = syscall.Openat(dirFD, name, flags, 0)
+		fd, err = openKeepingAtime(info, func(flag int) (int, error) { return syscall.Openat(dirFD, name, flags|flag, 0) })
 		return err
 	})
 	if err != nil {

@@ -92,7 +92,7 @@ func describeFile(key string, info fs.FileInfo) (store.Object, fs.FileInfo, erro
 	case isFile(info):
 		return store.Object{
 			Key: key, Size: info.Size(), ModTime: info.ModTime().UTC(), Written: changeTime(info),
-			Identity: inodeNumber(info), Features: store.FeatureHardLink.If(hasHardLinks(info)),
+			Identity: inodeNumber(info), Features: store.FeatureHardLink.If(hasHardLinks(info)), Accessed: accessedOf(info),
 		}, info, nil
 	case mode.IsDir():
 		return store.Object{}, info, errIsDir
@@ -166,7 +166,7 @@ func (d *disk) statDir(op, key string) (store.Object, error) {
 		return store.Object{}, classify(op, key, err)
 	}
 	o := directoryObject(key, info)
-	o.Meta = &store.Metadata{}
+	o.Meta, o.Accessed = &store.Metadata{}, accessedOf(info)
 	return o, nil
 }
 

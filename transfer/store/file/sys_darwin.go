@@ -39,7 +39,9 @@ func renameNoReplace(oldfd int, oldname string, newfd int, newname string) error
 	return unix.RenameatxNp(oldfd, oldname, newfd, newname, unix.RENAME_EXCL)
 }
 
-// setTime sets the file's modification time.
-func (t *tempFile) setTime(mtime time.Time) error { return setTime(t.dir.Root, t.name, mtime) }
+// setTime sets the file's times.
+func (t *tempFile) setTime(atime, mtime time.Time) error {
+	return setTimes(t.dir.Root, t.name, atime, mtime)
+}
 
 func newRawFile(fd int, name string) *rawFile { return &rawFile{os.NewFile(uintptr(fd), name)} }

@@ -55,14 +55,14 @@ func renameNoReplace(oldfd int, oldname string, newfd int, newname string) error
 	return unix.Renameat2(oldfd, oldname, newfd, newname, unix.RENAME_NOREPLACE)
 }
 
-// setTime sets the file's modification time through its descriptor, which saves a lookup of its
+// setTime sets the file's times through its descriptor, which saves a lookup of its
 // name. Package unix has no futimens, which is utimensat without a path.
-func (t *tempFile) setTime(mtime time.Time) error {
+func (t *tempFile) setTime(atime, mtime time.Time) error {
 	spec, err := unix.TimeToTimespec(mtime)
 	if err != nil {
 		return err
 	}
-	times := [2]unix.Timespec{{Nsec: unix.UTIME_OMIT}, spec}
+	times := [2]unix.Timespec{atimeSpec(atime), spec}
 	for {
 		_, _, errno := unix.Syscall6(unix.SYS_UTIMENSAT, t.f.Fd(), 0, uintptr(unsafe.Pointer(&times)), 0, 0, 0)
 		if errno == 0 {

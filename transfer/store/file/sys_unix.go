@@ -31,6 +31,7 @@ func openNames(dir *os.Root) (*os.File, error) {
 	if err != nil {
 		return nil, &fs.PathError{Op: "dup", Path: f.Name(), Err: err}
 	}
+	keepDirAtime(fd)
 	return os.NewFile(uintptr(fd), f.Name()), nil
 }
 

@@ -143,12 +143,12 @@ func leadsTo(*os.File, string, fs.FileInfo) bool { return false }
 // setTime sets the file's modification time through the handle that wrote it. Windows may update the
 // time when a handle that has written is closed, and so undo a change made through another handle
 // (https://learn.microsoft.com/windows/win32/sysinfo/file-times).
-func (t *tempFile) setTime(mtime time.Time) error {
+func (t *tempFile) setTime(atime, mtime time.Time) error {
 	if !fitsNanoseconds(mtime) {
 		return nil // package os could not read it back; the engine reports the time as lost
 	}
 	written := windows.NsecToFiletime(mtime.UnixNano())
-	return windows.SetFileTime(windows.Handle(t.f.Fd()), nil, nil, &written)
+	return windows.SetFileTime(windows.Handle(t.f.Fd()), nil, atimeSpec(atime), &written)
 }
 
 // maxDescriptors is the number of handles that the store may assume. Windows allows millions.

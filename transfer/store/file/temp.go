@@ -90,7 +90,9 @@ func (t *tempFile) commit(ctx context.Context, opts store.PutOptions) (store.Obj
 
 // published describes the file after it has been renamed.
 func (t *tempFile) published() store.Object {
-	return store.Object{Key: t.key, Size: t.info.Size(), ModTime: t.info.ModTime().UTC(), Written: t.publishedAt(t.info)}
+	o := store.Object{Key: t.key, Size: t.info.Size(), ModTime: t.info.ModTime().UTC(), Written: t.publishedAt(t.info)}
+	o.Accessed = accessedOf(t.info)
+	return o
 }
 
 // publishedAt returns the ctime that publish gave to the file described by before. Later passes use
@@ -132,7 +134,7 @@ func (t *tempFile) setAttrs(opts *store.PutOptions) (err error) {
 		return err
 	}
 	if !opts.ModTime.IsZero() {
-		if err := t.setTime(opts.ModTime); err != nil && !refusesTimes(err) {
+		if err := t.setTime(opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
 			return err
 		}
 	}

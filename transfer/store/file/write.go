@@ -7,7 +7,6 @@ import (
 	"io"
 	"runtime"
 	"strings"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -87,7 +86,7 @@ func (d *disk) putDir(ctx context.Context, key string, opts store.PutOptions) (s
 		return store.Object{}, err
 	}
 	if !opts.ModTime.IsZero() {
-		if err := dir.Chtimes(".", time.Time{}, opts.ModTime); err != nil && !refusesTimes(err) {
+		if err := dir.Chtimes(".", opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
 			return store.Object{}, classify("put", key, err)
 		}
 	}

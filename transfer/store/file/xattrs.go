@@ -35,7 +35,7 @@ func (d *disk) StorableXattrs(key string, want store.Xattrs) store.Xattrs {
 			return err
 		})
 		if err != nil {
-			want = e.Supported(want)
+			want = d.withStorableNFS4(key, e, e.Supported(want))
 		}
 		return nil
 	})
@@ -94,6 +94,9 @@ func (t *tempFile) setAccess(u *store.XattrUpdate) error {
 	}
 	if hasACL, err := xattr.Of(t.f.osFile()).Apply(u); hasACL || err != nil {
 		return err
+	}
+	if _, ok := u.Want[xattr.NFS4ACL]; ok {
+		return unlessRefused(xattr.Chmod(t.f.osFile(), t.perm))
 	}
 	return setPermissions(t.f, xattr.LimitMode(t.perm, u.Want[xattr.AccessACL]))
 }

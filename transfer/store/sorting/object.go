@@ -56,7 +56,7 @@ func appendObject(b []byte, o *store.Object) []byte {
 	flags := flagsOf(o)
 	b = append(b, byte(o.Kind), flags, byte(o.Features))
 	b = binary.AppendVarint(binary.AppendUvarint(b, mask), o.Size)
-	b = binary.AppendVarint(b, o.Identity)
+	b = binary.AppendVarint(binary.AppendVarint(b, o.Identity), o.Accessed)
 	for _, f := range fields {
 		if *f != "" {
 			b = appendText(b, *f)
@@ -161,6 +161,7 @@ func decodeObject(key string, b []byte) (store.Object, error) {
 	mask := r.unsigned()
 	o.Size = r.signed()
 	o.Identity = r.signed()
+	o.Accessed = r.signed()
 	for i, f := range texts(&o) {
 		if mask&(1<<i) != 0 {
 			*f = r.text()

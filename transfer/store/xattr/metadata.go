@@ -60,9 +60,12 @@ func fromMetadata(m *store.Metadata) (store.Xattrs, []store.Loss) {
 func portable(attrs store.Xattrs, reason string) (kept store.Xattrs, lost []store.Loss) {
 	kept = store.Xattrs{}
 	for _, name := range slices.Sorted(maps.Keys(attrs)) {
-		if isPortable(name) {
+		switch {
+		case isPortable(name):
 			kept[name] = attrs[name]
-		} else {
+		case name == NFS4ACL:
+			lost = append(lost, loss(name, "an NFSv4 ACL is copied only between NFSv4 mounts"))
+		default:
 			lost = append(lost, loss(name, reason))
 		}
 	}

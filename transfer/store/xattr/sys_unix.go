@@ -4,6 +4,7 @@ package xattr
 
 import (
 	"errors"
+	"io/fs"
 
 	"golang.org/x/sys/unix"
 )
@@ -69,6 +70,19 @@ func getFollowing(path, name string) (string, error) {
 	return readSized(func(buf []byte) (int, error) {
 		return Entry{}.call(nil, func() (int, error) { return unix.Getxattr(path, name, buf) })
 	})
+}
+
+// HasNFS4ACL reports whether the open regular file fd may have an NFSv4 ACL that says more than its mode.
+func HasNFS4ACL(fd int) bool {
+	acl, err := readSized(func(buf []byte) (int, error) {
+		return Entry{}.call(nil, func() (int, error) { return unix.Fgetxattr(fd, NFS4ACL, buf) })
+	})
+	acl, err = beyondMode(acl, err, func() (fs.FileMode, error) {
+		var s unix.Stat_t
+		err := unix.Fstat(fd, &s)
+		return fs.FileMode(s.Mode).Perm(), err
+	})
+	return acl != "" || err != nil
 }
 
 func (e Entry) set(name, value string) error {

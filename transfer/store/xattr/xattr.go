@@ -1,5 +1,5 @@
-// Package xattr copies extended attributes, including POSIX ACLs, between files and through the
-// user metadata of object stores.
+// Package xattr copies extended attributes, including POSIX and NFSv4 ACLs, between files and
+// through the user metadata of object stores.
 //
 // Attributes fall into three groups:
 //
@@ -9,6 +9,9 @@
 //   - All others are privileged, such as security.capability and trusted.*. They are copied between
 //     file systems if the process has the right to, but never to or from metadata. Anyone who can
 //     write to a bucket could otherwise make a root process install a program with capabilities.
+//
+// An NFSv4 ACL is copied only between file systems too, and never translated. It counts as an attribute
+// only if it says more than the file's mode.
 //
 // This package is not a supported API; only api/client is.
 package xattr
@@ -35,7 +38,8 @@ const (
 func IsLocal(name string) bool {
 	switch name {
 	case "security.selinux", "security.SMACK64", "security.ima", "security.evm",
-		"system.nfs4_acl", "system.nfs4_dacl", "system.nfs4_sacl", "system.cifs_acl",
+		"system.nfs4_dacl", "system.nfs4_sacl", // NFSv4.1 shows the parts of an ACL a second time
+		"system.cifs_acl",
 		"btrfs.compression", "com.apple.provenance", "com.apple.decmpfs",
 		"trusted.SGI_ACL_FILE", "trusted.SGI_ACL_DEFAULT", // XFS shows root each ACL a second time
 		"lustre.lov", "trusted.lov", "trusted.lma", "trusted.link":
@@ -74,8 +78,8 @@ func (e Entry) Read() (store.Xattrs, error) {
 		if name == "" || IsLocal(name) {
 			continue
 		}
-		value, err := e.get(name)
-		if errors.Is(err, errNoAttr) { // removed in the meantime
+		value, err := e.value(name)
+		if errors.Is(err, errNoAttr) { // removed in the meantime, or an ACL that only repeats the mode
 			continue
 		}
 		if err != nil {
@@ -89,17 +93,32 @@ func (e Entry) Read() (store.Xattrs, error) {
 	return attrs, nil
 }
 
+// value is like get, but treats an NFSv4 ACL that only repeats the mode as absent.
+func (e Entry) value(name string) (string, error) {
+	if name != NFS4ACL {
+		return e.get(name)
+	}
+	acl, err := e.ReadNFS4()
+	if err == nil && acl == "" {
+		err = errNoAttr
+	}
+	return acl, err
+}
+
 // Apply sets and removes attributes as u specifies, and writes nothing if they already match. It
 // records in u.Lost those that the file system rejects. hasACL reports whether the entry now has the
 // wanted access ACL, which also determines its permission bits.
 //
-// Changing a file's owner or content clears its capabilities, so Apply must come after both.
+// Changing a file's owner or content clears its capabilities, so Apply must come after both. A
+// later change of the mode must use Chmod if u has an NFSv4 ACL.
 func (e Entry) Apply(u *store.XattrUpdate) (hasACL bool, err error) {
 	have, err := e.Read()
 	if err != nil {
 		return false, err
 	}
 	u.Lost = nil
+	_, hadNFS4 := have[NFS4ACL]
+	delete(have, NFS4ACL)
 	for _, name := range slices.Sorted(maps.Keys(have)) {
 		if _, wanted := u.Want[name]; wanted || u.FromMetadata && (isACL(name) || !isPortable(name)) {
 			continue
@@ -118,6 +137,9 @@ func (e Entry) Apply(u *store.XattrUpdate) (hasACL bool, err error) {
 	}
 	// ACLs come first, so that they get the space if a file system limits the total size.
 	for _, name := range byPriority(u.Want) {
+		if name == NFS4ACL {
+			continue
+		}
 		lost := len(u.Lost)
 		if value, ok := have[name]; !ok || value != u.Want[name] {
 			if err := e.change(u, name, "set", func() error { return e.set(name, u.Want[name]) }); err != nil {
@@ -126,7 +148,7 @@ func (e Entry) Apply(u *store.XattrUpdate) (hasACL bool, err error) {
 		}
 		hasACL = hasACL || name == AccessACL && len(u.Lost) == lost
 	}
-	return hasACL, nil
+	return hasACL, e.applyNFS4(u, hadNFS4)
 }
 
 // change makes one change. It records a rejection in u.Lost, and returns any other error.

@@ -1,0 +1,23 @@
+package file
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+)
+
+// includesSMB reports whether a directory is on an SMB mount, or has one below it.
+func includesSMB(dir *heldDir) bool {
+	mounts, _ := mountinfo.Read() // Without /proc, the caller still asks the directory for its ACL.
+	return hasSMBMount(mounts, dir.dirID.mount, dir.path)
+}
+
+// hasSMBMount is includesSMB for the directory at path, which is in the mount with the ID home.
+func hasSMBMount(mounts []mountinfo.Mount, home uint64, path string) bool {
+	return slices.ContainsFunc(mounts, func(m mountinfo.Mount) bool {
+		included := m.ID == home || strings.HasPrefix(m.Point, strings.TrimSuffix(path, "/")+"/")
+		isSMB := m.Type == "cifs" || m.Type == "smb3"
+		return included && isSMB
+	})
+}
