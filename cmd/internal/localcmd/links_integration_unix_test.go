@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/output"
 )
@@ -336,18 +337,60 @@ func TestDirTimesAreSetLast(t *testing.T) {
 	}
 }
 
-func TestDocumentedRsyncEquivalent(t *testing.T) {
+// nasGuideExamples returns the arguments of each brigade command in the guide "Migrate a NAS", with the
+// bench's directories in place of the mounts.
+func nasGuideExamples(b *treetest.Bench, guides string) (examples [][]string) {
+	b.T.Helper()
+	page, err := os.ReadFile("../../../docs/" + guides + "/migrate-a-nas.md")
+	mustSucceed(b.T, err)
+	text := strings.NewReplacer("\\\n", "", "/mnt/old", b.Src, "/mnt/new", b.Dst, `"`, "",
+		"migration.html", filepath.Join(b.Dir, "migration.html")).Replace(string(page))
+	for line := range strings.Lines(text) {
+		if command, ok := strings.CutPrefix(line, "brigade "); ok {
+			command, _, _ = strings.Cut(command, " # ")
+			examples = append(examples, strings.Fields(command))
+		}
+	}
+	return examples
+}
+
+func TestNASGuide(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"guides", "zh/guides"} {
-		page, err := os.ReadFile("../../../docs/" + name + "/links-and-directories.md")
-		mustSucceed(t, err)
-		_, example, _ := strings.Cut(string(page), "```sh\nbrigade ")
-		example, _, _ = strings.Cut(example, "```")
-		b := snapshots(t)
-		setAge(b, "tue", time.Hour)
-		b.Run(exitcode.OK, strings.Fields(strings.NewReplacer("\\\n", "", "/mnt/old", b.Src, "/mnt/new", b.Dst).Replace(example))...)
-		wantLinks(b, "mon/f tue/f wed/f")
-		wantDirs(b, ".", "tue")
+	b := snapshots(t)
+	examples := nasGuideExamples(b, "guides")
+	if chinese := nasGuideExamples(b, "zh/guides"); !slices.EqualFunc(examples, chinese, slices.Equal) {
+		t.Fatalf("the Chinese guide has the examples %q, want %q", chinese, examples)
+	}
+	for command, want := range map[string]int{"migrate": 4, "copy": 1, "ctl": 3} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			b := snapshots(t)
+			setAge(b, "tue", time.Hour)
+			n := &treetest.Node{Bench: b, Data: filepath.Join(b.Dir, "data")}
+			if command == "ctl" {
+				n.Env["BRIGADE_DATA"] = n.Data
+				n.Start()
+			}
+			ran := 0
+			for _, args := range nasGuideExamples(b, "guides") {
+				if args[0] != command {
+					continue
+				}
+				if command == "migrate" {
+					args = append(args, "--yes")
+				}
+				b.Run(exitcode.OK, args...)
+				if command == "ctl" {
+					n.Reaches("nas", fsm.Succeeded)
+				}
+				ran++
+			}
+			if ran != want {
+				t.Errorf("the guide has %d examples of %s, want %d", ran, command, want)
+			}
+			wantLinks(b, "mon/f tue/f wed/f")
+			wantDirs(b, ".", "tue")
+		})
 	}
 }
 
