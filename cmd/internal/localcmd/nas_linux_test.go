@@ -125,6 +125,7 @@ func TestNFS4ACLsThatTheServerRejectsOrChangesAreReported(t *testing.T) {
 			t.Errorf("a dry run changed the ctime of a directory from %v to %v, want it to write nothing", before, after)
 		}
 		removeFromSource(b, "d/gone") // Trying the ACLs must not make its directory look replaced.
+		awaitSelected(b, 1, deleteAll...)
 		wantLeftovers(t, finish(b, exitcode.OK).Job, "object.xattr not_stored 2")
 		wantTree(b, "d", "d/changed", "d/rejected")
 		wantDirs(b, ".", "d")
