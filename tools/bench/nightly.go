@@ -17,9 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/dustin/go-humanize"
-	fusefs "github.com/hanwen/go-fuse/v2/fs"
-	"github.com/hanwen/go-fuse/v2/fuse"
 
+	"github.com/bucketbrigade/brigade/test/slowfs"
 	"github.com/bucketbrigade/brigade/tools/bench/bare"
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
@@ -87,11 +86,11 @@ func (t *trial) runNightly(ctx context.Context) (run results.Run, err error) {
 	seen := trees
 	if t.from == slowDisk {
 		seen = filepath.Join(t.dir, "mount")
-		server, mountErr := mountSlow(trees, seen, t.latency)
+		mount, mountErr := slowfs.Mount(trees, seen, slowfs.Options{Delay: t.latency, Cache: runTimeout})
 		if mountErr != nil {
 			return run, mountErr
 		}
-		defer func() { err = errors.Join(err, server.Unmount()) }()
+		defer func() { err = errors.Join(err, mount.Unmount()) }()
 	}
 	from, to := filepath.Join(seen, "source"), filepath.Join(seen, "destination")
 	if run, err = t.time(ctx, command{args: t.syncArgs(from, to)}); err != nil {
@@ -184,62 +183,6 @@ func lastChange(dir string, want int) (last int64, err error) {
 		err = fmt.Errorf("%s has %d files, want %d", dir, found, want)
 	}
 	return last, err
-}
-
-// slowFS delays the calls that a walk makes, as a network file system would. The kernel caches their
-// results for the whole run, and reading a directory does not return the attributes of its files.
-type slowFS struct {
-	fuse.RawFileSystem
-	delay time.Duration
-}
-
-func (s slowFS) Lookup(cancel <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
-	time.Sleep(s.delay)
-	return s.RawFileSystem.Lookup(cancel, in, name, out)
-}
-
-func (s slowFS) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
-	time.Sleep(s.delay)
-	return s.RawFileSystem.GetAttr(cancel, in, out)
-}
-
-func (s slowFS) OpenDir(cancel <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
-	time.Sleep(s.delay)
-	return s.RawFileSystem.OpenDir(cancel, in, out)
-}
-
-func (s slowFS) ReadDir(cancel <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
-	time.Sleep(s.delay)
-	return s.RawFileSystem.ReadDir(cancel, in, out)
-}
-
-// mountSlow creates the directory at, and mounts a slow view of dir on it.
-func mountSlow(dir, at string, delay time.Duration) (*fuse.Server, error) {
-	root, err := fusefs.NewLoopbackRoot(dir)
-	if err := errors.Join(err, os.Mkdir(at, 0o700)); err != nil {
-		return nil, err
-	}
-	view := fusefs.NewNodeFS(root, &fusefs.Options{EntryTimeout: new(runTimeout), AttrTimeout: new(runTimeout)})
-	server, err := fuse.NewServer(slowFS{view, delay}, at, &fuse.MountOptions{DirectMount: true, DisableReadDirPlus: true})
-	if err != nil {
-		return nil, fmt.Errorf("mount a FUSE file system: %w", err)
-	}
-	go server.Serve()
-	return server, server.WaitMount()
-}
-
-// checkFUSE returns an error unless this user can mount a FUSE file system.
-func checkFUSE() error {
-	dir, err := os.MkdirTemp("", "brigade-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	server, err := mountSlow(os.TempDir(), filepath.Join(dir, "mount"), 0)
-	if err != nil {
-		return err
-	}
-	return server.Unmount()
 }
 
 // runDeletion syncs two buckets of one MinIO server. Both have the object "kept", and the destination

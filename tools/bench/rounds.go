@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/netlab"
+	"github.com/bucketbrigade/brigade/test/slowfs"
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
 
@@ -88,8 +89,8 @@ func (b *bench) selectWorkloads(ctx context.Context) error {
 		case b.only == "" && !w.published():
 		case w.usesMinIO() && minioErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, minioErr)
-		case w.from == slowDisk && checkFUSE() != nil:
-			fmt.Printf("skipping %s: %v\n", w.ID, checkFUSE())
+		case w.from == slowDisk && slowfs.Available() != nil:
+			fmt.Printf("skipping %s: %v\n", w.ID, slowfs.Available())
 		case w.Nodes > 0 && labErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, labErr)
 		default:
