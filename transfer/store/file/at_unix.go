@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -73,13 +74,13 @@ func (f folder) renameNew(oldname, newname string) (supported bool, err error) {
 // leadsStraightTo is like leadsTo for the prefix of a directory below f, but also requires that no
 // part of the path is a symbolic link.
 func (f folder) leadsStraightTo(prefix string, info fs.FileInfo) bool {
-	err := f.withFD(func(fd int) error {
-		var now unix.Stat_t
-		for i := range len(prefix) - 1 {
+	var now unix.Stat_t
+	err := f.withFD(func(fd int) (err error) {
+		for i := range len(prefix) {
 			if prefix[i] != '/' {
 				continue
 			}
-			if err := unix.Fstatat(fd, prefix[:i], &now, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+			if now, err = inodeAt(fd, prefix[:i]); err != nil {
 				return err
 			}
 			if now.Mode&unix.S_IFMT != unix.S_IFDIR {
@@ -88,7 +89,11 @@ func (f folder) leadsStraightTo(prefix string, info fs.FileInfo) bool {
 		}
 		return nil
 	})
-	return err == nil && leadsTo(f.file, prefix[:len(prefix)-1], info)
+	want, ok := info.Sys().(*syscall.Stat_t)
+	if err != nil || !ok {
+		return false
+	}
+	return now.Dev == want.Dev && now.Ino == want.Ino
 }
 
 // permAt returns the permissions of the entry at a path below the open root. It fails for a symbolic

@@ -86,7 +86,7 @@ func (d *disk) makeRoot() (*os.Root, error) {
 // resolution takes place.
 type folder struct {
 	*os.Root
-	file  *os.File // the same directory, for direct system calls; nil if it is opened on demand
+	file  *os.File // the same directory, only for calls relative to it; nil if it is opened on demand
 	owned bool
 	users *atomic.Int32 // reference count of a shared handle; nil if not shared
 	// newPerm caches the permissions that a new file gets in this directory, with permKnown set. It

@@ -37,6 +37,8 @@ type foldCache struct {
 	mu   sync.Mutex
 	dirs map[string]*foldingDir // the value is nil for directories that do not fold names
 	own  map[string]bool        // directories known to exist under exactly this path
+
+	probing flights
 }
 
 // foldingDir is a directory that treats differently spelled names as the same name. Its lock is
@@ -51,15 +53,19 @@ type foldingDir struct {
 // at returns the state of the directory for prefix, or nil if that directory distinguishes all
 // names. The argument entry is the name of any existing entry, which is used for the test.
 func (f *foldCache) at(dir nameProber, prefix, entry string) (*foldingDir, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if known, ok := f.dirs[prefix]; ok {
+	if known, ok := f.tested(prefix); ok {
 		return known, nil
 	}
 	other := otherCase(entry)
 	if other == entry {
 		return nil, nil // a name without letters cannot be used for the test
 	}
+	if done := f.probing.join(prefix); done != nil {
+		defer done()
+	} else if known, ok := f.tested(prefix); ok {
+		return known, nil
+	}
+	// The test holds no lock, because its round trips would delay the writes to all other directories.
 	var found *foldingDir
 	same, err := dir.same(entry, other)
 	if err == nil && same {
@@ -68,11 +74,30 @@ func (f *foldCache) at(dir nameProber, prefix, entry string) (*foldingDir, error
 	if err != nil {
 		return nil, err
 	}
+	return f.keepFirst(prefix, found), nil
+}
+
+// tested returns the result of an earlier test of a directory.
+func (f *foldCache) tested(prefix string) (known *foldingDir, ok bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	known, ok = f.dirs[prefix]
+	return known, ok
+}
+
+// keepFirst stores and returns the result of a test. If a concurrent test has finished first, it returns
+// that result instead, so that all writers of a directory share one lock.
+func (f *foldCache) keepFirst(prefix string, found *foldingDir) *foldingDir {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if known, ok := f.dirs[prefix]; ok {
+		return known
+	}
 	if f.dirs == nil || len(f.dirs) >= knownDirs {
 		f.dirs = map[string]*foldingDir{}
 	}
 	f.dirs[prefix] = found
-	return found, nil
+	return found
 }
 
 // owns reports whether the directory for prefix is known to exist under exactly that path.

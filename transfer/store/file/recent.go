@@ -11,12 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-const (
-	maxRecent = 32 // maximum number of directories kept open
-	// recentTTL is how long a directory's path is trusted to contain no link or protected directory
-	// after it was checked. It matches the lifetime of the guard's snapshot.
-	recentTTL = time.Second
-)
+// recentTTL is how long a directory's path is trusted to contain no link or protected directory
+// after it was checked. It matches the lifetime of the guard's snapshot.
+const recentTTL = time.Second
 
 // recentFolders caches handles for the directories that were used most recently. Keys arrive in
 // order, so most files are in the same directory as the previous one. Walking from the root takes
@@ -27,6 +24,8 @@ type recentFolders struct {
 	open   map[string]*recentFolder // keyed by prefix
 	expiry *time.Timer
 	clock  uint64 // counts uses
+
+	opening flights
 }
 
 type recentFolder struct {
@@ -73,11 +72,13 @@ func (d *disk) walkRecent(root *os.Root, prefix string, missing missingFunc) (fo
 
 // openKept returns the cached directory for prefix, or opens it from its parent and caches it.
 func (d *disk) openKept(root folder, prefix string, missing missingFunc) (folder, error) {
-	if kept, ok := d.recent.get(prefix); ok {
-		if prefix == "" || root.leadsStraightTo(prefix, kept.info) {
-			return kept.folder, nil
-		}
-		kept.close()
+	if kept, ok := d.recent.getChecked(root, prefix); ok {
+		return kept, nil
+	}
+	if done := d.recent.opening.join(prefix); done != nil {
+		defer done()
+	} else if kept, ok := d.recent.getChecked(root, prefix); ok {
+		return kept, nil
 	}
 	dir, info, err := d.openToKeep(root, prefix, missing)
 	if err != nil {
@@ -104,7 +105,7 @@ func (d *disk) openToKeep(root folder, prefix string, missing missingFunc) (dir 
 		return folder{}, nil, err
 	}
 	dir.owned = true
-	if dir.file, err = openSelf(dir.Root); err == nil {
+	if dir.file, err = dir.OpenFile(".", openPathOnly, 0); err == nil {
 		info, err = dir.file.Stat()
 	}
 	if err != nil {
@@ -126,6 +127,19 @@ func (r *recentFolders) get(prefix string) (recentFolder, bool) {
 	r.clock++
 	kept.used = r.clock
 	return *kept, true
+}
+
+// getChecked is like get, but only returns a directory to which its path still leads without a link.
+func (r *recentFolders) getChecked(root folder, prefix string) (folder, bool) {
+	kept, ok := r.get(prefix)
+	if !ok {
+		return folder{}, false
+	}
+	if prefix == "" || root.leadsStraightTo(prefix, kept.info) {
+		return kept.folder, true
+	}
+	kept.close()
+	return folder{}, false
 }
 
 // touch marks a directory and its cached ancestors as used. The next directory is usually opened from

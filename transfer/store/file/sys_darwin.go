@@ -45,3 +45,12 @@ func (t *tempFile) setTime(atime, mtime time.Time) error {
 }
 
 func newRawFile(fd int, name string) *rawFile { return &rawFile{os.NewFile(uintptr(fd), name)} }
+
+// openPathOnly opens a directory for calls relative to it.
+const openPathOnly = unix.O_RDONLY | unix.O_NONBLOCK
+
+// inodeAt returns the type, device and inode number of the entry at path, without following a final link.
+func inodeAt(dir int, path string) (s unix.Stat_t, err error) {
+	err = unix.Fstatat(dir, path, &s, unix.AT_SYMLINK_NOFOLLOW)
+	return s, err
+}

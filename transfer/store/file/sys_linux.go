@@ -10,6 +10,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// openPathOnly opens a directory only for calls relative to it, which takes no round trip to a server.
+const openPathOnly = unix.O_PATH | unix.O_NONBLOCK
+
+// inodeAt returns the type, device and inode number of the entry at path, without following a final link.
+// These never change, so it accepts cached attributes. A plain stat would ask a server for the times of a
+// directory after each write to it.
+func inodeAt(dir int, path string) (s unix.Stat_t, err error) {
+	const flags, wanted = unix.AT_SYMLINK_NOFOLLOW | unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE | unix.STATX_INO
+	var x unix.Statx_t
+	if unix.Statx(dir, path, flags, wanted, &x) == nil && x.Mask&wanted == wanted {
+		return unix.Stat_t{Mode: uint32(x.Mode), Dev: unix.Mkdev(x.Dev_major, x.Dev_minor), Ino: x.Ino}, nil
+	}
+	err = unix.Fstatat(dir, path, &s, unix.AT_SYMLINK_NOFOLLOW) // Old kernels and some sandboxes lack statx.
+	return s, err
+}
+
 // nameMax returns the file system's maximum file name length, in bytes.
 func nameMax(path string) int {
 	var s unix.Statfs_t

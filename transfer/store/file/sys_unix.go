@@ -130,7 +130,10 @@ var maxDescriptors = func() uint64 {
 }()
 
 // keepsFolders enables recentFolders, unless they would leave too few descriptors for the copies.
-var keepsFolders = maxDescriptors >= 8*maxRecent
+var keepsFolders = maxDescriptors >= 256
+
+// maxRecent is the number of directories that a store keeps open. Each takes two descriptors.
+var maxRecent = int(min(max(maxDescriptors/256, 32), 128))
 
 // flushWorkers is the number of directories that are synced concurrently, and so can share a flush.
 // Each takes a descriptor.

@@ -135,6 +135,12 @@ func isUnreachable(err error) bool { return errors.Is(err, windows.ERROR_BAD_NET
 // renaming the directory.
 const keepsFolders = false
 
+// These values are never used, because keepsFolders is false.
+const (
+	maxRecent    = 0
+	openPathOnly = 0
+)
+
 // flushWorkers is the number of directories that Flush processes concurrently.
 const flushWorkers = 32
 
