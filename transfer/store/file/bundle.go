@@ -43,7 +43,7 @@ func (d *disk) PutBundle(ctx context.Context, files []store.BundledFile) {
 	eachWrite(writes, func(w *bundledWrite) error { return d.writable(ctx, "put", w.Key, false) })
 	var previous atomic.Pointer[tempFile]
 	d.eachWriteInTurn(writes, func(w *bundledWrite) (err error) {
-		w.temp, err = d.createTempAfter(previous.Load(), w.Key, &w.Options)
+		w.temp, err = d.createTempAfter(previous.Load(), w.BundledFile)
 		previous.Store(w.temp)
 		return err
 	})
@@ -100,19 +100,20 @@ func (d *disk) eachWriteInTurn(writes []bundledWrite, step func(*bundledWrite) e
 	startStep(writes, step, &concurrent)
 }
 
-// createTempAfter is like createTemp. If key is in the same directory as the file previous, which
-// may be nil, it uses that file's handle instead of checking the directory's path again.
-func (d *disk) createTempAfter(previous *tempFile, key string, opts *store.PutOptions) (*tempFile, error) {
+// createTempAfter creates the temporary file for w. If it is in the same directory as the file previous,
+// which may be nil, it uses that file's handle instead of checking the directory's path again.
+func (d *disk) createTempAfter(previous *tempFile, w *store.BundledFile) (*tempFile, error) {
+	key, opts := w.Key, &w.Options
 	prefix, base := splitKey(key)
-	replaces := !opts.Condition.Absent
+	replaces, early := !opts.Condition.Absent, setsPermissionsEarly(w.Content, opts)
 	if previous != nil && previous.dir.users != nil && parentOf(previous.key) == prefix {
 		dir, name := previous.dir, d.tempName(opts.Task)
-		if f, perm, err := d.createFile(dir, name, key, opts.Source, replaces); err == nil {
+		if f, perm, err := d.createFile(dir, name, key, opts.Source, replaces, early); err == nil {
 			dir.users.Add(1)
-			return &tempFile{d: d, op: "put", key: key, dir: dir, base: base, name: name, f: f, perm: perm}, nil
+			return &tempFile{d: d, op: "put", key: key, dir: dir, base: base, name: name, f: f, perm: perm, early: early}, nil
 		}
 	}
-	return d.createTemp(key, opts, replaces)
+	return d.createTempFile(key, opts, replaces, early)
 }
 
 // syncBundle makes the files of the writes that have not failed durable.

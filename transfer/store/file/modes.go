@@ -62,16 +62,19 @@ func (d *disk) permissions(key string) (perm fs.FileMode, ok bool) {
 
 // createFile creates an empty file that only its owner can open, and returns the permissions to
 // apply when the file is complete. The argument replaces is true if it may replace an existing file.
-func (d *disk) createFile(dir folder, name, key string, source store.FileAttrs, replaces bool) (*rawFile, fs.FileMode, error) {
+// If early is true, a public file may get its permissions at once; see setsPermissionsEarly.
+func (d *disk) createFile(
+	dir folder, name, key string, source store.FileAttrs, replaces, early bool,
+) (*rawFile, fs.FileMode, error) {
 	perm, known := source.Perm, source.Known && d.permitted.Load() != nil
 	if !known {
 		perm, known = d.permissions(key)
 	}
 	if known {
-		f, err := dir.create(name, privateFile)
+		f, err := dir.create(name, initialPermissions(perm, early))
 		return f, perm, err
 	}
-	f, perm, err := createWithDefaults(dir, name)
+	f, perm, err := createWithDefaults(dir, name, early && !replaces)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -86,11 +89,11 @@ const permKnown = 1 << 31
 
 // createWithDefaults creates an empty file that only its owner can open, and returns the
 // permissions that the umask or the directory's default ACL gives to new files. It learns them from
-// the first file that it creates through a handle.
-func createWithDefaults(dir folder, name string) (*rawFile, fs.FileMode, error) {
+// the first file that it creates through a handle. The argument early is that of createFile.
+func createWithDefaults(dir folder, name string, early bool) (*rawFile, fs.FileMode, error) {
 	if dir.newPerm != nil {
 		if cached := dir.newPerm.Load(); cached != 0 {
-			f, err := dir.create(name, privateFile)
+			f, err := dir.create(name, initialPermissions(fs.FileMode(cached).Perm(), early))
 			return f, fs.FileMode(cached).Perm(), err
 		}
 	}

@@ -22,6 +22,7 @@ type tempFile struct {
 	name      string   // the temporary name; "" once it has been renamed or removed
 	f         *rawFile // nil for links, and once closed
 	perm      fs.FileMode
+	early     bool        // the result of setsPermissionsEarly
 	info      fs.FileInfo // describes the complete file; set by setAttrs
 	discarded bool
 }
@@ -29,13 +30,37 @@ type tempFile struct {
 // createTemp creates an empty temporary file for key, along with any missing parent directories.
 // If replaces is false, the file must be committed with the Absent condition.
 func (d *disk) createTemp(key string, opts *store.PutOptions, replaces bool) (*tempFile, error) {
+	return d.createTempFile(key, opts, replaces, false)
+}
+
+// setsPermissionsEarly reports whether a write may create a public file with its final permissions, which
+// saves a call. The content must be in memory, so that others do not find a partial file for long. No ACL
+// may follow, because it could deny what the permissions allow.
+func setsPermissionsEarly(content []byte, opts *store.PutOptions) bool {
+	return content != nil && opts.Xattrs == nil
+}
+
+// isPublic reports whether everyone may read a file with these permissions, and only its owner may write it.
+// Such a file has nothing to hide while it is being written.
+func isPublic(perm fs.FileMode) bool { return perm&0o666 == 0o644 }
+
+// initialPermissions returns the permissions with which to create a file that will have perm.
+func initialPermissions(perm fs.FileMode, early bool) fs.FileMode {
+	if early && isPublic(perm) {
+		return perm
+	}
+	return privateFile
+}
+
+// createTempFile is like createTemp. The argument early is the result of setsPermissionsEarly.
+func (d *disk) createTempFile(key string, opts *store.PutOptions, replaces, early bool) (*tempFile, error) {
 	var perm fs.FileMode
 	t, err := d.newTemp("put", key, opts.Task, func(dir folder, name string) (f *rawFile, err error) {
-		f, perm, err = d.createFile(dir, name, key, opts.Source, replaces)
+		f, perm, err = d.createFile(dir, name, key, opts.Source, replaces, early)
 		return f, err
 	})
 	if err == nil {
-		t.perm = perm
+		t.perm, t.early = perm, early
 	}
 	return t, err
 }
@@ -130,13 +155,32 @@ func (t *tempFile) setAttrs(opts *store.PutOptions) (err error) {
 			return err
 		}
 	}
-	if err := t.setAccess(opts.Xattrs); err != nil {
-		return err
+	mayHavePerm := t.early && isPublic(t.perm)
+	if !mayHavePerm {
+		if err := t.setAccess(opts.Xattrs); err != nil {
+			return err
+		}
 	}
 	if !opts.ModTime.IsZero() {
 		if err := t.setTime(opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
 			return err
 		}
+	}
+	t.info, err = t.f.Stat()
+	if err == nil && mayHavePerm {
+		return t.correctPermissions()
+	}
+	return err
+}
+
+// correctPermissions sets the file's permissions unless it was created with them. A umask or a default ACL
+// may have reduced them.
+func (t *tempFile) correctPermissions() (err error) {
+	if t.info.Mode().Perm() == t.perm {
+		return nil
+	}
+	if err := setPermissions(t.f, t.perm); err != nil {
+		return err
 	}
 	t.info, err = t.f.Stat()
 	return err

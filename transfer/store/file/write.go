@@ -54,7 +54,7 @@ func (d *disk) Put(ctx context.Context, key string, body store.Body, opts store.
 }
 
 func (d *disk) putFile(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	t, err := d.createTemp(key, &opts, !opts.Condition.Absent)
+	t, err := d.createTempFile(key, &opts, !opts.Condition.Absent, setsPermissionsEarly(body.Bytes, &opts))
 	if err != nil {
 		return store.Object{}, err
 	}
