@@ -36,6 +36,7 @@ type pipeline struct {
 	small, large *keyWorker
 	pool         *workpool.Pool[*queuedKey]
 	held         heldKeys
+	spread       *spreader // nil if the keys start in order
 	// recheck, if not nil, must pass again before every sourceCheckEvery held keys that start.
 	recheck    func(context.Context) error
 	maxPending int // the limit on pending keys while no key is failing
@@ -66,6 +67,7 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	t.job.keepPermissions()
 	t.job.keepOwners()
 	p.quota = request.NewQuota(t.lease)
+	p.spread = p.newSpreader()
 	p.uploads = t.newUploads()
 	sharer := p.uploads.forCopies()
 	p.small = &keyWorker{t.with(t.requests.WithSizeClass(false)), sharer, &p.attempted}
@@ -109,7 +111,7 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 		}
 		settler <- err
 	}()
-	err := p.dispatch(ctx, next)
+	err := p.endPostponed(ctx, p.dispatch(ctx, next))
 	if err != nil && !errors.Is(err, ErrStopped) {
 		p.fail(err)
 	}

@@ -201,7 +201,8 @@ func (p *pipeline) reportQueued() {
 	p.mu.Lock()
 	queued := len(p.queue) == 0 && p.acquiring.Load()
 	p.mu.Unlock()
-	if (queued || p.held.any()) && p.requests.JobActive(advanceEvery) {
+	waits := queued || p.held.any() || p.spread.any()
+	if waits && p.requests.JobActive(advanceEvery) {
 		limit.ReportProgress(p.lease, 1)
 	}
 }

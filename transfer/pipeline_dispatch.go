@@ -18,6 +18,14 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		if err := p.split.serve(ctx); err != nil {
 			return err
 		}
+		// The settler may need a postponed key before it can make room for another.
+		hasRoom := p.pending.Load() < int64(p.maxPending)
+		if s := p.spread.next(hasRoom); s != nil {
+			if err := p.startPostponed(ctx, s); err != nil {
+				return err
+			}
+			continue
+		}
 		it, ok, err := next(ctx)
 		if err != nil || !ok {
 			return err
@@ -37,12 +45,15 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		}
 		s := p.prepare(&it)
 		held, err := p.holdBack(ctx, s)
+		if err == nil && !held {
+			held = p.postpone(s)
+		}
 		if held {
 			p.split.queue.report(false)
 			continue
 		}
 		if err == nil {
-			err = p.awaitSlot(ctx, &s.item)
+			err = p.awaitSlot(ctx, &s.item, &s.item)
 		}
 		if err != nil {
 			s.item.reservation.Release()
@@ -150,14 +161,15 @@ func (p *pipeline) prepare(from *item) *queuedKey {
 }
 
 // awaitSlot waits for room in the window, bandwidth, a concurrency permit and a slot for an item. In
-// the meantime it handles split requests, and returns ErrStopped if the task is asked to stop.
-func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
+// the meantime it handles split requests, and returns ErrStopped if the task is asked to stop. The
+// argument unqueued is the item if it may still be handed off, and otherwise nil.
+func (p *pipeline) awaitSlot(ctx context.Context, it, unqueued *item) error {
 	entered, ready := p.tryAcquire(it)
 	if ready {
 		return nil
 	}
 	queue := p.split.queue
-	queue.waiting = it
+	queue.waiting = unqueued
 	defer func() { queue.waiting = nil }()
 	p.acquiring.Store(true)
 	defer p.acquiring.Store(false)
@@ -184,7 +196,7 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 		case <-p.lease.Stopping():
 			err = ErrStopped
 		}
-		if err == nil && queue.waiting == nil {
+		if err == nil && queue.waiting != unqueued {
 			err = errHandedOff
 		}
 	}

@@ -63,6 +63,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	case err != nil:
 		p.fail(err)
 	}
+	p.spread.finished(s)
 	s.object.End(s.item.began, err == nil && done.Wrote != nil)
 	if !s.item.slotless {
 		p.engine.Slots.Release(p.job.ID)

@@ -192,6 +192,7 @@ func TestEscapedTranslatesEveryKey(t *testing.T) {
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
 		"Single", "SweepTemp", "DirChanged", "DirOwner", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
 		"AssumeSingle", "KeepACLs", "HasUncheckedACLs",
+		"LocksDirectories", "TimeCall",
 	} {
 		handled[keyless] = true
 	}

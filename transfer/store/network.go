@@ -1,0 +1,19 @@
+package store
+
+import (
+	"context"
+	"time"
+)
+
+// DirectoryLocker is a Destination in which the writes to one directory may have to take turns.
+type DirectoryLocker interface {
+	// LocksDirectories reports whether a write holds its directory's lock for whole round trips. Such
+	// writes gain from concurrency only if they go to different directories.
+	LocksDirectories() bool
+}
+
+// CallTimer is a store whose latency a Stat does not show, because a cache may answer it.
+type CallTimer interface {
+	// TimeCall makes one read-only call that no cache can answer, and returns its duration.
+	TimeCall(ctx context.Context) (time.Duration, error)
+}
