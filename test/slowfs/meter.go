@@ -23,10 +23,10 @@ func (s Stats) Total() (total int) {
 
 // meter delays, limits and counts calls.
 type meter struct {
-	delay time.Duration
 	slots chan struct{} // holds a value for each call in flight; nil if there is no limit
 
 	mu       sync.Mutex
+	delay    time.Duration
 	inFlight int
 	stats    Stats
 }
@@ -46,16 +46,23 @@ func (m *meter) roundTrip(operation string) {
 		defer func() { <-m.slots }()
 	}
 	m.mu.Lock()
+	delay := m.delay
 	m.inFlight++
 	m.stats.Calls[operation]++
 	m.stats.MaxInFlight = max(m.stats.MaxInFlight, m.inFlight)
 	m.mu.Unlock()
 
-	time.Sleep(m.delay)
+	time.Sleep(delay)
 
 	m.mu.Lock()
 	m.inFlight--
 	m.mu.Unlock()
+}
+
+func (m *meter) setDelay(delay time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.delay = delay
 }
 
 // take returns the statistics and starts a new period.

@@ -79,6 +79,9 @@ func (f *FS) Unmount() error {
 	return os.Remove(f.Dir)
 }
 
+// SetDelay changes the time that each further call takes.
+func (f *FS) SetDelay(delay time.Duration) { f.meter.setDelay(delay) }
+
 // TakeStats returns the calls since the mount or the previous TakeStats.
 func (f *FS) TakeStats() Stats { return f.meter.take() }
 
@@ -102,14 +105,20 @@ var available = sync.OnceValue(func() error {
 	return f.Unmount()
 })
 
-// New mounts a view of dir until the end of an integration test.
-func New(t testing.TB, dir string, opts Options) *FS {
+// Require skips an integration test unless this user can mount a FUSE file system.
+func Require(t testing.TB) {
 	t.Helper()
 	needs.IntegrationTag(t)
 	if err := Available(); err != nil {
 		t.Log(err)
 		needs.Lacks(t, "FUSE (package fuse3, and access to /dev/fuse)")
 	}
+}
+
+// New mounts a view of dir until the end of an integration test.
+func New(t testing.TB, dir string, opts Options) *FS {
+	t.Helper()
+	Require(t)
 	f, err := Mount(dir, filepath.Join(t.TempDir(), "mount"), opts)
 	if err != nil {
 		t.Fatal(err)

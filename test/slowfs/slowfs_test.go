@@ -86,7 +86,8 @@ func TestOptionsDecideWhichStatsReachTheServer(t *testing.T) {
 
 func TestSlotsLimitTheCallsInFlight(t *testing.T) {
 	const delay, slots = 10 * time.Millisecond, 2
-	f := New(t, filledDir(t), Options{Delay: delay, Cache: time.Hour, Slots: slots})
+	f := New(t, filledDir(t), Options{Cache: time.Hour, Slots: slots})
+	f.SetDelay(delay)
 	began := time.Now()
 	statAll(t, f.Dir)
 	took, stats := time.Since(began), f.TakeStats()

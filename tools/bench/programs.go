@@ -49,7 +49,7 @@ func (p program) supports(w workload) bool {
 	if w.operation == streaming {
 		return p.streams()
 	}
-	if w.isNightly() {
+	if w.isNightly() || w.NAS {
 		return p.isBrigade() || p.name == results.Rclone
 	}
 	if w.Nodes > 0 || w.Sizing {

@@ -18,10 +18,8 @@ func (t *trial) runReruns(ctx context.Context, source string) (run results.Run, 
 	destination := filepath.Join(t.dir, "copy")
 	defer func() { err = errors.Join(err, os.RemoveAll(destination)) }()
 	args := t.syncArgs(source, destination)
-	first := exec.CommandContext(ctx, args[0], args[1:]...)
-	first.Env = append(environment(t.dir), "RCLONE_CONFIG=")
-	if output, err := first.CombinedOutput(); err != nil {
-		return run, errors.Join(err, errors.New(string(output)))
+	if err := t.runUntimed(ctx, args); err != nil {
+		return run, err
 	}
 	before, err := lastChange(destination, t.shape.count)
 	if err != nil {
@@ -35,4 +33,14 @@ func (t *trial) runReruns(ctx context.Context, source string) (run results.Run, 
 		err = errors.New("the program changed a file, want no change")
 	}
 	return run, err
+}
+
+// runUntimed runs a command that prepares the measured one.
+func (t *trial) runUntimed(ctx context.Context, args []string) error {
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Env = append(environment(t.dir), "RCLONE_CONFIG=")
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return errors.Join(err, errors.New(string(output)))
+	}
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/netlab"
@@ -83,6 +84,7 @@ func (b *bench) selectWorkloads(ctx context.Context) error {
 	if minioErr == nil {
 		b.results.Versions[results.MinIO] = server.version
 	}
+	var needFUSE []string
 	for _, w := range workloads(b.scale) {
 		switch {
 		case !only.MatchString(w.ID):
@@ -90,13 +92,16 @@ func (b *bench) selectWorkloads(ctx context.Context) error {
 		case w.usesMinIO() && minioErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, minioErr)
 		case w.from == slowDisk && slowfs.Available() != nil:
-			fmt.Printf("skipping %s: %v\n", w.ID, slowfs.Available())
+			needFUSE = append(needFUSE, w.ID)
 		case w.Nodes > 0 && labErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, labErr)
 		default:
 			b.workloads = append(b.workloads, w)
 			b.results.Workloads = append(b.results.Workloads, w.Workload)
 		}
+	}
+	if len(needFUSE) > 0 {
+		fmt.Printf("skipping %s, which need FUSE: %v\n", strings.Join(needFUSE, ", "), slowfs.Available())
 	}
 	if len(b.workloads) == 0 {
 		return errors.New("no workload is selected; -list prints their IDs")

@@ -37,6 +37,9 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	if err := os.Mkdir(t.dir, 0o700); err != nil {
 		return run, err
 	}
+	if t.NAS {
+		return t.runOnNAS(ctx)
+	}
 	if t.isNightly() {
 		return t.runNightly(ctx)
 	}

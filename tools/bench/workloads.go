@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,17 +21,20 @@ const maxScale = 400
 type operation int
 
 const (
-	copying   operation = iota
-	listing             // print the keys
-	comparing           // compare two buckets that are already equal
-	finishing           // finish the migration of a bucket that has not changed since the first run
-	repeating           // run a finished copy again
-	streaming           // upload one object from standard input
-	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
-	rerunning           // sync twice after copying a tree
-	sizing              // count the files of a tree
-	deleting            // sync a bucket whose objects have been deleted at the source
-	moving              // move the objects of one bucket to another server
+	copying      operation = iota
+	listing                // print the keys
+	comparing              // compare two buckets that are already equal
+	finishing              // finish the migration of a bucket that has not changed since the first run
+	repeating              // run a finished copy again
+	streaming              // upload one object from standard input
+	resyncing              // sync two trees that are already equal; see nightly.go for this and the next four
+	rerunning              // sync twice after copying a tree
+	sizing                 // count the files of a tree
+	deleting               // sync a bucket whose objects have been deleted at the source
+	moving                 // move the objects of one bucket to another server
+	nasRerunning           // copy an unchanged tree from a NAS to a disk again; see nas.go for this and the rest
+	nasCopying             // copy a tree within a NAS
+	nasFinishing           // finish the migration of an unchanged tree within a NAS
 )
 
 // storeKind is the type of a source or destination.
@@ -56,6 +60,8 @@ type shape struct {
 	size     int64  // bytes per object
 	partSize int64  // part size with which the objects were uploaded; 0 means a single request
 	zipf     bool   // size is that of the largest object; see sink.ZipfSize
+	perDir   int    // on a NAS, the number of files in each directory
+	plus     bool   // the NAS returns attributes with the names of a directory
 }
 
 // sizeOf returns the size of object i.
@@ -81,7 +87,10 @@ func (w workload) small() bool { return w.shape.size < 1<<20 }
 func (w workload) usesMinIO() bool { return w.from.isMinIO() || w.to.isMinIO() }
 
 // published reports whether the manual shows the workload. Three rounds of all workloads take hours.
-func (w workload) published() bool { return w.Headline || w.Sizing || w.ID == "cluster-small" }
+func (w workload) published() bool {
+	hasOwnTable := w.Sizing || w.NAS
+	return w.Headline || hasOwnTable || w.ID == "cluster-small"
+}
 
 // transfers reports whether the workload needs the content of its objects, and not just their keys.
 func (w workload) transfers() bool {
@@ -178,7 +187,7 @@ func workloads(scale int) []workload {
 		}
 		w.Route, w.Data = w.describeRoute(), w.describeData()
 	}
-	return append(all, nightlyWorkloads(scale)...)
+	return slices.Concat(all, nightlyWorkloads(scale), nasWorkloads(scale))
 }
 
 func text(english, chinese string) results.Text {

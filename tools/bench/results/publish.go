@@ -40,7 +40,9 @@ func (r *Results) render(root string) (map[string]string, error) {
 	}
 	all := view{Results: r}
 	pages := map[string]map[string]string{
-		"tools/bench/README.md": {"setup": all.setup(), "times": all.times(), "targets": all.targets(), "resources": all.resources()},
+		"tools/bench/README.md": {
+			"setup": all.setup(), "times": all.times(), "targets": all.targets(), "resources": all.resources(), "calls": all.nas(),
+		},
 	}
 	files := map[string]string{}
 	for _, v := range []view{{r, false}, {r, true}} {

@@ -62,6 +62,8 @@ type Workload struct {
 	Workers  int        `json:"workers,omitempty"`   // number of the nodes that are temporary workers
 	Headline bool       `json:"headline,omitempty"`  // the README shows this workload
 	Sizing   bool       `json:"sizing,omitempty"`    // only Brigade runs this workload, to measure its CPU time
+	NAS      bool       `json:"nas,omitempty"`       // the files are on a simulated NAS, which counts the calls
+	MaxCalls float64    `json:"max_calls,omitempty"` // the target for Brigade's calls per file; 0 means none
 	Targets  []Target   `json:"targets,omitempty"`
 	Programs []*Program `json:"programs"`
 }
@@ -103,6 +105,7 @@ type Run struct {
 	Seconds    float64 `json:"seconds"`
 	CPUSeconds float64 `json:"cpu_seconds"` // user and system
 	MaxRSS     int64   `json:"max_rss_bytes"`
+	Calls      int     `json:"calls,omitempty"` // to the simulated NAS
 	// Source and Destination hold the counters of synthetic servers, and are nil for other stores.
 	Source      *sink.Stats `json:"source,omitempty"`
 	Destination *sink.Stats `json:"destination,omitempty"`
@@ -152,6 +155,11 @@ func (p *Program) Seconds() float64 {
 
 func (p *Program) cpuSeconds() float64 {
 	return median(len(p.Runs), func(i int) float64 { return p.Runs[i].CPUSeconds })
+}
+
+// callsPerFile returns the median number of calls that a program made to the NAS for each file.
+func (w *Workload) callsPerFile(p *Program) float64 {
+	return median(len(p.Runs), func(i int) float64 { return float64(p.Runs[i].Calls) }) / float64(w.Objects)
 }
 
 func (p *Program) maxRSS() (peak int64) {

@@ -86,6 +86,24 @@ func TestTables(t *testing.T) {
 	}
 }
 
+func TestNASRowsShowCallsPerFile(t *testing.T) {
+	row := func(name string, calls int) *Workload {
+		return &Workload{Route: Text{English: name}, Data: Text{English: "f"}, Objects: 100, NAS: true, MaxCalls: 14, Programs: []*Program{
+			{Name: Brigade, Runs: []Run{{Seconds: 2, Calls: calls}}}, {Name: Rclone, Runs: []Run{{Seconds: 7, Calls: 1500}}},
+		}}
+	}
+	v := view{Results: &Results{Workloads: []*Workload{row("Few", 1400), row("Many", 1401)}}}
+	for _, c := range []struct{ got, want string }{
+		{v.nas(), "| Few, f | 2.0 s, 14.0 calls | 7.0 s (3.5×), 15.0 calls |"},
+		{v.targets(), "| Few, f | – | ≤ 14 calls per file | 14.0 | 1 | Met |"},
+		{v.targets(), "| Many, f | – | ≤ 14 calls per file | 14.1 | 1 | **Missed** |"},
+	} {
+		if !strings.Contains(c.got, c.want) {
+			t.Errorf("the output lacks %q:\n%s", c.want, c.got)
+		}
+	}
+}
+
 func TestChartBarsAreProportional(t *testing.T) {
 	var svg struct {
 		Rects []struct {

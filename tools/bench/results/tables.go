@@ -155,6 +155,29 @@ func (v view) sizing() string {
 	return table(rows)
 }
 
+// nas formats the time and the calls per file of the workloads on a NAS, in English.
+func (v view) nas() string {
+	shown := slices.DeleteFunc(v.singles(), func(w *Workload) bool { return !w.NAS })
+	if len(shown) == 0 {
+		return "This run did not measure a NAS.\n"
+	}
+	return v.grid(shown, v.present(Brigade, Previous, Rclone), func(w *Workload, p *Program) string {
+		return fmt.Sprintf("%s, %.1f calls", elapsed(w, p), w.callsPerFile(p))
+	})
+}
+
+// callsTarget returns the row of the targets' table for a workload's calls per file.
+func (v view) callsTarget(w *Workload) []string {
+	want := fmt.Sprintf(v.pick("≤ %g calls per file", "每个文件 ≤ %g 次调用"), w.MaxCalls)
+	p := w.Program(Brigade)
+	if !p.measured() {
+		return []string{v.title(w), absent, want, absent, "0", v.pick("Not measured", "未测量")}
+	}
+	// Rounding up keeps a narrow miss from looking like the target.
+	calls := math.Ceil(w.callsPerFile(p)*10) / 10
+	return []string{v.title(w), absent, want, fmt.Sprintf("%.1f", calls), fmt.Sprint(len(p.Runs)), v.verdict(calls <= w.MaxCalls)}
+}
+
 // mebibytes converts bytes to MiB. It rounds up, so that a value over a limit is shown as such.
 func mebibytes(n int64) int64 { return (n + 1<<20 - 1) >> 20 }
 
@@ -199,6 +222,9 @@ func (v view) targets() string {
 				got, verdict = absent, v.pick("Not measured", "未测量")
 			}
 			rows = append(rows, []string{v.title(w), v.label(t.Program), want, got, fmt.Sprint(c.Rounds), verdict})
+		}
+		if w.MaxCalls > 0 {
+			rows = append(rows, v.callsTarget(w))
 		}
 	}
 	peak := v.peakMemory()
@@ -291,6 +317,6 @@ func (r *Results) String() string {
 	v := view{Results: r}
 	return strings.Join([]string{
 		v.setup(), "Elapsed time (Brigade's relative speed)\n", v.times(), "CPU seconds / peak memory in MiB\n", v.resources(),
-		v.sizing(), v.cluster(), v.targets(),
+		v.sizing(), v.cluster(), v.nas(), v.targets(),
 	}, "\n")
 }
