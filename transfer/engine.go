@@ -311,6 +311,8 @@ type taskState struct {
 
 	deletes *deleteBatcher  // nil unless the task deletes objects in batches
 	apart   map[string]bool // see prefixesApart; may be nil
+
+	previewed previewedDirs // used only by a preview
 }
 
 func newTaskRun(env *taskEnv) *taskRun {

@@ -405,7 +405,7 @@ func (p *previewer) previewExtra(ctx context.Context, o *store.Object) (Preview,
 
 // previewBlocked updates v if a file or directory at the destination blocks its key.
 func (t *taskRun) previewBlocked(ctx context.Context, v *Preview) error {
-	if !t.job.hasDirectories() {
+	if !t.job.hasDirectories() || t.isBelowMissingDir(ctx, v.Key) {
 		return nil
 	}
 	in, err := t.findObstacle(ctx, v.Key)

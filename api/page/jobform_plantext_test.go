@@ -52,6 +52,7 @@ func TestFullPlanIsTranslated(t *testing.T) {
 	coded := []*client.Message{note, message.New("plan.bucket", "%s: %s", "copied", note)}
 	variants := []func(*plan.Forecast){
 		func(f *plan.Forecast) { f.BoundBy, f.Measured.ReadRate = "listing", 1000 },
+		func(f *plan.Forecast) { f.Measured.Listing, f.Measured.DestinationCall = 0.5, 0.01 },
 		func(f *plan.Forecast) { f.BoundBy, f.Rate = "bandwidth", 1000 },
 		func(f *plan.Forecast) { f.BoundBy, f.Traffic = "disk", 1000 },
 		func(f *plan.Forecast) { f.BoundBy, f.Delete.Refused = "processor", "permission denied" },

@@ -126,7 +126,7 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 	reset := func() { *p = DryRun{ID: s.Job.ID, DryRun: true, First: []Key{}} }
 	reset()
 	err := s.run(ctx, p.Add, reset, func(ctx context.Context, work *transfer.Job) (err error) {
-		p.inspect(ctx, work)
+		p.inspect(ctx, work, s.Concurrency)
 		p.sample = nil // Only a forecast uses the sample of a bucket.
 		p.Unmatched = audit.UnmatchedPatterns(work.Filter)
 		if work.List != nil {

@@ -26,10 +26,6 @@ const (
 	maxProbes       = 90
 )
 
-// filesPerSecond is the assumed rate at which a disk can write and sync files. A plan cannot
-// measure it, because it writes nothing.
-const filesPerSecond = 1000
-
 // requestsPerCore is the assumed number of small requests that one CPU core can handle per second,
 // including the per-object overhead.
 const requestsPerCore = 8000
@@ -147,15 +143,15 @@ func (f *forecaster) listingTrips(objects int64) float64 {
 
 // latencySeconds returns the time in seconds that the round trips for all objects take.
 func (f *forecaster) latencySeconds() (seconds float64) {
-	m := f.Measured
-	atCap := f.load.source*m.SourceLatency + f.load.destination*m.DestinationLatency
+	source, destination := f.requestSeconds()
+	atCap := f.load.source*source + f.load.destination*destination
 	if !f.capacity.grows || atCap == 0 {
 		return atCap
 	}
-	left := f.initial.source*m.SourceLatency + f.initial.destination*m.DestinationLatency
+	left := f.initial.source*source + f.initial.destination*destination
 	speed, maxSpeed := 1.0, left/atCap
 	trips := float64(f.load.Reads+f.load.Looks+f.load.Writes) / float64(f.load.pieces)
-	round := doublingRounds * min(trips, float64(f.load.chain)) * (m.SourceLatency + m.DestinationLatency) / 2
+	round := doublingRounds * min(trips, float64(f.load.chain)) * (source + destination) / 2
 	for ; speed < maxSpeed && left > round*speed; speed *= 2 {
 		seconds, left = seconds+round, left-round*speed
 	}
@@ -180,13 +176,12 @@ func (f *forecaster) estimate() {
 	}
 	bound("listing", f.listingTrips(f.Objects)*m.SourceLatency, 1)
 	bound("listing", f.listingTrips(f.atDestination)*m.DestinationLatency, 1)
+	bound("listing", m.Listing, 1)
 	bound("latency", f.latencySeconds(), 1)
 	bound("processor", float64(l.Reads+l.Looks+l.Writes), float64(requestsPerCore*runtime.GOMAXPROCS(0)))
 	bound("bandwidth", float64(l.Bytes), float64(f.Rate))
 	bound("limits.requests", float64(f.Requests.List+f.Requests.Read+f.Requests.Write), float64(f.capacity.requests))
-	if f.toFiles {
-		bound("disk", float64(l.Writes), filesPerSecond)
-	}
+	bound("disk", f.directorySeconds(), 1)
 	trips := max(f.fixedTrips(), f.bucketTrips/job.TaskSlots)
 	f.Seconds = max(1, int64(math.Ceil(seconds+float64(trips)*(m.SourceLatency+m.DestinationLatency)/2)))
 }

@@ -167,13 +167,14 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 	}
 	add := func(k transfer.Preview) error { return f.add(k) }
 	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) error {
-		f.inspect(ctx, work)
+		f.inspect(ctx, work, s.Concurrency)
 		if s.Unlisted {
 			return nil
 		}
 		f.losesEncryption = s.encryptionCheck(work)
 		if s.childSpec == nil {
 			f.Measured = f.probe.measure(ctx, work, c.bytes == 0, &f.Omissions)
+			f.noteListing(s.listed)
 		} else if !s.expired() {
 			f.inspectObjects(ctx, work)
 		}
@@ -215,6 +216,7 @@ type forecaster struct {
 	spec          fsm.Spec // decides, with stored, whether the deletions are within their limits
 	stored        *fsm.Job // the job's state after earlier runs; nil if there is none
 	probe         probe
+	busiest       busiestDirectory
 	toFiles       bool            // the destination is a local directory
 	ofFiles       bool            // the source is a local directory
 	splits        bool            // the job splits its listing among tasks
@@ -277,6 +279,9 @@ func (f *forecaster) add(k transfer.Preview) error {
 		return nil
 	}
 	f.Copy.add(k.Size)
+	if f.toFiles && k.Effort.Writes > 0 {
+		f.busiest.add(k.Key)
+	}
 	f.MarkersToCopy += k.Markers
 	if k.Present && f.Type == fsm.TypeCopy {
 		f.Overwrite++

@@ -111,6 +111,7 @@ func (f *forecaster) merge(more *forecaster) {
 	f.load.merge(&more.load)
 	f.initial.merge(&more.initial)
 	f.load.chain, f.splits = chain, f.splits || more.splits
+	f.busiest.files = max(f.busiest.files, more.busiest.files)
 	f.bucketTrips += more.fixedTrips()
 }
 

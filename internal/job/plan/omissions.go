@@ -4,12 +4,16 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -81,7 +85,8 @@ func spread(names []string, n int) []string {
 }
 
 // inspect reads the configuration of a source bucket, or opens the sampled files of a local source.
-func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
+// The argument parallel is the job's concurrency.
+func (o *Omissions) inspect(ctx context.Context, work *transfer.Job, parallel int) {
 	if work.Type != fsm.TypeCopy {
 		o.sample, o.Symlinks = nil, 0
 		return
@@ -96,16 +101,30 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 	if work.Source.Abilities().Scheme != "file" {
 		return
 	}
+	o.inspectFiles(ctx, work, min(parallel, concurrency.Initial))
+}
+
+// inspectFiles opens the sampled files, several at a time, because each takes a few round trips on a NAS.
+func (o *Omissions) inspectFiles(ctx context.Context, work *transfer.Job, parallel int) {
+	var counting sync.Mutex
+	var files errgroup.Group
+	files.SetLimit(max(parallel, 1))
 	for _, name := range o.sample {
-		body, object, err := work.Source.Open(ctx, name, store.OpenOptions{})
-		if err != nil {
-			continue // the real copy will report the error
-		}
-		_ = body.Close() // nothing was read
-		object.Features &^= store.FeatureHardLink.If(work.KeepsHardLinks())
-		object.Features &^= store.FeatureXattrs.If(work.Keep.Xattrs)
-		o.count(&object)
+		files.Go(func() error {
+			body, object, err := work.Source.Open(ctx, name, store.OpenOptions{})
+			if err != nil {
+				return err
+			}
+			_ = body.Close() // nothing was read
+			object.Features &^= store.FeatureHardLink.If(work.KeepsHardLinks())
+			object.Features &^= store.FeatureXattrs.If(work.Keep.Xattrs)
+			counting.Lock()
+			defer counting.Unlock()
+			o.count(&object)
+			return nil
+		})
 	}
+	_ = files.Wait() // The real copy will report an error.
 	o.sample = nil
 }
 

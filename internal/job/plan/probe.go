@@ -29,6 +29,12 @@ type Measurements struct {
 	SourceLatency      float64 `json:"source_latency"`      // in seconds per request
 	DestinationLatency float64 `json:"destination_latency"` // in seconds per request
 	ReadRate           int64   `json:"read_rate"`           // source throughput in bytes per second
+	// SourceCall and DestinationCall are the seconds that one uncached call to a file system takes.
+	SourceCall      float64 `json:"source_call,omitempty"`
+	DestinationCall float64 `json:"destination_call,omitempty"`
+	// Listing is the time in seconds that the plan took to list and compare both sides. It is set only if
+	// a file system decided that time.
+	Listing float64 `json:"listing,omitempty"`
 }
 
 // probe collects the largest objects of a survey, for use in measurements.
@@ -55,10 +61,16 @@ func (p *probe) measure(ctx context.Context, job *transfer.Job, withRate bool, o
 	}
 	var both sync.WaitGroup
 	if job.Destination != nil {
-		both.Go(func() { m.DestinationLatency = latencyOf(ctx, job.Destination, p.any.Key, nil, nil) })
+		both.Go(func() {
+			m.DestinationLatency = latencyOf(ctx, job.Destination, p.any.Key, nil, nil)
+			m.DestinationCall = callTimeOf(ctx, job.Destination)
+		})
 	}
 	m.SourceLatency = latencyOf(ctx, job.Source, p.any.Name, spread(o.sample, probeStats), o.count)
+	m.SourceCall = callTimeOf(ctx, job.Source)
 	both.Wait()
+	// The kernel may still have the attributes that the plan has just listed.
+	m.SourceLatency, m.DestinationLatency = cmp.Or(m.SourceCall, m.SourceLatency), cmp.Or(m.DestinationCall, m.DestinationLatency)
 	if withRate {
 		m.ReadRate = p.readRate(ctx, job.Source)
 	}
@@ -86,6 +98,28 @@ func latencyOf(ctx context.Context, s store.Source, key string, sample []string,
 			inspect(&object)
 		}
 	}
+	return medianSeconds(took)
+}
+
+// callTimeOf returns the median time in seconds of one call to a file system, or 0 for any other store.
+func callTimeOf(ctx context.Context, s store.Source) float64 {
+	timer, ok := s.(store.CallTimer)
+	if !ok {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	var took []time.Duration
+	for range probeStats {
+		if call, err := timer.TimeCall(ctx); err == nil {
+			took = append(took, call)
+		}
+	}
+	return medianSeconds(took)
+}
+
+// medianSeconds returns the median of the durations, or 0 if there are none.
+func medianSeconds(took []time.Duration) float64 {
 	if len(took) == 0 {
 		return 0
 	}

@@ -59,6 +59,7 @@ type Survey struct {
 	Resumes bool
 
 	partial   bool               // a listing was ended by Deadline
+	listed    time.Duration      // how long the last walk took, without the time in OnKey
 	unordered store.Role         // the store whose listing order ended the last walk; "" if none did
 	creates   string             // the destination bucket, if it is missing and the job would create it
 	notes     []*message.Message // see Bucket.Notes
@@ -135,7 +136,8 @@ func (s *Survey) walk(
 	ctx context.Context, visit func(transfer.Preview) error, then func(context.Context, *transfer.Job) error,
 ) error {
 	return s.withJob(ctx, func(ctx context.Context, work *transfer.Job) error {
-		engine := s.newEngine()
+		engine, began := s.newEngine(), time.Now()
+		s.listed = 0
 		err := s.untilDeadline(ctx, func(ctx context.Context) error {
 			if s.Unlisted {
 				return nil
@@ -146,6 +148,7 @@ func (s *Survey) walk(
 			s.unordered = work.Order.Side(err)
 			return fmt.Errorf("compare source and destination: %w", err)
 		}
+		s.listed += time.Since(began)
 		return then(ctx, work)
 	})
 }
@@ -273,7 +276,10 @@ func (s *Survey) withOnKey(visit func(transfer.Preview) error) func(transfer.Pre
 		return visit
 	}
 	return func(k transfer.Preview) error {
-		if err := s.OnKey(k); err != nil {
+		began := time.Now()
+		err := s.OnKey(k)
+		s.listed -= time.Since(began) // It may wait for a pager.
+		if err != nil {
 			return err
 		}
 		return visit(k)

@@ -287,6 +287,12 @@ func (f *Forecast) printDuration(p *render.Printer) {
 		return
 	}
 	p.Detail("  measured latency: %.1f ms at the source, %.1f ms at the destination", m.SourceLatency*1000, m.DestinationLatency*1000)
+	if m.Listing > 0 {
+		p.Detail("  measured listing speed: %s entries per second", humanize.Comma(int64(float64(f.Objects+f.Extra.Objects)/m.Listing)))
+	}
+	if m.DestinationCall > 0 && f.Type == fsm.TypeCopy && f.Copy.Objects > 0 {
+		p.Detail("  writes to the file system are estimated from its latency; slow flushes take longer")
+	}
 	switch {
 	case m.ReadRate > 0:
 		p.Line("  measured source throughput: %s/s; the destination was not measured%s", display.Bytes(m.ReadRate),
