@@ -18,7 +18,7 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		if err := p.split.serve(ctx); err != nil {
 			return err
 		}
-		// The settler may need a postponed key before it can make room for another.
+		// Waiting for room would leave permits unused, while the settler waits for a postponed key.
 		hasRoom := p.pending.Load() < int64(p.maxPending)
 		if s := p.spread.next(hasRoom); s != nil {
 			if err := p.startPostponed(ctx, s); err != nil {

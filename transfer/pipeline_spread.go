@@ -20,7 +20,7 @@ const (
 	// busyWriters is the number of files in flight that keep a directory's lock taken, because about a
 	// quarter of a file's calls hold it.
 	busyWriters = 4
-	// maxPostponed limits the postponed keys of a task, and so how far it looks for another directory.
+	// maxPostponed limits the postponed keys of a task, and so how far it searches for another directory.
 	maxPostponed = 1000
 	// maxPostponedSize is the size in bytes of the largest file that is postponed. Larger ones spend most of
 	// their time on their content.

@@ -26,10 +26,10 @@ type lockingDisk struct {
 	store.Destination
 	admitsIt bool // the result of LocksDirectories
 
-	mu             sync.Mutex
-	locks          map[string]chan struct{}
-	inFlight, peak int
-	begun          []string // the keys of all writes
+	mu       sync.Mutex
+	locks    map[string]chan struct{}
+	inFlight int
+	begun    []string // the keys of all writes
 }
 
 func (d *lockingDisk) LocksDirectories() bool { return d.admitsIt }
@@ -41,7 +41,7 @@ func (d *lockingDisk) Put(ctx context.Context, key string, body store.Body, opts
 	}
 	lock := d.locks[parent(key)]
 	d.inFlight++
-	d.peak, d.begun = max(d.peak, d.inFlight), append(d.begun, key)
+	d.begun = append(d.begun, key)
 	d.mu.Unlock()
 	if !strings.HasPrefix(key, "free/") {
 		lock <- struct{}{}
@@ -90,6 +90,19 @@ func (b spreadBench) copyAll() time.Duration {
 	return took
 }
 
+// firstWrites calls copyAll, and returns the writes that were in flight before any lock was released.
+func (b spreadBench) firstWrites() int {
+	b.t.Helper()
+	inFlight := make(chan int, 1)
+	time.AfterFunc(lockTime/2, func() {
+		b.disk.mu.Lock()
+		defer b.disk.mu.Unlock()
+		inFlight <- b.disk.inFlight
+	})
+	b.copyAll()
+	return <-inFlight
+}
+
 func TestSmallFilesAreWrittenToManyDirectoriesAtOnce(t *testing.T) {
 	const dirs, files = 8, 100
 	const oneDirectory = files * lockTime
@@ -118,14 +131,7 @@ func TestOneLargeDirectoryGetsAllPermits(t *testing.T) {
 	for _, files := range []int{100, 2 * maxPostponed} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newSpreadBench(t, 1, files, 10)
-			early := 0
-			time.AfterFunc(lockTime/2, func() {
-				b.disk.mu.Lock()
-				defer b.disk.mu.Unlock()
-				early = b.disk.peak
-			})
-			b.copyAll()
-			if early != concurrency.Initial {
+			if early := b.firstWrites(); early != concurrency.Initial {
 				t.Errorf("%d files: %d writes began at once, want %d", files, early, concurrency.Initial)
 			}
 		})
@@ -138,7 +144,9 @@ func TestPostponedKeysStartWhenTheQueueIsFull(t *testing.T) {
 		for i := range maxPendingKeys {
 			b.src.Set(fmt.Sprintf("free/%d/f", i), []byte("x"))
 		}
-		b.copyAll()
+		if early := b.firstWrites(); early != 50 {
+			t.Errorf("%d writes began at once, want all 50 of the directory", early)
+		}
 	})
 }
 

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package slowfs stands in for the mount of a NAS. It shows a directory through FUSE, and delays and
+// Package slowfs simulates the mount of a NAS. It shows a directory through FUSE, and delays and
 // counts every call that an NFS client would send to its server. The file system is served by the
 // calling process.
 package slowfs

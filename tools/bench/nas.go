@@ -17,7 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
 
-// The workloads in this file read from a NAS, for which package slowfs stands in. Only Brigade and
+// The workloads in this file read from a NAS, which package slowfs simulates. Only Brigade and
 // rclone run them.
 
 const (

@@ -12,8 +12,8 @@ type DirectoryLocker interface {
 	LocksDirectories() bool
 }
 
-// CallTimer is a store whose latency a Stat does not show, because a cache may answer it.
+// CallTimer is a store whose latency a Stat does not show, because a cache may serve it.
 type CallTimer interface {
-	// TimeCall makes one read-only call that no cache can answer, and returns its duration.
+	// TimeCall makes one read-only call that no cache can serve, and returns its duration.
 	TimeCall(ctx context.Context) (time.Duration, error)
 }

@@ -10,7 +10,7 @@ type flights struct {
 }
 
 // join returns a function that the caller must call when it has filled the entry for prefix. If another
-// goroutine is filling it, join waits for that and returns nil. The caller then looks at the cache again,
+// goroutine is filling it, join waits for that and returns nil. The caller then checks the cache again,
 // and does the work itself if the other has failed, so that failures do not take turns.
 func (f *flights) join(prefix string) (done func()) {
 	f.mu.Lock()
