@@ -68,6 +68,8 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 		// A key list may omit sizes, so a list task may report listed bytes that the scan could not
 		// know.
 		return invalid("a %s task must not report listed objects or bytes", t.Kind)
+	case t.Kind != FinishTask && c.Notes != nil:
+		return invalid("a %s task must not report notes", t.Kind)
 	case c.Objects < 0 || c.Objects > maxCount || c.Bytes < 0 || c.Bytes > maxCount:
 		return invalid("object count %d or byte count %d is out of range", c.Objects, c.Bytes)
 	}
@@ -79,7 +81,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 			return invalid("invalid failure count %d for error class %q", n, class)
 		}
 	}
-	for _, seg := range []*Segment{c.Failed, c.Audit, c.ToDelete, c.Folders, c.Unanswered} {
+	for _, seg := range []*Segment{c.Failed, c.Audit, c.ToDelete, c.Folders, c.Unanswered, c.Notes} {
 		if seg == nil {
 			continue
 		}
@@ -102,6 +104,7 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 	} else {
 		t.From = c.To
 	}
+	t.Notes = c.Notes
 	t.Objects += c.Objects
 	t.Bytes += c.Bytes
 	t.Digest = addDigests(t.Digest, c.Digest)

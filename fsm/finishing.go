@@ -18,3 +18,17 @@ func (s *State) beginFinishing(job *Job, c FinishPass) bool {
 func (j *Job) MayStillDelete() bool {
 	return j.Limits.Delete.Apply && j.Deleting == 0 && j.Counts.ToDelete+j.TasksLost > 0
 }
+
+// RecordsToFinish returns the records from which the FinishTask of a pass may take its keys, or nil if it
+// must list the stores.
+func (j *Job) RecordsToFinish() []Segment {
+	switch {
+	case !j.NeedsCheck(): // Nothing else would notice a hard link that was made during the pass.
+		return nil
+	case j.TasksLost > 0, j.Counts.EmptyDirs > 0: // Some directories have no records.
+		return nil
+	case j.Watch != nil && !j.InAttempt: // A follower may have made directories and links.
+		return nil
+	}
+	return j.Audit
+}

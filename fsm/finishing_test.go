@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 )
@@ -84,4 +85,47 @@ func TestAbandonedFinishTaskFailsThePassUntilItIsRetried(t *testing.T) {
 	b.must(RetryJob{Job: "j", Nonce: testNonce, At: 400}, finish)
 	b.completeSoleTask(FinishTask, AdvanceTask{}, 0)
 	b.wantEnd(Succeeded)
+}
+
+func TestFinishTaskKeepsItsLatestNotes(t *testing.T) {
+	b := preserving(t)
+	for level := 3; level <= 6; level++ {
+		b.must(RaiseLevel{Level: level})
+	}
+	b.completeSoleTask(ScanTask, AdvanceTask{Counts: Counts{Listed: 1, Skipped: 1}}, 0)
+	id := b.soleTask(FinishTask).ID
+	epoch, notes := b.lease(id), segment('n', 2)
+	b.must(
+		AdvanceTask{Task: id, Epoch: epoch, To: []byte("a"), Notes: segment('m', 1)},
+		AdvanceTask{Task: id, Epoch: epoch, From: []byte("a"), To: []byte("b"), Notes: notes},
+	)
+	task, kept := b.soleTask(FinishTask), slices.Collect(b.m.state.Segments())
+	if string(task.From) != "b" || !reflect.DeepEqual(task.Notes, notes) || !reflect.DeepEqual(kept, []Segment{*notes}) {
+		t.Errorf("the task is %+v, and the state refers to %+v; want the second bound, and only its notes", task, kept)
+	}
+	b.must(
+		AdvanceTask{Task: id, Epoch: epoch, From: []byte("b"), Done: true},
+		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 300},
+	)
+	b.wantEnd(Succeeded)
+}
+
+func TestRecordsToFinish(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Job)
+		want   bool
+	}{
+		"migration":                {func(*Job) {}, true},
+		"no check":                 {func(j *Job) { j.Spec = []byte(`{}`) }, false},
+		"lost task":                {func(j *Job) { j.TasksLost = 1 }, false},
+		"omitted directory":        {func(j *Job) { j.Counts.EmptyDirs = 1 }, false},
+		"beside a follower":        {func(j *Job) { j.Watch = &Watch{} }, false},
+		"the last pass of a watch": {func(j *Job) { j.Watch, j.InAttempt = &Watch{}, true }, true},
+	} {
+		j := &Job{Spec: []byte(`{"migration":{"check":true}}`), Audit: []Segment{*segment('a', 1)}}
+		c.change(j)
+		if got := j.RecordsToFinish(); (got != nil) != c.want {
+			t.Errorf("%s: RecordsToFinish() = %v, want the records: %t", name, got, c.want)
+		}
+	}
 }

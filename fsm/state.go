@@ -260,6 +260,9 @@ func (t *Task) yieldSegments(yield func(Segment) bool) bool {
 			return false
 		}
 	}
+	if t.Notes != nil && !yield(*t.Notes) {
+		return false
+	}
 	return t.Segment == nil || yield(*t.Segment)
 }
 

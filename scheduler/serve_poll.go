@@ -173,6 +173,10 @@ func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 			info.Carried, info.Filled = job.Doubts(), state.FilledFor(job)
 			info.Ledger, info.Lost = state.LedgerFor(job), job.Lost
 			carried += fsm.BacklogSize(info.Carried) + len(info.Ledger.Segments())*segmentBytes
+			if t.Kind == fsm.FinishTask {
+				info.Audit = job.RecordsToFinish()
+				carried += len(info.Audit) * segmentBytes
+			}
 			info.Sharing = state.SharingFor(job)
 			carried += info.Sharing.Segments() * segmentBytes
 			for _, f := range info.Filled {

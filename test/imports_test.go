@@ -150,7 +150,7 @@ func mayImport() []importRule {
 		{"transfer/hardlink", []string{"transfer/limit", "transfer/store"}},
 		{"transfer/finish", []string{
 			"transfer/compare", "transfer/filter", "transfer/hardlink", "transfer/limit", "transfer/listing", "transfer/record", "transfer/request",
-			"transfer/store", "transfer/store/xattr",
+			"transfer/store", "transfer/store/sorting", "transfer/store/xattr",
 		}},
 		{"transfer/internal/handler", []string{
 			"transfer/compare", "transfer/history", "transfer/record", "transfer/request", "transfer/store",

@@ -29,6 +29,14 @@ type scanEntry struct {
 	verdict compare.Result
 	reason  string // why the filter or the lister excluded the key; "" if neither did
 	size    int64  // for an Unseen key, the size in the list; see keylist.Entry.Size
+	// attributes is zero unless the verdict is Equal, and an earlier pass has compared the attributes of the
+	// same two files.
+	attributes record.EqualAttributes
+}
+
+// isSettled reports whether the listings show that an equal key's properties need no refresh either.
+func (l *scanEntry) isSettled(t *taskRun) bool {
+	return l.attributes.Scope != "" || t.hasListedTags(l.src, l.dst, l.verdict)
 }
 
 // classifyNext is classify for the pair that j has just returned. It leaves a new key undecided if
@@ -68,6 +76,9 @@ func (t *taskRun) classify(p listing.Pair) scanEntry {
 	}
 	if l.reason == "" && t.job.Destination != nil {
 		l.verdict = t.objects.compareListed(p.Src, p.Dst, "")
+		if l.verdict == compare.Equal {
+			l.attributes = t.unchangedAttributes(p.Src, p.Dst)
+		}
 	}
 	return l
 }
@@ -157,7 +168,7 @@ func (e *taskEnv) withProperties(v compare.Result, src, dst *store.Object) compa
 
 // examinesProperties reports whether two objects need requests although their content is equal.
 func (e *taskEnv) examinesProperties(src, dst *store.Object) bool {
-	return e.comparesXattrs(src) || e.comparesHeaders(src, dst) || e.mayBeAbandonedCopy(src, dst)
+	return e.comparesAttributes(src, dst) || e.comparesHeaders(src, dst) || e.mayBeAbandonedCopy(src, dst)
 }
 
 // compareByRule implements objectHandler.

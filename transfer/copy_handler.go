@@ -101,7 +101,8 @@ func (h *copyHandler) compareAndCopy(ctx context.Context, w *keyWorker, it *item
 
 // decideByStat is copyHandler.decide for a pass.
 func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, error) {
-	src, listed := it.src, it.dst.Listed
+	listed := it.dst.Listed
+	before, src := w.beforeComparison(ctx, it.src)
 	if w.task.Takeover { // a recovered copy needs the source's ctime from before the comparison
 		src = w.withCtime(ctx, src)
 	}
@@ -113,8 +114,12 @@ func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, err
 	if verdict == compare.Equal {
 		now.Listed = listed
 		done, err := w.refresh(ctx, it, w.settleCompared(ctx, src, now, check))
-		if err != nil || !w.needsNewCopy(&done.Record) {
+		if err != nil {
 			return done, err
+		}
+		if !w.needsNewCopy(&done.Record) {
+			w.noteEqualAttributes(&done.Record, &before)
+			return done, nil
 		}
 		it.verdict = compare.Differs
 		it.dst, err = w.statDestination(ctx, it.key()) // The refresh may have changed its ctime.

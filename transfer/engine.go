@@ -118,6 +118,8 @@ type Task struct {
 	Parts    *PartsOf // set only for a Parts task
 	Changes  *Changes // set only for a List task of changed keys
 
+	Finishing Finishing // set only for a Finish task
+
 	// Group is the ID of the top-level job, and "" means the job itself. A node shares its slots and
 	// buffers among groups, by Priority.
 	Group    string
@@ -141,6 +143,7 @@ type Advance struct {
 	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished
 	Folders          *Segment  // for a move, the records in Audit of a bucket's folder markers
 	Unanswered       *Segment  // for a move, the keys whose writes may still take effect
+	Notes            []Segment // for a Finish task, the findings below To that its next owner needs
 	Cuts             []Cut
 	Newest           time.Time    // the latest listed time of a confirmed write; zero if none
 	NewestFound      int64        // see fsm.AdvanceTask
@@ -269,6 +272,7 @@ type taskEnv struct {
 	committer Committer
 	requests  request.Client        // all requests to the job's stores go through this client
 	ledger    LedgerCursor          // nil if the job has no ledger
+	scope     string                // see attributeScope
 	notes     *journal.Writer       // nil outside a task
 	earlyRead *objectcopy.EarlyRead // nil unless the task has opened an object before listing it
 }
@@ -435,7 +439,7 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 
 // newJoiner returns a joiner over the listings of the job's source and destination.
 func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
-	opts.Show = e.listedProperties()
+	opts.Show, opts.Fresh = e.listedProperties(), e.listsFresh()
 	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
 	if e.job.Destination != nil && !e.job.WriteOnly {
 		// Missing a destination key is harmless: it is treated as absent, and its conditional write

@@ -81,6 +81,9 @@ func (t *taskRun) newObjectHandler() objectHandler {
 		if t.policy.comparesTags && t.job.Histories == nil {
 			h = tagVerifier{h}
 		}
+		if t.scope != "" {
+			h = attributeVerifier{h}
+		}
 	case t.task.Changes != nil:
 		h = t.newChangeCopier()
 	default:

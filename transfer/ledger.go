@@ -31,8 +31,9 @@ type LedgerCursor interface {
 	Advance(key string)
 }
 
-// withLedger gives the environment a cursor, if the job has a ledger.
+// withLedger gives the environment its scope and, if the job has a ledger, a cursor.
 func (e *taskEnv) withLedger(ctx context.Context) *taskEnv {
+	e.scope = e.attributeScope()
 	if e.job.Ledger != nil {
 		e.ledger = e.job.Ledger.Cursor(ctx)
 	}

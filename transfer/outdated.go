@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/finish"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -100,10 +102,16 @@ func (f *outdatedFinder) walkListings(ctx context.Context) error {
 		j.Dst = listing.NewPager(f.listed(f.requests.Destination()), store.ListOptions{Since: opts.Since.Add(f.job.Skew)})
 	}
 	defer j.Close()
+	if f.finishesDirs() {
+		f.start(func() error { return f.examineDir("") })
+	}
 	for ctx.Err() == nil {
 		p, ok, err := j.Next(ctx)
 		if err != nil || !ok {
 			return err
+		}
+		if f.finishesDirs() && p.Dst != nil && p.Dst.Kind == store.KindDir {
+			f.start(func() error { return f.examineDir(p.Dst.Key) })
 		}
 		switch f.judge(p) {
 		case compare.Equal:
@@ -114,6 +122,18 @@ func (f *outdatedFinder) walkListings(ctx context.Context) error {
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// finishesDirs reports whether a pass ends by giving directories the attributes of their sources.
+func (f *outdatedFinder) finishesDirs() bool {
+	keepsAttributes := f.job.Keep.DirTimes || f.job.Keep.Xattrs
+	return keepsAttributes && f.job.Type == TypeCopy && f.job.SingleKey == nil
+}
+
+// examineDir returns an outdatedError if a directory has changed since a resumed Finish task passed it.
+func (f *outdatedFinder) examineDir(key string) error {
+	changed := f.newFinisher().HasChanged(f.job.Source, f.job.Destination, key, f.began.Add(-clockSlack))
+	return outdatedIf(changed, cmp.Or(key, finish.RootKey))
 }
 
 // walkList examines every key in the job's list.
@@ -173,12 +193,24 @@ func (f *outdatedFinder) judge(p listing.Pair) compare.Result {
 		return compare.EqualIf(!deletes)
 	case job.Histories != nil:
 		return compare.Undecided
+	case f.hasOtherLinks(p):
+		return compare.Differs
 	case job.Type == TypeVerify && l.verdict == compare.Undecided:
 		return compare.EqualIf(!f.mayHaveChanged(p))
 	case job.Type == TypeVerify || l.verdict == compare.Equal:
 		return l.verdict
 	}
 	return f.judgeCopy(p)
+}
+
+// hasOtherLinks reports whether a source file may have got its second name, or lost it, since a resumed Finish task
+// passed it.
+func (f *outdatedFinder) hasOtherLinks(p listing.Pair) bool {
+	if f.job.Type != TypeCopy || !f.job.KeepsHardLinks() || p.Dst == nil {
+		return false
+	}
+	differ := (p.Src.Features^p.Dst.Features)&store.FeatureHardLink != 0
+	return differ && sourceWrittenSince(p.Src, f.began)
 }
 
 // judgeExtra is judge for a key that exists only at the destination.

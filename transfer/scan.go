@@ -40,7 +40,7 @@ const (
 
 // work reports whether a key needs a task.
 func (l *scanEntry) work(t *taskRun) bool {
-	return l.reason == "" && t.handler.NeedsWork(l.verdict) && !t.hasListedTags(l.src, l.dst, l.verdict)
+	return l.reason == "" && t.handler.NeedsWork(l.verdict) && !l.isSettled(t)
 }
 
 // scan lists and compares a key range. It settles the keys that need no work and creates cuts for
@@ -316,6 +316,7 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 		if s.policy.refreshesTags {
 			done.Record.Refreshed = refreshedTags
 		}
+		done.Record.NoteEqualAttributes(l.attributes)
 		noteSkipped(&done.Record, l.src, l.dst)
 		s.noteChangedValues(&done.Record, l.src, l.dst)
 		s.job.noteKnownMD5(&done.Record, l.src, l.dst)

@@ -151,6 +151,7 @@ func (l *benchLedger) Advance(_ context.Context, a Advance) (bool, error) {
 		l.todo = append(l.todo, t)
 	}
 	l.task.From, l.task.Line, l.done = a.To, a.ToLine, a.Done
+	l.task.Finishing.Notes, l.task.Finishing.NotesLost = a.Notes, false
 	yield := l.yields > 0
 	l.yields--
 	return yield, nil

@@ -28,6 +28,9 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 			return false, err
 		}
 	}
+	if cmd.Notes, err = t.joinNotes(ctx, a.Notes); err != nil {
+		return false, err
+	}
 	if t.w.level.Load() < 1 {
 		cmd.Newest = 0
 	}

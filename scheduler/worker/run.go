@@ -163,8 +163,11 @@ func (w *Worker) runEngine(ctx context.Context, job *transfer.Job, t *leasedTask
 	if task.Delete {
 		task.Spares, task.Approved = t.job.WhyNoMoreDeleted(), t.job.DeletionsApproved()
 	}
-	if task.Kind == transfer.Finish && t.job.MayStillDelete() {
-		task.Spares = "the pass may still delete objects"
+	if task.Kind == transfer.Finish {
+		task.Finishing = t.finishing(ctx)
+		if t.job.MayStillDelete() {
+			task.Spares = "the pass may still delete objects"
+		}
 	}
 	run := func(task transfer.Task, committer transfer.Committer) error {
 		return catchPanic(w.cfg.Logger, job.ID, task.ID, func() error { return w.cfg.Runner.Run(ctx, job, task, t, committer) })

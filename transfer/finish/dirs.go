@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"time"
 
@@ -22,16 +23,16 @@ const (
 // if there is one and the job selects it. None of the changes affects another directory, so the
 // order of the calls does not matter.
 func (t *Task) finishDir(ctx context.Context, key string) error {
-	if !t.DirTimes && !t.Xattrs || key != "" && (t.Filter.Reserves(key) || t.Filter.SkipsDirectory(key[:len(key)-1])) {
+	if !t.selectsDir(key) {
 		return nil
 	}
 	return t.attempt(ctx, key, "directory attributes", func() error {
-		from, err := t.from.OpenDir(key)
+		from, err := openFresh(t.from, key)
 		if err != nil {
 			return ignoreUnreadable(err)
 		}
 		defer from.Close()
-		to, err := t.to.OpenDir(key)
+		to, err := openFresh(t.to, key)
 		if err != nil {
 			return err
 		}
@@ -41,6 +42,69 @@ func (t *Task) finishDir(ctx context.Context, key string) error {
 		}
 		return t.copyAttributes(key, from, to)
 	})
+}
+
+// selectsDir reports whether the task sets the attributes of a directory.
+func (t *Task) selectsDir(key string) bool {
+	switch {
+	case !t.DirTimes && !t.Xattrs:
+		return false
+	case key == "":
+		return true
+	}
+	return !t.Filter.Reserves(key) && !t.Filter.SkipsDirectory(key[:len(key)-1])
+}
+
+// HasChanged reports whether a source directory has changed since the given time, and has attributes that the task
+// would give to its copy. It writes nothing, and ignores a directory that it cannot read.
+func (t *Task) HasChanged(src store.Source, dst store.Destination, key string, since time.Time) bool {
+	sources, fromFiles := src.(store.FileSystem)
+	copies, toFiles := dst.(store.FileSystem)
+	if !fromFiles || !toFiles || !t.selectsDir(key) {
+		return false
+	}
+	from, err := openFresh(sources, key)
+	if err != nil {
+		return false
+	}
+	defer from.Close()
+	want, err := from.Stat()
+	if err != nil || sources.DirChanged(want).Before(since) {
+		return false
+	}
+	to, err := openFresh(copies, key)
+	if err != nil {
+		return false
+	}
+	defer to.Close()
+	have, err := to.Stat()
+	if err != nil {
+		return false
+	}
+	wantOwner, _ := sources.DirOwner(want)
+	haveOwner, _ := copies.DirOwner(have)
+	switch {
+	case want.Mode() != have.Mode(), t.Owner && wantOwner != haveOwner:
+		return true
+	case t.DirTimes && !want.ModTime().Equal(have.ModTime()):
+		return true
+	}
+	return t.Xattrs && !sameXattrs(from, to)
+}
+
+func sameXattrs(from, to *os.File) bool {
+	want, wantErr := xattr.Of(from).Read()
+	have, haveErr := xattr.Of(to).Read()
+	return wantErr == nil && haveErr == nil && maps.Equal(want, have)
+}
+
+// openFresh opens a directory whose attributes then do not come from the cache of a network file system.
+func openFresh(files store.FileSystem, key string) (*os.File, error) {
+	dir, err := files.OpenDir(key)
+	if tracker, ok := files.(store.ChangeTracker); ok && err == nil {
+		tracker.RefreshDir(dir)
+	}
+	return dir, err
 }
 
 func (t *Task) copyAttributes(key string, from, to *os.File) error {

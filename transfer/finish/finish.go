@@ -2,21 +2,20 @@
 // properties that no single copy can: which names are hard links to one file, and the attributes of
 // directories, whose times change with every write and deletion in them.
 //
-// The task compares the two trees as they are, and changes only what differs. It keeps no state, so
-// its next owner simply starts over.
+// The task compares the two trees as they are, and changes only what differs. It visits the
+// directories and the possible links in key order, and then corrects the links. Its next owner
+// resumes at a checkpoint.
 //
 // This package is not a supported API; only api/client is.
 package finish
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
@@ -26,11 +25,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// workers is the number of keys in progress at a time. Each system call takes a round trip on a
-// network file system.
-const workers = 8
-
-// Task is one run of the finishing task. It gets its keys from either Join or Keys.
+// Task is one run of the finishing task.
 type Task struct {
 	ID       uint64
 	Takeover bool // a previous owner may have left temporary files
@@ -49,16 +44,24 @@ type Task struct {
 	// changed by an application, and must be left alone. It requires KeepFiles.
 	Protects func(time.Time) bool
 
-	Join *listing.Joiner                          // the listings of both stores
-	Keys func(visit func(key string) error) error // iterates over the job's key list
+	// Admit waits until the work on another key may begin. That work calls release when it ends.
+	Admit func(context.Context) (release func(), err error)
+
+	Keys        *Keys                             // the keys to visit; if it is nil, the task calls List
+	List        func(from string) *listing.Joiner // lists both stores from a bound
+	Checkpoints *Checkpoints
 
 	from store.FileSystem
 	to   hardlink.Destination
 
-	mu       sync.Mutex // guards the following fields
-	links    hardlink.Set
-	relinked map[string]bool // the directories in which names were relinked
-	losses   losses
+	visited  string            // the latest key of the walk
+	savedAt  time.Time         // when the run began or committed its latest checkpoint
+	relinked map[string]string // one name for each directory in which names may have been relinked
+
+	mu      sync.Mutex // guards the following fields
+	links   hardlink.Set
+	losses  losses
+	unsaved []note // the findings since the latest checkpoint
 }
 
 // Run finishes the destination, and returns the keys whose properties could not be preserved. It
@@ -74,50 +77,87 @@ func (t *Task) Run(ctx context.Context, src store.Source, dst store.Destination)
 		}
 		return t.losses.sorted(), nil
 	}
-	t.relinked = map[string]bool{}
-	walk := t.walkListings
-	if t.Keys != nil {
-		walk = t.walkKeys
-	}
-	for _, step := range []func(context.Context, *pool) error{walk, t.relink, t.refinish} {
-		group, groupCtx := errgroup.WithContext(ctx)
-		group.SetLimit(workers)
-		err := step(groupCtx, &pool{group})
-		if failed := group.Wait(); failed != nil {
-			return nil, failed
-		}
-		if err != nil {
+	t.relinked, t.savedAt = map[string]string{}, t.Checkpoints.Now()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	p := &pool{admit: t.Admit, cancel: cancel}
+	for _, step := range []func(context.Context, *pool) error{t.walk, t.removeTemp, t.relink, t.refinish} {
+		err := step(ctx, p)
+		if err := cmp.Or(p.wait(ctx), err); err != nil {
 			return nil, err
 		}
 	}
 	return t.losses.sorted(), nil
 }
 
-// pool runs work concurrently, and turns panics into errors.
-type pool struct{ group *errgroup.Group }
+// walk finishes the directories and collects the links that earlier owners have not reached.
+func (t *Task) walk(ctx context.Context, p *pool) error {
+	from, err := t.restore(ctx, p)
+	if err == nil && from == "" {
+		err = t.visit(ctx, p, "", true)
+	}
+	if err != nil {
+		return err
+	}
+	if t.Keys != nil {
+		err = t.Keys.each(ctx, from, func(key string) error { return t.visit(ctx, p, key, true) })
+	} else {
+		err = t.walkListings(ctx, p, from)
+	}
+	if err != nil || t.Checkpoints.From == "" {
+		return err
+	}
+	// The next owner skips some directories, so it must know all names that may be relinked in
+	// them.
+	return t.checkpoint(ctx, p)
+}
 
-func (p *pool) run(work func() error) { p.group.Go(func() error { return store.CatchPanic(work) }) }
+// visit starts the work on the next key of the walk, if it needs any.
+func (t *Task) visit(ctx context.Context, p *pool, key string, needsWork bool) error {
+	err := t.progress(ctx, 1)
+	switch {
+	case err != nil, !needsWork:
+	case isDir(key):
+		err = p.run(ctx, func() error { return t.finishDir(ctx, key) })
+	default:
+		err = p.run(ctx, func() error { return t.addName(ctx, key) })
+	}
+	t.visited = key
+	if err != nil || t.Checkpoints.Now().Sub(t.savedAt) < t.Checkpoints.Every {
+		return err
+	}
+	return t.checkpoint(ctx, p)
+}
 
-// walkListings visits the directories of the destination, and the selected keys that may be links.
-func (t *Task) walkListings(ctx context.Context, p *pool) error {
-	p.run(func() error { return t.finishDir(ctx, "") })
+// walkListings visits the keys of both stores from a bound.
+func (t *Task) walkListings(ctx context.Context, p *pool, from string) error {
+	join := t.List(from)
+	defer join.Close()
 	for {
-		pair, ok, err := t.Join.Next(ctx)
+		pair, ok, err := join.Next(ctx)
 		if err != nil || !ok {
 			return err
 		}
-		if err := t.progress(ctx, 1); err != nil {
+		if err := t.visit(ctx, p, pair.Key(), t.needsWork(pair.Src, pair.Dst)); err != nil {
 			return err
 		}
-		key := pair.Key()
-		switch src, dst := pair.Src, pair.Dst; {
-		case dst == nil:
-		case dst.Kind == store.KindDir:
-			p.run(func() error { return t.finishDir(ctx, key) })
-		case t.HardLinks && src != nil && (mayBeLinked(src) || mayBeLinked(dst)) && t.Filter.SourceReason(src) == "":
-			p.run(func() error { return t.addName(ctx, key) })
-		}
 	}
+}
+
+// needsWork reports whether a listed key is a directory of the destination, or is selected and may
+// be a link.
+func (t *Task) needsWork(src, dst *store.Object) bool {
+	switch {
+	case dst == nil:
+		return false
+	case dst.Kind == store.KindDir:
+		return true
+	case !t.HardLinks, src == nil:
+		return false
+	case !mayBeLinked(src) && !mayBeLinked(dst):
+		return false
+	}
+	return t.Filter.SourceReason(src) == ""
 }
 
 // mayBeLinked reports whether a listed entry may have other names. A listing does not show that for
@@ -125,27 +165,6 @@ func (t *Task) walkListings(ctx context.Context, p *pool) error {
 func mayBeLinked(o *store.Object) bool {
 	return o.Features&store.FeatureHardLink != 0 || o.Kind == store.KindSymlink
 }
-
-// walkKeys visits the keys in the job's list, and the directories above them.
-func (t *Task) walkKeys(ctx context.Context, p *pool) error {
-	seen := map[string]bool{}
-	return t.Keys(func(key string) error {
-		if t.Filter.KeyReason(key) != "" {
-			return nil
-		}
-		for dir := dirOf(key); !seen[dir]; dir = dirOf(strings.TrimSuffix(dir, "/")) {
-			seen[dir] = true
-			p.run(func() error { return t.finishDir(ctx, dir) })
-		}
-		if t.HardLinks && !strings.HasSuffix(key, "/") {
-			p.run(func() error { return t.addName(ctx, key) })
-		}
-		return t.progress(ctx, 1)
-	})
-}
-
-// dirOf returns key up to and including its last slash.
-func dirOf(key string) string { return key[:strings.LastIndexByte(key, '/')+1] }
 
 // progress reports n units of work to the lease, and returns an error if the task must end.
 func (t *Task) progress(ctx context.Context, n int) error {
@@ -186,4 +205,7 @@ func (t *Task) lose(key string, lost ...store.Loss) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.losses.add(key, lost)
+	for _, one := range lost {
+		t.keepNote(note{Key: []byte(key), Lost: &one})
+	}
 }

@@ -26,6 +26,9 @@ func (t *Task) addName(ctx context.Context, key string) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.links.Add(key, src, dst)
+		if src.Links > 1 || dst.Links > 1 {
+			t.keepNote(note{Key: []byte(key)})
+		}
 		return nil
 	})
 }
@@ -46,33 +49,32 @@ func (t *Task) relink(ctx context.Context, p *pool) error {
 		Progress: func(n int) error { return t.progress(ctx, n) },
 		Attempt:  func(key string, work func() error) error { return t.attempt(ctx, key, hardLinkLoss, work) },
 	}
-	if err := t.removeTemp(ctx); err != nil {
-		return err
-	}
 	for g := range t.links.Wrong() {
 		if err := t.progress(ctx, 1); err != nil {
 			return err
 		}
 		for key := range g.Keys() {
-			t.relinked[dirOf(key)] = true
+			t.relinked[dirOf(key)] = key
 		}
-		p.run(func() error { return r.Relink(ctx, g) })
+		if err := p.run(ctx, func() error { return r.Relink(ctx, g) }); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // removeTemp removes the temporary files that a previous owner left next to the links.
-func (t *Task) removeTemp(ctx context.Context) error {
+func (t *Task) removeTemp(ctx context.Context, p *pool) error {
 	cleaner, ok := t.to.(store.TempCleaner)
 	if !ok || !t.Takeover {
 		return nil
 	}
 	for key := range t.links.Keys() {
-		if t.relinked[dirOf(key)] {
-			continue
-		}
-		t.relinked[dirOf(key)] = true
-		if err := t.attempt(ctx, key, hardLinkLoss, func() error { return cleaner.RemoveTemp(ctx, t.ID, []string{key}) }); err != nil {
+		t.relinked[dirOf(key)] = key
+	}
+	for _, key := range t.relinked {
+		remove := func() error { return cleaner.RemoveTemp(ctx, t.ID, []string{key}) }
+		if err := p.run(ctx, func() error { return t.attempt(ctx, key, hardLinkLoss, remove) }); err != nil {
 			return err
 		}
 	}
@@ -82,15 +84,20 @@ func (t *Task) removeTemp(ctx context.Context) error {
 // refinish makes the new links durable, and restores the times that they changed.
 func (t *Task) refinish(ctx context.Context, p *pool) error {
 	for dir := range t.relinked {
-		p.run(func() error {
-			if flusher, ok := t.to.(store.Flusher); ok {
-				// Flush syncs the directory that contains a key, which need not exist.
-				if err := t.attempt(ctx, dir, hardLinkLoss, func() error { return flusher.Flush(ctx, []string{dir + "entry"}) }); err != nil {
-					return err
-				}
-			}
-			return t.finishDir(ctx, dir)
-		})
+		if err := p.run(ctx, func() error { return t.refinishDir(ctx, dir) }); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+func (t *Task) refinishDir(ctx context.Context, dir string) error {
+	if flusher, ok := t.to.(store.Flusher); ok {
+		// Flush syncs the directory that contains a key, which need not exist.
+		flush := func() error { return flusher.Flush(ctx, []string{dir + "entry"}) }
+		if err := t.attempt(ctx, dir, hardLinkLoss, flush); err != nil {
+			return err
+		}
+	}
+	return t.finishDir(ctx, dir)
 }

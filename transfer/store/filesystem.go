@@ -58,6 +58,7 @@ type FileStatus struct {
 	Size    int64
 	ModTime time.Time
 	Changed time.Time // the ctime, which also changes when a name is added or removed
+	Fresh   bool      // like Object.Fresh; only ChangeTracker.FreshStatus sets it
 }
 
 // SameVersion reports whether s and o describe one file, with the same size and modification time.

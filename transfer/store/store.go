@@ -272,6 +272,8 @@ type ListOptions struct {
 	Observer ListObserver
 	// Steps, if not nil, is incremented while the walk of a file system makes progress within a page.
 	Steps *atomic.Int64
+	// Fresh asks a ChangeTracker to bypass the cache of a network file system; see Object.Fresh.
+	Fresh bool
 }
 
 // ListObserver receives the entries that a listing omits. It must be safe for concurrent use.
@@ -427,6 +429,9 @@ type Object struct {
 	OneStream bool
 	// Deleted is set if the object represents a key's history, whose newest entry is a delete marker.
 	Deleted bool
+	// Fresh is set if a regular file's ctime was not cached, has fractions of a second, and comes from the
+	// file system that its ChangeTracker reports on.
+	Fresh bool
 	// Features holds the object's properties that are not copied, as far as the listing, Stat or
 	// Open revealed them without an extra request.
 	Features Features

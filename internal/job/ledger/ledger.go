@@ -112,6 +112,18 @@ func (c *cursor) KnowsHeaders(now *record.Record) bool {
 	return c.find(now.RawKey(), &c.scratch).knowsHeaders(now)
 }
 
+// Attributes returns the finding about the attributes of now's key in its latest record, and whether that
+// record names the same two versions. Join does not repeat a finding, so each pass has to confirm it.
+func (c *cursor) Attributes(now *record.Record) (found record.EqualAttributes, unchanged bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.find(now.RawKey(), &c.scratch)
+	if e.seen == nil {
+		return record.EqualAttributes{}, false
+	}
+	return e.seen.EqualAttributes(), e.describes(now)
+}
+
 // Advance implements transfer.LedgerCursor.
 func (c *cursor) Advance(key string) {
 	c.mu.Lock()

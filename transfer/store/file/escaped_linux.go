@@ -12,3 +12,9 @@ func (e escaped) ReadSmall(key string, content []byte) (o store.Object, attrs st
 	o.Key = key
 	return o, attrs, ok
 }
+
+// FreshStatus implements store.ChangeTracker.
+func (e escaped) FreshStatus(key string) (store.FileStatus, error) {
+	status, err := e.disk.FreshStatus(e.PathOf(key))
+	return status, keyError(err)
+}

@@ -189,6 +189,7 @@ func TestInvalidKeyErrorsNameTheEscapeOption(t *testing.T) {
 func TestEscapedTranslatesEveryKey(t *testing.T) {
 	handled := map[string]bool{}
 	for _, keyless := range []string{
+		"AttributeView", "RefreshDir", "TrustsCtimes",
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
 		"Single", "SweepTemp", "DirChanged", "DirOwner", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
 		"AssumeSingle", "KeepACLs", "HasUncheckedACLs",

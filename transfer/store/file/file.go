@@ -72,6 +72,7 @@ type disk struct {
 	times     sync.Mutex    // guards timeUnit
 	timeUnit  time.Duration // precision of mtimes (see KeptTime); 0 until detected
 	folds     foldCache
+	ctimes    ctimeFacts
 	recent    recentFolders
 	failures  entryFailures
 	acls      aclState

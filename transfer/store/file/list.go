@@ -31,6 +31,7 @@ type lister struct {
 	since    time.Time          // see store.ListOptions
 	steps    *atomic.Int64      // see store.ListOptions
 	observer store.ListObserver // may be nil
+	fresh    bool               // see store.ListOptions
 	page     int
 	ended    atomic.Bool // Close was called
 	ahead    *prefetcher // nil if only the walk reads directories
@@ -70,6 +71,7 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 		page = pageSize
 	}
 	l := &lister{d: d, from: opts.From, to: opts.To, page: page, since: opts.Since, observer: opts.Observer, steps: opts.Steps}
+	l.fresh = opts.Fresh
 	// Other listings look for a few keys, or feed copies, which are slower than any walk. A recovery
 	// renames files, which must not happen ahead of the walk.
 	if (opts.Whole || opts.Page == 0) && opts.First == 0 && !d.recovers.Load() {
@@ -582,10 +584,11 @@ func (l *lister) describe(f *frame, name string) statResult {
 		return statResult{unreadable: err}
 	}
 	var o store.Object
-	at, err := f.dir.Lstat(name) // the entry itself; info may describe a link's target
+	at, fresh, err := l.d.lstat(f.dir, name, l.fresh) // the entry itself; info may describe a link's target
 	info := at
 	if err == nil {
 		o, info, err = l.d.describe(f.dir.Root, key, name, at)
+		o.Fresh = fresh
 	}
 	switch {
 	case isAbsent(err) || errors.Is(err, errIsDir) && !f.within(info):

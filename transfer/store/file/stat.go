@@ -26,6 +26,15 @@ func (d *disk) statEntry(dir *os.Root, key, name string) (store.Object, fs.FileI
 	return d.describe(dir, key, name, info)
 }
 
+// lstat describes the entry name in dir. For the result fresh, see store.Object.Fresh.
+func (d *disk) lstat(dir folder, name string, bypassCache bool) (info fs.FileInfo, fresh bool, err error) {
+	if bypassCache {
+		return d.lstatFresh(dir, name)
+	}
+	info, err = dir.Lstat(name)
+	return info, false, err
+}
+
 // describe is like statEntry, but takes the result of an earlier Lstat.
 func (d *disk) describe(dir *os.Root, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
 	o, info, err := d.describeUnread(dir, key, name, info)

@@ -20,8 +20,8 @@ const (
 	flagOwnWritten
 )
 
-// maskDeleted is the bit for Object.Deleted in the mask of texts, because the flags byte is full.
-const maskDeleted = 1 << 20
+// These are the bits for Object.Deleted and Object.Fresh in the mask of texts, because the flags byte is full.
+const maskDeleted, maskFresh = 1 << 20, 1 << 21
 
 // texts returns pointers to an object's string fields, except for its key. Most are empty, so a
 // record stores a bit mask followed by only the non-empty ones.
@@ -52,6 +52,9 @@ func appendObject(b []byte, o *store.Object) []byte {
 	}
 	if o.Deleted {
 		mask |= maskDeleted
+	}
+	if o.Fresh {
+		mask |= maskFresh
 	}
 	flags := flagsOf(o)
 	b = append(b, byte(o.Kind), flags, byte(o.Features))
@@ -169,6 +172,7 @@ func decodeObject(key string, b []byte) (store.Object, error) {
 	}
 	o.Archived, o.OneStream = flags&flagArchived != 0, flags&flagOneStream != 0
 	o.Sums.Provisional, o.Deleted = flags&flagProvisional != 0, mask&maskDeleted != 0
+	o.Fresh = mask&maskFresh != 0
 	if flags&flagModTime != 0 {
 		o.ModTime = r.time()
 	}

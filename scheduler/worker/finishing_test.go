@@ -1,0 +1,32 @@
+package worker
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+func TestFinishingReturnsTheNotesOfTheLatestAdvance(t *testing.T) {
+	spool := segmentSpool{}
+	task := &leasedTask{w: &Worker{cfg: Config{Spool: spool}}}
+	task.w.level.Store(5)
+	if in := task.finishing(t.Context()); in.Resumable || in.NotesLost {
+		t.Errorf("finishing() = %+v for a new task at level 5, want it neither resumable nor with lost notes", in)
+	}
+
+	task.w.level.Store(6)
+	notes := []transfer.Segment{{Name: [32]byte{1}, Lines: 2}, {Name: [32]byte{3}, Lines: 4}}
+	var err error
+	if task.task.Notes, err = task.joinNotes(t.Context(), notes); err != nil {
+		t.Fatal(err)
+	}
+	if in := task.finishing(t.Context()); !in.Resumable || in.NotesLost || !slices.Equal(in.Notes, notes) {
+		t.Errorf("finishing() = %+v, want it resumable with the notes %+v", in, notes)
+	}
+
+	clear(spool)
+	if in := task.finishing(t.Context()); !in.NotesLost {
+		t.Errorf("finishing() = %+v without the manifest, want NotesLost", in)
+	}
+}

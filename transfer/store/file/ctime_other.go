@@ -1,0 +1,14 @@
+//go:build !linux
+
+package file
+
+import "io/fs"
+
+// ctimeFacts is empty, because a disk is a store.ChangeTracker only on Linux.
+type ctimeFacts struct{}
+
+// lstatFresh calls dir.Lstat, because these systems cannot bypass the cache.
+func (*disk) lstatFresh(dir folder, name string) (info fs.FileInfo, fresh bool, err error) {
+	info, err = dir.Lstat(name)
+	return info, false, err
+}

@@ -1,0 +1,215 @@
+package transfer
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Comparing the attributes of a file and its copy opens both. A pass that finds them equal marks
+// its record, and later scans settle the key from their listings while both ctimes stay the same.
+// See "Unchanged files" in DESIGN.md.
+
+// attributeRules is part of every scope. Increment it in each release that compares more
+// attributes.
+const attributeRules = 1
+
+// attributeLedger is a LedgerCursor that knows which attributes earlier passes have compared.
+type attributeLedger interface {
+	// Attributes returns the finding in the latest record of r's key. unchanged is set if that
+	// record names the same two versions as r.
+	Attributes(r *record.Record) (found record.EqualAttributes, unchanged bool)
+}
+
+// attributeScope returns the record.EqualAttributes.Scope of the job's comparisons on this node, or
+// "" if the job neither records nor uses them. A migration and its check have the same scope.
+func (e *taskEnv) attributeScope() string {
+	job := e.job
+	from, fromFiles := job.Source.(store.ChangeTracker)
+	to, toFiles := job.Destination.(store.ChangeTracker)
+	isCheck := job.Type == TypeVerify && job.Ledger != nil
+	switch {
+	case !fromFiles, !toFiles:
+		return ""
+	case !e.policy.refreshesAccess && !isCheck:
+		return ""
+	case job.Requested != nil, job.RecordMD5, job.Histories != nil: // An equal key needs more than its attributes.
+		return ""
+	case e.policy.looksUpKeys: // No scan lists the files.
+		return ""
+	}
+	sourceView, destinationView := from.AttributeView(), to.AttributeView()
+	if sourceView == "" || destinationView == "" {
+		return ""
+	}
+	keep := &job.Keep
+	sum := sha256.Sum256(fmt.Appendln(nil, attributeRules, keep.Owner, keep.Xattrs, keep.HardLinks, sourceView, destinationView))
+	return hex.EncodeToString(sum[:8])
+}
+
+// listsFresh reports whether the task's listings must bypass the cache of a network file system.
+// The other kinds of tasks do not skip files by their ctimes.
+func (e *taskEnv) listsFresh() bool {
+	return e.scope != "" && e.ledger != nil && e.task.Kind != Range && e.task.Kind != Finish
+}
+
+// recordedAttributes returns the ledger's finding for the key of two files, if it has the job's
+// scope. unchanged is set if the finding still holds.
+func (e *taskEnv) recordedAttributes(src, dst *store.Object) (found record.EqualAttributes, unchanged bool) {
+	ledger, ok := e.ledger.(attributeLedger)
+	if !ok || e.scope == "" {
+		return record.EqualAttributes{}, false
+	}
+	now := e.ledgerQuery(src, dst)
+	if now == nil {
+		return record.EqualAttributes{}, false
+	}
+	found, unchanged = ledger.Attributes(now)
+	switch {
+	case found.Scope != e.scope:
+		return record.EqualAttributes{}, false
+	case !src.Fresh, !dst.Fresh:
+		return found, false
+	case found.OneName && (src.Features|dst.Features)&store.FeatureHardLink != 0: // A ctime need not follow links.
+		return found, false
+	}
+	return found, unchanged
+}
+
+// unchangedAttributes returns the finding that replaces a comparison of two files' attributes, or
+// the zero value.
+func (e *taskEnv) unchangedAttributes(src, dst *store.Object) record.EqualAttributes {
+	if found, unchanged := e.recordedAttributes(src, dst); unchanged {
+		return found
+	}
+	return record.EqualAttributes{}
+}
+
+// comparesAttributes reports whether the attributes of two otherwise equal objects must be read.
+func (e *taskEnv) comparesAttributes(src, dst *store.Object) bool {
+	if found, unchanged := e.recordedAttributes(src, dst); found.Scope != "" {
+		return !unchanged
+	}
+	return e.comparesXattrs(src)
+}
+
+// filePair describes a source file and its copy.
+type filePair struct {
+	src, dst store.FileStatus
+	readAt   time.Time // by this node's clock, just before the two were read
+}
+
+// readPair describes the two files at the key of src. It also updates this node's cache of their
+// attributes. The job must have a scope.
+func (e *taskEnv) readPair(ctx context.Context, src *store.Object) (p filePair, err error) {
+	err = e.requests.Retry(ctx, func() (err error) {
+		p.readAt = e.engine.Now()
+		if p.src, err = e.job.Source.(store.ChangeTracker).FreshStatus(src.Name()); err != nil {
+			return sourceErr(err)
+		}
+		p.dst, err = e.job.Destination.(store.ChangeTracker).FreshStatus(src.Key)
+		return err
+	})
+	return p, err
+}
+
+// accessDifference describes how the owners or modes of the two files differ, or returns "".
+func (p *filePair) accessDifference(keepsOwner bool) string {
+	modes := p.src.Mode ^ p.dst.Mode
+	if !keepsOwner {
+		modes &^= setIDBits
+	}
+	switch {
+	case keepsOwner && p.src.Owner != p.dst.Owner:
+		return "owner differs at the destination"
+	case modes != 0:
+		return "permissions differ at the destination"
+	}
+	return ""
+}
+
+func (p *filePair) hasOneName() bool { return p.src.Links == 1 && p.dst.Links == 1 }
+
+// hasSettledCtimes reports whether any later change gives either file another ctime. One within the
+// same tick of the clock would not.
+func (p *filePair) hasSettledCtimes() bool {
+	settled := p.readAt.Add(-proof.CtimeStep)
+	return p.src.Fresh && p.dst.Fresh && p.src.Changed.Before(settled) && p.dst.Changed.Before(settled)
+}
+
+// beforeComparison returns the two files at the key of src, and src with its present ctime. If the
+// job has no use for them, or the comparison is going to meet an error, it returns the zero value
+// and src.
+func (e *taskEnv) beforeComparison(ctx context.Context, src *store.Object) (filePair, *store.Object) {
+	if e.scope == "" || src.Kind != store.KindObject {
+		return filePair{}, src
+	}
+	p, err := e.readPair(ctx, src)
+	if err != nil || !p.src.Fresh {
+		return filePair{}, src
+	}
+	now := *src
+	now.Written, now.OwnWritten = p.src.Changed, time.Time{}
+	now.Identity = int64(p.src.ID.Inode) //nolint:gosec // as in a listing
+	return p, &now
+}
+
+// noteEqualAttributes marks r, the record of a comparison that has found no difference in the
+// extended attributes, if later passes may rely on it. before is the result of beforeComparison.
+func (e *taskEnv) noteEqualAttributes(r *record.Record, before *filePair) {
+	if e.mayRelyOn(r, before) && e.job.Destination.(store.ChangeTracker).TrustsCtimes(e.job.Source) {
+		r.NoteEqualAttributes(record.EqualAttributes{Scope: e.scope, OneName: before.hasOneName()})
+	}
+}
+
+// mayRelyOn reports whether r describes two files with equal attributes, by ctimes that precede the
+// comparison.
+func (e *taskEnv) mayRelyOn(r *record.Record, before *filePair) bool {
+	switch {
+	case !before.hasSettledCtimes():
+		return false
+	case e.policy.protected: // The probe of TrustsCtimes would look like an application's write to the root.
+		return false
+	case r.Outcome != record.Skipped, len(r.Lost) > 0: // Each pass tries again to repair a loss.
+		return false
+	case !r.SourceCtime.Equal(before.src.Changed), !r.StoredAt.Equal(before.dst.Changed):
+		return false
+	}
+	return before.accessDifference(e.job.Keep.Owner) == ""
+}
+
+// attributeVerifier wraps the handler of a migration's check. If a file has changed since the last
+// pass found its attributes equal, it compares the owner, mode and hard links too, which that pass
+// has read only once.
+type attributeVerifier struct{ objectHandler }
+
+// Handle implements handler.Handler.
+func (h attributeVerifier) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	it, w := itemOf(k)
+	found, unchanged := w.recordedAttributes(it.src, it.dst)
+	if found.Scope == "" || unchanged {
+		return h.objectHandler.Handle(ctx, k)
+	}
+	now, readErr := w.readPair(ctx, it.src)
+	done, err := h.objectHandler.Handle(ctx, k)
+	switch {
+	case err != nil || done.Record.Outcome != record.Skipped:
+		return done, err
+	case readErr != nil:
+		return w.settleError(ctx, it.src, readErr)
+	}
+	if reason := now.accessDifference(w.job.Keep.Owner); reason != "" {
+		return w.fail(it.src, classDiffers, reason), nil
+	}
+	if w.job.Keep.HardLinks && found.OneName && !now.hasOneName() {
+		return w.fail(it.src, classDiffers, "the file or its copy has gained a hard link since the last pass"), nil
+	}
+	return done, nil
+}
