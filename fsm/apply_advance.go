@@ -25,6 +25,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	s.keepSightings(job, &c)
 	t := applyAdvance(job, old, &c)
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
+	job.Snapshots = cmp.Or(job.Snapshots, c.Snapshots)
 	s.noteDirectory(job, c.Directory)
 	s.noteProgress(job, &c)
 	s.countWork(job, &c)

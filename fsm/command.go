@@ -336,6 +336,8 @@ type AdvanceTask struct {
 	// Unordered is set if the writes were confirmed one by one, because the destination lists out of
 	// order.
 	Unordered bool `json:"uo,omitempty" level:"2"`
+	// Snapshots is the name of a snapshot directory whose files a first pass copies.
+	Snapshots string `json:"sn,omitempty" level:"6"`
 	// Directory identifies the destination directory, if it did not exist when the pass began.
 	Directory string `json:"dir,omitempty" level:"3"`
 	At        int64  `json:"at,omitempty"`

@@ -109,6 +109,10 @@ type Job struct {
 	// AbandonPass clear it.
 	Unordered Unordered `json:"unordered,omitzero" level:"2"`
 
+	// Snapshots is the name of a directory, such as ".snapshot", in which this pass has met a file server's
+	// snapshots, and copies them. Only a first pass searches for them.
+	Snapshots string `json:"snapshots,omitempty" level:"6"`
+
 	// RestoredPass is set when the cluster is restored from a backup. It is the number of the last
 	// pass that may encounter objects written by the original cluster. Up to that pass, new tasks
 	// are treated as if an earlier attempt had been interrupted.

@@ -200,6 +200,9 @@ func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm
 		case t.Retry && len(b.outdatedNodes) > 0:
 			// The first release would skip an object that is known to be corrupt if its size and time match.
 			j.avoid[t.ID] = b.outdatedNodes
+		case sampled != nil && isFreshPiece(t):
+			j.avoid[t.ID] = maps.Clone(sampled)
+			deleteKeys(j.avoid[t.ID], func(node string) bool { return as.preflight.places.confirmsScans(job, node) })
 		case sampled != nil && !hasListedKeys(t):
 			j.avoid[t.ID] = sampled
 		case suspects != nil && (t.Retry || t.Attempt > 0 || t.Changes != nil):
@@ -245,6 +248,11 @@ func (as *assigner) nodesLimitedToListedKeys(b *planInput, job *fsm.Job) map[str
 		return nil
 	}
 	return sampled
+}
+
+// isFreshPiece reports whether a task is a later part of a scan, and has not failed.
+func isFreshPiece(t *fsm.Task) bool {
+	return t.Kind == fsm.ScanTask && len(t.From) > 0 && t.Attempt == 0
 }
 
 // hasListedKeys reports whether a task only copies or compares files that a scan has described, so that

@@ -75,9 +75,9 @@ type LeaderConfig struct {
 	// Locate returns the locations of a job whose last pass did not record them, or nil if they are
 	// unknown. It must not block. It may be nil.
 	Locate func(*fsm.Job) *fsm.Ends
-	// Compare returns nil if two nodes see the same files at a path, and otherwise the reason to doubt it.
+	// Compare returns no error if two nodes see the same files at a path, and otherwise the reason to doubt it.
 	// If it is nil, only the nodes of one machine share a file system of an unknown type.
-	Compare func(context.Context, *fsm.Job, place.Comparison) error
+	Compare func(context.Context, *fsm.Job, place.Comparison) (place.Findings, error)
 	// OutstandingLimit is the number of unfinished copy tasks above which a job's scans are paused.
 	// The default is 2,000.
 	OutstandingLimit int

@@ -131,10 +131,10 @@ func (mc *mountComparer) compare(
 ) {
 	ctx, cancel := context.WithTimeoutCause(ctx, compareTimeout, errors.New("the comparison timed out"))
 	defer cancel()
-	err := mc.cfg.Compare(ctx, job, c)
+	found, err := mc.cfg.Compare(ctx, job, c)
 	mc.mu.Lock()
 	defer mc.mu.Unlock()
-	m.comparing, m.failure = false, err
+	m.comparing, m.found, m.failure = false, found, err
 	mc.cfg.Logger.Debug("compared two nodes' files", "job", job.ID, "side", place.SideOf(c.Path), "node", c.Other, "with", c.Known, "error", err)
 	if err == nil {
 		m.group, m.joinedIn, m.failures = group, key, 0

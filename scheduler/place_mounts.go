@@ -33,10 +33,11 @@ type mountMemo struct {
 	// formed its group. A new mount can have the volume of the one before, so evidence lasts for one pass.
 	pass, joinedIn protocol.JobKey
 
-	comparing bool          // whether a comparison is in flight
-	failures  int           // number of comparisons that found no evidence
-	failure   error         // result of the latest such comparison
-	retryAt   time.Duration // earliest time for the next comparison
+	comparing bool           // whether a comparison is in flight
+	found     place.Findings // details of the latest comparison
+	failures  int            // number of comparisons that found no evidence
+	failure   error          // result of the latest such comparison
+	retryAt   time.Duration  // earliest time for the next comparison
 }
 
 // covers reports whether the memo's evidence applies to a directory that its node has reported.
@@ -237,4 +238,18 @@ func (pr *placeRegistry) sampledNodes(job *fsm.Job) (nodes map[string]bool) {
 		}
 	}
 	return nodes
+}
+
+// confirmsScans reports whether a node that relies on a sample may scan, because the recorded node can confirm
+// each directory that it lists. That does not show a file that was changed in place on only one of two replicas,
+// so a job that deletes, checks or migrates is scanned only by the recorded node. The caller must hold mu.
+func (pr *placeRegistry) confirmsScans(job *fsm.Job, node string) bool {
+	m := pr.mountsOf(job)[mountKey{node, place.SourcePath}]
+	switch {
+	case m == nil, !m.found.DirTimes:
+		return false
+	case job.Type != fsm.TypeCopy, deletesByListing(job), job.IsMigration():
+		return false
+	}
+	return pr.placesOf(job).List == nil && pr.hasOwner(job, m.pass)
 }

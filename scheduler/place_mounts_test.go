@@ -16,7 +16,7 @@ import (
 )
 
 // compare implements LeaderConfig.Compare.
-func (f *fleet) compare(_ context.Context, _ *fsm.Job, c place.Comparison) error {
+func (f *fleet) compare(_ context.Context, _ *fsm.Job, c place.Comparison) (place.Findings, error) {
 	f.comparisons.Add(1)
 	if c.Probe {
 		f.probes.Add(1)
@@ -24,9 +24,9 @@ func (f *fleet) compare(_ context.Context, _ *fsm.Job, c place.Comparison) error
 	time.Sleep(time.Duration(f.slowness.Load()))
 	known, _ := f.stores.Load(c.Known)
 	if other, _ := f.stores.Load(c.Other); other != known {
-		return errors.New("other files")
+		return place.Findings{}, errors.New("other files")
 	}
-	return nil
+	return place.Findings{DirTimes: f.dirTimes.Load()}, nil
 }
 
 // onFUSE returns a directory on a mount whose identity is the same on every machine, except for its volume.
@@ -417,5 +417,41 @@ func TestStaleEvidenceIsNotPassedOn(t *testing.T) {
 		if _, found := r.comparer.reference(job, []mountKey{member, other}, other); found != c.want {
 			t.Errorf("%s: reference() found a member: %v, want %v", name, found, c.want)
 		}
+	}
+}
+
+func TestPieceGoesToASampledNodeOnlyIfItsDirectoriesCanBeConfirmed(t *testing.T) {
+	for name, c := range map[string]struct{ dirTimes, deletes, want bool }{
+		"a copy":         {dirTimes: true, want: true},
+		"invented times": {},
+		"a sync":         {dirTimes: true, deletes: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, fsm.MaxLevel, func(f *fleet) {
+				f.dirTimes.Store(c.dirTimes)
+				other, own := f.addFUSE("a-other", ""), f.addFUSE("own", "")
+				f.must(fsm.SubmitJob{
+					ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: []byte(`{"version":1}`), Origin: f.originOn(own),
+					Limits: fsm.JobLimits{Delete: fsm.DeleteLimits{Apply: c.deletes}},
+				})
+				f.expect("a-other own", "")
+				var scan fsm.Task
+				f.log.machine.Read(func(s *fsm.State) {
+					for task := range s.LeasedOf("a") {
+						scan = *task
+					}
+				})
+				f.must(fsm.SplitTask{Task: scan.ID, Epoch: scan.Epoch, At: []byte("m\x00")})
+				after(time.Second)
+				if runs := other.running.Load() == 1; runs != c.want || other.confirming.Load() != c.want || own.confirming.Load() {
+					f.t.Errorf("the other node scans: %v, and has its directories confirmed: %v; want %v", runs, other.confirming.Load(), c.want)
+				}
+				asked := own.splitRequests.Load()
+				after(2 * maxSplitTimeout)
+				if more := own.splitRequests.Load() - asked; more > 0 {
+					f.t.Errorf("the scan was asked %d more times to split, although no node can take a piece", more)
+				}
+			})
+		})
 	}
 }

@@ -34,6 +34,8 @@ type host struct {
 	fail      error  // if not nil, the result of every task
 
 	opened, running atomic.Int64
+	confirming      atomic.Bool // the latest task has ConfirmsDirs
+	splitRequests   atomic.Int64
 	stop            func()
 }
 
@@ -50,11 +52,15 @@ func (h *host) start(r *rig) *host {
 		}
 		return &transfer.Job{ID: job.ID}, protocol.Preflight{Source: h.paths[0], Destination: h.paths[1], List: h.paths[2]}, nil
 	}
-	run := runnerFunc(func(ctx context.Context, _ *transfer.Job, _ transfer.Task, lease transfer.Lease, _ transfer.Committer) error {
+	run := runnerFunc(func(ctx context.Context, _ *transfer.Job, task transfer.Task, lease transfer.Lease, _ transfer.Committer) error {
+		h.confirming.Store(task.ConfirmsDirs)
 		h.running.Add(1)
 		defer h.running.Add(-1)
 		if h.fail != nil {
 			return h.fail
+		}
+		if task.Kind == transfer.Scan {
+			go h.countSplitRequests(ctx, lease.(transfer.SplitLease))
 		}
 		select {
 		case <-ctx.Done():
@@ -79,6 +85,16 @@ func (h *host) start(r *rig) *host {
 	return h
 }
 
+func (h *host) countSplitRequests(ctx context.Context, lease transfer.SplitLease) {
+	for requests := lease.SplitRequests(); ctx.Err() == nil; {
+		select {
+		case <-requests:
+			h.splitRequests.Add(1)
+		case <-ctx.Done():
+		}
+	}
+}
+
 // fleet is a cluster of hosts with one job, a.
 type fleet struct {
 	*rig
@@ -88,6 +104,7 @@ type fleet struct {
 	stores      sync.Map // host.store by node ID
 	comparisons atomic.Int64
 	probes      atomic.Int64
+	dirTimes    atomic.Bool  // see place.Findings
 	slowness    atomic.Int64 // the duration of a comparison
 }
 

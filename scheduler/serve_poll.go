@@ -73,7 +73,7 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 	a.Split, a.HandOffs = sv.splitter.unsentFor(s)
 	shared := false
 	sv.cfg.Machine.Read(func(state *fsm.State) {
-		a.Assignments = assignmentsOf(state, s)
+		a.Assignments = sv.assignmentsOf(state, s)
 		a.Drop = dropsOf(state, s)
 		a.Preflight = sv.preflight.requestsFor(state, s)
 		a.Close, a.Renew = sv.reviewOpened(state, s)
@@ -162,7 +162,7 @@ func jobInfo(j *fsm.Job) fsm.Job {
 
 // assignmentsOf returns the tasks that are leased to the node but have not been delivered to it
 // yet.
-func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
+func (sv *syncServer) assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 	carried := 0
 	for t := range state.LeasedBy(s.node) {
 		if _, sent := s.delivered[protocol.TaskEpochOf(t)]; sent {
@@ -185,7 +185,8 @@ func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 			if carried > maxBacklogBytes && len(out) > 0 {
 				break
 			}
-			out = append(out, protocol.Assignment{Task: *t, Job: info})
+			confirms := t.Kind == fsm.ScanTask && sv.places.confirmsScans(job, s.node)
+			out = append(out, protocol.Assignment{Task: *t, Job: info, ConfirmsDirs: confirms})
 		}
 	}
 	return out

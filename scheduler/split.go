@@ -212,7 +212,9 @@ func (sp *splitter) candidatesOf(b *planInput, state *fsm.State, j *jobView, now
 		}
 		s, lease := sp.sessions[t.Node], protocol.TaskEpochOf(t)
 		c := splitCandidate{lease: lease, job: j, node: s.node, scan: t.Kind == fsm.ScanTask, since: s.firstSeen(lease, now)}
-		if s.leaving || c.scan && j.throttled {
+		// A scan that is still waiting shows that the free slots are on nodes that may not scan.
+		isUnwanted := c.scan && (j.throttled || len(j.scans) > 0)
+		if s.leaving || isUnwanted {
 			continue
 		}
 		if _, known := rooms[c.scan]; !known {

@@ -128,6 +128,9 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 	if why, err := t.destinationKeepReason(ctx, dir.Key); why != "" || err != nil {
 		return why, err
 	}
+	if why := t.job.mountReason(dir.Key); why != "" {
+		return why, nil
+	}
 	return t.hiddenAtSource(ctx, dir.Key)
 }
 

@@ -122,6 +122,9 @@ func (job *Job) ignoreReason(key string) string {
 	if job.List != nil || job.SingleKey != nil && key != *job.SingleKey {
 		return "the job covers only part of the source"
 	}
+	if job.isBelowSkippedMount(key) {
+		return store.ReasonOtherFileSystem
+	}
 	return job.protectingFilter().KeyReason(key)
 }
 

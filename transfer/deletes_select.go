@@ -148,6 +148,9 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	if job.MovedHere != nil && job.MovedHere(p.Dst) {
 		return false
 	}
+	if job.isBelowSkippedMount(p.Dst.Key) {
+		return false
+	}
 	return job.Type != TypeVerify || isWithinCheck(job.Filter, p.Dst)
 }
 
@@ -344,6 +347,9 @@ func (job *Job) scopeReason(o *store.Object) string {
 		return "the source keeps no versions of it, so it may have existed at the chosen time"
 	}
 	if why := job.protectingFilter().ProtectReason(o); why != "" {
+		return why
+	}
+	if why := job.mountReason(o.Key); why != "" {
 		return why
 	}
 	if job.deletesExcluded() && job.Deletes.Selected != nil && job.Filter.ProtectReason(o) != "" {

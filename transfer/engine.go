@@ -119,6 +119,8 @@ type Task struct {
 	Changes  *Changes // set only for a List task of changed keys
 
 	Finishing Finishing // set only for a Finish task
+	// ConfirmsDirs is set for a scan whose directories Job.ListingNode must confirm.
+	ConfirmsDirs bool
 
 	// Group is the ID of the top-level job, and "" means the job itself. A node shares its slots and
 	// buffers among groups, by Priority.
@@ -149,6 +151,7 @@ type Advance struct {
 	NewestFound      int64        // see fsm.AdvanceTask
 	Parts            *PartsResult // set by a Parts task, whose Counts contain only BytesMoved
 	Unordered        bool         // the destination lists out of order, so writes are confirmed with Stat
+	Snapshots        string       // the name of a snapshot directory that a first pass copies; "" if none was met
 }
 
 // Counts holds changes to the object and byte counts, by outcome.
@@ -439,12 +442,12 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 
 // newJoiner returns a joiner over the listings of the job's source and destination.
 func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
-	opts.Show, opts.Fresh = e.listedProperties(), e.listsFresh()
+	opts.Show, opts.Pruner, opts.Fresh = e.listedProperties(), snapshotPruner{e.job.Filter}, e.listsFresh()
 	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
 	if e.job.Destination != nil && !e.job.WriteOnly {
 		// Missing a destination key is harmless: it is treated as absent, and its conditional write
 		// then fails.
-		opts.Whole, opts.Observer = false, nil
+		opts.Whole, opts.Observer, opts.Pruner = false, nil, nil
 		opts.Show &^= store.FeatureTags.If(!e.policy.comparesTags)
 		opts.Since = e.arrivalsSince()
 		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)

@@ -111,6 +111,10 @@ type Job struct {
 	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 
+	// OnSnapshots is called with a snapshot directory whose files a preview or a first pass would copy, once for
+	// each such name. It may be nil.
+	OnSnapshots func(dir, name string)
+
 	// ListingNode is nil if this node is known to see the directory that the job lists.
 	ListingNode ListingNode
 
@@ -159,7 +163,8 @@ type Job struct {
 	copies           copyTracker
 	blame            blame.Tracker
 	deleteChecks     deleteChecks
-	parked           parkedListing
+	parked           parkedListings
+	snapshots        snapshotsMet
 	earlyObject      atomic.Pointer[store.Object] // see suggestEarlyRead
 }
 
@@ -188,6 +193,16 @@ func (job *Job) RangeCuts() bool {
 	}
 	a := job.Source.Abilities()
 	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == "" && job.Move == nil
+}
+
+// dividesWalk reports whether a scan of the job walks a directory tree, and can be split between its
+// entries. Each piece lists the destination from its own first key. A move is not split, because its
+// listing renames the files that an interrupted deletion has left, whichever piece they belong to.
+func (job *Job) dividesWalk() bool {
+	if !job.Source.Abilities().HasDirectories() || job.SingleKey != nil || job.Move != nil {
+		return false
+	}
+	return job.Destination == nil || job.Destination.Abilities().CanSeek()
 }
 
 // checksBeforeOverwrite reports whether the job examines a destination object before overwriting

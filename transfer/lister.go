@@ -16,6 +16,8 @@ import (
 type ListingNode interface {
 	// Find returns the source's file at key as that node sees it now, or nil if there is none.
 	Find(ctx context.Context, key string) (*store.Object, error)
+	// FindDirs is like Find, for up to MaxConfirmedDirs directories; see store.DirDescriber.
+	FindDirs(ctx context.Context, paths []string) ([]store.DirTimes, error)
 }
 
 // ErrOtherFiles ends a task whose node turns out to have other files than the ListingNode.

@@ -16,6 +16,10 @@ type listerFunc func() (*store.Object, error)
 
 func (f listerFunc) Find(context.Context, string) (*store.Object, error) { return f() }
 
+func (listerFunc) FindDirs(context.Context, []string) ([]store.DirTimes, error) {
+	return nil, errors.ErrUnsupported
+}
+
 func TestListingNodeConfirmsDifferences(t *testing.T) {
 	remove := func(src *memstore.Disk) { src.Remove("f") }
 	rewrite := func(src *memstore.Disk) { src.Set("f", []byte("longer")) }

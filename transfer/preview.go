@@ -67,6 +67,7 @@ func (p *previewer) previewListings(ctx context.Context) error {
 // addSource previews a key that the source lists.
 func (p *previewer) addSource(ctx context.Context, pair listing.Pair) error {
 	l := p.classify(pair)
+	p.job.meetSnapshot(&l)
 	decided := l.reason != "" || p.job.Destination == nil || l.verdict == compare.Equal ||
 		l.verdict == compare.Absent && !p.job.hasDirectories()
 	return p.add(!decided, func() (Preview, error) { return p.preview(ctx, l) })

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -36,6 +35,9 @@ const (
 	// slowListing is the duration of a scan's first page from which saving a round trip is worth an
 	// additional advance.
 	slowListing = 50 * time.Millisecond
+	// stretchTime is how long a stretch of a directory tree may take, so that a scan of a slow mount
+	// responds soon to a request to split or to stop.
+	stretchTime = 250 * time.Millisecond
 )
 
 // work reports whether a key needs a task.
@@ -50,9 +52,15 @@ func (t *taskRun) scan(ctx context.Context) error {
 		return t.scanList(ctx)
 	}
 	emptyDirs := &emptyDirCounter{filter: t.job.Filter, move: t.job.Move}
+	opts := store.ListOptions{From: t.task.From, To: t.task.To, Whole: true, Since: t.job.sourceSince(), Observer: emptyDirs}
+	var dirs *dirConfirmer
+	if t.task.ConfirmsDirs && t.job.ListingNode != nil {
+		dirs = &dirConfirmer{ListObserver: emptyDirs, t: t}
+		opts.Observer = dirs
+	}
 	j := t.job.parked.take(t)
 	if j == nil {
-		j = t.newJoiner(store.ListOptions{From: t.task.From, To: t.task.To, Whole: true, Since: t.job.sourceSince(), Observer: emptyDirs})
+		j = t.newJoiner(opts)
 	}
 	kept := false
 	defer func() {
@@ -61,13 +69,14 @@ func (t *taskRun) scan(ctx context.Context) error {
 		}
 	}()
 	s := &scanRun{taskRun: t, batch: newBatch(t.task.From, 0, t.engine.Now()), ranges: t.job.RangeCuts(), emptyDirs: emptyDirs}
+	s.dirs = dirs
 	if t.task.From == "" {
 		// Only the first scan makes small cuts, because later scans start when copies are already
 		// running.
 		s.first = true
 	}
 	search, cancel := context.WithCancel(ctx)
-	split := t.newRangeSplitter(j)
+	split := t.newScanSplitter(j)
 	hasKeys := split.ready
 	split.ready = func() bool { return hasKeys() && !s.defersSplit() }
 	defer split.close()
@@ -97,7 +106,8 @@ func (t *taskRun) scan(ctx context.Context) error {
 		}
 		stop := t.stopping()
 		yield, err := s.flush(ctx, stop)
-		if yield && t.job.hasUnseekableListing() {
+		// A parked listing would report its directories to the observer of this run.
+		if yield && t.job.hasUnseekableListing() && t.job.ListingNode == nil {
 			t.job.parked.put(t, s.batch.from, j)
 			kept = true
 		}
@@ -118,6 +128,7 @@ type scanRun struct {
 	entries []scanEntry // the buffer for the current batch of keys, reused for the next
 
 	emptyDirs *emptyDirCounter
+	dirs      *dirConfirmer // nil unless Task.ConfirmsDirs is set
 
 	cuts   []Cut // cuts that are closed but not yet advanced
 	first  bool  // this scan starts at the beginning of the source
@@ -160,7 +171,12 @@ func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEn
 	defer func() { s.entries = stretch }()
 	startsPass, began := s.first && j.Passed == "", s.engine.Now()
 	s.endsSoon = false
+	walks := s.job.dividesWalk()
 	for len(stretch) < stretchKeys {
+		endsPage := walks && len(stretch) > 0 && len(j.Src.Page) == 0
+		if endsPage && s.engine.Now().Sub(began) >= stretchTime {
+			break
+		}
 		if startsPass && j.Src.ConfirmsEnd() && s.engine.Now().Sub(began) >= slowListing {
 			s.endsSoon = true
 			break
@@ -202,6 +218,10 @@ func (s *scanRun) take(ctx context.Context, stretch []scanEntry) error {
 	if err := s.statExtras(ctx, stretch); err != nil {
 		return err
 	}
+	if err := s.dirs.confirm(ctx, MaxConfirmedDirs); err != nil {
+		return err
+	}
+	s.noteSnapshots(stretch)
 	s.stretches, s.wasDense = s.stretches+1, s.dense(stretch)
 	if err := s.cut(ctx, stretch, s.wasDense); err != nil {
 		return err
@@ -459,6 +479,9 @@ func (s *scanRun) commit(ctx context.Context, done bool) (yield bool, err error)
 	if s.batch.to == s.batch.from && !done {
 		return false, nil
 	}
+	if err := s.dirs.confirm(ctx, 1); err != nil {
+		return false, err
+	}
 	yield, err = s.advance(ctx, s.batch, done, s.cuts)
 	if err != nil {
 		return false, err
@@ -493,58 +516,4 @@ func (c *emptyDirCounter) OmitEmptyDir(key string) {
 	if c.filter.KeyReason(key) == "" && !c.move.takeEmptyDir(key) {
 		c.count.Add(1)
 	}
-}
-
-// parkedTTL is how long a parked listing is kept for its scan to resume.
-const parkedTTL = 24 * time.Hour
-
-// parkedListing keeps the listings of a scan that has yielded its slot.
-//
-// Some listings cannot start at a given key, and must read all earlier entries before they return a
-// page. A scan yields repeatedly when copying falls behind, and would then have to reread a
-// directory with millions of files, or every page of a bucket that is sorted locally. A listing
-// that is still parked when the job ends needs no cleanup, and is discarded with the Job.
-type parkedListing struct {
-	mu    sync.Mutex
-	j     *listing.Joiner // nil if nothing is parked
-	task  uint64
-	from  string // the lower bound of the task's remaining range
-	since time.Time
-}
-
-// put parks the listings of a task that has advanced to the given bound.
-func (p *parkedListing) put(t *taskRun, from string, j *listing.Joiner) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.j != nil {
-		p.j.Close()
-	}
-	p.j, p.task, p.from, p.since = j, t.task.ID, from, t.engine.Now()
-}
-
-// take returns the parked listings if t is the same task and resumes at the same bound. Otherwise
-// it closes them and returns nil.
-func (p *parkedListing) take(t *taskRun) *listing.Joiner {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	j := p.j
-	p.j = nil
-	switch {
-	case j == nil:
-	case p.task != t.task.ID || p.from != t.task.From || t.engine.Now().Sub(p.since) > parkedTTL:
-		j.Close()
-		j = nil
-	default:
-		j.Src.Source = t.listed(t.requests.Source())
-		if j.Dst != nil {
-			j.Dst.Source = t.listed(t.requests.Destination())
-		}
-	}
-	return j
-}
-
-// hasUnseekableListing reports whether the source or the destination cannot start a listing at a
-// given key.
-func (job *Job) hasUnseekableListing() bool {
-	return !job.Source.Abilities().ListsByKeys || job.Destination != nil && !job.Destination.Abilities().ListsByKeys
 }

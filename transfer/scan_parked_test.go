@@ -35,10 +35,11 @@ func TestScanGoesOnWhereItYielded(t *testing.T) {
 			at := b.n.Now().Add(parkedTTL + time.Hour)
 			b.n.Now = func() time.Time { return at }
 		}},
-		"another task between": {again: true, between: func(b *bench, task *Task) {
+		"another task between": {between: func(b *bench, task *Task) {
 			b.job.parked.take(bareRun(&taskEnv{engine: b.n, job: b.job, task: &Task{ID: task.ID + 1}, lease: b}))
 		}},
-		"another node between": {again: true, between: func(b *bench, _ *Task) { b.job.parked.from = "elsewhere" }},
+		"another node between": {again: true, between: func(b *bench, _ *Task) { b.job.parked.scans[0].from = "elsewhere" }},
+		"split elsewhere":      {again: true, between: func(b *bench, _ *Task) { b.job.parked.scans[0].to = "elsewhere" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			src, dst := &listings{Store: memstore.New()}, memstore.New()

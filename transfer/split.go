@@ -41,6 +41,7 @@ type splitter struct {
 	unsampled bool // the latest search could not model the key distribution
 	wanted    int  // portions requested during a search, or before the task was ready
 	top       string
+	reported  time.Time // when reportPieces last reported
 	searches  sync.WaitGroup
 }
 
@@ -67,7 +68,7 @@ func (t *taskRun) newSplitter(able bool) *splitter {
 // ID.
 func (t *taskRun) inheritsTempFiles() bool {
 	_, temporary := t.job.Destination.(store.TempCleaner)
-	return temporary && t.task.Takeover
+	return temporary && t.task.Takeover && t.task.Kind != Scan // A scan writes none.
 }
 
 // serve handles a pending split request or search result, if there is one. It does not wait for
@@ -203,10 +204,18 @@ func (s *splitter) sampler(j *listing.Joiner, side *listing.Pager) *keyspace.Sam
 	return sample
 }
 
+// A scan of files reports the pieces that it could be divided into, up to maxCountedPieces, as that many
+// times requestsPerPiece. The leader splits a listing that has at least twice as many requests left.
+const maxCountedPieces, requestsPerPiece = 1024, minSplitPages
+
 // reportLeft reports to the lease an estimate of the listing requests that remain.
 func (s *splitter) reportLeft(j *listing.Joiner) {
 	l, ok := s.t.lease.(LeftLease)
 	if !ok || s.requests == nil {
+		return
+	}
+	if s.t.job.dividesWalk() {
+		s.reportPieces(l, j.Src)
 		return
 	}
 	most := 0.0
@@ -219,6 +228,18 @@ func (s *splitter) reportLeft(j *listing.Joiner) {
 		}
 	}
 	l.Left(max(1, int64(most)))
+}
+
+// reportPieces is reportLeft for a scan of files. It does not ask the lister for each page, because that
+// waits for the page that is being read.
+func (s *splitter) reportPieces(l LeftLease, source *listing.Pager) {
+	engine := s.t.engine
+	if engine.Now().Sub(s.reported) < stretchTime {
+		return
+	}
+	pieces := 1 + len(source.Divide(maxCountedPieces, engine.Tuning.ScanPiece))
+	l.Left(int64(pieces * requestsPerPiece))
+	s.reported = engine.Now()
 }
 
 // close waits for any running search. The caller should cancel the search's context first.
@@ -252,6 +273,32 @@ func (t *taskRun) newRangeSplitter(j *listing.Joiner) *splitter {
 			return false, nil // the task has already passed this point
 		}
 		return t.endRange(ctx, j, behind)
+	}
+	return s
+}
+
+// newScanSplitter returns the splitter of a scan that reads its keys from j.
+func (t *taskRun) newScanSplitter(j *listing.Joiner) *splitter {
+	if !t.job.dividesWalk() {
+		return t.newRangeSplitter(j)
+	}
+	s := t.newSplitter(true)
+	s.ready = func() bool { return j.Passed != "" }
+	s.parts = func(ctx context.Context, h limit.HandOff) (limit.HandOff, error) {
+		for _, key := range slices.Backward(j.Src.Divide(h.Pieces, t.engine.Tuning.ScanPiece)) {
+			if key <= j.Passed { // The destination's keys have taken the scan further.
+				break
+			}
+			made, err := t.endRange(ctx, j, key)
+			if err != nil {
+				return h, err
+			}
+			if made {
+				t.engine.Log.Debug("split a scan of files", "job", t.job.ID, "task", t.task.ID, "after", key)
+				h.Pieces--
+			}
+		}
+		return h, nil
 	}
 	return s
 }

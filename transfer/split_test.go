@@ -69,6 +69,11 @@ func (b *splitBench) ask() {
 	}
 }
 
+// has reports whether one of the two buckets has a key.
+func (b *splitBench) has(key string) bool {
+	return b.job.Source.(*memstore.Store).Data(key) != nil || b.job.Destination.(*memstore.Store).Data(key) != nil
+}
+
 // SplitRequests is the lease's.
 func (b *splitBench) SplitRequests() <-chan struct{} { return b.requests }
 
@@ -90,7 +95,7 @@ func (l *splitLedger) Split(_ context.Context, at string, atLine int64) error {
 		}
 	} else if at <= task.From || task.To != "" && at >= task.To {
 		l.t.Errorf("split at %q of [%q, %q)", at, task.From, task.To)
-	} else if key, _ := store.After(at); l.job.List == nil && l.job.Source.(*memstore.Store).Data(key) == nil && l.job.Destination.(*memstore.Store).Data(key) == nil {
+	} else if key, _ := store.After(at); l.job.List == nil && !l.job.dividesWalk() && !l.b.has(key) {
 		l.t.Errorf("split behind %q, which does not exist", key)
 	}
 	fate := l.b.rnd.IntN(8)

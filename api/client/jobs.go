@@ -125,6 +125,9 @@ type Job struct {
 	// SkippedEmptyDirs is true if the source has empty directories that this pass does not copy,
 	// because its URL lacks the option empty_dirs=true. It is absent below feature level 2.
 	SkippedEmptyDirs bool `json:"skipped_empty_dirs,omitempty"`
+	// Snapshots is the name of a snapshot directory, such as ".snapshot", whose files this pass copies. Only
+	// a first pass sets it. It is absent below feature level 6.
+	Snapshots string `json:"snapshots,omitempty"`
 	// Lost counts the metadata lost from the objects in Objects.Lossy, by kind. Only import sets
 	// it; a cluster reports it in Evidence.
 	Lost map[string]int64 `json:"lost,omitempty"`

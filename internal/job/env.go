@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"runtime"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -32,6 +34,8 @@ type Env struct {
 	BucketLists *BucketListCache
 	// Tiers saves requests when many buckets are surveyed. It may be nil.
 	Tiers *TierCache
+	// NamedSnapshots keeps a pass from repeating its plan's warning about a snapshot directory. It may be nil.
+	NamedSnapshots *sync.Map
 	// CommandWith describes the running command with more flags. It is nil on a node.
 	CommandWith func(flags ...string) string
 	Diagnostics
@@ -57,14 +61,22 @@ func (a *Env) Remarkf(format string, args ...any) {
 }
 
 const (
-	// TaskSlots is the number of tasks that run concurrently. It is large enough to keep the
+	// TaskSlots is the number of tasks that a small machine runs concurrently. It is large enough to keep the
 	// connections busy while a task is finishing.
 	TaskSlots = 8
+	// maxTaskSlots limits the listings that one node sends to a server at a time.
+	maxTaskSlots = 32
 	// LockName is the name of the lock file in a data directory.
 	LockName = "lock"
 	// StopTimeout limits how long tasks may take to finish their in-flight objects at shutdown.
 	StopTimeout = 10 * time.Second
 )
+
+// NodeSlots returns the number of tasks that this machine runs concurrently. A scan or the dispatch of a
+// task's keys can keep one core busy, so a large machine gets a slot for each core.
+func NodeSlots() int { return slotsFor(runtime.GOMAXPROCS(0)) }
+
+func slotsFor(cores int) int { return min(max(cores, TaskSlots), maxTaskSlots) }
 
 // Limits on the values of --concurrency and --memory.
 const (

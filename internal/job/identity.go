@@ -166,7 +166,10 @@ func withOption(at store.Location, name, value string) store.Location {
 func flagVariants(at store.Location) (urls []string) {
 	for _, links := range []string{"", "skip", "keep", "follow"} {
 		for _, emptyDirs := range []string{"", "true", "false"} {
-			urls = append(urls, withOption(withOption(at, "links", links), "empty_dirs", emptyDirs).String())
+			variant := withOption(withOption(at, "links", links), "empty_dirs", emptyDirs)
+			for _, oneFileSystem := range []string{"", "true", "false"} {
+				urls = append(urls, withOption(variant, "one_file_system", oneFileSystem).String())
+			}
 		}
 	}
 	return urls

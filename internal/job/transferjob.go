@@ -112,6 +112,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	}
 	job.SourceEndpoint, job.DestinationEndpoint = ends.Source.endpoint(), ends.Destination.endpoint()
 	job.SourceBucketName = ends.Source.At.Bucket
+	job.OnSnapshots = a.snapshotWarner(ends.Source.At.Path)
 	if ends.Destination != nil {
 		job.DestinationBucketName = ends.Destination.At.Bucket
 		if m := job.Move; m != nil {

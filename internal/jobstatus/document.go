@@ -34,7 +34,7 @@ func NewJob(job *fsm.Job) client.Job {
 		StartedAt: TimeOf(job.Started), FinishedAt: TimeOf(job.Finished),
 		Relisted: job.Relisted, Retries: job.Retries, NextRetryAt: TimeOf(job.RetryAt), NextPassAt: TimeOf(job.NextAt),
 		Settled: job.Settled, Clocks: clocksOf(job), LeftBehind: job.LeftBehind, List: NewListLines(job.Counts),
-		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0,
+		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0, Snapshots: job.Snapshots,
 	}
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
 	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, Verdict(job)

@@ -316,7 +316,9 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 			Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
 			// The job service is created later, but before the leader runs.
 			AbortUploads: func(ctx context.Context, j *fsm.Job) error { return n.jobs.AbortUploads(ctx, j) },
-			Compare:      func(ctx context.Context, j *fsm.Job, c place.Comparison) error { return n.jobs.Compare(ctx, j, c) },
+			Compare: func(ctx context.Context, j *fsm.Job, c place.Comparison) (place.Findings, error) {
+				return n.jobs.Compare(ctx, j, c)
+			},
 		},
 		WrapError: func(err error) error {
 			return fmt.Errorf("start the cluster: %w", cluster.WithRecoveryHint(explainPortError(err, n.cfg.Bind)))
@@ -412,7 +414,7 @@ func (n *node) wait(s *process.Stopper) {
 // self returns this node's description for the API.
 func (n *node) self() client.Machine {
 	m := client.Machine{
-		ID: n.dir.NodeID, Name: n.cfg.Name, Address: n.address, API: n.address, State: client.Alive, Role: peers.RoleVoter, Slots: job.TaskSlots,
+		ID: n.dir.NodeID, Name: n.cfg.Name, Address: n.address, API: n.address, State: client.Alive, Role: peers.RoleVoter, Slots: job.NodeSlots(),
 		BytesPerSecond: n.writeRate.BytesPerSecond(), Version: buildinfo.Version(), Leave: n.activeLeave(),
 		Usage: n.usage.Usage(), Temporary: n.cfg.Temporary,
 	}

@@ -16,6 +16,13 @@ type Comparison struct {
 	Probe bool
 }
 
+// Findings holds the details of a Comparison that has succeeded.
+type Findings struct {
+	// DirTimes is set if both nodes see the same exact times for the directories of a source, so that one can
+	// confirm the other's scan.
+	DirTimes bool `json:"dir_times,omitempty"`
+}
+
 // SideOf returns "source", "destination" or "list" for an index into Paths.
 func SideOf(path int) string { return pathNames[path] }
 

@@ -196,6 +196,8 @@ type CommandResult struct {
 type Assignment struct {
 	Task fsm.Task `json:"task"`
 	Job  fsm.Job  `json:"job"` // the job, without its segment lists and LostRanges
+	// ConfirmsDirs is transfer.Task.ConfirmsDirs.
+	ConfirmsDirs bool `json:"confirms_dirs,omitempty"`
 }
 
 // Flow counts the bytes that passed through nodes, including failed attempts.

@@ -54,6 +54,9 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	if t.w.level.Load() < 5 {
 		cmd.Counts.OwnToDelete, cmd.Counts.OwnDeleted = 0, 0
 	}
+	if t.w.level.Load() < 6 {
+		cmd.Snapshots = ""
+	}
 	err = t.commit(ctx, cmd)
 	// The key ranges are optional, so drop them if very long keys make the command too large.
 	if errors.Is(err, fsm.ErrTooLarge) {

@@ -143,6 +143,13 @@ func (t *leasedTask) Limiter() *limit.Limiter { return t.limits.bytes }
 
 // Pace implements transfer.PacedLease.
 func (t *leasedTask) Pace(ctx context.Context, endpoint string) error {
+	if t.limits.requests.Limited() || t.limits.endpoints[endpoint].Limited() {
+		// A parked listing outlives its task, whose shares are then no longer updated.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(t.ctx, cancel)()
+	}
 	if err := t.limits.requests.Take(ctx, t, protocol.RequestUnits); err != nil {
 		return err
 	}

@@ -159,7 +159,7 @@ func (w *Worker) runEngine(ctx context.Context, job *transfer.Job, t *leasedTask
 	if err != nil {
 		return err
 	}
-	task.Group, task.Priority = t.job.Root(), t.job.Priority
+	task.Group, task.Priority, task.ConfirmsDirs = t.job.Root(), t.job.Priority, t.confirmsDirs
 	if task.Delete {
 		task.Spares, task.Approved = t.job.WhyNoMoreDeleted(), t.job.DeletionsApproved()
 	}

@@ -38,6 +38,8 @@ type leasedTask struct {
 	limits  *taskLimits      // set before the task runs
 	created store.Identifier // see createdDirectory; set before the task runs
 
+	confirmsDirs bool // see protocol.Assignment
+
 	shares sharedUploads
 	quota  reservation
 
@@ -52,7 +54,7 @@ type leasedTask struct {
 func newTaskRun(w *Worker, a *protocol.Assignment, cancel context.CancelCauseFunc) *leasedTask {
 	t := &leasedTask{
 		w: w, lease: protocol.TaskEpochOf(&a.Task), task: a.Task, job: a.Job, ctx: context.Background(), cancel: cancel, from: a.Task.From, line: a.Task.Line,
-		split: make(chan struct{}, protocol.MaxSplitParts),
+		split: make(chan struct{}, protocol.MaxSplitParts), confirmsDirs: a.ConfirmsDirs,
 	}
 	t.stop, t.end = context.WithCancel(w.stopCtx)
 	t.shares.start(&a.Task)

@@ -58,7 +58,7 @@ func TestAwaitedLimitIsNamed(t *testing.T) {
 	for _, want := range []string{"job", "cluster", "nodes", endpoint} {
 		synctest.Test(t, func(t *testing.T) {
 			limits := jobLimits{held: map[protocol.LimitID]*heldLimit{}}
-			run := &leasedTask{limits: limits.acquire(&fsm.Job{ID: "j"}, []string{endpoint}, nil)}
+			run := &leasedTask{ctx: t.Context(), limits: limits.acquire(&fsm.Job{ID: "j"}, []string{endpoint}, nil)}
 			if run.RequestRate() != limit.NoLimit || run.AwaitedBandwidth()+run.AwaitedRequests() != "" {
 				t.Error("a limit is named where there is none")
 			}
@@ -287,4 +287,17 @@ func TestFollowerDoesNotOpenAMissingDestination(t *testing.T) {
 	if err := open(follower); err != nil {
 		t.Errorf("open() for a follower after the directory's return = %v, want nil", err)
 	}
+}
+
+func TestRequestsOfAnEndedTaskDoNotWaitForItsShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := jobLimits{held: map[protocol.LimitID]*heldLimit{}}
+		job := &fsm.Job{ID: "j", Limits: fsm.JobLimits{Requests: []fsm.RateSlot{{}}}} // No share has arrived.
+		ctx, end := context.WithTimeout(t.Context(), time.Minute)
+		defer end()
+		run, began := &leasedTask{ctx: ctx, limits: limits.acquire(job, nil, nil)}, time.Now()
+		if err := run.Pace(t.Context(), ""); err == nil || time.Since(began) != time.Minute {
+			t.Errorf("Pace() = %v after %v, want an error when the task ends after a minute", err, time.Since(began))
+		}
+	})
 }

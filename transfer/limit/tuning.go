@@ -22,6 +22,9 @@ type Tuning struct {
 	// not say how much. Each object counts as its size plus a fixed cost for its requests. Zero means
 	// no minimum.
 	SplitWorth int64
+	// ScanPiece is the least time that a piece of a split scan of files is expected to take. Zero means no
+	// minimum.
+	ScanPiece time.Duration
 	// FirstCuts is the number of tasks, from 1 to 8, that the first page of a pass is divided into,
 	// so that all nodes can start copying immediately.
 	FirstCuts int
@@ -41,5 +44,5 @@ func DefaultTuning() Tuning {
 	return Tuning{BufferedMax: 4 << 20, MultipartMin: 64 << 20, PartSize: 16 << 20, PartUnit: 1 << 20,
 		PartMin: 5 << 20, PartMax: 256 << 20, StreamBuffer: 256 << 10,
 		PartPatience: 3 * time.Second, PartRest: time.Minute, SplitWorth: 2 << 20, FirstCuts: 8, ShareMin: 1,
-		WholeMax: 16 << 30}
+		WholeMax: 16 << 30, ScanPiece: 500 * time.Millisecond}
 }

@@ -82,9 +82,9 @@ func (j *Joiner) isEmptyDir(ctx context.Context, dst *store.Object) (bool, error
 	return !j.Dst.MayHaveKeysBelow(name), err
 }
 
-// start reads the first pages of two servers at the same time. Their listers prefetch the later ones.
+// start reads the first pages of both stores at the same time. Their listers read ahead of the later ones.
 func (j *Joiner) start(ctx context.Context) error {
-	if j.Dst == nil || !j.Src.Source.Raw.Abilities().ListsByKeys || !j.Dst.Source.Raw.Abilities().ListsByKeys {
+	if j.Dst == nil || !j.Src.startsQuickly() || !j.Dst.startsQuickly() {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -109,6 +109,12 @@ func (j *Joiner) start(ctx context.Context) error {
 		return fmt.Errorf("destination: %w", err)
 	}
 	return nil
+}
+
+// startsQuickly reports whether the first page comes without reading the whole listing.
+func (p *Pager) startsQuickly() bool {
+	a := p.Source.Raw.Abilities()
+	return a.ListsByKeys || a.HasDirectories()
 }
 
 // Close closes both pagers.

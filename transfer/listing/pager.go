@@ -231,7 +231,7 @@ func (p *Pager) MayHaveKeysBelow(key string) bool {
 	switch {
 	case !p.Ended:
 		return true
-	case !strings.HasPrefix(p.opts.To, key): // Such keys would be within the range.
+	case p.opts.To == "", p.opts.To >= key+"0": // Such keys would be within the range, because "0" follows "/".
 		return false
 	case p.beyond != "":
 		return strings.HasPrefix(p.beyond, key)
@@ -297,6 +297,9 @@ func SingleKey(s request.Store, key string) request.Store {
 
 func (p *Pager) setEnd(to string) {
 	p.opts.To = to
+	if l, ok := p.lister.(store.Divider); ok {
+		l.SetEnd(to)
+	}
 	for i := range p.Page {
 		if p.Page[i].Key >= to {
 			p.beyond = p.Page[i].Key
@@ -305,6 +308,14 @@ func (p *Pager) setEnd(to string) {
 			return
 		}
 	}
+}
+
+// Divide is store.Divider.Divide. It returns nil if the store's listers do not implement that.
+func (p *Pager) Divide(n int, least time.Duration) []string {
+	if l, ok := p.lister.(store.Divider); ok {
+		return l.Divide(n, least)
+	}
+	return nil
 }
 
 // KeysAbove returns a function that lists the first keys of a store above a position and below stop.

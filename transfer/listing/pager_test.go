@@ -126,6 +126,7 @@ func TestMayHaveKeysBelow(t *testing.T) {
 		"only siblings":         {&Pager{Page: []store.Object{{Key: "a-b"}, {Key: "ab"}}}, false},
 		"unread pages":          {&Pager{}, true},
 		"the range covers them": {&Pager{Ended: true, opts: store.ListOptions{To: "b"}}, false},
+		"it ends at a sibling":  {&Pager{Ended: true, opts: store.ListOptions{To: store.Next("a2.")}}, false},
 		"unknown keys follow":   {&Pager{Ended: true, opts: endsAtKey}, true},
 		"a later key follows":   {&Pager{Ended: true, opts: endsAtKey, beyond: "b"}, false},
 		"no key follows":        {&Pager{Ended: true, opts: endsAtKey, exhausted: true}, false},

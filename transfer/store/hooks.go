@@ -39,6 +39,9 @@ type Pacer interface {
 	Answered(endpoint string, sent time.Time, status int)
 }
 
+// PacerOf returns the context's Pacer, or nil if it has none.
+func PacerOf(ctx context.Context) Pacer { return hooksOf(ctx).Pacer }
+
 // Paced calls send once the context's Pacer allows it, and reports the response to the Pacer.
 func Paced(ctx context.Context, endpoint string, send func() (*http.Response, error)) (*http.Response, error) {
 	p := hooksOf(ctx).Pacer

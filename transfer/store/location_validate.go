@@ -59,7 +59,7 @@ var (
 	// placeholder matches a path element such as <NAME> that was copied from a manual or template.
 	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)`)
 	// pathOption matches a URL option appended to a plain path, which does not support options.
-	pathOption = regexp.MustCompile(`[?？](?:endpoint|region|account|links|empty_dirs|names|reflink)=`)
+	pathOption = regexp.MustCompile(`[?？](?:endpoint|region|account|links|empty_dirs|names|reflink|one_file_system)=`)
 	// strayOption matches an option that is missing its question mark. Such a URL is rejected
 	// without contacting the store, because the request would go to the wrong endpoint or leak a
 	// secret.

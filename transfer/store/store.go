@@ -248,6 +248,16 @@ type Advancer interface {
 	Advanced() int64
 }
 
+// Divider is a Lister that can divide the rest of its listing without a request, from what it has read.
+type Divider interface {
+	// Divide returns up to n ascending keys, after each of which another listing could take over. The pieces
+	// take about equally long, and at least about the time least. The keys need not exist. They follow all
+	// keys that Next has returned. It may return none if the lister is busy.
+	Divide(n int, least time.Duration) []string
+	// SetEnd lowers ListOptions.To. It does not wait.
+	SetEnd(to string)
+}
+
 // ListOptions specifies the range and page size of a listing.
 type ListOptions struct {
 	From string // list keys >= From; either "" or the successor (see Next) of an existing key
@@ -270,6 +280,8 @@ type ListOptions struct {
 	Show Features
 	// Observer, if not nil, is told about entries that the listing omits.
 	Observer ListObserver
+	// Pruner, if not nil, is a hint for file systems. It names directories that need not be entered.
+	Pruner Pruner
 	// Steps, if not nil, is incremented while the walk of a file system makes progress within a page.
 	Steps *atomic.Int64
 	// Fresh asks a ChangeTracker to bypass the cache of a network file system; see Object.Fresh.
@@ -282,6 +294,34 @@ type ListObserver interface {
 	// ends in a slash.
 	OmitEmptyDir(key string)
 }
+
+// Pruner selects the directories that a listing shows as one entry of KindSkipped. It must be safe for
+// concurrent use.
+type Pruner interface {
+	// PruneReason returns the entry's Reason, or "" if the directory must be listed. dir ends in a slash.
+	PruneReason(dir string) string
+}
+
+// IsSnapshotName reports whether file servers use a directory of this name to show the whole tree once more
+// for each snapshot. The names are those of NetApp and Isilon, ZFS, Synology and QNAP.
+func IsSnapshotName(name string) bool {
+	switch name {
+	case ".snapshot", ".zfs", "#snapshot", "@Recently-Snapshot":
+		return true
+	}
+	return false
+}
+
+// MountSkipper is a source whose listings may leave out the file systems that are mounted below its root.
+type MountSkipper interface {
+	// SkipsMountOf reports whether key is below a directory that is left out for that reason. It makes no
+	// call unless the location has one_file_system=true.
+	SkipsMountOf(key string) (bool, error)
+}
+
+// ReasonOtherFileSystem is the Reason of a directory that is skipped because of the option
+// one_file_system. It is stored in records, so it must not change.
+const ReasonOtherFileSystem = "on another file system"
 
 // ReasonSymlink is the Reason of a symbolic link that is skipped because the option links is not
 // set. It is stored in records, so it must not change.

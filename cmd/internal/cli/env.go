@@ -64,7 +64,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // Jobs returns a new job.Env that uses the command's stores, environment variables and remotes, and
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
-	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes()}
+	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes(), NamedSnapshots: new(sync.Map)}
 	env.Warnings, env.Notes = hidingWriter{e, e.warningWriter()}, hidingWriter{e, cmp.Or(e.Err, io.Discard)}
 	env.BucketLists, env.Tiers = &job.BucketListCache{}, &job.TierCache{}
 	env.Diagnostics = e.diagnostics

@@ -28,6 +28,7 @@ type filterFlags struct {
 	maxSize, minAge, maxAge convertedFlag
 	links                   string
 	copyLinks, emptyDirs    bool
+	oneFileSystem           bool
 }
 
 // patternArg is one occurrence of --include, --exclude, --include-from or --exclude-from.
@@ -95,6 +96,7 @@ func (f *JobFlags) registerFilters(cmd *cobra.Command) {
 	fs.Lookup("links").NoOptDefVal = "keep"
 	fs.BoolVarP(&p.copyLinks, "copy-links", "L", false, "same as --links=follow")
 	fs.BoolVar(&p.emptyDirs, "empty-dirs", false, "copy empty directories")
+	fs.BoolVarP(&p.oneFileSystem, "one-file-system", "x", false, "skip the file systems that are mounted below the source")
 	term.CompleteFlag(cmd, "links", term.OneOf(LinkModes()...))
 	for _, name := range []string{"max-size", "min-age", "max-age"} {
 		term.CompleteFlag(cmd, name, cobra.NoFileCompletions)
@@ -223,6 +225,9 @@ func (p *filterFlags) applySourceOptions(j *conf.Job) error {
 	}
 	if p.cmd.Flags().Changed("empty-dirs") {
 		j.SourceOptions["empty_dirs"] = strconv.FormatBool(p.emptyDirs)
+	}
+	if p.cmd.Flags().Changed("one-file-system") {
+		j.SourceOptions["one_file_system"] = strconv.FormatBool(p.oneFileSystem)
 	}
 	return nil
 }

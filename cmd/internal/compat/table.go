@@ -132,7 +132,6 @@ func Flags() []Flag {
 		harmless(Rclone|AWS|MC, "--recursive", "sync, check and size always include subdirectories"),
 		works(MC, "-w", "--watch"),
 		works(Rclone, "--max-depth=", "--filter '- /*/**'").by(maxDepth),
-		rejected(Rclone, "--one-file-system -x", "mount points are not treated specially; name them with --exclude"),
 		works(Rclone, "--files-from-raw=", "--files-from=VALUE --raw-names"),
 		rejected(Rclone, "--metadata-include= --metadata-exclude= --metadata-filter= --metadata-include-from= --metadata-exclude-from= "+
 			"--metadata-filter-from= --hash-filter=", "filters see only keys, sizes and times; list the keys with --files-from"),

@@ -560,6 +560,9 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	for _, side := range j.Unordered {
 		row("warning", "the %s lists keys out of order; switched to list_order=none", display.Printable(side))
 	}
+	if name := display.Printable(j.Snapshots); name != "" {
+		row("warning", "%s", job.SnapshotsText(name+"/", name))
+	}
 	if text := render.ClocksText(j.Clocks); text != "" {
 		row("clocks", "%s", text)
 	}

@@ -83,7 +83,8 @@ func (a *app) runsRename(cmd *cobra.Command, f *importFlags, omit ...string) {
 	f.renames = true
 	patterns := slices.DeleteFunc(slices.Clone(selectionFlags), func(name string) bool { return name == "patterns" })
 	a.runsJob(cmd, f, slices.Concat(omit, patterns, strings.Fields(
-		"type id all-buckets versions delete max-delete delete-excluded prune-dirs trash links empty-dirs watch follow every settle stop-after"))...)
+		"type id all-buckets versions delete max-delete delete-excluded prune-dirs trash links empty-dirs one-file-system "+
+			"watch follow every settle stop-after"))...)
 	cmd.Args = term.ArgCount(2, 2)
 	cmd.Flag("copy-links").Hidden = true // A source that is a link is always followed.
 	cmd.Flag("create-bucket").Usage = "create the destination bucket if it is missing"

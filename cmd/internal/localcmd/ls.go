@@ -101,7 +101,7 @@ var (
 
 // registerListing calls register with the flags that apply to a listing.
 func (b *browser) registerListing(cmd *cobra.Command, run func(context.Context, *conf.Job) error) {
-	b.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"links", "copy-links", "empty-dirs", "at", "set"}), run)
+	b.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"links", "copy-links", "empty-dirs", "one-file-system", "at", "set"}), run)
 	cmd.Flags().BoolVar(&b.allBuckets, "all-buckets", false, "include the objects of every bucket of a server")
 }
 

@@ -174,7 +174,7 @@ func TestNodeJoinsAndLeaves(t *testing.T) {
 	second := c.grow()
 	id := self(second)
 	first.Eventually("the new node works", func() bool {
-		return slices.ContainsFunc(first.Machines().Nodes, func(m client.Machine) bool { return m.ID == id && m.Busy > 0 && m.Slots == job.TaskSlots })
+		return slices.ContainsFunc(first.Machines().Nodes, func(m client.Machine) bool { return m.ID == id && m.Busy > 0 && m.Slots == job.NodeSlots() })
 	})
 	close(gate)
 	first.Reaches("photos", fsm.Succeeded)

@@ -16,7 +16,7 @@ func TestForeignFlagsNameTheirEquivalents(t *testing.T) {
 		"ctl add a.yaml -u":            "unknown shorthand flag: 'u' in -u; use --update",
 		"ctl add a.yaml --fast-list":   "omit it",
 		"ctl add a.yaml --acl private": "add ?acl=VALUE to the location",
-		"copy a b --one-file-system":   "mount points",
+		"copy a b --hash-filter 1/2":   "filters see only",
 		"version --size-only":          "unknown flag: --size-only; see",
 		"diff a b":                     "brigade check",
 	} {

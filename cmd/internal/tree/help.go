@@ -28,7 +28,7 @@ func Topics() []Topic {
 	return []Topic{
 		{"Common flags", "dry-run verbose quiet progress yes set"},
 		{"Selecting objects", "include exclude include-from exclude-from filter filter-from patterns ignore-case exclude-if-present " +
-			"files-from since min-age max-age min-size max-size links copy-links empty-dirs"},
+			"files-from since min-age max-age min-size max-size links copy-links empty-dirs one-file-system"},
 		{"Comparing and verifying", "compare checksum update verify error-on-no-transfer"},
 		{"Deleting and overwriting", "delete max-delete delete-excluded prune-dirs trash backup-dir move overwrite accept-loss move-min-age handoff"},
 		{"Headers, tags and locks", "cache-control content-type content-disposition content-encoding content-language expires header " +

@@ -97,7 +97,7 @@ var properties = map[string]struct {
 	"object.hard_link":              {"hard links", "preserve.hard_links=true"},
 	"object.xattrs":                 {"extended attributes", "preserve.xattrs=true"},
 	"object.hard_link_not_restored": {name: "links to other names"},
-	"object.xattr":                  {name: "single extended attributes"},
+	"object.xattr":                  {name: "single extended attributes or ACLs"},
 	codeStricterLock:                {name: "object locks"},
 	codeMarkers:                     {name: "redundant delete markers and folder versions"},
 	"object.header":                 {name: "HTTP metadata, such as Content-Type"},

@@ -113,7 +113,7 @@ func (rn *Runner) openEngine(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	slots := job.TaskSlots
+	slots := job.NodeSlots()
 	if rn.job.Type == fsm.TypeList { // List tasks have only one request in flight and need no buffers.
 		slots = min(max(rn.opts.Limits.Concurrency, slots), 2*slots)
 	}

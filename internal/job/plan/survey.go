@@ -142,6 +142,7 @@ func (s *Survey) walk(
 			if s.Unlisted {
 				return nil
 			}
+			ctx = withWalkPacer(ctx, job.LimitsOf(s.spec()).Requests, time.Now())
 			return engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(work, s.withOnKey(visit))))
 		})
 		if err != nil {

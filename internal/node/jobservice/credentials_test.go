@@ -79,6 +79,7 @@ func optionSamples() map[string]optionSample {
 		"file names":              {"file:///tmp/x/", "escape", "plain"},
 		"file reflink":            {"file:///tmp/x/", "auto", "never"},
 		"file empty_dirs":         {"file:///tmp/x/", "true", "false"},
+		"file one_file_system":    {"file:///tmp/x/", "true", "false"},
 		"urllist auth_host":       {list, "one.example", "two.example"},
 		"urllist max_size":        {list, "1", "2"},
 		"urllist header.":         {list, "one", "two"},

@@ -14,13 +14,13 @@ import (
 )
 
 // Compare implements scheduler.LeaderConfig.Compare.
-func (svc *Service) Compare(ctx context.Context, j *fsm.Job, c place.Comparison) error {
+func (svc *Service) Compare(ctx context.Context, j *fsm.Job, c place.Comparison) (place.Findings, error) {
 	if svc.files == nil {
-		return errors.New("this node has no peers")
+		return place.Findings{}, errors.New("this node has no peers")
 	}
 	spec, err := job.DecodeSpec(j)
 	if err != nil {
-		return err
+		return place.Findings{}, err
 	}
 	paths := job.LocalPathsOf(&spec)
 	urls := [...]string{place.SourcePath: paths.Source, place.DestinationPath: paths.Destination, place.ListPath: paths.List}
@@ -54,7 +54,7 @@ func (svc *Service) withoutSharedMounts(ctx context.Context, j *fsm.Job, dirs pl
 			continue
 		}
 		c := place.Comparison{Path: i, Known: bound.Node, Other: svc.Self.ID, Directory: want, Probe: place.IsWritten(j, i)}
-		if svc.Compare(ctx, j, c) == nil {
+		if _, err := svc.Compare(ctx, j, c); err == nil {
 			dirs[i] = nil
 		}
 	}

@@ -1,7 +1,7 @@
 // Package samefiles finds out whether two nodes see the same files at a path, for file systems whose
 // type does not show that. See "Evidence for other file systems" in scheduler/DESIGN.md.
 //
-// All evidence comes from one call, which asks a node to stat some files. The node that is known to
+// All evidence comes from asking a node to stat some files or directories. The node that is known to
 // have the job's directory chooses them: a sample of a source, or a probe that it has written to a
 // destination. Nothing is ever written to a source, or to the directory of the other node.
 package samefiles
@@ -18,6 +18,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
+	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -26,10 +27,12 @@ import (
 const (
 	comparePath = "/paths/compare"
 	statPath    = "/paths/stat"
+	dirsPath    = "/paths/dirs"
 )
 
-// findTimeout limits how long a task waits for the node that listed a file.
-const findTimeout = 15 * time.Second
+// findTimeout limits how long a task waits for the node that listed a file, and findDirsTimeout how long a scan
+// waits for a batch of directories.
+const findTimeout, findDirsTimeout = 15 * time.Second, time.Minute
 
 // Open opens a directory with the restrictions that apply to jobs.
 type Open func(context.Context, store.Location, store.Role) (store.Destination, error)
@@ -45,6 +48,7 @@ func New(c *peers.Cluster, open Open) *Service {
 	s := &Service{open: open, call: c.Call}
 	peers.Serve(c, comparePath, s.compareHere)
 	peers.Serve(c, statPath, s.statHere)
+	peers.Serve(c, dirsPath, s.dirsHere)
 	return s
 }
 
@@ -62,9 +66,10 @@ type Request struct {
 	ProbeNonce string `json:"probe_nonce,omitempty"`
 }
 
-// Compare returns nil if there is evidence that req.Other sees the same files as the node known.
-func (s *Service) Compare(ctx context.Context, known string, req Request) error {
-	return plainError(s.call(ctx, known, comparePath, req, &struct{}{}))
+// Compare returns no error if there is evidence that req.Other sees the same files as the node known.
+func (s *Service) Compare(ctx context.Context, known string, req Request) (found place.Findings, err error) {
+	err = plainError(s.call(ctx, known, comparePath, req, &found))
+	return found, err
 }
 
 // plainError returns the error of a call without the details of the call, which mean nothing to users.
@@ -82,31 +87,38 @@ func plainError(err error) error {
 	return err
 }
 
-func (s *Service) compareHere(ctx context.Context, req Request) (struct{}, error) {
+func (s *Service) compareHere(ctx context.Context, req Request) (found place.Findings, err error) {
 	at, err := store.Parse(req.URL)
 	if err != nil {
-		return struct{}{}, err
+		return found, err
 	}
 	// Keys are then plain file names, whatever the job's options are.
 	at.Options = map[string][]string{"links": {"keep"}}
 	if req.ProbeNonce != "" {
-		return struct{}{}, s.compareByProbe(ctx, at, req)
+		return found, s.compareByProbe(ctx, at, req)
 	}
-	return struct{}{}, s.compareBySample(ctx, at, req)
+	dir, _, err := s.openMount(ctx, at, store.RoleSource, &req.Mount)
+	if err != nil {
+		return found, err
+	}
+	defer closeDir(dir)
+	keys, states := sample(ctx, dir)
+	theirs := Directory{at.String(), req.Mount}
+	if err := s.compareBySample(ctx, dir, req.Other, theirs, keys, states); err != nil {
+		return found, err
+	}
+	found.DirTimes = s.showsDirTimes(ctx, dir, req.Other, theirs, keys)
+	return found, nil
 }
 
 // compareBySample compares some files of a directory. It disregards those that change in the meantime.
-func (s *Service) compareBySample(ctx context.Context, at store.Location, req Request) error {
-	dir, _, err := s.openMount(ctx, at, store.RoleSource, &req.Mount)
-	if err != nil {
-		return err
-	}
-	defer closeDir(dir)
-	keys, before := sample(ctx, dir)
+func (s *Service) compareBySample(
+	ctx context.Context, dir store.Source, other string, at Directory, keys []string, before []fileState,
+) error {
 	if len(keys) == 0 {
 		return errors.New("there are no files to compare")
 	}
-	theirs, err := s.statOn(ctx, req.Other, Directory{at.String(), req.Mount}, keys)
+	theirs, err := s.statOn(ctx, other, at, keys)
 	if err != nil {
 		return err
 	}

@@ -55,14 +55,18 @@ func (p *pair) node(name string) *Service {
 	return &Service{open: open, call: p.statOn}
 }
 
-// statOn passes a call to statPath to a node, in its encoded form.
-func (p *pair) statOn(ctx context.Context, node, _ string, request, response any) error {
+// statOn passes a call to statPath or dirsPath to a node, in its encoded form.
+func (p *pair) statOn(ctx context.Context, node, path string, request, response any) error {
 	recode := func(from, to any) error {
 		text, err := json.Marshal(from)
 		return errors.Join(err, json.Unmarshal(text, to))
 	}
 	var req statRequest
 	p.must(recode(request, &req))
+	if path == dirsPath {
+		found, err := p.node(node).dirsHere(ctx, req)
+		return errors.Join(err, recode(found, response))
+	}
 	if p.beforeStat != nil {
 		p.beforeStat()
 	}
@@ -162,5 +166,26 @@ func TestListingNode(t *testing.T) {
 	p.mount.Source = "unmounted since"
 	if _, err := p.known.ListingNode("other", Directory{"file:///mnt/", p.mount}).Find(t.Context(), "gone"); err == nil {
 		t.Error("Find() on another mount = nil, want an error")
+	}
+}
+
+func TestDirectoriesOfAReplicaDiffer(t *testing.T) {
+	root, replica := write(t, t.TempDir(), "d/f"), t.TempDir()
+	p := newPair(t, root, root)
+	before, err := p.known.ListingNode("other", Directory{"file:///mnt/", p.mount}).FindDirs(t.Context(), []string{"d/", "gone/", "../"})
+	p.must(err)
+	if before[0].Modified.IsZero() || !before[1].Equal(store.DirTimes{}) || !before[2].Equal(store.DirTimes{}) {
+		t.Errorf("FindDirs() = %v, want times only for the directory that exists below the source", before)
+	}
+	p.must(os.Mkdir(filepath.Join(replica, "d"), 0o755))
+	p.must(os.Link(filepath.Join(root, "d", "f"), filepath.Join(replica, "d", "f")))
+	p.must(os.Chtimes(filepath.Join(replica, "d"), time.Time{}, time.Unix(1e9, 0)))
+	hasExactCtimes := before[0].Changed.Nanosecond() != 0
+	for other, want := range map[string]bool{root: hasExactCtimes, replica: false} {
+		p.roots["other"] = other
+		found, err := p.known.compareHere(t.Context(), Request{Directory: Directory{"file:///mnt/", p.mount}, Other: "other"})
+		if err != nil || found.DirTimes != want {
+			t.Errorf("the comparison with %s returned %+v, %v; want DirTimes to be %v", other, found, err, want)
+		}
 	}
 }

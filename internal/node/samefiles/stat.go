@@ -29,7 +29,7 @@ type instant struct {
 func instantOf(t time.Time) instant { return instant{t.Unix(), t.Nanosecond()} }
 
 func (f fileState) object(key string) *store.Object {
-	return &store.Object{Key: key, Kind: f.Kind, Size: f.Size, ModTime: time.Unix(f.Modified.Seconds, int64(f.Modified.Nanos))}
+	return &store.Object{Key: key, Kind: f.Kind, Size: f.Size, ModTime: f.Modified.time()}
 }
 
 // stat returns the state of a file. An entry that jobs skip counts as missing.

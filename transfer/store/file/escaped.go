@@ -128,17 +128,23 @@ func (e escaped) List(opts store.ListOptions) store.Lister {
 	if opts.Observer != nil {
 		opts.Observer = escapedObserver{opts.Observer}
 	}
-	return escapedLister{e.disk.List(opts)}
+	return escapedLister{e.disk.List(opts).(*lister)}
 }
 
 type escapedObserver struct{ store.ListObserver }
 
 func (o escapedObserver) OmitEmptyDir(path string) { o.ListObserver.OmitEmptyDir(escape.Key(path)) }
 
-type escapedLister struct{ store.Lister }
+func (o escapedObserver) EnterDir(path string, times store.DirTimes) {
+	if dirs, ok := o.ListObserver.(store.DirObserver); ok {
+		dirs.EnterDir(path, times)
+	}
+}
+
+type escapedLister struct{ *lister }
 
 func (l escapedLister) Next(ctx context.Context) ([]store.Object, error) {
-	page, err := l.Lister.Next(ctx)
+	page, err := l.lister.Next(ctx)
 	for i := range page {
 		page[i], _ = keyObject(page[i], nil)
 	}

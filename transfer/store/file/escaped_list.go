@@ -105,3 +105,11 @@ func eachEntry(dir *os.File, visit func(fs.DirEntry) error) error {
 		}
 	}
 }
+
+// SkipsMountOf implements store.MountSkipper.
+func (e escaped) SkipsMountOf(key string) (bool, error) {
+	if !e.options.oneFileSystem {
+		return false, nil
+	}
+	return e.disk.SkipsMountOf(e.PathOf(key))
+}

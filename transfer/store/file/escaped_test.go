@@ -192,8 +192,7 @@ func TestEscapedTranslatesEveryKey(t *testing.T) {
 		"AttributeView", "RefreshDir", "TrustsCtimes",
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
 		"Single", "SweepTemp", "DirChanged", "DirOwner", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
-		"AssumeSingle", "KeepACLs", "HasUncheckedACLs",
-		"LocksDirectories", "TimeCall",
+		"AssumeSingle", "KeepACLs", "HasUncheckedACLs", "DescribeDir", "LocksDirectories", "TimeCall",
 	} {
 		handled[keyless] = true
 	}

@@ -58,6 +58,13 @@ type disk struct {
 	single  *singleFile // non-nil if the location is a single file
 	guard   *store.Guard
 
+	calls    *callLimiter // shared by all listings
+	endpoint string       // see store.Config
+	mounts   mountMemo
+	// life is canceled by Close, and ends the listings that are still open.
+	life context.Context
+	end  context.CancelFunc
+
 	mu      sync.Mutex
 	root    *heldDir // nil until the directory is needed
 	above   *heldDir // the nearest existing ancestor, if a destination's root was missing
@@ -121,7 +128,12 @@ func Open(_ context.Context, cfg store.Config) (store.Destination, error) {
 	if cfg.Role == store.RoleDestination && !cfg.Location.Options.Has("links") {
 		opts.links = linksKeep // so that previously copied links are recognized
 	}
+	if cfg.Role == store.RoleDestination {
+		opts.oneFileSystem = false // A copy goes wherever its path leads.
+	}
 	d := &disk{role: cfg.Role, options: opts, nonce: cfg.Nonce, sortLimit: sortLimit, guard: cfg.Guard, syncs: groupsync.New()}
+	d.life, d.end = context.WithCancel(context.Background())
+	d.calls, d.endpoint = newCallLimiter(cfg.Concurrency), cfg.Endpoint
 	d.buffers.New = func() any { b := make([]byte, bufferSize); return &b }
 	d.synced.known = map[string]struct{}{}
 	var random [24]byte
@@ -301,6 +313,7 @@ func (d *disk) rootError(op string, err error) error {
 
 // Close closes the root directory.
 func (d *disk) Close() error {
+	d.end()
 	d.recent.forget()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -325,16 +338,21 @@ type options struct {
 	emptyDirs bool
 	escape    bool // names=escape
 	reflink   bool // reflink=auto
+
+	oneFileSystem bool
 }
 
 // Options returns the query options that this provider's URLs support.
 func Options() store.Options {
-	return store.Options{"links": store.Harmless, "empty_dirs": store.Harmless, "names": store.Harmless, "reflink": store.Harmless}
+	return store.Options{
+		"links": store.Harmless, "empty_dirs": store.Harmless, "names": store.Harmless, "reflink": store.Harmless,
+		"one_file_system": store.Harmless,
+	}
 }
 
 // Validate checks a location's path and options without doing I/O. The options are links (skip,
-// follow or keep; default skip), empty_dirs (true or false; default false), names (plain or
-// escape; default plain) and reflink (never or auto; default never).
+// follow or keep; default skip), empty_dirs and one_file_system (true or false; default false), names
+// (plain or escape; default plain) and reflink (never or auto; default never).
 func Validate(l store.Location) error {
 	_, err := parseOptions(l)
 	return err
@@ -367,14 +385,19 @@ func parseOptions(l store.Location) (options, error) {
 	if l.Options.Has("reflink") && !opts.reflink && when != "never" {
 		return opts, fmt.Errorf("invalid option reflink=%s: expected never or auto", when)
 	}
-	if l.Options.Has("empty_dirs") {
-		switch v := l.Options.Get("empty_dirs"); v {
-		case "true":
-			opts.emptyDirs = true
-		case "false":
-		default:
-			return opts, fmt.Errorf("invalid option empty_dirs=%s: expected true or false", v)
-		}
+	if err := parseBool(l, "empty_dirs", &opts.emptyDirs); err != nil {
+		return opts, err
 	}
-	return opts, nil
+	err := parseBool(l, "one_file_system", &opts.oneFileSystem)
+	return opts, err
+}
+
+// parseBool stores the value of an option that is true or false.
+func parseBool(l store.Location, name string, value *bool) error {
+	text := l.Options.Get(name)
+	*value = text == "true"
+	if l.Options.Has(name) && !*value && text != "false" {
+		return fmt.Errorf("invalid option %s=%s: expected true or false", name, text)
+	}
+	return nil
 }

@@ -1,30 +1,32 @@
 package file
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"io/fs"
-	"math"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/sorting"
 )
 
 // openFrames is the maximum number of directories that a listing keeps open. Directories further up
 // are closed, and reopened when the walk returns to them.
 const openFrames = 64
 
+// pageTime is how long a listing that reads ahead collects a page. A scan responds to the leader only
+// between pages.
+const pageTime = 250 * time.Millisecond
+
 // lister walks the tree depth first. It appends "/" to directory names before sorting, which
-// produces the full keys in byte order.
+// produces the full keys in byte order. The walk itself only orders names: a prefetcher reads the
+// directories ahead of it, and a statBatch stats the files behind it.
 type lister struct {
 	d        *disk
 	from, to string
@@ -32,35 +34,67 @@ type lister struct {
 	steps    *atomic.Int64      // see store.ListOptions
 	observer store.ListObserver // may be nil
 	fresh    bool               // see store.ListOptions
+	pruner   store.Pruner       // may be nil
 	page     int
-	ended    atomic.Bool // Close was called
-	ahead    *prefetcher // nil if only the walk reads directories
+	began    time.Time
+	remote   bool                        // the file system is not known to be local; set by begin
+	pacer    atomic.Pointer[store.Pacer] // that of the latest call to Next; nil if there is none
+	ended    atomic.Bool                 // Close was called
+	ahead    *prefetcher                 // nil if only the walk reads directories
+	whole    bool                        // see store.ListOptions; false unless ahead is set
+	pages    *pageQueue                  // nil unless a whole listing has begun; used only by Next
+	stop     context.CancelFunc          // called by Close
+	ctx      context.Context             // canceled when the listing or its store is closed
+	reads    atomic.Int64
+	shape    treeShape
 
-	mu    sync.Mutex
+	newEnd  atomic.Pointer[string] // the argument of SetEnd, until the walk has applied it
+	unpaced atomic.Bool            // the pacer has failed, because its task has ended
+
+	// turn guards the following fields. It is a channel of capacity 1, so that a wait for it can time out.
+	turn  chan struct{}
 	begun bool
-	err   error // the error that ended the listing
+	err   error  // the error that ended the listing
+	end   string // like to, but lowered by SetEnd
 	stack []*frame
-	found []statResult // the results for the latest run of files; reused for the next
-	reads atomic.Int64
+	batch statBatch
+	speed walkPace
 }
 
 // frame is one directory on the path from the root to the current position, or one that was read
 // ahead.
 type frame struct {
 	parent *frame // nil for the root
+	depth  int    // 0 for the root
 	prefix string // "" or ending in "/"
 	dir    folder // the open directory; its Root is nil while the frame is parked
 	info   fs.FileInfo
 	total  int          // the number of entries, including those that the listing omits
 	sorted *sortedNames // the names that follow those in names; nil if there are none
 	names  []string     // the next names, in order; those of subdirectories end in "/"
+	passed string       // the name before those in names; "" at first
+	sample nameSample
+	// hasContent is set if an entry may be copied, which creates the directory. Only empty_dirs=true needs it.
+	hasContent bool
+	// pathTime is how long it took to read this directory and its ancestors.
+	pathTime time.Duration
 
-	subdirs []*subdir    // the subdirectories among names; guarded by prefetcher.mu
-	stats   []statResult // the results for all files among names if they were read ahead, or nil
-	readAt  time.Time    // when reading ahead ended
+	subdirs []*subdir // the subdirectories among names; guarded by prefetcher.mu
 	// moved is when this directory or an ancestor was moved into place. It is zero unless that
 	// happened at or after lister.since.
 	moved time.Time
+}
+
+// child returns the frame of a subdirectory, which has yet to be opened. name ends in "/".
+func (f *frame) child(name string) *frame {
+	return &frame{parent: f, depth: f.depth + 1, prefix: f.prefix + name, pathTime: f.pathTime}
+}
+
+// take removes the next n names, and returns them.
+func (f *frame) take(n int) []string {
+	taken := f.names[:n]
+	f.names, f.passed = f.names[n:], taken[n-1]
+	return taken
 }
 
 // List starts a listing. It reads each directory once, in walk order, and does not read subtrees
@@ -70,12 +104,16 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 	if page <= 0 || page > pageSize {
 		page = pageSize
 	}
-	l := &lister{d: d, from: opts.From, to: opts.To, page: page, since: opts.Since, observer: opts.Observer, steps: opts.Steps}
-	l.fresh = opts.Fresh
+	l := &lister{
+		d: d, from: opts.From, to: opts.To, end: opts.To, page: page, since: opts.Since, fresh: opts.Fresh,
+		observer: opts.Observer, pruner: opts.Pruner, steps: opts.Steps, began: time.Now(), turn: make(chan struct{}, 1),
+	}
+	l.batch.l = l
+	l.ctx, l.stop = context.WithCancel(d.life)
 	// Other listings look for a few keys, or feed copies, which are slower than any walk. A recovery
 	// renames files, which must not happen ahead of the walk.
 	if (opts.Whole || opts.Page == 0) && opts.First == 0 && !d.recovers.Load() {
-		l.ahead = &prefetcher{l: l}
+		l.ahead, l.whole = newPrefetcher(l), opts.Whole
 	}
 	return l
 }
@@ -83,10 +121,27 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 // DirectoriesRead returns the number of directories that the listing has read so far.
 func (l *lister) DirectoriesRead() int { return int(l.reads.Load()) }
 
-// Next returns the next page.
+// Next returns the next page. From then on, a whole listing reads its pages in the background.
 func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	if pacer := store.PacerOf(ctx); pacer != nil {
+		l.pacer.Store(&pacer)
+	}
+	if l.pages != nil {
+		if r, ok := l.pages.next(ctx); ok {
+			return r.page, r.err
+		}
+	}
+	page, err := l.readPage(ctx)
+	if err == nil && l.whole {
+		l.pages = l.readPagesAhead()
+	}
+	return page, err
+}
+
+// readPage walks on until it has a page.
+func (l *lister) readPage(ctx context.Context) ([]store.Object, error) {
+	l.turn <- struct{}{}
+	defer l.endTurn()
 	if l.ended.Load() {
 		l.release()
 		return nil, classify("list", "", fs.ErrClosed)
@@ -95,6 +150,7 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 		return nil, l.err
 	}
 	page, err := l.fill(ctx)
+	l.speed.endPage()
 	if err == nil && len(page) == 0 {
 		err = io.EOF
 	}
@@ -111,22 +167,29 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 // Close ends the listing.
 func (l *lister) Close() error {
 	l.ended.Store(true) // makes a concurrent Next return early
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.stop()
+	l.turn <- struct{}{}
+	defer l.endTurn()
 	l.release()
 	return nil
 }
+
+func (l *lister) endTurn() { <-l.turn }
 
 func (l *lister) release() {
 	l.ahead.close()
 	for _, f := range l.stack {
 		f.close()
 	}
-	l.stack, l.found = nil, nil
+	l.stack, l.batch.buffer = nil, nil
 }
 
 func (f *frame) close() {
 	f.park()
+	f.closeSorted()
+}
+
+func (f *frame) closeSorted() {
 	if f.sorted != nil {
 		f.sorted.close()
 		f.sorted = nil
@@ -152,8 +215,7 @@ func (l *lister) loadNames(f *frame) error {
 		if ok {
 			f.names = append(f.names, name)
 		} else {
-			f.sorted.close()
-			f.sorted = nil
+			f.closeSorted()
 		}
 	}
 	l.ahead.add(f, f.names[known:])
@@ -178,32 +240,62 @@ func (l *lister) fill(ctx context.Context) (page []store.Object, err error) {
 			return page, err
 		}
 	}
+	due := time.Now().Add(pageTime)
 	for len(page) < l.page && len(l.stack) > 0 {
-		if err := l.interrupted(ctx); err != nil {
+		walkErr := l.walk(ctx, l.page-len(page), due)
+		page, err = l.batch.finish(page)
+		if err = cmp.Or(err, walkErr); err != nil {
 			return page, err
 		}
-		top := l.stack[len(l.stack)-1]
-		ok, err := l.prepare(top)
-		if err != nil {
-			return page, classify("list", top.prefix, err)
-		}
-		if !ok {
-			l.pop()
-			continue
-		}
-		if name := top.names[0]; isDirName(name) {
-			top.names = top.names[1:]
-			var found []store.Object
-			found, err = l.enter(ctx, top, name)
-			page = append(page, found...)
-		} else {
-			page, err = l.appendFiles(page, top)
-		}
-		if err != nil {
-			return page, err
+		if len(page) > 0 && l.isOverdue(due) {
+			break
 		}
 	}
 	return page, nil
+}
+
+// isOverdue reports whether a page should be returned although it is not full.
+func (l *lister) isOverdue(due time.Time) bool { return l.ahead != nil && time.Until(due) < 0 }
+
+// walk adds up to n entries to the batch.
+func (l *lister) walk(ctx context.Context, n int, due time.Time) error {
+	for len(l.stack) > 0 && !l.batch.isFull(n) {
+		if l.batch.entries > 0 && l.isOverdue(due) {
+			return nil
+		}
+		if err := l.interrupted(ctx); err != nil {
+			return err
+		}
+		l.applyEnd()
+		top := l.stack[len(l.stack)-1]
+		ok, err := l.prepare(top)
+		switch {
+		case err != nil:
+			return classify("list", top.prefix, err)
+		case !ok:
+			l.pop()
+		case isDirName(top.names[0]):
+			found, err := l.enter(ctx, top, top.take(1)[0])
+			if err != nil {
+				return err
+			}
+			l.batch.addObjects(found)
+			l.speed.addDir()
+		default:
+			files := top.take(top.filesNext(min(n-l.batch.entries, maxRun)))
+			l.speed.addFiles(len(files))
+			l.batch.addFiles(ctx, top, files)
+		}
+	}
+	return nil
+}
+
+// filesNext returns the number of names, up to most, that come before the next directory.
+func (f *frame) filesNext(most int) (n int) {
+	for n < min(most, len(f.names)) && !isDirName(f.names[n]) {
+		n++
+	}
+	return n
 }
 
 // interrupted is called between two steps of the walk, and returns an error if it must end.
@@ -219,19 +311,16 @@ func (l *lister) interrupted(ctx context.Context) error {
 
 // prepare readies f for listing its next name. It returns false if there is none.
 func (l *lister) prepare(f *frame) (bool, error) {
-	if f.stats != nil && f.isStale() {
-		f.stats = nil
-	}
 	if len(f.names) == 0 && f.sorted == nil {
 		return false, nil
-	}
-	if f.stats != nil && !isDirName(f.names[0]) {
-		return true, nil
 	}
 	if exists, err := l.unpark(f); !exists {
 		return false, err
 	}
 	err := l.loadNames(f)
+	if l.end != l.to {
+		l.dropBeyondEnd(f)
+	}
 	return len(f.names) > 0, err
 }
 
@@ -261,8 +350,11 @@ func (l *lister) begin(ctx context.Context) ([]store.Object, error) {
 	if err != nil {
 		return nil, l.d.rootError("list", err)
 	}
+	if held := l.d.held(); held != nil {
+		l.remote = !held.identity.IsLocal()
+	}
 	f := &frame{dir: folder{Root: root}}
-	if err := l.read(ctx, f, math.MaxInt); err != nil {
+	if err := l.newReader().read(ctx, f); err != nil {
 		return nil, classifyRoot("list", l.d.path, err)
 	}
 	f.moved = l.moved(f.info)
@@ -286,13 +378,16 @@ func (l *lister) listSingleFile(one *singleFile) ([]store.Object, error) {
 // enter descends into a directory, and returns its marker if one should be listed.
 func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store.Object, error) {
 	var err error
-	f := l.ahead.take(parent)
+	f := l.ahead.take(ctx, parent)
 	if f == nil {
-		f = &frame{parent: parent, prefix: parent.prefix + name}
-		err = l.open(ctx, parent.dir.Root, f, math.MaxInt)
+		f = parent.child(name)
+		err = l.newReader().open(ctx, parent.dir.Root, f)
 	}
+	skip, isSkipped := errors.AsType[skipError](err)
 	switch {
 	case err == nil:
+	case isSkipped:
+		return l.skippedDir(f.prefix, string(skip)), nil
 	case errors.Is(err, errLink) && runtime.GOOS == "windows":
 		// A directory entry need not reveal that it is a mounted folder. Those of Wine do not.
 		return l.skippedDir(f.prefix, store.ReasonSymlink), nil
@@ -304,48 +399,13 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 		return l.unreadable(f.prefix, err)
 	}
 	var found []store.Object
-	if l.wants(f.prefix) && (l.d.role == store.RoleDestination || l.d.options.emptyDirs && f.total == 0) {
+	if l.wants(f.prefix) && (l.d.role == store.RoleDestination || l.d.options.emptyDirs && !f.hasContent) {
 		found = append(found, directoryObject(f.prefix, f.info))
 	} else if f.total == 0 && l.observer != nil && l.wants(f.prefix) {
 		l.observer.OmitEmptyDir(f.prefix)
 	}
 	l.push(f)
 	return found, nil
-}
-
-// open opens and reads the directory of f. The argument parent is the handle of f.parent, and limit
-// is passed to read.
-func (l *lister) open(ctx context.Context, parent *os.Root, f *frame, limit int) (err error) {
-	if err := checkListed(f.prefix); err != nil {
-		return err
-	}
-	// This check catches a protected directory that was created after the guard's last snapshot.
-	if err := l.d.guard.Covers(filepath.Join(l.d.path, filepath.FromSlash(f.prefix))); err != nil {
-		return err
-	}
-	name := f.prefix[len(f.parent.prefix) : len(f.prefix)-1]
-	if l.d.options.links == linksFollow {
-		f.dir.Root, err = l.d.openLinked(f.prefix)
-	} else {
-		f.dir.Root, f.info, err = l.d.descendInfo(parent, name)
-	}
-	if err != nil {
-		return err
-	}
-	f.dir.owned = true
-	if err := l.read(ctx, f, limit); err != nil {
-		f.close()
-		return err
-	}
-	if f.moved = l.moved(f.info); f.moved.Before(f.parent.moved) {
-		f.moved = f.parent.moved
-	}
-	if l.mayBeRetargeted() {
-		if info, err := parent.Lstat(name); err != nil || isLink(info) {
-			f.moved = time.Now().UTC()
-		}
-	}
-	return nil
 }
 
 // skippedDir returns the listing entries for a directory that is not entered. A source lists it as
@@ -366,6 +426,9 @@ func (l *lister) unreadable(key string, err error) ([]store.Object, error) {
 	if !l.d.failures.owns(key, err) {
 		return nil, err
 	}
+	if l.d.role == store.RoleSource && l.startsInside(key) {
+		return nil, err // No entry within the bounds could stand for the keys that would be missed.
+	}
 	if !l.wants(key) {
 		return nil, nil
 	}
@@ -376,10 +439,21 @@ func (l *lister) unreadable(key string, err error) ([]store.Object, error) {
 	return []store.Object{o}, nil
 }
 
+// startsInside reports whether the listing starts after a key below a directory, which an earlier
+// listing has therefore read.
+func (l *lister) startsInside(prefix string) bool {
+	key := l.keyOf(prefix)
+	return strings.HasPrefix(l.from, key) && l.from > store.Next(key)
+}
+
 // push makes f the directory being listed.
 func (l *lister) push(f *frame) {
+	if observer, ok := l.observer.(store.DirObserver); ok {
+		observer.EnterDir(f.prefix, dirTimesOf(f.info))
+	}
 	l.stack = append(l.stack, f)
 	if i := len(l.stack) - 1 - openFrames; i > 0 {
+		l.batch.wait()
 		l.stack[i].park()
 	}
 	l.ahead.moveTo(f)
@@ -390,98 +464,13 @@ func (l *lister) pop() {
 	f := l.stack[len(l.stack)-1]
 	l.stack = l.stack[:len(l.stack)-1]
 	l.ahead.leave(f)
-	f.close()
-}
-
-// errTooLarge means that a directory has more entries than its reader accepts.
-var errTooLarge = errors.New("the directory has too many entries")
-
-// read reads and sorts a directory's names, omitting those outside the listing's bounds. It fails if
-// there are more than limit entries.
-func (l *lister) read(ctx context.Context, f *frame, limit int) (err error) {
-	l.reads.Add(1)
-	if f.info == nil {
-		if f.info, err = f.dir.Lstat("."); err != nil {
-			return err
-		}
-	}
-	file, err := openNames(f.dir.Root)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	s := sorting.New(l.d.sortLimit)
-	defer s.Discard()
-	marks := l.d.guard.StateFiles()
-	for {
-		if err := l.interrupted(ctx); err != nil {
-			return err
-		}
-		entries, err := file.ReadDir(1024)
-		for _, e := range entries {
-			if slices.Contains(marks, e.Name()) && l.d.guard.IsState(l.d.native(f.prefix)) {
-				return store.ErrOwnState
-			}
-			if l.d.recoverListed(f.dir, e.Name()) {
-				f.info, f.total = nil, 0
-				return l.read(ctx, f, limit) // The file's own name may or may not be among the rest.
-			}
-			f.total++
-			if f.total > limit {
-				return errTooLarge
-			}
-			if err := l.collect(f, e, s); err != nil {
-				return err
-			}
-		}
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-	}
-	f.sorted, err = newNames(ctx, s)
-	return err
-}
-
-// collect adds an entry to the sorter if the listing may need it.
-func (l *lister) collect(f *frame, e fs.DirEntry, s *sorting.Sorter) error {
-	if l.d.options.escape {
-		return l.collectEscaped(f, "", e, s)
-	}
-	name := l.listedName(f, e.Name(), e)
-	if name == "" || !l.needs(f.prefix+name, strings.HasSuffix(name, "/")) {
-		return nil
-	}
-	return s.Add(name, nil)
-}
-
-// listedName returns the name of the entry e with "/" appended if the walk descends into it, or "" if
-// the entry is one of this job's temporary files.
-func (l *lister) listedName(f *frame, name string, e fs.DirEntry) string {
-	if e.IsDir() || e.Type()&fs.ModeSymlink != 0 && l.descends(f, name) {
-		return name + "/"
-	}
-	if _, ours := l.d.tempTask(name); ours && l.d.role == store.RoleDestination {
-		return ""
-	}
-	return name
+	f.closeSorted()
+	l.batch.closeLater(f)
 }
 
 // needs reports whether a key, or for a directory any key below it, is inside the listing's bounds.
 func (l *lister) needs(key string, dir bool) bool {
 	return (l.to == "" || key < l.to) && (key >= l.from || dir && strings.HasPrefix(l.from, key))
-}
-
-// descends reports whether the walk should follow a symbolic link, which it does if links=follow
-// and the target is a directory that would not cause a loop.
-func (l *lister) descends(f *frame, name string) bool {
-	if l.d.options.links != linksFollow {
-		return false
-	}
-	target, err := os.Stat(l.d.native(f.prefix + name))
-	return err == nil && target.IsDir() && !f.within(target)
 }
 
 // within reports whether dir is f or one of its ancestors, comparing device and inode numbers.
@@ -496,83 +485,6 @@ func (f *frame) within(dir fs.FileInfo) bool {
 
 // wants reports whether the key for a path is inside the listing's bounds.
 func (l *lister) wants(path string) bool { return l.needs(l.keyOf(path), false) }
-
-// appendFiles appends the objects for consecutive names to page, until the page is full or the next
-// name is a directory.
-func (l *lister) appendFiles(page []store.Object, f *frame) ([]store.Object, error) {
-	n := 0
-	for n < min(l.page-len(page), len(f.names)) && !isDirName(f.names[n]) {
-		n++
-	}
-	run := f.names[:n]
-	f.names = f.names[n:]
-	var found []statResult
-	if f.stats != nil {
-		found, f.stats = f.stats[:n], f.stats[n:]
-	} else {
-		l.found = slices.Grow(l.found[:0], n)[:n]
-		found = l.found
-		l.describeAll(f, run, found)
-	}
-	if len(page)+n > max(cap(page), l.page/8) { // The page will probably be filled.
-		page = slices.Grow(page, l.page-len(page))
-	}
-	for i := range found {
-		r := &found[i]
-		if r.unreadable != nil {
-			*r = l.unreadableFile(f.prefix+run[i], r.unreadable)
-		}
-		if r.err != nil {
-			return page, r.err
-		}
-		if !r.gone {
-			page = append(page, r.object)
-		}
-	}
-	return page, nil
-}
-
-// statResult is the result of calling stat on one directory entry.
-type statResult struct {
-	object     store.Object
-	gone       bool
-	unreadable error // the entry's error, which has yet to be passed to unreadableFile
-	err        error // an error that ends the listing
-}
-
-// A batch of at least statRun files is spread over statWorkers goroutines, because each stat takes
-// a round trip on a network file system.
-const (
-	statWorkers = 8
-	statRun     = 64
-)
-
-func (l *lister) describeAll(f *frame, run []string, found []statResult) {
-	if len(run) < statRun {
-		for i, name := range run {
-			found[i] = l.describe(f, name)
-		}
-		return
-	}
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	for range statWorkers {
-		workers.Go(func() {
-			for {
-				end := int(next.Add(16))
-				for i := end - 16; i < min(end, len(run)); i++ {
-					if err := store.CatchPanic(func() error { found[i] = l.describe(f, run[i]); return nil }); err != nil {
-						found[i].err = err
-					}
-				}
-				if end >= len(run) {
-					return
-				}
-			}
-		})
-	}
-	workers.Wait()
-}
 
 // describe stats an entry that the walk does not descend into.
 func (l *lister) describe(f *frame, name string) statResult {

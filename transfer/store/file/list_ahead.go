@@ -2,48 +2,44 @@ package file
 
 import (
 	"context"
+	"io/fs"
 	"os"
 	"sync"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// The limits of reading ahead. A weight counts the names and stat results of a directory, and
-// dirWeight for the directory itself. One unit takes at most about 600 bytes.
+// The limits of reading ahead. The window is the run of directories that the walk will enter next.
 const (
-	maxAheadFiles = 256 // a directory with more files leaves their stats to the walk
-	dirWeight     = 64
-	// windowWeight is how far ahead of the walk directories are read. It is about 100 small ones.
-	windowWeight = 8 << 10
-	// maxAheadWeight limits all that has been read ahead. A directory that was read early leaves the
-	// window again if large subtrees turn up before it.
-	maxAheadWeight = 4 * windowWeight
-	// maxAheadAge is how long a result may wait for the walk. An older one is read again.
-	maxAheadAge = 5 * time.Second
+	// minWindow is the smallest number of directories in the window. It is larger if the listing may have
+	// more calls in flight.
+	minWindow = 8
+	// maxLargeAhead is the number of directories with maxNames entries or more that the listings of a store
+	// read ahead. Each listing gets at least minLargeAhead.
+	maxLargeAhead, minLargeAhead = 8, 2
+	// A directory leaves the window again if subtrees turn up before it. overflow is the factor by which such
+	// directories may exceed the limits above.
+	overflow = 2
+	// A directory that is read ahead gets only this fraction of the memory for sorting its names.
+	aheadSortDivisor = 4
 )
 
-// A listing runs up to aheadWorkers goroutines, and keeps up to maxAheadDirs directories that the walk
-// has not reached. Each may take a descriptor, so a process with a low limit reads less ahead.
-var (
-	aheadWorkers = int(min(maxDescriptors/256, 32))
-	maxAheadDirs = int(min(maxDescriptors/64, maxAheadWeight/dirWeight))
-)
-
-// prefetcher reads the directories that a lister's walk will enter next, and stats their files, in
-// parallel. It never decides what is listed. It discards a directory after any error, and the walk
-// then reads that directory itself.
+// prefetcher reads the names in the directories that a lister's walk will enter next, in parallel. It
+// never decides what is listed. It discards a directory after any error, and the walk then reads that
+// directory itself.
 //
 // The methods that the lister calls do nothing if the receiver is nil.
 type prefetcher struct {
 	l       *lister
-	stopped sync.WaitGroup
+	ctx     context.Context // canceled when the listing has ended
+	cancel  context.CancelFunc
+	readers sync.WaitGroup
 
-	mu      sync.Mutex
-	top     *frame // the directory being listed; nil after the last
-	workers int
-	dirs    int // the number of subdirs that have been started, and not yet taken or discarded
-	weight  int // their total weight
+	mu    sync.Mutex
+	top   *frame // the directory being listed; nil before the first and after the last
+	open  bool   // the listing is counted in callLimiter.listings
+	dirs  int    // the number of subdirs that have been started, and not yet taken or discarded
+	large int    // the number of those that are large
 }
 
 // subdir is a directory that the walk has yet to enter. Its fields are guarded by prefetcher.mu.
@@ -53,13 +49,18 @@ type subdir struct {
 	name   string
 
 	done      chan struct{} // closed when the read has ended; nil until it starts
+	ended     bool          // done is closed
 	frame     *frame        // nil until the read has succeeded
-	weight    int           // its part of prefetcher.weight
+	paused    chan struct{} // not nil while the read waits at maxNames entries; closed to resume it
+	large     bool          // the read may go past maxNames entries
 	discarded bool          // the walk will not use the result
 }
 
-// isStale reports whether the results that were read ahead are too old to be listed.
-func (f *frame) isStale() bool { return time.Since(f.readAt) > maxAheadAge }
+func newPrefetcher(l *lister) *prefetcher {
+	a := &prefetcher{l: l}
+	a.ctx, a.cancel = context.WithCancel(l.ctx)
+	return a
+}
 
 // add notes the subdirectories among the names that have been appended to f.names.
 func (a *prefetcher) add(f *frame, names []string) {
@@ -68,13 +69,14 @@ func (a *prefetcher) add(f *frame, names []string) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	known := len(f.subdirs)
 	for _, name := range names {
 		if isDirName(name) {
 			f.subdirs = append(f.subdirs, &subdir{parent: f, handle: f.dir.Root, name: name})
 		}
 	}
-	if f == a.top {
-		a.startWorkers()
+	if f == a.top && len(f.subdirs) > known {
+		a.schedule()
 	}
 }
 
@@ -85,8 +87,12 @@ func (a *prefetcher) moveTo(f *frame) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if !a.open {
+		a.open = true
+		a.l.d.calls.listings.Add(1)
+	}
 	a.top = f
-	a.startWorkers()
+	a.schedule()
 }
 
 // leave notes that the walk has returned from f.
@@ -96,178 +102,192 @@ func (a *prefetcher) leave(f *frame) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.discardBelow(f)
+	a.discardFrom(f, 0)
 	a.top = f.parent
 }
 
+// keep discards all but the first n subdirectories of f.
+func (a *prefetcher) keep(f *frame, n int) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.discardFrom(f, n)
+}
+
 // take returns the next subdirectory of parent, or nil if the walk has to read it.
-func (a *prefetcher) take(parent *frame) *frame {
+func (a *prefetcher) take(ctx context.Context, parent *frame) *frame {
 	if a == nil {
 		return nil
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s := parent.subdirs[0]
-	if s.done != nil && s.frame == nil {
+	if s.done != nil && !s.ended {
+		a.allowLarge(s)
 		a.mu.Unlock()
-		<-s.done
+		select {
+		case <-s.done:
+		case <-ctx.Done():
+		}
 		a.mu.Lock()
 	}
 	parent.subdirs[0] = nil
 	parent.subdirs = parent.subdirs[1:]
-	if s.frame == nil || !s.frame.isStale() {
-		a.uncount(s)
-		return s.frame
+	if s.frame == nil {
+		a.discard(s)
+		return nil
 	}
-	a.discard(s)
-	for i, next := range parent.subdirs {
-		if next.frame != nil && next.frame.isStale() {
-			a.discard(next)
-			parent.subdirs[i] = &subdir{parent: parent, handle: next.handle, name: next.name}
-		}
-	}
-	return nil
+	a.uncount(s)
+	return s.frame
 }
 
-// close discards all results, and waits for the workers.
+// close discards all results, and waits for the reads.
 func (a *prefetcher) close() {
 	if a == nil {
 		return
 	}
+	a.cancel()
 	a.mu.Lock()
 	for ; a.top != nil; a.top = a.top.parent {
-		a.discardBelow(a.top)
+		a.discardFrom(a.top, 0)
+	}
+	if a.open {
+		a.open = false
+		a.l.d.calls.listings.Add(-1)
 	}
 	a.mu.Unlock()
-	a.stopped.Wait()
+	a.readers.Wait()
 }
 
-// The callers of the following methods must hold a.mu, except for work and read.
+// The callers of the following methods must hold a.mu, except for read and awaitTurn.
 
 func (a *prefetcher) uncount(s *subdir) {
 	if s.done != nil {
 		a.dirs--
-		a.weight -= s.weight
+	}
+	if s.large {
+		a.large--
 	}
 }
 
 func (a *prefetcher) discard(s *subdir) {
 	a.uncount(s)
 	s.discarded = true
+	s.resume()
 	if s.frame != nil {
-		a.discardBelow(s.frame)
+		a.discardFrom(s.frame, 0)
 		s.frame.close()
 	}
 }
 
-func (a *prefetcher) discardBelow(f *frame) {
-	for _, s := range f.subdirs {
+// discardFrom discards the subdirectories of f from index i on.
+func (a *prefetcher) discardFrom(f *frame, i int) {
+	for _, s := range f.subdirs[i:] {
 		a.discard(s)
 	}
-	f.subdirs = nil
+	clear(f.subdirs[i:])
+	f.subdirs = f.subdirs[:i]
 }
 
-func (a *prefetcher) startWorkers() {
-	for a.workers < aheadWorkers {
-		s := a.claim()
-		if s == nil {
+func (a *prefetcher) allowLarge(s *subdir) {
+	if !s.large {
+		s.large = true
+		a.large++
+	}
+	s.resume()
+}
+
+func (s *subdir) resume() {
+	if s.paused != nil {
+		close(s.paused)
+		s.paused = nil
+	}
+}
+
+// window is the state of one pass over the directories that the walk will enter next.
+type window struct {
+	dirs, large         int // how many more directories, and large ones, the window has room for
+	mostDirs, mostLarge int // the limits of prefetcher.dirs and prefetcher.large
+}
+
+// schedule starts the reads in the window, and resumes those of the nearest large directories.
+func (a *prefetcher) schedule() {
+	calls := a.l.d.calls
+	w := window{dirs: max(calls.share(), minWindow), large: max(maxLargeAhead/calls.openListings(), minLargeAhead)}
+	w.mostDirs, w.mostLarge = overflow*w.dirs, overflow*w.large
+	for f, depth := a.top, 0; f != nil && depth < openFrames; f, depth = f.parent, depth+1 {
+		a.scheduleBelow(f, &w)
+	}
+}
+
+// scheduleBelow visits the directories below f in the order of the walk, until the window is full.
+func (a *prefetcher) scheduleBelow(f *frame, w *window) {
+	for _, s := range f.subdirs {
+		if w.dirs == 0 {
 			return
 		}
-		a.workers++
-		a.stopped.Go(func() { a.work(s) })
-	}
-}
-
-// claim marks the first unread directory in the window as started, and returns it. It returns nil if
-// there is none, or if a limit has been reached.
-func (a *prefetcher) claim() *subdir {
-	if a.dirs >= maxAheadDirs || a.weight >= maxAheadWeight {
-		return nil
-	}
-	room := windowWeight
-	for f, depth := a.top, 0; f != nil && depth < openFrames; f, depth = f.parent, depth+1 {
-		if s := f.firstUnread(&room); s != nil {
-			s.done, s.weight = make(chan struct{}), dirWeight
-			a.dirs++
-			a.weight += s.weight
-			return s
-		}
-	}
-	return nil
-}
-
-// firstUnread returns the first directory below f, in the order of the walk, that has not been
-// started. It subtracts the weights of those before it from room, and gives up when none is left.
-func (f *frame) firstUnread(room *int) *subdir {
-	for _, s := range f.subdirs {
+		w.dirs--
 		switch {
-		case *room <= 0:
-			return nil
-		case s.done == nil:
-			return s
+		case s.done == nil && a.dirs < w.mostDirs:
+			s.done = make(chan struct{})
+			a.dirs++
+			a.readers.Go(func() { a.read(s) })
+		case s.paused != nil && w.large > 0 && a.large < w.mostLarge:
+			a.allowLarge(s)
 		}
-		*room -= s.weight
-		if s.frame == nil {
-			continue
+		if s.large || !s.ended { // A directory that has not been read may turn out to be large.
+			w.large--
 		}
-		if below := s.frame.firstUnread(room); below != nil {
-			return below
+		if s.frame != nil {
+			a.scheduleBelow(s.frame, w)
 		}
 	}
-	return nil
 }
 
-// work reads s, and then other directories as long as the window has any.
-func (a *prefetcher) work(s *subdir) {
-	for s != nil {
-		f := &frame{parent: s.parent, prefix: s.parent.prefix + s.name}
-		err := store.CatchPanic(func() error { return a.read(s.handle, f) })
-		a.mu.Lock()
-		if err != nil || s.discarded {
-			f.close()
-		} else {
-			added := len(f.names) + len(f.stats)
-			s.frame, s.weight = f, s.weight+added
-			a.weight += added
+// read reads the directory s.
+func (a *prefetcher) read(s *subdir) {
+	l, f := a.l, s.parent.child(s.name)
+	r := &dirReader{lister: l, sortLimit: l.d.sortLimit / aheadSortDivisor}
+	r.whenLarge = func() error { return a.awaitTurn(s, r) }
+	err := store.CatchPanic(func() error {
+		if err := r.open(a.ctx, s.handle, f); err != nil {
+			return err
 		}
-		close(s.done)
-		s = a.claim()
-		if s == nil {
-			a.workers--
-		} else {
-			a.startWorkers()
-		}
+		return l.loadNames(f)
+	})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err != nil || s.discarded {
+		f.close()
+	} else {
+		s.frame = f
+	}
+	if s.large && !s.discarded && f.total < maxNames { // The walk was waiting for it.
+		s.large = false
+		a.large--
+	}
+	s.ended = true
+	close(s.done)
+	a.schedule()
+}
+
+// awaitTurn waits until the read of a large directory may continue. The read has no call in flight meanwhile.
+func (a *prefetcher) awaitTurn(s *subdir, r *dirReader) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !s.large && !s.discarded {
+		turn := make(chan struct{})
+		s.paused = turn
+		a.schedule()
 		a.mu.Unlock()
+		r.release()
+		<-turn
+		a.mu.Lock()
 	}
-}
-
-// read reads the directory of f, and stats its files if they are few.
-func (a *prefetcher) read(parent *os.Root, f *frame) error {
-	l := a.l
-	if err := l.open(context.Background(), parent, f, maxNames-1); err != nil {
-		return err
+	if s.discarded {
+		return fs.ErrClosed
 	}
-	if err := l.loadNames(f); err != nil {
-		return err
-	}
-	if files := len(f.names) - len(f.subdirs); files <= maxAheadFiles && f.sorted == nil {
-		f.stats = make([]statResult, 0, files)
-		for _, name := range f.names {
-			if isDirName(name) {
-				continue
-			}
-			if l.ended.Load() {
-				return os.ErrClosed
-			}
-			f.stats = append(f.stats, l.describe(f, name))
-			if err := f.stats[len(f.stats)-1].unreadable; err != nil {
-				return err
-			}
-		}
-		if len(f.subdirs) == 0 {
-			f.park()
-		}
-	}
-	f.readAt = time.Now()
 	return nil
 }

@@ -37,7 +37,7 @@ func TestReadingAheadListsTheSame(t *testing.T) {
 		if i%50 == 0 {
 			paths = append(paths, fmt.Sprint("large/", i, "d/f"))
 		}
-		if i <= maxAheadFiles {
+		if i <= 8*maxRun {
 			paths = append(paths, fmt.Sprint("medium/", i))
 		}
 	}
@@ -71,6 +71,7 @@ func TestReadingAheadListsTheSame(t *testing.T) {
 func startAhead(t *testing.T, dir string) *lister {
 	l := open(t, dir, store.RoleSource).List(store.ListOptions{Whole: true, Page: 1}).(*lister)
 	t.Cleanup(func() { l.Close() })
+	l.whole = false // The walk stays at the first key.
 	_, err := l.Next(t.Context())
 	must(t, err)
 	synctest.Wait()
@@ -80,37 +81,23 @@ func startAhead(t *testing.T, dir string) *lister {
 func TestReadingAheadIsBoundedAndReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		const most = windowWeight/dirWeight + 64
+		const most = 8 * initialCalls
 		write(t, dir, "a")
 		for i := range most {
 			write(t, dir, fmt.Sprint("d", i, "/sub/"))
 		}
 		l := startAhead(t, dir)
-		if n := l.DirectoriesRead(); n < 3 || n > 3*most/2 {
-			t.Errorf("%d of %d directories were read for the first key, want from 3 to %d", n, 2*most, 3*most/2)
+		if n := l.DirectoriesRead(); n < 3 || n > 1+overflow*initialCalls {
+			t.Errorf("%d of %d directories were read for the first key, want from 3 to %d", n, 2*most, 1+overflow*initialCalls)
 		}
 		root := l.stack[0]
 		first := root.subdirs[0].frame
 		must(t, l.Close())
-		if a := l.ahead; a.dirs != 0 || a.weight != 0 || a.workers != 0 || first.dir.Root != nil {
-			t.Errorf("Close left %d directories of weight %d, %d workers and the handle %v; want none", a.dirs, a.weight, a.workers, first.dir.Root)
+		if a := l.ahead; a.dirs != 0 || a.large != 0 || first.dir.Root != nil {
+			t.Errorf("Close left %d directories, %d large ones and the handle %v; want none", a.dirs, a.large, first.dir.Root)
 		}
-	})
-}
-
-func TestOldResultsAreReadAgain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		dir := t.TempDir()
-		write(t, dir, "a/1", "a/2", "a/3", "b/gone", "c/sub/gone")
-		l := startAhead(t, dir)
-		for _, path := range []string{"a/2", "b/gone", "c/sub/gone"} {
-			must(t, os.Remove(filepath.Join(dir, path)))
-		}
-		write(t, dir, "b/new", "c/sub/new")
-		time.Sleep(maxAheadAge + time.Second)
-		rest, err := drain(t.Context(), l)
-		if want := []string{"a/3", "b/new", "c/sub/new"}; err != nil || !slices.Equal(keysOf(rest), want) {
-			t.Errorf("the rest of the listing = %q, %v; want %q", keysOf(rest), err, want)
+		if calls := l.d.calls; calls.inFlight != 0 || calls.listings.Load() != 0 {
+			t.Errorf("Close left %d calls in flight and %d open listings, want none", calls.inFlight, calls.listings.Load())
 		}
 	})
 }
@@ -133,6 +120,83 @@ func TestFailedReadAheadDoesNotLookEmpty(t *testing.T) {
 		got, err := drain(t.Context(), l)
 		if want := []string{"a", "b/f"}; err != nil || !slices.Equal(keysOf(got), want) {
 			t.Errorf("listing = %q, %v; want %q", keysOf(got), err, want)
+		}
+	})
+}
+
+func TestOnlyTheNearestLargeDirectoriesAreReadAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		const dirs = minLargeAhead + 2
+		write(t, dir, "a")
+		for i := range dirs {
+			write(t, dir, fmt.Sprint("d", i, "/"))
+			for j := range maxNames + 1 {
+				must(t, os.Link(filepath.Join(dir, "a"), filepath.Join(dir, fmt.Sprint("d", i, "/", j))))
+			}
+		}
+		src := open(t, dir, store.RoleSource)
+		src.calls.listings.Add(maxLargeAhead) // Others share the store.
+		l := src.List(store.ListOptions{Whole: true, Page: 1}).(*lister)
+		defer l.Close()
+		l.whole = false
+		_, err := l.Next(t.Context())
+		must(t, err)
+		synctest.Wait()
+		for i, s := range l.stack[0].subdirs {
+			if want := i < minLargeAhead; (s.frame != nil) != want {
+				t.Errorf("directory %d has been read: %v, want %v", i, s.frame != nil, want)
+			}
+		}
+		if n := src.calls.inFlight; n != 0 {
+			t.Errorf("the directories that wait count as %d calls in flight, want 0", n)
+		}
+		l.page = pageSize
+		rest, err := drain(t.Context(), l)
+		if len(rest) != dirs*(maxNames+1) || err != nil || l.DirectoriesRead() != 1+dirs {
+			t.Errorf("%d more keys from %d reads, error %v; want all keys, and one read for each directory", len(rest), l.DirectoriesRead(), err)
+		}
+	})
+}
+
+// A scan that has yielded leaves its listings open. The bubble would report a goroutine that never ends.
+func TestClosingTheStoreEndsItsListings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		for i := range 2 * maxPagesAhead {
+			write(t, dir, fmt.Sprint("d", i, "/f"))
+		}
+		src := open(t, dir, store.RoleSource)
+		l := src.List(store.ListOptions{Whole: true, Page: 1})
+		_, err := l.Next(t.Context())
+		must(t, err)
+		synctest.Wait()
+		must(t, src.Close())
+		synctest.Wait()
+		if rest, err := drain(t.Context(), l); err == nil || src.calls.listings.Load() != 0 {
+			t.Errorf("the listing returns %q, %v; want an error, and no open listing", keysOf(rest), err)
+		}
+	})
+}
+
+func TestDirectoryIsParkedOnlyAfterItsStats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		write(t, dir, "d/a")
+		l := startAhead(t, dir)
+		outer := l.stack[1]
+		l.batch.workers.Go(func() {
+			time.Sleep(time.Second)
+			if outer.dir.Root == nil {
+				t.Error("a directory was closed while one of its files had a stat in flight")
+			}
+		})
+		for range openFrames {
+			l.push(l.stack[len(l.stack)-1].child("d/"))
+		}
+		l.batch.wait()
+		if outer.dir.Root != nil {
+			t.Errorf("the directory is still open %d levels above the walk", openFrames)
 		}
 	})
 }

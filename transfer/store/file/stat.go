@@ -3,7 +3,6 @@ package file
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -187,14 +186,13 @@ func (d *disk) provedEmpty(op, key string, dir folder) error {
 		return err
 	}
 	defer f.Close()
-	_, err = f.Readdirnames(1)
-	switch {
-	case errors.Is(err, io.EOF) && !d.options.emptyDirs:
-		return notFound(op, key)
-	case errors.Is(err, io.EOF):
-		return nil
+	switch hasContent, err := d.hasContent(key, dir, f); {
 	case err != nil:
 		return err
+	case !hasContent && !d.options.emptyDirs:
+		return notFound(op, key)
+	case !hasContent:
+		return nil
 	}
 	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: errors.New("this is a directory whose contents were not listed"),
 		Hint: "a key list must name each file; if the job has no key list, run it again to pick up these files"}

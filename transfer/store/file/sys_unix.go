@@ -74,6 +74,14 @@ func inodeNumber(info fs.FileInfo) int64 {
 	return 0
 }
 
+// deviceOf returns the number of a file's device.
+func deviceOf(info fs.FileInfo) uint64 {
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		return uint64(s.Dev) //nolint:unconvert // the type differs between systems
+	}
+	return 0
+}
+
 // changeTimeAt returns the ctime of an entry, which its FileInfo already has.
 func (*disk) changeTimeAt(_ *os.Root, _ string, info fs.FileInfo) time.Time { return changeTime(info) }
 

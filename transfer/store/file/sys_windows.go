@@ -87,6 +87,9 @@ func timeOfTicks(ticks int64) time.Time {
 	return time.Unix(ticks/ticksPerSecond-epochOffset, ticks%ticksPerSecond*100).UTC()
 }
 
+// deviceOf returns 0. A mounted folder is a link, which is followed only on request.
+func deviceOf(fs.FileInfo) uint64 { return 0 }
+
 // adviseSequential does nothing.
 func adviseSequential(*os.File, int64, int64) {}
 

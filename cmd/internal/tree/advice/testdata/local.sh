@@ -20,6 +20,10 @@ extra; given 0 sync job.yaml; add --delete --set delete.max_share=100%; holds ds
 fresh; given 2 submit; JOBFILE=job.yaml run 'brigade import JOBFILE'; holds dst $all
 given '[12]' ls src --log-level debug --log-file=src/a.log/x; swap 'check (--log-file)' log; test -f log
 
+## snapshots
+mkdir -p src/sub/.snapshot/daily.0; echo old >src/sub/.snapshot/daily.0/b.log
+given 0 copy src dst; test -f dst/sub/.snapshot/daily.0/b.log; rm -r dst; add "add (--exclude '.snapshot/')"; holds dst $all
+
 ## special files
 ln -s a.log src/link; mkdir src/empty
 given 0 copy src dst; add 'use (--links)'; test -L dst/link; add --empty-dirs; test -d dst/empty
