@@ -1,6 +1,7 @@
 package play
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,8 +22,9 @@ import (
 // program never sees a partial file.
 type disk struct {
 	root, staging string
-	escape        bool // the location has names=escape
-	reflink       bool // the location has reflink=auto
+	mount         string // the path at which the program sees root; "" if that is root itself
+	escape        bool   // the location has names=escape
+	reflink       bool   // the location has reflink=auto
 }
 
 func newDisk(root string) (*disk, error) {
@@ -44,7 +46,7 @@ func (d *disk) location() string {
 		options.Set("reflink", "auto")
 	}
 	if len(options) == 0 {
-		return d.root
+		return cmp.Or(d.mount, d.root)
 	}
 	return store.Location{Scheme: "file", Path: d.root + "/", Options: options}.String()
 }

@@ -36,7 +36,7 @@
 // timing, so a failure that involves a kill or a concurrent writer may take several attempts. A
 // sequence uses about one second of CPU time.
 //
-// Sequences do not cover mounts, symbolic links, URL lists, multipart uploads, deletions that exceed
+// Sequences do not cover mounts below a source, symbolic links, URL lists, multipart uploads, deletions that exceed
 // a limit, or editing a node's job in the middle of a pass. Their stores have neither Object Lock nor
 // the HTTPS that customer keys need. They also have too few files in flight to form a batch that
 // shares one flush. The oracle checks such passes in TestPowerLoss of test/chaos.
@@ -48,6 +48,9 @@
 // size limit, delete, trash, backup_dir, renamed directories, and files and directories that
 // replace each other. Disks use inotify, and buckets the API. Options stay the same, and stores
 // have no faults.
+//
+// TestSplitScanSequences reads a disk through a slow mount, so that scans are split. Its runs are
+// killed, and its passes delete and preserve hard links across the pieces.
 //
 // TestMoveSequences runs jobs that move, with patterns, a size limit, key lists, backups and watch.
 // Its main promise is Survives: every source version that was there exists, whole, on at least one

@@ -214,10 +214,13 @@ func (w *world) doubt() time.Duration {
 }
 
 // passes returns the number of passes that an import has started, according to its log.
-func (w *world) passes(id string) int {
-	// no log means no passes
+func (w *world) passes(id string) int { return w.logged(id, "pass started") }
+
+// logged returns how often an import has logged a message.
+func (w *world) logged(id, message string) int {
+	// no log means no messages
 	told, _ := os.ReadFile(filepath.Join(w.dir, "state", "jobs", id, "brigade.log"))
-	return bytes.Count(told, []byte(`msg="pass started"`))
+	return bytes.Count(told, fmt.Appendf(nil, "msg=%q", message))
 }
 
 // finish cleans up after a run. It also ends the pass, unless the run was stopped early.
@@ -271,6 +274,11 @@ func (w *world) start(s Step, id string, flags ...string) (*said, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), longest)
 	defer cancel()
 	cmd := driver.Program{Path: w.binary, Env: driver.Credentials(accessKey, secretKey, "SRC", "DST")}.Command(ctx, args...)
+	killStep := 8 * time.Millisecond
+	if w.SlowSource {
+		killStep = 100 * time.Millisecond
+		cmd.Env = append(cmd.Env, "BRIGADE_LOG=debug")
+	}
 	kill, killed := w.killer(s, cmd)
 	w.watch(kill)
 	defer w.calm()
@@ -280,7 +288,7 @@ func (w *world) start(s Step, id string, flags ...string) (*said, error) {
 	}
 	// There are no requests to count, so use a timer.
 	if s.Kill > 0 && w.From == "disk" && w.To == "disk" {
-		late := time.AfterFunc(time.Duration(s.Kill)*8*time.Millisecond, func() {
+		late := time.AfterFunc(time.Duration(s.Kill)*killStep, func() {
 			killed.Store(true)
 			run.Kill()
 		})
@@ -407,6 +415,11 @@ type Program struct {
 	// a directory on the file system whose power LosePower cuts.
 	Disk      string
 	LosePower func()
+
+	// MountSlowly and OnSplits are needed for the sequences with SlowSource. MountSlowly shows dir at a new
+	// path. OnSplits receives the number of times that a sequence's scans were split.
+	MountSlowly func(dir, at string) (unmount func() error, err error)
+	OnSplits    func(n int)
 }
 
 // Play runs a sequence in dir and returns the first finding, or nil. After a finding that concerns
@@ -426,6 +439,15 @@ func Play(s *Sequence, by Program, dir string) *Finding {
 		if err := fsutil.SyncDir(to); err != nil {
 			return &Finding{Sequence: s, Err: err}
 		}
+	}
+	if src, _ := w.src.(*disk); s.SlowSource {
+		src.mount = src.root + ".mount"
+		unmount, err := by.MountSlowly(src.root, src.mount)
+		if err != nil {
+			return &Finding{Sequence: s, Err: err}
+		}
+		defer unmount() //nolint:errcheck // the test then fails to remove its directory
+		defer func() { by.OnSplits(w.logged("job", "split a scan of files")) }()
 	}
 	if s.ByNode {
 		w.job = by.Node.newJob()

@@ -177,6 +177,8 @@ type Sequence struct {
 	Reflink bool // the destination is a disk with reflink=auto
 	Steps   []Step
 
+	SlowSource bool // the program reads the source, a disk, through a mount with a delay in each call
+
 	Moves          bool // the job moves objects; a watching one need not run on a node
 	IgnoresIfMatch bool // the source deletes without a condition, as MinIO and OSS do
 	Unconditional  bool // the destination ignores the conditions of writes, as Garage does
@@ -198,6 +200,9 @@ func (s *Sequence) String() string {
 	}
 	if s.Reflink {
 		b.WriteString(", with reflink=auto")
+	}
+	if s.SlowSource {
+		b.WriteString(", through a slow mount")
 	}
 	if s.Moves {
 		fmt.Fprintf(&b, ", moving (source ignores If-Match: %v, destination ignores conditions: %v, power loss: %v)",
