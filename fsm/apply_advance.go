@@ -105,7 +105,9 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 	} else {
 		t.From = c.To
 	}
-	t.Notes = c.Notes
+	if t.Kind == FinishTask {
+		job.FinishNotes = c.Notes
+	}
 	t.Objects += c.Objects
 	t.Bytes += c.Bytes
 	t.Digest = addDigests(t.Digest, c.Digest)

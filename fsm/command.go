@@ -331,7 +331,7 @@ type AdvanceTask struct {
 	Folders *Segment `json:"fo,omitempty" level:"4"`
 	// Unanswered lists the keys for which a write of a move may still take effect.
 	Unanswered *Segment `json:"un,omitempty" level:"4"`
-	// Notes replaces Task.Notes.
+	// Notes replaces Job.FinishNotes.
 	Notes *Segment `json:"no,omitempty" level:"6"`
 	// Unordered is set if the writes were confirmed one by one, because the destination lists out of
 	// order.

@@ -100,7 +100,7 @@ func TestFinishTaskKeepsItsLatestNotes(t *testing.T) {
 		AdvanceTask{Task: id, Epoch: epoch, From: []byte("a"), To: []byte("b"), Notes: notes},
 	)
 	task, kept := b.soleTask(FinishTask), slices.Collect(b.m.state.Segments())
-	if string(task.From) != "b" || !reflect.DeepEqual(task.Notes, notes) || !reflect.DeepEqual(kept, []Segment{*notes}) {
+	if string(task.From) != "b" || !reflect.DeepEqual(b.job("j").FinishNotes, notes) || !reflect.DeepEqual(kept, []Segment{*notes}) {
 		t.Errorf("the task is %+v, and the state refers to %+v; want the second bound, and only its notes", task, kept)
 	}
 	b.must(

@@ -109,6 +109,10 @@ type Job struct {
 	// AbandonPass clear it.
 	Unordered Unordered `json:"unordered,omitzero" level:"2"`
 
+	// FinishNotes holds the hard links and the losses that the FinishTask has found below its bound, or is nil.
+	// It means nothing to a task that has not advanced.
+	FinishNotes *Segment `json:"finish_notes,omitempty" level:"6"`
+
 	// Snapshots is the name of a directory, such as ".snapshot", in which this pass has met a file server's
 	// snapshots, and copies them. Only a first pass searches for them.
 	Snapshots string `json:"snapshots,omitempty" level:"6"`

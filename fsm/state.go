@@ -230,6 +230,9 @@ func (s *State) Segments() iter.Seq[Segment] {
 					return
 				}
 			}
+			if j.FinishNotes != nil && !yield(*j.FinishNotes) {
+				return
+			}
 			for _, u := range j.Carried {
 				if u.Segment != nil && !yield(Segment{Name: u.Segment, Lines: u.EndLine, Manifest: u.Manifest}) {
 					return
@@ -259,9 +262,6 @@ func (t *Task) yieldSegments(yield func(Segment) bool) bool {
 		if !yield(seg) {
 			return false
 		}
-	}
-	if t.Notes != nil && !yield(*t.Notes) {
-		return false
 	}
 	return t.Segment == nil || yield(*t.Segment)
 }

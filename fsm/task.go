@@ -46,8 +46,6 @@ type Task struct {
 	AfterCut uint64 `json:"after_cut,omitempty" level:"3"`
 	// Unanswered lists the writes that could still replace the copies of a Move task.
 	Unanswered []Segment `json:"unanswered,omitempty" level:"4"`
-	// Notes holds the hard links and the losses that a FinishTask has found below From, or is nil.
-	Notes *Segment `json:"notes,omitempty" level:"6"`
 
 	Objects int64  `json:"objects,omitempty"` // objects that this task has listed and settled so far
 	Bytes   int64  `json:"bytes,omitempty"`

@@ -13,9 +13,9 @@ import (
 func (t *leasedTask) finishing(ctx context.Context) transfer.Finishing {
 	in := transfer.Finishing{Resumable: t.w.level.Load() >= 6}
 	in.Records, _ = t.leaves(ctx, t.job.Audit)
-	if t.task.Notes != nil {
+	if notes := t.job.FinishNotes; notes != nil && len(t.task.From) > 0 {
 		var err error
-		in.Notes, err = t.leaves(ctx, []fsm.Segment{*t.task.Notes})
+		in.Notes, err = t.leaves(ctx, []fsm.Segment{*notes})
 		in.NotesLost = err != nil
 	}
 	return in

@@ -18,9 +18,13 @@ func TestFinishingReturnsTheNotesOfTheLatestAdvance(t *testing.T) {
 	task.w.level.Store(6)
 	notes := []transfer.Segment{{Name: [32]byte{1}, Lines: 2}, {Name: [32]byte{3}, Lines: 4}}
 	var err error
-	if task.task.Notes, err = task.joinNotes(t.Context(), notes); err != nil {
+	if task.job.FinishNotes, err = task.joinNotes(t.Context(), notes); err != nil {
 		t.Fatal(err)
 	}
+	if in := task.finishing(t.Context()); in.Notes != nil {
+		t.Errorf("finishing() = %+v for a task that has not advanced, want it to ignore an earlier task's notes", in)
+	}
+	task.task.From = []byte("a")
 	if in := task.finishing(t.Context()); !in.Resumable || in.NotesLost || !slices.Equal(in.Notes, notes) {
 		t.Errorf("finishing() = %+v, want it resumable with the notes %+v", in, notes)
 	}

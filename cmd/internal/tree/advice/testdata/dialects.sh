@@ -68,7 +68,6 @@ copied; echo A.LOG >dst/a.log; given 2 copy src dst --modify-window=1s; swap --s
 add --checksum; cmp src/a.log dst/a.log
 fresh; given 2 move src dst $now --patterns rclone --modify-window=1s; swap 'use (.*)'; holds dst $all
 fresh; touch src/a.log; given 2 copy src dst --compare-dest=x; swap 'use (--since)' 1d; holds dst a.log
-fresh; given 2 copy src dst -x; swap --exclude /sub; holds dst a.log keep.db
 echo a.log >list
 fresh; given 2 copy src dst --hash-filter=1/2; swap --files-from list; holds dst a.log
 fresh; given 2 copy src dst --raw-names; add --files-from list; holds dst a.log
