@@ -41,11 +41,11 @@ func (t *taskRun) finishDestination(ctx context.Context) error {
 	var losses []finish.Loss
 	if t.job.SingleKey == nil {
 		var err error
-		if f.Keys, err = t.keysToFinish(ctx); err != nil {
+		if f.Selected, err = t.keysToFinish(ctx); err != nil {
 			return err
 		}
-		if f.Keys != nil {
-			defer f.Keys.Close()
+		if f.Selected != nil {
+			defer f.Selected.Close()
 		}
 		t.job.keepPermissions()
 		losses, err = f.Run(ctx, t.job.Source, t.job.Destination)

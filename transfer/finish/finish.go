@@ -47,9 +47,18 @@ type Task struct {
 	// Admit waits until the work on another key may begin. That work calls release when it ends.
 	Admit func(context.Context) (release func(), err error)
 
-	Keys        *Keys                             // the keys to visit; if it is nil, the task calls List
+	Selected    *Keys                             // the keys to visit; if it is nil, the task calls List
 	List        func(from string) *listing.Joiner // lists both stores from a bound
 	Checkpoints *Checkpoints
+
+	// Join holds the listings of both stores.
+	//
+	// Deprecated: Use List, with which the task can resume.
+	Join *listing.Joiner
+	// Keys iterates over the job's key list.
+	//
+	// Deprecated: Use Selected.
+	Keys func(visit func(key string) error) error
 
 	from store.FileSystem
 	to   hardlink.Destination
@@ -77,6 +86,11 @@ func (t *Task) Run(ctx context.Context, src store.Source, dst store.Destination)
 		}
 		return t.losses.sorted(), nil
 	}
+	cleanUp, err := t.supportEarlierCallers()
+	defer cleanUp()
+	if err != nil {
+		return nil, err
+	}
 	t.relinked, t.savedAt = map[string]string{}, t.Checkpoints.Now()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -99,8 +113,8 @@ func (t *Task) walk(ctx context.Context, p *pool) error {
 	if err != nil {
 		return err
 	}
-	if t.Keys != nil {
-		err = t.Keys.each(ctx, from, func(key string) error { return t.visit(ctx, p, key, true) })
+	if t.Selected != nil {
+		err = t.Selected.each(ctx, from, func(key string) error { return t.visit(ctx, p, key, true) })
 	} else {
 		err = t.walkListings(ctx, p, from)
 	}
