@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
+	"github.com/bucketbrigade/brigade/transfer/internal/snapshots"
 	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -442,7 +443,7 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 
 // newJoiner returns a joiner over the listings of the job's source and destination.
 func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
-	opts.Show, opts.Pruner, opts.Fresh = e.listedProperties(), snapshotPruner{e.job.Filter}, e.listsFresh()
+	opts.Show, opts.Pruner, opts.Fresh = e.listedProperties(), snapshots.Pruner{Filter: e.job.Filter}, e.listsFresh()
 	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
 	if e.job.Destination != nil && !e.job.WriteOnly {
 		// Missing a destination key is harmless: it is treated as absent, and its conditional write

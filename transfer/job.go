@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -164,7 +165,7 @@ type Job struct {
 	blame            blame.Tracker
 	deleteChecks     deleteChecks
 	parked           parkedListings
-	snapshots        snapshotsMet
+	snapshotsMet     sync.Map                     // the names that OnSnapshots has been called for
 	earlyObject      atomic.Pointer[store.Object] // see suggestEarlyRead
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/samedirs"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -20,6 +21,9 @@ type ListingNode interface {
 	FindDirs(ctx context.Context, paths []string) ([]store.DirTimes, error)
 }
 
+// MaxConfirmedDirs is the number of directories that ListingNode.FindDirs is asked for at a time.
+const MaxConfirmedDirs = samedirs.MaxDirs
+
 // ErrOtherFiles ends a task whose node turns out to have other files than the ListingNode.
 var ErrOtherFiles = errors.New("this node sees other files than the node that listed them")
 
@@ -29,6 +33,14 @@ const (
 	listerTries = 3
 	listerPause = time.Second
 )
+
+// newDirConfirmer returns the observer of a scan with Task.ConfirmsDirs.
+func (t *taskRun) newDirConfirmer(next store.ListObserver) *samedirs.Confirmer {
+	return &samedirs.Confirmer{
+		ListObserver: next, Own: t.job.Source.(store.DirDescriber), Find: t.job.ListingNode.FindDirs, ErrDiffers: ErrOtherFiles,
+		Tries: listerTries, Pause: func(ctx context.Context) error { return t.engine.Sleep(ctx, listerPause) },
+	}
+}
 
 // listerHandler wraps the handler of a job with a ListingNode. It accepts that a file has changed or
 // vanished since the listing only if that node agrees.

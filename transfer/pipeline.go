@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/bundle"
+	"github.com/bucketbrigade/brigade/transfer/internal/spread"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -36,7 +37,7 @@ type pipeline struct {
 	small, large *keyWorker
 	pool         *workpool.Pool[*queuedKey]
 	held         heldKeys
-	spread       *spreader // nil if the keys start in order
+	spread       *spread.Order[queuedKey] // nil if the keys start in order
 	// recheck, if not nil, must pass again before every sourceCheckEvery held keys that start.
 	recheck    func(context.Context) error
 	maxPending int // the limit on pending keys while no key is failing

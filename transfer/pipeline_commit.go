@@ -201,7 +201,7 @@ func (p *pipeline) reportQueued() {
 	p.mu.Lock()
 	queued := len(p.queue) == 0 && p.acquiring.Load()
 	p.mu.Unlock()
-	waits := queued || p.held.any() || p.spread.any()
+	waits := queued || p.held.any() || p.spread.Any()
 	if waits && p.requests.JobActive(advanceEvery) {
 		limit.ReportProgress(p.lease, 1)
 	}

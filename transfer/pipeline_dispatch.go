@@ -20,7 +20,7 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		}
 		// Waiting for room would leave permits unused, while the settler waits for a postponed key.
 		hasRoom := p.pending.Load() < int64(p.maxPending)
-		if s := p.spread.next(hasRoom); s != nil {
+		if s := p.spread.Next(hasRoom); s != nil {
 			if err := p.startPostponed(ctx, s); err != nil {
 				return err
 			}

@@ -24,9 +24,7 @@ type queuedKey struct {
 
 	object *request.Object // nil if the key needs no request
 	denied time.Time       // when the key ended with the class auth; zero if it did not
-
-	position int64      // the key's number in the order of the task's spreader, if it has one
-	dir      *spreadDir // nil unless the spreader counts the key
+	spread bool            // the key was offered to pipeline.spread
 
 	listed      bool   // the key came from the task's own source listing
 	entry       Digest // the digest of the entry in that listing

@@ -3,11 +3,10 @@ package transfer
 import (
 	"context"
 	"errors"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/spread"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -17,11 +16,6 @@ import (
 // DESIGN.md.
 
 const (
-	// busyWriters is the number of files in flight that keep a directory's lock taken, because about a
-	// quarter of a file's calls hold it.
-	busyWriters = 4
-	// maxPostponed limits the postponed keys of a task, and so how far it searches for another directory.
-	maxPostponed = 1000
 	// maxPostponedSize is the size in bytes of the largest file that is postponed. Larger ones spend most of
 	// their time on their content.
 	maxPostponedSize = 256 << 10
@@ -29,27 +23,8 @@ const (
 	catchUpTime = 5 * time.Second
 )
 
-// spreader chooses the order in which a task's keys start, so that they are written to many directories
-// at once. It never leaves a permit unused. A nil spreader keeps the key order. Only the dispatcher may
-// call its methods, apart from finished and any.
-type spreader struct {
-	mu        sync.Mutex
-	dirs      map[string]*spreadDir // the directories with keys in flight or postponed, by prefix
-	waiting   []*spreadDir          // those with postponed keys, oldest first
-	postponed int                   // the number of postponed keys
-	offered   int64                 // the position of the latest key that was offered
-	furthest  int64                 // the highest position of a key that has started
-}
-
-// spreadDir holds the unfinished small files of one directory.
-type spreadDir struct {
-	prefix    string
-	inFlight  int
-	postponed []*queuedKey // in key order
-}
-
-// newSpreader returns a spreader if the task's writes need one, and otherwise nil.
-func (p *pipeline) newSpreader() *spreader {
+// newSpreader returns an order if the task's writes need one, and otherwise nil.
+func (p *pipeline) newSpreader() *spread.Order[queuedKey] {
 	dst, ok := p.job.Destination.(store.DirectoryLocker)
 	switch {
 	case !ok, p.traits.ReadOnly:
@@ -59,7 +34,7 @@ func (p *pipeline) newSpreader() *spreader {
 	case !dst.LocksDirectories():
 		return nil
 	}
-	return &spreader{dirs: map[string]*spreadDir{}}
+	return spread.New[queuedKey]()
 }
 
 // mayPostpone reports whether an item could gain from starting out of order.
@@ -78,7 +53,15 @@ func (p *pipeline) mayPostpone(it *item) bool {
 
 // postpone adds a key to the queue without starting it if its directory is busy, and reports whether it did.
 func (p *pipeline) postpone(s *queuedKey) bool {
-	if p.spread == nil || !p.spread.offer(s, p.mayPostpone(&s.item)) {
+	if p.spread == nil {
+		return false
+	}
+	s.spread = p.mayPostpone(&s.item)
+	if !s.spread {
+		p.spread.Skip()
+		return false
+	}
+	if !p.spread.Offer(s, parent(s.key)) {
 		return false
 	}
 	p.enqueue(s)
@@ -97,7 +80,7 @@ func (p *pipeline) startPostponed(ctx context.Context, s *queuedKey) error {
 	if err != nil {
 		return err
 	}
-	p.spread.take(s)
+	p.spread.Take(parent(s.key))
 	if held {
 		p.hold(ctx, s)
 	} else {
@@ -109,22 +92,22 @@ func (p *pipeline) startPostponed(ctx context.Context, s *queuedKey) error {
 // endPostponed starts the remaining postponed keys after the dispatcher has taken its last key, or has
 // ended with the error ended. It returns the error that ends the task, if any.
 func (p *pipeline) endPostponed(ctx context.Context, ended error) error {
-	for ended == nil && p.spread.any() {
+	for ended == nil && p.spread.Any() {
 		if p.stopping() {
 			ended = ErrStopped
 		} else {
-			ended = p.startPostponed(ctx, p.spread.next(false))
+			ended = p.startPostponed(ctx, p.spread.Next(false))
 		}
 	}
-	if !p.spread.any() {
+	if !p.spread.Any() {
 		return ended
 	}
 	if errors.Is(ended, ErrStopped) {
 		p.catchUp(ctx)
 		p.halt()
 	}
-	for s := p.spread.next(false); s != nil; s = p.spread.next(false) {
-		p.spread.take(s)
+	for s := p.spread.Next(false); s != nil; s = p.spread.Next(false) {
+		p.spread.Take(parent(s.key))
 		s.item.claim.End(false)
 	}
 	return ended
@@ -135,113 +118,8 @@ func (p *pipeline) endPostponed(ctx context.Context, ended error) error {
 func (p *pipeline) catchUp(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, catchUpTime)
 	defer cancel()
-	for s := p.spread.overtaken(); s != nil && p.acquireHeld(limited, &s.item) == nil; s = p.spread.overtaken() {
-		p.spread.take(s)
+	for s := p.spread.Overtaken(); s != nil && p.acquireHeld(limited, &s.item) == nil; s = p.spread.Overtaken() {
+		p.spread.Take(parent(s.key))
 		p.start(s)
 	}
-}
-
-// offer takes the task's next key, and reports whether it is postponed. Otherwise it counts as started.
-func (r *spreader) offer(s *queuedKey, mayWait bool) (postponed bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.offered++
-	s.position = r.offered
-	if !mayWait {
-		r.furthest = s.position
-		return false
-	}
-	prefix := parent(s.key)
-	if r.dirs[prefix] == nil {
-		r.dirs[prefix] = &spreadDir{prefix: prefix}
-	}
-	dir := r.dirs[prefix]
-	s.dir = dir
-	if len(dir.postponed) == 0 {
-		if dir.inFlight < busyWriters {
-			dir.inFlight++
-			r.furthest = s.position
-			return false
-		}
-		r.waiting = append(r.waiting, dir)
-	}
-	dir.postponed = append(dir.postponed, s)
-	r.postponed++
-	return true
-}
-
-// next returns the postponed key to start next. It returns nil if there is none, or if all their
-// directories are busy and the dispatcher can take another key instead.
-func (r *spreader) next(hasMore bool) *queuedKey {
-	if r == nil {
-		return nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.postponed == 0 {
-		return nil
-	}
-	if i := slices.IndexFunc(r.waiting, func(dir *spreadDir) bool { return dir.inFlight < busyWriters }); i >= 0 {
-		return r.waiting[i].postponed[0]
-	}
-	if hasMore && r.postponed < maxPostponed {
-		return nil
-	}
-	return slices.MinFunc(r.waiting, func(a, b *spreadDir) int { return a.inFlight - b.inFlight }).postponed[0]
-}
-
-// overtaken returns a postponed key that precedes a key that has started, or nil if there is none.
-func (r *spreader) overtaken() *queuedKey {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var least *spreadDir
-	for _, dir := range r.waiting {
-		if dir.postponed[0].position > r.furthest {
-			continue
-		}
-		if least == nil || dir.inFlight < least.inFlight {
-			least = dir
-		}
-	}
-	if least == nil {
-		return nil
-	}
-	return least.postponed[0]
-}
-
-// take counts a key that next or overtaken has returned as started.
-func (r *spreader) take(s *queuedKey) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	dir := s.dir
-	dir.postponed = slices.Delete(dir.postponed, 0, 1)
-	if len(dir.postponed) == 0 {
-		r.waiting = slices.DeleteFunc(r.waiting, func(other *spreadDir) bool { return other == dir })
-	}
-	dir.inFlight++
-	r.postponed--
-	r.furthest = max(r.furthest, s.position)
-}
-
-// finished records that a key is no longer in flight.
-func (r *spreader) finished(s *queuedKey) {
-	if s.dir == nil {
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	s.dir.inFlight--
-	if s.dir.inFlight == 0 && len(s.dir.postponed) == 0 {
-		delete(r.dirs, s.dir.prefix)
-	}
-}
-
-// any reports whether keys are postponed.
-func (r *spreader) any() bool {
-	if r == nil {
-		return false
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.postponed > 0
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/spread"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -128,7 +129,7 @@ func TestSmallFilesAreWrittenToManyDirectoriesAtOnce(t *testing.T) {
 
 // With a distant source, one directory needs all permits although its lock is mostly free.
 func TestOneLargeDirectoryGetsAllPermits(t *testing.T) {
-	for _, files := range []int{100, 2 * maxPostponed} {
+	for _, files := range []int{100, 2 * spread.MaxPostponed} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newSpreadBench(t, 1, files, 10)
 			if early := b.firstWrites(); early != concurrency.Initial {

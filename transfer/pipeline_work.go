@@ -63,7 +63,9 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	case err != nil:
 		p.fail(err)
 	}
-	p.spread.finished(s)
+	if s.spread {
+		p.spread.Finished(parent(s.key))
+	}
 	s.object.End(s.item.began, err == nil && done.Wrote != nil)
 	if !s.item.slotless {
 		p.engine.Slots.Release(p.job.ID)

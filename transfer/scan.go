@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/internal/samedirs"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -53,9 +54,9 @@ func (t *taskRun) scan(ctx context.Context) error {
 	}
 	emptyDirs := &emptyDirCounter{filter: t.job.Filter, move: t.job.Move}
 	opts := store.ListOptions{From: t.task.From, To: t.task.To, Whole: true, Since: t.job.sourceSince(), Observer: emptyDirs}
-	var dirs *dirConfirmer
+	var dirs *samedirs.Confirmer
 	if t.task.ConfirmsDirs && t.job.ListingNode != nil {
-		dirs = &dirConfirmer{ListObserver: emptyDirs, t: t}
+		dirs = t.newDirConfirmer(emptyDirs)
 		opts.Observer = dirs
 	}
 	j := t.job.parked.take(t)
@@ -128,7 +129,7 @@ type scanRun struct {
 	entries []scanEntry // the buffer for the current batch of keys, reused for the next
 
 	emptyDirs *emptyDirCounter
-	dirs      *dirConfirmer // nil unless Task.ConfirmsDirs is set
+	dirs      *samedirs.Confirmer // nil unless Task.ConfirmsDirs is set
 
 	cuts   []Cut // cuts that are closed but not yet advanced
 	first  bool  // this scan starts at the beginning of the source
@@ -218,7 +219,7 @@ func (s *scanRun) take(ctx context.Context, stretch []scanEntry) error {
 	if err := s.statExtras(ctx, stretch); err != nil {
 		return err
 	}
-	if err := s.dirs.confirm(ctx, MaxConfirmedDirs); err != nil {
+	if err := s.dirs.Confirm(ctx, MaxConfirmedDirs); err != nil {
 		return err
 	}
 	s.noteSnapshots(stretch)
@@ -479,7 +480,7 @@ func (s *scanRun) commit(ctx context.Context, done bool) (yield bool, err error)
 	if s.batch.to == s.batch.from && !done {
 		return false, nil
 	}
-	if err := s.dirs.confirm(ctx, 1); err != nil {
+	if err := s.dirs.Confirm(ctx, 1); err != nil {
 		return false, err
 	}
 	yield, err = s.advance(ctx, s.batch, done, s.cuts)

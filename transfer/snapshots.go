@@ -1,31 +1,9 @@
 package transfer
 
 import (
-	"strings"
-	"sync"
-
 	"github.com/bucketbrigade/brigade/transfer/compare"
-	"github.com/bucketbrigade/brigade/transfer/filter"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/internal/snapshots"
 )
-
-// snapshotDirOf returns the outermost snapshot directory that holds key, and its name. Both are "" if there
-// is none.
-func snapshotDirOf(key string) (dir, name string) {
-	for end := 0; ; {
-		name, _, isDir := strings.Cut(key[end:], "/")
-		if !isDir {
-			return "", ""
-		}
-		end += len(name) + 1
-		if store.IsSnapshotName(name) {
-			return key[:end], name
-		}
-	}
-}
-
-// snapshotsMet holds the names of the snapshot directories that Job.OnSnapshots has been called for.
-type snapshotsMet struct{ names sync.Map }
 
 // meetSnapshot returns the name of the snapshot directory that holds a file which the job would copy, or ""
 // for any other entry. It passes the first such directory of each name to OnSnapshots.
@@ -36,11 +14,11 @@ func (job *Job) meetSnapshot(l *scanEntry) string {
 	case job.Type != TypeCopy, !job.Source.Abilities().HasDirectories():
 		return ""
 	}
-	dir, name := snapshotDirOf(l.src.Key)
+	dir, name := snapshots.DirOf(l.src.Key)
 	if name == "" {
 		return ""
 	}
-	if _, met := job.snapshots.names.LoadOrStore(name, true); !met && job.OnSnapshots != nil {
+	if _, met := job.snapshotsMet.LoadOrStore(name, true); !met && job.OnSnapshots != nil {
 		job.OnSnapshots(dir, name)
 	}
 	return name
@@ -56,16 +34,4 @@ func (s *scanRun) noteSnapshots(stretch []scanEntry) {
 			s.batch.snapshots = name
 		}
 	}
-}
-
-// snapshotPruner keeps a listing out of the snapshot directories that a filter excludes as a whole. They may
-// hold a hundred times as many files as the rest. It implements store.Pruner.
-type snapshotPruner struct{ filter *filter.Filter }
-
-// PruneReason implements store.Pruner.
-func (p snapshotPruner) PruneReason(dir string) string {
-	if outermost, _ := snapshotDirOf(dir); outermost != dir {
-		return ""
-	}
-	return p.filter.FolderReason(dir)
 }

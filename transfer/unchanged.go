@@ -100,89 +100,59 @@ func (e *taskEnv) comparesAttributes(src, dst *store.Object) bool {
 	return e.comparesXattrs(src)
 }
 
-// filePair describes a source file and its copy.
-type filePair struct {
-	src, dst store.FileStatus
-	readAt   time.Time // by this node's clock, just before the two were read
-}
-
 // readPair describes the two files at the key of src. It also updates this node's cache of their
 // attributes. The job must have a scope.
-func (e *taskEnv) readPair(ctx context.Context, src *store.Object) (p filePair, err error) {
+func (e *taskEnv) readPair(ctx context.Context, src *store.Object) (p proof.FilePair, err error) {
 	err = e.requests.Retry(ctx, func() (err error) {
-		p.readAt = e.engine.Now()
-		if p.src, err = e.job.Source.(store.ChangeTracker).FreshStatus(src.Name()); err != nil {
+		p.ReadAt = e.engine.Now()
+		if p.Src, err = e.job.Source.(store.ChangeTracker).FreshStatus(src.Name()); err != nil {
 			return sourceErr(err)
 		}
-		p.dst, err = e.job.Destination.(store.ChangeTracker).FreshStatus(src.Key)
+		p.Dst, err = e.job.Destination.(store.ChangeTracker).FreshStatus(src.Key)
 		return err
 	})
 	return p, err
 }
 
-// accessDifference describes how the owners or modes of the two files differ, or returns "".
-func (p *filePair) accessDifference(keepsOwner bool) string {
-	modes := p.src.Mode ^ p.dst.Mode
-	if !keepsOwner {
-		modes &^= setIDBits
-	}
-	switch {
-	case keepsOwner && p.src.Owner != p.dst.Owner:
-		return "owner differs at the destination"
-	case modes != 0:
-		return "permissions differ at the destination"
-	}
-	return ""
-}
-
-func (p *filePair) hasOneName() bool { return p.src.Links == 1 && p.dst.Links == 1 }
-
-// hasSettledCtimes reports whether any later change gives either file another ctime. One within the
-// same tick of the clock would not.
-func (p *filePair) hasSettledCtimes() bool {
-	settled := p.readAt.Add(-proof.CtimeStep)
-	return p.src.Fresh && p.dst.Fresh && p.src.Changed.Before(settled) && p.dst.Changed.Before(settled)
-}
-
 // beforeComparison returns the two files at the key of src, and src with its present ctime. If the
 // job has no use for them, or the comparison is going to meet an error, it returns the zero value
 // and src.
-func (e *taskEnv) beforeComparison(ctx context.Context, src *store.Object) (filePair, *store.Object) {
+func (e *taskEnv) beforeComparison(ctx context.Context, src *store.Object) (proof.FilePair, *store.Object) {
 	if e.scope == "" || src.Kind != store.KindObject {
-		return filePair{}, src
+		return proof.FilePair{}, src
 	}
 	p, err := e.readPair(ctx, src)
-	if err != nil || !p.src.Fresh {
-		return filePair{}, src
+	if err != nil || !p.Src.Fresh {
+		return proof.FilePair{}, src
 	}
 	now := *src
-	now.Written, now.OwnWritten = p.src.Changed, time.Time{}
-	now.Identity = int64(p.src.ID.Inode) //nolint:gosec // as in a listing
+	now.Written, now.OwnWritten = p.Src.Changed, time.Time{}
+	now.Identity = int64(p.Src.ID.Inode) //nolint:gosec // as in a listing
 	return p, &now
 }
 
 // noteEqualAttributes marks r, the record of a comparison that has found no difference in the
 // extended attributes, if later passes may rely on it. before is the result of beforeComparison.
-func (e *taskEnv) noteEqualAttributes(r *record.Record, before *filePair) {
+func (e *taskEnv) noteEqualAttributes(r *record.Record, before *proof.FilePair) {
 	if e.mayRelyOn(r, before) && e.job.Destination.(store.ChangeTracker).TrustsCtimes(e.job.Source) {
-		r.NoteEqualAttributes(record.EqualAttributes{Scope: e.scope, OneName: before.hasOneName()})
+		r.NoteEqualAttributes(record.EqualAttributes{Scope: e.scope, OneName: before.HasOneName()})
 	}
 }
 
 // mayRelyOn reports whether r describes two files with equal attributes, by ctimes that precede the
 // comparison.
-func (e *taskEnv) mayRelyOn(r *record.Record, before *filePair) bool {
+func (e *taskEnv) mayRelyOn(r *record.Record, before *proof.FilePair) bool {
 	switch {
-	case !before.hasSettledCtimes():
+	case !before.HasSettledCtimes():
 		return false
 	case e.policy.protected: // The probe of TrustsCtimes would look like an application's write to the root.
 		return false
 	case r.Outcome != record.Skipped, len(r.Lost) > 0: // Each pass tries again to repair a loss.
 		return false
-	case !r.SourceCtime.Equal(before.src.Changed), !r.StoredAt.Equal(before.dst.Changed):
+	case !r.SourceCtime.Equal(before.Src.Changed), !r.StoredAt.Equal(before.Dst.Changed):
 		return false
 	}
-	return before.accessDifference(e.job.Keep.Owner) == ""
+	return before.AccessDifference(e.job.Keep.Owner) == ""
 }
 
 // attributeVerifier wraps the handler of a migration's check. If a file has changed since the last
@@ -205,10 +175,10 @@ func (h attributeVerifier) Handle(ctx context.Context, k handler.Key) (*keyResul
 	case readErr != nil:
 		return w.settleError(ctx, it.src, readErr)
 	}
-	if reason := now.accessDifference(w.job.Keep.Owner); reason != "" {
+	if reason := now.AccessDifference(w.job.Keep.Owner); reason != "" {
 		return w.fail(it.src, classDiffers, reason), nil
 	}
-	if w.job.Keep.HardLinks && found.OneName && !now.hasOneName() {
+	if w.job.Keep.HardLinks && found.OneName && !now.HasOneName() {
 		return w.fail(it.src, classDiffers, "the file or its copy has gained a hard link since the last pass"), nil
 	}
 	return done, nil

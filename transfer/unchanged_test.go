@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -56,7 +57,7 @@ func TestUnchangedAttributes(t *testing.T) {
 
 func TestMayRelyOn(t *testing.T) {
 	type facts struct {
-		filePair
+		proof.FilePair
 		r   record.Record
 		env taskEnv
 	}
@@ -66,28 +67,28 @@ func TestMayRelyOn(t *testing.T) {
 		want   bool
 	}{
 		"equal":                     {func(*facts) {}, true},
-		"cached source":             {func(f *facts) { f.src.Fresh = false }, false},
-		"cached copy":               {func(f *facts) { f.dst.Fresh = false }, false},
-		"source changed just now":   {func(f *facts) { f.src.Changed, f.r.SourceCtime = now, now }, false},
-		"copy changed just now":     {func(f *facts) { f.dst.Changed, f.r.StoredAt = now, now }, false},
+		"cached source":             {func(f *facts) { f.Src.Fresh = false }, false},
+		"cached copy":               {func(f *facts) { f.Dst.Fresh = false }, false},
+		"source changed just now":   {func(f *facts) { f.Src.Changed, f.r.SourceCtime = now, now }, false},
+		"copy changed just now":     {func(f *facts) { f.Dst.Changed, f.r.StoredAt = now, now }, false},
 		"source changed meanwhile":  {func(f *facts) { f.r.SourceCtime = now }, false},
 		"copy changed meanwhile":    {func(f *facts) { f.r.StoredAt = now }, false},
 		"protected":                 {func(f *facts) { f.env.policy.protected = true }, false},
 		"failed":                    {func(f *facts) { f.r.Outcome = record.Failed }, false},
 		"loss":                      {func(f *facts) { f.r.Lost = []string{"owner"} }, false},
-		"another mode":              {func(f *facts) { f.dst.Mode = 0o600 }, false},
-		"another owner":             {func(f *facts) { f.dst.Owner.GID = 1 }, false},
-		"another setuid bit":        {func(f *facts) { f.src.Mode = fs.ModeSetuid }, false},
-		"an owner that is not kept": {func(f *facts) { f.src.Owner.UID, f.src.Mode, f.env.job.Keep.Owner = 1, fs.ModeSetuid, false }, true},
+		"another mode":              {func(f *facts) { f.Dst.Mode = 0o600 }, false},
+		"another owner":             {func(f *facts) { f.Dst.Owner.GID = 1 }, false},
+		"another setuid bit":        {func(f *facts) { f.Src.Mode = fs.ModeSetuid }, false},
+		"an owner that is not kept": {func(f *facts) { f.Src.Owner.UID, f.Src.Mode, f.env.job.Keep.Owner = 1, fs.ModeSetuid, false }, true},
 	} {
 		file := store.FileStatus{Fresh: true, Changed: old}
 		f := facts{
-			filePair: filePair{src: file, dst: file, readAt: now.Add(time.Millisecond)},
+			FilePair: proof.FilePair{Src: file, Dst: file, ReadAt: now.Add(time.Millisecond)},
 			r:        record.Record{Outcome: record.Skipped, SourceCtime: old, StoredAt: old},
 			env:      taskEnv{job: &Job{Keep: Preserve{Owner: true}}},
 		}
 		c.change(&f)
-		if got := f.env.mayRelyOn(&f.r, &f.filePair); got != c.want {
+		if got := f.env.mayRelyOn(&f.r, &f.FilePair); got != c.want {
 			t.Errorf("%s: mayRelyOn() = %t, want %t", name, got, c.want)
 		}
 	}

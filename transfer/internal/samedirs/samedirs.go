@@ -1,4 +1,7 @@
-package transfer
+// Package samedirs lets a node scan a mount that only a sample has shown to be the same as another node's.
+// It collects the directories that the scan enters, and has that node confirm their times before the scan
+// advances. A replica that lacks a file, or has another in its place, shows that in the file's directory.
+package samedirs
 
 import (
 	"context"
@@ -8,17 +11,20 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// MaxConfirmedDirs is the number of directories that ListingNode.FindDirs is asked for at a time.
-const MaxConfirmedDirs = 1000
+// MaxDirs is the number of directories that the other node is asked for at a time.
+const MaxDirs = 1000
 
-// dirConfirmer lets a node scan a mount that only a sample has shown to be the ListingNode's. It collects
-// the directories that the scan enters, and has that node confirm their times before the scan advances. A
-// replica that lacks a file, or has another in its place, shows that in the file's directory.
-//
-// It implements store.DirObserver. The method confirm does nothing if the receiver is nil.
-type dirConfirmer struct {
-	store.ListObserver
-	t *taskRun
+// Confirmer implements store.DirObserver. Its method Confirm does nothing if the receiver is nil.
+type Confirmer struct {
+	store.ListObserver // receives the listing's other events
+
+	Own  store.DirDescriber
+	Find func(ctx context.Context, paths []string) ([]store.DirTimes, error) // asks the other node
+	// A directory that differs is compared up to Tries times, with Pause in between, because a mount may
+	// cache its attributes. The error then wraps ErrDiffers.
+	Tries      int
+	Pause      func(context.Context) error
+	ErrDiffers error
 
 	mu      sync.Mutex
 	entered []enteredDir // not confirmed yet
@@ -30,27 +36,27 @@ type enteredDir struct {
 }
 
 // EnterDir implements store.DirObserver.
-func (c *dirConfirmer) EnterDir(path string, times store.DirTimes) {
+func (c *Confirmer) EnterDir(path string, times store.DirTimes) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.entered = append(c.entered, enteredDir{path, times})
 }
 
-// take removes up to MaxConfirmedDirs directories, unless fewer than least have been entered.
-func (c *dirConfirmer) take(least int) []enteredDir {
+// take removes up to MaxDirs directories, unless fewer than least have been entered.
+func (c *Confirmer) take(least int) []enteredDir {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.entered) < least {
 		return nil
 	}
-	n := min(len(c.entered), MaxConfirmedDirs)
+	n := min(len(c.entered), MaxDirs)
 	taken := c.entered[:n]
 	c.entered = c.entered[n:]
 	return taken
 }
 
-// confirm asks for directories until fewer than least are left. It returns ErrOtherFiles if one differs.
-func (c *dirConfirmer) confirm(ctx context.Context, least int) error {
+// Confirm asks for directories until fewer than least are left.
+func (c *Confirmer) Confirm(ctx context.Context, least int) error {
 	if c == nil {
 		return nil
 	}
@@ -74,15 +80,14 @@ func (now dirViews) agree(listed store.DirTimes, before *dirViews) bool {
 	return before != nil && !now.here.Equal(before.here) && !now.there.Equal(before.there)
 }
 
-func (c *dirConfirmer) confirmDirs(ctx context.Context, dirs []enteredDir) error {
-	own := c.t.job.Source.(store.DirDescriber)
+func (c *Confirmer) confirmDirs(ctx context.Context, dirs []enteredDir) error {
 	before := map[string]*dirViews{}
 	for try := 1; ; try++ {
 		paths := make([]string, len(dirs))
 		for i := range dirs {
 			paths[i] = dirs[i].path
 		}
-		there, err := c.t.job.ListingNode.FindDirs(ctx, paths)
+		there, err := c.Find(ctx, paths)
 		if err != nil {
 			return fmt.Errorf("cannot compare directories with the node whose mount the job uses: %w", err)
 		}
@@ -90,7 +95,7 @@ func (c *dirConfirmer) confirmDirs(ctx context.Context, dirs []enteredDir) error
 		for i, dir := range dirs {
 			now := dirViews{here: dir.times, there: there[i]}
 			if !now.there.Equal(dir.times) {
-				if now.here, err = own.DescribeDir(ctx, dir.path); err != nil {
+				if now.here, err = c.Own.DescribeDir(ctx, dir.path); err != nil {
 					return err
 				}
 			}
@@ -101,10 +106,10 @@ func (c *dirConfirmer) confirmDirs(ctx context.Context, dirs []enteredDir) error
 		switch {
 		case len(doubtful) == 0:
 			return nil
-		case try == listerTries:
-			return fmt.Errorf("%w, such as %.200q", ErrOtherFiles, "./"+doubtful[0].path)
+		case try == c.Tries:
+			return fmt.Errorf("%w, such as %.200q", c.ErrDiffers, "./"+doubtful[0].path)
 		}
-		if err := c.t.engine.Sleep(ctx, listerPause); err != nil {
+		if err := c.Pause(ctx); err != nil {
 			return err
 		}
 		dirs = doubtful
