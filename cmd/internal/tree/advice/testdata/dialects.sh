@@ -83,7 +83,7 @@ given 2 copy src dst --log-level debug --syslog; swap --log-file log; test -s lo
 fresh; given 2 mirror ./src ./dst --exclude-storageclass=GLACIER; swap 'use (.*)'; holds dst $all
 # Commands that lack the remedy must not advise it.
 for line in 'move src dst --max-delete-size=1M' 'move src dst --s3-versions' 'check src dst --ignore-size' 'rm src --suffix=.old' \
-  'copyto src/a.log b -x'; do
+  'copyto src/a.log b --hash-filter=1/2'; do
   given 2 $line; prints 'no equivalent'
 done
 
