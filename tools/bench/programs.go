@@ -49,6 +49,9 @@ func (p program) supports(w workload) bool {
 	if w.operation == streaming {
 		return p.streams()
 	}
+	if w.operation == downloading {
+		return p.isBrigade() || p.name == results.Aria2
+	}
 	if w.isNightly() || w.NAS {
 		return p.isBrigade() || p.name == results.Rclone
 	}
@@ -76,6 +79,9 @@ func knownPrograms(o options, self string) []program {
 			return w.operation == copying && (w.from == disk) != (w.to == disk)
 		}},
 		{name: results.MC, path: "mc", versionArg: "--version", command: mcCommand},
+		{name: results.Aria2, path: "aria2c", versionArg: "--version", command: aria2Command, can: func(w workload) bool {
+			return w.operation == downloading
+		}},
 		{name: results.EqualBuckets, path: o.brigade, durable: true, command: brigadeCommand},
 		{name: results.Floor, path: self, command: floorCommand},
 	}
@@ -161,6 +167,9 @@ func brigadeURL(endpoint, name string) string {
 }
 
 func brigadeCommand(t *trial) (command, error) {
+	if t.operation == downloading {
+		return brigadeDownloadCommand(t)
+	}
 	var env []string
 	args := []string{"import", "--state-dir", t.stateDir(), "--yes"}
 	if t.operation == listing {

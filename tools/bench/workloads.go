@@ -27,6 +27,7 @@ const (
 	finishing              // finish the migration of a bucket that has not changed since the first run
 	repeating              // run a finished copy again
 	streaming              // upload one object from standard input
+	downloading            // download a list of URLs
 	resyncing              // sync two trees that are already equal; see nightly.go for this and the next four
 	rerunning              // sync twice after copying a tree
 	sizing                 // count the files of a tree
@@ -94,7 +95,7 @@ func (w workload) published() bool {
 
 // transfers reports whether the workload needs the content of its objects, and not just their keys.
 func (w workload) transfers() bool {
-	return w.operation == copying || w.operation == repeating || w.operation == streaming
+	return slices.Contains([]operation{copying, repeating, streaming, downloading}, w.operation)
 }
 
 // cliPartSize is the default part size of the AWS CLI
@@ -151,6 +152,7 @@ func workloads(scale int) []workload {
 		{headline("s3-s3-far-large", rclone(3.8), juicefs(1)), copying, synthetic, synthetic, shape{count: 1, size: 2 << 30}, far},
 		{row("minio-minio-large", rclone(1.2)), copying, minio, minio, parted, 0},
 		{row("pipe-minio", rclone(1), results.Target{Program: results.MC, Speed: 1}), streaming, disk, minio, shape{count: 1, size: 2 << 30}, 0},
+		{row("urls", results.Target{Program: results.Aria2, Speed: 1}), downloading, synthetic, disk, shape{count: 10_000, size: 4 << 10}, delay},
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
 		{row("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
@@ -204,6 +206,8 @@ func (w workload) describeRoute() results.Text {
 		return text("Second pass between synthetic buckets", "模拟存储桶之间的第二轮")
 	case streaming:
 		return text("Standard input to MinIO over TLS", "标准输入到 MinIO（TLS）")
+	case downloading:
+		return text("URL list to disk", "URL 列表到磁盘")
 	case finishing:
 		return text("Finish an unchanged synthetic migration", "完成没有变更的模拟迁移")
 	}

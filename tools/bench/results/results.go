@@ -22,6 +22,7 @@ const (
 	JuiceFSCheck = "juicefs-check" // juicefs sync --check-new
 	S5cmd        = "s5cmd"
 	MC           = "mc"
+	Aria2        = "aria2c"
 	EqualBuckets = "comparison" // Brigade's comparison of two equal buckets without saved state
 	Floor        = "floor"      // cp or a bare HTTP client
 )
