@@ -27,36 +27,60 @@ type loadedList struct {
 	warnings  []string
 }
 
-// loadList validates a list. If it is an inventory or repeats lines, loadList converts it first. It
-// never closes text. The error is a *keylist.Error if the list's content is invalid.
+// loadList validates a list. If it is an inventory, has URLs of the source's objects or repeats lines,
+// loadList converts it first. It never closes text. The error is a *keylist.Error if the list's content
+// is invalid.
 func (a *Env) loadList(ctx context.Context, list *KeyList, text keylist.Text, source *Side) (loadedList, error) {
 	l := loadedList{text: text}
+	lookup := &sourceLookup{env: a, source: source, local: list.Local()}
+	defer lookup.close()
 	if !list.URLs && list.keys == nil {
-		lookup := &sourceLookup{env: a, source: source, local: list.Local()}
 		keys, warnings, err := inventory.Read(ctx, a.inventoryFiles(list, text, source), inventoryScope(list, lookup))
-		lookup.close()
 		if err != nil {
 			return loadedList{converted: true}, asListError(err)
 		}
 		l.warnings = warnings
 		if keys != nil {
-			l.text, l.converted = keys, true
+			l.replace(keys)
 		}
 	}
-	sum, warnings, err := list.check(ctx, l.text, l.converted, source.At)
-	// A key list at a URL is read in place, however long it is, so it must not repeat lines.
-	mayRepeat := list.Local() || list.URLs || l.converted
-	if bad, ok := errors.AsType[*keylist.Error](err); ok && bad.Duplicates && mayRepeat {
-		err = l.dropRepeats(ctx, list.URLs)
-		if err == nil {
-			sum, warnings, err = list.check(ctx, l.text, true, source.At)
+	isInventory := l.converted // Its keys are literal.
+	warnings, err := l.check(ctx, list, source.At)
+	if err == nil && l.sum.ObjectURLs > 0 && !isInventory {
+		var resolved bool
+		resolved, err = l.resolveURLs(ctx, list, lookup)
+		if resolved {
+			warnings, err = l.check(ctx, list, source.At)
 		}
 	}
 	if err != nil && l.converted {
 		_ = l.text.Close() // The temporary file is no longer needed.
 	}
-	l.sum, l.warnings = sum, append(l.warnings, warnings...)
+	l.warnings = append(l.warnings, warnings...)
 	return l, err
+}
+
+// check validates the text, drops its repeated lines if that is allowed, and sets l.sum. It returns
+// the warnings about the resulting text.
+func (l *loadedList) check(ctx context.Context, list *KeyList, source store.Location) (warnings []string, err error) {
+	l.sum, warnings, err = list.check(ctx, l.text, l.converted, source)
+	// A key list at a URL is read in place, however long it is, so it must not repeat lines.
+	mayRepeat := list.Local() || list.URLs || l.converted
+	if bad, ok := errors.AsType[*keylist.Error](err); ok && bad.Duplicates && mayRepeat {
+		err = l.dropRepeats(ctx, list.URLs)
+		if err == nil {
+			l.sum, warnings, err = list.check(ctx, l.text, true, source)
+		}
+	}
+	return warnings, err
+}
+
+// replace makes a temporary file the list's text.
+func (l *loadedList) replace(text keylist.Text) {
+	if l.converted {
+		_ = l.text.Close() // The previous temporary file is no longer needed.
+	}
+	l.text, l.converted = text, true
 }
 
 // dropRepeats replaces the text with one that has no repeated lines.
@@ -65,10 +89,7 @@ func (l *loadedList) dropRepeats(ctx context.Context, urls bool) error {
 	if err != nil {
 		return err
 	}
-	if l.converted {
-		_ = l.text.Close() // The temporary file is no longer needed.
-	}
-	l.text, l.converted = text, true
+	l.replace(text)
 	l.warnings = append(l.warnings, "ignored "+display.Plural(n, "line that repeats", "lines that repeat")+" an earlier line")
 	return nil
 }
@@ -77,14 +98,18 @@ func (l *loadedList) dropRepeats(ctx context.Context, urls bool) error {
 func inventoryScope(list *KeyList, lookup *sourceLookup) inventory.Scope {
 	source := lookup.source.At
 	scope := inventory.Scope{Cut: list.form.Cut, InPlace: !list.Local(), Has: lookup.has}
-	if source.Scheme == "file" {
-		return scope
-	}
-	scope.Bucket = source.Bucket
-	if source.Path != "" {
-		scope.Prefix = strings.TrimSuffix(source.Path, "/") + "/"
+	if source.Scheme != "file" {
+		scope.Bucket, scope.Prefix = source.Bucket, sourcePrefix(source)
 	}
 	return scope
+}
+
+// sourcePrefix returns the prefix of a source in a bucket, which is "" or ends in a slash.
+func sourcePrefix(source store.Location) string {
+	if source.Path == "" {
+		return ""
+	}
+	return strings.TrimSuffix(source.Path, "/") + "/"
 }
 
 // inventoryFiles gives access to a list, whose content is text, and to the files that it may name.

@@ -80,6 +80,8 @@ func ParseBound(bound, version string) (int64, error) {
 type Summary struct {
 	Lines int64 // the number of lines that name an object
 	Bytes int64 // the sum of the sizes given in the list
+	// ObjectURLs is the number of lines that are an ObjectURL. It is 0 for a list that starts with "# keys".
+	ObjectURLs int64
 	// Version is the version of the text that was read, as returned by Text.Stat.
 	Version string
 	// Doubts holds the lines that were ignored but may have been intended to name an object.
@@ -164,6 +166,9 @@ func (l *List) Check(ctx context.Context, dir string) (sum Summary, err error) {
 			bad.add(number, "%v", err)
 		} else if ok {
 			sum.Lines++
+			if _, isURL := ParseObjectURL(text); isURL && !verbatim {
+				sum.ObjectURLs++
+			}
 			sum.Bytes += max(0, line.Size)
 			if err := keys.add(line.Key, number); err != nil {
 				return sum, err

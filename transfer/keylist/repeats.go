@@ -30,20 +30,34 @@ func (l *List) WithoutRepeats(ctx context.Context) (text Text, repeats int64, er
 		return nil, 0, err
 	}
 	marked := bufio.NewReader(marks)
-	text, err = TempText(ctx, func(w io.Writer) error {
-		return l.eachLine(ctx, version, func(_ int64, line string) error {
-			mark, err := marked.ReadByte()
-			if err != nil && err != io.EOF {
-				return fmt.Errorf("sort the list: %w", err)
-			}
-			if mark == 1 {
-				line = repeatedLine
+	text, err = l.Rewrite(ctx, version, func(_ int64, line string) (string, error) {
+		mark, err := marked.ReadByte()
+		if err != nil && err != io.EOF {
+			return "", fmt.Errorf("sort the list: %w", err)
+		}
+		if mark == 1 {
+			return repeatedLine, nil
+		}
+		return line, nil
+	})
+	return text, repeats, err
+}
+
+// Rewrite returns a temporary copy of a version of the list, in which each line is replaced by the
+// result of change.
+func (l *List) Rewrite(
+	ctx context.Context, version string, change func(number int64, line string) (string, error),
+) (Text, error) {
+	return TempText(ctx, func(w io.Writer) error {
+		return l.eachLine(ctx, version, func(number int64, line string) error {
+			line, err := change(number, line)
+			if err != nil {
+				return err
 			}
 			_, err = io.WriteString(w, line+"\n")
 			return err
 		})
 	})
-	return text, repeats, err
 }
 
 // markRepeats writes a mark for each repeated line, and returns their number.

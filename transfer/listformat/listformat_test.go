@@ -67,7 +67,7 @@ func TestLists(t *testing.T) {
 		"braces are keys":         {"{a}\n[b]\n", "{a}\n[b]\n", ""},
 		"headless, semicolons":    {"a;3\nb;4\n", "", "semicolon"},
 		"headless CSV":            {"2019/a.jpg,3\n2019/b.jpg,4\n", "", "tab"},
-		"URLs of objects":         {"s3://b/a\ns3://b/c\n", "", "relative to the source"},
+		"URLs of objects":         {"s3://b/a\ns3://b/c\n", "s3://b/a\ns3://b/c\n", ""},
 		"backslashes alone":       {"a\\b\n", "a\\b\n", ""},
 		"a backslash in a name":   {"2019/a.jpg\nb\\c\n", "2019/a.jpg\nb\\c\n", ""},
 		"a slash before all":      {"/a\n/b\t4\n", "/a\n/b\t4\n", ""},

@@ -34,8 +34,6 @@ var foreignFormats = []struct {
 	{regexp.MustCompile(`^( *\d+  \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ  gs://|TOTAL: )`), `the output of "gsutil ls -l"`, "keys only, without the bucket"},
 	{regexp.MustCompile(`^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \w+\] `), `the output of "mc ls"`, "keys only, without the bucket"},
 	{regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d +(\d+|DIR) +s3://`), `the output of "s3cmd ls"`, "keys only, without the bucket"},
-	{regexp.MustCompile(`^(s3|oss|cos|gs|obs|azblob|https?)://[^\t]*$`), "URLs",
-		"keys relative to the source, without the bucket and prefix; to download URLs, use urllist:FILE as the source"},
 	{regexp.MustCompile(`\x00$`), `the output of "find -print0"`, "one key per line, as printed by: find . -type f"},
 	{regexp.MustCompile(`^\.(/|$)`), `the output of "find", including directories`, "files only, as printed by: find . -type f"},
 	{regexp.MustCompile(`[ \x{a0}\x{3000}]$`), "keys with trailing spaces", "no trailing spaces"},

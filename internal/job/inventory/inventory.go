@@ -1,5 +1,6 @@
 // Package inventory converts the lists that vendors write into key lists: the inventories of S3,
-// OSS and COS, and the manifests and completion reports of S3 Batch Operations.
+// OSS and COS, the manifests and completion reports of S3 Batch Operations, and the output of Qiniu's
+// qshell.
 //
 // Unlike a key list, they name each object by its bucket and whole key, and may have rows for old
 // versions. The conversion keeps the current objects within the job's source. It drops their sizes,
@@ -94,6 +95,13 @@ func recognize(ctx context.Context, files Files, s *selection) (func(*selection)
 		return nil, nil
 	}
 	t, err := surveyTable(ctx, in, s)
+	if errors.Is(err, errQshell) {
+		isTable, err := isQshellTable(ctx, files, s.scope)
+		if isTable || err != nil {
+			return nil, err
+		}
+		return func(s *selection) error { return readQshell(ctx, files, s) }, nil
+	}
 	if t == nil || err != nil {
 		return nil, err
 	}

@@ -121,6 +121,9 @@ func (t *table) survey(rows *listformat.Rows, line string) error {
 	if rows.Number() == 1 && listformat.IsVerbatim(line) {
 		return errNoTable
 	}
+	if rows.Number() == 1 && isQshell(line) {
+		return errQshell
+	}
 	if text := strings.TrimSpace(line); rows.Number() == 1 && (text == formatManifest || text == formatQuery || text == formatTable) {
 		t.stated = text
 	} else if rows.Number() == 1 && strings.HasPrefix(text, "# format:") {
