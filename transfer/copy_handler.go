@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -188,7 +189,7 @@ func (h *copyHandler) runCopy(ctx context.Context, w *keyWorker, it *item) (_ *k
 	env.Requests = w.requests.WithReservation(it.reservation)
 	req := objectcopy.Request{
 		Source: it.src, Existing: it.dst, Rewrite: it.rewrite, MayRename: w.mayLeaveToRename(it.key()),
-		Progress: it.progress, Sharer: w.sharer, EarlyRead: w.earlyRead,
+		Progress: it.progress, Sharer: w.sharer, EarlyRead: cmp.Or(it.fetched, w.earlyRead),
 	}
 	if it.src.Size <= maxEarlyRelease {
 		req.Waiter = it

@@ -208,7 +208,9 @@ func (h passHandler) lookUpAndHandle(ctx context.Context, w *keyWorker, it *item
 	case it.gone:
 		return w.settle(it.src, record.Vanished, it.reason), nil
 	case it.listEntry != nil:
-		if done, err := w.statListEntry(ctx, it); done != nil || err != nil {
+		done, err := w.statListEntry(ctx, it)
+		defer it.fetched.Discard()
+		if done != nil || err != nil {
 			return done, err
 		}
 		if it.verdict == compare.Equal || !h.NeedsWork(it.verdict) { // there is no transfer to track

@@ -45,7 +45,14 @@ func (n *listEntry) note(r *record.Record, o *store.Object) {
 // statListEntry stats a key from a key list at the source and the destination. It returns a result
 // if that settles the key. Otherwise it fills in the item as a scan of the listings would have.
 func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, error) {
-	now, err := w.statSource(ctx, it.src)
+	destination := destinationLookup{worker: w, item: it}
+	var now store.Object
+	var err error
+	if w.mayFetch(it) && destination.isAbsent(ctx) {
+		now, it.fetched, err = objectcopy.Fetch(ctx, w.copyEnv(), it.src)
+	} else {
+		now, err = w.statSource(ctx, it.src)
+	}
 	if err != nil {
 		return w.settleError(ctx, it.src, sourceErr(err))
 	}
@@ -61,10 +68,7 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 	if reason := w.job.excludeReason(&now); reason != "" {
 		return w.settle(&now, record.Filtered, reason), nil
 	}
-	dst, err := w.lookUp(ctx, now.Key, it.failedClass != "" || w.task.Takeover)
-	if err == nil {
-		err = objectcopy.CheckSpelling(ctx, w.copyEnv(), now.Key) // The object may be that of another key.
-	}
+	dst, err := destination.result(ctx)
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		it.verdict = compare.Absent
@@ -75,6 +79,51 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 	dst.Key = now.Key
 	it.dst, it.verdict = &dst, w.objects.compareListed(&now, &dst, it.failedClass)
 	return nil, w.reserveListed(ctx, it)
+}
+
+// destinationLookup looks up an item's key at the destination when that is first needed.
+type destinationLookup struct {
+	worker *keyWorker
+	item   *item
+
+	done   bool
+	object store.Object
+	err    error
+}
+
+func (l *destinationLookup) result(ctx context.Context) (store.Object, error) {
+	if l.done {
+		return l.object, l.err
+	}
+	w, key := l.worker, l.item.key()
+	l.done = true
+	l.object, l.err = w.lookUp(ctx, key, l.item.failedClass != "" || w.task.Takeover)
+	if l.err == nil {
+		l.err = objectcopy.CheckSpelling(ctx, w.copyEnv(), key) // The object may be that of another key.
+	}
+	return l.object, l.err
+}
+
+func (l *destinationLookup) isAbsent(ctx context.Context) bool {
+	_, err := l.result(ctx)
+	return store.ClassOf(err) == store.NotFound
+}
+
+// mayFetch reports whether one request may both look up and read an item that the destination lacks.
+// Its content must be wanted whatever the response says, and the copy must not wait with the response open.
+func (w *keyWorker) mayFetch(it *item) bool {
+	_, fetches := w.job.Source.(store.Fetcher)
+	switch {
+	case !fetches, !w.readsNewObjects():
+		return false
+	case w.job.Filter.LimitsTime(), w.job.Filter.LimitsSize():
+		return false
+	case it.turn.Pending(): // The quota may have no room for it.
+		return false
+	case it.listEntry.size < 0: // Bandwidth can be reserved only for a known size.
+		return it.reservation == nil
+	}
+	return it.listEntry.size < w.multipartThreshold()
 }
 
 // checkDestinationOnly checks the destination for a key that is in a verify job's list but not at
@@ -97,6 +146,9 @@ func (w *keyWorker) checkDestinationOnly(ctx context.Context, it *item, gone *ke
 // after the comparison instead.
 func (w *keyWorker) reserveListed(ctx context.Context, it *item) error {
 	if w.traits.ReadOnly || it.verdict == compare.Undecided || it.verdict == compare.Equal {
+		return nil
+	}
+	if it.fetched != nil { // Any reservation was filled for the size in the list.
 		return nil
 	}
 	return w.reserveInSlot(ctx, it)

@@ -64,6 +64,7 @@ type item struct {
 	damage      string                 // in a retry, the damageNote of the failed attempt
 	rewrite     *properties.Rewrite    // nil unless the item is copied only to get the requested values
 	deferred    *objectcopy.Deferred   // nil unless the item's write was left to a bundle
+	fetched     *objectcopy.EarlyRead  // nil unless the lookup of the item also opened its content
 }
 
 // key returns the item's key.

@@ -72,8 +72,11 @@ type Filter struct {
 // MayExclude reports whether the filter can exclude any object other than a directory marker.
 func (f *Filter) MayExclude() bool {
 	return f != nil && (len(f.Include)+len(f.Exclude)+len(f.Rules)+len(f.Marked) > 0 || f.List != nil ||
-		f.MinSize > 0 || f.MaxSize != nil || f.LimitsTime())
+		f.LimitsSize() || f.LimitsTime())
 }
+
+// LimitsSize reports whether the filter selects by size.
+func (f *Filter) LimitsSize() bool { return f != nil && (f.MinSize > 0 || f.MaxSize != nil) }
 
 // Reason returns why an object is filtered out, or "" if it passes.
 func (f *Filter) Reason(o *store.Object) string {

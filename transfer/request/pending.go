@@ -32,15 +32,52 @@ func (s Store) StartOpen(ctx context.Context, key string, opts store.OpenOptions
 	return p
 }
 
+// Fetch calls store.Fetcher.Fetch, with retries. If the store returned content, the result pending
+// holds it, and must be used like the result of StartOpen. Otherwise pending is nil.
+func (s Store) Fetch(ctx context.Context, key string, maxSize int64) (pending *PendingOpen, o store.Object, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var content io.ReadCloser
+	o, err = retried(ctx, s, OpGet, func(ctx context.Context) (o store.Object, err error) {
+		content, o, err = s.Raw.(store.Fetcher).Fetch(ctx, key, maxSize)
+		return o, err
+	})
+	if content == nil {
+		cancel()
+		return nil, o, err
+	}
+	pending = &PendingOpen{cancel: cancel, done: make(chan struct{}), body: content, object: o}
+	close(pending.done)
+	return pending, o, nil
+}
+
 // FinishOpen waits for p, and returns its result as if s had made the call: a hang or an error counts
 // against the client's object, and ctx cancels the request and its body.
 func (s Store) FinishOpen(ctx context.Context, p *PendingOpen) (io.ReadCloser, store.Object, error) {
-	context.AfterFunc(ctx, p.cancel)
+	stop := context.AfterFunc(ctx, p.cancel)
+	release := func() {
+		stop()
+		p.cancel()
+	}
 	s.startWait(OpGet)
 	<-p.done
 	s.endWait()
 	s.client.object.called(s.stack.kindOf(OpGet), p.err)
-	return p.body, p.object, p.err
+	if p.err != nil {
+		release()
+		return nil, p.object, p.err
+	}
+	return releasingBody{p.body, release}, p.object, nil
+}
+
+// releasingBody is a body that releases its context when it is closed.
+type releasingBody struct {
+	io.ReadCloser
+	release func()
+}
+
+func (b releasingBody) Close() error {
+	defer b.release()
+	return b.ReadCloser.Close()
 }
 
 // Discard cancels the call and releases its connection.

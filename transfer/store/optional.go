@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"io/fs"
 	"iter"
 	"strings"
@@ -19,6 +20,14 @@ type DeleteChecker interface {
 	// since, or that the object is on another file system. The argument partly is true if the job
 	// covers only part of the source, so that an excluded source file may have an equivalent name.
 	Doubt(ctx context.Context, key string, since time.Time, partly bool) (reason string, err error)
+}
+
+// Fetcher is a Source that has no request for an object's properties alone, so that a Stat followed
+// by an Open asks for the content twice.
+type Fetcher interface {
+	// Fetch is Stat for a caller that intends to read the object. If the object has at most maxSize
+	// bytes, it may also return all of the content, which the caller must close. Otherwise content is nil.
+	Fetch(ctx context.Context, key string, maxSize int64) (content io.ReadCloser, o Object, err error)
 }
 
 // EmptyFolderSource is a Source that can report when a directory became empty.

@@ -28,6 +28,20 @@ func StartEarlyRead(ctx context.Context, env Env, src *store.Object) *EarlyRead 
 	return r
 }
 
+// Fetch stats src in a source that is a store.Fetcher. If the response also has the content, and a copy
+// would read that in one request, Fetch returns it as an EarlyRead. Otherwise that result is nil.
+func Fetch(ctx context.Context, env Env, src *store.Object) (store.Object, *EarlyRead, error) {
+	maxSize := env.Options.MultipartThreshold(env.Node.Tuning) - 1
+	pending, now, err := env.Requests.Source().Fetch(ctx, src.Name(), maxSize)
+	now.Key, now.Origin = src.Key, src.Origin
+	if pending == nil {
+		return now, nil, err
+	}
+	r := &EarlyRead{src: new(now), began: env.Node.Now()}
+	r.pending.Store(pending)
+	return now, r, nil
+}
+
 // take returns the request if it can replace a read of all of src, and otherwise nil. It returns the
 // request only once, so a retry reads the object again. r may be nil.
 func (r *EarlyRead) take(src *store.Object, now func() time.Time) *request.PendingOpen {

@@ -35,6 +35,8 @@ type sourceReader struct {
 type sourceState struct {
 	changes sourceChanges
 	noETag  bool // the latest response had no ETag
+	// sizedWhole is set if the latest response was for the whole object, and declared its length.
+	sizedWhole atomic.Bool
 
 	ctime     time.Time    // the file's change time before it was read; see recordCtime
 	identity  int64        // the file's store.Object.Identity at that time
@@ -84,6 +86,7 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	default:
 		return nil, now, sourceErr(err)
 	}
+	s.sizedWhole.Store(whole && now.Size >= 0)
 	if whole && now.Size < 0 { // the size is unknown until the whole body is read
 		now.Size = s.src.Size
 	}

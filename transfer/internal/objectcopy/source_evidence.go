@@ -19,6 +19,8 @@ func (s sourceReader) needsRecheck(pieces int) bool {
 	switch {
 	case matchedChecksum && s.src.OneStream: // A Stat may have to read the whole object again.
 		return false
+	case s.isFirstCopyOfURL() && s.sizedWhole.Load(): // The server has sent as much as it announced.
+		return false
 	case !s.pinned():
 		return true
 	case matchedChecksum:
@@ -30,6 +32,11 @@ func (s sourceReader) needsRecheck(pieces int) bool {
 	}
 	// A web server keeps sending a file that is rewritten during the response.
 	return s.Options.Source.Abilities().Scheme == store.ListScheme
+}
+
+// isFirstCopyOfURL reports whether the source is a web server and no previous copy is at stake.
+func (s sourceReader) isFirstCopyOfURL() bool {
+	return s.Options.Source.Abilities().Scheme == store.ListScheme && !s.replaces()
 }
 
 // doubtsListedMD5 reports whether the source must be statted to learn if its listed ETag is really

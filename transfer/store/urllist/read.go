@@ -61,6 +61,40 @@ func (s *Store) Stat(ctx context.Context, key string) (store.Object, error) {
 	return store.Object{}, s.responseError(key, resp)
 }
 
+// Fetch implements store.Fetcher. It asks for no range, because Content-MD5 describes only a whole
+// response.
+func (s *Store) Fetch(ctx context.Context, key string, maxSize int64) (io.ReadCloser, store.Object, error) {
+	resp, err := s.get(ctx, key, http.Header{})
+	if err != nil {
+		return nil, store.Object{}, err
+	}
+	o := objectOf(key, resp)
+	o.Size = resp.ContentLength
+	switch {
+	case resp.StatusCode != http.StatusOK:
+		defer discard(resp)
+		return nil, store.Object{}, s.responseError(key, resp)
+	case o.Size < 0 && !acceptsRanges(resp):
+		defer discard(resp)
+		o, err = s.measure(ctx, key, resp)
+		return nil, o, err
+	case o.Size < 0, o.Size > maxSize:
+		// Only the response to a range proves that the object can be read in parts.
+		discard(resp)
+		o, err = s.Stat(ctx, key)
+		return nil, o, err
+	}
+	return &body{
+		s: s, ctx: ctx, key: key, tag: o.ETag, end: o.Size,
+		rc: resp.Body, ranges: acceptsRanges(resp), resumes: maxResumes,
+	}, o, nil
+}
+
+// acceptsRanges reports whether a response announces support for range requests.
+func acceptsRanges(resp *http.Response) bool {
+	return strings.EqualFold(resp.Header.Get("Accept-Ranges"), "bytes")
+}
+
 // measure reads a response of unknown length to determine its size and MD5. A body that ends with the
 // connection may have been cut off without an error (RFC 9112, section 6.3), so a second download
 // must confirm it.
@@ -217,7 +251,7 @@ func (b *body) open(header http.Header) (store.Object, error) {
 		b.ranges = true
 	case http.StatusOK:
 		o.Size, o.OneStream = resp.ContentLength, header.Get("Range") != ""
-		b.ranges = strings.EqualFold(resp.Header.Get("Accept-Ranges"), "bytes")
+		b.ranges = acceptsRanges(resp)
 		if b.pos > 0 {
 			_, err = io.CopyN(io.Discard, resp.Body, b.pos)
 		}
@@ -289,4 +323,7 @@ func (b *body) resume() error {
 // Close ends the request.
 func (b *body) Close() error { return b.rc.Close() }
 
-var _ store.Destination = (*Store)(nil)
+var (
+	_ store.Destination = (*Store)(nil)
+	_ store.Fetcher     = (*Store)(nil)
+)
