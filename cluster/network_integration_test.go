@@ -319,3 +319,38 @@ func TestDroppedMetadataIsAnnouncedAgain(t *testing.T) {
 		return !bytes.Equal(list.LocalNode().Meta, text)
 	})
 }
+
+func TestLostAnnouncementOfTheClusterIsRepaired(t *testing.T) {
+	busy.Parallel(t)
+	c := newTestCluster(t)
+	c.probe = time.Hour // Nothing is gossiped, and there is no regular exchange of state.
+	c.form("a")
+	a := c.nodes[0]
+	b := c.prepare("b", 1, a.GossipAddr())
+	c.start(b)
+	isEligible := func() bool {
+		peers := spoolCluster{a.Node}.Peers()
+		return len(peers) == 1 && peers[0].Eligible
+	}
+	eventually(t, "a may store segments on b", isEligible)
+
+	func() { // The last that a hears of b is that it has no cluster.
+		g := b.net.gossip
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		defer g.meta.Store(g.meta.Load())
+		earlier := g.announced
+		earlier.Cluster = ""
+		text, err := earlier.encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.meta.Store(&text)
+		eventually(t, "a takes b for a node without a cluster", func() bool {
+			g.broadcast(g.list, "")
+			_, err := g.list.Join([]string{a.GossipAddr()})
+			return err == nil && !isEligible()
+		})
+	}()
+	eventually(t, "a may store segments on b again", isEligible)
+}

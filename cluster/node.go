@@ -183,6 +183,7 @@ func (n *Node) join() error {
 	n.net.run(func(ctx context.Context) { n.net.duplicates.watch(ctx, n.stuck) })
 	n.net.run(n.refreshLoop)
 	n.net.run(n.net.rejoin)
+	n.net.run(n.net.repairAnnouncements)
 	n.net.run(n.net.restoreDisplaced)
 	n.net.run(func(ctx context.Context) { b.run(ctx, n) })
 	n.net.run(n.reconciler.run)
