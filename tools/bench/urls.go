@@ -33,12 +33,13 @@ func brigadeDownloadCommand(t *trial) (command, error) {
 		"urllist:"+list, t.destination.Dir)
 }
 
-// aria2Command returns an aria2c command that neither allocates its files in advance nor prints its progress.
+// aria2Command returns an aria2c command that does not allocate its files in advance, save control files or
+// print its progress.
 func aria2Command(t *trial) (command, error) {
 	list, err := t.writeURLList("%s\n  out=%s\n")
 	if err != nil {
 		return command{}, err
 	}
-	return t.invoke(nil, "--no-conf", "--quiet", "--file-allocation=none", "--max-concurrent-downloads", urlConnections,
-		"--dir", t.destination.Dir, "--input-file", list)
+	return t.invoke(nil, "--no-conf", "--quiet", "--file-allocation=none", "--auto-save-interval=0",
+		"--max-concurrent-downloads", urlConnections, "--dir", t.destination.Dir, "--input-file", list)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // order lists the programs in the order of the tables' columns.
-var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, EqualBuckets, Floor}
+var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, Aria2, EqualBuckets, Floor}
 
 // absent fills a cell that has no measurement.
 const absent = "–"
@@ -279,7 +279,7 @@ func (v view) versions(names ...string) string {
 
 // setup describes a run for developers, in English.
 func (v view) setup() string {
-	return v.versions(Brigade, Previous, Rclone, JuiceFS, S5cmd, MC, MinIO) + "- Flags: `" + v.Flags + "`\n" + v.notes()
+	return v.versions(Brigade, Previous, Rclone, JuiceFS, S5cmd, MC, Aria2, MinIO) + "- Flags: `" + v.Flags + "`\n" + v.notes()
 }
 
 // conditions describes a run for users, including how many runs are behind each figure.
