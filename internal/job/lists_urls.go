@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 )
 
@@ -55,8 +54,8 @@ func (l *loadedList) resolveURLs(ctx context.Context, list *KeyList, lookup *sou
 		return false, &keylist.Error{Problems: []string{fmt.Sprintf("line %d: the list has only URLs that are not "+
 			"below the source; make their bucket the source, or write keys relative to the source", r.firstOutside)}}
 	case r.outside > 0:
-		l.warnings = append(l.warnings, fmt.Sprintf("%s not below the source, first on line %d; each such line is read as a key",
-			display.Plural(r.outside, "URL is", "URLs are"), r.firstOutside))
+		l.warnings = append(l.warnings, fmt.Sprintf("lines with a URL that is not below the source are read as keys: "+
+			"%d in all, first on line %d", r.outside, r.firstOutside))
 	}
 	return r.resolved > 0, nil
 }

@@ -63,7 +63,7 @@ func TestURLsOutsideTheSourceAreNotResolved(t *testing.T) {
 
 	_, errs = b.Run(exitcode.Failed, "copy", at("pics/photos"), b.Dst,
 		"--files-from="+writeFile(t, b.Dir, "mixed.txt", "s3://pics/photos/a b\n"+outside))
-	output.Contains(t, "copy", errs, "3 URLs are not below the source, first on line 2")
+	output.Contains(t, "copy", errs, "not below the source are read as keys: 3 in all, first on line 2")
 	checkFiles(t, b.Dst, "a b")
 }
 
