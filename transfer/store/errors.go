@@ -199,7 +199,7 @@ func (e *Error) Plain() string {
 	}
 	if e.Hint != "" {
 		text = strings.TrimPrefix(strings.TrimSuffix(text, ".")+"; "+displayHint.Replace(e.Hint), "; ")
-		if e.denied != nil {
+		if e.denied != nil && !e.denied.unexplained {
 			text += ": " + e.denied.describe(e.Op)
 		}
 	}

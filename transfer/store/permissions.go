@@ -45,9 +45,10 @@ type Permissions struct {
 
 // denial describes the permissions that a denied request needs.
 type denial struct {
-	names  *Permissions
-	extras string // further permissions that the options of a write need; "" for none
-	remedy string // if not "", replaces the permissions, because none would help
+	names       *Permissions
+	extras      string // further permissions that the options of a write need; "" for none
+	remedy      string // if not "", replaces the permissions, because none would help
+	unexplained bool   // the response does not show that a permission is missing
 }
 
 // Deny marks e as the error of a request that valid credentials were not permitted to make, and
@@ -62,6 +63,19 @@ func (p *Permissions) Deny(e *Error) *Error {
 func Block(e *Error, cause, remedy string) *Error {
 	e.Hint, e.denied = cause, &denial{names: new(Permissions), remedy: remedy}
 	return e
+}
+
+// DenyUnexplained is like Permissions.Deny, for a request that was refused for an unknown reason. A
+// job that can do without the request continues, but the message of e names no permission.
+func DenyUnexplained(e *Error) *Error {
+	e.denied = &denial{names: new(Permissions), unexplained: true}
+	return e
+}
+
+// IsUnexplained reports whether err comes from DenyUnexplained.
+func IsUnexplained(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.denied != nil && e.denied.unexplained
 }
 
 // IsDenied reports whether err means that a permission is missing. It returns false for other errors

@@ -155,7 +155,7 @@ func (p *prober) failBeforeRequest(err error) {
 // are invalid. Both have class Auth.
 func isDenied(err error) bool {
 	switch wire.CauseOf(err) {
-	case wire.CauseRights, wire.CauseMaybeRights:
+	case wire.CauseRights, wire.CauseMaybeRights, wire.CauseUnknownCode:
 		return store.ClassOf(err) == store.Auth
 	}
 	return store.IsDenied(err)
@@ -177,7 +177,7 @@ func (p *prober) record(ctx context.Context, name string, err error, detail *mes
 	case isRejected(err):
 		p.fail(Credentials, err, message.New("probe.check_credentials", "check the remote's credentials"))
 		p.skip(message.New("probe.rejected", "the credentials were rejected"), name)
-	case isDenied(err):
+	case isDenied(err) && wire.CauseOf(err) != wire.CauseUnknownCode:
 		cause, hint := describe(err)
 		fix := p.grant(name)
 		if wire.CauseOf(err) == wire.CauseMaybeRights {

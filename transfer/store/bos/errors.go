@@ -86,7 +86,7 @@ func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 	case r.Code == "AccessDenied" && strings.Contains(r.Message, "rate is too high"):
 		rule = wire.Rule{Class: store.Throttled} // Baidu's own tool also treats this as throttling
 	case !known:
-		rule = wire.RuleOfStatus(w.Status)
+		rule = wire.RuleOfUnknownCode(w.Status, r.Code)
 	}
 	return wire.NameDenied(permissions, w.Fault(op, key, s.Reclassify(rule, w), r.Code, r.Message, cmp.Or(requestID(w.Header), strings.TrimSpace(r.Request)), s.Clock.Now()))
 }

@@ -101,6 +101,9 @@ func (o *options) parseChoices(l store.Location) error {
 			return err
 		}
 	}
+	if o.bound && l.Options.Get("path_style") == "" {
+		o.pathStyle = false // the default of a local endpoint
+	}
 	if o.bound && o.pathStyle {
 		return fmt.Errorf("bound_domain and path_style cannot be used together")
 	}

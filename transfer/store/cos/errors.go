@@ -97,7 +97,7 @@ func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 	case !known && w.Status == http.StatusPaymentRequired:
 		rule = wire.Rule{Class: store.Auth, Hint: hintArrears}
 	case !known:
-		rule = wire.RuleOfStatus(w.Status)
+		rule = wire.RuleOfUnknownCode(w.Status, r.Code)
 	}
 	return wire.NameDenied(permissions, w.Fault(op, key, s.Reclassify(rule, w), r.Code, r.Message, cmp.Or(requestID(w.Header), r.Request), s.Clock.Now()))
 }

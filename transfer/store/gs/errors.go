@@ -112,7 +112,7 @@ func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 	rule, known := ruleOfMessage(w.Status, parsed.Message)
 	if !known {
 		if rule, known = ruleOf(parsed.Code); !known {
-			rule = wire.RuleOfStatus(w.Status)
+			rule = wire.RuleOfUnknownCode(w.Status, parsed.Code)
 		}
 	}
 	if w.Status == http.StatusUnauthorized {

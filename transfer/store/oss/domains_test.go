@@ -135,3 +135,35 @@ func TestWrongClock(t *testing.T) {
 		}
 	}
 }
+
+func TestCustomDomainWithoutItsOption(t *testing.T) {
+	_, open := vendors(t, oss.Options{})
+	s := open("photos", "endpoint", "http://files.example.com", "region", "cn-hangzhou")
+	s.Client.Transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
+		return nil, &net.DNSError{Name: "photos.files.example.com", IsNotFound: true}
+	}
+	if _, err := s.Check(t.Context()); store.ClassOf(err) != store.Misconfigured || !strings.Contains(err.Error(), "bound_domain=true") {
+		t.Errorf("Check() error = %v, want a configuration error that names bound_domain=true", err)
+	}
+	if s := open("photos", "endpoint", "localhost", "bound_domain", "true", "region", "cn-hangzhou"); s.base.Path != "" {
+		t.Errorf("path of a bound local endpoint = %q, want none", s.base.Path)
+	}
+}
+
+// The IDs are from https://help.aliyun.com/zh/oss/regions-and-endpoints.
+func TestFinanceCloudIsSignedForItsRegionID(t *testing.T) {
+	_, open := vendors(t, oss.Options{})
+	for _, c := range []struct {
+		options []string
+		want    string
+	}{
+		{[]string{"endpoint", "oss-cn-shanghai-finance-1-pub.aliyuncs.com"}, "cn-shanghai-finance-1"},
+		{[]string{"region", "oss-cn-beijing-finance-1-pub"}, "cn-beijing-finance-1"},
+		{[]string{"endpoint", "oss-cn-hzjbp-a-internal.aliyuncs.com"}, "cn-hangzhou-finance"},
+		{[]string{"endpoint", "oss-cn-szfinance.aliyuncs.com", "region", "cn-szfinance"}, "cn-szfinance"},
+	} {
+		if got := open("photos", c.options...).signer.region; got != c.want {
+			t.Errorf("signing region for %q = %q, want %q", c.options, got, c.want)
+		}
+	}
+}

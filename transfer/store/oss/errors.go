@@ -52,6 +52,8 @@ func ruleOf(code string) (wire.Rule, bool) {
 		return wire.NewRule(store.Precondition, "")
 	case "InternalError", "RequestTimeout", "IncompleteBody", "ConnectionTimeout", "ObjectAlreadyExists":
 		return wire.NewRule(store.Transient, "")
+	case "BadRequest": // retried by oss/retry/retryable_error.go in https://github.com/aliyun/alibabacloud-oss-go-sdk-v2
+		return wire.NewRule(store.Transient, "")
 	case "InvalidDigest", "BadDigest":
 		// Our checksum headers are well-formed, so the content must differ.
 		return wire.NewRule(store.Mismatch, "")
@@ -111,7 +113,7 @@ func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 	case r.Code == "InvalidArgument" && strings.Contains(r.Message, "signing region"):
 		rule = wire.Rule{Class: store.Misconfigured, Hint: hintRegion}
 	case !known:
-		rule = wire.RuleOfStatus(w.Status)
+		rule = wire.RuleOfUnknownCode(w.Status, r.Code)
 	}
 	e := wire.NameDenied(permissions, w.Fault(op, key, s.Reclassify(rule, w), r.Code, r.Message, requestID(w.Header), s.Clock.Now()))
 	if r.EC != "" {
@@ -126,6 +128,7 @@ func (s *Store) hintWaysIn() string {
 	region := cmp.Or(s.opts.region, "REGION")
 	return "accounts opened since 2025-03-20 cannot access their buckets through the public endpoint: bind a custom domain to the bucket and set " +
 		"endpoint=files.example.com, bound_domain=true and region=" + region +
+		"; the domain needs its own certificate, or http:// in the endpoint" +
 		"; or, from within the region, set endpoint=oss-" + region + "-internal" + vendorDomain
 }
 

@@ -42,6 +42,7 @@ func TestErrorsAreClassified(t *testing.T) {
 		{Status: 400, Code: "ExternalRedirectForbidden", Class: store.Permanent, Hint: "bound_domain=true"},
 		{Status: 403, Code: "RequestTimeTooSkewed", Class: store.Misconfigured, Hint: "clock"},
 		{Status: 403, Code: "InvalidObjectState", Class: store.Archived, Hint: "restore"},
+		{Status: 400, Code: "BadRequest", Class: store.Transient, Wait: providertest.RetryAfter},
 		{Status: 400, Code: "InvalidArgument", Message: "Invalid signing region in Authorization header.", Class: store.Misconfigured, Hint: "region"},
 		{Status: 400, Code: "InvalidArgument", Class: store.Permanent},
 		{Status: 404, Code: "NoSuchKey", Class: store.NotFound},

@@ -74,7 +74,7 @@ func openBy(cfg store.Config, finder wire.KeyFinder) (*Store, error) {
 	s := &Store{
 		Base: base, opts: opts, role: cfg.Role,
 		base: wire.BucketURL(opts.endpoint, cfg.Location.Bucket, opts.pathStyle, opts.bound), api: newSDK(),
-		signer: signer{bucket: cfg.Location.Bucket, region: opts.region, v1: opts.v1},
+		signer: signer{bucket: cfg.Location.Bucket, region: opts.signingRegion, v1: opts.v1},
 	}
 	s.Bind(finder, s.Client, s.base, cfg.Guard)
 	s.Files = cfg.CredentialFiles

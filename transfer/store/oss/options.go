@@ -21,6 +21,8 @@ type options struct {
 	bound     bool   // the endpoint is a custom domain bound to the bucket
 	follow    bool   // copy the targets of symbolic links
 	listOrder wire.ListOrder
+	// signingRegion is the ID of region, which differs from the name in some hosts.
+	signingRegion string
 	// forbidOverwrite makes the creation of an object conditional, which OSS limits to a lower rate.
 	forbidOverwrite bool
 }
@@ -79,6 +81,7 @@ func (o *options) parseEndpoint(text, region string) error {
 	if strings.ContainsAny(region, " /:.") {
 		return fmt.Errorf("invalid region %q: expected a name such as cn-hangzhou", region)
 	}
+	bothGiven := text != "" && region != ""
 	if text == "" {
 		if region == "" {
 			return fmt.Errorf("a region or endpoint is required, such as region=cn-hangzhou or endpoint=oss-cn-hangzhou.aliyuncs.com")
@@ -92,6 +95,10 @@ func (o *options) parseEndpoint(text, region string) error {
 	o.endpoint = u
 	if o.region = region; region == "" {
 		o.region = regionOf(o.endpoint.Hostname())
+	}
+	o.signingRegion = o.region
+	if !bothGiven {
+		o.signingRegion = regionID(o.region)
 	}
 	o.pathStyle = wire.IsLocal(o.endpoint.Hostname()) || privateLink.MatchString(o.endpoint.Hostname())
 	return nil
@@ -122,6 +129,9 @@ func (o *options) parseChoices(l store.Location) (err error) {
 		if err := wire.ParseBool(l, name, into); err != nil {
 			return err
 		}
+	}
+	if o.bound && l.Options.Get("path_style") == "" {
+		o.pathStyle = false // the default of a local endpoint
 	}
 	if o.bound && o.pathStyle {
 		return fmt.Errorf("bound_domain and path_style cannot be used together")

@@ -20,3 +20,17 @@ func locateRegion(l store.Location, listed string) (endpoint, region string, ok 
 	}
 	return endpoint, region, true
 }
+
+// regionID returns the ID of the region that has the given name in a host. The two differ in the
+// Finance Cloud (https://help.aliyun.com/zh/oss/regions-and-endpoints).
+func regionID(inHost string) string {
+	switch inHost {
+	case "cn-hzfinance", "cn-hzjbp", "cn-hzjbp-a", "cn-hzjbp-b":
+		return "cn-hangzhou-finance"
+	case "cn-szfinance", "cn-shenzhen-finance":
+		return "cn-shenzhen-finance-1"
+	case "cn-shanghai-finance":
+		return "cn-shanghai-finance-1"
+	}
+	return strings.TrimSuffix(inHost, "-pub")
+}

@@ -101,6 +101,8 @@ func ruleOf(code int, message string, status int) wire.Rule {
 	case status == http.StatusUnauthorized && code == 0:
 		// a response to HEAD has no error code
 		return wire.Rule{Class: store.Auth, Hint: wire.HintUSSAccess}
+	case code != 0:
+		return wire.RuleOfUnknownCode(status, strconv.Itoa(code))
 	}
 	return wire.RuleOfStatus(status)
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -62,6 +63,8 @@ type Caller struct {
 	// the credentials were rejected and Sign will now use newer ones. In that case, a request
 	// without a Body is sent once more.
 	Reauthorize func(req *http.Request, status int) bool
+	// Hint, if not nil, returns the hint for a request that got no response, or "" for the usual one.
+	Hint func(err error) string
 }
 
 // Exchange sends a request. It returns exactly one of three results: a successful response, an
@@ -90,15 +93,28 @@ func (c *Caller) exchange(
 		}
 		again := false
 		switch {
+		case err != nil:
+			err = c.withHint(ctx, r, err)
 		case refused != nil:
 			again = c.observe(req, refused.Status, refused.Header)
-		case err == nil:
+		default:
 			c.observe(req, resp.StatusCode, resp.Header)
 		}
 		if !again || !first || r.Body != nil {
 			return resp, data, refused, err
 		}
 	}
+}
+
+// withHint returns err, which it classifies if the provider has a hint for it.
+func (c *Caller) withHint(ctx context.Context, r *Request, err error) error {
+	if c.Hint == nil || ctx.Err() != nil {
+		return err
+	}
+	if hint := c.Hint(err); hint != "" {
+		return &store.Error{Op: r.Op, Key: r.Key, Class: store.Misconfigured, Hint: hint, Err: err}
+	}
+	return err
 }
 
 // observe passes a response to the provider's hooks, and returns the result of Reauthorize.
@@ -232,7 +248,16 @@ func (c *Caller) Read(ctx context.Context, r Request, doc any) (http.Header, err
 
 // NewRequest returns an HTTP request without a body.
 func NewRequest(method string, u *url.URL, header http.Header) *http.Request {
-	return &http.Request{Method: method, URL: u, Host: u.Host, Header: header, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1}
+	return &http.Request{Method: method, URL: u, Host: hostHeader(u), Header: header, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1}
+}
+
+// hostHeader returns the host of u without the scheme's default port. Signatures cover the header, and
+// proxies remove that port. See SanitizeHostForHeader in https://github.com/aws/aws-sdk-go-v2.
+func hostHeader(u *url.URL) string {
+	if u.Scheme == "https" {
+		return strings.TrimSuffix(u.Host, ":443")
+	}
+	return strings.TrimSuffix(u.Host, ":80")
 }
 
 // AttachDocument sets an in-memory document as the body of req.

@@ -22,6 +22,7 @@ const (
 	CauseRenewed           // the credentials were rejected, but a retry will use other ones
 	CauseCredentials       // the credentials were rejected, and the hint has a remedy of its own
 	CauseMaybeRights       // a permission may be missing, and the hint names the other possibilities
+	CauseUnknownCode       // the request was refused with an error code that the provider does not know
 )
 
 // Hints that state a cause in the terms of one vendor.
@@ -43,6 +44,7 @@ var causes = map[string]Cause{
 	HintAzureKey: CauseKeys, HintAzureAccess: CauseMaybeRights,
 	HintGoogleKey: CauseCredentials, HintGoogleToken: CauseCredentials,
 	HintUSSPassword: CauseKeys, HintUSSOperator: CauseCredentials, HintUSSAccess: CauseMaybeRights,
+	hintUnknownCode: CauseUnknownCode,
 }
 
 // Cause returns the cause of the errors that r applies to.

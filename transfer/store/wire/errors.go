@@ -72,6 +72,19 @@ func RuleOfStatus(status int) Rule {
 	return Rule{store.Permanent, ""}
 }
 
+// hintUnknownCode is the hint for a refusal whose error code is not in the provider's table.
+const hintUnknownCode = "look up this error code in the provider's documentation"
+
+// RuleOfUnknownCode is like RuleOfStatus, for a response whose error code the provider does not know.
+// Such a code is no evidence of a missing permission. code may be "".
+func RuleOfUnknownCode(status int, code string) Rule {
+	rule := RuleOfStatus(status)
+	if code != "" && rule.Cause() == CauseRights {
+		rule.Hint = hintUnknownCode
+	}
+	return rule
+}
+
 // maxErrorBody is the maximum number of bytes read from an error response.
 const maxErrorBody = 64 << 10
 
