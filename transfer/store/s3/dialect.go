@@ -31,12 +31,18 @@ var dialects = [...]dialect{
 		scheme: "obs", vendor: "Huawei Cloud OBS", host: "obs.*.myhuaweicloud.com", others: ".myhuaweicloud.com",
 		source: "https://support.huaweicloud.com/intl/en-us/productdesc-obs/obs_03_0152.html",
 		// The native API uses WARM and COLD, but the S3-compatible API uses Amazon's names.
-		classes: threeClasses(class{name: "WARM", word: "STANDARD_IA"}, class{name: "COLD", word: "GLACIER"}),
+		// The last two are from obs/type.go in https://github.com/huaweicloud/huaweicloud-sdk-go-obs.
+		classes: append(threeClasses(class{name: "WARM", word: "STANDARD_IA"}, class{name: "COLD", word: "GLACIER"}),
+			class{name: "DEEP_ARCHIVE", tier: store.TierDeepArchive}, class{name: "INTELLIGENT_TIERING", tier: store.TierStandard}),
 	},
 	{
 		scheme: "ks3", vendor: "Kingsoft Cloud KS3", host: "ks3-*.ksyuncs.com", others: ".ksyuncs.com",
-		source:  "https://docs.ksyun.com/documents/6762",
-		classes: threeClasses(class{name: "STANDARD_IA"}, class{name: "ARCHIVE"}),
+		source: "https://docs.ksyun.com/documents/6762",
+		// DEEP_IA and DEEP_COLD_ARCHIVE are from service/s3/const.go in the vendor's SDK. The tiers of the
+		// last three, and the name COLD_ARCHIVE, are only our belief.
+		classes: append(threeClasses(class{name: "STANDARD_IA"}, class{name: "ARCHIVE"}),
+			class{name: "DEEP_IA", tier: store.TierCold}, class{name: "COLD_ARCHIVE", tier: store.TierArchive},
+			class{name: "DEEP_COLD_ARCHIVE", tier: store.TierDeepArchive}),
 		// The vendor's SDK signs for "BEIJING" at ks3-cn-beijing (README.md and internal/signer/v4 in
 		// https://github.com/ks3sdklib/aws-sdk-go). The other pairs are from
 		// https://github.com/juicedata/juicefs/blob/main/pkg/object/ks3.go.

@@ -79,10 +79,22 @@ func (s *Store) noteConfirmed(h http.Header) {
 // The hints for objects that are encrypted with a customer-provided key
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ServerSideEncryptionCustomerKeys.html).
 const (
-	adviceSSEC    = "a customer-provided key (SSE-C); give that key as source.sse_c_key or destination.sse_c_key, or exclude the object"
-	hintSSEC      = "the object is encrypted with " + adviceSSEC
-	hintMaybeSSEC = "a response to HEAD gives no reason, but the object may be encrypted with " + adviceSSEC
+	hasCustomerKey  = "the object is encrypted with a customer-provided key (SSE-C)"
+	giveCustomerKey = "give that key as source.sse_c_key or destination.sse_c_key, or exclude the object"
 )
+
+// hintSSEC returns the hint for such an object. It includes the changes without which useCustomerKey
+// would refuse the key.
+func (s *Store) hintSSEC() string {
+	hint := hasCustomerKey + "; " + giveCustomerKey
+	if s.base.Scheme != "https" {
+		hint += "; that key requires an https endpoint"
+	}
+	if s.writes.Options.SSE != "" || s.writes.Options.KMSKeyID != "" {
+		hint += "; that key cannot be used with the options sse and sse_kms_key_id"
+	}
+	return hint
+}
 
 // explainEncryption returns a more specific rule for an error that concerns encryption or the acl
 // option. It returns any other rule unchanged.
@@ -91,9 +103,7 @@ func (s *Store) explainEncryption(op string, r *responseError, rule wire.Rule) w
 	rejected := rule.Class == store.Permanent
 	switch options := s.writes.Options; {
 	case rejected && r.mentions("stored using a form of server side encryption"): // Amazon S3 and MinIO
-		rule.Hint = hintSSEC
-	case rejected && r.status == http.StatusBadRequest && r.code == "" && op == "stat":
-		rule.Hint = hintMaybeSSEC
+		rule.Hint = s.hintSSEC()
 	case creates && options.ACL != "" && r.code == "AccessControlListNotSupported":
 		return wire.Rule{Class: store.Misconfigured, Hint: "the bucket does not allow ACLs; remove the acl option, or set acl=bucket-owner-full-control"}
 	case creates && op != "copy" && rejected && options.SSE != "" && r.isAboutEncryption():

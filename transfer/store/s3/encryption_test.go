@@ -23,6 +23,9 @@ func TestReadOfCustomerEncryptedObjectIsExplained(t *testing.T) {
 		if store.ClassOf(err) != store.Permanent || !strings.Contains(err.Error(), "SSE-C") {
 			t.Errorf("%s() error = %v, want a permanent error that mentions SSE-C", op, err)
 		}
+		if err != nil && !strings.Contains(err.Error(), "https") {
+			t.Errorf("%s() error = %v, want it to say that a key needs https", op, err)
+		}
 	}
 }
 
@@ -105,6 +108,19 @@ func TestAnyResponseOfAnUploadConfirmsItsEncryption(t *testing.T) {
 		}
 		if got, want := s.WritePolicy().Unconfirmed, confirming == "none"; got != want {
 			t.Errorf("confirmed by requests with %s: Unconfirmed = %v, want %v", confirming, got, want)
+		}
+	}
+}
+
+func TestBare400IsExplainedByGet(t *testing.T) {
+	for _, c := range []struct{ code, message, want string }{
+		{"XMinioInvalidObjectName", "Object name contains unsupported characters.", "unsupported characters"}, // observed on MinIO
+		{"", "", "HTTP 400"},
+	} {
+		s := openFake(t, "", func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusBadRequest, c.code, c.message) })
+		_, err := s.Stat(t.Context(), "a//b")
+		if store.ClassOf(err) != store.Permanent || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "SSE-C") {
+			t.Errorf("Stat() error = %v, want a permanent error with %q and without SSE-C", err, c.want)
 		}
 	}
 }

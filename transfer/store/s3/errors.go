@@ -29,6 +29,9 @@ const hintRequestSize = "the server or its proxy limits the size of a request; "
 // It covers the codes at https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html and
 // those of versitygw, MinIO and Ceph.
 func ruleOf(code string) (wire.Rule, bool) {
+	if rejectsPathStyle(code) {
+		return wire.NewRule(store.Misconfigured, hintPathStyle)
+	}
 	switch code {
 	case "AccessDenied", "AllAccessDisabled", "UnauthorizedAccess", "Forbidden":
 		return wire.NewRule(store.Auth, wire.HintRights)
@@ -73,9 +76,6 @@ func ruleOf(code string) (wire.Rule, bool) {
 	case "PublicEndpointForbidden": // https://www.alibabacloud.com/help/en/oss/user-guide/0048-00000401
 		return wire.NewRule(store.Misconfigured, "accounts opened at Alibaba Cloud since 2025-03-20 cannot access their buckets through the public endpoint: use oss:// with "+
 			"bound_domain=true, or use the -internal endpoint from within the region")
-	case "PathStyleDomainForbidden", "SecondLevelDomainForbidden", "VirtualHostDomainRequired":
-		// These codes come from Tencent, Alibaba and Huawei.
-		return wire.NewRule(store.Misconfigured, "this endpoint requires virtual-hosted-style requests; set path_style=false")
 	case "InDebt", "InDebtOverdue", "InArrearOrInsufficientBalance":
 		// These codes come from Alibaba and Huawei
 		// (https://support.huaweicloud.com/api-obs/obs_errorcode_0002.md).
@@ -140,7 +140,7 @@ var expectedRegion = regexp.MustCompile(`expecting '([A-Za-z0-9_-]{1,64})'`)
 func (s *Store) classify(op, key string, r *responseError) *store.Error {
 	rule, known := ruleOf(r.code)
 	if !known {
-		rule = wire.RuleOfStatus(r.status)
+		rule = wire.RuleOfUnknownCode(r.status, r.code)
 	}
 	if r.status == http.StatusRequestEntityTooLarge && (op == "put" || op == opUploadPart) {
 		rule.Hint = hintRequestSize

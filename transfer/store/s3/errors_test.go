@@ -266,3 +266,14 @@ func TestLocationsAreRepeatedAsTyped(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownCodeIsNotBlamedOnPermissions(t *testing.T) {
+	s := openFake(t, "", func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusForbidden, "SomethingNew", "No.") })
+	_, err := s.Check(t.Context())
+	if !store.IsDenied(err) || !store.IsUnexplained(err) {
+		t.Fatalf("Check() error = %v, want an unexplained denial", err)
+	}
+	if text := err.Error(); strings.Contains(text, "permission") || strings.Contains(text, "needs") {
+		t.Errorf("Check() error = %v, want it to name no permission", err)
+	}
+}

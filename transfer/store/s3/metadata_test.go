@@ -254,7 +254,9 @@ func TestFitOfVendors(t *testing.T) {
 		{"s3", store.StorageClass{Name: "Cold", Tier: store.TierCold}, "GLACIER_IR", 0},
 		{"obs", store.StorageClass{Name: "GLACIER", Tier: store.TierArchive}, "COLD", 0},
 		{"obs", store.StorageClass{Name: "GLACIER_IR", Tier: store.TierCold}, "WARM", 1},
-		{"ks3", store.StorageClass{Name: "DEEP_ARCHIVE", Tier: store.TierDeepArchive}, "ARCHIVE", 1},
+		{"ks3", store.StorageClass{Name: "DEEP_ARCHIVE", Tier: store.TierDeepArchive}, "DEEP_COLD_ARCHIVE", 0},
+		{"obs", store.StorageClass{Name: "DEEP_ARCHIVE", Tier: store.TierDeepArchive}, "DEEP_ARCHIVE", 0},
+		{"jss", store.StorageClass{Name: "DEEP_ARCHIVE", Tier: store.TierDeepArchive}, "GLACIER", 1},
 	} {
 		s := dialectAt(t, "http://127.0.0.1:1", c.scheme)
 		m, lost := s.Fit(store.Metadata{Class: c.from})

@@ -53,6 +53,7 @@ type Store struct {
 	// routeChecked is set once a response has confirmed the route, or would have corrected it.
 	routeChecked atomic.Bool
 	server       atomic.Pointer[serverFacts] // nil before the first response
+	addressing   addressing
 
 	base   url.URL // the bucket's URL in the configured region
 	client *wire.Client
@@ -160,6 +161,7 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 		sums:       sumState{first: newProbeGate(), parts: newProbeGate(), bare: newProbeGate()},
 	}
 	s.now = s.clock.Now
+	s.addressing.explicit = opts.pathStyle != nil
 	s.writes.Dialect, s.writes.Options = writeDialect(), opts.writes
 	// The parts of a resumed upload are listed before any response shows the encryption.
 	s.sums.etagOpaque.Store(cfg.Role == store.RoleDestination && s.writes.Dialect.UsesKMS(opts.writes))
@@ -188,7 +190,8 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 	// Check only an endpoint that the job sets. Any other endpoint is AWS or was configured by the
 	// machine's owner. A proxy is checked in either case.
 	ring.mayLeave = func() error {
-		return client.CheckToken(cfg.Guard, &s.base, trustedHosts(&s.base, opts.endpoint)...)
+		to := cmp.Or(s.addressing.candidate.Load(), &s.base)
+		return client.CheckToken(cfg.Guard, to, trustedHosts(to, opts.endpoint)...)
 	}
 	if err := s.resolve(ctx); err != nil {
 		return nil, err
@@ -299,7 +302,7 @@ func signingRegion(opts options, conf aws.Config) string {
 // resolve sets the bucket's URL and the first route.
 func (s *Store) resolve(ctx context.Context) (err error) {
 	o := s.api.Options()
-	if s.base, err = s.bucketURL(ctx, aws.ToString(o.BaseEndpoint), o.Region); err != nil {
+	if s.base, err = s.bucketURL(ctx, aws.ToString(o.BaseEndpoint), o.Region, o.UsePathStyle); err != nil {
 		return &store.Error{Op: "open", Class: store.Misconfigured, Hint: hintRegion, Err: fmt.Errorf("resolve endpoint: %w", err)}
 	}
 	s.route.Store(&route{host: s.base.Host, signer: signer{region: s.region}})
@@ -308,10 +311,10 @@ func (s *Store) resolve(ctx context.Context) (err error) {
 
 // bucketURL returns the bucket's URL from the SDK's endpoint resolver. endpoint is "" for Amazon's
 // default.
-func (s *Store) bucketURL(ctx context.Context, endpoint, region string) (url.URL, error) {
+func (s *Store) bucketURL(ctx context.Context, endpoint, region string, inPath bool) (url.URL, error) {
 	o := s.api.Options()
 	params := s3.EndpointParameters{
-		Region: &region, ForcePathStyle: &o.UsePathStyle,
+		Region: &region, ForcePathStyle: &inPath,
 		UseFIPS:      aws.Bool(o.EndpointOptions.UseFIPSEndpoint == aws.FIPSEndpointStateEnabled),
 		UseDualStack: aws.Bool(o.EndpointOptions.UseDualStackEndpoint == aws.DualStackEndpointStateEnabled),
 	}
@@ -346,8 +349,15 @@ func (s *Store) Abilities() store.Capabilities {
 // object.
 func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 	return wire.Single(s.path, &s.prefix, func(key string) error {
+		used := s.route.Load()
 		_, err := s.Stat(ctx, key)
-		return wire.Explained(ctx, err, s.Check)
+		err = wire.Explained(ctx, err, s.Check)
+		if err != nil && s.route.Load().virtual != used.virtual {
+			// A response to HEAD has no error code, so only Check has found the addressing style.
+			_, err = s.Stat(ctx, key)
+			err = wire.Explained(ctx, err, s.Check)
+		}
+		return err
 	})
 }
 

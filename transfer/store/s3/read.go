@@ -20,7 +20,7 @@ func (s *Store) Stat(ctx context.Context, key string) (store.Object, error) {
 func (s *Store) head(ctx context.Context, op, key, ifMatch string) (store.Object, error) {
 	resp, refused, err := s.readVersion(ctx, request{op: op, method: http.MethodHead, key: key}, ifMatch)
 	if refused != nil {
-		return store.Object{}, s.classify(op, key, refused)
+		return store.Object{}, s.classify(op, key, s.explainHead(ctx, op, key, refused))
 	}
 	if err != nil {
 		return store.Object{}, s.wrap(ctx, op, key, err)
@@ -38,6 +38,27 @@ func (s *Store) head(ctx context.Context, op, key, ifMatch string) (store.Object
 	}
 	o.Archived = isArchived(resp.Header, o.Meta.Class)
 	return o, nil
+}
+
+// explainHead returns the error response to a HEAD request, with its reason if that can be found. A 400
+// has many causes, such as an invalid key or SSE-C, and only the response to a GET names one.
+func (s *Store) explainHead(ctx context.Context, op, key string, head *responseError) *responseError {
+	if head.status != http.StatusBadRequest || head.code != "" {
+		return head
+	}
+	header := make(http.Header, 8)
+	wire.SetRange(header, store.OpenOptions{Length: 1})
+	resp, get, _ := s.exchange(ctx, request{op: op, method: http.MethodGet, key: key, header: header})
+	if resp != nil {
+		_ = resp.Body.Close() // The server may have ignored the range.
+	}
+	if get == nil || get.status != head.status {
+		return head
+	}
+	if rule, known := ruleOf(get.code); known && rule.Class != store.Permanent {
+		return head // Check explains the problems of the whole store.
+	}
+	return get
 }
 
 // objectOf builds an Object from the response headers.

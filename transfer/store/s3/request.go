@@ -29,6 +29,7 @@ type request struct {
 
 	document []byte   // a body that is used instead of body, and leaves the response to the caller
 	url      *url.URL // replaces key, bucket and query if not nil; the host is ignored
+	hosted   bool     // url is already that of a virtual-hosted route
 	slow     bool     // use the long timeout, for a server-side copy or assembly
 }
 
@@ -46,6 +47,7 @@ func (s *Store) do(ctx context.Context, r request) (*http.Response, error) {
 // exactly one of the following: a successful response, an error response, or an error that may be
 // unclassified.
 func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *responseError, error) {
+	firstURL := r.url
 	for redirects := 1; ; redirects++ {
 		if err := ctx.Err(); err != nil {
 			return nil, nil, err
@@ -70,7 +72,12 @@ func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *respo
 		if refused.status == http.StatusNotFound { // Other errors may come from a proxy.
 			s.noteServer(refused.header)
 		}
-		target, err := s.redirect(ctx, req, via, refused)
+		var target *url.URL
+		if rejectsPathStyle(refused.code) {
+			target, err = req.URL, s.learnAddressing(ctx, r, via, refused)
+		} else {
+			target, err = s.redirect(ctx, req, via, refused)
+		}
 		switch {
 		case err != nil:
 			return nil, nil, err
@@ -81,7 +88,10 @@ func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *respo
 		case !r.body.CanRepeat():
 			return nil, nil, wire.Redirected(r.op, r.key, refused.status)
 		}
-		r.url, r.header = target, unsigned(req.Header)
+		r.url, r.header, r.hosted = target, unsigned(req.Header), via.virtual != nil
+		if !r.hosted && s.route.Load().virtual != nil { // The path of an earlier redirect does not apply there.
+			r.url = firstURL
+		}
 	}
 }
 
@@ -147,6 +157,9 @@ func (s *Store) checkKey(method, full string) error {
 
 func (s *Store) sign(ctx context.Context, r request, u *url.URL, via *route) (*http.Request, error) {
 	u.Host = via.host
+	if via.virtual != nil && !r.hosted {
+		s.moveToHost(u, via)
+	}
 	header := r.header
 	if header == nil {
 		header = make(http.Header, 8)

@@ -16,6 +16,8 @@ import (
 type route struct {
 	host   string
 	signer signer
+	// virtual is the bucket's URL once the store has given up path-style requests; see addressing.go.
+	virtual *url.URL
 }
 
 // regionName matches a region that is safe in a host name and in a header. A server chooses the text.
@@ -61,13 +63,13 @@ func (s *Store) moveTo(ctx context.Context, region string, from *route) {
 	if region == from.signer.region || !regionName.MatchString(region) {
 		return
 	}
-	to := &route{host: from.host, signer: signer{region: region}}
+	to := &route{host: from.host, virtual: from.virtual, signer: signer{region: region}}
 	if s.aws {
 		endpoint, ok := amazonEndpointIn(s.identity.endpoint, region)
 		if !ok {
 			return
 		}
-		base, err := s.bucketURL(ctx, endpoint, region)
+		base, err := s.bucketURL(ctx, endpoint, region, s.api.Options().UsePathStyle)
 		if err != nil {
 			return
 		}

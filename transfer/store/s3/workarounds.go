@@ -18,6 +18,7 @@ func (s *Store) Workarounds() []string {
 		applies bool
 		text    string
 	}{
+		{s.route.Load().virtual != nil, usesVirtualHost},
 		{s.conditions.state.Load() == headerRejected, "the server rejects conditional writes, so each key is checked just before its write"},
 		{s.reads.versions.Load() == versionsRefused, "the server rejects If-Match on reads, so the ETag of each response is compared"},
 		{s.reads.firstVersion.Load(), "the server lacks ListObjectsV2, so ListObjects is used"},
