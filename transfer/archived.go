@@ -21,6 +21,9 @@ const (
 // Job.Archived.
 const hintArchived = `set "archived: restore" in the job file to restore archived objects and wait for them, or "archived: skip" to skip them`
 
+// hintArchivedVersions replaces hintArchived in a job with histories, which rejects archived: restore.
+const hintArchivedVersions = "restore the archived versions first"
+
 // settleArchived applies Job.Archived to the result of an object that failed because it is
 // archived. A restore takes hours, so the object counts as failed for now. A later retry either
 // finds it readable or requests the restore again.
@@ -36,7 +39,11 @@ func (t *taskRun) settleArchived(ctx context.Context, src *store.Object, done *k
 		}
 		done = now
 	default:
-		done.Record.Reason += "; " + hintArchived
+		hint := hintArchived
+		if t.job.Histories != nil {
+			hint = hintArchivedVersions
+		}
+		done.Record.Reason += "; " + hint
 	}
 	done.Counts.BytesMoved = moved
 	return done, nil

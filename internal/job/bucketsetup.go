@@ -18,7 +18,7 @@ import (
 // SetUpBucket does the work that the destination bucket of j is waiting for. It checks the source
 // first, so that a job which cannot run creates nothing.
 func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spec, commit protocol.CommitBucket) error {
-	s = s.Sorted(j.Unordered).For(spec)
+	s = s.forJob(j, spec)
 	src, err := a.OpenSide(ctx, s.Source, hex.EncodeToString(j.Nonce), 1)
 	if err != nil {
 		return err

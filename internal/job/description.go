@@ -176,7 +176,11 @@ func describeSide(s *fsm.Side) sideDescription {
 // DescribeForNode returns the configuration to send to a node. It contains the secrets in plain
 // text. Its URLs are absolute, and are escaped so that the node does not reject them as typos.
 func DescribeForNode(stores store.Registry, job *conf.Job, ends Sides) Description {
-	d := Describe(SpecOf(stores, job, ends))
+	spec := SpecOf(stores, job, ends)
+	if ends.Destination != nil {
+		spec.RenameTo = ends.Destination.Name // The name may have come from the URL, which no longer has it.
+	}
+	d := Describe(spec)
 	d.Source.reveal(ends.Source)
 	if ends.Destination != nil {
 		d.Destination.reveal(ends.Destination)

@@ -29,7 +29,7 @@ func (s Sides) For(spec fsm.Spec) Sides {
 	source.needs = sideNeeds{deletes: spec.Delete.Mode != "", at: spec.At}
 	source.needs.deleted = spec.Versions == fsm.VersionsAll && source.At.Path != "" && !strings.HasSuffix(source.At.Path, "/")
 	source.needs.noListing = spec.Filter.KeysFrom != "" && !source.needs.deletes
-	if !source.needs.deletes && spec.Type != fsm.TypeList {
+	if acceptsKeyList(&spec) {
 		source.needs.advice = "without that permission, name a single object, or list the keys with --files-from (job key filter.keys_from)"
 	}
 	s.Source = &source
@@ -45,11 +45,34 @@ func (s Sides) For(spec fsm.Spec) Sides {
 		destination.needs.advice = "a job that deletes, keeps newer objects or makes backups cannot do without that permission"
 	case spec.Compare == "always":
 		destination.needs.noListing = true
+	case spec.Versions == fsm.VersionsAll:
+		destination.needs.advice = "a job that copies all versions cannot do without that permission"
+	case spec.Migration.Check:
+		destination.needs.advice = "a migration cannot check its copies without that permission"
 	default:
 		destination.needs.advice = "if the credentials may only write, use --set compare=always, which overwrites existing objects"
 	}
 	s.Destination = &destination
 	return s
+}
+
+// forJob is like For, for a job in the state.
+func (s Sides) forJob(j *fsm.Job, spec fsm.Spec) Sides {
+	if j.Child != nil { // The user can edit only the parent.
+		spec.Buckets.All = true
+	}
+	return s.Sorted(j.Unordered).For(spec)
+}
+
+// acceptsKeyList reports whether a key list could replace the listing of a job's source.
+func acceptsKeyList(spec *fsm.Spec) bool {
+	switch {
+	case spec.Type == fsm.TypeList, spec.Delete.Mode != "", spec.Versions == fsm.VersionsAll:
+		return false
+	case spec.Buckets.All, spec.Watch.Enabled(), len(spec.Filter.ExcludeIfPresent) > 0:
+		return false
+	}
+	return true
 }
 
 // ForCleanup returns a copy of s that can be opened without permission to list, for aborting uploads.
@@ -108,8 +131,9 @@ type adviceError struct {
 	advice string
 }
 
+// withAdvice adds advice to err, unless the store has given no reason on which advice could rest.
 func withAdvice(err error, advice string) error {
-	if advice == "" {
+	if advice == "" || store.IsUnexplained(err) {
 		return err
 	}
 	return &adviceError{err, advice}

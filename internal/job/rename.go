@@ -13,21 +13,23 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/azblob"
 )
 
 // setName sets the Name of a destination. If its URL names an object, that leaves the directory in
 // At.
 func setName(job *conf.Job, d *Side) error {
 	d.Name = job.RenameTo
+	typed, _, _ := strings.Cut(job.Destination.URL, "?")
+	dir, name := path.Split(d.At.Path)
+	isDirectory := name == "" || namesDirectory(typed)
 	switch {
 	case d.Name != "" && (job.Renames || job.Buckets.All):
 		return exitcode.UsageError(job.Fail("rename_to", "requires one object as the source, and a directory as the destination", ""))
+	case d.Name == "" && !isDirectory && d.isOneObject():
 	case !job.Renames:
 		return nil
-	}
-	typed, _, _ := strings.Cut(job.Destination.URL, "?")
-	dir, name := path.Split(d.At.Path)
-	if name == "" || namesDirectory(typed) {
+	case isDirectory:
 		command := "brigade copy"
 		if job.Move.Enabled {
 			command = "brigade move"
@@ -37,6 +39,26 @@ func setName(job *conf.Job, d *Side) error {
 	d.At.Path, d.Name = dir, name
 	d.At = Canonical(d.At)
 	return nil
+}
+
+// isOneObject reports whether the side's credentials are valid for a single object.
+func (s *Side) isOneObject() bool { return s.At.Scheme == "azblob" && azblob.IsBlobSAS(s.Credentials) }
+
+// WritesOneObject reports whether a job's destination names an object because its credentials are valid
+// for only that one. It leaves errors to ResolveSides.
+func (a *Env) WritesOneObject(job *conf.Job) bool {
+	if s, _ := a.RemoteSide(store.RoleDestination, job.Destination.URL); s != nil {
+		return s.isOneObject()
+	}
+	at, err := store.Parse(job.Destination.URL)
+	if err != nil || at.Scheme != "azblob" {
+		return false
+	}
+	if !job.Destination.SecretKey.IsZero() || !job.Destination.SessionToken.IsZero() {
+		return false // The reference may name a pipe, which can be read only once.
+	}
+	credentials, err := a.CredentialsOf(job, string(store.RoleDestination), job.Destination, "BRIGADE_DST_")
+	return err == nil && azblob.IsBlobSAS(credentials)
 }
 
 // namesDirectory reports whether a URL or path, as the user typed it, can only be that of a
@@ -70,6 +92,8 @@ func rename(ctx context.Context, job *transfer.Job, ends Sides, spec *fsm.Spec) 
 	}
 	name, p := ends.Destination.Name, spec.Preserve
 	switch {
+	case job.SingleKey == nil && ends.Destination.isOneObject():
+		return fail("no object has this name; the destination's SAS token is for one blob, so the source must be one object")
 	case job.SingleKey == nil && spec.Move.Enabled:
 		return fail("no object has this name; if it is a directory, use brigade move, or add --recursive to mv")
 	case job.SingleKey == nil:

@@ -45,7 +45,7 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 		return nil, protocol.Preflight{}, err
 	}
 	env := s.Env.ForJob(j.ID)
-	o := &Opened{Spec: spec, Sides: sides.Sorted(j.Unordered).For(spec)}
+	o := &Opened{Spec: spec, Sides: sides.forJob(j, spec)}
 	o.Sides.Source.needs.moved = IsMovingObject(j)
 	o.Sides.Source.needs.features = spec.Type == fsm.TypeCopy && spec.At == 0
 	stores, err := env.OpenSides(ctx, o.Sides, hex.EncodeToString(j.Nonce), s.Concurrency)

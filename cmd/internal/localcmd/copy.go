@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
@@ -155,7 +156,7 @@ func (f *importFlags) explainArgs(args []string, err error) error {
 }
 
 // renameNotes warns if DST looks like a new name for the source object, as it would be for cp.
-func (f *importFlags) renameNotes(j *conf.Job, args []string) []conf.Note {
+func (f *importFlags) renameNotes(env *job.Env, j *conf.Job, args []string) []conf.Note {
 	if !f.isFrontEnd() || f.renames || len(args) != 2 || j.Type != fsm.TypeCopy || f.quiet && f.tool != "" {
 		return nil
 	}
@@ -168,6 +169,9 @@ func (f *importFlags) renameNotes(j *conf.Job, args []string) []conf.Note {
 		if info, err := os.Stat(arg); err == nil && info.IsDir() {
 			return nil
 		}
+	}
+	if env.WritesOneObject(j) {
+		return nil
 	}
 	command := "brigade copyto"
 	if j.Move.Enabled {

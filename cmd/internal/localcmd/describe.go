@@ -37,7 +37,7 @@ func describe(args []string, f *importFlags) (*conf.Job, error) {
 	if err := job.Validate(); err != nil {
 		return nil, exitcode.UsageError(err)
 	}
-	f.notes = slices.Concat(f.notes, f.warnings(job), f.renameNotes(job, args))
+	f.notes = append(f.notes, f.warnings(job)...)
 	if job.Type == fsm.TypeList && len(args) == 2 {
 		f.notes = append(f.notes, conf.Note{Text: "DST is ignored, because a list job only reads SRC and prints its keys"})
 	}

@@ -209,7 +209,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	a.PrintNotes(args[0], j.Notes)
 	a.PrintNotes("", ignoredKeyNotes(j, f.command))
 	j.Placement = fsm.Placement{}
-	a.Warn(f.notes)
+	a.Warn(append(f.notes, f.renameNotes(a.Jobs(), j, args)...))
 	a.noteLiftedLimits(f, j)
 	if f.command == migrateCommand {
 		return a.migrate(ctx, f, j)

@@ -87,7 +87,7 @@ func (a *app) plan(ctx context.Context, f *importFlags, planner Planner, args []
 		return err
 	}
 	a.PrintNotes(args[0], j.Notes)
-	a.Warn(f.notes)
+	a.Warn(append(f.notes, f.renameNotes(a.Jobs(), j, args)...))
 	if p := f.trail(j.Type); p != nil {
 		planner.onKey = p.Planned
 	}

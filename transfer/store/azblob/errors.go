@@ -112,7 +112,7 @@ func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 		rule, known = ruleOf(r.Code)
 	}
 	if !known {
-		rule = wire.RuleOfStatus(w.Status)
+		rule = wire.RuleOfUnknownCode(w.Status, r.Code)
 	}
 	if token := s.secret.Load().token; token != nil && w.Status == http.StatusUnauthorized {
 		rule = wire.Rule{Class: store.Auth, Hint: hintTenant}
@@ -123,6 +123,11 @@ func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 	e := w.Fault(op, key, rule, r.Code, r.Message, requestID(w.Header), s.now())
 	if r.rejectsTier() {
 		e.Class, e.Hint, e.Err = store.Permanent, hintTier, fmt.Errorf("%w: %w", store.ErrClassRejected, e.Err)
+	}
+	// Azurite's code for an expired token is AuthorizationFailure.
+	unauthenticated := r.Code == "AuthenticationFailed" || r.Code == "AuthorizationFailure"
+	if unauthenticated && e.Class == store.Auth && s.explainSAS(e, w, r.Detail) {
+		return e
 	}
 	if r.Code == "AuthorizationFailure" { // either a permission or a network rule
 		return permissions.Deny(e)

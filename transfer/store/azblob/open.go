@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/xml"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -111,6 +112,9 @@ func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 		if err == nil && o.Kind == store.KindSkipped {
 			return &store.Error{Op: "stat", Key: key, Class: store.NotFound}
 		}
+		if store.ClassOf(err) == store.NotFound && s.sas().isForBlob() { // The path cannot be a directory.
+			return &store.Error{Op: "stat", Key: key, Class: store.Misconfigured, Err: errors.New("the blob of the SAS token does not exist")}
+		}
 		return err
 	})
 }
@@ -119,6 +123,9 @@ func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 // credentials, API version and clock, and reveals whether the namespace is hierarchical.
 func (s *Store) Check(ctx context.Context) (time.Time, error) {
 	clock, err := s.statObject(ctx)
+	if token := s.sas(); store.IsDenied(err) && token.isForBlob() && token.mayRead() {
+		return time.Time{}, nil // A job for one blob reads its properties instead of a listing.
+	}
 	return clock, wire.FirstContact(err)
 }
 
