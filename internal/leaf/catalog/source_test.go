@@ -29,6 +29,7 @@ var assembled = []string{
 	"an age such as 90m, 12h, 7d, 2w, 6M or 1y, off, or a date such as 2024-01-31 (UTC)",
 	"is a file at the destination, so nothing can be written below it",
 	"is a symbolic link at the destination, so nothing can be written below it",
+	"a response to HEAD gives no reason, but the object may be encrypted with", // stored by 0.9.0
 }
 
 // A reworded message would silently lose its translation.
