@@ -56,7 +56,7 @@ func TestErrorsAreClassified(t *testing.T) {
 		{Status: 503, Code: "", Class: store.Throttled, Wait: providertest.RetryAfter},
 		{Status: 500, Code: "InternalError", Class: store.Transient, Wait: providertest.RetryAfter},
 		{Status: 502, Code: "", Class: store.Transient, Wait: providertest.RetryAfter},
-		{Status: 403, Code: "SomethingNew", Class: store.Auth},
+		{Status: 403, Code: "SomethingNew", Class: store.Auth, Hint: "look up this error code"},
 		{Status: 418, Code: "SomethingNew", Class: store.Permanent},
 	} {
 		t.Run(c.Name(), func(t *testing.T) {

@@ -64,7 +64,7 @@ func TestErrorsAreClassified(t *testing.T) {
 		{Status: 502, Code: "", Class: store.Transient, Wait: providertest.RetryAfter},
 		{Status: 301, Code: "PermanentRedirect", Class: store.Misconfigured, Hint: "region"},
 		{Status: 302, Code: "", Class: store.Misconfigured, Hint: "responded with a redirect"},
-		{Status: 403, Code: "SomethingNew", Class: store.Auth},
+		{Status: 403, Code: "SomethingNew", Class: store.Auth, Hint: "look up this error code"},
 		{Status: 418, Code: "SomethingNew", Class: store.Permanent},
 	} {
 		t.Run(c.Name(), func(t *testing.T) {

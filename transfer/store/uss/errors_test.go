@@ -54,7 +54,7 @@ func TestErrorsAreClassified(t *testing.T) {
 		{Status: 403, Code: "40300005", Class: store.Permanent, Hint: "not empty"},
 		{Status: 403, Code: "40300009", Class: store.Permanent},
 		{Status: 403, Code: "40300011", Class: store.Auth, Hint: "does not have permission"},
-		{Status: 403, Code: "40399999", Class: store.Auth},
+		{Status: 403, Code: "40399999", Class: store.Auth, Hint: "look up this error code"},
 		{Status: 404, Code: "40400001", Class: store.NotFound},
 		{Status: 415, Code: "41500001", Class: store.Permanent},
 		{Status: 429, Code: "42900001", Message: "too many requests", Class: store.Throttled, Wait: providertest.RetryAfter},
