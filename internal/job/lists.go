@@ -136,7 +136,7 @@ func (a *Env) ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalLi
 		return nil, exitcode.UsageError(fmt.Errorf("%s: %w", list.ref, bad))
 	case err != nil:
 		return nil, exitcode.FatalError(err)
-	case loaded.sum.Lines == 0:
+	case loaded.sum.Lines == 0 && !mayListNothing(job):
 		return nil, exitcode.UsageError(fmt.Errorf("%s: the list is empty", list.ref))
 	}
 	for _, warning := range loaded.warnings {
@@ -149,6 +149,13 @@ func (a *Env) ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalLi
 	}
 	job.List = ListReference(l.name[:])
 	return l, nil
+}
+
+// mayListNothing reports whether a job accepts an empty list. Scripts generate the list for --files-from,
+// and may have nothing to do. A migration of no objects, however, would end in "safe to switch".
+func mayListNothing(job *conf.Job) bool {
+	migrates := job.Preset != "" || job.Migration.Check || job.Written("migration.check")
+	return job.SelectsNoKeys() && !migrates
 }
 
 func (l *LocalList) pack(ctx context.Context, put func(context.Context, []byte) ([32]byte, error)) (name [32]byte, err error) {

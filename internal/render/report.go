@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
@@ -53,10 +54,14 @@ type Report struct {
 	Brief  bool // see Printer.Brief
 	// Step is set if the job is an internal step of a command. A brief report then omits the
 	// methods of comparison and the lines of the list.
-	Step          bool
+	Step      bool
+	EmptyList bool // the job's key list has no names
+	// Replaced is the content of conf.ReplacedDir after the pass, or nil if it has not been counted.
+	Replaced      *browse.Usage
 	Details       string // the command that prints what a brief report omits; "" for none
 	deleteBlocker string // why the selected objects will not be deleted; "" if nothing prevents it
 	moves         bool   // the job is a move, so objects that are only at the destination are expected
+	overwrites    bool   // the job has move.overwrite
 	deletesLater  bool   // the pass failed, and a later one deletes the objects that it has only selected
 }
 
@@ -64,6 +69,7 @@ type Report struct {
 func NewReport(j *fsm.Job) *Report {
 	spec, _ := job.DecodeSpec(j) // an unreadable spec leaves the defaults in effect
 	r := &Report{Job: jobstatus.NewJob(j), Type: j.Type, Verify: spec.Verify, Classes: j.Classes, moves: j.Limits.Move}
+	r.overwrites = spec.Move.Overwrite
 	r.deletesLater = spec.Delete.Mode == conf.DeleteApply && j.State == fsm.Failed
 	if spec.Delete.Mode != "" && !j.IsParent() { // The limits apply to each bucket, not to the totals.
 		spec.Delete.Mode = conf.DeleteApply // delete.mode plan is checked against the same limits
@@ -373,6 +379,7 @@ func (r *Report) printSaved(p *Printer) {
 	for _, folder := range byCount(r.Summary.Saved) {
 		p.Line("  %s  in %s", humanize.Comma(r.Summary.Saved[folder]), display.Printable(folder))
 	}
+	r.printReplaced(p)
 }
 
 // blockedText returns a suffix that explains why nothing will be deleted, or "" if deletion is not

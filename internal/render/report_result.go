@@ -132,6 +132,8 @@ func (r *Report) finishedResult() result {
 			lacks = "does not have the only object"
 		}
 		return result{caveat, "the source " + lacks + " in the list; check that the list is for this source and has one key per line"}
+	case r.EmptyList && j.State != fsm.Failed:
+		return result{finding, "nothing to do: the list has no names"}
 	case r.Type == fsm.TypeVerify:
 		return r.verifyResult()
 	case j.Tasks.Failed > 0:

@@ -25,6 +25,9 @@ type Env struct {
 	*term.App
 	Stores store.Registry
 	Args   []string // the command line without the program name, for hints that repeat it
+	// Wildcard is the source as it was typed, without its options, if Args has filters in place of its
+	// wildcard, and no other filters. Otherwise it is "".
+	Wildcard string
 	// Warnings receives warnings, even with --quiet. If it is nil, warnings go to Err.
 	Warnings io.Writer
 	// Attended is set if a person reads the output: it goes to a terminal, and is not JSON. It may

@@ -191,10 +191,10 @@ func (p *filterFlags) applyNames(j *conf.Job) ([]conf.Note, error) {
 		}
 		names = append(names, name)
 	}
-	if list.Text() == nil {
-		return nil, fmt.Errorf("flag --files-from: %s has no names; add one, or omit the flag to include every key", strings.Join(names, ", "))
-	}
 	j.List, j.Filter.Keys = "", list.Text()
+	if j.Filter.Keys == nil {
+		j.Filter.Keys = []byte(conf.NoKeys)
+	}
 	return list.Warnings, j.SetFlag("files-from", "filter.keys_from", strings.Join(names, ", "))
 }
 

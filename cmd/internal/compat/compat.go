@@ -29,6 +29,8 @@ type Env struct {
 	Define func(foreign.Inline) (name string, warnings []string, err error)
 	// Exists reports whether a location is an object or, with a final slash, a folder. It may send requests.
 	Exists func(location string) (bool, error)
+	// Expanded, unless it is nil, receives a source whose wildcard has become the line's only filter.
+	Expanded func(location string)
 	// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file
 	// and Brigade have remotes with this name that may be on different servers. Otherwise it returns "".
 	RcloneDisagrees func(name string) (file string)

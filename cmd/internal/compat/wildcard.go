@@ -27,6 +27,10 @@ func (l *line) expandWildcard() error {
 	if isPattern, err := l.isPattern(l.places[0]); !isPattern || err != nil {
 		return err
 	}
+	if l.Expanded != nil && !slices.ContainsFunc(l.flags, changesSelection.MatchString) {
+		location, _ := splitOptions(l.places[0])
+		l.Expanded(location)
+	}
 	if slices.Contains(flags, "--patterns") {
 		l.drop("patterns")
 	}
@@ -53,13 +57,13 @@ func (l *line) mayRename() bool {
 	return dst == "-" || !isDirectory(dst) && path.Ext(dst) != ""
 }
 
-// isPattern reports whether a location is known not to exist under its literal name. A local pattern must
-// also have a match, because a missing directory is an error.
+// isPattern reports whether a location is known not to exist under its literal name.
 func (l *line) isPattern(place string) (bool, error) {
 	if isLocal(place) {
 		_, err := os.Lstat(place)
-		matches, _ := filepath.Glob(place) // An invalid pattern has none.
-		return err != nil && len(matches) > 0, nil
+		matches, invalid := filepath.Glob(place)
+		nodeMayHaveName := l.verb == submitVerb && len(matches) == 0 // The path may be on another machine.
+		return err != nil && invalid == nil && !nodeMayHaveName, nil
 	}
 	ref, isRef := remote.ParseRef(place)
 	onlyClusterKnows := isRef && l.verb == submitVerb && !l.IsRemote(ref.Name)

@@ -130,6 +130,12 @@ func (c *console) newReport(result *localrun.Result) *render.Report {
 	if j.State == fsm.Waiting {
 		r.Job.State = fsm.Succeeded // The report is about the pass, although the job keeps watching.
 	}
+	if c.flags.emptyList {
+		r.EmptyList, r.Job.List = true, nil // The stored list has other lines than the user's.
+	}
+	if r.SavedReplaced() && !c.flags.quiet && !c.flags.json { // Counting takes requests.
+		r.Replaced = result.ReplacedUsage()
+	}
 	r.Outrun = c.leavesToLaterPass(result)
 	if result.LaterPass {
 		r.Span = "this pass"
@@ -139,6 +145,10 @@ func (c *console) newReport(result *localrun.Result) *render.Report {
 
 // printEnding prints the report, with the warnings and hints around it.
 func (c *console) printEnding(result *localrun.Result, r *render.Report, e *ending) error {
+	if e.unmatchedWildcard != "" {
+		_, err := fmt.Fprintln(c.Out, noMatchText(e.unmatchedWildcard))
+		return err
+	}
 	for _, warning := range e.warnings {
 		c.Warnf("%s", warning)
 	}

@@ -27,7 +27,7 @@ func describe(args []string, f *importFlags) (*conf.Job, error) {
 	if job, err = f.configure(job); err != nil {
 		return nil, exitcode.UsageError(err)
 	}
-	f.tool = f.otherTool(job, args)
+	f.tool, f.emptyList = f.otherTool(job, args), job.SelectsNoKeys()
 	if f.tool != "" && job.Delete.Mode != "" {
 		liftLimits(job)
 	}
@@ -131,8 +131,8 @@ func (f *importFlags) validate() error {
 	if err != nil || memory < job.MinMemory {
 		return exitcode.UsageError(fmt.Errorf("flag --memory: invalid size %q; the minimum is %d bytes", f.memory, job.MinMemory))
 	}
-	if f.outageTimeout < 0 {
-		return exitcode.UsageError(fmt.Errorf("flag --patience: %s must not be negative", f.outageTimeout))
+	if err := f.checkPatience(); err != nil {
+		return err
 	}
 	if f.every < 0 || f.dryRun && f.repeats() {
 		return exitcode.UsageError(errors.New("flag --every must be a positive interval such as 1h, and --every, " +
@@ -142,6 +142,14 @@ func (f *importFlags) validate() error {
 		return exitcode.UsageError(errors.New("flag --settle cannot be used with --every, because it starts each pass immediately"))
 	}
 	f.memoryBytes = memory
+	return nil
+}
+
+// checkPatience validates --patience.
+func (f *importFlags) checkPatience() error {
+	if f.outageTimeout < 0 {
+		return exitcode.UsageError(fmt.Errorf("flag --patience: %s must not be negative", f.outageTimeout))
+	}
 	return nil
 }
 

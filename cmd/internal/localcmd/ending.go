@@ -24,6 +24,8 @@ type ending struct {
 	noneIncluded    bool     // no key matched the include patterns
 	namesLeftOut    int64    // the number of names in --files-from that were not found, or are skipped links
 	hintsAtFailures bool     // the commands that show the failures follow the report
+	// unmatchedWildcard is the source as it was typed, if it has a wildcard without a match. Otherwise it is "".
+	unmatchedWildcard string
 
 	obstacles      string        // the advice to follow before a migration's last pass; "" if there is none
 	outlook        *client.Final // the findings about a migration's last pass; nil if there are none
@@ -49,6 +51,7 @@ func (c *console) decideEnding(result *localrun.Result, r *render.Report) ending
 	e.code = f.passExitCode(code, j, e.namesLeftOut)
 	c.noteHeldDeletions(&e, result)
 	c.noteProtected(&e, result)
+	c.noteUnmatchedWildcard(&e, j)
 	if !r.Outrun { // Otherwise a later pass is the next step.
 		checksCurrent := f.command == checkCommand && !j.IsParent() && r.Job.Versions == nil
 		repairable := checksCurrent && job.Repairable(j) == j.Counts.Failed+j.TasksLost

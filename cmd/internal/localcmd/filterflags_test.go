@@ -121,7 +121,6 @@ func TestFlagMistakes(t *testing.T) {
 		"--min-size 2KiB --max-size 1K":     "no object would be selected",
 		"--max-age 1d12h":                   "not a valid age",
 		"--include-from -":                  "standard input has no patterns",
-		"--files-from -":                    "standard input has no names",
 		"--exclude-from - --include-from -": "already reads standard input",
 		"--exclude-from absent":             "read absent: ",
 		"--exclude -n":                      "followed by --dry-run",

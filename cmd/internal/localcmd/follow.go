@@ -67,9 +67,10 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 
 // sourceEmptied reports whether the pass listed no objects although an earlier pass listed some,
 // and updates *listed. It catches an unmounted source directory in unattended runs. A move empties
-// its source on purpose.
+// its source on purpose, and an empty list says nothing about the source.
 func (f *importFlags) sourceEmptied(listed *int64) bool {
-	if f.ended != nil && f.ended.Limits.Move {
+	moved := f.ended != nil && f.ended.Limits.Move
+	if moved || f.emptyList {
 		return false
 	}
 	if f.ended == nil || f.ended.Counts.Listed == 0 {

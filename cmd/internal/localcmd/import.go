@@ -66,6 +66,7 @@ type importFlags struct {
 	unmuted       *app // with --quiet, the environment whose output is not suppressed
 	memoryBytes   int64
 	tool          string           // see otherTool
+	emptyList     bool             // --files-from has no names
 	relativeSince bool             // --since was given as an age
 	schedule      fsm.Schedule     // the job's schedule
 	notes         []conf.Note      // warnings about the job's configuration
@@ -316,7 +317,7 @@ func (a *app) dryRun(ctx context.Context, f *importFlags, rn *localrun.Runner, k
 	}
 	a.warnUnmatched(f, p.Unmatched)
 	a.warnAmbiguous(p.Ambiguous)
-	a.noteMisses(ctx, f, rn, p.Objects.Listed == 0)
+	a.noteMisses(ctx, f, rn, p.Objects.Listed == 0 && !f.emptyList)
 	leftOut := f.NamesLeftOut(p.Objects.Missing, p.Symlinks)
 	a.warnLeftOut(leftOut)
 	allMissing := p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed
@@ -350,18 +351,12 @@ func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) err
 		_, printErr := fmt.Fprintln(a.Out, f.last.withheld)
 		return errors.Join(err, printErr)
 	}
-	if !asked && (failed || err == nil && f.tool == "" && (f.last.noneIncluded || missesObjects(f.ended))) {
+	suspicious := err == nil && f.looksMistaken()
+	if !asked && (failed || suspicious) {
 		_, printErr := report.WriteTo(a.Out)
 		return errors.Join(err, printErr)
 	}
 	return err
-}
-
-// missesObjects reports whether a pass found an empty source, or did not find some of the objects
-// it expected. This is not a failure, but often indicates a mistyped prefix or list. A move is
-// expected to find its source empty.
-func missesObjects(j *fsm.Job) bool {
-	return j != nil && (j.Counts.Found() == 0 && !j.Limits.Move || j.Counts.Vanished > 0)
 }
 
 // listOnce runs a list job without saving any state, so the listing cannot be resumed. It is the

@@ -235,13 +235,21 @@ func (b *browser) list(ctx context.Context, j *conf.Job) error {
 		}
 		return err
 	}
-	return b.open(ctx, j, service, func(bucket string, at *browse.Location) error {
-		show := func(o *store.Object) error { return b.printObject(audit.KeyInBucket(bucket, o.Key), o) }
+	shown := false
+	err = b.open(ctx, j, service, func(bucket string, at *browse.Location) error {
+		show := func(o *store.Object) error {
+			shown = true
+			return b.printObject(audit.KeyInBucket(bucket, o.Key), o)
+		}
 		if b.dirs {
 			return at.Directories(ctx, func(name string) error { return show(&store.Object{Key: name, Kind: store.KindDir}) })
 		}
 		return at.Objects(ctx, show)
 	})
+	if err == nil && !shown && b.Wildcard != "" {
+		(&console{b.app, &b.flags}).Notef("%s", noMatchText(b.Wildcard))
+	}
+	return err
 }
 
 func (b *browser) printObject(name string, o *store.Object) error {

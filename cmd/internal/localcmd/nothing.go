@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -45,10 +47,45 @@ func (f *importFlags) mayBeMistyped(err error) bool {
 		return f.renames && failure.Class == string(store.Misconfigured)
 	}
 	j := f.ended
-	if j == nil || j.Counts.Found() > 0 {
+	if j == nil || j.Counts.Found() > 0 || f.emptyList {
 		return false
 	}
 	return j.Pass == 1 || !j.Limits.Move && !f.repeats()
+}
+
+// looksMistaken reports whether a successful pass suggests a mistyped source, pattern or list, so that
+// --quiet prints its report.
+func (f *importFlags) looksMistaken() bool {
+	switch j := f.ended; {
+	case f.last.unmatchedWildcard != "": // The report is one line.
+		return true
+	case j == nil, f.tool != "": // The other tools are silent.
+		return false
+	case j.Counts.Vanished > 0:
+		return true
+	case j.Limits.Move: // An earlier run may have moved every object that the filters select.
+		return false
+	case f.emptyList:
+		return false
+	default:
+		return j.Counts.Found() == 0 || f.last.noneIncluded
+	}
+}
+
+// noteUnmatchedWildcard replaces the report with one line if a wildcard in the source has no match. The
+// report would describe filters that the user has not typed.
+func (c *console) noteUnmatchedWildcard(e *ending, j *fsm.Job) {
+	selectedNothing := j.Counts.Found() == 0 || e.noneIncluded
+	uneventful := e.code == exitcode.OK && e.fatal == nil
+	wantsText := !c.flags.json && j.Type != fsm.TypeList
+	if selectedNothing && uneventful && wantsText {
+		e.unmatchedWildcard = c.Wildcard
+	}
+}
+
+// noMatchText returns the message for a location with a wildcard that has no match.
+func noMatchText(wildcard string) string {
+	return "nothing matches " + display.Printable(store.RedactURLs(wildcard))
 }
 
 // checkTransferred implements --error-on-no-transfer for a successful run.

@@ -61,6 +61,7 @@ func compatEnv(a *cli.Env) compat.Env {
 	return compat.Env{
 		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
 		Define: a.DefineRemote, Aliases: a.AliasesOfMC, Exists: func(location string) (bool, error) { return localcmd.Exists(a, location) },
+		Expanded: func(location string) { a.Wildcard = location },
 	}
 }
 

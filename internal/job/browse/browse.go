@@ -110,7 +110,7 @@ func (l *Location) everything(ctx context.Context, visit func(*store.Object) err
 		return visit(o)
 	}
 	err := l.entries(ctx, "", track)
-	l.empty = err == nil && last == nil
+	l.empty = err == nil && last == nil && l.work.List == nil
 	if l.work.Order.Side(err) == "" {
 		return err
 	}

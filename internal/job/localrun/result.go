@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/job/export"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
@@ -128,6 +130,15 @@ func (r *Result) MovedReleases() (commands []string) {
 	commands = slices.Compact(commands)
 	const limit = 20 // The next run names the others.
 	return commands[:min(len(commands), limit)]
+}
+
+// ReplacedUsage counts the objects in conf.ReplacedDir at the destination. It returns nil for a parent,
+// each of whose buckets has a directory of its own.
+func (r *Result) ReplacedUsage() *browse.Usage {
+	if r.Job.IsParent() {
+		return nil
+	}
+	return new(browse.UsageOf(r.rn.stop.Soft, r.rn.env, r.rn.sides.Destination, conf.ReplacedDir))
 }
 
 // Stopping reports whether a signal has asked the run to stop.

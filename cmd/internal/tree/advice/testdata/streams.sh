@@ -19,3 +19,14 @@ done
 from moved.go; run 'run (brigade .*)'
 for night in 1 2; do again <input; done
 ok cat $to/keep.db; prints new; given 1 rcat $to/a.log <input
+
+## nightly dumps
+servers old
+for to in dst old:bkt/dumps; do
+  dump() { echo "night $1" >input; ok rcat $to/db.part <input; }
+  for night in 1 2 3; do dump $night; given 0 moveto $to/db.part $to/db.sql $now; done
+  prints 'keeps 2 objects \(16 B\)'
+  for night in 4 5; do dump $night; if ((night == 4)); then add --overwrite; else again --overwrite; fi; omits replaced; done
+  ok cat $to/db.sql; prints 'night 5'
+  dump 6; again; prints 'keeps 3 objects \(24 B\)'
+done
