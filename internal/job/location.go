@@ -35,6 +35,9 @@ func nativePath(path string) string {
 	return filepath.Clean(filepath.FromSlash(path))
 }
 
+// NativePath returns the path of a side on a disk, in the form of the operating system.
+func (s *Side) NativePath() string { return nativePath(s.At.Path) }
+
 // defaultID derives a job ID from the job's type and its canonical source and destination URLs.
 func defaultID(kind, source, destination string) string {
 	sum := sha256.Sum256([]byte(kind + "\n" + source + "\n" + destination))

@@ -101,13 +101,13 @@ func (l *line) resolveSynonym() error {
 	return nil
 }
 
-// purge translates rclone's command that deletes a directory. Only a dialect lifts the limits.
+// purge translates rclone's command that deletes a directory.
 func (l *line) purge() error {
 	if len(l.places) != 1 || isLocal(l.places[0]) && !isDirectory(l.places[0]) {
 		return errors.New("purge takes one location, and this is not a directory")
 	}
 	l.verb, l.places[0] = "rm", asDirectory(l.places[0])
-	l.add("--recursive")
+	l.add("--recursive", "--purge")
 	l.remark("unlike rclone, purge leaves buckets, local directories and old versions in place")
 	return nil
 }

@@ -113,6 +113,9 @@ func (s *streamer) execute(cmd *cobra.Command, args []string) error {
 		return exitcode.BadFlag("expected-size", "%v", err)
 	}
 	s.Warn(f.notes)
+	if s.input.required < store.UnknownSize { // -1 is rclone's value for an unknown size.
+		s.Warnf("--size %d is negative, so the length of the input is not checked", s.input.required)
+	}
 	s.input.Reader = s.In
 	growPipe(s.In)
 	stream := transfer.Stream{Content: &s.input, ExpectedSize: max(expected, s.input.required), AllowEmpty: s.allowEmpty}

@@ -30,6 +30,8 @@ func NewCat(env *cli.Env) *cobra.Command {
 		Long: `Write the content of one object to standard output. After the last byte, cat
 fails if the content does not match the object's size or MD5.
 
+After an outage, cat resumes where it stopped, unless the object has changed.
+
 Exit codes:
   0    success
   1    the object could not be read, or the output is incomplete or corrupt
@@ -38,12 +40,16 @@ Exit codes:
 		Example: `  brigade cat s3://archive/notes.txt
   brigade cat nas:backup/db.sql.gz | gunzip`,
 	}
-	b.register(cmd, slices.Concat([]string{"at", "set", "src-sse-c-key", "patterns"}, logFlags), func(ctx context.Context, j *conf.Job) error {
+	flags := slices.Concat(strings.Fields("at set src-sse-c-key patterns patience quiet"), logFlags)
+	b.register(cmd, flags, func(ctx context.Context, j *conf.Job) error {
 		if b.flags.json {
 			return exitcode.BadFlag("json", "does not apply to cat, which prints the content as it is")
 		}
+		if err := b.flags.checkPatience(); err != nil {
+			return err
+		}
 		return b.open(ctx, j, nil, func(_ string, at *browse.Location) error {
-			err := at.WriteTo(ctx, b.out)
+			err := at.WriteTo(ctx, b.out, b.flags.outageTimeout)
 			if errors.Is(err, browse.ErrNotObject) {
 				return fmt.Errorf("%w; to list a directory, use brigade ls", err)
 			}
@@ -58,6 +64,7 @@ Exit codes:
 type remover struct {
 	browser
 	recursive bool
+	purges    bool      // the user typed purge
 	limits    *conf.Job // holds only the deletion limits, which a list job cannot have
 }
 
@@ -103,6 +110,8 @@ Exit codes:
 	r.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"set", "max-delete", "verbose", "dry-run", "yes", "quiet", "src-sse-c-key"}), r.run)
 	cmd.PreRunE = func(*cobra.Command, []string) error { return cmp.Or(r.checkRepeats(), r.takeLimits()) }
 	cmd.Flags().BoolVarP(&r.recursive, "recursive", "r", false, "delete all objects under LOCATION")
+	cmd.Flags().BoolVar(&r.purges, "purge", false, "lift the default delete.max_share, as purge does")
+	cmd.Flag("purge").Hidden = true
 	cmd.Flag("dry-run").Usage = "show what would be deleted, without deleting anything"
 	cmd.Flag("verbose").Usage = "print a line for each object that is deleted"
 	return cmd
@@ -204,7 +213,7 @@ func (r *remover) remove(ctx context.Context, j *conf.Job, at *browse.Location, 
 	result.KeptByPatterns = plan.Ambiguous
 	limit := ""
 	if !at.IsObject() {
-		limit = r.exceededLimit(j, plan)
+		limit = r.exceededLimit(ctx, j, at, plan)
 	}
 	asks := !f.yes && r.Terminals.Err && result.Selected > 0 && (limit == "" || r.mayExceedLimits(r.limits))
 	switch {
@@ -252,18 +261,31 @@ func (r *remover) remove(ctx context.Context, j *conf.Job, at *browse.Location, 
 	return cmp.Or(err, r.printResult(result, "deleted %s (%s)", display.Plural(result.Deleted, "object", "objects"), display.Bytes(result.Bytes)))
 }
 
-// exceededLimit describes the limit that a removal exceeds, or returns "". A key list names each
-// object, so it has no share.
-func (r *remover) exceededLimit(j *conf.Job, plan *browse.Removal) string {
-	n := int64(len(plan.Objects))
-	percent, _ := conf.ParseShare(r.limits.Delete.MaxShare) // The value was checked when it was assigned.
+// exceededLimit describes the limit that a removal exceeds, or returns "".
+func (r *remover) exceededLimit(ctx context.Context, j *conf.Job, at *browse.Location, plan *browse.Removal) string {
+	n, limits := int64(len(plan.Objects)), r.limits.Delete
+	percent, _ := conf.ParseShare(limits.MaxShare) // The value was checked when it was assigned.
 	switch {
-	case n > r.limits.Delete.Max:
-		return fmt.Sprintf("%d objects are selected, more than delete.max: %d", n, r.limits.Delete.Max)
-	case j.Filter.KeysFrom == "" && n > r.limits.Delete.Allowance && float64(n)*100 > percent*float64(plan.Held):
-		return fmt.Sprintf("%d of %d objects are selected, more than delete.max_share: %g%%", n, plan.Held, percent)
+	case n > limits.Max:
+		return fmt.Sprintf("%d objects are selected, more than delete.max: %d", n, limits.Max)
+	case j.Filter.KeysFrom != "": // A key list names each object, so it has no share.
+		return ""
+	case n <= limits.Allowance, float64(n)*100 <= percent*float64(plan.Held):
+		return ""
 	}
-	return ""
+	limit := fmt.Sprintf("%d of %d objects are selected, more than delete.max_share: %g%%", n, plan.Held, percent)
+	switch {
+	case !r.purges, !r.hasDefaultShare():
+		return limit
+	case at.MayBeRoot(ctx): // An empty shell variable leads there.
+		return limit + ", which purge keeps for a bucket's root or a mount point"
+	}
+	return "" // purge selects its whole folder, so it could never meet the default.
+}
+
+// hasDefaultShare reports whether neither the user nor a dialect has chosen delete.max_share.
+func (r *remover) hasDefaultShare() bool {
+	return !r.limits.Written("delete.max_share") && r.limits.Delete.MaxShare == conf.New("").Delete.MaxShare
 }
 
 // printKey prints a line about one object, on standard error if standard output is reserved for JSON.

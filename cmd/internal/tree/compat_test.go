@@ -64,7 +64,7 @@ func TestTranslate(t *testing.T) {
 		"copy s3a://b/c :local:/d":                   "copy s3://b/c /d",
 		"copy a nas,storage_class=X:b":               "copy a nas-tmp:b --set=preserve.storage_class=X",
 		"ctl add a nas:b --size-only --fast-list -u": "ctl add a nas:b --set=compare=size --update",
-		"purge nas:b/dir":                            "rm nas:b/dir/ --recursive",
+		"purge nas:b/dir":                            "rm nas:b/dir/ --recursive --purge",
 		"s3 ls b/dir/pre":                            "lsf s3://b/dir/ --style=aws --key-prefix=pre --patterns=aws",
 		"copy nas:b/* c --exclude x":                 "copy nas:b/ c --exclude x",
 		"copy nas:b/*.a c --include x":               "copy nas:b/*.a c --include x",
