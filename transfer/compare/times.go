@@ -61,10 +61,31 @@ func StepOf(t time.Time) time.Duration {
 
 // RecordedTime returns the modification time recorded in user metadata, if there is one.
 func RecordedTime(meta *store.Metadata) (time.Time, bool) {
+	at, key := RecordedTimeAndKey(meta)
+	return at, key != ""
+}
+
+// b2TimeKey is the user metadata key in which Backblaze's tools and rclone's b2 backend record the time,
+// in Unix milliseconds (timeKey in backend/b2/b2.go of https://github.com/rclone/rclone).
+const b2TimeKey = "src_last_modified_millis"
+
+// RecordedTimeAndKey is like RecordedTime, but returns the key that holds the time, or "".
+func RecordedTimeAndKey(meta *store.Metadata) (at time.Time, key string) {
 	if meta == nil {
-		return time.Time{}, false
+		return time.Time{}, ""
 	}
-	return ParseTime(meta.User[store.MTimeKey])
+	if at, ok := ParseTime(meta.User[store.MTimeKey]); ok {
+		return at, store.MTimeKey
+	}
+	text := meta.User[b2TimeKey]
+	if text == "" {
+		return time.Time{}, ""
+	}
+	millis, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || millis/1000 >= maxSeconds || millis/1000 <= -maxSeconds {
+		return time.Time{}, ""
+	}
+	return time.UnixMilli(millis).UTC(), b2TimeKey
 }
 
 const (

@@ -74,9 +74,9 @@ func FileSystemLosses(m *store.Metadata) (lost []store.Loss) {
 			add("header", h.name)
 		}
 	}
+	_, timeKey := compare.RecordedTimeAndKey(m)
 	for _, name := range sortedKeys(m.User) {
-		_, hasTime := compare.RecordedTime(m)
-		isTime := name == store.MTimeKey && hasTime
+		isTime := timeKey != "" && name == timeKey
 		if isTime || name == store.KindKey {
 			continue // stored as the file's modification time or type
 		}
