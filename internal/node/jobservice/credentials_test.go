@@ -40,6 +40,8 @@ func optionSamples() map[string]optionSample {
 		"profile":                 {anywhere, "one", "two"},
 		"anonymous":               {anywhere + "&region=cn-north-1", "true", "false"},
 		"requester_pays":          {anywhere, "true", "false"},
+		"part_size":               {anywhere + "&region=cn-north-1", "8MiB", "16MiB"},
+		"max_parts":               {anywhere + "&region=cn-north-1", "1000", "2000"},
 		"acl":                     {anywhere + "&region=cn-north-1", "private", "public-read"},
 		"sse":                     {anywhere + "&region=cn-north-1", "AES256", "kms"},
 		"sse_kms_key_id":          {anywhere + "&region=cn-north-1", "one", "two"},

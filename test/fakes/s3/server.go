@@ -68,8 +68,13 @@ type Habits struct {
 	// other servers did.
 	KeepsChunked bool
 	// MostParts is the highest part number; 0 means 10,000. Scaleway allows 1,000
-	// (https://www.scaleway.com/en/docs/object-storage/api-cli/multipart-uploads/).
+	// (https://www.scaleway.com/en/docs/object-storage/api-cli/multipart-uploads/), and so does Swift
+	// (max_upload_part_num in swift/common/middleware/s3api/s3api.py of https://github.com/openstack/swift).
 	MostParts int
+	// FixedPart is the size in bytes that all parts but the last must have; 0 allows any. UCloud US3
+	// requires 8 MiB (s3/s3_introduction.md in https://github.com/UCloudDoc-Team/ufile). Its errors are
+	// not documented, so their codes and messages are unconfirmed.
+	FixedPart int
 	// Archives keeps every object in the Archive Access tier of Intelligent-Tiering until it is
 	// restored (https://docs.aws.amazon.com/AmazonS3/latest/userguide/restoring-objects.html).
 	// Restores complete immediately.

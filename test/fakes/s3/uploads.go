@@ -44,6 +44,9 @@ func (c *call) putPart() *fault {
 	if bad != nil {
 		return bad
 	}
+	if fixed := c.s.habits.FixedPart; fixed > 0 && len(data) > fixed {
+		return &fault{400, "InvalidArgument", "invalid part size"}
+	}
 	etag := c.s.ETag(data)
 	if !c.s.PutPart(c.key, c.q.Get("uploadId"), &memory.Part{Number: n, Data: data, ETag: etag, Modified: time.Now()}) {
 		return noSuchUpload()
@@ -114,10 +117,14 @@ func (c *call) completeUpload() *fault {
 		}
 		o := &memory.Object{Key: u.Key, Header: u.Header, Modified: time.Now()}
 		sums := md5.New()
-		for _, p := range order.Part {
+		for i, p := range order.Part {
 			part := held[p.PartNumber]
 			if part == nil || part.ETag != strings.Trim(p.ETag, `"`) {
 				return nil, &fault{400, "InvalidPart", "One or more of the specified parts could not be found."}
+			}
+			isLast := i == len(order.Part)-1
+			if !isLast && len(part.Data) < c.s.habits.FixedPart {
+				return nil, &fault{400, "InvalidPart", "invalid part size"}
 			}
 			o.Data = append(o.Data, part.Data...)
 			raw, err := hex.DecodeString(part.ETag)

@@ -108,6 +108,13 @@
 // ETag, or the requests are too large for the destination (oversize.go). It never dictates an ETag, which
 // would then prove nothing.
 //
+// # Limits on parts
+//
+// An upload whose parts are rejected for their number or size starts over with those that the error
+// suggests, and the job's later uploads begin with them (multipart_limits.go). A part size that the job sets
+// is only ever raised, to fit the number of parts. If nothing is left to try, the error names the option
+// that helps (multipart_remedy.go).
+//
 // # Checksums of parts
 //
 // choosePartSums selects one checksum for each side of the copy, and the same one for both if it can. A
@@ -151,7 +158,7 @@
 // # Streams
 //
 // A stream that ends within its first part is an ordinary copy from memory. A longer one is a multipart
-// upload with the growing parts of package streamparts. The data cannot be read again, so a part keeps its
-// buffer until it is verified, and an upload never starts over. The [StreamGuard] checks the old object after
-// the first part, and again before the upload is completed.
+// upload with the growing or equal parts of package streamparts. The data cannot be read again, so a part
+// keeps its buffer until it is verified, and an upload never starts over. The [StreamGuard] checks the old
+// object after the first part, and again before the upload is completed.
 package objectcopy

@@ -7,14 +7,16 @@ func (o *Options) keepsETags() bool {
 	return o.Same.Wanted && o.Destination.Abilities().Scheme == "s3"
 }
 
+// keepsParts reports whether the copy of a multipart object needs the same parts.
+func (o *Options) keepsParts() bool { return o.keepsETags() || o.Histories != nil }
+
 // partsThreshold returns the size in bytes from which the object is written in parts. To keep its
 // ETag, an object is written in parts exactly if its source was; but see tryStream.
 func (c *copier) partsThreshold() int64 {
 	keepsETag := c.Options.keepsETags()
-	keepsParts := keepsETag || c.Options.Histories != nil
 	switch {
 	case c.Options.PartsFrom > 0:
-	case c.src.Sums.PartsMD5 != "" && keepsParts:
+	case c.src.Sums.PartsMD5 != "" && c.Options.keepsParts():
 		return 1 // Equal ETags also let later passes compare two histories by their listings.
 	case keepsETag && c.Options.PartSize == 0 && c.oneRequestKeepsETag():
 		return maxSinglePut + 1

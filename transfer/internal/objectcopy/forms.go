@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/partlimit"
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -34,6 +35,9 @@ type rejections struct {
 	accepted atomic.Uint32 // the parts that any successful write had
 	warned   atomic.Bool   // a denied server-side copy has been logged
 	size     sizeLimit
+	parts    partlimit.Learned
+
+	announcedPart atomic.Bool // a learned part size has been logged
 }
 
 // copyForm holds the optional parts that one copy leaves out.
@@ -60,7 +64,7 @@ func (c *copier) write(ctx context.Context) error {
 		err := c.attempt(ctx)
 		if err == nil || !c.prepareAnotherWrite(ctx, err) {
 			c.conclude(err, triesServer)
-			return c.withTagsHint(ctx, err)
+			return c.withTagsHint(ctx, c.withSizeRemedy(err))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package objectcopy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,8 @@ type multipart struct {
 	uploader     store.MultipartUploader
 	serverSideBy store.Copier // set if the parts are copied server-side
 	plan         partPlan
-	reducedPart  int64 // the part size in bytes after larger requests have failed; 0 if none has
+	reducedPart  int64   // the part size in bytes after larger requests have failed; 0 if none has
+	failedParts  []int64 // the part sizes in bytes with which earlier uploads of this copy were rejected
 	want         checksum.Set
 	opts         store.PutOptions
 
@@ -50,20 +52,26 @@ type multipart struct {
 }
 
 // putParts copies an object with a multipart upload. If a store.Copier is given, the parts are
-// copied server-side. The upload starts over if the completed object fails verification, or if
-// the upload disappears or conflicts with another write.
+// copied server-side. The upload starts over if the completed object fails verification, if
+// the upload disappears or conflicts with another write, or if its parts are rejected.
 func (c *copier) putParts(ctx context.Context, to store.MultipartUploader, by store.Copier) error {
 	m := &multipart{copier: c, uploader: to, serverSideBy: by}
 	if err := m.prepare(ctx); err != nil {
 		return err
 	}
 	m.avoidOversizeParts()
-	for try := 1; ; try++ {
+	for try := 1; ; {
 		c.attempts.Add(1)
 		err := m.upload(ctx)
-		again := needsNewUpload(err) || m.shrinkParts(err)
-		if !again || m.abortFailed || try == maxRounds {
+		otherParts := m.changesParts(err)
+		switch {
+		case m.abortFailed:
 			return err
+		case otherParts: // There are only a few sizes to try.
+		case needsNewUpload(err) && try < maxRounds:
+			try++
+		default:
+			return m.withPartsRemedy(err, m.plan.requestSize(), m.src.Size)
 		}
 		c.Requests.CountRetry(err)
 	}
@@ -104,11 +112,10 @@ func (m *multipart) planNew() (partPlan, error) {
 	if m.serverSideBy == nil && reportsQETags(m.Options) {
 		o.Sums.PartsMD5 = "" // QETag blocks take precedence over the source's parts.
 	}
-	bounds := m.Options.partBounds(m.uploader)
+	bounds := m.partBounds(m.uploader)
 	bounds.reported = m.source.partSize
-	if m.reducedPart > 0 {
-		bounds.chosen = m.reducedPart
-	}
+	original, _ := sourcePart(&o, m.Node.Tuning, bounds)
+	bounds.chosen = cmp.Or(m.reducedPart, bounds.chosen, m.destinationPart(original))
 	return planParts(&o, m.Node.Tuning, bounds, m.defaultPart())
 }
 

@@ -36,6 +36,8 @@ func (s partSender) send(ctx context.Context) error {
 		return nil // the task reports the parts already sent when it ends
 	case !s.isShare && s.stopping():
 		return limit.ErrStopped // the next owner resumes the upload
+	case !s.isShare && s.hasTooManyParts():
+		return errTooManyParts
 	case !s.claim(s.index):
 		return nil
 	}

@@ -54,6 +54,9 @@ func (o *Options) partBounds(to store.MultipartUploader) partBounds {
 	return partBounds{minSize: smallest, maxSize: largest, maxParts: most, chosen: o.PartSize, anySize: o.keepsETags()}
 }
 
+// allows reports whether the destination's declared limits allow parts of the given size in bytes.
+func (b *partBounds) allows(part int64) bool { return b.minSize <= part && part <= b.maxSize }
+
 // choose returns the job's part size, increased if the object would otherwise have too many parts.
 func (b *partBounds) choose(size int64, t *limit.Tuning) int64 {
 	part := max(b.chosen, b.minSize)

@@ -97,7 +97,7 @@ func (m *multipart) takeOver(ctx context.Context, prev *uploadstate.Upload) (res
 		return false, false, m.abortPlanned(ctx, prev)
 	}
 	fresh, _ := m.planNew() // The plan is zero if a new upload would have too many parts.
-	if !mayKeepPartSize(prev.PartSize, m.src.Size, fresh.part, m.Options.partBounds(m.uploader)) {
+	if !mayKeepPartSize(prev.PartSize, m.src.Size, fresh.part, m.partBounds(m.uploader)) {
 		return false, false, m.abandon(ctx, prev.ID)
 	}
 	plan := cutParts(m.src.Size, prev.PartSize)

@@ -16,7 +16,7 @@ import (
 
 // A proxy may limit the size or the duration of a request. Some respond with 413, and others drop the
 // connection or respond with 502 or 504. A copy then falls back on parts of the default size, which
-// changes its ETag. If those are rejected as too large, it uses parts of Tuning.PartMin.
+// changes its ETag. If those are rejected as too large, it uses half that size, and then Tuning.PartMin.
 
 const (
 	// maxBreaks is the number of broken attempts after which an object is no longer sent in one request.
@@ -93,6 +93,13 @@ func (l *sizeLimit) excludes(size int64) bool {
 	return l.uses%plainer.RecheckEvery != 0
 }
 
+// isStated reports whether the server has responded that a request is too large.
+func (l *sizeLimit) isStated() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.stated
+}
+
 // isTooLarge reports whether the destination has rejected a request for its size.
 func isTooLarge(err error) bool {
 	stated := store.StatusOf(err) == http.StatusRequestEntityTooLarge || store.CodeOf(err) == "EntityTooLarge"
@@ -104,20 +111,20 @@ func isBroken(err error) bool {
 	return store.ClassOf(err) == store.Transient && !request.IsAborted(err)
 }
 
-// mayShrink reports whether a request of the given size can be replaced by smaller parts.
-func (c *copier) mayShrink(size int64) bool {
+// canDivide reports whether a request of the given size can be replaced by smaller parts.
+func (c *copier) canDivide(size int64) bool {
 	if size <= c.Node.Tuning.PartMin || c.src.OneStream {
 		return false
 	}
 	_, hasParts := c.Options.Destination.(store.MultipartUploader)
-	chosenByUser := c.Options.PartsFrom > 0 || c.Options.PartSize > 0
-	return hasParts && !chosenByUser
+	return hasParts
 }
 
 // tryStream is like putStream, but returns false if the object has to be sent in parts instead.
 func (c *copier) tryStream(ctx context.Context) (done bool, err error) {
 	limit, size := &c.form.learned.size, c.src.Size
-	if !c.mayShrink(size) {
+	chosenByUser := c.Options.PartsFrom > 0 || c.Options.PartSize > 0
+	if chosenByUser || !c.canDivide(size) {
 		return true, c.putStream(ctx)
 	}
 	onlyForETag := size >= c.Options.MultipartThreshold(c.Node.Tuning)
@@ -189,11 +196,11 @@ func (c *copier) inheritsUpload() bool {
 // smallerPart returns the next value of m.reducedPart that gives smaller requests than plan, or 0 if
 // there is none.
 func (m *multipart) smallerPart(plan partPlan) int64 {
-	if m.serverSideBy != nil || !m.mayShrink(plan.requestSize()) {
+	if m.serverSideBy != nil || m.Options.PartSize > 0 || !m.canDivide(plan.requestSize()) {
 		return 0
 	}
-	tuning, bounds := m.Node.Tuning, m.Options.partBounds(m.uploader)
-	for _, part := range []int64{m.defaultPart(), tuning.PartMin} {
+	tuning, bounds := m.Node.Tuning, m.partBounds(m.uploader)
+	for _, part := range []int64{m.defaultPart(), m.commonPart(), tuning.PartMin} {
 		bounds.chosen = part
 		if bounds.choose(plan.size, tuning) < plan.requestSize() {
 			return part

@@ -81,7 +81,7 @@ func (c *copier) statsBeforeCopy() bool {
 // copiesInParts reports whether a server-side copy should use parts, either to reproduce the
 // source's part layout or because the job has multipart settings.
 func (c *copier) copiesInParts(to store.MultipartUploader) bool {
-	part, _ := sourcePart(&c.src, c.Node.Tuning, c.Options.partBounds(to))
+	part, _ := sourcePart(&c.src, c.Node.Tuning, c.partBounds(to))
 	switch {
 	case c.src.Size < c.partsThreshold():
 		return false

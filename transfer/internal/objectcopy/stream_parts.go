@@ -2,6 +2,7 @@ package objectcopy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,13 +48,18 @@ func (w *streamWriter) partLimits(bounds partBounds) streamparts.Limits {
 		First: max(streamparts.FirstSize, bounds.minSize), MaxSize: min(bounds.maxSize, w.stream.Memory/unit*unit),
 		MaxParts: bounds.maxParts, Expected: w.stream.ExpectedSize,
 	}
+	// An upload that is rejected for its unequal parts cannot start over, so they grow only if they must.
+	l.Equal = l.Expected > 0
+	chosen := cmp.Or(bounds.chosen, store.PreferredPartSize(w.Options.Destination))
 	switch {
-	case bounds.chosen > 0:
-		l.First, l.Equal = bounds.chosen, true
+	case chosen > 0:
+		l.First, l.Equal = chosen, true
 	case store.NeedsEqualParts(w.Options.Destination):
 		l.First, l.Equal = streamparts.EqualSize, true
 	case reportsQETags(w.Options): // see multipart.defaultPart
 		l.First = checksum.QETagBlock
+	case l.Equal:
+		l.First = max(l.First, streamparts.SizeForFewParts(l.Expected, w.stream.Memory))
 	}
 	return l
 }
@@ -94,10 +100,10 @@ func (w *streamWriter) writeParts(ctx context.Context, to store.MultipartUploade
 		return err
 	}
 	count, err := p.sendAll(ctx, first)
-	if err != nil {
-		return err
+	if err == nil {
+		err = p.finish(ctx, count)
 	}
-	return p.finish(ctx, count)
+	return p.upload.withPartsRemedy(err, p.schedule.Size(count-1), w.stream.ExpectedSize)
 }
 
 // create starts an upload that is laid out for the longest stream.

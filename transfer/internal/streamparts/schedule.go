@@ -15,6 +15,10 @@ const (
 	defaultCapacity = 1 << 40
 	// stages is the number of equal runs of parts. The size doubles after each, up to the largest.
 	stages = 20
+	// fewParts is the lowest limit on the number of parts that is common: that of Swift and Scaleway.
+	fewParts = 1000
+	// largeSize is the size in bytes that growing parts reach without an expected size.
+	largeSize = 128 << 20
 )
 
 // Limits holds the constraints on a Schedule. Sizes are in bytes.
@@ -54,6 +58,15 @@ func NewSchedule(l Limits) Schedule {
 		s.first = s.largest
 	}
 	return s
+}
+
+// SizeForFewParts returns the part size with which the expected size and a quarter more also fit on a
+// server that allows fewer parts than it is known to. The result is lower if the parts would be
+// unusually large, or if memory would hold fewer than four. All sizes are in bytes.
+func SizeForFewParts(expected, memory int64) int64 {
+	part := expected / fewParts
+	units := (part+part/4)/unit + 1
+	return min(units, largeSize/unit, memory/4/unit) * unit
 }
 
 // Parts returns the maximum number of parts.

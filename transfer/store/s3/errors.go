@@ -22,8 +22,7 @@ import (
 const hintRegion = "set region= to the bucket's region"
 
 // hintRequestSize is the hint for content that is rejected with status 413.
-const hintRequestSize = "the server or its proxy limits the size of a request; " +
-	"raise that limit, or set multipart.threshold and multipart.part_size below it"
+const hintRequestSize = "the server or its proxy limits the size of a request; raise that limit"
 
 // ruleOf returns the class and hint for an error code, or false if the HTTP status should decide.
 // It covers the codes at https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html and

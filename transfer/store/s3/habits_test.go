@@ -187,6 +187,7 @@ func TestRegionFromTheHost(t *testing.T) {
 		"s3-us-west-2.amazonaws.com": "us-west-2", "https://bucket.vpce-1a2b-3c4d.s3.eu-west-1.vpce.amazonaws.com": "eu-west-1", "s3.wasabisys.com": "us-east-1",
 		"s3.eu-central-1.ionoscloud.com": "de", "s3.eu-central-3.ionoscloud.com": "eu-central-3", "s3.ir-1.idrivee2.com": "ir-1",
 		"namespace.compat.objectstorage.us-phoenix-1.oraclecloud.com": "us-phoenix-1", "s3-cn-east-1.qiniucs.com": "cn-east-1",
+		"tos-s3-cn-beijing.volces.com": "cn-beijing", "s3-cn-bj.ufileos.com": "cn-bj", "abc123.us.r2.cloudflarestorage.com": "auto",
 		"127.0.0.1:9000": "us-east-1", "minio.example.com": "us-east-1", "s3.evil.example/amazonaws.com": "",
 	} {
 		cfg := fakeConfig(endpoint, "")

@@ -21,14 +21,6 @@ import (
 // maxPages is the maximum number of pages to read when listing one upload's parts.
 const maxPages = 10000
 
-// PartLimits implements store.MultipartUploader.
-func (s *Store) PartLimits() (smallest, largest int64, limit int) {
-	return minPartSize, maxPartSize, s.maxParts
-}
-
-// NeedsEqualParts reports whether the vendor requires parts of one size; see store.NeedsEqualParts.
-func (s *Store) NeedsEqualParts() bool { return s.equalParts }
-
 // CreateUpload implements store.MultipartUploader.
 func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOptions) (string, error) {
 	const op = "create upload"

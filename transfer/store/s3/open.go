@@ -66,8 +66,7 @@ type Store struct {
 	// conditions tracks whether the endpoint supports conditional writes.
 	conditions conditions
 	noted      notedWorkarounds
-	maxParts   int  // the maximum number of parts per upload
-	equalParts bool // see vendor.equalParts
+	parts      partRules
 	trials     trialState
 
 	anonymous, requesterPays bool
@@ -154,7 +153,7 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 		bucket: cfg.Location.Bucket, path: cfg.Location.Path, prefix: wire.Folder(cfg.Location.Path), region: conf.Region,
 		client: client,
 		creds:  ring, cfg: cfg,
-		listOrder: opts.listOrder, maxParts: maxParts,
+		listOrder: opts.listOrder, parts: opts.parts,
 		anonymous: opts.anonymous, requesterPays: opts.requesterPays,
 		conditions: conditions{first: newProbeGate()},
 		reads:      readState{first: newProbeGate(), pinned: newProbeGate()},
@@ -208,10 +207,7 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 	s.offered = s.classes.all()
 	if v, _ := vendorOf(endpoint); v != nil {
 		s.reads.gzip.Store(v.unpacks)
-		s.equalParts = v.equalParts
-		if v.maxParts > 0 {
-			s.maxParts = v.maxParts
-		}
+		s.parts = s.parts.withDefaults(v.parts)
 	}
 	if s.aws = isAWS(endpoint); s.aws {
 		s.sums.crc64.Store(headerAccepted)

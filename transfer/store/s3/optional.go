@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/partlimit"
 	"github.com/bucketbrigade/brigade/transfer/internal/plainer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -200,6 +201,9 @@ func isAboutObject(err error) bool {
 	switch store.CodeOf(err) {
 	case "EntityTooLarge", "EntityTooSmall", "KeyTooLongError", "MetadataTooLarge", "InvalidStorageClass", "InvalidTag",
 		"InvalidURI", "NoSuchKey", "NoSuchUpload":
+		return true
+	}
+	if partlimit.Parse(err).Kind != partlimit.None {
 		return true
 	}
 	return store.StatusOf(err) == http.StatusRequestEntityTooLarge || mentions(err, "x-amz-tagging")

@@ -21,6 +21,7 @@ type options struct {
 	pathStyle *bool
 	dialect   *dialect
 	listOrder wire.ListOrder
+	parts     partRules
 	// anonymous disables request signing, for public data sets.
 	anonymous bool
 	// requesterPays is set if the requester agrees to pay for requests and data transfer
@@ -70,6 +71,9 @@ func parseOptions(l store.Location) (options, error) {
 	if o.listOrder, err = wire.ParseListOrder(l); err != nil {
 		return o, err
 	}
+	if o.parts, err = parsePartRules(l); err != nil {
+		return o, err
+	}
 	if o.endpoint, err = parseEndpoint(l.Options.Get("endpoint")); err != nil {
 		return o, err
 	}
@@ -108,5 +112,6 @@ func Options() store.Options {
 	return writeDialect().AddOptions(store.Options{
 		"endpoint": store.AffectsHost, "region": store.AffectsDefaultHost, "path_style": store.AffectsHost, "profile": store.AffectsHost,
 		"anonymous": store.Harmless, "requester_pays": store.Harmless, wire.OptionListOrder: store.Harmless,
+		"part_size": store.Harmless, "max_parts": store.Harmless,
 	})
 }

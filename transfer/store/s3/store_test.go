@@ -20,7 +20,7 @@ func TestValidate(t *testing.T) {
 		"s3:///prefix":                                            "bucket",
 		"s3://bucket?endpont=x":                                   `"endpoint"`,
 		"s3://bucket?PATHSTYLE=true":                              `"path_style"`,
-		"s3://bucket?zzzzzzzzzzzz=1": "supported options: acl, anonymous, endpoint, list_order, path_style, profile, region, " +
+		"s3://bucket?zzzzzzzzzzzz=1": "supported options: acl, anonymous, endpoint, list_order, max_parts, part_size, path_style, profile, region, " +
 			"requester_pays, sse, sse_kms_key_id",
 		"s3://bucket?path_style=maybe":          "true or false",
 		"s3://bucket?list_order=none":           "",

@@ -9,10 +9,7 @@ type vendor struct {
 	// hosts lists the vendor's endpoint patterns, in which "*" matches the signing region.
 	hosts  []string
 	region string // the signing region, if the host names do not contain it
-	// maxParts is the maximum number of parts per upload. 0 means Amazon's limit of 10,000.
-	maxParts int
-	// equalParts is set if all parts of an upload except the last must have the same size.
-	equalParts bool
+	parts  partRules
 	// unpacks is set if the server decompresses gzip-encoded objects for clients that do not accept
 	// gzip.
 	unpacks bool
@@ -37,13 +34,17 @@ var vendors = [...]vendor{
 	},
 	{name: "Backblaze B2", hosts: []string{"s3.*.backblazeb2.com"}, source: "https://www.backblaze.com/docs/cloud-storage-call-the-s3-compatible-api"},
 	{
-		name: "Cloudflare R2", hosts: []string{"*.r2.cloudflarestorage.com", "*.eu.r2.cloudflarestorage.com", "*.fedramp.r2.cloudflarestorage.com"},
-		region: "auto", unpacks: true, equalParts: true, source: "https://developers.cloudflare.com/r2/api/s3/api/",
+		name: "Cloudflare R2", hosts: []string{"**.r2.cloudflarestorage.com"},
+		region: "auto", unpacks: true, parts: partRules{equal: true}, source: "https://developers.cloudflare.com/r2/api/s3/api/",
 	},
 	{name: "Wasabi", hosts: []string{"s3.wasabisys.com"}, region: "us-east-1", source: rcloneTable + "/Wasabi.yaml"},
 	{name: "Wasabi", hosts: []string{"s3.*.wasabisys.com"}, source: "https://docs.wasabi.com/docs/what-are-the-service-urls-for-wasabis-different-storage-regions"},
 	{name: "Google Cloud Storage", hosts: []string{"storage.googleapis.com"}, region: "auto", source: "https://cloud.google.com/storage/docs/aws-simple-migration"},
-	{name: "Scaleway", hosts: []string{"s3.*.scw.cloud"}, maxParts: 1000, source: "https://www.scaleway.com/en/docs/object-storage/api-cli/multipart-uploads/"},
+	{name: "Scaleway", hosts: []string{"s3.*.scw.cloud"}, parts: partRules{maxParts: 1000},
+		source: "https://www.scaleway.com/en/docs/object-storage/api-cli/multipart-uploads/"},
+	{name: "UCloud US3", hosts: []string{"s3-*.ufileos.com", "internal.s3-*.ufileos.com"}, parts: partRules{size: 8 << 20, equal: true},
+		source: "https://github.com/UCloudDoc-Team/ufile/blob/master/s3/s3_introduction.md"},
+	{name: "Volcengine TOS", hosts: []string{"tos-s3-*.volces.com", "tos-s3-*.ivolces.com"}, source: "https://github.com/apache/opendal/issues/6549"},
 	{name: "OVHcloud", hosts: []string{"s3.*.io.cloud.ovh.net", "s3.*.perf.cloud.ovh.net", "s3.*.io.cloud.ovh.us"},
 		source: "https://help.ovhcloud.com/csm/en-public-cloud-storage-s3-location"},
 	{name: "Hetzner", hosts: []string{"*.your-objectstorage.com"}, source: "https://docs.hetzner.com/storage/object-storage/overview/"},

@@ -345,6 +345,14 @@ func (w *versionWriter) PartLimits() (smallest, largest int64, limit int) {
 	return w.views.Store.PartLimits()
 }
 
+// NoteWorkaround passes text to the store; see store.NoteWorkaround.
+func (w *versionWriter) NoteWorkaround(text string) bool {
+	return store.NoteWorkaround(w.views.Store, text)
+}
+
+// PreferredPartSize returns that of the store; see store.PreferredPartSize.
+func (w *versionWriter) PreferredPartSize() int64 { return store.PreferredPartSize(w.views.Store) }
+
 // ListUploads implements store.MultipartUploader.
 func (w *versionWriter) ListUploads(ctx context.Context, key string) ([]store.Upload, error) {
 	return w.views.Store.ListUploads(ctx, key)
