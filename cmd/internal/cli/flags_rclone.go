@@ -39,23 +39,16 @@ func (c *convertedFlag) Type() string   { return "string" }
 
 var (
 	bareNumber = regexp.MustCompile(`^[0-9.]+$`)
-	oneLetter  = regexp.MustCompile(`^[0-9.]+ ?[kKmMgGtTpPeE]$`)
 	zeroRate   = regexp.MustCompile(`^0[0.]*([kKmMgGtTpP]i?)?[bB]?$`)
 )
 
 // convertSize converts a size to bytes. As in rclone, a bare number is in KiB, and a single letter
 // is a binary unit.
 func convertSize(text string) (string, error) {
-	size := text
-	switch {
-	case strings.EqualFold(text, "off"):
+	if strings.EqualFold(text, "off") {
 		return "off", nil
-	case bareNumber.MatchString(text):
-		size += "KiB"
-	case oneLetter.MatchString(text):
-		size += "iB"
 	}
-	n, err := conf.ParseSize(size)
+	n, err := conf.ParseRcloneSize(text)
 	if err != nil {
 		return "", errors.New("expected a size such as 500B, 64K, 10M or 1G, or off")
 	}

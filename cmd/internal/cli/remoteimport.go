@@ -91,6 +91,7 @@ func (f *RemoteImport) Read(env *Env, names []string) ([]*remote.Definition, err
 	if given[0] == foreign.Rclone {
 		config.Override(env.variables())
 		config.UseB2Endpoint(f.b2Endpoint)
+		config.NameAllDropped()
 	}
 	if len(names) == 0 {
 		return nil, exitcode.UsageError(fmt.Errorf("name the remotes to import; %s", config.Summary()))

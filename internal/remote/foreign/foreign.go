@@ -35,7 +35,12 @@ type Config struct {
 	translate  func(*translation)
 	env        Environment // overrides the file; nil unless the tool is rclone
 	b2Endpoint string      // see UseB2Endpoint
+	namesAll   bool        // see NameAllDropped
 }
+
+// NameAllDropped makes Import also name the dropped settings that do not affect how objects are stored.
+// That suits a one-time import, but not a command that reads the file in every run.
+func (c *Config) NameAllDropped() { c.namesAll = true }
 
 // Override makes rclone's environment variables take precedence over its file, as they do in rclone.
 func (c *Config) Override(env Environment) { c.env = env }
@@ -101,6 +106,9 @@ func (c *Config) Import(stores store.Registry, selections ...string) (defs []*re
 		t := &translation{config: c, name: from, def: remote.Definition{Name: to, Options: map[string]string{}}}
 		t.use(s)
 		c.translate(t)
+		if c.namesAll {
+			t.nameIgnored()
+		}
 		t.validate(stores)
 		if t.err != nil {
 			return nil, nil, t.err

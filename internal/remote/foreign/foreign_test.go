@@ -72,8 +72,8 @@ var importable = []struct {
 	file, name, want string
 	warnings         []string
 }{
-	{"rclone.conf", "nas", "s3://b/?endpoint=https://nas.example.com:9000 AKIANAS SECRET#nas;1=/+", nil},
-	{"rclone.conf", "short", "s3://b/?endpoint=https://nas.example.com:9000 AKIANAS SECRET#nas;1=/+", nil},
+	{"rclone.conf", "nas", "s3://b/?endpoint=https://nas.example.com:9000&part_size=64MiB AKIANAS SECRET#nas;1=/+", nil},
+	{"rclone.conf", "short", "s3://b/?endpoint=https://nas.example.com:9000&part_size=64MiB AKIANAS SECRET#nas;1=/+", nil},
 	{"rclone.conf", "aws", "s3://b/?profile=archive&region=eu-west-1&sse=AES256 arn:aws:iam::123456789012:role/mover SECRETexternal",
 		[]string{"rclone.conf:19: aws: storage_class is not imported"}},
 	{"rclone.conf", "public", "s3://b/?anonymous=true&region=us-east-1", []string{"anonymous"}},

@@ -134,13 +134,15 @@ func translateRcloneS3(t *translation) {
 	if acl := t.word("acl"); acl != "private" && acl != "default" {
 		t.option("acl", acl)
 	}
+	translateChunkSize(t)
+	translateMaxUploadParts(t)
 	t.drop("storage_class", "set preserve.storage_class in the job")
 	t.option("sse", t.word("server_side_encryption"))
 	t.option("sse_kms_key_id", t.word("sse_kms_key_id"))
 	t.drop("v2_auth", adviceV2)
 	t.drop("use_accelerate_endpoint use_dual_stack", "set the corresponding endpoint with brigade remote edit NAME --endpoint URL --keep-credentials")
 	t.drop("download_url", "objects are downloaded from the endpoint")
-	t.ignore("location_constraint max_upload_parts list_version list_url_encode no_head disable_http2 leave_parts_on_error might_gzip " +
+	t.ignore("location_constraint list_version list_url_encode no_head disable_http2 leave_parts_on_error might_gzip " +
 		"no_system_metadata sdk_log_mode sign_accept_encoding use_accept_encoding_gzip use_already_exists use_arn_region use_x_id " +
 		"use_data_integrity_protections use_multipart_etag use_multipart_uploads use_presigned_request use_unsigned_payload role_session_duration")
 }

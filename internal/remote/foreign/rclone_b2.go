@@ -12,6 +12,9 @@ import (
 var (
 	b2Native = regexp.MustCompile(`^(?:https?://)?api\d*\.backblazeb2\.com`)
 	b2Region = regexp.MustCompile(`^(?:https?://)?s3\.([a-z0-9-]+)\.backblazeb2\.com`)
+	// The master key goes by the account's ID, which is shorter than that of an application key. Only the
+	// native API accepts it (https://github.com/juicedata/juicefs/issues/3568).
+	b2MasterKey = regexp.MustCompile(`^[0-9a-f]{12}$`)
 )
 
 // UseB2Endpoint sets the S3 endpoint of the remotes of type b2.
@@ -38,6 +41,11 @@ func translateRcloneB2(t *translation) {
 	if d.AccessKey == "" {
 		t.failf("account", "the account is missing; set it to the ID of an application key")
 	}
+	if b2MasterKey.MatchString(string(d.AccessKey)) {
+		t.warnf("account", "the account looks like the ID of the master key, which B2's S3 API rejects; "+
+			"create an application key, and use its ID and key instead")
+	}
+	translateChunkSize(t)
 	if m := b2Region.FindStringSubmatch(d.Endpoint); m != nil {
 		d.Region = m[1]
 	}

@@ -24,7 +24,8 @@ type translation struct {
 	config  *Config
 	name    string // the remote's name in the file
 	section *section
-	known   map[string]bool // the keys that have been read or dismissed
+	known   map[string]bool // the keys that have been read
+	ignored map[string]bool // the keys that need not be read; see ignore
 
 	def      remote.Definition
 	warnings []string
@@ -33,7 +34,7 @@ type translation struct {
 
 // use makes s the section that is translated.
 func (t *translation) use(s *section) {
-	t.section, t.known = s, map[string]bool{}
+	t.section, t.known, t.ignored = s, map[string]bool{}, map[string]bool{}
 	if s.repeated != 0 {
 		t.err = cmp.Or(t.err, t.config.errorAt(s.repeated, "%s: the name is defined more than once; remove or rename one definition", t.name))
 	}
@@ -179,7 +180,20 @@ func (t *translation) drop(keys, advice string) {
 // stored.
 func (t *translation) ignore(keys string) {
 	for key := range strings.FieldsSeq(keys) {
-		t.known[key] = true
+		t.ignored[key] = true
+	}
+}
+
+// nameIgnored adds one warning that names the ignored settings which have a value.
+func (t *translation) nameIgnored() {
+	var names []string
+	for _, key := range slices.Sorted(maps.Keys(t.ignored)) {
+		if !t.known[key] && t.section.settings[key].value != "" {
+			names = append(names, key)
+		}
+	}
+	if len(names) > 0 {
+		t.warnf(names[0], "not imported, because Brigade does not need them: %s", strings.Join(names, ", "))
 	}
 }
 
@@ -195,7 +209,9 @@ const maxUnknown = 20
 // validate warns about the settings that the translation did not know, and checks the result.
 func (t *translation) validate(stores store.Registry) {
 	settings := t.section.settings
-	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(settings)), func(key string) bool { return t.known[key] || settings[key].value == "" })
+	known := maps.Clone(t.known)
+	maps.Copy(known, t.ignored)
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(settings)), func(key string) bool { return known[key] || settings[key].value == "" })
 	slices.SortStableFunc(unknown, func(a, b string) int { return settings[a].line - settings[b].line })
 	for i, key := range unknown {
 		if i == maxUnknown {
@@ -206,7 +222,7 @@ func (t *translation) validate(stores store.Registry) {
 		if settings[key].variable != "" {
 			text = "this setting is unknown and has no effect"
 		}
-		if near := suggest.Nearest(key, slices.Sorted(maps.Keys(t.known))); near != "" {
+		if near := suggest.Nearest(key, slices.Sorted(maps.Keys(known))); near != "" {
 			text += "; did you mean " + near + "?"
 		}
 		t.warnf(key, "%s", text)
