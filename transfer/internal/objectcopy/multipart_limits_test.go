@@ -23,6 +23,7 @@ type partRules struct {
 	codeTooLarge      string
 	codeTooSmall      string
 	preferred         int64
+	explanation       string // follows the message for parts that are too small
 	onPart            func() // may be nil
 }
 
@@ -47,7 +48,7 @@ func (s *partRules) UploadPart(ctx context.Context, key, id string, n int, body 
 
 func (s *partRules) CompleteUpload(ctx context.Context, key, id string, parts []store.Part, opts store.PutOptions) (store.Object, error) {
 	if len(parts) > 1 && parts[0].Size < s.smallest {
-		return store.Object{}, rejection("complete upload", s.codeTooSmall, "invalid part size")
+		return store.Object{}, rejection("complete upload", s.codeTooSmall, "invalid part size%s", s.explanation)
 	}
 	return s.Multipart.CompleteUpload(ctx, key, id, parts, opts)
 }
@@ -134,7 +135,23 @@ func TestRejectedPartsNameARemedy(t *testing.T) {
 			if res.Outcome != record.Failed || !strings.HasSuffix(res.Err.Error(), c.want) {
 				t.Errorf("copy() = %s, %v, want a failure that ends with %q", res.Outcome, res.Err, c.want)
 			}
+			if learned := b.learned.rejections.parts.Size(); c.part > 0 && learned != 0 {
+				t.Errorf("the job has selected parts of %d bytes, want only its own size", learned)
+			}
 		})
+	}
+}
+
+func TestStatedSizeReplacesAGuess(t *testing.T) {
+	const mib = 1 << 20
+	rules := fixedParts(3*mib, "EntityTooLarge")
+	rules.explanation = ": must be 3 MiB"
+	b, src := newPartRulesBench(t, &rules)
+	b.node.Tuning.PartSize, b.node.Tuning.PartUnit, b.node.Tuning.StreamBuffer = 4*mib, mib, mib
+	src.Set("k", make([]byte, 7*mib))
+	b.copied(b.copy(t.Context(), src.Listed("k"), nil), src, rules.Store, "k")
+	if uploads := rules.Count("create"); uploads != 3 {
+		t.Errorf("the copy took %d uploads, want 3, with parts of 4, 2 and 3 MiB", uploads)
 	}
 }
 
