@@ -2,22 +2,31 @@ package users
 
 import (
 	"context"
+	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"sync"
 )
 
-// Digest returns a value that changes with a server's keys, groups and policies. It does not depend on
-// secrets, so it cannot be used to guess them.
+// digestKey never leaves the process, so a digest cannot be used to guess a secret.
+var digestKey = sync.OnceValue(rand.Text)
+
+// Digest returns a value that changes with a server's keys, their secrets, its groups and its policies.
+// Only the digests of one process can be equal.
 func Digest(ctx context.Context, server Server) (string, error) {
 	d, err := server.export(ctx)
 	if err != nil {
 		return "", err
 	}
-	data, err := json.Marshal(d)
-	if err != nil {
+	secrets := map[string]string{}
+	for name, k := range d.Keys {
+		secrets[name] = k.secret
+	}
+	mac := hmac.New(sha256.New, []byte(digestKey()))
+	if err := json.NewEncoder(mac).Encode([]any{d, secrets}); err != nil {
 		return "", err
 	}
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:]), nil
+	return hex.EncodeToString(mac.Sum(nil)), nil
 }
