@@ -29,6 +29,7 @@ type memoryServer struct {
 	failures    map[string]error // by request path
 	afterImport func()           // may be nil
 	omits       string           // a field that the export of service accounts lacks
+	imitation   bool             // accountinfo has the fields of RustFS
 	readOnly    bool             // no key may write to a bucket
 	requests    []string         // the paths, with " as KEY" if another key than the job's has signed
 }
@@ -114,6 +115,9 @@ func (s *memoryServer) signIn(as store.Credentials) ([]byte, error) {
 		return nil, &store.Error{Class: store.Auth, Status: http.StatusForbidden, Code: "SignatureDoesNotMatch"}
 	case !exists || k.Disabled:
 		return nil, &store.Error{Class: store.Auth, Status: http.StatusForbidden, Code: "InvalidAccessKeyId"}
+	}
+	if s.imitation { // AccountInfo in crates/madmin/src/user.rs of https://github.com/rustfs/rustfs
+		return fmt.Appendf(nil, `{"account_name":%q,"buckets":[]}`, cmp.Or(as.AccessKey, s.self)), nil
 	}
 	const format = `{"AccountName":%q,"Buckets":[{"Name":"photos","Access":{"Read":true,"Write":%t}}]}`
 	return fmt.Appendf(nil, format, cmp.Or(as.AccessKey, s.self), !s.readOnly), nil

@@ -178,7 +178,7 @@ func (c *comparison) checkImport(ctx context.Context) error {
 		return nil
 	}
 	// An export does not name the root user. If that is not the job's key, only signing in reveals it.
-	own, err := c.Destination.account(ctx, store.Credentials{})
+	own, err := c.ownAccount(ctx)
 	if err != nil {
 		return err
 	}

@@ -66,6 +66,7 @@ type comparison struct {
 	around        surroundings // zero unless keys of root may be carried
 	problems      []string
 	outliving     []string // the keys that expire at the source, but later or never at the destination
+	own           *account // the destination's view of the job's key; nil until it has been read
 	alert         string   // a problem with expiry dates, which is listed even after the switch; "" for none
 }
 
@@ -170,6 +171,10 @@ func compare(ctx context.Context, cfg Config) *comparison {
 	case chooseKeys:
 		c.choose(base)
 		c.findClashes()
+		if c.isAtImitation(ctx) {
+			cfg.Destination = withoutAdminAPI
+			return compare(ctx, cfg)
+		}
 		c.reportOutliving()
 		c.findExtra()
 		if err := c.checkReach(ctx); err != nil {

@@ -41,6 +41,9 @@ func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, er
 		if resp.Header.Get("Etag") != "" { // The response is an object.
 			return nil, unsupported
 		}
+		if r.Path == "export-iam" && s.cfg.Role == store.RoleDestination && importsOtherFormat(resp.Header) {
+			return nil, unsupported
+		}
 		if err == nil && hasEncryptedResponse(r.Path) {
 			body, err = s.decryptAdminResponse(ctx, r, body)
 		}
@@ -63,6 +66,10 @@ func (s *Store) CallAdmin(ctx context.Context, r store.AdminRequest) ([]byte, er
 	}
 	return nil, e
 }
+
+// importsOtherFormat reports whether a server is known to export its users like MinIO, but to reject
+// MinIO's archives. See ImportIam in rustfs/src/admin/handlers/user.rs of https://github.com/rustfs/rustfs.
+func importsOtherFormat(h http.Header) bool { return strings.HasPrefix(h.Get("Server"), "RustFS") }
 
 func (s *Store) newAdminRequest(ctx context.Context, r store.AdminRequest) (*http.Request, error) {
 	u, err := s.serverURL("minio/admin/v3/"+r.Path, strings.ReplaceAll(r.Query.Encode(), "+", "%20"))
