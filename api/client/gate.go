@@ -33,6 +33,8 @@ type GateQuery struct {
 	Addresses []string `json:"addresses,omitempty"` // For scope, up to 16 URLs of the gate. They are not contacted.
 	// MaxAgeSeconds, unless it is 0, leaves out the uploads that began earlier.
 	MaxAgeSeconds float64 `json:"max_age_seconds,omitempty"`
+	// MaxIdleSeconds is the time without a new part after which an upload counts as abandoned. 0 means 60.
+	MaxIdleSeconds float64 `json:"max_idle_seconds,omitempty"`
 }
 
 // GateFindings is the response to a GateQuery.
@@ -42,13 +44,17 @@ type GateFindings struct {
 	// Gated is source or destination if the job reaches that side through the gate.
 	Gated   string   `json:"gated,omitempty"`
 	Servers []string `json:"servers,omitempty"` // The gate's addresses, as the records of destinations name them.
-	// Settings is a digest of the source's late bucket settings and users, without their secrets.
+	// Settings is a digest of the source's late bucket settings and users. It reveals no secret. If the
+	// job carries users, it also differs between two processes.
 	Settings string `json:"settings,omitempty"`
 	// Unlisted says why the source may have uploads that it does not list.
 	Unlisted string `json:"unlisted,omitempty"`
 	// Upload is the BUCKET/KEY of the oldest upload in progress.
 	Upload           string  `json:"upload,omitempty"`
 	UploadAgeSeconds float64 `json:"upload_age_seconds,omitempty"`
+	// Abandoned is the number of abandoned uploads that are older than Upload, and began in the last five
+	// minutes.
+	Abandoned int `json:"abandoned,omitempty"`
 }
 
 // StepGate records one step of a switch through a gate. Repeating a step of an attempt has no effect.

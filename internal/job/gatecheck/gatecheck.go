@@ -47,7 +47,7 @@ func Inspect(
 	}
 	switch q.Subject {
 	case client.GateUploads:
-		return findUploads(ctx, env, buckets, time.Duration(q.MaxAgeSeconds*float64(time.Second)))
+		return findUploads(ctx, env, buckets, searchOf(q))
 	case client.GateSettings:
 		return digestSettings(ctx, env, buckets, &spec)
 	case client.GateBypass:

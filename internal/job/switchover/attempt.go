@@ -74,14 +74,14 @@ func (s *Switch) holdAndDecide(ctx context.Context, id string, since time.Time) 
 	if err := s.step(ctx, fsm.GateHeld, id); err != nil && !errors.Is(err, ErrRejected) {
 		return held, fmt.Errorf("record the hold: %w", err)
 	}
-	if err := s.inspectHold(ctx); err != nil { // The job drains meanwhile.
+	if err := s.inspectHold(ctx, held); err != nil { // The job drains meanwhile.
 		return held, err
 	}
 	return held, s.decide(ctx, id)
 }
 
 // inspectHold makes the checks that are conclusive only while all writes are held.
-func (s *Switch) inspectHold(ctx context.Context) error {
+func (s *Switch) inspectHold(ctx context.Context, held time.Time) error {
 	found, err := s.Host.Inspect(ctx, client.GateQuery{Subject: client.GateBypass})
 	if err != nil {
 		return err
@@ -97,12 +97,7 @@ func (s *Switch) inspectHold(ctx context.Context) error {
 	if err := s.checkSettings(ctx); err != nil {
 		return err
 	}
-	// An upload with a slow part has looked abandoned until now, when no part is in flight.
-	key, err := s.openUpload(ctx, time.Now().Add(-maxRevivedAge))
-	if key != "" {
-		return unfinishedError(key)
-	}
-	return err
+	return s.checkRevivedUploads(ctx, held)
 }
 
 // decide waits until the job has drained, and stores the decision.

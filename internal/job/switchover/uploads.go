@@ -1,6 +1,7 @@
 package switchover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -18,6 +19,13 @@ const (
 	maxRevivedAge = 24 * time.Hour
 	// ageError allows for a server that reports its time in whole seconds.
 	ageError = 2 * time.Second
+	// usualIdle is the time without a new part after which an upload counts as abandoned, and minIdle is
+	// the least that Switch.idle replaces it with.
+	usualIdle, minIdle = time.Minute, 3 * time.Second
+	// habitualAbandons is the number of recently abandoned uploads which shows that more will follow.
+	habitualAbandons = 2
+	// maxUploadsWait is how long a switch waits while new long uploads keep taking the place of old ones.
+	maxUploadsWait = 15 * time.Minute
 )
 
 // uploadTime returns the part of the deadline within which a short upload is expected to finish.
@@ -38,17 +46,31 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 	var reminded time.Time
 	for began := time.Now(); ; {
 		asked := time.Now()
-		found, err := s.Host.Inspect(ctx, client.GateQuery{Subject: client.GateUploads})
+		found, err := s.Host.Inspect(ctx, client.GateQuery{Subject: client.GateUploads, MaxIdleSeconds: s.idle.Seconds()})
 		if err != nil {
 			return time.Time{}, retryable{err}
 		}
 		s.noteUnlisted(found)
-		if found.UploadAgeSeconds <= s.uploadTime().Seconds() {
+		age := time.Duration(found.UploadAgeSeconds * float64(time.Second))
+		if age <= s.uploadTime() {
 			return asked.Add(-s.uploadTime() - ageError), nil
 		}
-		if time.Since(reminded) >= remindEvery {
+		// The wait for the uploads that were already open ends by itself. Later ones can prolong it for ever.
+		beganDuringWait := age < time.Since(began)
+		switch {
+		case beganDuringWait && s.idle == 0 && found.Abandoned >= habitualAbandons:
+			s.idle = min(max(s.uploadTime(), minIdle), usualIdle)
+			s.UI.Notef("applications keep abandoning multipart uploads; an upload now counts as abandoned after %v "+
+				"without a new part, and must be repeated if it continues after the switch", s.idle)
+			continue
+		case beganDuringWait && time.Since(began) > maxUploadsWait:
+			return time.Time{}, fmt.Errorf("for %v, there has always been a multipart upload that takes longer than %v, now that of %s; "+
+				"pause the applications that make them, or allow for them with a longer --switch-deadline",
+				maxUploadsWait, s.uploadTime(), display.Printable(found.Upload))
+		case time.Since(reminded) >= remindEvery:
 			reminded = time.Now()
-			s.UI.Notef("waiting for the multipart upload of %s to finish, or to be idle for a minute", display.Printable(found.Upload))
+			s.UI.Notef("waiting for the multipart upload of %s to finish, or to be idle for %v",
+				display.Printable(found.Upload), cmp.Or(s.idle, usualIdle))
 		}
 		if err := s.keepWaiting(ctx, began, max(uploadsPoll, 4*time.Since(asked))); err != nil {
 			return time.Time{}, err
@@ -56,13 +78,31 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 	}
 }
 
-// openUpload returns the key of an upload in progress that began after a time, or "".
-func (s *Switch) openUpload(ctx context.Context, since time.Time) (string, error) {
-	found, err := s.Host.Inspect(ctx, client.GateQuery{Subject: client.GateUploads, MaxAgeSeconds: time.Since(since).Seconds()})
+// openUpload returns the key of an upload that began after a time and has been idle for less than idle,
+// or "". An idle of 0 stands for usualIdle.
+func (s *Switch) openUpload(ctx context.Context, since time.Time, idle time.Duration) (string, error) {
+	found, err := s.Host.Inspect(ctx, client.GateQuery{
+		Subject: client.GateUploads, MaxAgeSeconds: time.Since(since).Seconds(), MaxIdleSeconds: idle.Seconds(),
+	})
 	if err != nil {
 		return "", fmt.Errorf("list the open multipart uploads: %w", err)
 	}
 	return found.Upload, nil
+}
+
+// checkRevivedUploads returns an error if an upload that looked abandoned has continued. It may have had a
+// slow part in flight, which it cannot have now that all writes are held. held is when that hold began.
+func (s *Switch) checkRevivedUploads(ctx context.Context, held time.Time) error {
+	var idle time.Duration
+	if s.idle > 0 { // The hold itself may have lasted longer than that.
+		idle = time.Since(held) + ageError
+	}
+	key, err := s.openUpload(ctx, time.Now().Add(-maxRevivedAge), idle)
+	if key == "" {
+		return err
+	}
+	s.idle = min(4*s.idle, usualIdle) // Uploads can be slower than assumed.
+	return unfinishedError(key)
 }
 
 func unfinishedError(key string) error {
@@ -78,7 +118,7 @@ func (s *Switch) drainUploads(ctx context.Context, since time.Time) error {
 	}
 	for ; ; wait = 2 * holdPoll {
 		sleep(ctx, wait)
-		key, err := s.openUpload(ctx, since)
+		key, err := s.openUpload(ctx, since, s.idle)
 		if key == "" {
 			return err
 		}
