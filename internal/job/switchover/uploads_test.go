@@ -161,3 +161,17 @@ func TestPartThatEndsDuringALongHoldIsNoticed(t *testing.T) {
 		}
 	})
 }
+
+func TestPausesAreRespectedUnlessUploadsAreAbandoned(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now()
+		w := &uploadingWorld{world: newWorld(t, 1), every: time.Hour, uploads: []upload{
+			{began: now.Add(-2 * time.Minute)}, // One abandoned upload is no habit.
+			{now.Add(-5 * time.Second), 40 * time.Second, time.Minute},
+		}}
+		w.next = upload{now.Add(30 * time.Second), 40 * time.Second, 2 * time.Minute}
+		if err := w.run(DefaultDeadline); err != nil || w.saidThatUploadsMayFail() {
+			w.fatalf("Run() = %v, want nil, without shortening the wait", err)
+		}
+	})
+}
