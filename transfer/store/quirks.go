@@ -41,7 +41,7 @@ func LacksTagging(s Source, key string) bool {
 	return ok && t.LacksTagging(key)
 }
 
-// NoteWorkaround tells a store how its caller has adapted to the server, so that the store warns of it
+// NoteWorkaround reports to a store how its caller has adapted to the server, so that the store warns of it
 // once and lists it among its Workarounds. It returns false if the store keeps no such list.
 func NoteWorkaround(s any, text string) bool {
 	noter, ok := s.(interface{ NoteWorkaround(text string) bool })

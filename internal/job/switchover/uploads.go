@@ -55,7 +55,7 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 		if age <= s.uploadTime() {
 			return asked.Add(-s.uploadTime() - ageError), nil
 		}
-		// The wait for the uploads that were already open ends by itself. Later ones can prolong it for ever.
+		// The wait for the uploads that were already open is finite. Later ones can prolong it for ever.
 		beganDuringWait := age < time.Since(began)
 		switch {
 		case beganDuringWait && s.idle == 0 && found.Abandoned >= habitualAbandons:
@@ -79,7 +79,7 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 }
 
 // openUpload returns the key of an upload that began after a time and has been idle for less than idle,
-// or "". An idle of 0 stands for usualIdle.
+// or "". An idle of 0 means usualIdle.
 func (s *Switch) openUpload(ctx context.Context, since time.Time, idle time.Duration) (string, error) {
 	found, err := s.Host.Inspect(ctx, client.GateQuery{
 		Subject: client.GateUploads, MaxAgeSeconds: time.Since(since).Seconds(), MaxIdleSeconds: idle.Seconds(),
