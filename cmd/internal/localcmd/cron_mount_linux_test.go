@@ -23,7 +23,7 @@ func TestPurgeKeepsTheLimitsAtAMountPoint(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer func() { _ = syscall.Unmount(b.Dst, syscall.MNT_DETACH) }() // The namespace ends anyway.
-		for _, top := range []string{b.Dst, b.Dst + "//", link + "/"} {
+		for _, top := range []string{b.Dst, b.Dst + "//", link + "/", filepath.Dir(b.Dst)} {
 			_, stderr := b.Run(exitcode.Failed, "purge", top)
 			wantText(t, stderr, "mount point")
 		}

@@ -193,3 +193,18 @@ func TestMoveReportsReplacedObjects(t *testing.T) {
 		t.Errorf("moveto --backup-dir advises --overwrite, which would not stop the backups:\n%s", got)
 	}
 }
+
+func TestRemovalNamesAListWithoutAMatch(t *testing.T) {
+	t.Parallel()
+	b := sourceOf(t, "a", "b")
+	b.Write("../list", "nas:bucket/a\n")
+	args := []string{"rm", b.Src, "--files-from", filepath.Join(b.Dir, "list")}
+	_, stderr := b.Run(exitcode.OK, args...)
+	wantText(t, stderr, "no name in the list was found")
+	wantOutput(b, "", append(args, "--quiet")...) // An earlier run may have deleted them.
+
+	b.Write("../list", "a\nmissing\n")
+	if _, stderr := b.Run(exitcode.OK, args...); strings.Contains(stderr, "no name") {
+		t.Errorf("rm printed %q although it found a name, want no such note", stderr)
+	}
+}

@@ -160,7 +160,7 @@ func (r *remover) run(ctx context.Context, j *conf.Job) error {
 		liftLimits(r.limits)
 		r.noteLiftedLimits(&r.flags, r.limits)
 	}
-	unreadable, opened := 0, false
+	unreadable, missing, opened := 0, 0, false
 	err := r.open(ctx, j, nil, func(_ string, at *browse.Location) error {
 		opened = true
 		filtered := slices.ContainsFunc(selectionFlags, func(name string) bool {
@@ -174,14 +174,19 @@ func (r *remover) run(ctx context.Context, j *conf.Job) error {
 		}
 		warn := at.Unreadable
 		at.Unreadable = func(key string, err error) {
-			if store.ClassOf(err) != store.NotFound { // A key in --files-from may have been deleted already.
-				unreadable++
-				warn(key, err)
+			if store.ClassOf(err) == store.NotFound { // A key in --files-from may have been deleted already.
+				missing++
+				return
 			}
+			unreadable++
+			warn(key, err)
 		}
 		plan, err := at.PlanRemoval(ctx)
 		if err != nil {
 			return err
+		}
+		if missing > 0 && len(plan.Objects) == 0 && !r.flags.quiet {
+			r.Warnf("no name in the list was found; unless they have been deleted already, write them relative to the location")
 		}
 		if plan.Ambiguous > 0 {
 			r.Warnf("%s", cli.AmbiguousHint(plan.Ambiguous))
@@ -277,7 +282,7 @@ func (r *remover) exceededLimit(ctx context.Context, j *conf.Job, at *browse.Loc
 	switch {
 	case !r.purges, !r.hasDefaultShare():
 		return limit
-	case at.MayBeRoot(ctx): // An empty shell variable leads there.
+	case at.MayBeRoot(ctx), at.MayCrossMount(plan): // An empty shell variable leads there.
 		return limit + ", which purge keeps for a bucket's root or a mount point"
 	}
 	return "" // purge selects its whole folder, so it could never meet the default.

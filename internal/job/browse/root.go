@@ -3,8 +3,10 @@ package browse
 import (
 	"context"
 	"path"
+	"path/filepath"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
 // MayBeRoot reports whether the location is the root of a bucket or a mount point, or may be one.
@@ -20,4 +22,33 @@ func (l *Location) MayBeRoot(ctx context.Context) bool {
 		}
 	}
 	return mayBeTopOfDevice(l.source.NativePath())
+}
+
+// MayCrossMount reports whether a removal reaches into a mount below the location, or may do so.
+func (l *Location) MayCrossMount(r *Removal) bool {
+	if l.source.At.Scheme != "file" {
+		return false
+	}
+	top, err := filepath.EvalSymlinks(l.source.NativePath())
+	if err != nil {
+		return true
+	}
+	isMountPoint := mayBeTopOfDevice
+	if mounts, err := mountinfo.Read(); err == nil {
+		points := map[string]bool{}
+		for _, m := range mounts {
+			points[m.Point] = true
+		}
+		isMountPoint = func(dir string) bool { return points[dir] }
+	}
+	seen := map[string]bool{".": true}
+	for i := range r.Objects {
+		for dir := path.Dir(r.Objects[i].Key); !seen[dir]; dir = path.Dir(dir) {
+			seen[dir] = true
+			if isMountPoint(filepath.Join(top, filepath.FromSlash(dir))) {
+				return true
+			}
+		}
+	}
+	return false
 }
