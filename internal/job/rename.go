@@ -42,7 +42,9 @@ func setName(job *conf.Job, d *Side) error {
 }
 
 // isOneObject reports whether the side's credentials are valid for a single object.
-func (s *Side) isOneObject() bool { return s.At.Scheme == "azblob" && azblob.IsBlobSAS(s.Credentials) }
+func (s *Side) isOneObject() bool {
+	return s.At.Scheme == "azblob" && azblob.IsBlobSAS(s.At, s.Credentials)
+}
 
 // WritesOneObject reports whether a job's destination names an object because its credentials are valid
 // for only that one. It leaves errors to ResolveSides.
@@ -58,7 +60,7 @@ func (a *Env) WritesOneObject(job *conf.Job) bool {
 		return false // The reference may name a pipe, which can be read only once.
 	}
 	credentials, err := a.CredentialsOf(job, string(store.RoleDestination), job.Destination, "BRIGADE_DST_")
-	return err == nil && azblob.IsBlobSAS(credentials)
+	return err == nil && azblob.IsBlobSAS(at, credentials)
 }
 
 // namesDirectory reports whether a URL or path, as the user typed it, can only be that of a

@@ -1,6 +1,7 @@
 package azblob
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"strings"
@@ -25,11 +26,13 @@ func fieldsOf(token string) sasFields {
 
 func (s *Store) sas() sasFields { return fieldsOf(s.secret.Load().sas) }
 
-// IsBlobSAS reports whether the credentials are a SAS token for a single blob.
-func IsBlobSAS(c store.Credentials) bool {
-	token := c.SessionToken
-	if token == "" {
-		token = c.SecretKey
+// IsBlobSAS reports whether a location is opened with a SAS token for a single blob. Without credentials,
+// that token is the environment's.
+func IsBlobSAS(l store.Location, c store.Credentials) bool {
+	token := cmp.Or(c.SessionToken, c.SecretKey)
+	choosesIdentity := l.Options.Has("anonymous") || l.Options.Has("managed_identity")
+	if c == (store.Credentials{}) && !choosesIdentity {
+		token = cmp.Or(getenv("AZURE_STORAGE_KEY"), getenv("AZURE_STORAGE_SAS_TOKEN"))
 	}
 	with, err := sasOf(token)
 	return err == nil && fieldsOf(with.sas).isForBlob()

@@ -83,3 +83,17 @@ func TestSASURLOfOneBlob(t *testing.T) {
 	_, errs = w.Run(exitcode.Fatal, "copy", "down", url("5.txt", "rcw"))
 	output.Contains(t, "the error for a directory", errs, "must be one object")
 }
+
+func TestSASOfOneBlobInTheEnvironment(t *testing.T) {
+	service := &blobService{}
+	server := httptest.NewServer(service)
+	t.Cleanup(server.Close)
+	b := treetest.NewBench(t)
+	b.App.Stores["azblob"] = job.Providers()["azblob"]
+	b.Write("a.txt", "text")
+	t.Setenv("AZURE_STORAGE_SAS_TOKEN", "sv=2024-11-04&sr=b&sp=rcw&sig=signature-of-1.txt")
+	b.Run(exitcode.OK, "copy", b.Src+"/a.txt", "azblob://box/1.txt?account=acct&endpoint="+server.URL)
+	if stored, _ := service.blobs.Load("1.txt"); stored != "text" {
+		t.Errorf("the blob has %q, want the file's text", stored)
+	}
+}
