@@ -62,8 +62,9 @@ func (l *line) isPattern(place string) (bool, error) {
 	if isLocal(place) {
 		_, err := os.Lstat(place)
 		matches, invalid := filepath.Glob(place)
-		nodeMayHaveName := l.verb == submitVerb && len(matches) == 0 // The path may be on another machine.
-		return err != nil && invalid == nil && !nodeMayHaveName, nil
+		dir, _ := splitWildcard(place)
+		isOnThisMachine := l.verb != submitVerb || len(matches) > 0 || isDirectoryHere(dir)
+		return err != nil && invalid == nil && isOnThisMachine, nil // Otherwise a node may have that name.
 	}
 	ref, isRef := remote.ParseRef(place)
 	onlyClusterKnows := isRef && l.verb == submitVerb && !l.IsRemote(ref.Name)
@@ -79,6 +80,11 @@ func (l *line) isPattern(place string) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+func isDirectoryHere(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }
 
 // readsOtherwise reports whether the job may see other objects in its source than Exists does.

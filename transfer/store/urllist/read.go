@@ -78,21 +78,19 @@ func (s *Store) Fetch(ctx context.Context, key string, maxSize int64) (io.ReadCl
 		defer discard(resp)
 		o, err = s.measure(ctx, key, resp)
 		return nil, o, err
-	case o.Size < 0, o.Size > maxSize:
-		// Only the response to a range proves that the object can be read in parts.
+	case o.Size < 0:
 		discard(resp)
 		o, err = s.Stat(ctx, key)
+		return nil, o, err
+	case o.Size > maxSize:
+		discard(resp)
+		o, err = s.withRangeSupport(ctx, o, resp)
 		return nil, o, err
 	}
 	return &body{
 		s: s, ctx: ctx, key: key, tag: o.ETag, end: o.Size,
 		rc: resp.Body, ranges: acceptsRanges(resp), resumes: maxResumes,
 	}, o, nil
-}
-
-// acceptsRanges reports whether a response announces support for range requests.
-func acceptsRanges(resp *http.Response) bool {
-	return strings.EqualFold(resp.Header.Get("Accept-Ranges"), "bytes")
 }
 
 // measure reads a response of unknown length to determine its size and MD5. A body that ends with the

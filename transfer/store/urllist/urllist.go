@@ -129,6 +129,7 @@ type Store struct {
 	now       func() time.Time
 	idle      time.Duration
 	log       *slog.Logger // may be nil
+	ranges    rangeProbes
 }
 
 // Provider describes this store for a store.Registry.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -217,4 +218,40 @@ func TestURLIsRecheckedBeforeItReplacesACopy(t *testing.T) {
 	if got, want := site.take(), "0-0 all 0-0"; got != want {
 		t.Errorf("the copy requested %q, want %q", got, want)
 	}
+}
+
+func TestRangesOfAServerAreProbedOnce(t *testing.T) {
+	t.Parallel()
+	for name, serve := range map[string]serveFunc{"ranges": withRanges, "no ranges": withoutRanges} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := treetest.NewBench(t)
+			site := startWebsite(t, b, make([]byte, 6<<20), serve)
+			_, destination := startObjects(t, b)
+			list := writeFile(t, b.Dir, "urls.txt", fmt.Sprintf("%[1]s/1\n%[1]s/2\n%[1]s/3\n", site.URL))
+			b.Run(exitcode.OK, "copy", "urllist:"+list, destination, "--concurrency=1",
+				"--set=multipart.threshold=5MiB", "--set=multipart.part_size=5MiB")
+			got := site.take()
+			inParts := strings.Count(got, "0-5242879") == 3
+			probes := strings.Count(got, "0-0")
+			if inParts {
+				probes -= 3 // Each upload in parts first reads its object's metadata.
+			}
+			if probes != 1 || inParts != (name == "ranges") {
+				t.Errorf("the copy requested %q, want one probe, and parts only from a server with ranges", got)
+			}
+		})
+	}
+}
+
+func TestClusterJobWithAWildcardThatMatchesLater(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	in, out := filepath.Dir(writeFile(t, n.Dir, "in/other.txt", "text")), filepath.Join(n.Dir, "out")
+	n.Run(exitcode.OK, "ctl", "add", in+"/*.csv", out, "--id", "nightly")
+	n.Reaches("nightly", fsm.Succeeded)
+	writeFile(t, in, "a.csv", "text")
+	n.Run(exitcode.OK, "ctl", "run", "nightly")
+	n.Run(exitcode.OK, "ctl", "status", "nightly", "--watch")
+	checkFiles(t, out, "a.csv")
 }
