@@ -90,7 +90,7 @@ func (w workload) usesMinIO() bool { return w.from.isMinIO() || w.to.isMinIO() }
 // published reports whether the manual shows the workload. Three rounds of all workloads take hours.
 func (w workload) published() bool {
 	hasOwnTable := w.Sizing || w.NAS
-	return w.Headline || hasOwnTable || w.ID == "cluster-small"
+	return w.Headline || hasOwnTable || slices.Contains([]string{"cluster-small", "urls"}, w.ID)
 }
 
 // transfers reports whether the workload needs the content of its objects, and not just their keys.

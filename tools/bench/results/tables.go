@@ -124,7 +124,7 @@ func (v view) times() string { return v.grid(v.singles(), v.present(order...), e
 
 // summary formats the users' table, which has the other tools and Brigade's peak memory.
 func (v view) summary() string {
-	return v.grid(v.singles(), v.present(Brigade, Rclone, JuiceFS, S5cmd, MC), func(w *Workload, p *Program) string {
+	return v.grid(v.singles(), v.present(Brigade, Rclone, JuiceFS, S5cmd, MC, Aria2), func(w *Workload, p *Program) string {
 		if p.Name == Brigade {
 			return fmt.Sprintf("%s%s%d MiB", elapsed(w, p), v.pick(", ", "，"), mebibytes(p.maxRSS()))
 		}
@@ -296,7 +296,7 @@ func (v view) conditions() string {
 	if fewest < most {
 		runs = fmt.Sprintf(v.pick("%d to %d", "%d 至 %d"), fewest, most)
 	}
-	return v.versions(Rclone, JuiceFS, S5cmd, MC) + v.pick("- Runs per figure: ", "- 每个数字的运行次数：") + runs + "\n" + v.notes()
+	return v.versions(Rclone, JuiceFS, S5cmd, MC, Aria2) + v.pick("- Runs per figure: ", "- 每个数字的运行次数：") + runs + "\n" + v.notes()
 }
 
 func (v view) notes() (paragraphs string) {
