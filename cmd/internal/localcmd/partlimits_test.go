@@ -35,7 +35,7 @@ func TestLimitsOnParts(t *testing.T) {
 		habits         fake.Habits
 		option, remedy string
 	}{
-		{fake.Habits{MostParts: 2}, "max_parts=2", "add max_parts=2"},
+		{fake.Habits{MostParts: 2}, "max_parts=2", "add max_parts=2 to the destination's URL or remote; give the stream's size with --expected-size"},
 		{fake.Habits{FixedPart: 8 << 20}, "part_size=8MiB", "such as 8MiB"},
 	} {
 		t.Run(c.option, func(t *testing.T) {

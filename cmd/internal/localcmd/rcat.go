@@ -87,7 +87,7 @@ Exit codes:
 		cmd.Flag(name).Hidden = true
 	}
 	fs := cmd.Flags()
-	fs.Var(term.NonEmpty(&s.expectedSize), "expected-size", "the approximate `SIZE` of the input; needed above 1TiB")
+	fs.Var(term.NonEmpty(&s.expectedSize), "expected-size", "the approximate `SIZE` of the input, which must not be far too low; needed above 1TiB")
 	fs.Int64Var(&s.input.required, "size", store.UnknownSize, "write nothing unless the input has exactly `N` bytes")
 	fs.BoolVar(&s.allowEmpty, "allow-empty", false, "let empty input replace an object that is not empty")
 	cmd.Flag("size").DefValue, cmd.Flag("concurrency").DefValue = "0", "0" // The help omits such defaults.
@@ -161,7 +161,7 @@ func (s *streamer) untilSignal(ctx context.Context, run func(context.Context) er
 		return &exitcode.Error{Code: exitcode.Interrupted, Err: errors.New("interrupted; an upload may remain open")}
 	}
 	if err == nil || stop.Soft.Err() == nil {
-		return explainStreamError(err)
+		return explainStreamError(err, s.expectedSize != "")
 	}
 	if open, ok := errors.AsType[*transfer.OpenUploadError](err); ok {
 		s.Warnf("%v", open)
@@ -169,12 +169,15 @@ func (s *streamer) untilSignal(ctx context.Context, run func(context.Context) er
 	return &exitcode.Error{Code: exitcode.Interrupted, Err: errors.New("interrupted; a stream cannot resume")}
 }
 
-// explainStreamError adds the remedy to err, which may be nil.
-func explainStreamError(err error) error {
+// explainStreamError adds the remedy to err, which may be nil. estimated is set if the user gave
+// --expected-size.
+func explainStreamError(err error, estimated bool) error {
 	tooLong, isTooLong := errors.AsType[*transfer.StreamLimitError](err)
 	switch {
 	case errors.Is(err, transfer.ErrEmptyStream):
 		return fmt.Errorf("nothing was written: %w; to replace the object anyway, add --allow-empty", err)
+	case isTooLong && tooLong.ByEstimate && estimated:
+		return fmt.Errorf("nothing was written: %w; the estimate is too low, so raise --expected-size", err)
 	case isTooLong && tooLong.ByEstimate:
 		return fmt.Errorf("nothing was written: %w; give its approximate size with --expected-size", err)
 	case isTooLong && tooLong.ByMemory:

@@ -90,6 +90,7 @@ func TestStreamPastItsLimit(t *testing.T) {
 	if sent := bucket.Stats().Requests; sent["AbortMultipartUpload"] != 1 || sent["CompleteMultipartUpload"] != 0 {
 		t.Errorf("the server received %v, want an abort and no completion", sent)
 	}
+	output.Contains(t, "stderr", rcat(exitcode.Fatal, 10<<20+1, small, "--expected-size=1MiB"), "raise --expected-size")
 	rcat(exitcode.OK, 10<<20, small)
 	rcat(exitcode.OK, 10<<20+1, small, "--expected-size=10MiB")
 	output.Contains(t, "stderr", rcat(exitcode.Fatal, 17<<20, "--memory=8MiB"), "--memory")

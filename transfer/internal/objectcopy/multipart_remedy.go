@@ -18,7 +18,11 @@ import (
 func (m *multipart) withPartsRemedy(err error, part, size int64) error {
 	switch r := partlimit.Parse(err); r.Kind {
 	case partlimit.TooMany:
-		return withRemedy(err, m.remedyForCount(r.MaxParts))
+		remedy := m.remedyForCount(r.MaxParts)
+		if remedy != "" && size == 0 { // Otherwise the stream could fail again, at the limit that it then knows.
+			remedy += "; give the stream's size with --expected-size"
+		}
+		return withRemedy(err, remedy)
 	case partlimit.TooLarge:
 		return withRemedy(err, m.remedyForLargeParts(part, size))
 	case partlimit.TooSmall, partlimit.WrongSize:
