@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
 // MayBeRoot reports whether the location is the root of a bucket or a mount point, or may be one.
@@ -33,14 +32,7 @@ func (l *Location) MayCrossMount(r *Removal) bool {
 	if err != nil {
 		return true
 	}
-	isMountPoint := mayBeTopOfDevice
-	if mounts, err := mountinfo.Read(); err == nil {
-		points := map[string]bool{}
-		for _, m := range mounts {
-			points[m.Point] = true
-		}
-		isMountPoint = func(dir string) bool { return points[dir] }
-	}
+	isMountPoint := mountPointTest()
 	seen := map[string]bool{".": true}
 	for i := range r.Objects {
 		for dir := path.Dir(r.Objects[i].Key); !seen[dir]; dir = path.Dir(dir) {
