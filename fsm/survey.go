@@ -15,6 +15,7 @@ const (
 	SettingPublicACL     = "public_acl"   // set if the bucket's ACL gives anyone access
 	SettingLocalName     = "local_name"   // set if only the job's key finds the bucket by its name
 	SettingBlocksSSEC    = "blocks_sse_c" // set if the bucket rejects encryption with customer-provided keys
+	SettingMinIOData     = "minio_data"   // set if a directory holds MinIO's internal files instead of objects
 )
 
 // Fact is what a survey found out about one setting of a bucket.
@@ -67,7 +68,8 @@ type Survey struct {
 	Tiers []string `json:"tiers,omitempty" level:"4"`
 }
 
-// BucketFacts describes the settings of one bucket. It is zero for a location without a bucket.
+// BucketFacts describes the settings of one bucket. A location without a bucket has at most
+// SettingMinIOData.
 type BucketFacts struct {
 	// Settings maps the names of settings, such as SettingPolicy, to facts.
 	Settings map[string]Fact `json:"settings,omitempty" level:"3"`

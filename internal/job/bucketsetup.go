@@ -96,6 +96,10 @@ func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
 		a.Remarkf("the server of %s may ignore the condition of a deletion, so an object that is overwritten just as it is "+
 			"moved can be lost; write only new keys, or turn on versioning", o.Sides.Source.At.Bucket)
 	}
+	if leftbehind.IsMinIOData(o.Preflight.Survey) {
+		a.Warnf("the source is MinIO's data directory, so the copies will be its internal files, not your objects; " +
+			"start MinIO on it, and migrate from that server")
+	}
 	var settings []fsm.BucketSetting
 	if j.Bucket != nil {
 		settings = j.Bucket.Settings

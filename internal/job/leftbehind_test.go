@@ -105,7 +105,7 @@ func migrate(t *testing.T, scheme string, from, to *vendor) (list []string) {
 	must(env.SetUpBucket(t.Context(), j, sides, spec, commit))
 	open, err := env.OpenSides(t.Context(), sides, "00", 1)
 	must(err)
-	j.Survey = open.Survey(t.Context(), spec)
+	j.Survey = open.Survey(t.Context(), spec, nil)
 	must(open.Close())
 	j.Bucket.Stage, j.Bucket.Final = fsm.StageClosing, true
 	must(env.SetUpBucket(t.Context(), j, sides, spec, commit))
@@ -233,7 +233,7 @@ func TestBucketsShareTheRequestForTiers(t *testing.T) {
 			t.Fatal(err)
 		}
 		spec.ID = fsm.ChildID("all", name)
-		buckets = append(buckets, leftbehind.Facts{Bucket: name, Survey: open.Survey(t.Context(), spec)})
+		buckets = append(buckets, leftbehind.Facts{Bucket: name, Survey: open.Survey(t.Context(), spec, nil)})
 		_ = open.Close()
 	}
 	list := slices.DeleteFunc(leftbehind.List(&spec, buckets...), func(e client.Leftover) bool { return e.Code == leftbehind.CodeUsers })

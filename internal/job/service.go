@@ -60,7 +60,7 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 		env.AllowSorting(o.Work, o.Sides)
 		o.Preflight = stores.Preflight(s.Env.Stores)
 		if j.State != fsm.Running {
-			o.Preflight.Survey = stores.Survey(ctx, spec)
+			o.Preflight.Survey = stores.Survey(ctx, spec, j)
 			env.warnHazards(j, o)
 		}
 		err = s.Host.Adopt(ctx, j, o)

@@ -502,9 +502,14 @@ func (s *OpenedSides) Buckets() survey.Pair {
 	return p
 }
 
-// Survey returns the facts of the buckets, for the job that TransferJob built from s.
-func (s *OpenedSides) Survey(ctx context.Context, spec fsm.Spec) *fsm.Survey {
-	return survey.Read(ctx, &spec, s.Buckets(), s.choice)
+// Survey returns the facts of the buckets, for the job that TransferJob built from s. stored is the
+// job's state after earlier passes, or nil.
+func (s *OpenedSides) Survey(ctx context.Context, spec fsm.Spec, stored *fsm.Job) *fsm.Survey {
+	p := s.Buckets()
+	if stored != nil {
+		p.Previous = stored.Survey
+	}
+	return survey.Read(ctx, &spec, p, s.choice)
 }
 
 // Preflight returns the clock offsets, directory identities and locations that were found when the

@@ -15,6 +15,9 @@ func (b *builder) addSurvey() {
 	if s == nil {
 		return
 	}
+	if IsMinIOData(s) {
+		b.add(client.Leftover{Code: codeMinIOData, Cause: CauseInternalFormat})
+	}
 	if s.NoHistories {
 		b.add(client.Leftover{Code: CodeVersions, Cause: CauseUnsupported})
 	}
@@ -31,6 +34,11 @@ func (b *builder) addSurvey() {
 			b.add(client.Leftover{Code: "bucket." + name, Cause: cause})
 		}
 	}
+}
+
+// IsMinIOData reports whether the source is a directory in MinIO's internal format. s may be nil.
+func IsMinIOData(s *fsm.Survey) bool {
+	return s != nil && s.Source.Settings[fsm.SettingMinIOData] == fsm.FactSet
 }
 
 // addUncopied adds the settings that no job copies, given the facts of both buckets.

@@ -34,6 +34,7 @@ const (
 	codeVersionID    = "object.version_id"
 	codeAccessTime   = "object.access_time"
 	codeSMBACL       = "object.smb_acl"
+	codeMinIOData    = "object.minio_data"
 
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
@@ -67,6 +68,7 @@ const (
 	CauseStopsWrites     = "stops_writes"      // the source's policy has been changed to take write access away
 	CauseNoAccess        = "no_access"         // applications cannot use the destination yet
 	CauseDeniesWrites    = "denies_writes"     // the installed policy denies someone all writes
+	CauseInternalFormat  = "internal_format"   // the source holds a server's own files, which are copied as they are
 
 	// The following causes withhold a rule that would do more than it does at the source.
 	CauseNeedsTags       = "needs_tags"
@@ -106,6 +108,7 @@ var properties = map[string]struct {
 	"object.mtime":                  {name: "modification times"},
 	codeAccessTime:                  {name: "access times"},
 	codeSMBACL:                      {name: "SMB ACLs"},
+	codeMinIOData:                   {name: "MinIO's objects"},
 	"object.checksum":               {name: "stored SHA256 and SHA1 checksums"},
 	"object.etag":                   {name: "ETags"},
 	codeUploadTime:                  {name: "Last-Modified times"},
@@ -200,6 +203,10 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseNoAccess: {
 		"on Garage, only Brigade's key sees the buckets that it creates",
 		"name each bucket with `garage bucket alias`, and grant access with `garage bucket allow`",
+	},
+	CauseInternalFormat: {
+		"the source is MinIO's data directory, so the copies are internal files that applications cannot read",
+		"start MinIO on that directory, and migrate from that server to an empty destination",
 	},
 	CauseAdapted: {"copied with a change", "check that the change suits you"},
 	CauseDiffers: {"differs from the source's", setByHand},

@@ -219,7 +219,7 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 // readBuckets sets s.facts and s.notes.
 func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.OpenedSides, spec fsm.Spec) {
 	stored := s.stored(spec)
-	s.facts = leftbehind.Facts{Bucket: s.Sides.Source.At.Bucket, Survey: open.Survey(ctx, spec)}
+	s.facts = leftbehind.Facts{Bucket: s.Sides.Source.At.Bucket, Survey: open.Survey(ctx, spec, stored)}
 	s.facts.Created = s.creates != "" || stored != nil && stored.Bucket != nil && stored.Bucket.Created
 	if stored != nil {
 		s.facts.Lost = lastingLosses(stored, spec.Preserve, s.facts.Survey.PassMode())

@@ -19,8 +19,13 @@ import (
 // readTimeout is the total time allowed for the requests of Read.
 const readTimeout = 5 * time.Second
 
-// Pair holds the buckets of a job. Destination is nil for a list job.
-type Pair struct{ Source, Destination *Bucket }
+// Pair holds the buckets of a job.
+type Pair struct {
+	Source      *Bucket
+	Destination *Bucket // nil for a list job
+	// Previous is the survey of the job's latest pass, or nil. Findings that are costly are taken from it.
+	Previous *fsm.Survey
+}
 
 // Read returns the facts that a job's options call for, with the result c of Choose. A setting that
 // cannot be read in time is fsm.FactUnknown.
@@ -38,6 +43,9 @@ func Read(ctx context.Context, spec *fsm.Spec, p Pair, c Choice) *fsm.Survey {
 	reading.Wait()
 	s.Source.Settings, s.Destination.Settings = merge(s.Source.Settings, moreSource), merge(s.Destination.Settings, moreDestination)
 	s.Tiers = tiers
+	if p.isMinIOData(ctx, spec) {
+		s.Source.Settings = merge(s.Source.Settings, map[string]fsm.Fact{fsm.SettingMinIOData: fsm.FactSet})
+	}
 	return &s
 }
 

@@ -99,7 +99,7 @@ func TestReadStoresFactsWithoutDocuments(t *testing.T) {
 func TestPlainCopyReadsThreeDocumentsOnce(t *testing.T) {
 	source, from := bucketWith(documents{store.ConfigVersioning: enabled, store.ConfigObjectLock: errBusy})
 	destination, to := bucketWith(nil)
-	spec, p := &fsm.Spec{Type: fsm.TypeCopy}, Pair{source, destination}
+	spec, p := &fsm.Spec{Type: fsm.TypeCopy}, Pair{Source: source, Destination: destination}
 	c, err := Choose(t.Context(), spec, p)
 	Read(t.Context(), spec, p, c)
 	found, _ := source.BucketFeatures(t.Context())
@@ -116,7 +116,7 @@ func TestReadTakesOneRoundTrip(t *testing.T) {
 		destination, to := bucketWith(nil)
 		from.latency, to.latency = 100*time.Millisecond, 100*time.Millisecond
 		began := time.Now()
-		Read(t.Context(), &fsm.Spec{Type: fsm.TypeCopy, Buckets: fsm.BucketsSpec{Create: true}}, Pair{source, destination}, Choice{})
+		Read(t.Context(), &fsm.Spec{Type: fsm.TypeCopy, Buckets: fsm.BucketsSpec{Create: true}}, Pair{Source: source, Destination: destination}, Choice{})
 		if took := time.Since(began); took != from.latency || len(from.requests) != 8 || len(to.requests) != 8 {
 			t.Errorf("Read took %v for the requests %v and %v, want %v for 8 documents each", took, from.requests, to.requests, from.latency)
 		}
@@ -148,7 +148,7 @@ func TestChoose(t *testing.T) {
 			spec := &fsm.Spec{
 				Type: fsm.TypeCopy, Versions: fsm.VersionsAll, Unsupported: unsupported, Update: c.update, Preserve: fsm.Preserve{ObjectLock: true},
 			}
-			choice, err := Choose(t.Context(), spec, Pair{source, destination})
+			choice, err := Choose(t.Context(), spec, Pair{Source: source, Destination: destination})
 			if got := describe(&choice, err); got != want {
 				t.Errorf("%s: Choose with unsupported=%q returned %q (error %v), want %q", name, unsupported, got, err, want)
 			}
