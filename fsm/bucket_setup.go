@@ -94,6 +94,8 @@ type Bucket struct {
 	// Outlook is set if a migration's pass has ended before writes have stopped. In StageClosing, it is
 	// empty, and asks the node to fill it in.
 	Outlook *Outlook `json:"outlook,omitempty" level:"4"`
+	// Conditions is zero unless a migration has had a reason to probe the destination.
+	Conditions Conditions `json:"conditions,omitzero" level:"6"`
 }
 
 // Outlook is what a pass has found out about the last pass of its migration in one bucket.
@@ -154,6 +156,8 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 		return invalid("the bucket's policy is too large (%d bytes)", len(b.Policy))
 	case b.Outlook != nil && len(b.Outlook.Denied) > maxBucketSettings:
 		return invalid("too many denied requests (%d)", len(b.Outlook.Denied))
+	case max(len(b.Conditions.Create), len(b.Conditions.Replace)) > maxFactText:
+		return invalid("the survey of a job's buckets is too large")
 	case old.IsParent(), b.Stage == StageClosed && !old.BucketClosing():
 		return ErrJobState
 	case old.Bucket != nil && old.Bucket.Index != b.Index:

@@ -44,6 +44,9 @@ func dropStaleDiagnosis(old, job *Job) {
 
 // At returns b without the codes of its settings if the given feature level cannot store them.
 func (b Bucket) At(level int) Bucket {
+	if level < conditionsLevel {
+		b.Conditions = Conditions{}
+	}
 	if level >= DiagnosisLevel {
 		return b
 	}

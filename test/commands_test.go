@@ -44,6 +44,8 @@ func applicationLayers() [][]string {
 
 		{"internal/job/survey", "internal/job/users"},
 
+		{"internal/job/conditional"},
+
 		{"internal/conformance", "internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/deploy/sshhost"},
 
 		{"internal/job", "internal/remote/foreign", "internal/remote/probe"},

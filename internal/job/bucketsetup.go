@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
+	"github.com/bucketbrigade/brigade/internal/job/conditional"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
@@ -43,7 +44,7 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 	defer func() { _ = dst.Close() }() // no object was written
 	return bucketsetup.Run(ctx, bucketsetup.Config{
 		Job: j, Spec: spec, Retry: a.Retry, Commit: commit, Warn: func(text string) { a.Warnf("%s", text) },
-		Ends: s.locate(a.Stores), Advise: func(assignments ...string) string { return a.advise(j, assignments) },
+		Probes: a.Probes, Ends: s.locate(a.Stores), Advise: func(assignments ...string) string { return a.advise(j, assignments) },
 		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
 		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) {
@@ -84,6 +85,9 @@ func (a *Env) advise(j *fsm.Job, assignments []string) string {
 
 // BucketListCache is the type of Env.BucketLists.
 type BucketListCache = bucketsetup.ListCache
+
+// ProbeCache is the type of Env.Probes.
+type ProbeCache = conditional.Cache
 
 // warnHazards warns about the destination's rules before a pass of j writes objects under them.
 func (a *Env) warnHazards(j *fsm.Job, o *Opened) {

@@ -34,6 +34,8 @@ type Env struct {
 	BucketLists *BucketListCache
 	// Tiers saves requests when many buckets are surveyed. It may be nil.
 	Tiers *TierCache
+	// Probes lets the buckets of a migration share one probe of the destination. It may be nil.
+	Probes *ProbeCache
 	// NamedSnapshots keeps a pass from repeating its plan's warning about a snapshot directory. It may be nil.
 	NamedSnapshots *sync.Map
 	// CommandWith describes the running command with more flags. It is nil on a node.

@@ -69,7 +69,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 func (e *Env) Jobs() *job.Env {
 	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes(), NamedSnapshots: new(sync.Map)}
 	env.Warnings, env.Notes = hidingWriter{e, e.warningWriter()}, hidingWriter{e, cmp.Or(e.Err, io.Discard)}
-	env.BucketLists, env.Tiers = &job.BucketListCache{}, &job.TierCache{}
+	env.BucketLists, env.Tiers, env.Probes = &job.BucketListCache{}, &job.TierCache{}, &job.ProbeCache{}
 	env.Diagnostics = e.diagnostics
 	env.Warn = func(message string) { env.Warnf("%s", message) }
 	if e.logFile != "" {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/conditional"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
@@ -30,7 +31,7 @@ type Side struct {
 	WrapError func(error) error
 }
 
-// Config holds the inputs of Run. All fields are required.
+// Config holds the inputs of Run. All fields but Probes are required.
 type Config struct {
 	Job                 *fsm.Job
 	Spec                fsm.Spec
@@ -47,6 +48,8 @@ type Config struct {
 	Warn func(string)
 	// Advise returns the command that sets job keys, which are given as KEY=VALUE.
 	Advise func(assignments ...string) string
+	// Probes shares the probe of conditional writes among the buckets of a job.
+	Probes *conditional.Cache
 	// Commit stores the bucket's state and returns its new index.
 	Commit func(context.Context, fsm.Bucket) (uint64, error)
 }
@@ -116,6 +119,7 @@ func (s *setup) prepare(ctx context.Context) error {
 		}
 		return err
 	}
+	s.probeConditions(ctx)
 	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
 	return nil
 }

@@ -32,6 +32,8 @@ type Facts struct {
 	Omitted  int64 // entries without data that the destination does not store
 	Vanished bool  // the source no longer has the bucket, which an earlier pass copied
 	Ruled    bool  // see fsm.Buckets.Ruled
+	// Conditions holds the findings of the probe of the destination's server.
+	Conditions fsm.Conditions
 	// Users is set only in a last entry, which describes the server instead of a bucket.
 	Users *fsm.Users
 }
@@ -93,7 +95,7 @@ func factsOf(job *fsm.Job, spec *fsm.Spec, bucket string) Facts {
 		return f
 	}
 	if job.Bucket != nil {
-		f.Settings, f.Created = job.Bucket.Settings, job.Bucket.Created
+		f.Settings, f.Created, f.Conditions = job.Bucket.Settings, job.Bucket.Created, job.Bucket.Conditions
 	}
 	// Other objects are normal at the destination of a plain copy.
 	if job.Rests() && (spec.Buckets.Create || spec.Versions == fsm.VersionsAll) {
@@ -117,6 +119,7 @@ func List(spec *fsm.Spec, buckets ...Facts) (list []client.Leftover) {
 	for i := range buckets {
 		list = append(list, build(spec, &buckets[i]).entries...)
 	}
+	list = append(list, conditionEntries(buckets)...)
 	if spec.Buckets.All && spec.Type == fsm.TypeCopy {
 		list = slices.Concat(list, usersEntries(spec, buckets), serverEntries(buckets))
 	}

@@ -46,6 +46,8 @@ const (
 	CodeTiers  = "server.tiers"
 
 	codeBucketNames = "server.bucket_names"
+	codeIfNoneMatch = "server.if_none_match"
+	codeIfMatch     = "server.if_match"
 )
 
 // The causes of client.Leftover. Scripts rely on them.
@@ -149,6 +151,8 @@ var properties = map[string]struct {
 	CodeTiers:  {name: "storage tiers"},
 
 	codeBucketNames: {name: "access for other keys"},
+	codeIfNoneMatch: {name: "conditional creation (If-None-Match)"},
+	codeIfMatch:     {name: "conditional replacement (If-Match)"},
 }
 
 const (
@@ -259,6 +263,11 @@ var causes = map[string]struct{ reason, remedy text }{
 // remedies replaces the remedy of a cause for one code.
 var remedies = map[[2]string]text{
 	{CodePublicACL, CauseManual}: "anonymous requests fail at the destination until you give it a public policy or ACL",
+
+	{codeIfNoneMatch, CauseUnsupported}: "concurrent writers are not kept apart: Delta Lake can lose commits, and " +
+		"two OpenTofu runs can hold one lock; give such applications another lock, or choose another destination",
+	{codeIfMatch, CauseUnsupported}: "an update can overwrite a newer one; " +
+		"give applications that rely on it another lock, or choose another destination",
 
 	// Versioning cannot be removed, and every B2 bucket has it.
 	{"bucket.versioning", CauseOnlyDestination}: "replaced and deleted copies stay there as older versions, " +

@@ -224,6 +224,9 @@ func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.Opened
 	if stored != nil {
 		s.facts.Lost = lastingLosses(stored, spec.Preserve, s.facts.Survey.PassMode())
 	}
+	if stored != nil && stored.Bucket != nil {
+		s.facts.Conditions = stored.Bucket.Conditions
+	}
 	if s.BucketRecords != nil && s.Sides.Destination != nil {
 		stored = new(*cmp.Or(stored, &fsm.Job{}))
 		stored.BucketRecords = s.BucketRecords(s.Sides.Destination.At.Bucket)
