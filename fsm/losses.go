@@ -72,10 +72,11 @@ func (s *State) notePreserveEdit(old, job *Job) {
 	was, now := old.preserved(), job.preserved()
 	addsTags, addsRefresh := now.tags && !was.tags, now.refresh && !was.refresh
 	addsEncryption, addsRedirects := now.encryption && !was.encryption, now.redirects && !was.redirects
+	keepsACLs := now.acl && s.level >= aclLevel
 	switch {
-	case addsTags, addsRefresh, now.refresh && addsEncryption, now.refresh && addsRedirects:
+	case addsTags, addsRefresh, keepsACLs && !was.acl, now.refresh && addsEncryption, now.refresh && addsRedirects:
 		job.PropertiesDue, job.RefreshesProperties = true, false
-	case !now.refresh && !now.tags:
+	case !now.refresh && !now.tags && !keepsACLs:
 		job.PropertiesDue, job.RefreshesProperties = false, false
 	}
 }

@@ -59,6 +59,20 @@ func TestPreservingHeadersIsDueOnlyWithRefresh(t *testing.T) {
 	}
 }
 
+func TestPreservingACLsIsDueFromItsLevel(t *testing.T) {
+	for level, want := range map[int]bool{aclLevel - 1: false, aclLevel: true} {
+		b := ledgerBench(t, level, TypeCopy)
+		b.scanPass('a', Counts{Copied: 1})
+		b.endPass()
+		for _, preserve := range []string{`"acl":true`, `"acl":true,"encryption":true`} {
+			b.must(b.editSpec("j", `{"source":{"url":"a"},"destination":{"url":"b"},"preserve":{`+preserve+`}}`, EditRest))
+			if got := b.job("j").PropertiesDue; got != want {
+				t.Errorf("level %d: PropertiesDue = %t after an edit to %s, want %t", level, got, preserve, want)
+			}
+		}
+	}
+}
+
 func TestTasksReplaceTheLossesOfTheirObjects(t *testing.T) {
 	tags := func(n int64) map[string]int64 { return map[string]int64{"tag": n} }
 	b := ledgerBench(t, 4, TypeCopy)

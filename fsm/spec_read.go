@@ -73,11 +73,13 @@ func (j *Job) hasExcludingPatterns() bool {
 }
 
 // laterProperties holds the fields of Preserve that a later pass can apply to existing copies.
-type laterProperties struct{ tags, refresh, encryption, redirects bool }
+type laterProperties struct{ tags, refresh, encryption, redirects, acl bool }
 
 func (j *Job) preserved() laterProperties {
 	p := valueAt(j.Spec, "preserve")
-	return laterProperties{isTrue(p, "tags"), isTrue(p, "refresh"), isTrue(p, "encryption"), isTrue(p, "redirects")}
+	return laterProperties{
+		isTrue(p, "tags"), isTrue(p, "refresh"), isTrue(p, "encryption"), isTrue(p, "redirects"), isTrue(p, "acl"),
+	}
 }
 
 // locationURL returns the URL of a spec's "source" or "destination" without its options, or "".

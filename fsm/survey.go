@@ -66,6 +66,8 @@ type Survey struct {
 	NoLocks bool `json:"no_locks,omitempty" level:"3"`
 	// Tiers names the first storage tiers that the source's server has, and the destination's lacks.
 	Tiers []string `json:"tiers,omitempty" level:"4"`
+	// ACLs is nil unless a migration has had a reason to sample the ACLs of its source's objects.
+	ACLs *ACLSample `json:"acls,omitempty" level:"6"`
 }
 
 // BucketFacts describes the settings of one bucket. A location without a bucket has at most
@@ -108,11 +110,14 @@ func (s *Survey) PassMode() Mode {
 
 // At returns the survey without the fields that a feature level lacks. s may be nil.
 func (s *Survey) At(level int) *Survey {
-	if s == nil || level >= 4 {
+	if s == nil || level >= aclLevel {
 		return s
 	}
 	older := *s
-	older.Tiers = nil
+	older.ACLs = nil
+	if level < 4 {
+		older.Tiers = nil
+	}
 	return &older
 }
 
@@ -120,6 +125,9 @@ func (s *Survey) At(level int) *Survey {
 func (s *Survey) check() error {
 	if s == nil {
 		return nil
+	}
+	if s.ACLs != nil && len(s.ACLs.Example) > MaxExampleKey {
+		return invalid("the survey of a job's buckets is too large")
 	}
 	longerThan := func(n int) func(string) bool { return func(text string) bool { return len(text) > n } }
 	for _, b := range []*BucketFacts{&s.Source, &s.Destination} {

@@ -49,7 +49,8 @@ func (h *copyHandler) Traits() handler.Traits {
 
 // NeedsWork implements handler.Handler.
 func (h *copyHandler) NeedsWork(v compare.Result) bool {
-	return v != compare.Equal || h.policy.refreshesTags || h.policy.refreshesAccess
+	refreshes := h.policy.refreshesTags || h.policy.refreshesAccess || h.policy.refreshesACLs
+	return v != compare.Equal || refreshes
 }
 
 // SettleListed implements handler.Handler.

@@ -90,7 +90,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	engine.src, engine.dst, engine.hasEvent = it.src, it.dst, w.task.Changes != nil && !it.sampled
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	engine.inspects = w.mayHaveUnrecordedVersions(it.src, it.dst)
-	if w.policy.comparesTags || engine.inspects {
+	if w.policy.comparesTags || w.policy.refreshesACLs || engine.inspects {
 		replay.RefreshListed = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
 			return engine.refreshVersion(ctx, &store.Object{Key: it.key(), ETag: r.Version, Listed: src}, dst, r)
 		}

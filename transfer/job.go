@@ -124,7 +124,7 @@ type Job struct {
 	Checked bool
 
 	// PropertiesDue is set if the job preserves more than it used to. This pass then updates the tags of
-	// all unchanged objects and, with Keep.Refresh, their headers.
+	// all unchanged objects, with Keep.Access their ACLs and, with Keep.Refresh, their headers.
 	PropertiesDue bool
 	// DeferTags is fsm.MigrationSpec.DeferTags, and LastPass is fsm.Job.InAttempt.
 	DeferTags, LastPass bool

@@ -26,6 +26,7 @@ type policy struct {
 	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
 	renewsStamps       bool // the upload times of objects with equal content are kept up to date
 	refreshesAccess    bool // the owners and modes of files are kept up to date
+	refreshesACLs      bool // objects with equal content get the ACLs of their sources
 	recoversLosses     bool // unrecorded copies are examined for losses; see copy_unrecorded.go
 	defersLosses       bool // no ledger shows which losses of skipped objects are new, so the next pass counts them
 	listsChangedValues bool // another ETag or upload time of a skipped object is a loss
@@ -73,6 +74,7 @@ func (job *Job) choosePolicy() policy {
 		comparesTags:       refreshes || verifiesTags,
 		refreshesHeaders:   updatesObjects && job.Keep.Refresh && job.storesHaveMetadata(),
 		refreshesAccess:    updates && job.refreshesAccess(),
+		refreshesACLs:      updates && job.owesACLs(),
 		recoversLosses:     copies,
 		defersLosses:       job.Follower && job.Move == nil,
 		listsChangedValues: updatesObjects && job.Same.Wanted,

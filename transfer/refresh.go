@@ -47,7 +47,7 @@ func (e *taskEnv) hasListedTags(src, dst *store.Object, v compare.Result) bool {
 	switch {
 	case v != compare.Equal, !e.policy.comparesTags, dst == nil:
 		return false
-	case e.job.Requested != nil, e.job.Move != nil, e.job.RecordMD5: // The key needs more than its tags.
+	case e.job.Requested != nil, e.job.Move != nil, e.job.RecordMD5, e.policy.refreshesACLs: // The key needs more than its tags.
 		return false
 	}
 	return sameListedTags(src.Listed, dst.Listed)
@@ -65,6 +65,9 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 	if w.policy.refreshesTags {
 		r.Refreshed = append(r.Refreshed, properties.TagLoss)
 		_, err = w.newTagRefresher(it).refresh(ctx, r)
+	}
+	if err == nil && w.policy.refreshesACLs {
+		err = aclRefresher{w.taskEnv, w.job.Source, w.job.Destination, src}.refresh(ctx, r)
 	}
 	if err == nil {
 		err = w.refreshAccess(ctx, src, nil, r)
@@ -95,6 +98,11 @@ func (e *versionEngine) refreshVersion(ctx context.Context, src *store.Object, d
 		changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src, dst: dst}.refresh(ctx, r)
 		e.retagged = e.retagged || changed
 		if err != nil {
+			return err
+		}
+	}
+	if e.policy.refreshesACLs {
+		if err := (aclRefresher{e.taskEnv, from, to, src}).refresh(ctx, r); err != nil {
 			return err
 		}
 	}

@@ -165,6 +165,9 @@ func (w *meteredWorld) migrateWithin(d disguise, budget float64, flags ...string
 	_, counts := w.measure(d, 0, "migrate", append(flags, "--yes", "--concurrency", "8")...)
 	if counts["PUT PutObject"] >= budgetObjects {
 		fixedRequests += 55 // The plan measures some downloads, and the first copies are read back.
+		if d == asOther {
+			fixedRequests += 2 * 64 // The plan and the first pass each sample the ACLs.
+		}
 	}
 	w.Logf("migrate %v: %v", flags, counts)
 	sent := max(0, counts["object"]-fixedRequests) + max(0, counts["list"]-fixedListings)

@@ -31,6 +31,8 @@ const (
 	// budgetMigration is what a migration adds to that for its own plan, the buckets' settings and the
 	// permissions of its last pass.
 	budgetMigration = 50
+	// budgetSample is what the plan and the pass of a first migration each add for their sample of ACLs.
+	budgetSample = 64 + 16
 	// withEvidence prepares nothing. It marks a step that saves requests through the job's state, which
 	// brigade plan does not read.
 	withEvidence = "evidence"
@@ -81,6 +83,9 @@ func TestHeavyRequestBudgets(t *testing.T) {
 				fixed := int64(budgetFixed)
 				if args[0] == "migrate" {
 					fixed += budgetMigration
+				}
+				if args[0] == "migrate" && i == 0 {
+					fixed += 2 * budgetSample
 				}
 				got, most := b.requests.Load(), int64(step.perObject*budgetObjects)+fixed
 				t.Logf("step %d, %s: %d requests, %d planned", i, step.line, got, planned)

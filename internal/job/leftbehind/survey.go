@@ -25,6 +25,7 @@ func (b *builder) addSurvey() {
 		b.add(client.Leftover{Code: CodeRetention, Cause: CauseUnsupported})
 		b.add(client.Leftover{Code: CodeLegalHold, Cause: CauseUnsupported})
 	}
+	b.addACLs(s.ACLs)
 	b.addUncopied(s.Source.Settings, s.Destination.Settings)
 	if b.spec.Type != fsm.TypeCopy || len(b.spec.Buckets.Settings) > 0 {
 		return // The settings have been compared by meaning, which the survey cannot do.

@@ -36,6 +36,9 @@ const (
 	codeSMBACL       = "object.smb_acl"
 	codeMinIOData    = "object.minio_data"
 
+	codePublicObjects = "object.public_acl"
+	codeUnsampledACLs = "object.unsampled_acl"
+
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
 	CodePublicACL     = "bucket.public_acl"
@@ -117,6 +120,8 @@ var properties = map[string]struct {
 	codeVersionID:                   {name: "version IDs"},
 	"object.storage_class":          {name: "storage classes"},
 	"object.access":                 {name: "object ACLs"},
+	codePublicObjects:               {"public object ACLs", "preserve.acl=true"},
+	codeUnsampledACLs:               {name: "object ACLs beyond a sample, in which none was public"},
 	"object.owner":                  {name: "owners"},
 	"object.permissions":            {name: "permissions"},
 	"object.directory_times":        {name: "times of directories"},
@@ -262,6 +267,9 @@ var causes = map[string]struct{ reason, remedy text }{
 
 // remedies replaces the remedy of a cause for one code.
 var remedies = map[[2]string]text{
+	{codePublicObjects, CauseNotRequested}: "anonymous requests for these objects fail at the destination; " +
+		"run the job with KEY or, if the destination has no object ACLs, give it a public policy",
+
 	{CodePublicACL, CauseManual}: "anonymous requests fail at the destination until you give it a public policy or ACL",
 
 	{codeIfNoneMatch, CauseUnsupported}: "concurrent writers are not kept apart: Delta Lake can lose commits, and " +

@@ -16,7 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// readTimeout is the total time allowed for the requests of Read.
+// readTimeout is the total time allowed for reading the settings.
 const readTimeout = 5 * time.Second
 
 // Pair holds the buckets of a job.
@@ -30,9 +30,9 @@ type Pair struct {
 // Read returns the facts that a job's options call for, with the result c of Choose. A setting that
 // cannot be read in time is fsm.FactUnknown.
 func Read(ctx context.Context, spec *fsm.Spec, p Pair, c Choice) *fsm.Survey {
+	s := fsm.Survey{Mode: c.Mode, NoHistories: c.NoHistories, NoLocks: c.NoLocks, ACLs: p.sampleACLs(ctx, spec)}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	s := fsm.Survey{Mode: c.Mode, NoHistories: c.NoHistories, NoLocks: c.NoLocks}
 	var reading sync.WaitGroup
 	source, destination := needs(spec)
 	reading.Go(func() { s.Destination = p.Destination.facts(ctx, destination) })

@@ -95,6 +95,21 @@ func (c *call) getACL() *fault {
 	}{Owner: theOwner(), Grant: access})
 }
 
+// putACL handles PutObjectACL. That it keeps the object's modification time is our belief.
+func (c *call) putACL() *fault {
+	o := c.Object()
+	if o == nil {
+		return noSuchKey()
+	}
+	_, _, access, bad := details(c.R.Header)
+	if bad == nil {
+		changed := *o
+		changed.ACL = access
+		c.Bucket.Replace(o, &changed)
+	}
+	return bad
+}
+
 // thaw is a pending or completed restore.
 type thaw struct {
 	of    *memory.Object // the restored version; overwriting it cancels the restore

@@ -216,7 +216,7 @@ func (c *call) onObject() *fault {
 		CopySource: dialect.CopySource, Get: c.get, Put: c.put, Copy: c.copyObject, Delete: c.delete, Restore: c.restore,
 		CreateUpload: c.createUpload, PutPart: c.putPart, ListParts: c.listParts, Complete: c.complete,
 		Abort:   c.Abort, // https://www.alibabacloud.com/help/en/oss/developer-reference/abortmultipartupload
-		GetTags: c.getTags, GetACL: c.getACL, GetLink: c.getLink, PutLink: c.putLink, Append: c.append,
+		GetTags: c.getTags, GetACL: c.getACL, PutACL: c.putACL, GetLink: c.getLink, PutLink: c.putLink, Append: c.append,
 	}.Serve(c.R, c.Query, notImplemented)
 }
 

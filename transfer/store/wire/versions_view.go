@@ -196,6 +196,20 @@ func (r *versionReader) SetTags(ctx context.Context, key string, tags map[string
 	return err
 }
 
+// SetAccess implements store.ACLWriter.
+func (r *versionReader) SetAccess(ctx context.Context, key string, access store.Access) error {
+	const op = "set ACL"
+	writer, ok := r.views.Store.(store.ACLWriter)
+	if !ok {
+		return Permanent(op, key, errors.ErrUnsupported)
+	}
+	ctx, err := r.scoped(ctx, op, key)
+	if err != nil {
+		return err
+	}
+	return store.ExplainVersion(writer.SetAccess(ctx, key, access))
+}
+
 // Restore implements store.Restorer.
 func (r *versionReader) Restore(ctx context.Context, key string, days int, speed string) error {
 	ctx, err := r.scoped(ctx, "restore", key)
