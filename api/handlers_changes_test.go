@@ -116,7 +116,7 @@ func TestWebhookAcceptsEverySendersCredentials(t *testing.T) {
 		}
 	}
 	follower.submit(401, webhookPath+"?token="+token+"x", "", "")
-	if got, want := leader.submissions().Changes, slices.Repeat([]change.Change{{Key: "a b"}}, len(ways)); !slices.Equal(got, want) {
+	if got, want := leader.submissions().Changes, slices.Repeat([]change.Change{{Key: "a b", NewestOnly: true}}, len(ways)); !slices.Equal(got, want) {
 		t.Errorf("the leader received %v, want %v", got, want)
 	}
 	if got := len(leader.history()); got != history {
@@ -259,7 +259,7 @@ func TestSubmitChanges(t *testing.T) {
 	r, err := follower.client.SubmitChanges(t.Context(), "w", []string{"a/b", "\xff", "", strings.Repeat("k", change.MaxKey+1)})
 	got, want := leader.submissions().Changes, []change.Change{{Key: "a/b"}, {Key: "\xff"}}
 	if err != nil || r.Accepted != 2 || r.Dropped != 2 || !slices.Equal(got, want) {
-		t.Errorf("SubmitChanges() = %+v, %v and queued %q; want two keys dropped and %q", r, err, got, want)
+		t.Errorf("SubmitChanges() = %+v, %v and queued %+v; want two keys dropped and %+v", r, err, got, want)
 	}
 	const path = "/v1/jobs/w/changes"
 	follower.submit(400, path, "Bearer "+token, `{"key":"a"}`)

@@ -23,6 +23,8 @@ type Change struct {
 	// Key is relative to the job's source prefix, and need not be valid UTF-8. An empty key with a
 	// bucket means that the bucket may be new.
 	Key string
+	// NewestOnly is set if the event is known to have changed no tag of an older version of the key.
+	NewestOnly bool
 }
 
 // Sink receives the reports of one subscription. It is safe for concurrent use.

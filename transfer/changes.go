@@ -65,7 +65,10 @@ func changedItem(line string) (item, error) {
 	if err := json.Unmarshal([]byte(line), &r); err != nil {
 		return item{}, fmt.Errorf("decode record: %w", err)
 	}
-	return item{src: &store.Object{Key: r.RawKey()}, verdict: compare.Undecided, failedClass: r.Class, sampled: r.Outcome == record.Skipped}, nil
+	return item{
+		src: &store.Object{Key: r.RawKey()}, verdict: compare.Undecided, failedClass: r.Class,
+		sampled: r.Outcome == record.Skipped, newestOnly: r.Reason == record.ReasonNewestOnly,
+	}, nil
 }
 
 // changesHandler looks up changed keys. It passes those that exist at the source to the embedded

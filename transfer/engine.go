@@ -285,8 +285,8 @@ type taskEnv struct {
 func (e *Engine) newEnv(job *Job, task *Task, lease Lease, committer Committer, requests request.Client) *taskEnv {
 	env := &taskEnv{
 		engine: e, job: job, policy: job.choosePolicy(), task: task, lease: lease, committer: committer,
-		requests: job.withHistories(requests),
 	}
+	env.requests = env.withHistories(requests)
 	env.copying = e.newCopySetup(job, &env.policy)
 	return env
 }
@@ -594,11 +594,16 @@ func (job *Job) requestJob() request.Job {
 
 // withHistories returns a client whose stores show each history as one object, if the job has
 // histories.
-func (job *Job) withHistories(requests request.Client) request.Client {
+func (e *taskEnv) withHistories(requests request.Client) request.Client {
+	job := e.job
 	if job.Histories == nil {
 		return requests
 	}
-	return requests.WithStores(history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination))
+	src, dst := history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination)
+	if e.policy.listsProperties {
+		src.Show, dst.Show = e.historyProperties(), e.historyProperties()
+	}
+	return requests.WithStores(src, dst)
 }
 
 // Stalled returns the jobs with tasks on this node that have made no progress for the given time

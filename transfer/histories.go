@@ -92,6 +92,10 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	engine.inspects = w.mayHaveUnrecordedVersions(it.src, it.dst)
 	if w.policy.comparesTags || w.policy.refreshesACLs || engine.inspects {
 		replay.RefreshListed = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
+			if it.newestOnly && !engine.inspects && isCostlyOlderVersion(replay, r.Entry, src, dst) {
+				engine.skippedTags = true
+				return nil
+			}
 			return engine.refreshVersion(ctx, &store.Object{Key: it.key(), ETag: r.Version, Listed: src}, dst, r)
 		}
 	}
@@ -146,6 +150,9 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		if engine.audited != nil {
 			done.Record.NoteEqualHeaders()
 		}
+		if engine.skippedTags { // The earlier losses of those versions still apply.
+			done.Record.Refreshed = slices.DeleteFunc(slices.Clone(done.Record.Refreshed), isTagLoss)
+		}
 		if engine.retagged {
 			done.Record.Reason = record.JoinReasons(done.Record.Reason, reasonRetagged)
 		}
@@ -156,6 +163,18 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	done.Counts.BytesMoved = engine.moved
 	return done, stopIfUnwritable(err)
 }
+
+// isCostlyOlderVersion reports whether no write can have changed the version e in place, and only requests
+// could compare its tags. src and dst are what the listings showed of the version and its copy.
+func isCostlyOlderVersion(replay *history.Replay, e *record.Entry, src, dst *store.Listed) bool {
+	source, _ := replay.Histories()
+	if e.SourceID == source.Latest.ID || e.SourceID == store.NullVersion {
+		return false
+	}
+	return !src.Shows(store.FeatureTags) || !dst.Shows(store.FeatureTags)
+}
+
+func isTagLoss(kind string) bool { return kind == properties.TagLoss }
 
 // removesMarkers reports whether the job removes the stale delete markers of a key. After a cutover, a
 // marker may be an application's deletion.
@@ -366,6 +385,8 @@ type versionEngine struct {
 	moved    int64           // bytes sent, including failed attempts
 	retagged bool            // the tags of a version were updated
 	inspects bool            // the versions at the destination may be unrecorded copies
+	// skippedTags is set if the tags of an older version were not compared.
+	skippedTags bool
 	// distrusts is set if a verify job has found a difference in the key, so that only content counts.
 	distrusts bool
 	// unreadable is the error of a destination version that Compare has reported as different, or nil.

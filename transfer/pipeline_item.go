@@ -42,6 +42,7 @@ type item struct {
 	line        int64         // in a list task, the key's line number
 	failedClass string        // in a retry, the class of the earlier failure
 	sampled     bool          // the key is in a task for changes, but is not known to have changed
+	newestOnly  bool          // see record.ReasonNewestOnly
 	failedBytes int64         // the bytes that were counted for the earlier failure
 	gone        bool          // a retry found that the key no longer exists at the source
 	listEntry   *listEntry    // set if the key comes from a key list and has not been looked up

@@ -35,6 +35,10 @@ type policy struct {
 	notesDeletions bool // see noteDeletion
 	besideFollower bool // a follower may copy keys while the pass lists them
 
+	// listsProperties is set if the lookup of a history asks for its tags and locks. Without them, each
+	// change would cost requests for every version.
+	listsProperties bool
+
 	expectsChanges bool // a source object that changes is seen again later, so it has not failed
 	heldIfRecent   bool // an object that was written since the pass began still counts as held
 	timesFromStat  bool // a copy may have got its time from a Stat, which is less precise than a listing
@@ -82,6 +86,8 @@ func (job *Job) choosePolicy() policy {
 		auditsCopies:   job.Same.Wanted && !job.Follower, // The key of an event is compared in any case.
 		notesDeletions: !job.Follower,
 		besideFollower: job.Watched && !job.Follower && !job.LastPass,
+
+		listsProperties: job.Follower && job.Histories != nil,
 
 		expectsChanges: job.Watched,
 		heldIfRecent:   job.Follower, // It counts its additions that way.

@@ -30,6 +30,9 @@ var errTagsDiffer = errors.New("the tags differ at the destination")
 // listedProperties returns the properties that the task's listings should show. Such listings are larger.
 func (e *taskEnv) listedProperties() store.Features {
 	job, kind := e.job, e.task.Kind
+	if e.policy.listsProperties {
+		return e.historyProperties()
+	}
 	if job.Histories != nil && kind == Scan || e.policy.looksUpKeys { // That scan leaves all keys to other tasks.
 		return 0
 	}
@@ -39,6 +42,11 @@ func (e *taskEnv) listedProperties() store.Features {
 	copiesTags := e.policy.repairsProperties && job.Keep.Tags && job.Move == nil
 	copies := copiesTags && (mostlyNew || firstCopy)
 	return store.FeatureTags.If(copies || e.policy.comparesTags) | store.FeatureRetention.If(job.Histories != nil && job.Histories.Locks)
+}
+
+// historyProperties returns the properties of versions that the job compares. It must have histories.
+func (e *taskEnv) historyProperties() store.Features {
+	return store.FeatureTags.If(e.policy.comparesTags) | store.FeatureRetention.If(e.job.Histories.Locks)
 }
 
 // hasListedTags reports whether only the tags of two equal objects remained to be compared, and the

@@ -54,6 +54,8 @@ type Record struct {
 	// Keys holds the object's full key, or both of its readings if the encoding is not known. It is
 	// empty for the events of a bucket.
 	Keys []string
+	// NewestOnly is change.Change.NewestOnly.
+	NewestOnly bool
 }
 
 var errFormat = errors.New("the message is not an event notification in a known format")
@@ -79,6 +81,19 @@ func Parse(sender string, body []byte) (Message, error) {
 // counts as a change, because a needless lookup is harmless.
 var noChange = []string{"ObjectAccessed:", "ObjectDownloaded:", ":InitiateMultipartUpload", ":UploadPart", ":AbortMultipartUpload"}
 
+// writes lists the ends of the names of events that add or remove an entry of a history. The whole end must
+// match, because MinIO reports new tags as "s3:ObjectCreated:PutTagging".
+// https://docs.aws.amazon.com/AmazonS3/latest/userguide/notification-how-to-event-types-and-destinations.html
+var writes = []string{
+	"ObjectCreated:Put", "ObjectCreated:Post", "ObjectCreated:Copy", "ObjectCreated:CompleteMultipartUpload",
+	"ObjectRemoved:Delete", "ObjectRemoved:DeleteMarkerCreated",
+	"Object Created", "Object Deleted", // EventBridge
+}
+
+func isWrite(name string) bool {
+	return slices.ContainsFunc(writes, func(end string) bool { return strings.HasSuffix(name, end) })
+}
+
 // add appends the record for an event with the given name.
 func (m *Message) add(name, bucket, key string, e encoding) {
 	switch {
@@ -93,6 +108,6 @@ func (m *Message) add(name, bucket, key string, e encoding) {
 	case key == "":
 		m.Malformed++
 	default:
-		m.Records = append(m.Records, Record{Bucket: bucket, Keys: e.readings(key)})
+		m.Records = append(m.Records, Record{Bucket: bucket, Keys: e.readings(key), NewestOnly: isWrite(name)})
 	}
 }

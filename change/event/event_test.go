@@ -40,7 +40,11 @@ func changesOf(t rapid.TB, scope Scope, sender, body string) ([]change.Change, i
 	if err != nil {
 		t.Fatalf("Parse(%q, %s) = %v, want nil", sender, body, err)
 	}
-	return scope.Changes(m)
+	changes, dropped := scope.Changes(m)
+	for i := range changes {
+		changes[i].NewestOnly = false // TestOnlyWritesSpareOlderVersions covers it.
+	}
+	return changes, dropped
 }
 
 func TestRecordedMessagesYieldTheirKey(t *testing.T) {
@@ -56,7 +60,7 @@ func TestRecordedMessagesYieldTheirKey(t *testing.T) {
 			}
 			got, _ := changesOf(t, Scope{Bucket: "photos"}, given, string(body))
 			if want := (change.Change{Key: "in/a b+c%41é"}); !slices.Contains(got, want) || len(got) != readings {
-				t.Errorf("%s from sender %q = %q, want %q among %d readings", name, given, got, want, readings)
+				t.Errorf("%s from sender %q = %+v, want %+v among %d readings", name, given, got, want, readings)
 			}
 		}
 	}
@@ -74,7 +78,7 @@ func TestOSSAndCOSMessagesYieldTheirKey(t *testing.T) {
 		`<?xml version="1.0" encoding="utf-8"?><Notification xmlns="urn:x"><Message>` + encoded + `</Message></Notification>`,
 	} {
 		if got, _ := changesOf(t, Scope{Bucket: "b-125"}, "", body); !slices.Equal(got, []change.Change{{Key: "d/k"}}) {
-			t.Errorf("changes in %s = %q, want d/k", body, got)
+			t.Errorf("changes in %s = %+v, want d/k", body, got)
 		}
 	}
 }
@@ -101,7 +105,7 @@ func TestScopeSelectsAndCounts(t *testing.T) {
 		"all buckets":        {all, records(created, put("b", "k"), put("other", "k")), []change.Change{{Bucket: "photos"}, {Bucket: "b", Key: "k"}}, 1},
 	} {
 		if got, dropped := changesOf(t, c.scope, "", c.body); !slices.Equal(got, c.want) || dropped != c.dropped {
-			t.Errorf("%s: Changes() = %q, %d, want %q, %d", name, got, dropped, c.want, c.dropped)
+			t.Errorf("%s: Changes() = %+v, %d, want %+v, %d", name, got, dropped, c.want, c.dropped)
 		}
 		m, _ := Parse("", []byte(c.body))
 		if got, want := c.scope.Gap(m), name == "long key" || name == "bad neighbors"; (got != "") != want {
@@ -142,7 +146,7 @@ func TestEveryKeySurvivesItsSendersEncoding(t *testing.T) {
 		for _, given := range []string{sender, ""} {
 			got, dropped := changesOf(t, scope, given, body)
 			if !slices.Contains(got, change.Change{Key: key}) || dropped != 0 || known && given != "" && len(got) != 1 {
-				t.Fatalf("changes in %s from %q = %q, %d, want %q", body, given, got, dropped, key)
+				t.Fatalf("changes in %s from %q = %+v, %d, want %q", body, given, got, dropped, key)
 			}
 		}
 	})
@@ -152,7 +156,7 @@ func TestVersitygwsOverwrittenNamesAreTakenFromTheARN(t *testing.T) {
 	for arn, want := range map[string]string{"/photos/inside": "inside", "/photos": "in/pla", "/photos/": "in/pla"} {
 		body := records(`{"s3":{"bucket":{"name":"videos","arn":"arn:aws:s3:::` + arn + `"},"object":{"key":"in/pla"}}}`)
 		if got, _ := changesOf(t, Scope{Bucket: "photos"}, Versitygw, body); !slices.Equal(got, []change.Change{{Key: want}}) {
-			t.Errorf("changes in %s = %q, want %q", body, got, want)
+			t.Errorf("changes in %s = %+v, want %q", body, got, want)
 		}
 	}
 }

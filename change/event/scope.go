@@ -74,7 +74,7 @@ func (s Scope) Changes(m Message) (changes []change.Change, dropped int64) {
 			case len(key) > change.MaxKey:
 				dropped++
 			case inside && key != "" && (s.Ignores == nil || !s.Ignores(key)):
-				changes = append(changes, change.Change{Bucket: bucket, Key: key})
+				changes = append(changes, change.Change{Bucket: bucket, Key: key, NewestOnly: r.NewestOnly})
 			}
 		}
 	}

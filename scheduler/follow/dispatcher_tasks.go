@@ -232,6 +232,9 @@ func (d *dispatcher) writeKeys(ctx context.Context, entries []*entry) ([32]byte,
 	for i, e := range entries {
 		records[i].SetKey(e.key)
 		records[i].Class = e.class
+		if e.isNewestOnly() {
+			records[i].Reason = record.ReasonNewestOnly
+		}
 		if e.sample {
 			records[i].Outcome = record.Skipped
 		}

@@ -122,7 +122,7 @@ func (g *group) add(s Submission, arrived int64) {
 			g.dropped++
 			continue
 		}
-		g.lines = append(g.lines, batchLine{Bucket: c.Bucket, Key: []byte(c.Key), Since: arrived})
+		g.lines = append(g.lines, batchLine{Bucket: c.Bucket, Key: []byte(c.Key), Since: arrived, NewestOnly: c.NewestOnly})
 		g.bytes += lineOverhead + len(c.Bucket) + len(c.Key)
 	}
 }

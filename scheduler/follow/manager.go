@@ -174,7 +174,7 @@ func (m *Manager) Report(ctx context.Context, node string, r *protocol.FeedRepor
 	}
 	s := Submission{Dropped: r.Dropped, Gap: r.Gap}
 	for _, c := range r.Changes {
-		s.Changes = append(s.Changes, change.Change{Bucket: c.Bucket, Key: string(c.Key)})
+		s.Changes = append(s.Changes, change.Change{Bucket: c.Bucket, Key: string(c.Key), NewestOnly: c.NewestOnly})
 	}
 	return in.submit(ctx, s)
 }

@@ -19,6 +19,8 @@ const minRetry, maxRetry = time.Second, time.Minute
 type arrival struct {
 	batch uint64
 	since int64 // Unix nanoseconds
+	// anyVersion is set if one of the changes that the arrival represents may concern an older version.
+	anyVersion bool
 }
 
 // entry is a key with a pending change.
@@ -47,6 +49,9 @@ type entry struct {
 	// sample is set if the key is queued only to confirm that the destination still has it.
 	sample bool
 }
+
+// isNewestOnly reports whether no pending change of the key concerns the tags of an older version.
+func (e *entry) isNewestOnly() bool { return !e.oldest.anyVersion && !e.again.anyVersion }
 
 // queue holds the pending keys of a job, each once.
 type queue struct {
@@ -86,12 +91,13 @@ func (q *queue) add(batch uint64, line *batchLine) {
 	if e.task == "" {
 		slot, e.extra, e.notBefore = &e.oldest, false, 0
 	}
-	if slot.batch != 0 && slot.since <= line.Since {
-		return
+	anyVersion := slot.anyVersion || !line.NewestOnly
+	if slot.batch == 0 || slot.since > line.Since {
+		q.release(slot)
+		*slot = arrival{batch: batch, since: line.Since}
+		q.batches[batch]++
 	}
-	q.release(slot)
-	*slot = arrival{batch, line.Since}
-	q.batches[batch]++
+	slot.anyVersion = anyVersion
 }
 
 func (q *queue) release(a *arrival) {
@@ -121,6 +127,7 @@ func (q *queue) requeue(bucket string, e *entry, notBefore time.Duration) {
 		q.settle(bucket, e)
 		return
 	}
+	e.oldest.anyVersion = !e.isNewestOnly()
 	q.release(&e.again)
 	e.task, e.notBefore = "", notBefore
 }
@@ -226,7 +233,7 @@ func (q *queue) lines() (lines []batchLine) {
 	for bucket, keys := range q.buckets {
 		for _, e := range keys {
 			if a := cmp.Or(e.oldest, e.again); a.batch != 0 {
-				lines = append(lines, batchLine{bucket, []byte(e.key), a.since, e.class, e.sample})
+				lines = append(lines, batchLine{bucket, []byte(e.key), a.since, e.class, e.sample, e.isNewestOnly()})
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package follow
 import (
 	"testing"
 
+	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -40,5 +41,39 @@ func TestRecreatedKeyFailsOnlyTheSecondTime(t *testing.T) {
 		if got := q.summary(); got.Keys != 1 || got.Failing != want {
 			t.Errorf("summary() = %+v, want one key, and %d failing", got, want)
 		}
+	}
+}
+
+func TestQueueKeepsAChangeToAnOlderVersion(t *testing.T) {
+	// w is a write, t a change of tags, and s the start of a task, which either fails (f) or ends (e).
+	for steps, want := range map[string]bool{
+		"ww": true, "wt": false, "tw": false,
+		"wswe": true, "tswe": true, "wstwe": false,
+		"wswf": true, "tswf": false, "wstf": false, "wst": false,
+	} {
+		q := newQueue()
+		for i, step := range steps {
+			switch step {
+			case 's':
+				q.entryOf("", "k").task = "task"
+			case 'f':
+				q.applyRecord("", &record.Record{Key: "k", Outcome: record.Changed}, 0)
+			case 'e':
+				q.applyRecord("", &record.Record{Key: "k", Outcome: record.Copied}, 0)
+			default:
+				q.add(1, &batchLine{Key: []byte("k"), Since: int64(i), NewestOnly: step == 'w'})
+			}
+		}
+		if got := q.lines(); len(got) != 1 || got[0].NewestOnly != want {
+			t.Errorf("after %s, lines() = %+v, want one with NewestOnly = %t", steps, got, want)
+		}
+	}
+}
+
+func TestReportedKeysIgnoreTheKindOfEvent(t *testing.T) {
+	var reported reportedKeys
+	reported.add([]change.Change{{Key: "k", NewestOnly: true}})
+	if !reported.mayHave(change.Change{Key: "k"}) {
+		t.Error("mayHave() = false for a key that was written, want true")
 	}
 }

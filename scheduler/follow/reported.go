@@ -18,6 +18,7 @@ var keySetSeed = maphash.MakeSeed()
 type keySet []uint64
 
 func bitOf(c change.Change) (word, mask uint64) {
+	c.NewestOnly = false // Only the key counts.
 	bit := maphash.Comparable(keySetSeed, c) % keySetBits
 	return bit / 64, 1 << (bit % 64)
 }

@@ -17,6 +17,8 @@ type batchLine struct {
 	Since  int64  `json:"t"`           // arrival time in Unix nanoseconds
 	Class  string `json:"c,omitempty"` // error class of the last attempt, if it failed
 	Sample bool   `json:"s,omitempty"` // the key has not changed; see queueSample
+	// NewestOnly is change.Change.NewestOnly.
+	NewestOnly bool `json:"n,omitempty"`
 }
 
 // writeBatches stores lines in order, and returns their batches without IDs.

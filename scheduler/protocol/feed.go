@@ -54,8 +54,9 @@ type FeedStatus struct {
 
 // ChangedKey is a change.Change whose key survives JSON even if it is not valid UTF-8.
 type ChangedKey struct {
-	Bucket string `json:"b,omitempty"`
-	Key    []byte `json:"k,omitempty"`
+	Bucket     string `json:"b,omitempty"`
+	Key        []byte `json:"k,omitempty"`
+	NewestOnly bool   `json:"n,omitempty"`
 }
 
 // valid reports whether a report, which may be nil, is within the limits.

@@ -136,7 +136,7 @@ func (b *feedBuffer) Add(ctx context.Context, changes ...change.Change) error {
 		case len(c.Key) > change.MaxKey || len(c.Bucket) > fsm.MaxBucketName:
 			r.Dropped++
 		case !b.seen[c]:
-			r.Changes = append(r.Changes, protocol.ChangedKey{Bucket: c.Bucket, Key: []byte(c.Key)})
+			r.Changes = append(r.Changes, protocol.ChangedKey{Bucket: c.Bucket, Key: []byte(c.Key), NewestOnly: c.NewestOnly})
 			b.seen[c] = true
 			b.bytes += len(c.Bucket) + len(c.Key)
 		}

@@ -24,6 +24,8 @@ const (
 // therefore scan, split and count histories as it does objects.
 type Keys struct {
 	store.Source
+	// Show holds the properties that the listing of Stat is asked for; see store.VersionQuery.Show.
+	Show      store.Features
 	versioned store.VersionSource
 
 	mu         sync.Mutex
@@ -44,7 +46,7 @@ func (k *Keys) Underlying() store.Source { return k.Source }
 
 // Stat implements store.Source.
 func (k *Keys) Stat(ctx context.Context, key string) (store.Object, error) {
-	h, err := versions.Read(ctx, k.versioned, key, versions.Options{})
+	h, err := versions.Read(ctx, k.versioned, key, versions.Options{Show: k.Show})
 	if err != nil {
 		return store.Object{}, err
 	}
