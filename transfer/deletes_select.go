@@ -148,7 +148,7 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	if job.MovedHere != nil && job.MovedHere(p.Dst) {
 		return false
 	}
-	if job.isBelowSkippedMount(p.Dst.Key) {
+	if job.isBelowSkippedMount(p.Dst.Key) || job.excusesLink(p.Dst) {
 		return false
 	}
 	return job.Type != TypeVerify || isWithinCheck(job.Filter, p.Dst)
@@ -213,11 +213,16 @@ func (job *Job) keepReasonByRecordedTime(o *store.Object) string {
 
 // statExtra reads the modification time recorded in a destination-only object's metadata, or the
 // records from before a cutover. It returns the reason to keep the object, or "" if they give none. It
-// sends a request only if needsStat is true. An object that cannot be examined is kept. statExtra returns an error only if
-// the task must end.
+// sends a request only if needsStat or isForeignLink is true. An object that cannot be examined is kept.
+// statExtra returns an error only if the task must end.
 func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error) {
 	if t.isApplicationsKey(ctx, o) {
 		return reasonApplications, nil
+	}
+	if t.isForeignLink(o) {
+		if why, err := t.foreignLinkReason(ctx, o); why != "" || err != nil {
+			return why, err
+		}
 	}
 	if !t.needsStat(o) {
 		return "", nil
@@ -245,15 +250,19 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 // statExtras calls statExtra concurrently for the destination-only objects among the entries, and
 // stores each result in the entry's reason field.
 func (t *taskRun) statExtras(ctx context.Context, stretch []scanEntry) error {
-	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected {
+	if !t.job.selectsDeletions() {
 		return nil
 	}
+	examinesAll := t.job.filtersByRecordedTime() || t.policy.protected
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var workers sync.WaitGroup
 	inFlight := make(chan struct{}, maxExtraStats)
 	for i := range stretch {
 		if stretch[i].src != nil || ctx.Err() != nil {
+			continue
+		}
+		if !examinesAll && stretch[i].dst.Kind != store.KindSymlink {
 			continue
 		}
 		inFlight <- struct{}{}
@@ -338,7 +347,7 @@ func (job *Job) scopeReason(o *store.Object) string {
 	case o.Err != nil || o.Kind == store.KindSkipped:
 		return "it is unreadable or not a regular object"
 	case o.Kind == store.KindSymlink && !job.Same.AllKinds:
-		return "it is a symbolic link"
+		return reasonLink
 	case a.HasDirectories() && proof.IsMarkerWithContent(o): // a file system does not list its directories
 		return "it is a directory marker"
 	case job.Histories != nil && (!job.Histories.DestinationState.Enabled || job.Histories.Unversioned(o.Key)):

@@ -105,6 +105,28 @@ func TestMigrateDeletesLinksButNotTheirTargets(t *testing.T) {
 	}
 }
 
+func TestMigrateKeepsTheLinksOfTheDestination(t *testing.T) {
+	t.Parallel()
+	for _, mode := range []string{"keep", "skip", "follow"} {
+		b := treetest.NewBench(t)
+		b.App.Stores = job.Providers()
+		mustSucceed(t, os.MkdirAll(b.Dst, 0o700))
+		links := map[string]string{"to-file": "d/1", "to-directory": "d", "a-dangling": "missing"}
+		for name, target := range links {
+			mustSucceed(t, os.Symlink(target, filepath.Join(b.Dst, name)))
+		}
+		line := []string{"migrate", b.Src, b.Dst, "--yes", "--links=" + mode}
+		b.Run(exitcode.OK, line...)
+		b.Run(exitcode.OK, line...)
+		b.Run(exitcode.OK, append(line, "--final", "-o", filepath.Join(b.Dir, "report.html"))...)
+		for name, want := range links {
+			if got, err := os.Readlink(filepath.Join(b.Dst, name)); got != want {
+				t.Errorf("with --links=%s, Readlink(%q) = %q, %v, want %q", mode, name, got, err, want)
+			}
+		}
+	}
+}
+
 func TestMigrateDeletesTheEmptyDirectoriesThatItCopied(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
