@@ -63,6 +63,9 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 	if res.Outcome == record.Copied {
 		done.Counts.Copied, done.Counts.BytesCopied = 1, src.Size
 		w.job.noteCopied(r, src, res)
+		if res.Tags != nil {
+			w.noteTags(r, res.Tags)
+		}
 		if w.job.WriteOnly {
 			r.Reason = record.ReasonUnlisted
 		}

@@ -137,6 +137,9 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		w.job.sight(done, sighting)
 	case err != nil:
 		done = w.failHistory(it.src, err)
+	case engine.superseded && res.Written+res.LocksSet == 0:
+		res.Entries.Discard()
+		done = w.settle(it.src, record.Filtered, record.ReasonSuperseded)
 	default:
 		res.Lost = record.MergeLosses(res.Lost, engine.otherClasses)
 		done = w.settleReplay(it.src, res)
@@ -389,6 +392,8 @@ type versionEngine struct {
 	skippedTags bool
 	// distrusts is set if a verify job has found a difference in the key, so that only content counts.
 	distrusts bool
+	// superseded is set if an application has changed the tags of a version since the switch.
+	superseded bool
 	// unreadable is the error of a destination version that Compare has reported as different, or nil.
 	unreadable error
 
@@ -417,6 +422,9 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	if res.Outcome == record.Copied {
 		r.Reason = record.JoinReasons(r.Reason, res.ETagMismatch)
 		e.progress.Add(v.Size, 0)
+	}
+	if res.Tags != nil {
+		e.noteTags(r, res.Tags)
 	}
 	return res.Err
 }

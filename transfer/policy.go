@@ -23,6 +23,7 @@ type policy struct {
 	repairsProperties  bool // missing attributes and requested values are set, not only reported
 	refreshesTags      bool // the tags of objects with equal content are kept up to date
 	comparesTags       bool // like refreshesTags, but also set for a verify job, which reports the differences
+	recordsTags        bool // a comparison after a switch may need the tags that copies had; see protect_tags.go
 	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
 	renewsStamps       bool // the upload times of objects with equal content are kept up to date
 	refreshesAccess    bool // the owners and modes of files are kept up to date
@@ -54,6 +55,7 @@ func (job *Job) choosePolicy() policy {
 	refreshes := updates && tags && tagsDue
 	verifiesTags := job.Type == TypeVerify && tags && job.Destination.Abilities().Tags
 	keepsNewer := job.KeepNewer && !job.Update && !job.WriteOnly // Update has a rule of its own.
+	follows := job.Watched || job.Follower
 	comparesSums := copies && job.Compare == "checksum"
 	verifiesSums := copies && job.Verify == "checksum"
 	updatesObjects := updates && job.Histories == nil
@@ -76,6 +78,7 @@ func (job *Job) choosePolicy() policy {
 		renewsStamps:       updates && job.Same.Stamps,
 		refreshesTags:      refreshes,
 		comparesTags:       refreshes || verifiesTags,
+		recordsTags:        copies && tags && follows,
 		refreshesHeaders:   updatesObjects && job.Keep.Refresh && job.storesHaveMetadata(),
 		refreshesAccess:    updates && job.refreshesAccess(),
 		refreshesACLs:      updates && job.owesACLs(),

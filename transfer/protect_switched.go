@@ -129,7 +129,7 @@ func (s arrivedCopy) isSuperseded() bool {
 	switch {
 	case s.gone:
 		return true
-	case s.intact: // Only tags or locks differ. They have no time, so either side may have changed them.
+	case s.intact: // Locks differ, which have no time, or the source's tags have changed.
 		return false
 	case s.history: // The deletion of a version leaves no time either.
 		return s.recent || !s.added

@@ -89,6 +89,9 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 	if errors.Is(err, errConflict) {
 		return w.settle(src, record.Filtered, record.ReasonConflict), nil
 	}
+	if errors.Is(err, errTagsSuperseded) {
+		return w.settle(src, record.Filtered, record.ReasonSuperseded), nil
+	}
 	if err != nil {
 		return w.settleError(ctx, src, err)
 	}
@@ -103,8 +106,13 @@ func (e *versionEngine) refreshVersion(ctx context.Context, src *store.Object, d
 	stores, key := e.job.Histories, src.Key
 	from, to := stores.Source.AtVersion(key, r.Entry.SourceID), stores.Destination.AtVersion(key, r.Entry.DestinationID)
 	if e.policy.comparesTags {
-		changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src, dst: dst}.refresh(ctx, r)
+		tags := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src, dst: dst, versionID: r.Entry.SourceID}
+		changed, err := tags.refresh(ctx, r)
 		e.retagged = e.retagged || changed
+		if errors.Is(err, errTagsSuperseded) { // Another version may still be a conflict.
+			e.superseded = true
+			return nil
+		}
 		if err != nil {
 			return err
 		}
@@ -126,9 +134,17 @@ func (e *versionEngine) refreshVersion(ctx context.Context, src *store.Object, d
 // tagRefresher gives the copy of one object or version the tags of its source.
 type tagRefresher struct {
 	*taskEnv
-	from, to store.Source
-	src      *store.Object // the object whose content the copy has
-	dst      *store.Listed // what the listing showed of the copy; may be nil
+	from, to  store.Source
+	src       *store.Object // the object whose content the copy has
+	dst       *store.Listed // what the listing showed of the copy; may be nil
+	versionID string        // the source's ID of the version; "" for an object without a history
+}
+
+// tagResult is the result of a comparison of tags.
+type tagResult struct {
+	source  map[string]string // the source's tags; valid if lost is empty
+	changed bool              // the copy's tags were updated
+	lost    []store.Loss      // the differences that remain
 }
 
 func (w *keyWorker) newTagRefresher(it *item) tagRefresher {
@@ -141,58 +157,69 @@ func (w *keyWorker) newTagRefresher(it *item) tagRefresher {
 
 // refresh calls run, and adds its result to a record.
 func (r tagRefresher) refresh(ctx context.Context, result *record.Record) (changed bool, err error) {
-	changed, lost, err := r.run(ctx)
-	result.Lost = record.MergeLosses(result.Lost, record.LossLines(lost))
-	if changed {
+	res, err := r.run(ctx)
+	result.Lost = record.MergeLosses(result.Lost, record.LossLines(res.lost))
+	if res.changed {
 		result.Reason = record.JoinReasons(result.Reason, reasonRetagged)
 	}
-	return changed, err
+	if err == nil && len(res.lost) == 0 {
+		r.noteTags(result, res.source)
+	}
+	return res.changed, err
 }
 
-// run reports whether it changed the copy's tags, and returns the differences that remain. It returns
-// errConflict if the tags differ and are protected, and errTagsDiffer if they differ in a verify job.
-func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss, err error) {
-	want, lost, err := listedOrReadTags(ctx, r.src.Listed, r.requests.Source(), r.from, r.src.Name())
-	if err != nil || len(lost) > 0 {
-		return false, lost, sourceErr(err)
+// run compares the tags, and updates the copy's if it may. If they differ, it returns errTagsDiffer in a
+// verify job, and errConflict or errTagsSuperseded if they are protected.
+func (r tagRefresher) run(ctx context.Context) (res tagResult, err error) {
+	res.source, res.lost, err = listedOrReadTags(ctx, r.src.Listed, r.requests.Source(), r.from, r.src.Name())
+	if err != nil || len(res.lost) > 0 {
+		return res, sourceErr(err)
 	}
 	adapter, ok := r.job.Destination.(store.MetadataAdapter)
 	if !ok {
-		return false, properties.FileSystemLosses(&store.Metadata{Tags: want}), nil
+		res.lost = properties.FileSystemLosses(&store.Metadata{Tags: res.source})
+		return res, nil
 	}
-	kept, lost := adapter.Fit(r.job.rules().WithRequested(r.src, store.Metadata{Tags: want}))
+	var kept store.Metadata
+	kept, res.lost = adapter.Fit(r.job.rules().WithRequested(r.src, store.Metadata{Tags: res.source}))
 	have, _, err := listedOrReadTags(ctx, r.dst, r.requests.Destination(), r.to, r.src.Key)
 	switch {
 	case err != nil || maps.Equal(have, kept.Tags):
-		return false, lost, err
+		return res, err
 	case r.src.Listed != nil || r.dst != nil:
 		r.src, r.dst = new(*r.src), nil
 		r.src.Listed = nil
 		return r.run(ctx)
 	case !r.policy.refreshesTags:
-		return false, nil, errTagsDiffer
+		return tagResult{}, errTagsDiffer
 	}
 	if r.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
 		if store.LacksTagging(r.job.Destination, r.src.Key) {
-			return false, append(lost, store.Loss{What: properties.TagLoss, Reason: properties.ReasonRejected}), nil
+			return res.withLoss(properties.ReasonRejected), nil
 		}
-		return false, nil, errConflict
+		return tagResult{}, r.protectedTagsError(ctx, res.source)
 	}
 	err = r.write(ctx, kept.Tags)
 	if errors.Is(err, errors.ErrUnsupported) {
-		return false, append(lost, store.Loss{What: properties.TagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
+		return res.withLoss("the tags differ, and the destination cannot change them in place"), nil
 	}
 	mayOmit := r.job.Keep.OptionalTags && plainer.IsInvalid(err) && !isSourceErr(err)
 	if mayOmit && !properties.PolicyUsesTags(ctx, r.job.DestinationBucket) {
-		return false, append(lost, store.Loss{What: properties.TagLoss, Reason: properties.ReasonRejected}), nil
+		return res.withLoss(properties.ReasonRejected), nil
 	}
 	if err == nil {
 		have, _, err = properties.ReadTags(ctx, r.requests.Destination(), r.to, r.src.Key)
 	}
 	if err == nil && !maps.Equal(have, kept.Tags) {
-		return false, append(lost, store.Loss{What: properties.TagLoss, Reason: "the destination accepted the tags, but dropped or changed them"}), nil
+		return res.withLoss("the destination accepted the tags, but dropped or changed them"), nil
 	}
-	return err == nil, lost, err
+	res.changed = err == nil
+	return res, err
+}
+
+func (res tagResult) withLoss(reason string) tagResult {
+	res.lost = append(res.lost, store.Loss{What: properties.TagLoss, Reason: reason})
+	return res
 }
 
 // write sets the copy's tags, unless they may belong to an object that has replaced the source.
@@ -245,7 +272,7 @@ func (h tagVerifier) Handle(ctx context.Context, k handler.Key) (*keyResult, err
 	if properties.HasTags(w.job.rules().RequestedFor(it.src)) {
 		return done, nil // The check of requested values reports those tags, so that a copy only updates them.
 	}
-	switch _, _, err := w.newTagRefresher(it).run(ctx); {
+	switch _, err := w.newTagRefresher(it).run(ctx); {
 	case errors.Is(err, errTagsDiffer):
 		return w.fail(it.src, classDiffers, err.Error()), nil
 	case err != nil:

@@ -337,6 +337,9 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 		if s.policy.refreshesTags {
 			done.Record.Refreshed = refreshedTags
 		}
+		if s.hasListedTags(l.src, l.dst, l.verdict) {
+			s.noteTags(&done.Record, l.src.Listed.Tags)
+		}
 		done.Record.NoteEqualAttributes(l.attributes)
 		noteSkipped(&done.Record, l.src, l.dst)
 		s.noteChangedValues(&done.Record, l.src, l.dst)

@@ -119,7 +119,10 @@ type sceneSwitch struct {
 	sceneProtection
 	arrival Arrival
 	fate    Fate
+	tags    string // the result of TagsOf
 }
+
+func (p sceneSwitch) TagsOf(context.Context, *store.Object, string) string { return p.tags }
 
 func (p sceneSwitch) ArrivalOf(_ context.Context, _, _ *store.Object) Arrival { return p.arrival }
 func (p sceneSwitch) FateOf(context.Context, string) Fate                     { return p.fate }

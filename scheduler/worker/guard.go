@@ -108,6 +108,7 @@ type filledKey struct {
 	own      bool            // the record is the job's own
 	copyID   string          // for an entry of a history, its ID at the destination
 	source   uint64          // a hash of the source's ETag; 0 if unknown
+	tags     string          // see record.Record.NotedTags
 	at       int64           // when the record was made, in Unix nanoseconds
 }
 

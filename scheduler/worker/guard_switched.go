@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer"
@@ -17,6 +18,7 @@ const extraName = "\x00extra"
 
 // addAfterSwitch completes the entry of r in keys with what only a switchedProtection needs.
 func (p *protection) addAfterSwitch(keys map[uint64]filledKey, r *record.Record) {
+	p.addTags(keys, r)
 	switch r.Outcome {
 	case record.Extra:
 		keys[p.hash(r.RawKey()+extraName)] = filledKey{}
@@ -95,4 +97,39 @@ func (p switchedProtection) FateOf(ctx context.Context, key string) transfer.Fat
 		return transfer.FateKept
 	}
 	return fate
+}
+
+// tagsName returns the suffix under which protection caches the tags of a source object or version.
+func tagsName(versionID, etag string) string { return "\x00tags\x00" + versionID + "\x00" + etag }
+
+// addTags adds the tags that r has noted to keys, unless a later record has done so.
+func (p *protection) addTags(keys map[uint64]filledKey, r *record.Record) {
+	tags, versionID := r.NotedTags(), ""
+	if tags == "" {
+		return
+	}
+	if r.Entry != nil {
+		versionID = r.Entry.SourceID
+	}
+	name := p.hash(r.RawKey() + tagsName(versionID, r.Version))
+	if earlier, known := keys[name]; !known || earlier.at <= r.At.UnixNano() {
+		keys[name] = filledKey{tags: strings.Clone(tags), at: r.At.UnixNano()}
+	}
+}
+
+var _ transfer.TagRecords = switchedProtection{}
+
+// TagsOf implements transfer.TagRecords. As in FateOf, the times of the records decide.
+func (p switchedProtection) TagsOf(ctx context.Context, src *store.Object, versionID string) string {
+	var latest filledKey
+	err := p.each(ctx, src.Key, tagsName(versionID, src.ETag), true, func(k filledKey) bool {
+		if latest.tags == "" || k.at > latest.at {
+			latest = k
+		}
+		return true
+	})
+	if err != nil {
+		return ""
+	}
+	return latest.tags
 }

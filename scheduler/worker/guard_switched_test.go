@@ -86,3 +86,29 @@ func TestFateOf(t *testing.T) {
 		}
 	}
 }
+
+func TestTagsOf(t *testing.T) {
+	noted := func(second int64, versionID, value string) record.Record {
+		r := record.Record{Outcome: record.Skipped, Version: "s", At: time.Unix(second, 0)}
+		if versionID != "" {
+			r.Outcome, r.Entry = record.Version, &record.Entry{SourceID: versionID}
+		}
+		r.NoteTags(map[string]string{"a": value})
+		return r
+	}
+	records := []record.Record{noted(1, "", "old"), noted(3, "", "new"), noted(2, "", "old"), noted(4, "v1", "of v1")}
+	oneSegment := switchedProtection{protectionOf(t, records)}
+	oneSegment.switched = true
+	for _, p := range []switchedProtection{switchedOf(t, records...), oneSegment} {
+		for _, c := range []struct{ etag, versionID, want string }{
+			{"s", "", record.TagDigest(map[string]string{"a": "new"})},
+			{"s", "v1", record.TagDigest(map[string]string{"a": "of v1"})},
+			{"s", "v2", ""},
+			{"other", "", ""},
+		} {
+			if got := p.TagsOf(t.Context(), &store.Object{Key: "k", ETag: c.etag}, c.versionID); got != c.want {
+				t.Errorf("TagsOf(%q, %q) = %q, want %q", c.etag, c.versionID, got, c.want)
+			}
+		}
+	}
+}

@@ -38,6 +38,9 @@ type Result struct {
 	// Lost lists the properties that should have been preserved but that the destination could not
 	// store.
 	Lost []store.Loss
+	// Tags holds the source's tags if they were copied without a loss, and is nil otherwise. It is
+	// empty if the source is known to have none.
+	Tags map[string]string
 	// Saved is the directory that holds the backup of the overwritten object, or "" if there is
 	// none. The caller that has made the backup sets it.
 	Saved string
@@ -55,6 +58,21 @@ type Result struct {
 	Fingerprint string
 
 	inherited bool // an earlier owner began the upload, and so sent its metadata
+}
+
+// copiedTags returns Result.Tags for a copy that has succeeded.
+func (c *copier) copiedTags(r *Result) map[string]string {
+	switch {
+	case !c.Options.Keep.Tags, c.meta.tagsDue: // They were not read.
+		return nil
+	case r.Found, r.inherited: // An earlier write has sent them, and they may have changed since.
+		return nil
+	case properties.HasLoss(r.Lost, properties.TagLoss):
+		return nil
+	case c.meta.details.Tags == nil:
+		return map[string]string{}
+	}
+	return c.meta.details.Tags
 }
 
 // result returns the Result of a copy that ended with err.
@@ -79,6 +97,7 @@ func (c *copier) result(err error) Result {
 	r.Lost = append(r.Lost, c.meta.lostXattrs()...)
 	// Put these losses first, because a record holds at most MaxLosses.
 	r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
+	r.Tags = c.copiedTags(&r)
 	c.Node.Meter.Objects.Add(1)
 	if r.How == "server-side" {
 		c.Node.Meter.ServerSide.Add(r.Source.Size)
