@@ -19,6 +19,7 @@ const LateAtLastPass = "last_pass"
 // Limits on the keys that select buckets.
 const (
 	maxBucketPatterns = 1000
+	maxBucketNames    = 1000
 	maxRenames        = 10_000
 )
 
@@ -42,6 +43,7 @@ func bucketKeys() []key {
 		fieldKey("buckets.include", func(j *Job) *[]string { return &j.Buckets.Include }, value.bucketPatterns),
 		fieldKey("buckets.exclude", func(j *Job) *[]string { return &j.Buckets.Exclude }, value.bucketPatterns),
 		fieldKey(renameKey, func(j *Job) *[]string { return &j.Buckets.Rename }, value.renames),
+		markHarmless(fieldKey("buckets.allow_empty", func(j *Job) *[]string { return &j.Buckets.AllowEmpty }, value.bucketNames)),
 		fieldKey("buckets.create", func(j *Job) *bool { return &j.Buckets.Create }, value.boolean),
 		fieldKey("buckets.settings", func(j *Job) *[]string { return &j.Buckets.Settings }, value.bucketSettings),
 		defaultedEnumKey("buckets.late_settings", func(j *Job) *string { return &j.Buckets.LateSettings }, LateAtLastPass, fsm.LateAtCutover),
@@ -117,6 +119,23 @@ func (v value) bucketPatterns() ([]string, *problem) {
 		}
 	}
 	return patterns, nil
+}
+
+func (v value) bucketNames() ([]string, *problem) {
+	const allowed = "bucket names, such as [inbox, queue]"
+	names, bad := v.words(allowed)
+	if bad != nil {
+		return nil, bad
+	}
+	if len(names) > maxBucketNames {
+		return nil, &problem{fmt.Sprintf("has %d entries", len(names)), fmt.Sprintf("at most %d", maxBucketNames)}
+	}
+	for _, name := range names {
+		if !bucketName().MatchString(name) {
+			return nil, &problem{fmt.Sprintf("%.100q is not a valid bucket name", name), allowed}
+		}
+	}
+	return names, nil
 }
 
 // renames accepts a mapping, a list of OLD=NEW entries, or a comma-separated string of them.
@@ -213,6 +232,7 @@ func (j *Job) checkBuckets() error {
 	for _, k := range []conflict{
 		{key: "buckets.include", set: len(b.Include) > 0}, {key: "buckets.exclude", set: len(b.Exclude) > 0},
 		{key: renameKey, set: len(b.Rename) > 0},
+		{key: "buckets.allow_empty", set: len(b.AllowEmpty) > 0},
 	} {
 		if k.set {
 			return j.Fail(k.key, "requires buckets.all (--all-buckets)", "")

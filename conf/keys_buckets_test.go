@@ -81,6 +81,8 @@ func TestRejectedBucketAndVersionKeys(t *testing.T) {
 		"buckets.exclude=a[":                                 "not a valid bucket pattern",
 		"buckets.exclude=":                                   "has no value",
 		"buckets.include=a,,b":                               "empty entry",
+		"buckets.allow_empty=a":                              "requires buckets.all",
+		"buckets.allow_empty=a*":                             "not a valid bucket name",
 		"buckets.rename=a":                                   "not a pair of bucket names",
 		"buckets.rename=a=b/c":                               "not a pair of bucket names",
 		"buckets.rename=a=b,a=c":                             "renames a twice",

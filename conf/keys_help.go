@@ -232,6 +232,8 @@ func KeyHelps() []KeyHelp {
 			"Exclude buckets whose names match one of these patterns. Requires `buckets.all`."},
 		{"buckets.rename", "mapping", "", none, "{photos: acme-photos}",
 			"Names for buckets at the destination, by their names at the source. Requires `buckets.all`."},
+		{"buckets.allow_empty", "list of strings", "", none, "[inbox]",
+			"Up to 1,000 source buckets to which `delete.allow_empty` applies. Requires `buckets.all`."},
 		{"buckets.create", "boolean", "", "true with `buckets.all`, and otherwise false", "true",
 			"Create destination buckets that are missing."},
 		{"buckets.settings", "list of strings", "", "`default` if buckets are created", "[default, lifecycle]",

@@ -193,7 +193,7 @@ func (s *State) startChild(parent, child *Job, at int64) {
 func (s *State) followParent(parent, old *Job) *Job {
 	job := clone(old)
 	job.Spec, job.Revision = newSpecTemplate(parent.Spec).child(old.ID, old.Child.Bucket), s.index
-	job.Limits, job.Priority = childLimits(parent), parent.Priority
+	job.Limits, job.Priority = childLimits(parent, old.Child), parent.Priority
 	job.reschedule(old)
 	s.refilter(old, job)
 	s.notePreserveEdit(old, job)

@@ -104,6 +104,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	}
 	if job.Limits.recurs() && job.Parent == "" {
 		job.inheritPassStats(old)
+		s.forgetDeletedObjects(job)
 	}
 	if old.State != Pending {
 		job.PrevStart = old.PassClock

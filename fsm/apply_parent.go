@@ -105,6 +105,7 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	}
 	if job.Limits.recurs() {
 		job.inheritPassStats(old)
+		s.forgetDeletedObjects(job)
 	}
 	job.surveyUsers(c.Buckets.Users)
 	s.retireChildren(old, c.At)
@@ -168,7 +169,7 @@ func (s *State) queuedChild(parent *Job, pair BucketPair, template specTemplate)
 	old := s.jobs[id]
 	job := &Job{
 		ID: id, Nonce: parent.Nonce, Type: parent.Type, Parent: parent.ID, Submitted: parent.Submitted,
-		Incarnation: parent.Incarnation, Carried: parent.Carried, Limits: childLimits(parent),
+		Incarnation: parent.Incarnation, Carried: parent.Carried, Limits: childLimits(parent, &Child{Bucket: pair}),
 	}
 	switch {
 	case old == nil:

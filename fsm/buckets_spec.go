@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -31,16 +32,21 @@ func sameSelection(a, b BucketsSpec) bool {
 }
 
 // specTemplate derives the specs of children from the spec of their parent.
-type specTemplate struct{ fields, source, destination rawObject }
+type specTemplate struct {
+	fields, source, destination rawObject
+	allowEmpty                  []string // see BucketsSpec.AllowEmpty
+}
 
 func newSpecTemplate(parent []byte) specTemplate {
 	fields := objectOf(parent)
 	buckets := objectOf(fields["buckets"])
-	for _, key := range []string{"all", "include", "exclude", "rename"} {
+	var allowEmpty []string
+	_ = json.Unmarshal(buckets["allow_empty"], &allowEmpty) // Most specs lack the key.
+	for _, key := range []string{"all", "include", "exclude", "rename", "allow_empty"} {
 		delete(buckets, key)
 	}
 	fields["buckets"] = marshal(buckets)
-	return specTemplate{fields, objectOf(fields["source"]), objectOf(fields["destination"])}
+	return specTemplate{fields, objectOf(fields["source"]), objectOf(fields["destination"]), allowEmpty}
 }
 
 // child returns the spec of the child with the given ID and buckets.
@@ -49,6 +55,11 @@ func (t specTemplate) child(id string, pair BucketPair) json.RawMessage {
 	fields["id"], fields["source"] = marshal(id), sideWithBucket(t.source, pair.Source)
 	if len(t.destination) > 0 {
 		fields["destination"] = sideWithBucket(t.destination, pair.Destination)
+	}
+	if slices.Contains(t.allowEmpty, pair.Source) {
+		deletes := objectOf(fields["delete"])
+		deletes["allow_empty"] = json.RawMessage("true")
+		fields["delete"] = marshal(deletes)
 	}
 	return marshal(fields)
 }
@@ -96,13 +107,25 @@ func (s *State) WithSecrets(job *Job) *Job {
 		return job
 	}
 	job = clone(job)
-	job.Spec, job.Limits = newSpecTemplate(parent.Spec).child(job.ID, job.Child.Bucket), childLimits(parent)
+	job.Spec, job.Limits = newSpecTemplate(parent.Spec).child(job.ID, job.Child.Bucket), childLimits(parent, job.Child)
 	return job
 }
 
-// childLimits returns the limits of a child. Its parent decides when it runs and is retried.
-func childLimits(parent *Job) JobLimits {
+// childLimits returns the limits of a child. Its parent decides when it runs and is retried. child is
+// nil for the follower of a job without children.
+func childLimits(parent *Job, child *Child) JobLimits {
 	limits := parent.Limits
 	limits.Schedule, limits.StopAfter, limits.Delete = Schedule{}, StopAfter{}, limits.Delete.After(DeleteLimits{})
+	if child != nil && limits.Delete.Apply && parent.allowsEmptyBucket(child.Bucket.Source) {
+		limits.Delete.AllowEmpty = true
+	}
 	return limits
+}
+
+// allowsEmptyBucket reports whether buckets.allow_empty names a source bucket.
+func (j *Job) allowsEmptyBucket(name string) bool {
+	if !bytes.Contains(j.Spec, []byte(`"allow_empty"`)) { // Most specs need not be decoded.
+		return false
+	}
+	return slices.Contains(bucketsOf(j.Spec).AllowEmpty, name)
 }

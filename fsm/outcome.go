@@ -43,6 +43,17 @@ func (j *Job) SourceEmptied() bool {
 	return j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
 }
 
+// forgetDeletedObjects lets the next pass of a migration find its source empty, if events have reported as
+// many deletions as an earlier pass listed objects. Such a pass still fails if it finds a copy to delete.
+func (s *State) forgetDeletedObjects(job *Job) {
+	if s.level < 6 || !job.Watching() {
+		return
+	}
+	if job.IsMigration() && job.Watch.Counts.Deleted >= job.PrevListed {
+		job.PrevListed = 0
+	}
+}
+
 // FoundNothing reports whether the job selects its objects by a list, and the last pass found none
 // of them at the source. This usually means that the list belongs to another source, or that the
 // source is not ready yet. Below level 1, such a pass succeeds.

@@ -35,6 +35,39 @@ func TestDecideOutcome(t *testing.T) {
 	})
 }
 
+func TestEventsMayEmptyTheSourceOfAMigration(t *testing.T) {
+	given := func(s *scene) {
+		s.watch()
+		s.migrate()
+		s.job.PrevListed, s.job.Watch.Counts.Deleted = 2, 2
+	}
+	call := func(s *scene) bool {
+		s.forgetDeletedObjects(s.job)
+		return s.job.SourceEmptied()
+	}
+	checkRule(t, given, call, []ruleCase[bool]{
+		{"all were reported", nil, false},
+		{"one was not", func(s *scene) { s.job.Watch.Counts.Deleted = 1 }, true},
+		{"no migration", func(s *scene) { s.spec(`{}`) }, true},
+		{"level 5", func(s *scene) { s.level = 5 }, true},
+	})
+}
+
+func TestOnlyANamedBucketMayBeEmpty(t *testing.T) {
+	parent := &Job{Spec: []byte(`{"buckets":{"all":true,"allow_empty":["inbox"]},"delete":{"mode":"apply"}}`)}
+	parent.Limits.Delete.Apply = true
+	for name, want := range map[string]bool{"inbox": true, "photos": false} {
+		child := &Child{Bucket: BucketPair{Source: name}}
+		spec := newSpecTemplate(parent.Spec).child("c", child.Bucket)
+		if got := hasKey(spec, "delete", "allow_empty"); got != want || !hasKey(spec, "delete", "mode") {
+			t.Errorf("the spec of %s is %s, want delete.mode, and delete.allow_empty: %t", name, spec, want)
+		}
+		if got := childLimits(parent, child).Delete.AllowEmpty; got != want {
+			t.Errorf("childLimits(%s) has AllowEmpty = %t, want %t", name, got, want)
+		}
+	}
+}
+
 func TestSourceEmptied(t *testing.T) {
 	given := func(s *scene) {
 		s.watch()

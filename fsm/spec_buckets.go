@@ -63,6 +63,8 @@ type BucketsSpec struct {
 	// Retained is RetainedPublish or Ask, or "" if the job withholds a policy that would publish data which
 	// only the destination has.
 	Retained string `json:"retained,omitempty" level:"4"`
+	// AllowEmpty names the source buckets for which DeleteSpec.AllowEmpty counts as set.
+	AllowEmpty []string `json:"allow_empty,omitempty" level:"6"`
 }
 
 // The values of BucketsSpec.Existing, ChangedRules and Retained.

@@ -135,7 +135,7 @@ func (s *State) followOwner(follower, root, owner *Job) {
 		}
 	}
 	follower.Guard = owner.Guard
-	follower.Limits, follower.Priority = childLimits(root), root.Priority
+	follower.Limits, follower.Priority = childLimits(root, owner.Child), root.Priority
 	follower.Limits.MaxFailures = maxCount // failed keys are retried, and must not block the others
 	follower.Pass, follower.SkewNanos = owner.Pass, owner.SkewNanos
 	follower.Unordered = Unordered{Source: owner.Unordered.Source, Destination: owner.Unordered.Destination}

@@ -50,7 +50,7 @@ func (t *taskRun) applyChanges(ctx context.Context) error {
 		err = t.removeTemp(ctx, lines)
 	}
 	if err == nil && t.task.Changes.MayDelete {
-		err = t.checkChangeDeletes(ctx)
+		err = t.checkChangeDeletes(ctx, lines)
 	}
 	if err != nil {
 		return err
@@ -242,7 +242,7 @@ func (d *deleteChecks) noteSource(o *store.Object) {
 
 // checkChangeDeletes sets task.Spares if the task must not delete anything. It returns an error
 // only if the task must end.
-func (t *taskRun) checkChangeDeletes(ctx context.Context) error {
+func (t *taskRun) checkChangeDeletes(ctx context.Context, lines *taskLines) error {
 	if !t.job.Deletes.applied() {
 		return nil
 	}
@@ -250,6 +250,9 @@ func (t *taskRun) checkChangeDeletes(ctx context.Context) error {
 	var err error
 	if key := checks.sourceKey.Load(); key == nil || !t.existsAtSource(ctx, *key) {
 		err = t.checkSourceNotEmpty(ctx)
+	}
+	if errors.Is(err, errSourceEmpty) && t.mayEmptyDestination(lines) {
+		err = t.checkSourceBucket(ctx)
 	}
 	if last := checks.disjoint.Load(); err == nil && (last == nil || now.Sub(*last) > overlapCheckEvery) {
 		err = t.checkKeepAll(ctx)
@@ -261,6 +264,42 @@ func (t *taskRun) checkChangeDeletes(ctx context.Context) error {
 		return err
 	}
 	t.task.Spares = err.Error()
+	return nil
+}
+
+// mayEmptyDestination reports whether the task may delete although the source has no objects, provided that
+// the source's bucket exists. An application may use it as a queue.
+func (t *taskRun) mayEmptyDestination(lines *taskLines) bool {
+	switch {
+	case !t.task.Changes.OnlyOwn: // Only a migration's own unchanged copies qualify.
+		return false
+	case t.job.Source.Abilities().HasDirectories(): // A mount point without its mount is empty too.
+		return false
+	}
+	return !hasSample(lines) // No event has reported the deletion of a sampled key.
+}
+
+// hasSample reports whether one of a task's changed keys is a sample, or may be.
+func hasSample(lines *taskLines) bool {
+	for line := range strings.Lines(lines.text) {
+		if it, err := changedItem(line); err != nil || it.sampled {
+			return true
+		}
+	}
+	return false
+}
+
+// checkSourceBucket returns an error unless the source confirms that its bucket exists.
+func (t *taskRun) checkSourceBucket(ctx context.Context) error {
+	err := t.requests.Retry(ctx, func() error {
+		return t.requests.Source().Call(ctx, request.OpList, func(ctx context.Context) error {
+			_, err := t.job.Source.Check(ctx)
+			return err
+		})
+	})
+	if err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
 	return nil
 }
 

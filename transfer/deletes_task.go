@@ -123,6 +123,8 @@ func deletionItem(line string) (item, error) {
 	return item{dst: listed, verdict: compare.Undecided, toDelete: true, reason: r.DeletionCause()}, nil
 }
 
+var errSourceEmpty = errors.New("the listing is now empty, so nothing will be deleted from the destination")
+
 // checkSourceNotEmpty returns an error unless the source still lists at least one object. If the
 // source is missing or contains only directories, the absence of a key proves nothing.
 func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
@@ -137,7 +139,7 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 		if t.job.Deletes != nil && t.job.Deletes.AllowEmpty {
 			return nil
 		}
-		err = &store.Error{Op: "delete", Class: store.Misconfigured, Err: errors.New("the listing is now empty, so nothing will be deleted from the destination")}
+		err = &store.Error{Op: "delete", Class: store.Misconfigured, Err: errSourceEmpty}
 	}
 	if err != nil {
 		return fmt.Errorf("source: %w", err)

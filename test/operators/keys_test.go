@@ -141,6 +141,7 @@ var leftOut = map[string]string{
 	"buckets.include":           noBuckets,
 	"buckets.exclude":           noBuckets,
 	"buckets.rename":            noBuckets,
+	"buckets.allow_empty":       noBuckets,
 	"buckets.create":            noBuckets,
 	"buckets.settings":          noBuckets,
 	"buckets.late_settings":     noBuckets,

@@ -14,6 +14,9 @@ import (
 // because an operator who stops writes anyway may find that the last pass needs none of those requests.
 const Denied fsm.Doubt = "denied"
 
+// Emptied is the code of the obstacle for deletions that wait because their source has no objects left.
+const Emptied fsm.Doubt = "emptied"
+
 // maxUndecided is the number of buckets that are named as obstacles because of their policies.
 const maxUndecided = 10
 
@@ -41,6 +44,9 @@ func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 		case fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns:
 			add(d, message.New("obstacle.kept", "the job's options keep objects that differ from the source"))
 		}
+	}
+	if waitsForEmptySource(j) {
+		add(Emptied, message.New("obstacle.emptied", "deletions are on hold, because the source or one of its buckets is now empty"))
 	}
 	if skipsLastChanges(j) {
 		add(fsm.DoubtTooNew, message.New("obstacle.too_new", "filter.min_age would leave the newest objects behind"))
@@ -94,7 +100,7 @@ func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
 		a.add("to copy the newest objects too", "filter.min_age=off")
 	}
 	a.trials()
-	if a.deletions > 0 {
+	if a.deletions > 0 || a.has(Emptied) {
 		a.heldDeletions()
 	}
 	if a.problems == nil {

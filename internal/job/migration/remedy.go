@@ -313,11 +313,12 @@ func (a *advisor) heldDeletions() {
 	var held int64
 	foreign := false // the job has never copied an object from a source that is empty
 	emptied := j.SourceEmptied() && j.Limits.Delete.Apply
-	var queued int64 // the deletions that wait in the queue of a watching job
+	var empty []*fsm.Job // the parts that are known to have an empty source
+	var queued int64     // the deletions that wait in the queue of a watching job
 	if j.Watching() {
 		q := j.Watch.Queue
 		queued = q.Held
-		if reasoncode.OfObject(q.Problem).Has(reasoncode.SourceEmpty) {
+		if waitsForEmptySource(j) {
 			emptied, queued = true, q.Keys
 		}
 	}
@@ -328,13 +329,17 @@ func (a *advisor) heldDeletions() {
 		bare := part.Deleting != 0 && part.TasksLost > 0 && part.Counts.BytesListed == 0 && !part.Limits.Delete.AllowEmpty
 		if part.State == fsm.Failed && part.Limits.Delete.Apply && (bare || allowed.SparesAll() != part.SparesAll()) {
 			emptied, held = true, max(held, part.Counts.ToDelete+part.RecentDeletions)
-			foreign = foreign || part.Ledger == nil
+			foreign, empty = foreign || part.Ledger == nil, append(empty, part)
 		}
 		if queued > 0 {
 			n := queued + recentDeletions(part)
 			concerned := part == j || reasoncode.ConcernsBucket(j.Watch.Queue.Problem, part.Child.Bucket.Source)
 			all := n >= part.Counts.Copied+part.Counts.Skipped+part.Followed
-			held, emptied = max(held, n), emptied || concerned && all && !j.Limits.Delete.AllowEmpty
+			wouldEmpty := all && !j.Limits.Delete.AllowEmpty
+			if concerned && (wouldEmpty || waitsForEmptySource(j)) {
+				emptied, empty = true, append(empty, part)
+			}
+			held = max(held, n)
 		}
 		parts = append(parts, &allowed)
 	}
@@ -342,9 +347,9 @@ func (a *advisor) heldDeletions() {
 	switch {
 	case foreign:
 		a.add("the source, or one of its buckets, is empty, and this job did not write the objects at the destination; if applications "+
-			"already use the destination, the remedy DELETES THEIR DATA; if all those objects should be deleted", "delete.allow_empty=true")
+			"already use the destination, the remedy DELETES THEIR DATA; if all those objects should be deleted", a.allowEmpty(empty))
 	case emptied:
-		a.add("the source, or one of its buckets, is empty; if that is right, and the copies should be deleted too", "delete.allow_empty=true")
+		a.add("the source, or one of its buckets, is empty; if that is right, and the copies should be deleted too", a.allowEmpty(empty))
 	case held > 0 && !a.Release:
 		a.add(excessCondition)
 	}
@@ -357,6 +362,26 @@ func (a *advisor) heldDeletions() {
 			a.MaxDelete = max(a.MaxDelete, limit)
 		}
 	}
+}
+
+// allowEmpty returns the assignment that lets the given parts delete although their sources are empty. It
+// leaves the other buckets of a parent protected, unless all of them are empty.
+func (a *advisor) allowEmpty(parts []*fsm.Job) string {
+	if !a.job.IsParent() || a.job.SourceEmptied() || len(parts) == 0 {
+		return "delete.allow_empty=true"
+	}
+	names := slices.Clone(a.spec.Buckets.AllowEmpty)
+	for _, part := range parts {
+		names = append(names, part.Child.Bucket.Source)
+	}
+	slices.Sort(names)
+	return "buckets.allow_empty=" + strings.Join(slices.Compact(names), ",")
+}
+
+// waitsForEmptySource reports whether a watching job keeps deleted keys in its queue because their source
+// has no objects left.
+func waitsForEmptySource(j *fsm.Job) bool {
+	return j.Watching() && reasoncode.OfObject(j.Watch.Queue.Problem).Has(reasoncode.SourceEmpty)
 }
 
 const (

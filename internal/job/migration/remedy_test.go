@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/history"
 )
@@ -49,6 +50,24 @@ func TestSourceWithOnlyDirectoriesCountsAsEmpty(t *testing.T) {
 	j.Limits.Delete.Apply = true
 	if r := RemedyFor(nil, j); r == nil || !slices.Contains(r.Set, "delete.allow_empty=true") {
 		t.Errorf("RemedyFor() = %+v, want delete.allow_empty=true", r)
+	}
+}
+
+func TestEmptiedBucketIsAllowedAlone(t *testing.T) {
+	child := func(name string) *fsm.Job {
+		return &fsm.Job{Child: &fsm.Child{Bucket: fsm.BucketPair{Source: name}}, Counts: fsm.Counts{Copied: 100}}
+	}
+	j := afterLastPass()
+	j.Buckets, j.Watch, j.Limits.Watch.Source = &fsm.Buckets{}, &fsm.Watch{}, "auto"
+	j.Watch.Queue = fsm.QueueSummary{Keys: 1, Problem: `bucket inbox: "k" failed: source: delete: the listing is now empty`}
+	a := &advisor{job: j, parts: []*fsm.Job{child("inbox"), child("photos")}}
+	a.spec.Buckets.AllowEmpty = []string{"earlier"}
+	a.heldDeletions()
+	if want := []string{"buckets.allow_empty=earlier,inbox"}; !slices.Equal(a.Set, want) {
+		t.Errorf("heldDeletions() sets %q, want %q", a.Set, want)
+	}
+	if got := Readiness(j, nil); !slices.ContainsFunc(got, func(o client.Obstacle) bool { return o.Code == Emptied }) {
+		t.Errorf("Readiness() = %+v, want the obstacle %s", got, Emptied)
 	}
 }
 
