@@ -180,6 +180,7 @@ func (s *State) startChild(parent, child *Job, at int64) {
 	switch {
 	case !job.Child.Began:
 		job.State, job.Reason, job.Class = Pending, "", ""
+		job.Child.MayBeDeleted = s.level >= 6 && parent.FollowsSwitch && job.Pass > 0
 	case job.State == Paused:
 		job.Idle += max(0, at-job.IdleSince)
 		job.State, job.Reason, job.Class, job.IdleSince = Running, "", "", 0

@@ -248,7 +248,8 @@ func (s *State) queueClosing(job *Job) bool {
 	}
 	queued := false
 	for _, child := range s.Children(job.ID) {
-		if child.Child.State == BucketSucceeded && child.Bucket.Managed() {
+		passed := child.Child.State == BucketSucceeded && child.Child.Began // See skipDeletedBucket.
+		if passed && child.Bucket.Managed() {
 			s.storeJob(child.withChild(BucketQueued, true))
 			queued = true
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -158,6 +159,34 @@ func TestParentRunsChildrenInTurn(t *testing.T) {
 	}
 	b.startBuckets(2, "a=x")
 	b.checkBuckets("a:running b:vanished d:vanished")
+}
+
+func TestBucketDeletedAfterASwitchIsSkipped(t *testing.T) {
+	b := newParent(t)
+	b.must(RaiseLevel{Level: 6})
+	deleted := func(bucket string) error {
+		return b.m.state.setBucket(b.child(bucket), SetBucket{Bucket: Bucket{Revision: b.child(bucket).Revision, Deleted: true}})
+	}
+	b.startBuckets(1, "a", "b")
+	b.finishChild("a", 1)
+	b.finishChild("b", 1)
+	b.finishParent()
+	b.startBuckets(1, "a", "b", "new")
+	if err := deleted("a"); !errors.Is(err, ErrJobState) {
+		t.Errorf("without a switch, setBucket() = %v, want ErrJobState", err)
+	}
+	b.job("p").FollowsSwitch = true
+	b.finishChild("a", 1)
+	b.must(SetBucket{Job: "p~b", Nonce: testNonce, Bucket: Bucket{Revision: b.child("b").Revision, Deleted: true}})
+	b.checkBuckets("a:succeeded b:succeeded new:running")
+	if err := deleted("new"); !errors.Is(err, ErrJobState) {
+		t.Errorf("for a bucket that was never copied, setBucket() = %v, want ErrJobState", err)
+	}
+	b.finishChild("new", 1)
+	if p := b.finishParent(); p.State != Succeeded || p.Counts.Skipped != 2 || len(p.Buckets.Warnings) != 1 {
+		t.Errorf("the pass is %s with %d skipped objects and the warnings %q, want succeeded with 2 and one warning",
+			p.State, p.Counts.Skipped, p.Buckets.Warnings)
+	}
 }
 
 func TestFailedBucketsFailTheParentAndAreRetried(t *testing.T) {

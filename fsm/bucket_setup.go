@@ -96,6 +96,8 @@ type Bucket struct {
 	Outlook *Outlook `json:"outlook,omitempty" level:"4"`
 	// Conditions is zero unless a migration has had a reason to probe the destination.
 	Conditions Conditions `json:"conditions,omitzero" level:"6"`
+	// Deleted is set in a SetBucket if the bucket of a job with Child.MayBeDeleted is missing. It is not stored.
+	Deleted bool `json:"deleted,omitempty" level:"6"`
 }
 
 // Outlook is what a pass has found out about the last pass of its migration in one bucket.
@@ -164,6 +166,9 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 		return ErrOutdated
 	case old.Bucket == nil && (b.Index != 0 || b.Revision != old.Revision): // The destination may have been edited.
 		return ErrOutdated
+	}
+	if b.Deleted {
+		return s.skipDeletedBucket(old)
 	}
 	b.Index, b.Settings, b.SaveDirs = s.index, nil, nil
 	if old.Bucket != nil && old.Bucket.Intent == b.Intent {

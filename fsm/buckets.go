@@ -49,6 +49,9 @@ type Child struct {
 	// Began is set once the child has started a pass within the parent's current pass. Until then,
 	// the child's counts and records are those of an earlier pass.
 	Began bool `json:"began,omitempty" level:"2"`
+	// MayBeDeleted is set while a child that has run before waits to begin the comparison after a switch. If
+	// its destination bucket is missing, applications have deleted it.
+	MayBeDeleted bool `json:"may_be_deleted,omitempty" level:"6"`
 }
 
 // Listed reports whether the parent's current pass includes the child's bucket.
@@ -65,7 +68,8 @@ type Buckets struct {
 	Vanished  int `json:"vanished,omitempty" level:"2"`
 
 	Parallel int `json:"parallel,omitempty" level:"2"` // maximum number of running children
-	// Warnings describes the entries of buckets.include and buckets.rename that matched no bucket.
+	// Warnings describes the entries of buckets.include and buckets.rename that matched no bucket, and the
+	// buckets that applications have deleted since a switch.
 	Warnings []string `json:"warnings,omitempty" level:"2"`
 	// Stale is set if an edit has changed the selection since the buckets were listed. Resuming or
 	// retrying the job then starts a new pass.

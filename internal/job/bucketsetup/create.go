@@ -26,13 +26,31 @@ func (s *setup) ensureBucket(ctx context.Context) error {
 	// An interrupted attempt may have sent its request.
 	inDoubt := s.state.Stage == fsm.StageCreating
 	creator, canCreate := s.Destination.Store.(store.BucketCreator)
+	mayBeDeleted := s.Job.Child != nil && s.Job.Child.MayBeDeleted
 	switch {
+	case !exists && canCreate && mayBeDeleted:
+		return s.confirmDeleted(ctx)
 	case !exists && canCreate:
 		return s.create(ctx, creator, inDoubt)
 	case inDoubt && !s.state.Created:
 		return s.adopt(ctx)
 	}
 	return nil
+}
+
+// errDeleted ends the setup of a bucket that applications have deleted since a switch.
+var errDeleted = errors.New("the bucket was deleted after the switch")
+
+// confirmDeleted returns errDeleted if the destination states that the bucket does not exist.
+func (s *setup) confirmDeleted(ctx context.Context) error {
+	err := s.Retry(ctx, func() error {
+		_, err := s.Destination.Store.Check(ctx)
+		return err
+	})
+	if isMissingBucket(err) {
+		return errDeleted
+	}
+	return s.Destination.WrapError(err)
 }
 
 // create commits the intention to create the bucket, and then creates it.

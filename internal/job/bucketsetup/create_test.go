@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -54,6 +55,27 @@ func TestWhoCreatedTheBucket(t *testing.T) {
 		{"idle watch", do(begin, soonAfter, watches, next), "", foreign},
 		{"deletions of a pass", do(begin, soonAfter, deleted, next), "", foreign},
 	})
+}
+
+func TestBucketDeletedAfterASwitchStaysDeleted(t *testing.T) {
+	for name, c := range map[string]struct{ exists, mayBeDeleted, wantDeleted, wantCreated bool }{
+		"deleted":      {mayBeDeleted: true, wantDeleted: true},
+		"still there":  {mayBeDeleted: true, exists: true},
+		"a new bucket": {wantCreated: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScene(t)
+			s.Job.Child = &fsm.Child{MayBeDeleted: c.mayBeDeleted}
+			if c.exists {
+				s.dst.visibleAt = time.Now()
+			}
+			s.run()
+			deleted, created := s.Job.Bucket != nil && s.Job.Bucket.Deleted, len(s.dst.writes) > 0
+			if deleted != c.wantDeleted || created != c.wantCreated {
+				t.Errorf("%s: Run() reported %q with Deleted = %t and the writes %q, want %+v", name, s.result, deleted, s.dst.writes, c)
+			}
+		})
+	}
 }
 
 func TestObjectLockOfANewBucket(t *testing.T) {

@@ -79,7 +79,12 @@ func Run(ctx context.Context, cfg Config) error {
 	case cfg.Job.BucketClosing():
 		work, next = s.close, fsm.StageClosed
 	}
-	if err := work(ctx); err != nil {
+	err := work(ctx)
+	if errors.Is(err, errDeleted) {
+		s.state.Stage, s.state.Deleted = fsm.StageReady, true
+		return s.commit(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	s.state.Stage = next
