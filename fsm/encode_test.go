@@ -53,7 +53,7 @@ func everyCommand() []Command {
 		SetFeed{Job: "j", Nonce: testNonce, Feed: 1, Assign: true, Node: "n", State: FeedLive, Kind: WatchSQS, Detail: "d", At: 2},
 		QueueChanges{Job: "j", Nonce: testNonce, Batches: []ChangeBatch{{1, *segment('b', 2), 3}}, Dropped: 4, Gap: "g", Internal: true, ChangedIn: 6, At: 5},
 		TrimChanges{Job: "j", Nonce: testNonce, Remove: []uint64{1}, Batches: []ChangeBatch{{1, *segment('b', 2), 3}},
-			Queue: QueueSummary{1, 2, 3, "p", nil}, Through: 4, Gap: "g", At: 5},
+			Queue: QueueSummary{1, 2, 3, "p", nil, ""}, Through: 4, Gap: "g", At: 5},
 		DispatchChanges{Job: "j", Nonce: testNonce, Segment: *segment('c', 1), Changes: Changes{KeyRange{[]byte("a"), []byte("b")}, 2, true, false, 0}, At: 3},
 		CollectChanges{Job: "j", Nonce: testNonce, Count: 1, First: []byte("f"), Merge: &MergeRecords{2, []byte("g"), []Segment{*segment('m', 3)}}, Retire: true, At: 4},
 		StepCutover{Job: "j", Nonce: testNonce, Step: StepStopped, Strict: true, At: 1, Again: true, Attempt: 2},

@@ -22,6 +22,8 @@ type QueueSummary struct {
 	Problem string `json:"problem,omitempty" level:"2"`
 	// Failures holds the oldest failing keys, up to MaxFailingKeys.
 	Failures []FailingKey `json:"failures,omitempty" level:"2"`
+	// Slowest names the key with the oldest pending change for display, if that has waited for some seconds.
+	Slowest string `json:"slowest,omitempty" level:"6"`
 }
 
 // MaxFailingKeys is the maximum length of QueueSummary.Failures.
@@ -111,7 +113,7 @@ func (s *State) trimChanges(old *Job, c TrimChanges) error {
 		job.openGap(c.Gap, w.OldestChange())
 	}
 	w.Batches, w.Queue = nil, c.Queue
-	w.Queue.Problem = truncate(c.Queue.Problem)
+	w.Queue.Problem, w.Queue.Slowest = truncate(c.Queue.Problem), truncate(c.Queue.Slowest)
 	for _, b := range old.Watch.Batches {
 		if slices.Contains(c.Remove, b.ID) {
 			continue

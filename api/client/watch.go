@@ -46,6 +46,8 @@ type Watch struct {
 	Held          int64   `json:"held"`            // Number of deletions that would exceed a delete limit.
 	// Problem says why changes are not being applied.
 	Problem string `json:"problem,omitempty"`
+	// SlowestKey names the key that causes the lag, once that is a few seconds. It may be shortened.
+	SlowestKey string `json:"slowest_key,omitempty"`
 	// Errors holds the 20 oldest of the keys that Failing counts.
 	Errors []KeyError `json:"errors,omitempty"`
 

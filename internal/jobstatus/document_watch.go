@@ -20,7 +20,8 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 		Node: w.Feed.Node, Since: TimeOf(w.Feed.Since), Detail: w.Feed.Detail, Incomplete: w.Feed.Incomplete(),
 		MaxLagSeconds: cmp.Or(time.Duration(spec.MaxLag), fsm.DefaultMaxLag).Seconds(),
 		Backlog:       w.Queue.Keys, Failing: w.Queue.Failing, Held: w.Queue.Held, Problem: w.Queue.Problem,
-		Received: w.Received, Dropped: w.Dropped, LastChangeAt: TimeOf(w.LastChange),
+		SlowestKey: w.Queue.Slowest,
+		Received:   w.Received, Dropped: w.Dropped, LastChangeAt: TimeOf(w.LastChange),
 		Objects: objectsOf(w.Counts), Bytes: bytesOf(w.Counts), Cutover: cutoverOf(w.Cutover),
 	}
 	if w.Cutover.Stage == fsm.CutoverReady {

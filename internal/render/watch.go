@@ -66,7 +66,11 @@ func BacklogText(w *client.Watch) string {
 	if len(stuck) > 0 {
 		text += " (" + strings.Join(stuck, ", ") + ")"
 	}
-	return text + ", lag " + display.RoundDuration(w.Lag()).String()
+	text += ", lag " + display.RoundDuration(w.Lag()).String()
+	if w.SlowestKey != "" && len(stuck) == 0 { // Failing and held keys are described separately.
+		text += fmt.Sprintf(", oldest %q", w.SlowestKey)
+	}
+	return text
 }
 
 // WatchRows returns the detailed status of a watch, or nil if w is nil. Each row is a label and a

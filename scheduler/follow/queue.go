@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -290,6 +291,30 @@ func (q *queue) summary() (sum fsm.QueueSummary) {
 		sum.Failures = append(sum.Failures, fsm.FailingKey{Key: []byte(key), Class: f.class, Reason: reason})
 	}
 	return sum
+}
+
+// slowAfter is the age of a change from which its key is named as the cause of the lag.
+const slowAfter = 3 * time.Second
+
+// slowest returns fsm.QueueSummary.Slowest at the time now, in Unix nanoseconds.
+func (q *queue) slowest(now int64) (name string) {
+	oldest := now - int64(slowAfter)
+	for bucket, keys := range q.buckets {
+		for _, e := range keys {
+			if e.oldest.batch == 0 || e.oldest.since > oldest {
+				continue
+			}
+			key := e.key
+			if bucket != "" {
+				key = bucket + "/" + key
+			}
+			// The keys of one batch have the same time, and the result must not depend on the order of a map.
+			if name == "" || e.oldest.since < oldest || key < name {
+				name, oldest = key, e.oldest.since
+			}
+		}
+	}
+	return fmt.Sprintf("%.200s", strings.ToValidUTF8(name, "\uFFFD"))
 }
 
 func inBucket(bucket, problem string) string {

@@ -32,6 +32,19 @@ func TestKeyIsPendingUntilItIsMoved(t *testing.T) {
 	}
 }
 
+func TestSlowestKeyIsNamedAfterAWhile(t *testing.T) {
+	q := newQueue()
+	q.entryOf("b", "adopted").task = "task"
+	for key, since := range map[string]int64{"later": 2, "lease": 1, "same batch": 1} {
+		q.add(1, &batchLine{Bucket: "b", Key: []byte(key), Since: since})
+	}
+	for now, want := range map[int64]string{int64(slowAfter): "", 2 * int64(slowAfter): "b/lease"} {
+		if got := q.slowest(now); got != want {
+			t.Errorf("slowest(%d) = %q, want %q", now, got, want)
+		}
+	}
+}
+
 func TestRecreatedKeyFailsOnlyTheSecondTime(t *testing.T) {
 	q := newQueue()
 	q.add(1, &batchLine{Key: []byte("k")})
