@@ -148,6 +148,9 @@ func whyNotDrained(j *client.Job) error {
 		return fmt.Errorf("job %s is writing to the destination", j.AwaitedWriter)
 	case w.LastChangeAt != nil && w.LastChangeAt.Sub(*w.Cutover.StoppedAt) > lateChange:
 		return errors.New("the source kept changing, so a client may be bypassing the gate")
+	case w.Backlog > 0 && w.SlowestKey != "":
+		return fmt.Errorf("%s yet to be applied; the oldest is that of %s",
+			display.Plural(w.Backlog, "change had", "changes had"), display.Printable(w.SlowestKey))
 	case w.Backlog > 0:
 		return fmt.Errorf("%s yet to be applied", display.Plural(w.Backlog, "change had", "changes had"))
 	}

@@ -34,6 +34,9 @@ func TestWhyNotDrained(t *testing.T) {
 		{"an early change", func(s *scene) {
 			s.job.Watch.LastChangeAt, s.job.Watch.Backlog = new(time.Unix(1, 0)), 1
 		}, "1 change had yet to be applied"},
+		{"a slow key", func(s *scene) {
+			s.job.Watch.Backlog, s.job.Watch.SlowestKey = 2, "app/lease"
+		}, "2 changes had yet to be applied; the oldest is that of app/lease"},
 		{"nothing is known", nil, "the source had not confirmed that it had sent all events"},
 	})
 }
