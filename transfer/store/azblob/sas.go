@@ -97,7 +97,7 @@ func (s *Store) explainSAS(e *store.Error, w *wire.ResponseError, detail string)
 		return false
 	}
 	if e.Key == "" {
-		store.Block(e, "the SAS token is for one blob", "it does not allow requests for the container")
+		_ = store.Block(e, "the SAS token is for one blob", "it does not allow requests for the container") // It returns e.
 	} else {
 		e.Hint = hintOneBlob
 	}
