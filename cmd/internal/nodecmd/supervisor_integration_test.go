@@ -132,8 +132,11 @@ func TestReadyMeansUsable(t *testing.T) {
 	machines, _ := first.Run(exitcode.OK, "ctl", "status", "--machine")
 	output.Contains(t, "status --machine", machines, waiting)
 	second := supervise(t, nil, append(args, "--join", first.Gossip())...)
-	if _, before = first.hears("READY=1"); len(before) > 0 {
-		t.Errorf("before it was ready it said %q", before)
+	_, before = first.hears("READY=1")
+	for _, said := range before { // A slow election changes the reason for the wait.
+		if !strings.HasPrefix(said, "STATUS=waiting for a leader") {
+			t.Errorf("before it was ready it said %q, want only that it waits for a leader", said)
+		}
 	}
 	second.hears("READY=1")
 	if status, _ := second.hears("STATUS="); !strings.Contains(status, "leader, ") && !strings.Contains(status, "follower, ") {
