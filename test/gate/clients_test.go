@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -46,7 +47,9 @@ type clients struct {
 	fast    atomic.Bool
 	writes  atomic.Int64 // the number of acknowledged writes
 	stopped atomic.Bool
-	running sync.WaitGroup
+	// goingBack is set before the gate is asked to return to the old server.
+	goingBack atomic.Bool
+	running   sync.WaitGroup
 
 	mu         sync.Mutex
 	operations history
@@ -66,7 +69,10 @@ func (u *upstreamRecorder) Do(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-func startClients(t *testing.T, url string, keys *servers.S3Server) *clients {
+// routine is one step of a client that runs beside the writers.
+type routine func(*client, context.Context)
+
+func startClients(t *testing.T, url string, keys *servers.S3Server, routines ...routine) *clients {
 	t.Helper()
 	c := &clients{started: time.Now(), s3: s3.New(s3.Options{
 		BaseEndpoint: &url, Region: keys.Region, UsePathStyle: true, Retryer: aws.NopRetryer{},
@@ -75,12 +81,14 @@ func startClients(t *testing.T, url string, keys *servers.S3Server) *clients {
 	})}
 	t.Cleanup(c.stop)
 	seed := seeds.For(t)
-	for id := range writers + 1 {
+	for id := range writers + 1 + len(routines) {
 		w := &client{clients: c, id: id, random: rand.New(rand.NewPCG(seed, uint64(id))), exists: map[string]bool{}}
 		c.running.Go(func() {
 			for !c.stopped.Load() && t.Context().Err() == nil {
 				if id < writers {
 					w.write(t.Context())
+				} else if id > writers {
+					routines[id-writers-1](w, t.Context())
 				}
 				w.readRecent(t.Context())
 				w.pause()
@@ -117,7 +125,7 @@ func (c *clients) waitForWrites(t *testing.T, more int64) {
 func (c *clients) record(ctx context.Context, verb, key string, run func(context.Context) (string, error)) bool {
 	o := &operation{verb: verb, key: key, start: c.now()}
 	value, err := run(context.WithValue(ctx, operationKey{}, o))
-	o.value, o.end = value, c.now()
+	o.value, o.end, o.goingBack = value, c.now(), c.goingBack.Load()
 	if err != nil {
 		o.failure = err.Error()
 	}
@@ -134,6 +142,9 @@ func hash(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
 func (c *clients) get(ctx context.Context, key string) {
 	c.record(ctx, "get", key, func(ctx context.Context) (string, error) {
+		if tagged, isTag := strings.CutSuffix(key, tagsSuffix); isTag {
+			return c.readTag(ctx, tagged)
+		}
 		out, err := c.s3.GetObject(ctx, &s3.GetObjectInput{Bucket: aws.String(bucket), Key: &key})
 		if errors.As(err, new(*types.NoSuchKey)) {
 			return absent, nil

@@ -54,6 +54,11 @@ func (c *cluster) ctl(node int, args ...string) []string {
 	return append([]string{"ctl", "--data", c.data(node)}, args...)
 }
 
+// running returns the index of a node that has not been killed.
+func (c *cluster) running() int {
+	return slices.IndexFunc(c.ports, func(p driver.Ports) bool { return listening(p.Addr()) })
+}
+
 // leader waits until all nodes know the same leader, and returns its index.
 func (c *cluster) leader() (leader int) {
 	c.t.Helper()

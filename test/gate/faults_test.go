@@ -5,6 +5,8 @@ package gate
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -72,6 +74,12 @@ func TestSwitchesWithFaults(t *testing.T) {
 		scenarios["command killed "+at] = scenario{versions: even, clustered: clustered, faults: faults{at: killCommand}}
 		scenarios["leader killed "+at] = scenario{versions: !even, clustered: true, faults: faults{at: killLeader}}
 		scenarios["HAProxy killed "+at] = scenario{versions: even, faults: faults{at: killHAProxy}}
+	}
+	for i, name := range slices.Sorted(maps.Keys(scenarios)) {
+		s := scenarios[name]
+		s.abandons = name != "four nodes" // Its uploads pause so long that they would look abandoned too.
+		s.goesBack = i%3 == 0
+		scenarios[name] = s
 	}
 	playAll(t, scenarios)
 }

@@ -17,12 +17,13 @@ const absent = ""
 
 // operation is a client's read or write of one key.
 type operation struct {
-	verb       string // get, put, upload or delete
+	verb       string // get, put, upload, delete, erase or tag
 	key        string
 	value      string        // the SHA-256 of the content that was read or written, or absent
 	start, end time.Duration // since the clients started
 	server     string        // the upstream that the gate chose
 	failure    string        // "" if the operation succeeded
+	goingBack  bool          // it ended after the way back had begun
 }
 
 func (o operation) String() string {
@@ -52,15 +53,22 @@ func (h history) violations() (found []string) {
 			found = append(found, fmt.Sprintf("%s has a stale read or a lost write: %v", key, operations))
 		}
 	}
+	forward := slices.DeleteFunc(slices.Clone(h), func(o operation) bool { return o.goingBack })
+	back := slices.DeleteFunc(slices.Clone(h), func(o operation) bool { return !o.goingBack })
+	return slices.Concat(found, forward.lateResponses("old", "new"), back.lateResponses("new", "old"))
+}
+
+// lateResponses describes the operations that the server from handled after the server to had responded.
+func (h history) lateResponses(from, to string) (found []string) {
 	switched := time.Duration(math.MaxInt64)
 	for _, o := range h {
-		if o.server == "new" {
+		if o.server == to {
 			switched = min(switched, o.end)
 		}
 	}
 	for _, o := range h {
-		if o.server == "old" && o.start > switched {
-			found = append(found, fmt.Sprintf("the new server responded at %v, and the old one later: %v", switched, o))
+		if o.server == from && o.start > switched {
+			found = append(found, fmt.Sprintf("the %s server responded at %v, and the %s one later: %v", to, switched, from, o))
 		}
 	}
 	return found

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,6 +25,8 @@ type scenario struct {
 	nginx     bool   // nginx is in front of HAProxy
 	clustered bool   // the command is ctl cutover instead of migrate
 	users     bool   // the job also carries the users
+	abandons  bool   // a client keeps abandoning uploads, which delays the switch by a minute
+	goesBack  bool   // the applications return to the old server afterward
 	deadline  string // for --switch-deadline; "" means one that a busy machine meets
 	faults    faults
 }
@@ -50,6 +54,9 @@ type trial struct {
 	reached  map[string]time.Time // the last time of each breakpoint
 	attempts int                  // the number of times that hold-uploads ran
 	switched bool                 // the step switch has succeeded
+	checks   int                  // the number of times that check ran
+
+	deletedAfterSwitch bool // the bucket deletedAfter has been deleted
 }
 
 // startSuccessor starts a MinIO server that has the root keys of another one.
@@ -120,28 +127,96 @@ func (r *trial) prepareJob() []string {
 	return r.cluster.ctl(follower, "cutover", "server")
 }
 
-// play starts the clients, runs the command and returns its exit code. It repeats the command only
-// if a fault has killed it.
-func (r *trial) play() int {
-	t := r.t
-	program, breakpoints := withBreakpoints(t, r.gate.Program)
-	r.clients = startClients(t, r.gate.URL, r.oldServer)
-	r.clients.waitForWrites(t, 2*writers)
-	args := slices.Concat(r.prepareJob(),
-		[]string{"--switch-with", program, "--switch-deadline", cmp.Or(r.deadline, "2m"), "--yes", "-o", "report.html"})
-	log := filepath.Join(r.brigade.Dir, "command.log")
-	t.Cleanup(func() {
-		r.command.Kill()
-		output, _ := os.ReadFile(log)
-		t.Logf("the command printed:\n%s", output)
-	})
-	for {
-		r.command, r.commandKilled = startGroup(t, log, r.brigade.Command(t.Context(), args...)), false
-		r.supervise(breakpoints)
-		if !r.commandKilled {
-			return r.command.State().ExitCode()
-		}
+// prepareWayBack is like prepareJob, for the migration in the other direction.
+func (r *trial) prepareWayBack() []string {
+	if !r.clustered {
+		return []string{"migrate", "new:", "old:", fmt.Sprint("--users=", r.users), "--watch", "--max-delete", "1000"}
 	}
+	node := r.cluster.running()
+	r.run(r.cluster.ctl(node, "add", "new:", "old:", "--id", "back", "--watch", "--yes", "--max-delete", "1000",
+		"--set", "preset=migrate", "--set", fmt.Sprint("migration.users=", r.users))...)
+	return r.cluster.ctl(node, "cutover", "back")
+}
+
+func (r *trial) routines() []routine {
+	all := []routine{(*client).rewriteHotKey, (*client).retag}
+	if r.versions {
+		all = append(all, (*client).eraseVersion)
+	}
+	if r.abandons {
+		all = append(all, (*client).abandonUpload)
+	}
+	return all
+}
+
+// The buckets that applications delete while the first attempt is prepared, and right after the switch.
+const deletedBefore, deletedAfter = "deleted-before", "deleted-after"
+
+// play starts the clients, switches to the new server and returns the exit code.
+func (r *trial) play() int {
+	r.clients = startClients(r.t, r.gate.URL, r.oldServer, r.routines()...)
+	r.clients.createScratchBucket(r.t, deletedBefore)
+	r.clients.createScratchBucket(r.t, deletedAfter)
+	r.clients.waitForWrites(r.t, 2*writers)
+	return r.switchWith(r.gate.Program, r.prepareJob())
+}
+
+// maxRemedies is the number of refusals after which a switch must succeed.
+const maxRemedies = 3
+
+// switchWith runs a command with a gate's program, and returns its exit code. It repeats the command only
+// if a fault has killed it, or as its remedy says.
+func (r *trial) switchWith(gateProgram string, command []string) int {
+	program, breakpoints := withBreakpoints(r.t, gateProgram)
+	args := slices.Concat(command,
+		[]string{"--switch-with", program, "--switch-deadline", cmp.Or(r.deadline, "2m"), "--yes", "-o", "report.html"})
+	for remedies := 0; ; {
+		log := filepath.Join(r.t.TempDir(), "command.log")
+		process := startGroup(r.t, log, r.brigade.Command(r.t.Context(), args...))
+		r.t.Cleanup(func() {
+			process.Kill()
+			output, _ := os.ReadFile(log)
+			r.t.Logf("brigade %s printed:\n%s", strings.Join(command, " "), output)
+		})
+		r.command, r.commandKilled = process, false
+		r.supervise(breakpoints)
+		if r.commandKilled {
+			continue
+		}
+		code, advised := process.State().ExitCode(), advisedCommands(readFile(r.t, log))
+		if code == 0 || advised == nil || remedies == maxRemedies {
+			return code
+		}
+		remedies++
+		args = r.follow(advised, args)
+	}
+}
+
+var advisedCommand = regexp.MustCompile(`run this command:\s+brigade (.*)`)
+
+// advisedCommands returns the commands of the last remedy in a command's output. No argument has a space.
+func advisedCommands(output string) (commands [][]string) {
+	output = output[max(0, strings.LastIndex(output, ", run this command:")):]
+	for _, match := range advisedCommand.FindAllStringSubmatch(output, -1) {
+		commands = append(commands, strings.Fields(strings.ReplaceAll(match[1], "'", "")))
+	}
+	return commands
+}
+
+// follow runs the commands of a remedy that precede the switch, and returns the command that switches.
+// last is the command that has printed the remedy.
+func (r *trial) follow(advised [][]string, last []string) []string {
+	for _, args := range advised {
+		r.t.Logf("following the remedy: brigade %s", strings.Join(args, " "))
+		if args[0] == "ctl" && !slices.Contains(args, "--data") && r.clustered {
+			args = r.cluster.ctl(r.cluster.running(), args[1:]...)
+		}
+		if slices.Contains(args, "--switch-with") {
+			return args
+		}
+		r.run(args...)
+	}
+	return last
 }
 
 // supervise returns when the command has exited and HAProxy is running.
@@ -168,6 +243,10 @@ func (r *trial) visit(b breakpoint) {
 	first := r.reached[b.name].IsZero()
 	r.reached[b.name] = b.time
 	switch b.name {
+	case "after check":
+		if r.checks++; r.checks == 2 { // The first check precedes the comparison.
+			r.clients.deleteScratchBucket(r.t, deletedBefore)
+		}
 	case "before hold-uploads":
 		r.attempts++
 		r.clients.fast.Store(true)
@@ -179,6 +258,10 @@ func (r *trial) visit(b breakpoint) {
 	case "after release":
 		if r.switched {
 			r.clients.readAll(r.t.Context()) // before the final comparison can repair anything
+		}
+		if r.switched && !r.deletedAfterSwitch && r.restartGate == nil {
+			r.deletedAfterSwitch = true
+			r.clients.deleteScratchBucket(r.t, deletedAfter)
 		}
 		r.clients.fast.Store(false)
 	}
@@ -201,7 +284,15 @@ func (r *trial) verify() {
 			t.Errorf("the breakpoint %q was never reached", name)
 		}
 	}
+	if r.deletedAfterSwitch && r.clients.hasBucket(t, deletedAfter) {
+		t.Errorf("the new server has the bucket %s again, want it to stay deleted", deletedAfter)
+	}
 	r.clients.waitForWrites(t, writers)
+	final := r.newServer
+	if r.goesBack {
+		r.goBack()
+		final = r.oldServer
+	}
 	r.clients.stop()
 	r.clients.readAll(t.Context())
 
@@ -219,24 +310,41 @@ func (r *trial) verify() {
 	for _, violation := range h.violations() {
 		t.Error(violation)
 	}
-	r.verifyContent(h.byKey())
+	r.verifyContent(final, h.byKey())
 	r.run("verify-report", "report.html")
 	t.Logf("%d operations, %d acknowledged writes, %d failures, %d attempts", len(h), r.clients.writes.Load(), failed, r.attempts)
 }
 
-// verifyContent checks that the new server has only the clients' keys, with all their versions.
-func (r *trial) verifyContent(keys map[string]history) {
-	content, err := account.New(r.newServer).ReadBucket(r.t.Context(), bucket)
+// goBack returns the applications to the old server, without faults.
+func (r *trial) goBack() {
+	r.clients.goingBack.Store(true)
+	r.faults, r.switched = nil, false
+	if code := r.switchWith(r.gate.BackProgram, r.prepareWayBack()); code != 0 {
+		r.t.Errorf("the command that goes back exited with %d, want 0", code)
+	}
+	if upstream, hold := r.gate.Status(r.t); upstream != "old" || hold != "none" {
+		r.t.Fatalf("the gate has upstream=%s hold=%s, want old and none", upstream, hold)
+	}
+	r.clients.waitForWrites(r.t, writers)
+}
+
+// verifyContent checks that the server in use has only the clients' keys, with all their versions.
+func (r *trial) verifyContent(server *servers.S3Server, keys map[string]history) {
+	content, err := account.New(server).ReadBucket(r.t.Context(), bucket)
 	must(r.t, err)
 	for key := range content.Keys {
 		if keys[key] == nil {
-			r.t.Errorf("the new server has %s, which no client wrote", key)
+			r.t.Errorf("the server has %s, which no client wrote", key)
 		}
 	}
 	if !r.versions {
 		return
 	}
 	for key, operations := range keys {
+		// Brigade deletes no version, so only the reads show that an erased one is no longer current.
+		if strings.HasSuffix(key, tagsSuffix) || strings.HasPrefix(key, erasedPrefix) {
+			continue
+		}
 		var versions []string
 		for _, version := range content.Keys[key] {
 			versions = append(versions, version.SHA256)
