@@ -547,8 +547,24 @@ func (t *taskRun) relist(ctx context.Context) error {
 		}
 		p.Page = nil
 	}
+	if err := t.awaitEvents(ctx); err != nil {
+		return err
+	}
 	_, err := t.committer.Advance(ctx, a)
 	return err
+}
+
+// eventDelay is how long the event of a change usually takes to reach the state.
+const eventDelay = 2 * time.Second
+
+// awaitEvents delays the result of a relisting in a watching job's very short pass. Listings that
+// disagree fail the pass, unless an event has shown that the source is changing.
+func (t *taskRun) awaitEvents(ctx context.Context) error {
+	left := eventDelay - t.engine.Now().Sub(t.job.PassStart)
+	if !t.job.Watched || left <= 0 {
+		return nil
+	}
+	return t.engine.Sleep(ctx, min(left, eventDelay)) // The source's clock may be ahead.
 }
 
 // isPanic reports whether an error comes from a panic.

@@ -105,6 +105,30 @@ func TestRelistAgreesWithCopy(t *testing.T) {
 	}
 }
 
+func TestRelistOfAShortWatchedPassWaitsForEvents(t *testing.T) {
+	for _, c := range []struct {
+		watched   bool
+		age, want time.Duration
+	}{
+		{true, 500 * time.Millisecond, 1500 * time.Millisecond},
+		{true, time.Minute, 0}, {true, -time.Hour, eventDelay}, {false, 0, 0},
+	} {
+		b := newBench(t, memstore.New(), memstore.New())
+		now, slept := time.Now(), time.Duration(0)
+		b.n.Now = func() time.Time { return now }
+		b.n.Sleep = func(_ context.Context, d time.Duration) error {
+			slept += d
+			return nil
+		}
+		b.job.Watched, b.job.PassStart = c.watched, now.Add(-c.age)
+		task := Task{ID: 1, Kind: Relist}
+		err := b.n.Run(t.Context(), b.job, task, b, &captureLedger{benchLedger{bench: b, task: &task}, new(Advance)})
+		if err != nil || slept != c.want {
+			t.Errorf("%+v: Run() = %v after sleeping for %v, want nil after %v", c, err, slept, c.want)
+		}
+	}
+}
+
 type captureLedger struct {
 	benchLedger
 	got *Advance
