@@ -246,7 +246,12 @@ func (a *app) runMigration(ctx context.Context, f *importFlags, j *conf.Job, rn 
 	case m.final && (f.ended == nil || !f.ended.Rests() || code == exitcode.Fatal || code == exitcode.Interrupted):
 		return a.printResult(f, &result, err)
 	case f.ended == nil && rn.SwitchRemedy() != nil && (code == exitcode.Differs || code == exitcode.Failed):
-		return &exitcode.Error{Code: code, Err: fmt.Errorf("%w\n%s", err, ui.remedyText(rn.SwitchRemedy()))}
+		remedy := ui.remedyText(rn.SwitchRemedy())
+		if f.json {
+			return &exitcode.Error{Code: code, Err: fmt.Errorf("%w\n%s", err, remedy)}
+		}
+		_, _ = fmt.Fprintln(a.Err, remedy) // An error is printed as one line, which would garble the command.
+		return err
 	case f.ended == nil || code == exitcode.Fatal:
 	case m.final, j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone, err != nil && migration.Next(f.ended) == migration.Blocked:
 		return a.reportMigration(ctx, f, &result, err)
