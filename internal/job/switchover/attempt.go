@@ -32,6 +32,9 @@ func (s *Switch) attempt(ctx context.Context) error {
 	if _, err := s.do(ctx, Check); err != nil {
 		return retryable{err}
 	}
+	if _, err := s.awaitCaughtUp(ctx); err != nil { // A pass may have begun during a long wait for uploads.
+		return err
+	}
 	if err := s.noteSettings(ctx); err != nil {
 		return retryable{err}
 	}
