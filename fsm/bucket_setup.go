@@ -87,7 +87,7 @@ type Bucket struct {
 	// Adopted is set if a job has run with ExistingConfigure, and Brigade did not create the bucket.
 	// Without it or Created, the job writes no setting.
 	Adopted bool `json:"adopted,omitempty" level:"4"`
-	// Undecided is set if the policy waits for a key that is Ask.
+	// Undecided is set if the policy waits for a key that is Ask, or if going back has not carried a change.
 	Undecided bool `json:"undecided,omitempty" level:"4"`
 	// Policy is the source's latest policy that took no write access away: "{}" for none, "" if unknown.
 	Policy string `json:"policy,omitempty" level:"4"`
@@ -96,6 +96,8 @@ type Bucket struct {
 	Outlook *Outlook `json:"outlook,omitempty" level:"4"`
 	// Conditions is zero unless a migration has had a reason to probe the destination.
 	Conditions Conditions `json:"conditions,omitzero" level:"6"`
+	// Baselines is set only for a migration. It omits the settings that neither bucket had.
+	Baselines []SettingBaseline `json:"baselines,omitempty" level:"6"`
 	// Deleted is set in a SetBucket if the bucket of a job with Child.MayBeDeleted is missing. It is not stored.
 	Deleted bool `json:"deleted,omitempty" level:"6"`
 }
@@ -171,6 +173,7 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 		return s.skipDeletedBucket(old)
 	}
 	b.Index, b.Settings, b.SaveDirs = s.index, nil, nil
+	b.Baselines = clipBaselines(b.Baselines)
 	if old.Bucket != nil && old.Bucket.Intent == b.Intent {
 		b.Untagged, b.SaveDirs = old.Bucket.Untagged, old.Bucket.SaveDirs
 	}

@@ -181,7 +181,8 @@ type Writer struct {
 	// Wrote is when the last pass of such a job that copied anything ended, by the destination's clock, or 0.
 	// Other migrations from the same source do not take earlier objects for an application's.
 	Wrote int64 `json:"wrote,omitempty" level:"4"`
-	// Bucket describes a bucket that Brigade manages, or is nil. For a current entry, see State.Complete.
+	// Bucket describes a bucket that Brigade manages or has migrated to, or is nil. For a current entry, see
+	// State.Complete.
 	Bucket *Bucket `json:"bucket,omitempty" level:"4"`
 
 	// Activity is "" unless the job is a move. BusySince is when it became MoveBusy, by the leader's clock,

@@ -10,10 +10,15 @@ import (
 
 // shared returns the part of b that other jobs need, or nil if there is none. b may be nil.
 func (b *Bucket) shared() *Bucket {
-	if !b.Managed() {
+	switch {
+	case b.Managed():
+	case b != nil && len(b.Baselines) > 0:
+		return &Bucket{Baselines: b.Baselines}
+	default:
 		return nil
 	}
 	shared := &Bucket{Intent: b.Intent, Created: b.Created, CreatedBy: b.CreatedBy, Adopted: b.Adopted, Policy: b.Policy}
+	shared.Baselines = b.Baselines
 	for _, v := range b.Settings {
 		if v.Digest != "" || v.Due != "" {
 			shared.Settings = append(shared.Settings, BucketSetting{Name: v.Name, Digest: v.Digest, Due: v.Due})
@@ -37,7 +42,7 @@ func (l *Location) SameBucket(m *Location) bool {
 }
 
 // BucketRecords returns those of the records that are in a bucket with the given name, on any server,
-// or that describe a copy of such a bucket. Their entries have only Source, Protected and Bucket.
+// or that describe a copy of such a bucket. Their entries have only Source, Aliases, Protected and Bucket.
 func BucketRecords(records []*Destination, name string) []Destination {
 	return bucketRecords(records, name, func(w Writer) Writer { return w })
 }
@@ -57,7 +62,8 @@ func bucketRecords(records []*Destination, name string, complete func(Writer) Wr
 		record := Destination{At: d.At}
 		for _, w := range d.Writers {
 			w = complete(w)
-			record.Writers = append(record.Writers, Writer{Source: w.Source, Protected: w.Protected, Bucket: w.Bucket})
+			entry := Writer{Source: w.Source, Aliases: w.Aliases, Protected: w.Protected, Bucket: w.Bucket}
+			record.Writers = append(record.Writers, entry)
 		}
 		found = append(found, record)
 	}
@@ -74,7 +80,7 @@ func (s *State) WithBucketRecords(job *Job) *Job {
 // keepBucket stores Writer.Bucket in the entry of a job that is about to leave. It replaces the entries
 // that only describe the same bucket for the same source.
 func (s *State) keepBucket(job *Job) {
-	if s.level < 4 || !job.writes() || !job.Bucket.Managed() {
+	if s.level < 4 || !job.writes() || job.Bucket.shared() == nil {
 		return
 	}
 	kept, at := job.Bucket.shared(), &job.Ends.Destination

@@ -47,6 +47,9 @@ func (b Bucket) At(level int) Bucket {
 	if level < conditionsLevel {
 		b.Conditions = Conditions{}
 	}
+	if level < baselinesLevel {
+		b.Baselines = nil
+	}
 	if level >= DiagnosisLevel {
 		return b
 	}

@@ -45,6 +45,8 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 	return bucketsetup.Run(ctx, bucketsetup.Config{
 		Job: j, Spec: spec, Retry: a.Retry, Commit: commit, Warn: func(text string) { a.Warnf("%s", text) },
 		Probes: a.Probes, Ends: s.locate(a.Stores), Advise: func(assignments ...string) string { return a.advise(j, assignments) },
+		OwnCredentials: a.OwnCredentials,
+
 		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
 		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) {
@@ -131,7 +133,7 @@ func (a *Env) PreviewSettings(
 		return nil, nil
 	}
 	return bucketsetup.Preview(ctx, bucketsetup.Config{
-		Job: stored, Spec: spec, Retry: a.Retry, Ends: *open.ends(a.Stores),
+		Job: stored, Spec: spec, Retry: a.Retry, Ends: *open.ends(a.Stores), OwnCredentials: a.OwnCredentials,
 		Source:      bucketsetup.Side{Store: open.source.Store, Bucket: open.source.Bucket, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: open.Destination.Store, Bucket: open.Destination.Bucket, At: s.Destination.At, WrapError: s.Destination.WrapError},
 	}, creates)

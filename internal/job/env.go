@@ -40,6 +40,8 @@ type Env struct {
 	NamedSnapshots *sync.Map
 	// CommandWith describes the running command with more flags. It is nil on a node.
 	CommandWith func(flags ...string) string
+	// OwnCredentials is set if jobs run with the credentials of the user who starts them. It is false on a node.
+	OwnCredentials bool
 	Diagnostics
 
 	Warnings io.Writer // receives warnings about likely mistakes; nil discards them

@@ -126,8 +126,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy *message.Message) {
 		return message.New("doubt.too_new", "an age filter may have left out the last changes"),
 			message.New("remedy.option_off", "turn that option off")
 	case fsm.DoubtUndecided:
-		return message.New("doubt.undecided", "a destination bucket lacks its policy"),
-			message.New("remedy.choose_policy", "decide which policy it should get")
+		return message.New("doubt.undecided", "a destination bucket lacks its policy, or a change to its settings"),
+			message.New("remedy.choose_policy", "decide which settings it should get")
 	case fsm.DoubtUndeleted:
 		return message.New("doubt.undeleted",
 				"objects that were deleted at the source may remain, because job %s also covers them", j.Proof.Trial.Job),

@@ -267,7 +267,7 @@ func (a *app) newRunner(ctx context.Context, f *importFlags, j *conf.Job) (*loca
 	env := a.Jobs()
 	env.RejectLookalikes = f.isFrontEnd()                       // import has always accepted such paths
 	env.ThrottleTimeout = max(f.outageTimeout, time.Nanosecond) // 0 would select the default
-	env.CommandWith = a.CommandWith
+	env.CommandWith, env.OwnCredentials = a.CommandWith, true
 	opts := f.withTrail(j.Type, localrun.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,

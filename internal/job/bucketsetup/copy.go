@@ -36,14 +36,8 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 		}
 		outcome := c.last
 		unfinished := isLate(name) || leftbehind.CodesOf(c.last).Has(reasoncode.NotVisible)
-		switch {
-		case final && !(s.wants(name) && unfinished): // The outcome from before the pass remains.
-		case s.wants(name), c.written() != "":
-			outcome, err = c.run(ctx)
-		case c.last.Digest == "":
-			outcome = c.examine(ctx)
-		default:
-			outcome, err = c.recheck(ctx)
+		if !final || s.wants(name) && unfinished { // Otherwise the outcome from before the pass remains.
+			outcome, err = c.copyOrCompare(ctx)
 		}
 		if err != nil {
 			return nil, err
@@ -53,6 +47,25 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 		}
 	}
 	return outcomes, nil
+}
+
+// copyOrCompare returns the new outcome of the setting.
+func (c *settingCopy) copyOrCompare(ctx context.Context) (outcome fsm.BucketSetting, err error) {
+	change, err := c.takeOver(ctx)
+	switch {
+	case err != nil:
+	case c.wants(c.name), c.written() != "":
+		outcome, err = c.run(ctx)
+	case c.last.Digest == "":
+		outcome = c.examine(ctx)
+	default:
+		outcome, err = c.recheck(ctx)
+	}
+	if err != nil {
+		return fsm.BucketSetting{}, err
+	}
+	c.noteBaseline(c.name, outcome)
+	return change.mark(outcome), nil
 }
 
 // lastOutcome returns the stored outcome of a setting, or the zero value if there is none.
@@ -428,6 +441,7 @@ func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.Bucke
 
 // write sets the setting at the destination, or removes it if v is not set.
 func (c *settingCopy) write(ctx context.Context, v setting.Value) error {
+	delete(c.atDestination, c.name)
 	document := v.Document
 	if !v.IsSet() {
 		document, _ = setting.Removal(c.name)

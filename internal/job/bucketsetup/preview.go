@@ -14,8 +14,8 @@ import (
 
 // Preview predicts the outcomes of the settings that a job would not install, and describes those
 // that would expose, lock or delete copied objects. It writes nothing, and uses only the job, the
-// spec, the sides, Ends and Retry of cfg. The job is nil if its state is unknown. creates is set if the job
-// would create the bucket.
+// spec, the sides, Ends, OwnCredentials and Retry of cfg. The job is nil if its state is unknown. creates is
+// set if the job would create the bucket.
 func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.BucketSetting, notes []*message.Message) {
 	s := &setup{Config: cfg, planned: true}
 	unknown := cfg.Job == nil
@@ -32,6 +32,9 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 	s.inherit()
 	s.adoptExisting()
 	outcomes, _ = s.copySettings(ctx, false) // The listing that follows reports a store that fails.
+	if s.tookOver {
+		notes = append(notes, message.New("plan.carried", "would have the settings replaced or removed that have changed since the switch"))
+	}
 	for i, v := range outcomes {
 		condition := &message.Message{}
 		switch {

@@ -30,6 +30,7 @@ func (s *setup) readSource(ctx context.Context, name string) (setting.Value, err
 		s.Source.Bucket = survey.NewBucket(s.Source.Store, s.Retry)
 	}
 	v, err := s.Source.Bucket.Setting(ctx, name)
+	s.atSource.note(name, v.Digest)
 	return v, s.Source.WrapError(err)
 }
 
@@ -41,6 +42,7 @@ func (s *setup) readDestination(ctx context.Context, name string) (setting.Value
 		})
 	}
 	v, err := bucket.Setting(ctx, name)
+	s.atDestination.note(name, v.Digest)
 	return v, s.Destination.WrapError(err)
 }
 

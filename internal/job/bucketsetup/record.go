@@ -41,7 +41,7 @@ func (s *setup) inherit() {
 	whole := strings.Trim(s.Destination.At.Path, "/") == ""
 	for w := range s.entries() {
 		b, sameSource := w.Bucket, w.Source.SameBucket(&s.Ends.Source)
-		if b == nil || !whole && !sameSource {
+		if !b.Managed() || !whole && !sameSource {
 			continue
 		}
 		if s.state.Managed() && creationLimit(b) <= creationLimit(&s.state) { // The job's own knowledge is newer.
@@ -54,9 +54,12 @@ func (s *setup) inherit() {
 	}
 }
 
-// adoptExisting lets the job complete a bucket that Brigade did not create, if the user has asked for that.
+// adoptExisting lets the job complete a bucket that Brigade did not create, if the user has asked for that,
+// or for going back to it.
 func (s *setup) adoptExisting() {
-	if s.state.Managed() || s.Spec.Buckets.Existing != fsm.ExistingConfigure || s.Destination.At.Bucket == "" {
+	goesBack := s.reversedSwitch() != nil && !s.inUse() && s.mayCarryBack()
+	requested := goesBack || s.Spec.Buckets.Existing == fsm.ExistingConfigure
+	if s.state.Managed() || !requested || s.Destination.At.Bucket == "" {
 		return
 	}
 	// Earlier outcomes may describe a bucket that has been replaced.

@@ -2,7 +2,8 @@
 //
 // The work happens before a pass and, if the state machine asks for it, at the end of one. It can be
 // interrupted at any point and repeated on another node. Settings are written only to a bucket that
-// Brigade has created or adopted, and only over values that it wrote. See "Bucket setup" in fsm/DESIGN.md.
+// Brigade has created or adopted, and only over values that it wrote or, when a job goes back, that it
+// once copied from there. See "Bucket setup" in fsm/DESIGN.md.
 package bucketsetup
 
 import (
@@ -31,13 +32,15 @@ type Side struct {
 	WrapError func(error) error
 }
 
-// Config holds the inputs of Run. All fields but Probes are required.
+// Config holds the inputs of Run. All fields but Probes and OwnCredentials are required.
 type Config struct {
 	Job                 *fsm.Job
 	Spec                fsm.Spec
 	Source, Destination Side
 	// Ends holds the locations of the sides, which select among Job.BucketRecords.
 	Ends fsm.Ends
+	// OwnCredentials is set if the job has the credentials of the user who runs it, and not those of a cluster.
+	OwnCredentials bool
 	// Exists reports whether the destination bucket exists. It fails if the name cannot be used.
 	Exists func(context.Context) (bool, error)
 	// ListBuckets lists the buckets of the destination's account.
@@ -62,7 +65,10 @@ type setup struct {
 	ownerChecked bool
 	planned      bool      // the outcomes are only predicted, so no setting is due
 	bucketIsNew  bool      // the destination bucket was missing at the start, and may not be visible yet
+	tookOver     bool      // the job goes back, and replaces or removes a setting of the old server
 	deadline     time.Time // when the waits for the bucket and its settings end
+
+	atSource, atDestination digests
 }
 
 // Run does the work that the job's bucket is waiting for, and commits the result.

@@ -14,11 +14,13 @@ const (
 	detailMissing = "only the source has it"
 )
 
-// Question is a decision about a bucket's policy without which a migration does not finish.
+// Question is a decision about a bucket's settings without which a migration does not finish.
 type Question struct {
 	Problem string
+	// GoingBack is set if Problem names a setting that has changed since a switch. Otherwise it is about the policy.
+	GoingBack bool
 	// Yes and No are the assignments of a job key that answer the question. Accepted and Declined
-	// describe their effects.
+	// describe their effects. No is "" if Declined is something that the user does at the servers.
 	Yes, No            string
 	Accepted, Declined string
 	// Concerns reports whether the answer affects an entry.
@@ -55,10 +57,27 @@ func retainedQuestion() Question {
 	}
 }
 
+// notCarriedQuestion returns the question for a change of a setting that going back has not carried.
+func notCarriedQuestion(v fsm.BucketSetting) Question {
+	q := Question{
+		Problem:   fmt.Sprintf("the setting %s may have changed since the switch, and was not carried back", v.Name),
+		GoingBack: true,
+		Yes:       "buckets.changed_rules=" + fsm.RulesIgnore, Accepted: "finish without that change",
+		Declined: "make both the same",
+	}
+	if CodesOf(v).Has(reasoncode.NeedsConsent) {
+		q.No, q.Declined = q.Yes, q.Accepted
+		q.Yes, q.Accepted = "buckets.existing="+fsm.ExistingConfigure, "carry that change back"
+	}
+	return q
+}
+
 // OpenQuestion returns the question that the outcomes of a bucket's settings raise for a job, or nil.
 func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question {
 	for _, v := range outcomes {
 		switch {
+		case spec.ChangedRules != fsm.RulesIgnore && CodesOf(v).Has(reasoncode.NotCarried):
+			return new(notCarriedQuestion(v))
 		case v.Name != fsm.SettingPolicy:
 		case spec.Existing == fsm.Ask && CodesOf(v).Has(reasoncode.Addable):
 			return new(MissingQuestion())
@@ -73,5 +92,8 @@ func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question 
 
 // Text states the problem of a bucket and names the answer No. It ends with the purpose of Yes.
 func (q *Question) Text(bucket string) string {
+	if q.No == "" {
+		return fmt.Sprintf("%s: %s; %s; to %s", bucket, q.Problem, q.Declined, q.Accepted)
+	}
 	return fmt.Sprintf("%s: %s; to %s, set %s; to %s", bucket, q.Problem, q.Declined, q.No, q.Accepted)
 }

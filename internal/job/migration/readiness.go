@@ -148,7 +148,7 @@ func deniedObstacles(requests []string) (all []client.Obstacle) {
 	return all
 }
 
-// undecidedObstacles returns an obstacle for each of the first buckets whose policy needs a decision.
+// undecidedObstacles returns an obstacle for each of the first buckets whose settings need a decision.
 func undecidedObstacles(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 	spec := specOf(j).Buckets
 	for _, part := range append([]*fsm.Job{j}, children...) {
@@ -156,8 +156,11 @@ func undecidedObstacles(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle)
 			continue
 		}
 		if q := leftbehind.OpenQuestion(spec, part.Bucket.Settings); q != nil && len(all) < maxUndecided {
-			m := message.New("obstacle.undecided", "the policy of bucket %s needs a decision: %s",
-				part.Ends.Destination.BucketName(), message.Stored(q.Problem))
+			bucket, problem := part.Ends.Destination.BucketName(), message.Stored(q.Problem)
+			m := message.New("obstacle.undecided", "the policy of bucket %s needs a decision: %s", bucket, problem)
+			if q.GoingBack {
+				m = message.New("obstacle.not_carried", "bucket %s needs a decision: %s", bucket, problem)
+			}
 			all = append(all, newObstacle(fsm.DoubtUndecided, m))
 		}
 	}

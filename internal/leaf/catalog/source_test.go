@@ -23,6 +23,7 @@ var assembled = []string{
 	"outside its time window until", "objects failed, 1 key range abandoned", "its copy was kept",
 	"to install the missing settings", "to install the earlier policy", "to use the present policy",
 	"to install the policy, and let anyone read them", "to finish without the policy",
+	"to finish without that change",
 	"fix that, or leave the users to yourself with migration.users=false",
 	"internal error; see the node's log for details (request",
 	record.ReasonListedTime, record.ReasonListedChecksum, record.ReasonUnlisted,

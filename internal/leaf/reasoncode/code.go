@@ -47,6 +47,9 @@ const (
 	Public                Code = "public"      // the copied policy allows requests from anyone
 	DeniesWrites          Code = "denies_writes"
 	Reverted              Code = "reverted" // the policy is the one from before writes were stopped
+	// NotCarried marks a change since a switch that going back has not carried to the old server.
+	NotCarried   Code = "not_carried"
+	NeedsConsent Code = "needs_consent" // with NotCarried: buckets.existing would allow carrying it
 )
 
 // The codes of a rule that is withheld. Each has the value of a cause in package leftbehind.
