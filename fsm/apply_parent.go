@@ -217,6 +217,7 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 		s.putParent(job)
 		return
 	}
+	s.noteDeletedBuckets(job)
 	job.Finished, job.Ended = c.At, cmp.Or(old.Ended, c.At)
 	job.State, job.Reason, job.Class = Succeeded, "", ""
 	switch {

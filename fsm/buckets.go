@@ -75,7 +75,8 @@ type Buckets struct {
 	// retrying the job then starts a new pass.
 	Stale bool `json:"stale,omitempty" level:"2"`
 	// Gone names the selected source buckets that vanished before the previous pass. Their children
-	// are in BucketUnselected.
+	// are in BucketUnselected. Once the pass of a job that goes back has ended, it also names those that
+	// were deleted after the switch, which have no children.
 	Gone []string `json:"gone,omitempty" level:"3"`
 	// Ruled names the source buckets that are not in the pass, but whose copies keep late settings from
 	// an earlier one. It is empty once the job has been cut over.

@@ -245,3 +245,19 @@ func TestGoingBackFromABucketThatExisted(t *testing.T) {
 		output.Contains(r.t, "the refusal", r.back(exitcode.Differs, r.consent()...), "make both the same")
 	})
 }
+
+func TestGoingBackNamesDeletedBuckets(t *testing.T) {
+	forEachReversal(t, "", func(r *reversal) {
+		ctx, deleted := r.t.Context(), "scratch"
+		r.create("data")
+		r.create(deleted)
+		r.forward()
+		mustSucceed(r.t, r.fresh.Delete(ctx, deleted, "key", ""))
+		_, err := r.fresh.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: &deleted})
+		mustSucceed(r.t, err)
+		output.Contains(r.t, "the result", r.back(exitcode.OK), "vanished bucket", deleted)
+		if keys, err := r.old.List(ctx, deleted); len(keys) != 1 {
+			r.t.Errorf("the old server's bucket has %v (%v), want its object", keys, err)
+		}
+	})
+}
