@@ -55,7 +55,8 @@ func TestSegmentsCoversEveryField(t *testing.T) {
 		t.Fatal("no field holds a segment")
 	}
 	maps.DeleteFunc(missed, func(path string, _ bool) bool { // These are set only in requests to workers.
-		return path == "Job.Filled.Records" || strings.HasPrefix(path, "Job.Sharing.") || strings.HasPrefix(path, "Job.BucketRecords.")
+		return strings.HasSuffix(path, ".Filling.Records") || path == "Job.Filled.Records" ||
+			strings.HasPrefix(path, "Job.Sharing.") || strings.HasPrefix(path, "Job.BucketRecords.")
 	})
 	s := newState()
 	s.destinations = destinations{&destination}

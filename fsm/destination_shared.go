@@ -102,6 +102,7 @@ func Preview(records []*Destination, job *Job, ends *Ends) *Job {
 	s.jobs[job.ID] = job
 	job.Guard = s.destinations.guardOf(job, s.level)
 	job.Filled, job.AfterAttempt = s.filledFor(job, job.records()), job.followsAttempt()
+	job.SwitchVersions = s.SwitchVersionsFor(job)
 	s.adoptFindings(job)
 	return job
 }

@@ -256,6 +256,8 @@ type Job struct {
 	Adopted uint64 `json:"adopted,omitempty" level:"3"`
 	// Filled is set only in an assignment; see State.FilledFor.
 	Filled []Filling `json:"filled,omitempty" level:"3"`
+	// SwitchVersions is set only in an assignment; see State.SwitchVersionsFor.
+	SwitchVersions []SwitchVersions `json:"switch_versions,omitempty" level:"6"`
 	// Sharing is set only in an assignment; see State.SharingFor.
 	Sharing *Sharing `json:"sharing,omitempty" level:"6"`
 	// Contender is the cause of the latest Counts.Contested. It is nil if no neighbor explained that.

@@ -179,6 +179,10 @@ func (sv *syncServer) assignmentsOf(state *fsm.State, s *session) (out []protoco
 			}
 			info.Sharing = state.SharingFor(job)
 			carried += info.Sharing.Segments() * segmentBytes
+			info.SwitchVersions = state.SwitchVersionsFor(job)
+			for _, v := range info.SwitchVersions {
+				carried += len(v.Filling.Records) * segmentBytes
+			}
 			for _, f := range info.Filled {
 				carried += len(f.Records) * segmentBytes
 			}

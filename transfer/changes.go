@@ -323,7 +323,7 @@ func (w *keyWorker) settleUnwanted(ctx context.Context, it *item, excluded *stor
 	case excluded != nil:
 		return w.settle(excluded, record.Filtered, w.job.excludeReason(excluded)), nil
 	default:
-		return w.settle(it.src, record.Vanished, handler.ErrVanished.Error()), nil
+		return w.settleVanished(ctx, it.src, dst)
 	}
 	hidden, err := w.hiddenAtSource(ctx, dst.Key)
 	if err != nil {

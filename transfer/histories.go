@@ -25,6 +25,9 @@ import (
 // records of its entries until it is settled.
 const maxPendingHistories = 500
 
+// classErased is fsm.ErasedClass.
+const classErased = "erased"
+
 // awaitLateWrites delays a task that replays histories if its previous owner, or an unfinished pass,
 // may still have writes in flight.
 func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
@@ -45,7 +48,7 @@ func (t *taskRun) newReplay(key string) (*history.Replay, *versionEngine) {
 	engine := &versionEngine{taskRun: t, distrusts: job.Carried.Differs(key)}
 	replay := &history.Replay{
 		Stores: job.Histories, Engine: engine, Requests: t.requests, Verify: job.Type == TypeVerify, Skew: job.Skew,
-		Show: t.listedProperties(), InRange: t.task.Kind == Range,
+		Show: t.listedProperties(), InRange: t.task.Kind == Range, Switch: job.Switch,
 	}
 	if t.protectsKey(key) {
 		replay.Protects = t.timeProtector()
@@ -208,6 +211,8 @@ func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
 		return t.fail(src, classDiffers, err.Error())
 	case differs:
 		return t.fail(src, string(store.Mismatch), record.JoinReasons(err.Error()+"; nothing was deleted", difference.Remedy()))
+	case errors.Is(err, history.ErrErasedIsCurrent):
+		return t.fail(src, classErased, err.Error())
 	case errors.Is(err, history.ErrNoVersions):
 		return t.settle(src, record.Vanished, handler.ErrVanished.Error())
 	case isSourceErr(err) && store.ClassOf(err) == store.NotFound: // one version was deleted
@@ -274,6 +279,8 @@ func (e *taskEnv) ownsProtected(key string, dst *store.Object) bool {
 // replayNote describes the accepted differences between two histories, or returns "".
 func replayNote(res *history.Result) string {
 	switch {
+	case res.Withheld > 0:
+		return "entries that the destination already lacked at the switch were not copied back"
 	case res.Surplus > 0:
 		return "the destination also has entries that are not part of the source's history"
 	case res.Omitted > 0:
@@ -284,13 +291,20 @@ func replayNote(res *history.Result) string {
 	return ""
 }
 
-// addEntries adds the records of a history's entries to the batch. Those that do not fit in its
-// segment get segments of their own.
-func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
-	b := p.batch
+// addEntries adds the records of the entries to the batch, if the result is that of a history. Those that
+// do not fit in its segment get segments of their own.
+func (t *taskRun) addEntries(ctx context.Context, b *batch, done *keyResult) error {
+	if t.recordsOrphan(&done.Record) {
+		if err := t.addOrphan(ctx, done, done.Record.Version); err != nil {
+			return err
+		}
+	}
+	if done.Entries == nil {
+		return nil
+	}
 	var overflow record.Buffer
 	spool := func() error {
-		segment, err := overflow.Spool(ctx, p.engine.Spool, record.AnyLine)
+		segment, err := overflow.Spool(ctx, t.engine.Spool, record.AnyLine)
 		if segment != nil {
 			b.overflow = append(b.overflow, *segment)
 		}
@@ -299,6 +313,9 @@ func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
 	}
 	err := done.Entries.Drain(ctx, func(r *record.Record) error {
 		r.Key, r.KeyBase64 = done.Record.Key, done.Record.KeyBase64
+		if r.Entry.State == record.EntrySurplus { // Going back must know whether the record precedes the switch.
+			r.At = done.Record.At
+		}
 		if b.records.Size() < record.MaxText {
 			return b.records.Add(r)
 		}

@@ -41,7 +41,11 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 		if err := t.checkProtectedHistory(ctx, r, pending); err != nil {
 			return err
 		}
-	} else if t.policy.keepsNewer {
+	}
+	if undone, err := job.wasUndoneAtSource(ctx, r); undone || err != nil {
+		return err
+	}
+	if t.policy.keepsNewer && !t.protectsKey(src.Key) {
 		return t.checkForeignHistory(ctx, r)
 	}
 	if job.HideNewerVersions || !job.hidesUnknownEntry(r) || r.RepairsHeaders() {
@@ -49,6 +53,17 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	}
 	// Without records, an entry is known only if the previous pass has accepted it.
 	return r.CheckNewer(ctx, r.Offered)
+}
+
+// wasUndoneAtSource reports whether the job goes back, and the new server has had the destination's current
+// entry. That entry is then no other client's write: an application has deleted its copy by ID, as it does
+// to restore an object.
+func (job *Job) wasUndoneAtSource(ctx context.Context, r *history.Replay) (bool, error) {
+	if job.Switch == nil || !job.hidesUnknownEntry(r) {
+		return false, nil
+	}
+	current, _ := r.Current()
+	return job.Switch.WasCopied(ctx, current)
 }
 
 // hidesUnknownEntry reports whether the destination has a current entry that is neither a copy of a source

@@ -154,6 +154,10 @@ type Job struct {
 	// Authors, if not nil, knows the job's own objects at the destination.
 	Authors Authors
 	Entries EntryRecords // like Authors, for the entries of histories
+	// Migrates is fsm.Job.IsMigration.
+	Migrates bool
+	// Switch is nil unless the job goes back to the source that a switch has replaced.
+	Switch history.Switch
 
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback

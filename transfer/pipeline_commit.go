@@ -35,8 +35,8 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 				}
 			}
 			p.addItem(s)
-			if s.done.Entries != nil {
-				p.batch.note(p.addEntries(p.outer, s.done))
+			if p.job.Histories != nil {
+				p.batch.note(p.addEntries(p.outer, p.batch, s.done))
 			}
 			if p.mayBeUnflushed(s.done) {
 				p.batch.inherited = append(p.batch.inherited, s.key)

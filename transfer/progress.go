@@ -285,7 +285,7 @@ func (s *failureStreak) note(verifies bool, it *item, done *keyResult) {
 // classes concern a single object.
 func failsSide(class string) bool {
 	switch store.Class(class) {
-	case "", classMissing, classDiffers, classBlocked, store.Archived, store.Changed, store.Precondition:
+	case "", classMissing, classDiffers, classBlocked, classErased, store.Archived, store.Changed, store.Precondition:
 		return false
 	}
 	return true

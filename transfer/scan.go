@@ -277,7 +277,7 @@ func (s *scanRun) cut(ctx context.Context, stretch []scanEntry, dense bool) erro
 	for i := range stretch {
 		l := &stretch[i]
 		if l.src == nil {
-			s.takeExtra(l)
+			s.takeExtra(ctx, l)
 			continue
 		}
 		// Count key by key, because an advance may happen in the middle of these keys.
@@ -305,13 +305,16 @@ func (s *scanRun) cut(ctx context.Context, stretch []scanEntry, dense bool) erro
 
 // takeExtra counts a key that exists only at the destination, unless it is in a range that a copy
 // task will list again.
-func (s *scanRun) takeExtra(l *scanEntry) {
+func (s *scanRun) takeExtra(ctx context.Context, l *scanEntry) {
 	s.seen, s.seenIsKey = l.dst.Key, true
 	if s.open != nil && s.open.isRange {
 		return
 	}
 	done := s.extraRecord(l.dst, l.reason)
 	s.addResult(s.batch, done)
+	if s.job.Histories != nil {
+		s.batch.note(s.addEntries(ctx, s.batch, done))
+	}
 	s.addLive(done.Counts)
 	s.announce(settledOf(&done.Record))
 }

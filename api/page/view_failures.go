@@ -140,6 +140,7 @@ func (f failureGroup) Fix() string {
 		"archived":     "Restore the objects and retry, or set the job key archived to restore or skip.",
 		"listing":      "Retry. If the store lists keys out of order, add list_order=none to its URL.",
 		"blocked":      "Remove the file or directory that is in the way at the destination, then retry.",
+		"erased":       "Delete these objects at the source, or upload them there again, then retry.",
 		"segment lost": "Bring the missing nodes back and retry, or restart the job from scratch.",
 		"bucket":       "Open each of these buckets to see its problem.",
 		"missing":      "Copy these objects again, unless they were deleted on purpose. The copy job's Verify tab shows how.",
@@ -154,7 +155,7 @@ func classNames() map[string]string {
 		"precondition": "Modified concurrently", "full": "Destination full", "config": "Configuration errors", "mismatch": "Content mismatch", "changed": "Changed while being read",
 		"archived": "Archived (must be restored first)", "listing": "Inconsistent listings", "blocked": "Blocked by a stale file or directory",
 		"segment lost": "Key list not available on any node", "missing": "Missing at the destination", "differs": "Different at the destination",
-		"bucket": "Failed buckets",
+		"bucket": "Failed buckets", "erased": "Erased before the switch",
 	}
 }
 

@@ -49,6 +49,8 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	if j.FollowsSwitch && !j.IsFollower() {
 		p.switched, opened.Protection = true, switchedProtection{p}
 	}
+	opened.Migrates = j.IsMigration()
+	opened.Switch = openSwitches(j.SwitchVersions, opened.SourceOffset, spool)
 	opened.AfterAttempt = j.AfterAttempt
 	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.
 		opened.Accounted = timeOf(guard.Accounted)
@@ -83,6 +85,7 @@ type protection struct {
 	forgotten bool
 	switched  bool // see fsm.Job.FollowsSwitch
 	shared    bool // it serves a sharing
+	reversed  bool // it serves a switchRecords
 
 	mu       sync.Mutex
 	filled   []fsm.Filling
@@ -107,6 +110,8 @@ type filledKey struct {
 	author   transfer.Author // AuthorUnknown if the object was deleted
 	own      bool            // the record is the job's own
 	copyID   string          // for an entry of a history, its ID at the destination
+	sourceID string          // for an entry of a history, its ID at the source
+	repeated bool            // the entry has record.CauseRepeated
 	source   uint64          // a hash of the source's ETag; 0 if unknown
 	tags     string          // see record.Record.NotedTags
 	at       int64           // when the record was made, in Unix nanoseconds
@@ -285,6 +290,9 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 		p.addEntry(keys, r)
 		if p.switched {
 			p.addAfterSwitch(keys, r)
+		}
+		if p.reversed {
+			p.addReversed(keys, r)
 		}
 		if p.shared {
 			p.addShared(keys, r)

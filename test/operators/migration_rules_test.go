@@ -324,8 +324,8 @@ func (m *world) checkSafe(k *task, o outcome) {
 			problem = "is " + label(c.content) + ", want " + label(want)
 		case want == "" && c.content != "" && c.origin == k.from && !c.moved && checks:
 			problem = "was deleted at the source, but remains"
-		case checks && !c.moved && !isSubsequence(m.versions(k.from, path), m.versions(k.to, path)):
-			problem = fmt.Sprintf("has the versions %q, want %q among them", m.versions(k.to, path), m.versions(k.from, path))
+		case checks && !c.moved && !isSubsequence(m.dueVersions(k, path), m.versions(k.to, path)):
+			problem = fmt.Sprintf("has the versions %q, want %q among them", m.versions(k.to, path), m.dueVersions(k, path))
 		case m.lacksPolicy(k, path):
 			problem = "is in a bucket without its policy"
 		}
@@ -333,10 +333,42 @@ func (m *world) checkSafe(k *task, o outcome) {
 			m.failAfter(o, "false verdict: safe to switch", "%s %s", path, problem)
 		}
 		m.noteEarlier(k.to, path)
+		if c.retired != k.from {
+			c.lacked = m.surplusVersions(k, path)
+		}
 		c.retired, c.filled, c.attempted, c.late = k.from, want != "", false, false
 		c.claimed = c.claimed && c.content != ""
 		m.safe[path] = k.to
 	}
+}
+
+// surplusVersions returns the IDs of the versions that only a job's destination has.
+func (m *world) surplusVersions(k *task, path string) (ids []string) {
+	unmatched := m.versions(k.from, path)
+	for _, o := range m.history(k.to, path) {
+		if o.Marker {
+			continue
+		}
+		if i := slices.Index(unmatched, string(o.Data)); i >= 0 {
+			unmatched = slices.Delete(unmatched, i, i+1)
+		} else {
+			ids = append(ids, o.Version)
+		}
+	}
+	return ids
+}
+
+// dueVersions is like versions for a job's source. If the job goes back, it omits the versions that the old
+// site already lacked at the switch, unless they are current.
+func (m *world) dueVersions(k *task, path string) (contents []string) {
+	c := k.from.cells[path]
+	for i, o := range slices.Backward(m.history(k.from, path)) {
+		withheld := i > 0 && c.retired == k.to && slices.Contains(c.lacked, o.Version)
+		if !o.Marker && !withheld {
+			contents = append(contents, string(o.Data))
+		}
+	}
+	return contents
 }
 
 func (m *world) lacksPolicy(k *task, path string) bool {

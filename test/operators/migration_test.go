@@ -83,6 +83,8 @@ type known struct {
 	filled  bool  // a job had put an object there at the switch, or has since
 	claimed bool  // the last change is a client's, and followed the switch
 	moved   bool  // the content is the only copy of a moved object
+	// lacked holds the IDs of the versions that retired did not have at the switch.
+	lacked []string
 	// inherited is set if the content is a migration's copy of a moved object.
 	inherited bool
 	// everShelved is set once an object has been moved there, and shelved until a job has found it gone.

@@ -60,13 +60,15 @@ type aligner struct {
 	equalBy string
 	// hasStrays is set if a surplus entry after the first copy is not a marker that could be removed.
 	hasStrays bool
+	// withheldAny is set if a source entry before the cursor is withheld.
+	withheldAny bool
 }
 
 // align starts a new log with the entries that need no write, and returns the rest.
 func (r *Replay) align(ctx context.Context) (Pending, error) {
 	r.log.Discard()
 	r.log, r.tail, r.stale, r.mismatch = newLog(), tail{}, nil, ""
-	r.staleHeaders = false
+	r.staleHeaders, r.withholdsMarkers = false, false
 	a := &aligner{Replay: r}
 	expired, err := a.countExpired(ctx)
 	if err != nil {
@@ -102,7 +104,7 @@ func (a *aligner) countExpired(ctx context.Context) (int64, error) {
 		return 0, nil
 	}
 	if err := a.inspectSource(ctx); err != nil {
-		return 0, a.Engine.SourceError(err)
+		return 0, err
 	}
 	at, markers, err := a.findFirst(ctx)
 	return at - min(markers, a.leading), err
@@ -140,11 +142,17 @@ func (a *aligner) findFirst(ctx context.Context) (at, markers int64, err error) 
 func (a *aligner) inspectSource(ctx context.Context) error {
 	for v, err := range a.src.Oldest(ctx) {
 		if err != nil {
-			return err
+			return a.Engine.SourceError(err)
 		}
-		if !v.Marker {
+		withheld, err := a.withholds(ctx, &v)
+		switch {
+		case err != nil:
+			return err
+		case withheld:
+			continue
+		case !v.Marker:
 			a.first = &v
-			break
+			return nil
 		}
 		a.leading++
 	}
@@ -174,6 +182,15 @@ func (a *aligner) find(ctx context.Context, isCopy func(*store.Version) (bool, e
 // pair logs the next entry, and advances one or both cursors.
 func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	s, d := src.entry, dst.entry
+	withheld, err := a.withholds(ctx, s)
+	if err != nil {
+		return err
+	}
+	if withheld {
+		a.withheldAny = true
+		src.next()
+		return a.withhold(s)
+	}
 	same, err := a.matches(ctx, s, d)
 	current := s.Latest && d.Latest
 	if same && current {
@@ -219,6 +236,14 @@ func (a *aligner) mayLack(s *store.Version) bool {
 // countPending counts the source's remaining entries.
 func (a *aligner) countPending(ctx context.Context, src *cursor) (p Pending, err error) {
 	for ; src.entry != nil; src.next() {
+		withheld, err := a.withholds(ctx, src.entry)
+		if err != nil {
+			return p, err
+		}
+		if withheld {
+			a.withheldAny = true
+			continue
+		}
 		p.Bytes += src.entry.Size
 		if src.entry.Marker {
 			p.Markers++
@@ -235,5 +260,8 @@ func (a *aligner) countPending(ctx context.Context, src *cursor) (p Pending, err
 	if p.Any() && !p.Optional && onlyStateCounts {
 		p.Optional, err = a.hasFolderState(ctx)
 	}
-	return p, err
+	if a.Switch == nil || err != nil {
+		return p, err
+	}
+	return a.settleWithheld(ctx, p, a.withheldAny)
 }

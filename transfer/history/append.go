@@ -46,7 +46,7 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 		return err
 	}
 	r.replacesFolder = r.isFlatFolder() && r.tail.visible
-	err = r.EachPending(ctx, func(v *store.Version) error {
+	err = r.takePending(ctx, func(v *store.Version) error {
 		var stamp store.VersionStamp
 		if stamper != nil {
 			stamp = r.tail.stamp(v, stamper)
@@ -71,11 +71,16 @@ func (r *Replay) triesOptional() bool {
 }
 
 func (r *Replay) omitPending(ctx context.Context) error {
-	return r.EachPending(ctx, func(v *store.Version) error { return r.add(newEntry(record.EntryOmitted, v, nil)) })
+	return r.takePending(ctx, func(v *store.Version) error { return r.add(newEntry(record.EntryOmitted, v, nil)) })
 }
 
 // EachPending calls visit for each pending entry, oldest first.
 func (r *Replay) EachPending(ctx context.Context, visit func(*store.Version) error) error {
+	return r.eachUnlogged(ctx, visit, func(*store.Version) error { return nil })
+}
+
+// eachUnlogged calls pending or withheld for each source entry that is not yet in the log, oldest first.
+func (r *Replay) eachUnlogged(ctx context.Context, pending, withheld func(*store.Version) error) error {
 	skip := r.tail.paired
 	for v, err := range r.src.Oldest(ctx) {
 		if err != nil {
@@ -84,6 +89,14 @@ func (r *Replay) EachPending(ctx context.Context, visit func(*store.Version) err
 		if skip > 0 {
 			skip--
 			continue
+		}
+		withholds, err := r.withholds(ctx, &v)
+		if err != nil {
+			return err
+		}
+		visit := pending
+		if withholds {
+			visit = withheld
 		}
 		if err := visit(&v); err != nil {
 			return err
@@ -322,7 +335,7 @@ func (r *Replay) confirm(ctx context.Context) error {
 	return r.log.update(ctx, func(entry *record.Record) error {
 		e, d := entry.Entry, dst.entry
 		switch {
-		case e.State == record.EntryOmitted:
+		case !isStored(e):
 			return nil
 		case d == nil:
 			return dst.err

@@ -18,10 +18,16 @@ const clockNoise = 2 * time.Second
 func (a *aligner) matches(ctx context.Context, s, d *store.Version) (bool, error) {
 	// The time of a directory marker may be that of a real directory, which changes with its files.
 	older := !sameID(s, d) && !isDirectory(a.key) && a.lead(d, s) > 0
+	// An original would have the same ID too, unless its copy was appended again.
+	lacksID := older && a.tail.sameIDs && s.ID != store.NullVersion
+	if lacksID {
+		isCopy, err := a.isCopyOf(ctx, s, d)
+		if !isCopy {
+			return false, err
+		}
+	}
 	switch {
 	case s.Marker != d.Marker, s.Size != d.Size:
-		return false, nil
-	case older && a.tail.sameIDs && s.ID != store.NullVersion: // an original would have the same ID too
 		return false, nil
 	case s.Marker, a.equal == [2]string{s.ID, d.ID}:
 		return true, nil

@@ -75,6 +75,8 @@ type Replay struct {
 	// ReleasesHolds allows the replay to release a legal hold that the source's version does not have.
 	// With Protects, Finish returns ErrHoldProtected instead.
 	ReleasesHolds bool
+	// Switch is nil unless the job goes back to the source that a switch has replaced.
+	Switch Switch
 
 	key      string
 	src, dst *versions.History
@@ -89,6 +91,8 @@ type Replay struct {
 	staleHeaders bool
 	// replacesFolder is set if Append writes over a folder marker, which may keep its old tags.
 	replacesFolder bool
+	// withholdsMarkers is set if the pending delete markers would hide only versions that are withheld.
+	withholdsMarkers bool
 }
 
 // Pending describes the newest entries of the source, which must be appended at the destination.
@@ -262,6 +266,11 @@ func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if res.Surplus > 0 {
+		if err := r.explainSurplus(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if r.written != nil { // The destination may list no entry for it; see realign.
 		res.Written = max(res.Written, 1)
 	}
@@ -314,6 +323,8 @@ func (res *Result) count(r *record.Record) {
 		res.Surplus++
 	case e.State == record.EntryOmitted:
 		res.Omitted++
+	case e.State == record.EntryWithheld:
+		res.Withheld++
 	case e.Marker:
 		res.Markers++
 		if copied {

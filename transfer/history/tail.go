@@ -51,7 +51,7 @@ func (t *tail) add(e *record.Entry) {
 	if e.State != record.EntrySurplus {
 		t.paired++
 	}
-	if e.State == record.EntryOmitted {
+	if !isStored(e) {
 		return
 	}
 	t.stored++
@@ -63,6 +63,11 @@ func (t *tail) add(e *record.Entry) {
 		t.newest, t.ties = at, 0
 	}
 	t.ties++
+}
+
+// isStored reports whether the destination has an entry.
+func isStored(e *record.Entry) bool {
+	return e.State != record.EntryOmitted && e.State != record.EntryWithheld
 }
 
 // mayOmitMarker reports whether the destination may ignore a delete marker at this point, because it

@@ -26,6 +26,8 @@ func (e *entry) concerns(l fsm.Location) bool {
 		return true
 	case e.NamesMoved() && e.Activity == "" && l.Overlaps(&e.Source): // It shows which objects have left.
 		return true
+	case e.Protected != 0 && e.mayRetire(l): // A job that goes back needs the records of the switch.
+		return true
 	case l.SameBucket(&e.at) && (e.Bucket != nil || e.Protected != 0): // Settings apply to a whole bucket.
 		return true
 	case e.Bucket != nil && (l.Overlaps(&e.Source) || l.SameBucket(&e.Source)): // It describes a copy of the bucket.
@@ -35,6 +37,14 @@ func (e *entry) concerns(l fsm.Location) bool {
 	}
 	// A protected directory may have been moved to the job's destination.
 	return e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
+}
+
+// mayRetire reports whether l overlaps the entry's source at any of its addresses.
+func (e *entry) mayRetire(l fsm.Location) bool {
+	if slices.Contains(e.Aliases, l.Server) {
+		l.Server = e.Source.Server
+	}
+	return l.Server != "file" && l.Overlaps(&e.Source) // Files have no versions.
 }
 
 // entriesIn returns the entries of the record, by ID.

@@ -17,6 +17,9 @@ const Denied fsm.Doubt = "denied"
 // Emptied is the code of the obstacle for deletions that wait because their source has no objects left.
 const Emptied fsm.Doubt = "emptied"
 
+// Erased is the code of the obstacle for keys that have failed with fsm.ErasedClass.
+const Erased fsm.Doubt = "erased"
+
 // maxUndecided is the number of buckets that are named as obstacles because of their policies.
 const maxUndecided = 10
 
@@ -47,6 +50,10 @@ func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 	}
 	if waitsForEmptySource(j) {
 		add(Emptied, message.New("obstacle.emptied", "deletions are on hold, because the source or one of its buckets is now empty"))
+	}
+	if j.Classes[fsm.ErasedClass] > 0 {
+		add(Erased, message.New("obstacle.erased",
+			"versions that the destination already lacked at the switch are now current at the source"))
 	}
 	if skipsLastChanges(j) {
 		add(fsm.DoubtTooNew, message.New("obstacle.too_new", "filter.min_age would leave the newest objects behind"))
@@ -93,6 +100,7 @@ func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
 	if a.has(Denied) {
 		a.add("a store denies requests that the last pass may need; when you have allowed them")
 	}
+	a.erased()
 	a.users()
 	a.bucketSettings()
 	a.keptByOption()

@@ -60,6 +60,7 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 	if step == Blocked && j.Classes["permanent"] > 0 && slices.ContainsFunc(a.parts, hasMoved) {
 		a.add("if moved objects are in the way, first run the releases that the job's errors name; when the cause has been fixed")
 	}
+	a.erased()
 	a.bucketSettings()
 	a.users()
 	if j.IsMigration() || j.Watching() {
@@ -89,6 +90,14 @@ func (a *advisor) noObjects() {
 	if a.has(fsm.DoubtNoObjects) {
 		a.add(NoObjects(a.job).Text+"; check its name, and that it is mounted; if it is meant to be empty",
 			"migration.allow_empty=true")
+	}
+}
+
+// erased advises about current versions that a job must not copy back.
+func (a *advisor) erased() {
+	if a.job.Classes[fsm.ErasedClass] > 0 {
+		a.add("going back does not copy versions that may have been erased; " +
+			"when you have deleted the objects that the job's errors name at the source, or uploaded them there again")
 	}
 }
 

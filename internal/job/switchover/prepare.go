@@ -73,11 +73,13 @@ func (s *Switch) prepare(ctx context.Context, attempt string) error {
 // await polls the job until it is ready, or has an obstacle. attempt is "" if none has begun.
 func (s *Switch) await(ctx context.Context, attempt string, ready func(*client.Job) bool) (*client.Job, error) {
 	failed := map[uint64]time.Time{} // by pass: when its failure was first seen
+	sawPass := false                 // a failure from before may have been remedied since
 	for began := time.Now(); ; {
 		j, err := s.Host.Job(ctx)
 		if err != nil {
 			return nil, err
 		}
+		sawPass = sawPass || j.State == fsm.Running
 		if j.State == fsm.Failed && failed[j.Pass].IsZero() {
 			failed[j.Pass] = time.Now()
 		}
@@ -87,6 +89,8 @@ func (s *Switch) await(ctx context.Context, attempt string, ready func(*client.J
 			return nil, errTakenOver
 		case err != nil:
 			return nil, err
+		case erasedObstacle(j) != nil && (sawPass || staysFailed):
+			return nil, erasedObstacle(j)
 		case len(failed) >= maxFailedPasses, staysFailed:
 			return nil, &exitcode.Error{Code: exitcode.Failed, Err: errors.New("the comparison keeps failing: " + display.Printable(j.Reason))}
 		case ready(j):
@@ -115,6 +119,16 @@ func isCurrent(j *client.Job, attempt string) bool {
 		return c == nil
 	}
 	return c != nil && c.GateAttempt == attempt
+}
+
+// erasedObstacle returns an error if the job's pass has failed because of the obstacle migration.Erased.
+func erasedObstacle(j *client.Job) error {
+	for _, o := range migration.ObstaclesOf(j) {
+		if o.Code == migration.Erased && j.State == fsm.Failed {
+			return &exitcode.Error{Code: exitcode.Failed, Err: errors.New("it is not safe to switch: " + o.Text)}
+		}
+	}
+	return nil
 }
 
 // obstacle returns an error for a state that waiting does not end.
