@@ -51,7 +51,7 @@ func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 	if waitsForEmptySource(j) {
 		add(Emptied, message.New("obstacle.emptied", "deletions are on hold, because the source or one of its buckets is now empty"))
 	}
-	if j.Classes[fsm.ErasedClass] > 0 {
+	if hasErasedCurrent(j) {
 		add(Erased, message.New("obstacle.erased",
 			"versions that the destination already lacked at the switch are now current at the source"))
 	}
@@ -122,6 +122,12 @@ func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
 func NoObjects(j *fsm.Job) *message.Message {
 	folder := strings.ToValidUTF8(string(j.Ends.Source.Path), "\uFFFD")
 	return message.New("obstacle.no_objects", "no run has found an object in the source folder %s", folder)
+}
+
+// hasErasedCurrent reports whether a key has failed with fsm.ErasedClass, in the job's pass or as a change.
+func hasErasedCurrent(j *fsm.Job) bool {
+	isErased := func(k fsm.FailingKey) bool { return k.Class == fsm.ErasedClass }
+	return j.Classes[fsm.ErasedClass] > 0 || j.Watching() && slices.ContainsFunc(j.Watch.Queue.Failures, isErased)
 }
 
 // skipsLastChanges reports whether the job's cutover would be rejected with fsm.ErrCutoverMinAge. With a

@@ -95,7 +95,7 @@ func (a *advisor) noObjects() {
 
 // erased advises about current versions that a job must not copy back.
 func (a *advisor) erased() {
-	if a.job.Classes[fsm.ErasedClass] > 0 {
+	if hasErasedCurrent(a.job) {
 		a.add("going back does not copy versions that may have been erased; " +
 			"when you have deleted the objects that the job's errors name at the source, or uploaded them there again")
 	}
