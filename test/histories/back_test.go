@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/servers"
 )
 
 // reversed returns the world in which jobs go back from w's destination to its source.
@@ -127,4 +129,24 @@ func backWithoutRecord(w *world) {
 	w.run(0, "migrate", final...)
 	w.reversed().run(0, append([]string{"--state-dir", w.TempDir()}, final...)...)
 	w.reversed().wantContents(map[string]string{"erased": "a-", "other": "a"})
+}
+
+// The records of changes show the erasures, and the node's state knows the switch.
+func TestNodeGoesBackWithoutErasedVersions(t *testing.T) {
+	t.Parallel()
+	server := servers.StartVersityGW(t)
+	w := newWorld(t, server, server)
+	w.create(account.Enabled, account.Enabled)
+	w.src.writeAll(map[string]string{"oldest": "ab", "whole": "a", "deleted": "a-", "undeleted": "a-"})
+	ctl, report := w.watch()
+	w.src.remove("oldest", 0)
+	w.src.erase("whole")
+	w.src.erase("deleted")
+	report("oldest", "whole", "deleted")
+	ctl("cutover", "m", "--step", "stopped", "--timeout", "2m")
+	w.dst.remove("undeleted", 1)
+
+	ctl("add", w.dst.url(w.proxy.URL), w.src.url(server.URL), "--yes", "--id=back", "--set=preset=migrate")
+	ctl("cutover", "back", "--step", "stopped", "--timeout", "2m")
+	w.reversed().wantContents(map[string]string{"oldest": "b", "undeleted": "a-a"})
 }
