@@ -48,7 +48,7 @@ func (t *taskRun) newReplay(key string) (*history.Replay, *versionEngine) {
 	engine := &versionEngine{taskRun: t, distrusts: job.Carried.Differs(key)}
 	replay := &history.Replay{
 		Stores: job.Histories, Engine: engine, Requests: t.requests, Verify: job.Type == TypeVerify, Skew: job.Skew,
-		Show: t.listedProperties(), InRange: t.task.Kind == Range, Switch: job.Switch,
+		Show: t.listedProperties(), InRange: t.task.Kind == Range, Switch: job.Switch, Origins: t.originsOf(key),
 	}
 	if t.protectsKey(key) {
 		replay.Protects = t.timeProtector()

@@ -2,6 +2,8 @@ package transfer
 
 import (
 	"context"
+	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
@@ -51,6 +53,24 @@ func (t *taskRun) addOrphan(ctx context.Context, done *keyResult, digest string)
 	if h == nil || h.Err != nil || err != nil {
 		return err
 	}
-	done.Entries, err = history.Orphans(ctx, h)
+	isGone := sync.OnceValue(func() bool { return t.confirmsLoss(ctx, r, h) })
+	done.Entries, err = history.Orphans(ctx, h, t.originsOf(r.RawKey()), isGone)
 	return err
+}
+
+// confirmsLoss reports whether the source has certainly lost the orphan h, whose record is r.
+func (t *taskRun) confirmsLoss(ctx context.Context, r *record.Record, h *versions.History) bool {
+	switch {
+	case r.Outcome == record.Deleted: // The deletion has looked the key up.
+		return true
+	case !h.Latest.Marker: // The job has kept the object, and applications can see it.
+		return false
+	case t.job.Follower: // It has looked the key up.
+		return true
+	case t.job.Source.Abilities().CanSeek() && !strings.Contains(h.Key, "/"):
+		return true
+	}
+	// A listing may be incomplete. MinIO's omits the key a/b while the key a has an entry.
+	found, err := statOnce(ctx, t.requests.Source(), h.Key)
+	return found == nil && err == nil
 }

@@ -53,7 +53,7 @@ func ApplyGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 	opened.Switch = openSwitches(j.SwitchVersions, opened.SourceOffset, spool)
 	opened.AfterAttempt = j.AfterAttempt
 	if !j.IsFollower() { // It has an event for each key, and the records of old changes may have been dropped.
-		opened.Accounted = timeOf(guard.Accounted)
+		opened.Accounted, p.passStart = timeOf(guard.Accounted), j.Started
 	}
 	if guard.Attempted != 0 {
 		opened.Attempted = timeOf(guard.Attempted).Add(opened.SourceOffset)
@@ -86,6 +86,8 @@ type protection struct {
 	switched  bool // see fsm.Job.FollowsSwitch
 	shared    bool // it serves a sharing
 	reversed  bool // it serves a switchRecords
+	// passStart is when the pass began, in Unix nanoseconds. It is 0 for a follower.
+	passStart int64
 
 	mu       sync.Mutex
 	filled   []fsm.Filling
@@ -112,6 +114,7 @@ type filledKey struct {
 	copyID   string          // for an entry of a history, its ID at the destination
 	sourceID string          // for an entry of a history, its ID at the source
 	repeated bool            // the entry has record.CauseRepeated
+	erased   bool            // the entry has record.CauseErased
 	source   uint64          // a hash of the source's ETag; 0 if unknown
 	tags     string          // see record.Record.NotedTags
 	at       int64           // when the record was made, in Unix nanoseconds
@@ -272,6 +275,7 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 		return nil, err
 	}
 	keys := map[uint64]filledKey{}
+	var owner *record.Record // the latest record of a key, which those of its entries follow
 	for line, err := range record.Lines(data) {
 		var r *record.Record
 		if err == nil {
@@ -287,7 +291,11 @@ func (p *protection) load(ctx context.Context, name []byte) (map[uint64]filledKe
 			}
 			keys[name] = p.describe(r)
 		}
+		if r.Entry == nil {
+			owner = r
+		}
 		p.addEntry(keys, r)
+		p.addOrigin(keys, r, owner)
 		if p.switched {
 			p.addAfterSwitch(keys, r)
 		}

@@ -77,6 +77,8 @@ type Replay struct {
 	ReleasesHolds bool
 	// Switch is nil unless the job goes back to the source that a switch has replaced.
 	Switch Switch
+	// Origins, if not nil, shows which surplus versions were erased at the source.
+	Origins Origins
 
 	key      string
 	src, dst *versions.History

@@ -13,10 +13,10 @@ import (
 // inventory holds hashes of the IDs and contents of a source's versions.
 type inventory map[uint64]bool
 
-func idHash(id string) uint64 { return maphash.String(idSeed, "id "+id) }
+func idHash(id string) uint64 { return maphash.String(idSeed, id) }
 
 func contentHash(size int64, etag string) uint64 {
-	return maphash.String(idSeed, fmt.Sprint("content ", size, " ", etag))
+	return maphash.String(idSeed, fmt.Sprint(size, "\x00", etag))
 }
 
 // add adds the version in the record r, if the source has it. The ETag of its copy counts too, because the
@@ -27,10 +27,10 @@ func (in inventory) add(r *record.Record) {
 		return
 	}
 	in[contentHash(r.Size, r.Version)], in[contentHash(r.Size, r.ETag)] = true, true
-	if e.SourceID != store.NullVersion { // Every write without versioning has that ID.
-		in[idHash(e.SourceID)] = true
-	}
+	in[idHash(e.SourceID)] = true
 }
+
+func (in inventory) lacks(id string) bool { return !in[idHash(id)] }
 
 // explain sets the cause of the record r, if it is that of a surplus version.
 func (in inventory) explain(r *record.Record) {
@@ -38,7 +38,8 @@ func (in inventory) explain(r *record.Record) {
 	if e.State != record.EntrySurplus || e.Marker {
 		return
 	}
-	if in[idHash(e.DestinationID)] || in[contentHash(r.Size, r.ETag)] {
+	sameID := e.DestinationID != store.NullVersion && !in.lacks(e.DestinationID)
+	if sameID || in[contentHash(r.Size, r.ETag)] {
 		e.Cause = record.CauseRepeated
 	}
 }
@@ -55,16 +56,21 @@ func (r *Replay) explainSurplus(ctx context.Context) error {
 	}
 	return r.log.update(ctx, func(entry *record.Record) error {
 		in.explain(entry)
-		return nil
+		return trace(ctx, r.Origins, entry.Entry, in.lacks)
 	})
 }
 
 // Orphans returns the records of a history whose key the source does not list. All of them are surplus.
-func Orphans(ctx context.Context, dst *versions.History) (*Log, error) {
+// isGone reports whether the source is known to have lost the key. origins may be nil.
+func Orphans(ctx context.Context, dst *versions.History, origins Origins, isGone func() bool) (*Log, error) {
 	log := newLog()
 	for d, err := range dst.Oldest(ctx) {
+		entry := newEntry(record.EntrySurplus, nil, &d)
 		if err == nil {
-			err = log.add(newEntry(record.EntrySurplus, nil, &d))
+			err = trace(ctx, origins, entry.Entry, func(string) bool { return isGone() })
+		}
+		if err == nil {
+			err = log.add(entry)
 		}
 		if err != nil {
 			log.Discard()

@@ -45,6 +45,7 @@ type SurplusCause string
 // The known causes of a surplus version.
 const (
 	CauseRepeated SurplusCause = "repeated" // the source has the version, or another with its content
+	CauseErased   SurplusCause = "erased"   // the job has copied it from a version that the source no longer has
 )
 
 // Entry maps a version or delete marker of the source to its copy.
@@ -60,6 +61,9 @@ type Entry struct {
 
 	// Cause may be set for a surplus version.
 	Cause SurplusCause `json:"cause,omitempty"`
+	// CopyOf is the ID of the source version from which a migration has copied this one in an earlier pass. It
+	// is set only in a history with surplus entries.
+	CopyOf string `json:"copy_of,omitempty"`
 
 	// Lock is the lock that was read from the destination. It is nil if there is none, or if the job
 	// does not preserve locks.

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -24,7 +25,7 @@ import (
 )
 
 func newCtlReport(a *app, f *clientFlags) *cobra.Command {
-	var lost bool
+	var lost, erased bool
 	var to reportOutput
 	cmd := &cobra.Command{
 		Use:   "report JOB",
@@ -42,6 +43,9 @@ holds the totals.
 
 --lost lists the copied objects whose metadata was not fully preserved. Each
 line has the key, a tab, and what was lost and why.
+
+--erased prints a bash script that uses mc to remove a migration's copies of the
+versions that the source no longer has. Read it before you run it.
 
 --output writes the record of every object to a file that you can give to
 others. The file is sorted by key and signed with a key derived from the cluster
@@ -66,10 +70,17 @@ Exit codes:
 			if err := to.check(); err != nil {
 				return exitcode.UsageError(err)
 			}
+			otherOutput := lost || to.file != "" || term.WantsJSON(cmd)
+			if erased && otherOutput {
+				return exitcode.UsageError(errors.New("flag --erased prints a script, and takes no other output option"))
+			}
 			if to.file != "" {
 				return a.writeReport(cmd, f, args[0], to)
 			}
 			return a.queryJob(cmd.Context(), f, to.localFlags, args[0], func(ctx context.Context, j *queriedJob) error {
+				if erased {
+					return a.reportErased(ctx, j)
+				}
 				if lost {
 					return a.reportLost(ctx, j, j.id, term.WantsJSON(cmd))
 				}
@@ -81,6 +92,7 @@ Exit codes:
 		},
 	}
 	cmd.Flags().BoolVar(&lost, "lost", false, "list copied objects whose metadata was not fully preserved")
+	cmd.Flags().BoolVar(&erased, "erased", false, "print a script that removes the copies of erased versions")
 	to.register(cmd)
 	addVerbose(cmd)
 	return cmd

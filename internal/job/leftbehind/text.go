@@ -281,6 +281,8 @@ var remedies = map[[2]string]text{
 	{"bucket.versioning", CauseOnlyDestination}: "replaced and deleted copies stay there as older versions, " +
 		"unless a lifecycle rule expires them",
 	{"bucket.object_lock", CauseOnlyDestination}: "it cannot be turned off; use another bucket unless you want it",
+	{CodeSurplus, CauseRetained}: "versions that were erased or have expired at the source can still be read at the " +
+		"destination, because Brigade never deletes a version",
 	{CodeExtra, CauseRetained}: "unless you need them, let a pass delete them; a job with delete.mode=apply does so " +
 		"if nothing fails, and if the limits allow it or you approve",
 }
@@ -294,6 +296,9 @@ var listings = map[string]struct {
 	CauseNotStored: {"; to list the objects and the reasons: ", "--lost"},
 	CauseRetained:  {"; the records mark such data as extra, deleted or surplus: ", "--json"},
 }
+
+// erasedListing follows the listing of CodeSurplus, and precedes the command line of ctl report --erased.
+const erasedListing text = "; to print a script that removes the copies of such versions: "
 
 // Translate returns a copy of list with What, Reason and Remedy in the language "en" or "zh". A code
 // or cause from a later release keeps its text.
@@ -320,6 +325,9 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 			e.Reason, e.Remedy = cause.reason.in(lang), strings.Replace(cause.remedy.in(lang), "KEY", property.key, 1)
 			if listing, ok := listings[e.Cause]; ok && e.Report != "" {
 				e.Remedy += listing.in(lang) + cmdline.AddFlags(e.Report, listing.flag)
+				if e.Code == CodeSurplus {
+					e.Remedy += erasedListing.in(lang) + cmdline.AddFlags(e.Report, "--erased")
+				}
 			}
 		}
 	}

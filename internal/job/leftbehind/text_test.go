@@ -9,7 +9,7 @@ import (
 )
 
 func TestEveryTextIsTranslated(t *testing.T) {
-	used := slices.AppendSeq([]text{inSettings, separator}, maps.Values(remedies))
+	used := slices.AppendSeq([]text{inSettings, separator, erasedListing}, maps.Values(remedies))
 	for _, p := range properties {
 		used = append(used, p.name)
 	}

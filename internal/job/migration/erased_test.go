@@ -9,7 +9,7 @@ import (
 func TestHasErasedCurrent(t *testing.T) {
 	failing := func(class string) *fsm.Job {
 		j := &fsm.Job{State: fsm.Waiting, Watch: &fsm.Watch{Queue: fsm.QueueSummary{Failures: []fsm.FailingKey{{Class: class}}}}}
-		j.Limits.Watch.Events = "auto"
+		j.Limits.Watch.Source = "auto"
 		return j
 	}
 	for name, c := range map[string]struct {
