@@ -17,7 +17,7 @@ func commandImports() map[string][]string {
 		"cmd/internal/ctl": {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/snapshot",
-			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
+			"internal/job/audit", "internal/job/export", "internal/job/erasure", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 			"internal/job/leftbehind", "internal/job/migration", "internal/job/switchover", "cmd/internal/switchwith",
 		},
 	}
@@ -50,7 +50,7 @@ func applicationLayers() [][]string {
 
 		{"internal/job", "internal/remote/foreign", "internal/remote/probe"},
 
-		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/plan", "internal/job/browse", "internal/job/trail",
+		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/erasure", "internal/job/plan", "internal/job/browse", "internal/job/trail",
 			"internal/job/gatecheck"},
 
 		{"internal/job/localrun"},

@@ -11,8 +11,11 @@ import (
 // VersionOrigins looks up the versions that a job has written in its earlier records.
 type VersionOrigins interface {
 	// OriginOf returns the origin of the destination's version with the given key and ID.
-	OriginOf(ctx context.Context, key, id string) (history.Origin, error)
+	OriginOf(ctx context.Context, key, id string) (VersionOrigin, error)
 }
+
+// VersionOrigin describes a job's own copy of a version.
+type VersionOrigin = history.Origin
 
 // keyOrigins implements history.Origins.
 type keyOrigins struct {

@@ -55,6 +55,12 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	return r.CheckNewer(ctx, r.Offered)
 }
 
+// Switch and AtSwitch describe the switch that a job reverses; see Job.Switch.
+type (
+	Switch   = history.Switch
+	AtSwitch = history.AtSwitch
+)
+
 // wasUndoneAtSource reports whether the job goes back, and the new server has had the destination's current
 // entry. That entry is then no other client's write: an application has deleted its copy by ID, as it does
 // to restore an object.

@@ -157,7 +157,7 @@ type Job struct {
 	// Migrates is fsm.Job.IsMigration.
 	Migrates bool
 	// Switch is nil unless the job goes back to the source that a switch has replaced.
-	Switch history.Switch
+	Switch Switch
 
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback

@@ -7,16 +7,14 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
-	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // offsetError is the possible error of a time that is compared with the switch on a store's clock.
 const offsetError = 3 * time.Second
 
-// switchRecords implements history.Switch for a job that goes back. In the records, the job's source is the
+// switchRecords implements transfer.Switch for a job that goes back. In the records, the job's source is the
 // destination.
 type switchRecords struct {
 	switches []reversedSwitch
@@ -29,7 +27,7 @@ type reversedSwitch struct {
 }
 
 // openSwitches returns nil unless the job goes back.
-func openSwitches(list []fsm.SwitchVersions, offset time.Duration, spool transfer.Spool) history.Switch {
+func openSwitches(list []fsm.SwitchVersions, offset time.Duration, spool transfer.Spool) transfer.Switch {
 	if list == nil {
 		return nil
 	}
@@ -58,8 +56,8 @@ func (p *protection) addReversed(keys map[uint64]filledKey, r *record.Record) {
 	keys[p.hash(r.RawKey()+entryName("new", e.DestinationID, r.ETag))] = k
 }
 
-// Find implements history.Switch.
-func (s *switchRecords) Find(ctx context.Context, src *store.Version) (found history.AtSwitch, err error) {
+// Find implements transfer.Switch.
+func (s *switchRecords) Find(ctx context.Context, src *store.Version, written time.Time) (found transfer.AtSwitch, err error) {
 	for _, sw := range s.switches {
 		at := sw.SwitchedAt(src.Key)
 		if at == 0 {
@@ -70,7 +68,7 @@ func (s *switchRecords) Find(ctx context.Context, src *store.Version) (found his
 				found.Original = k.sourceID
 				return false
 			}
-			if !s.showsLack(k, src, at) {
+			if !s.showsLack(k, src, written, at) {
 				return true
 			}
 			found.Lacked, found.Repeated = true, k.repeated
@@ -79,7 +77,7 @@ func (s *switchRecords) Find(ctx context.Context, src *store.Version) (found his
 		if err != nil {
 			return found, switchRecordsError(ctx, err)
 		}
-		if found != (history.AtSwitch{}) {
+		if found != (transfer.AtSwitch{}) {
 			break
 		}
 	}
@@ -87,11 +85,11 @@ func (s *switchRecords) Find(ctx context.Context, src *store.Version) (found his
 }
 
 // showsLack reports whether the record of a surplus entry shows that the old server lacked v at the switch.
-func (s *switchRecords) showsLack(k filledKey, v *store.Version, switched int64) bool {
+func (s *switchRecords) showsLack(k filledKey, v *store.Version, written time.Time, switched int64) bool {
 	switch {
 	case k.at > switched: // A later pass also finds the applications' versions surplus.
 		return false
-	case versions.Written(v).After(timeOf(switched).Add(s.offset + offsetError)): // The node's clock was behind.
+	case written.After(timeOf(switched).Add(s.offset + offsetError)): // The node's clock was behind.
 		return false
 	case v.ID == store.NullVersion: // An application may have written the same content again.
 		return record.SameTime(time.Unix(0, k.stored), v.ModTime)
@@ -99,7 +97,7 @@ func (s *switchRecords) showsLack(k filledKey, v *store.Version, switched int64)
 	return true
 }
 
-// WasCopied implements history.Switch.
+// WasCopied implements transfer.Switch.
 func (s *switchRecords) WasCopied(ctx context.Context, dst *store.Version) (copied bool, err error) {
 	for _, sw := range s.switches {
 		if sw.SwitchedAt(dst.Key) == 0 {

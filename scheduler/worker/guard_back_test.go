@@ -25,7 +25,7 @@ func TestShowsLack(t *testing.T) {
 	} {
 		k := filledKey{at: c.recorded.UnixNano(), stored: before.UnixNano()}
 		v := &store.Version{ID: c.id, Object: store.Object{ModTime: c.written}}
-		if got := (&switchRecords{offset: c.offset}).showsLack(k, v, switched.UnixNano()); got != c.want {
+		if got := (&switchRecords{offset: c.offset}).showsLack(k, v, c.written, switched.UnixNano()); got != c.want {
 			t.Errorf("%s: showsLack = %t, want %t", c.name, got, c.want)
 		}
 	}

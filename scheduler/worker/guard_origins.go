@@ -3,7 +3,7 @@ package worker
 import (
 	"context"
 
-	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -44,13 +44,13 @@ func isOwnEntry(e *record.Entry, owner *record.Record) bool {
 }
 
 // OriginOf implements transfer.VersionOrigins.
-func (p *protection) OriginOf(ctx context.Context, key, id string) (origin history.Origin, err error) {
+func (p *protection) OriginOf(ctx context.Context, key, id string) (origin transfer.VersionOrigin, err error) {
 	err = p.each(ctx, key, entryName("origin", id, ""), true, func(k filledKey) bool {
 		// A change may have been copied after the pass listed the source, which then only seems to lack it.
 		if p.passStart != 0 && k.at > p.passStart {
 			return true
 		}
-		origin = history.Origin{SourceID: k.sourceID, Erased: k.erased}
+		origin = transfer.VersionOrigin{SourceID: k.sourceID, Erased: k.erased}
 		return false
 	})
 	if err != nil {

@@ -99,3 +99,19 @@ func TestMinIOErasureScriptKeepsOriginals(t *testing.T) {
 	w.wantText(w.exec(2, "ctl", "report", "@last", "--erased"), "name the migration itself")
 	back.wantContents(map[string]string{"key": "aby"})
 }
+
+// A job without deletion leaves an erased object visible, and its versions stay until a pass has deleted it.
+func TestMinIOErasureScriptKeepsVisibleObjects(t *testing.T) {
+	t.Parallel()
+	server := servers.StartMinIO(t)
+	w := newWorld(t, server, server)
+	w.create(account.Enabled, account.Enabled)
+	w.src.writeAll(map[string]string{"visible": "ab", "thinned": "ab"})
+	w.run(0, "migrate", unlimited...)
+	w.src.erase("visible")
+	w.src.remove("thinned", 0)
+	w.erasureScript(w.run(0, "migrate", "--yes", "--set", "delete.mode=off"), w.dst)(0)
+	w.wantContents(map[string]string{"visible": "ab", "thinned": "b"})
+	w.erasureScript(w.run(0, "migrate", unlimited...), w.dst)(0)
+	w.wantContents(map[string]string{"visible": "-", "thinned": "b"})
+}

@@ -3,9 +3,11 @@ package history
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // A migration deletes no version, so the new server keeps those that were erased at the old one before the
@@ -14,7 +16,8 @@ import (
 // Switch looks up entries in the records of the switch that a job reverses.
 type Switch interface {
 	// Find returns what the records show about an entry of the source, which is the new server.
-	Find(ctx context.Context, src *store.Version) (AtSwitch, error)
+	// written is the result of versions.Written.
+	Find(ctx context.Context, src *store.Version, written time.Time) (AtSwitch, error)
 	// WasCopied reports whether the new server has had a copy of an entry of the destination.
 	WasCopied(ctx context.Context, dst *store.Version) (bool, error)
 }
@@ -35,7 +38,7 @@ func (r *Replay) atSwitch(ctx context.Context, s *store.Version) (AtSwitch, erro
 	if r.Switch == nil {
 		return AtSwitch{}, nil
 	}
-	return r.Switch.Find(ctx, s)
+	return r.Switch.Find(ctx, s, versions.Written(s))
 }
 
 // withholds reports whether the source entry s is left out. The current entry is not, because that would
