@@ -13,7 +13,7 @@ import (
 )
 
 // An orphan is a history whose key has no entry left at the source. A migration records its entries too, so
-// that going back can tell them from what applications write later.
+// that going back can distinguish them from what applications write later.
 
 func (t *taskRun) recordsOrphans() bool { return t.job.Histories != nil && t.job.Migrates }
 

@@ -65,8 +65,9 @@ type Final struct {
 
 // Obstacle is a reason why a migration cannot finish, and that waiting does not end.
 type Obstacle struct {
-	// Code is one of no_objects, emptied, denied, users, undecided, conflicts, kept_by_option, kept_by_patterns,
-	// too_new and undeleted. A Doubt with the same code has the same cause. Later releases may add more.
+	// Code is one of no_objects, emptied, erased, denied, users, undecided, conflicts, kept_by_option,
+	// kept_by_patterns, too_new and undeleted. A Doubt with the same code has the same cause. Later releases
+	// may add more.
 	Code    fsm.Doubt `json:"code"`
 	Text    string    `json:"text"`
 	Message *Message  `json:"message,omitempty"` // Text as a code with arguments.

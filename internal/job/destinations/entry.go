@@ -32,8 +32,6 @@ func (e *entry) concerns(l fsm.Location) bool {
 		return true
 	case e.Bucket != nil && (l.Overlaps(&e.Source) || l.SameBucket(&e.Source)): // It describes a copy of the bucket.
 		return true
-	case e.Protected != 0 && e.Source.BucketName() != "" && l.Overlaps(&e.Source): // The job may be going back.
-		return true
 	}
 	// A protected directory may have been moved to the job's destination.
 	return e.Protected != 0 && l.Server == "file" && e.at.Server == l.Server
