@@ -55,11 +55,11 @@ func (t *taskRun) checkAppend(ctx context.Context, r *history.Replay, pending hi
 	return r.CheckNewer(ctx, r.Offered)
 }
 
-// Switch and AtSwitch describe the switch that a job reverses; see Job.Switch.
-type (
-	Switch   = history.Switch
-	AtSwitch = history.AtSwitch
-)
+// Switch looks up entries in the records of the switch that a job reverses; see Job.Switch.
+type Switch = history.Switch
+
+// AtSwitch is the result of Switch.Find.
+type AtSwitch = history.AtSwitch
 
 // wasUndoneAtSource reports whether the job goes back, and the new server has had the destination's current
 // entry. That entry is then no other client's write: an application has deleted its copy by ID, as it does
