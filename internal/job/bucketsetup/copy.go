@@ -65,6 +65,9 @@ func (c *settingCopy) copyOrCompare(ctx context.Context) (outcome fsm.BucketSett
 		return fsm.BucketSetting{}, err
 	}
 	c.noteBaseline(c.name, outcome)
+	if change != noChange && outcome.Outcome == fsm.OutcomeSame && c.stillStopsWrites(c.want) {
+		outcome = c.notCopiedFor(leftbehind.CauseDeniesWrites)
+	}
 	return change.mark(outcome), nil
 }
 

@@ -52,7 +52,7 @@ func (c *settingCopy) takeOver(ctx context.Context) (laterChange, error) {
 	switch {
 	case entry == nil, !c.wants(c.name), !c.Source.handles(c.name), !c.Destination.handles(c.name):
 		return noChange, nil
-	case c.inUse() && !c.isUnsettled(): // Applications are back, and the old server's settings are theirs again.
+	case c.hasReturned(entry) && !c.isUnsettled(): // The old server's settings are the applications' again.
 		return noChange, nil
 	}
 	baseline, known := baselineOf(entry.Bucket, c.name)
@@ -66,7 +66,7 @@ func (c *settingCopy) takeOver(ctx context.Context) (laterChange, error) {
 		return noChange, nil
 	case known && source.Digest == baseline.Destination:
 		return noChange, nil
-	case c.inUse():
+	case c.hasReturned(entry):
 		return carried, nil
 	}
 	got, err := c.readDestination(ctx, c.name)
@@ -75,8 +75,10 @@ func (c *settingCopy) takeOver(ctx context.Context) (laterChange, error) {
 		return noChange, err
 	case err != nil:
 		return blocked, nil
-	case got.Digest == source.Digest:
+	case got.Digest == source.Digest && !c.stillStopsWrites(got):
 		return noChange, nil
+	case c.inUse(): // An earlier return still protects the old server's value.
+		return blocked, c.checkStaying(got, source, blocked)
 	case c.isOwn() && got.Digest == c.last.Digest:
 		return carried, nil
 	case !c.isReplaceable(got, source, baseline):
@@ -91,6 +93,20 @@ func (c *settingCopy) takeOver(ctx context.Context) (laterChange, error) {
 	}
 	c.recallPolicy(entry, source)
 	return carried, nil
+}
+
+// hasReturned reports whether applications have been switched to the destination since the switch in entry.
+func (s *setup) hasReturned(entry *fsm.Writer) bool { return s.protectedSince() >= entry.Protected }
+
+// stillStopsWrites reports whether the old server's value got is the policy that stopped writes for the
+// switch, and the job must not leave it in force.
+func (c *settingCopy) stillStopsWrites(got setting.Value) bool {
+	choice := c.Spec.Buckets.ChangedRules
+	if c.name != fsm.SettingPolicy || choice != fsm.Ask && choice != fsm.RulesRevert {
+		return false
+	}
+	_, frozen := c.beforeFreeze(got)
+	return frozen
 }
 
 // isUnsettled reports whether an earlier pass has left the setting to be written or decided.

@@ -44,12 +44,25 @@ func recordOfSwitch(change func(*fsm.Writer)) step {
 	return func(s *scene) { change(&s.Job.BucketRecords[0].Writers[0]) }
 }
 
+// switchedAgain dates the switch after an earlier return, whose protection of the old server remains.
+func switchedAgain(s *scene) {
+	switched(s)
+	s.Job.BucketRecords[0].Writers[0].Protected = s.Job.Guard.Since + 1
+}
+
 func inCluster(s *scene) { s.OwnCredentials = false }
 
 var (
 	expiresSoon = lifecycleOf("<Expiration><Days>1</Days></Expiration>")
 	expiresLate = lifecycleOf("<Expiration><Days>9</Days></Expiration>")
+	stopped     = document{fsm.SettingPolicy, policyOf("Allow GetObject b/*", "Deny PutObject b/*")}
 )
+
+// bothStopWrites stops the writes to each server with the same policy, before it is left.
+func bothStopWrites(s *scene) {
+	do(preset, sourceHas(publicAll), begin, sourceHas(stopped), changedRules(fsm.RulesRevert), finalPass)(s)
+	do(destinationHas(stopped), reverse, changedRules(fsm.Ask))(s)
+}
 
 // changedSinceSwitch migrates a bucket with a setting, changes that at the new server, and turns around.
 func changedSinceSwitch(from, to document) step {
@@ -58,7 +71,6 @@ func changedSinceSwitch(from, to document) step {
 
 func TestGoingBackCarriesSettings(t *testing.T) {
 	private := changedSinceSwitch(publicAll, without(publicAll))
-	stopped := document{fsm.SettingPolicy, policyOf("Allow GetObject b/*", "Deny PutObject b/*")}
 	play(t, []script{
 		{"removed before the objects", do(private, begin), "delete policy", ""},
 		{"stays removed", do(private, begin, finalPass, question), "", ""},
@@ -79,6 +91,8 @@ func TestGoingBackCarriesSettings(t *testing.T) {
 		{"admin of a cluster", do(private, inCluster, existing(fsm.ExistingConfigure), begin), "delete policy", ""},
 		{"old policy stops writes", do(private, destinationHas(stopped), changedRules(fsm.RulesRevert), begin), "delete policy", ""},
 		{"new policy stops writes", do(changedSinceSwitch(publicAll, stopped), begin, question), "delete policy", "*changed_rules=revert"},
+		{"both policies stop writes", do(bothStopWrites, begin, question), "delete policy", "*changed_rules=revert"},
+		{"both are reverted", do(bothStopWrites, changedRules(fsm.RulesRevert), finalPass), "delete policy, put policy", "*" + reverted + "*"},
 		{"private, and stops writes", do(changedSinceSwitch(publicAll, readOnly), changedRules(fsm.RulesRevert), finalPass),
 			"delete policy, put policy", "policy: copied: " + deniesWrites},
 	})
@@ -128,6 +142,9 @@ func TestGoingBackHasObstacles(t *testing.T) {
 		{"not installed by Brigade", do(foreign, begin), "", refused},
 		{"record without settings", do(private, recordOfSwitch(func(w *fsm.Writer) { w.Bucket = nil }), begin), "", refused},
 		{"record of 0.9.0", do(private, recordOfSwitch(func(w *fsm.Writer) { w.Bucket.Baselines = nil }), begin), "", refused},
+		{"second time", do(private, switchedAgain, begin), "", refused},
+		{"second time, tags", do(retagged, switchedAgain, ask), "", accept},
+		{"second time, made the same", do(retagged, switchedAgain, begin, destinationHas(tagsB), ask), "", "tags: same"},
 		{"another key", do(changedSinceSwitch(withKMS, document{withKMS.name, strings.Replace(withKMS.text, "kms", "kms:dsse", 1)}), ask),
 			"", accept},
 		{"Object Lock", do(changedSinceSwitch(without(lockable), lockable), ask), "", accept},
@@ -138,6 +155,7 @@ func TestGoingBackHasObstacles(t *testing.T) {
 			finalPass, question), "", "policy: not copied: " + leftbehind.Reason(leftbehind.CauseCoversRetained)},
 		{"unreadable", do(retagged, sourceFails(errDenied), ask), "", accept},
 		{"cluster", do(retagged, inCluster, ask), "", "asks for " + configure},
+		{"cluster, both stop writes", do(bothStopWrites, inCluster, ask), "", "asks for " + configure},
 		{"cluster, public", do(private, inCluster, begin), "", "error: *" + configure},
 		{"cluster, adopted earlier", do(retagged, inCluster, func(s *scene) { s.Job.Bucket = &fsm.Bucket{Adopted: true, CreatedBy: 1 << 62} },
 			ask), "", "asks for " + configure},

@@ -23,13 +23,15 @@ func (s *setup) entries() iter.Seq[*fsm.Writer] {
 }
 
 // inUse reports whether a cutover has declared it safe to switch to any part of the destination bucket.
-func (s *setup) inUse() bool {
+func (s *setup) inUse() bool { return s.protectedSince() != 0 }
+
+// protectedSince returns the time of the latest such cutover, or 0.
+func (s *setup) protectedSince() int64 {
+	since := max(s.Job.Guard.ProtectedSince(), s.Job.Cutover().Ready)
 	for w := range s.entries() {
-		if w.Protected != 0 {
-			return true
-		}
+		since = max(since, w.Protected)
 	}
-	return s.Job.Guard.ProtectedSince() != 0 || s.Job.Cutover().Ready != 0
+	return since
 }
 
 // inherit takes over the latest knowledge that other jobs have of the bucket. A job that fills only a
