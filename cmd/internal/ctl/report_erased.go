@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/erasure"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -50,7 +51,7 @@ func (a *app) reportErased(ctx context.Context, j *queriedJob) error {
 	return term.Flush(out, cmp.Or(err, missing.err()))
 }
 
-// destinationBuckets maps the source's buckets to the destination's.
+// destinationBuckets maps the source's buckets in the job's last pass to the destination's.
 func destinationBuckets(ctx context.Context, j *queriedJob) (map[string]string, error) {
 	names := map[string]string{}
 	for after := ""; ; {
@@ -59,7 +60,9 @@ func destinationBuckets(ctx context.Context, j *queriedJob) (map[string]string, 
 			return nil, err
 		}
 		for _, b := range page.Buckets {
-			names[b.Name] = b.Destination
+			if b.State != fsm.BucketVanished {
+				names[b.Name] = b.Destination
+			}
 		}
 		after = page.Next
 		if after == "" {

@@ -5,6 +5,7 @@ package erasure
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -95,6 +96,10 @@ func (s *Script) pathOf(key string) (path string, ok bool) {
 // End writes the rest of the script.
 func (s *Script) End() error {
 	text := fmt.Sprintf("\n# Versions to remove: %d\n", s.named)
+	if s.buckets != nil { // Earlier waves and vanished buckets are not part of that pass.
+		covered := slices.Sorted(maps.Values(s.buckets))
+		text += cmdline.Join(append([]string{"echo", "this script covers only the buckets of the last pass:"}, covered...)...) + "\n"
+	}
 	if s.unproven > 0 {
 		text += fmt.Sprintf("# Other versions that only the destination has: %d. They stay, because applications may\n"+
 			"# have written them or may need them. The job's records mark them as surplus.\n", s.unproven)
