@@ -22,6 +22,11 @@ func (a *advisor) bucketSettings() {
 			values[key] = assignment
 		}
 	}
+	if values["buckets.changed_rules"] == "buckets.changed_rules="+fsm.RulesIgnore {
+		a.add("a setting of a destination bucket could PUBLISH, EXPIRE OR LOCK the copies; "+
+			"correct it as the job's reason explains, and try again; if that may happen to the copies", values["buckets.changed_rules"])
+		delete(values, "buckets.changed_rules")
+	}
 	if len(values) > 0 {
 		a.add("a bucket cannot be configured, as the job's reason explains; to follow its advice", slices.Sorted(maps.Values(values))...)
 	}
