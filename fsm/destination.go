@@ -225,6 +225,8 @@ type Writer struct {
 	Relocated string `json:"relocated,omitempty" level:"6"`
 	// Copies holds all records of a finished job that expired while it had a neighbor, unless it is Disowned.
 	Copies []Segment `json:"copies,omitempty" level:"6"`
+	// Vanished is set if the source's bucket no longer existed when Protected was set.
+	Vanished bool `json:"vanished,omitempty" level:"6"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.

@@ -16,6 +16,7 @@ type SwitchVersions struct {
 	Only      Paths   `json:"only,omitempty" level:"6"`
 	Released  Paths   `json:"released,omitempty" level:"6"`
 	Waves     []Wave  `json:"waves,omitempty" level:"6"`
+	Vanished  bool    `json:"vanished,omitempty" level:"6"`
 }
 
 // SwitchedAt returns when a key of the job was switched, by the leader's clock, or 0 if it is not switched.
@@ -51,7 +52,7 @@ func (s *State) SwitchVersionsFor(job *Job) (all []SwitchVersions) {
 			w, f := &d.Writers[i], Filling{Prefix: d.At.Path[shared:], Within: own[shared:]}
 			if w.isReversedBy(job.Ends, &f) {
 				f.Records = s.Complete(*w).Filled
-				all = append(all, SwitchVersions{f, w.Protected, w.Only, w.Released, w.Waves})
+				all = append(all, SwitchVersions{f, w.Protected, w.Only, w.Released, w.Waves, w.Vanished})
 			}
 		}
 	}

@@ -19,7 +19,7 @@ const maxFilled = 1024
 // is 0, ends the protection of the job's destinations. From level 4, it leaves alone the buckets that
 // the job does not select now, and those of an earlier cutover.
 func (s *State) protect(root *Job, was, since int64) {
-	for _, job := range s.members(root) {
+	for _, job := range slices.Concat(s.members(root), s.goneChildren(root)) {
 		only, selection := s.scopeOf(job)
 		s.updateWriter(job, func(w *Writer) {
 			switch {
@@ -34,6 +34,7 @@ func (s *State) protect(root *Job, was, since int64) {
 				}
 				w.Protected, w.Attempted, w.Only, w.Selection = since, 0, only, selection
 				w.SourceInode = job.Ends.SourceInode
+				w.Vanished = s.level >= 6 && job.Child != nil && !job.Child.Listed()
 				w.Filled = slices.Concat(w.Filled, job.records())
 			case s.level < 4 || w.Protected == was:
 				w.endSwitch()

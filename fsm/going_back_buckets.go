@@ -2,6 +2,20 @@ package fsm
 
 import "slices"
 
+// goneChildren returns the children that Buckets.Gone names. A switch includes their copies, so that going
+// back does not restore the versions of a bucket that was erased.
+func (s *State) goneChildren(root *Job) (gone []*Job) {
+	if s.level < 6 || !root.IsMigration() || root.Buckets == nil {
+		return nil
+	}
+	for _, name := range root.Buckets.Gone {
+		if child := s.jobs[ChildID(root.ID, name)]; child != nil && child.Child.State == BucketUnselected {
+			gone = append(gone, child)
+		}
+	}
+	return gone
+}
+
 // noteDeletedBuckets adds to Buckets.Gone the buckets that a parent would take back, if its source still had
 // them. The destination keeps them. It is called when the pass ends, because only children that have run show
 // the servers, and only then has a local job loaded their records. The caller must own parent.
@@ -28,7 +42,7 @@ func (s *State) noteDeletedBuckets(parent *Job) {
 			Source:      Location{Server: located.Source.Server, Path: []byte(name + "/")},
 			Destination: Location{Server: located.Destination.Server, Path: []byte(selection.Target(name) + "/")},
 		}
-		if ReversedSwitch([]Destination{*d}, ends) != nil {
+		if w := ReversedSwitch([]Destination{*d}, ends); w != nil && !w.Vanished {
 			gone = append(gone, name)
 		}
 	}

@@ -49,9 +49,9 @@ func (p *protection) addReversed(keys map[uint64]filledKey, r *record.Record) {
 	if isSurplus && r.At.IsZero() { // Up to 0.9.0, the record does not show whether it precedes the switch.
 		return
 	}
-	k := filledKey{sourceID: e.SourceID, repeated: e.Cause == record.CauseRepeated}
+	k := filledKey{sourceID: e.SourceID, repeated: e.Cause == record.CauseRepeated, stored: e.DestinationTime.UnixNano()}
 	if isSurplus {
-		k.at, k.stored = r.At.UnixNano(), e.DestinationTime.UnixNano()
+		k.at = r.At.UnixNano()
 	}
 	keys[p.hash(r.RawKey()+entryName("new", e.DestinationID, r.ETag))] = k
 }
@@ -64,14 +64,14 @@ func (s *switchRecords) Find(ctx context.Context, src *store.Version, written ti
 			continue
 		}
 		err := sw.records.each(ctx, src.Key, entryName("new", src.ID, src.ETag), false, func(k filledKey) bool {
-			if k.sourceID != "" {
+			if k.sourceID != "" && !sw.Vanished {
 				found.Original = k.sourceID
 				return false
 			}
 			if !s.showsLack(k, src, written, at) {
 				return true
 			}
-			found.Lacked, found.Repeated = true, k.repeated
+			found.Lacked, found.Repeated = true, k.repeated && !sw.Vanished
 			return false
 		})
 		if err != nil {
@@ -84,7 +84,8 @@ func (s *switchRecords) Find(ctx context.Context, src *store.Version, written ti
 	return found, nil
 }
 
-// showsLack reports whether the record of a surplus entry shows that the old server lacked v at the switch.
+// showsLack reports whether the record of a surplus entry, or of an entry of a vanished bucket, shows that the
+// old server lacked v at the switch.
 func (s *switchRecords) showsLack(k filledKey, v *store.Version, written time.Time, switched int64) bool {
 	switch {
 	case k.at > switched: // A later pass also finds the applications' versions surplus.

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/output"
@@ -93,6 +94,34 @@ func (r *reversal) finish(code int, id, from, to string, assignments ...string) 
 	}
 	out, log := r.Run(code, append([]string{"ctl", "cutover", id, "--timeout", treetest.Patience.String()}, ending...)...)
 	return log + out
+}
+
+// firstPass copies everything without finishing the migration.
+func (r *reversal) firstPass() {
+	if r.node == nil {
+		r.Run(exitcode.OK, "migrate", r.oldURL, r.freshURL, "--yes")
+		return
+	}
+	r.Run(exitcode.OK, "ctl", "add", r.oldURL, r.freshURL, "--id", "forward", "--set=preset=migrate", "--yes")
+	r.node.Reaches("forward", fsm.Succeeded)
+	if r.gate != "" {
+		r.Run(exitcode.OK, "ctl", "edit", "forward", "--set=watch=true", "--yes")
+	}
+	r.jobs["forward"] = true
+}
+
+// eraseBucket deletes a bucket of the old server with all its versions.
+func (r *reversal) eraseBucket(bucket string) {
+	ctx := r.t.Context()
+	content, err := r.old.ReadBucket(ctx, bucket)
+	mustSucceed(r.t, err)
+	for key, versions := range content.Keys {
+		for _, v := range versions {
+			mustSucceed(r.t, r.old.Delete(ctx, bucket, key, v.ID))
+		}
+	}
+	_, err = r.old.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: &bucket})
+	mustSucceed(r.t, err)
 }
 
 func (r *reversal) forward() {
@@ -226,12 +255,37 @@ func TestGoingBackPublishesNothing(t *testing.T) {
 		r.makePrivate(r.fresh, "site")
 		r.put(r.fresh, "site", "private")
 		r.publish("site", "")
-		output.Contains(r.t, "the refusal", r.back(exitcode.Failed, r.consent()...), "make both the same")
+		output.Contains(r.t, "the refusal", r.back(exitcode.Failed, r.consent()...), "make both the same", "could PUBLISH")
 		if keys, err := r.old.List(r.t.Context(), "site"); err != nil || keys["private"] != nil {
 			r.t.Errorf("the public bucket has %v (%v), want it without the private object", keys, err)
 		}
 		r.makePrivate(r.old, "site")
 		r.back(exitcode.OK)
+	})
+}
+
+func TestGoingBackWithholdsAnErasedBucket(t *testing.T) {
+	forEachReversal(t, "", func(r *reversal) {
+		ctx, erased, later := r.t.Context(), "erased", "erased-later"
+		for _, bucket := range []string{erased, later} {
+			mustSucceed(r.t, r.old.CreateBucket(ctx, bucket, account.Enabled))
+			r.put(r.old, bucket, "key")
+		}
+		r.firstPass()
+		r.eraseBucket(erased)
+		r.forward()
+		r.eraseBucket(later)
+		output.Contains(r.t, "the refusal", r.back(exitcode.Failed), "may have been erased")
+
+		mustSucceed(r.t, r.fresh.Delete(ctx, erased, "key", ""))
+		r.back(exitcode.OK)
+		for bucket, want := range map[string]int{erased: 0, later: 1} {
+			content, err := r.old.ReadBucket(ctx, bucket)
+			mustSucceed(r.t, err)
+			if got := content.Keys["key"]; len(got) != want {
+				r.t.Errorf("the old server's bucket %s has the versions %v, want %d", bucket, got, want)
+			}
+		}
 	})
 }
 
