@@ -111,6 +111,7 @@ func TestGoingBackLeavesOtherSettings(t *testing.T) {
 		{"never arrived", do(rejected, run), "", "tags: destination only*"},
 		{"withdrawn after a rehearsal", do(preset, installed(publicAll), begin, writesFail(errDenied), finalPass, reverse, run), "", asToday},
 		{"not requested", do(private, unrequested, run), "", asToday},
+		{"the policy that stops writes is accepted", do(bothStopWrites, changedRules(fsm.RulesIgnore), run), "", "policy: same"},
 		{"no switch", do(private, recordOfSwitch(func(w *fsm.Writer) { w.Protected = 0 }), run), "", asToday},
 		{"no migration", do(private, func(s *scene) { s.Spec.Buckets.LateSettings = "" }, run), "", asToday},
 		{"after it has switched", do(private, switched, run), "", asToday},
