@@ -112,8 +112,10 @@ func (c *Check) foundDifferences() bool { return c != nil && c.Wrong+c.Extra > 0
 
 // passFailed reports whether the job's pass has ended with work left undone.
 func (j *Job) passFailed() bool {
-	// At level 0, a pass succeeds although it found nothing or objects kept changing.
-	incomplete := j.FoundNothing() || j.Counts.Failed+j.TasksLost+j.missedChanges() > 0
+	// At level 0, a pass succeeds although it found nothing or objects kept changing. A parent fails with any
+	// child that has missed a change, and its counts include those that are left to the watch.
+	missedChanges := !j.IsParent() && j.missedChanges() > 0
+	incomplete := j.FoundNothing() || j.Counts.Failed+j.TasksLost > 0 || missedChanges
 	return j.State == Failed || j.Rests() && incomplete
 }
 

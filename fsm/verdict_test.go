@@ -102,6 +102,16 @@ func TestChangingObjectsAreOutstandingUntilTheyAreQueued(t *testing.T) {
 	b.wantDoubts("p")
 }
 
+// A parent has the counts of its children, but only they know that the watch has those objects.
+func TestChangingObjectsOfAChildDoNotFailItsParent(t *testing.T) {
+	b := proving(t)
+	parent := clone(b.watchedPass(Counts{Changed: 1}, b.oneChange()...))
+	parent.Buckets, parent.Live = &Buckets{Succeeded: 1}, false
+	if got, want := parent.Verdict().Doubts, []Doubt{DoubtPending}; !slices.Equal(got, want) {
+		t.Errorf("Verdict() has the doubts %v, want %v", got, want)
+	}
+}
+
 func TestLateChangeWithdrawsSafeToSwitch(t *testing.T) {
 	b := proving(t)
 	b.must(b.cutover(StepStopped, true), b.cutover(StepDrained, false))
