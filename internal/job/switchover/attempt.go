@@ -156,6 +156,8 @@ func whyNotDrained(j *client.Job) error {
 			display.Plural(w.Backlog, "change had", "changes had"), display.Printable(w.SlowestKey))
 	case w.Backlog > 0:
 		return fmt.Errorf("%s yet to be applied", display.Plural(w.Backlog, "change had", "changes had"))
+	case j.Verdict != nil && len(j.Verdict.Reasons) > 0:
+		return errors.New("the two sides were not proven to be equal: " + display.Printable(j.Verdict.Reasons[0].Text))
 	}
 	return errors.New("the source had not confirmed that it had sent all events")
 }

@@ -37,6 +37,9 @@ func TestWhyNotDrained(t *testing.T) {
 		{"a slow key", func(s *scene) {
 			s.job.Watch.Backlog, s.job.Watch.SlowestKey = 2, "app/lease"
 		}, "2 changes had yet to be applied; the oldest is that of app/lease"},
+		{"a doubt", func(s *scene) {
+			s.job.Verdict = &client.Verdict{Reasons: []client.Doubt{{Text: "the pass has failed"}}}
+		}, "the two sides were not proven to be equal"},
 		{"nothing is known", nil, "the source had not confirmed that it had sent all events"},
 	})
 }
