@@ -11,7 +11,7 @@ type Conditions struct {
 	Replace Fact `json:"replace,omitempty" level:"6"` // If-Match
 }
 
-// Conclusive reports whether a probe has run, and has answered all its questions.
+// Conclusive reports whether a probe has run, and has a result for each condition.
 func (c Conditions) Conclusive() bool {
 	return c != Conditions{} && c.Create != FactUnknown && c.Replace != FactUnknown
 }

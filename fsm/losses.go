@@ -73,8 +73,10 @@ func (s *State) notePreserveEdit(old, job *Job) {
 	addsTags, addsRefresh := now.tags && !was.tags, now.refresh && !was.refresh
 	addsEncryption, addsRedirects := now.encryption && !was.encryption, now.redirects && !was.redirects
 	keepsACLs := now.acl && s.level >= aclLevel
+	addsACLs := keepsACLs && !was.acl
+	refreshesMore := addsRefresh || now.refresh && (addsEncryption || addsRedirects)
 	switch {
-	case addsTags, addsRefresh, keepsACLs && !was.acl, now.refresh && addsEncryption, now.refresh && addsRedirects:
+	case addsTags, addsACLs, refreshesMore:
 		job.PropertiesDue, job.RefreshesProperties = true, false
 	case !now.refresh && !now.tags && !keepsACLs:
 		job.PropertiesDue, job.RefreshesProperties = false, false

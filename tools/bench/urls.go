@@ -12,7 +12,7 @@ import (
 // urlConnections is the number of connections with which every program downloads a list of URLs.
 const urlConnections = "64"
 
-// writeURLList writes a file with an entry for each object, and returns its path. format has verbs for
+// writeURLList writes a file with an entry for each object, and returns its path. format has placeholders for
 // the URL and the key.
 func (t *trial) writeURLList(format string) (string, error) {
 	var list strings.Builder

@@ -21,7 +21,7 @@ const (
 	minioMetaMagic  = "XL2 "
 
 	maxFormatSize = 1 << 20 // in bytes; the file names every drive of a pool
-	maxFirstKeys  = 32      // the keys among which a metadata file is looked for
+	maxFirstKeys  = 32      // how many keys are searched for a metadata file
 )
 
 // isMinIOData reports whether the source of a migration is a directory in MinIO's internal format.
