@@ -31,6 +31,14 @@ func TestGuidesAreShort(t *testing.T) {
 	}
 }
 
+func TestGuidesAreFew(t *testing.T) {
+	const maxGuides = 27
+	guides := slices.DeleteFunc(manualPages(t, englishDocs), func(page string) bool { return !within(page, "guides") })
+	if len(guides) > maxGuides {
+		t.Errorf("the manual has %d guides, want at most %d; add a section to the guide for the same task", len(guides), maxGuides)
+	}
+}
+
 func TestManualIsShort(t *testing.T) {
 	const maxWords = 154_000 // 10% above the aim
 	words := 0
@@ -59,7 +67,7 @@ func TestManualIsWrittenForUsers(t *testing.T) {
 		},
 		{
 			"an older spelling", regexp.MustCompile(`\bbrigade import\b|--follow\b|--settle\b|--jobID\b`),
-			[]string{"reference", "guides/upgrade.md", "guides/from-ossimport.md", "guides/from-osstransfer.md"},
+			[]string{"reference", "guides/upgrade.md", "guides/from-ossimport-and-osstransfer.md"},
 		},
 	}
 	for _, page := range append(manualPages(t, englishDocs), "README.md") {

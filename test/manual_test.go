@@ -58,13 +58,28 @@ func TestChineseManualMatchesTheEnglishOne(t *testing.T) {
 	}
 }
 
-func TestIndexLinksToEveryPage(t *testing.T) {
-	for _, index := range []string{englishIndex, chineseIndex} {
-		text := prose(t, index)
+// The reference and the stores have indexes of their own, which keeps the manual's index short.
+func TestIndexesLinkToEveryPage(t *testing.T) {
+	for _, top := range []string{englishIndex, chineseIndex} {
 		for _, page := range manualPages(t, englishDocs) {
-			if !strings.Contains(text, "]("+page+")") {
-				t.Errorf("%s has no link to %s", index, page)
+			index, target := top, page
+			dir, name := filepath.Split(page)
+			if withinAny(page, "reference", "stores") && name != "README.md" {
+				index, target = filepath.Join(filepath.Dir(top), dir, "README.md"), name
 			}
+			if !strings.Contains(prose(t, index), "]("+target+")") {
+				t.Errorf("%s has no link to %s", index, target)
+			}
+		}
+	}
+}
+
+func TestIndexStartsWithFewPages(t *testing.T) {
+	const maxPages = 8
+	for _, index := range []string{englishIndex, chineseIndex} {
+		firstSection := strings.Split(prose(t, index), "\n## ")[1]
+		if got := len(link.FindAllString(firstSection, -1)); got == 0 || got > maxPages {
+			t.Errorf("the first section of %s has %d links, want 1 to %d", index, got, maxPages)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 # Example Prometheus configuration that scrapes the nodes of one cluster and loads the alert rules.
-# See docs/guides/monitoring.md.
+# See docs/guides/notifications.md.
 rule_files:
   - brigade.rules.yml
 
