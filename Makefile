@@ -48,7 +48,7 @@ tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CUR
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs manifest packages tutorial demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators lines balance liveness swarm soak watch planted mutate conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -74,10 +74,12 @@ packages: go-check $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS)) ## build t
 
 # Less garbage collection makes the compiler faster without changing its output. The standard library
 # is compiled while the dependencies are downloaded.
-demo: go-check ## copy Go's source tree with a local cluster while a node joins and the leader is killed
+tutorial: go-check ## build bin/brigade, and bin/demo, which has the servers for docs/getting-started.md
 	@echo "building brigade and the demo; the first build takes a few minutes"
 	@export GOGC=400 GOMEMLIMIT=1GiB; go build net/http & go list -deps ./cmd/brigade ./tools/demo >/dev/null; wait; \
 	  go build -ldflags='$(LDFLAGS)' -o bin/ ./cmd/brigade ./tools/demo
+
+demo: tutorial ## copy Go's source tree with a local cluster while a node joins and the leader is killed
 	@bin/demo -brigade $(BIN) -out demo-out
 
 # The build tags integration and nightly select the slower suites; see test/README.md. Compiling first

@@ -1,6 +1,8 @@
 // Command demo demonstrates a cluster. Three local nodes copy Go's source tree to an S3 server, a
-// fourth node joins, the leader is killed, and an independent client verifies the result. It is run
-// by make demo.
+// fourth node joins, the leader is killed, an independent client verifies the result, and the
+// cluster's email is shown. It is run by make demo.
+//
+// With -serve, it runs only its S3 server and its mail server, for docs/getting-started.md.
 package main
 
 import (
@@ -21,12 +23,23 @@ import (
 // killed leader keeps its share of the bandwidth until its lease expires.
 const lasts = 15 * time.Second
 
+// anyPort is the address of a free port on the loopback interface.
+const anyPort = "127.0.0.1:0"
+
 func main() {
 	binary := flag.String("brigade", "bin/brigade", "path of the brigade binary")
 	out := flag.String("out", "demo-out", "output directory, which is emptied first")
+	serveOnly := flag.Bool("serve", false, "run only the S3 server and the mail server, and print each email")
+	s3Address := flag.String("s3", "127.0.0.1:7070", "address of the S3 server for -serve")
+	smtpAddress := flag.String("smtp", "127.0.0.1:7025", "address of the mail server for -serve")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, *binary, *out)
+	var err error
+	if *serveOnly {
+		err = serve(ctx, *s3Address, *smtpAddress)
+	} else {
+		err = run(ctx, *binary, *out)
+	}
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "demo:", err)
@@ -49,7 +62,7 @@ func run(ctx context.Context, binary, out string) (err error) {
 	if err := emptyFolder(out); err != nil {
 		return err
 	}
-	server, err := serveS3()
+	server, err := serveS3(anyPort, 0)
 	if err != nil {
 		return err
 	}
@@ -59,6 +72,10 @@ func run(ctx context.Context, binary, out string) (err error) {
 		return err
 	}
 	d := &demo{binary: binary, out: out, source: source, files: files, server: server, began: time.Now()}
+	if d.mail, err = serveMail(anyPort, d.receive); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, d.mail.smtp.Close()) }()
 	defer d.stopAll()
 	return d.tell(ctx)
 }

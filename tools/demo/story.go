@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -30,8 +31,10 @@ type demo struct {
 	binary, out, source string
 	files               map[string]file
 	server              *s3Server
+	mail                *mailServer
 	nodes               []*node
 	began               time.Time
+	result              atomic.Pointer[email] // result is the email about the job's end, or nil.
 }
 
 func (d *demo) key() string { return filepath.Join(d.out, "cluster.key") }
@@ -47,7 +50,7 @@ func (d *demo) tell(ctx context.Context) error {
 	defer cancel()
 	fmt.Printf("\nThree local nodes will copy Go's source tree to an S3 server. The job is limited to %s,\n"+
 		"which leaves time to add a fourth node and kill the leader. Logs: %s\n\n", rate(d.cap()), d.out)
-	steps := []func(context.Context) error{d.openBucket, d.found, d.submit, d.watch, d.prove}
+	steps := []func(context.Context) error{d.openBucket, d.found, d.setUpEmail, d.submit, d.watch, d.prove, d.showEmail}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			if ctx.Err() != nil {
@@ -56,7 +59,7 @@ func (d *demo) tell(ctx context.Context) error {
 			return fmt.Errorf("%w\nthe nodes' logs are in %s", err, d.out)
 		}
 	}
-	fmt.Printf("\nNext, run %s copy -h, or read docs/guides/cluster-setup.md.\n", shorten(d.binary))
+	fmt.Printf("\nNext, run %s copy -h, or do all this yourself with docs/getting-started.md.\n", shorten(d.binary))
 	return nil
 }
 
@@ -108,6 +111,18 @@ func (d *demo) found(ctx context.Context) error {
 		return err
 	}
 	d.say(d.nameOf(m.Leader), "was elected leader")
+	return nil
+}
+
+// setUpEmail points the cluster at the demo's mail server.
+func (d *demo) setUpEmail(ctx context.Context) error {
+	err := d.ctl(ctx, d.nodes[0], nil, "set", "mail.host="+d.mail.Address.IP.String(),
+		fmt.Sprint("mail.port=", d.mail.Address.Port), "mail.security=none",
+		"mail.from=brigade@example.com", "mail.to=you@example.com")
+	if err != nil {
+		return err
+	}
+	d.say("mail", "will go to an in-process server at %s", d.mail.Address)
 	return nil
 }
 
@@ -256,6 +271,25 @@ func (d *demo) prove(ctx context.Context) error {
 		return err
 	}
 	d.say("check", "listed %s objects with the AWS SDK; every size and MD5 matches the source", humanize.Comma(int64(len(d.files))))
+	return nil
+}
+
+// receive keeps the email that reports the job's success.
+func (d *demo) receive(message email) {
+	if strings.Contains(message.subject, jobID+" succeeded") {
+		d.result.Store(&message)
+	}
+}
+
+// showEmail waits for the email about the job, and prints it.
+func (d *demo) showEmail(ctx context.Context) error {
+	if err := d.until(ctx, "the email", func() bool { return d.result.Load() != nil }); err != nil {
+		return err
+	}
+	d.say("mail", "the new leader sent this email:\n")
+	for line := range strings.Lines(d.result.Load().String()) {
+		fmt.Print("    ", line)
+	}
 	return nil
 }
 
