@@ -88,7 +88,7 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 			return "", errors.New("the cutover was aborted, or the job was restarted; do not switch")
 		case reached(c):
 			return "", nil
-		case c.Stage == client.CutoverComparing && (failedPasses(j) > failures || failedSince(j, before)):
+		case co.comparisonFailed(before, failures):
 			return "", comparisonError(j)
 		case finalStep(j) == migration.Blocked:
 			return "", blockedError(j)
@@ -102,6 +102,16 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 		}
 		return cutoverObstacle(j), nil
 	})
+}
+
+// comparisonFailed reports whether a watching job's comparison has failed since the status before, or
+// since it had the given number of failed passes. Any other job becomes blocked if its last pass fails.
+// Its state alone would also show the failure of a pass that was running when writes stopped.
+func (co *cutover) comparisonFailed(before *client.Job, failures int) bool {
+	if co.unwatched || co.job.Watch.Stage() != client.CutoverComparing {
+		return false
+	}
+	return failedPasses(co.job) > failures || failedSince(co.job, before)
 }
 
 func finalStep(j *client.Job) migration.Step {

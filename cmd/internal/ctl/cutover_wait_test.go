@@ -62,3 +62,24 @@ func TestCutoverWithoutEventsIgnoresTheGap(t *testing.T) {
 		t.Errorf("lagObstacle(polling job) = %q, want none", got)
 	}
 }
+
+func TestCutoverOutlastsAFailedPassBeforeTheLastOne(t *testing.T) {
+	t.Parallel()
+	comparing := &client.Cutover{Stage: client.CutoverComparing}
+	for name, c := range map[string]struct {
+		job  client.Job
+		want bool
+	}{
+		"watching":     {client.Job{State: fsm.Failed, Watch: &client.Watch{Cutover: comparing}}, true},
+		"draining":     {client.Job{State: fsm.Failed, Watch: &client.Watch{Cutover: &client.Cutover{Stage: client.CutoverDraining}}}, false},
+		"not watching": {client.Job{State: fsm.Failed, Final: &client.Final{Step: "pass", Cutover: comparing}}, false},
+	} {
+		co := &cutover{}
+		if err := co.setStatus(&c.job); err != nil {
+			t.Fatal(err)
+		}
+		if got := co.comparisonFailed(&client.Job{State: fsm.Running}, 0); got != c.want {
+			t.Errorf("comparisonFailed(%s job whose pass has failed) = %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -140,14 +140,6 @@ func (r *reversal) back(code int, assignments ...string) string {
 	return out
 }
 
-// wantRemedy checks the remedy in the output of a failed pass. ctl cutover may point to the job's errors instead.
-func (r *reversal) wantRemedy(out, text string) {
-	r.t.Helper()
-	if r.node == nil || !strings.Contains(out, "see brigade ctl errors back") {
-		output.Contains(r.t, "the refusal", out, text)
-	}
-}
-
 // consent returns the assignments without which the job may not change the old buckets.
 func (r *reversal) consent() []string {
 	if r.node == nil {
@@ -263,9 +255,7 @@ func TestGoingBackPublishesNothing(t *testing.T) {
 		r.makePrivate(r.fresh, "site")
 		r.put(r.fresh, "site", "private")
 		r.publish("site", "")
-		refusal := r.back(exitcode.Failed, r.consent()...)
-		output.Contains(r.t, "the refusal", refusal, "make both the same")
-		r.wantRemedy(refusal, "could PUBLISH")
+		output.Contains(r.t, "the refusal", r.back(exitcode.Failed, r.consent()...), "make both the same", "could PUBLISH")
 		if keys, err := r.old.List(r.t.Context(), "site"); err != nil || keys["private"] != nil {
 			r.t.Errorf("the public bucket has %v (%v), want it without the private object", keys, err)
 		}
@@ -285,7 +275,7 @@ func TestGoingBackWithholdsAnErasedBucket(t *testing.T) {
 		r.eraseBucket(erased)
 		r.forward()
 		r.eraseBucket(later)
-		r.wantRemedy(r.back(exitcode.Failed), "may have been erased")
+		output.Contains(r.t, "the refusal", r.back(exitcode.Failed), "may have been erased")
 
 		mustSucceed(r.t, r.fresh.Delete(ctx, erased, "key", ""))
 		r.back(exitcode.OK)
