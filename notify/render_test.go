@@ -408,7 +408,7 @@ func TestBytesOfAnUnfinishedPass(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for size, want := range map[int64]string{5000: "listed so far 5 Bytes 5.0 kB Job", 0: "listed so far 5 Job"} {
+	for size, want := range map[int64]string{5000: "listed so far 5 bytes 5.0 kB Job", 0: "listed so far 5 Job"} {
 		j := &Job{ID: "j", Counts: tally.Counts{Listed: 5, BytesListed: size}}
 		m, err := r.Render([]Notice{{Kind: JobStalled, Job: j}})
 		if err != nil {
