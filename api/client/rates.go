@@ -56,7 +56,7 @@ type EndpointSeries struct {
 type Unheard struct {
 	ID     string `json:"id"`
 	Name   string `json:"name,omitempty"` // The node's display name.
-	State  string `json:"state"`          // One of alive, suspect, dead or left.
+	State  string `json:"state"`          // One of alive, suspect, stopped, dead or left.
 	Reason string `json:"reason,omitempty"`
 }
 

@@ -168,6 +168,9 @@ func (h *History) callPeers(ctx context.Context, c *peers.Cluster, call countsRe
 		}
 		calls.Go(func() {
 			u := client.Unheard{ID: member.ID, Name: c.Names.Display(member.ID), State: peers.StateOf(member)}
+			if u.State == client.Dead && member.Stopped {
+				u.State = client.Stopped
+			}
 			var a countsResponse
 			var err error
 			if u.State == client.Alive {
