@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,8 +18,8 @@ import (
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
 
-// The workloads in this file read from a NAS, which package slowfs simulates. Only Brigade and
-// rclone run them.
+// The workloads in this file read from a NAS, which package slowfs simulates. Brigade and
+// rclone run them all, and juicefs and mc run the first copy.
 
 const (
 	nasDelay    = 10 * time.Millisecond
@@ -47,9 +48,9 @@ var nasRows = []nasRow{
 
 func nasWorkloads(scale int) (all []workload) {
 	routes := map[operation]results.Text{
-		nasRerunning: text("Unchanged rerun from a NAS to a disk", "从 NAS 到磁盘的无变更重新运行"),
-		nasCopying:   text("First copy within a NAS", "NAS 内的首次复制"),
-		nasFinishing: text("Finish an unchanged migration within a NAS", "完成 NAS 内没有变更的迁移"),
+		nasRerunning: text("Unchanged rerun from a simulated NAS to a disk", "从模拟 NAS 到磁盘的无变更重新运行"),
+		nasCopying:   text("First copy within a simulated NAS", "模拟 NAS 内的首次复制"),
+		nasFinishing: text("Finish an unchanged migration within a simulated NAS", "完成模拟 NAS 内没有变更的迁移"),
 	}
 	for _, row := range nasRows {
 		count := row.dirs * row.files / scale
@@ -62,7 +63,8 @@ func nasWorkloads(scale int) (all []workload) {
 		all = append(all, workload{
 			Workload: &results.Workload{
 				ID: row.id, Route: routes[row.operation], Data: data, NAS: true, MaxCalls: row.maxCalls,
-				Targets: []results.Target{{Program: results.Rclone, Speed: row.speed}},
+				Headline: row.operation == nasCopying,
+				Targets:  []results.Target{{Program: results.Rclone, Speed: row.speed}},
 			},
 			operation: row.operation, from: slowDisk, latency: nasDelay,
 			shape: shape{count: count, size: nasFileSize, perDir: row.files, plus: row.plus},
@@ -127,6 +129,10 @@ func (t *trial) nasCommands(from, to string) (earlier [][]string, measured []str
 		return append([]string{t.program.path, verb, from, to}, flags...)
 	}
 	switch {
+	case t.program.name == results.JuiceFS:
+		return nil, slices.Concat([]string{t.program.path}, juicefsSync(), []string{from + "/", to + "/"})
+	case t.program.name == results.MC:
+		return nil, []string{t.program.path, "--quiet", "mirror", from, to}
 	case t.operation == nasCopying:
 		return nil, line("copy")
 	case t.operation == nasRerunning:

@@ -52,6 +52,9 @@ func (p program) supports(w workload) bool {
 	if w.operation == downloading {
 		return p.isBrigade() || p.name == results.Aria2
 	}
+	if w.operation == nasCopying {
+		return p.isBrigade() || slices.Contains([]string{results.Rclone, results.JuiceFS, results.MC}, p.name)
+	}
 	if w.isNightly() || w.NAS {
 		return p.isBrigade() || p.name == results.Rclone
 	}
@@ -232,11 +235,16 @@ func rcloneCommand(t *trial) (command, error) {
 	return t.invoke(env, args...)
 }
 
-// juicefsCommand returns a juicefs sync command. Its profiling port is turned off, and its metrics,
-// which cannot be turned off, get a free loopback port. The scheme minio selects HTTP, and the
-// scheme s3 selects HTTPS.
+// juicefsSync returns the arguments with which every juicefs command begins. Its profiling port is
+// turned off, and its metrics, which cannot be turned off, get a free loopback port.
+func juicefsSync() []string {
+	return []string{"sync", "--no-agent", "--metrics", "127.0.0.1:0", "--threads", "64"}
+}
+
+// juicefsCommand returns a juicefs sync command. The scheme minio selects HTTP, and the scheme s3
+// selects HTTPS.
 func juicefsCommand(t *trial) (command, error) {
-	args := []string{"sync", "--no-agent", "--metrics", "127.0.0.1:0", "--threads", "64"}
+	args := juicefsSync()
 	if t.program.name == results.JuiceFSCheck {
 		args = append(args, "--check-new")
 	}
