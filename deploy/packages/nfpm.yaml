@@ -28,6 +28,8 @@ contents:
   - {src: "deploy/oldtools/*", dst: /usr/share/brigade/oldtools/, file_info: {mode: 0755}}
   - {src: "deploy/haproxy/haproxy-switch*", dst: /usr/share/brigade/haproxy/, file_info: {mode: 0755}}
   - {src: "deploy/haproxy/*.*", dst: /usr/share/brigade/haproxy/, file_info: {mode: 0644}}
+  - {src: README.md, dst: /usr/share/doc/brigade/README.md, file_info: {mode: 0644}}
+  - {src: CHANGELOG.md, dst: /usr/share/doc/brigade/CHANGELOG.md, file_info: {mode: 0644}}
   - {src: docs/, dst: /usr/share/doc/brigade/docs, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/brigade/copyright, file_info: {mode: 0644}}
 scripts:

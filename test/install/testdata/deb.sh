@@ -11,6 +11,7 @@ export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 fail() { echo "$*" >&2; cat /node.log >&2 || true; exit 1; }
 rm -f /var/lib/man-db/auto-update # Otherwise dpkg has all manual pages indexed twice, which takes seconds.
 dpkg --path-include '/usr/share/doc/*' --install /brigade.deb # Slim container images exclude that directory.
+test -s /usr/share/doc/brigade/README.md || fail "no README"
 test -s /usr/share/doc/brigade/docs/reference/nodes.md || fail "no manual"
 test -s /usr/share/man/man1/brigade-import.1.gz || test -s /usr/share/man/man1/brigade-import.1 || fail "no manual page"
 test -x /usr/share/brigade/haproxy/haproxy-switch -a -s /usr/share/brigade/haproxy/brigade-gate.lua || fail "no gate for HAProxy"
