@@ -4,8 +4,8 @@ package e2e_test
 
 import (
 	"bufio"
-	"bytes"
 	"context"
+	"crypto/md5"
 	"fmt"
 	"io"
 	"net"
@@ -20,20 +20,25 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/ports"
-	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// tutorialS3Address is the address of the S3 server in the tutorial. The test substitutes a free port.
-const tutorialS3Address = "127.0.0.1:7070"
+// The ports of the demo's servers in the tutorial. The test substitutes free ones, as for the nodes.
+const (
+	tutorialS3Port   = "7070"
+	tutorialSMTPPort = "7025"
+)
 
-// tutorialDeleteAge is an age at which sync no longer protects an object as recently written. It
-// allows for the server reporting both its clock and the object's time in whole seconds.
-const tutorialDeleteAge = 3 * time.Second
+// tutorialWait limits each wait for a server or the cluster.
+const tutorialWait = 5 * time.Minute
 
 // tutorialBlock is a shell block of the tutorial and the sample output that follows it, if any.
 type tutorialBlock struct{ script, output string }
@@ -60,8 +65,8 @@ func readTutorial(t *testing.T, page string) []tutorialBlock {
 }
 
 // TestTutorial runs the commands of the tutorial in one shell, as a reader would, and checks the
-// exit codes, output and files that the page promises. Both languages must have identical blocks,
-// so one run covers both.
+// output and the copies that the page promises. Both languages must have identical blocks, so one
+// run covers both. The test builds the programs itself instead of running the first block.
 func TestTutorial(t *testing.T) {
 	busy.Parallel(t)
 	blocks := readTutorial(t, "getting-started.md")
@@ -70,29 +75,17 @@ func TestTutorial(t *testing.T) {
 	}
 	sh := startTutorialShell(t)
 	steps := tutorialSteps(t, sh)
-	if len(blocks) != 1+len(steps) {
-		t.Fatalf("the tutorial has %d shell blocks, want the installation and %d steps", len(blocks), len(steps))
+	if len(blocks) != 1+len(steps) || !strings.HasPrefix(blocks[0].script, "make tutorial") {
+		t.Fatalf("the tutorial has the shell blocks %q, want the build and %d steps", blocks, len(steps))
 	}
-	checkTutorialInstallation(t, blocks[0].script)
-
 	for i, step := range steps {
 		block := blocks[i+1]
 		if !strings.Contains(block.script, step.command) {
 			t.Fatalf("step %d does not contain %q:\n%s", i+1, step.command, block.script)
 		}
-		script := block.script
-		if block.output != "" {
-			script = onTerminal + script + "unset -f brigade\n"
-		}
-		code, output := sh.run(t, script, step.during)
-		if code != step.code {
-			t.Fatalf("%s\nexit code %d, want %d; output:\n%s", block.script, code, step.code, output)
-		}
-		if !endsWithSample(output, block.output) {
-			t.Errorf("%s\nprinted\n%s\nwant it to end with\n%s", block.script, output, block.output)
-		}
+		screen := sh.follow(t, block, step.repeat)
 		if step.after != nil {
-			step.after(output)
+			step.after(screen)
 		}
 	}
 }
@@ -100,63 +93,44 @@ func TestTutorial(t *testing.T) {
 // tutorialStep describes what the reader does and sees for one shell block.
 type tutorialStep struct {
 	command string              // text that identifies the block
-	code    int                 // exit code of the block's last failing command, or 0
-	during  func()              // runs while the block is running; may be nil
-	after   func(output string) // runs when the block has finished; may be nil
+	repeat  bool                // the block only reads, and the reader repeats it until it shows the sample
+	after   func(screen string) // runs when the block has finished; may be nil
 }
 
-// tutorialSteps returns a step for each block after the installation.
+// tutorialSteps returns a step for each block after the build.
 func tutorialSteps(t *testing.T, sh *tutorialShell) []tutorialStep {
 	t.Helper()
-	dir := filepath.Join(sh.home, "brigade-tutorial")
-	photos := func(path string) []string {
-		files, _ := filepath.Glob(filepath.Join(dir, path, "20*", "*.jpg"))
-		return files
-	}
-	wantCopies := func(path string, want int) func(string) {
+	awaitWork := func(nodes ...string) func(string) {
 		return func(string) {
-			checkTutorialCopies(t, photos(path), filepath.Join(dir, "photos"), want)
+			for _, node := range nodes {
+				sh.follow(t, tutorialBlock{"brigade ctl status --machine\n", node + " … photos\n"}, true)
+			}
 		}
 	}
+	wantText := func(texts ...string) func(string) {
+		return func(screen string) { output.Contains(t, "the output", screen, texts...) }
+	}
 	return []tutorialStep{
-		{command: "versitygw", after: func(string) { sh.waitFor(t, "the S3 server", sh.serverListens) }},
-		{command: "BUCKET="},
-		{command: "--dry-run", after: wantCopies("s3/photos", 0)},
-		{command: "--bandwidth", code: 130, during: func() {
-			sh.waitFor(t, "the first object", func() bool { return len(photos("s3/photos")) > 0 })
-			sh.interrupt(t)
-		}},
-		{command: "brigade copy", after: func(output string) {
-			wantCopies("s3/photos", 200)(output)
-			if !regexp.MustCompile(`copied +200 `).MatchString(output) {
-				t.Errorf("the resumed copy printed\n%s\nwant the totals of both runs", output)
+		{command: "demo -serve", after: func(string) { sh.awaitListener(t, tutorialSMTPPort) }},
+		{command: "start_node 3"},
+		{command: "status --machine", repeat: true},
+		{command: "mail test", after: wantText("accepted by")},
+		{command: "ctl add"},
+		{command: "ctl status", repeat: true, after: awaitWork("n1", "n2", "n3")},
+		{command: "start_node 4", after: awaitWork("n4")},
+		{command: "node stop"},
+		{command: "status --machine", repeat: true},
+		{command: "ctl pause", after: wantText("photos is paused", "photos is running")},
+		{command: "--watch", after: func(screen string) {
+			sh.checkCopies(t, 2000)
+			if strings.Contains(screen, "n2 (dead)") {
+				t.Errorf("ctl status printed\n%s\nwant the stopped node not to be called dead", screen)
 			}
 		}},
-		{command: "new.jpg", after: wantCopies("s3/photos", 201)},
-		{command: "conv=notrunc"},
-		{command: "brigade check", code: 4},
-		{command: "--repair", after: wantCopies("s3/photos", 201)},
-		{command: "brigade check", after: func(string) {
-			sh.waitFor(t, "the new photo to be old enough to delete", func() bool {
-				info, err := os.Stat(filepath.Join(dir, "s3/photos/2026/new.jpg"))
-				return err == nil && time.Since(info.ModTime()) > tutorialDeleteAge
-			})
-		}},
-		{command: "brigade sync", after: wantCopies("s3/photos", 200)},
-		{command: "archive.yaml", after: wantCopies("s3/archive", 100)},
-		{command: "node start", after: func(string) {
-			sh.waitFor(t, "the node", func() bool {
-				code, _ := sh.run(t, "brigade ctl status", nil)
-				return code == 0
-			})
-		}},
-		{command: "ctl add", after: wantCopies("downloaded", 200)},
-		{command: "verify-report"},
-		{command: "ctl open", after: func(output string) {
-			if !strings.Contains(output, "http://127.0.0.1:") {
-				t.Errorf("ctl open printed %q, want a link to the node", output)
-			}
-		}},
+		{command: "cat mail.txt", repeat: true, after: wantText("Subject: Test notification")},
+		{command: "verify-report", after: wantText("it was copied", "photos.html is intact")},
+		{command: "ctl open", after: wantText("http://127.0.0.1:7160/")},
+		{command: "ctl run", after: func(string) { sh.checkCopies(t, 2001) }},
 		{command: "rm -r", after: func(string) {
 			if left, err := os.ReadDir(sh.home); err != nil || len(left) > 0 {
 				t.Errorf("the home directory contains %v after the cleanup (error: %v), want nothing", left, err)
@@ -165,78 +139,52 @@ func tutorialSteps(t *testing.T, sh *tutorialShell) []tutorialStep {
 	}
 }
 
-// checkTutorialInstallation checks that the tutorial installs the version of versitygw that the
-// tests use. The test does not run the installation block.
-func checkTutorialInstallation(t *testing.T, script string) {
-	t.Helper()
-	mod, err := os.ReadFile(filepath.Join("..", "tools", "go.mod"))
-	if err != nil {
-		t.Fatal(err)
+// onTerminal defines a shell function that runs brigade on a wide pseudoterminal.
+const onTerminal = `brigade() { SHELL=$BASH script -qec "stty cols 200; brigade ${*@Q}" /dev/null; }` + "\n"
+
+// tutorialVariation matches what differs between runs: spacing, the node that leads, and progress.
+var tutorialVariation = regexp.MustCompile(` +(leader|voter) +| +\d+%, .* left +| +`)
+
+// showsSample reports whether the sample's lines are on the screen, one after another. An ellipsis
+// in the sample stands for any text within a line.
+func showsSample(screen, sample string) bool {
+	normalize := func(text string) string {
+		return tutorialVariation.ReplaceAllStringFunc(text, func(match string) string {
+			if strings.TrimSpace(match) == "" {
+				return " "
+			}
+			return " _ "
+		})
 	}
-	version := regexp.MustCompile(`versity/versitygw (v\S+)`).FindSubmatch(mod)
-	if version == nil || !strings.Contains(script, "/cmd/versitygw@"+string(version[1])+"\n") {
-		t.Errorf("the tutorial installs\n%s\nwant the version in test/tools/go.mod: %q", script, version)
-	}
+	pattern := strings.ReplaceAll(regexp.QuoteMeta(normalize(sample)), "…", ".*")
+	return regexp.MustCompile("(?m)^" + pattern).MatchString(normalize(screen))
 }
 
-// checkTutorialCopies checks the number of copies, and that each one equals its original.
-func checkTutorialCopies(t *testing.T, copies []string, originals string, want int) {
-	t.Helper()
-	if len(copies) != want {
-		t.Fatalf("found %d copies, want %d", len(copies), want)
-	}
-	for _, path := range copies {
-		got, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		original, err := os.ReadFile(filepath.Join(originals, filepath.Base(filepath.Dir(path)), filepath.Base(path)))
-		if err != nil || !bytes.Equal(got, original) {
-			t.Fatalf("%s differs from its original (error: %v)", path, err)
-		}
-	}
-}
-
-// onTerminal defines a shell function that runs brigade on a pseudoterminal.
-const onTerminal = `brigade() { SHELL=$BASH script -qec "brigade ${*@Q}" /dev/null; }` + "\n"
-
-// idsAndDurations also matches the offset of the damage, which depends on the random content.
-var idsAndDurations = regexp.MustCompile(`(?m)import-[0-9a-f]{12}| in \d[\d.mµ]*s$|offset \d$`)
-
-// endsWithSample reports whether a terminal's output ends with the sample, apart from job IDs and
-// durations. In the sample, a line with only an ellipsis stands for any indented lines.
-func endsWithSample(written, sample string) bool {
-	screen := idsAndDurations.ReplaceAllString(output.Screen(written), "_")
-	pattern := regexp.QuoteMeta(idsAndDurations.ReplaceAllString(sample, "_"))
-	return regexp.MustCompile(strings.ReplaceAll(pattern, "  …\n", `(  .*\n)+`) + "$").MatchString(screen)
-}
-
-// tutorialShell is a bash process with an empty home directory, and with brigade and versitygw on
-// its PATH.
+// tutorialShell is a bash process with an empty home directory, and with brigade and demo on its
+// PATH.
 type tutorialShell struct {
-	home      string
-	scratch   string // holds the programs, and the script and output of the current block
-	s3Address string
-	deadline  time.Time
-	stdin     io.Writer
-	codes     *bufio.Reader // yields one exit code per block
+	home    string
+	scratch string            // holds the programs, and the script and output of the current block
+	ports   map[string]string // the free port for each port of the tutorial
+	stdin   io.Writer
+	codes   *bufio.Reader // yields one exit code per block
 }
 
 func startTutorialShell(t *testing.T) *tutorialShell {
 	t.Helper()
 	needs.Tool(t, "script", "bsdutils")
 	bash := needs.Tool(t, "bash", "bash")
+	sh := &tutorialShell{home: diskDir(t), scratch: diskDir(t)}
+	sh.install(t)
+	portVariables := sh.reservePorts(t)
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	t.Cleanup(cancel)
-	sh := &tutorialShell{home: diskDir(t), scratch: diskDir(t), s3Address: "127.0.0.1:" + tutorialPort(t)}
-	sh.deadline, _ = ctx.Deadline()
-	sh.install(t)
 
 	cmd := exec.CommandContext(ctx, bash, "--norc")
 	cmd.Dir = sh.home
-	cmd.Env = append(binary.Environment(), "HOME="+sh.home, "PATH="+sh.scratch+":"+os.Getenv("PATH"),
-		"BRIGADE_HTTP=127.0.0.1:"+tutorialPort(t), "BRIGADE_PEER_PORT="+tutorialPort(t), "BRIGADE_GOSSIP_PORT="+tutorialPort(t))
-	// Killing the process group also stops the server and the node if the test fails early.
+	cmd.Env = slices.Concat(binary.Environment(), portVariables,
+		[]string{"HOME=" + sh.home, "PATH=" + sh.scratch + ":" + os.Getenv("PATH")})
+	// Killing the process group also stops the servers and the nodes if the test fails early.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	stdin, err := cmd.StdinPipe()
@@ -258,86 +206,134 @@ func startTutorialShell(t *testing.T) *tutorialShell {
 	return sh
 }
 
-func tutorialPort(t *testing.T) string {
+// reservePorts chooses the free ports. It returns an environment variable for each, such as
+// PORT_7160, because the tutorial computes the ports of a node from its number.
+func (sh *tutorialShell) reservePorts(t *testing.T) (variables []string) {
 	t.Helper()
-	port, err := ports.Reserve()
-	if err != nil {
-		t.Fatal(err)
+	names := []string{tutorialS3Port, tutorialSMTPPort}
+	for _, node := range []string{"1", "2", "3", "4"} {
+		names = append(names, "7"+node+"60", "7"+node+"61", "7"+node+"62")
 	}
-	return strconv.Itoa(port)
-}
-
-// install links the two programs into the scratch directory.
-func (sh *tutorialShell) install(t *testing.T) {
-	t.Helper()
-	for name, target := range map[string]string{"brigade": shared.binary, "versitygw": servers.FindVersityGW(t)} {
-		target, err := filepath.Abs(target)
+	sh.ports = map[string]string{}
+	for _, name := range names {
+		port, err := ports.Reserve()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Symlink(target, filepath.Join(sh.scratch, name)); err != nil {
-			t.Fatal(err)
+		sh.ports[name] = strconv.Itoa(port)
+		variables = append(variables, "PORT_"+name+"="+sh.ports[name])
+	}
+	return variables
+}
+
+// install puts the two programs into the scratch directory.
+func (sh *tutorialShell) install(t *testing.T) {
+	t.Helper()
+	program, err := filepath.Abs(shared.binary)
+	if err == nil {
+		err = os.Symlink(program, filepath.Join(sh.scratch, "brigade"))
+	}
+	if err == nil {
+		_, err = binary.Build("tools/demo", filepath.Join(sh.scratch, "demo"))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// follow runs a block, which must succeed and show its sample, and returns what the reader sees. With
+// repeat, it runs the block until it does.
+func (sh *tutorialShell) follow(t *testing.T, block tutorialBlock, repeat bool) string {
+	t.Helper()
+	script := block.script
+	if block.output != "" {
+		script = onTerminal + script + "unset -f brigade\n"
+	}
+	tick := time.NewTicker(250 * time.Millisecond)
+	defer tick.Stop()
+	for began := time.Now(); ; <-tick.C {
+		code, screen := sh.run(t, script)
+		if code == 0 && showsSample(screen, block.output) {
+			return screen
+		}
+		if !repeat || time.Since(began) > tutorialWait {
+			t.Fatalf("%s\nexited with %d and printed\n%s\nwant 0 and\n%s", block.script, code, screen, block.output)
 		}
 	}
 }
 
-// run executes a block and returns the exit code of its last failing command, or 0, and its output.
-// If during is not nil, the block must be a single command, which during may interrupt.
-func (sh *tutorialShell) run(t *testing.T, script string, during func()) (code int, output string) {
+// tutorialPort matches a port in a command of the tutorial, such as 7070 or 7${1}60.
+var tutorialPort = regexp.MustCompile(`\b7(\d|\$\{1\})\d\d\b`)
+
+// redrawing matches the escape sequences with which ctl status --watch redraws the screen.
+var redrawing = regexp.MustCompile(`\x1b\[\d?[HJK]`)
+
+// run executes a block. It returns the exit code of its last failing command, or 0, and its output
+// with the tutorial's ports.
+func (sh *tutorialShell) run(t *testing.T, script string) (code int, screen string) {
 	t.Helper()
-	script = strings.ReplaceAll(script, tutorialS3Address, sh.s3Address)
-	if during != nil {
-		script = fmt.Sprintf("(echo $BASHPID > %q; exec %s)", filepath.Join(sh.scratch, "pid"), script)
-	}
+	script = tutorialPort.ReplaceAllString(script, "$$(printenv PORT_$0)")
 	scriptFile, outputFile := filepath.Join(sh.scratch, "script"), filepath.Join(sh.scratch, "output")
 	if err := os.WriteFile(scriptFile, []byte(script), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const command = "code=0; trap 'code=$?' ERR; source %q < /dev/null > %q 2>&1; echo $code\n"
+	// The servers keep the output of their block open, so each block gets a new file.
+	const command = "code=0; trap 'code=$?' ERR; rm -f %[2]q; source %[1]q < /dev/null > %[2]q 2>&1; echo $code\n"
 	if _, err := fmt.Fprintf(sh.stdin, command, scriptFile, outputFile); err != nil {
 		t.Fatal(err)
-	}
-	if during != nil {
-		during()
 	}
 	_, scanErr := fmt.Fscanln(sh.codes, &code)
 	text, err := os.ReadFile(outputFile)
 	if scanErr != nil || err != nil {
 		t.Fatalf("%s\ndid not finish: %v, %v; output:\n%s", script, scanErr, err, text)
 	}
-	return code, string(text)
+	screen = output.Screen(redrawing.ReplaceAllString(string(text), ""))
+	for name, port := range sh.ports {
+		screen = strings.ReplaceAll(screen, "127.0.0.1:"+port, "127.0.0.1:"+name)
+	}
+	return code, screen
 }
 
-// interrupt sends SIGINT to the running command, as Ctrl-C would.
-func (sh *tutorialShell) interrupt(t *testing.T) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(sh.scratch, "pid"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := syscall.Kill(pid, syscall.SIGINT); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (sh *tutorialShell) serverListens() bool {
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(context.Background(), "tcp", sh.s3Address)
-	return err == nil && conn.Close() == nil
-}
-
-// waitFor polls until ready returns true, and fails the test at the shell's deadline.
-func (sh *tutorialShell) waitFor(t *testing.T, name string, ready func() bool) {
+// awaitListener waits until a server listens on a port of the tutorial.
+func (sh *tutorialShell) awaitListener(t *testing.T, port string) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
-	for !ready() {
-		if now := <-tick.C; now.After(sh.deadline) {
-			t.Fatalf("timed out waiting for %s", name)
+	for began := time.Now(); ; <-tick.C {
+		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", "127.0.0.1:"+sh.ports[port])
+		if err == nil {
+			conn.Close()
+			return
 		}
+		if time.Since(began) > tutorialWait {
+			t.Fatalf("no server listens on the tutorial's port %s: %v", port, err)
+		}
+	}
+}
+
+// checkCopies checks the number of objects in the bucket, and that each has the MD5 of its original.
+func (sh *tutorialShell) checkCopies(t *testing.T, want int) {
+	t.Helper()
+	client := s3.New(s3.Options{
+		BaseEndpoint: new("http://127.0.0.1:" + sh.ports[tutorialS3Port]), Region: "us-east-1", UsePathStyle: true,
+		Credentials: credentials.NewStaticCredentialsProvider("tutorial", "tutorial", ""),
+	})
+	copies := 0
+	for pages := s3.NewListObjectsV2Paginator(client, &s3.ListObjectsV2Input{Bucket: new("backup")}); pages.HasMorePages(); {
+		page, err := pages.NextPage(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, object := range page.Contents {
+			key := aws.ToString(object.Key)
+			original, err := os.ReadFile(filepath.Join(sh.home, "brigade-tutorial", key))
+			if err != nil || aws.ToString(object.ETag) != fmt.Sprintf(`"%x"`, md5.Sum(original)) {
+				t.Fatalf("the object %s differs from its original (error: %v)", key, err)
+			}
+			copies++
+		}
+	}
+	if copies != want {
+		t.Fatalf("the bucket has %d objects, want %d", copies, want)
 	}
 }
