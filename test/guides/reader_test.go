@@ -55,6 +55,7 @@ func newReader(t *testing.T, page string) *reader {
 	r.shell = startShell(t, r.home, append(binary.Environment(),
 		"HOME="+r.home, "XDG_CONFIG_HOME=", "XDG_STATE_HOME=", "LC_ALL=C.UTF-8", "PATH="+bin+":"+os.Getenv("PATH"),
 		"HTTP_PROXY="+proxy.URL, "HTTPS_PROXY="+proxy.URL, "BRIGADE_HTTP="+r.ports.Addr(),
+		"BRIGADE_DATA="+r.path(".local/state/brigade/node"), // root's default is the machine's own /var/lib/brigade
 		fmt.Sprint("BRIGADE_PEER_PORT=", r.ports.Peer), fmt.Sprint("BRIGADE_GOSSIP_PORT=", r.ports.Gossip)))
 	return r
 }
