@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
@@ -29,10 +30,12 @@ func TestGuideMigratesAServer(t *testing.T) {
 }
 
 func followGuide(t *testing.T, src, dst *servers.S3Server) {
-	script := shellBlocks(t, "guides/migrate-a-server.md") + shellBlocks(t, "reference/migrate.md")
-	if zh := shellBlocks(t, "zh/guides/migrate-a-server.md") + shellBlocks(t, "zh/reference/migrate.md"); zh != script {
-		t.Fatalf("the Chinese guide has the commands\n%s\nwant those of the English one\n%s", zh, script)
+	if zh, en := shellBlocks(t, "zh/reference/migrate.md"), shellBlocks(t, "reference/migrate.md"); zh != en {
+		t.Fatalf("the Chinese reference has the commands\n%s\nwant those of the English one\n%s", zh, en)
 	}
+	// Package test/guides runs the guide's last section, which needs a cluster, and compares the languages.
+	script, _, _ := strings.Cut(shellBlocks(t, "guides/migrate-a-server.md"), "brigade ctl")
+	script += shellBlocks(t, "reference/migrate.md")
 	must(t, account.New(src).Fill(t.Context(), account.Plan{Seed: 1, Buckets: 4, Versions: 60, NoNull: true, Settings: account.AllSettings()}))
 	dir := t.TempDir()
 	shell := driver.Program{Path: "sh", Dir: dir, Env: []string{

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,7 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// The examples in the guide to continuous sync, in order.
+// The examples with --watch in the guide to scheduling, in order.
 const (
 	copyExample = iota
 	serverExample
@@ -34,11 +35,11 @@ type example struct {
 }
 
 func startExample(t *testing.T, p driver.Program, n int, flags ...string) *example {
-	script := shellBlocks(t, "guides/continuous-sync.md")
-	if zh := shellBlocks(t, "zh/guides/continuous-sync.md"); zh != script || strings.Count(script, "\n") != watchExamples {
-		t.Fatalf("the guides have the commands\n%s\nand\n%s\nwant the same %d", script, zh, watchExamples)
+	lines := regexp.MustCompile(`(?m)^brigade (copy|sync) .* --watch.*`).FindAllString(shellBlocks(t, "guides/scheduling.md"), -1)
+	if len(lines) != watchExamples {
+		t.Fatalf("the guide has the examples %q, want %d", lines, watchExamples)
 	}
-	cmd := p.Command(t.Context(), append(strings.Fields(strings.Split(script, "\n")[n])[1:], flags...)...)
+	cmd := p.Command(t.Context(), append(strings.Fields(lines[n])[1:], flags...)...)
 	cmd.Env = append(cmd.Env, binary.PatientStop)
 	e := &example{t: t}
 	cmd.Stdout, cmd.Stderr = &e.shown, &e.shown

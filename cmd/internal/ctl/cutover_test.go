@@ -3,15 +3,12 @@
 package ctl_test
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -181,62 +178,6 @@ func TestChangesWithEventsToken(t *testing.T) {
 	})
 	for _, key := range keys {
 		b.wantContent(key, "new")
-	}
-}
-
-// guideCommands returns the commands in each section of a cutover guide that has any.
-func guideCommands(t *testing.T, page string) (sections [][]string) {
-	t.Helper()
-	text, err := os.ReadFile("../../../docs/" + page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	command := regexp.MustCompile(`(?m)^ *brigade ([^#\n]*[^#\s])`)
-	for section := range strings.SplitSeq(string(text), "\n## ") {
-		var lines []string
-		for _, m := range command.FindAllStringSubmatch(section, -1) {
-			lines = append(lines, m[1])
-		}
-		if lines != nil {
-			sections = append(sections, lines)
-		}
-	}
-	return sections
-}
-
-// TestCutoverGuide runs each section of the guide after the first one, which submits the job.
-func TestCutoverGuide(t *testing.T) {
-	t.Parallel()
-	sections := guideCommands(t, "guides/cutover.md")
-	if zh := guideCommands(t, "zh/guides/cutover.md"); len(sections) < 5 || !slices.EqualFunc(zh, sections, slices.Equal) {
-		t.Fatalf("the Chinese guide has the commands %q, want %q in at least five sections", zh, sections)
-	}
-	for _, lines := range sections[1:] {
-		t.Run(lines[0], func(t *testing.T) {
-			t.Parallel()
-			n := treetest.StartNode(t)
-			report := filepath.Join(n.Dir, "photos-cutover.csv")
-			files := map[string]string{"photos.yaml": n.JobFile("photos"), "photos-cutover.csv": report}
-			if strings.HasPrefix(lines[0], "ctl cutover") {
-				lines = slices.Concat(sections[0], lines)
-			}
-			for _, line := range lines {
-				args := strings.Fields(line)
-				for i, arg := range args {
-					args[i] = cmp.Or(files[arg], arg)
-				}
-				asks := args[1] == "cutover" && !slices.Contains(args, "--step")
-				n.App.In, n.App.Terminals.In, n.App.Terminals.Err = strings.NewReader("y\ny\n"), asks, asks
-				if args[1] == "cutover" {
-					args = append(args, "-o", report, "--timeout", treetest.Patience.String())
-				}
-				if slices.Contains(args, "--final") {
-					args = append(args, "-o", report)
-				}
-				n.Run(exitcode.OK, args...)
-			}
-			n.CheckCopied()
-		})
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -329,44 +328,4 @@ func TestWithdrawnPermissionStopsAWatchingMove(t *testing.T) {
 		return d.Watch.Objects.Unmoved+d.Objects.Unmoved > 0 || strings.Contains(d.Reason+d.Watch.Problem, "allow_move") || filesIn(n.Src) == 0
 	})
 	wantAtSource(n.Bench, "the permission was withdrawn", 1)
-}
-
-// TestMoveGuide runs the commands of the guide with other locations and no minimum age. It only
-// previews those that would not end.
-func TestMoveGuide(t *testing.T) {
-	t.Parallel()
-	commands := func(page string) []string {
-		text, err := os.ReadFile("../../../docs/" + page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return regexp.MustCompile(`(?m)^brigade .*`).FindAllString(string(text), -1)
-	}
-	lines := commands("guides/moving.md")
-	if zh := commands("zh/guides/moving.md"); len(lines) == 0 || !slices.Equal(zh, lines) {
-		t.Fatalf("the Chinese page has the commands %q, want %q", zh, lines)
-	}
-	n := startMoveNode(t)
-	archive, _ := startBucket(t)
-	logs, _ := startBucket(t)
-	places := map[string]string{"/srv/uploads": n.Src, "s3://archive/uploads": archive, "s3://logs": logs, "/mnt/cold/logs": n.Dst}
-	for _, line := range lines {
-		args := strings.Fields(strings.ReplaceAll(line, "'", ""))[1:]
-		for i, arg := range args {
-			if place, ok := places[arg]; ok {
-				args[i] = place
-			}
-		}
-		if i := slices.Index(args, "--every"); i >= 0 && args[0] == "move" {
-			args = append(slices.Delete(args, i, i+2), "--dry-run")
-		}
-		if slices.Contains(args, "--watch") && args[0] == "move" {
-			args = append(args, "--dry-run")
-		}
-		if args[0] == "move" || slices.Contains(args, "--move") {
-			args = append(args, atOnce)
-		}
-		n.Run(exitcode.OK, args...)
-	}
-	wantAtSource(n.Bench, "the guide's commands", 0)
 }

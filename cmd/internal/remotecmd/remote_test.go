@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/test/output"
@@ -341,46 +340,6 @@ func TestShowAndListHideSecrets(t *testing.T) {
 	out, _ := b.Run(exitcode.OK, "remote", "show", "ceph")
 	if !strings.Contains(out, "env:KEY") || strings.Contains(out, "session-token") || strings.Contains(out, "proxy") {
 		t.Errorf("remote show printed %q, want the new key, and neither the old token nor the proxy", out)
-	}
-}
-
-// guideSections are the sections of the guide whose examples TestGuideExamplesWork runs.
-var guideSections = regexp.MustCompile(`^(# Named remotes|Testing a remote|Settings|Credentials|Importing from other tools)\n`)
-
-func TestGuideExamplesWork(t *testing.T) {
-	t.Parallel()
-	m := newMachine(t)
-	m.App.Stores = job.Providers()
-	page, err := os.ReadFile("../../../docs/guides/remotes.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	second := m.server.NewUser(t)
-	// Standard input is not a terminal here, so the secret key is piped instead of typed.
-	local := strings.NewReplacer(
-		"https://nas.example.com:9000", m.server.URL, " photos/", " "+m.Src, "nas:archive", "nas:"+m.bucket,
-		"backup2", second.AccessKey+" --secret-key -", "backup", m.server.AccessKey+" --secret-key -",
-		"~/.config/rclone/", fixtures, "~/.mc/config.json", fixtures+"mc.json", "~/.ossutilconfig", fixtures+"ossutil1.conf", "~/.cos.yaml", fixtures+"cos.yaml",
-	)
-	for section := range strings.SplitSeq(string(page), "\n## ") {
-		for line := range strings.Lines(section) {
-			if !guideSections.MatchString(section) || !strings.HasPrefix(line, "brigade ") {
-				continue
-			}
-			args := regexp.MustCompile(`'[^']*'|\S+`).FindAllString(local.Replace(line), -1)[1:]
-			for i := range args {
-				args[i] = strings.Trim(args[i], "'")
-			}
-			secret := m.server.SecretKey
-			if strings.Contains(line, "backup2") {
-				secret = second.SecretKey
-			}
-			pipe(m.Bench, secret, exitcode.OK, args...)
-		}
-	}
-	m.wantObject("photos/d/0")
-	if names, err := m.App.Remotes().Names(); err != nil || fmt.Sprint(names) != "[ceph hz media minio nas r2]" {
-		t.Errorf("after the examples, the remotes are %v, %v; want ceph, hz, media, minio, nas and r2", names, err)
 	}
 }
 

@@ -43,9 +43,9 @@ type section struct{ page, heading string }
 var (
 	fullSource      = section{"stores/s3.md", "Source policy"}
 	fullDestination = section{"stores/s3.md", "Destination policy"}
-	listAndWrite    = section{"guides/restricted-credentials.md", "Destination: list and write"}
-	writeOnly       = section{"guides/restricted-credentials.md", "Destination: write only"}
-	readOnly        = section{"guides/restricted-credentials.md", "Source: read only"}
+	listAndWrite    = section{"guides/remotes.md", "Destination: list and write"}
+	writeOnly       = section{"guides/remotes.md", "Destination: write only"}
+	readOnly        = section{"guides/remotes.md", "Source: read only"}
 )
 
 // block returns the section's first code block in the given language.
