@@ -52,22 +52,39 @@ func TestManualIsShort(t *testing.T) {
 
 var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
 
+// olderReleases returns a pattern that matches the version of every release in the changelog, except
+// that of its first section. It does not match a part of an IP address.
+func olderReleases(t *testing.T) *regexp.Regexp {
+	t.Helper()
+	var versions []string
+	for _, m := range regexp.MustCompile(`(?m)^## (\S+)`).FindAllStringSubmatch(readText(t, "../CHANGELOG.md"), -1) {
+		versions = append(versions, regexp.QuoteMeta(m[1]))
+	}
+	if len(versions) < 2 {
+		t.Fatalf("CHANGELOG.md has the sections %q, want at least two", versions)
+	}
+	return regexp.MustCompile(`(?:^|[^\d.])(` + strings.Join(versions[1:], "|") + `)(?:\.?[^\d.]|$)`)
+}
+
 // TestManualIsWrittenForUsers checks that text for developers and for users of older releases stays
 // on the pages that are meant for it.
 func TestManualIsWrittenForUsers(t *testing.T) {
+	const upgradeNotes = "reference/upgrade-notes.md"
 	rules := []struct {
 		what    string
 		pattern *regexp.Regexp
 		allowed []string // pages and directories
 	}{
 		{"a command for developers", regexp.MustCompile(`\bgo test\b`), nil},
+		{"an older release", olderReleases(t), []string{upgradeNotes}},
 		{
-			"an older release", regexp.MustCompile(`(?:^|[^\d.])(0\.[56]\.0)(?:\.?[^\d.]|$)`),
-			[]string{"guides/upgrade.md", "reference/upgrade-notes.md"},
+			"the behavior at an older feature level", regexp.MustCompile(`(?:feature\s+level|功能级别)(?:\]\(\S+\))?(?:不?低于)?\s+\d`),
+			// The last two pages describe stored data, which outlives the release that wrote it.
+			[]string{upgradeNotes, "reference/report-format.md", "reference/snapshots.md"},
 		},
 		{
 			"an older spelling", regexp.MustCompile(`\bbrigade import\b|--follow\b|--settle\b|--jobID\b`),
-			[]string{"reference", "guides/upgrade.md", "guides/from-ossimport-and-osstransfer.md"},
+			[]string{"reference", "guides/from-ossimport-and-osstransfer.md"},
 		},
 	}
 	for _, page := range append(manualPages(t, englishDocs), "README.md") {

@@ -16,10 +16,10 @@ import (
 )
 
 // TestCheckingAnOldMigration migrates a server with 0.6.0, lets applications use the new one, and runs
-// the upgrade guide's commands. They must find what the migration lacks, and keep what is new.
+// the commands of the upgrade notes. They must find what the migration lacks, and keep what is new.
 func TestCheckingAnOldMigration(t *testing.T) {
 	t.Parallel()
-	const guide = "guides/upgrade.md"
+	const notes = "reference/upgrade-notes.md"
 	ctx, dir := t.Context(), t.TempDir()
 	oldServer, newServer := servers.StartMinIO(t), servers.StartMinIO(t)
 	src, dst := account.New(oldServer), account.New(newServer)
@@ -69,7 +69,7 @@ func TestCheckingAnOldMigration(t *testing.T) {
 	put(dst, "photos", "created", "newer", account.Object{})
 
 	source, before := read(src), read(dst)
-	for _, line := range commands(examples(t, guide, "1. Compare both sides")[0]) {
+	for _, line := range commands(examples(t, notes, "1. Compare both sides")[0]) {
 		sh(4, line)
 	}
 	wantEqual(t, "the new server after the checks", read(dst), before)
@@ -84,7 +84,7 @@ func TestCheckingAnOldMigration(t *testing.T) {
 
 	// The list names the updated object by mistake.
 	check(t, os.WriteFile(filepath.Join(dir, "fix.list"), []byte("lost\ntagged\nupdated\n"), 0o600))
-	sh(0, examples(t, guide, "3. Copy what is missing")[0])
+	sh(0, examples(t, notes, "3. Copy what is missing")[0])
 	after := read(dst)
 	for _, key := range []string{"lost", "tagged"} {
 		got, want := after["photos"].Keys[key], source["photos"].Keys[key][0]
