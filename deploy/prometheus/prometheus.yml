@@ -10,8 +10,8 @@ scrape_configs:
     #   brigade ctl token add prometheus --role viewer --out /etc/prometheus/brigade.token
     authorization:
       credentials_file: /etc/prometheus/brigade.token
-    # ca_file is a copy of api.ca.pem from any node's data directory. Every node's certificate is
-    # issued for the name brigade-api, regardless of the node's address.
+    # ca_file is the output of "brigade ctl ca". Every node's certificate is issued for the name
+    # brigade-api, regardless of the node's address.
     tls_config:
       ca_file: /etc/prometheus/brigade.ca.pem
       server_name: brigade-api

@@ -157,13 +157,14 @@ func setupCommands(t *testing.T) []string {
 	t.Helper()
 	const rotate = "ctl key rotate --new --finish"
 	guide := commandsIn(t, "docs/guides/cluster-setup.md")
-	if len(guide) != 5 {
-		t.Fatalf("the guide has the commands %q, want 5", guide)
+	if len(guide) != 6 {
+		t.Fatalf("the guide has the commands %q, want 6", guide)
 	}
+	guide = guide[:5] // The package deploy_test runs the last one, which needs SSH.
 	inReadme := slices.Concat(guide[:4], commandsIn(t, "docs/guides/notifications.md")[:2])
 	for page, want := range map[string][]string{
 		"docs/zh/guides/cluster-setup.md": guide, "README.md": inReadme, "docs/zh/README.md": inReadme,
-		"docs/guides/rotate-key.md": {rotate}, "docs/zh/guides/rotate-key.md": {rotate},
+		"docs/guides/security.md": {rotate}, "docs/zh/guides/security.md": {rotate},
 	} {
 		for _, command := range want {
 			if !slices.Contains(commandsIn(t, page), command) {

@@ -163,14 +163,14 @@ func TestProfilesAreForAdmins(t *testing.T) {
 	output.Contains(t, "stderr", errs, "requires the admin role")
 }
 
-// TestGuideCommands runs the commands of the guide, except that it replaces their paths.
+// TestGuideCommands runs the commands of the troubleshooting page, except that it replaces their paths.
 func TestGuideCommands(t *testing.T) {
 	t.Parallel()
 	commands := func(page string) []string {
 		return regexp.MustCompile(`(?m)^brigade .*`).FindAllString(readFile(t, "../../../../docs/"+page), -1)
 	}
-	lines := commands("guides/diagnosis.md")
-	if zh := commands("zh/guides/diagnosis.md"); len(lines) == 0 || !slices.Equal(zh, lines) {
+	lines := commands("troubleshooting.md")
+	if zh := commands("zh/troubleshooting.md"); len(lines) == 0 || !slices.Equal(zh, lines) {
 		t.Fatalf("the Chinese page has the commands %q, want %q", zh, lines)
 	}
 	n := treetest.StartNode(t)
@@ -178,7 +178,7 @@ func TestGuideCommands(t *testing.T) {
 		"/data": n.Src, "/backup": n.Dst, "s3://archive/data/": flakyS3(t),
 		"copy.log": filepath.Join(n.Dir, "copy.log"), "heap.pprof": filepath.Join(n.Dir, "heap.pprof"), "cpu.pprof": filepath.Join(n.Dir, "cpu.pprof"),
 	}
-	n.Run(exitcode.OK, "copy", n.Src, n.Dst) // The guide starts by examining the last job.
+	n.Run(exitcode.OK, "copy", n.Src, n.Dst) // The page starts by examining the last job.
 	for _, line := range lines {
 		args := strings.Fields(strings.Replace(line, "--seconds 60", "--seconds 1", 1))[1:]
 		if slices.Contains(args, "cpu") {
