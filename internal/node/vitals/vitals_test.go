@@ -70,6 +70,18 @@ func TestLostContactIsOnlyLogged(t *testing.T) {
 	}
 }
 
+func TestEntryInSnapshotIsOnlyLogged(t *testing.T) {
+	log, w, _ := newLog()
+	log.Error("failed to get log", "index", 1, "error", "log not found")
+	if got := w.Recent(); len(got) != 0 {
+		t.Errorf("Recent() = %+v after a missing entry, want no warning", got)
+	}
+	log.Error("failed to get log", "index", 1, "error", "input/output error")
+	if got := w.Recent(); len(got) != 1 {
+		t.Errorf("Recent() = %+v after an unreadable entry, want one warning", got)
+	}
+}
+
 func TestWarningsAreBounded(t *testing.T) {
 	log, w, _ := newLog()
 	for i := range 100 {

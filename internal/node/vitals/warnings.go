@@ -121,12 +121,21 @@ func (h *handler) record(r slog.Record) {
 		return
 	}
 	warning := h.warningOf(r)
+	if isEntryInSnapshot(warning) {
+		return
+	}
 	if h.warnings.Echo != nil {
 		h.warnings.Echo(warning)
 	}
 	if !slices.ContainsFunc(contactMessages, startsMessage) {
 		h.warnings.add(warning)
 	}
+}
+
+// isEntryInSnapshot reports whether Raft complains that a follower needs an entry which the log no
+// longer has, as after a restore. That is no fault, because Raft then sends a snapshot.
+func isEntryInSnapshot(w client.MachineWarning) bool {
+	return w.Message == "failed to get log" && strings.HasPrefix(w.Details, "error=log not found")
 }
 
 func (h *handler) warningOf(r slog.Record) client.MachineWarning {
