@@ -259,6 +259,9 @@ the CA that the token file identifies.`,
 		Args: term.ArgCount(0, 0),
 		RunE: a.runWithClient(f, func(ctx context.Context, cmd *cobra.Command, c *client.Client, _ []string) error {
 			text, err := c.Authority(ctx)
+			if errors.Is(err, client.ErrNoAuthority) {
+				return fmt.Errorf("%w; by default, a node uses TLS only if remote access to its API is enabled", err)
+			}
 			if err != nil {
 				return err
 			}
