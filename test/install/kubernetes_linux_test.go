@@ -66,6 +66,7 @@ func TestKubernetesGuide(t *testing.T) {
 	p.checkBudget()
 	p.checkWebUI()
 	p.checkMetrics()
+	p.checkWorkers()
 	p.scaleDown()
 	p.reinstall(install[0], key)
 
@@ -177,6 +178,12 @@ func (p *pods) checkBudget() {
 	if budget.Spec.MaxUnavailable != 1 || !p.selects(budget.Spec.Selector.MatchLabels) {
 		p.t.Errorf("the disruption budget is %+v, want at most one of the pods to be unavailable", budget.Spec)
 	}
+}
+
+// checkWorkers runs the command with which the guide about machines adds temporary workers.
+func (p *pods) checkWorkers() {
+	p.must(examples(p.t, "guides/machines.md", "On Kubernetes")...)
+	wantEqual(p.t, "the number of workers", p.must("kubectl get deployment brigade-worker -o jsonpath='{.spec.replicas}'"), "10")
 }
 
 // checkWebUI follows the Ingress to a pod.
