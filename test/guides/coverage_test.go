@@ -12,6 +12,8 @@ import (
 // testedElsewhere lists the guides that need more than this package offers, with the test that runs
 // all of their commands in order and compares the two languages.
 var testedElsewhere = map[string]struct{ dir, test string }{
+	"cluster-setup.md": {"../cluster", "TestSetupGuide"}, // test/deploy runs the command that needs SSH
+	"kubernetes.md":    {"../install", "TestKubernetesGuide"},
 	"leaving-minio.md": {"../applications", "TestDestinations"},
 	"switch-live.md":   {"../gate", "TestGuide"},
 }
