@@ -40,7 +40,7 @@ type answer struct{ prompt, reply string }
 func (r *reader) follow(steps ...step) {
 	r.t.Helper()
 	commands := readCommands(r.t, englishGuides, r.page)
-	if diff := cmp.Diff(commands, readCommands(r.t, chineseGuides, r.page)); diff != "" {
+	if diff := cmp.Diff(commands, readCommands(r.t, chineseGuides, r.translation)); diff != "" {
 		r.t.Errorf("the commands of %s differ (-English +Chinese):\n%s", r.page, diff)
 	}
 	plan := make([]step, len(commands))

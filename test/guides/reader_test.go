@@ -24,7 +24,8 @@ var exampleDirectory = regexp.MustCompile(`(?m)(^|[\s='"]|file:(?://)?)(/(?:back
 // reader is the machine of someone who follows one guide.
 type reader struct {
 	*shell
-	page         string
+	page         string       // relative to englishGuides
+	translation  string       // relative to chineseGuides
 	root         string       // stands for / in the page's example directories
 	home         string       // the home directory, where the shell starts
 	ports        driver.Ports // the default ports of a node, and of ctl
@@ -39,7 +40,7 @@ func newReader(t *testing.T, page string) *reader {
 	root, err := os.MkdirTemp("", "guide-")
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(root) })
-	r := &reader{page: page, root: root, home: filepath.Join(root, "home")}
+	r := &reader{page: page, translation: page, root: root, home: filepath.Join(root, "home")}
 	r.ports, err = driver.ReservePorts()
 	must(t, err)
 	bin := filepath.Join(root, "bin")
