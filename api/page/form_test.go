@@ -75,6 +75,7 @@ func TestHintsNameControls(t *testing.T) {
 		"run the job with preserve.tags=true":  "run the job with “Copy object tags”",
 		"lifecycle in buckets.settings":        "lifecycle in “Bucket settings to copy” (Advanced, Buckets)",
 		"requires buckets.all (--all-buckets)": "requires “All buckets” (Advanced, Buckets)",
+		"raise move.min_age":                   "raise move.min_age",
 		"cannot read photo.jpg":                "cannot read photo.jpg",
 	} {
 		if got := f.nameControls(text); got != want {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -21,9 +22,20 @@ func jobFormScreens() []screen {
 		return screen{
 			pattern: pattern, role: fsm.Operator, maxForm: maxDraftForm, get: showJobForm, post: postJobForm,
 			secret: func(field string) bool { return isRemoteSecret(field) || field == plannedField },
+			scrub:  maskCustomerKeys,
 		}
 	}
 	return []screen{form("/new"), form("/jobs/{id}/edit"), {pattern: "/plans/{id}", role: fsm.Operator, get: showPlanProgress}}
+}
+
+// maskCustomerKeys masks the SSE-C keys in the draft of an expired session. If they were dropped like
+// other secrets, the job would be valid without them, and would write unencrypted copies.
+func maskCustomerKeys(draft url.Values) {
+	for _, key := range []string{"source.sse_c_key", "destination.sse_c_key"} {
+		if strings.TrimSpace(draft.Get(key)) != "" {
+			draft.Set(key, secretMask)
+		}
+	}
 }
 
 // jobForm is a job that is being written or edited. The form, the YAML editor, the store browser, a

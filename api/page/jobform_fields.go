@@ -9,30 +9,17 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 )
 
-// keyGroup is a section under Advanced.
-type keyGroup struct {
-	title string
-	keys  string // job keys, separated by spaces; a final * matches the rest of a key
-}
-
-// keyGroups returns the sections in order. A key goes into the first one that matches it, so a new
-// key appears in the form without a change here.
-func (f *jobForm) keyGroups() []keyGroup {
-	return []keyGroup{
-		{f.t("Filters"), "filter.* at"},
-		{f.t("Buckets"), "buckets.*"},
-		{f.t("Metadata and versions"), "versions preserve.* remove_stale_markers migration.* unsupported"},
-		{f.t("Headers, tags and locks to add"), "set.* object_lock.*"},
-		{f.t("Speed and placement"), "limits.* priority placement.*"},
-		{f.t("Schedule and watching"), "schedule.* watch.* window stop_after.*"},
-		{f.t("Deleting and overwriting"), "delete.* move.* update backup_dir"},
-		{f.t("Job type and verification"), "type preset compare verify*"},
-		{f.t("Credentials for URLs without a remote"), "source.* destination.*"},
-		{f.t("Other options"), "*"},
+// key returns the description of a job key. ok is false if the node that has listed the keys runs an
+// earlier release, which lacks it.
+func (f *jobForm) key(name string) (k client.JobKey, ok bool) {
+	i := slices.IndexFunc(f.keys, func(k client.JobKey) bool { return k.Key == name })
+	if i < 0 {
+		return k, false
 	}
+	return f.keys[i], true
 }
 
-// keyLabels returns the labels of the common keys. Other keys are labeled with their paths.
+// keyLabels returns the labels of the keys that a goal has a field for. Other keys are labeled with their paths.
 func (f *jobForm) keyLabels() map[string]string {
 	maxDeletions := f.t("Most deletions in a pass")
 	if f.watches() {
@@ -42,58 +29,37 @@ func (f *jobForm) keyLabels() map[string]string {
 		"source.url": f.t("Source"), "destination.url": f.t("Destination"), "id": f.t("Job name"),
 		"filter.include": f.t("Include"), "filter.exclude": f.t("Exclude"), "filter.since": f.t("Modified since"),
 		"filter.min_size": f.t("Minimum size"), "filter.max_size": f.t("Maximum size"),
+		"filter.min_age": f.t("Minimum age"), "verify_until": f.t("Modified until"),
+
 		"buckets.all": f.t("All buckets"), "buckets.include": f.t("Include buckets"), "buckets.exclude": f.t("Exclude buckets"),
 		"buckets.rename": f.t("Rename buckets"), "buckets.create": f.t("Create missing buckets"),
-		"buckets.settings": f.t("Bucket settings to copy"), "versions": f.t("Versions"),
-		"preserve.metadata": f.t("Copy metadata"), "preserve.tags": f.t("Copy object tags"), "preserve.acl": f.t("Copy ACLs"),
-		"preserve.encryption": f.t("Keep server-side encryption"), "preserve.object_lock": f.t("Copy locks"),
-		"preserve.redirects": f.t("Copy website redirects"), "preserve.refresh": f.t("Update unchanged objects"),
-		"preserve.hard_links": f.t("Keep hard links"), "preserve.xattrs": f.t("Copy extended attributes"),
+		"buckets.settings": f.t("Bucket settings to copy"),
+
+		"versions": f.t("Versions"), "preserve.tags": f.t("Object tags"), "preserve.acl": f.t("Copy ACLs"),
+
 		"limits.bandwidth": f.t("Bandwidth limit"), "limits.requests": f.t("Request limit"),
-		"schedule.every": f.t("Repeat every"), "watch.source": f.t("Watch for changes"), "watch.interval": f.t("Time between passes"),
+		"placement.nodes": f.t("Run only on these nodes"),
+
+		"schedule.every": f.t("Repeat every"), "schedule.cron": f.t("Repeat at fixed times"),
+		"schedule.zone": f.t("Time zone"), "window": f.t("Time window"),
+		"watch.source": f.t("Watch for changes"), "watch.interval": f.t("Time between passes"),
+		"watch.max_lag": f.t("Alert after a lag of"), "watch.queue": f.t("SQS queue"),
+
 		"delete.mode": f.t("Deletions"), "delete.max": maxDeletions,
 		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),
 		"delete.allowance": f.t("Deletions allowed regardless of the share"),
-		"migration.check":  f.t("Check before the switch"), "migration.keep_newer": f.t("Keep newer objects as conflicts"),
-		"migration.users": f.t("Carry users, groups, policies and access keys"),
-		"move.enabled":    f.t("Delete from the source"), "preset": f.t("Preset"),
-	}
-}
+		"update":           f.t("Keep objects that are newer at the destination"),
+		"backup_dir":       f.t("Directory for overwritten objects"),
 
-// keyGroupOf returns the index of a key's group, and of its pattern in that group.
-func keyGroupOf(groups []keyGroup, key string) (group, place int) {
-	for i, g := range groups {
-		for j, pattern := range strings.Fields(g.keys) {
-			if prefix, wild := strings.CutSuffix(pattern, "*"); key == pattern || wild && strings.HasPrefix(key, prefix) {
-				return i, j
-			}
-		}
-	}
-	return len(groups) - 1, 0
-}
+		"move.enabled": f.t("Delete from the source"), "move.min_age": f.t("Wait before deleting"),
+		"move.accept_loss": f.t("Metadata that may be lost"), "move.overwrite": f.t("Overwrite without saving"),
 
-// advanced returns the sections with all keys that are not among the given fields.
-func (f *jobForm) advanced(placed []*formField) (sections []*formSection) {
-	groups, labels := f.keyGroups(), f.keyLabels()
-	for _, g := range groups {
-		sections = append(sections, &formSection{Title: g.title, Folded: true})
+		"migration.check": f.t("Check before the switch"), "migration.keep_newer": f.t("Keep newer objects as conflicts"),
+		"verify": f.t("What to compare"),
+
+		"source.access_key": f.t("Source's access key"), "source.secret_key": f.t("Source's secret key"),
+		"destination.access_key": f.t("Destination's access key"), "destination.secret_key": f.t("Destination's secret key"),
 	}
-	keys := slices.Clone(f.keys)
-	slices.SortStableFunc(keys, func(a, b client.JobKey) int {
-		_, first := keyGroupOf(groups, a.Key)
-		_, second := keyGroupOf(groups, b.Key)
-		return cmp.Compare(first, second)
-	})
-	for _, k := range keys {
-		if k.Help != "" && !slices.ContainsFunc(placed, func(field *formField) bool { return field.Name == k.Key }) {
-			i, _ := keyGroupOf(groups, k.Key)
-			sections[i].Fields = append(sections[i].Fields, f.field(k, labels[k.Key]))
-		}
-	}
-	if f.id == "" {
-		sections = append(sections, f.priceSection())
-	}
-	return sections
 }
 
 // defaultOf returns the word or the description that applies if a key is not set.
@@ -121,7 +87,7 @@ func (f *jobForm) checkbox(key, on, off, byDefault string) *checkbox {
 	return &checkbox{On: onText, Off: offText, Checked: isOn}
 }
 
-// field returns the field of a key under Advanced.
+// field returns the field of a key, which accepts any of its values.
 func (f *jobForm) field(k client.JobKey, label string) *formField {
 	field := &formField{Name: k.Key, Label: label, Key: k.Key, Help: k.Help, Default: f.defaultOf(k), Lines: k.List, Secret: k.Secret}
 	field.Example, _, _ = strings.Cut(k.Example, "\n")
@@ -156,16 +122,16 @@ func (f *jobForm) field(k client.JobKey, label string) *formField {
 	return field
 }
 
-// choiceFields returns the controls for a goal's choices. A key whose value none of them can show is
-// left to Advanced.
+// choiceFields returns the controls for a goal's choices. A key whose value its control cannot show
+// gets an ordinary field.
 func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 	wording := f.choices(g)
 	for _, key := range g.choices {
-		c, i := wording[key], slices.IndexFunc(f.keys, func(k client.JobKey) bool { return k.Key == key })
-		if i < 0 { // The node that has listed the keys runs an earlier release.
+		k, ok := f.key(key)
+		if !ok {
 			continue
 		}
-		byDefault := f.defaultOf(f.keys[i])
+		c, byDefault := wording[key], f.defaultOf(k)
 		if key == "buckets.create" { // Its default is a description.
 			byDefault = cmp.Or(f.preset[key], f.value("buckets.all"), "false")
 		}
@@ -180,9 +146,10 @@ func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 			radio.Value, radio.Chosen = f.posted(key, radio.Value, byDefault)
 			field.Radios = append(field.Radios, radio)
 		}
-		if field.Box != nil || slices.ContainsFunc(field.Radios, func(o formOption) bool { return o.Chosen }) {
-			fields = append(fields, field)
+		if field.Box == nil && !slices.ContainsFunc(field.Radios, func(o formOption) bool { return o.Chosen }) {
+			field = f.field(k, f.keyLabels()[key])
 		}
+		fields = append(fields, field)
 	}
 	return fields
 }
@@ -193,27 +160,27 @@ var keyMention = regexp.MustCompile(`\b(?:[a-z_]+\.[a-z_]+(?:=true)?|versions=al
 // flagMention matches a flag that a message gives beside a job key. A group holds the key if it follows.
 var flagMention = regexp.MustCompile(` \(--[a-z -]+\)|--[a-z-]+ \(job key ([a-z_.]+)\)`)
 
-// nameControls replaces the job keys and flags in a message with the labels of their controls.
+// nameControls replaces the job keys and flags in a message with the labels of their controls. A key
+// without a control keeps its name, which is what the user has to type in the YAML.
 func (f *jobForm) nameControls(text string) string {
 	text = strings.ReplaceAll(flagMention.ReplaceAllString(text, "$1"), "--all-buckets", "buckets.all")
-	labels, groups := f.keyLabels(), f.keyGroups()
-	choices := f.choiceFields(f.goal())
+	labels, g := f.keyLabels(), f.goal()
+	choices := f.choiceFields(g)
 	return keyMention.ReplaceAllStringFunc(text, func(mention string) string {
 		key, value, _ := strings.Cut(mention, "=")
 		if i := slices.IndexFunc(choices, func(field *formField) bool { return field.Name == key }); i >= 0 {
-			return "“" + choices[i].Label + "”"
+			return "“" + cmp.Or(choices[i].Label, key) + "”"
 		}
 		label := labels[key]
 		switch {
-		case label == "":
-			return mention
-		case strings.HasSuffix(key, ".url"):
+		case key == "source.url", key == "destination.url":
 			return label
+		case !slices.Contains(advancedKeys(g.Name), key):
+			return mention
 		case value != "" && value != "true":
 			label += ": " + value
 		}
-		group, _ := keyGroupOf(groups, key)
-		return f.t("“%s” (Advanced, %s)", label, groups[group].title)
+		return f.t("“%s” (Advanced, %s)", label, f.groupTitle(key))
 	})
 }
 
@@ -247,6 +214,7 @@ type fieldsStep struct {
 	Name           *formField
 	Advanced       []*formSection
 	Open           bool // Advanced starts expanded
+	Others         *otherKeys
 	NoRemotes      bool
 	Admin          bool
 	Unplanned      bool
@@ -274,8 +242,10 @@ func (f *jobForm) showFields() error {
 		step.Name.Help = f.t("Optional. Use letters, digits, dots, underscores and hyphens.")
 	}
 	main := &formSection{Fields: slices.Concat(step.Sides, step.Choices, []*formField{step.Name})}
-	step.Advanced = f.advanced(main.Fields)
+	step.Advanced = f.advanced(step.Goal)
 	sections := append([]*formSection{main}, step.Advanced...)
+	step.Others = f.otherKeys(step.Goal, sections, hidden)
+	sections = append(sections, step.Others.Fields)
 	initial := f.base
 	if f.id == "" {
 		initial = step.Goal.values

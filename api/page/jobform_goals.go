@@ -15,7 +15,7 @@ import (
 type goal struct {
 	Name, Title, Help string
 	values            map[string]string // the values that a new job starts with
-	choices           []string          // the job keys that are not under Advanced
+	choices           []string          // the job keys under Options; see also advancedKeys
 }
 
 // NeedsUpgrade reports whether the goal's keys require that no node runs release 0.6.0.
@@ -63,7 +63,7 @@ func (f *jobForm) goal() goal {
 	name := "copy"
 	switch {
 	case f.value("type") == fsm.TypeList:
-		return goal{Name: "list", Title: f.t("List objects")}
+		return goal{Name: "list", Title: f.t("List objects"), values: map[string]string{"type": fsm.TypeList}}
 	case f.value("type") == fsm.TypeVerify:
 		name = "verify"
 	case f.moves():
@@ -83,8 +83,8 @@ func (f *jobForm) deletes() bool { return f.value("delete.mode") == "apply" }
 // deletionLimits describes how much the job may delete without an approval.
 func (f *jobForm) deletionLimits() string {
 	value := func(key string) (text string) {
-		if i := slices.IndexFunc(f.keys, func(k client.JobKey) bool { return k.Key == key }); i >= 0 {
-			text = cmp.Or(f.value(key), f.keys[i].Default)
+		if k, ok := f.key(key); ok {
+			text = cmp.Or(f.value(key), k.Default)
 		}
 		return text
 	}

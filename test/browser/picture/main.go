@@ -116,6 +116,11 @@ func (c *camera) open(s scene, lang string) error {
 			return err
 		}
 	}
+	if s.unfold {
+		if err := c.browser.Run("document.querySelectorAll('details:not(.menu)').forEach((d) => d.open = true)", nil); err != nil {
+			return err
+		}
+	}
 	if s.shows == "" {
 		return nil
 	}

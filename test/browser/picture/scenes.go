@@ -7,6 +7,7 @@ type scene struct {
 	name, path string
 	steps      []string // scripts, each of which loads another page
 	shows      string   // selector of an element to wait for; optional
+	unfold     bool     // whether to expand the page's collapsed sections
 	// height is set for a picture in the manual, which is captured once and cut off at that height.
 	height int
 }
@@ -71,5 +72,10 @@ func scenes() []scene {
 		}},
 		{name: "form-yaml", path: "/new?goal=sync", steps: []string{sides + click("#yaml")}},
 		{name: "form-edit", path: "/jobs/uploads/edit"},
+		{name: "form-advanced", path: "/jobs/server/edit", unfold: true},
+		{name: "form-other-keys", path: "/new?goal=yaml", steps: []string{
+			fill("file", "source: {url: 'old:invoices/'}\ndestination: {url: 'new:archive/invoices/'}\n"+
+				"compare: never\nset: {tags: {team: web, year: '2024'}}\nretries: 5\n") + click("#plan"),
+		}},
 	}
 }

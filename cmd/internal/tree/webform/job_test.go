@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
@@ -20,14 +19,9 @@ func write(t *testing.T, path, content string) {
 	must(t, os.WriteFile(path, []byte(content), 0o600))
 }
 
-func TestFormHasEveryKeyAndMarksErrors(t *testing.T) {
+func TestFormMarksErrors(t *testing.T) {
 	n := treetest.StartNode(t)
 	form := openTab(t, n).newJob("copy")
-	for _, h := range conf.KeyHelps() {
-		if h.Key != "watch" {
-			form.shows(` id="f-` + h.Key + `"`)
-		}
-	}
 	form.submit("do", "plan").rejects("source.url")
 	form = form.submit("source.url", n.Src, "destination.url", n.Dst)
 	form.submit("do", "plan", "priority", "high", "id", "a b", "compare", "<b>").rejects("priority", "id", "compare").holds("compare", "<b>")
