@@ -46,7 +46,7 @@ func wantedRoles() map[string]fsm.Role {
 	return map[string]fsm.Role{
 		"GET /healthz": roleAnyone, "GET /readyz": roleAnyone, "GET /metrics": v, "GET /openapi.json": v, "GET /v1/events": v,
 		"GET /v1/jobs": v, "GET /v1/jobs/{id}": v, "GET /v1/jobs/{id}/errors": v, "GET /v1/jobs/{id}/spec": v, "GET /v1/machines": v,
-		"GET /v1/machines/{id}/tasks": v, "GET /v1/jobs/{id}/ranges": v, "GET /v1/jobs/{id}/buckets": v,
+		"GET /v1/machines/{id}/tasks": v, "GET /v1/jobs/{id}/ranges": v, "GET /v1/jobs/{id}/buckets": v, "GET /v1/jobs/{id}/timeline": v,
 		"GET /v1/token": v, "DELETE /v1/token": v, "POST /v1/links": v, "GET /v1/state": v,
 		"GET /v1/jobs/{id}/records": v, "GET /v1/jobs/{id}/report": v, "GET /v1/jobs/{id}/why": v, "GET /v1/jobs/{id}/proof": v,
 		"GET /v1/node": v, "GET /v1/settings": v, "GET /v1/rates": v, "GET /v1/jobs/{id}/rates": v,

@@ -96,6 +96,8 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			Returns(client.JobRates{}).Errors(missing)},
 		{"GET /v1/jobs/{id}/ranges", preferLeader, fsm.Viewer, h.reports.showKeySpace, op("showKeySpace", "Get a job's progress by key range, in key order").
 			Returns(client.KeySpace{}).Errors(missing)},
+		{"GET /v1/jobs/{id}/timeline", preferLeader, fsm.Viewer, h.reports.showTimeline,
+			op("showTimeline", "List a job's recorded events, oldest first").Returns(client.Timeline{}).Errors(missing)},
 		{"GET /v1/jobs/{id}/buckets", preferLeader, fsm.Viewer, h.reports.listBuckets,
 			op("listBuckets", "List a job's buckets with their states and settings, ordered by name").
 				PagedByKey("string").Returns(client.BucketList{}).Errors(missing)},
@@ -241,7 +243,7 @@ type JobDescription map[string]any
 // descriptions in the OpenAPI document.
 //
 //go:embed client/actions.go client/halt.go client/health.go
-//go:embed client/invitations.go client/gate.go
+//go:embed client/invitations.go client/gate.go client/timeline.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
 //go:embed client/changes.go client/destinations.go client/drafts.go client/leftovers.go client/verdict.go client/watch.go

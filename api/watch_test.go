@@ -45,7 +45,7 @@ func TestFollowersAreInvisible(t *testing.T) {
 		fsm.DispatchChanges{Job: "w", Nonce: testNonce, Segment: fsm.Segment{Name: bytes.Repeat([]byte("x"), 32), Lines: 1}, At: 3},
 		fsm.AssignTasks{Grants: []fsm.Grant{{Task: 2, Node: benchNode}}})
 	id := fsm.FollowerID("w")
-	for _, rest := range []string{"", "/spec", "/errors", "/records", "/report", "/proof", "/why?key=a", "/rates", "/ranges", "/buckets"} {
+	for _, rest := range []string{"", "/spec", "/errors", "/records", "/report", "/proof", "/why?key=a", "/rates", "/ranges", "/buckets", "/timeline"} {
 		if resp, text := b.request(http.MethodGet, "/v1/jobs/"+id+rest, "", nil); resp.StatusCode != http.StatusNotFound {
 			t.Errorf("GET %s%s = %s: %s; want 404", id, rest, resp.Status, text)
 		}

@@ -24,6 +24,7 @@ type jobDetail struct {
 	BucketPage *bucketPage // nil if the job has no buckets to show
 	Curve      *curve
 	Map        *keyMap
+	Timeline   *timeline // nil if there is none
 	Lasted     time.Duration
 	Typed      map[string]string // the user's input, if the limits form was rejected
 
@@ -87,6 +88,7 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 	if j.Buckets == nil && p.get(r, who, jobPath(j.ID)+"/ranges", &space) == nil {
 		d.Map = drawKeys(&space, j, namesOf(p.machines(r, who)))
 	}
+	d.Timeline = readTimeline(p, r, who, j)
 	d.setDuration(p.cfg.Now())
 	return d, d.traceKey(p, r, who)
 }

@@ -71,6 +71,13 @@ func (b *tab) does(button, shows string) {
 		fmt.Sprintf("!!document.querySelector(%q) || (document.querySelector('.notice.bad') && document.querySelector(%q)?.click(), false)", shows, button))
 }
 
+// timelineHas waits until the job's timeline has events with the given texts, in this order from its oldest.
+func (b *tab) timelineHas(texts ...string) {
+	b.t.Helper()
+	const titles = "[...document.querySelectorAll('.timeline b')].reverse().map((e) => e.textContent).join()"
+	b.until(fmt.Sprintf("the timeline has %q", texts), fmt.Sprintf("/%s/.test(%s)", strings.Join(texts, ".*"), titles))
+}
+
 // errors are those in the console, but for requests that no node answered: nodes end in this test.
 func (b *tab) errors() []string {
 	return slices.DeleteFunc(b.Errors(), func(said string) bool { return strings.Contains(said, "Failed to load resource") })
@@ -113,6 +120,7 @@ func TestPageInABrowser(t *testing.T) {
 	j.proxy.Clear()
 	b.until("the page shows the end by itself",
 		fmt.Sprintf("(window.same || location.port !== '%d') && document.querySelector('.top .state.done')?.innerText === 'finished'", at.ports.HTTP))
+	b.timelineHas("Job submitted", "Job paused", "Job edited", "Job resumed", "succeeded")
 	if said := b.errors(); len(said) > 0 {
 		t.Errorf("the console has errors: %q", said)
 	}
@@ -123,4 +131,5 @@ func TestPageInABrowser(t *testing.T) {
 	b.until("the page knows other nodes", "document.body.dataset.others.trim() !== '' || (performance.now() > 5000 && location.reload(), false)")
 	at.proc.Kill()
 	b.until("the page goes on at another node", fmt.Sprintf("location.port !== '%d' && document.querySelector('.top .state.done')?.innerText === 'finished'", at.ports.HTTP))
+	b.timelineHas("Job submitted", "Job paused", "Job edited", "Job resumed", "succeeded")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -41,7 +42,7 @@ type part struct {
 }
 
 var (
-	nodePart = part{prefix: "node/", alarm: notify.NodeDead, allClear: notify.NodeBack, sick: client.Dead, healthy: client.Alive}
+	nodePart = part{prefix: jobstatus.NodeKeyPrefix, alarm: notify.NodeDead, allClear: notify.NodeBack, sick: client.Dead, healthy: client.Alive}
 	diskPart = part{prefix: "disk/", alarm: notify.DiskLow, allClear: notify.DiskOK, sick: "low", healthy: "enough"}
 )
 

@@ -2,7 +2,6 @@ package notices
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/replica"
@@ -31,7 +31,6 @@ const (
 	keyLeader        = "leader"
 	keyJob           = "job/"
 	keyCutover       = "cutover/"
-	keyErrors        = "errors/"
 )
 
 // Sources holds everything that a watcher depends on. All fields are required.
@@ -197,7 +196,7 @@ func (w *watcher) watchErrors(ctx context.Context, job *fsm.Job, c fsm.Counts, m
 	if maxShare <= 0 || found < minForErrorShare || float64(c.Failed) <= maxShare*float64(found) {
 		return nil
 	}
-	key, pass := keyErrors+job.ID+"/"+hex.EncodeToString(job.Nonce), fmt.Sprintf("%d.%d", job.Incarnation, job.Pass)
+	key, pass := jobstatus.ErrorShareKey(job), fmt.Sprintf("%d.%d", job.Incarnation, job.Pass)
 	if t, _ := w.lastNotified(key); t.Value == pass {
 		return nil
 	}
