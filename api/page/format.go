@@ -197,6 +197,7 @@ func templateFuncs(lang string) template.FuncMap {
 		"breakable": breakable,
 		"lines":     escapeLines,
 		"whyOf":     traceURL,
+		"causes":    groupByCause,
 		"leftovers": func(list []client.Leftover) []leftbehind.Group {
 			return leftbehind.Rows(list, lang)
 		},

@@ -162,11 +162,29 @@ func stopProblems(j *client.Job) (all []problem) {
 			Remedy: say("Resolve the causes, and run another pass."), Link: "unmoved", Other: "run",
 		})
 	}
+	return append(all, bucketProblems(j)...)
+}
+
+// bucketProblems returns one problem for each error with which buckets have failed.
+func bucketProblems(j *client.Job) (all []problem) {
+	var failures []client.KeyError
 	for _, b := range failedBuckets(j) {
 		// Failed objects and held deletions are problems of their own.
-		if b.Failed == 0 && (j.PendingDeletions == 0 || !exceedsDeleteLimit(b.ReasonCodes, b.Reason)) {
-			all = append(all, problem{Title: say("A bucket failed"), Subject: b.Name, Cause: b.Reason, Remedy: remedyFor(b.Class)})
+		heldByLimit := j.PendingDeletions > 0 && exceedsDeleteLimit(b.ReasonCodes, b.Reason)
+		if b.Failed == 0 && !heldByLimit {
+			failures = append(failures, client.KeyError{Key: b.Name, Class: b.Class, Reason: b.Reason})
 		}
+	}
+	for _, c := range groupByCause(failures) {
+		var names []string
+		for _, bucket := range c.Keys {
+			names = append(names, bucket.Key)
+		}
+		p := problem{Title: say("A bucket failed"), Subject: commaList(names...), Cause: c.Reason, Remedy: remedyFor(c.Keys[0].Class)}
+		if len(names) > 1 {
+			p.Title = say("%s buckets failed", formatCount(len(names)))
+		}
+		all = append(all, p)
 	}
 	return all
 }

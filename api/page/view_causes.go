@@ -1,0 +1,80 @@
+package page
+
+import (
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+)
+
+// sharedCause is an error and the keys that have it.
+type sharedCause struct {
+	// Reason is the whole error if there is one key. Otherwise it has keyPlaceholder in place of the key,
+	// and no request ID.
+	Reason string
+	Keys   []client.KeyError
+}
+
+const keyPlaceholder = "…"
+
+// groupByCause merges the errors that differ only in their key or a request ID. It keeps their order.
+func groupByCause(errors []client.KeyError) (causes []*sharedCause) {
+	byReason := map[string]*sharedCause{}
+	for _, e := range errors {
+		reason := generalReason(e.Reason, e.Exact())
+		if c := byReason[reason]; c != nil {
+			c.Reason, c.Keys = reason, append(c.Keys, e)
+			continue
+		}
+		byReason[reason] = &sharedCause{Reason: e.Reason, Keys: []client.KeyError{e}}
+		causes = append(causes, byReason[reason])
+	}
+	return causes
+}
+
+// requestID matches the ID that store.Error appends, and those that servers put into their own text.
+var requestID = regexp.MustCompile(` ?\[request [^\]]*\]|(?i:,? ?\b(?:request|host)[ _-]?id ?[:=] ?[\w+/=-]+)`)
+
+// generalReason returns an error without the parts that are specific to one key.
+func generalReason(reason, key string) string {
+	reason = requestID.ReplaceAllString(reason, "")
+	// In a job for all buckets, a key begins with its bucket, which the store's error lacks.
+	_, inBucket, _ := strings.Cut(key, "/")
+	for _, name := range []string{key, inBucket} {
+		quoted := strconv.Quote(name)
+		general := reason
+		for _, spelling := range []string{quoted[1 : len(quoted)-1], name, (&url.URL{Path: name}).EscapedPath()} {
+			general = replaceName(general, spelling)
+		}
+		if general != reason {
+			return general
+		}
+	}
+	return reason
+}
+
+// replaceName replaces name with keyPlaceholder where it is quoted or part of a path. A short name can
+// also be a word of the error, which must stay.
+func replaceName(text, name string) string {
+	if name == "" {
+		return text
+	}
+	var b strings.Builder
+	for i := 0; i < len(text); {
+		rest, found := strings.CutPrefix(text[i:], name)
+		beginsName := i > 0 && strings.ContainsAny(text[i-1:i], `"/`)
+		if found && beginsName && endsName(rest) {
+			b.WriteString(keyPlaceholder)
+			i += len(name)
+			continue
+		}
+		b.WriteByte(text[i])
+		i++
+	}
+	return b.String()
+}
+
+// endsName reports whether a name is complete if rest follows it.
+func endsName(rest string) bool { return rest == "" || strings.ContainsAny(rest[:1], `"/?:;,) `) }
