@@ -132,6 +132,15 @@ func rangeWeights(d *client.KeySpace, j *client.Job) []float64 {
 	return weights
 }
 
+// cellShape returns the SVG path of a cell, relative to its corner. A range that a node is working on is
+// round, so that color is not the only difference.
+func cellShape(state string) string {
+	if state == client.RangeWorking {
+		return "m.03 .4a.4 .4 0 0 0 .8 0a.4 .4 0 0 0 -.8 0z"
+	}
+	return "h.86v.8h-.86z"
+}
+
 // paint converts the cells to SVG paths.
 func paint(d *client.KeySpace, owner []int, names func(id string) string) *keyMap {
 	m := &keyMap{Columns: mapColumns, Rows: mapRows}
@@ -152,7 +161,7 @@ func paint(d *client.KeySpace, owner []int, names func(id string) string) *keyMa
 		if paths[key] == nil {
 			paths[key] = &strings.Builder{}
 		}
-		fmt.Fprintf(paths[key], "M%d %dh.86v.8h-.86z", cell%mapColumns, cell/mapColumns)
+		fmt.Fprintf(paths[key], "M%d %d%s", cell%mapColumns, cell/mapColumns, cellShape(key[0]))
 	}
 	for key, path := range paths {
 		part := mapPart{State: key[0], Name: rangeStateLabel(key[0]), Look: "map-" + key[0], Path: path.String(), Ranges: ranges[key]}
