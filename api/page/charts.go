@@ -32,8 +32,6 @@ func outcomes(j *client.Job) (parts bar) {
 	for _, o := range jobstatus.Summarize(j).Outcomes.NonZero() {
 		part := barPart{Name: string(o.Kind), Word: string(o.Kind), Count: o.Objects, X: at, W: 100 * float64(o.Objects) / total}
 		switch {
-		case o.Kind == outcome.Skipped:
-			part.Word = "already at the destination"
 		case o.Kind == outcome.Filtered && j.Objects.Conflicts > 0: // The API does not count them apart.
 			part.Word = "kept as a conflict, or filtered"
 		case o.Kind == outcome.Matching, o.Kind == outcome.Listed:

@@ -70,8 +70,8 @@ func (p *planStep) Rows() []planRow {
 	label := map[string]string{fsm.TypeCopy: "To copy", fsm.TypeVerify: "Different, or to be read", fsm.TypeList: "To list"}[p.Type]
 	rows := []planRow{{label, p.Copy}}
 	for _, row := range []planRow{
-		{"Of these, in archive storage", p.Archived}, {"Already up to date", p.Skip}, {"Left out by filters", p.Filtered},
-		{"Cannot be stored at the destination", p.Rejected}, {"Only at the destination", p.Extra}, {"Selected for deletion", p.Delete},
+		{"Of these, archived", p.Archived}, {"Skipped (already there)", p.Skip}, {"Filtered", p.Filtered},
+		{"Rejected (cannot be stored)", p.Rejected}, {"Only at the destination", p.Extra}, {"Selected for deletion", p.Delete},
 	} {
 		if row.Objects > 0 {
 			rows = append(rows, row)

@@ -48,7 +48,7 @@ func TestPlannedJobStartsOnce(t *testing.T) {
 	n.Reaches("j", fsm.Succeeded)
 	n.CheckCopied()
 	form.submit("do", "plan").rejects("id")
-	form.submit("do", "plan", "id", "other").shows("Already up to date</th><td>10<")
+	form.submit("do", "plan", "id", "other").shows("Skipped (already there)</th><td>10<")
 }
 
 func TestEditKeepsConcurrentChanges(t *testing.T) {
