@@ -321,7 +321,7 @@ func TestMessageListsWhatStaysBehind(t *testing.T) {
 func TestSubjectsSayWhatHappened(t *testing.T) {
 	problem := &Problem{Condition: "blocked", Cause: "no node accepts work", Remedy: "start a node", Reminder: true}
 	for want, n := range map[string]Notice{
-		"Job j succeeded: 1 copied, 9 not found":       {Kind: JobDone, Job: &Job{ID: "j", Counts: tally.Counts{Copied: 1, Vanished: 9}}},
+		"Job j succeeded: 1 copied, 9 vanished":        {Kind: JobDone, Job: &Job{ID: "j", Counts: tally.Counts{Copied: 1, Vanished: 9}}},
 		"Job j is blocked: no objects":                 {Kind: JobDone, Job: &Job{ID: "j", Obstructed: true}},
 		"Job j succeeded: 7 matching":                  {Kind: JobDone, Job: &Job{ID: "j", Type: "verify", Counts: tally.Counts{Skipped: 7}}},
 		"Job j recovered and succeeded: no objects":    {Kind: JobDone, Job: &Job{ID: "j"}, Recovered: true},
@@ -382,7 +382,7 @@ func TestSubjectsAreShort(t *testing.T) {
 					t.Errorf("the subject %q has %d characters, want at most 100 before the cluster's name", m.Subject, length)
 				}
 			}
-			const want = "j9 succeeded: 12,300,000 copied, 45,000 unchanged, 12 not found [test]"
+			const want = "j9 succeeded: 12,300,000 copied, 45,000 skipped, 12 vanished [test]"
 			if got := render(t, "en", n).Subject; kind == JobDone && !strings.HasSuffix(got, want) {
 				t.Errorf("subject = %q, want it to end with %q", got, want)
 			}
@@ -422,7 +422,7 @@ func TestBytesOfAnUnfinishedPass(t *testing.T) {
 
 func TestTotalsUseTheWordsOfTheSubject(t *testing.T) {
 	n := Notice{Kind: JobDone, Job: &Job{ID: "j", Counts: tally.Counts{Copied: 1, Skipped: 7}}}
-	for lang, word := range map[string]string{"en": "unchanged", "zh": "无变化"} {
+	for lang, word := range map[string]string{"en": "skipped", "zh": "已跳过"} {
 		if m := render(t, lang, n); !strings.Contains(m.Subject, word) || !strings.Contains(m.Text, "\n  "+word) {
 			t.Errorf("want %q in the subject %q and as a row of the totals:\n%s", word, m.Subject, m.Text)
 		}
