@@ -25,8 +25,8 @@ func advancedKeys(goalName string) []string {
 			"watch.source window " + deletions + "migration.keep_newer migration.check " + credentials,
 		"copy": patterns + "filter.since buckets.all buckets.settings versions preserve.acl " + speed +
 			"schedule.cron schedule.zone watch.source window delete.mode " + deletions + credentials,
-		"sync": patterns + "buckets.all buckets.settings versions preserve.acl " + speed +
-			"watch.interval watch.max_lag watch.queue window " + deletions + "delete.trash update " + credentials,
+		"sync": patterns + "buckets.all buckets.exclude buckets.settings versions preserve.acl " + speed +
+			"watch.interval watch.max_lag window " + deletions + "delete.trash update " + credentials,
 		"move": patterns + "filter.min_age preserve.acl " + speed + "schedule.every watch.source window " +
 			"move.enabled move.min_age move.accept_loss move.overwrite backup_dir " + credentials,
 		"verify": patterns + "filter.since verify_until buckets.all " + someBuckets + "preserve.tags " + speed +

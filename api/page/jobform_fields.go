@@ -43,7 +43,7 @@ func (f *jobForm) keyLabels() map[string]string {
 		"schedule.every": f.t("Repeat every"), "schedule.cron": f.t("Repeat at fixed times"),
 		"schedule.zone": f.t("Time zone"), "window": f.t("Time window"),
 		"watch.source": f.t("Watch for changes"), "watch.interval": f.t("Time between passes"),
-		"watch.max_lag": f.t("Alert after a lag of"), "watch.queue": f.t("SQS queue"),
+		"watch.max_lag": f.t("Alert after a lag of"),
 
 		"delete.mode": f.t("Deletions"), "delete.max": maxDeletions,
 		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),

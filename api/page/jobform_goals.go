@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
@@ -68,13 +69,24 @@ func (f *jobForm) goal() goal {
 		name = "verify"
 	case f.moves():
 		name = "move"
-	case f.value("preset") == "migrate":
+	case f.value("preset") == "migrate", f.editsMigration():
 		name = "migrate"
 	case f.watches():
 		name = "sync"
 	}
 	all := f.goals()
 	return all[slices.IndexFunc(all, func(g goal) bool { return g.Name == name })]
+}
+
+// editsMigration is like fsm.Job.IsMigration for the job that is being edited. A stored job has only the
+// values of its preset, and not the preset's name.
+func (f *jobForm) editsMigration() bool {
+	for key, value := range f.base {
+		if value != "" && strings.HasPrefix(key, "migration.") {
+			return true
+		}
+	}
+	return f.base["buckets.late_settings"] == fsm.LateAtCutover
 }
 
 // deletes reports whether the job applies deletions, which its preset may ask for.

@@ -5,6 +5,7 @@ package webform
 import (
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"slices"
@@ -87,8 +88,9 @@ func TestAdvancedFitsEveryGoal(t *testing.T) {
 					t.Errorf("%s for %s repeats the field %s, or has no label for it", page.path, goal, name)
 				}
 			}
-			if _, others, ok := strings.Cut(page.body, `id="other-keys"`); ok {
-				t.Errorf("%s for %s lists other keys, although none was set: %s", page.path, goal, others)
+			hasPresetValues := goal == "migrate" && page != form // They are stored in place of the preset.
+			if got := strings.Contains(page.body, `id="other-keys"`); got != hasPresetValues {
+				t.Errorf("%s for %s lists other keys = %t, want %t", page.path, goal, got, hasPresetValues)
 			}
 		}
 	}
@@ -133,10 +135,12 @@ func TestEditKeepsTheKeysThatHaveNoField(t *testing.T) {
 func TestCustomerKeyIsNeitherShownNorDroppedWhenTheSessionExpires(t *testing.T) {
 	const customerKey = "0123456789abcdefghijklmnopqrstuv"
 	n := treetest.StartNode(t)
+	store := httptest.NewTLSServer(http.NotFoundHandler())
+	defer store.Close()
 	b := openTab(t, n, customerKey)
 	form := b.newJob("copy")
 	b.expire()
-	form.submit("do", "plan", "source.url", n.Src, "destination.url", "s3://b/?endpoint=https://127.0.0.1:1",
+	form.submit("do", "plan", "source.url", n.Src, "destination.url", "s3://b/?endpoint="+store.URL,
 		"destination.access_key", "a", "destination.secret_key", "b", "destination.sse_c_key", customerKey).
 		submit("renewed_token", b.token).holds("destination.sse_c_key", "***").
 		submit("do", "plan", "destination.access_key", "a", "destination.secret_key", "b").rejects("destination.sse_c_key")
