@@ -197,7 +197,7 @@ func templateFuncs(lang string) template.FuncMap {
 		"breakable": breakable,
 		"lines":     escapeLines,
 		"whyOf":     traceURL,
-		"causes":    groupByCause,
+		"causes":    func(keys []client.KeyError) []*sharedCause { return groupByCause(keys, keyPlaceholder) },
 		"leftovers": func(list []client.Leftover) []leftbehind.Group {
 			return leftbehind.Rows(list, lang)
 		},

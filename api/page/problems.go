@@ -175,7 +175,7 @@ func bucketProblems(j *client.Job) (all []problem) {
 			failures = append(failures, client.KeyError{Key: b.Name, Class: b.Class, Reason: b.Reason})
 		}
 	}
-	for _, c := range groupByCause(failures) {
+	for _, c := range groupByCause(failures, bucketPlaceholder) {
 		var names []string
 		for _, bucket := range c.Keys {
 			names = append(names, bucket.Key)

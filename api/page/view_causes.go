@@ -11,19 +11,23 @@ import (
 
 // sharedCause is an error and the keys that have it.
 type sharedCause struct {
-	// Reason is the whole error if there is one key. Otherwise it has keyPlaceholder in place of the key,
-	// and no request ID.
+	// Reason is the whole error if there is one key. Otherwise it has a placeholder for the key, and no
+	// request ID.
 	Reason string
 	Keys   []client.KeyError
 }
 
-const keyPlaceholder = "…"
+// The placeholders in a shared error.
+const (
+	keyPlaceholder    = "KEY"
+	bucketPlaceholder = "BUCKET"
+)
 
 // groupByCause merges the errors that differ only in their key or a request ID. It keeps their order.
-func groupByCause(errors []client.KeyError) (causes []*sharedCause) {
+func groupByCause(errors []client.KeyError, placeholder string) (causes []*sharedCause) {
 	byReason := map[string]*sharedCause{}
 	for _, e := range errors {
-		reason := generalReason(e.Reason, e.Exact())
+		reason := generalReason(e.Reason, e.Exact(), placeholder)
 		if c := byReason[reason]; c != nil {
 			c.Reason, c.Keys = reason, append(c.Keys, e)
 			continue
@@ -38,7 +42,7 @@ func groupByCause(errors []client.KeyError) (causes []*sharedCause) {
 var requestID = regexp.MustCompile(` ?\[request [^\]]*\]|(?i:,? ?\b(?:request|host)[ _-]?id ?[:=] ?[\w+/=-]+)`)
 
 // generalReason returns an error without the parts that are specific to one key.
-func generalReason(reason, key string) string {
+func generalReason(reason, key, placeholder string) string {
 	reason = requestID.ReplaceAllString(reason, "")
 	// In a job for all buckets, a key begins with its bucket, which the store's error lacks.
 	_, inBucket, _ := strings.Cut(key, "/")
@@ -46,7 +50,7 @@ func generalReason(reason, key string) string {
 		quoted := strconv.Quote(name)
 		general := reason
 		for _, spelling := range []string{quoted[1 : len(quoted)-1], name, (&url.URL{Path: name}).EscapedPath()} {
-			general = replaceName(general, spelling)
+			general = replaceName(general, spelling, placeholder)
 		}
 		if general != reason {
 			return general
@@ -55,9 +59,9 @@ func generalReason(reason, key string) string {
 	return reason
 }
 
-// replaceName replaces name with keyPlaceholder where it is quoted or part of a path. A short name can
+// replaceName replaces name with placeholder where it is quoted or part of a path. A short name can
 // also be a word of the error, which must stay.
-func replaceName(text, name string) string {
+func replaceName(text, name, placeholder string) string {
 	if name == "" {
 		return text
 	}
@@ -66,7 +70,7 @@ func replaceName(text, name string) string {
 		rest, found := strings.CutPrefix(text[i:], name)
 		beginsName := i > 0 && strings.ContainsAny(text[i-1:i], `"/`)
 		if found && beginsName && endsName(rest) {
-			b.WriteString(keyPlaceholder)
+			b.WriteString(placeholder)
 			i += len(name)
 			continue
 		}

@@ -16,6 +16,7 @@ import (
 
 const (
 	keysPerGroup     = 5    // examples of each class, without a search
+	causesPerGroup   = 5    // distinct errors of each class that are sure to have an example
 	matchesPerGroup  = 100  // results shown for each class
 	maxFailureSearch = 1024 // length of the search text, in bytes
 	// One search reads at most maxFailurePages pages of 1,000 failures, and starts no further request
@@ -168,7 +169,8 @@ func (f failureGroup) Name() string {
 }
 
 // groupFailures groups failed keys by error class, largest group first. counts has the size of each
-// class, and each group keeps at most limit of its keys.
+// class, and each group keeps limit of its keys. Beyond those, it keeps one key for each further error, up
+// to causesPerGroup errors, so that a frequent error does not hide a rare one.
 func groupFailures(counts map[string]int64, keys []client.KeyError, limit int) (all []failureGroup) {
 	byClass := map[string]*failureGroup{}
 	at := func(class string) *failureGroup {
@@ -182,8 +184,14 @@ func groupFailures(counts map[string]int64, keys []client.KeyError, limit int) (
 			at(class).Count = n
 		}
 	}
+	causes := map[string][]string{} // of the kept keys, by class
 	for _, e := range keys {
-		if g := at(e.Class); len(g.Keys) < limit {
+		g, cause := at(e.Class), generalReason(e.Reason, e.Exact(), keyPlaceholder)
+		isNew := len(causes[e.Class]) < causesPerGroup && !slices.Contains(causes[e.Class], cause)
+		if isNew {
+			causes[e.Class] = append(causes[e.Class], cause)
+		}
+		if isNew || len(g.Keys) < limit {
 			g.Keys = append(g.Keys, e)
 		}
 	}
