@@ -509,8 +509,13 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 		name = ""
 	}
 	name = "behind"
-	if terminal && leftbehind.HasPending(j.Leftovers) {
+	switch {
+	case !terminal, len(j.Leftovers) == 0: // Scripts rely on the short name.
+	case leftbehind.HasPending(j.Leftovers):
 		name = "not copied"
+	default:
+		b.WriteString("stays behind\n") // It is too wide for the column of names.
+		name = ""
 	}
 	for _, line := range render.LeftoverLines(j.Leftovers) {
 		row(name, "%s", line)

@@ -77,3 +77,12 @@ func TestListGivesTheCauseInsteadOfAPastTime(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyScriptsGetTheShortNameOfWhatStaysBehind(t *testing.T) {
+	j := &client.Job{ID: "j", Leftovers: []client.Leftover{{Code: "tags", What: "object tags"}}}
+	for terminal, want := range map[bool]string{true: "\nstays behind\n           object tags", false: "\nbehind     object tags"} {
+		if got := jobText(j, terminal); !strings.Contains(got, want) {
+			t.Errorf("jobText(terminal %t) = %q, want it to contain %q", terminal, got, want)
+		}
+	}
+}
