@@ -62,6 +62,9 @@ ctl add old: new: --set id=server --all-buckets --set buckets.settings=all --wat
 ctl add "$dir/uploads" new:archive/uploads/ --set id=uploads --watch --yes
 ctl add old:website/ new:archive/mirror/ --set id=mirror --set delete.mode=plan --yes
 await succeeded status invoices
+ctl run invoices
+ctl pause uploads
+ctl continue uploads
 
 "$bin/picture" "$(ctl open --print)" "$out" "${2:-.}"
 [[ ! -f $out/manual-job.png ]] || cp "$out/manual-job.png" docs/web-ui.png
