@@ -79,7 +79,7 @@ func outcomesOf(j *Job) outcome.List {
 	return outcome.Of(j.Type, &j.Counts, classes).NonZero()
 }
 
-// outcomes summarizes what a successful pass did with its objects, such as "1 copied, 9 not found".
+// outcomes summarizes what a successful pass did with its objects, such as "1 copied, 9 vanished".
 func (r *Renderer) outcomes(j *Job) string {
 	c := &j.Counts
 	if j.Type == "list" {
