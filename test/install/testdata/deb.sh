@@ -9,6 +9,7 @@ cp "$2" "$1/root/brigade.deb"
 exec chroot "$1/root" sh -eu <<'INSIDE'
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 fail() { echo "$*" >&2; cat /node.log >&2 || true; exit 1; }
+rm -rf /etc/brigade /var/lib/brigade /var/lib/brigade.key # This root must not inherit a node of the machine.
 rm -f /var/lib/man-db/auto-update # Otherwise dpkg has all manual pages indexed twice, which takes seconds.
 dpkg --path-include '/usr/share/doc/*' --install /brigade.deb # Slim container images exclude that directory.
 test -s /usr/share/doc/brigade/README.md || fail "no README"
