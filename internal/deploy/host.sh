@@ -97,6 +97,9 @@ user) # creates the service user from the sysusers.d entry on standard input
     useradd --system --user-group --no-create-home --home-dir /var/lib/brigade --shell /usr/sbin/nologin brigade
   fi
   ;;
+used) # prints a line if the service is running or starts at boot
+  if systemctl is-active --quiet brigade || systemctl is-enabled --quiet brigade 2>/dev/null; then echo yes; fi
+  ;;
 serve) # starts the service and enables it at boot
   # Take over the key of a node that root ran here before. systemd changes the owner of its data.
   [ ! -f /var/lib/brigade.key ] || chown -h brigade:brigade /var/lib/brigade.key

@@ -74,15 +74,48 @@ func (l Local) localHost(ctx context.Context) (h *host, deployed bool, err error
 	if err := h.detectLayout(ctx); err != nil {
 		return nil, false, err
 	}
-	config, err := h.script(ctx, nil, "read", h.config)
-	if deployed = err == nil && config != "" && wanted == h.data; !deployed {
-		program, err := os.Executable()
-		if err != nil {
+	if config, err := h.script(ctx, nil, "read", h.config); err == nil && wanted == h.data {
+		if deployed, err = h.isDeployed(ctx, config); err != nil {
+			return nil, false, err
+		}
+	}
+	if !deployed {
+		h.layout = layout{data: wanted, logs: wanted + ".logs"}
+	}
+	// A package installs the program in another directory than brigade deploy does.
+	if _, err := os.Stat(h.program); err != nil {
+		if h.program, err = os.Executable(); err != nil {
 			return nil, false, fmt.Errorf("locate the brigade executable: %w", err)
 		}
-		h.layout = layout{program: program, data: wanted, logs: wanted + ".logs"}
 	}
 	return h, deployed, h.inspect(ctx)
+}
+
+// isDeployed reports whether the node runs with the installed configuration file, which has the given
+// text. A package installs a file that has only comments, and a user may ignore it and its service.
+func (h *host) isDeployed(ctx context.Context, config string) (bool, error) {
+	switch {
+	case hasSettings(config):
+		return true, nil
+	case config == "" || !h.service:
+		return false, nil
+	}
+	used, err := h.script(ctx, nil, "used")
+	if err != nil {
+		return false, fmt.Errorf("check the service: %w", err)
+	}
+	return used != "", nil
+}
+
+// hasSettings reports whether a YAML file has anything but comments.
+func hasSettings(config string) bool {
+	for line := range strings.Lines(config) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
+			return true
+		}
+	}
+	return false
 }
 
 // watchNoLeader returns a host.onNoLeader that says, after leaderGrace, what the node waits for.

@@ -5,6 +5,7 @@ mount -t tmpfs tmpfs "$1"
 mkdir "$1/changes" "$1/work" "$1/root"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" "$1/root"
 mount --rbind /dev "$1/root/dev"
+mount -t proc proc "$1/root/proc"
 cp "$2" "$1/root/brigade.deb"
 exec chroot "$1/root" sh -eu <<'INSIDE'
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -14,6 +15,7 @@ rm -f /var/lib/man-db/auto-update # Otherwise dpkg has all manual pages indexed 
 dpkg --path-include '/usr/share/doc/*' --install /brigade.deb # Slim container images exclude that directory.
 test -s /usr/share/doc/brigade/README.md || fail "no README"
 test -s /usr/share/doc/brigade/docs/reference/nodes.md || fail "no manual"
+test -s /usr/share/doc/brigade/docs/../deploy/prometheus/brigade.rules.yml || fail "no alerting rules where the manual links to them"
 test -s /usr/share/man/man1/brigade-import.1.gz || test -s /usr/share/man/man1/brigade-import.1 || fail "no manual page"
 test -x /usr/share/brigade/haproxy/haproxy-switch -a -s /usr/share/brigade/haproxy/brigade-gate.lua || fail "no gate for HAProxy"
 test -s /usr/share/bash-completion/completions/brigade || fail "no completion"
@@ -42,6 +44,15 @@ brigade ctl add /job.yaml
 wait_for cmp /source/a /target/a
 kill -TERM $node
 wait $node || fail "the node ended with $?"
+
+# Root starts a node by hand, first with the package's empty configuration and then with one of its own.
+for setting in '' 'name: configured'; do
+  echo "$setting" >>/etc/brigade/node.yaml
+  brigade ctl start && brigade ctl restart || fail "the node with the configuration '$setting' does not start again"
+  brigade ctl status --machine >/machines
+  brigade ctl stop
+done
+grep -q '^configured ' /machines || fail "the node ignores its configuration"
 
 dpkg --remove brigade
 ! test -e /usr/bin/brigade || fail "the program is still there"
