@@ -278,6 +278,9 @@ func (m *Mailer) classify(to string, err error) *DeliveryError {
 	switch {
 	case errors.As(err, &unknown), errors.As(err, &hostname), errors.As(err, &expired):
 		e.Temporary, e.Setup, e.Hint = false, true, "set mail.ca_file to the CA certificate for "+m.Host+", or set mail.host to the name in the server's certificate"
+		if m.OAuth == nil && m.Password != "" { // Either change would send the password to another server.
+			e.Hint += "; give mail.password again in the same command"
+		}
 	case errors.Is(err, gomail.ErrNoSupportedAuthDiscovered), strings.Contains(err.Error(), "AUTH"):
 		e.Temporary, e.Setup, e.Hint = isTemporary(err), true, m.loginHint()+", and that mail.security matches the server"
 	case errors.As(err, &sent):
