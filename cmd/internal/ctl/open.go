@@ -7,6 +7,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"html"
+	"net"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 func newCtlOpen(a *app, f *clientFlags) *cobra.Command {
@@ -56,6 +59,9 @@ If you are not an admin, the browser is signed in with your own token.`,
 				if _, err := fmt.Fprintln(a.Out, address); err != nil || printed || !a.Interactive() {
 					return err
 				}
+				if hint := tunnelHint(a.Getenv, address); hint != "" {
+					fmt.Fprintln(a.Err, hint)
+				}
 				if err := openBrowser(ctx, a.Getenv, address); err != nil {
 					fmt.Fprintf(a.Err, "could not open a browser: %v; open the link manually\n", err)
 				}
@@ -68,6 +74,18 @@ If you are not an admin, the browser is signed in with your own token.`,
 	cmd.Flags().StringVar(&expires, "expires", "1d", "keep the browser signed in for `DURATION`, such as 12h or 7d")
 	cmd.Flags().BoolVar(&printed, "print", false, "print the link without opening a browser")
 	return cmd
+}
+
+// tunnelHint says how to reach a link on loopback from the other end of an SSH session. It returns ""
+// if the link needs no tunnel.
+func tunnelHint(getenv func(string) string, address string) string {
+	session := strings.Fields(getenv("SSH_CONNECTION")) // the client's address and port, then the server's
+	link, err := url.Parse(address)
+	if len(session) != 4 || err != nil || !net.ParseIP(link.Hostname()).IsLoopback() {
+		return ""
+	}
+	return fmt.Sprintf("to open the link on your own computer, forward the port from there: ssh -L %s:%s %s",
+		link.Port(), link.Host, display.Printable(session[2]))
 }
 
 // pageLink returns a sign-in link for the web UI. If the caller is an admin or needToken is
