@@ -105,6 +105,7 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	}
 	d := jobstatus.NewLiveJob(st)
 	d.Nodes, d.FailedBy = jobstatus.NewNodes(st), st.Job.Classes
+	d.SkippedEntries = jobstatus.SkippedEntries(st.Job, &st.Counts)
 	var buckets []jobstatus.BucketJob
 	h.state.Read(func(s *fsm.State) {
 		buckets, d.PendingDeletions = jobstatus.BucketsOf(s, st.Job), s.DeletionsToReview(st.Job)

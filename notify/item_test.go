@@ -140,6 +140,12 @@ func TestMessageNamesItsOwnCauseAndRemedy(t *testing.T) {
 		"missing objects": {
 			Notice{Kind: JobDone, Job: &Job{Counts: tally.Counts{Copied: 1, Vanished: 2}}},
 			"", "2 objects were listed, but not found at the source", "2 个对象已列出", "Every object"},
+		"skipped entries": {
+			Notice{Kind: JobDone, Job: &Job{SkippedEntries: 2}},
+			"", "2 entries were not copied, although the job has no filter", "但有 2 个条目未复制", "Every object"},
+		"skipped empty directories": {
+			Notice{Kind: JobDone, Job: &Job{SkippedEmptyDirs: true}},
+			"", "Empty directories were not copied", "空目录未复制", "no filter"},
 		"a request ID": {
 			Notice{Kind: JobPaused, Reason: noBucket, Job: &Job{}},
 			"(NoSuchBucket)", "18F76DE7601BE39C", "18F76DE7601BE39C", "18F76DE7601BE39C]; check its name [test]"},

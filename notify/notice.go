@@ -94,6 +94,11 @@ type Job struct {
 	DeniedPath string
 	// Abandoned is the error that made the pass abandon a range of keys, or "" if it abandoned none.
 	Abandoned string
+	// SkippedEntries is the number of entries that were filtered although the job has no filter. They are
+	// usually symbolic links or special files.
+	SkippedEntries int64
+	// SkippedEmptyDirs is set if the source has empty directories that the pass did not copy.
+	SkippedEmptyDirs bool
 	// ReachedLimit is set if the job has paused at a limit that its user chose, and not for a fault.
 	ReachedLimit bool
 	// UnprovenMessage is Unproven as a code, for Renderer.Translate. It may be nil.

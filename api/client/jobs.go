@@ -125,6 +125,9 @@ type Job struct {
 	// SkippedEmptyDirs is true if the source has empty directories that this pass does not copy,
 	// because its URL lacks the option empty_dirs=true. It is absent below feature level 2.
 	SkippedEmptyDirs bool `json:"skipped_empty_dirs,omitempty"`
+	// SkippedEntries is Objects.Filtered if the job copies a file system and has no rule that filters. Such
+	// entries are usually symbolic links or special files. It is absent in a list of jobs.
+	SkippedEntries int64 `json:"skipped_entries,omitempty"`
 	// Snapshots is the name of a snapshot directory, such as ".snapshot", whose files this pass copies. Only
 	// a first pass sets it. It is absent below feature level 6.
 	Snapshots string `json:"snapshots,omitempty"`

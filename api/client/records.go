@@ -182,6 +182,8 @@ type Evidence struct {
 	UnmovedFor map[string]int64 `json:"unmoved_for,omitempty"` // Number of those objects by reason.
 	// Number of objects in ToDelete that were selected because the job's filters exclude them.
 	Excluded int64 `json:"excluded,omitempty"`
+	// Filtered entries that are symbolic links, sockets, pipes or devices.
+	Special KeyGroup `json:"special,omitzero"`
 	// Filtered objects that differ but are newer at the destination, and so were not overwritten.
 	Newer KeyGroup `json:"newer,omitzero"`
 	// Filtered objects that were not overwritten, because they were written at the destination

@@ -47,6 +47,7 @@ type Report struct {
 	// the data back.
 	HashedBefore bool
 	Local        bool // the job runs without a node, so its process may have exited
+	OnCluster    bool // the job was submitted to a cluster
 	Colored      bool
 	// Outrun is set if the pass failed only because the source kept changing, and the command expects
 	// that. Write then does not present the abandoned ranges as failures.
@@ -307,6 +308,7 @@ func (r *Report) printKeys(p *Printer) {
 		group client.KeyGroup
 		what  string
 	}{
+		{r.Summary.Special, "left out (symbolic links or special files)"},
 		{r.Summary.Vanished, vanishedText(r.Summary.Vanished)},
 		{r.Summary.Changed, "changed at the source during every attempt"},
 		{r.Summary.Grew, "grew at the source during the copy; only the data present at the start was copied"},

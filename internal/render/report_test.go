@@ -137,6 +137,9 @@ filtered:
   1  excluded by *.tmp
   1  socket
 
+1 left out (symbolic links or special files):
+  s
+
 1 vanished (not found at the source: deleted during the pass, or misspelled in a list):
   v
 

@@ -79,8 +79,8 @@ func TestCtlWhy(t *testing.T) {
 		"failed":          {[]string{"d/3"}, client.Settled, "failed", []string{"it failed; run brigade ctl retry photos", "permanent: ", "no entry"}},
 		"bytes in base64": {[]string{"--key-base64", in64}, client.Settled, "failed", []string{`"d/caf\xe9"`, "no entry"}},
 		"as in key lists": {[]string{`\b64:` + in64}, client.Settled, "failed", []string{`"d/caf\xe9"`}},
-		"not there":       {[]string{"d/11"}, client.NotFound, "", []string{"it did not exist at the source in pass 1"}},
-		"part of a key":   {[]string{"d/"}, client.NotFound, "", []string{"it did not exist at the source"}},
+		"not there":       {[]string{"d/11"}, client.NotFound, "", []string{"did not include it in pass 1"}},
+		"part of a key":   {[]string{"d/"}, client.NotFound, "", []string{"did not include it"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := trace(n, "photos", test.key...)

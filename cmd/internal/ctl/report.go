@@ -224,7 +224,8 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob, brief bool) error
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: passStats(&t.Job, until), Span: "the pass", Failures: failed.Sum(), Summary: &audit.Summary{Evidence: t.Evidence},
 		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Local: j.local != nil, Records: j.command("report", "--json"),
 		LossesHint: j.command("report", "--lost"), BucketsHint: j.command("buckets"), Brief: brief, Details: j.command("report", "-v"),
-		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors", "--list")},
+		Files:     audit.FailureFiles{Records: j.command("errors"), List: j.command("errors", "--list")},
+		OnCluster: j.local == nil,
 	}
 	r.Job.Leftovers = leftbehind.WithReport(r.Job.Leftovers, j.command("report"))
 	if audit.SawAllKeys(&r.Job) && t.Missing == nil { // a missing record might have matched a pattern

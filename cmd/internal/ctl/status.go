@@ -500,6 +500,9 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	if o.Lossy > 0 {
 		row("", "%s copied with some metadata not preserved", n(o.Lossy))
 	}
+	for _, line := range skippedLines(j) {
+		row(line[0], "%s", line[1])
+	}
 	if j.Versions != nil {
 		row("versions", "%s", render.VersionsText(j.Versions, j.Type))
 	}
@@ -587,6 +590,23 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 		row("error", "%s  %s  %s", e.Class, display.Printable(e.Key), display.Printable(e.Reason))
 	}
 	return strings.TrimRight(b.String(), "\n")
+}
+
+// skippedLines returns the status rows for what a job has left out without a rule of the user's. Each
+// row is a label and a text.
+func skippedLines(j *client.Job) (lines [][2]string) {
+	if n := j.SkippedEntries; n > 0 {
+		text := ", although the job has no filter: usually symbolic links or special files"
+		lines = append(lines, [2]string{"", display.Plural(n, "entry", "entries") + text})
+	}
+	if j.SkippedEmptyDirs {
+		lines = append(lines, [2]string{"", "empty directories"})
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	lines[0][0] = "left out"
+	return append(lines, [2]string{"", fmt.Sprintf("run %s to see which kinds, and what to do", cmdline.New("ctl report", j.ID))})
 }
 
 // idleNodes lists the nodes that receive no tasks from a job, grouped by reason.

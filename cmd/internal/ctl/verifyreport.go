@@ -210,7 +210,7 @@ func printSignedAnswer(p *render.Printer, s *report.Statement) {
 	p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339), display.Printable(answer))
 	if m.Answer == report.AnswerConditional {
 		for _, c := range m.Concerns {
-			p.Line("  %s", display.Printable(s.Describe(c, report.English)))
+			p.Line("  %s", display.Printable(s.ConcernLine(c)))
 		}
 		for _, l := range m.Behind() {
 			p.Line("  %s", display.Printable(l.Text[report.English].What+": "+l.Text[report.English].Reason))

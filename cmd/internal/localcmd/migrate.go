@@ -157,6 +157,7 @@ type MigrationResult struct {
 
 	signedByCheck bool   // the report and its key are those of the check
 	keepSource    string // the advice to keep the source for now; "" if the report gives no reason to
+	leftOut       string // the report's item on symbolic links and special files; "" if it has none
 }
 
 // migrate plans a migration, asks for confirmation and runs it.
@@ -456,7 +457,7 @@ func (a *app) reportMigration(ctx context.Context, f *importFlags, result *Migra
 		result.Report, result.Fingerprint = file, seal.Fingerprint()
 		statement, err := seal.Open()
 		if err == nil {
-			result.keepSource = keepSourceAdvice(statement.Migration)
+			result.keepSource, result.leftOut = keepSourceAdvice(statement.Migration), statement.LeftOutText()
 			if text := statement.LateCopiesText(); text != "" && state.Job.FollowsSwitch {
 				a.Warnf("%s", text)
 			}
@@ -516,6 +517,9 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		p.Line("%s", text)
 		if r.keepSource != "" {
 			p.Line("%s", r.keepSource)
+		}
+		if r.leftOut != "" {
+			p.Line("  %s", display.Printable(r.leftOut))
 		}
 		if f.last.policyWithheld {
 			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")

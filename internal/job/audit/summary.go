@@ -274,6 +274,9 @@ func (e *Summary) addOutcome(g record.Group) {
 		if g.Has(record.CodeKeptNewer) {
 			e.addKeys(&e.Newer, g)
 		}
+		if IsSpecial(g) {
+			e.addKeys(&e.Special, g)
+		}
 	case record.Deleted:
 		e.addKeys(&e.Deleted, g)
 	case record.Kept:
@@ -287,6 +290,14 @@ func (e *Summary) addOutcome(g record.Group) {
 	case record.Extra:
 		e.addExtra(g)
 	}
+}
+
+// specialReasons holds the recorded reasons of entries that are filtered because of their type.
+var specialReasons = []string{store.ReasonSymlink, store.ReasonBrokenLink, store.ReasonLinkLoop, "socket", "pipe", "device"}
+
+// IsSpecial reports whether the records of g are of symbolic links or special files that were left out.
+func IsSpecial(g record.Group) bool {
+	return g.Outcome == record.Filtered && slices.Contains(specialReasons, g.Reason)
 }
 
 // addExtra counts objects that exist only at the destination.
@@ -415,7 +426,7 @@ func (e *Summary) Merge(more *client.Evidence) {
 func keyGroups(e *client.Evidence) []*client.KeyGroup {
 	return []*client.KeyGroup{
 		&e.Lossy, &e.Extra, &e.Vanished, &e.Changed, &e.Grew, &e.ToDelete, &e.Deleted, &e.Kept, &e.Newer, &e.Conflicts,
-		&e.ETagMismatch, &e.Unmoved,
+		&e.ETagMismatch, &e.Unmoved, &e.Special,
 	}
 }
 

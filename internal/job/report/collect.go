@@ -176,5 +176,6 @@ func (s *Statement) setTotals(records int64, sums *aggregator) {
 	s.Conflicts = sums.conflicts
 	if s.Type == fsm.TypeCopy {
 		s.Proof, s.FirstUnproven = sums.proof, sums.firstUnproven
+		s.firstSpecial = sums.firstSpecial
 	}
 }

@@ -188,6 +188,29 @@ func (s *Statement) LateCopiesText() string {
 	return ""
 }
 
+// leftOut is the code of the concern for Proof.LeftOut.
+const leftOut = "left_out"
+
+// ConcernLine returns the English text of a concern for a terminal. It names what was left out.
+func (s *Statement) ConcernLine(c Concern) string {
+	text := s.Describe(c, English)
+	if c.Code == leftOut && c.Detail != "" {
+		return strings.TrimSuffix(text, ".") + ": " + c.Detail
+	}
+	return text
+}
+
+// LeftOutText returns the ConcernLine that names the symbolic links and special files that were left
+// out, or "" if there are none.
+func (s *Statement) LeftOutText() string {
+	for _, c := range cmp.Or(s.Migration, &Migration{}).Concerns {
+		if c.Code == leftOut && c.Detail != "" {
+			return s.ConcernLine(c)
+		}
+	}
+	return ""
+}
+
 // concerns collects the concerns that apply.
 type concerns []Concern
 
@@ -245,7 +268,9 @@ func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
 func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 	m, p := s.Migration, s.Proof
 	c.count(lateCopies, j.LateCopies())
-	c.count("left_out", p.LeftOut)
+	if p.LeftOut > 0 {
+		c = append(c, s.leftOutConcern())
+	}
 	selects := !reflect.ValueOf(spec.Filter).IsZero() || len(spec.Buckets.Include)+len(spec.Buckets.Exclude) > 0
 	c.flag("selection", selects)
 	c.flag("point_in_time", spec.At != 0)
@@ -265,6 +290,16 @@ func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 		extra -= j.Counts.ExtraNew
 	}
 	c.count("extra", extra)
+	return c
+}
+
+// leftOutConcern names the first symbolic links and special files among the objects that were left out.
+// The user has chosen to leave out most other objects.
+func (s *Statement) leftOutConcern() Concern {
+	c := Concern{Code: leftOut, Count: s.Proof.LeftOut, Detail: strings.Join(s.firstSpecial, ", ")}
+	if c.Detail != "" && c.Count > int64(len(s.firstSpecial)) {
+		c.Detail += ", …"
+	}
 	return c
 }
 

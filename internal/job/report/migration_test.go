@@ -190,6 +190,18 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
+func TestLeftOutTextNamesOnlyTheFirstSpecialFiles(t *testing.T) {
+	s := newSample()
+	s.add(record.Record{Key: "a.tmp", Outcome: record.Filtered, Reason: "excluded by *.tmp"})
+	for _, key := range []string{"g", "f", "e", "d", "c", "b"} {
+		s.add(record.Record{Key: key, Outcome: record.Filtered, Reason: "pipe"})
+	}
+	const want = "7 objects were left out by a filter or another rule: b (pipe), c (pipe), d (pipe), e (pipe), f (pipe), …"
+	if got := s.statement(t).LeftOutText(); got != want {
+		t.Errorf("LeftOutText() = %q, want %q", got, want)
+	}
+}
+
 func TestMigrationPage(t *testing.T) {
 	s := newSample()
 	s.job.LeftBehind = []string{"retention"}

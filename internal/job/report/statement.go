@@ -79,6 +79,9 @@ type Statement struct {
 	Proof Proof `json:"proof,omitzero"`
 	// FirstUnproven holds the first keys of the objects that Proof counts as arrived but not as proven.
 	FirstUnproven []string `json:"first_unproven,omitempty"`
+	// firstSpecial holds the key and the type of the first symbolic links and special files that were left
+	// out. It is stored only as the detail of a Concern.
+	firstSpecial []string
 	// Migration is set for a copy job. All other fields describe one pass.
 	Migration *Migration `json:"migration,omitempty"`
 

@@ -16,6 +16,7 @@ const (
 	maxClasses  = 100 // distinct error classes or outcomes that are counted separately
 	maxExamples = 100 // failed objects listed in a statement
 	maxUnproven = 5   // unproven objects named in a statement
+	maxSpecial  = 5   // symbolic links and special files named in a statement
 	spans       = 48  // intervals that the pass's duration is divided into
 	maxText     = 500 // characters of a key or reason in a statement
 )
@@ -86,6 +87,7 @@ type aggregator struct {
 
 	etagMismatches int64
 	firstUnproven  []string
+	firstSpecial   []string // see Statement.firstSpecial
 }
 
 func newAggregator(start, end time.Time) *aggregator {
@@ -122,6 +124,11 @@ func (s *aggregator) add(r record.Group) {
 	if s.proof.unproven() > unproven {
 		s.firstUnproven = withFirstKey(s.firstUnproven, r, maxUnproven)
 	}
+	if isLeftOutSpecial(r) && r.RawKey() != "" { // A group that comes from totals has no key.
+		s.firstSpecial = append(s.firstSpecial, clip.Runes(keylist.EncodeKey(r.RawKey()), maxText)+" ("+r.Reason+")")
+		slices.Sort(s.firstSpecial)
+		s.firstSpecial = s.firstSpecial[:min(len(s.firstSpecial), maxSpecial)]
+	}
 	if r.HasETagMismatch() {
 		s.etagMismatches += r.Count
 	}
@@ -133,8 +140,14 @@ func (s *aggregator) add(r record.Group) {
 	}
 }
 
+// isLeftOutSpecial reports whether g has symbolic links or special files that Proof counts as left out.
+func isLeftOutSpecial(g record.Group) bool { return audit.IsSpecial(g) && g.Evidence == nil }
+
 // needsKey reports whether the statement would name a record of g as an example.
 func (s *aggregator) needsKey(g record.Group) bool {
+	if isLeftOutSpecial(g) {
+		return len(s.firstSpecial) < maxSpecial
+	}
 	var p Proof
 	p.add(g)
 	return p.unproven() > 0 && len(s.firstUnproven) < maxUnproven || g.IsConflict() && len(s.conflicts.First) < maxExamples

@@ -220,6 +220,8 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	}
 	out.Link = s.link("/jobs/" + url.PathEscape(j.ID))
 	out.Job.Type, out.Job.ReachedLimit = j.Type, j.Class == fsm.StopAfterClass
+	out.Job.SkippedEntries = jobstatus.SkippedEntries(j, &n.Counts)
+	out.Job.SkippedEmptyDirs = j.Type == fsm.TypeCopy && n.Counts.EmptyDirs > 0
 	s.addStatus(out.Job, n)
 	if at := j.HealthRecord().Succeeded; at != 0 && out.Problem != nil {
 		out.Job.Succeeded = time.Unix(0, at)

@@ -343,7 +343,7 @@ func TestTraceStandings(t *testing.T) {
 		"k0002": {client.GivenUp, "too often"},
 		"mm":    {client.GivenUp, "listings disagree"},
 		"pp":    {client.InTask, "task 9, which is running on node node-1; its multipart upload is in progress"},
-		"z":     {client.NotFound, "did not exist at the source"},
+		"z":     {client.NotFound, "did not include it"},
 	} {
 		got, _ := b.traceAll(key, func(int) {})
 		if got.Standing != want.standing || !strings.Contains(got.Explanation, want.says) {

@@ -303,9 +303,12 @@ func (s *search) explain(w jobView) {
 	case w.job.State == fsm.Canceled:
 		conclude(client.NotBegun, message.New("key.canceled",
 			"the job was canceled before it reached this key, or the key does not exist at the source"))
-	default:
+	case w.job.Counts.EmptyDirs > 0:
+		conclude(client.NotFound, message.New("key.not_found_or_empty",
+			"the source listing has passed this key, and did not include it in pass %d; it skipped empty directories", w.job.Pass))
+	default: // The key may exist all the same: as a directory, below a skipped one, or outside a key list.
 		conclude(client.NotFound, message.New("key.not_found",
-			"the source listing has passed this key, and it did not exist at the source in pass %d", w.job.Pass))
+			"the source listing has passed this key, and did not include it in pass %d", w.job.Pass))
 	}
 }
 

@@ -170,6 +170,7 @@ func writeNotices(t *testing.T, dir string) {
 	job := &notify.Job{ID: "j", Type: "copy", State: "failed", AwaitsCutover: true}
 	job.Counts.Failed = 1
 	notices := map[string]notify.Notice{"problem": {Kind: "job-stalled", Job: job, Problem: &notify.Problem{Condition: "stalled"}}}
+	notices["skipped"] = notify.Notice{Kind: notify.JobDone, Job: &notify.Job{ID: "j", Type: "copy", SkippedEntries: 2}}
 	for _, kind := range notify.Kinds() {
 		notices[string(kind)] = notify.Notice{Kind: kind, Job: job, Node: "second"}
 	}

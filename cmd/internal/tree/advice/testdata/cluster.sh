@@ -28,6 +28,21 @@ given 1 ctl redo job r $D; from ctl/jobs.go; run 'restarted, run (.*)'; JOB=r re
 given 1 ctl rm job r $D; from ctl/jobs.go; run 'removed, run (.*)'; prints removed; rm src/slow
 job q 'move: {enabled: true, min_age: 0s}'; given '[12]' ctl add q.yaml --yes $D; run 'with (.*=on)'; again; reaches succeeded; holds src
 
+## special files on a node
+node
+ln -s a.log src/link; mkdir src/empty; mkfifo src/sub/fifo; JOB=j
+ok ctl add src dst --id j $D; reaches succeeded
+given 0 ctl status j $D; prints '2 entries, although the job has no filter'; prints 'empty directories'
+from ctl/status.go; run 'run (.*) to see which'; prints '  link'; prints '  sub/fifo'
+for lang in en zh; do shown notice.$lang.skipped; from $lang/job-done.txt; run '`(brigade [^`]*)`' $D; prints sub/fifo; done
+ok ctl why j empty/ $D; omits 'did not exist'; prints 'skipped empty directories'
+given 0 ctl report j $D; from report_options.go; run 'run (brigade ctl redo [^,]*)'
+echo 's,/src/*$,/src/?links=keep\&empty_dirs=true,' >edit.sed
+from report_options.go; EDITOR="sed -i -f $PWD/edit.sed" run 'then (brigade ctl edit [^,]*)'; prints updated
+from report_options.go; run 'then (brigade ctl continue .*)'; reaches succeeded; test -L dst/link -a -d dst/empty
+ok ctl status j $D; prints '1 entry, although'; omits 'empty directories'
+ok ctl add src other --id k --exclude a.log $D; JOB=k reaches succeeded; ok ctl status k $D; omits 'no filter'
+
 ## failures on a node
 node
 mkdir -p dst/a.log/x; touch dst/a.log/x/y; given 1 ctl add src dst --id j --set retries=0 $D; add --yes; reaches failed

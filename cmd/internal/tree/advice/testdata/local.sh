@@ -24,6 +24,12 @@ given '[12]' ls src --log-level debug --log-file=src/a.log/x; swap 'check (--log
 mkdir -p src/sub/.snapshot/daily.0; echo old >src/sub/.snapshot/daily.0/b.log
 given 0 copy src dst; test -f dst/sub/.snapshot/daily.0/b.log; rm -r dst; add "add (--exclude '.snapshot/')"; holds dst $all
 
+## a migration names its special files
+mkfifo src/sub/fifo; item='1 object was left out by a filter or another rule: sub/fifo .pipe.'
+ok migrate src dst --yes; prints '  sub/fifo'
+ok migrate src dst --yes --final -o m.html; prints "$item"
+ok verify-report m.html; prints "$item"; grep -q 'sub/fifo (pipe)' m.html
+
 ## special files
 ln -s a.log src/link; mkdir src/empty
 given 0 copy src dst; add 'use (--links)'; test -L dst/link; add --empty-dirs; test -d dst/empty
