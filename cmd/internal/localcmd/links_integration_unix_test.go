@@ -343,7 +343,8 @@ func nasGuideExamples(b *treetest.Bench, guides string) (examples [][]string) {
 	b.T.Helper()
 	page, err := os.ReadFile("../../../docs/" + guides + "/migrate-a-nas.md")
 	mustSucceed(b.T, err)
-	text := strings.NewReplacer("\\\n", "", "/mnt/old", b.Src, "/mnt/new", b.Dst, `"`, "",
+	text := strings.NewReplacer("\\\n", "", `"`, "", "/mnt/old-home", b.Src, "/mnt/old", b.Src,
+		"/mnt/new-home", b.Dst, "/mnt/new", b.Dst, "/mnt/spare", b.Dst,
 		"migration.html", filepath.Join(b.Dir, "migration.html")).Replace(string(page))
 	for line := range strings.Lines(text) {
 		if command, ok := strings.CutPrefix(line, "brigade "); ok {
@@ -361,7 +362,7 @@ func TestNASGuide(t *testing.T) {
 	if chinese := nasGuideExamples(b, "zh/guides"); !slices.EqualFunc(examples, chinese, slices.Equal) {
 		t.Fatalf("the Chinese guide has the examples %q, want %q", chinese, examples)
 	}
-	for command, want := range map[string]int{"migrate": 4, "copy": 1, "ctl": 3} {
+	for command, want := range map[string]int{"migrate": 4, "copy": 1, "ctl": 4} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
 			b := snapshots(t)
