@@ -113,7 +113,7 @@ case $suite in
     ;;
   nightly)
     build_flags=(-tags 'integration,nightly')
-    chosen=("${slowest[@]}" ./...)
+    chosen=(./test/gate ./test/applications "${slowest[@]}" ./...) # Their nightly tests take the longest of all.
     build_program
     # Beside the tests, the compiler would get so little CPU time that the upgrade tests time out.
     GOGC=400 GOMEMLIMIT=1GiB go run ./test/binary/releases
