@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
-// NodeKeyPrefix, followed by a node's ID, is the key of the fsm.LastNotified that records the node's
+// NodeKeyPrefix and a node's ID form the key of the fsm.LastNotified that records the node's
 // latest change.
 const NodeKeyPrefix = "node/"
 
