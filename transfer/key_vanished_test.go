@@ -156,3 +156,27 @@ func TestRetryOfListedKeys(t *testing.T) {
 		})
 	}
 }
+
+// A file system lists names exactly, so a file with an odd name that a retry does not find has vanished.
+func TestRetryOfRenamedFile(t *testing.T) {
+	for _, key := range []string{"caf\xe9.txt", "caf\ufffd.txt"} {
+		src, dst := memstore.New(), memstore.New()
+		src.Caps.ExactModTime, src.Caps.ListsByKeys = true, false
+		src.Set("a", content(20, 1))
+		src.Set(key, content(20, 1))
+		dst.Fail(memstore.Fault{Op: "put", Key: key, Times: -1, Err: memstore.Error("put", key, store.Permanent, "InvalidName")})
+		b := newBench(t, src, dst)
+		b.pass()
+		delete(src.Objects, key)
+		for _, seg := range b.failed {
+			b.next++
+			b.todo = append(b.todo, Task{ID: b.next, Kind: List, Segment: seg, EndLine: seg.Lines, Retry: true})
+		}
+		b.failed = nil
+		b.records = slices.DeleteFunc(b.records, func(r record.Record) bool { return r.Outcome == record.Failed })
+		b.drain()
+		if b.totals.Failed != 0 || b.totals.Vanished != 1 {
+			t.Errorf("the retry of %q left %d failed and %d vanished, want 0 and 1", key, b.totals.Failed, b.totals.Vanished)
+		}
+	}
+}

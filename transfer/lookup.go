@@ -179,7 +179,7 @@ func (w *keyWorker) confirmVanished(ctx context.Context, it *item, gone *keyResu
 	switch {
 	case w.job.SingleKey != nil || a.Order != store.OrderBytes:
 		return gone, nil
-	case strings.ContainsRune(src.Key, utf8.RuneError) && it.listEntry == nil:
+	case strings.ContainsRune(src.Key, utf8.RuneError) && it.listEntry == nil && !a.ListsExactNames():
 		// The listing replaced characters in the name, so the real key cannot be looked up in it.
 		return w.fail(src, string(store.Mismatch), reason+
 			"; the listing appears to substitute U+FFFD for characters that it cannot represent, so copy the object "+

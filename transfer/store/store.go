@@ -601,6 +601,10 @@ func (c Capabilities) ChangesInPlace() bool { return c.ExactModTime }
 // caller can check the previous object just before it is replaced.
 func (c Capabilities) WritesByRename() bool { return c.ExactModTime }
 
+// ListsExactNames reports whether a listing has the exact bytes of every name. A server may replace
+// characters that its response cannot represent.
+func (c Capabilities) ListsExactNames() bool { return c.ExactModTime }
+
 // CanSeek reports whether a listing is in byte order, and can start at any key without reading all
 // the keys before it.
 func (c Capabilities) CanSeek() bool {
