@@ -246,8 +246,8 @@ func (c *Change) stateProblem(job *fsm.Job) error {
 			job.Pass, first))
 	}
 	if len(rest) > 0 && job.State == fsm.Running {
-		text = append(text, fmt.Sprintf("%s cannot be changed while job %q is running; pause it (ctl pause), edit it, then resume it",
-			joinWords(rest, "and"), job.ID))
+		text = append(text, fmt.Sprintf("%s cannot be changed while job %q is running; "+
+			"pause it (ctl pause), edit it, then resume it (ctl continue)", joinWords(rest, "and"), job.ID))
 	}
 	p := problemf(http.StatusConflict, client.CodeJobState, "not allowed in the job's current state", "%s", strings.Join(text, "; "))
 	p.Keys = c.Rest

@@ -82,8 +82,9 @@ func TestEditRefusals(t *testing.T) {
 		code   string
 		detail string
 	}{
-		"rest while running": {fsm.Running, `{"rest": "1"}`, 409, client.CodeJobState, `rest cannot be changed while job "j" is running; pause it (ctl pause)`},
-		"live with it":       {fsm.Running, `{"rest": "1", "live": "1"}`, 409, client.CodeJobState, `rest cannot be changed while`},
+		"rest while running": {fsm.Running, `{"rest": "1"}`, 409, client.CodeJobState, `rest cannot be changed while job "j" is running; pause it (ctl pause), ` +
+			"edit it, then resume it (ctl continue)"},
+		"live with it": {fsm.Running, `{"rest": "1", "live": "1"}`, 409, client.CodeJobState, `rest cannot be changed while`},
 		"sides while running": {fsm.Running, `{"places": "1"}`, 409, client.CodeJobState,
 			`places cannot be changed: job "j" is running and in pass 1; submit a new job, or pause it and reset it`},
 		"sides with progress":    {fsm.Paused, `{"places": "1", "rest": "2"}`, 409, client.CodeJobState, `places cannot be changed: job "j" is paused`},
@@ -113,6 +114,19 @@ func TestEditRefusals(t *testing.T) {
 				t.Error("it is refused and takes effect")
 			}
 		})
+	}
+}
+
+func TestRetryWithoutFailedPass(t *testing.T) {
+	for state, want := range map[fsm.JobState]string{
+		fsm.Pending: "(ctl status)", fsm.Running: "(ctl status)", fsm.Paused: "(ctl continue)", fsm.Succeeded: "(ctl run)",
+	} {
+		b, _ := editing(t, state)
+		_, err := b.client.Retry(t.Context(), "j")
+		p := problemIn(t, err)
+		if !strings.Contains(p.Detail, ", which is "+string(state)+"; it has no failed pass to retry") || !strings.HasSuffix(p.Detail, want) {
+			t.Errorf("Retry() of a %s job = %q, want that it has no failed pass, and %q", state, p.Detail, want)
+		}
 	}
 }
 

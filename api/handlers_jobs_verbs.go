@@ -164,15 +164,36 @@ func warningOf(left error) string {
 	return wire.Sanitize("incomplete multipart uploads may remain at the destination and must be aborted manually: "+strings.ReplaceAll(left.Error(), "\n", "; "), maxReason)
 }
 
-// verbNotAllowed returns an error that lists the states in which v is allowed. Installed copies of
+// verbNotAllowed returns an error that says why the job's state rules out v. Installed copies of
 // deploy/oldtools/console.sh match the text ", which is succeeded", so it must not change.
 func verbNotAllowed(v verb, job *fsm.Job) error {
 	names := make([]string, len(v.allowed))
 	for i, state := range v.allowed {
 		names[i] = string(state)
 	}
-	p := problemf(http.StatusConflict, client.CodeJobState, "not allowed in the job's current state",
+	const title = "not allowed in the job's current state"
+	p := problemf(http.StatusConflict, client.CodeJobState, title,
 		"cannot %s job %q, which is %s; the job's state must be %s", v.name, job.ID, job.ShownState(), joinOr(names))
+	if v.name == "retry" {
+		p = problemf(http.StatusConflict, client.CodeJobState, title,
+			"cannot retry job %q, which is %s; %s", job.ID, job.ShownState(), whyNoRetry(job))
+	}
 	p.Allowed = v.allowed
 	return p
+}
+
+// whyNoRetry says why a job cannot be retried, and what to do instead.
+func whyNoRetry(job *fsm.Job) string {
+	why, remedy := "it has no failed pass to retry", "start another pass instead (ctl run)"
+	switch job.ShownState() {
+	case fsm.Pending, fsm.Running:
+		remedy = "wait for its pass to end (ctl status)"
+	case fsm.Paused:
+		remedy = "resume it instead (ctl continue)"
+	case fsm.Canceled:
+		remedy = "restart it from scratch instead"
+	case fsm.Failed: // For example, an edit has abandoned the pass.
+		why = "its last pass cannot be retried"
+	}
+	return why + "; " + remedy
 }

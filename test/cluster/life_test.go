@@ -259,7 +259,7 @@ func (l *life) pause(t *testing.T) {
 	figure.AtMost(t, "ending all writes", time.Since(begin), pauseLimit)
 	before := l.job.proxy.Count(s3op.PutObject)
 	l.operator.mayNot(t, request{ctl: []string{"ctl", "retry", "move"}, method: "POST", path: "/v1/jobs/move/retry"},
-		refusal{1, 409, "job-state", []string{"cannot retry job", "which is paused", "the job's state must be failed"}})
+		refusal{1, 409, "job-state", []string{"cannot retry job", "which is paused", "no failed pass to retry", "ctl continue"}})
 	if n := l.job.proxy.Count(s3op.PutObject) - before; n > 0 || before == 0 {
 		t.Errorf("%d writes began after the paused job had stopped, and %d before", n, before)
 	}

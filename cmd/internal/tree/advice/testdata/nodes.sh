@@ -65,6 +65,10 @@ ok ctl redo j $D; reaches succeeded; holds allowed $all
 JOB=slow; head -c 5M /dev/zero >src/big; ok ctl add src allowed/slow --id slow --bandwidth 10K $D; reaches running
 given 0 ctl report slow $D; from render/report.go; run 'run (.*) for live'; prints running
 given 1 ctl edit slow --set compare=size $D; take 'ctl pause'; ok $took slow $D; again; prints updated
+take 'ctl continue'; ok $took slow $D; reaches running
+given 1 ctl retry slow $D; take 'ctl status'; ok $took slow $D; prints running
+ok ctl pause slow $D; given 1 ctl retry slow $D; take 'ctl continue'; ok $took slow $D; reaches running
+rm src/big; touch src/new; given 1 ctl retry j $D; take 'ctl run'; ok $took j $D; eventually '[[ -f allowed/new ]]'
 
 ## a cluster with a stopped node
 first="--bind 127.0.0.1 --peer-port ${FREE1#*:} --gossip-port ${FREE2#*:}"
