@@ -123,8 +123,12 @@ func (p Record) Differs(key protocol.JobKey, found *protocol.Preflight) (side, h
 			continue
 		}
 		how = fmt.Sprintf("%s: the node sees %s, but the job uses %s", pathNames[i], have, want)
+		isElsewhere := have.Machine != want.Machine && have.Type == want.Type
 		switch {
-		case have.Machine != want.Machine && have.Type == want.Type:
+		case isElsewhere && want.IsLocal(): // The two descriptions may well be identical.
+			how = fmt.Sprintf("%s: the job's directory is on another machine (%s); "+
+				"%s is local to each machine, so the node has a different directory at that path", pathNames[i], want, want.Type)
+		case isElsewhere:
 			how += " on another machine"
 		case have.String() == want.String(): // Only their birth times differ.
 			how += ", which has been removed and created again"

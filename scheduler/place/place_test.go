@@ -68,6 +68,14 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestLocalFileSystemOfAnotherMachine(t *testing.T) {
+	tmpfs := func(id *store.Identity) { id.Type = "tmpfs" }
+	got := fmt.Sprint(Check(placedJob(t, "a", dir(tmpfs)), 1, protocol.Preflight{Source: dir(tmpfs, remote)}))
+	if strings.Count(got, dir(tmpfs).String()) != 1 || !strings.Contains(got, "tmpfs is local to each machine") {
+		t.Errorf("Check() = %q, want one description, and that tmpfs is local to each machine", got)
+	}
+}
+
 func TestForeign(t *testing.T) {
 	for name, c := range map[string]struct {
 		owner           string
