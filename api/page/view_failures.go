@@ -132,7 +132,7 @@ func (f failureGroup) Fix() string {
 		"throttled":    "Lower the requests per second under Limits, then retry.",
 		"auth":         "Correct the credentials or grant the missing permission, then retry.",
 		"not found":    "Check that the objects exist and that no lifecycle rule aborts uploads, then retry.",
-		"permanent":    "Resolve the problem that the error names, or exclude these keys from the job, then retry.",
+		"permanent":    "Resolve the problem that the error names, or exclude these keys from the job, then retry. If you rename files, run another pass instead.",
 		"precondition": "Stop other programs from writing these keys, then retry.",
 		"full":         "Free space at the destination, raise its quota or make it writable, then retry.",
 		"config":       "Check the endpoint, region, bucket, TLS settings and clock, then retry.",

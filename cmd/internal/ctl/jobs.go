@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
@@ -362,7 +363,7 @@ That never happens automatically.`,
 				return err
 			}
 			return each(ids, func(id string) error {
-				job, err := retry(ctx, c, id)
+				job, err := a.retry(ctx, c, id)
 				if err != nil {
 					return err
 				}
@@ -373,7 +374,7 @@ That never happens automatically.`,
 }
 
 // retry retries a job's failed objects, or resumes the job if an error paused it.
-func retry(ctx context.Context, c *client.Client, id string) (*client.Job, error) {
+func (a *app) retry(ctx context.Context, c *client.Client, id string) (*client.Job, error) {
 	job, err := c.Job(ctx, id)
 	if err != nil {
 		return nil, err
@@ -381,7 +382,12 @@ func retry(ctx context.Context, c *client.Client, id string) (*client.Job, error
 	if halted(job) {
 		return c.Continue(ctx, id)
 	}
-	return c.Retry(ctx, id)
+	retried, err := c.Retry(ctx, id)
+	if err == nil && job.FailedBy[jobstatus.PermanentClass] > 0 {
+		fmt.Fprintf(a.Err, "note: a retry misses renamed files; if you have renamed any, wait for it to end, then run %s\n",
+			a.command("run", id))
+	}
+	return retried, err
 }
 
 func hasFailed(job *client.Job) bool { return job.State == fsm.Failed || halted(job) }
