@@ -89,6 +89,7 @@ func TestSubjectKeepsTheCauseAndTheClusterName(t *testing.T) {
 	job := &Job{ID: "customer-photos-2019-to-archive-frankfurt-wave-03"}
 	for reason, wants := range map[string][2]string{
 		"source directory does not exist: /mnt/gone":                        {"source directory does not exist", "源目录不存在"},
+		"source directory does not exist on n2, n3: /srv":                   {"does not exist on n2", "n2, n3 上不存在源目录"},
 		`source: open "` + strings.Repeat("key/", 50) + `": it is damaged`:  {"source: it is damaged", "源端：it is damaged"},
 		"destination s3://archive/ at https://s3.example.com: wrong region": {"destination: wrong region", "目标端：wrong region"},
 		strings.Repeat("many words ", 20) + "HTTP 503":                      {"(HTTP 503)", "(HTTP 503)"},
@@ -159,5 +160,24 @@ func TestMessageNamesItsOwnCauseAndRemedy(t *testing.T) {
 				t.Errorf("%s in %s: want %q and not %q in:\n%s\n%s", name, lang, want, c.unwanted, m.Subject, m.Text)
 			}
 		}
+	}
+}
+
+// The fix for a permanent failure may be another name, which only a new pass finds.
+func TestPermanentFailureAdvisesANewPass(t *testing.T) {
+	n := example(JobFailed, 1)
+	n.Job.Failures = append(n.Job.Failures, Failures{Class: "permanent", Count: 1, Cause: "the key is not valid UTF-8"})
+	for _, lang := range Languages() {
+		if text := render(t, lang, n).Text; !strings.Contains(text, "ctl run photos-2026") || strings.Contains(text, "ctl retry") {
+			t.Errorf("the message in %s does not advise only ctl run:\n%s", lang, text)
+		}
+	}
+}
+
+func TestMissingDirectoryIsTranslatedWithItsNodes(t *testing.T) {
+	for side, chinese := range map[string]string{"source": "源目录", "destination": "目标目录"} {
+		reason := side + " directory does not exist on n2, n3: /srv; n1 was down or not accepting work, so it was not checked"
+		text := render(t, "zh", Notice{Kind: JobPaused, Job: &Job{ID: "j"}, Reason: reason}).Text
+		wantInOrder(t, text, "原因：n2, n3 上不存在"+chinese+"：/srv；n1 当时已下线")
 	}
 }

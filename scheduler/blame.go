@@ -160,6 +160,9 @@ func (bm *blamer) narrow(s *session, cmd fsm.Command) fsm.Command {
 			}
 		})
 	case fsm.FailTask:
+		named := c // The node's own reason stays as it is, so that the status can group nodes by it.
+		named.Reason = bm.cfg.missingOn(c.Reason, s.node)
+		cmd = named
 		bm.withJob(fsm.TaskEpoch{Task: c.Task, Epoch: c.Epoch}, func(state *fsm.State, job *fsm.Job) {
 			memo, key := bm.memoOf(job), protocol.KeyOf(job, job.Pass)
 			memo.failedAt[s.node] = bm.cfg.Clock.Monotonic()

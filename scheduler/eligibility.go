@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -247,7 +248,7 @@ func (pt *preflightTracker) outcome(job *fsm.Job, key protocol.JobKey) (passed, 
 	if len(reasons) == 0 {
 		return nil, nil
 	}
-	failed = &protocol.Preflight{Class: reasons[0].Class, Reason: pt.joinReasons(reasons)}
+	failed = &protocol.Preflight{Class: reasons[0].Class, Reason: pt.joinReasons(job, reasons)}
 	if allSameReason(reasons) {
 		failed.Diagnosis = pt.sessions[reasons[0].Node].preflights[key].Diagnosis
 	}
@@ -296,9 +297,12 @@ func allSameReason(reasons []Eligibility) bool {
 }
 
 // joinReasons combines the reasons of several nodes into one message. If all nodes have the same
-// reason, it returns just that reason.
-func (pt *preflightTracker) joinReasons(reasons []Eligibility) string {
+// reason, it names them only if they lack a directory.
+func (pt *preflightTracker) joinReasons(job *fsm.Job, reasons []Eligibility) string {
 	if allSameReason(reasons) {
+		if reasoncode.IsMissingDirectory(reasons[0].Reason) {
+			return pt.missingReason(job, reasons)
+		}
 		return reasons[0].Reason
 	}
 	text := fmt.Sprintf("none of the %d nodes can run the job", len(reasons))

@@ -48,7 +48,7 @@ func (h *host) start(r *rig) *host {
 		h.opened.Add(1)
 		time.Sleep(h.delay)
 		if h.lacks {
-			return nil, protocol.Preflight{}, missingSource{errors.New("source directory missing")}
+			return nil, protocol.Preflight{}, missingSource{errors.New("source directory does not exist: /data")}
 		}
 		return &transfer.Job{ID: job.ID}, protocol.Preflight{Source: h.paths[0], Destination: h.paths[1], List: h.paths[2]}, nil
 	}
@@ -222,6 +222,50 @@ func TestJobWaitsForItsSubmitter(t *testing.T) {
 		f.expect("", "placement.nodes=NAME")
 		f.place(&fsm.Origin{Node: "own"}, fsm.Placement{Nodes: []string{"name-clone"}})
 		f.expect("clone", "")
+	})
+}
+
+func TestMissingDirectoryNamesTheNodes(t *testing.T) {
+	const missing = "source directory does not exist on "
+	for name, c := range map[string]struct {
+		hosts  []*host
+		origin string
+		want   string
+	}{
+		"mistyped": {[]*host{{id: "n1", lacks: true}, {id: "n2", lacks: true}}, "n1", missing + "n1, n2: /data"},
+		"many nodes": {
+			[]*host{{id: "n1", lacks: true}, {id: "n2", lacks: true}, {id: "n3", lacks: true}, {id: "n4", lacks: true}},
+			"n1", missing + "n1, n2, n3 (+1): /data",
+		},
+		"moved from a node that is down": {
+			[]*host{{id: "n2", lacks: true}},
+			"n1", missing + "n2: /data; n1 was down or not accepting work, so it was not checked",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, 2, func(f *fleet) {
+				for _, h := range c.hosts {
+					f.add(h)
+				}
+				f.submitWith(&fsm.Origin{Node: c.origin}, fsm.Placement{})
+				after(3 * stuckGracePeriod)
+				if job := f.job("a"); job.State != fsm.Paused || !strings.HasSuffix(job.Reason, c.want) {
+					f.t.Errorf("the job is %s with the reason %q, want it paused with %q", job.State, job.Reason, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestTaskNamesTheNodeThatLostItsDirectory(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		gone := &store.Error{Op: "list", Class: store.Misconfigured, Err: errors.New("source directory does not exist: /data")}
+		f.submitWith(f.originOn(f.add(&host{id: "n1", paths: place.Paths{onDisk("a")}, fail: gone})), fsm.Placement{})
+		after(3 * stuckGracePeriod)
+		const want = "source directory does not exist on n1: /data"
+		if lost := f.job("a").LostRanges; len(lost) != 1 || !strings.Contains(lost[0].Reason, want) {
+			f.t.Errorf("LostRanges = %+v, want one with the reason %q", lost, want)
+		}
 	})
 }
 

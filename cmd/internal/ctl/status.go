@@ -23,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -613,7 +614,8 @@ func skippedLines(j *client.Job) (lines [][2]string) {
 func idleNodes(nodes []client.Node) (lines []string) {
 	for _, g := range jobstatus.IdleNodes(nodes) {
 		who := display.Printable(strings.Join(g.Names, ", "))
-		if n := len(g.Names); n > 1 && n == len(nodes) {
+		// A node that is down is not among nodes, and may have the directory.
+		if n := len(g.Names); n > 1 && n == len(nodes) && !reasoncode.IsMissingDirectory(g.Reason) {
 			who = fmt.Sprintf("all %d nodes", n)
 		}
 		lines = append(lines, who+"  "+display.Printable(g.Reason))

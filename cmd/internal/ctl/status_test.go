@@ -39,6 +39,15 @@ func TestStatusNamesIdleNodes(t *testing.T) {
 	}
 }
 
+// "All nodes" would include the one that has the directory, and is down.
+func TestStatusNamesTheNodesThatLackADirectory(t *testing.T) {
+	const missing = "source directory does not exist: /srv/photos"
+	got := idleNodes([]client.Node{{Name: "node2", Reason: missing}, {Name: "node3", Reason: missing}})
+	if want := "node2, node3  " + missing; len(got) != 1 || got[0] != want {
+		t.Errorf("idleNodes() = %q, want %q", got, want)
+	}
+}
+
 // TestStatusOfUnfinishedPass: what is listed counts as found, though it is not settled yet.
 func TestStatusOfUnfinishedPass(t *testing.T) {
 	j := &client.Job{ID: "j", State: "paused", Reason: "paused by an operator", Pass: 1, ListingDone: true}

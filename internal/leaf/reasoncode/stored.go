@@ -66,6 +66,21 @@ func SideOfError(side, text string) string {
 	return side
 }
 
+// missingDirectory is the part of an error between a side and the path of its directory.
+const missingDirectory = " directory does not exist: "
+
+// IsMissingDirectory reports whether an error says that a directory does not exist, but not where.
+func IsMissingDirectory(text string) bool { return strings.Contains(text, missingDirectory) }
+
+// MissingOn adds the names of nodes to an error about a missing directory, which would otherwise read
+// as if the data were gone. It returns any other text unchanged.
+func MissingOn(text, nodes string) string {
+	return strings.NewReplacer(
+		"source"+missingDirectory, "source directory does not exist on "+nodes+": ",
+		"destination"+missingDirectory, "destination directory does not exist on "+nodes+": ",
+	).Replace(text)
+}
+
 // jobPhrases match both the text in the state and the text in the responses of older nodes.
 var jobPhrases = []phrase{
 	{Abandoned, pattern(`^the pass was abandoned$`)},

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -128,6 +129,7 @@ func (svc *Service) completePlan(ctx context.Context, p client.Plan, survey *pla
 	forecast, err := survey.Forecast(ctx, opts)
 	if err != nil {
 		p.Problem, p.Field = store.RedactURLs(display.OneLine(err.Error())), api.JobKeyOf(err)
+		p.Problem = reasoncode.MissingOn(p.Problem, p.Node)
 		return &p
 	}
 	if forecast.Partial && survey.Job.Delete.Mode == conf.DeleteApply {
