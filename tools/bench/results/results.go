@@ -4,11 +4,13 @@ package results
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"math"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/test/sink"
 )
@@ -99,6 +101,11 @@ type Program struct {
 	Command string `json:"command"`
 	Runs    []Run  `json:"runs"`              // by round
 	Failure string `json:"failure,omitempty"` // why a run failed; Runs is then empty
+}
+
+// timedOut reports whether a run was stopped at the benchmark's time limit.
+func (p *Program) timedOut() bool {
+	return strings.HasPrefix(p.Failure, context.DeadlineExceeded.Error())
 }
 
 // Run holds the measurements of a single run.

@@ -86,6 +86,14 @@ func TestTables(t *testing.T) {
 	}
 }
 
+func TestASlowProgramHasNotFailed(t *testing.T) {
+	r := example()
+	r.Workloads[0].Program(S5cmd).Failure = "context deadline exceeded\nexit status 1"
+	if got := (view{Results: r}).times(); !strings.Contains(got, "| over 3 min |") {
+		t.Errorf("times() = %s, want a cell that says over 3 min", got)
+	}
+}
+
 func TestNASRowsShowCallsPerFile(t *testing.T) {
 	row := func(name string, calls int) *Workload {
 		return &Workload{Route: Text{English: name}, Data: Text{English: "f"}, Objects: 100, NAS: true, MaxCalls: 14, Programs: []*Program{

@@ -88,6 +88,8 @@ func (v view) grid(workloads []*Workload, names []string, cell func(*Workload, *
 			switch p := w.Program(name); {
 			case p == nil:
 				row = append(row, absent)
+			case p.timedOut():
+				row = append(row, v.pick("over 3 min", "超过 3 分钟"))
 			case !p.measured():
 				row = append(row, v.pick("failed", "失败"))
 			default:
