@@ -70,22 +70,13 @@ var causeWords = map[fsm.CauseCode]struct{ text, remedy *message.Message }{
 		message.New("cause.long_pass.remedy", "check the job's bottleneck and rate limits, or schedule it less often")},
 }
 
-// PermanentClass is the class of errors that need a fix, such as another name for an object. A retry
-// looks only for the old name, so the job would succeed without a renamed object.
-const PermanentClass = "permanent"
-
 // NewCause returns the API document for a cause, or nil for the zero value.
 func NewCause(c fsm.Cause) *client.Cause {
 	if c.Code == "" {
 		return nil
 	}
-	remedy := causeWords[c.Code].remedy
-	if c.Code == fsm.CauseFailed && c.Class == PermanentClass {
-		remedy = message.New("cause.failed.remedy_new_pass", "fix the errors that ctl errors lists, "+
-			"then start a new pass with ctl run, or remove the job; a retry would miss renamed files")
-	}
 	d := &client.Cause{
-		Code: c.Code, Remedy: remedy.String(), RemedyMessage: remedy,
+		Code: c.Code, Remedy: causeWords[c.Code].remedy.String(), RemedyMessage: causeWords[c.Code].remedy,
 		Side: c.Side, Endpoint: c.Endpoint, Class: c.Class, Buckets: c.Buckets, Jobs: c.Jobs,
 	}
 	var nodes []string

@@ -15,7 +15,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
@@ -383,7 +382,8 @@ func (a *app) retry(ctx context.Context, c *client.Client, id string) (*client.J
 		return c.Continue(ctx, id)
 	}
 	retried, err := c.Retry(ctx, id)
-	if err == nil && job.FailedBy[jobstatus.PermanentClass] > 0 {
+	// An object with a rejected name fails permanently, and a retry looks only for that name.
+	if err == nil && job.FailedBy["permanent"] > 0 {
 		fmt.Fprintf(a.Err, "note: a retry misses renamed files; if you have renamed any, wait for it to end, then run %s\n",
 			a.command("run", id))
 	}

@@ -80,9 +80,7 @@ given 2 restart; rm dst/a.log; run 'brigade ctl redo JOB' $D; reaches succeeded;
 ## a file that has to be renamed
 node
 mkdir -p dst/a.log/x; touch dst/a.log/x/y; ok ctl add src dst --id j --set retries=0 --yes $D; reaches failed
-awaited renamed ctl status j $D; mv src/a.log src/b.log; take 'with (ctl run)'; ok $took j $D; reaches succeeded
-holds dst a.log/x/y b.log keep.db sub/b.log
-echo a >src/a.log; ok ctl run j $D; reaches failed; mv src/a.log src/c.log
+mv src/a.log src/c.log
 given 0 ctl retry j $D; reaches succeeded; from ctl/jobs.go; run 'then run (.*)'; eventually '[[ -f dst/c.log ]]'
 reaches succeeded; mv src away; ok ctl run j $D; awaited 'retry the job' ctl status j $D; mv away src
 take 'that (ctl errors)'; ok $took j $D; ok ctl retry j $D; reaches succeeded
