@@ -180,3 +180,12 @@ func TestPlainIsAChoice(t *testing.T) {
 		t.Errorf("CRAM-MD5: TLS %t, authenticated %t", e.TLS, e.Auth)
 	}
 }
+
+func TestUntrustedCertificateWithoutALogin(t *testing.T) {
+	m := mailer(t, servers.StartMail(t), SecurityStartTLS)
+	m.Roots, m.User, m.Password = x509.NewCertPool(), "", ""
+	err := m.Send(t.Context(), render(t, "en", example(JobDone, 1)), "ops@test.local")
+	if err == nil || !strings.Contains(err.Error(), "mail.ca_file") || strings.Contains(err.Error(), "mail.password") {
+		t.Errorf("Send() = %v, want advice about mail.ca_file, and none about a password", err)
+	}
+}

@@ -71,6 +71,7 @@ func TestCutoverOutlastsAFailedPassBeforeTheLastOne(t *testing.T) {
 		want bool
 	}{
 		"watching":     {client.Job{State: fsm.Failed, Watch: &client.Watch{Cutover: comparing}}, true},
+		"running":      {client.Job{State: fsm.Running, Watch: &client.Watch{Cutover: comparing}}, false},
 		"draining":     {client.Job{State: fsm.Failed, Watch: &client.Watch{Cutover: &client.Cutover{Stage: client.CutoverDraining}}}, false},
 		"not watching": {client.Job{State: fsm.Failed, Final: &client.Final{Step: "pass", Cutover: comparing}}, false},
 	} {
@@ -79,7 +80,7 @@ func TestCutoverOutlastsAFailedPassBeforeTheLastOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := co.comparisonFailed(&client.Job{State: fsm.Running}, 0); got != c.want {
-			t.Errorf("comparisonFailed(%s job whose pass has failed) = %v, want %v", name, got, c.want)
+			t.Errorf("comparisonFailed(%s job) = %v, want %v", name, got, c.want)
 		}
 	}
 }
