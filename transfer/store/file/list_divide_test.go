@@ -125,6 +125,7 @@ func TestDirectoriesAreDividedByTheirExpectedSize(t *testing.T) {
 	if got, want := l.Divide(1, 0), []string{"d6."}; !slices.Equal(got, want) {
 		t.Errorf("Divide(1) = %q, want %q", got, want)
 	}
+	l.ahead.readers.Wait() // They read pathTime.
 	l.speed, l.stack[0].pathTime = millisecondPace(time.Millisecond), 0
 	if got := l.Divide(64, 50*time.Millisecond); len(got) != 0 {
 		t.Errorf("Divide(64, 50ms) after 1 ms = %q, want none yet", got)
