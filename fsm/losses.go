@@ -74,9 +74,10 @@ func (s *State) notePreserveEdit(old, job *Job) {
 	addsEncryption, addsRedirects := now.encryption && !was.encryption, now.redirects && !was.redirects
 	keepsACLs := now.acl && s.level >= aclLevel
 	addsACLs := keepsACLs && !was.acl
-	refreshesMore := addsRefresh || now.refresh && (addsEncryption || addsRedirects)
+	addsRefreshable := addsEncryption || addsRedirects // Only a refresh applies these to existing copies.
+	widensRefresh := now.refresh && addsRefreshable
 	switch {
-	case addsTags, addsACLs, refreshesMore:
+	case addsTags, addsACLs, addsRefresh, widensRefresh:
 		job.PropertiesDue, job.RefreshesProperties = true, false
 	case !now.refresh && !now.tags && !keepsACLs:
 		job.PropertiesDue, job.RefreshesProperties = false, false

@@ -78,7 +78,7 @@ func submissionOf(history []fsm.Event, job *fsm.Job) (client.TimelineEvent, []fs
 	return submitted, history[first:]
 }
 
-// jobActions maps the verbs in the history whose target is a job to the kinds of their events.
+// jobActions maps the commands in the history that act on a job to the kinds of their events.
 var jobActions = map[string]string{
 	"edit":              client.TimelineEdited,
 	"pause":             client.TimelinePaused,

@@ -17,7 +17,7 @@ const NodeKeyPrefix = "node/"
 // observationDelay is how long after a request the leader may observe its effect on a node.
 const observationDelay = time.Minute
 
-// nodeActions maps the verbs in the history whose target is a node to the kinds of their events.
+// nodeActions maps the commands in the history that act on a node to the kinds of their events.
 var nodeActions = map[string]string{
 	"join":    client.TimelineNodeJoined,
 	"stop":    client.TimelineNodeStopped,
