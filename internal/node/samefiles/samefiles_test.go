@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -22,7 +23,17 @@ type pair struct {
 	roots      map[string]string
 	mount      store.Identity
 	beforeStat func() // may be nil
-	asked      int    // number of keys that nodes were asked for
+	// wrap replaces each directory that a node opens. It may be nil.
+	wrap  func(mount) mount
+	asked int // number of keys that nodes were asked for
+}
+
+// mount has the methods that a comparison needs of a directory.
+type mount interface {
+	store.Destination
+	store.PathBacked
+	store.Identifier
+	store.DirDescriber
 }
 
 func newPair(t *testing.T, known, other string) *pair {
@@ -50,7 +61,11 @@ func (p *pair) node(name string) *Service {
 		}
 		path := strings.TrimPrefix(filepath.ToSlash(p.roots[name]), "/") + strings.TrimPrefix(at.Path, "/mnt")
 		at.Path = "/" + path
-		return file.Open(ctx, store.Config{Location: at, Role: role})
+		dir, err := file.Open(ctx, store.Config{Location: at, Role: role})
+		if err != nil || p.wrap == nil {
+			return dir, err
+		}
+		return p.wrap(dir.(mount)), nil
 	}
 	return &Service{open: open, call: p.statOn}
 }
@@ -111,6 +126,35 @@ func TestSampleOfOneStore(t *testing.T) {
 		if p.asked > maxSampleFiles {
 			t.Errorf("the comparison of %s asked for %d files, want at most %d", url, p.asked, maxSampleFiles)
 		}
+	}
+}
+
+// slowMount delays each stat of a file.
+type slowMount struct {
+	mount
+	delay time.Duration
+}
+
+func (m slowMount) Stat(ctx context.Context, key string) (store.Object, error) {
+	time.Sleep(m.delay)
+	return m.mount.Stat(ctx, key)
+}
+
+func TestSampleIsSmallerOnASlowMount(t *testing.T) {
+	root := t.TempDir()
+	for i := range 200 {
+		write(t, root, fmt.Sprintf("%d/%d", i%10, i))
+	}
+	filesByDelay := map[time.Duration]int{10 * time.Millisecond: 32, 100 * time.Millisecond: 10, time.Second: 8}
+	for delay, want := range filesByDelay {
+		synctest.Test(t, func(t *testing.T) {
+			p := newPair(t, root, root)
+			p.wrap = func(dir mount) mount { return slowMount{dir, delay} }
+			wantError(t, p.compare("file:///mnt/", ""), "")
+			if p.asked != want {
+				t.Errorf("with %v for each stat, the comparison asked for %d files, want %d", delay, p.asked, want)
+			}
+		})
 	}
 }
 

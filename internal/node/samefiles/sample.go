@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -17,11 +18,16 @@ const (
 	maxEntriesPerDir = 256
 )
 
+// After sampleTime, a sample ends as soon as it has minSampleFiles. Its calls may be queued behind those of
+// the job's scan, and the other node would otherwise join when the scan is nearly over, or time out.
+const sampleTime, minSampleFiles = time.Second, 8
+
 // sampler picks files from the first directories of a tree. It does not use the store's listing, which
 // reads and sorts whole directories.
 type sampler struct {
 	dir    store.Source
 	root   string
+	began  time.Time
 	dirs   int // number of directories read so far
 	keys   []string
 	states []fileState
@@ -29,7 +35,7 @@ type sampler struct {
 
 // sample returns the keys and states of some files. It skips the files and directories that it cannot read.
 func sample(ctx context.Context, dir store.Source) ([]string, []fileState) {
-	s := &sampler{dir: dir, root: dir.(store.PathBacked).Place()}
+	s := &sampler{dir: dir, root: dir.(store.PathBacked).Place(), began: time.Now()}
 	if key, isSingle := singleKey(ctx, dir); isSingle {
 		s.add(ctx, key)
 	} else {
@@ -39,7 +45,11 @@ func sample(ctx context.Context, dir store.Source) ([]string, []fileState) {
 }
 
 func (s *sampler) isDone(ctx context.Context) bool {
-	return len(s.keys) == maxSampleFiles || ctx.Err() != nil
+	enough := maxSampleFiles
+	if time.Since(s.began) >= sampleTime {
+		enough = minSampleFiles
+	}
+	return len(s.keys) >= enough || ctx.Err() != nil
 }
 
 // walk samples a directory, whose prefix is "" or ends in "/", and then its subdirectories.
