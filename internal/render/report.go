@@ -25,6 +25,16 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
+// Runner is the process that runs a job, as seen from the command that prints its report.
+type Runner int
+
+// The runners.
+const (
+	ThisCommand  Runner = iota
+	OtherCommand        // a command without a node, whose process may have exited
+	Cluster
+)
+
 // Report holds the data for the summary that is printed at the end of a run.
 type Report struct {
 	Job         client.Job
@@ -46,8 +56,7 @@ type Report struct {
 	// HashedBefore reports that the destination computed checksums before writing, and did not read
 	// the data back.
 	HashedBefore bool
-	Local        bool // the job runs without a node, so its process may have exited
-	OnCluster    bool // the job was submitted to a cluster
+	Runner       Runner
 	Colored      bool
 	// Outrun is set if the pass failed only because the source kept changing, and the command expects
 	// that. Write then does not present the abandoned ranges as failures.
@@ -92,7 +101,7 @@ func (r *Report) Write(w io.Writer) error {
 		p.Heading(r.Job.ID, r.headline()+r.settingsCaveat())
 	}
 	switch more := r.Job.WorkDone().Objects - r.Job.Objects.Found; {
-	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local:
+	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && r.Runner != OtherCommand:
 		p.Line("running tasks report their results in batches; run %s for live progress", cmdline.New("ctl status", r.Job.ID))
 	case r.Job.State == fsm.Canceled && r.Job.Pass > 0:
 		p.Line("if the pass was interrupted, it may have processed more objects than this report shows")

@@ -9,15 +9,15 @@ import (
 )
 
 func TestUnfinishedLocalJobIsNotSaidToRun(t *testing.T) {
-	for _, local := range []bool{false, true} {
+	for runner, want := range map[Runner]bool{ThisCommand: true, OtherCommand: false, Cluster: true} {
 		var out strings.Builder
-		r := &Report{Job: client.Job{ID: "j", State: fsm.Running, Pass: 1}, Local: local}
+		r := &Report{Job: client.Job{ID: "j", State: fsm.Running, Pass: 1}, Runner: runner}
 		if err := r.Write(&out); err != nil {
 			t.Fatal(err)
 		}
 		for _, text := range []string{"is running", "ctl status"} {
-			if got := strings.Contains(out.String(), text); got == local {
-				t.Errorf("Local = %v: the report contains %q = %v, want %v:\n%s", local, text, got, !local, &out)
+			if got := strings.Contains(out.String(), text); got != want {
+				t.Errorf("Runner = %v: the report contains %q = %v, want %v:\n%s", runner, text, got, want, &out)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func (r *Report) printSkippedKinds(p *Printer) {
 		return
 	}
 	p.Line("")
-	if r.OnCluster {
+	if r.Runner == Cluster {
 		r.printSourceOptions(p, links)
 	} else {
 		PrintSkippedKinds(p, links, r.Job.SkippedEmptyDirs)

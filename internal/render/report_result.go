@@ -104,7 +104,7 @@ func (r *Report) result() result {
 		return result{notStarted, "the first pass has not started"}
 	case j.WaitsUntil != nil:
 		return result{unfinished, "is " + display.Printable(j.Reason)}
-	case active && r.Local:
+	case active && r.Runner == OtherCommand:
 		return result{unfinished, "has not finished, " + processed}
 	case active:
 		return result{unfinished, "is running, " + processed}

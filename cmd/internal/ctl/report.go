@@ -212,8 +212,9 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob, brief bool) error
 	if err != nil {
 		return err
 	}
-	until := time.Now()
+	until, runner := time.Now(), render.Cluster
 	if j.local != nil {
+		runner = render.OtherCommand
 		until = j.local.Changed // the job may have been interrupted long ago
 	} else if now, err := j.cluster.Job(ctx, j.id); err == nil && now.Pass == t.Job.Pass {
 		// Only the leader has these values. They are optional, so errors are ignored.
@@ -222,10 +223,9 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob, brief bool) error
 	t.Evidence.Filtered, t.Evidence.KeptFor = audit.DisplayKeys(t.Evidence.Filtered), audit.DisplayKeys(t.Evidence.KeptFor)
 	r := &render.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: passStats(&t.Job, until), Span: "the pass", Failures: failed.Sum(), Summary: &audit.Summary{Evidence: t.Evidence},
-		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Local: j.local != nil, Records: j.command("report", "--json"),
+		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Runner: runner, Records: j.command("report", "--json"),
 		LossesHint: j.command("report", "--lost"), BucketsHint: j.command("buckets"), Brief: brief, Details: j.command("report", "-v"),
-		Files:     audit.FailureFiles{Records: j.command("errors"), List: j.command("errors", "--list")},
-		OnCluster: j.local == nil,
+		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors", "--list")},
 	}
 	r.Job.Leftovers = leftbehind.WithReport(r.Job.Leftovers, j.command("report"))
 	if audit.SawAllKeys(&r.Job) && t.Missing == nil { // a missing record might have matched a pattern
