@@ -88,9 +88,9 @@ func (s story) observe(node, state string) {
 	s.then(fsm.PostNotice{Key: jobstatus.NodeKeyPrefix + node, Value: state})
 }
 
-// request records an action on a node in the history.
-func (s story) request(verb, node string) {
-	s.then(fsm.Recorded{Event: fsm.Event{Actor: "ann", Role: fsm.Admin, Verb: verb, Target: node}})
+// request records an action on a node or a job in the history.
+func (s story) request(verb, target string) {
+	s.then(fsm.Recorded{Event: fsm.Event{Actor: "ann", Role: fsm.Admin, Verb: verb, Target: target}})
 }
 
 func (s story) timeline() *client.Timeline {
@@ -208,6 +208,33 @@ func TestTimelineShowsWhyAJobPausedItself(t *testing.T) {
 	s.then(fsm.PostNotice{Kind: string(notify.ErrorShare), Key: jobstatus.ErrorShareKey(s.job("j")), Value: "0.1", First: true, Job: "j"})
 	s.then(fsm.PauseJob{Job: "j", Nonce: s.job("j").Nonce, Class: "auth", Reason: "<b>denied"})
 	wantVisible(t, s.shown(fsm.Viewer, english), "Job paused itself <b>denied", "a store rejected the credentials", "many objects failed")
+}
+
+func TestTimelineShowsAClosedWindow(t *testing.T) {
+	s := newStory(t)
+	s.submit("j")
+	s.startPass()
+	s.then(fsm.PauseJob{Job: "j", Nonce: s.job("j").Nonce, Class: fsm.WindowClass, At: s.now().UnixNano()})
+	s.wantTitles("Job submitted", "Pass 1 started", "Time window closed")
+}
+
+func TestTimelineShowsTheStepsOfACutover(t *testing.T) {
+	for _, verbs := range [][]string{
+		{"cutover-stopped", "cutover-abort", "cutover-stopped", "cutover-switched"},
+		{"gate-held", "gate-abort", "gate-prepare", "gate-held", "gate-switched"},
+	} {
+		s := newStory(t)
+		s.submit("j")
+		s.startPass()
+		s.finishPass(fsm.Counts{Listed: 1, Copied: 1})
+		for _, verb := range verbs {
+			s.request(verb, "j")
+		}
+		s.then(fsm.StepCutover{Job: "j", Nonce: s.job("j").Nonce, Step: fsm.StepFinal, At: s.now().UnixNano()})
+		s.wantTitles("Job submitted", "Pass 1 started", "Pass 1 succeeded",
+			"Writes stopped for the cutover", "Cutover aborted",
+			"Writes stopped for the cutover", "Applications switched", "Cutover ended")
+	}
 }
 
 func TestTimelineClaimsNoResultOrNumberThatIsUnknown(t *testing.T) {

@@ -22,3 +22,15 @@ func TestUnfinishedLocalJobIsNotSaidToRun(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceOnEmptyDirectoriesFitsTheRunner(t *testing.T) {
+	const flag, commands = "--empty-dirs", "ctl redo j --paused"
+	for runner, want := range map[Runner]string{ThisCommand: flag, OtherCommand: flag, Cluster: commands} {
+		var out strings.Builder
+		r := &Report{Job: client.Job{ID: "j", SkippedEmptyDirs: true}, Type: fsm.TypeCopy, Runner: runner}
+		r.printSkippedKinds(&Printer{W: &out})
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("Runner = %v: the advice is %q, want it to contain %q", runner, &out, want)
+		}
+	}
+}
