@@ -88,6 +88,7 @@ type Switch struct {
 	settings   string   // client.GateFindings.Settings at the start of the attempt
 	unlisted   bool     // the source may have uploads that it does not list
 	heldItself bool     // a write of the job has gone unanswered during a hold
+	outlasted  bool     // an attempt has failed because an upload did not finish
 	// idle is the time without a new part after which an upload counts as abandoned. It is 0, which means
 	// usualIdle, until applications turn out to abandon uploads all the time.
 	idle time.Duration

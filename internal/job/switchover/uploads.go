@@ -53,16 +53,17 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 		s.noteUnlisted(found)
 		age := time.Duration(found.UploadAgeSeconds * float64(time.Second))
 		if age <= s.uploadTime() {
+			if s.outlasted { // An upload that is abandoned from now on would fail this attempt too.
+				s.shortenIdle(found)
+			}
 			return asked.Add(-s.uploadTime() - ageError), nil
 		}
 		// The wait for the uploads that were already open is finite. Later ones can prolong it for ever.
 		beganDuringWait := age < time.Since(began)
-		switch {
-		case beganDuringWait && s.idle == 0 && found.Abandoned >= habitualAbandons:
-			s.idle = min(max(s.uploadTime(), minIdle), usualIdle)
-			s.UI.Notef("applications keep abandoning multipart uploads; an upload now counts as abandoned after %v "+
-				"without a new part, and must be repeated if it continues after the switch", s.idle)
+		if beganDuringWait && s.shortenIdle(found) {
 			continue
+		}
+		switch {
 		case beganDuringWait && time.Since(began) > maxUploadsWait:
 			return time.Time{}, fmt.Errorf("for %v, there has always been a multipart upload that takes longer than %v, now that of %s; "+
 				"pause the applications that make them, or allow for them with a longer --switch-deadline",
@@ -76,6 +77,18 @@ func (s *Switch) awaitLongUploads(ctx context.Context) (time.Time, error) {
 			return time.Time{}, err
 		}
 	}
+}
+
+// shortenIdle sets s.idle the first time that applications are found to abandon uploads habitually, and
+// reports whether it did.
+func (s *Switch) shortenIdle(found *client.GateFindings) bool {
+	if s.idle != 0 || found.Abandoned < habitualAbandons {
+		return false
+	}
+	s.idle = min(max(s.uploadTime(), minIdle), usualIdle)
+	s.UI.Notef("applications keep abandoning multipart uploads; an upload now counts as abandoned after %v "+
+		"without a new part, and must be repeated if it continues after the switch", s.idle)
+	return true
 }
 
 // openUpload returns the key of an upload that began after a time and has been idle for less than idle,
@@ -123,6 +136,7 @@ func (s *Switch) drainUploads(ctx context.Context, since time.Time) error {
 			return err
 		}
 		if time.Since(began) > s.Deadline*3/4 {
+			s.outlasted = true
 			return unfinishedError(key)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -27,6 +28,8 @@ type uploadingWorld struct {
 	every    time.Duration
 	next     upload // the upload that begins next; none does if every is 0
 	uploads  []upload
+	// beforeHold has the uploads that begin at the last moment, one for each attempt.
+	beforeHold []upload
 }
 
 // catchUp begins the uploads that are due.
@@ -45,6 +48,10 @@ func (w *uploadingWorld) Do(ctx context.Context, a Action) (string, error) {
 		if a == Point && u.interval > 0 && time.Since(u.began) < u.lasts {
 			w.fatalf("the gate switched during the upload %+v", u)
 		}
+	}
+	if a == HoldUploads && len(w.beforeHold) > 0 {
+		w.beforeHold[0].began = time.Now()
+		w.uploads, w.beforeHold = append(w.uploads, w.beforeHold[0]), w.beforeHold[1:]
 	}
 	output, err := w.world.Do(ctx, a)
 	if a == HoldUploads {
@@ -107,6 +114,35 @@ func TestAbandonedUploadsDoNotPostponeTheSwitchForEver(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Such uploads do not prolong the wait before an attempt, but they outlast its deadline.
+func TestUploadsAbandonedBeforeEachHoldDoNotFailEveryAttempt(t *testing.T) {
+	for _, deadline := range []time.Duration{DefaultDeadline, 20 * time.Second, time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &uploadingWorld{world: newWorld(t, 1), beforeHold: make([]upload, maxAttempts)}
+			if err := w.run(deadline); err != nil || !w.saidThatUploadsMayFail() {
+				w.fatalf("Run() with a deadline of %v = %v, want nil, after shortening the wait", deadline, err)
+			}
+		})
+	}
+}
+
+func TestEarlierAbandonedUploadsAreNoReasonToCutOffAnother(t *testing.T) {
+	abandoned := func() []upload { return slices.Repeat([]upload{{began: time.Now().Add(-2 * time.Minute)}}, 3) }
+	synctest.Test(t, func(t *testing.T) {
+		w := &uploadingWorld{world: newWorld(t, 1), uploads: abandoned()}
+		if err := w.run(DefaultDeadline); err != nil || w.saidThatUploadsMayFail() {
+			w.fatalf("Run() = %v, want nil, without shortening the wait", err)
+		}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		slow := upload{interval: 40 * time.Second, lasts: 100 * time.Second}
+		w := &uploadingWorld{world: newWorld(t, 1), uploads: abandoned(), beforeHold: []upload{slow}}
+		if err := w.run(DefaultDeadline); err != nil { // Do fails the test if the upload is cut off.
+			w.fatalf("Run() = %v, want nil", err)
+		}
+	})
 }
 
 func TestUploadInProgressIsAwaited(t *testing.T) {
@@ -174,4 +210,11 @@ func TestPausesAreRespectedUnlessUploadsAreAbandoned(t *testing.T) {
 			w.fatalf("Run() = %v, want nil, without shortening the wait", err)
 		}
 	})
+}
+
+func TestIdleTimeThatWasRaisedIsNotShortenedAgain(t *testing.T) {
+	s := &Switch{UI: newWorld(t, 1), Deadline: DefaultDeadline, idle: 4 * minIdle}
+	if s.shortenIdle(&client.GateFindings{Abandoned: habitualAbandons}) || s.idle != 4*minIdle {
+		t.Errorf("shortenIdle() changed the idle time to %v, want it to stay at %v", s.idle, 4*minIdle)
+	}
 }
