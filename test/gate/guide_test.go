@@ -4,6 +4,7 @@ package gate
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/driver"
@@ -123,7 +125,8 @@ func (m *machine) follow(line string) {
 	}
 }
 
-// restartService runs the command line of Debian's unit, with the unit's variables.
+// restartService runs the command line of Debian's unit, with the unit's variables. Like systemctl, it
+// returns when HAProxy reports that it is ready. Its log says so earlier, before it reopens its master socket.
 func (m *machine) restartService() {
 	if m.service != nil {
 		_, err := m.service.Stop(syscall.SIGTERM, timeout)
@@ -132,12 +135,20 @@ func (m *machine) restartService() {
 	unit := readFile(m.t, "/lib/systemd/system/haproxy.service")
 	script := replace(m.t, unit, `(?s).*\nEnvironment=(.*?)\nExecStart=(.*?)\n.*`, "export $1; . /etc/default/haproxy; exec $2")
 	log := m.t.TempDir() + "/log"
-	m.service = startGroup(m.t, log, exec.Command("bash", "-ec", script))
+	const notifySocket = "/run/notify"
+	notifications, err := net.ListenPacket("unixgram", notifySocket)
+	must(m.t, err)
+	defer os.Remove(notifySocket)
+	defer notifications.Close()
+	m.service = startGroup(m.t, log, exec.Command("env", "NOTIFY_SOCKET="+notifySocket, "bash", "-ec", script))
 	waitFor(m.t, "HAProxy", func() bool {
 		if !m.service.Running() {
 			m.t.Fatalf("HAProxy exited: %s", readFile(m.t, log))
 		}
-		return strings.Contains(readFile(m.t, log), "Loading success")
+		must(m.t, notifications.SetReadDeadline(time.Now().Add(time.Second)))
+		message := make([]byte, 1024)
+		n, _, err := notifications.ReadFrom(message)
+		return err == nil && strings.Contains(string(message[:n]), "READY=1")
 	})
 }
 
