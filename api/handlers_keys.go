@@ -38,6 +38,7 @@ type keyRotation struct {
 	client.KeyStatus
 	began    string // the key in use when the current rotation began
 	changed  bool   // an earlier rotation has completed
+	retiring bool   // a node still accepts the key that the previous rotation has retired
 	blockers []keyBlocker
 }
 
@@ -161,6 +162,7 @@ func (d *keyRotation) checkOffered(keys fsm.Keys) {
 		for _, key := range n.Accepts {
 			switch {
 			case keys.IsRetired(key):
+				d.retiring = true
 				d.addBlocker("", "%s has not yet learned that the old key %s is retired", keyNodeLabel(n), key)
 			case key != d.Current:
 				offered[key] = append(offered[key], keyNodeLabel(n))
@@ -305,7 +307,8 @@ func keySteps() []keyStep {
 // spreadKey gives a new key to the nodes that manage their key file. If some nodes do not, the key
 // is the one that the operator has added to their files.
 func (h *keyHandlers) spreadKey(ctx context.Context, without []string) error {
-	d, err := h.rotation(ctx)
+	// A node would reject the new key until it has dropped the retired one.
+	d, err := h.await(ctx, func(d *keyRotation) bool { return !d.retiring })
 	if err != nil || d.Phase == client.KeySwitched || h.issuer == nil {
 		return err
 	}

@@ -3,9 +3,11 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -99,5 +101,41 @@ func TestKeySteps(t *testing.T) {
 	}
 	if got := strings.Join(did, " "); !strings.HasPrefix(got, "key-use") || !strings.HasSuffix(got, "key-end") {
 		t.Errorf("the history tells of %s", got)
+	}
+}
+
+// laggingCluster has a node that still reports a retired key the first time that it is asked. Until then,
+// it has no room for another key.
+type laggingCluster struct {
+	fixedIssuer
+	queries atomic.Int64
+	spread  atomic.Bool
+}
+
+func (c *laggingCluster) KeyNodes(context.Context) []client.KeyNode {
+	nodes := []client.KeyNode{keyNode(benchNode, nextKey), keyNode("b", nextKey)}
+	switch {
+	case c.queries.Add(1) == 1:
+		nodes[1] = keyNode("b", nextKey, oldKey)
+	case c.spread.Load():
+		nodes = []client.KeyNode{keyNode(benchNode, nextKey, thirdKey), keyNode("b", nextKey, thirdKey)}
+	}
+	for i := range nodes {
+		nodes[i].Managed = true
+	}
+	return nodes
+}
+
+func (c *laggingCluster) SpreadKey(context.Context, string) error {
+	c.spread.Store(c.queries.Load() > 1)
+	return nil
+}
+
+func TestNewKeyWaitsUntilTheRetiredOneIsDropped(t *testing.T) {
+	cluster := &laggingCluster{}
+	b := newBench(t, func(c *Config) { c.Keys, c.Issuer = cluster, cluster })
+	b.must(fsm.SwitchKey{From: oldKey, To: nextKey, At: 1}, fsm.RetireKey{Key: oldKey, At: 2})
+	if code, d, p := b.stepKey("new", ""); code != http.StatusOK || d.Current != thirdKey {
+		t.Errorf("key step new = %d, %+v, %+v; want 200 and the current key %s", code, d, p, thirdKey)
 	}
 }

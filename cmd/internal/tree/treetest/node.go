@@ -104,7 +104,7 @@ func (n *Node) WaitForNode() {
 }
 
 // RotateKey runs ctl key rotate, and returns its output. On a busy machine, a healthy node can be suspect or
-// slow to use a new key. The command refuses a step for as long as that lasts, so RotateKey repeats it.
+// slow to change keys. The command refuses a step for as long as that lasts, so RotateKey repeats it.
 func (n *Node) RotateKey(args ...string) string {
 	n.T.Helper()
 	args = append([]string{"ctl", "key", "rotate"}, args...)
@@ -121,7 +121,7 @@ func (n *Node) RotateKey(args ...string) string {
 	return n.Stdout.String()
 }
 
-var rotationWaits = regexp.MustCompile("is suspect|encrypted with the old key|does not use key")
+var rotationWaits = regexp.MustCompile("is suspect|encrypted with the old key|does not use key|has not yet learned")
 
 // Eventually polls the function is until it returns true. It fails the test on a timeout or if the
 // node exits. The argument what describes the condition in the failure message.
