@@ -7,7 +7,6 @@ import (
 	"crypto/md5"
 	"encoding/hex"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/servers"
 )
 
 // bucket is a bucket on a server, as both the binary and an independent client see it.
@@ -164,26 +164,10 @@ func (b *bucket) put(t *testing.T, key, content string) {
 	}
 }
 
-// awaitAge waits until all earlier writes have the given age, in whole seconds of the server's Date
-// header. versitygw caches that header, so it can be more than a second behind.
+// awaitAge waits until all earlier writes have the given age by the server's clock.
 func (b *bucket) awaitAge(t *testing.T, age time.Duration) {
 	t.Helper()
-	want := time.Now().Truncate(time.Second).Add(age)
-	for ; time.Since(want) < runTimeout; time.Sleep(50 * time.Millisecond) {
-		resp, err := http.Head(b.url + "/" + b.name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		resp.Body.Close()
-		date, err := http.ParseTime(resp.Header.Get("Date"))
-		if err != nil {
-			t.Fatalf("read the server's clock: %v", err)
-		}
-		if !date.Before(want) {
-			return
-		}
-	}
-	t.Fatalf("the server's clock did not reach %v", want)
+	servers.AwaitAge(t, b.url+"/"+b.name, age)
 }
 
 // emptyNow fails the test if the bucket holds anything.

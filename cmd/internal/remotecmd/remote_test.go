@@ -105,7 +105,7 @@ func TestRemoteIsALocationInEveryCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A pass never deletes an object that was just written. The server's times are in whole seconds.
-	time.Sleep(2200 * time.Millisecond)
+	servers.AwaitAge(t, m.server.URL+"/"+m.bucket, 2*time.Second)
 	m.Run(exitcode.OK, "sync", m.Src, at, "--yes", "--trash", ".trash/", "--set", "delete.max_share=100%")
 	if out, _ := m.Run(exitcode.OK, "ls", at+"d/"); strings.Contains(out, "9") {
 		t.Errorf("after sync, the remote still has d/9:\n%s", out)
