@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -126,6 +127,8 @@ func copyObject(t *T, h Harness) {
 		whole := contentOf(key)
 		from := mustStat(t, src, key)
 		for _, want := range []store.Metadata{meta, {ContentType: "application/json", User: map[string]string{"b": "2"}}} {
+			// Garage 2.2.0 may keep either of two copies to one key within a millisecond.
+			time.Sleep(2 * time.Millisecond)
 			o, err := t.copy(c, src, from, "copied/"+key[:min(len(key), 200)], store.PutOptions{Meta: want})
 			if h.CopiesAsIs && want.ContentType != meta.ContentType {
 				wantClass(t, "copy with different metadata", err, store.Permanent)

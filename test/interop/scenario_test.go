@@ -411,6 +411,9 @@ func (s *scenario) selfTest(r *row, versioned bool) {
 		if isQuirk(c.Detail) || slices.ContainsFunc(c.More, isQuirk) {
 			topics[c.Status] = append(topics[c.Status], c.Name)
 		}
+		if c.Status == probe.Warning || c.Status == probe.Adapted { // The table has only the topics.
+			s.t.Logf("%s is %s: %s %q", c.Name, c.Status, c.Detail, c.More)
+		}
 	}
 	r.adapted, r.limited, r.options = cell(topics[probe.Adapted]), cell(topics[probe.Warning]), cell(result.Options)
 	s.wantObjects(s.server, bucket, "", nil)
