@@ -19,6 +19,7 @@ var Releases = []Release{
 	{Version: "0.7.0", Commit: "aa145a10a26b84a84ee45f759e7ad61c5ca67262", Format: 4},
 	{Version: "0.8.0", Commit: "818a0acf2bb51fbb592bbf1105236495d66822ed", Format: 5},
 	{Version: "0.9.0", Commit: "948c929937d78b61aa518509fde31757940c66c0", Format: 6},
+	{Version: "0.10.0", Commit: "a7d9f83ed20682279c8b8b9d94ae351a519ad340", Format: 7},
 }
 
 // LatestRelease returns the newest of Releases.
