@@ -16,9 +16,8 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 comma   := ,
-# The releases whose exported Go names must keep compiling (0.5.0 to 0.9.0).
-API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9 aa145a10a26b84a84ee45f759e7ad61c5ca67262 \
-	818a0acf2bb51fbb592bbf1105236495d66822ed 948c929937d78b61aa518509fde31757940c66c0
+# The releases whose package api/client must keep its names (0.10.0).
+API_BASES := a7d9f83ed20682279c8b8b9d94ae351a519ad340
 # Except in CI, the slower suites also work without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.
