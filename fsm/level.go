@@ -12,7 +12,7 @@ import (
 
 // MaxLevel is the highest feature level that this version supports. Each level consists of the
 // commands, stored fields and Apply rules that one release added.
-const MaxLevel = 6
+const MaxLevel = 7
 
 // fieldTag is the struct tag that marks a field added after level 0, as in `level:"1"`.
 const fieldTag = "level"
