@@ -1,12 +1,18 @@
 package compat
 
 import (
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -27,6 +33,9 @@ func (l *line) expandWildcard() error {
 	if isPattern, err := l.isPattern(l.places[0]); !isPattern || err != nil {
 		return err
 	}
+	if l.needsMatch() && lacksMatch(dir, pattern) {
+		return exitcode.FatalError(fmt.Errorf("nothing matches %s, so nothing was copied", display.Printable(l.places[0])))
+	}
 	if l.Expanded != nil && !slices.ContainsFunc(l.flags, changesSelection.MatchString) {
 		location, _ := splitOptions(l.places[0])
 		l.Expanded(location)
@@ -36,6 +45,25 @@ func (l *line) expandWildcard() error {
 	}
 	l.places[0], l.respelled = dir, true
 	return l.parse(flags)
+}
+
+// runsLater matches the arguments with which a job may read its source at another time or on another node.
+var runsLater = regexp.MustCompile(`^--(watch|follow|settle|every)\b|^(--set=)?(watch|schedule|placement)\b`)
+
+// needsMatch reports whether the line copies local files once. Like cp, it then fails if its wildcard has no
+// match, because the program that should have written the files may have failed.
+func (l *line) needsMatch() bool {
+	onlyReads := slices.Contains([]string{"check", "ls", "size", "plan", listVerb}, l.verb)
+	return isLocal(l.places[0]) && !onlyReads && !slices.ContainsFunc(l.flags, runsLater.MatchString)
+}
+
+// lacksMatch reports whether a directory is known to have nothing that matches a pattern.
+func lacksMatch(dir, pattern string) bool {
+	if !isDirectoryHere(dir) { // The job reports that.
+		return false
+	}
+	matches, err := doublestar.Glob(os.DirFS(dir), pattern, doublestar.WithFailOnIOErrors())
+	return err == nil && len(matches) == 0
 }
 
 // deletesNothing reports whether the line is certain to only read and copy.
