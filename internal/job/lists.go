@@ -152,10 +152,12 @@ func (a *Env) ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalLi
 }
 
 // mayListNothing reports whether a job accepts an empty list. Scripts generate the list for --files-from,
-// and may have nothing to do. A migration of no objects, however, would end in "safe to switch".
+// and may have nothing to do. They also act on the success of a check or a migration, however, and the
+// command that should have written the list may have failed.
 func mayListNothing(job *conf.Job) bool {
 	migrates := job.Preset != "" || job.Migration.Check || job.Written("migration.check")
-	return job.SelectsNoKeys() && !migrates
+	proves := migrates || job.Type == fsm.TypeVerify
+	return job.SelectsNoKeys() && !proves
 }
 
 func (l *LocalList) pack(ctx context.Context, put func(context.Context, []byte) ([32]byte, error)) (name [32]byte, err error) {

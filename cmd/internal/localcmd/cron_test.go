@@ -50,7 +50,7 @@ func TestEmptyListSelectsNothing(t *testing.T) {
 	treetest.Rewrite(t, empty, "")
 	for _, list := range []string{empty, "-"} {
 		for _, line := range [][]string{
-			{"copy", b.Src, b.Dst}, {"move", b.Src, b.Dst, atOnce}, {"check", b.Src, b.Dst}, {"rm", b.Src}, {"ls", b.Src},
+			{"copy", b.Src, b.Dst}, {"move", b.Src, b.Dst, atOnce}, {"rm", b.Src}, {"ls", b.Src},
 			{"rm", "-r", b.Src, "--max-delete", "unlimited"}, {"sync", b.Src, b.Dst, "--patterns", "rclone"},
 		} {
 			b.App.In = strings.NewReader("\n# nothing\n")
@@ -91,8 +91,13 @@ func TestWildcardWithoutAMatch(t *testing.T) {
 	pattern, inEmpty := filepath.Join(b.Src, "*.gz"), filepath.Join(t.TempDir(), "*")
 	for source, shown := range map[string]string{pattern: pattern, inEmpty: inEmpty, inBucket(bucket, "*.gz"): "s3://bucket/*.gz"} {
 		want := "nothing matches " + shown + "\n"
-		wantOutput(b, want, "copy", source, b.Dst, "--quiet")
 		wantOutput(b, want, "ls", source)
+		if source == shown { // A local source.
+			b.Run(exitcode.Fatal, "copy", source, b.Dst, "--quiet")
+			b.Run(exitcode.Fatal, "copy", source, b.Dst, "--quiet", "--patterns", "rclone")
+			continue
+		}
+		wantOutput(b, want, "copy", source, b.Dst, "--quiet")
 		wantOutput(b, want, "copy", source, b.Dst, "--quiet", "--patterns", "rclone")
 		stdout, _ := b.Run(exitcode.OK, "copy", source, b.Dst, "--json")
 		wantText(t, stdout, `"succeeded"`)
