@@ -68,24 +68,30 @@ func (j *Job) checkVersions() error {
 	if j.Preserve.ObjectLock && j.Type == fsm.TypeCopy && j.Verify != "checksum" {
 		return j.Fail("verify", "cannot be used with preserve.object_lock: only a verified version is locked", "checksum")
 	}
-	const whole = "a history is copied whole or not at all"
-	f := &j.Filter
 	with := "versions: all"
 	if j.written["versions"].origin == "preset "+PresetMigrate {
 		with += ", which a migration has unless you set versions: current"
 	}
-	return j.reject(with,
-		conflict{"type", j.Type == fsm.TypeList, "a list job lists only current versions"},
-		conflict{"at", j.At != 0, whole},
-		conflict{"verify_until", !j.VerifyUntil.IsZero() && j.Type == fsm.TypeVerify, "a history is compared whole"},
-		conflict{"filter.since", !f.Since.IsZero(), whole},
-		conflict{"filter.min_size", f.MinSize > 0, whole},
-		conflict{"filter.max_size", f.MaxSize != nil, whole},
-		conflict{"filter.min_age", f.MinAge != fsm.Age{}, whole},
-		conflict{"filter.max_age", f.MaxAge != fsm.Age{}, whole},
-		conflict{"filter.dir_markers", f.NoDirMarkers, "select keys with filter.exclude instead"},
-		conflict{"filter.keys_from", f.KeysFrom != "" || j.List != "", "select keys with filter.include instead"},
-		conflict{"archived", j.Archived == "restore", "restore the archived versions first"},
-		conflict{"compare", j.Compare != "default" && j.Compare != "rclone", "histories are compared version by version"},
-		conflict{"delete.excluded", j.Delete.Excluded, "a delete marker that the source lacks would spoil the history"})
+	return j.reject(with, j.historyConflicts()...)
+}
+
+// historyConflicts returns the keys that cannot be combined with versions: all.
+func (j *Job) historyConflicts() []conflict {
+	const whole = "a history is copied whole or not at all"
+	f := &j.Filter
+	return []conflict{
+		{"type", j.Type == fsm.TypeList, "a list job lists only current versions"},
+		{"at", j.At != 0, whole},
+		{"verify_until", !j.VerifyUntil.IsZero() && j.Type == fsm.TypeVerify, "a history is compared whole"},
+		{"filter.since", !f.Since.IsZero(), whole},
+		{"filter.min_size", f.MinSize > 0, whole},
+		{"filter.max_size", f.MaxSize != nil, whole},
+		{"filter.min_age", f.MinAge != fsm.Age{}, whole},
+		{"filter.max_age", f.MaxAge != fsm.Age{}, whole},
+		{"filter.dir_markers", f.NoDirMarkers, "select keys with filter.exclude instead"},
+		{"filter.keys_from", f.KeysFrom != "" || j.List != "", "select keys with filter.include instead"},
+		{"archived", j.Archived == "restore", "restore the archived versions first"},
+		{"compare", j.Compare != "default" && j.Compare != "rclone", "histories are compared version by version"},
+		{"delete.excluded", j.Delete.Excluded, "a delete marker that the source lacks would spoil the history"},
+	}
 }

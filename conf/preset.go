@@ -72,8 +72,8 @@ func (j *Job) expandPreset(offered Fields) error {
 			j.defaultSourceOption(name, value)
 		}
 	}
-	f := &j.Filter // These keys exclude histories, which a directory does not have anyway.
-	bounded := !f.Since.IsZero() || f.MinSize > 0 || f.MaxSize != nil || f.MinAge != fsm.Age{} || f.MaxAge != fsm.Age{}
+	// A directory has no histories, so the keys that exclude them cost it nothing.
+	waivesHistories := isPath(j.Source.URL) && slices.ContainsFunc(j.historyConflicts(), func(c conflict) bool { return c.set })
 	asksRefresh := j.Written("preserve.refresh") && j.Preserve.Refresh
 	at := position{origin: "preset " + j.Preset}
 	for _, d := range []struct {
@@ -88,7 +88,7 @@ func (j *Job) expandPreset(offered Fields) error {
 		{"buckets.existing", fsm.Ask, configures},
 		{"buckets.changed_rules", fsm.Ask, configures},
 		{"buckets.retained", fsm.Ask, configures},
-		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 && !(isPath(j.Source.URL) && bounded) }},
+		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 && !waivesHistories }},
 		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
 		{"migration.hide_newer", "true", func() bool { return copies() && j.Versions == fsm.VersionsAll }},
 		{"preserve.tags", "true", copies},

@@ -105,6 +105,9 @@ func (l *line) accepts(flag string) bool {
 	if flag == "--set" { // Only jobs have the keys that the table advises.
 		flag = "--state-dir"
 	}
+	if flag == "--checksum" && l.verb == "migrate" { // A bucket's histories exclude it.
+		return len(l.places) > 0 && isLocal(l.places[0])
+	}
 	if own := l.ownFlag(flag); own != nil {
 		return !own.Hidden // A hidden flag may exist only to be explained in an error.
 	}
