@@ -208,6 +208,7 @@ func (b *builder) objectCause(code string) string {
 		"object.hard_link": p.HardLinks, "object.xattrs": p.Xattrs,
 	}[code]
 	lock := code == CodeRetention || code == CodeLegalHold
+	needsHistories := lock || code == CodeVersions
 	switch {
 	case code == codeStricterLock:
 		return CauseStricter
@@ -219,8 +220,12 @@ func (b *builder) objectCause(code string) string {
 		return CauseUnsupported
 	case (code == CodeEncryption || code == CodeRedirects) && b.Survey.PassMode() == fsm.ModeHistories:
 		return CauseFixedInVersions
-	case b.spec.Move.Enabled && (lock || code == CodeVersions || code == "object.hard_link"):
+	case b.spec.Move.Enabled && (needsHistories || code == "object.hard_link"):
 		return CauseNotStored // A move rejects the keys that would preserve these.
+	case needsHistories && !requested && !mayHoldHistories(b.spec.Destination):
+		return CauseUnsupported
+	case needsHistories && !requested && excludesHistories(b.spec):
+		return CauseNotStored
 	case optional && !requested:
 		return CauseNotRequested
 	case b.Survey != nil && (code == CodeVersions && b.Survey.NoHistories || lock && b.Survey.NoLocks):

@@ -161,9 +161,10 @@ var properties = map[string]struct {
 }
 
 const (
-	setByHand  text = "set it at the destination yourself"
-	inSettings text = "%s in buckets.settings" // KEY for a bucket setting
-	separator  text = "; "
+	setByHand         text = "set it at the destination yourself"
+	inSettings        text = "%s in buckets.settings" // KEY for a bucket setting
+	needsLockedBucket text = "if the destination has Object Lock, run the job with KEY"
+	separator         text = "; "
 )
 
 // causes holds the reason and the remedy for each cause. KEY stands for the job key of the code.
@@ -269,6 +270,10 @@ var causes = map[string]struct{ reason, remedy text }{
 var remedies = map[[2]string]text{
 	{codePublicObjects, CauseNotRequested}: "anonymous requests for these objects fail at the destination; " +
 		"run the job with KEY or, if the destination has no object ACLs, give it a public policy",
+
+	{CodeVersions, CauseNotRequested}:  "if the destination has versioning, run the job with KEY",
+	{CodeRetention, CauseNotRequested}: needsLockedBucket,
+	{CodeLegalHold, CauseNotRequested}: needsLockedBucket,
 
 	{CodePublicACL, CauseManual}: "anonymous requests fail at the destination until you give it a public policy or ACL",
 
