@@ -269,7 +269,7 @@ func KeyHelps() []KeyHelp {
 			"Keep a differing destination object that is newer than its source and that the job did not write, and report " +
 				"it as a conflict."},
 		{"migration.allow_empty", "boolean", "false", "", "true",
-			"Let a migration finish although no run has found an object in its source folder."},
+			"Let a migration finish although no run has found or selected an object in its source."},
 		{"migration.check", "boolean", "false", "", "true",
 			"Compare both sides with a verify job before a migration reports that it is safe to switch. Writes must " +
 				"stay stopped meanwhile."},

@@ -160,6 +160,9 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	if old.passOutdated() && old.Counts.Failed-old.blocked(s.level)+old.TasksLost == 0 {
 		return s.replacePass(old, c.At)
 	}
+	if old.needsRelisting() {
+		return s.relist(old, c.At)
+	}
 	old = s.account(old, c.At)
 	job := clone(old)
 	job.Live = s.sourceIsLive(job)

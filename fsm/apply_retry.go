@@ -67,3 +67,11 @@ func (s *State) retryRange(job *Job, lost Task) {
 	s.addTask(job, &lost)
 	s.countCut(job.ID, lost.Cut, 1, -1)
 }
+
+// needsRelisting reports whether a new pass must replace one whose retries have cleared its failures, but
+// may have missed renamed objects or the contents of a directory. After maxRelists such passes in a row,
+// the verdict has DoubtRetryMissed instead. Counts.RetryMissed is 0 below level 7.
+func (j *Job) needsRelisting() bool {
+	hasFailures := j.Counts.Failed+j.TasksLost > 0
+	return j.Counts.RetryMissed > 0 && !hasFailures && j.Relisted < maxRelists
+}

@@ -6,8 +6,8 @@ import "slices"
 // cannot be rebuilt.
 const SegmentLostClass = "segment lost"
 
-// maxRelists is the number of consecutive passes that may be started because the previous pass lost
-// segments. It prevents an endless loop on a disk that corrupts everything it stores.
+// maxRelists is the number of consecutive passes that may be started because the previous pass's
+// listings cannot be used. It prevents an endless loop, as on a disk that corrupts everything it stores.
 const maxRelists = 3
 
 // WithoutKeyRanges returns c without the key ranges of its segments, which require level 2.

@@ -21,15 +21,34 @@ func (j *Job) SourceMayBeMistyped() bool {
 	return j.IsMigration()
 }
 
+// FiltersMayBeMistyped reports whether a migration's source has objects, and every run has left out all
+// of them.
+func (j *Job) FiltersMayBeMistyped() bool {
+	c := j.Counts
+	switch {
+	case j.State != Succeeded && j.State != Waiting, j.hasWorked():
+		return false
+	case c.Filtered == 0, c.Copied+c.Skipped+c.Conflicts+c.Kept > 0:
+		return false
+	case j.FollowsSwitch: // The objects that applications have changed count as filtered.
+		return false
+	case j.migratesEmptySource():
+		return false
+	}
+	return j.Parent == "" && j.IsMigration()
+}
+
 // isFolder reports whether the location is a directory, or a prefix within a bucket.
 func (l *Location) isFolder() bool {
 	return l.Server == "file" || bytes.Count(l.Path, []byte("/")) > 1
 }
 
 // hasFoundObjects reports whether a pass or a change has shown that the source has had an object.
-func (j *Job) hasFoundObjects() bool {
-	worked := j.Totals != nil && j.Totals.ByPasses.Add(j.Totals.ByChanges) != Work{}
-	return worked || j.Counts.Listed+j.PrevListed > 0
+func (j *Job) hasFoundObjects() bool { return j.hasWorked() || j.Counts.Listed+j.PrevListed > 0 }
+
+// hasWorked reports whether a pass or a change has added to the job's totals.
+func (j *Job) hasWorked() bool {
+	return j.Totals != nil && j.Totals.ByPasses.Add(j.Totals.ByChanges) != Work{}
 }
 
 // StepFailure describes a step of an attempt that keeps returning an error. It is immutable.

@@ -90,7 +90,7 @@ type MigrationSpec struct {
 	SameObjects bool `json:"same_objects,omitempty" level:"4"`
 	// DeferTags leaves the refresh of tags to the last pass.
 	DeferTags bool `json:"defer_tags,omitempty" level:"4"`
-	// AllowEmpty lets a migration finish although Job.SourceMayBeMistyped would apply.
+	// AllowEmpty lets a migration finish although its source or its filters may be mistyped.
 	AllowEmpty bool `json:"allow_empty,omitempty" level:"5"`
 	// Users carries the identities of a MinIO server, apart from the comma-separated keys in UsersExclude.
 	Users        bool   `json:"users,omitempty" level:"4"`

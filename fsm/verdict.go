@@ -17,17 +17,24 @@ type Proof struct {
 }
 
 // Doubt is a reason why a job has not proven that its destination equals its source. The values
-// appear in the API.
+// appear in the API. Package internal/doubt has the table of what each one means.
 type Doubt string
 
 // The doubts, in the order in which a Verdict lists them.
 const (
-	DoubtCanceled     Doubt = "canceled"
-	DoubtPaused       Doubt = "paused"
-	DoubtDifferences  Doubt = "differences"    // a verify job found differences
-	DoubtFailed       Doubt = "failed"         // the last pass failed
-	DoubtUnfinished   Doubt = "unfinished"     // a pass has yet to finish
-	DoubtOutdated     Doubt = "outdated"       // the proof belongs to an earlier generation
+	DoubtCanceled    Doubt = "canceled"
+	DoubtPaused      Doubt = "paused"
+	DoubtDifferences Doubt = "differences" // a verify job found differences
+	DoubtFailed      Doubt = "failed"      // the last pass failed
+	DoubtUnfinished  Doubt = "unfinished"  // a pass has yet to finish
+	DoubtOutdated    Doubt = "outdated"    // the proof belongs to an earlier generation
+	// DoubtRetryMissed means that Counts.RetryMissed is not 0.
+	DoubtRetryMissed Doubt = "retry_missed"
+	// DoubtNothingCompared means that a verify job has selected no object.
+	DoubtNothingCompared Doubt = "nothing_compared"
+	// DoubtNoDestination is like DoubtNothingCompared, if the destination directory does not exist either.
+	DoubtNoDestination Doubt = "no_destination"
+
 	DoubtNoEvents     Doubt = "no_events"      // changes at the source would go unnoticed
 	DoubtGap          Doubt = "gap"            // changes may have been missed
 	DoubtStuck        Doubt = "stuck"          // changes keep failing, or deletions are held
@@ -42,7 +49,7 @@ const (
 	DoubtMoving Doubt = "moving"
 	// DoubtContested means that the job's own copies were not deleted, because another job may need them.
 	DoubtContested Doubt = "contested"
-	// The next seven doubts apply only to an attempt to finish a migration.
+	// The next eight doubts apply only to an attempt to finish a migration.
 	DoubtTooNew      Doubt = "too_new"      // see Job.AgeLimits
 	DoubtUndeleted   Doubt = "undeleted"    // see Proof.Trial
 	DoubtUndecided   Doubt = "undecided"    // see Bucket.Undecided
@@ -50,6 +57,8 @@ const (
 	DoubtCheckFailed Doubt = "check_failed" // the check could not compare all objects
 	DoubtUsers       Doubt = "users"        // see Job.UsersProblem
 	DoubtNoObjects   Doubt = "no_objects"   // see Job.SourceMayBeMistyped
+	// DoubtNothingSelected means that Job.FiltersMayBeMistyped is true.
+	DoubtNothingSelected Doubt = "nothing_selected"
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
 	DoubtNoLeader Doubt = "no_leader"
 )
@@ -98,6 +107,24 @@ func (v *Verdict) addPassDoubts(j *Job) {
 	}
 	selectsUncheckedKeys := j.Unseen && !j.Abandoned
 	v.addIf(DoubtOutdated, v.Proof.Generation != j.Generation || selectsUncheckedKeys)
+	v.addIf(DoubtRetryMissed, j.Rests() && j.Counts.RetryMissed > 0)
+	if len(v.Doubts) == 0 && j.comparedNothing() {
+		lacksDestination := j.Places != nil && hasKey(j.Places.Destination, "missing")
+		v.addIf(DoubtNoDestination, lacksDestination)
+		v.addIf(DoubtNothingCompared, !lacksDestination)
+	}
+}
+
+// comparedNothing reports whether a user's verify job has found no object to compare. An empty bucket
+// among others is no cause for doubt, and a migration has its own doubts about an empty source.
+func (j *Job) comparedNothing() bool {
+	switch {
+	case j.Type != TypeVerify, j.Counts.Skipped > 0, j.Parent != "":
+		return false
+	case j.Derived != nil && j.ID == CheckID(j.Derived.Job):
+		return false
+	}
+	return !j.migratesEmptySource()
 }
 
 // isKnownToDiffer reports whether a verify job has found differences: this job itself, one at the
@@ -137,14 +164,28 @@ func (v *Verdict) addObjectDoubts(j *Job) {
 	if j.Watching() {
 		conflicts, kept = j.Watch.Differing.Conflicts, j.Watch.Differing.Kept
 	}
+	checked := j.passedCheck() // The check has compared the objects that the job's options kept or skipped.
+	if checked {
+		kept = 0
+	}
 	vetoed := kept > 0 && j.keepsOnlyByVeto()
 	v.addIf(DoubtConflicts, conflicts > 0)
 	v.addIf(DoubtKeptByOption, kept > 0 && !vetoed)
-	v.addIf(DoubtNotCompared, j.skippedWithoutComparing())
+	v.addIf(DoubtNotCompared, !checked && j.skippedWithoutComparing())
 	v.addIf(DoubtUnmoved, j.leavesObjects())
 	v.addIf(DoubtKeptByPatterns, vetoed)
 	v.addIf(DoubtMoving, j.Counts.Withheld > 0)
 	v.addIf(DoubtContested, j.Contested() > 0)
+}
+
+// passedCheck reports whether the check of an attempt has followed the latest pass of a job that does not
+// watch, and has found both sides equal.
+func (j *Job) passedCheck() bool {
+	c := j.Check
+	if c == nil || j.Limits.Watch.Enabled() {
+		return false
+	}
+	return c.Passed && c.Attempt != 0 && c.Pass == j.Pass
 }
 
 // Contested returns Counts.Contested or, for a watching job, Watch.Contested.
@@ -170,6 +211,7 @@ func (v *Verdict) addMigrationDoubts(j *Job) {
 		v.addIf(DoubtTooNew, len(j.AgeLimits()) > 0)
 		v.addIf(DoubtUndeleted, v.Proof != nil && v.Proof.Trial != nil)
 		v.addIf(DoubtNoObjects, j.SourceMayBeMistyped())
+		v.addIf(DoubtNothingSelected, j.FiltersMayBeMistyped())
 		usersDue := j.awaitsUsers() && !usersBlocked
 		v.addIf(DoubtUnchecked, j.awaitsCheck(attempt) || usersDue)
 	}

@@ -61,7 +61,6 @@ func (r *Renderer) readKind(k Kind) error {
 		"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word,
 		"time": formatTime, "outcomes": r.outcomes, "join": strings.Join, "tolerance": r.tolerance,
 		"translate": r.translate, "gist": gist, "withExample": r.withExample, "isDeletionLimit": isDeletionLimit,
-		"mayNeedRenaming": mayNeedRenaming,
 	})
 	for name, text := range parts {
 		if _, err := r.wording[k].New(name).Parse(text); err != nil {
@@ -127,12 +126,6 @@ func exampleOf(j *Job, p *Problem) string {
 // isDeletionLimit reports whether a pass has failed only because of a deletion limit.
 func isDeletionLimit(reason string) bool {
 	return reasoncode.OfJob("", reason).Has(reasoncode.DeleteLimit)
-}
-
-// mayNeedRenaming reports whether objects have failed with the class of a rejected name. A retry looks
-// only for the old names, so the job would succeed without the renamed objects.
-func mayNeedRenaming(j *Job) bool {
-	return slices.ContainsFunc(j.Failures, func(f Failures) bool { return f.Class == "permanent" })
 }
 
 // withExample appends an error to a cause, which may give no more than the number of failures.

@@ -163,17 +163,6 @@ func TestMessageNamesItsOwnCauseAndRemedy(t *testing.T) {
 	}
 }
 
-// The fix for a permanent failure may be another name, which only a new pass finds.
-func TestPermanentFailureAdvisesANewPass(t *testing.T) {
-	n := example(JobFailed, 1)
-	n.Job.Failures = append(n.Job.Failures, Failures{Class: "permanent", Count: 1, Cause: "the key is not valid UTF-8"})
-	for _, lang := range Languages() {
-		if text := render(t, lang, n).Text; !strings.Contains(text, "ctl run photos-2026") || strings.Contains(text, "ctl retry") {
-			t.Errorf("the message in %s does not advise only ctl run:\n%s", lang, text)
-		}
-	}
-}
-
 func TestMissingDirectoryIsTranslatedWithItsNodes(t *testing.T) {
 	for side, chinese := range map[string]string{"source": "源目录", "destination": "目标目录"} {
 		reason := side + " directory does not exist on n2, n3: /srv; n1 was down or not accepting work, so it was not checked"

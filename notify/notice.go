@@ -88,6 +88,8 @@ type Job struct {
 	Leftovers map[string][]Leftover
 	// Obstacles describes what keeps a migration from finishing, in the language of the message.
 	Obstacles []string
+	// Notes describes the objects that were checked less thoroughly, in the language of the message.
+	Notes []string
 	// KeyEdits has an entry for each side whose credentials may have been rejected.
 	KeyEdits []KeyEdit
 	// DeniedPath is the job's file or directory if its file system, and not a server, has denied access.

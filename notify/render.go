@@ -115,7 +115,7 @@ func (r *Renderer) readLayouts() error {
 		"word": r.word, "wordOf": r.wordWith, "time": formatTime, "color": color, "code": code,
 		"pad": runewidth.FillRight, "right": runewidth.FillLeft,
 		"totals": r.totals, "buckets": r.buckets, "failedBuckets": r.failedBuckets, "failures": r.failures,
-		"obstacles": obstacles, "leftovers": r.leftovers, "facts": r.facts, "hashes": r.hashes,
+		"lines": oneLineEach, "leftovers": r.leftovers, "facts": r.facts, "hashes": r.hashes,
 	}
 	var err error
 	if r.html, err = htmltemplate.New("layout.html").Funcs(funcs).ParseFS(templates, "templates/layout.html"); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/tally"
 )
@@ -166,20 +167,20 @@ func (r *Renderer) failedBuckets(b *Buckets) (rows []row) {
 // failures returns a row for each class of failed objects, with an example.
 func (r *Renderer) failures(j *Job) (rows []row) {
 	for _, f := range j.Failures {
-		example := r.translate(f.Cause)
+		name, example := failure.Name(f.Class), r.translate(f.Cause)
 		if f.Key != "" {
 			example = f.Key + ": " + example
 		}
 		rows = append(rows, row{
-			Name: oneLine(r.word(f.Class), maxText), Value: count(f.Count), Detail: oneLine(example, maxText), Bad: true,
+			Name: oneLine(r.translate(name.Text, name), maxText), Value: count(f.Count), Detail: oneLine(example, maxText), Bad: true,
 		})
 	}
 	return rows
 }
 
-// obstacles returns one line for each obstacle of a migration.
-func obstacles(j *Job) (lines []string) {
-	for _, text := range j.Obstacles {
+// oneLineEach returns texts, such as the obstacles of a migration, on one line each.
+func oneLineEach(texts []string) (lines []string) {
+	for _, text := range texts {
 		lines = append(lines, oneLine(text, maxText))
 	}
 	return lines

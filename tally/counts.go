@@ -85,6 +85,15 @@ type Counts struct {
 	Withheld int64 `json:"wh,omitempty" level:"5"`
 	// Contested counts the job's own copies that were not deleted because another job may need their keys.
 	Contested int64 `json:"ct,omitempty" level:"6"`
+	// RetryMissed counts the failed keys after whose retry only a new listing can show that nothing is
+	// missing: those that were gone, perhaps by a rename, and directories that may not have been listed.
+	RetryMissed int64 `json:"rm,omitempty" level:"7"`
+	// ETagMismatches counts the copies, of any pass, whose data did not match the source's multipart ETag.
+	ETagMismatches int64 `json:"em,omitempty" level:"7"`
+	// DeniedRead and DeniedList count the Copied and Skipped objects that were checked less thoroughly
+	// because the destination denies reading or listing.
+	DeniedRead int64 `json:"dr,omitempty" level:"7"`
+	DeniedList int64 `json:"dl,omitempty" level:"7"`
 
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
@@ -145,6 +154,10 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Sighted += sign * d.Sighted
 	c.Withheld += sign * d.Withheld
 	c.Contested += sign * d.Contested
+	c.RetryMissed += sign * d.RetryMissed
+	c.ETagMismatches += sign * d.ETagMismatches
+	c.DeniedRead += sign * d.DeniedRead
+	c.DeniedList += sign * d.DeniedList
 	c.BytesFreed += sign * d.BytesFreed
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
@@ -198,6 +211,10 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Sighted = rest(c.Sighted, d.Sighted)
 	c.Withheld = rest(c.Withheld, d.Withheld)
 	c.Contested = rest(c.Contested, d.Contested)
+	c.RetryMissed = rest(c.RetryMissed, d.RetryMissed)
+	c.ETagMismatches = rest(c.ETagMismatches, d.ETagMismatches)
+	c.DeniedRead = rest(c.DeniedRead, d.DeniedRead)
+	c.DeniedList = rest(c.DeniedList, d.DeniedList)
 	c.BytesFreed = rest(c.BytesFreed, d.BytesFreed)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
@@ -221,6 +238,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
 		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.Contested, c.BytesFreed, c.OwnToDelete, c.OwnDeleted,
+		c.RetryMissed, c.ETagMismatches, c.DeniedRead, c.DeniedList,
 	} {
 		if n < low || n > high {
 			return false

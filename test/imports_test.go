@@ -232,16 +232,17 @@ func mayImport() []importRule {
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
 			"change", "change/event", "scheduler/follow", "internal/jobstatus",
-			"internal/job/leftbehind", "internal/job/migration",
+			"internal/doubt", "internal/job/leftbehind", "internal/job/migration",
 		}},
 		// These packages are in internal only to keep their names private. Lower layers import them, so
 		// they must not import the application.
 		{"internal/conformance", []string{"transfer/request", "transfer/store"}},
+		{"internal/doubt", []string{"api/client", "fsm", "internal/job/leftbehind"}},
 		{"internal/job/leftbehind", []string{"api/client", "fsm"}},
-		{"internal/job/migration", []string{"api/client", "conf", "fsm", "internal/job/leftbehind", "transfer/filter"}},
+		{"internal/job/migration", []string{"api/client", "conf", "fsm", "internal/doubt", "internal/job/leftbehind", "transfer/filter"}},
 		{"internal/jobstatus", []string{
 			"api/client", "fsm", "schedule", "scheduler",
-			"internal/job/leftbehind", "internal/job/migration",
+			"internal/doubt", "internal/job/leftbehind", "internal/job/migration",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",

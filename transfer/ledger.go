@@ -153,9 +153,11 @@ func (t *taskRun) addResult(b *batch, done *keyResult) {
 		// Passing a record through the interface would move every result of a scan to the heap.
 		b.joined = done.Record
 		replaced, complete := t.ledger.Join(&b.joined)
+		t.dropMendedLinks(&b.joined)
 		done.Record = b.joined
 		b.replaced = countLosses(b.replaced, replaced, 1)
 		b.unread = b.unread || !complete
 	}
+	t.countWeakEvidence(done)
 	b.add(done)
 }

@@ -19,6 +19,9 @@ func (p *pipeline) account(s *queuedKey, it *item, done *keyResult) {
 	switch {
 	case it.failedClass != "": // the object's size may have changed
 		done.Counts.BytesListed = done.Counts.BytesFound - it.failedBytes
+		if p.retryMisses(it, done) {
+			done.Counts.RetryMissed = 1
+		}
 		// Subtract the earlier failure first, because the leader keeps the highest total that it sees.
 		p.addLive(Counts{Failed: -1, BytesFound: -it.failedBytes})
 	case it.listEntry != nil: // the list may not have given the size

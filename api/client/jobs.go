@@ -148,7 +148,8 @@ type Job struct {
 	ETagMismatch KeyGroup `json:"etag_mismatch,omitzero"`
 
 	// Relisted counts the consecutive passes, up to and including this one, that started
-	// automatically because a key list needed by the previous pass was not available on any node.
+	// automatically because a key list needed by the previous pass was not available on any node, or
+	// because its retry may have missed renamed objects.
 	Relisted int `json:"relisted,omitempty"`
 
 	// List holds the line counts of the job's key or URL list. It is absent if the job has no list

@@ -21,14 +21,18 @@ type Verdict struct {
 	Destination *Location `json:"destination,omitempty"`
 	// Reasons says why Proven is false, most important first.
 	Reasons []Doubt `json:"reasons,omitempty"`
+	// Notes lists the limits of a copy job's result. They do not make Proven false. Their codes are
+	// etag_mismatches, denied_read, denied_list and lossy. A migration can also have late_copies, selection,
+	// point_in_time, empty_dirs and extra.
+	Notes []Doubt `json:"notes,omitempty"`
 }
 
-// Doubt is one reason for a negative Verdict.
+// Doubt is one reason for a negative Verdict, or one of its notes.
 type Doubt struct {
-	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
-	// stuck, pending, conflicts, kept_by_option, not_compared, unmoved, kept_by_patterns, moving, too_new,
-	// undeleted, undecided, unchecked, check_failed, users, no_objects and no_leader.
-	// Later releases may add more.
+	// Code of a reason is one of canceled, paused, differences, failed, unfinished, outdated, retry_missed,
+	// nothing_compared, no_destination, no_events, gap, stuck, pending, conflicts, kept_by_option, not_compared,
+	// unmoved, kept_by_patterns, moving, contested, too_new, undeleted, undecided, unchecked, check_failed,
+	// users, no_objects, nothing_selected and no_leader. Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
@@ -65,9 +69,9 @@ type Final struct {
 
 // Obstacle is a reason why a migration cannot finish, and that waiting does not end.
 type Obstacle struct {
-	// Code is one of no_objects, emptied, erased, denied, users, undecided, conflicts, kept_by_option,
-	// kept_by_patterns, too_new and undeleted. A Doubt with the same code has the same cause. Later releases
-	// may add more.
+	// Code is one of no_objects, nothing_selected, emptied, erased, denied, users, undecided, conflicts,
+	// kept_by_option, kept_by_patterns, too_new and undeleted. A Doubt with the same code has the same cause.
+	// Later releases may add more.
 	Code    fsm.Doubt `json:"code"`
 	Text    string    `json:"text"`
 	Message *Message  `json:"message,omitempty"` // Text as a code with arguments.
@@ -97,13 +101,22 @@ type Location struct {
 // Caveat returns the text of the first reason why a successful pass proves nothing, or "". Reports and
 // notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
-	d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
-		fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-		fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtNoObjects)
-	if d != nil {
-		return d.Text
+	if v == nil {
+		return ""
+	}
+	for _, d := range v.Reasons {
+		if !slices.Contains(notCaveats, d.Code) {
+			return d.Text
+		}
 	}
 	return ""
+}
+
+// notCaveats lists the reasons that Caveat ignores, so that one from a later release is not ignored. This
+// package cannot import the table of doubts, whose tests compare the two.
+var notCaveats = []fsm.Doubt{
+	fsm.DoubtCanceled, fsm.DoubtPaused, fsm.DoubtDifferences, fsm.DoubtFailed, fsm.DoubtUnfinished, fsm.DoubtNoEvents,
+	fsm.DoubtGap, fsm.DoubtPending, fsm.DoubtUnmoved, fsm.DoubtUnchecked, fsm.DoubtCheckFailed, fsm.DoubtNoLeader,
 }
 
 // Stamp sets the job's Freshness.
@@ -127,15 +140,18 @@ func (j *Job) doubtIfStale(f Freshness) {
 		return
 	}
 	j.Verdict.Proven, j.Watch.InSync = false, false
-	text := message.New("doubt.no_leader", "this node cannot reach a leader, so changes may go unnoticed")
-	remedy := message.New("remedy.majority", "bring back a majority of the voters")
-	j.Verdict.Reasons = append(j.Verdict.Reasons, Doubt{
-		Code: fsm.DoubtNoLeader, Text: text.Text, Remedy: remedy.Text, Message: text, RemedyMessage: remedy,
-	})
+	j.Verdict.Reasons = append(j.Verdict.Reasons, NoLeader())
 	if j.Watch.State == WatchInSync {
 		j.Watch.State = WatchConnecting
 	}
 	if j.Watch.Stage() == CutoverReady {
 		j.Watch.Cutover.Withdrawn = true
 	}
+}
+
+// NoLeader returns the reason that Stamp adds to the verdict of a watching job if the node has no leader.
+func NoLeader() Doubt {
+	text := message.New("doubt.no_leader", "this node cannot reach a leader, so changes may go unnoticed")
+	remedy := message.New("remedy.majority", "bring back a majority of the voters")
+	return Doubt{Code: fsm.DoubtNoLeader, Text: text.Text, Remedy: remedy.Text, Message: text, RemedyMessage: remedy}
 }

@@ -10,9 +10,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
-	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
@@ -135,7 +135,7 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 			return "", ""
 		}
 	}
-	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns); d != nil {
+	if d := doubt.First(j.Verdict, doubt.Kind.KeepsDifferences); d != nil {
 		return x.t("Some objects differ from the source, and were kept."), doubtText(x.lang, d)
 	}
 	if cause := blockingCause(x.lang, j, delay); cause != "" {
@@ -146,15 +146,15 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 
 // blockingCause describes why a cutover needs the operator's help, or returns "".
 func blockingCause(lang string, j *client.Job, delay migration.Delay) string {
-	doubt, obstacles := jobstatus.LastingDoubt(j), migration.ObstaclesOf(j)
+	lasting, obstacles := doubt.Lasting(j), migration.ObstaclesOf(j)
 	switch {
 	case delay == migration.DelayStep:
 		return TranslateMessage(lang, j.Health.Cause.Text, j.Health.Cause.Message)
 	case delay == migration.DelayDifferences:
 		return doubtText(lang, migration.Differences(j))
 	case delay == migration.DelayGap: // The next pass may remove the cause.
-	case doubt != nil && j.Watch.Cutover != nil:
-		return doubtText(lang, doubt)
+	case lasting != nil && j.Watch.Cutover != nil:
+		return doubtText(lang, lasting)
 	case obstacles != nil:
 		return TranslateMessage(lang, obstacles[0].Text, obstacles[0].Message)
 	}

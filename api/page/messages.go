@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // phrase is English text that is translated when a template shows it.
@@ -13,10 +14,14 @@ type phrase struct {
 	text     string
 	singular string // replaces text in English; empty unless the phrase counts exactly one thing
 	args     []any
+	coded    *client.Message // translates text; nil if the catalog of the web UI does
 }
 
 // say returns a phrase that is formatted as by fmt.Sprintf.
 func say(text string, args ...any) phrase { return phrase{text: text, args: args} }
+
+// phraseOf returns a message as a phrase that begins with a capital letter.
+func phraseOf(m *client.Message) phrase { return phrase{text: display.Capitalize(m.Text), coded: m} }
 
 // counted returns a phrase in which %s is n. Chinese has no plural, so only many has a translation.
 func counted(n int64, one, many string) phrase {
@@ -31,6 +36,9 @@ func counted(n int64, one, many string) phrase {
 func (p phrase) in(lang string) string {
 	if lang == english && p.singular != "" {
 		return fmt.Sprintf(p.singular, p.args...)
+	}
+	if lang != english && p.coded != nil {
+		return TranslateMessage(lang, p.coded.Text, p.coded)
 	}
 	return translate(lang, p.text, p.args...)
 }

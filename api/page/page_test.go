@@ -293,9 +293,6 @@ func TestEveryWordIsTranslated(t *testing.T) {
 	for _, text := range confirmations() {
 		note(text)
 	}
-	for _, name := range classNames() {
-		note(name)
-	}
 	for _, name := range bottleneckNames() {
 		note(name)
 	}

@@ -7,8 +7,10 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
@@ -77,18 +79,32 @@ func problemsOf(j *client.Job) (all []problem) {
 			Remedy: say("Review the list, and approve it if the source is correct."), Link: "deletions",
 		})
 	}
-	if d := jobstatus.LastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
-		all = append(all, problem{
-			Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy,
-			Message: d.Message, AdviceMessage: d.RemedyMessage,
-		})
-	}
+	all = append(all, verdictProblems(j)...)
 	all = append(all, obstacleProblems(j)...)
 	if h := j.Health; h.Sick() && h.Cause != nil && !hasOwnProblem(j, h.Cause.Code) {
 		all = append(all, problem{
 			Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy,
 			Message: h.Cause.Message, AdviceMessage: h.Cause.RemedyMessage,
 		})
+	}
+	return all
+}
+
+// verdictProblems returns the first lasting reason for a negative verdict, unless the page shows it as
+// failures, and the notes about weak evidence.
+func verdictProblems(j *client.Job) (all []problem) {
+	add := func(title phrase, d *client.Doubt) {
+		all = append(all, problem{
+			Title: title, Cause: d.Text, Advice: d.Remedy, Message: d.Message, AdviceMessage: d.RemedyMessage,
+		})
+	}
+	if d := doubt.Lasting(j); d != nil && j.Objects.Failed == 0 {
+		if d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed {
+			add(say("Not proven"), d)
+		}
+	}
+	for _, d := range doubt.WeakEvidence(j.Verdict) {
+		add(say("Weaker evidence"), &d)
 	}
 	return all
 }
@@ -136,7 +152,7 @@ func hasOwnProblem(j *client.Job, code fsm.CauseCode) bool {
 	return false
 }
 
-func remedyFor(class string) phrase { return phrase{text: failureGroup{Class: class}.Fix()} }
+func remedyFor(class string) phrase { return phraseOf(failure.Remedy(class)) }
 
 // stopProblems returns the reasons why a job is not running.
 func stopProblems(j *client.Job) (all []problem) {
@@ -212,7 +228,7 @@ func watchProblems(j *client.Job) (all []problem) {
 			Remedy: say("Fix the cause, or exclude such keys from the job. The job retries automatically."),
 		}
 		if g := (failureGroup{Keys: p.Keys}); g.allHave(reasoncode.NewerEntry) {
-			p.Remedy = phrase{text: g.Fix()}
+			p.Remedy = g.Fix()
 		}
 		all = append(all, p)
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
 const (
@@ -81,8 +80,8 @@ func TestBlockedMigrationIsTranslated(t *testing.T) {
 		}
 	}
 	g := failureGroup{Keys: blockedMigration().Errors[:1]}
-	if catalog.Page.Lookup(g.Name()) == "" || catalog.Page.Lookup(g.Fix()) == "" {
-		t.Errorf("%q or %q has no translation", g.Name(), g.Fix())
+	if g.Name().in(chinese) == g.Name().text || g.Fix().in(chinese) == g.Fix().text {
+		t.Errorf("%q or %q has no translation", g.Name().text, g.Fix().text)
 	}
 }
 

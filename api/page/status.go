@@ -3,6 +3,7 @@ package page
 import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
@@ -212,9 +213,9 @@ func unprovenGuidance(j *client.Job) guidance {
 	} else if j.Watching() {
 		g.Sentence = say("The destination is not in sync, because some objects differ.")
 	}
-	switch d := jobstatus.LastingDoubt(j); {
+	switch d := doubt.Lasting(j); {
 	case d == nil:
-	case d.Code == fsm.DoubtKeptByPatterns:
+	case d.Code == fsm.DoubtKeptByPatterns, d.Code == fsm.DoubtNothingCompared:
 		g.Next = "" // Only an edit of the patterns helps.
 	case d.Code == fsm.DoubtConflicts && switched:
 		// After the switch, conflicts are the applications' own writes, and nothing clears them.
@@ -222,7 +223,7 @@ func unprovenGuidance(j *client.Job) guidance {
 			"The cutover is complete, but %s conflicts need your review."), "conflicts", false}
 	case d.Code == fsm.DoubtConflicts:
 		g.Next = "conflicts"
-	case d.Code == fsm.DoubtKeptByOption, d.Code == fsm.DoubtNotCompared:
+	case doubt.Of(d.Code).IsOptional():
 		g.Next, g.NeedsUser = "verify", j.Watching() // The job's options ask for this result.
 	}
 	return g

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
@@ -119,53 +120,22 @@ func (f failureGroup) allHave(code reasoncode.Code) bool {
 }
 
 // Fix returns the usual remedy for the group's errors.
-func (f failureGroup) Fix() string {
+func (f failureGroup) Fix() phrase {
 	switch {
 	case f.allHave(reasoncode.NewerEntry):
-		return "Stop other programs from writing to the destination. If the source is correct, set the job key " +
-			"migration.hide_newer, which deletes no data. Then retry."
+		return say("Stop other programs from writing to the destination. If the source is correct, set the job key migration.hide_newer, which deletes no data. Then retry.")
 	case f.allHave(reasoncode.HistoryDiffers):
-		f.Class = "" // The advice for mismatches does not apply.
+		return remedyFor("") // The advice for mismatches does not apply.
 	}
-	return cmp.Or(map[string]string{
-		"transient":    "Check the network and the status of the store, then retry.",
-		"throttled":    "Lower the requests per second under Limits, then retry.",
-		"auth":         "Correct the credentials or grant the missing permission, then retry.",
-		"not found":    "Check that the objects exist and that no lifecycle rule aborts uploads, then retry.",
-		"permanent":    "Resolve the problem that the error names, or exclude these keys from the job, then retry. If you rename files, run another pass instead.",
-		"precondition": "Stop other programs from writing these keys, then retry.",
-		"full":         "Free space at the destination, raise its quota or make it writable, then retry.",
-		"config":       "Check the endpoint, region, bucket, TLS settings and clock, then retry.",
-		"mismatch":     "Follow the advice in the error, if any. Otherwise retry, and then check the source object and any proxy in between.",
-		"changed":      "Wait until the objects are no longer being written, then retry.",
-		"archived":     "Restore the objects and retry, or set the job key archived to restore or skip.",
-		"listing":      "Retry. If the store lists keys out of order, add list_order=none to its URL.",
-		"blocked":      "Remove the file or directory that is in the way at the destination, then retry.",
-		"erased":       "Delete these objects at the source, or upload them there again, then retry.",
-		"segment lost": "Bring the missing nodes back and retry, or restart the job from scratch.",
-		"bucket":       "Open each of these buckets to see its problem.",
-		"missing":      "Copy these objects again, unless they were deleted on purpose. The copy job's Verify tab shows how.",
-		"differs":      "If the source is correct, replace these objects. The copy job's Verify tab shows how.",
-	}[f.Class], "Resolve the problem that the error names, then retry.")
+	return remedyFor(f.Class)
 }
 
-// classNames returns the display label for each error class.
-func classNames() map[string]string {
-	return map[string]string{
-		"transient": "Transient errors", "throttled": "Throttled by the store", "auth": "Access denied", "not found": "Not found", "permanent": "Errors that need a fix",
-		"precondition": "Modified concurrently", "full": "Destination full", "config": "Configuration errors", "mismatch": "Content mismatch", "changed": "Changed while being read",
-		"archived": "Archived (must be restored first)", "listing": "Inconsistent listings", "blocked": "Blocked by a stale file or directory",
-		"segment lost": "Key list not available on any node", "missing": "Missing at the destination", "differs": "Different at the destination",
-		"bucket": "Failed buckets", "erased": "Erased before the switch",
-	}
-}
-
-// Name returns the display label of the group's error class.
-func (f failureGroup) Name() string {
+// Name returns the heading of the group.
+func (f failureGroup) Name() phrase {
 	if f.allHave(reasoncode.HistoryDiffers) {
-		return "Version history differs at the destination"
+		return say("Version history differs at the destination")
 	}
-	return cmp.Or(classNames()[f.Class], f.Class)
+	return phraseOf(failure.Name(f.Class))
 }
 
 // groupFailures groups failed keys by error class, largest group first. counts has the size of each

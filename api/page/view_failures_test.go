@@ -3,12 +3,11 @@ package page
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 )
 
 func TestFailureSearch(t *testing.T) {
@@ -38,10 +37,10 @@ func TestFailureSearchReportsWhatItMissed(t *testing.T) {
 }
 
 func TestEveryClassHasATranslatedFix(t *testing.T) {
-	w := maps.Collect(catalog.Page.All())
-	for class := range classNames() {
-		if fix := (failureGroup{Class: class}).Fix(); fix == (failureGroup{}).Fix() || w[fix] == "" {
-			t.Errorf("Fix(%s) = %q, want specific advice with a translation", class, fix)
+	for _, class := range failure.Classes() {
+		fix := failureGroup{Class: class}.Fix()
+		if fix.text == (failureGroup{}).Fix().text || fix.in(chinese) == fix.text {
+			t.Errorf("Fix(%s) = %q, want specific advice with a translation", class, fix.text)
 		}
 	}
 }

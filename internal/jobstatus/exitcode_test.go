@@ -55,7 +55,8 @@ func TestExitCodeOfEachDoubt(t *testing.T) {
 			fsm.DoubtDifferences, fsm.DoubtConflicts, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
 			fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtContested, fsm.DoubtNoObjects,
 		},
-		{exitcode.Fatal, exitcode.Interrupted}: {fsm.DoubtGap, fsm.DoubtPending, fsm.DoubtUnfinished, "of a later release"},
+		{exitcode.Fatal, exitcode.Interrupted}: {fsm.DoubtGap, fsm.DoubtPending, fsm.DoubtUnfinished},
+		{exitcode.Fatal, exitcode.Fatal}:       {"of a later release"},
 	} {
 		for _, d := range all {
 			if got := (codes{ExitCode(jobWith(doubts(d))), ExitCode(jobWith(applying, doubts(d)))}); got != want {

@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -75,8 +76,12 @@ func NewCause(c fsm.Cause) *client.Cause {
 	if c.Code == "" {
 		return nil
 	}
+	remedy := causeWords[c.Code].remedy
+	if c.Code == fsm.CauseFailed && c.Class == "" { // No object has failed, so there is nothing to list or retry.
+		remedy = message.New("cause.failed.remedy_pass", "fix the cause, then start another pass with ctl run, or remove the job")
+	}
 	d := &client.Cause{
-		Code: c.Code, Remedy: causeWords[c.Code].remedy.String(), RemedyMessage: causeWords[c.Code].remedy,
+		Code: c.Code, Remedy: remedy.String(), RemedyMessage: remedy,
 		Side: c.Side, Endpoint: c.Endpoint, Class: c.Class, Buckets: c.Buckets, Jobs: c.Jobs,
 	}
 	var nodes []string
@@ -104,9 +109,9 @@ func NewCause(c fsm.Cause) *client.Cause {
 	if c.MoreBuckets > 0 {
 		buckets += fmt.Sprintf(" (+%d)", c.MoreBuckets)
 	}
-	class := ""
+	class := failure.Name("")
 	if c.Code == fsm.CauseFailed {
-		class = c.Class
+		class = failure.Name(c.Class)
 	}
 	for _, argument := range []*message.Message{
 		message.New("cause.with_endpoint", "endpoint: %s", c.Endpoint),

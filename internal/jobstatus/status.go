@@ -3,6 +3,7 @@ package jobstatus
 import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 )
 
@@ -212,7 +213,7 @@ func needsFullPass(j *client.Job) bool {
 
 // watchStatus returns the status of a watching job between its first full pass and its cutover.
 func watchStatus(j *client.Job) Status {
-	switch d := LastingDoubt(j); {
+	switch d := doubt.Lasting(j); {
 	case j.Watch.InSync && Proven(j):
 		return Status{InSync, OK}
 	case d != nil && d.Code == fsm.DoubtStuck:
@@ -230,7 +231,7 @@ func cutoverStatus(j *client.Job) Status {
 	switch c := j.Watch.Cutover; {
 	case c.Stage == client.CutoverReady:
 		return switchStatus(c, Proven(j))
-	case LastingDoubt(j) != nil, migration.StepFails(j):
+	case doubt.Lasting(j) != nil, migration.StepFails(j):
 		return Status{CuttingOver, NeedsAttention}
 	}
 	return Status{CuttingOver, OK}
@@ -280,20 +281,3 @@ func finalCutover(c fsm.Cutover, open *fsm.Attempt, step migration.Step, v *clie
 
 // Proven reports whether a job's verdict is positive.
 func Proven(j *client.Job) bool { return j.Verdict != nil && j.Verdict.Proven }
-
-// LastingDoubt returns the first reason for a negative verdict that waiting does not resolve, or nil.
-func LastingDoubt(j *client.Job) *client.Doubt {
-	codes := []fsm.Doubt{
-		fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
-		fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-	}
-	// A running pass may resolve the following, and a watching job starts one automatically.
-	if j.State != fsm.Running && j.State != fsm.Pending {
-		codes = append(codes, fsm.DoubtDifferences, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided,
-			fsm.DoubtCheckFailed, fsm.DoubtUsers, fsm.DoubtNoObjects)
-		if !j.Watching() {
-			codes = append(codes, fsm.DoubtOutdated, fsm.DoubtUnmoved, fsm.DoubtFailed)
-		}
-	}
-	return j.Verdict.Find(codes...)
-}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 )
 
@@ -177,8 +178,8 @@ func TestLastingDoubt(t *testing.T) {
 		{"edited", jobWith(doubts(fsm.DoubtOutdated)), true},
 		{"an edit starts a pass", jobWith(applying, doubts(fsm.DoubtOutdated)), false},
 	} {
-		if got := LastingDoubt(c.job); (got != nil) != c.want {
-			t.Errorf("%s: LastingDoubt() = %v, want one: %v", c.name, got, c.want)
+		if got := doubt.Lasting(c.job); (got != nil) != c.want {
+			t.Errorf("%s: doubt.Lasting() = %v, want one: %v", c.name, got, c.want)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -112,7 +113,7 @@ func nextRun(j *client.Job) (next *time.Time) {
 
 // causeOf returns Summary.Cause and Summary.CauseMessage.
 func causeOf(j *client.Job, s Status) (string, *client.Message) {
-	switch d := LastingDoubt(j); {
+	switch d := doubt.Lasting(j); {
 	case s.Phase == Paused, s.Phase == Canceled:
 	case hasProblemCause(j, s.Health):
 		return j.Health.Cause.Text, j.Health.Cause.Message

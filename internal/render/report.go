@@ -21,6 +21,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
@@ -100,6 +101,7 @@ func (r *Report) Write(w io.Writer) error {
 	} else {
 		p.Heading(r.Job.ID, r.headline()+r.settingsCaveat())
 	}
+	r.printUnprovenCheck(p)
 	switch more := r.Job.WorkDone().Objects - r.Job.Objects.Found; {
 	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && r.Runner != OtherCommand:
 		p.Line("running tasks report their results in batches; run %s for live progress", cmdline.New("ctl status", r.Job.ID))
@@ -434,7 +436,7 @@ func (r *Report) groupName(class string) string {
 	if class == audit.ClassMissing || class == audit.ClassDiffers {
 		return class
 	}
-	return "failed, " + class
+	return "failed, " + failure.Name(class).Text
 }
 
 // printFiles prints where to find the full lists of failures and records.
@@ -484,8 +486,8 @@ func (r *Report) printMissing(p *Printer) {
 	}
 	if r.Job.Relisted > 0 {
 		p.Line("")
-		p.Line("this pass was started because key lists from pass %d were lost; objects that were already copied count as skipped",
-			r.Job.Pass-1)
+		p.Line("this pass was started because key lists from pass %d were lost, or its retry could not find all objects; "+
+			"objects that were already copied count as skipped", r.Job.Pass-1)
 	}
 	if r.Missing.Records == 0 {
 		return

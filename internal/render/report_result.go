@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -122,8 +123,8 @@ func (r *Report) finishedResult() result {
 	switch buckets := r.bucketsResult(); {
 	case r.Outrun:
 		return result{caveat, "the source changed while it was listed; a later pass catches up"}
-	case j.State != fsm.Failed && j.Verdict.Caveat() != "" && r.caveats() == "":
-		return result{caveat, j.Verdict.Caveat()}
+	case j.State != fsm.Failed && r.unproven() != "" && r.caveats() == "":
+		return result{caveat, r.unproven()}
 	case buckets.text != "":
 		return buckets
 	case job.FoundNothing(j):
@@ -147,6 +148,27 @@ func (r *Report) finishedResult() result {
 		return result{caveat, display.Printable(j.Reason)}
 	}
 	return r.succeededResult()
+}
+
+// unproven returns the reason for a negative verdict that belongs in the headline, or "". A verify job's
+// headline has its findings instead; see printUnprovenCheck.
+func (r *Report) unproven() string {
+	if d := doubt.Caveat(r.Job.Verdict); d != nil && !r.comparedNothing() {
+		return d.Text
+	}
+	return ""
+}
+
+func (r *Report) comparedNothing() bool {
+	c := r.Job.Objects
+	return r.Type == fsm.TypeVerify && c.Skipped+c.Failed+c.Extra == 0
+}
+
+// printUnprovenCheck says why a check that has found no differences proves nothing.
+func (r *Report) printUnprovenCheck(p *Printer) {
+	if d := doubt.Caveat(r.Job.Verdict); d != nil && r.comparedNothing() {
+		p.Line("not proven: %s", DoubtText(d))
+	}
 }
 
 // verifyResult returns the result of a verify job's finished pass.

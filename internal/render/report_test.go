@@ -149,7 +149,7 @@ filtered:
 1 only at the destination:
   e
 
-failed, auth (7):
+failed, access denied (7):
   f0  put: AccessDenied
   f1  put: AccessDenied
   f2  put: AccessDenied
@@ -157,10 +157,10 @@ failed, auth (7):
   f4  put: AccessDenied
   … and 2 more
 
-failed, permanent (1):
+failed, permanent error (1):
   "bad\x1b[31m\xff"  "name\nis bad"
 
-failed, transient (1):
+failed, transient error (1):
   m  the key range from this key to n was abandoned: list: reset
 
 all failures:  DIR/failed.list (keys), DIR/failed.jsonl (with reasons)

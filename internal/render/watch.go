@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
@@ -231,24 +232,11 @@ func JobStateText(j *client.Job) string {
 	return text
 }
 
-// lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
-// shows, and that do not end automatically.
-var lastingDoubts = []fsm.Doubt{
-	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
-	fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns,
-	fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtCheckFailed, fsm.DoubtUsers,
-	fsm.DoubtNoObjects, fsm.DoubtNoLeader,
-}
-
-// VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.
+// VerdictLines explains the reasons for a job's negative verdict that its state and its watch do not show,
+// each with its remedy.
 func VerdictLines(j *client.Job) (lines []string) {
-	if d := j.Verdict.Find(fsm.DoubtDifferences); d != nil && (j.Type == "" || j.Watching()) { // A verify job shows its own.
-		lines = append(lines, DoubtText(d))
-	}
-	for _, code := range lastingDoubts {
-		if d := j.Verdict.Find(code); d != nil && (code != fsm.DoubtOutdated || !j.Watching()) {
-			lines = append(lines, DoubtText(d))
-		}
+	for _, d := range doubt.Unshown(j) {
+		lines = append(lines, DoubtText(&d))
 	}
 	return lines
 }

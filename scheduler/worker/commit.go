@@ -57,6 +57,9 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	if t.w.level.Load() < 6 {
 		cmd.Snapshots = ""
 	}
+	if t.w.level.Load() < 7 {
+		cmd.Counts.RetryMissed, cmd.Counts.ETagMismatches, cmd.Counts.DeniedRead, cmd.Counts.DeniedList = 0, 0, 0, 0
+	}
 	err = t.commit(ctx, cmd)
 	// The key ranges are optional, so drop them if very long keys make the command too large.
 	if errors.Is(err, fsm.ErrTooLarge) {

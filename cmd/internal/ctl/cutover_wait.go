@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -126,11 +127,12 @@ func blockedError(j *client.Job) error {
 		return errors.New("it is not safe to switch: the job " + render.StateSentence(j.State, j.Reason))
 	case j.State == fsm.Failed || lines == nil:
 		return comparisonError(j)
-	case j.Verdict.Find(fsm.DoubtCheckFailed) != nil:
+	case doubt.ExitCode(j) == exitcode.Failed:
 		code = exitcode.Failed
 	}
 	text, _, _ := strings.Cut(lines[0], "; ") // The job's remedy follows.
-	if j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtCheckFailed) != nil && j.Final.Check != "" {
+	isAboutCheck := func(k doubt.Kind) bool { return k.Subject == doubt.Check }
+	if doubt.First(j.Verdict, isAboutCheck) != nil && j.Final.Check != "" {
 		text += "; see " + cmdline.New("ctl report", j.Final.Check).String()
 	}
 	return &exitcode.Error{Code: code, Err: errors.New("it is not safe to switch: " + text)}
@@ -139,7 +141,7 @@ func blockedError(j *client.Job) error {
 // differencesError returns an error if only differences that the job may not correct prevent the switch.
 func differencesError(j *client.Job) error {
 	c := j.Watch.Cutover
-	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns)
+	d := doubt.First(j.Verdict, doubt.Kind.KeepsDifferences)
 	mayChange := j.State != fsm.Waiting || j.NextPassAt != nil || c.Strict && c.Stage == client.CutoverDraining
 	if d == nil || d != &j.Verdict.Reasons[0] || mayChange || c.SwitchedAt != nil {
 		return nil

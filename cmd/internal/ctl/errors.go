@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 )
 
 func newCtlErrors(a *app, f *clientFlags) *cobra.Command {
@@ -68,7 +69,8 @@ func (a *app) listErrors(ctx context.Context, j *queriedJob, asJSON, list bool) 
 		case list:
 			_, err = fmt.Fprintln(out, a.ListLine(e.Exact()))
 		default:
-			_, err = fmt.Fprintf(out, "%s  %s  %s\n", e.Class, audit.FailedKeyText(e), display.Printable(e.Reason))
+			_, err = fmt.Fprintf(out, "%s  %s  %s\n",
+				failure.Name(e.Class), audit.FailedKeyText(e), display.Printable(e.Reason))
 		}
 		return err
 	}

@@ -362,7 +362,7 @@ That never happens automatically.`,
 				return err
 			}
 			return each(ids, func(id string) error {
-				job, err := a.retry(ctx, c, id)
+				job, err := retry(ctx, c, id)
 				if err != nil {
 					return err
 				}
@@ -373,7 +373,7 @@ That never happens automatically.`,
 }
 
 // retry retries a job's failed objects, or resumes the job if an error paused it.
-func (a *app) retry(ctx context.Context, c *client.Client, id string) (*client.Job, error) {
+func retry(ctx context.Context, c *client.Client, id string) (*client.Job, error) {
 	job, err := c.Job(ctx, id)
 	if err != nil {
 		return nil, err
@@ -381,13 +381,7 @@ func (a *app) retry(ctx context.Context, c *client.Client, id string) (*client.J
 	if halted(job) {
 		return c.Continue(ctx, id)
 	}
-	retried, err := c.Retry(ctx, id)
-	// An object with a rejected name fails permanently, and a retry looks only for that name.
-	if err == nil && job.FailedBy["permanent"] > 0 {
-		fmt.Fprintf(a.Err, "note: a retry misses renamed files; if you have renamed any, wait for it to end, then run %s\n",
-			a.command("run", id))
-	}
-	return retried, err
+	return c.Retry(ctx, id)
 }
 
 func hasFailed(job *client.Job) bool { return job.State == fsm.Failed || halted(job) }

@@ -220,7 +220,7 @@ func TestCtlReport(t *testing.T) {
 	n.Eventually("the retry is over", func() bool { return n.Status("photos").Objects.Copied == 8 && n.Status("photos").State == fsm.Failed })
 	check("copied", 8, 1)
 	out, _ := n.Run(exitcode.OK, "ctl", "report", "photos")
-	output.Contains(t, "report", out, "photos: pass 1 finished, 1 object failed", "copied", "found", "filtered:", "failed, permanent (1):", "d/7",
+	output.Contains(t, "report", out, "photos: pass 1 finished, 1 object failed", "copied", "found", "filtered:", "failed, permanent error (1):", "d/7",
 		"brigade ctl errors photos --list", "brigade ctl report photos --json", "hashed           8 of 8 copied objects")
 	_, errs := n.Run(exitcode.Fatal, "ctl", "report", "nope")
 	output.Contains(t, "stderr", errs, `job "nope" not found`)

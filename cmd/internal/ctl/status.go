@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
@@ -23,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -435,6 +437,9 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	for _, line := range render.VerdictLines(j) {
 		row("not proven", "%s", line)
 	}
+	for _, d := range doubt.WeakEvidence(j.Verdict) {
+		row("note", "%s", render.DoubtText(&d))
+	}
 	for _, o := range migration.Beyond(j.Verdict, migration.ObstaclesOf(j)) {
 		row("obstacle", "%s", display.Printable(o.Text))
 	}
@@ -588,7 +593,7 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 			row("", "… run %s for the full list", cmdline.New("ctl errors", j.ID))
 			break
 		}
-		row("error", "%s  %s  %s", e.Class, display.Printable(e.Key), display.Printable(e.Reason))
+		row("error", "%s  %s  %s", failure.Name(e.Class), display.Printable(e.Key), display.Printable(e.Reason))
 	}
 	return strings.TrimRight(b.String(), "\n")
 }

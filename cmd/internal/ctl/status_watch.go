@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -186,7 +187,7 @@ func jobLine(j *client.Job) string {
 
 // withheldText returns the end of the line of a finished job from which a guard has withheld work, or "".
 func withheldText(j *client.Job) string {
-	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested)
+	d := doubt.First(j.Verdict, doubt.Kind.IsWithheld)
 	if d == nil || !jobstatus.IsOver(j) {
 		return ""
 	}

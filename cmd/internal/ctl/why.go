@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -234,7 +235,7 @@ func briefRecordRows(row func(name, format string, args ...any), r *record.Recor
 
 func recordRows(row func(name, format string, args ...any), r *record.Record) {
 	if r.Reason != "" || r.Class != "" {
-		row("reason", "%s", display.Printable(strings.TrimPrefix(r.Class+": "+r.Reason, ": ")))
+		row("reason", "%s", display.Printable(strings.TrimPrefix(failure.Name(r.Class).Text+": "+r.Reason, ": ")))
 	}
 	row("time", "%s, task %d, epoch %d", r.At.Format("2006-01-02T15:04:05.000Z07:00"), r.Task, r.Epoch)
 	row("node", "%s", r.Node)

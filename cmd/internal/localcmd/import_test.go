@@ -334,7 +334,7 @@ func TestFailedObjectsAndRetry(t *testing.T) {
 		t.Errorf(`result = %+v, want a failed job with 9 copied and one permanent "bad name" error for d/7`, d)
 	}
 	out, _ := b.Run(exitcode.Failed, "import", b.Src, b.Dst)
-	output.Contains(t, "stdout", out, "1 object failed", "failed, permanent (1):\n  d/7  ", "failed.list")
+	output.Contains(t, "stdout", out, "1 object failed", "failed, permanent error (1):\n  d/7  ", "failed.list")
 
 	b.App.Terminals = term.Terminals{In: true, Err: true}
 	b.App.In = answer{func() { mended.Store(true) }, strings.NewReader("y\n")}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -43,11 +44,11 @@ func (c *console) noteProtected(e *ending, result *localrun.Result) {
 
 // keptLine describes the objects that an otherwise successful pass has had to keep, or returns "".
 func (c *console) keptLine(result *localrun.Result, remedy string) string {
-	d := jobstatus.Verdict(result.Job).Find(fsm.DoubtConflicts, fsm.DoubtMoving)
+	d := doubt.First(jobstatus.Verdict(result.Job), doubt.Kind.IsWithheld)
 	if d == nil || result.Job.State != fsm.Succeeded {
 		return ""
 	}
-	if d.Code == fsm.DoubtMoving || remedy == "" {
+	if d.Code != fsm.DoubtConflicts || remedy == "" {
 		return d.Text + "; " + d.Remedy
 	}
 	kept := display.Plural(result.Job.Counts.Conflicts, "object differs", "objects differ") + " from the source: "

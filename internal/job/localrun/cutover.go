@@ -159,6 +159,7 @@ func (h migrationHost) Propose(_ context.Context, cmd fsm.Command) error {
 func (rn *Runner) runCheck(j *fsm.Job) error {
 	check := *rn.check
 	migration.MakeCheck(&check.Spec, j)
+	check.Migration.AllowEmpty = true // The migration decides that. In a cluster, fsm.Derived shows whose check it is.
 	checker, ui, err := rn.opts.NewCheck(rn.stop.Soft, &check)
 	if err != nil {
 		return err

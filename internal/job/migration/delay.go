@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 )
 
 // DefaultMaxLag is the lag above which writes should not be stopped yet.
@@ -106,8 +107,7 @@ func catchUpDelay(j *client.Job, w *client.Watch, maxLag time.Duration) Delay {
 
 // Differences returns the first doubt about objects that are known to differ, or nil.
 func Differences(j *client.Job) *client.Doubt {
-	return j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtConflicts, fsm.DoubtMoving, fsm.DoubtContested,
-		fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns)
+	return doubt.First(j.Verdict, func(k doubt.Kind) bool { return k.Differs })
 }
 
 // StepFails reports whether a job's health shows an error of its Executor.

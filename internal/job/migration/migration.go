@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 )
 
 // Step is the next step of an attempt to finish. The values appear in the API.
@@ -85,8 +86,7 @@ func NeedsNewAttempt(j *fsm.Job) bool {
 // compares all objects, it decides about those that the job's options have kept or skipped.
 func blockingDoubts(j *fsm.Job) []fsm.Doubt {
 	return slices.DeleteFunc(j.Verdict().Doubts, func(d fsm.Doubt) bool {
-		byOption := d == fsm.DoubtNotCompared || d == fsm.DoubtKeptByOption || d == fsm.DoubtKeptByPatterns
-		return d == fsm.DoubtUnchecked || byOption && j.NeedsCheck()
+		return d == fsm.DoubtUnchecked || doubt.Of(d).IsOptional() && j.NeedsCheck()
 	})
 }
 
@@ -101,7 +101,7 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 		return Blocked
 	case j.Watch.Gap != nil, comparisonDue: // The next pass may remove the doubts.
 		return Wait
-	case slices.ContainsFunc(doubts, needsOperator):
+	case slices.ContainsFunc(doubts, func(d fsm.Doubt) bool { return doubt.Of(d).StopsCutover() }):
 		return Blocked
 	case c.Stage == fsm.CutoverPreparing && j.UsersAreNext(): // Changes keep arriving until the hold.
 		return Users
@@ -109,14 +109,6 @@ func nextWatched(j *fsm.Job, a *fsm.Attempt) Step {
 		return checkOrUsers(j)
 	}
 	return Wait
-}
-
-// needsOperator reports whether a doubt of a watching job remains however many changes it applies.
-func needsOperator(d fsm.Doubt) bool {
-	return slices.Contains([]fsm.Doubt{
-		fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtTooNew, fsm.DoubtUndeleted,
-		fsm.DoubtUndecided, fsm.DoubtUsers, fsm.DoubtMoving, fsm.DoubtContested, fsm.DoubtNoObjects,
-	}, d)
 }
 
 // checkOrUsers returns the step that removes fsm.DoubtUnchecked.

@@ -6,19 +6,10 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
-
-// Denied is the code of the obstacle for client.Final.Denied. It never becomes a doubt of the verdict,
-// because an operator who stops writes anyway may find that the last pass needs none of those requests.
-const Denied fsm.Doubt = "denied"
-
-// Emptied is the code of the obstacle for deletions that wait because their source has no objects left.
-const Emptied fsm.Doubt = "emptied"
-
-// Erased is the code of the obstacle for keys that have failed with fsm.ErasedClass.
-const Erased fsm.Doubt = "erased"
 
 // maxUndecided is the number of buckets that are named as obstacles because of their policies.
 const maxUndecided = 10
@@ -29,9 +20,12 @@ func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 	if j.Parent != "" || !j.AwaitsSwitch() {
 		return nil
 	}
-	add := func(code fsm.Doubt, m *message.Message) { all = append(all, newObstacle(code, m)) }
+	add := func(code fsm.Doubt) { all = append(all, obstacleOf(code, doubt.Facts{Job: j})) }
 	if j.SourceMayBeMistyped() {
-		add(fsm.DoubtNoObjects, NoObjects(j))
+		add(fsm.DoubtNoObjects)
+	}
+	if j.FiltersMayBeMistyped() {
+		add(fsm.DoubtNothingSelected)
 	}
 	if final := Outlook(j, children); final != nil {
 		all = append(all, deniedObstacles(final.Denied)...)
@@ -41,26 +35,23 @@ func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 	}
 	all = append(all, undecidedObstacles(j, children)...)
 	for _, d := range j.Verdict().Doubts {
-		switch d {
-		case fsm.DoubtConflicts:
-			add(d, message.New("obstacle.conflicts", "applications may have changed objects at the destination"))
-		case fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns:
-			add(d, message.New("obstacle.kept", "the job's options keep objects that differ from the source"))
+		// A pass removes the other doubts about kept objects, once the jobs that cause them have ended.
+		if k := doubt.Of(d); d == fsm.DoubtConflicts || k.IsOptional() && k.Differs {
+			add(d)
 		}
 	}
 	if waitsForEmptySource(j) {
-		add(Emptied, message.New("obstacle.emptied", "deletions are on hold, because the source or one of its buckets is now empty"))
+		add(doubt.Emptied)
 	}
 	if hasErasedCurrent(j) {
-		add(Erased, message.New("obstacle.erased",
-			"versions that the destination already lacked at the switch are now current at the source"))
+		add(doubt.Erased)
 	}
 	if skipsLastChanges(j) {
-		add(fsm.DoubtTooNew, message.New("obstacle.too_new", "filter.min_age would leave the newest objects behind"))
+		m := message.New("obstacle.too_new", "filter.min_age would leave the newest objects behind")
+		all = append(all, newObstacle(fsm.DoubtTooNew, m))
 	}
 	if j.Proof != nil && j.Proof.Trial != nil {
-		add(fsm.DoubtUndeleted, message.New("obstacle.undeleted",
-			"job %s keeps this one from deleting objects that the source no longer has", j.Proof.Trial.Job))
+		add(fsm.DoubtUndeleted)
 	}
 	return all
 }
@@ -97,7 +88,7 @@ func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
 		return nil
 	}
 	a.noObjects()
-	if a.has(Denied) {
+	if a.has(doubt.Denied) {
 		a.add("a store denies requests that the last pass may need; when you have allowed them")
 	}
 	a.erased()
@@ -108,7 +99,7 @@ func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
 		a.add("to copy the newest objects too", "filter.min_age=off")
 	}
 	a.trials()
-	if a.deletions > 0 || a.has(Emptied) {
+	if a.deletions > 0 || a.has(doubt.Emptied) {
 		a.heldDeletions()
 	}
 	if a.problems == nil {
@@ -116,12 +107,6 @@ func Preparation(s *fsm.State, j *fsm.Job) *Remedy {
 	}
 	a.Text = strings.Join(a.problems, "; ")
 	return &a.Remedy
-}
-
-// NoObjects describes a job for which SourceMayBeMistyped is true.
-func NoObjects(j *fsm.Job) *message.Message {
-	folder := strings.ToValidUTF8(string(j.Ends.Source.Path), "\uFFFD")
-	return message.New("obstacle.no_objects", "no run has found an object in the source folder %s", folder)
 }
 
 // hasErasedCurrent reports whether a key has failed with fsm.ErasedClass, in the job's pass or as a change.
@@ -146,6 +131,11 @@ func usersProblem(j *fsm.Job) string {
 	return ""
 }
 
+func obstacleOf(code fsm.Doubt, f doubt.Facts) client.Obstacle {
+	return newObstacle(code, doubt.Describe(code, f).Message)
+}
+
+// newObstacle is like obstacleOf, with a sentence that names the bucket or the option that is in the way.
 func newObstacle(code fsm.Doubt, m *message.Message) client.Obstacle {
 	return client.Obstacle{Code: code, Text: m.Text, Message: m}
 }
@@ -156,8 +146,7 @@ func usersObstacle(problem string) client.Obstacle {
 
 func deniedObstacles(requests []string) (all []client.Obstacle) {
 	for _, request := range requests {
-		m := message.New("obstacle.denied", "the last pass may lack a permission: %s", message.Stored(request))
-		all = append(all, newObstacle(Denied, m))
+		all = append(all, obstacleOf(doubt.Denied, doubt.Facts{Detail: request}))
 	}
 	return all
 }

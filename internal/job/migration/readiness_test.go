@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
@@ -36,7 +37,7 @@ func TestReadiness(t *testing.T) {
 		"switched":           {change: empty("s3", "b/p/", func(j *fsm.Job) { j.Watch = &fsm.Watch{Cutover: fsm.Cutover{Ready: 1}} })},
 		"conflicts":          {change: func(j *fsm.Job) { j.Counts.Conflicts = 1 }, want: fsm.DoubtConflicts},
 		"a trial":            {change: func(j *fsm.Job) { j.Proof.Trial = &fsm.Trial{} }, want: fsm.DoubtUndeleted},
-		"denied": {want: Denied, change: func(j *fsm.Job) {
+		"denied": {want: doubt.Denied, change: func(j *fsm.Job) {
 			j.Bucket = &fsm.Bucket{Outlook: &fsm.Outlook{Listing: 1, Denied: []string{"tags"}}}
 		}},
 		"users": {want: fsm.DoubtUsers, blocking: 1, change: func(j *fsm.Job) {

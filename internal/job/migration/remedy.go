@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
@@ -85,11 +86,13 @@ func newAdvisor(s *fsm.State, j *fsm.Job) *advisor {
 	return a
 }
 
-// noObjects advises about a source folder that may be mistyped.
+// noObjects advises about a source folder or filters that may be mistyped.
 func (a *advisor) noObjects() {
-	if a.has(fsm.DoubtNoObjects) {
-		a.add(NoObjects(a.job).Text+"; check its name, and that it is mounted; if it is meant to be empty",
-			"migration.allow_empty=true")
+	for _, code := range []fsm.Doubt{fsm.DoubtNoObjects, fsm.DoubtNothingSelected} {
+		if a.has(code) {
+			d := doubt.Describe(code, doubt.Facts{Job: a.job})
+			a.add(d.Text+"; "+d.Remedy+"; if it is meant to be empty", "migration.allow_empty=true")
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/transfer/history"
 )
 
@@ -66,8 +67,8 @@ func TestEmptiedBucketIsAllowedAlone(t *testing.T) {
 	if want := []string{"buckets.allow_empty=earlier,inbox"}; !slices.Equal(a.Set, want) {
 		t.Errorf("heldDeletions() sets %q, want %q", a.Set, want)
 	}
-	if got := Readiness(j, nil); !slices.ContainsFunc(got, func(o client.Obstacle) bool { return o.Code == Emptied }) {
-		t.Errorf("Readiness() = %+v, want the obstacle %s", got, Emptied)
+	if got := Readiness(j, nil); !slices.ContainsFunc(got, func(o client.Obstacle) bool { return o.Code == doubt.Emptied }) {
+		t.Errorf("Readiness() = %+v, want the obstacle %s", got, doubt.Emptied)
 	}
 }
 

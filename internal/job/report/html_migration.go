@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 )
 
 //go:embed page_migration.html
@@ -30,9 +31,10 @@ func (v migrationView) Stored(text string) string {
 	return display.EscapeControls(catalog.Translate(v.Lang, text))
 }
 
-// ClassText returns the class of an error. Chinese uses the name that emails have for it.
+// ClassText returns the name of an error's class.
 func (v migrationView) ClassText(class string) string {
-	return display.EscapeControls(catalog.Mail.Text(v.Lang, class))
+	name := failure.Name(class)
+	return display.EscapeControls(catalog.Translate(v.Lang, name.Text, name))
 }
 
 // Location returns a source or destination for display, with its endpoint.
@@ -73,11 +75,6 @@ func (s *Statement) Verified(lang string) string {
 		return v.T("{|All }$1 selected {object|objects} verified", all)
 	}
 	return v.T("{|All }$1 {object|objects} verified", all)
-}
-
-// Describe returns the text of a concern, without its detail.
-func (s *Statement) Describe(c Concern, lang string) string {
-	return concernTexts[c.Code].in(lang, c.Count, s.RecordsCommand().With("--lost").String())
 }
 
 // Headlines returns the names of what is known to stay behind, for the first screen.

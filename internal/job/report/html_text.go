@@ -62,9 +62,9 @@ func formatArgument(arg any) string {
 	return ""
 }
 
-// concernTexts holds the text of each Concern.Code, with Count and the command that lists lost metadata
-// as its arguments. To reword a text of legacyConcernTexts, add its code here.
-var concernTexts = func() map[string]phrase {
+// storedConcernTexts words the concerns that have no Text, by their Code. Its arguments are Count and the
+// command that lists lost metadata.
+var storedConcernTexts = func() map[string]phrase {
 	texts := maps.Clone(legacyConcernTexts)
 	texts[leftbehind.RiskPublicACL] = phraseOf(
 		"$1 {bucket is|buckets are} public by an ACL, which was not copied. Anonymous requests fail at the destination.")

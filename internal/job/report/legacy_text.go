@@ -10,7 +10,7 @@ func legacyPhrase(english string) phrase {
 	return phrase{english, catalog.Legacy.Text(Chinese, english)}
 }
 
-// legacyConcernTexts is concernTexts as of release 0.7.0. It must not change; see legacy.go.
+// legacyConcernTexts is storedConcernTexts as of release 0.7.0. It must not change; see legacy.go.
 var legacyConcernTexts = map[string]phrase{
 	"doubt":       legacyPhrase("The copy is not proven."),
 	"obstacle":    legacyPhrase("An obstacle keeps the migration from finishing."),

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -92,13 +90,6 @@ type Place struct {
 	Path   string `json:"path,omitempty"` // "" for all buckets
 }
 
-// Concern is something that needs attention before the source is switched off.
-type Concern struct {
-	Code   string `json:"code"` // an fsm.Doubt, or another key of concernTexts
-	Count  int64  `json:"count,omitempty"`
-	Detail string `json:"detail,omitempty"` // is not translated
-}
-
 // Leftover is a leftbehind.Group with its wording, which later releases may change, by language.
 type Leftover struct {
 	Code        string             `json:"code"`
@@ -152,19 +143,18 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	}
 	s.Migration, s.Layout = m, migrationLayout
 
-	obstacles := s.obstacles(verdict)
-	for _, o := range jobstatus.Obstacles(j, buckets) {
-		if verdict.Find(o.Code) == nil || o.Code == fsm.DoubtUndecided { // That doubt names no bucket.
-			obstacles = append(obstacles, Concern{Code: "obstacle", Detail: clip.Runes(o.Text, maxText)})
-		}
-	}
-	m.Concerns = slices.Concat(obstacles, risksOf(j, buckets), s.reservations(j, &spec))
+	c := concerns{statement: s}
+	c.addReasons(verdict)
+	c.addObstacles(verdict, jobstatus.Obstacles(j, buckets))
+	c.addRisks(j, buckets)
+	c.addNotes(j, &spec)
+	m.Concerns = c.list
 	m.AsOf = m.Compared
 	if ready := timeOf(cutover.Ready); ready.After(m.AsOf) {
 		m.AsOf = ready
 	}
 	switch {
-	case !verdict.Proven || len(obstacles) > 0 || len(s.Lacks()) > 0:
+	case !verdict.Proven || c.blocked || len(s.Lacks()) > 0:
 		m.Answer, m.AsOf = AnswerNo, m.Ended
 	case m.WritesStopped.IsZero():
 		m.Answer = AnswerNotYet
@@ -173,160 +163,6 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	default:
 		m.Answer = AnswerYes
 	}
-}
-
-// lateCopies is the code of the concern for fsm.Job.LateCopies.
-const lateCopies = "late_copies"
-
-// LateCopiesText returns the warning about writes that the destination lacked at the switch, or "".
-func (s *Statement) LateCopiesText() string {
-	for _, c := range cmp.Or(s.Migration, &Migration{}).Concerns {
-		if c.Code == lateCopies {
-			return s.Describe(c, English)
-		}
-	}
-	return ""
-}
-
-// leftOut is the code of the concern for Proof.LeftOut.
-const leftOut = "left_out"
-
-// ConcernLine returns the English text of a concern for a terminal. It names what was left out.
-func (s *Statement) ConcernLine(c Concern) string {
-	text := s.Describe(c, English)
-	if c.Code == leftOut && c.Detail != "" {
-		return strings.TrimSuffix(text, ".") + ": " + c.Detail
-	}
-	return text
-}
-
-// LeftOutText returns the ConcernLine that names the symbolic links and special files that were left
-// out, or "" if there are none.
-func (s *Statement) LeftOutText() string {
-	for _, c := range cmp.Or(s.Migration, &Migration{}).Concerns {
-		if c.Code == leftOut && c.Detail != "" {
-			return s.ConcernLine(c)
-		}
-	}
-	return ""
-}
-
-// concerns collects the concerns that apply.
-type concerns []Concern
-
-func (c *concerns) count(code string, n int64) {
-	if n > 0 {
-		*c = append(*c, Concern{Code: code, Count: n})
-	}
-}
-
-func (c *concerns) flag(code string, applies bool) {
-	if applies {
-		*c = append(*c, Concern{Code: code})
-	}
-}
-
-// obstacles returns the concerns that rule out switching off the source.
-func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
-	failed := s.Sums.Outcomes[string(record.Failed)].Objects
-	c.count("failed_objects", failed)
-	for _, doubt := range verdict.Reasons {
-		next := Concern{Code: string(doubt.Code)}
-		switch doubt.Code {
-		case fsm.DoubtFailed:
-			if failed > 0 {
-				continue
-			}
-			next.Detail = doubt.Text
-		case fsm.DoubtCheckFailed, fsm.DoubtDifferences:
-			if check := s.Migration.Check; check != nil && !check.Passed {
-				continue // It is added below.
-			}
-		case fsm.DoubtNoObjects, fsm.DoubtUsers:
-			next = Concern{Code: "obstacle", Detail: doubt.Text}
-		case fsm.DoubtGap, fsm.DoubtStuck:
-			next.Detail = doubt.Text
-		default:
-			if _, known := concernTexts[next.Code]; !known {
-				next = Concern{Code: "doubt", Detail: doubt.Text}
-			}
-		}
-		next.Detail = clip.Runes(next.Detail, maxText)
-		c = append(c, next)
-	}
-	c.flag("check_failed", s.Migration.Check != nil && !s.Migration.Check.Passed)
-	if b := s.Buckets; b != nil {
-		c.count("buckets_incomplete", b.Total-b.States[string(fsm.BucketSucceeded)])
-		c.count("buckets_unrecorded", b.Unrecorded)
-	}
-	c.count("unrecorded", max(s.Unread, s.Settled-s.Sums.found()))
-	c.count("given_up", s.GivenUp)
-	return c
-}
-
-// reservations returns the concerns that an operator may decide to accept.
-func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
-	m, p := s.Migration, s.Proof
-	c.count(lateCopies, j.LateCopies())
-	if p.LeftOut > 0 {
-		c = append(c, s.leftOutConcern())
-	}
-	selects := !reflect.ValueOf(spec.Filter).IsZero() || len(spec.Buckets.Include)+len(spec.Buckets.Exclude) > 0
-	c.flag("selection", selects)
-	c.flag("point_in_time", spec.At != 0)
-	c.flag("no_objects", p.Arrived()+p.Missing+p.LeftOut+p.Superseded == 0)
-	c.flag("empty_dirs", j.Counts.EmptyDirs > 0)
-	if p.unproven() > 0 && !m.AllChecked {
-		c = append(c, s.unprovenConcern())
-	}
-	c.count("etag_mismatches", s.ETagMismatches)
-	c.count("denied_read", s.Denied.ListedTime+s.Denied.ListedChecksum)
-	c.count("denied_list", s.Denied.Unlisted)
-	if !slices.ContainsFunc(m.Leftovers, func(l Leftover) bool { return l.Count > 0 && l.Cause != leftbehind.CauseRetained }) {
-		c.count("lossy", p.Lossy+s.Sums.Outcomes[string(record.Incomplete)].Objects)
-	}
-	extra := j.Counts.Extra - j.Counts.Deleted
-	if j.FollowsSwitch {
-		extra -= j.Counts.ExtraNew
-	}
-	c.count("extra", extra)
-	return c
-}
-
-// leftOutConcern names the first symbolic links and special files among the objects that were left out.
-// The user has chosen to leave out most other objects.
-func (s *Statement) leftOutConcern() Concern {
-	c := Concern{Code: leftOut, Count: s.Proof.LeftOut, Detail: strings.Join(s.firstSpecial, ", ")}
-	if c.Detail != "" && c.Count > int64(len(s.firstSpecial)) {
-		c.Detail += ", …"
-	}
-	return c
-}
-
-// unprovenConcern names the first objects whose content is not proven. Its remedy depends on where the
-// job ran, because a cluster and a local command start a check in different ways.
-func (s *Statement) unprovenConcern() Concern {
-	c := Concern{Code: "unproven", Count: s.Proof.unproven(), Detail: strings.Join(s.FirstUnproven, ", ")}
-	if c.Count > int64(len(s.FirstUnproven)) {
-		c.Detail += ", …"
-	}
-	if s.Migration.LocalFlags != nil {
-		c.Code = "unproven_local"
-	}
-	return c
-}
-
-// risksOf returns a concern for each leftbehind.Risk, with the first of its buckets as the detail.
-func risksOf(j *fsm.Job, buckets []jobstatus.BucketJob) (c concerns) {
-	const maxNamed = 4
-	for _, risk := range jobstatus.Risks(j, buckets) {
-		names := risk.Buckets
-		if len(names) > maxNamed {
-			names = append(names[:maxNamed:maxNamed], "…")
-		}
-		c = append(c, Concern{Code: risk.Kind, Count: int64(len(risk.Buckets)), Detail: strings.Join(names, ", ")})
-	}
-	return c
 }
 
 // totalsOf returns a job's totals. Below level 3, only the last pass and the changes are known.

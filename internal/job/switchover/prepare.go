@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -121,10 +122,10 @@ func isCurrent(j *client.Job, attempt string) bool {
 	return c != nil && c.GateAttempt == attempt
 }
 
-// erasedObstacle returns an error if the job's pass has failed because of the obstacle migration.Erased.
+// erasedObstacle returns an error if the job's pass has failed because of the obstacle doubt.Erased.
 func erasedObstacle(j *client.Job) error {
 	for _, o := range migration.ObstaclesOf(j) {
-		if o.Code == migration.Erased && j.State == fsm.Failed {
+		if o.Code == doubt.Erased && j.State == fsm.Failed {
 			return &exitcode.Error{Code: exitcode.Failed, Err: errors.New("it is not safe to switch: " + o.Text)}
 		}
 	}
@@ -151,8 +152,7 @@ func obstacle(j *client.Job) error {
 	if w.Held > 0 {
 		texts = append(texts, w.Problem)
 	}
-	lasting := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns, fsm.DoubtMoving,
-		fsm.DoubtContested, fsm.DoubtTooNew, fsm.DoubtUndeleted, fsm.DoubtUndecided, fsm.DoubtUsers)
+	lasting := doubt.First(j.Verdict, doubt.Kind.StopsCutover)
 	if texts == nil && lasting != nil {
 		texts = append(texts, lasting.Text)
 	}

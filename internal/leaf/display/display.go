@@ -19,6 +19,15 @@ func Plural(n int64, one, many string) string {
 	return humanize.Comma(n) + " " + many
 }
 
+// Capitalize returns s with its first letter in upper case.
+func Capitalize(s string) string {
+	first, size := utf8.DecodeRuneInString(s)
+	if first == utf8.RuneError {
+		return s
+	}
+	return string(unicode.ToUpper(first)) + s[size:]
+}
+
 // Bytes formats a number of bytes, as in "2.0 MB".
 func Bytes(n int64) string {
 	if n < 0 {

@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
@@ -242,8 +243,15 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		return out
 	}
 	out.Job.Started = time.Unix(0, j.Started)
+	verdict := jobstatus.Verdict(j)
 	if out.Kind == notify.JobDone {
-		out.Job.Unproven, out.Job.UnprovenMessage = caveatOf(jobstatus.Verdict(j))
+		if d := doubt.Caveat(verdict); d != nil {
+			out.Job.Unproven, out.Job.UnprovenMessage = d.Text, d.Message
+		}
+	}
+	for _, d := range doubt.WeakEvidence(verdict) {
+		m := message.Join(d.Message, d.RemedyMessage)
+		out.Job.Notes = append(out.Job.Notes, s.translate(m.Text, m))
 	}
 	if j.Finished != 0 && n.State != fsm.Running && n.State != fsm.Paused {
 		out.Job.Ended = time.Unix(0, j.Finished)
@@ -261,17 +269,6 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Rates = s.Rates.Chart(ctx, j.ID)
 	}
 	return out
-}
-
-// caveatOf returns v.Caveat() and its code, which may be nil.
-func caveatOf(v *client.Verdict) (string, *message.Message) {
-	text := v.Caveat()
-	for _, d := range v.Reasons {
-		if d.Text == text {
-			return text, d.Message
-		}
-	}
-	return text, nil
 }
 
 // addStatus adds the current state and totals of the job that n refers to.

@@ -1,4 +1,4 @@
-package jobstatus
+package doubt
 
 import (
 	"strings"
@@ -16,9 +16,9 @@ func TestContestedNamesTheOtherJobAndItsRemedy(t *testing.T) {
 	} {
 		j := &fsm.Job{Counts: fsm.Counts{Contested: 1}}
 		j.Contender = &fsm.Contender{Job: "other", Cause: cause, Destination: "3f9a"}
-		text, remedy := explain(j, fsm.DoubtContested)
+		text, remedy := contested(Facts{Job: j})
 		if !strings.Contains(text.Text, "job other") || !strings.Contains(remedy.Text, want) {
-			t.Errorf("%s: explain() = %q, %q; want the other job's ID, and %q", cause, text, remedy, want)
+			t.Errorf("%s: contested() = %q, %q; want the other job's ID, and %q", cause, text, remedy, want)
 		}
 	}
 }
