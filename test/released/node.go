@@ -161,3 +161,13 @@ func (n *Node) Reaches(id, state string) error {
 	}
 	return nil
 }
+
+// Voters returns the IDs of the nodes that have a vote, or nil if the node does not respond.
+func (n *Node) Voters() (ids []string) {
+	for _, m := range n.Machines().Nodes {
+		if m.Role != "nonvoter" {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}

@@ -140,6 +140,13 @@ func (o *opened) check() {
 		o.checkJournal()
 	case "protection", "imports-protection":
 		o.checkProtection()
+	case "votes":
+		o.checkMovedVotes()
+	case "scans":
+		o.checkSplitScans()
+	case "rules":
+		o.checkLearnedRules()
+	case "imports-back": // Everything else needs versitygw; see TestReleasedGoingBack.
 	case "users": // Everything else needs MinIO; see TestReleasedUsers.
 	case "guards":
 		o.withNodes(func(nodes []*Node) {

@@ -28,6 +28,9 @@ const (
 	DestinationEndpoint = "http://store.example.test"
 )
 
+// SplitKeys is the number of keys at the source of the recorded job "split".
+const SplitKeys = 100_000
+
 // Store is the S3 server that acts as the source and destination of recorded jobs. Its contents are
 // archived with the jobs.
 type Store struct {
@@ -124,6 +127,10 @@ func (s *Store) count(what *int, n int) {
 }
 
 func (s *Store) serve(w http.ResponseWriter, r *http.Request) {
+	r = applyStrictRules(w, r)
+	if r == nil {
+		return
+	}
 	q := s3op.Parse(r)
 	for {
 		s.mu.Lock()
@@ -134,10 +141,7 @@ func (s *Store) serve(w http.ResponseWriter, r *http.Request) {
 			trouble = meet(q)
 		}
 		if trouble.Refuse {
-			_, _ = io.Copy(io.Discard, r.Body)
-			w.Header().Set("Content-Type", "application/xml")
-			w.WriteHeader(http.StatusBadRequest)
-			fmt.Fprint(w, "<Error><Code>InvalidRequest</Code><Message>The store does not take this.</Message></Error>")
+			reject(w, r, http.StatusBadRequest, "InvalidRequest", "The store does not take this.")
 			return
 		}
 		if trouble.Unanswered {

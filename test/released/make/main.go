@@ -162,6 +162,7 @@ var scenarios = []scenario{
 	{"switch", 6, nodeSwitch}, {"imports-switch", 6, localSwitch},
 	{"journal", 6, nodeJournal}, {"imports-journal", 6, localJournal},
 	{"protection", 6, nodeProtection}, {"imports-protection", 6, localProtection},
+	{"votes", 7, votes}, {"scans", 7, scans}, {"rules", 7, rules}, {"imports-back", 7, goingBack},
 }
 
 // record creates the archive and the trace of a scenario, if they do not exist yet.
