@@ -60,5 +60,8 @@ type Checker interface {
 	// AwaitCheck waits until a cutover is about to rely on the feed. The feed must then check its source,
 	// report what it finds, and call done. done is nil if the timeout passed or ctx ended first. Once a feed
 	// has called AwaitCheck, it must keep doing so, because cutovers wait for it.
-	AwaitCheck(ctx context.Context, timeout time.Duration) (done func())
+	//
+	// The argument of done says why the source may have changes without events, so that the cutover needs a
+	// full pass. It is "" only if the check has ruled that out.
+	AwaitCheck(ctx context.Context, timeout time.Duration) (done func(doubt string))
 }

@@ -291,7 +291,7 @@ func TestCutoverAsksTheFeedToCheckItsSource(t *testing.T) {
 						if incomplete {
 							checker.Incomplete(fsm.WatchMinIO, "replicas")
 						}
-						done()
+						done("")
 					}
 				}(sink.(change.Checker))
 			})
@@ -306,4 +306,31 @@ func TestCutoverAsksTheFeedToCheckItsSource(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCutoverComparesIfTheFeedHasADoubt(t *testing.T) {
+	watchedBubble(t, fsm.WatchMinIO, deleteFreely, func(t *testing.T, w *watchedStores) {
+		w.awaitSync()
+		w.eachStream(func(sink change.Sink) {
+			go func(checker change.Checker) {
+				for t.Context().Err() == nil {
+					if done := checker.AwaitCheck(t.Context(), time.Minute); done != nil {
+						done("replicas are possible")
+					}
+				}
+			}(sink.(change.Checker))
+		})
+		for i, pass := range []uint64{2, 4} { // An abort after "safe to switch" causes a pass too.
+			after(time.Minute)
+			w.wantIncomplete(false)
+			w.removeSilently(5 + i)
+			w.step(fsm.StepStopped, false)
+			w.awaitStage(fsm.CutoverReady)
+			w.wantEqual("when it is safe to switch")
+			if got := w.job("w").Pass; got != pass {
+				t.Errorf("it is safe to switch after pass %d, want pass %d", got, pass)
+			}
+			w.step(fsm.StepAbort, false)
+		}
+	})
 }

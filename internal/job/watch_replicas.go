@@ -44,7 +44,6 @@ type replicaSearch struct {
 	checker change.Checker
 	list    func(context.Context) ([]string, error) // returns the job's source buckets
 	search  func(ctx context.Context, bucket string, q s3.ReplicaQuery) (s3.ReplicaFindings, error)
-	warn    func(error) // reports a search that a cutover has had to do without
 
 	buckets map[string]*searchedBucket
 	found   bool // the feed has been reported as incomplete
@@ -80,11 +79,6 @@ func (s subscription) newReplicaSearch(kind string) *replicaSearch {
 		cfg.Location.Bucket, q.Ignores, q.Versions = bucket, s.scope.Ignores, s.versions
 		return s3.SearchReplicas(ctx, cfg, q)
 	}
-	r.warn = func(err error) {
-		if log := s.env.jobLog(); log != nil {
-			log.Warn(replicasUnchecked, "error", err)
-		}
-	}
 	return r
 }
 
@@ -117,18 +111,37 @@ func (r *replicaSearch) repeat(ctx context.Context) {
 			return
 		}
 		forCutover := done != nil
-		if !r.found {
-			advice, err := r.run(ctx, forCutover || r.buckets == nil)
-			if advice != "" {
-				r.report(advice)
-			} else if err != nil && forCutover {
-				r.warn(err)
-			}
-		}
+		doubt := r.check(ctx, forCutover || r.buckets == nil)
 		if forCutover && ctx.Err() == nil {
-			done()
+			done(doubt)
 		}
 	}
+}
+
+// replicasPossible is the reason for the full pass of a cutover. A search cannot replace that pass: it reads
+// only a sample, and a replicated deletion leaves no object with the status REPLICA.
+const replicasPossible = "the source may receive replicas, for which MinIO sends no events"
+
+// check makes one search, and reports any replica. It returns replicasPossible, unless it has read the
+// settings of all buckets, and they rule replicas out.
+func (r *replicaSearch) check(ctx context.Context, thorough bool) (doubt string) {
+	if r.found {
+		return replicasPossible
+	}
+	began := time.Now()
+	advice, err := r.run(ctx, thorough)
+	if advice != "" {
+		r.report(advice)
+	}
+	if err != nil {
+		return replicasPossible
+	}
+	for _, b := range r.buckets {
+		if !b.impossible || b.settingsAt.Before(began) {
+			return replicasPossible
+		}
+	}
+	return ""
 }
 
 func (r *replicaSearch) report(advice string) {

@@ -23,14 +23,13 @@ type searchBench struct {
 	mu       sync.Mutex
 	respond  func(bucket string, q s3.ReplicaQuery) (s3.ReplicaFindings, error)
 	searches int
-	warnings int
 }
 
 func startSearch(t *testing.T, buckets int, found s3.ReplicaFindings, err error) *searchBench {
 	b := &searchBench{}
 	b.finds(func(string, s3.ReplicaQuery) (s3.ReplicaFindings, error) { return found, err })
 	b.Sink = new(feedtest.Sink).Start(t, func(ctx context.Context, sink change.Sink) error {
-		r := &replicaSearch{kind: fsm.WatchMinIO, checker: sink.(change.Checker), warn: func(error) { b.warnings++ }}
+		r := &replicaSearch{kind: fsm.WatchMinIO, checker: sink.(change.Checker)}
 		r.list = func(context.Context) (names []string, _ error) {
 			for i := range buckets {
 				names = append(names, fmt.Sprintf("b%03d", i))
@@ -139,8 +138,41 @@ func TestFailedSearchIsReportedWithoutAPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := startSearch(t, 1, s3.ReplicaFindings{}, errors.New("injected"))
 		b.after(time.Minute)
-		if r := b.Check(); !strings.Contains(r.Detail, "injected") || r.Incomplete != "" || len(r.Gaps) > 0 || b.warnings != 1 {
-			t.Errorf("the feed reported %+v and %d warnings, want the error as its detail, and one warning", r, b.warnings)
+		if r := b.Reports(); !strings.Contains(r.Detail, "injected") || r.Incomplete != "" || len(r.Gaps) > 0 {
+			t.Errorf("the feed reported %+v, want only the error as its detail", r)
 		}
 	})
+}
+
+func TestCutoverNeedsAPassUnlessReplicasAreRuledOut(t *testing.T) {
+	ruledOut := s3.ReplicaFindings{Impossible: true}
+	for name, c := range map[string]struct {
+		buckets int
+		last    s3.ReplicaFindings // the findings in the last bucket during the cutover
+		err     error
+		want    string
+	}{
+		"no versioning":           {2, ruledOut, nil, ""},
+		"versioning":              {2, s3.ReplicaFindings{}, nil, replicasPossible},
+		"replica":                 {2, s3.ReplicaFindings{Replica: "k"}, nil, replicasPossible},
+		"error":                   {2, ruledOut, errors.New("injected"), replicasPossible},
+		"buckets left unsearched": {thoroughBuckets + 1, ruledOut, nil, replicasPossible},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := startSearch(t, c.buckets, ruledOut, nil)
+			b.after(time.Minute)
+			b.finds(func(bucket string, _ s3.ReplicaQuery) (s3.ReplicaFindings, error) {
+				if bucket == fmt.Sprintf("b%03d", c.buckets-1) {
+					return c.last, c.err
+				}
+				return ruledOut, nil
+			})
+			for range 2 { // The cutover may be aborted, and begin again.
+				b.after(time.Second)
+				if r := b.Check(); r.Doubt != c.want {
+					t.Errorf("%s: the check ended with the doubt %q, want %q", name, r.Doubt, c.want)
+				}
+			}
+		})
+	}
 }

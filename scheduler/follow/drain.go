@@ -63,14 +63,17 @@ func needsSample(job *fsm.Job) bool {
 }
 
 // endDraining advances a cutover once a sample has confirmed the destination, the job has been drained
-// for QuietPeriod, and its subscription has proved that it is still working.
+// for QuietPeriod, and its subscription has proved that it is still working. It asks for a pass instead if the
+// source may have changes without events.
 func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
 	if job.Cutover().Gated() {
 		return sv.superviseGate(ctx, job, nodes, drained)
 	}
 	w, now, current := job.Watch, sv.Clock.Monotonic(), activityOf(job)
 	basis := sampleBasis{received: w.Received, stopped: w.Cutover.Stopped, pass: job.Pass}
-	switch {
+	switch doubt := checkedDoubt(job, nodes); {
+	case doubt != "" && w.Gap == nil: // Only a pass that begins after writes have stopped ends the doubt.
+		return sv.openGap(ctx, doubt)
 	case current == sv.activity && onlyInstallsSettings(job):
 		return nil // The quiet period continues.
 	case current != sv.activity, !drained:

@@ -50,6 +50,23 @@ func CheckOf(job *fsm.Job) (check protocol.FeedCheck, due bool) {
 	return check, job.Cutover().Stage != "" && reliesOnEvents(job)
 }
 
+// checkedDoubt returns why a cutover must not rely on a job's feed, if the check of CheckOf has found a
+// reason. Otherwise it returns "".
+func checkedDoubt(job *fsm.Job, nodes []Node) string {
+	check, due := CheckOf(job)
+	if !due {
+		return ""
+	}
+	for _, n := range nodes {
+		for _, f := range n.Feeds {
+			if f.FeedID == check.FeedID && f.Checked == check.Cutover {
+				return f.Doubt
+			}
+		}
+	}
+	return ""
+}
+
 // awaitsCheck reports whether a job's feed has yet to finish the check of CheckOf.
 func awaitsCheck(job *fsm.Job, nodes []Node) bool {
 	check, due := CheckOf(job)

@@ -28,6 +28,9 @@ type RunningFeed struct {
 	// The Cutover of the latest FeedCheck that the feed has received, and of the latest that it has finished.
 	Asked   int64 `json:"asked,omitempty"`
 	Checked int64 `json:"checked,omitempty"`
+	// Doubt is why the source may have changes without events, according to the latest finished check. It is
+	// "" if that check has ruled them out.
+	Doubt string `json:"doubt,omitempty"`
 }
 
 // FeedCheck asks a feed to check again that its source sends an event for every change.

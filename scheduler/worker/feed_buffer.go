@@ -40,6 +40,7 @@ type feedBuffer struct {
 	checks bool // AwaitCheck has been called
 	// The protocol.FeedCheck.Cutover of the latest check that the leader asked for, and that the feed made.
 	asked, checked int64
+	doubt          string // the result of the latest check that the feed made
 }
 
 func newFeedBuffer(id protocol.FeedID, clock protocol.Clock) *feedBuffer {
@@ -100,7 +101,7 @@ func (b *feedBuffer) Unavailable(advice string) { b.setStatus(fsm.FeedPolling, "
 
 func (b *feedBuffer) Incomplete(kind, advice string) { b.setStatus(fsm.FeedPolling, kind, advice) }
 
-func (b *feedBuffer) AwaitCheck(ctx context.Context, timeout time.Duration) (done func()) {
+func (b *feedBuffer) AwaitCheck(ctx context.Context, timeout time.Duration) (done func(doubt string)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.checks = true
@@ -108,10 +109,10 @@ func (b *feedBuffer) AwaitCheck(ctx context.Context, timeout time.Duration) (don
 		return nil
 	}
 	asked := b.asked
-	return func() {
+	return func(doubt string) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.checked = asked
+		b.checked, b.doubt = asked, doubt
 	}
 }
 
@@ -223,6 +224,6 @@ func (b *feedBuffer) status() protocol.RunningFeed {
 	idle := b.caughtUp && !matters(b.next) && !matters(b.sending)
 	return protocol.RunningFeed{
 		FeedID: b.id, Idle: idle, Behind: b.clock.Monotonic() - b.caughtUpAt,
-		Checks: b.checks, Asked: b.asked, Checked: b.checked,
+		Checks: b.checks, Asked: b.asked, Checked: b.checked, Doubt: b.doubt,
 	}
 }

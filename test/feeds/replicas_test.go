@@ -138,6 +138,23 @@ func TestMinIOOldAndHiddenReplicasMakeAFeedIncomplete(t *testing.T) {
 	}
 }
 
+// A replicated deletion leaves no sign, so only a bucket without versioning is known to receive none.
+func TestMinIOVersioningMakesACutoverCompare(t *testing.T) {
+	t.Parallel()
+	server := servers.StartMinIO(t)
+	s := sites{t, server, server}
+	newBucket(t, server, "photos")
+	newBucket(t, server, "plain")
+	s.mc("version", "enable", "standby/photos")
+	for path, want := range map[string]bool{"photos": true, "plain": false, "": true} {
+		sink := watch(t, source(t, server, path), fsm.Spec{Buckets: fsm.BucketsSpec{All: path == ""}}, nil)
+		sink.AwaitLive()
+		if r := sink.Check(); (r.Doubt != "") != want || r.Incomplete != "" {
+			t.Errorf("%q: the feed reported %+v, want it to be live, with a doubt: %t", path, r, want)
+		}
+	}
+}
+
 func TestMinIOSiteReplicationMakesAFeedIncomplete(t *testing.T) {
 	t.Parallel()
 	s := startSites(t)

@@ -15,6 +15,7 @@ import (
 type Reports struct {
 	Kind, Detail, Advice string
 	Incomplete           string // the advice of Checker.Incomplete
+	Doubt                string // the result of the latest check
 	Err                  error  // the feed's result; nil while it runs
 	Gaps                 []string
 	Dropped              int64
@@ -126,10 +127,13 @@ func (s *Sink) Incomplete(kind, advice string) {
 }
 
 // AwaitCheck implements change.Checker.
-func (s *Sink) AwaitCheck(ctx context.Context, timeout time.Duration) (done func()) {
+func (s *Sink) AwaitCheck(ctx context.Context, timeout time.Duration) (done func(doubt string)) {
 	select {
 	case request := <-s.checks:
-		return func() { close(request) }
+		return func(doubt string) {
+			s.update(func(r *Reports) { r.Doubt = doubt })
+			close(request)
+		}
 	case <-time.After(timeout):
 	case <-ctx.Done():
 	}
