@@ -159,7 +159,7 @@ func addClasses(sums, more map[string]int64) map[string]int64 {
 // percentage limit.
 func tooManyFailures(j *Job, level int) bool {
 	limit, percent := cmp.Or(j.Limits.MaxFailures, 10000), cmp.Or(j.Limits.MaxFailuresPercent, 1)
-	failed := j.Counts.Failed - j.Awaited() - j.Tolerated
+	failed := j.Counts.Failed - j.Awaited() - j.Tolerated - j.postponed()
 	if j.Limits.Delete.Apply {
 		failed -= j.blocked(level)
 	}

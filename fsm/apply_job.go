@@ -157,11 +157,14 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	}
 	// Results from two generations prove nothing, and must not decide what is deleted. A pass with
 	// failures deletes nothing anyway, and is replaced once they have been retried.
-	if old.passOutdated() && old.Counts.Failed-old.blocked(s.level)+old.TasksLost == 0 {
+	if old.passOutdated() && old.waitsOnly(s.level) {
 		return s.replacePass(old, c.At)
 	}
 	if old.needsRelisting() {
 		return s.relist(old, c.At)
+	}
+	if s.retryPostponed(old) {
+		return nil
 	}
 	old = s.account(old, c.At)
 	job := clone(old)

@@ -92,6 +92,9 @@ type Job struct {
 	// Approved is the DeletionReview that an operator approved in this pass, or "".
 	Approved string `json:"approved,omitempty" level:"2"`
 
+	// MarkersDue is set once the pass has begun to retry the keys that failed with PostponedClass.
+	MarkersDue bool `json:"markers_due,omitempty" level:"7"`
+
 	// Finishing is set once the pass has created its FinishTask. Creating other tasks clears it.
 	Finishing bool `json:"finishing,omitempty" level:"2"`
 

@@ -409,6 +409,8 @@ func (ctl *passController) logEndOfPass(c fsm.FinishPass) {
 		ctl.cfg.Logger.Info("finishing hard links and directories", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.LostRetried && job.Deleting == 0:
 		ctl.cfg.Logger.Info("retrying tasks whose segments were missing", "job", job.ID, "pass", job.Pass)
+	case job.State == fsm.Running && job.Classes[fsm.PostponedClass] > 0:
+		ctl.cfg.Logger.Info("settling the delete markers that have waited", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.Retried > job.Deleting:
 		ctl.cfg.Logger.Info("retrying keys that were blocked by stale files or directories", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running:

@@ -190,7 +190,8 @@ func (sv *syncServer) assignmentsOf(state *fsm.State, s *session) (out []protoco
 				break
 			}
 			confirms := t.Kind == fsm.ScanTask && sv.places.confirmsScans(job, s.node)
-			out = append(out, protocol.Assignment{Task: *t, Job: info, ConfirmsDirs: confirms})
+			markers := state.MarkerRuleFor(job)
+			out = append(out, protocol.Assignment{Task: *t, Job: info, ConfirmsDirs: confirms, Markers: markers})
 		}
 	}
 	return out

@@ -71,7 +71,8 @@ func stopIfUnwritable(err error) error {
 func (job *Job) stopAt(done *keyResult) error {
 	class := store.Class(done.Class)
 	switch {
-	case !job.StopOnError, class == "", class == classMissing, class == classDiffers, class.MayPass(),
+	case !job.StopOnError, class == "", class == classMissing, class == classDiffers, class == classPostponed,
+		class.MayPass(),
 		class == store.Archived && job.Archived == restoreArchived, class == classBlocked && job.Deletes.applied():
 		return nil
 	}

@@ -122,6 +122,8 @@ type Task struct {
 	Finishing Finishing // set only for a Finish task
 	// ConfirmsDirs is set for a scan whose directories Job.ListingNode must confirm.
 	ConfirmsDirs bool
+	// Markers is the rule for a delete marker that would hide another client's object.
+	Markers MarkerRule
 
 	// Group is the ID of the top-level job, and "" means the job itself. A node shares its slots and
 	// buffers among groups, by Priority.

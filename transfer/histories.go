@@ -211,6 +211,8 @@ func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
 		return t.fail(src, classDiffers, err.Error())
 	case differs:
 		return t.fail(src, string(store.Mismatch), record.JoinReasons(err.Error()+"; nothing was deleted", difference.Remedy()))
+	case errors.Is(err, errPostponed):
+		return t.fail(src, classPostponed, err.Error())
 	case errors.Is(err, history.ErrErasedIsCurrent):
 		return t.fail(src, classErased, err.Error())
 	case errors.Is(err, history.ErrNoVersions):

@@ -80,7 +80,7 @@ func (job *Job) hidesUnknownEntry(r *history.Replay) bool {
 }
 
 // checkForeignHistory returns errConflict if Job.KeepNewer keeps the destination's current entry, or the
-// deletion of its whole history.
+// deletion of its whole history. It returns errPostponed if that depends on the rest of the pass.
 func (t *taskRun) checkForeignHistory(ctx context.Context, r *history.Replay) error {
 	src, _ := r.Histories()
 	current, _ := r.Current()
@@ -97,6 +97,9 @@ func (t *taskRun) checkForeignHistory(ctx context.Context, r *history.Replay) er
 	err := r.CheckNewer(ctx, time.Time{})
 	if errors.As(err, new(*history.Difference)) {
 		return errConflict
+	}
+	if err == nil && src.Latest.Marker && !current.Marker {
+		return t.task.Markers.check()
 	}
 	return err
 }

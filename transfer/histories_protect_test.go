@@ -76,6 +76,31 @@ func TestAppendOverOtherWriters(t *testing.T) {
 	}.check(t, shared, func(s *scene) any { return s.outcome() })
 }
 
+func TestMarkerOverAnotherClientsObject(t *testing.T) {
+	under := func(rule MarkerRule) sceneFact { return func(s *scene) { s.task.Markers = rule } }
+	shared := given(jobKeepsNewer, theDst.at(-11), historiesAre("a-", "x"), under(MarkersWithhold))
+	sceneRows{
+		{"the pass has conflicts", nil, errConflict},
+		{"it may yet find some", under(MarkersPostpone), classPostponed},
+		{"it has none", under(""), record.Copied},
+		{"below newer versions", historiesAre("ab-", "ax"), errConflict},
+		{"own entry", entryIsOwn, record.Copied},
+		{"copy of the source's version", historiesAre("a-", "a"), record.Copied},
+		{"already hidden", historiesAre("a-", "x-"), record.Copied},
+		{"a version follows the marker", historiesAre("a-b", "x"), record.Copied},
+		{"no migration", func(s *scene) { s.job.KeepNewer = false }, record.Copied},
+	}.check(t, shared, func(s *scene) any {
+		switch r := s.runTask(); {
+		case r.IsConflict():
+			return errConflict
+		case r.Class != "":
+			return r.Class
+		default:
+			return r.Outcome
+		}
+	})
+}
+
 func TestAppendOverAMovedObject(t *testing.T) {
 	shared := dstWasMoved
 	sceneRows{

@@ -211,6 +211,9 @@ func settledOf(r *record.Record) Settled {
 
 // announce passes an outcome to Engine.OnSettled, and logs it if it is a failure.
 func (e *taskEnv) announce(s Settled) {
+	if s.Class == classPostponed { // A later task of the pass has the key's outcome.
+		return
+	}
 	if e.engine.OnSettled != nil {
 		s.Job = e.job.ID
 		e.engine.OnSettled(s)
@@ -285,7 +288,8 @@ func (s *failureStreak) note(verifies bool, it *item, done *keyResult) {
 // classes concern a single object.
 func failsSide(class string) bool {
 	switch store.Class(class) {
-	case "", classMissing, classDiffers, classBlocked, classErased, store.Archived, store.Changed, store.Precondition:
+	case "", classMissing, classDiffers, classBlocked, classErased, classPostponed,
+		store.Archived, store.Changed, store.Precondition:
 		return false
 	}
 	return true

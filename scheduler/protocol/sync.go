@@ -198,6 +198,8 @@ type Assignment struct {
 	Job  fsm.Job  `json:"job"` // the job, without its segment lists and LostRanges
 	// ConfirmsDirs is transfer.Task.ConfirmsDirs.
 	ConfirmsDirs bool `json:"confirms_dirs,omitempty"`
+	// Markers is transfer.Task.Markers.
+	Markers fsm.MarkerRule `json:"markers,omitempty"`
 }
 
 // Flow counts the bytes that passed through nodes, including failed attempts.

@@ -160,6 +160,7 @@ func (w *Worker) runEngine(ctx context.Context, job *transfer.Job, t *leasedTask
 		return err
 	}
 	task.Group, task.Priority, task.ConfirmsDirs = t.job.Root(), t.job.Priority, t.confirmsDirs
+	task.Markers = transfer.MarkerRule(t.markers)
 	if task.Delete {
 		task.Spares, task.Approved = t.job.WhyNoMoreDeleted(), t.job.DeletionsApproved()
 	}

@@ -38,7 +38,8 @@ type leasedTask struct {
 	limits  *taskLimits      // set before the task runs
 	created store.Identifier // see createdDirectory; set before the task runs
 
-	confirmsDirs bool // see protocol.Assignment
+	confirmsDirs bool           // see protocol.Assignment
+	markers      fsm.MarkerRule // see protocol.Assignment
 
 	shares sharedUploads
 	quota  reservation
@@ -54,7 +55,7 @@ type leasedTask struct {
 func newTaskRun(w *Worker, a *protocol.Assignment, cancel context.CancelCauseFunc) *leasedTask {
 	t := &leasedTask{
 		w: w, lease: protocol.TaskEpochOf(&a.Task), task: a.Task, job: a.Job, ctx: context.Background(), cancel: cancel, from: a.Task.From, line: a.Task.Line,
-		split: make(chan struct{}, protocol.MaxSplitParts), confirmsDirs: a.ConfirmsDirs,
+		split: make(chan struct{}, protocol.MaxSplitParts), confirmsDirs: a.ConfirmsDirs, markers: a.Markers,
 	}
 	t.stop, t.end = context.WithCancel(w.stopCtx)
 	t.shares.start(&a.Task)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,27 @@ func (b bucket) writeAll(histories map[string]string) {
 }
 
 var final = slices.Concat([]string{"--final"}, unlimited)
+
+// The second command has no state, as in a new container.
+func markerOverAnotherWrite(w *world) {
+	w.create(account.Enabled, account.Enabled)
+	w.src.writeAll(map[string]string{"deleted": "a", "edited": "a", "untouched": "a"})
+	w.run(0, "migrate", final...)
+	w.dst.writeAll(map[string]string{"deleted": "x", "edited": "x"})
+	time.Sleep(account.ClockError) // The deletion must be visibly newer than the write.
+	w.src.writeAll(map[string]string{"deleted": "-", "untouched": "-"})
+	anew := slices.Concat(unlimited, []string{"-v", "--state-dir", w.TempDir()})
+	for range 2 {
+		w.wantText(w.run(4, "migrate", anew...), "2 in conflict")
+		w.wantContents(map[string]string{"deleted": "ax", "edited": "ax", "untouched": "a-"})
+	}
+
+	w.dst.remove("edited", 1)
+	if output := w.run(0, "migrate", anew...); strings.Contains(output, "failed") {
+		w.Errorf("a pass without conflicts printed a failure:\n%s", output)
+	}
+	w.wantContents(map[string]string{"deleted": "ax-", "edited": "a", "untouched": "a-"})
+}
 
 func changedHistories(w *world) {
 	w.create(account.Enabled, account.Enabled)
