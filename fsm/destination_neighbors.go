@@ -154,6 +154,17 @@ func (s *State) contestOf(w *Writer) Contest {
 // contenderOf returns a neighbor of a job that has a Contest, or nil. It prefers one for which waiting does not
 // help.
 func (s *State) contenderOf(job *Job) (found *Contender) {
+	for _, c := range s.Contenders(job) {
+		found = &c
+		if c.Cause != ContestUnfinished {
+			break
+		}
+	}
+	return found
+}
+
+// Contenders returns the neighbors of a job that have a Contest now. The job must have Ends.
+func (s *State) Contenders(job *Job) (all []Contender) {
 	for d := range s.destinations.overlapping(&job.Ends.Destination) {
 		for i := range d.Writers {
 			w := &d.Writers[i]
@@ -167,13 +178,10 @@ func (s *State) contenderOf(job *Job) (found *Contender) {
 				continue
 			}
 			root, _, _ := strings.Cut(w.Job, ChildSeparator)
-			found = &Contender{Job: root, Cause: cause, Destination: d.ID()}
-			if cause != ContestUnfinished {
-				return found
-			}
+			all = append(all, Contender{Job: root, Cause: cause, Destination: d.ID()})
 		}
 	}
-	return found
+	return all
 }
 
 // noteContender sets Job.Contender if an advance has contested objects. The caller must own job, and store it

@@ -377,6 +377,8 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		return fsm.BucketSetting{}, err
 	}
 	switch {
+	case codes.Has(reasoncode.Addable):
+		codes = append(codes, c.outlook(got)...)
 	case reason != "":
 	case sent || got.IsSet() && got.Digest != c.last.Digest:
 		reason, codes = "it was changed at the destination", reasoncode.Set{reasoncode.Differs}
@@ -390,13 +392,21 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	case withheld != "":
 		return c.notCopiedFor(withheld), nil
 	case !c.due:
-		v := c.outcome(fsm.OutcomePending, "applied after the last pass")
+		v := c.outcome(fsm.OutcomePending, "applied after the last pass", c.outlook(got)...)
 		v.Retry = c.last.Retry
 		return v, nil
 	default:
 		return c.replace(ctx, got)
 	}
 	return c.outcome(fsm.OutcomeNotCopied, reason, codes...), nil
+}
+
+// outlook returns the codes that predict a later question about a value that is yet to replace got.
+func (c *settingCopy) outlook(got setting.Value) reasoncode.Set {
+	if c.name == fsm.SettingPolicy && setting.ExtendsPublicReads(got, c.want, keyPrefix(c.Destination.At, "")) {
+		return reasoncode.Set{reasoncode.WouldPublish}
+	}
+	return nil
 }
 
 // replace writes the wanted value over old, and reads it back.

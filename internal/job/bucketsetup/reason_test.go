@@ -13,7 +13,10 @@ import (
 func CheckCodes(t *testing.T, j *fsm.Job) {
 	t.Helper()
 	for _, v := range j.Bucket.Settings {
-		if want := reasoncode.Join(reasoncode.OfSetting("", v.Reason)...); v.Codes != want && j.Type != fsm.TypeVerify {
+		// No text implies this code. Without it, a remedy only leaves one question for later.
+		isOutlook := func(c reasoncode.Code) bool { return c == reasoncode.WouldPublish }
+		got := reasoncode.Join(slices.DeleteFunc(reasoncode.Split(v.Codes), isOutlook)...)
+		if want := reasoncode.Join(reasoncode.OfSetting("", v.Reason)...); got != want && j.Type != fsm.TypeVerify {
 			t.Errorf("the reason %q has the codes %q, want %q", v.Reason, v.Codes, want)
 		}
 	}

@@ -173,6 +173,19 @@ func TestMigrationAsksAboutRetainedVersions(t *testing.T) {
 	}
 }
 
+func TestPendingPolicyPredictsTheQuestionAboutRetainedData(t *testing.T) {
+	for policy, want := range map[string]bool{"Allow GetObject b/*": true, "Deny GetObject b/*": false} {
+		simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
+			s.spec.Buckets.LateSettings, s.spec.Buckets.Retained = fsm.LateAtCutover, fsm.Ask
+			s.src.documents[store.ConfigPolicy] = policyOf(policy)
+			s.expect("")
+			if q := leftbehind.ComingQuestion(s.spec.Buckets, s.job.Bucket.Settings); (q != nil) != want {
+				t.Errorf("%s: ComingQuestion(%+v) = %v, want one: %t", policy, s.job.Bucket.Settings, q, want)
+			}
+		})
+	}
+}
+
 func TestPassDoesNotWriteUnderAPolicyThatTheSourceHasNarrowed(t *testing.T) {
 	simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
 		for _, policy := range []string{policyOf("Allow GetObject b/*"), policyOf("Allow GetObject b/www/*")} {

@@ -90,6 +90,17 @@ func OpenQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question 
 	return nil
 }
 
+// ComingQuestion returns the question that a bucket's settings will raise after the last pass if the
+// destination then retains any data, or nil.
+func ComingQuestion(spec fsm.BucketsSpec, outcomes []fsm.BucketSetting) *Question {
+	for _, v := range outcomes {
+		if spec.Retained == fsm.Ask && CodesOf(v).Has(reasoncode.WouldPublish) {
+			return new(retainedQuestion())
+		}
+	}
+	return nil
+}
+
 // Text states the problem of a bucket and names the answer No. It ends with the purpose of Yes.
 func (q *Question) Text(bucket string) string {
 	if q.No == "" {

@@ -35,7 +35,8 @@ type advisor struct {
 	parts     []*fsm.Job // the job or, for a parent, its children
 	doubts    []fsm.Doubt
 	problems  []string
-	deletions int64 // the delete.max that the next pass needs; 0 if the limits allow its deletions
+	forgotten []string // the IDs of the jobs and records that Commands removes or releases
+	deletions int64    // the delete.max that the next pass needs; 0 if the limits allow its deletions
 }
 
 // RemedyFor returns the remedy for a copy job, or nil if it needs none or none is known. An attempt that
@@ -71,6 +72,7 @@ func RemedyFor(s *fsm.State, j *fsm.Job) *Remedy {
 		a.add(excessCondition)
 		a.MaxDelete = LastingDeleteMax(n)
 	}
+	a.comingQuestions()
 	if a.problems == nil && step != Blocked {
 		return nil
 	}
@@ -201,10 +203,12 @@ func (a *advisor) releaseRecords() {
 // stricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
 const stricterLock = "lock"
 
+// skipCheck is the assignment that accepts the findings of a migration's check.
+const skipCheck = "migration.check=false"
+
 // failedCheck advises about the differences that a check has found.
 func (a *advisor) failedCheck(c *fsm.Check) {
 	protected := slices.ContainsFunc(a.parts, selectsProtected)
-	shared := slices.ContainsFunc(a.parts, func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Shared != nil })
 	moved := slices.ContainsFunc(a.parts, hasMoved)
 	extra := display.Plural(c.Extra, "object exists", "objects exist") + " only at the destination"
 	switch {
@@ -217,7 +221,7 @@ func (a *advisor) failedCheck(c *fsm.Check) {
 		return
 	case c.Wrong > 0 && c.Repeated && moved && !a.keptByOption():
 		a.add("objects that were moved to the destination may have been changed or deleted there, and no pass can restore them; "+
-			"to accept what the check's report lists", "migration.check=false")
+			"to accept what the check's report lists", skipCheck)
 		return
 	case c.Wrong > 0 && !a.keptByOption():
 		a.add("to copy the missing and different objects again")
@@ -229,11 +233,25 @@ func (a *advisor) failedCheck(c *fsm.Check) {
 			"delete.mode=apply")
 		a.deletions = c.Extra
 	case a.keptByOption():
-	case c.Wrong == 0 && (c.Repeated || shared) && extras(a.job) > 0:
+	case c.Wrong == 0 && a.mustKeepExtras(c):
 		a.add(extra+", and the job may not delete such objects, for the reasons in its report; the check found nothing else; "+
-			"if applications may see them", "migration.check=false")
+			"if applications may see them", skipCheck)
 	default:
 		a.add(extra + "; to delete what the source no longer has")
+	}
+}
+
+// mustKeepExtras reports whether another pass would again leave the objects that a check has found only at
+// the destination.
+func (a *advisor) mustKeepExtras(c *fsm.Check) bool {
+	isShared := func(p *fsm.Job) bool { return p.Guard != nil && p.Guard.Shared != nil }
+	switch kept := extras(a.job); {
+	case kept == 0: // The pass has not seen them.
+		return false
+	case c.Repeated, slices.ContainsFunc(a.parts, isShared):
+		return true
+	default:
+		return c.Extra <= kept && slices.ContainsFunc(a.parts, hasMoved)
 	}
 }
 
@@ -266,6 +284,7 @@ func (a *advisor) leftOut() {
 		a.expectDeletions()
 	}
 	a.trials()
+	a.contenders()
 }
 
 // trials advises about finished jobs that keep the job from deleting.
@@ -284,12 +303,7 @@ func (a *advisor) trials() {
 			records = append(records, trial.Record)
 		}
 	}
-	if jobs != nil {
-		a.Commands = append(a.Commands, cmdline.New("ctl rm", jobs...))
-	}
-	if records != nil {
-		a.Commands = append(a.Commands, cmdline.New("ctl destinations release", records...).With("--yes"))
-	}
+	a.forget(jobs, records)
 	text := "to delete the objects that the source no longer has"
 	if names != nil { // Otherwise they have been removed since the pass.
 		text += ", and forget the jobs that also cover them, with their reports (" + strings.Join(names, ", ") + ")"

@@ -38,6 +38,31 @@ func (a *advisor) bucketSettings() {
 			a.add(q.Text(part.Ends.Destination.BucketName()), q.Yes)
 		}
 	}
+	a.comingQuestions()
+}
+
+// comingQuestions adds the decisions that the next attempt is certain to need to a remedy for other
+// problems. Each would otherwise cost another attempt while writes are stopped.
+func (a *advisor) comingQuestions() {
+	if a.problems == nil {
+		return
+	}
+	for _, part := range a.parts {
+		if part.Bucket == nil || part.Ends == nil {
+			continue
+		}
+		q := leftbehind.ComingQuestion(a.spec.Buckets, part.Bucket.Settings)
+		if q != nil && a.willRetain(part) && !slices.Contains(a.Set, q.Yes) {
+			a.add(q.Text(part.Ends.Destination.BucketName()), q.Yes)
+		}
+	}
+}
+
+// willRetain reports whether a part's destination will have data that the source lacks, even after the remedy.
+func (a *advisor) willRetain(part *fsm.Job) bool {
+	deletesNoVersion := part.Survey.PassMode() == fsm.ModeHistories
+	keepsExtras := slices.Contains(a.Set, skipCheck)
+	return (deletesNoVersion || keepsExtras) && leftbehind.RetainedBy(part, &a.spec).Any()
 }
 
 // users repeats the advice about users that cannot be installed.

@@ -102,3 +102,19 @@ func TestOwnSwitchIsNotAnEarlierWave(t *testing.T) {
 		}
 	}
 }
+
+func TestExtrasThatAPassMustKeepCanBeAcceptedAtOnce(t *testing.T) {
+	given := func(s *scene) {
+		s.job.Limits.Delete.Apply, s.job.Counts.Extra, s.job.Guard = true, 1, &fsm.Guard{Moved: true}
+		s.job.Check = &fsm.Check{Attempt: began, Pass: s.job.Pass, Extra: 1}
+	}
+	call := func(s *scene) bool { return slices.Contains(RemedyFor(nil, s.job).Set, skipCheck) }
+	checkRule(t, given, call, []ruleCase[bool]{
+		{"moved objects", nil, true},
+		{"another job's objects", func(s *scene) { s.job.Guard = &fsm.Guard{Shared: fsm.Spans{{}}} }, true},
+		{"no known cause", func(s *scene) { s.job.Guard = nil }, false},
+		{"found again", func(s *scene) { s.job.Guard, s.job.Check.Repeated = nil, true }, true},
+		{"more than the pass has seen", func(s *scene) { s.job.Check.Extra = 2 }, false},
+		{"none that the pass has seen", func(s *scene) { s.job.Counts.Extra, s.job.Check.Repeated = 0, true }, false},
+	})
+}

@@ -43,8 +43,9 @@ const (
 	SourceUnreadable      Code = "source_unreadable"
 	DestinationUnreadable Code = "destination_unreadable"
 	Differs               Code = "differs"
-	NotVisible            Code = "not_visible" // the destination accepted the value, but does not show it
-	Public                Code = "public"      // the copied policy allows requests from anyone
+	NotVisible            Code = "not_visible"   // the destination accepted the value, but does not show it
+	Public                Code = "public"        // the copied policy allows requests from anyone
+	WouldPublish          Code = "would_publish" // a policy that is yet to be installed lets anyone read more
 	DeniesWrites          Code = "denies_writes"
 	Reverted              Code = "reverted" // the policy is the one from before writes were stopped
 	// NotCarried marks a change since a switch that going back has not carried to the old server.
