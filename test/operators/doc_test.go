@@ -39,5 +39,6 @@
 // A seed determines the steps of a sequence, but not their timing, so a violation may take several runs to
 // reproduce. Its message lists everything that the sequence did. OPERATORS_SEED is the first seed,
 // OPERATORS_N the number of sequences of each kind, and OPERATORS_PARALLEL the number that run at once.
-// BRIGADE_BIN can name another build or a release.
+// Without OPERATORS_SEED, the seeds in fixedMigrations run too. BRIGADE_BIN can name another build or a
+// release.
 package operators

@@ -34,15 +34,25 @@ func TestMain(m *testing.M) {
 
 func TestSequences(t *testing.T) {
 	// A node allows 64 long polls per token.
-	runSequences(t, 30, 40, func(t *testing.T, total *totals) func(*testing.T, uint64) {
+	runSequences(t, 30, 40, nil, func(t *testing.T, total *totals) func(*testing.T, uint64) {
 		servers := [2]*s3Server{startS3(t), startS3(t)}
 		n := startNode(t, scratchDir(t), binary.ShortLeases)
 		return func(t *testing.T, seed uint64) { newSequence(t, seed, n, servers, total).play() }
 	})
 }
 
+// fixedMigrations holds the seeds that have found a fault in the program or the model. A change to the
+// stories gives them other steps.
+var fixedMigrations = []uint64{
+	69, 181, 2283, // the advice needed too many attempts
+	2041,             // there was no remedy for a neighbor that keeps failing
+	2063, 2119, 2161, // a client's write made the model forget facts of the switch
+	5011, // the model did not let a switch cover excluded paths
+	2286, // a delete marker hid an application's object
+}
+
 func TestMigrations(t *testing.T) {
-	runSequences(t, 20, 60, func(t *testing.T, total *totals) func(*testing.T, uint64) {
+	runSequences(t, 20, 60, fixedMigrations, func(t *testing.T, total *totals) func(*testing.T, uint64) {
 		n := startNode(t, scratchDir(t)) // It is never killed, so short leases would only make it fragile.
 		_, err := n.api.Set(t.Context(), map[string]string{"allow_move": "on"})
 		must(t, err)
@@ -53,16 +63,22 @@ func TestMigrations(t *testing.T) {
 // setUp starts a node, and returns the function that plays a sequence on it.
 type setUp func(*testing.T, *totals) (play func(t *testing.T, seed uint64))
 
-// runSequences runs sequences with consecutive seeds. The environment overrides count and parallel.
-func runSequences(t *testing.T, count, parallel uint64, prepare setUp) {
+// runSequences runs sequences with consecutive seeds and, unless OPERATORS_SEED is set, with the fixed ones.
+// The environment overrides count and parallel.
+func runSequences(t *testing.T, count, parallel uint64, fixed []uint64, prepare setUp) {
 	t.Parallel()
 	first := envNumber(t, "OPERATORS_SEED", seeds.For(t)%1e9)
 	count, parallel = envNumber(t, "OPERATORS_N", count), envNumber(t, "OPERATORS_PARALLEL", parallel)
+	var all []uint64
+	if os.Getenv("OPERATORS_SEED") == "" {
+		all = slices.DeleteFunc(slices.Clone(fixed), func(seed uint64) bool { return seed >= first && seed < first+count })
+	}
+	for i := range count {
+		all = append(all, first+i)
+	}
 	var total totals
-	for done := uint64(0); done < count; done += sequencesPerNode {
-		t.Run("node", func(t *testing.T) {
-			playAll(t, first+done, min(count-done, sequencesPerNode), parallel, prepare(t, &total))
-		})
+	for batch := range slices.Chunk(all, sequencesPerNode) {
+		t.Run("node", func(t *testing.T) { playAll(t, batch, parallel, prepare(t, &total)) })
 	}
 	for _, name := range slices.Sorted(maps.Keys(total.counts)) {
 		t.Logf("%6d %s", total.counts[name], name)
@@ -75,11 +91,11 @@ func runSequences(t *testing.T, count, parallel uint64, prepare setUp) {
 	}
 }
 
-// playAll plays count consecutive seeds, each in a subtest.
-func playAll(t *testing.T, first, count, parallel uint64, play func(*testing.T, uint64)) {
+// playAll plays each seed in a subtest.
+func playAll(t *testing.T, batch []uint64, parallel uint64, play func(*testing.T, uint64)) {
 	running := make(chan struct{}, parallel)
 	var wg sync.WaitGroup
-	for seed := first; seed < first+count; seed++ {
+	for _, seed := range batch {
 		running <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-running }()

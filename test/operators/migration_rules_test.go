@@ -189,7 +189,6 @@ func (m *world) noteMoved(k *task, o outcome) {
 // noteEarlier notes the jobs that precede the switch of a path.
 func (m *world) noteEarlier(s *site, path string) {
 	c := s.cells[path]
-	c.earlierSources = slices.Concat(c.earlierSources, m.sources[s])
 	for _, k := range m.tasks {
 		wrote := k.to == s && k.ran && k.verb != "check"
 		if wrote && c.retired == nil && strings.HasPrefix(path, k.prefix) {
@@ -264,7 +263,7 @@ func (m *world) noteChange(k *task, s *site, path, now string) {
 	c := &cell{content: now, changed: time.Now(), origin: k.from}
 	c.known = known{writer: k, retired: was.retired, filled: was.retired != nil && now != "", attempted: was.attempted}
 	c.everShelved, c.shelved = was.everShelved, was.shelved
-	c.earlier, c.earlierSources = was.earlier, was.earlierSources
+	c.earlier, c.earlierSources, c.lacked = was.earlier, was.earlierSources, was.lacked
 	if was.retired != nil && !was.binds(k) {
 		c.claimed, c.filled = !was.mayBind(k), was.filled && !was.mayBind(k)
 	}
@@ -339,6 +338,10 @@ func (m *world) checkSafe(k *task, o outcome) {
 		c.retired, c.filled, c.attempted, c.late = k.from, want != "", false, false
 		c.claimed = c.claimed && c.content != ""
 		m.safe[path] = k.to
+	}
+	for _, path := range k.covered() { // A switch binds the sources of earlier jobs in excluded paths too.
+		c := k.to.cells[path]
+		c.earlierSources = slices.Concat(c.earlierSources, m.sources[k.to])
 	}
 }
 

@@ -193,7 +193,8 @@ func (m *world) noteClient(s *site, path, verb string) {
 	was := *s.cells[path]
 	now := &cell{content: m.read(s, path), changed: time.Now()}
 	now.known = known{retired: was.retired, filled: was.filled, claimed: was.retired != nil, attempted: was.attempted}
-	now.everShelved, now.shelved, now.earlier = was.everShelved, was.everShelved, was.earlier
+	now.everShelved, now.shelved = was.everShelved, was.everShelved
+	now.earlier, now.earlierSources, now.lacked = was.earlier, was.earlierSources, was.lacked
 	if now.content != was.content {
 		s.cells[path] = now
 	}

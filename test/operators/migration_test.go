@@ -284,17 +284,24 @@ func (m *world) describe(k *task) (from, to string, keys conf.Fields) {
 	return m.url(k.from, prefix), m.url(k.to, prefix), keys
 }
 
-// reach returns the paths that a release for the job gives up: those of its prefix and its buckets.
-func (k *task) reach() []string {
+// covered returns the paths that a switch of the job covers: those of its prefix and its buckets.
+func (k *task) covered() []string {
 	excluded := strings.Split(k.advised["buckets.exclude"], ",")
-	prefixes := strings.FieldsFunc(k.advised["filter.exclude_paths"], func(r rune) bool { return strings.ContainsRune(`[]",`, r) })
 	return slices.DeleteFunc(pathsUnder(k.prefix), func(path string) bool {
+		return k.from.server != nil && slices.Contains(excluded, k.from.buckets[areaOf(path)])
+	})
+}
+
+// reach returns the paths that a release for the job gives up: the covered ones that it does not exclude.
+func (k *task) reach() []string {
+	prefixes := strings.FieldsFunc(k.advised["filter.exclude_paths"], func(r rune) bool { return strings.ContainsRune(`[]",`, r) })
+	return slices.DeleteFunc(k.covered(), func(path string) bool {
 		bucket := k.from.buckets[areaOf(path)]
 		inBucket := bucket + "/" + strings.TrimPrefix(path, areaOf(path))
 		leftOut := func(prefix string) bool {
 			return strings.HasPrefix(path, k.prefix+prefix) || strings.HasPrefix(inBucket, prefix)
 		}
-		return k.from.server != nil && slices.Contains(excluded, bucket) || slices.ContainsFunc(prefixes, leftOut)
+		return slices.ContainsFunc(prefixes, leftOut)
 	})
 }
 
