@@ -309,26 +309,26 @@ func TestCutoverAsksTheFeedToCheckItsSource(t *testing.T) {
 }
 
 func TestCutoverComparesIfTheFeedHasADoubt(t *testing.T) {
+	doubt := func(t *testing.T, checker change.Checker) {
+		for t.Context().Err() == nil {
+			if done := checker.AwaitCheck(t.Context(), time.Minute); done != nil {
+				done("replicas are possible")
+			}
+		}
+	}
 	watchedBubble(t, fsm.WatchMinIO, deleteFreely, func(t *testing.T, w *watchedStores) {
-		w.awaitSync()
-		w.eachStream(func(sink change.Sink) {
-			go func(checker change.Checker) {
-				for t.Context().Err() == nil {
-					if done := checker.AwaitCheck(t.Context(), time.Minute); done != nil {
-						done("replicas are possible")
-					}
-				}
-			}(sink.(change.Checker))
-		})
-		for i, pass := range []uint64{2, 4} { // An abort after "safe to switch" causes a pass too.
+		for i := range 2 { // An aborted cutover proves nothing about the next.
+			w.awaitSync()
+			w.eachStream(func(sink change.Sink) { go doubt(t, sink.(change.Checker)) })
 			after(time.Minute)
 			w.wantIncomplete(false)
 			w.removeSilently(5 + i)
+			before := w.job("w").Pass
 			w.step(fsm.StepStopped, false)
 			w.awaitStage(fsm.CutoverReady)
 			w.wantEqual("when it is safe to switch")
-			if got := w.job("w").Pass; got != pass {
-				t.Errorf("it is safe to switch after pass %d, want pass %d", got, pass)
+			if got := w.job("w").Pass - before; got != 1 {
+				t.Errorf("the cutover ran %d passes, want 1", got)
 			}
 			w.step(fsm.StepAbort, false)
 		}
