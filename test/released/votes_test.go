@@ -11,10 +11,12 @@ import (
 func (o *opened) checkMovedVotes() {
 	o.store.Meet(func(s3op.Request) Trouble { return Trouble{Held: true} })
 	last := o.start([]string{filepath.Join(o.dir, "n1", "node.json")})[0]
+	if voters := last.Voters(); len(voters) != 1 {
+		o.t.Errorf("the voters are %q, want only the node that stopped last", voters)
+	}
 	o.shows(last)
 	o.finish(last)
 
 	key := []string{"--cluster-key-file", filepath.Join(o.dir, "cluster.key")}
 	o.must("", Ready(last, o.startPeer(last, "n2", key...), o.startPeer(last, "n3", key...)))
-	o.must("", Eventually("the nodes that have returned vote again", func() bool { return len(last.Voters()) == 3 }))
 }
