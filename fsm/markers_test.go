@@ -27,10 +27,11 @@ func (b *bench) wantMarkerRule(when string, want MarkerRule) {
 func TestPostponedMarkersPrecedeTheDeletions(t *testing.T) {
 	b := postponingPass(t, Counts{})
 	b.wantMarkerRule("after a pass without conflicts", MarkersCopy)
-	b.finishOnlyTask(true, AdvanceTask{Counts: Counts{Failed: -1, Copied: 1}, Classes: map[string]int64{PostponedClass: -1}})
+	copied := AdvanceTask{Counts: Counts{Failed: -1, Copied: 1}, Classes: map[string]int64{PostponedClass: -1}}
+	b.finishOnlyTask(true, copied)
 	b.finishOnlyTask(false, AdvanceTask{Counts: Counts{Deleted: 1}})
 	if j := b.job("j"); j.State != Succeeded || j.Retried != 0 {
-		t.Errorf("the job is %s (%s) and was retried at %d, want a success without a retry", j.State, j.Reason, j.Retried)
+		t.Errorf("the job is %s (%s) with Retried %d, want a success without a retry", j.State, j.Reason, j.Retried)
 	}
 	b.must(StartPass{Job: "j", Nonce: testNonce, Pass: 2, At: 400, Clock: 400})
 	b.wantMarkerRule("in the next pass", MarkersPostpone)

@@ -71,7 +71,8 @@ func runSequences(t *testing.T, count, parallel uint64, fixed []uint64, prepare 
 	count, parallel = envNumber(t, "OPERATORS_N", count), envNumber(t, "OPERATORS_PARALLEL", parallel)
 	var all []uint64
 	if os.Getenv("OPERATORS_SEED") == "" {
-		all = slices.DeleteFunc(slices.Clone(fixed), func(seed uint64) bool { return seed >= first && seed < first+count })
+		isDrawn := func(seed uint64) bool { return seed >= first && seed < first+count }
+		all = slices.DeleteFunc(slices.Clone(fixed), isDrawn)
 	}
 	for i := range count {
 		all = append(all, first+i)

@@ -312,6 +312,20 @@ func (a *advisor) trials() {
 	a.expectDeletions()
 }
 
+// forget adds the commands that remove jobs, and release the records of expired ones. It skips those that
+// the remedy already removes or releases.
+func (a *advisor) forget(jobs, records []string) {
+	isForgotten := func(id string) bool { return slices.Contains(a.forgotten, id) }
+	jobs, records = slices.DeleteFunc(jobs, isForgotten), slices.DeleteFunc(records, isForgotten)
+	if len(jobs) > 0 {
+		a.Commands = append(a.Commands, cmdline.New("ctl rm", jobs...))
+	}
+	if len(records) > 0 {
+		a.Commands = append(a.Commands, cmdline.New("ctl destinations release", records...).With("--yes"))
+	}
+	a.forgotten = slices.Concat(a.forgotten, jobs, records)
+}
+
 // expectDeletions raises the limits if they would hold the deletion of the objects that were left.
 func (a *advisor) expectDeletions() {
 	for _, part := range a.parts {

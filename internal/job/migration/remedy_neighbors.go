@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 )
 
 // contenders advises a migration about the jobs that keep it from deleting its own copies.
@@ -59,20 +58,6 @@ func (a *advisor) findContenders() (all []fsm.Contender) {
 // isWorking reports whether a job may still succeed without an operator.
 func isWorking(j *fsm.Job) bool {
 	return j.State == fsm.Pending || j.State == fsm.Running || j.RetryAt != 0
-}
-
-// forget adds the commands that remove jobs, and release the records of expired ones. It skips those that
-// the remedy already removes or releases.
-func (a *advisor) forget(jobs, records []string) {
-	isForgotten := func(id string) bool { return slices.Contains(a.forgotten, id) }
-	jobs, records = slices.DeleteFunc(jobs, isForgotten), slices.DeleteFunc(records, isForgotten)
-	if len(jobs) > 0 {
-		a.Commands = append(a.Commands, cmdline.New("ctl rm", jobs...))
-	}
-	if len(records) > 0 {
-		a.Commands = append(a.Commands, cmdline.New("ctl destinations release", records...).With("--yes"))
-	}
-	a.forgotten = slices.Concat(a.forgotten, jobs, records)
 }
 
 func distinct(ids []string) []string { return slices.Compact(slices.Sorted(slices.Values(ids))) }

@@ -40,7 +40,7 @@ func TestRemedyForContenders(t *testing.T) {
 		a.addContenders(c.contenders, func(id string) *fsm.Job { return jobs[id] })
 		text, commands := strings.Join(a.problems, "; "), fmt.Sprint(a.Commands)
 		if !strings.HasSuffix(text, c.ending) || commands != c.commands {
-			t.Errorf("%s: the remedy is %q with %s, want it to end in %q, with %s", name, text, commands, c.ending, c.commands)
+			t.Errorf("%s: the remedy is %q with %s, want …%q with %s", name, text, commands, c.ending, c.commands)
 		}
 	}
 }

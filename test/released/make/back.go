@@ -32,7 +32,8 @@ func goingBack(s *set) error {
 		return err
 	}
 	migrate := func(from, to string, flags ...string) error {
-		return s.local(append([]string{"migrate", released.ServerURL(from), released.ServerURL(to), "--yes"}, flags...)...)
+		args := []string{"migrate", released.ServerURL(from), released.ServerURL(to), "--yes"}
+		return s.local(append(args, flags...)...)
 	}
 	if err := old.CreateBucket(ctx, "photos", account.Enabled); err != nil {
 		return err

@@ -39,7 +39,8 @@ func rules(s *set) error {
 		return released.Trouble{Held: held}
 	})
 	strict := func(job string) string {
-		return strings.Replace(destination(job), released.DestinationEndpoint+"&path_style=true", released.StrictEndpoint, 1)
+		const usual = released.DestinationEndpoint + "&path_style=true"
+		return strings.Replace(destination(job), usual, released.StrictEndpoint, 1)
 	}
 	options := fmt.Sprintf("&path_style=false&part_size=32MiB&max_parts=%d", released.StrictMaxParts)
 	err = errors.Join(
