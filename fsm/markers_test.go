@@ -92,3 +92,20 @@ func TestMarkerRuleOfAFollower(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitsOnly(t *testing.T) {
+	for name, c := range map[string]struct {
+		job  Job
+		want bool
+	}{
+		"postponed and blocked": {
+			Job{Counts: Counts{Failed: 2}, Classes: map[string]int64{PostponedClass: 1, BlockedClass: 1}}, true,
+		},
+		"another failure":    {Job{Counts: Counts{Failed: 2}, Classes: map[string]int64{PostponedClass: 1}}, false},
+		"an abandoned range": {Job{TasksLost: 1}, false},
+	} {
+		if got := c.job.waitsOnly(MaxLevel); got != c.want {
+			t.Errorf("%s: waitsOnly = %t, want %t", name, got, c.want)
+		}
+	}
+}
