@@ -65,24 +65,49 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/restoreobject).
 const maxRestoreDays = 365
 
-// Restore implements store.Restorer. speed applies only to the cold archive classes, not to class
-// Archive.
+// Restore implements store.Restorer. days and speed are adapted to the object's class.
 func (s *Store) Restore(ctx context.Context, key string, days int, speed string) error {
 	r := wire.Request{Op: "restore", Key: key}
 	if days < 1 || days > maxRestoreDays {
 		return wire.Permanent(r.Op, key, fmt.Errorf("cannot restore for %d days: OSS allows 1 to %d", days, maxRestoreDays))
 	}
-	order := &sdk.RestoreRequest{Days: int32(days)}
-	if speed != "" {
-		order.Tier = &speed
+	order, err := s.restoreRequest(ctx, key, days, speed)
+	if err != nil {
+		return err
 	}
 	full := s.Prefix + key
-	_, err := callSDK(ctx, s, r, "", s.api.RestoreObject, &sdk.RestoreObjectRequest{Bucket: &s.Bucket, Key: &full, RestoreRequest: order})
+	_, err = callSDK(ctx, s, r, "", s.api.RestoreObject, &sdk.RestoreObjectRequest{Bucket: &s.Bucket, Key: &full, RestoreRequest: order})
 	// the latter means that the object is not archived
 	if code := store.CodeOf(err); code == "RestoreAlreadyInProgress" || code == "OperationNotSupported" {
 		return nil
 	}
 	return err
+}
+
+// maxArchiveDays is the longest restore of an object of the class Archive
+// (https://www.alibabacloud.com/help/en/oss/support/0016-00000708).
+const maxArchiveDays = 7
+
+// restoreRequest returns the nearest request that OSS accepts for the object. It stats the object
+// only if that depends on its class.
+func (s *Store) restoreRequest(ctx context.Context, key string, days int, speed string) (*sdk.RestoreRequest, error) {
+	if speed != "" || days > maxArchiveDays {
+		o, err := s.statObject(ctx, "restore", key, "")
+		if err != nil {
+			return nil, err
+		}
+		switch class := o.Meta.Class.Name; {
+		case class == "Archive": // It has one speed (https://www.alibabacloud.com/help/en/oss/support/0016-00000714).
+			days, speed = min(days, maxArchiveDays), ""
+		case class == "DeepColdArchive" && speed == "Bulk": // Standard is its lowest speed.
+			speed = "Standard"
+		}
+	}
+	order := &sdk.RestoreRequest{Days: int32(days)} //nolint:gosec // at most maxRestoreDays
+	if speed != "" {
+		order.Tier = &speed
+	}
+	return order, nil
 }
 
 // CreateUpload implements store.MultipartUploader.
