@@ -31,12 +31,20 @@ const maxCandidates = 4
 // NewETagMatcher returns a matcher for an object's ETag. It computes nothing unless the ETag is a
 // multipart one.
 func NewETagMatcher(size int64, reported string) *ETagMatcher {
+	return NewETagMatcherOf(size, reported, partSizes(size, reported))
+}
+
+// NewETagMatcherOf returns a matcher that tries only the given part sizes; see WithPartSize.
+func NewETagMatcherOf(size int64, reported string, parts []int64) *ETagMatcher {
 	p := &ETagMatcher{etag: reported}
-	for _, part := range partSizes(size, reported) {
-		p.candidates = append(p.candidates, &etagCandidate{part: part, left: part, sum: md5.New()})
+	for _, part := range parts {
+		p.WithPartSize(size, part)
 	}
 	return p
 }
+
+// IsEmpty reports whether p has no part size to try.
+func (p *ETagMatcher) IsEmpty() bool { return len(p.candidates) == 0 }
 
 // WithPartSize makes p also try the given part size, unless that is 0 or does not give the ETag's
 // number of parts for an object of the given size. It must be called before Add, and returns p.
@@ -44,6 +52,7 @@ func (p *ETagMatcher) WithPartSize(size, part int64) *ETagMatcher {
 	if part <= 0 || !strings.HasSuffix(p.etag, "-"+strconv.FormatInt(ceilDiv(size, part), 10)) {
 		return p
 	}
+	part = min(part, size) // All larger sizes give the same single part.
 	if !slices.ContainsFunc(p.candidates, func(c *etagCandidate) bool { return c.part == part }) {
 		p.candidates = append(p.candidates, &etagCandidate{part: part, left: part, sum: md5.New()})
 	}
@@ -87,6 +96,12 @@ func (p *ETagMatcher) Add(content []byte) {
 	}
 }
 
+// Write implements io.Writer with Add.
+func (p *ETagMatcher) Write(content []byte) (int, error) {
+	p.Add(content)
+	return len(content), nil
+}
+
 func (t *etagCandidate) add(content []byte) {
 	for len(content) > 0 {
 		if t.left == 0 {
@@ -108,13 +123,21 @@ func (t *etagCandidate) end() {
 
 // Match returns the ETag if the content matches it, and otherwise "".
 func (p *ETagMatcher) Match() string {
+	if p.MatchingPart() == 0 {
+		return ""
+	}
+	return p.etag
+}
+
+// MatchingPart returns the part size in bytes with which the content matches the ETag, or 0 if there is
+// none.
+func (p *ETagMatcher) MatchingPart() int64 {
 	for _, t := range p.candidates {
-		t.end()
-		if multipartETag(t.all) == p.etag {
-			return p.etag
+		if multipartETag(t.sum.Sum(slices.Clip(t.all))) == p.etag {
+			return t.part
 		}
 	}
-	return ""
+	return 0
 }
 
 // CommonPartSizes lists the part sizes that popular upload tools use, in MiB, most common first.

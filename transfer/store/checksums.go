@@ -49,6 +49,8 @@ type SumKinds struct {
 	// ReplacesParts is set if a part can be sent again, so that it is enough to compare its MD5 after
 	// the part has been stored.
 	ReplacesParts bool
+	// SumFollowsPut is set if Put itself sends a checksum after the content, which the server checks.
+	SumFollowsPut bool
 }
 
 // IsZero reports whether c holds no checksums.

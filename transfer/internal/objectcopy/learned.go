@@ -18,12 +18,14 @@ type Learned struct {
 	rejections       rejections
 	storedProperties storedProperties
 	rereads          rereadPolicy
+	sourceParts      sourcePartSizes
 	dirXattrs        xattr.DirLosses
 	partsReturned    checksum.Returned   // the checksums in the responses to the parts of all uploads
 	partMD5s         checksum.MD5Batcher // hashes the parts that were sent from memory without a checksum
 
 	readBackStopped, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
 
+	uncheckedParts atomic.Bool // a part of a replacement had no checksum in its request or its response
 	lostAccessTime atomic.Bool // a copy has been reported to lack its access time
 
 	unannouncedFailure atomic.Pointer[time.Time] // nil until a part without a checksum has failed

@@ -23,6 +23,8 @@ type partSender struct {
 	source   sourceReader
 	// needsMD5 makes a response without the part's MD5 an error; see multipart_sums.go.
 	needsMD5 bool
+	// needsProof makes a response without any checksum of the part the error errPartUnchecked.
+	needsProof bool
 }
 
 func (m *multipart) part(index int, requests request.Client) partSender {
@@ -181,7 +183,7 @@ func (s partSender) uploadFromMemory(ctx context.Context, content []byte, sums s
 // that one is computed as well. The caller must have paid for the bandwidth of the first attempt.
 func (s partSender) uploadWithSums(ctx context.Context, content []byte, sums store.Checksums) error {
 	return s.Requests.Retry(ctx, s.Requests.PayOnRetry(ctx, len(content), func() error {
-		part, err := s.uploadBytes(ctx, content, s.sumsToAnnounce(sums))
+		part, err := s.uploadBytes(ctx, content, s.withProtection(s.sumsToAnnounce(sums), content))
 		if err != nil {
 			return err
 		}
@@ -227,33 +229,32 @@ func (s partSender) read(ctx context.Context, content []byte, want checksum.Set)
 	return hash.Sums(), nil
 }
 
-// stream sends the part while reading it, without buffering all of it. If the destination requires
-// a checksum in advance, the part is read twice. That requirement may only be discovered when the
-// first request is rejected.
+// stream sends the part while reading it, without buffering all of it. If the part needs a checksum in
+// advance, it is read twice. That may only be discovered from the response to the first request.
 func (s partSender) stream(ctx context.Context) error {
-	announced := s.needsSumFirst()
-	err := s.streamWithSum(ctx, announced)
-	if !announced && store.ClassOf(err) == store.Permanent && s.needsSumFirst() {
-		err = s.streamWithSum(ctx, true)
+	if !s.announcesStreamed() {
+		bare := s
+		bare.needsProof = s.protectsPrevious()
+		err := s.Requests.Retry(ctx, func() error { return bare.streamAttempt(ctx, store.Checksums{}) })
+		required := store.ClassOf(err) == store.Permanent && s.needsSumFirst()
+		if !required && !errors.Is(err, errPartUnchecked) {
+			return err
+		}
 	}
-	return err
-}
-
-func (s partSender) streamWithSum(ctx context.Context, announced bool) error {
+	off, length := s.plan.span(s.index)
 	var known store.Checksums
-	if announced {
-		off, length := s.plan.span(s.index)
-		opts := store.OpenOptions{Offset: off, Length: length}
-		if s.source.pinned() {
-			opts.IfMatch = s.src.ETag
+	return s.Requests.Retry(ctx, func() (err error) {
+		if known.IsZero() {
+			known, err = s.source.hashInAdvance(ctx, off, length, s.Options.checkedSum())
 		}
-		sums, err := s.contents().SumRange(ctx, s.Requests.Source(), &s.src, opts)
-		if err != nil {
-			return sourceErr(err)
+		if err == nil {
+			err = s.streamAttempt(ctx, known)
 		}
-		known = store.Checksums{MD5: sums.MD5}
-	}
-	return s.Requests.Retry(ctx, func() error { return s.streamAttempt(ctx, known) })
+		if isRejectedSum(err) { // The first read may have been corrupt, or the file may have changed.
+			known = store.Checksums{}
+		}
+		return err
+	})
 }
 
 // streamAttempt makes one attempt to stream the part. The argument known holds the checksums to

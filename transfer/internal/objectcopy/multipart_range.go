@@ -122,6 +122,9 @@ func (m *partRange) prepareRange(ctx context.Context) error {
 	if err := m.source.loadPartSize(ctx); err != nil {
 		return err
 	}
+	if err := m.learnWhetherReplacing(ctx); err != nil {
+		return err
+	}
 	if fresh, err := m.planNew(); err == nil {
 		plan.sameParts = fresh.sameParts && fresh.part == plan.part
 	}

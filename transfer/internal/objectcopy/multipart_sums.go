@@ -15,7 +15,7 @@ import (
 func (s partSender) bufferedSums() checksum.Set {
 	want := choosePartSums(s.Options, s.src.Sums, &s.plan, summedBefore)
 	reproducesETag := s.plan.sameParts && !s.returned.CRC()
-	needsMD5 := s.sumKinds().PartsByMD5 || reproducesETag
+	needsMD5 := s.Options.sumKinds().PartsByMD5 || reproducesETag
 	if needsMD5 && !want.IsEmpty() {
 		want.MD5 = true
 	}
@@ -91,21 +91,13 @@ func sumMayHelp(err error) bool {
 	return !isTooLarge(err)
 }
 
-// sumKinds returns the checksums that the destination wants, or the zero value if it has no preference.
-func (s partSender) sumKinds() store.SumKinds {
-	if to, ok := s.uploader.(store.SumChooser); ok {
-		return to.WantSums()
-	}
-	return store.SumKinds{}
-}
-
 // prefersStream reports whether the part should be streamed even if there is memory for it. That
 // applies only to files, because a retry reads a streamed part again.
 func (s partSender) prefersStream() bool {
 	if !s.Options.Source.Abilities().HasCheapReads() || s.whole != nil {
 		return false
 	}
-	return s.Learned.partsReturned.MD5() && s.sumKinds().PartsByMD5 && s.mayOmitSum()
+	return s.Learned.partsReturned.MD5() && s.Options.sumKinds().PartsByMD5 && s.mayOmitSum()
 }
 
 // streamForLanes streams the part. If that fails or the response has no MD5, the part is sent from

@@ -45,13 +45,15 @@ func (m *multipart) needsWholeSum() bool {
 // mayOmitSum reports whether the job and the destination allow a part to be sent without a
 // checksum.
 func (s partSender) mayOmitSum() bool {
-	kinds := s.sumKinds()
+	kinds := s.Options.sumKinds()
 	switch {
 	case s.Options.Verify != "checksum", !kinds.MD5: // The response would not be checked by its MD5.
 		return false
 	case !kinds.ReplacesParts: // A corrupt part could not be sent again.
 		return false
 	case kinds.Announced: // The store requires the checksum in the request.
+		return false
+	case s.protectsPrevious():
 		return false
 	}
 	return !s.Learned.mustAnnounce(s.Node.Now())
@@ -63,7 +65,7 @@ func (s partSender) streamsAsSafely() bool {
 	switch {
 	case s.whole != nil: // The part would have to wait for its turn to be hashed.
 		return false
-	case s.needsSumFirst(): // The part would be read twice.
+	case s.announcesStreamed(): // The part would be read twice.
 		return false
 	case s.Options.Verify != "checksum":
 		return true
@@ -86,6 +88,11 @@ func (s partSender) checkResponse(part store.Part, sums store.Checksums) error {
 		s.progress.Add(-part.Size, 0)
 		return &store.Error{Op: "put", Key: s.key, Class: store.Permanent,
 			Err: fmt.Errorf("the response for part %d has no MD5", s.index+1)}
+	}
+	if s.needsProof && !known {
+		s.progress.Add(-part.Size, 0)
+		s.Learned.uncheckedParts.Store(true)
+		return errPartUnchecked
 	}
 	s.accept(s.index, part, sums, by)
 	return nil

@@ -54,8 +54,11 @@ func TestMayOmitSum(t *testing.T) {
 		{"parts are final", nil, dstWants(store.SumKinds{MD5: true}), false},
 		{"required", nil, dstWants(store.SumKinds{MD5: true, ReplacesParts: true, Announced: true}), false},
 		{"has just failed", nil, hasFailed, false},
-	}.check(t, nil, nil, func(m *multipart) any { return m.part(0, m.Requests).mayOmitSum() })
+		{"a replacement", hasOldCopy, allowed, false},
+	}.check(t, theDst.isMissing, nil, func(m *multipart) any { return m.part(0, m.Requests).mayOmitSum() })
 }
+
+func hasOldCopy(s *scene) { s.sides[theDst].missing = false }
 
 func TestStreamsAsSafely(t *testing.T) {
 	returned := func(sums store.Checksums) uploadFact {
@@ -68,7 +71,8 @@ func TestStreamsAsSafely(t *testing.T) {
 		{"by size", verifyBy("size"), nil, true},
 		{"hashed in order", verifyBy("size"), partsInOrder, false},
 		{"checksum required", verifyBy("size"), dstWants(store.SumKinds{Announced: true}), false},
-	}.check(t, nil, nil, func(m *multipart) any { return m.part(0, m.Requests).streamsAsSafely() })
+		{"replacement by a file", given(hasOldCopy, theSrc.isFile), returned(store.Checksums{CRC32C: "sum"}), false},
+	}.check(t, theDst.isMissing, nil, func(m *multipart) any { return m.part(0, m.Requests).streamsAsSafely() })
 }
 
 func TestCheckPartResponse(t *testing.T) {

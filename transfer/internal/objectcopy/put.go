@@ -2,6 +2,7 @@ package objectcopy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 
@@ -43,7 +44,12 @@ func (c *copier) putMarker(ctx context.Context) error {
 // putBuffered reads a small object into memory, so that a retry need not read it again. During an
 // outage it releases the buffer and starts over.
 func (c *copier) putBuffered(ctx context.Context) error {
-	work := func(requests request.Client) error { return c.with(requests).putBufferedOnce(ctx) }
+	return c.putFromMemory(ctx, (*copier).putBufferedOnce)
+}
+
+// putFromMemory calls put, which holds the content in memory, and calls it again after an outage.
+func (c *copier) putFromMemory(ctx context.Context, put func(*copier, context.Context) error) error {
+	work := func(requests request.Client) error { return put(c.with(requests), ctx) }
 	return c.Requests.RetryHoldingMemory(ctx, work, func(requests request.Client) (bool, error) {
 		if c.sent.Load() == 0 {
 			return true, nil
@@ -63,18 +69,10 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		content = buf
 	}
 	defer func() { c.releaseContent(content) }()
-	var sums store.Checksums
-	err := c.Requests.RetryRead(ctx, func() (err error) {
-		sums, err = c.source.readWhole(ctx, content)
-		return err
-	})
-	if err == nil {
-		err = c.meta.finishTags(ctx)
-	}
+	sums, opts, err := c.readForPut(ctx, content)
 	if err != nil {
 		return err
 	}
-	opts := c.meta.putOptions(c.meta.listingsComparable(), content)
 	if c.meta.isRecordedLink() {
 		return c.putAsLink(ctx, string(content), opts)
 	}
@@ -89,6 +87,21 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		runtime.Gosched()
 	}
 	return c.putBytes(ctx, content, sums, opts)
+}
+
+// readForPut fills content with the object, and returns its checksums and the options for its write.
+func (c *copier) readForPut(ctx context.Context, content []byte) (sums store.Checksums, opts store.PutOptions, err error) {
+	err = c.Requests.RetryRead(ctx, func() (err error) {
+		sums, err = c.source.readWhole(ctx, content)
+		return err
+	})
+	if err == nil {
+		err = c.meta.finishTags(ctx)
+	}
+	if err != nil {
+		return sums, opts, err
+	}
+	return sums, c.meta.putOptions(c.meta.listingsComparable(), content), nil
 }
 
 // releaseContent returns the content of a buffered object to the pool. Empty content has no buffer.
@@ -110,7 +123,11 @@ func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checks
 		c.progress.Restart()
 		opts.Condition, opts.Waiter = c.cond, c.waiter
 		size := int64(len(content))
-		dst, err := c.Requests.Destination().Put(ctx, c.key, store.Body{Bytes: content, Size: size, Sums: sums}, opts)
+		body := store.Body{Bytes: content, Size: size, Sums: sums}
+		if c.announcesPut() {
+			body.Sums = c.Options.withCheckedSum(sums, content)
+		}
+		dst, err := c.Requests.Destination().Put(ctx, c.key, body, opts)
 		c.countSent(len(content))
 		if err != nil {
 			return err
@@ -123,10 +140,53 @@ func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checks
 	}))
 }
 
-// putStream streams an object from the source to the destination in a single request.
+// putStream streams an object from the source to the destination in a single request; but see prefersMemory.
 func (c *copier) putStream(ctx context.Context) error {
+	if c.prefersMemory() {
+		if err := c.putFromMemory(ctx, (*copier).putFromPartBuffer); !errors.Is(err, errNoBuffer) {
+			return err
+		}
+	}
 	c.res.How = "stream"
 	return c.Requests.Retry(ctx, func() error { return c.streamOnce(ctx) })
+}
+
+// openStream opens the body of a streamed write, and returns the checksums to send with it. If guardsLast is
+// set, the body runs the copy's guard before its last bytes.
+func (c *copier) openStream(ctx context.Context, guardsLast bool) (*sourceBody, putAnnouncement, error) {
+	announced, err := c.prepareAnnouncement(ctx)
+	if err != nil {
+		return nil, announced, err
+	}
+	want := func(now *store.Object) checksum.Set {
+		c.source.mergeResponse(now)
+		sums := c.source.addConfirmSum(c.Options.addRecordedSum(chooseSums(c.Options, c.src.Sums, summedAfter)))
+		return sums.Union(announced.want)
+	}
+	var etag *checksum.ETagMatcher
+	b, err := c.source.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
+		if err := c.source.confirmWhole(ctx, sums, sums, etag); err != nil {
+			return err
+		}
+		if err := announced.check(c.key, sums); err != nil || !guardsLast {
+			return err
+		}
+		return c.checkGuard(ctx)
+	})
+	if err != nil {
+		return nil, announced, err
+	}
+	etag = c.source.newETagMatcher()
+	b.etag = etag
+	if announced.fromSource {
+		announced.sums = c.sourceSumToAnnounce()
+	}
+	if announced.fromSource && announced.sums.IsZero() {
+		_ = b.Finish() // Nothing has been read.
+		c.source.sumIsUnusable = true
+		return c.openStream(ctx, guardsLast)
+	}
+	return b, announced, nil
 }
 
 func (c *copier) streamOnce(ctx context.Context) error {
@@ -134,19 +194,7 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	guardsFirst := c.Options.Destination.Abilities().Conditional
 	c.attempts.Add(1)
 	c.progress.Restart()
-	want := func(now *store.Object) checksum.Set {
-		c.source.mergeResponse(now)
-		return c.source.addConfirmSum(c.Options.addRecordedSum(chooseSums(c.Options, c.src.Sums, summedAfter)))
-	}
-	b, err := c.source.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
-		if err := c.source.confirm(ctx, sums, readPiece{0, c.src.Size, sums}); err != nil {
-			return err
-		}
-		if guardsFirst {
-			return nil
-		}
-		return c.checkGuard(ctx)
-	})
+	b, announced, err := c.openStream(ctx, !guardsFirst)
 	if err != nil {
 		return err
 	}
@@ -161,7 +209,11 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	}
 	opts := c.meta.putOptions(c.meta.listingsComparable(), nil)
 	opts.Condition = c.cond
-	dst, err := c.Requests.Destination().Put(b.ctx, c.key, store.Body{Reader: b, Size: c.src.Size}, opts)
+	body := store.Body{Reader: b, Size: c.src.Size, Sums: announced.sums}
+	dst, err := c.Requests.Destination().Put(b.ctx, c.key, body, opts)
+	if announced.fromSource && isRejectedSum(err) { // The source's ETag may only look like an MD5.
+		c.source.sumIsUnusable = true
+	}
 	if b.complete {
 		c.res.Sums = b.sums
 	}

@@ -48,6 +48,8 @@ type sourceState struct {
 	partSize  int64           // the part size that the source reported, in bytes; see loadPartSize
 	attrs     store.FileAttrs // the file's attributes, if fill got them from ReadSmall
 	features  seenFeatures
+
+	sumIsUnusable bool // the checksum that the source reports cannot be announced to the destination
 }
 
 // sourceChanges describes how the source has changed during the earlier rounds of a copy. The zero
@@ -255,7 +257,11 @@ func (s sourceReader) readWhole(ctx context.Context, content []byte) (store.Chec
 	if checksum.SetOf(read).IsEmpty() && !s.ctime.IsZero() {
 		read = checksum.Sum(checksum.Set{CRC64NVME: true}, content)
 	}
-	return sums, s.confirm(ctx, sums, readPiece{0, int64(len(content)), read})
+	etag := s.newETagMatcher()
+	if etag != nil {
+		etag.Add(content)
+	}
+	return sums, s.confirmWhole(ctx, sums, read, etag)
 }
 
 // fill reads the version being copied into content. The result unchanged is true if the source has

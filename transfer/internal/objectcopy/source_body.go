@@ -31,6 +31,7 @@ type sourceBody struct {
 	buf       []byte
 	unread    []byte // the bytes that have been read and hashed, but not yet returned
 	hash      *checksum.Hasher
+	etag      *checksum.ETagMatcher                        // receives the content too; may be nil
 	beforeEnd func(context.Context, store.Checksums) error // called before the last bytes are returned
 	err       error
 
@@ -129,6 +130,9 @@ func (b *sourceBody) fill(buf []byte) error {
 		return b.from.explainReadError(b.ctx, err)
 	}
 	b.hash.Add(piece)
+	if b.etag != nil {
+		b.etag.Add(piece)
+	}
 	b.left -= int64(n)
 	if b.left == 0 && b.beforeEnd != nil {
 		if err := b.beforeEnd(b.ctx, b.hash.Sums()); err != nil {

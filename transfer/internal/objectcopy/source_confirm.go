@@ -112,14 +112,13 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 		return nil
 	}
 	s.res.ETagMismatch = "" // an earlier attempt may have read other data
-	policy := &s.Learned.rereads
 	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
-		policy.useful.Store(true)
+		s.Learned.rereads.useful.Store(true)
 	}
 	if !s.multipartETagRaisesDoubt() {
 		return nil
 	}
-	reread := policy.allows()
+	reread := s.rereadsMismatch()
 	if reread {
 		err := s.inParallel(ctx, len(parts), func(ctx context.Context, requests request.Client, i int) error {
 			return s.with(requests).compareWithSecondRead(ctx, &parts[i])
@@ -127,12 +126,23 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 		if err != nil {
 			return err
 		}
-		policy.futile.Add(1)
+	}
+	s.acceptMismatch(reread)
+	return nil
+}
+
+// rereadsMismatch reports whether data that does not match a multipart ETag is read again. It always is
+// if a previous copy is at stake.
+func (s sourceReader) rereadsMismatch() bool { return s.replaces() || s.Learned.rereads.allows() }
+
+// acceptMismatch records that the data is copied although it does not match the multipart ETag.
+func (s sourceReader) acceptMismatch(reread bool) {
+	if reread {
+		s.Learned.rereads.futile.Add(1)
 	}
 	s.res.ETagMismatch = record.ETagMismatchReason(reread)
 	s.Node.Log.Warn("the data does not match the source's multipart ETag; the object has other part sizes "+
 		"or a nonstandard ETag, or is corrupt", "job", s.Options.JobID, "key", s.key, "read_twice", reread)
-	return nil
 }
 
 // compareWithSecondRead reads a piece again, and returns an error of class Mismatch if it differs.
@@ -145,6 +155,11 @@ func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiec
 	if err != nil {
 		return err
 	}
+	return s.compareReads(first, second)
+}
+
+// compareReads returns an error of class Mismatch if the checksums of a second read of a piece differ.
+func (s sourceReader) compareReads(first *readPiece, second store.Checksums) error {
 	if equal, known, by := second.Match(first.sums); known && !equal {
 		s.Learned.rereads.useful.Store(true)
 		what := fmt.Sprintf("the data read from offset %d to %d", first.off, first.off+first.length)

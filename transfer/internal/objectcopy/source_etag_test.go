@@ -3,12 +3,14 @@ package objectcopy
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -102,5 +104,95 @@ func TestRereadsStopOnlyIfTheyWereNeverUseful(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// oneRequestBench copies objects of the corruptingSource in one request.
+func oneRequestBench(t *testing.T, src store.Source, dst store.Destination, buffered bool) *copyBench {
+	b := newCopyBench(t, src, dst)
+	b.node.Tuning.MultipartMin = 2000
+	if buffered {
+		b.node.Tuning.BufferedMax = 1999
+	}
+	return b
+}
+
+func TestCorruptReadOfASmallMultipartObject(t *testing.T) {
+	once := func(read int32) byte { return byte(1 / read) }
+	always := func(read int32) byte { return byte(read) }
+	for _, buffered := range []bool{false, true} {
+		for _, part := range []int{350, 1050} {
+			for _, dst := range []testStore{memstore.New(), memstore.NewDisk()} {
+				src := newCorruptingSource(t, part, always)
+				res := oneRequestBench(t, src, dst, buffered).copy(t.Context(), src.Listed("k"), nil)
+				if store.ClassOf(res.Err) != store.Mismatch || len(dst.Mem().Objects) > 0 {
+					t.Errorf("buffered %t, parts of %d bytes: copy = %v, %v; want a mismatch and no object", buffered, part, res.Outcome, res.Err)
+				}
+
+				src = newCorruptingSource(t, part, once)
+				b := oneRequestBench(t, src, dst, buffered)
+				res = b.copy(t.Context(), src.Listed("k"), nil)
+				b.copied(res, src.Store, dst.Mem(), "k")
+				if res.SourceChecked != "etag" || res.ETagMismatch != "" {
+					t.Errorf("buffered %t, parts of %d bytes: source checked by %q (%s), want etag", buffered, part, res.SourceChecked, res.ETagMismatch)
+				}
+			}
+		}
+	}
+}
+
+// partReporter reports the size of the first part of its objects.
+type partReporter struct {
+	*corruptingSource
+	part  int64
+	asked int
+}
+
+func (s *partReporter) FirstPartSize(context.Context, string, string) (int64, error) {
+	s.asked++
+	return s.part, nil
+}
+
+func TestRequestsToCheckASmallMultipartObject(t *testing.T) {
+	src, dst := &partReporter{corruptingSource: newCorruptingSource(t, 350, func(int32) byte { return 0 })}, memstore.New()
+	b := oneRequestBench(t, src, dst, false)
+	for i, step := range []struct {
+		part, reported int64
+		want           string // reads, requests for the part size, the check, and whether a mismatch is recorded
+	}{
+		{350, 350, `1 0 "etag" false`}, // a likely size
+		{400, 400, `2 1 "etag" false`}, // an unlikely one
+		{400, 400, `1 0 "etag" false`}, // which has been learned
+		{525, 525, `1 0 "etag" false`},
+		{410, 0, `2 1 "" true`},
+	} {
+		clear(dst.Objects)
+		uploadInParts(t, memstore.Multipart{Store: src.Store}, "k", content(1050, uint64(i)), int(step.part))
+		src.part, src.asked = step.reported, 0
+		res := b.copy(t.Context(), src.Listed("k"), nil)
+		b.copied(res, src.Store, dst, "k")
+		got := fmt.Sprintf("%d %d %q %t", src.reads.Swap(0), src.asked, res.SourceChecked, res.ETagMismatch != "")
+		if got != step.want {
+			t.Errorf("copy %d, in parts of %d bytes, gives %s, want %s", i+1, step.part, got, step.want)
+		}
+	}
+}
+
+func TestOnlyFirstCopiesStopRereading(t *testing.T) {
+	for _, threshold := range []int64{1000, 2000} {
+		src, dst := newCorruptingSource(t, 79, func(read int32) byte { return byte(read) }), memstore.New()
+		b := newCopyBench(t, src, memstore.Multipart{Store: dst})
+		b.node.Tuning.MultipartMin = threshold
+		b.learned.rereads.futile.Store(maxFutileRereads)
+		res := b.copy(t.Context(), src.Listed("k"), nil)
+		if reads := src.reads.Load(); reads != 1 || res.SourceChecked != "" || res.ETagMismatch == "" {
+			t.Errorf("threshold %d: a first copy took %d reads and is checked by %q; want 1 read and a recorded mismatch", threshold, reads, res.SourceChecked)
+		}
+		dst.Set("k", []byte("old"))
+		b.node.Tuning.PartPatience = time.Minute
+		res = b.copy(t.Context(), src.Listed("k"), new(dst.Listed("k")))
+		if store.ClassOf(res.Err) != store.Mismatch || string(dst.Data("k")) != "old" {
+			t.Errorf("threshold %d: a replacement = %v, %v; want a mismatch that keeps the previous copy", threshold, res.Outcome, res.Err)
+		}
 	}
 }

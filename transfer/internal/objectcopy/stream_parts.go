@@ -168,7 +168,7 @@ func (p *partStream) send(ctx context.Context, index int, content []byte) error 
 	if size > s.Requests.MaxBurst() {
 		p.paced <- struct{}{}
 		defer func() { <-p.paced }()
-		sums := checksum.Sum(want, content)
+		sums := s.withProtection(checksum.Sum(want, content), content)
 		return s.Requests.Retry(ctx, func() error { return s.streamRange(ctx, offset, size, sums) })
 	}
 	end, err := s.Requests.PayBurst(ctx, size)

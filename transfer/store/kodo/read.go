@@ -216,7 +216,7 @@ func (s *Store) restoring(ctx context.Context, key string) (bool, error) {
 }
 
 // WantSums implements store.SumChooser.
-func (s *Store) WantSums() store.SumKinds { return store.SumKinds{QETag: true} }
+func (s *Store) WantSums() store.SumKinds { return store.SumKinds{QETag: true, SumFollowsPut: true} }
 
 // sumsOf parses an object's hash (https://github.com/qiniu/qetag) and its hexadecimal MD5. Either
 // may be empty.
