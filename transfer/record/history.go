@@ -75,4 +75,5 @@ type Lock struct {
 	Mode      string    `json:"mode,omitempty"` // GOVERNANCE or COMPLIANCE; "" without retention
 	Until     time.Time `json:"until,omitzero"`
 	LegalHold bool      `json:"legal_hold,omitempty"`
+	EventHold bool      `json:"event_hold,omitempty"`
 }

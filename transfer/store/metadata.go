@@ -123,7 +123,22 @@ type MetadataAdapter interface {
 }
 
 // Details selects the object properties that take an extra request each to read.
-type Details struct{ Tags, Access bool }
+type Details struct {
+	Tags, Access bool
+	// Annotations asks an Annotator for a loss of the kind LossAnnotation if the object has any. The error
+	// matches errors.ErrUnsupported if the server has no annotations.
+	Annotations bool
+}
+
+// LossAnnotation is the Loss.What of an object's annotations, which are never copied by Brigade itself.
+const LossAnnotation = "annotation"
+
+// Annotator is a TagACLReader whose objects may have annotations: named documents that are attached
+// to an object, and that neither a listing nor a Stat shows.
+type Annotator interface {
+	// MayHaveAnnotations reports false if the server is known to have none. It sends no request.
+	MayHaveAnnotations() bool
+}
 
 // TagACLReader is a Source that can read objects' tags or ACLs.
 type TagACLReader interface {

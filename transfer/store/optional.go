@@ -201,7 +201,7 @@ func ProbePrefix(nonce, folder string) string {
 
 // Features is a set of properties of a source that Brigade detects but does not copy. Nodes send
 // it to each other as a number, so the values must not change.
-type Features uint8
+type Features uint16
 
 // The individual features. For a bucket, each means that its objects may have that property.
 const (
@@ -213,10 +213,16 @@ const (
 	FeatureXattrs                          // the file has extended attributes
 	FeatureTags                            // the object has tags
 	FeatureUploadTime                      // the objects have upload times that matter; set only for a whole job
+	// FeatureEventHold locks an object until the hold is released, and for some time after that. It is set
+	// only by Stat and Open. Older nodes and sorted listings keep just the eight features above.
+	FeatureEventHold
 )
 
 // featureNames holds the names that reports use, in the order of the bits.
-var featureNames = [...]string{"older versions", "retention", "legal hold", "website redirect", "hard link", "xattrs", "tag", "upload time"}
+var featureNames = [...]string{
+	"older versions", "retention", "legal hold", "website redirect", "hard link", "xattrs", "tag", "upload time",
+	"event hold",
+}
 
 // All yields each feature in the set with its name.
 func (f Features) All() iter.Seq2[Features, string] {

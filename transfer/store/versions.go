@@ -161,6 +161,8 @@ type VersionLock struct {
 	Mode      string    // LockGovernance or LockCompliance; "" if the version has no retention
 	Until     time.Time // the end of the retention, which may be in the past; zero if Mode is ""
 	LegalHold bool
+	// EventHold is set if the retention cannot end before the hold is released. It is read, but never set.
+	EventHold bool
 }
 
 // VersionLocker is a VersionSource with Object Lock. All of its requests may be repeated.

@@ -114,6 +114,13 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 			return nil, err
 		}
 	}
+	if want.Annotations {
+		annotations, err := s.annotationLosses(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		lost = append(lost, annotations...)
+	}
 	if !want.Access {
 		return lost, nil
 	}
@@ -343,6 +350,7 @@ var featureHeaders = wire.FeatureHeaders{
 	VersionID:   "X-Amz-Version-Id",
 	RetainUntil: "X-Amz-Object-Lock-Retain-Until-Date",
 	LegalHold:   "X-Amz-Object-Lock-Legal-Hold",
+	EventHold:   "X-Amz-Object-Lock-Event-Hold",
 	Redirect:    "X-Amz-Website-Redirect-Location",
 	TagCount:    "X-Amz-Tagging-Count",
 }

@@ -59,10 +59,14 @@ func (s *Store) isPublicCloud() bool {
 // https://github.com/minio/minio). SeaweedFS 4.18 appends eight random digits.
 const minioIDLength, seaweedIDLength = 16, 24
 
+// softwareAmazon is the Server header of Amazon S3.
+const softwareAmazon = "AmazonS3"
+
 // softwareOf returns the software that has sent a response, or "" if it is unknown.
 func softwareOf(h http.Header) string {
 	for _, name := range []string{
-		store.SoftwareMinIO, store.SoftwareSeaweedFS, "Ceph", "VERSITYGW", "AmazonS3", "AliyunOSS", "tencent-cos", "Storj",
+		store.SoftwareMinIO, store.SoftwareSeaweedFS, "Ceph", "VERSITYGW", softwareAmazon, "AliyunOSS", "tencent-cos",
+		"Storj",
 	} {
 		if strings.HasPrefix(h.Get("Server"), name) {
 			return name

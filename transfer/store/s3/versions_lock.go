@@ -73,6 +73,8 @@ type lockDocument struct {
 	Mode    string `xml:"Mode"`
 	Until   string `xml:"RetainUntilDate"`
 	Status  string `xml:"Status"`
+	// EventHold is the status of the retention's event hold.
+	EventHold string `xml:"EventHold"`
 }
 
 // readLockPart reads one lock subresource of a version. The name of the root element must contain
@@ -107,10 +109,15 @@ func (s *Store) ReadLock(ctx context.Context, key, id string) (store.VersionLock
 	if err != nil {
 		return store.VersionLock{}, err
 	}
+	eventHold := wire.IsEventHold(retention.EventHold)
+	if eventHold && retention.Until == "" { // The release of the hold determines the date.
+		retention.Mode = ""
+	}
 	lock, err := parseLock(retention.Mode, retention.Until, hold.Status)
 	if err != nil {
 		return lock, wire.Permanent("get lock", key, err)
 	}
+	lock.EventHold = eventHold
 	return lock, nil
 }
 

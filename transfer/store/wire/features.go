@@ -14,7 +14,7 @@ import (
 
 // FeatureHeaders names, in canonical form, the response headers that reveal an object's
 // store.Features. A name is empty if the vendor has no such header.
-type FeatureHeaders struct{ VersionID, RetainUntil, LegalHold, Redirect, TagCount string }
+type FeatureHeaders struct{ VersionID, RetainUntil, LegalHold, EventHold, Redirect, TagCount string }
 
 // Read returns the features that the headers of a GET or HEAD response reveal.
 func (f FeatureHeaders) Read(h http.Header) store.Features {
@@ -24,9 +24,14 @@ func (f FeatureHeaders) Read(h http.Header) store.Features {
 	return store.FeatureVersions.If(version != "" && version != "null") |
 		store.FeatureRetention.If(IsRetained(get(f.RetainUntil))) |
 		store.FeatureLegalHold.If(strings.EqualFold(hold, "on") || strings.EqualFold(hold, "true")) |
+		store.FeatureEventHold.If(IsEventHold(get(f.EventHold))) |
 		store.FeatureRedirect.If(get(f.Redirect) != "") |
 		store.FeatureTags.If(tags != "" && tags != "0")
 }
+
+// IsEventHold reports whether the status of an event hold, which may be "", shows one in force. An unknown
+// status counts as such.
+func IsEventHold(status string) bool { return status != "" && !strings.EqualFold(status, "off") }
 
 // IsRetained reports whether a retain-until date is set and has not passed. A date in an unknown
 // format counts as set.
