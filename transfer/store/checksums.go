@@ -49,6 +49,8 @@ type SumKinds struct {
 	// ReplacesParts is set if a part can be sent again, so that it is enough to compare its MD5 after
 	// the part has been stored.
 	ReplacesParts bool
+	// RejectsMD5 is set once the store is known to accept no MD5 in a request, as in FIPS mode.
+	RejectsMD5 bool
 	// SumFollowsPut is set if Put itself sends a checksum after the content, which the server checks.
 	SumFollowsPut bool
 }

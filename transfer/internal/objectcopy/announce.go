@@ -39,23 +39,33 @@ func (o *Options) sumKinds() store.SumKinds {
 }
 
 // checkedSum selects a checksum that the destination checks in a request. Most stores only report their
-// CRCs, and an S3 server may ignore one, but all of them check an MD5.
+// CRCs, and an S3 server may ignore one, but nearly all check an MD5.
 func (o *Options) checkedSum() checksum.Set {
-	if o.sumKinds().CRC32C {
+	switch kinds := o.sumKinds(); {
+	case kinds.CRC32C:
 		return checksum.Set{CRC32C: true}
+	case kinds.RejectsMD5:
+		return checksum.Set{CRC64NVME: true}
 	}
 	return checksum.Set{MD5: true}
 }
 
-// hasCheckedSum reports whether sums has a checksum that the destination checks in a request.
-func (o *Options) hasCheckedSum(sums *store.Checksums) bool {
-	return sums.MD5 != "" || sums.CRC32C != "" && o.checkedSum().CRC32C
+// checkedOf returns one checksum of sums that the destination checks, or the zero value. A streamed body gets no
+// second one, because a server's rejection of that would consume the body.
+func (o *Options) checkedOf(sums store.Checksums) store.Checksums {
+	switch checked := o.checkedSum(); {
+	case checked.CRC64NVME:
+		return store.Checksums{CRC64NVME: sums.CRC64NVME}
+	case checked.CRC32C && sums.CRC32C != "":
+		return store.Checksums{CRC32C: sums.CRC32C}
+	}
+	return store.Checksums{MD5: sums.MD5}
 }
 
 // withCheckedSum returns the checksums of content with one that the destination checks. The result is
 // only for the request, so that the source is held to the same checksums as in a first copy.
 func (o *Options) withCheckedSum(sums store.Checksums, content []byte) store.Checksums {
-	if len(content) == 0 || o.hasCheckedSum(&sums) {
+	if len(content) == 0 || !o.checkedOf(sums).IsZero() {
 		return sums
 	}
 	return sums.Merge(checksum.Sum(o.checkedSum(), content))
@@ -64,19 +74,17 @@ func (o *Options) withCheckedSum(sums store.Checksums, content []byte) store.Che
 // mayAnnounceSourceSum reports whether the checksum that the source reports may be the one to announce,
 // which saves a read.
 func (c *copier) mayAnnounceSourceSum() bool {
-	return !c.source.sumIsUnusable && c.Options.hasCheckedSum(&c.src.Sums)
+	return !c.source.sumIsUnusable && !c.Options.checkedOf(c.src.Sums).IsZero()
 }
 
 // sourceSumToAnnounce returns the source's own checksum after the response to a read has been merged. It
 // is zero if that response has not confirmed a listed MD5.
 func (c *copier) sourceSumToAnnounce() store.Checksums {
-	switch sums := &c.src.Sums; {
-	case sums.CRC32C != "" && c.Options.checkedSum().CRC32C:
-		return store.Checksums{CRC32C: sums.CRC32C}
-	case !sums.Provisional:
-		return store.Checksums{MD5: sums.MD5}
+	sums := c.src.Sums
+	if sums.Provisional {
+		sums.MD5 = ""
 	}
-	return store.Checksums{}
+	return c.Options.checkedOf(sums)
 }
 
 // prefersMemory reports whether an object that would be streamed is better held in memory, because it

@@ -215,3 +215,23 @@ func TestSharedPartsOfAReplacementAreAnnounced(t *testing.T) {
 		}
 	}
 }
+
+func TestAnnouncedSumIsOneThatTheDestinationChecks(t *testing.T) {
+	all, md5 := store.Checksums{MD5: "md5", CRC32C: "crc32c", CRC64NVME: "nvme", CRC64ECMA: "ecma"}, store.Checksums{MD5: "md5"}
+	for _, row := range []struct {
+		kinds      store.SumKinds
+		sums, want store.Checksums
+	}{
+		{store.SumKinds{MD5: true, CRC64NVME: true}, all, md5},
+		{store.SumKinds{CRC64ECMA: true}, all, md5},
+		{store.SumKinds{CRC32C: true}, all, store.Checksums{CRC32C: "crc32c"}},
+		{store.SumKinds{CRC32C: true}, md5, md5},
+		{store.SumKinds{CRC64NVME: true, RejectsMD5: true}, all, store.Checksums{CRC64NVME: "nvme"}},
+		{store.SumKinds{CRC64NVME: true, RejectsMD5: true}, md5, store.Checksums{}},
+	} {
+		b := newCopyBench(t, memstore.New(), newCheckingStore(row.kinds))
+		if got := b.job.checkedOf(row.sums); got != row.want {
+			t.Errorf("%+v: checkedOf(%v) = %v, want %v", row.kinds, row.sums.Hex(), got.Hex(), row.want.Hex())
+		}
+	}
+}

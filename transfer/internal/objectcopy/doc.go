@@ -76,6 +76,13 @@
 // A growing file is hashed before its length is taken, and the copy must have the same hash. A log file
 // passes this check, and a database file that is modified in place fails it.
 //
+// A replacement also announces a checksum, so that the server rejects corrupt content instead of committing
+// it (announce.go). A streamed object uses its source's checksum if it can. Otherwise a file is read twice,
+// and a download is held in the memory for parts or, failing that, repeated. Only a part that is streamed
+// from a bucket may go without, if its response is known to have a checksum to compare before the completion.
+//
+// An object that is read in one request is checked against a multipart ETag too (source_etag.go).
+//
 // After the write, only corruption at the destination can still be discovered. verifier.discardDamaged
 // deletes such a copy, because a later pass copies a missing key but might mistake a corrupt object of the
 // right size for a good one. If the source has been deleted in the meantime, the copy is kept and the key
@@ -136,7 +143,8 @@
 // another, so each would be hashed alone. Once an S3 upload has returned a correct MD5, its parts are sent
 // without a checksum, unless the source has a CRC64NVME, and the first response that needs an MD5 makes
 // checksum.MD5Batcher hash all parts in flight together. In both cases a part that differs is sent again
-// before the upload is completed. It gets only one attempt without a checksum; see multipart_sums.go.
+// before the upload is completed. It gets only one attempt without a checksum; see multipart_sums.go. Neither
+// case applies to a replacement.
 //
 // The whole-object MD5s of several objects are computed in lockstep, with one lane for each. A hash waits
 // for the others only in proportion to the time that it spends waiting for its own data, so a slow object

@@ -209,7 +209,7 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	}
 	opts := c.meta.putOptions(c.meta.listingsComparable(), nil)
 	opts.Condition = c.cond
-	body := store.Body{Reader: b, Size: c.src.Size, Sums: announced.sums}
+	body := store.Body{Reader: b, Size: c.src.Size, Sums: c.Options.checkedOf(announced.sums)}
 	dst, err := c.Requests.Destination().Put(b.ctx, c.key, body, opts)
 	if announced.fromSource && isRejectedSum(err) { // The source's ETag may only look like an MD5.
 		c.source.sumIsUnusable = true

@@ -24,7 +24,6 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	if err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
-	body.Sums = s.sumsForPut(body)
 	query := stampRequest(header, s.stampOf(ctx, &opts))
 	r := request{op: op, method: http.MethodPut, key: key, query: query, header: header}
 	resp, err := s.sendBody(ctx, r, body, opts.Condition)

@@ -53,20 +53,12 @@ func (s *Store) WantSums() store.SumKinds {
 	return store.SumKinds{
 		MD5: wantsMD5, CRC64NVME: crc64 != headerRejected, Announced: s.sums.announced.Load(),
 		PartsByMD5: crc64 == headerRejected || crc64Parts == headerRejected || opaque && crc64Parts != headerAccepted, ReplacesParts: true,
+		RejectsMD5: s.sums.md5.Load() == headerRejected,
 	}
 }
 
 // HasOpaqueETags reports whether the bucket's ETags are known not to be MD5s, as with KMS.
 func (s *Store) HasOpaqueETags() bool { return s.sums.etagOpaque.Load() }
-
-// sumsForPut returns the checksums to send with a whole object. A streamed one gets only its MD5 if
-// possible. Nearly every server checks that, and a trial of other headers would consume the body.
-func (s *Store) sumsForPut(body store.Body) store.Checksums {
-	if body.Bytes != nil || body.Sums.MD5 == "" || s.sums.md5.Load() == headerRejected {
-		return body.Sums
-	}
-	return store.Checksums{MD5: body.Sums.MD5}
-}
 
 // setSums adds the headers for the known checksums that the current form of w has.
 func (s *Store) setSums(w *write, h http.Header, body store.Body) {
