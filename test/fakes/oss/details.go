@@ -165,6 +165,8 @@ func (c *call) restore() *fault {
 	switch {
 	case doc.Days < 1 || doc.Days > 365 || doc.Tier != "" && o.Class == "Archive":
 		return malformed("restore of " + o.Class)
+	case doc.Days > 7 && o.Class == "Archive":
+		return &fault{400, "InvalidArgument", "Invalid days", "0016-00000708", ""}
 	case asked && !ready:
 		return &fault{409, "RestoreAlreadyInProgress", "The restore operation is in progress.", "0016-00000704", ""}
 	}

@@ -3,8 +3,13 @@
 package oss
 
 import (
+	"bytes"
+	"io"
 	"maps"
+	"net/http"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -120,5 +125,34 @@ func TestListedClasses(t *testing.T) {
 	want := store.StorageClass{Name: "DeepColdArchive", Tier: store.TierDeepArchive}
 	if err != nil || len(page) != 1 || page[0].Class != want || !page[0].Archived {
 		t.Errorf("Next() = %+v, %v, want 1 archived object of class %+v", page, err, want)
+	}
+}
+
+func TestRestoreSuitsTheClass(t *testing.T) {
+	server, at := newPlace(t)
+	b, s := vendorOf(t, at), openWith(t, at.config("", store.RoleSource))
+	var sent atomic.Value
+	server.OnRequest(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Query().Has("restore") {
+			body, _ := io.ReadAll(r.Body)
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			sent.Store(strings.Join(strings.Fields(regexp.MustCompile("<.*?>").ReplaceAllString(string(body), " ")), " "))
+		}
+		return false
+	})
+	for _, c := range []struct {
+		class       string
+		days        int
+		speed, want string
+	}{
+		{"Archive", 3, "Bulk", "3"}, {"Archive", 8, "", "7"}, {"ColdArchive", 14, "Bulk", "14 Bulk"},
+		{"DeepColdArchive", 14, "Bulk", "14 Standard"}, {"DeepColdArchive", 1, "Expedited", "1 Expedited"},
+	} {
+		if err := b.PutObject("key", strings.NewReader("x"), vendor.ObjectStorageClass(vendor.StorageClassType(c.class))); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Restore(t.Context(), "key", c.days, c.speed); err != nil || sent.Load() != c.want {
+			t.Errorf("%+v: Restore() = %v after a request for %q", c, err, sent.Load())
+		}
 	}
 }
