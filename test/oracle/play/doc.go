@@ -9,7 +9,7 @@
 // own model of filters and shares no code with the program.
 //
 //   - Odd seeds: Stores reject, lose or corrupt objects, and truncate listings. Runs are killed,
-//     restarted and retried.
+//     restarted and retried. Uploads over existing objects are corrupted, and must not harm them.
 //   - Even seeds: Options change between passes and after an interrupted import. Directories are
 //     renamed, files and directories replace each other, and old files are moved in. Dry runs
 //     precede real runs.

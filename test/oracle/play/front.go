@@ -36,6 +36,8 @@ type trouble struct {
 	// request.
 	answer func(method string) (status int, code string)
 	after  func() // called after a successful write
+	// change modifies a request on its way to the server.
+	change func(*http.Request)
 }
 
 func newFront(inner http.Handler) *front {
@@ -168,6 +170,9 @@ func (t *trouble) serve(inner http.Handler, w http.ResponseWriter, r *http.Reque
 			fmt.Fprintf(w, "<Error><Code>%s</Code><Message>as the sequence wants it</Message></Error>", code)
 			return
 		}
+	}
+	if t.change != nil {
+		t.change(r)
 	}
 	if t.after == nil || r.Method != http.MethodPut {
 		inner.ServeHTTP(w, r)

@@ -24,6 +24,7 @@ const (
 	Refuse   Deed = "refuse"    // the destination rejects every write of the object
 	FailOnce Deed = "fail-once" // the first write of the object fails
 	Alter    Deed = "alter"     // the destination corrupts the object right after the write
+	Scramble Deed = "scramble"  // every upload of the object is corrupted on the way
 	// an older version of the same size replaces the object right after the write
 	Revert  Deed = "revert"
 	Lose    Deed = "lose"    // the destination loses the object right after the write
@@ -137,6 +138,7 @@ var phrases = map[Deed]string{
 	Stale:    "destination holds an older %q of the same size",
 	Refuse:   "next run: the destination rejects %q",
 	FailOnce: "next run: the first write of %q fails",
+	Scramble: "next run: every upload of %q is corrupted on the way",
 	Alter:    "next run: the destination corrupts %q after the write",
 	Revert:   "next run: another client replaces %q at the destination with an older version",
 	Lose:     "next run: the destination loses %q",

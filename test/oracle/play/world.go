@@ -320,6 +320,8 @@ func (w *world) trouble(s Step) *trouble {
 		return &trouble{answer: at("GET", 404, "NoSuchKey", -1)}
 	case Alter:
 		return &trouble{after: func() { must(w.dst.(*bucket).alter(s.Key, altered)) }}
+	case Scramble:
+		return &trouble{change: scramble}
 	case Revert:
 		return &trouble{after: func() { must(w.stale(s.Key)) }}
 	case Return:
