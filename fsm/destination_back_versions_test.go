@@ -39,3 +39,13 @@ func TestSwitchedAt(t *testing.T) {
 		}
 	}
 }
+
+func TestSwitchedAtFindsTheLatestWaveThatAddedAKey(t *testing.T) {
+	a, b, c := []byte("a/"), []byte("b/"), []byte("c/")
+	v := SwitchVersions{Protected: 1, Only: Paths{a, b, c}, Waves: []Wave{{At: 2, Only: Paths{a}}, {At: 3, Only: Paths{a, b}}}}
+	for key, want := range map[string]int64{"a/k": 1, "b/k": 2, "c/k": 3, "d/k": 0} {
+		if got := v.SwitchedAt(key); got != want {
+			t.Errorf("SwitchedAt(%q) = %d, want %d", key, got, want)
+		}
+	}
+}

@@ -63,6 +63,9 @@ var (
 	streamsToDisk       = hunter{"transfer", "TestStreamToDisk", "TEST_SEED=%d", moveTables.finding, 1}
 	journalRestarts     = hunter{"transfer", "TestJournalKnows", "TEST_SEED=%d", moveTables.finding, 1}
 	interruptedSwitches = hunter{"internal/job/switchover", "TestInterrupted", "TEST_SEED=%d", moveTables.finding, 1}
+	// So are these.
+	copyTables  = hunter{"transfer/internal/objectcopy", ".", "TEST_SEED=%d", moveTables.finding, 1}
+	switchWaves = hunter{"fsm", "TestSwitchedAt", "TEST_SEED=%d", moveTables.finding, 1}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )

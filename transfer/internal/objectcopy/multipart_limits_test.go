@@ -211,3 +211,18 @@ func TestPartsOfAStream(t *testing.T) {
 		}
 	}
 }
+
+func TestStatedLimitMustExplainTheRejection(t *testing.T) {
+	const planned, declared = 15, 10000
+	for stated, want := range map[int]int{0: declared, 1: 1, planned - 1: planned - 1, planned: declared, planned + 1: declared} {
+		rules := new(partRules)
+		b, _ := newPartRulesBench(t, rules)
+		m := &multipart{copier: newCopier(b.env(b), Request{Source: &store.Object{}}), uploader: rules, plan: cutParts(1500, 100)}
+		err := rejection("upload part", "InvalidArgument", "Part number must be an integer between 1 and %d, inclusive", stated)
+		learned, limit := m.learnFromRejection(err), m.partBounds(rules).maxParts
+		if explains := want < planned; learned != explains || limit != want || m.hasTooManyParts() != explains {
+			t.Errorf("a stated limit of %d for %d parts: learnFromRejection() = %t, leaving a limit of %d; want %t and %d",
+				stated, planned, learned, limit, explains, want)
+		}
+	}
+}

@@ -167,3 +167,17 @@ func TestOnlyAnApprovedObjectMayBeOverwritten(t *testing.T) {
 		}
 	}
 }
+
+func TestApprovalForOneVersionCoversNoOther(t *testing.T) {
+	for oneVersion, want := range map[bool]string{true: "changed data and more", false: "copied newer"} {
+		s := newScene(t, theDst.isLonger)
+		replacer := sceneReplacer{s, func(Overwrite) (Approval, error) {
+			s.sides[theSrc].mem.Set("k", []byte("newer"))
+			return Approval{OneVersion: oneVersion}, nil
+		}}
+		res, _ := Copy(s.ctx, s.Env, Request{Source: s.src, Existing: s.dst, Replacer: replacer, LookFirst: true})
+		if got := fmt.Sprintf("%s %s", res.Outcome, s.sides[theDst].mem.Data("k")); got != want {
+			t.Errorf("OneVersion %t: Copy() gives %q, want %q", oneVersion, got, want)
+		}
+	}
+}
