@@ -77,9 +77,9 @@ func MoveAge(m fsm.MoveSpec) time.Duration {
 // knownLosses holds the values of move.accept_loss: "all", and the kinds that record.LossKind can return
 // for an object.
 var knownLosses = []string{
-	"all", "access", "directory xattrs", "encryption", "hard link", "hard link not restored", "header", "legal hold",
-	"lock", "marker content", "metadata", "more", "mtime", "older versions", "owner", "permissions", "retention",
-	"storage class", "tag", "website redirect", "xattr", "xattrs",
+	"all", "access", "annotation", "directory xattrs", "encryption", "event hold", "hard link",
+	"hard link not restored", "header", "legal hold", "lock", "marker content", "metadata", "more", "mtime",
+	"older versions", "owner", "permissions", "retention", "storage class", "tag", "website redirect", "xattr", "xattrs",
 }
 
 // lossKinds parses move.accept_loss.

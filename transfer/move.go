@@ -367,25 +367,6 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	return lines, err
 }
 
-// ReadDetails implements move.Env.
-func (e moveEnv) ReadDetails(
-	ctx context.Context, source request.Store, key string, tagged bool,
-) (details store.Metadata, err error) {
-	want := store.Details{Tags: properties.MustReadTags(source.Raw, tagged), Access: e.job.Keep.Access}
-	reader, ok := source.Raw.(store.TagACLReader)
-	if !ok || want == (store.Details{}) {
-		return details, nil
-	}
-	err = source.Call(ctx, request.OpStat, func(ctx context.Context) error {
-		_, err := reader.Detail(ctx, key, want, &details)
-		return err
-	})
-	if class := store.ClassOf(err); class == store.Auth || class == store.Permanent {
-		return details, nil // Losses reports the error if the job preserves these properties.
-	}
-	return details, err
-}
-
 // InfersType implements move.Env.
 func (e moveEnv) InfersType(ctx context.Context, src *store.Object) bool {
 	to := e.requests.Destination()

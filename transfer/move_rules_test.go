@@ -173,7 +173,7 @@ func TestMoveFindsMissingTagsAndLocks(t *testing.T) {
 	} {
 		s, run := newExtraScene(t, x.moves, c.change)
 		lost, err := run.job.rules().MissingFeatures(t.Context(), run.requests, &store.Object{Key: extraKey, Features: c.features}, s.o)
-		_, readErr := moveEnv{run}.ReadDetails(t.Context(), run.requests.Source(), extraKey, c.features == store.FeatureTags)
+		_, _, readErr := moveEnv{run}.ReadDetails(t.Context(), run.requests.Source(), extraKey, c.features == store.FeatureTags)
 		if (err != nil) != c.fails || (readErr != nil) != c.fails {
 			t.Errorf("%s: missingFeatures() = %v and ReadDetails() = %v, want errors: %t", name, err, readErr, c.fails)
 		}

@@ -34,7 +34,7 @@ type Preflight struct {
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
 	// LeftBehind holds the features of the source bucket that the job does not copy.
 	LeftBehind store.Features `json:"left_behind,omitempty"`
-	// FileFeatures is like LeftBehind for a source on a file system. It holds names, separated by commas,
+	// FileFeatures is like LeftBehind for file systems and annotations. It holds names, separated by commas,
 	// because an older leader could not decode further bits.
 	FileFeatures string `json:"file_features,omitempty"`
 	// Survey holds the facts of the buckets. It is set only for a pass that has yet to start.

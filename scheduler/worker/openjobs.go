@@ -125,7 +125,8 @@ func (o *openJobs) acquire(ctx context.Context, key protocol.JobKey, job *fsm.Jo
 		e.job.Traffic = cmp.Or(e.job.Traffic, &request.Traffic{})
 		e.job.ConfirmStamps(ctx)
 		e.preflight.LeftBehind = e.job.SourceFeatures(ctx)
-		e.preflight.FileFeatures = strings.Join(e.job.FileFeatures(), ",")
+		named := append(e.job.FileFeatures(), e.job.SampleAnnotations(ctx, job.LeftBehind)...)
+		e.preflight.FileFeatures = strings.Join(named, ",")
 	}
 	close(e.ready)
 	o.mu.Lock()

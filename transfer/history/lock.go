@@ -16,7 +16,7 @@ import (
 const ByTime = ""
 
 // LockLosses holds the kinds of losses that a replay with locks checks again.
-var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold).Names(), StricterLock)
+var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold | store.FeatureEventHold).Names(), StricterLock)
 
 // StricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
 const StricterLock = "lock"
@@ -53,6 +53,10 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record, src, dst *s
 	if !covers(want, have) {
 		loss := store.Loss{What: StricterLock, Reason: "the copy has a stricter lock than its source, and Brigade never weakens one"}
 		entry.Lost = append(entry.Lost, record.LossLines([]store.Loss{loss})...)
+	}
+	if want.EventHold && !have.EventHold {
+		loss := store.Loss{What: store.FeatureEventHold.Names()[0], Reason: "Brigade does not copy it"}
+		entry.Lost = record.MergeLosses(entry.Lost, record.LossLines([]store.Loss{loss}))
 	}
 	if have != (store.VersionLock{}) {
 		e.Lock = (*record.Lock)(&have)
@@ -214,7 +218,7 @@ func readLock(ctx context.Context, via request.Store, s store.VersionSource, key
 // active returns l without its retention if that has ended.
 func active(l store.VersionLock) store.VersionLock {
 	if !l.Until.After(time.Now()) {
-		return store.VersionLock{LegalHold: l.LegalHold}
+		return store.VersionLock{LegalHold: l.LegalHold, EventHold: l.EventHold}
 	}
 	return l
 }

@@ -44,6 +44,7 @@ func TestSyncLock(t *testing.T) {
 			s.sides[theDst].exists, s.sides[theDst].meta = true, &store.Metadata{ContentType: name}
 		}
 	}
+	eventHold := func(i sideOfScene) sceneFact { return func(s *scene) { s.sides[i].lock.EventHold = true } }
 	refused := given(lockIsFrozen, lockFails(errInScene))
 	notFound := theSrc.readFails(errNoVersions("key"))
 	shared := given(both("a", "a"), func(s *scene) { s.Stores.Locks = true })
@@ -55,6 +56,9 @@ func TestSyncLock(t *testing.T) {
 		{"longer retention", given(theSrc.governance(2300), theDst.governance(2200), theSrc.held, theDst.held), set},
 		{"stricter mode", given(theSrc.compliance(2200), theDst.governance(2200)), set},
 		{"hold", theSrc.held, set},
+		{"event hold", given(theSrc.governance(2200), eventHold(theSrc)), result{changes: 1, losses: 1, locked: 1}},
+		{"event hold without a date", eventHold(theSrc), result{losses: 1}},
+		{"both have an event hold", given(eventHold(theSrc), eventHold(theDst)), kept},
 		{"markers and surplus versions have none", given(theSrc.held, both("-", "x-")), set},
 		{"never shortened", given(theSrc.governance(2200), theDst.governance(2300)), stricter},
 		{"never weakened", given(theSrc.governance(2200), theDst.compliance(2200)), stricter},

@@ -213,8 +213,8 @@ const (
 	FeatureXattrs                          // the file has extended attributes
 	FeatureTags                            // the object has tags
 	FeatureUploadTime                      // the objects have upload times that matter; set only for a whole job
-	// FeatureEventHold locks an object until the hold is released, and for some time after that. It is set
-	// only by Stat and Open. Older nodes and sorted listings keep just the eight features above.
+	// FeatureEventHold locks an object until the hold is released, and for some time after that. It is never
+	// set for a bucket, because older nodes can decode only the eight features above.
 	FeatureEventHold
 )
 

@@ -151,7 +151,7 @@ func (s *setup) lostProtection(ctx context.Context) (locks, versions bool, err e
 // copiesAllLocks reports whether the pass gives each copy the locks of its source, as far as is known.
 func (s *setup) copiesAllLocks() bool {
 	omitted := s.Job.BucketClosing() && s.Job.Survey != nil && s.Job.Survey.NoLocks
-	return s.Spec.Preserve.ObjectLock && !omitted && !s.hasLost("retention", "legal hold")
+	return s.Spec.Preserve.ObjectLock && !omitted && !s.hasLost("retention", "legal hold", "event hold")
 }
 
 // saveDirs returns the prefixes of the backup and trash directories that the job uses, and of those

@@ -212,8 +212,10 @@ func (b *builder) objectCause(code string) string {
 	switch {
 	case code == codeStricterLock:
 		return CauseStricter
-	case code == codeSMBACL:
+	case code == codeSMBACL, code == codeUnsampledAnnotations, code == codeUnreadableAnnotations:
 		return CauseUnknown
+	case code == codeEventHold, code == codeAnnotations:
+		return CauseManual
 	case code == codeAccessTime:
 		return CauseUnsupported
 	case code == codeUploadTime && b.Lost["upload time"] == 0: // Otherwise the copies are older than the job.

@@ -39,6 +39,11 @@ const (
 	codePublicObjects = "object.public_acl"
 	codeUnsampledACLs = "object.unsampled_acl"
 
+	codeEventHold             = "object.event_hold"
+	codeAnnotations           = "object.annotation"
+	codeUnsampledAnnotations  = "object.unsampled_annotations"
+	codeUnreadableAnnotations = "object.unreadable_annotations"
+
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
 	CodePublicACL     = "bucket.public_acl"
@@ -122,6 +127,10 @@ var properties = map[string]struct {
 	"object.access":                 {name: "object ACLs"},
 	codePublicObjects:               {"public object ACLs", "preserve.acl=true"},
 	codeUnsampledACLs:               {name: "object ACLs beyond a sample, in which none was public"},
+	codeEventHold:                   {name: "event holds"},
+	codeAnnotations:                 {name: "annotations"},
+	codeUnsampledAnnotations:        {name: "annotations beyond a sample, which had none"},
+	codeUnreadableAnnotations:       {name: "annotations, if any"},
 	"object.owner":                  {name: "owners"},
 	"object.permissions":            {name: "permissions"},
 	"object.directory_times":        {name: "times of directories"},

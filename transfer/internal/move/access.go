@@ -21,6 +21,17 @@ const refresh = "preserve.refresh=true"
 // lossText returns the reason for keeping an object whose copy has the losses in lines. It suggests
 // preserving only the kinds that another run could add.
 func (o *Options) lossText(lines []string) string {
+	if slices.ContainsFunc(lines, isUnreadTags) {
+		return o.remedyText(lines, "tag") + "; the credentials may not read the source's tags, so any object may have some"
+	}
+	return o.remedyText(lines, "")
+}
+
+// isUnreadTags reports whether a line of Record.Lost is about tags that could not be read.
+func isUnreadTags(line string) bool { return strings.HasPrefix(line, UnreadTags().String()) }
+
+// remedyText is lossText for a job that cannot preserve the given kind of loss, which may be "".
+func (o *Options) remedyText(lines []string, unreadable string) string {
 	var preserve, rest []string
 	kinds := record.LossKinds(lines)
 	for _, kind := range kinds {
@@ -28,7 +39,7 @@ func (o *Options) lossText(lines []string) string {
 			return record.LossKind(line) == kind && !strings.HasSuffix(line, ReasonMissing)
 		}
 		switch setting := o.Remedies[kind]; {
-		case setting == "", setting == refresh && slices.ContainsFunc(lines, unstorable):
+		case setting == "", kind == unreadable, setting == refresh && slices.ContainsFunc(lines, unstorable):
 			rest = append(rest, kind)
 		case !slices.Contains(preserve, setting):
 			preserve = append(preserve, "--set", setting)

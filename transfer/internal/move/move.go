@@ -99,8 +99,10 @@ type Env interface {
 	Losses(ctx context.Context, src, dst *store.Object) ([]string, error)
 	// ReadDetails returns the source object's properties that a Stat omits: its ACL if the job
 	// preserves that, and its tags, unless tagged is false and a Stat would show any. It makes one
-	// attempt, and omits what the credentials may not read.
-	ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (store.Metadata, error)
+	// attempt, and omits what the credentials may not read. hidden holds the losses that no comparison of
+	// the two objects shows: annotations, and tags that cannot be read.
+	ReadDetails(ctx context.Context, source request.Store, key string, tagged bool) (
+		details store.Metadata, hidden []store.Loss, err error)
 	// Fingerprint returns the Record.Fingerprint that a copy of src would get.
 	Fingerprint(src *store.Object, details *store.Metadata) string
 	// InfersType reports whether the copy is a file whose upload would get the Content-Type of src.
@@ -253,11 +255,12 @@ type mover struct {
 	nominee             *Nominee
 	copied              *record.Record // the record that nominated the object
 	result              *record.Record
-	renames             bool // the file has no copy, because it is to be renamed
-	mayOverlap          bool // the copy could be the source file under another name
-	unthreatened        bool // no late write threatens the content that the record describes
-	sent                bool // a request to delete the object has been sent
-	stays               bool // the object is a directory that is rightly left at the source
+	hidden              []string // the lines of the hidden losses that readDetails has found
+	renames             bool     // the file has no copy, because it is to be renamed
+	mayOverlap          bool     // the copy could be the source file under another name
+	unthreatened        bool     // no late write threatens the content that the record describes
+	sent                bool     // a request to delete the object has been sent
+	stays               bool     // the object is a directory that is rightly left at the source
 }
 
 func (r Rules) newMover(env Env, key string) *mover {
@@ -339,7 +342,7 @@ func (m *mover) proveAndRemove(ctx context.Context) error {
 	tagged := src.Features&store.FeatureTags != 0
 	var details store.Metadata
 	err = m.env.Requests().RetryRead(ctx, func() (err error) {
-		details, err = m.env.ReadDetails(ctx, m.source, m.key, tagged)
+		details, err = m.readDetails(ctx, m.source, tagged)
 		return err
 	})
 	if err != nil {

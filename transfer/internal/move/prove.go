@@ -43,6 +43,7 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if err != nil {
 		return fmt.Errorf("compare the properties: %w", err)
 	}
+	lost = record.MergeLosses(lost, m.hidden)
 	all := slices.Concat(lost, m.copied.Lost)
 	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src) {
 		all, lost = slices.DeleteFunc(all, isTypeLoss), slices.DeleteFunc(lost, isTypeLoss)

@@ -58,7 +58,7 @@ func (m *mover) removeObject(ctx context.Context, c request.Client, want expecta
 		return kept, err
 	}
 	source := c.Source()
-	details, err := m.env.ReadDetails(ctx, source, m.key, want.tagged) // They change without changing the ETag.
+	details, err := m.readDetails(ctx, source, want.tagged) // They change without changing the ETag.
 	if err != nil {
 		return nil, err
 	}
@@ -66,6 +66,9 @@ func (m *mover) removeObject(ctx context.Context, c request.Client, want expecta
 		return nil, err
 	}
 	if kept := want.checkSource(now, &details); kept != nil {
+		return kept, nil
+	}
+	if kept := m.checkHidden(); kept != nil {
 		return kept, nil
 	}
 	if err := m.env.CheckLease(); err != nil {

@@ -48,6 +48,7 @@ type scene struct {
 
 	lost    []string       // the result of Losses
 	details store.Metadata // the result of ReadDetails
+	hidden  []store.Loss   // its other result
 	facts   map[string]bool
 
 	calls map[string]int
@@ -281,12 +282,12 @@ func (s *scene) Losses(context.Context, *store.Object, *store.Object) ([]string,
 	return slices.Clone(s.lost), err
 }
 
-func (s *scene) ReadDetails(_ context.Context, _ request.Store, _ string, tagged bool) (store.Metadata, error) {
+func (s *scene) ReadDetails(_ context.Context, _ request.Store, _ string, tagged bool) (store.Metadata, []store.Loss, error) {
 	if tagged {
 		s.calls["tags"]++
 	}
 	err := s.call("details")
-	return s.details, err
+	return s.details, s.hidden, err
 }
 
 func (s *scene) Fingerprint(src *store.Object, details *store.Metadata) string {

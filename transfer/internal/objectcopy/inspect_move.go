@@ -22,7 +22,7 @@ func LossesOfMove(ctx context.Context, env Env, src, dst *store.Object) ([]store
 	// The job adds this entry, so the source loses nothing without it.
 	lost := slices.DeleteFunc(b.res.Lost, func(l store.Loss) bool { return b.Options.AddsMD5(l.Name) })
 	lost = slices.Concat(lost, b.lostOwner(), b.lostEncryption(), b.lostAccess())
-	features, err := b.Options.MissingFeatures(ctx, b.Requests, src, dst)
+	features, err := b.featuresLostByMove(ctx, src, dst)
 	if err != nil {
 		return nil, err
 	}
@@ -42,6 +42,14 @@ func LossesOfMove(ctx context.Context, env Env, src, dst *store.Object) ([]store
 		}
 	}
 	return slices.Concat(features, lost, b.withheldMetadata()), nil
+}
+
+// featuresLostByMove is Rules.MissingFeatures, without a request that is known to be denied.
+func (b *metadataBuilder) featuresLostByMove(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
+	if b.Learned.TagsDenied.Load() {
+		return b.Options.MissingStatFeatures(src, dst), nil
+	}
+	return b.Options.MissingFeatures(ctx, b.Requests, src, dst)
 }
 
 // lostAccess returns the owner and the permissions of a file as losses if its copy lacks them. A copy

@@ -25,6 +25,7 @@ type metadataBuilder struct {
 
 	details      store.Metadata      // the source's tags and ACL, if the job preserves them
 	lost         []store.Loss        // losses found while reading details
+	annotations  []store.Loss        // see readAnnotations
 	unsetOwner   *store.Owner        // the source's owner if this process may not set it; otherwise nil
 	xattrs       *xattr.Transfer     // nil unless the job preserves extended attributes
 	written      store.Metadata      // the metadata in the latest putOptions

@@ -22,6 +22,9 @@ func (b *metadataBuilder) startDetails(ctx context.Context, laterTags bool) erro
 	if err := b.readXattrs(ctx); err != nil {
 		return err
 	}
+	if err := b.readAnnotations(ctx); err != nil {
+		return detailErr(err)
+	}
 	return b.addDetails(ctx, store.Details{Tags: b.Options.Keep.Tags && !laterTags, Access: b.Options.Keep.Access})
 }
 
@@ -72,10 +75,7 @@ func (b *metadataBuilder) addDetails(ctx context.Context, want store.Details) er
 		b.lost = append(b.lost, lost...)
 		return err
 	})
-	if store.ClassOf(err) == store.NotFound {
-		err = fmt.Errorf("%w: %w", handler.ErrVanished, err)
-	}
-	return sourceErr(err)
+	return detailErr(err)
 }
 
 // readOptionalTags reads the source's tags into b.details, or records them as lost. It returns an
@@ -109,6 +109,12 @@ func (b *metadataBuilder) readXattrs(ctx context.Context) error {
 		b.xattrs, err = xattr.Start(b.Options.Source, b.Options.Destination, b.src.Name())
 		return err
 	})
+	return detailErr(err)
+}
+
+// detailErr returns the error of a copy whose request for a property of the source has ended with err, which
+// may be nil.
+func detailErr(err error) error {
 	if store.ClassOf(err) == store.NotFound {
 		err = fmt.Errorf("%w: %w", handler.ErrVanished, err)
 	}

@@ -22,7 +22,8 @@ func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
 	// A server-side copy keeps the tags, or has reported why it did not.
 	tags := c.serverSide || len(c.meta.details.Tags) > 0 || properties.HasLoss(lost, properties.TagLoss)
 	kept := c.Options.KeptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.Options.KeepsRedirect(&c.src))
-	return slices.Concat(properties.FeatureLosses(c.source.features.get(), kept), c.meta.unknownHeaders(), c.meta.withheldMetadata())
+	features := properties.FeatureLosses(c.source.features.get(), kept)
+	return slices.Concat(features, c.meta.lostAnnotations(), c.meta.unknownHeaders(), c.meta.withheldMetadata())
 }
 
 // seenFeatures collects the store.Features of one source object from the responses that its copy

@@ -19,7 +19,9 @@ func ForVersion(e Env, from store.Source, to store.Destination) Env {
 		JobID: o.JobID, Verify: o.Verify, PartsFrom: o.PartsFrom, PartSize: o.PartSize,
 		Order: new(listing.Fallback), DestinationBucket: o.DestinationBucket,
 	}
-	e.Learned, e.Requests, e.NoteWrite = new(Learned), e.Requests.WithStores(from, to), nil
+	learned := new(Learned)
+	learned.Annotated.Store(e.Learned.Annotated.Load())
+	e.Learned, e.Requests, e.NoteWrite = learned, e.Requests.WithStores(from, to), nil
 	return e
 }
 

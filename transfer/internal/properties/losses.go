@@ -125,27 +125,34 @@ func FeatureLosses(seen, kept store.Features) (lost []store.Loss) {
 
 // MissingFeatures returns the features of src that the job does not preserve and dst does not have.
 func (r *Rules) MissingFeatures(ctx context.Context, requests request.Client, src, dst *store.Object) ([]store.Loss, error) {
-	features := src.Features
-	if dst != nil { // The other names of a copy are not those of its source.
-		features &^= dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect)
-	}
-	features |= store.FeatureXattrs.If(src.Kind == store.KindObject && !r.Keep.Xattrs && HasOwnXattrs(r.Source, src.Key))
-	if MustReadTags(r.Source, features&store.FeatureTags != 0) && !r.Keep.Tags {
+	o := *src
+	if MustReadTags(r.Source, o.Features&store.FeatureTags != 0) && !r.Keep.Tags {
 		tags, _, err := ReadTags(ctx, requests.Source(), r.Source, src.Key)
 		var have map[string]string
 		if len(tags) > 0 { // A server-side copy keeps them.
 			if to := requests.Destination(); dst != nil {
 				have, _, err = ReadTags(ctx, to, to.Raw, src.Key)
 			}
-			features = features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
+			o.Features = o.Features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
 		}
 		// If the request is denied or unsupported, the Stat is all that is known.
 		if class := store.ClassOf(err); err != nil && class != store.Auth && class != store.Permanent {
 			return nil, err
 		}
 	}
+	return r.MissingStatFeatures(&o, dst), nil
+}
+
+// MissingStatFeatures is like MissingFeatures, but does not read the tags.
+func (r *Rules) MissingStatFeatures(src, dst *store.Object) []store.Loss {
+	features := src.Features
+	if dst != nil { // The other names of a copy are not those of its source.
+		const locks = store.FeatureRetention | store.FeatureLegalHold | store.FeatureEventHold
+		features &^= dst.Features & (locks | store.FeatureRedirect)
+	}
+	features |= store.FeatureXattrs.If(src.Kind == store.KindObject && !r.Keep.Xattrs && HasOwnXattrs(r.Source, src.Key))
 	kept := r.KeptFeatures() | store.FeatureXattrs.If(r.Keep.Xattrs) | store.FeatureRedirect.If(r.KeepsRedirect(src))
-	return FeatureLosses(features, kept), nil
+	return FeatureLosses(features, kept)
 }
 
 // sortedKeys returns the keys of m in order. It does not allocate if m is empty, as most are.

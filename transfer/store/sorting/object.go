@@ -57,7 +57,7 @@ func appendObject(b []byte, o *store.Object) []byte {
 		mask |= maskFresh
 	}
 	flags := flagsOf(o)
-	b = append(b, byte(o.Kind), flags, byte(o.Features))
+	b = binary.AppendUvarint(append(b, byte(o.Kind), flags), uint64(o.Features))
 	b = binary.AppendVarint(binary.AppendUvarint(b, mask), o.Size)
 	b = binary.AppendVarint(binary.AppendVarint(b, o.Identity), o.Accessed)
 	for _, f := range fields {
@@ -160,7 +160,7 @@ func decodeObject(key string, b []byte) (store.Object, error) {
 	o := store.Object{Key: key}
 	o.Kind = store.Kind(r.octet())
 	flags := r.octet()
-	o.Features = store.Features(r.octet())
+	o.Features = store.Features(r.unsigned()) //nolint:gosec // as appendObject wrote it
 	mask := r.unsigned()
 	o.Size = r.signed()
 	o.Identity = r.signed()

@@ -34,6 +34,8 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 		v.SetInt(int64(*n) << 33)
 	case reflect.Uint8:
 		v.SetUint(uint64(store.KindSkipped))
+	case reflect.Uint16:
+		v.SetUint(uint64(store.FeatureEventHold | store.FeatureTags))
 	case reflect.Struct:
 		for i := range v.NumField() {
 			fill(t, v.Field(i), n)
