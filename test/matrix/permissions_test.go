@@ -168,7 +168,8 @@ func checkPermissions(t *testing.T, p place, rules vendorRules) {
 		job("copy", "--set", "preserve.acl=true")
 	}
 
-	grant(reading+rules.deletion, writing)
+	source, destination := passages(t, p.scheme, rules.tags)
+	grant(reading+rules.deletion+" "+source, writing)
 	from.put(t, "b", 1, nil)
 	job("move", "--yes")
 	from.wantKeys(t)
@@ -182,7 +183,6 @@ func checkPermissions(t *testing.T, p place, rules vendorRules) {
 	to.wantKeys(t)
 	env = both
 
-	source, destination := passages(t, p.scheme, rules.tags)
 	grant(reading+source, writing+destination)
 	from.put(t, "plain", 1, nil)
 	from.put(t, "tagged", 1, map[string]string{"team": "a"})

@@ -130,7 +130,7 @@ func ofObject(method string, q url.Values, copies bool) Operation {
 		switch {
 		case inUpload:
 			return ListParts
-		case q.Has("tagging") || q.Has("acl") || q.Has("attributes"):
+		case q.Has("tagging"), q.Has("acl"), q.Has("attributes"), q.Has("annotation"):
 			return Other
 		}
 		return GetObject

@@ -27,6 +27,7 @@ func TestParse(t *testing.T) {
 		{"GET", "/b/k", "", s3op.GetObject, "b", "k"},
 		{"GET", "/b/k?uploadId=u", "", s3op.ListParts, "b", "k"},
 		{"GET", "/b/k?tagging", "", s3op.Other, "b", "k"},
+		{"GET", "/b/k?annotation", "", s3op.Other, "b", "k"},
 		{"HEAD", "/b/k", "", s3op.HeadObject, "b", "k"},
 		{"POST", "/b?delete=", "", s3op.DeleteObjects, "b", ""},
 		{"DELETE", "/b/k", "", s3op.DeleteObject, "b", "k"},
