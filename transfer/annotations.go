@@ -13,12 +13,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Only a request for each object shows whether it has annotations. A job that retires its source therefore
-// reads a sample, and checks every object only if the sample has any.
+// Only a request for each object shows whether it has annotations. A job that retires its source
+// therefore reads a sample, and checks every object only if the sample has any.
 
 const (
-	// annotationSample is the number of objects whose annotations are listed. They are spread over the first
-	// annotationPage keys.
+	// annotationSample is the number of objects whose annotations are listed. They are spread over
+	// the first annotationPage keys.
 	annotationSample, annotationPage = 100, 1000
 	// annotationWorkers is the number of concurrent requests for the sample.
 	annotationWorkers = 8
@@ -32,9 +32,9 @@ const (
 	unreadableAnnotations = "unreadable annotations" // no object could be checked
 )
 
-// SampleAnnotations returns the name of the feature that the source's annotations amount to, if there is one.
-// earlier holds the names that another node or an earlier pass has reported. It must be called before the
-// job's first task, and does not retry its requests.
+// SampleAnnotations returns the name of the feature that the source's annotations amount to, if
+// there is one. earlier holds the names that another node or an earlier pass has reported. It must
+// be called before the job's first task, and does not retry its requests.
 func (job *Job) SampleAnnotations(ctx context.Context, earlier []string) (names []string) {
 	if !job.retiresSource() || !mayHaveAnnotations(job.Source) {
 		return nil
@@ -62,7 +62,8 @@ func (job *Job) SampleAnnotations(ctx context.Context, earlier []string) (names 
 	return []string{unsampledAnnotations}
 }
 
-// retiresSource reports whether the job is a move or a migration, after which the source's objects are gone.
+// retiresSource reports whether the job is a move or a migration, after which the source's objects
+// are gone.
 func (job *Job) retiresSource() bool {
 	isMigration := job.Same.AllKinds || job.KeepNewer
 	return job.Type == TypeCopy && (job.Move != nil || isMigration)
@@ -98,8 +99,8 @@ func (job *Job) keysToSample(ctx context.Context) (keys []string, complete bool)
 	return keys, isFixed && errors.Is(err, io.EOF) && n == len(page)
 }
 
-// countAnnotated returns the number of keys with annotations, and the number that could be read. It stops at
-// once if the first request is denied or unsupported, and returns that error.
+// countAnnotated returns the number of keys with annotations, and the number that could be read. It
+// stops at once if the first request is denied or unsupported, and returns that error.
 func (job *Job) countAnnotated(ctx context.Context, keys []string) (found, read int, err error) {
 	reader, ok := job.Source.(store.TagACLReader)
 	if !ok || len(keys) == 0 {

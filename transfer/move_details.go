@@ -36,9 +36,11 @@ func (e moveEnv) ReadDetails(
 	return details, append(hidden, annotations...), err
 }
 
-// readTags adds an object's tags to m, or reports that this is denied. The other objects wait for the first
-// request of a pass, and send none if that is denied.
-func (e moveEnv) readTags(ctx context.Context, source request.Store, key string, m *store.Metadata) (denied bool, err error) {
+// readTags adds an object's tags to m, or reports that this is denied. The other objects wait for
+// the first request of a pass, and send none if that is denied.
+func (e moveEnv) readTags(
+	ctx context.Context, source request.Store, key string, m *store.Metadata,
+) (denied bool, err error) {
 	isFirst := false
 	firstDenied, waitErr := e.Once(ctx, "tags", func() (bool, error) {
 		isFirst = true
@@ -55,8 +57,9 @@ func (e moveEnv) readTags(ctx context.Context, source request.Store, key string,
 	return readDetail(ctx, source, key, store.Details{Tags: true}, m)
 }
 
-// readDetail makes one attempt to add the wanted properties of an object to m. It omits those that are denied,
-// or that the server cannot supply. Losses reports that as an error if the job preserves them.
+// readDetail makes one attempt to add the wanted properties of an object to m. It omits those that
+// are denied, or that the server cannot supply. Losses reports that as an error if the job
+// preserves them.
 func readDetail(
 	ctx context.Context, source request.Store, key string, want store.Details, m *store.Metadata,
 ) (denied bool, err error) {

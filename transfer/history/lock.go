@@ -16,7 +16,8 @@ import (
 const ByTime = ""
 
 // LockLosses holds the kinds of losses that a replay with locks checks again.
-var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold | store.FeatureEventHold).Names(), StricterLock)
+var LockLosses = append(
+	(store.FeatureRetention | store.FeatureLegalHold | store.FeatureEventHold).Names(), StricterLock)
 
 // StricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
 const StricterLock = "lock"

@@ -11,8 +11,9 @@ import (
 // streamedSize is the size in bytes of an object that the program no longer sends from memory.
 const streamedSize = 4<<20 + 1
 
-// drawScrambles appends a pass in which the uploads that replace some objects are corrupted, and one that
-// repairs them. It applies to the fault sequences that write to a bucket, and has its own random stream.
+// drawScrambles appends a pass in which the uploads that replace some objects are corrupted, and
+// one that repairs them. It applies to the fault sequences that write to a bucket, and has its own
+// random stream.
 func (d *drawer) drawScrambles() {
 	d.Rand = rand.New(rand.NewPCG(d.Seed, 0x5c7a3b1e))
 	isBlind := func(s Step) bool { return s.Do == Blind }
@@ -34,8 +35,8 @@ func (d *drawer) drawScrambles() {
 	d.add(Step{Do: Run})
 }
 
-// scramble flips one bit of the content of an upload, and leaves its headers as they are. The server rejects it
-// only if one of them is a checksum.
+// scramble flips one bit of the content of an upload, and leaves its headers as they are. The
+// server rejects it only if one of them is a checksum.
 func scramble(r *http.Request) {
 	if r.Method != http.MethodPut {
 		return

@@ -22,7 +22,8 @@ const refresh = "preserve.refresh=true"
 // preserving only the kinds that another run could add.
 func (o *Options) lossText(lines []string) string {
 	if slices.ContainsFunc(lines, isUnreadTags) {
-		return o.remedyText(lines, "tag") + "; the credentials may not read the source's tags, so any object may have some"
+		return o.remedyText(lines, "tag") +
+			"; the credentials may not read the source's tags, so any object may have some"
 	}
 	return o.remedyText(lines, "")
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// An object can have properties that neither its record nor a Stat shows. Amazon S3 does not even count
-// the tags for credentials that may not read them. Such a hidden loss keeps the source like any other.
+// An object can have properties that neither its record nor a Stat shows. Amazon S3 does not even
+// count the tags for credentials that may not read them. Such a hidden loss keeps the source like
+// any other.
 
 // reasonTagsDenied is the reason for the loss of tags that may exist, but cannot be read.
 const reasonTagsDenied = "the source's tags, if any, could not be read"
@@ -27,14 +28,16 @@ func (m *mover) readDetails(ctx context.Context, source request.Store, tagged bo
 	return details, err
 }
 
-// isCopiedWhole reports whether the server has made the copy in r with one request, which keeps tags and
-// annotations or fails (https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html).
+// isCopiedWhole reports whether the server has made the copy in r with one request, which keeps
+// tags and annotations or fails
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html).
 func isCopiedWhole(r *record.Record) bool {
 	inParts := store.SumsOfETag(r.ETag).PartsMD5 != ""
 	return r.How == HowServerSide && !inParts && r.Fingerprint != ""
 }
 
-// checkHidden returns a refusal unless the job accepts the hidden losses, and adds them to the record.
+// checkHidden returns a refusal unless the job accepts the hidden losses, and adds them to the
+// record.
 func (m *mover) checkHidden() error {
 	if rejected := m.Options.Rejected(m.hidden); len(rejected) > 0 {
 		return &refusal{text: m.Options.lossText(rejected)}

@@ -10,9 +10,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// A response shows that an upload was corrupt only after it has replaced the previous copy. An upload that
-// may replace an object therefore announces a checksum, with which the server rejects corrupt content.
-// This file obtains that checksum before the content is sent.
+// A response shows that an upload was corrupt only after it has replaced the previous copy. An
+// upload that may replace an object therefore announces a checksum, with which the server rejects
+// corrupt content. This file obtains that checksum before the content is sent.
 
 // protectsPrevious reports whether the server must check the next write before it commits it.
 func (c *copier) protectsPrevious() bool {
@@ -30,7 +30,8 @@ func (c *copier) announcesPut() bool {
 	return c.protectsPrevious() && !c.Options.sumKinds().SumFollowsPut
 }
 
-// sumKinds returns the checksums that the destination wants, or the zero value if it has no preference.
+// sumKinds returns the checksums that the destination wants, or the zero value if it has no
+// preference.
 func (o *Options) sumKinds() store.SumKinds {
 	if to, ok := o.Destination.(store.SumChooser); ok {
 		return to.WantSums()
@@ -38,8 +39,8 @@ func (o *Options) sumKinds() store.SumKinds {
 	return store.SumKinds{}
 }
 
-// checkedSum selects a checksum that the destination checks in a request. Most stores only report their
-// CRCs, and an S3 server may ignore one, but nearly all check an MD5.
+// checkedSum selects a checksum that the destination checks in a request. Most stores only report
+// their CRCs, and an S3 server may ignore one, but nearly all check an MD5.
 func (o *Options) checkedSum() checksum.Set {
 	switch kinds := o.sumKinds(); {
 	case kinds.CRC32C:
@@ -50,8 +51,8 @@ func (o *Options) checkedSum() checksum.Set {
 	return checksum.Set{MD5: true}
 }
 
-// checkedOf returns one checksum of sums that the destination checks, or the zero value. A streamed body gets no
-// second one, because a server's rejection of that would consume the body.
+// checkedOf returns one checksum of sums that the destination checks, or the zero value. A streamed
+// body gets no second one, because a server's rejection of that would consume the body.
 func (o *Options) checkedOf(sums store.Checksums) store.Checksums {
 	switch checked := o.checkedSum(); {
 	case checked.CRC64NVME:
@@ -62,8 +63,8 @@ func (o *Options) checkedOf(sums store.Checksums) store.Checksums {
 	return store.Checksums{MD5: sums.MD5}
 }
 
-// withCheckedSum returns the checksums of content with one that the destination checks. The result is
-// only for the request, so that the source is held to the same checksums as in a first copy.
+// withCheckedSum returns the checksums of content with one that the destination checks. The result
+// is only for the request, so that the source is held to the same checksums as in a first copy.
 func (o *Options) withCheckedSum(sums store.Checksums, content []byte) store.Checksums {
 	if len(content) == 0 || !o.checkedOf(sums).IsZero() {
 		return sums
@@ -71,14 +72,14 @@ func (o *Options) withCheckedSum(sums store.Checksums, content []byte) store.Che
 	return sums.Merge(checksum.Sum(o.checkedSum(), content))
 }
 
-// mayAnnounceSourceSum reports whether the checksum that the source reports may be the one to announce,
-// which saves a read.
+// mayAnnounceSourceSum reports whether the checksum that the source reports may be the one to
+// announce, which saves a read.
 func (c *copier) mayAnnounceSourceSum() bool {
 	return !c.source.sumIsUnusable && !c.Options.checkedOf(c.src.Sums).IsZero()
 }
 
-// sourceSumToAnnounce returns the source's own checksum after the response to a read has been merged. It
-// is zero if that response has not confirmed a listed MD5.
+// sourceSumToAnnounce returns the source's own checksum after the response to a read has been
+// merged. It is zero if that response has not confirmed a listed MD5.
 func (c *copier) sourceSumToAnnounce() store.Checksums {
 	sums := c.src.Sums
 	if sums.Provisional {
@@ -87,8 +88,8 @@ func (c *copier) sourceSumToAnnounce() store.Checksums {
 	return c.Options.checkedOf(sums)
 }
 
-// prefersMemory reports whether an object that would be streamed is better held in memory, because it
-// would otherwise be downloaded twice.
+// prefersMemory reports whether an object that would be streamed is better held in memory, because
+// it would otherwise be downloaded twice.
 func (c *copier) prefersMemory() bool {
 	switch {
 	case !c.announcesPut(), c.mayAnnounceSourceSum():
@@ -116,9 +117,11 @@ func (c *copier) putFromPartBuffer(ctx context.Context) error {
 	return c.putBytes(ctx, content, sums, opts)
 }
 
-// hashInAdvance reads a range of the source for the checksums in want. Only a download counts against the
-// bandwidth limit.
-func (s sourceReader) hashInAdvance(ctx context.Context, off, length int64, want checksum.Set) (store.Checksums, error) {
+// hashInAdvance reads a range of the source for the checksums in want. Only a download counts
+// against the bandwidth limit.
+func (s sourceReader) hashInAdvance(
+	ctx context.Context, off, length int64, want checksum.Set,
+) (store.Checksums, error) {
 	if !s.Options.Source.Abilities().HasCheapReads() {
 		return s.rehash(ctx, off, length, want)
 	}
@@ -147,8 +150,8 @@ func (c *copier) prepareAnnouncement(ctx context.Context) (a putAnnouncement, er
 	return a, err
 }
 
-// check returns an error of class Mismatch if the streamed content differs from that which was read in
-// advance. The destination would reject it too, but would then get the blame.
+// check returns an error of class Mismatch if the streamed content differs from that which was read
+// in advance. The destination would reject it too, but would then get the blame.
 func (a *putAnnouncement) check(key string, streamed store.Checksums) error {
 	if a.want.IsEmpty() || a.sums.CRC64NVME == streamed.CRC64NVME {
 		return nil
@@ -156,11 +159,12 @@ func (a *putAnnouncement) check(key string, streamed store.Checksums) error {
 	return sourceErr(proof.MismatchError(key, "crc64nvme", "the data read", a.sums, "a second read", streamed))
 }
 
-// isRejectedSum reports whether the destination has found that the content differs from its checksum.
+// isRejectedSum reports whether the destination has found that the content differs from its
+// checksum.
 func isRejectedSum(err error) bool { return store.ClassOf(err) == store.Mismatch && !isSourceErr(err) }
 
-// comparesParts reports whether the destination is known to return the checksum of a streamed part, and
-// to accept the part again. A corrupt part is then replaced before the upload is completed.
+// comparesParts reports whether the destination is known to return the checksum of a streamed part,
+// and to accept the part again. A corrupt part is then replaced before the upload is completed.
 func (c *copier) comparesParts() bool {
 	if c.Learned.uncheckedParts.Load() {
 		return false
@@ -169,8 +173,8 @@ func (c *copier) comparesParts() bool {
 	return returned.CRC() || returned.MD5() && c.Options.sumKinds().ReplacesParts
 }
 
-// withProtection returns the checksums of a part in memory, with one that the destination checks if the
-// upload replaces an object.
+// withProtection returns the checksums of a part in memory, with one that the destination checks if
+// the upload replaces an object.
 func (s partSender) withProtection(sums store.Checksums, content []byte) store.Checksums {
 	if !s.protectsPrevious() {
 		return sums
@@ -190,12 +194,12 @@ func (s partSender) announcesStreamed() bool {
 	return s.Options.Source.Abilities().HasCheapReads() || !s.comparesParts()
 }
 
-// errPartUnchecked means that neither the request nor the response for a part of a replacement had a
-// checksum.
+// errPartUnchecked means that neither the request nor the response for a part of a replacement had
+// a checksum.
 var errPartUnchecked = &store.Error{Op: "put", Class: store.Permanent, Err: errNeedsSum.Err}
 
-// learnWhetherReplacing sets the condition of a range of parts, whose request does not say whether the
-// upload replaces an object. It sends no request if the responses for the parts will be enough.
+// learnWhetherReplacing sets the condition of a range of parts, whose request does not say whether
+// the upload replaces an object. It sends no request if the responses for the parts will be enough.
 func (m *partRange) learnWhetherReplacing(ctx context.Context) error {
 	if m.Options.Verify != "checksum" || m.comparesParts() {
 		return nil

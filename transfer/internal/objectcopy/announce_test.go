@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -232,6 +234,40 @@ func TestAnnouncedSumIsOneThatTheDestinationChecks(t *testing.T) {
 		b := newCopyBench(t, memstore.New(), newCheckingStore(row.kinds))
 		if got := b.job.checkedOf(row.sums); got != row.want {
 			t.Errorf("%+v: checkedOf(%v) = %v, want %v", row.kinds, row.sums.Hex(), got.Hex(), row.want.Hex())
+		}
+	}
+}
+
+// replacingGuard lets a stream replace the object "k".
+type replacingGuard struct{ dst *memstore.Store }
+
+func (g replacingGuard) Existing(context.Context) (*store.Object, error) {
+	return new(g.dst.Listed("k")), nil
+}
+
+func (replacingGuard) CheckKey(context.Context, *store.Object) error { return nil }
+
+func (replacingGuard) CheckReplace(context.Context, *store.Object) error { return nil }
+
+func TestCorruptStreamKeepsThePreviousCopy(t *testing.T) {
+	const part = 100_000
+	for _, size := range []int{40, part / 2, 3 * part} {
+		for _, rate := range []int64{limit.NoLimit, part / 2} {
+			synctest.Test(t, func(t *testing.T) {
+				src, dst := NewStreamSource("k", time.Now(), bytes.NewReader(content(size, 1))), newCheckingStore(store.SumKinds{CRC64ECMA: true})
+				dst.Set("k", []byte("old"))
+				dst.Reports = false
+				dst.corruptEveryUpload()
+				b := newCopyBench(t, src, dst)
+				b.job.PartSize, b.node.Tuning.MultipartMin, b.node.Tuning.StreamBuffer = part, 10*part, part/10
+				env := b.env(&limitedCopy{b, limit.NewLimiter(rate)})
+				req := StreamRequest{Source: src, Memory: 10 * part, Guard: replacingGuard{dst.Store}, Detached: env.Requests}
+				_, err := WriteStream(t.Context(), env, req)
+				time.Sleep(time.Minute) // Simulated time, in which a pending read of the stream ends.
+				if store.ClassOf(err) != store.Mismatch || string(dst.Data("k")) != "old" {
+					t.Errorf("%d bytes at the rate %d: WriteStream() = %v, want a mismatch that keeps the previous copy", size, rate, err)
+				}
+			})
 		}
 	}
 }

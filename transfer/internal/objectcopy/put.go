@@ -90,8 +90,9 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 }
 
 // readForPut fills content with the object, and returns its checksums and the options for its write.
-func (c *copier) readForPut(ctx context.Context, content []byte) (sums store.Checksums, opts store.PutOptions, err error) {
-	err = c.Requests.RetryRead(ctx, func() (err error) {
+func (c *copier) readForPut(ctx context.Context, content []byte) (store.Checksums, store.PutOptions, error) {
+	var sums store.Checksums
+	err := c.Requests.RetryRead(ctx, func() (err error) {
 		sums, err = c.source.readWhole(ctx, content)
 		return err
 	})
@@ -99,7 +100,7 @@ func (c *copier) readForPut(ctx context.Context, content []byte) (sums store.Che
 		err = c.meta.finishTags(ctx)
 	}
 	if err != nil {
-		return sums, opts, err
+		return sums, store.PutOptions{}, err
 	}
 	return sums, c.meta.putOptions(c.meta.listingsComparable(), content), nil
 }

@@ -12,14 +12,16 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// This file checks an object that is read in one request against its multipart ETag. The ETag does not give
-// the size of the parts, so the likely sizes are tried during the read. Only a mismatch costs requests.
+// This file checks an object that is read in one request against its multipart ETag. The ETag does
+// not give the size of the parts, so the likely sizes are tried during the read. Only a mismatch
+// costs requests.
 
 // maxPartSizes is the number of part sizes that a job remembers.
 const maxPartSizes = 4
 
-// sourcePartSizes holds the part sizes with which a source's ETags have matched. Each size that is tried costs
-// an MD5 of the object, and most buckets were written with only one. It is safe for concurrent use.
+// sourcePartSizes holds the part sizes with which a source's ETags have matched. Each size that is
+// tried costs an MD5 of the object, and most buckets were written with only one. It is safe for
+// concurrent use.
 type sourcePartSizes struct {
 	mu     sync.Mutex
 	sizes  []int64 // in bytes, the most recent first
@@ -41,7 +43,8 @@ func (p *sourcePartSizes) matcher(size int64, etag string) *checksum.ETagMatcher
 	return m
 }
 
-// note records the part size with which an object of the given size has matched, or 0 if it has not.
+// note records the part size with which an object of the given size has matched, or 0 if it has
+// not.
 func (p *sourcePartSizes) note(size, part int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,8 +56,8 @@ func (p *sourcePartSizes) note(size, part int64) {
 	}
 }
 
-// newETagMatcher returns a matcher for the whole object if its multipart ETag is the only evidence of its
-// content, and nil otherwise. The response to the read must have been merged.
+// newETagMatcher returns a matcher for the whole object if its multipart ETag is the only evidence
+// of its content, and nil otherwise. The response to the read must have been merged.
 func (s sourceReader) newETagMatcher() *checksum.ETagMatcher {
 	switch {
 	case s.Options.Verify != "checksum", s.src.Size == 0:
@@ -67,8 +70,9 @@ func (s sourceReader) newETagMatcher() *checksum.ETagMatcher {
 	return s.Learned.sourceParts.matcher(s.src.Size, s.src.Sums.PartsMD5)
 }
 
-// confirmWhole is confirm for content that was read in one request. read holds the checksums that a second
-// read can be compared with. etag is the result of newETagMatcher, and has received the content.
+// confirmWhole is confirm for content that was read in one request. read holds the checksums that a
+// second read can be compared with. etag is the result of newETagMatcher, and has received the
+// content.
 func (s sourceReader) confirmWhole(ctx context.Context, sums, read store.Checksums, etag *checksum.ETagMatcher) error {
 	whole := readPiece{0, s.src.Size, read}
 	if etag != nil {
@@ -105,9 +109,9 @@ func (s sourceReader) checkWholeETag(ctx context.Context, etag *checksum.ETagMat
 	return part > 0, nil
 }
 
-// rereadWhole reads the object again, and returns an error of class Mismatch if it differs from first.
-// Otherwise it returns the part size with which it matches its ETag, or 0. The destination may be
-// waiting for the last bytes of a body, so the read is not subject to the bandwidth limit.
+// rereadWhole reads the object again, and returns an error of class Mismatch if it differs from
+// first. Otherwise it returns the part size with which it matches its ETag, or 0. The destination
+// may be waiting for the last bytes of a body, so the read is not subject to the bandwidth limit.
 func (s sourceReader) rereadWhole(ctx context.Context, first *readPiece) (part int64, err error) {
 	s = s.with(s.Requests.Unmetered())
 	var reported int64

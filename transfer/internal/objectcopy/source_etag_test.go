@@ -196,3 +196,12 @@ func TestOnlyFirstCopiesStopRereading(t *testing.T) {
 		}
 	}
 }
+
+func TestETagOfAnEncryptedObjectIsNotChecked(t *testing.T) {
+	src, dst := newCorruptingSource(t, 79, func(int32) byte { return 0 }), memstore.New()
+	src.Objects["k"].Meta = &store.Metadata{Encryption: store.EncryptionKMS}
+	res := oneRequestBench(t, src, dst, false).copy(t.Context(), src.Listed("k"), nil)
+	if reads := src.reads.Load(); res.Err != nil || reads != 1 || res.ETagMismatch != "" {
+		t.Errorf("copy = %v after %d reads, with the mismatch %q; want one read and none", res.Err, reads, res.ETagMismatch)
+	}
+}

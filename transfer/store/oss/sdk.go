@@ -76,7 +76,8 @@ func (s *Store) Restore(ctx context.Context, key string, days int, speed string)
 		return err
 	}
 	full := s.Prefix + key
-	_, err = callSDK(ctx, s, r, "", s.api.RestoreObject, &sdk.RestoreObjectRequest{Bucket: &s.Bucket, Key: &full, RestoreRequest: order})
+	in := &sdk.RestoreObjectRequest{Bucket: &s.Bucket, Key: &full, RestoreRequest: order}
+	_, err = callSDK(ctx, s, r, "", s.api.RestoreObject, in)
 	// the latter means that the object is not archived
 	if code := store.CodeOf(err); code == "RestoreAlreadyInProgress" || code == "OperationNotSupported" {
 		return nil
