@@ -121,15 +121,15 @@ func (b *batch) demote(i int, class store.Class, reason string) {
 	at, _ := slices.BinarySearchFunc(b.wrote, i, func(w written, i int) int { return cmp.Compare(w.index, i) })
 	counted, held := b.wrote[at].counted, b.wrote[at].held
 	b.note(b.records.Change(i, func(r *record.Record) {
+		if r.IsVerified() {
+			b.counts.Verified--
+		}
 		r.Outcome, r.Class, r.Reason, r.Size, r.Grew = record.Failed, string(class), record.WithSaved(reason, r.SavedIn()), counted, false
 		b.counts.Copied--
 		b.counts.Held -= held
 		b.counts.BytesCopied -= counted
 		if r.Recovered {
 			b.counts.Recovered--
-		}
-		if r.Source != "" || r.Sent != "" {
-			b.counts.Verified--
 		}
 		if len(r.Lost) > 0 {
 			b.counts.Lossy--

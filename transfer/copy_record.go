@@ -70,7 +70,7 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 			r.Reason = record.ReasonUnlisted
 		}
 		r.Reason = record.JoinReasons(r.Reason, res.ETagMismatch)
-		if r.Source != "" || r.Sent != "" {
+		if r.IsVerified() {
 			done.Counts.Verified = 1
 		}
 		if r.Lost = record.LossLines(res.Lost); len(r.Lost) > 0 {

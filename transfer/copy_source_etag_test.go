@@ -28,6 +28,9 @@ func TestETagMismatchIsRecorded(t *testing.T) {
 			if r := b.record("uneven"); r.Outcome != record.Copied || r.Reason != want {
 				t.Errorf("copy to %T = %s with reason %q, want copied with %q", dst, r.Outcome, r.Reason, want)
 			}
+			if b.totals.Verified != 0 {
+				t.Errorf("copy to %T counts as verified, although it contradicts the source's ETag", dst)
+			}
 		}
 	}
 }

@@ -239,7 +239,8 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	if verifies || r.Outcome == record.Copied {
 		r.Source, r.Listed = res.SourceChecked, true
 	}
-	if verifies || r.Outcome == record.Copied && r.Sent != "" {
+	isVerifiedCopy := r.Outcome == record.Copied && r.Sent != "" && !res.ETagMismatch
+	if verifies || isVerifiedCopy {
 		c.Verified = 1
 	}
 	if !verifies {

@@ -184,6 +184,11 @@ func ETagMismatchReason(readTwice bool) string {
 	return ETagMismatchMark + ", and was read only once"
 }
 
+// IsVerified reports whether a checksum has confirmed the copy in r, and none has contradicted it.
+func (r *Record) IsVerified() bool {
+	return (r.Source != "" || r.Sent != "") && !CodeETagMismatch.In(r.Reason)
+}
+
 // WithSaved appends the directory in which the old object was saved to reason, unless folder is "".
 func WithSaved(reason, folder string) string {
 	if folder == "" {
