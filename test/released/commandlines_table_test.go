@@ -5,8 +5,6 @@ package released
 import (
 	"slices"
 	"strings"
-
-	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // inputFiles is the working directory of every command line.
@@ -70,7 +68,8 @@ var (
 )
 
 var commandLines = slices.Concat(importLines,
-	introducedIn("0.7.0", linesOf07), introducedIn("0.8.0", linesOf08), introducedIn("0.9.0", linesOf09))
+	introducedIn("0.7.0", linesOf07), introducedIn("0.8.0", linesOf08), introducedIn("0.9.0", linesOf09),
+	introducedIn("0.10.0", linesOf010))
 
 // importLines holds the uses of brigade import, which every release has.
 var importLines = []commandLine{
@@ -355,4 +354,13 @@ var linesOf09 = []commandLine{
 	{name: "released job after the switch", files: []string{"dst/Smith, John/cv.txt"},
 		steps: commands(forgottenSync, "migrate src/lib dst --max-delete unlimited"+finalFlags,
 			"ctl destinations release RECORD --job forgotten --local --yes", forgottenSync)},
+}
+
+// linesOf010 holds the uses that release 0.10.0 added.
+var linesOf010 = []commandLine{
+	{name: "one file system", steps: commands("copy src/lib dst --one-file-system"), files: libCopies},
+	{name: "one file system in short", steps: commands("sync src/lib dst -x"), files: libCopies},
+	{name: "star that matches nothing more", steps: commands("copy src/a.jpg* dst"), files: []string{"dst/a.jpg"}},
+	{name: "empty list of names", steps: commands("copy src dst --files-from -"), stdin: "\n", files: nothingIsCopied},
+	{name: "cat with patience", steps: commands("cat src/a.jpg --patience 1m --quiet"), stdout: true},
 }
