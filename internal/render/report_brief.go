@@ -80,7 +80,7 @@ func (r *Report) printBrief(p *Printer) {
 // briefLine returns the rows of the table, the duration and the verification as one line. It returns ""
 // if the pass has counted nothing.
 func (r *Report) briefLine() string {
-	checked, how := r.Summary.Sent, "verified"
+	checked, how := min(r.Summary.Sent, r.Job.Objects.Verified), "verified" // The source may have contradicted a copy.
 	if r.HashedBefore {
 		checked, how = r.Summary.Hashed, "hashed before writing"
 	}
