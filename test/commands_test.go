@@ -16,7 +16,7 @@ func commandImports() map[string][]string {
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
 		"cmd/internal/ctl": {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
-			"internal/snapshot",
+			"internal/snapshot", "internal/doubt",
 			"internal/job/audit", "internal/job/export", "internal/job/erasure", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 			"internal/job/leftbehind", "internal/job/migration", "internal/job/switchover", "cmd/internal/switchwith",
 		},
@@ -30,6 +30,8 @@ func applicationLayers() [][]string {
 		{"internal/logging"},
 
 		{"internal/job/leftbehind"},
+
+		{"internal/doubt"},
 
 		{"internal/job/migration"},
 
