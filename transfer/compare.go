@@ -234,7 +234,7 @@ func (e *taskEnv) compareDefault(src, dst *store.Object) compare.Result {
 		return compare.Undecided
 	}
 	// An object that the previous pass kept has not changed since, but still differs from the source.
-	if !e.policy.mayKeep && e.job.untouched(src, dst) {
+	if !e.policy.mayKeep && e.job.untouched(src, dst) && e.changeSinceRecord(src, dst) == Unchanged {
 		return compare.Equal
 	}
 	return compare.Undecided
@@ -243,7 +243,8 @@ func (e *taskEnv) compareDefault(src, dst *store.Object) compare.Result {
 // untouched reports whether the listed times show that a key has not changed since the previous
 // pass. That requires that the source object predates that pass, and that the destination object
 // was written after the source object but before that pass ended. A file that was moved into place
-// can keep an old modification time, so its change time is checked as well.
+// can keep an old modification time, so its change time is checked as well. Times alone prove nothing;
+// see changeSinceRecord.
 func (job *Job) untouched(src, dst *store.Object) bool {
 	start, end := job.Carried.Window(src.Key, job.PrevStart, job.PrevEnd)
 	cutoff := start.Add(-sourceWindow)
@@ -307,6 +308,8 @@ func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
 	case !e.policy.refreshesHeaders || src.Kind != store.KindObject:
 		return false
 	case e.job.PropertiesDue, e.job.writtenSinceLastPass(src), e.lacksHeaderEvidence(src, dst):
+		return true
+	case e.differsFromRecord(src, dst): // An older version may have become current.
 		return true
 	}
 	sinceCopy := !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew - clockSlack))
@@ -519,7 +522,7 @@ func (e *taskEnv) compareTimes(src, dst *store.Object) compare.Result {
 	}
 	equal := compare.HasTime(e.job.Destination, dst, src.ModTime, unit)
 	switch {
-	case equal && !e.job.copyMayBeOlder(src, dst):
+	case equal && !e.copyMayBeOlder(src, dst):
 		return compare.Equal
 	case e.job.Source.Abilities().KeepsModTime() && e.job.Destination.Abilities().KeepsModTime():
 		return compare.Differs
@@ -540,8 +543,8 @@ func (e *taskEnv) listedUnit(src *store.Object) time.Duration {
 // though their times are equal. This can happen if the object was uploaded after the copy began,
 // either within the same second or with the same recorded time. Once a pass with the same filter
 // and comparison rule has started after the upload, later passes no longer need to check.
-func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
-	from := job.Source.Abilities()
+func (e *taskEnv) copyMayBeOlder(src, dst *store.Object) bool {
+	job, from := e.job, e.job.Source.Abilities()
 	switch {
 	case job.Compare == "mtime", job.Compare == "rclone": // These rules trust equal times.
 		return false
@@ -549,6 +552,8 @@ func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 		return false
 	case job.isOfUpload(src, dst):
 		return false
+	case e.changeSinceRecord(src, dst) == SourceReplaced: // Its time may be old, or the copy's ctime new.
+		return true
 	}
 	unit := max(compare.StepOf(src.ModTime), time.Millisecond)
 	// the latest possible upload time
@@ -578,7 +583,7 @@ func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 func (e *taskEnv) compareTimeOrContent(ctx context.Context, src, dst *store.Object, want time.Time, unit time.Duration) (compare.Result, error) {
 	equal := e.job.rules().CopiedTime(dst, want, unit)
 	switch {
-	case equal && !e.job.copyMayBeOlder(src, dst):
+	case equal && !e.copyMayBeOlder(src, dst):
 		return compare.Equal, nil
 	case !equal && !e.job.mayBeRounded(dst, want):
 		return compare.Differs, nil
@@ -721,7 +726,8 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 	if err != nil {
 		return compare.Undecided, contentCheck{}, dst, sourceErr(err)
 	}
-	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: t.mayBeUnverified(src, dst), Hash: t.contents().ReadSource}
+	unverified := t.mayBeUnverified(src, dst) || t.differsFromRecord(src, dst)
+	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: unverified, Hash: t.contents().ReadSource}
 	v, err := how.Compare(ctx, &full, dst)
 	if ctx.Err() == nil && !request.IsAborted(err) {
 		err = nil // the copy reports a source that cannot be read

@@ -143,10 +143,13 @@ func TestCopyMayBeOlder(t *testing.T) {
 		{"exact stamp", exactStamp, false},
 		{"unknown time of the copy", theDst.isFile, false},
 		{"compared by the previous pass", inSecondPass, false},
+		{"replaced by an older version", given(inSecondPass, theDst.at(-9), recordShows(SourceReplaced)), true},
+		{"only the copy was touched", given(inSecondPass, recordShows(Altered)), false},
+		{"replaced, but times are trusted", given(compareBy("mtime"), recordShows(SourceReplaced)), false},
 		{"too young for that pass", given(inSecondPass, minAgeOf(6*time.Hour)), true},
 		{"perhaps not in the previous list", given(inSecondPass, jobHasList), true},
 		{"listed, and copied at once", given(inSecondPass, jobHasList, theDst.at(-10)), false},
-	}.check(t, shared, func(s *scene) any { return s.job.copyMayBeOlder(s.src, s.dst) })
+	}.check(t, shared, func(s *scene) any { return s.copyMayBeOlder(s.src, s.dst) })
 }
 
 func TestMayBeUnverified(t *testing.T) {

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -23,6 +24,9 @@ type LedgerCursor interface {
 	Proof(r *record.Record) (record.Proof, bool)
 	// Outdated reports whether an earlier pass saw other versions of the key than those that r names.
 	Outdated(r *record.Record) bool
+	// Recall compares a source object and its copy, which was stored at the given time, with the latest
+	// record of their key.
+	Recall(src, dst *store.Object, stored time.Time) Change
 	// Join adds the findings of earlier passes that still apply to r, the next record of the task. It
 	// returns the losses that the key had before. complete is false if some records could not be read.
 	// The next call may overwrite r.Evidence.

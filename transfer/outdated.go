@@ -22,7 +22,8 @@ import (
 //
 // The job must be freshly opened, and cannot be used for anything else afterward. Its PassStart is
 // when the pass was last resumed, and began is when the pass first began, both by the source's
-// clock. Objects that were not written since then are judged by their listing entries.
+// clock. Objects that were not written since then are judged by their listing entries, and by the
+// pass's own records if those are in the job's ledger.
 func (e *Engine) FindOutdated(ctx context.Context, job *Job, began time.Time) (key string, found bool, err error) {
 	job.avoidRecopying()
 	group, ctx := errgroup.WithContext(ctx)
@@ -273,6 +274,9 @@ func sourceWrittenSince(src *store.Object, since time.Time) bool {
 func (f *outdatedFinder) mayHaveChanged(p listing.Pair) bool {
 	since := f.began.Add(-clockSlack)
 	if p.Src.ModTime.IsZero() || sourceWrittenSince(p.Src, since) || p.Dst == nil {
+		return true
+	}
+	if f.changeSinceRecord(p.Src, p.Dst) != Unchanged {
 		return true
 	}
 	if own, _ := f.job.writtenSince(p.Dst, f.job.PassStart.Add(skewNoise)); own && f.job.Type == TypeCopy {

@@ -129,7 +129,10 @@ func (p sceneSwitch) FateOf(context.Context, string) Fate                     { 
 
 var arrivedBeforeSwitch = protectionIs(sceneSwitch{arrival: Arrival{Arrived: true}})
 
-type sceneLedger struct{ proven, outdated, headers, incomplete bool }
+type sceneLedger struct {
+	proven, outdated, headers, incomplete bool
+	change                                Change
+}
 
 func (l sceneLedger) Cursor(context.Context) LedgerCursor { return l }
 func (l sceneLedger) Proof(*record.Record) (record.Proof, bool) {
@@ -139,6 +142,10 @@ func (l sceneLedger) Outdated(*record.Record) bool         { return l.outdated }
 func (l sceneLedger) KnowsHeaders(*record.Record) bool     { return l.headers }
 func (l sceneLedger) Join(*record.Record) ([]string, bool) { return nil, !l.incomplete }
 func (sceneLedger) Advance(string)                         {}
+
+func (l sceneLedger) Recall(_, _ *store.Object, _ time.Time) Change { return l.change }
+
+func recordShows(c Change) sceneFact { return ledgerIs(sceneLedger{change: c}) }
 
 func ledgerIs(l sceneLedger) sceneFact { return func(s *scene) { s.job.Ledger = l } }
 

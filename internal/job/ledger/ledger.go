@@ -30,7 +30,11 @@ type ledger struct {
 
 // Open returns the ledger in job.Ledger, or nil if there is none. It reads nothing yet.
 func Open(from record.Spool, job *fsm.Job) transfer.LedgerReader {
-	if job.Ledger == nil {
+	switch {
+	case job.Ledger != nil:
+	case job.Type == fsm.TypeCopy && job.PrevStart != 0: // Its passes have found no objects, so they vouch for none.
+		return &ledger{}
+	default:
 		return nil
 	}
 	l := &ledger{in: newReader(from), incarnation: job.Incarnation, keepsMD5: job.LedgerKeepsMD5(), hasLosses: len(job.Lost) > 0}
@@ -206,9 +210,18 @@ func isLaterCopy(c, other *record.Copy) bool {
 	return !other.StoredAt.IsZero() && c.StoredAt.After(other.StoredAt)
 }
 
-// find returns the entry of a key. It reads the layers from the newest, until a record makes the
-// older ones irrelevant. d decodes the newest record.
+// find returns the entry of a key. d decodes the newest record.
 func (c *cursor) find(key string, d *record.Decoder) (e entry) {
+	c.collect(key, d)
+	for _, f := range slices.Backward(c.found) {
+		e = e.after(f)
+	}
+	return e
+}
+
+// collect sets c.found to the records of a key. It reads the layers from the newest, until a record makes
+// the older ones irrelevant.
+func (c *cursor) collect(key string, d *record.Decoder) {
 	c.evict()
 	c.clock++
 	c.unread, c.found = false, c.found[:0]
@@ -217,10 +230,6 @@ func (c *cursor) find(key string, d *record.Decoder) (e entry) {
 			break
 		}
 	}
-	for _, f := range slices.Backward(c.found) {
-		e = e.after(f)
-	}
-	return e
 }
 
 // search appends the records of a key in one layer to c.found, newest first. It reports whether the

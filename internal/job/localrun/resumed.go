@@ -144,6 +144,9 @@ func (rn *Runner) findOutdated(ctx context.Context, j *fsm.Job) (key string, fou
 			*since = since.Add(min(0, offset))
 		}
 	}
+	recorded := *j
+	rn.engine.machine.Read(func(s *fsm.State) { recorded.Ledger = s.NextLedger(j) })
+	work.Ledger = rn.engine.stores.Ledger(&recorded)
 	return rn.engine.copier.FindOutdated(ctx, work, time.Unix(0, j.PassClock))
 }
 

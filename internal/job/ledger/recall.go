@@ -1,0 +1,51 @@
+package ledger
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Recall implements transfer.LedgerCursor. Unlike a proof, it ignores the ctime and the inode of a source
+// file. Some mounts keep neither from one run to the next, and every file would then cost a request.
+func (c *cursor) Recall(src, dst *store.Object, stored time.Time) transfer.Change {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.collect(src.Key, &c.scratch)
+	if len(c.found) == 0 {
+		return transfer.Unrecorded
+	}
+	switch was := c.found[0].Record; {
+	case !was.DescribesCopy(), was.History != nil:
+		return transfer.Unrecorded
+	case was.Version != src.ETag:
+		return transfer.SourceReplaced
+	case was.Size != src.Size, !hasRecordedTime(was, src), !isRecordedCopy(was, dst, stored):
+		return transfer.Altered
+	}
+	return transfer.Unchanged
+}
+
+// hasRecordedTime reports whether src has the modification time in a record.
+func hasRecordedTime(was *record.Record, src *store.Object) bool {
+	if src.ETag == "" { // Every digit of a file's time counts.
+		return was.ModTime.Equal(record.ValidTime(src.ModTime))
+	}
+	return record.SameTime(was.ModTime, src.ModTime)
+}
+
+// isRecordedCopy reports whether nothing in a record sets its copy apart from dst, which was stored at the
+// given time.
+func isRecordedCopy(was *record.Record, dst *store.Object, stored time.Time) bool {
+	etag := was.ETag
+	if isUnchanged(was) { // Such a record omits an ETag that both objects have.
+		etag = cmp.Or(etag, was.Version)
+	}
+	if etag != "" && dst.ETag != "" {
+		return etag == dst.ETag
+	}
+	return was.StoredAt.IsZero() || record.SameTime(was.StoredAt, stored)
+}
