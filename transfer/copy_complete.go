@@ -58,11 +58,7 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 		return false
 	}
 	if !t.job.Keep.Refresh {
-		_, timed := compare.RecordedTime(dst.Meta)
-		want, unit := t.job.rules().ContentTime(&src)
-		hasTime := timed || t.job.Destination.Abilities().KeepsModTime()
-		losesTime := hasTime && !t.job.rules().CopiedTime(dst, want, unit)
-		if losesTime || properties.HasOwnXattrs(t.job.Destination, dst.Key) {
+		if t.hasOwnTime(&src, dst) || properties.HasOwnXattrs(t.job.Destination, dst.Key) {
 			return false
 		}
 		if change, err := t.changeByCopy(ctx, &src, dst); change.Drops || err != nil {
@@ -71,4 +67,18 @@ func (t *taskRun) isSuperseded(ctx context.Context, listed, dst *store.Object) b
 	}
 	same, err := t.contents().SameContent(ctx, &src, dst)
 	return same && err == nil
+}
+
+// hasOwnTime reports whether dst has a modification time that is not that of src, and is worth a backup.
+func (t *taskRun) hasOwnTime(src, dst *store.Object) bool {
+	_, timed := compare.RecordedTime(dst.Meta)
+	want, unit := t.job.rules().ContentTime(src)
+	switch {
+	case !timed && !t.job.Destination.Abilities().KeepsModTime():
+		return false
+	case t.job.rules().CopiedTime(dst, want, unit), t.job.Move.Accepts("mtime"):
+		return false
+	}
+	// The job's own copy has another time only if the destination cannot store that of its source.
+	return t.ledger == nil || t.changeSinceRecord(src, dst) != Unchanged
 }

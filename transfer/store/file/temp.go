@@ -151,7 +151,7 @@ func (t *tempFile) finish(opts *store.PutOptions) error {
 // setAttrs sets the file's owner, permissions and modification time, and then fills in t.info.
 func (t *tempFile) setAttrs(opts *store.PutOptions) (err error) {
 	if owner := opts.Owner; owner != nil {
-		if err := t.f.osFile().Chown(owner.UID, owner.GID); err != nil {
+		if err := t.f.osFile().Chown(owner.UID, owner.GID); err != nil && !t.hasOwner(*owner) {
 			return err
 		}
 	}
@@ -171,6 +171,17 @@ func (t *tempFile) setAttrs(opts *store.PutOptions) (err error) {
 		return t.correctPermissions()
 	}
 	return err
+}
+
+// hasOwner reports whether the file belongs to owner. A mounted bucket may fail every chown, even one that
+// would change nothing.
+func (t *tempFile) hasOwner(owner store.Owner) bool {
+	info, err := t.f.Stat()
+	if err != nil {
+		return false
+	}
+	have, known := t.d.DirOwner(info)
+	return known && have == owner
 }
 
 // correctPermissions sets the file's permissions unless it was created with them. A umask or a default ACL
