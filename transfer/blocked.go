@@ -125,7 +125,7 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 	if t.job.Filter.Reserves(dir.Key) {
 		return "it belongs to the trash or backup directory", nil
 	}
-	if why, err := t.destinationKeepReason(ctx, dir.Key); why != "" || err != nil {
+	if why, err := t.destinationKeepReason(ctx, dir); why != "" || err != nil {
 		return why, err
 	}
 	if why := t.job.mountReason(dir.Key); why != "" {

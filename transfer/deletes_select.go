@@ -109,7 +109,28 @@ func (e *taskEnv) isOwnCopy(dst *store.Object) bool {
 		return false
 	}
 	trustsEqual := e.job.Compare == "default" && !e.job.Carried.Differs(dst.Key)
-	return countsAsOwn(e.writerOf(dst), dst.Kind, trustsEqual)
+	author := e.writerOf(dst)
+	if author == AuthorAlike && e.job.mayHaveRelinked(dst) {
+		author = AuthorEqual
+	}
+	return countsAsOwn(author, dst.Kind, trustsEqual)
+}
+
+// mayHaveRelinked reports whether the job itself may have changed the ctime of a file since it recorded
+// it, by adding or removing another name of that file.
+func (job *Job) mayHaveRelinked(dst *store.Object) bool {
+	switch {
+	case !job.KeepsHardLinks():
+		return false
+	case dst.Features&store.FeatureHardLink != 0:
+		return true
+	case job.PrevStart.IsZero():
+		return false
+	}
+	// The file has lost its last other name, if it had one, during this pass or the previous one.
+	thisPass, afterPrevious := job.writtenInPasses(dst)
+	sincePrevious, _ := job.writtenSince(dst, job.PrevStart.Add(-arrivalSlack))
+	return thisPass || sincePrevious && !afterPrevious
 }
 
 // countsAsOwn reports whether an object with the given author counts as the job's copy. A job only finds

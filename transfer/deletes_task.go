@@ -307,7 +307,7 @@ func (t *taskRun) recheckExtra(ctx context.Context, listed *store.Object, mayPro
 // outsideKeepReason returns a reason to keep the destination object o that the object itself does
 // not show, such as its presence at the source. It returns "" if there is none.
 func (t *taskRun) outsideKeepReason(ctx context.Context, o *store.Object, mayProbe bool) (why string, err error) {
-	if why, err := t.destinationKeepReason(ctx, o.Key); why != "" || err != nil {
+	if why, err := t.destinationKeepReason(ctx, o); why != "" || err != nil {
 		return why, err
 	}
 	if mayProbe {
@@ -405,15 +405,19 @@ func (job *Job) hasListedTime(now, listed *store.Object) bool {
 	return ok && recorded.Sub(listed.ModTime).Abs() < time.Millisecond
 }
 
-// destinationKeepReason asks the destination store for a reason not to delete key, such as a mount
+// destinationKeepReason asks the destination store for a reason not to delete o, such as a mount
 // point in its path. It returns "" if there is none.
-func (t *taskRun) destinationKeepReason(ctx context.Context, key string) (why string, err error) {
+func (t *taskRun) destinationKeepReason(ctx context.Context, o *store.Object) (why string, err error) {
 	by, ok := t.job.Destination.(store.DeleteChecker)
 	if !ok {
 		return "", nil
 	}
+	since := t.passArrivals()
+	if t.isOwnCopy(o) { // Setting the attributes of a directory looks like moving it into place.
+		since = t.job.PassStart.AddDate(100, 0, 0) // never
+	}
 	err = t.requests.Destination().Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
-		why, err = by.Doubt(ctx, key, t.passArrivals(), t.job.protectingFilter().MayExclude())
+		why, err = by.Doubt(ctx, o.Key, since, t.job.protectingFilter().MayExclude())
 		return err
 	})
 	return why, err
