@@ -193,6 +193,8 @@ func TestMayHaveNewHeaders(t *testing.T) {
 		{"rewritten by a rehearsal", given(jobIsChecked, ledgerIs(sceneLedger{outdated: true})), true},
 		{"as recorded", given(jobIsChecked, ledgerIs(sceneLedger{})), false},
 		{"rewritten outside a migration", ledgerIs(sceneLedger{outdated: true}), false},
+		{"an older version is current", given(inSecondPass, recordShows(Altered)), true},
+		{"the record is lost", given(inSecondPass, recordShows(Unrecorded)), false},
 		{"unknown folder", given(bothFolders, jobMigrates), true},
 		{"known folder", given(bothFolders, jobMigrates, inSecondPass), false},
 		{"folder with an old stamp", given(bothFolders, jobMigrates, inSecondPass, jobStamps, theDst.at(-11)), true},

@@ -102,6 +102,8 @@ func TestJudgeOutdated(t *testing.T) {
 		{"source written since", given(noCommonSum, theSrc.at(-1)), compare.Undecided},
 		{"source moved into place since", given(noCommonSum, theSrc.ctime(-1)), compare.Undecided},
 		{"copy written during the interruption", given(noCommonSum, theDst.at(-1)), compare.Undecided},
+		{"source rolled back since", given(noCommonSum, theDst.at(1), recordShows(Altered)), compare.Undecided},
+		{"not in the pass's records", given(noCommonSum, recordShows(Unrecorded)), compare.Undecided},
 		{"copy of unknown age", theDst.isFile, compare.Undecided},
 		{"copied since the pass resumed", given(noCommonSum, theDst.at(1)), compare.Equal},
 		{"write-only", given(theDst.isMissing, jobOnlyWrites), compare.Equal},

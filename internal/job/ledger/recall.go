@@ -21,7 +21,7 @@ func (c *cursor) Recall(src, dst *store.Object, stored time.Time) transfer.Chang
 	switch was := c.found[0].Record; {
 	case !was.DescribesCopy(), was.History != nil:
 		return transfer.Unrecorded
-	case was.Version != src.ETag:
+	case was.Version != src.ETag && was.Version != "" && src.ETag != "": // The listings of USS have no ETags.
 		return transfer.SourceReplaced
 	case was.Size != src.Size, !hasRecordedTime(was, src), !isRecordedCopy(was, dst, stored):
 		return transfer.Altered
@@ -31,7 +31,7 @@ func (c *cursor) Recall(src, dst *store.Object, stored time.Time) transfer.Chang
 
 // hasRecordedTime reports whether src has the modification time in a record.
 func hasRecordedTime(was *record.Record, src *store.Object) bool {
-	if src.ETag == "" { // Every digit of a file's time counts.
+	if was.Version == "" && src.ETag == "" { // Every digit of a file's time counts.
 		return was.ModTime.Equal(record.ValidTime(src.ModTime))
 	}
 	return record.SameTime(was.ModTime, src.ModTime)

@@ -85,9 +85,7 @@ func (d *disk) putDir(ctx context.Context, key string, opts store.PutOptions) (s
 	if err := d.setDirXattrs(key, opts.Xattrs); err != nil {
 		return store.Object{}, err
 	}
-	// A directory whose entries are about to be deleted would lose the time again. Until then, it would look
-	// as if it had been moved into place, which protects those entries; see arrivedSince.
-	if !opts.ModTime.IsZero() && !hasEntries(dir) {
+	if !opts.ModTime.IsZero() {
 		if err := dir.Chtimes(".", opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
 			return store.Object{}, classify("put", key, err)
 		}
@@ -97,17 +95,6 @@ func (d *disk) putDir(ctx context.Context, key string, opts store.PutOptions) (s
 		return store.Object{}, classify("put", key, err)
 	}
 	return directoryObject(key, info), nil
-}
-
-// hasEntries reports whether a directory is known not to be empty.
-func hasEntries(dir folder) bool {
-	names, err := openNames(dir.Root)
-	if err != nil {
-		return false
-	}
-	defer names.Close()
-	_, err = names.Readdirnames(1)
-	return err == nil
 }
 
 // putLink creates a symbolic link. The link may point anywhere, because writes never follow links.
