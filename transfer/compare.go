@@ -419,6 +419,8 @@ func (t *taskRun) listingsMaySuffice(src, dst *store.Object) bool {
 	switch {
 	case t.examinesProperties(src, dst), t.job.RecordMD5: // Only properties are needed.
 		return true
+	case dst.Kind == store.KindDir && t.job.hasDirectories(): // Its time changes with its entries.
+		return true
 	case t.job.Compare == "default" && t.provenEarlier(src, dst):
 		return true
 	}
