@@ -62,6 +62,9 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 	}
 	if res.Outcome == record.Copied {
 		done.Counts.Copied, done.Counts.BytesCopied = 1, src.Size
+		// Bytes beyond the listed size would look like those of a failed attempt. They are the target of a
+		// link, or were added to the source after its listing.
+		done.Counts.BytesMoved -= max(0, min(res.Moved, res.Destination.Size)-src.Size)
 		w.job.noteCopied(r, src, res)
 		if res.Tags != nil {
 			w.noteTags(r, res.Tags)

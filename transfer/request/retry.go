@@ -193,13 +193,12 @@ func (c Client) RetryListing(ctx context.Context, progress func() int64, operati
 	}
 }
 
-// logAttempt logs a failed attempt at debug level. It omits cancellations, and lookups of objects
-// that do not exist, which precede the copy of a new object.
+// logAttempt logs a failed attempt at debug level. It omits cancellations and expected responses.
 func (c Client) logAttempt(a store.Attempt) {
 	if !store.Debugging(c.task.Log) || IsAborted(a.Err) {
 		return
 	}
-	if e, ok := errors.AsType[*store.Error](a.Err); ok && e.Class == store.NotFound && e.Op == string(OpStat) {
+	if isAnswer(a.Err) {
 		return
 	}
 	if c.task.job.ID == "" {
@@ -207,6 +206,20 @@ func (c Client) logAttempt(a store.Attempt) {
 		return
 	}
 	a.Log(c.task.Log, slog.String("job", c.task.job.ID))
+}
+
+// isAnswer reports whether err is a result that its caller has asked for, rather than a failure.
+func isAnswer(err error) bool {
+	e, ok := errors.AsType[*store.Error](err)
+	switch {
+	case !ok:
+		return false
+	case errors.Is(err, errors.ErrUnsupported): // The server lacks a feature.
+		return true
+	case e.Class == store.Precondition: // A probe has shown that the server checks conditions.
+		return store.IsTemporary(e.Key)
+	}
+	return e.Class == store.NotFound && e.Op == string(OpStat)
 }
 
 func retryable(err error) bool {
