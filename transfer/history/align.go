@@ -51,7 +51,12 @@ type aligner struct {
 	*Replay
 	first   *store.Version // the source's oldest version; nil if it has only markers
 	leading int64          // the number of markers before first
+	oldest  *store.Version // the oldest of those markers; nil if there are none
 	visible bool           // the source entry before the cursor is a version
+	firstAt int64          // the index of the copy of first; the destination's length if there is none
+	// unplaced holds the latest source markers that the destination may have ignored, oldest first. They
+	// are logged once it is clear that their copies do not follow a surplus version.
+	unplaced []*store.Version
 
 	// superseded is a copy of the source's current entry that is not current at the destination, or nil.
 	superseded *store.Version
@@ -91,6 +96,9 @@ func (r *Replay) align(ctx context.Context) (Pending, error) {
 	if dst.err != nil {
 		return Pending{}, dst.err
 	}
+	if err := a.omitPassedMarkers(ctx, src); err != nil {
+		return Pending{}, err
+	}
 	if r.tail.diverged && r.mismatch == "" {
 		r.mismatch = fmt.Sprintf("its current %s does not continue the source's history", describe(&r.dst.Latest))
 	}
@@ -107,7 +115,12 @@ func (a *aligner) countExpired(ctx context.Context) (int64, error) {
 		return 0, err
 	}
 	at, markers, err := a.findFirst(ctx)
-	return at - min(markers, a.leading), err
+	expired := at - min(markers, a.leading)
+	a.firstAt = at
+	if err != nil || a.first == nil || markers >= a.leading {
+		return expired, err
+	}
+	return a.findOldestMarker(ctx, expired)
 }
 
 // findFirst calls find with the strongest test that any version passes.
@@ -153,6 +166,8 @@ func (a *aligner) inspectSource(ctx context.Context) error {
 		case !v.Marker:
 			a.first = &v
 			return nil
+		case a.leading == 0:
+			a.oldest = &v
 		}
 		a.leading++
 	}
@@ -189,7 +204,14 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	if withheld {
 		a.withheldAny = true
 		src.next()
+		if err := a.omitUnplaced(); err != nil {
+			return err
+		}
 		return a.withhold(s)
+	}
+	if a.tail.stored < a.firstAt && !d.Marker { // It is between the copies of a leading marker and of a.first.
+		dst.next()
+		return a.add(newEntry(record.EntrySurplus, nil, d))
 	}
 	same, err := a.matches(ctx, s, d)
 	current := s.Latest && d.Latest
@@ -214,10 +236,16 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 		a.visible = !s.Marker
 		src.next()
 		dst.next()
+		if err := a.omitUnplaced(); err != nil {
+			return err
+		}
 		return a.add(entry)
+	case d.Marker && len(a.unplaced) > 0:
+		dst.next()
+		return a.place(d)
 	case a.mayLack(s):
 		src.next()
-		return a.add(newEntry(record.EntryOmitted, s, nil))
+		return a.postpone(s)
 	case same && a.superseded == nil:
 		a.superseded = d
 	default:

@@ -162,15 +162,17 @@ func (s *scene) CompareMetadata(_ context.Context, src, dst *store.Version) (str
 // sceneStore holds the history of one key, oldest first. All its versions share one lock.
 type sceneStore struct {
 	store.VersionDestination
-	name     string // the start of its version IDs
-	hour     int    // when its entries are written
-	entries  []store.Version
-	statErr  error // nil means NotFound, unless exists is set
-	exists   bool
-	meta     *store.Metadata // a change of the lock resets its content type
-	listErr  error
-	listings int
-	hidden   int // the number of listings that still lack the newest entry
+	name    string // the start of its version IDs
+	hour    int    // when its entries are written
+	entries []store.Version
+	statErr error // nil means NotFound, unless exists is set
+	exists  bool
+	meta    *store.Metadata // a change of the lock resets its content type
+	listErr error
+	// removeErr is the response to the removal of an entry, which takes effect in any case.
+	removeErr error
+	listings  int
+	hidden    int // the number of listings that still lack the newest entry
 	// afterWrite may change the history, and returns the response to a write that was given the ID.
 	afterWrite func(id string) (string, error)
 
@@ -235,7 +237,7 @@ func (s *sceneStore) PutMarker(context.Context, string, store.VersionStamp) (str
 
 func (s *sceneStore) RemoveVersion(_ context.Context, _, id string) error {
 	s.entries = slices.DeleteFunc(s.entries, func(v store.Version) bool { return v.ID == id })
-	return nil
+	return s.removeErr
 }
 
 func (*sceneStore) MayIgnoreHeaders() bool                      { return true }

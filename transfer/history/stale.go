@@ -58,12 +58,7 @@ func (r *Replay) RemoveStale(ctx context.Context) (pending Pending, removed int,
 		if err := r.step(ctx); err != nil {
 			return pending, removed, err
 		}
-		err := r.Requests.Retry(ctx, func() error {
-			return r.Requests.Destination().Call(ctx, request.OpDelete, func(ctx context.Context) error {
-				return remover.RemoveVersion(ctx, r.key, id)
-			})
-		})
-		if err != nil {
+		if err := r.removeMarker(ctx, remover, id); err != nil {
 			return pending, removed, err
 		}
 		removed++
@@ -73,4 +68,23 @@ func (r *Replay) RemoveStale(ctx context.Context) (pending Pending, removed int,
 	}
 	pending, err = r.align(ctx)
 	return pending, removed, err
+}
+
+// removeMarker removes one of the destination's markers. If a response is lost, the request is repeated,
+// which versitygw rejects because the ID no longer exists. A listing then decides.
+func (r *Replay) removeMarker(ctx context.Context, remover store.VersionRemover, id string) error {
+	failure := r.Requests.Retry(ctx, func() error {
+		return r.Requests.Destination().Call(ctx, request.OpDelete, func(ctx context.Context) error {
+			return remover.RemoveVersion(ctx, r.key, id)
+		})
+	})
+	if failure == nil || request.IsAborted(failure) || r.listDestination(ctx) != nil {
+		return failure
+	}
+	for d, err := range r.dst.Oldest(ctx) {
+		if err != nil || d.ID == id {
+			return failure
+		}
+	}
+	return nil
 }

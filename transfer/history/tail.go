@@ -17,7 +17,7 @@ type tail struct {
 	hasNull bool  // the destination has a null entry
 	// hasVersions is set if the destination has a version other than the null version.
 	hasVersions bool
-	diverged    bool // the destination's newest entry is surplus
+	diverged    bool // the destination's newest entry is surplus, or may be
 	sameIDs     bool // a copy has the ID of its source entry
 	// taken holds the hashes of the destination's IDs that a pending entry may have too.
 	taken map[uint64]bool

@@ -29,10 +29,33 @@ func TestMain(m *testing.M) {
 // usualSeeds is the number of sequences, from seed 1 on, that run unless ORACLE_N is set.
 const usualSeeds = 6
 
-var versityGW = server{start: servers.StartVersityGW}
+var (
+	versityGW = server{start: servers.StartVersityGW}
+	minIO     = server{start: servers.StartMinIO, minio: true}
+)
 
 // TestSequences runs ORACLE_N sequences, starting at ORACLE_SEED.
 func TestSequences(t *testing.T) { playSeeds(t, versityGW, versityGW) }
+
+// TestSeedsThatFoundBugs repeats each of those seeds between the servers on which it failed.
+func TestSeedsThatFoundBugs(t *testing.T) {
+	for _, c := range []struct {
+		bug      string
+		seed     uint64
+		from, to server
+	}{
+		{"the repeated removal of a marker failed", 1024, minIO, versityGW},
+		{"a leading marker was written twice", 1094, minIO, minIO},
+		{"a leading marker was written out of order", 1094, minIO, versityGW},
+		{"a copied marker was called surplus", 1098, minIO, versityGW},
+		{"versions under a null version were not found", 1102, versityGW, versityGW},
+	} {
+		t.Run(c.bug, func(t *testing.T) {
+			t.Parallel()
+			newWorld(t, draw(c.seed, c.from.minio), c.from, c.to).play()
+		})
+	}
+}
 
 func playSeeds(t *testing.T, from, to server) {
 	forSeeds(t, usualSeeds, func(t *testing.T, seed uint64) { newWorld(t, draw(seed, from.minio), from, to).play() })

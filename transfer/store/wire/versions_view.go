@@ -140,10 +140,25 @@ func (r *versionReader) Stat(ctx context.Context, key string) (store.Object, err
 		return store.Object{}, err
 	}
 	o, err := r.views.Store.Stat(ctx, key)
-	if ctx, ok := r.asCurrent(ctx, err); ok {
-		o, err = r.views.Store.Stat(ctx, key)
+	if current, ok := r.asCurrent(ctx, err); ok {
+		o, err = r.views.Store.Stat(current, key)
+	} else if store.ClassOf(err) == store.NotFound && store.SoftwareOf(r.views.Store) == softwareVersityGW {
+		o, err = r.statByGet(ctx, key)
 	}
 	return o, versionReadError(err)
+}
+
+// softwareVersityGW is the result of store.SoftwareOf for versitygw.
+const softwareVersityGW = "VERSITYGW"
+
+// statByGet describes a version by the headers of a GET. While the null version of a key is current,
+// versitygw 1.8 responds to HEAD with 404 for all of the key's other versions.
+func (r *versionReader) statByGet(ctx context.Context, key string) (store.Object, error) {
+	body, o, err := r.views.Store.Open(ctx, key, store.OpenOptions{Length: -1})
+	if err == nil {
+		_ = body.Close() // The content is not needed.
+	}
+	return o, err
 }
 
 // Open implements store.Source.
