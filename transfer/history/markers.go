@@ -78,5 +78,8 @@ func (a *aligner) omitPassedMarkers(ctx context.Context, src *cursor) error {
 
 // isPassed reports whether the destination has ignored the marker s, and has stored a version since.
 func (a *aligner) isPassed(s *store.Version) bool {
+	if a.first == nil { // The next replay would pair s with the copy of the current marker.
+		return false
+	}
 	return a.mayLack(s) && a.tail.visible && a.lead(&a.dst.Latest, s) <= 0
 }

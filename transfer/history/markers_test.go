@@ -14,6 +14,7 @@ func TestMarkersAroundALostVersion(t *testing.T) {
 		{"an ignored leading marker", both("-b", "x"), "soc"},
 		{"the pass after that", both("-b", "xb"), "sop"},
 		{"a marker that follows the copy", given(both("-b", "x"), theDst.at(hour(-1))), "scc"},
+		{"only markers", both("--", "x"), "scc"},
 		{"the current marker", both("-", "x"), "sc"},
 	}.check(t, nil, func(s *scene) any { return s.states() })
 }
