@@ -729,7 +729,9 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 		return compare.Undecided, contentCheck{}, dst, sourceErr(err)
 	}
 	unverified := t.mayBeUnverified(src, dst) || t.differsFromRecord(src, dst)
-	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: unverified, Hash: t.contents().ReadSource}
+	how := access.Comparison{
+		Skew: t.job.Skew, Rule: t.job.Compare, Unverified: unverified, Hash: t.contents().ReadSource,
+	}
 	v, err := how.Compare(ctx, &full, dst)
 	if ctx.Err() == nil && !request.IsAborted(err) {
 		err = nil // the copy reports a source that cannot be read

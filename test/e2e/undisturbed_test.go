@@ -29,7 +29,8 @@ func TestUndisturbedRunsReportNoFailedAttempts(t *testing.T) {
 	run := func(from, to *servers.S3Server, args ...string) {
 		t.Helper()
 		cmd := command{env: slices.Concat([]string{"XDG_STATE_HOME=" + dir, "XDG_CONFIG_HOME=" + dir},
-			driver.Credentials(from.AccessKey, from.SecretKey, "SRC"), driver.Credentials(to.AccessKey, to.SecretKey, "DST"))}
+			driver.Credentials(from.AccessKey, from.SecretKey, "SRC"),
+			driver.Credentials(to.AccessKey, to.SecretKey, "DST"))}
 		res := cmd.run(t, append(args, "--log-level", "debug")...).want(t, 0)
 		for line := range strings.Lines(res.Stdout + res.Stderr) {
 			if strings.Contains(line, "attempt failed") || strings.Contains(line, "repeated attempts") {

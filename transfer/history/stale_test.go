@@ -31,7 +31,8 @@ func TestRemoveStale(t *testing.T) {
 		{"no versioning", given(both("a", "a-"), suspended), 1},
 		{"null marker without versioning", given(both("a", "a-"), theDst.isNull, suspended), 0},
 		{"the store cannot remove it", given(both("a", "a-"), cannotRemove), different},
-		{"removed despite an error", given(both("a", "a-"), func(s *scene) { s.sides[theDst].removeErr = errInScene }), 1},
+		{"removed despite an error",
+			given(both("a", "a-"), func(s *scene) { s.sides[theDst].removeErr = errInScene }), 1},
 		{"the removal is rejected", given(both("a", "a-"), rejects), errInScene},
 		{"after a surplus version", both("ab", "ax-b"), 0},
 	}.check(t, nil, func(s *scene) any {

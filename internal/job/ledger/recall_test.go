@@ -28,20 +28,26 @@ func TestRecall(t *testing.T) {
 		"history":     {func(p *pair) { p.was.History = &record.History{} }, transfer.Unrecorded},
 		"another key": {func(p *pair) { p.src.Key = "other" }, transfer.Unrecorded},
 
-		"size":                  {func(p *pair) { p.src.Size++ }, transfer.Altered},
-		"older file":            {func(p *pair) { p.src.ModTime = epoch.Add(-time.Hour) }, transfer.Altered},
-		"file in that second":   {func(p *pair) { p.src.ModTime = second }, transfer.Altered},
-		"ctime and inode":       {func(p *pair) { p.src.Written, p.src.Identity = second, 7 }, transfer.Unchanged},
-		"object in that second": {func(p *pair) { p.was.Version, p.src.ETag, p.was.ModTime = "a", "a", second }, transfer.Unchanged},
-		"older object":          {func(p *pair) { p.was.Version, p.src.ETag, p.src.ModTime = "a", "a", epoch.Add(-time.Hour) }, transfer.Altered},
+		"size":                {func(p *pair) { p.src.Size++ }, transfer.Altered},
+		"older file":          {func(p *pair) { p.src.ModTime = epoch.Add(-time.Hour) }, transfer.Altered},
+		"file in that second": {func(p *pair) { p.src.ModTime = second }, transfer.Altered},
+		"ctime and inode":     {func(p *pair) { p.src.Written, p.src.Identity = second, 7 }, transfer.Unchanged},
+		"object in that second": {func(p *pair) {
+			p.was.Version, p.src.ETag, p.was.ModTime = "a", "a", second
+		}, transfer.Unchanged},
+		"older object": {func(p *pair) {
+			p.was.Version, p.src.ETag, p.src.ModTime = "a", "a", epoch.Add(-time.Hour)
+		}, transfer.Altered},
 		"source ETag":           {func(p *pair) { p.was.Version, p.src.ETag = "a", "b" }, transfer.SourceReplaced},
 		"listing without ETags": {func(p *pair) { p.was.Version = "a" }, transfer.Unchanged},
 		"record without ETag":   {func(p *pair) { p.src.ETag = "a" }, transfer.Unchanged},
 
-		"copy ETag":               {func(p *pair) { p.was.ETag, p.dst.ETag = "a", "b" }, transfer.Altered},
-		"same ETag, another time": {func(p *pair) { p.was.ETag, p.dst.ETag, p.stored = "a", "a", second }, transfer.Unchanged},
-		"no ETag, another time":   {func(p *pair) { p.stored = p.stored.Add(time.Hour) }, transfer.Altered},
-		"copy not described":      {func(p *pair) { p.was.StoredAt = time.Time{} }, transfer.Unchanged},
+		"copy ETag": {func(p *pair) { p.was.ETag, p.dst.ETag = "a", "b" }, transfer.Altered},
+		"same ETag, another time": {func(p *pair) {
+			p.was.ETag, p.dst.ETag, p.stored = "a", "a", second
+		}, transfer.Unchanged},
+		"no ETag, another time": {func(p *pair) { p.stored = p.stored.Add(time.Hour) }, transfer.Altered},
+		"copy not described":    {func(p *pair) { p.was.StoredAt = time.Time{} }, transfer.Unchanged},
 		"copy had the source's ETag": {func(p *pair) {
 			p.was.Outcome, p.was.Version, p.src.ETag, p.dst.ETag = record.Skipped, "a", "a", "b"
 		}, transfer.Altered},
