@@ -49,6 +49,9 @@
 // replace each other. Disks use inotify, and buckets the API. Options stay the same, and stores
 // have no faults.
 //
+// TestRollbackSequences renames whole directories between passes. Their files have the same names and
+// sizes, and old modification times.
+//
 // TestSplitScanSequences reads a disk through a slow mount, so that scans are split. Its runs are
 // killed, and its passes delete and preserve hard links across the pieces.
 //

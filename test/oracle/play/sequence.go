@@ -108,6 +108,14 @@ func (s Step) String() string {
 		return fmt.Sprintf("next run: %q is replaced at the source before request %d for it (old time: %v)", s.Key, s.Size, s.Old)
 	case Rename:
 		return fmt.Sprintf("source renames the directory %q to %q", s.Key, s.To)
+	case Release:
+		return fmt.Sprintf("source writes a release to %q, modified a month and %d days ago", s.Key, s.Size)
+	case RollBack:
+		return fmt.Sprintf("source swaps the directory %q with its spare", s.Key)
+	case Exchange:
+		return fmt.Sprintf("destination swaps the directories %q and %q", s.Key, s.To)
+	case Rest:
+		return fmt.Sprintf("nothing happens for %d s", s.Size)
 	case Link:
 		return fmt.Sprintf("source links %q to %q", s.To, s.Key)
 	case Age:

@@ -128,6 +128,8 @@ func (w *world) do(s Step) ([]oracle.Breach, error) {
 		return nil, w.newer(s.Key)
 	case Rename:
 		return nil, w.rename(s.Key, s.To)
+	case Release, RollBack, Exchange, Rest:
+		return nil, w.rollbackStep(s)
 	case Link:
 		return nil, w.link(s.Key, s.To)
 	case Swap:
