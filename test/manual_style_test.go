@@ -53,11 +53,11 @@ func TestManualIsShort(t *testing.T) {
 var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
 
 // olderReleases returns a pattern that matches the version of every release in the changelog, except
-// that of its first section. It does not match a part of an IP address.
+// the latest one. It does not match a part of an IP address.
 func olderReleases(t *testing.T) *regexp.Regexp {
 	t.Helper()
 	var versions []string
-	for _, m := range regexp.MustCompile(`(?m)^## (\S+)`).FindAllStringSubmatch(readText(t, "../CHANGELOG.md"), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^## (\d\S+)`).FindAllStringSubmatch(readText(t, "../CHANGELOG.md"), -1) {
 		versions = append(versions, regexp.QuoteMeta(m[1]))
 	}
 	if len(versions) < 2 {
