@@ -73,7 +73,8 @@ func (j *Job) expandPreset(offered Fields) error {
 		}
 	}
 	// A directory has no histories, so the keys that exclude them cost it nothing.
-	waivesHistories := isPath(j.Source.URL) && slices.ContainsFunc(j.historyConflicts(), func(c conflict) bool { return c.set })
+	excludesHistories := slices.ContainsFunc(j.historyConflicts(), func(c conflict) bool { return c.set })
+	waivesHistories := excludesHistories && isPath(j.Source.URL)
 	asksRefresh := j.Written("preserve.refresh") && j.Preserve.Refresh
 	at := position{origin: "preset " + j.Preset}
 	for _, d := range []struct {

@@ -172,7 +172,8 @@ func (r *Renderer) failures(j *Job) (rows []row) {
 			example = f.Key + ": " + example
 		}
 		rows = append(rows, row{
-			Name: oneLine(r.translate(name.Text, name), maxText), Value: count(f.Count), Detail: oneLine(example, maxText), Bad: true,
+			Name: oneLine(r.translate(name.Text, name), maxText), Value: count(f.Count),
+			Detail: oneLine(example, maxText), Bad: true,
 		})
 	}
 	return rows

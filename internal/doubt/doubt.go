@@ -2,7 +2,8 @@
 // migration.Readiness and the signed report find out which reasons apply. This package alone decides what
 // each one means for the exit code, the cutover and the display, and how it is worded.
 //
-// To add a reason, add a row to the table, its Chinese to the catalog, and a scene to TestEveryDoubtOnEverySurface.
+// To add a reason, add a row to the table, its Chinese to the catalog, and a scene to
+// TestEveryDoubtOnEverySurface.
 package doubt
 
 import (
@@ -20,7 +21,7 @@ type Effect int
 const (
 	Blocks          Effect = iota // an operator must remove the cause
 	NeedsAcceptance               // the job's options ask for the cause, so an operator may accept it
-	Wait                          // the job removes the cause by itself
+	Wait                          // the job removes the cause automatically
 	Note                          // the result holds, within the stated limit
 )
 
@@ -39,7 +40,7 @@ const (
 	Cluster                   // the node that responded
 	Evidence                  // objects that were checked less thoroughly than the job asks for
 	Metadata                  // properties that copies lack, which the list of what stays behind shows
-	Source                    // whether the source may be switched off, which the signed report answers
+	Source                    // whether the source may be switched off, which the signed report states
 )
 
 // Facts holds the values that a doubt's sentences can mention.

@@ -106,8 +106,9 @@ func emptySource(Facts) (text, remedy *message.Message) {
 
 func unproven(f Facts) (text, remedy *message.Message) {
 	return message.New("doubt.unproven", "the content of %s is not proven", objects(f.Count)),
-		message.New("remedy.check_on_page", "once writes have stopped, compare checksums on the job's Verify tab in the web UI; "+
-			"the signed report of that check is then the proof, and this report does not include it")
+		message.New("remedy.check_on_page",
+			"once writes have stopped, compare checksums on the job's Verify tab in the web UI; "+
+				"the signed report of that check is then the proof, and this report does not include it")
 }
 
 func unprovenLocal(f Facts) (text, remedy *message.Message) {

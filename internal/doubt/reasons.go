@@ -25,7 +25,8 @@ func paused(Facts) (text, remedy *message.Message) {
 func differences(f Facts) (text, remedy *message.Message) {
 	j := f.Job
 	if c := j.FailedCheck(); c != nil {
-		return message.New("doubt.check_differences", "a check has found that %s between the source and the destination", differ(c.Wrong+c.Extra)),
+		return message.New("doubt.check_differences",
+				"a check has found that %s between the source and the destination", differ(c.Wrong+c.Extra)),
 			message.New("remedy.run", "run another pass")
 	}
 	if j.Watching() {
@@ -37,7 +38,8 @@ func differences(f Facts) (text, remedy *message.Message) {
 }
 
 func passFailed(f Facts) (text, remedy *message.Message) {
-	return cmp.Or(message.Stored(fsm.DisplayReason(f.Job.Reason)), message.New("doubt.incomplete", "the last pass was incomplete")),
+	reason := message.Stored(fsm.DisplayReason(f.Job.Reason))
+	return cmp.Or(reason, message.New("doubt.incomplete", "the last pass was incomplete")),
 		message.New("remedy.fix_and_run", "fix the cause and run another pass")
 }
 
@@ -70,19 +72,22 @@ func stuck(f Facts) (text, remedy *message.Message) {
 }
 
 func pending(f Facts) (text, remedy *message.Message) {
-	return cmp.Or(message.Stored(f.Job.Watch.Queue.Problem), message.New("doubt.pending", "some changes have not been applied yet")),
+	problem := message.Stored(f.Job.Watch.Queue.Problem)
+	return cmp.Or(problem, message.New("doubt.pending", "some changes have not been applied yet")),
 		message.New("remedy.wait_or_fix", "wait, or fix the cause")
 }
 
 func conflicts(f Facts) (text, remedy *message.Message) {
 	j := f.Job
 	return message.New("doubt.conflicts",
-		"%s from the source, but applications may have written or deleted them", differ(differing(j).Conflicts)), conflictRemedy(j)
+			"%s from the source, but applications may have written or deleted them", differ(differing(j).Conflicts)),
+		conflictRemedy(j)
 }
 
 func keptByOption(f Facts) (text, remedy *message.Message) {
 	j := f.Job
-	text = message.New("doubt.kept_by_option", "%s from the source, but update or compare: missing does not allow overwriting", differ(differing(j).Kept))
+	text = message.New("doubt.kept_by_option",
+		"%s from the source, but update or compare: missing does not allow overwriting", differ(differing(j).Kept))
 	remedy = message.New("remedy.make_equal", "turn that option off, or make both sides equal and run another pass")
 	if j.Limits.Delete.Apply && consultsDialects(j) { // One counter holds both kinds of objects.
 		return message.New("doubt.or_patterns", "%s, or the patterns may be meant to keep them", text),
@@ -124,7 +129,8 @@ func unmoved(f Facts) (text, remedy *message.Message) {
 }
 
 func notCompared(Facts) (text, remedy *message.Message) {
-	return message.New("doubt.not_compared", "compare: missing did not compare the objects that were already at the destination"),
+	return message.New("doubt.not_compared",
+			"compare: missing did not compare the objects that were already at the destination"),
 		message.New("remedy.verify", "verify the job")
 }
 
@@ -160,7 +166,8 @@ func users(f Facts) (text, remedy *message.Message) {
 }
 
 func checkFailed(f Facts) (text, remedy *message.Message) {
-	return message.New("doubt.check_failed", "the check could not compare all objects: %s", message.Stored(fsm.DisplayReason(f.Job.Check.Reason))),
+	return message.New("doubt.check_failed", "the check could not compare all objects: %s",
+			message.Stored(fsm.DisplayReason(f.Job.Check.Reason))),
 		fixCause
 }
 
@@ -202,8 +209,10 @@ func emptied(Facts) (text, remedy *message.Message) {
 }
 
 func erased(Facts) (text, remedy *message.Message) {
-	return message.New("obstacle.erased", "versions that the destination already lacked at the switch are now current at the source"),
-		message.New("remedy.delete_erased", "delete the objects that the job's errors name at the source, or upload them there again")
+	return message.New("obstacle.erased",
+			"versions that the destination already lacked at the switch are now current at the source"),
+		message.New("remedy.delete_erased",
+			"delete the objects that the job's errors name at the source, or upload them there again")
 }
 
 // differing returns the counts of the objects that a job has kept although they differ.
@@ -243,15 +252,16 @@ func explainContender(c *fsm.Contender) (cause, remedy *message.Message) {
 	case fsm.ContestWatching:
 		return message.New("contest.watching", "job %s keeps watching its source, and has the same destination", c.Job),
 			message.New("remedy.replace_watcher",
-				"before this job runs again, remove job %s and add it again with a schedule, so that it does not watch", c.Job)
+				"before this job runs again, remove job %s and add it again with a schedule, so that it does not watch",
+				c.Job)
 	case fsm.ContestLacksKeys:
 		return message.New("contest.lacks_keys",
 				"the records of job %s are incomplete, and it has the same destination", c.Job),
 			message.New("remedy.replace_neighbor", "before this job runs again, remove job %s and add it again", c.Job)
 	case fsm.ContestExpired:
 		return message.New("contest.expired", "job %s had the same destination, and expired without its records", c.Job),
-			message.New("remedy.release_neighbor", "to let this job delete all objects of job %s, release the destination %s",
-				c.Job, c.Destination)
+			message.New("remedy.release_neighbor",
+				"to let this job delete all objects of job %s, release the destination %s", c.Job, c.Destination)
 	default:
 		return message.New("contest.unfinished", "job %s has the same destination, and has not finished", c.Job),
 			message.New("remedy.after_neighbor", "run another pass when job %s has succeeded", c.Job)

@@ -8,7 +8,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -78,7 +77,8 @@ func NewCause(c fsm.Cause) *client.Cause {
 	}
 	remedy := causeWords[c.Code].remedy
 	if c.Code == fsm.CauseFailed && c.Class == "" { // No object has failed, so there is nothing to list or retry.
-		remedy = message.New("cause.failed.remedy_pass", "fix the cause, then start another pass with ctl run, or remove the job")
+		remedy = message.New("cause.failed.remedy_pass",
+			"fix the cause, then start another pass with ctl run, or remove the job")
 	}
 	d := &client.Cause{
 		Code: c.Code, Remedy: remedy.String(), RemedyMessage: remedy,
@@ -109,9 +109,9 @@ func NewCause(c fsm.Cause) *client.Cause {
 	if c.MoreBuckets > 0 {
 		buckets += fmt.Sprintf(" (+%d)", c.MoreBuckets)
 	}
-	class := failure.Name("")
+	class := ""
 	if c.Code == fsm.CauseFailed {
-		class = failure.Name(c.Class)
+		class = c.Class
 	}
 	for _, argument := range []*message.Message{
 		message.New("cause.with_endpoint", "endpoint: %s", c.Endpoint),

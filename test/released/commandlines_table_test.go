@@ -5,6 +5,8 @@ package released
 import (
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // inputFiles is the working directory of every command line.

@@ -57,7 +57,7 @@ func TestErrorsWithRanges(t *testing.T) {
 		return stdout.String(), stderr.String(), err
 	}
 	for list, want := range map[bool]struct{ out, message string }{
-		false: {"permanent  k0000  \ntransient  m  the key range from this key to the end was abandoned: no answer\n", ""},
+		false: {"permanent error  k0000  \ntransient error  m  the key range from this key to the end was abandoned: no answer\n", ""},
 		true:  {"k0000\n", "warning: this list omits 1 abandoned key range; run brigade ctl retry j to retry everything that failed\n"},
 	} {
 		if out, message, err := ask(list); err != nil || out != want.out || message != want.message {

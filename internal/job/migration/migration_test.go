@@ -159,7 +159,7 @@ func TestMakeCheck(t *testing.T) {
 }
 
 func TestResultOfAVerifyJob(t *testing.T) {
-	given := func(s *scene) { s.job.Type, s.job.Attempt = fsm.TypeVerify, nil }
+	given := func(s *scene) { s.job.Type, s.job.Attempt, s.job.Counts.Skipped = fsm.TypeVerify, nil, 1 }
 	call := func(s *scene) string {
 		c := Result(afterLastPass(), s.job, client.Compared{}).Check
 		return fmt.Sprintf("%t %q", c.Passed, c.Reason)

@@ -202,7 +202,8 @@ func (c *concerns) addNotes(j *fsm.Job, spec *fsm.Spec) {
 	c.count(fsm.DoubtETagMismatches, s.ETagMismatches)
 	c.count(fsm.DoubtDeniedRead, s.Denied.ListedTime+s.Denied.ListedChecksum)
 	c.count(fsm.DoubtDeniedList, s.Denied.Unlisted)
-	if !slices.ContainsFunc(m.Leftovers, func(l Leftover) bool { return l.Count > 0 && l.Cause != leftbehind.CauseRetained }) {
+	countsLosses := func(l Leftover) bool { return l.Count > 0 && l.Cause != leftbehind.CauseRetained }
+	if !slices.ContainsFunc(m.Leftovers, countsLosses) {
 		c.count(fsm.DoubtLossy, p.Lossy+s.Sums.Outcomes[string(record.Incomplete)].Objects)
 	}
 	c.count(fsm.DoubtExtra, j.RemainingExtras())

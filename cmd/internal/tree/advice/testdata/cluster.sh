@@ -81,9 +81,15 @@ given 2 restart; rm dst/a.log; run 'brigade ctl redo JOB' $D; reaches succeeded;
 node
 mkdir -p dst/a.log/x; touch dst/a.log/x/y; ok ctl add src dst --id j --set retries=0 --yes $D; reaches failed
 mv src/a.log src/c.log
-given 0 ctl retry j $D; reaches succeeded; from ctl/jobs.go; run 'then run (.*)'; eventually '[[ -f dst/c.log ]]'
-reaches succeeded; mv src away; ok ctl run j $D; awaited 'retry the job' ctl status j $D; mv away src
+ok ctl retry j $D; reaches succeeded; holds dst a.log/x/y c.log keep.db sub/b.log
+mv src away; ok ctl run j $D; awaited 'retry the job' ctl status j $D; mv away src
 take 'that (ctl errors)'; ok $took j $D; ok ctl retry j $D; reaches succeeded
+
+## a pass that fails without a failed object
+node
+echo late >names; ok ctl add src dst --id j --files-from names --set retries=0 --yes $D; reaches failed
+awaited 'start another pass' ctl status j $D; echo text >src/late; take 'with (ctl run)'; ok $took j $D; reaches succeeded
+holds dst late
 
 ## cutovers
 node
