@@ -79,7 +79,7 @@ func KeyHelps() []KeyHelp {
 		{"filter.keys_from", "URL or path", "", none, "keys.txt",
 			"Select only the keys in this list, instead of listing the source."},
 		{"filter.keys_required", "boolean", "false", "", "true",
-			"Fail the pass if the source lacks a key in the list. ctl add sets it for --files-from."},
+			"Fail the pass if the source lacks a key in the list. --files-from sets it."},
 		{"compare", "", "default", "", "size",
 			"How to decide that an object at the destination is up to date and can be skipped."},
 		{"verify", "", "checksum", "", "size",

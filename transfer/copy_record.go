@@ -39,7 +39,9 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 	// An object that changed during every attempt was not copied. It counts as failed, with its own
 	// class, and is retried like any other failure.
 	if res.Outcome == record.Failed || res.Outcome == record.Changed {
-		done := w.fail(src, string(store.ClassOf(res.Err)), reason)
+		failed := *src
+		failed.Identity = cmp.Or(src.Identity, res.SourceIdentity) // The line of a list task lacks it.
+		done := w.fail(&failed, string(store.ClassOf(res.Err)), reason)
 		done.Counts.BytesMoved = res.Moved
 		done.Record.Attempts = res.Attempts
 		return done

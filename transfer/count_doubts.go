@@ -1,9 +1,11 @@
 package transfer
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // This file counts the keys whose outcome limits what a pass proves.
@@ -23,7 +25,29 @@ func (t *taskRun) retryMisses(it *item, done *keyResult) bool {
 	case t.policy.expectsChanges: // The new name arrives as a change.
 		return false
 	}
-	return done.Counts.Vanished > 0
+	return done.Counts.Vanished > 0 || it.nameReused
+}
+
+// mayBeRenamed reports whether the content of a file that had failed may have moved to another name,
+// as in a log rotation, given the file that has its name now.
+func mayBeRenamed(failed, now *store.Object) bool {
+	if failed.Identity == 0 || now.Identity == 0 {
+		return now.Size != failed.Size || !now.ModTime.Equal(failed.ModTime)
+	}
+	return now.Identity != failed.Identity || now.Size < failed.Size
+}
+
+// RelistingCommitter is a Committer that can follow a retry with a new pass; see Counts.RetryMissed.
+type RelistingCommitter interface {
+	Committer
+	// Relists returns false while the cluster has nodes that do not support it.
+	Relists() bool
+}
+
+// leavesToNewPass reports whether the error of a retry's lookup is about a directory that a new pass will list.
+func (t *taskRun) leavesToNewPass(err error) bool {
+	c, ok := t.committer.(RelistingCommitter)
+	return errors.Is(err, store.ErrUnlisted) && ok && c.Relists()
 }
 
 // weakEvidence counts a record, which must have the evidence of earlier passes, if its object was checked

@@ -178,6 +178,9 @@ func TestWhichKeysAreExtras(t *testing.T) {
 	movedHere := func(was bool) extraStep {
 		return func(s x) { s.job.MovedHere = func(*store.Object) bool { return was } }
 	}
+	unreadableDir := func(name string) extraStep {
+		return inOrder(key(name, 0), listedAs(store.KindDir), func(s x) { s.o.Err = fs.ErrPermission })
+	}
 	ignored := inOrder(x.copiesHistories, x.markedDeleted, func(s x) { s.job.Histories.IgnoresDeleted = true })
 	for name, c := range map[string]struct {
 		change extraStep
@@ -186,6 +189,9 @@ func TestWhichKeysAreExtras(t *testing.T) {
 		"an empty object":          {key("k", 0), true},
 		"a folder":                 {inOrder(key("d/", 0), listedAs(store.KindDir)), false},
 		"a migration's folder":     {inOrder(key("d/", 0), listedAs(store.KindDir), x.allKinds), true},
+		"an unreadable directory":  {unreadableDir("d/"), true},
+		"lost+found":               {unreadableDir("m/lost+found/"), false},
+		"unreadable, but excluded": {inOrder(unreadableDir("d/"), func(s x) { s.job.Filter.Exclude = []string{"d/**"} }), false},
 		"a backup":                 {func(s x) { s.job.Filter.Reserved = []string{"d/"} }, false},
 		"a temporary object":       {key(store.ProbePrefix("00", "")+"1.0"+store.TempSuffix, 1), false},
 		"the root's marker":        {key("", 0), false},

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"path"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -36,6 +37,12 @@ func (job *Job) isStaleFolder(p listing.Pair) bool {
 		return p.EmptyDir && job.authorOf(p.Dst) != AuthorUnknown
 	}
 	return job.isMirroredFolder(p.Dst)
+}
+
+// mayHideExtras reports whether a directory that only the destination has cannot be read, and so may hold
+// objects that the job covers. The lost+found of a file system is readable only by root.
+func (job *Job) mayHideExtras(dir *store.Object) bool {
+	return dir.Err != nil && path.Base(dir.Key) != "lost+found" && job.Filter.FolderReason(dir.Key) == ""
 }
 
 // unlistedPair returns the pair that listings would yield for an entry that only the destination has.

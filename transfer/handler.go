@@ -297,6 +297,7 @@ func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outco
 func (t *taskRun) fail(o *store.Object, class, reason string) *keyResult {
 	s := t.settle(o, record.Failed, reason)
 	s.Record.Class, s.Class = class, class
+	s.Record.SourceInode = uint64(o.Identity) //nolint:gosec // as in noteSourceFile
 	return s
 }
 

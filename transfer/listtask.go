@@ -150,6 +150,7 @@ func (t *taskRun) failedItem(line string) (item, error) {
 		return item{}, fmt.Errorf("decode record: %w", err)
 	}
 	src := &store.Object{Key: r.RawKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version, Origin: r.Origin}
+	src.Identity = int64(r.SourceInode) //nolint:gosec // as in noteSourceFile
 	it := item{src: src, verdict: compare.Undecided, failedClass: r.Class, failedBytes: r.Size}
 	it.damage = handler.DamageNote(r.Reason)
 	if t.job.List != nil {
@@ -184,6 +185,9 @@ func (t *taskRun) newRefresher(lines *taskLines) *itemRefresher {
 func (f *itemRefresher) refresh(ctx context.Context, it *item) error {
 	if f.src != nil {
 		now, err := f.src.Find(ctx, it.src.Key)
+		if f.t.leavesToNewPass(err) { // A listing has no entry for such a directory either.
+			now, err = nil, nil
+		}
 		if listing.IsObjectError(err) {
 			it.src = unreadableObject(it.src, sourceErr(err))
 			return nil
@@ -195,6 +199,7 @@ func (f *itemRefresher) refresh(ctx context.Context, it *item) error {
 			it.reason, it.gone = "gone from the source", true
 			return nil
 		}
+		it.nameReused = f.t.job.Source.Abilities().HasDirectories() && mayBeRenamed(it.src, now)
 		it.src = now
 	}
 	// The filter may have changed since the scan made the list or the object failed.

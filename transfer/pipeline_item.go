@@ -45,6 +45,7 @@ type item struct {
 	newestOnly  bool          // see record.ReasonNewestOnly
 	failedBytes int64         // the bytes that were counted for the earlier failure
 	gone        bool          // a retry found that the key no longer exists at the source
+	nameReused  bool          // a retry found that the key may name another file than the one that failed
 	listEntry   *listEntry    // set if the key comes from a key list and has not been looked up
 	nominee     *move.Nominee // set in a move task
 	toDelete    bool          // dst is marked for deletion

@@ -178,7 +178,7 @@ func retryMissed(f Facts) (text, remedy *message.Message) {
 }
 
 func nothingCompared(Facts) (text, remedy *message.Message) {
-	return message.New("doubt.nothing_compared", "the check compared nothing, because it selected no object at the source"),
+	return message.New("doubt.nothing_compared", "the check selected no object at the source and compared nothing"),
 		message.New("remedy.check_selection", "check the source and the filters")
 }
 

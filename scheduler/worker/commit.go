@@ -57,7 +57,7 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 	if t.w.level.Load() < 6 {
 		cmd.Snapshots = ""
 	}
-	if t.w.level.Load() < 7 {
+	if !t.Relists() {
 		cmd.Counts.RetryMissed, cmd.Counts.ETagMismatches, cmd.Counts.DeniedRead, cmd.Counts.DeniedList = 0, 0, 0, 0
 	}
 	err = t.commit(ctx, cmd)
@@ -126,6 +126,9 @@ func (t *leasedTask) OpenUpload(ctx context.Context, u transfer.Upload) error {
 
 // KeepsCheckpoints implements transfer.CheckpointCommitter.
 func (t *leasedTask) KeepsCheckpoints() bool { return t.w.level.Load() >= 1 }
+
+// Relists implements transfer.RelistingCommitter.
+func (t *leasedTask) Relists() bool { return t.w.level.Load() >= 7 }
 
 // CheckpointUpload implements transfer.CheckpointCommitter.
 func (t *leasedTask) CheckpointUpload(ctx context.Context, key, id string, c *transfer.Checkpoint) error {

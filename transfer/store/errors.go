@@ -135,6 +135,9 @@ func WhySkipped(err error) string {
 // provider-specific advice.
 var ErrNoCredentials = errors.New("no credentials")
 
+// ErrUnlisted is the cause of a failed Stat of a source directory that has entries, and so is no object.
+var ErrUnlisted = errors.New("this is a directory whose contents were not listed")
+
 // ErrClassRejected is wrapped by the error of a write if the store does not support the requested
 // storage class. The write may succeed without a class.
 var ErrClassRejected = errors.New("unsupported storage class")

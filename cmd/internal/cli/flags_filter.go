@@ -198,6 +198,17 @@ func (p *filterFlags) applyNames(j *conf.Job) ([]conf.Note, error) {
 	return list.Warnings, j.SetFlag("files-from", "filter.keys_from", strings.Join(names, ", "))
 }
 
+// KeysRequired is the job key that RequireNames sets.
+const KeysRequired = "filter.keys_required"
+
+// RequireNames makes a pass of j fail if the source lacks a name in --files-from, unless the user has
+// decided otherwise. Apply must have been called.
+func RequireNames(j *conf.Job) {
+	if j.Filter.Keys != nil && !j.Written(KeysRequired) {
+		j.Filter.KeysRequired = true
+	}
+}
+
 // NamesLeftOut returns how many names in --files-from a pass has left out against the user's wishes,
 // given the numbers of keys that it did not find and of symbolic links that it skipped.
 func (f *JobFlags) NamesLeftOut(missing, links int64) int64 {

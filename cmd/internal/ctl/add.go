@@ -100,9 +100,7 @@ Exit codes:
 					return exitcode.UsageError(err)
 				}
 				a.Warn(notes)
-				if j.Filter.Keys != nil && !j.Written(keysRequired) { // as in a local copy with --files-from
-					j.Filter.KeysRequired = true
-				}
+				cli.RequireNames(j)
 				if err := a.ConfirmLock(j, yes || dryRun || plan); err != nil {
 					return err
 				}

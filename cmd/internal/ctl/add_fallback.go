@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -38,9 +39,6 @@ type fallback struct {
 	dropped []string // the omitted keys, as --set assignments
 }
 
-// keysRequired is the job key that --files-from implies.
-const keysRequired = "filter.keys_required"
-
 // prepareFallback prepares a reduced version of a job from an old tool's file, with --files-from or with
 // a preset, for a cluster that is being upgraded. The user did not explicitly ask for the newer keys, so the
 // job can start without them.
@@ -68,8 +66,8 @@ func (d *preparedJob) prepareFallback(j *conf.Job) error {
 		return err
 	}
 	brought, paths := j.Brought()
-	if j.Filter.KeysRequired && !j.Written(keysRequired) {
-		brought, paths = append(brought, keysRequired+"=true"), append(paths, keysRequired)
+	if j.Filter.KeysRequired && !j.Written(cli.KeysRequired) {
+		brought, paths = append(brought, cli.KeysRequired+"=true"), append(paths, cli.KeysRequired)
 	}
 	return d.addFallback(brought, paths)
 }

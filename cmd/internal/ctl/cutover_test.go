@@ -249,7 +249,7 @@ func TestErrorsListsFailingChanges(t *testing.T) {
 	b.App.In = strings.NewReader(strings.Join(keys, "\n"))
 	b.Run(exitcode.OK, "ctl", "changes", "photos", "-")
 	b.Eventually("all keys are failing", func() bool { return b.Status("photos").Watch.Failing == int64(len(keys)) })
-	b.wantOutput(exitcode.OK, "permanent  e  ", "errors", "photos")
+	b.wantOutput(exitcode.OK, "permanent error  e  ", "errors", "photos")
 	b.wantOutput(exitcode.OK, "omits 2 failing changes", "errors", "photos")
 }
 

@@ -76,7 +76,7 @@ func TestCtlWhy(t *testing.T) {
 	}{
 		"copied":          {[]string{"d/1"}, client.Settled, "copied", []string{"it was copied", "crc64nvme ", "attempts"}},
 		"left out":        {[]string{"d/9"}, client.Settled, "filtered", []string{"it was filtered; its record gives the reason", "exclude"}},
-		"failed":          {[]string{"d/3"}, client.Settled, "failed", []string{"it failed; run brigade ctl retry photos", "permanent: ", "no entry"}},
+		"failed":          {[]string{"d/3"}, client.Settled, "failed", []string{"it failed; run brigade ctl retry photos", "permanent error: ", "no entry"}},
 		"bytes in base64": {[]string{"--key-base64", in64}, client.Settled, "failed", []string{`"d/caf\xe9"`, "no entry"}},
 		"as in key lists": {[]string{`\b64:` + in64}, client.Settled, "failed", []string{`"d/caf\xe9"`}},
 		"not there":       {[]string{"d/11"}, client.NotFound, "", []string{"did not include it in pass 1"}},

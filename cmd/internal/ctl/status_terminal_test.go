@@ -158,7 +158,7 @@ func TestStatesAgreeAboutAnObstacle(t *testing.T) {
 	output.Contains(t, "ctl status", s.terminal("status", "photos"), "obstacle "+obstacle, "migration.allow_empty=true")
 	output.Contains(t, "the job's page", s.page(http.MethodGet, "/jobs/photos", nil), "Obstacle to the switch", obstacle)
 	output.Contains(t, "the cutover page", s.page(http.MethodGet, "/jobs/photos/cutover", nil), "Do not stop writes", obstacle)
-	output.Contains(t, "the report", s.page(http.MethodGet, "/jobs/photos/report.html", nil), "An obstacle keeps", obstacle)
+	output.Contains(t, "the report", s.page(http.MethodGet, "/jobs/photos/report.html", nil), "Do not switch off the source", "Needs attention", "No run has found an object")
 	_, log := s.Run(exitcode.Differs, "ctl", "cutover", "photos", "--step", "wait")
 	output.Contains(t, "--step wait", log, "do not stop writes yet: "+obstacle)
 	if j := s.Status("photos"); j.State != fsm.Succeeded || j.Final.Obstacles[0].Code != fsm.DoubtNoObjects {

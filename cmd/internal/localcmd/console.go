@@ -104,7 +104,9 @@ func (c *console) Finished(result *localrun.Result) (retry bool, err error) {
 		c.Warnf("the source's listings kept changing, so the copy may be incomplete; that is normal while applications " +
 			"use the source: do not switch yet, but run the command again, or stop all writes and finish with --final")
 	}
-	if e.ignoresExtras {
+	if e.ignoresExtras && result.Job.Counts.Skipped == 0 {
+		c.Warnf("the check selected no object at the source and compared nothing")
+	} else if e.ignoresExtras {
 		c.Notef("every source object is at the destination; --one-way ignores the others")
 	}
 	return false, exitcode.Reported(e.code)

@@ -39,8 +39,24 @@ func TestCheckOfNothingIsNotProven(t *testing.T) {
 	output.Contains(t, "stdout", out, "compared nothing")
 	out, _ = b.Run(exitcode.OK, "check", b.Src, b.Dst, "--include", "*.none", "--json")
 	output.Contains(t, "stdout", out, `"proven":false`, `"nothing_compared"`)
+	_, stderr := b.Run(exitcode.OK, "check", t.TempDir(), b.Dst, "--one-way")
+	output.Contains(t, "stderr", stderr, "compared nothing")
 	if v := b.Document(exitcode.OK, "check", b.Src, b.Dst).Verdict; !v.Proven {
 		t.Errorf("a check of everything has the verdict %+v, want it proven", v)
+	}
+}
+
+func TestMissingNameIsNotProven(t *testing.T) {
+	t.Parallel()
+	b := benchOnDisk(t)
+	list := filepath.Join(b.Dir, "list")
+	if err := os.WriteFile(list, []byte("d/1\nmissing\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range []string{"copy", "check"} {
+		if v := b.Document(exitcode.Failed, command, b.Src, b.Dst, "--files-from", list).Verdict; v.Proven {
+			t.Errorf("%s has the verdict %+v, want it unproven", command, v)
+		}
 	}
 }
 

@@ -49,6 +49,10 @@ func TestInspectReadsDirectoriesOfReleases(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(data, "temporary")); err == nil {
 				continue // A temporary worker has no copy of the state.
 			}
+			if strings.HasSuffix(archive, "a7d9f83/invited.tar.zst") && filepath.Base(data) == "n2" {
+				b.Run(exitcode.Fatal, "raft", "inspect", data) // It was killed before it had received the state.
+				continue
+			}
 			inspected++
 			if d := inspect(b, data); d.Index == 0 || d.Term == 0 || d.Time.IsZero() || len(d.Jobs) == 0 {
 				t.Errorf("inspect of %s in %s = %+v, want a position, a time and jobs", path, archive, d)

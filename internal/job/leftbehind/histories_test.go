@@ -6,6 +6,15 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
+func TestHardLinksAreAdvisedOnlyForFiles(t *testing.T) {
+	for url, want := range map[string]string{"file:///d": CauseNotRequested, "s3://b/": CauseUnsupported} {
+		spec := &fsm.Spec{Type: fsm.TypeCopy, Destination: &fsm.Side{URL: url}}
+		if list := List(spec, Facts{Features: []string{"hard link"}}); len(list) != 1 || list[0].Cause != want {
+			t.Errorf("%s: List() = %+v, want one entry with the cause %s", url, list, want)
+		}
+	}
+}
+
 func TestVersionsAreAdvisedOnlyIfTheJobTakesThem(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fsm.Spec)

@@ -224,6 +224,8 @@ func (b *builder) objectCause(code string) string {
 		return CauseFixedInVersions
 	case b.spec.Move.Enabled && (needsHistories || code == "object.hard_link"):
 		return CauseNotStored // A move rejects the keys that would preserve these.
+	case code == "object.hard_link" && !mayHoldLinks(b.spec.Destination):
+		return CauseUnsupported
 	case needsHistories && !requested && !mayHoldHistories(b.spec.Destination):
 		return CauseUnsupported
 	case needsHistories && !requested && excludesHistories(b.spec):
@@ -237,6 +239,11 @@ func (b *builder) objectCause(code string) string {
 		return CauseUnsupported
 	}
 	return CauseNotStored
+}
+
+// mayHoldLinks reports whether a destination, which is nil if it is unknown, can have hard links.
+func mayHoldLinks(destination *fsm.Side) bool {
+	return destination == nil || strings.HasPrefix(destination.URL, "file:")
 }
 
 func (b *builder) addSettings() {

@@ -341,7 +341,10 @@ func (rn *Runner) measurePass() passMeter {
 // statsSince returns the work that was done on j's pass since m was taken.
 func (rn *Runner) statsSince(m passMeter, j *fsm.Job) audit.RunStats {
 	before := m.began.Counts
-	if j.Pass != m.began.Pass { // The pass was replaced by a new one with fresh counts.
+	replaced := j.Pass != m.began.Pass
+	// A pass that this run has started may have done some of its work before m was taken.
+	startedHere := j.Started >= rn.started.UnixNano() && j.Retried < j.Started
+	if replaced || startedHere {
 		before = fsm.Counts{}
 	}
 	serverSide := rn.engine.copier.Meter.ServerSide.Load() - m.serverSide

@@ -418,9 +418,8 @@ func (l *lister) skippedDir(prefix, reason string) []store.Object {
 }
 
 // unreadable converts a directory's error into a listing entry, so that the listing continues and
-// the directory is counted as failed. At a destination the entry keeps KindDir, so that the
-// directory's contents are not treated as destination-only objects. A transient error fails the
-// listing the first few times; see entryFailures.
+// the directory is counted as failed. At a destination the entry keeps KindDir. A transient error
+// fails the listing the first few times; see entryFailures.
 func (l *lister) unreadable(key string, err error) ([]store.Object, error) {
 	err = classify("list", key, err)
 	if !l.d.failures.owns(key, err) {

@@ -194,7 +194,7 @@ func (d *disk) provedEmpty(op, key string, dir folder) error {
 	case !hasContent:
 		return nil
 	}
-	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: errors.New("this is a directory whose contents were not listed"),
+	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: store.ErrUnlisted,
 		Hint: "a key list must name each file; if the job has no key list, run it again to pick up these files"}
 }
 

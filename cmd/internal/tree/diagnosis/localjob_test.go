@@ -58,7 +58,7 @@ func TestHintsOfAFailedRunWork(t *testing.T) {
 		}
 		_, hints := b.Run(exitcode.Failed, args...)
 		out, _ := b.Run(exitcode.OK, paste(t, hints, "errors")...)
-		output.Contains(t, "ctl errors", out, "permanent  "+key+"  ", "no room for this name")
+		output.Contains(t, "ctl errors", out, "permanent error  "+key+"  ", "no room for this name")
 		out, _ = b.Run(exitcode.OK, paste(t, hints, "why")...)
 		output.Contains(t, "ctl why", out, key, "it failed; run the job's command again to retry it", "localhost")
 	}
