@@ -250,9 +250,9 @@ func TestClusterJobWithAWildcardThatMatchesLater(t *testing.T) {
 	in, out := filepath.Dir(writeFile(t, n.Dir, "in/other.txt", "text")), filepath.Join(n.Dir, "out")
 	n.Run(exitcode.Fatal, "ctl", "add", in+"/*.csv", out, "--id", "once")
 	n.Run(exitcode.OK, "ctl", "add", in+"/*.csv", out, "--id", "nightly", "--set", "schedule.every=24h")
-	n.Reaches("nightly", fsm.Succeeded)
+	n.Reaches("nightly", fsm.Waiting)
 	writeFile(t, in, "a.csv", "text")
 	n.Run(exitcode.OK, "ctl", "run", "nightly")
-	n.Run(exitcode.OK, "ctl", "status", "nightly", "--watch")
+	n.Reaches("nightly", fsm.Waiting)
 	checkFiles(t, out, "a.csv")
 }

@@ -31,7 +31,7 @@ ok migrate src dst --yes --final -o m.html; prints "$item"
 ok verify-report m.html; prints "$item"; grep -q 'sub/fifo (pipe)' m.html
 
 ## a migration that finds copies in place
-cp -a src dst; ok migrate src dst --yes --final --strict=false -o m.html
+cp -a src dst; ok migrate src dst --yes --final --set migration.check=false -o m.html
 given 0 verify-report m.html; run 'both sides with (brigade check)' src dst
 
 ## special files
@@ -42,7 +42,7 @@ rm -r dst; given 2 copy src dst --links --copy-links; undo 2; add 'use (--links)
 rm -r dst; given 2 copy src dst --links follow; undo 2; add --links=follow; test -f dst/link -a ! -L dst/link
 rm -r dst; echo link >list; given 3 copy src dst --files-from list; add 'needs (--links)'; holds dst link
 fresh; ln src/a.log src/link; ok copy src dst; given 0 ctl report @last; from ctl/report.go; run 'brigade ctl report .*--lost'; prints 'hard link'
-given 0 ctl status @last --json; from jobstatus/verdict.go; run '(brigade ctl report [^"]*--lost)'; prints 'hard link'
+given 0 copy src dst --json; from jobstatus/verdict.go; run '(brigade ctl report [^"]*--lost)'; prints 'hard link'
 answer=y given 0 copy src other; from localcmd/console.go; run 'details, run (.*)'; prints 'hard links'
 add '--set preserve.hard_links=true'; test other/a.log -ef other/link
 answer=y given 0 ctl report @last; from ctl/report.go; answer=y run 'details, run (.*)'; prints 'all records'
