@@ -44,6 +44,14 @@ func TestSettleCopy(t *testing.T) {
 	})
 }
 
+func TestFailedCopyRecordsTheFileThatItRead(t *testing.T) {
+	s := newScene(t)
+	res := Result{Outcome: record.Failed, Err: errInScene, SourceIdentity: 7}
+	if got := s.item().worker.settleCopy(s.src, &res).Record.SourceInode; got != 7 {
+		t.Errorf("the record has the inode %d, want 7", got)
+	}
+}
+
 func TestSettleEqualObjects(t *testing.T) {
 	timed := given(noCommonSum, theDst.mtime(-10))
 	sceneRows{

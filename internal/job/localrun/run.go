@@ -338,15 +338,20 @@ func (rn *Runner) measurePass() passMeter {
 	return passMeter{time.Now(), rn.engine.job(rn.want.ID), rn.engine.copier.Meter.ServerSide.Load()}
 }
 
-// statsSince returns the work that was done on j's pass since m was taken.
-func (rn *Runner) statsSince(m passMeter, j *fsm.Job) audit.RunStats {
-	before := m.began.Counts
+// countsBefore returns the counts of j's pass that precede the measured work, for a run that began at runStart.
+func (m passMeter) countsBefore(j *fsm.Job, runStart time.Time) fsm.Counts {
 	replaced := j.Pass != m.began.Pass
 	// A pass that this run has started may have done some of its work before m was taken.
-	startedHere := j.Started >= rn.started.UnixNano() && j.Retried < j.Started
+	startedHere := j.Started >= runStart.UnixNano() && j.Retried < j.Started
 	if replaced || startedHere {
-		before = fsm.Counts{}
+		return fsm.Counts{}
 	}
+	return m.began.Counts
+}
+
+// statsSince returns the work that was done on j's pass since m was taken.
+func (rn *Runner) statsSince(m passMeter, j *fsm.Job) audit.RunStats {
+	before := m.countsBefore(j, rn.started)
 	serverSide := rn.engine.copier.Meter.ServerSide.Load() - m.serverSide
 	return audit.RunStats{
 		Elapsed: time.Since(m.start), Bytes: bytesOfRun(j.Counts.Sub(before), j.Pass == rn.resumed, serverSide),
