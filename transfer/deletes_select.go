@@ -154,7 +154,10 @@ func (job *Job) noteLinked(r *record.Record, o *store.Object) {
 // backups and temporary objects do not count. A verify job treats such a key as a difference, so it
 // also ignores keys that its patterns, its time and age limits or its maximum size exclude.
 func (job *Job) isExtra(p listing.Pair) bool {
-	if p.Src != nil || p.Dst.Kind == store.KindDir && !job.isStaleFolder(p) && !job.mayHideExtras(p.Dst) {
+	if p.Src != nil {
+		return false
+	}
+	if p.Dst.Kind == store.KindDir && !job.isStaleFolder(p) && !job.mayHideExtras(p.Dst) {
 		return false
 	}
 	if job.isBackup(p.Dst.Key) || store.IsTemporary(p.Dst.Key) {
