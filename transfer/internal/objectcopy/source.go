@@ -355,7 +355,9 @@ func (s sourceReader) hashUnpooled(ctx context.Context, off, length int64, want 
 		return store.Checksums{}, err
 	}
 	defer r.Close()
-	s.recordCtime(&now)
+	if length == s.src.Size { // Parts are read concurrently, so they leave the shared state alone.
+		s.recordCtime(&now)
+	}
 	return s.hashContent(ctx, r, length, want, allow)
 }
 
