@@ -58,7 +58,7 @@ func (j *judge) aside() {
 	for key, was := range j.Before.Objects {
 		now, exists := j.After.Objects[key]
 		folder := j.Aside.Folder
-		if !exists && j.Deletes != nil {
+		if !exists && j.Deletes != nil && !j.Tampered[key] { // A fault may remove what the job has overwritten.
 			folder = cmp.Or(j.Aside.Trash, folder)
 		}
 		switch {

@@ -27,3 +27,14 @@ func TestAside(t *testing.T) {
 		}
 	}
 }
+
+func TestTrashIsOnlyForWhatTheJobDeleted(t *testing.T) {
+	for lost, want := range map[bool]int{false: 1, true: 0} {
+		p := &Pass{Before: Shelf{Objects: map[string]Object{"k": {}}}, Tampered: map[string]bool{"k": lost}}
+		p.Aside, p.Deletes = &Aside{Trash: "trash/"}, &Deletes{}
+		j := &judge{Pass: p}
+		if j.aside(); len(j.found) != want {
+			t.Errorf("lost=%t: violations = %v, want %d", lost, j.found, want)
+		}
+	}
+}
