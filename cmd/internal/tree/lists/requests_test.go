@@ -253,6 +253,9 @@ func TestClusterJobWithAWildcardThatMatchesLater(t *testing.T) {
 	n.Reaches("nightly", fsm.Waiting)
 	writeFile(t, in, "a.csv", "text")
 	n.Run(exitcode.OK, "ctl", "run", "nightly")
-	n.Reaches("nightly", fsm.Waiting)
+	n.Eventually("the second pass has ended", func() bool {
+		j := n.Status("nightly")
+		return j.Pass == 2 && j.State == fsm.Waiting
+	})
 	checkFiles(t, out, "a.csv")
 }
