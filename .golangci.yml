@@ -109,10 +109,6 @@ linters:
       # Type methods only return a name, so they need no comment.
       - linters: [revive]
         text: exported method \w+\.Type should have comment
-      # Forwarding declarations need only a "Deprecated:" comment.
-      - linters: [revive]
-        text: should have comment or be unexported
-        path: (^|/)deprecated\.go$
       # Readers and listers never wrap io.EOF.
       - linters: [errorlint]
         source: io\.EOF

@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/auth"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 )
@@ -272,7 +273,7 @@ func (b *bench) Records(ctx context.Context, job *fsm.Job, from string, limit in
 }
 
 func (b *bench) Totals(_ context.Context, job *fsm.Job, _ string) (*client.Totals, error) {
-	return &client.Totals{Job: NewJob(job), Type: job.Type}, b.broken
+	return &client.Totals{Job: jobstatus.NewJob(job), Type: job.Type}, b.broken
 }
 
 // Trace finds a key on the second page.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 func TestWatchStates(t *testing.T) {
@@ -28,12 +29,12 @@ func TestWatchStates(t *testing.T) {
 			Limits: fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchAuto}}, Watch: &fsm.Watch{Feed: fsm.Feed{State: fsm.FeedLive}},
 		}
 		edit(job)
-		w, lag := NewWatch(job, time.Unix(10, 0)), map[string]float64{client.WatchApplying: 2.5}[want]
+		w, lag := jobstatus.NewWatch(job, time.Unix(10, 0)), map[string]float64{client.WatchApplying: 2.5}[want]
 		if w.State != want || w.InSync != (want == client.WatchInSync) || w.LagSeconds != lag {
-			t.Errorf("NewWatch() = %+v, want the state %s and a lag of %v s", w, want, lag)
+			t.Errorf("jobstatus.NewWatch() = %+v, want the state %s and a lag of %v s", w, want, lag)
 		}
-		if d := NewJob(job); d.InStepSince != nil || d.NextPassSeconds != nil {
-			t.Errorf("%s: NewJob() has InStepSince %v and NextPassSeconds %v, want neither", want, d.InStepSince, d.NextPassSeconds)
+		if d := jobstatus.NewJob(job); d.InStepSince != nil || d.NextPassSeconds != nil {
+			t.Errorf("%s: jobstatus.NewJob() has InStepSince %v and NextPassSeconds %v, want neither", want, d.InStepSince, d.NextPassSeconds)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package conf
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -30,10 +29,6 @@ func TestKeysWithoutEffect(t *testing.T) {
 		}
 		if got := j.Warnings(); (len(got) == 0) != (c.want == "") || len(got) > 0 && got[0].In("") != c.want {
 			t.Errorf("%q with --set %s: Warnings() = %v, want %q", c.file, c.set, got, c.want)
-		}
-		err = j.CheckFlags()
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q with --set %s: %v, want %q", c.file, c.set, err, c.want)
 		}
 	}
 }

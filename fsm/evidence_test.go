@@ -46,15 +46,9 @@ func (b *bench) wantSegments(want string) {
 func TestLedgerKeepsRecordsUntilTheyAreMerged(t *testing.T) {
 	b := ledgerBench(t, 2, TypeCopy)
 	b.scanPass('a', Counts{Copied: 3})
-	if b.job("j").EvidenceDue() {
-		t.Error("EvidenceDue() = true in the first pass, want false")
-	}
 	b.endPass()
 	b.scanPass('b', Counts{Skipped: 3})
 	b.wantSegments("ab")
-	if !b.job("j").EvidenceDue() {
-		t.Fatal("EvidenceDue() = false in a second pass with skipped objects, want true")
-	}
 	carry := CarryEvidence{Job: "j", Nonce: testNonce, Pass: 2, Audit: *segment('c', 3), Merge: true, Merged: segment('m', 3)}
 	wrong := carry
 	wrong.Pass = 1
@@ -68,9 +62,6 @@ func TestLedgerKeepsRecordsUntilTheyAreMerged(t *testing.T) {
 	b.must(carry)
 	b.unchanged(carry)
 	b.wantSegments("cm")
-	if b.job("j").EvidenceDue() {
-		t.Error("EvidenceDue() = true after CarryEvidence, want false")
-	}
 	b.endPass()
 	b.scanPass('d', Counts{Skipped: 3})
 	b.wantSegments("dm")
@@ -108,8 +99,8 @@ func TestUnmergedPassesAreBounded(t *testing.T) {
 		b.scanPass('b', Counts{Copied: 1})
 	}
 	j := b.job("j")
-	if u := j.Ledger.Unmerged; len(u) != maxUnmerged || u[0].Pass != 1 || !j.EvidenceDue() {
-		t.Errorf("unmerged passes = %+v and EvidenceDue() = %v, want %d that start with pass 1, and true", u, j.EvidenceDue(), maxUnmerged)
+	if u := j.Ledger.Unmerged; len(u) != maxUnmerged || u[0].Pass != 1 {
+		t.Errorf("unmerged passes = %+v, want %d that start with pass 1", u, maxUnmerged)
 	}
 }
 

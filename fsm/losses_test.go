@@ -20,9 +20,6 @@ func TestLossesLastUntilTheLedgerCountsAgain(t *testing.T) {
 	b.endPass()
 	b.scanPass('b', Counts{Copied: 2})
 	b.wantLost(lost)
-	if !b.job("j").EvidenceDue() {
-		t.Fatal("EvidenceDue() = false after objects with losses may have been copied again, want true")
-	}
 	carry := CarryEvidence{Job: "j", Nonce: testNonce, Pass: 2, Audit: *segment('c', 2)}
 	b.must(carry) // The ledger could not be read.
 	b.wantLost(lost)

@@ -17,18 +17,14 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 )
 
-// Sources provides the node data that is read at scrape time. All fields except Members, Outages
-// and HasState are required.
+// Sources provides the node data that is read at scrape time. All fields except Outages and
+// HasState are required.
 type Sources struct {
 	State  interface{ Read(func(*fsm.State)) }
 	Status func(job string) (scheduler.Status, bool) // see scheduler.Leader.Status
 	Raft   func() cluster.RaftStats
 	// Nodes returns the number of nodes in each state, and the failure tolerance or nil if it is unknown.
-	Nodes func() (states map[string]int, tolerance *int)
-	// Members returns each node's state. It is used only if Nodes is nil.
-	//
-	// Deprecated: Set Nodes.
-	Members func() map[string]string
+	Nodes   func() (states map[string]int, tolerance *int)
 	Mover   *transfer.Engine
 	Spool   Spool
 	Singles func() int // counts unreplicated segments
@@ -56,15 +52,6 @@ const (
 func (m *Metrics) Observe(s Sources) {
 	if s.Outages == nil {
 		s.Outages = s.Mover.Outages
-	}
-	if s.Nodes == nil {
-		s.Nodes = func() (map[string]int, *int) {
-			states := map[string]int{}
-			for _, state := range s.Members() {
-				states[state]++
-			}
-			return states, nil
-		}
 	}
 	c := &collector{Sources: s, descs: map[string]*prometheus.Desc{}}
 	for _, f := range Families() {

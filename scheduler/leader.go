@@ -69,8 +69,6 @@ type LeaderConfig struct {
 	Departed func(id string) bool
 	// LowOnDisk returns the IDs of the live nodes whose data directories are nearly full. It may be nil.
 	LowOnDisk func() []string
-	// Deprecated: CarryEvidence is never called, because tasks add the evidence to their records.
-	CarryEvidence func(ctx context.Context, job *fsm.Job) (fsm.CarryEvidence, error)
 	// AbortUploads aborts the multipart uploads of a parent's children, before its next pass abandons
 	// their unfinished passes. It may be nil.
 	AbortUploads func(ctx context.Context, parent *fsm.Job) error
@@ -158,7 +156,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	if cfg.WorkerName == nil {
 		cfg.WorkerName = cfg.Called
 	}
-	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "LowOnDisk", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads",
+	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "LowOnDisk", "Retries", "Notifier", "Critical", "Hold", "AbortUploads",
 		"WorkerName", "Compare", "Locate", "TimeScale", "Standalone")
 	return &Leader{cfg: cfg, changed: make(chan struct{})}
 }

@@ -211,7 +211,7 @@ func mayImport() []importRule {
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
 		{"conf", []string{"conf", "fsm", "placement", "schedule", "transfer/filter"}}, // one folder for each foreign format
-		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
+		// No package here imports the leader.
 		{"scheduler/follow", []string{
 			"change", "fsm", "schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer/record", "transfer/store",
@@ -228,7 +228,7 @@ func mayImport() []importRule {
 		}},
 		{"scheduler", []string{
 			"fsm", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
-			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "scheduler/worker", "transfer",
+			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "transfer",
 			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
 		}},
 		{"api/client", []string{"api/internal/auth", "api/internal/wire", "fsm", "placement"}},

@@ -5,15 +5,13 @@ import (
 	"net/http"
 	"net/url"
 	"time"
-
-	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // NewToken is the body of POST /v1/tokens.
 type NewToken struct {
 	// Unique name of 1 to 64 characters from a-z, A-Z, 0-9, dot, underscore and hyphen.
-	Name string   `json:"name"`
-	Role fsm.Role `json:"role"`
+	Name string `json:"name"`
+	Role Role   `json:"role"`
 	// Lifetime in seconds; 0 means that the token never expires.
 	ExpiresIn int64 `json:"expires_in_seconds,omitempty"`
 	// Job is required for the role events. The token is not valid for a later job with the same ID.
@@ -31,7 +29,7 @@ type MadeToken struct {
 type TokenInfo struct {
 	ID        string     `json:"id"`
 	Name      string     `json:"name"`
-	Role      fsm.Role   `json:"role"`
+	Role      Role       `json:"role"`
 	CreatedAt *time.Time `json:"created_at"`
 	ExpiresAt *time.Time `json:"expires_at"` // Null if the token never expires.
 	// Whether the token has expired, according to the responding node's clock.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
@@ -32,7 +31,7 @@ type Bucket struct {
 	Job         string `json:"job"`         // ID of the job that copies the bucket.
 	// One of queued, running, succeeded, failed, canceled and vanished. A vanished bucket was in the
 	// previous pass, but no longer exists at the source.
-	State    fsm.BucketState `json:"state"`
+	State    BucketState     `json:"state"`
 	Class    string          `json:"class,omitempty"`   // Error class of the reason.
 	Reason   string          `json:"reason,omitempty"`  // Why the bucket failed.
 	Created  bool            `json:"created,omitempty"` // Whether the job created the destination bucket.
@@ -49,7 +48,7 @@ type Bucket struct {
 // be read.
 func (b *Bucket) NotCopied() (settings []BucketSetting) {
 	for _, s := range b.Settings {
-		if s.Outcome == fsm.OutcomeNotCopied || s.Outcome == fsm.OutcomeDiffers || s.Outcome == fsm.OutcomeUnreadable {
+		if s.Outcome == OutcomeNotCopied || s.Outcome == OutcomeDiffers || s.Outcome == OutcomeUnreadable {
 			settings = append(settings, s)
 		}
 	}
@@ -106,7 +105,7 @@ func (s *BucketSummary) Add(b *Bucket) {
 		s.States = map[string]int64{}
 	}
 	s.States[string(b.State)]++
-	if b.State == fsm.BucketVanished {
+	if b.State == BucketVanished {
 		s.Vanished.add(b)
 		return
 	}
@@ -120,19 +119,19 @@ func (s *BucketSummary) Add(b *Bucket) {
 			*first = append(*first, *b)
 		}
 	}
-	if b.State == fsm.BucketFailed {
+	if b.State == BucketFailed {
 		count(&s.Failed, &s.FirstFailed)
 	}
 	if len(b.NotCopied()) > 0 {
 		count(&s.NotCopied, &s.FirstNotCopied)
 	}
-	if b.HasSetting(fsm.OutcomeAdapted) {
+	if b.HasSetting(OutcomeAdapted) {
 		s.Adapted++
 	}
-	if b.HasSetting(fsm.OutcomeDiffers) {
+	if b.HasSetting(OutcomeDiffers) {
 		s.Differing++
 	}
-	if b.HasSetting(fsm.OutcomePending) {
+	if b.HasSetting(OutcomePending) {
 		s.Pending.add(b)
 	}
 	if slices.ContainsFunc(b.NotCopied(), func(v BucketSetting) bool { return !v.has(reasoncode.NotRequested) }) {
@@ -145,14 +144,14 @@ func (s *BucketSummary) Add(b *Bucket) {
 
 // StateCount is the number of buckets in one state.
 type StateCount struct {
-	State   fsm.BucketState
+	State   BucketState
 	Buckets int64
 }
 
 // ByState returns the states that have buckets, in the order in which they are displayed.
 func (s *BucketSummary) ByState() (counts []StateCount) {
-	for _, state := range []fsm.BucketState{
-		fsm.BucketSucceeded, fsm.BucketFailed, fsm.BucketCanceled, fsm.BucketRunning, fsm.BucketQueued, fsm.BucketVanished,
+	for _, state := range []BucketState{
+		BucketSucceeded, BucketFailed, BucketCanceled, BucketRunning, BucketQueued, BucketVanished,
 	} {
 		if n := s.States[string(state)]; n > 0 {
 			counts = append(counts, StateCount{state, n})

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"strconv"
 	"time"
-
-	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // Event names on the /v1/events stream.
@@ -25,12 +23,12 @@ type Reset struct {
 
 // JobChange is the event sent when a job is submitted, changes state or is removed.
 type JobChange struct {
-	Index   uint64       `json:"index"` // Log index at which the change was observed.
-	ID      string       `json:"id"`
-	State   fsm.JobState `json:"state"` // The job's new state, or its last state if it was removed.
-	Pass    uint64       `json:"pass"`
-	Reason  string       `json:"reason,omitempty"`
-	Removed bool         `json:"removed,omitempty"`
+	Index   uint64   `json:"index"` // Log index at which the change was observed.
+	ID      string   `json:"id"`
+	State   JobState `json:"state"` // The job's new state, or its last state if it was removed.
+	Pass    uint64   `json:"pass"`
+	Reason  string   `json:"reason,omitempty"`
+	Removed bool     `json:"removed,omitempty"`
 }
 
 // NodeChange is the event sent when a node joins, changes state or leaves the cluster.
@@ -53,7 +51,7 @@ type Event struct {
 	At      time.Time `json:"at"`
 	Actor   string    `json:"actor"`           // Name of the token; "local" is the token in a node's data directory.
 	Token   string    `json:"token,omitempty"` // ID of the token.
-	Role    fsm.Role  `json:"role"`
+	Role    Role      `json:"role"`
 	From    string    `json:"from"` // Address of the client.
 	Node    string    `json:"node"` // ID of the node that received the request.
 	Request string    `json:"request"`

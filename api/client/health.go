@@ -2,15 +2,13 @@ package client
 
 import (
 	"time"
-
-	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // JobHealth reports whether a job is getting its work done and, if not, why. Metrics and notifications
 // report the same condition.
 type JobHealth struct {
 	// One of ok, failing, stalled, blocked or overdue.
-	Condition fsm.Condition `json:"condition"`
+	Condition Condition `json:"condition"`
 	// Cause is set if the condition is not ok, and also while a healthy job waits for something.
 	Cause *Cause `json:"cause,omitempty"`
 	// Since is when the failures, the wait or the lag began.
@@ -24,14 +22,14 @@ type JobHealth struct {
 }
 
 // Sick reports whether the job needs attention. h may be nil.
-func (h *JobHealth) Sick() bool { return h != nil && h.Condition != fsm.ConditionOK }
+func (h *JobHealth) Sick() bool { return h != nil && h.Condition != ConditionOK }
 
 // Cause describes what a job waits for, or why it has failed.
 type Cause struct {
 	// Code identifies the cause, such as outage or max_jobs. Later releases may add codes.
-	Code   fsm.CauseCode `json:"code"`
-	Text   string        `json:"text"`             // The cause and its arguments in words.
-	Remedy string        `json:"remedy,omitempty"` // What to do if the cause lasts.
+	Code   CauseCode `json:"code"`
+	Text   string    `json:"text"`             // The cause and its arguments in words.
+	Remedy string    `json:"remedy,omitempty"` // What to do if the cause lasts.
 
 	Side     string   `json:"side,omitempty"` // Either source or destination.
 	Endpoint string   `json:"endpoint,omitempty"`

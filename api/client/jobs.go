@@ -11,16 +11,14 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/internal/wire"
-	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/placement"
 )
 
 // Job is the status of a job. It is the response to GET /v1/jobs/ID and the final output of `import
 // --json`. Scripts can rely on its fields.
 type Job struct {
-	ID     string       `json:"id"`
-	State  fsm.JobState `json:"state"`
-	Reason string       `json:"reason,omitempty"` // Why the job is paused, failed or canceled.
+	ID     string   `json:"id"`
+	State  JobState `json:"state"`
+	Reason string   `json:"reason,omitempty"` // Why the job is paused, failed or canceled.
 	// Codes of the reason, such as wrong_secret or delete_limit, separated by spaces. Not every reason has one.
 	ReasonCodes string `json:"reason_codes,omitempty"`
 	ReasonSide  string `json:"reason_side,omitempty"` // The side that the codes concern: source or destination.
@@ -190,7 +188,7 @@ func (j *Job) WorkDone() Done {
 // deleting after it has counted every object.
 func (j *Job) Percent() int {
 	done := j.WorkDone()
-	if j.ListingDone && done.Objects >= j.Objects.Listed && j.State != fsm.Running {
+	if j.ListingDone && done.Objects >= j.Objects.Listed && j.State != JobRunning {
 		return 100
 	}
 	all := workUnits(j.Objects.Listed, done.OfBytes)
@@ -412,10 +410,10 @@ type Reason struct {
 
 // Edited is the response to PUT /v1/jobs/ID/spec.
 type Edited struct {
-	ID      string       `json:"id"`
-	State   fsm.JobState `json:"state"`
-	Pass    uint64       `json:"pass"`
-	Changed []string     `json:"changed"` // Dotted paths of the changed keys; empty if nothing changed.
+	ID      string   `json:"id"`
+	State   JobState `json:"state"`
+	Pass    uint64   `json:"pass"`
+	Changed []string `json:"changed"` // Dotted paths of the changed keys; empty if nothing changed.
 	// The new revision, which is also the ETag of GET /v1/jobs/ID/spec.
 	Revision string `json:"revision"`
 	Freshness
@@ -468,7 +466,7 @@ type Preview struct {
 	// every node is a candidate.
 	Candidate func(ctx context.Context, node string) bool `json:"-"`
 	// Eligible reports whether the job's placement allows a node. If it is nil, all nodes are eligible.
-	Eligible func(placement.Node) bool `json:"-"`
+	Eligible func(Member) bool `json:"-"`
 	Freshness
 }
 

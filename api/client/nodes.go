@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/internal/wire"
-	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/placement"
 )
 
 // Machines is the response to GET /v1/machines, which lists the cluster's nodes.
@@ -73,7 +71,7 @@ type Machine struct {
 	Temporary bool `json:"temporary,omitempty"`
 
 	// Labels is nil for a node that has none or does not respond. The pointer keeps Machine comparable.
-	Labels *placement.Labels `json:"labels,omitempty"`
+	Labels *Labels `json:"labels,omitempty"`
 	// Leave is set while the node is leaving the cluster.
 	Leave *LeaveProgress `json:"leave,omitempty"`
 
@@ -143,8 +141,8 @@ func (m Machine) BlockedJobs() []string {
 }
 
 // Member returns the node in the form used by placement rules.
-func (m Machine) Member() placement.Node {
-	n := placement.Node{ID: m.ID, Name: m.Name}
+func (m Machine) Member() Member {
+	n := Member{ID: m.ID, Name: m.Name}
 	if m.Labels != nil {
 		n.Labels = *m.Labels
 	}
@@ -160,9 +158,9 @@ type MachineTasks struct {
 
 // HeldTask is a task that is assigned to a node.
 type HeldTask struct {
-	ID   uint64       `json:"id"`
-	Job  string       `json:"job"`
-	Kind fsm.TaskKind `json:"kind"` // One of scan, range, list, relist, parts or finish.
+	ID   uint64   `json:"id"`
+	Job  string   `json:"job"`
+	Kind TaskKind `json:"kind"` // One of scan, range, list, relist, parts or finish.
 	// From and To delimit the unprocessed keys if the task is a key range. An empty value means
 	// unbounded.
 	From string `json:"from,omitempty"`

@@ -13,7 +13,6 @@ import (
 	"syscall"
 
 	"github.com/bucketbrigade/brigade/api/internal/wire"
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
@@ -28,11 +27,11 @@ type Problem struct {
 	Status int    `json:"status"` // HTTP status code.
 	Detail string `json:"detail,omitempty"`
 	// Job states in which the request would be allowed.
-	Allowed []fsm.JobState `json:"allowed_states,omitempty"`
-	Needed  fsm.Role       `json:"needed_role,omitempty"` // Minimum role that the request requires.
-	Keys    []string       `json:"keys,omitempty"`        // Job keys that cannot be changed in the job's current state.
-	Field   string         `json:"field,omitempty"`       // The invalid field in the request body.
-	Request string         `json:"request_id,omitempty"`  // Identifies the request in the log and the history.
+	Allowed []JobState `json:"allowed_states,omitempty"`
+	Needed  Role       `json:"needed_role,omitempty"` // Minimum role that the request requires.
+	Keys    []string   `json:"keys,omitempty"`        // Job keys that cannot be changed in the job's current state.
+	Field   string     `json:"field,omitempty"`       // The invalid field in the request body.
+	Request string     `json:"request_id,omitempty"`  // Identifies the request in the log and the history.
 	// NodeVersion and ClientVersion are set if the versions differ and that may have caused the
 	// error.
 	NodeVersion   string `json:"node_version,omitempty"`

@@ -1,7 +1,5 @@
 package client
 
-import "github.com/bucketbrigade/brigade/fsm"
-
 // Request and response headers.
 const (
 	IndexHeader   = "Brigade-Index"        // the log index at the time of the response
@@ -24,33 +22,3 @@ type Freshness struct {
 
 // Stamp sets f to v. The server calls it on every response that embeds a Freshness.
 func (f *Freshness) Stamp(v Freshness) { *f = v }
-
-// JobState is the state of a job. Its Ended method reports whether the job has finished.
-type JobState = fsm.JobState
-
-// Job states.
-const (
-	JobPending   = fsm.Pending
-	JobRunning   = fsm.Running
-	JobPaused    = fsm.Paused
-	JobWaiting   = fsm.Waiting // between passes
-	JobSucceeded = fsm.Succeeded
-	JobFailed    = fsm.Failed
-	JobCanceled  = fsm.Canceled
-)
-
-// Role determines what a token permits.
-type Role = fsm.Role
-
-// Roles. Each includes the permissions of the previous one.
-const (
-	RoleViewer   = fsm.Viewer
-	RoleOperator = fsm.Operator
-	RoleAdmin    = fsm.Admin
-)
-
-// RoleEvents can only submit events and changes for one job, and can read nothing.
-const RoleEvents = fsm.EventSender
-
-// TaskKind is the kind of a task: scan, range, list, relist, parts or finish.
-type TaskKind = fsm.TaskKind

@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"time"
 	"unicode/utf8"
-
-	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // ObjectKey is an object key, which may contain arbitrary bytes.
@@ -225,11 +223,11 @@ const (
 // Trace holds everything known about one key in a job's current or most recent pass.
 type Trace struct {
 	ObjectKey
-	Job        string       `json:"job"`
-	Pass       uint64       `json:"pass"`
-	State      fsm.JobState `json:"state"` // State of the job.
-	StartedAt  *time.Time   `json:"started_at"`
-	FinishedAt *time.Time   `json:"finished_at"`
+	Job        string     `json:"job"`
+	Pass       uint64     `json:"pass"`
+	State      JobState   `json:"state"` // State of the job.
+	StartedAt  *time.Time `json:"started_at"`
+	FinishedAt *time.Time `json:"finished_at"`
 	// One of settled, in-task, given-up, not-found, not-begun or unknown. Empty while Continue is
 	// set.
 	Standing    string `json:"standing,omitempty"`

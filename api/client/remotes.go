@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"time"
-
-	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // RemoteDefinition is the body of POST /v1/remotes and PUT /v1/remotes/{name}. Secrets must be
@@ -54,8 +52,8 @@ type RemoteInfo struct {
 
 // RemoteJob is a job that uses a remote.
 type RemoteJob struct {
-	ID    string       `json:"id"`
-	State fsm.JobState `json:"state"`
+	ID    string   `json:"id"`
+	State JobState `json:"state"`
 	// Whether the job has ended and has no pass or retry planned. Other jobs prevent the removal of
 	// the remote.
 	Finished bool `json:"finished"`

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
@@ -34,7 +33,7 @@ type Doubt struct {
 	// nothing_compared, no_destination, no_events, gap, stuck, pending, conflicts, kept_by_option, not_compared,
 	// unmoved, kept_by_patterns, moving, contested, too_new, undeleted, undecided, unchecked, check_failed,
 	// users, no_objects, nothing_selected, lost_acls, revives and no_leader. Later releases may add more.
-	Code   fsm.Doubt `json:"code"`
+	Code   DoubtCode `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
 
@@ -73,13 +72,13 @@ type Obstacle struct {
 	// Code is one of no_objects, nothing_selected, emptied, erased, denied, users, undecided, conflicts,
 	// kept_by_option, kept_by_patterns, too_new, undeleted, lost_acls and revives. A Doubt with the same code has
 	// the same cause. Later releases may add more.
-	Code    fsm.Doubt `json:"code"`
+	Code    DoubtCode `json:"code"`
 	Text    string    `json:"text"`
 	Message *Message  `json:"message,omitempty"` // Text as a code with arguments.
 }
 
 // Find returns the first reason that has one of the codes, or nil. v may be nil.
-func (v *Verdict) Find(codes ...fsm.Doubt) *Doubt {
+func (v *Verdict) Find(codes ...DoubtCode) *Doubt {
 	if v == nil {
 		return nil
 	}
@@ -115,9 +114,9 @@ func (v *Verdict) Caveat() string {
 
 // notCaveats lists the reasons that Caveat ignores, so that one from a later release is not ignored. This
 // package cannot import the table of doubts, whose tests compare the two.
-var notCaveats = []fsm.Doubt{
-	fsm.DoubtCanceled, fsm.DoubtPaused, fsm.DoubtDifferences, fsm.DoubtFailed, fsm.DoubtUnfinished, fsm.DoubtNoEvents,
-	fsm.DoubtGap, fsm.DoubtPending, fsm.DoubtUnmoved, fsm.DoubtUnchecked, fsm.DoubtCheckFailed, fsm.DoubtNoLeader,
+var notCaveats = []DoubtCode{
+	DoubtCanceled, DoubtPaused, DoubtDifferences, DoubtFailed, DoubtUnfinished, DoubtNoEvents,
+	DoubtGap, DoubtPending, DoubtUnmoved, DoubtUnchecked, DoubtCheckFailed, DoubtNoLeader,
 }
 
 // Stamp sets the job's Freshness.
@@ -154,5 +153,5 @@ func (j *Job) doubtIfStale(f Freshness) {
 func NoLeader() Doubt {
 	text := message.New("doubt.no_leader", "this node cannot reach a leader, so changes may go unnoticed")
 	remedy := message.New("remedy.majority", "bring back a majority of the voters")
-	return Doubt{Code: fsm.DoubtNoLeader, Text: text.Text, Remedy: remedy.Text, Message: text, RemedyMessage: remedy}
+	return Doubt{Code: DoubtNoLeader, Text: text.Text, Remedy: remedy.Text, Message: text, RemedyMessage: remedy}
 }

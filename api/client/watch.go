@@ -80,7 +80,7 @@ func (w *Watch) Stage() string {
 
 // Watching reports whether the job watches its source, and has been neither canceled nor cut over.
 func (j *Job) Watching() bool {
-	return j.Watch != nil && j.State != fsm.Canceled && j.Watch.Stage() != CutoverDone
+	return j.Watch != nil && j.State != JobCanceled && j.Watch.Stage() != CutoverDone
 }
 
 // Gap is a period in which changes may have been missed. Only a full pass closes it.

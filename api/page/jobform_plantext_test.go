@@ -29,7 +29,7 @@ func fullForecast(kind string, n int64, note *message.Message) *plan.Forecast {
 		Delete: plan.Deletions{Amount: amount, First: []client.ObjectKey{client.NewKey(keyLikeAMessage)}, Kept: n, FirstKept: kept},
 		Move:   plan.Moves{Amount: amount, Kept: n, FirstKept: kept},
 	}
-	f.Why = plan.Reasons{"filtered: not included": n, "other reasons": n, "backed up first to .old/": n}
+	f.Why = map[string]int64{"filtered: not included": n, "other reasons": n, "backed up first to .old/": n}
 	f.SameNames.Count, f.SameNames.First = n, [][]string{{"empty", "EMPTY"}}
 	f.Symlinks, f.EmptyDirs, f.MarkersToCopy, f.CreateBucket = n, n, n, "b0"
 	f.Histories = &history.Survey{Versions: n, Markers: n, Compliance: locked, Governance: locked, LegalHold: history.Locked{Versions: n}}

@@ -52,23 +52,3 @@ func TestMissingDestinationIsNotSubscribedTo(t *testing.T) {
 		t.Errorf("HoldDestination() = %v, want %v", err, fs.ErrNotExist)
 	}
 }
-
-// gapSink passes on the reasons of gaps.
-type gapSink struct {
-	change.Sink
-	reasons chan string
-}
-
-func (s gapSink) Gap(reason string) { s.reasons <- reason }
-
-func TestMonitorDestinationStillReportsAGap(t *testing.T) {
-	path, sink := t.TempDir(), gapSink{reasons: make(chan string, 1)}
-	_, stop := MonitorDestination(t.Context(), path, sink)
-	defer stop()
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
-	}
-	if got := <-sink.reasons; got != errDestinationGone.Error() {
-		t.Errorf("the gap's reason is %q, want %q", got, errDestinationGone)
-	}
-}

@@ -1,6 +1,7 @@
 package doubt
 
 import (
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -10,9 +11,9 @@ import (
 const (
 	// Denied is for client.Final.Denied. An operator who stops writes anyway may find that the last pass
 	// needs none of those requests.
-	Denied  fsm.Doubt = "denied"
-	Emptied fsm.Doubt = "emptied" // deletions wait because their source has no objects left
-	Erased  fsm.Doubt = "erased"  // keys have failed with fsm.ErasedClass
+	Denied  = client.DoubtDenied
+	Emptied = client.DoubtEmptied
+	Erased  = client.DoubtErased // keys have failed with fsm.ErasedClass
 )
 
 // The codes that only the signed report has, because it reads the records.

@@ -54,15 +54,6 @@ type Task struct {
 	List        func(from string) *listing.Joiner // lists both stores from a bound
 	Checkpoints *Checkpoints
 
-	// Join holds the listings of both stores.
-	//
-	// Deprecated: Use List, with which the task can resume.
-	Join *listing.Joiner
-	// Keys iterates over the job's key list.
-	//
-	// Deprecated: Use Selected.
-	Keys func(visit func(key string) error) error
-
 	from store.FileSystem
 	to   hardlink.Destination
 
@@ -88,11 +79,6 @@ func (t *Task) Run(ctx context.Context, src store.Source, dst store.Destination)
 			t.lose("", store.Loss{What: "directory times", Reason: "only a file system has directories with times"})
 		}
 		return t.losses.sorted(), nil
-	}
-	cleanUp, err := t.supportEarlierCallers()
-	defer cleanUp()
-	if err != nil {
-		return nil, err
 	}
 	t.relinked, t.savedAt = map[string]string{}, t.Checkpoints.Now()
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -79,4 +80,9 @@ func errUnversioned() error {
 
 func misconfigured(problem, remedy string) error {
 	return &store.Error{Op: "check", Class: store.Misconfigured, Err: errors.New(problem), Hint: remedy}
+}
+
+func unsupported(s store.Source, feature, stores string) error {
+	return misconfigured(fmt.Sprintf("%s cannot be copied from or to %s locations", feature, s.Abilities().Scheme),
+		"both the source and the destination must be "+stores)
 }

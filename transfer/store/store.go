@@ -396,8 +396,6 @@ type Body struct {
 	Size   int64
 	Bytes  []byte    // the whole content if it is in memory, in which case Reader is ignored
 	Sums   Checksums // checksums known in advance, sent if the store can verify them
-	// Deprecated: File is ignored.
-	File FileOffset
 }
 
 // Upload is one open multipart upload.

@@ -49,16 +49,16 @@ func TestPlansRespectTheClustersLimit(t *testing.T) {
 	}
 }
 
-func TestReasonsKeepReleasedWordingOnlyInJSON(t *testing.T) {
+func TestReasonsHaveOneWording(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)
 	add := []string{"ctl", "add", n.JobFile("photos"), "--set", "filter.min_size=1000000"}
 	out, _ := n.Run(exitcode.OK, append(add, "--plan", "--json")...)
-	output.Contains(t, "plan as JSON", out, `"left out: smaller than 1000000 bytes":10`)
+	output.Contains(t, "plan as JSON", out, `"filtered: below the minimum size of 1000000 B":10`)
 	n.Run(exitcode.OK, add...)
 	n.Reaches("photos", fsm.Succeeded)
 	out, _ = n.Run(exitcode.OK, "ctl", "report", "photos", "--json")
-	output.Contains(t, "report as JSON", out, `"filtered":{"smaller than 1000000 bytes":10}`)
+	output.Contains(t, "report as JSON", out, `"filtered":{"below the minimum size of 1000000 B":10}`)
 	out, _ = n.Run(exitcode.OK, "ctl", "report", "photos")
 	output.Contains(t, "report", out, "10  below the minimum size of 1000000 B")
 }

@@ -220,7 +220,6 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob, brief bool) error
 		// Only the leader has these values. They are optional, so errors are ignored.
 		t.Job.Bottleneck, t.Job.Done, t.Job.Bytes.InFlight = now.Bottleneck, now.Done, now.Bytes.InFlight
 	}
-	t.Evidence.Filtered, t.Evidence.KeptFor = audit.DisplayKeys(t.Evidence.Filtered), audit.DisplayKeys(t.Evidence.KeptFor)
 	r := &render.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: passStats(&t.Job, until), Span: "the pass", Failures: failed.Sum(), Summary: &audit.Summary{Evidence: t.Evidence},
 		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Runner: runner, Records: j.command("report", "--json"),

@@ -72,7 +72,7 @@ func filesOf(t *testing.T, dir string) map[string]string {
 
 func TestWrite(t *testing.T) {
 	t.Parallel()
-	const givenUp = "# 1 range of keys was given up as a whole, whose objects are not named\n"
+	const givenUp = "# 1 key range was abandoned; the affected objects are not listed\n"
 	for format, want := range map[string]map[string]string{
 		Osstransfer: {
 			"jobs/photos/status": "failed",
@@ -81,7 +81,7 @@ func TestWrite(t *testing.T) {
 			"jobs/photos/photos-check-error-list.txt": "#################### photos/synctask2 failed list ####################\n" +
 				"2019/d/wrong\t7\tother bytes arrived\n" + givenUp,
 			"jobs/photos/photos-check-md5-list.txt": "#################### photos/synctask2 md5 list ####################\n" +
-				"2019/照片 1.jpg\td41d8cd98f00b204e9800998ecf8427e\n" + givenUp + "# of 1 object no MD5 is recorded\n",
+				"2019/照片 1.jpg\td41d8cd98f00b204e9800998ecf8427e\n" + givenUp + "# 1 object without a recorded MD5\n",
 		},
 		Ossimport: {
 			"master/jobs/photos/failed_tasks/@10.0.0.1/STATUS": "Failed",
@@ -181,12 +181,12 @@ func TestSucceededTasks(t *testing.T) {
 	}
 }
 
-func TestReasonsKeepReleasedWording(t *testing.T) {
+func TestReasonsAreThoseOfTheRecords(t *testing.T) {
 	differs := &record.Record{Outcome: record.Failed, Reason: "md5 differs at the destination"}
 	for _, test := range []struct{ call, got, want string }{
 		{"detail(extra)", detail(&record.Record{Outcome: extra}), "only the destination has it"},
-		{"detail(differs)", detail(differs), "another md5 at the destination"},
-		{"reasonOf(differs)", reasonOf(differs), "another md5 at the destination"},
+		{"detail(differs)", detail(differs), differs.Reason},
+		{"reasonOf(differs)", reasonOf(differs), differs.Reason},
 	} {
 		if test.got != test.want {
 			t.Errorf("%s = %q, want %q", test.call, test.got, test.want)

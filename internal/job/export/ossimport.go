@@ -17,7 +17,6 @@ import (
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -176,10 +175,10 @@ func event(kind string, r *record.Record) string {
 // the object's size, checksums and modification time.
 func detail(r *record.Record) string {
 	if r.Outcome == extra {
-		return "only the destination has it" // scripts match this wording
+		return "only the destination has it"
 	}
 	if r.Reason != "" {
-		return clip.OneLine(audit.StableText(r.Reason))
+		return clip.OneLine(r.Reason)
 	}
 	said := []string{fmt.Sprintf("size=%d", r.Size)}
 	for _, name := range slices.Sorted(maps.Keys(r.Sums)) {

@@ -12,7 +12,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -143,14 +142,14 @@ func md5Of(r *record.Record) string {
 // reasonOf returns the third column of a failure list.
 func reasonOf(r *record.Record) string {
 	if r.Outcome == record.Vanished && r.Reason == "" {
-		return "gone from the source" // scripts match this wording
+		return "gone from the source"
 	}
-	return clip.OneLine(audit.StableText(r.Reason))
+	return clip.OneLine(r.Reason)
 }
 
 func remark(l *list, notes []string) error {
 	for _, note := range notes {
-		if _, err := fmt.Fprintf(l, "# %s\n", audit.StableText(note)); err != nil {
+		if _, err := fmt.Fprintf(l, "# %s\n", note); err != nil {
 			return err
 		}
 	}

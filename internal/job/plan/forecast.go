@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
-	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store/sorting"
@@ -38,17 +36,17 @@ type Forecast struct {
 	ID string `json:"id"`
 	// Type is the job's type. For a verify job, Copy counts the objects that differ or must be
 	// read. For a list job, it counts the objects listed.
-	Type     string       `json:"type"`
-	Objects  int64        `json:"objects"` // number of objects at the source
-	Bytes    int64        `json:"bytes"`
-	Copy     Amount       `json:"copy"`
-	Skip     Amount       `json:"skip"`     // already up to date at the destination
-	LeftOut  Amount       `json:"left_out"` // filtered
-	Refused  Amount       `json:"refused"`  // names that the destination cannot store
-	Extra    Amount       `json:"extra"`    // only at the destination
-	Archived Amount       `json:"archived"` // part of Copy that must be restored from an archive first
-	Why      Reasons      `json:"why"`      // counts by reason for copying, filtering or rejecting
-	Sizes    []SizeBucket `json:"sizes"`    // size histogram of the objects in Copy
+	Type     string           `json:"type"`
+	Objects  int64            `json:"objects"` // number of objects at the source
+	Bytes    int64            `json:"bytes"`
+	Copy     Amount           `json:"copy"`
+	Skip     Amount           `json:"skip"`     // already up to date at the destination
+	LeftOut  Amount           `json:"left_out"` // filtered
+	Refused  Amount           `json:"refused"`  // names that the destination cannot store
+	Extra    Amount           `json:"extra"`    // only at the destination
+	Archived Amount           `json:"archived"` // part of Copy that must be restored from an archive first
+	Why      map[string]int64 `json:"why"`      // counts by reason for copying, filtering or rejecting
+	Sizes    []SizeBucket     `json:"sizes"`    // size histogram of the objects in Copy
 	// Delete describes the destination-only objects that the job would delete.
 	Delete Deletions `json:"delete,omitzero"`
 	Move   Moves     `json:"move,omitzero"`
@@ -84,16 +82,6 @@ type Forecast struct {
 	CopyReasons map[string]bool `json:"-"`
 
 	retrievals retrievals
-}
-
-// Reasons counts objects by reason.
-type Reasons map[string]int64
-
-// MarshalJSON encodes the counts with the keys that scripts depend on. See audit.StableKeys.
-func (r Reasons) MarshalJSON() ([]byte, error) {
-	var b bytes.Buffer
-	err := display.NewJSONEncoder(&b).Encode(audit.StableKeys(r))
-	return b.Bytes(), err
 }
 
 // Amount is a number of objects and their total size.

@@ -187,7 +187,6 @@ func (rd *Reader) Totals(ctx context.Context, j *fsm.Job, from string) (*client.
 		Job: jobstatus.NewJob(j), Type: j.Type, Classes: j.Classes, Evidence: e.Sum(), Continue: rest,
 		Verify: spec.Verify, HashedBefore: spec.Destination != nil && strings.HasPrefix(spec.Destination.URL, "file:"), Missing: rd.describeMissing(ctx, p.missing),
 	}
-	t.Evidence.Filtered, t.Evidence.KeptFor = audit.StableKeys(e.Filtered), audit.StableKeys(e.KeptFor)
 	t.Evidence.Compared = audit.ComparedIn(spec.Verify, e.Compared)
 	t.Job.WorkedBy = rd.workersOf(j)
 	jobstatus.AddBuckets(&t.Job, j, buckets)
