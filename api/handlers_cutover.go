@@ -31,9 +31,7 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 	if in.replay != nil {
 		return h.describe(ctx, job.ID)
 	}
-	var level int
-	h.state.Read(func(s *fsm.State) { level = s.Level() })
-	if err := errors.Join(checkInstance(in, job), rejectChild("cut over", job), checkCutoverStep(job, body, level)); err != nil {
+	if err := errors.Join(checkInstance(in, job), rejectChild("cut over", job), checkCutoverStep(job, body)); err != nil {
 		return nil, err
 	}
 	cmd := fsm.StepCutover{Job: job.ID, Nonce: job.Nonce, Step: fsm.CutoverStep(body.Step), Strict: body.Strict}
@@ -46,10 +44,10 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 }
 
 // checkCutoverStep explains why a job cannot take a step, or returns nil if it can.
-func checkCutoverStep(job *fsm.Job, s client.CutoverStep, level int) error {
+func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
 	c, watches, open := job.Cutover(), job.Limits.Watch.Enabled(), job.OpenAttempt() != nil
 	switch {
-	case !watches && (level < 4 || !job.IsMigration() && !open):
+	case !watches && !job.IsMigration() && !open:
 		return jobStateProblem("job %q does not follow changes; enable that with %s", job.ID,
 			cmdline.New("ctl edit", job.ID).With("--set", "watch=true"))
 	case !watches && open && s.Step == client.StepSwitched:

@@ -72,10 +72,5 @@ func (h *jobHandlers) gatedJob(in *request, body any) (*fsm.Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	var level int
-	h.state.Read(func(s *fsm.State) { level = s.Level() })
-	if level < 5 {
-		return nil, jobStateProblem("a switch through a gate is possible once all nodes have been upgraded")
-	}
 	return job, errors.Join(checkInstance(in, job), rejectChild("cut over", job))
 }

@@ -24,7 +24,6 @@ func TestGateRequestsAreValidated(t *testing.T) {
 			t.Errorf("StepGate(%s) = %v, want %q", step, err, want)
 		}
 	}
-	rejects("compare", "all nodes have been upgraded")
 	b.must(fsm.RaiseLevel{Level: 5})
 	rejects("drained", "unknown step")
 	rejects("prepare", "cannot take the step")

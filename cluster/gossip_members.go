@@ -89,8 +89,8 @@ type nodeMeta struct {
 	Former     string `json:"o,omitempty"`
 	Restored   string `json:"r,omitempty"`
 	Temporary  bool   `json:"-"`
-	// TemporaryPeer replaces Peer in the encoded metadata of a temporary node. Releases up to 0.8.0
-	// therefore reject that node, instead of taking it for a permanent one.
+	// TemporaryPeer replaces Peer in the encoded metadata of a temporary node. It is part of the
+	// gossip format, which the previous release must be able to read.
 	TemporaryPeer string `json:"y,omitempty"`
 }
 

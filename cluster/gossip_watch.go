@@ -186,14 +186,19 @@ func (n *network) membersPath() string { return filepath.Join(n.conf.Dir, member
 func (n *network) saveMembers(all []Member) error { return writeJSON(n.membersPath(), all) }
 
 // KnowsOtherNodes reports whether the members saved in a data directory include a second node.
-func KnowsOtherNodes(dir string) bool {
+func KnowsOtherNodes(dir string) bool { return len(savedMembers(dir)) > 1 }
+
+// savedMembers returns the members saved in a data directory, or nil if they cannot be read.
+func savedMembers(dir string) (all []Member) {
 	f, err := os.Open(filepath.Join(dir, membersName))
 	if err != nil {
-		return false
+		return nil
 	}
 	defer f.Close()
-	var all []Member
-	return json.NewDecoder(io.LimitReader(f, maxMemberFile)).Decode(&all) == nil && len(all) > 1
+	if json.NewDecoder(io.LimitReader(f, maxMemberFile)).Decode(&all) != nil {
+		return nil
+	}
+	return all
 }
 
 // loadMembers fills the table with the members saved by the previous process. All of them start out

@@ -54,3 +54,31 @@ func TestOldNodesAreKeptOut(t *testing.T) {
 	c.start(late)
 	c.voters(3, 3)
 }
+
+// TestNodesBelowMinLevelAreKeptOut has an upgraded node return to a cluster that is still at level 0. It
+// must not follow that cluster's leader, which can reach it.
+func TestNodesBelowMinLevelAreKeptOut(t *testing.T) {
+	busy.Parallel(t)
+	c := newTestCluster(t)
+	c.form("a", "b", "c")
+	upgraded := c.nodes[2]
+	c.stop(upgraded)
+	upgraded.conf.Level, upgraded.conf.MinLevel = 2, 1
+	c.start(upgraded)
+	const words = "it supports feature level 0, but a rolling upgrade needs level 1"
+	eventually(t, "the node says why it rejects the others", func() bool { return strings.Count(upgraded.log.String(), words) >= 2 })
+	for _, id := range []string{"a", "b"} {
+		if err := upgraded.net.admitRaft(id); err == nil {
+			t.Errorf("admitRaft(%s) = nil, want an error", id)
+		}
+	}
+	if level, _ := upgraded.Level(); level != 1 {
+		t.Errorf("Level() = %d, want 1", level)
+	}
+
+	old := c.nodes[0]
+	c.stop(old)
+	old.conf.Level = 1
+	c.start(old)
+	eventually(t, "a node is admitted after its upgrade", func() bool { return upgraded.net.admitRaft("a") == nil })
+}

@@ -27,7 +27,7 @@ const (
 	unknownCallerProbes = 3
 )
 
-// stoppingRequest is the call of a node that is shutting down. Releases up to 0.9.0 have no fields.
+// stoppingRequest is the call of a node that is shutting down.
 type stoppingRequest struct {
 	Yield bool `json:"yield,omitempty"` // see YieldVote
 }

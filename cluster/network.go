@@ -151,6 +151,7 @@ type network struct {
 	address func(context.Context) (string, error) // returns the advertised IP address
 
 	level          int        // highest feature level that this binary supports
+	minLevel       int        // see Config.MinLevel
 	stateLevel     func() int // returns the state's current feature level
 	loggedOutdated sync.Map   // start counter of each outdated node that was logged, by node ID
 
@@ -204,7 +205,10 @@ func openNetwork(node Config) (*network, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &network{conf: c, nodeID: nodeID, log: log, table: newMemberTable(), level: node.Level, stateLevel: node.Machine.Level}
+	n := &network{
+		conf: c, nodeID: nodeID, log: log, table: newMemberTable(),
+		level: node.Level, minLevel: node.MinLevel, stateLevel: node.Machine.Level,
+	}
 	n.address = func(ctx context.Context) (string, error) { return advertisedIP(ctx, c.Bind, c.Advertise) }
 	if c.address != nil {
 		n.address = c.address
@@ -290,6 +294,9 @@ func (n *network) transport(conf *raft.Config) *raft.NetworkTransport {
 
 // admitRaft returns an error if Raft must not talk to a node.
 func (n *network) admitRaft(nodeID string) error {
+	if n.isOutdated(nodeID) { // Its cluster may have a quorum without this node, and so a leader.
+		return fmt.Errorf("node %s runs a version of Brigade that is too old for this cluster", nodeID)
+	}
 	m, _ := n.table.get(nodeID)
 	return n.identity.admitRaft(m.Cluster)
 }

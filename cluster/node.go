@@ -53,6 +53,8 @@ type Config struct {
 	Multiplier float64
 	Machine    StateMachine
 	Logger     *slog.Logger
+	// MinLevel is the lowest feature level that another node must support, even if the state is below it.
+	MinLevel int
 	// Level is the highest feature level that this binary supports. Raised, if not nil, is called
 	// after the first entry and whenever the state's level changes, before the next entry is
 	// applied.

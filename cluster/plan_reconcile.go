@@ -30,12 +30,11 @@ type memberStatus struct {
 	Leader  string `json:"leader,omitempty"`
 	// Servers lists the members in the node's Raft configuration.
 	Servers []Server `json:"servers,omitempty"`
-	// Stopping is true once the node has begun to shut down. Releases up to 0.5.0 never set it.
+	// Stopping is true once the node has begun to shut down.
 	Stopping bool `json:"stopping,omitempty"`
-	// Unconfirmed is true until other nodes have reached the node's ports. Releases up to 0.8.0 never
-	// set it.
+	// Unconfirmed is true until other nodes have reached the node's ports.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
-	// Last is the end of the node's log. Releases up to 0.9.0 never set it.
+	// Last is the end of the node's log.
 	Last logPosition `json:"last,omitzero"`
 }
 

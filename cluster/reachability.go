@@ -30,7 +30,6 @@ const (
 	// The following are numbers of gossip probe intervals.
 	unreachableRetryProbes = 2  // between checks while the node cannot take part
 	degradedRetryProbes    = 60 // between checks while gossip has only one of its protocols
-	firstEntryProbes       = 20 // that a leader without the check may take to send the log
 )
 
 // portCheckRequest asks a member to connect to the ports that the caller announces in gossip.
@@ -176,7 +175,6 @@ type portCheck struct {
 	net  *network
 
 	previous, reported blockedPorts
-	awaitsLogSince     time.Time // see inferFromLog
 }
 
 // run repeats the check until all ports are open, or ctx ends.
@@ -245,9 +243,6 @@ func (c *portCheck) round(ctx context.Context) (worst portResult, ok bool) {
 			worst = portResult{blocked: blocked, checker: checkers[i].ID}
 		}
 	}
-	if !ok && anyHasStatus(errs, http.StatusNotFound) {
-		return c.inferFromLog()
-	}
 	return worst, ok
 }
 
@@ -256,21 +251,6 @@ func anyHasStatus(errs []error, status int) bool {
 		response, ok := errors.AsType[*rpc.Error](err)
 		return ok && response.Status == status
 	})
-}
-
-// inferFromLog replaces the check among releases up to 0.8.0, which do not serve it. Their leader
-// sends the log to the peer port of each node for which it has a seat.
-func (c *portCheck) inferFromLog() (result portResult, ok bool) {
-	mayLackSeat := c.net.conf.WorkerOnly || c.net.table.count() > MaxServers
-	if c.node.raft.LastIndex() > 0 || mayLackSeat {
-		return portResult{}, true
-	}
-	leader := c.node.LeaderID()
-	if leader == "" || c.awaitsLogSince.IsZero() {
-		c.awaitsLogSince = time.Now()
-	}
-	overdue := time.Since(c.awaitsLogSince) > firstEntryProbes*c.net.conf.Timing.Probe
-	return portResult{blocked: blockedPorts{Peer: true}, checker: leader}, overdue
 }
 
 // report records a confirmed outcome, and logs it if it has changed.

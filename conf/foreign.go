@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -134,37 +133,4 @@ func OldMail(from, to string) (sender, receiver string, swapped bool, err error)
 		return "", "", false, errors.New("both the email sender and the recipient have a password; only the sender needs one")
 	}
 	return to, from, true, nil
-}
-
-// newParents lists the job file sections that a conversion from another tool's file can set, but
-// that nodes of the previous release do not support.
-var newParents = []string{"schedule", "multipart"}
-
-// Brought returns the keys that were converted from another tool's file but that nodes of the
-// previous release do not support. It returns them as --set assignments, along with the sections
-// that contain them. It returns nil if the user set any such key directly.
-func (j *Job) Brought() (assignments, parents []string) {
-	every, _, _ := ScheduleText(j.Schedule)
-	texts := map[string]string{
-		"schedule.every": every, "multipart.threshold": SizeText(j.Multipart.Threshold), "multipart.part_size": SizeText(j.Multipart.PartSize),
-	}
-	for _, key := range slices.Sorted(maps.Keys(j.written)) {
-		parent, _, _ := strings.Cut(key, ".")
-		if !slices.Contains(newParents, parent) {
-			continue
-		}
-		if j.written[key].key == "" {
-			return nil, nil
-		}
-		assignments = append(assignments, key+"="+texts[key])
-	}
-	return assignments, newParents
-}
-
-// BroughtMD5 returns the MD5 keys that were converted from another tool's file. Their value is
-// true. Nodes below feature level 4 do not support them.
-func (j *Job) BroughtMD5() []string {
-	return slices.DeleteFunc([]string{"record_md5", "preserve.md5_hex"}, func(path string) bool {
-		return j.written[path].key == ""
-	})
 }

@@ -36,12 +36,6 @@ func (j *Job) choseDefaultLimits() bool {
 	return j.HasOwnDeleteLimits() && limits.AreDefault()
 }
 
-// PresetStrict reports whether only the preset has set delete.strict. A cluster below feature level 5
-// runs the job without that key.
-func (j *Job) PresetStrict() bool {
-	return j.written["delete.strict"].origin == "preset "+PresetMigrate
-}
-
 func deleteKeys() []key {
 	return []key{
 		{path: "delete"},

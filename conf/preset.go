@@ -121,9 +121,8 @@ func (j *Job) expandPreset(offered Fields) error {
 	return nil
 }
 
-// PresetMigration returns the keys under migration that only the preset has turned on. A cluster below
-// feature level 4 runs the job without them.
-func (j *Job) PresetMigration() (paths []string) {
+// presetMigration returns the keys under migration that only the preset has turned on.
+func (j *Job) presetMigration() (paths []string) {
 	for _, path := range []string{
 		"migration.hide_newer", "migration.keep_newer", "migration.check", "migration.same_objects", "migration.defer_tags",
 	} {
@@ -134,9 +133,9 @@ func (j *Job) PresetMigration() (paths []string) {
 	return paths
 }
 
-// WithoutPresetMigration returns the job's migration keys without those of PresetMigration.
+// WithoutPresetMigration returns the job's migration keys without those of presetMigration.
 func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
-	own := func(path string) bool { return !slices.Contains(j.PresetMigration(), path) }
+	own := func(path string) bool { return !slices.Contains(j.presetMigration(), path) }
 	return fsm.MigrationSpec{
 		KeepNewer: j.Migration.KeepNewer && own("migration.keep_newer"), Check: j.Migration.Check && own("migration.check"),
 		AllowEmpty: j.Migration.AllowEmpty, AllowLostACLs: j.Migration.AllowLostACLs,
@@ -150,20 +149,19 @@ func (j *Job) WithoutPresetMigration() fsm.MigrationSpec {
 	}
 }
 
-// PresetQuestions returns the keys under buckets that only the preset has set to ask. Like those of
-// PresetMigration, they need feature level 4.
-func (j *Job) PresetQuestions() []string {
+// presetQuestions returns the keys under buckets that only the preset has set to ask.
+func (j *Job) presetQuestions() []string {
 	return slices.DeleteFunc([]string{"buckets.existing", "buckets.changed_rules", "buckets.retained"}, func(path string) bool {
 		return j.written[path].origin != "preset "+PresetMigrate
 	})
 }
 
-// DropPresetQuestions resets the keys of PresetQuestions in b.
+// DropPresetQuestions resets the keys of presetQuestions in b.
 func (j *Job) DropPresetQuestions(b *fsm.BucketsSpec) {
 	fields := map[string]*string{
 		"buckets.existing": &b.Existing, "buckets.changed_rules": &b.ChangedRules, "buckets.retained": &b.Retained,
 	}
-	for _, path := range j.PresetQuestions() {
+	for _, path := range j.presetQuestions() {
 		*fields[path] = ""
 	}
 }

@@ -41,23 +41,15 @@ type stateSnapshot struct {
 // enough to copy references.
 func (c *collector) collectState(out output, leads bool) {
 	var r stateSnapshot
-	now, level := c.Now(), 0
+	now := c.Now()
 	c.State.Read(func(s *fsm.State) {
 		r = stateSnapshot{s.Jobs(), map[string]scheduler.Health{}, s.TaskKinds(), s.LeaseCounts(), s.Notices(), s.NoticesDropped()}
-		level = s.Level()
 		for _, job := range r.jobs {
 			if urgency(job) < finished {
 				r.health[job.ID] = scheduler.HealthOf(s, job, now)
 			}
 		}
 	})
-	if leads && level < fsm.HealthLevel { // Only the leader knows what jobs wait for.
-		for id := range r.health {
-			if st, ok := c.Status(id); ok {
-				r.health[id] = st.Health
-			}
-		}
-	}
 	c.collectJobs(out, r.jobs, r.health, leads)
 	for _, kind := range taskKinds() {
 		out.put(&tasks, float64(r.tasks[fsm.KindHeld{Kind: kind}]), string(kind), "pending")

@@ -15,9 +15,6 @@ import (
 // of the state, but each job may have at least minPending.
 const maxPending, minPending = 20_000, 50
 
-// retryLevel is the lowest level at which nodes can be trusted to retry failed objects.
-const retryLevel = 1
-
 // yieldRequests maps each lease that has been asked to give up its slot to the node that holds it.
 // It is guarded by leadership.mu.
 type yieldRequests map[fsm.TaskEpoch]string
@@ -80,7 +77,7 @@ func (as *assigner) plan() []fsm.Grant {
 
 // planInput collects the input for a plan. The caller must hold mu.
 func (as *assigner) planInput() *planInput {
-	b := &planInput{outdatedNodes: map[string]bool{}}
+	b := &planInput{}
 	// A task stops lingering at the moment when its node counts as stuck, so both need the same time.
 	now := as.cfg.Clock.Monotonic()
 	as.cfg.Machine.Read(func(state *fsm.State) {
@@ -123,9 +120,6 @@ func (as *assigner) fillNode(b *planInput, state *fsm.State, n *nodeView, s *ses
 	if copies := as.copySlots(state, s, slots); copies > 0 && !s.leaving {
 		n.slots, n.copySlots = slots, copies
 		b.slots += slots
-	}
-	if state.Level() < retryLevel && s.level < retryLevel {
-		b.outdatedNodes[s.node] = true
 	}
 	for t := range state.LeasedBy(s.node) {
 		j := b.job(t.Job)
@@ -209,9 +203,6 @@ func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm
 			j.takers[t.ID] = taker
 		}
 		switch {
-		case t.Retry && len(b.outdatedNodes) > 0:
-			// The first release would skip an object that is known to be corrupt if its size and time match.
-			j.avoid[t.ID] = b.outdatedNodes
 		case sampled != nil && isFreshPiece(t):
 			j.avoid[t.ID] = maps.Clone(sampled)
 			deleteKeys(j.avoid[t.ID], func(node string) bool { return as.preflight.places.confirmsScans(job, node) })

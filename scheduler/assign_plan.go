@@ -52,11 +52,10 @@ type scanView struct {
 // planInput holds everything that determines which node gets which task. Planning uses no other
 // input.
 type planInput struct {
-	nodes         []nodeView // ordered by ID
-	jobs          []jobView  // ordered by ID
-	scans         []scanView
-	slots         int             // total slots of all nodes that accept work, free or not
-	outdatedNodes map[string]bool // nodes below retryLevel; empty once the state has reached that level
+	nodes []nodeView // ordered by ID
+	jobs  []jobView  // ordered by ID
+	scans []scanView
+	slots int // total slots of all nodes that accept work, free or not
 }
 
 // job returns the view of a running job, or nil.

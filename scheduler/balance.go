@@ -273,7 +273,7 @@ func (bl *balancer) needsReports(state *fsm.State, s *session) bool {
 		if l.pending > 4*len(bl.sessions) {
 			continue
 		}
-		starting := s.level >= 3 && bl.meter.isNew(t)
+		starting := bl.meter.isNew(t)
 		ending := h != nil && h.Backlog != nil && l.horizon() < nearEnd.Seconds()
 		if starting || ending {
 			return true

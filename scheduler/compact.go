@@ -14,9 +14,6 @@ import (
 // compactRetry is the delay after a failed compaction, which may be due to a full spool.
 const compactRetry = 10 * time.Second
 
-// treeLevel is the lowest state level at which a manifest may refer to other manifests.
-const treeLevel = 1
-
 // compactor replaces long lists of segments in the state with manifests.
 type compactor struct {
 	cfg   *LeaderConfig
@@ -84,11 +81,7 @@ func (cp *compactor) overlong() (work []segmentList) {
 
 // compact writes a manifest for the segments, and commits a command that replaces them with it.
 func (cp *compactor) compact(ctx context.Context, w segmentList) error {
-	fold := manifest.Append
-	if levelOf(cp.cfg.Machine) < treeLevel {
-		fold = manifest.Flatten
-	}
-	top, err := fold(ctx, cp.cfg.Spool, w.segments)
+	top, err := manifest.Append(ctx, cp.cfg.Spool, w.segments)
 	if err != nil {
 		return err
 	}
@@ -96,7 +89,7 @@ func (cp *compactor) compact(ctx context.Context, w segmentList) error {
 	c.Job, c.Nonce, c.First, c.Count, c.Manifest = j.ID, j.Nonce, w.segments[0].Name, len(w.segments), top
 	var cmd fsm.Command = c
 	if w.ledger {
-		audit, err := fold(ctx, cp.cfg.Spool, j.Audit)
+		audit, err := manifest.Append(ctx, cp.cfg.Spool, j.Audit)
 		if err != nil {
 			return err
 		}

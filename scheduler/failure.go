@@ -131,9 +131,6 @@ const (
 	holderGrace = time.Minute
 	// maxLostBackoff is the maximum backoff for a task whose segment is missing.
 	maxLostBackoff = 5 * time.Second
-	// lostLevel is the lowest state level at which segments carry key ranges and FinishPass
-	// recovers from lost segments.
-	lostLevel = 2
 )
 
 const (
@@ -186,7 +183,7 @@ func (fp *failurePolicy) stampLoss(c fsm.FailTask, failed failedAttempts) fsm.Fa
 func (fp *failurePolicy) isLastTry(task uint64) (last bool) {
 	fp.cfg.Machine.Read(func(state *fsm.State) {
 		if t := state.Task(task); t != nil {
-			last = state.Level() < lostLevel || state.Job(t.Job).LostRetried
+			last = state.Job(t.Job).LostRetried
 		}
 	})
 	return last

@@ -23,7 +23,7 @@ func (hm *healthMonitor) observeBuckets(state *fsm.State, job *fsm.Job, record f
 	parent, recorded := hm.memos[job.ID], record.BucketWait
 	earlier := parent.buckets
 	parent.buckets = nil
-	if !job.IsParent() || job.State != fsm.Running || state.Level() < fsm.ClusterHealthLevel {
+	if !job.IsParent() || job.State != fsm.Running {
 		return recorded
 	}
 	parent.buckets = map[string]*bucketMemo{}

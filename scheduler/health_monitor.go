@@ -47,7 +47,6 @@ type healthMemo struct {
 	causeAt   time.Duration // monotonic time at which wait.Cause.Code last changed
 	lasting   bool          // whether the wait has lasted for RecordAfter
 	hang      fsm.Cause     // the latest cause that named a hanging call or request
-	local     *fsm.Wait     // replaces Health.Wait below fsm.HealthLevel
 
 	buckets map[string]*bucketMemo // by child ID, for the running and failed buckets of a parent
 }
@@ -104,7 +103,7 @@ func (hm *healthMonitor) round() (cmds []fsm.Command) {
 			if job.Parent != "" {
 				continue
 			}
-			record := hm.recordOf(state, job)
+			record := job.HealthRecord()
 			var wait *fsm.Wait
 			if hasWork(job, now) {
 				wait = hm.observe(state, job, record, now)
@@ -112,25 +111,12 @@ func (hm *healthMonitor) round() (cmds []fsm.Command) {
 					cmds = append(cmds, fsm.SetBucketWait{Job: job.ID, Nonce: job.Nonce, Wait: stuck})
 				}
 			}
-			switch {
-			case wait == record.Wait:
-			case state.Level() < fsm.HealthLevel:
-				hm.memos[job.ID].local = wait
-			default:
+			if wait != record.Wait {
 				cmds = append(cmds, fsm.SetWait{Job: job.ID, Nonce: job.Nonce, Wait: wait})
 			}
 		}
 	})
 	return cmds
-}
-
-// recordOf returns a job's record, including a wait that the state cannot store yet.
-func (hm *healthMonitor) recordOf(state *fsm.State, job *fsm.Job) fsm.Health {
-	record := job.HealthRecord()
-	if memo := hm.memoOf(job); memo != nil && state.Level() < fsm.HealthLevel {
-		record.Wait = memo.local
-	}
-	return record
 }
 
 func (hm *healthMonitor) memoOf(job *fsm.Job) *healthMemo {
@@ -328,7 +314,7 @@ func (m *taskMark) countsAsProgress(objects int64, keyHangs bool, mono time.Dura
 // hold mu.
 func (hm *healthMonitor) healthOf(state *fsm.State, job *fsm.Job) Health {
 	now := hm.cfg.Clock.Now()
-	h := assess(state, job, hm.recordOf(state, job), now)
+	h := assess(state, job, job.HealthRecord(), now)
 	switch {
 	case job.Parent != "", !hasWork(job, now):
 		return h

@@ -348,7 +348,7 @@ func (l *Leader) Verify(ctx context.Context) error {
 const levelInterval = time.Second
 
 // levelLog is a Log that reports the highest feature level that all nodes support, and a node that
-// prevents a higher one. With other logs, the level is never raised.
+// prevents a higher one. With other logs, the level is raised only to fsm.MinLevel.
 type levelLog interface {
 	Level() (level int, held string)
 }
@@ -360,20 +360,19 @@ func levelOf(m Machine) (level int) {
 }
 
 // raiseLevel raises the state to the highest level that all nodes support and the max_level setting
-// allows.
+// allows, but at least to fsm.MinLevel. The leader's other code relies on that.
 func raiseLevel(ctx context.Context, cfg *LeaderConfig) error {
-	log, ok := cfg.Log.(levelLog)
-	if !ok {
-		return nil
-	}
 	var now, allowed int
 	var isNew bool // the state has nothing that an older version would be needed for
 	cfg.Machine.Read(func(s *fsm.State) {
 		now, allowed = s.Level(), s.LevelAllowed()
 		isNew = now == 0 && len(s.Jobs()) == 0
 	})
-	common, _ := log.Level()
-	to := min(common, allowed, fsm.MaxLevel)
+	to := fsm.MinLevel
+	if log, ok := cfg.Log.(levelLog); ok {
+		common, _ := log.Level()
+		to = max(to, min(common, allowed, fsm.MaxLevel))
+	}
 	if to <= now {
 		return nil
 	}

@@ -195,8 +195,7 @@ func (r *leadership) round(ctx context.Context) {
 // forgetJobs drops the components' data about removed and stopped jobs, and about inactive passes.
 // The caller must hold mu.
 func (r *leadership) forgetJobs(state *fsm.State, active map[protocol.JobKey]bool) {
-	now := r.cfg.Clock.Monotonic()
-	gone := func(id string) bool { return state.Job(id) == nil && !r.places.isBeingSubmitted(id, now) }
+	gone := func(id string) bool { return state.Job(id) == nil }
 	stopped := func(id string) bool {
 		job := state.Job(id)
 		return job != nil && job.State != fsm.Running || gone(id)

@@ -16,6 +16,7 @@ type knowingLog struct {
 func (l *knowingLog) Level() (int, string) { return int(l.common.Load()), "old" }
 
 // TestLevelIsRaised raises the state when the last node knows more, and not past what the operator allows.
+// Neither an old node nor the operator can hold it below fsm.MinLevel.
 func TestLevelIsRaised(t *testing.T) {
 	log := &knowingLog{}
 	bubble(t, func(t *testing.T, r *rig) {
@@ -26,11 +27,11 @@ func TestLevelIsRaised(t *testing.T) {
 			}
 		}
 		after(3 * levelInterval)
-		want(0)
+		want(fsm.MinLevel)
 		r.log.apply(t, fsm.SetSettings{Settings: map[string]string{fsm.SettingMaxLevel: "0"}})
 		log.common.Store(fsm.MaxLevel + 1) // as of a version after this one
 		after(3 * levelInterval)
-		want(0)
+		want(fsm.MinLevel)
 		r.log.apply(t, fsm.SetSettings{Settings: map[string]string{fsm.SettingMaxLevel: ""}})
 		after(3 * levelInterval)
 		want(fsm.MaxLevel)

@@ -140,7 +140,7 @@ func (ctl *passController) commands(ctx context.Context) (cmds []fsm.Command, jo
 // locateCommands returns the commands that give the jobs of earlier releases their records. The caller
 // must hold mu.
 func (ctl *passController) locateCommands(state *fsm.State) (cmds []fsm.Command, jobs []string) {
-	if ctl.located || ctl.cfg.Locate == nil || state.Level() < 3 {
+	if ctl.located || ctl.cfg.Locate == nil {
 		return nil, nil
 	}
 	for _, job := range state.Unlocated() {
@@ -228,7 +228,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		delete(ctl.stuckSince, job.ID)
 		return nil
 	}
-	fix, wait, none := ctl.chooser.placeCommand(state, job, key)
+	fix, wait, none := ctl.chooser.placeCommand(job, key)
 	if fix != nil || wait {
 		return fix
 	}
@@ -251,18 +251,13 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		listing.Users, listing.Removed = listing.Users.AtLevel(state.Level()), listing.Removed.AtLevel(state.Level())
 		return ctl.parents.command(ctx, job, listing, stamp)
 	case passed != nil && job.State != fsm.Running:
-		start := fsm.StartPass{
+		return fsm.StartPass{
 			Job: job.ID, Nonce: job.Nonce, Pass: job.Pass + 1, At: stamp,
-			Clock:     stamp + int64(passed.SourceClockOffset),
-			SkewNanos: int64(passed.DestinationClockOffset - passed.SourceClockOffset),
+			Clock:      stamp + int64(passed.SourceClockOffset),
+			SkewNanos:  int64(passed.DestinationClockOffset - passed.SourceClockOffset),
+			LeftBehind: passed.FeatureNames(),
+			Ends:       passed.ResolvedEnds().At(state.Level()), Survey: passed.Survey.At(state.Level()),
 		}
-		if state.Level() >= 2 {
-			start.LeftBehind = passed.FeatureNames()
-		}
-		if state.Level() >= 3 {
-			start.Ends, start.Survey = passed.ResolvedEnds().At(state.Level()), passed.Survey.At(state.Level())
-		}
-		return start
 	}
 	return ctl.failureCommand(state.Level(), job, key, failed, stamp)
 }
@@ -327,7 +322,7 @@ func (ctl *passController) inGracePeriod(job *fsm.Job, failed *protocol.Prefligh
 		return false
 	}
 	if ctl.policy.passDue(job) && isTransient(failed.Class) {
-		return true // Releases up to 0.7.0 report an outage between passes in this way.
+		return true // The store may be back before the pass has to start.
 	}
 	if ctl.cfg.Node == "" || job.IsFollower() { // A follower resumes automatically, and its pause shows the reason.
 		return false

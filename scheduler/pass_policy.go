@@ -89,10 +89,6 @@ func (pp *passPolicy) finishCommand(state *fsm.State, job *fsm.Job, now int64, u
 	if !c.Settled {
 		c.NextAt = nextPassAt(job, now)
 	}
-	if level := state.Level(); level >= 1 && level < lostLevel && job.LostSegments() {
-		// At this level, FinishPass does not start the next pass automatically.
-		c.RetryAt, c.NextAt = 0, now
-	}
 	return c
 }
 

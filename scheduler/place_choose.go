@@ -25,8 +25,6 @@ const (
 	// settleTime is how long a new leader waits before choosing directories, so that all workers
 	// have time to call it.
 	settleTime = 3 * time.Second
-	// movedLevel is the lowest state level that supports FixPlaces.Moved.
-	movedLevel = 1
 )
 
 // placeChooser chooses the directories of a pass from the nodes' preflights, or explains why the
@@ -58,7 +56,7 @@ type dispute struct {
 // placeCommand returns the command that records the directories of a pass, once enough nodes have
 // reported theirs. The result wait is true if it is too early to decide. If no node has the right
 // directories, the result named none holds the reason.
-func (pc *placeChooser) placeCommand(state *fsm.State, job *fsm.Job, key protocol.JobKey) (fix fsm.Command, wait bool, none *protocol.Preflight) {
+func (pc *placeChooser) placeCommand(job *fsm.Job, key protocol.JobKey) (fix fsm.Command, wait bool, none *protocol.Preflight) {
 	recorded := pc.places.placesOf(job)
 	if recorded.Pass == key.Pass && (job.State == fsm.Running || pc.preflight.firstReady(job, key) != nil) {
 		return nil, false, nil
@@ -71,15 +69,12 @@ func (pc *placeChooser) placeCommand(state *fsm.State, job *fsm.Job, key protoco
 		return nil, c.early, nil
 	}
 	best := pc.sessions[c.best.Node].preflights[key].Preflight // The candidate has groups instead of volumes.
-	if state.Level() < 2 {
-		best.List = nil
-	}
-	cmd, err := place.FixCommand(job, key, &best, state.Level() >= movedLevel && recorded.Moved(&best))
+	cmd, err := place.FixCommand(job, key, &best, recorded.Moved(&best))
 	if err != nil {
 		pc.cfg.Logger.Error("cannot record the job's directories", "job", job.ID, "error", err)
 		return nil, true, nil
 	}
-	if state.Level() >= 2 && job.Origin != nil {
+	if job.Origin != nil {
 		cmd.Node = c.best.Node
 	}
 	return cmd, false, nil
@@ -177,7 +172,7 @@ func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []p
 			return choice{waitReason: pc.ambiguityReason(disputed)}
 		}
 	}
-	origin := pc.places.originOf(job)
+	origin := job.Origin
 	for _, preferred := range []func(place.Candidate) bool{
 		func(f place.Candidate) bool { return origin != nil && f.Node == origin.Node },
 		func(f place.Candidate) bool { return f.Node == recorded.Node },
@@ -193,7 +188,7 @@ func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []p
 // chooseFirst picks the directories for a job that has no recorded directories yet. The parameter
 // waited is the age of the oldest candidate.
 func (pc *placeChooser) chooseFirst(job *fsm.Job, key protocol.JobKey, found []place.Candidate, all bool, waited time.Duration) choice {
-	origin := pc.places.originOf(job)
+	origin := job.Origin
 	anchor := pc.places.groupedRecord(job, pc.places.originPlaces(job))
 	own := slices.IndexFunc(found, func(f place.Candidate) bool { return f.Node == anchor.Node })
 	var failure string

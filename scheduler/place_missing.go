@@ -35,7 +35,7 @@ func (pt *preflightTracker) missingReason(job *fsm.Job, reasons []Eligibility) s
 		checked[i] = e.Node
 	}
 	reason := pt.cfg.missingOn(reasons[0].Reason, checked...)
-	origin := pt.places.originOf(job)
+	origin := job.Origin
 	switch {
 	case origin == nil, origin.Node == "", slices.Contains(checked, origin.Node):
 	case pt.cfg.Departed != nil && pt.cfg.Departed(origin.Node):

@@ -75,7 +75,7 @@ func (pr *placeRegistry) learnMounts(job *fsm.Job, p *protocol.Preflight) {
 			}
 			continue
 		}
-		// Releases up to 0.9.0 report no volume, so each of their nodes is a group of its own.
+		// A node that reports no volume is a group of its own.
 		m := &mountMemo{dir: dir, written: written, group: cmp.Or(dir.Volume, p.Sender), pass: p.Job, joinedIn: p.Job}
 		if before == nil && pr.wasAdmitted(job, key) {
 			m.group, m.joinedIn = pr.groupedRecord(job, pr.placesOf(job)).Paths()[path].Volume, protocol.KeyOf(job, job.Pass)
@@ -95,7 +95,7 @@ func (pr *placeRegistry) wasAdmitted(job *fsm.Job, key mountKey) bool {
 		return false
 	case recorded.Pass != job.Pass: // Job.Workers belongs to the previous directories.
 		return false
-	case want.Volume == "": // Releases up to 0.9.0 admitted nodes without evidence.
+	case want.Volume == "": // A record of release 0.9.0 or earlier names nodes without evidence.
 		return false
 	}
 	return slices.Contains(job.Workers, key.node)

@@ -5,7 +5,6 @@ package scheduler
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/place"
@@ -40,25 +39,14 @@ func TestPathsBelongToTheSubmitter(t *testing.T) {
 		"lacking, two disagree":      {[3]place.Paths{{a()}, {b()}, {}}, "", "different directories on n0, n1"},
 		"lacking, mount against own": {[3]place.Paths{{mounted(5)}, {b()}, {}}, "", "placement.nodes"},
 	} {
-		for _, level := range []int{1, 2} {
-			if level == 1 && name == "list" {
-				continue // Level 1 cannot record the directory of a list.
-			}
-			t.Run(fmt.Sprintf("%s at level %d", name, level), func(t *testing.T) {
-				withFleet(t, level, func(f *fleet) {
-					for i, sees := range test.sees {
-						f.add(&host{id: fmt.Sprint("n", i), paths: sees, lacks: sees == place.Paths{}})
-					}
-					origin := f.originOn(f.hosts[2])
-					if level == 1 {
-						f.leader.RememberOrigin("a", nonceOf("a"), origin)
-						after(time.Second)
-						origin = nil
-					}
-					f.submitWith(origin, fsm.Placement{})
-					f.expect(test.ready, test.reason)
-				})
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, fsm.MinLevel, func(f *fleet) {
+				for i, sees := range test.sees {
+					f.add(&host{id: fmt.Sprint("n", i), paths: sees, lacks: sees == place.Paths{}})
+				}
+				f.submitWith(f.originOn(f.hosts[2]), fsm.Placement{})
+				f.expect(test.ready, test.reason)
 			})
-		}
+		})
 	}
 }

@@ -1,9 +1,7 @@
 package scheduler
 
 import (
-	"bytes"
 	"fmt"
-	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/place"
@@ -21,11 +19,6 @@ type placeMemo struct {
 	places   *place.Record // the job's recorded directories, decoded from the state
 	placesAt uint64        // the job's revision when places was decoded
 	volumes  [3]string     // the current volume of each path; see learnVolumes
-	// origin is the job's origin. It is kept here only if the feature level is too low to store it
-	// in the state.
-	origin    *fsm.Origin
-	nonce     []byte        // nonce of the job that origin belongs to
-	keepUntil time.Duration // keeps the memo alive while the job is being submitted
 
 	mounts   map[mountKey]*mountMemo // the directories on file systems of unknown types
 	hasOwner bool                    // see watchOwner
@@ -116,35 +109,9 @@ func (pr *placeRegistry) forgetReadiness() {
 	}
 }
 
-// RememberOrigin keeps the origin of a job that is about to be submitted in the leader's memory. It
-// is used when the feature level is too low to store the origin in the state. Such an origin is
-// lost if the leader changes.
-func (l *Leader) RememberOrigin(id string, nonce []byte, origin *fsm.Origin) {
-	r := l.established()
-	if r == nil {
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if readJob(l.cfg.Machine, id) != nil {
-		return // The submission is a duplicate, or will be rejected.
-	}
-	memo := r.places.memos.getOrCreate(id)
-	memo.origin, memo.nonce = origin, nonce
-	memo.keepUntil = l.cfg.Clock.Monotonic() + protocol.LeaseTTL
-}
-
-// originOf returns a job's origin, or nil if it is unknown. The caller must hold mu.
-func (pr *placeRegistry) originOf(job *fsm.Job) *fsm.Origin {
-	if memo := pr.memos.getOrCreate(job.ID); job.Origin == nil && bytes.Equal(memo.nonce, job.Nonce) {
-		return memo.origin
-	}
-	return job.Origin
-}
-
 // originPlaces returns the directories in a job's origin. The caller must hold mu.
 func (pr *placeRegistry) originPlaces(job *fsm.Job) place.Record {
-	origin := pr.originOf(job)
+	origin := job.Origin
 	if origin == nil {
 		return place.Record{}
 	}
@@ -153,10 +120,4 @@ func (pr *placeRegistry) originPlaces(job *fsm.Job) place.Record {
 		pr.cfg.Logger.Error("cannot read the job's directories on the node that it was submitted to", "job", job.ID, "error", err)
 	}
 	return p
-}
-
-// isBeingSubmitted reports whether RememberOrigin was called for the job within the last
-// protocol.LeaseTTL.
-func (pr *placeRegistry) isBeingSubmitted(id string, now time.Duration) bool {
-	return pr.memos[id] != nil && now < pr.memos[id].keepUntil
 }

@@ -74,8 +74,7 @@ type highWaterMark struct {
 	copied Work // in the latest status while the job was running
 }
 
-// recordFlows adds the bytes that a poll reports to each job's totals. It must be called while the
-// session still holds the previous poll's data. The caller must hold mu.
+// recordFlows adds the bytes that a poll reports to each job's totals. The caller must hold mu.
 func (pg *progressTracker) recordFlows(s *session, req *protocol.SyncRequest) {
 	add := func(job string, f protocol.Flow) {
 		if memo := pg.memos[job]; memo != nil && memo.current != nil {
@@ -97,23 +96,19 @@ func (pg *progressTracker) recordFlows(s *session, req *protocol.SyncRequest) {
 		}
 		for i := range req.Running {
 			h := &req.Running[i]
-			t, before := state.Task(h.Task), s.reportOf(fsm.TaskEpoch{Task: h.Task, Epoch: h.Epoch})
+			t := state.Task(h.Task)
 			switch {
 			case t == nil:
 			case s.unheard:
 				// Work done under a previous leader must not count toward the rate, so restart the
 				// samples.
 				pg.memos.getOrCreate(t.Job).current = nil
-			case req.Level > 0 || t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask || before == nil:
+			default:
 				// the poll updates the counts even if no bytes were transferred
 				add(t.Job, protocol.Flow{})
 				if job := state.Job(t.Job); job != nil && job.Parent != "" {
 					add(job.Parent, protocol.Flow{})
 				}
-			default:
-				// Level 0 nodes report no flows, and count each byte twice: once read and once
-				// written.
-				add(t.Job, protocol.Flow{Sent: (h.Moved - before.Moved) / 2})
 			}
 		}
 	})

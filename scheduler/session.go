@@ -285,13 +285,13 @@ func (tab sessionTable) liveProgress(t *fsm.Task) (c fsm.Counts, u transfer.InFl
 	case h == nil:
 		return c, u
 	case isCurrent(h, t):
-		return h.Progress, h.Underway
+		return h.Progress, h.InFlight
 	}
 	settled, ok := tab[t.Node].settledSince(t, h)
 	if !ok {
 		return c, u
 	}
-	u = h.Underway
+	u = h.InFlight
 	// These objects were still in flight at the time of the poll.
 	if landed := settled.Beyond(h.Progress).BytesFound; landed > 0 {
 		u.Kept, u.UnsizedBytes = max(0, h.Kept-landed), max(0, h.UnsizedBytes-landed)

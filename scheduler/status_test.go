@@ -192,7 +192,7 @@ func TestBytesInFlight(t *testing.T) {
 		p := r.puppet("n", 1)
 		copying(r, p, 2)
 		h := &p.running[0]
-		h.Underway = transfer.InFlight{Worked: 2, Kept: 6}
+		h.InFlight = transfer.InFlight{Worked: 2, Kept: 6}
 		p.poll()
 		if st, _ := r.leader.Status("a"); st.InFlight != 8 || st.Kept != 6 || st.Done != (Work{0, 8}) {
 			t.Errorf("%d bytes in flight, %d of them kept, %+v done", st.InFlight, st.Kept, st.Done)
@@ -290,7 +290,7 @@ func TestListWithoutSizes(t *testing.T) {
 		if st, _ := r.leader.Status("a"); !st.Guessed || st.All != (Work{10, 1000}) {
 			t.Errorf("with two objects done: %+v in all, guessed: %v", st.All, st.Guessed)
 		}
-		h.Underway = transfer.InFlight{Worked: 50, Unsized: 8, UnsizedBytes: 5000}
+		h.InFlight = transfer.InFlight{Worked: 50, Unsized: 8, UnsizedBytes: 5000}
 		p.poll()
 		if st, _ := r.leader.Status("a"); st.Guessed || st.All != (Work{10, 5200}) || st.Done != (Work{2, 250}) {
 			t.Errorf("with the others in flight: %+v of %+v, guessed: %v", st.Done, st.All, st.Guessed)
@@ -314,7 +314,7 @@ func TestRetryIsNotDone(t *testing.T) {
 			t.Errorf("before it begins: %+v of %+v", waiting.Done, waiting.All)
 		}
 		p.work()
-		p.running[0].Underway = transfer.InFlight{Worked: 4, Redo: 1, RedoBytes: 10}
+		p.running[0].InFlight = transfer.InFlight{Worked: 4, Redo: 1, RedoBytes: 10}
 		p.poll()
 		if st, _ := r.leader.Status("a"); st.All.minus(st.Done) != (Work{1, 6}) {
 			t.Errorf("under way: %+v of %+v", st.Done, st.All)

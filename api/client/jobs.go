@@ -22,7 +22,7 @@ type Job struct {
 	// Codes of the reason, such as wrong_secret or delete_limit, separated by spaces. Not every reason has one.
 	ReasonCodes string `json:"reason_codes,omitempty"`
 	ReasonSide  string `json:"reason_side,omitempty"` // The side that the codes concern: source or destination.
-	// Type is "verify" or "list". It is absent for a copy job, and in the responses of release 0.5.0.
+	// Type is "verify" or "list". It is absent for a copy job.
 	Type string `json:"type,omitempty"`
 	// Class of the error that paused the job, or "operator" if a user paused it.
 	Class string `json:"class,omitempty"`
@@ -32,7 +32,7 @@ type Job struct {
 	Objects     Objects `json:"objects"`
 	Bytes       Bytes   `json:"bytes"`
 	// Lifetime is set in a node's responses for a copy job that has started, except for the job of one
-	// bucket, and in releases up to 0.7.0.
+	// bucket.
 	Lifetime *Lifetime `json:"lifetime,omitempty"`
 	// Done is the completed work. It is absent if it can be derived from Objects.Found, Bytes.Found
 	// and Bytes.Listed.
@@ -42,8 +42,7 @@ type Job struct {
 	Limits     *Limits `json:"limits,omitempty"`
 	ETASeconds *int64  `json:"eta_seconds"`
 	Tasks      Tasks   `json:"tasks"`
-	// Health is set in the responses of a node. It is absent for the job of one bucket, and in releases
-	// up to 0.7.0.
+	// Health is set in the responses of a node. It is absent for the job of one bucket.
 	Health *JobHealth `json:"health,omitempty"`
 	// Unreachable endpoints that a running job is waiting for. Empty if no leader is available.
 	Outages []Outage `json:"outages,omitempty"`
@@ -61,7 +60,7 @@ type Job struct {
 	// AwaitedRepair is the ID of an unfinished repair that this job's cutover has to wait for. Set only
 	// for a single job.
 	AwaitedRepair string `json:"awaited_repair,omitempty"`
-	// Verdict is absent only in the responses of releases up to 0.6.0.
+	// Verdict says whether the job has proven its result.
 	Verdict *Verdict `json:"verdict,omitempty"`
 	// Remedy is set if the job cannot reach its goal without help, and a way out is known. Final is set
 	// for a migration, from feature level 4. A list of jobs has them only once a cutover has begun.
@@ -490,15 +489,14 @@ func (c *Client) Preview(ctx context.Context, description []byte) (*Preview, err
 	return &d, c.call(ctx, http.MethodPost, "/v1/preview", http.Header{"Content-Type": {wire.MediaJSON}}, description, &d)
 }
 
-// PreviewSource is like Preview, but checks only whether the source bucket exists. Releases up to 0.8.0
-// never report that it is missing.
+// PreviewSource is like Preview, but checks only whether the source bucket exists.
 func (c *Client) PreviewSource(ctx context.Context, description []byte) (*Preview, error) {
 	var d Preview
 	return &d, c.call(ctx, http.MethodPost, "/v1/preview?source=true", http.Header{"Content-Type": {wire.MediaJSON}}, description, &d)
 }
 
 // PreviewEdit is like Preview, for the edited configuration of an existing job, which may have masked
-// secrets. Releases up to 0.6.0 only report that the job exists.
+// secrets.
 func (c *Client) PreviewEdit(ctx context.Context, id string, description []byte) (*Preview, error) {
 	var d Preview
 	path := "/v1/preview?edit=" + url.QueryEscape(id)

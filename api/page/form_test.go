@@ -3,7 +3,6 @@ package page
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 )
 
@@ -80,32 +78,6 @@ func TestHintsNameControls(t *testing.T) {
 	} {
 		if got := f.nameControls(text); got != want {
 			t.Errorf("nameControls(%q) = %q, want %q", text, got, want)
-		}
-	}
-}
-
-func TestGoalsDuringAnUpgrade(t *testing.T) {
-	s := newStand(t)
-	var table client.JobKeys
-	for _, key := range strings.Fields("preset versions delete.mode delete.allowance watch.source buckets.create preserve.tags") {
-		table.Keys = append(table.Keys, client.JobKey{Key: key})
-	}
-	s.respond("/v1/job-keys", table)
-	s.respond("/v1/remotes", client.RemoteList{})
-	b := s.browser().in(s.token("ann", fsm.Operator, 0))
-	for _, level := range []int{2, 3} {
-		s.must(fsm.RaiseLevel{Level: level})
-		for _, c := range []struct {
-			path, text string
-			level      int // the only level at which the page has the text
-		}{
-			{"/new", "upgrade is complete", 2}, {"/new?goal=migrate", `id="upgrade-gate"`, 2}, {"/new?goal=sync", `value="1000"`, 3},
-		} {
-			a := b.get(c.path)
-			a.expect(t, http.StatusOK, "<main")
-			if got := strings.Contains(a.text, c.text); got != (level == c.level) {
-				t.Errorf("at level %d, %s contains %q = %t, want %t", level, c.path, c.text, got, !got)
-			}
 		}
 	}
 }

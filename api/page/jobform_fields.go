@@ -209,7 +209,6 @@ func (f *jobForm) errorOf(field *formField, gate *moveGate) string {
 type fieldsStep struct {
 	Goal           goal
 	Gate           *moveGate // set if the job moves, and the cluster does not allow that
-	AwaitsUpgrade  bool      // the cluster rejects the goal until its upgrade is complete
 	Sides, Choices []*formField
 	Name           *formField
 	Advanced       []*formSection
@@ -228,7 +227,6 @@ func (f *jobForm) showFields() error {
 		return err
 	}
 	step := &fieldsStep{Goal: f.goal(), NoRemotes: len(remotes.Remotes) == 0, Admin: f.who.Rules(), Unplanned: f.unplanned}
-	step.AwaitsUpgrade = f.cluster.Upgrading && step.Goal.NeedsUpgrade()
 	if f.moves() {
 		step.Gate = f.moveGate()
 	}

@@ -19,24 +19,17 @@ type goal struct {
 	choices           []string          // the job keys under Options; see also advancedKeys
 }
 
-// NeedsUpgrade reports whether the goal's keys require that no node runs release 0.6.0.
-func (g goal) NeedsUpgrade() bool { return g.Name == "migrate" || g.Name == "move" }
-
 // goalAllowance is the delete.allowance of the goals that follow deletions. Without it, the default
 // delete.max_share would hold the second deletion in a bucket of 100 objects.
 const goalAllowance = "1000"
 
 func (f *jobForm) goals() []goal {
-	allowance := goalAllowance
-	if f.cluster.Upgrading { // The cluster would reject the key. The form states the stricter limit.
-		allowance = ""
-	}
 	return []goal{
 		{
 			"migrate", f.t("Migrate a server or bucket"),
 			f.t("Copy everything that both sides support while your applications keep running, then switch over and get a signed report."),
 			// In a cluster, only a watching job has a cutover, which installs the last settings.
-			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto, "delete.allowance": allowance},
+			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto, "delete.allowance": goalAllowance},
 			[]string{"versions", "delete.mode", "migration.users"},
 		},
 		{
@@ -45,7 +38,7 @@ func (f *jobForm) goals() []goal {
 		},
 		{
 			"sync", f.t("Keep in sync"), f.t("Copy everything, then keep applying the source's changes to the destination."),
-			map[string]string{"watch.source": fsm.WatchAuto, "delete.mode": "apply", "delete.allowance": allowance},
+			map[string]string{"watch.source": fsm.WatchAuto, "delete.mode": "apply", "delete.allowance": goalAllowance},
 			[]string{"buckets.create", "preserve.tags", "delete.mode", "watch.source"},
 		},
 		{
@@ -129,7 +122,6 @@ func (f *jobForm) watches() bool {
 
 // clusterFacts holds the properties of the cluster that restrict a form.
 type clusterFacts struct {
-	Upgrading   bool // the feature level is below 3
 	AllowsMoves bool
 }
 
@@ -137,7 +129,7 @@ func (x *exchange) readCluster() (clusterFacts, error) {
 	var all client.SettingList
 	err := x.get("/v1/settings", &all)
 	allowsMoves := func(s client.Setting) bool { return s.Name == settings.AllowMove && s.Value == "on" }
-	return clusterFacts{all.FeatureLevel < 3, slices.ContainsFunc(all.Settings, allowsMoves)}, err
+	return clusterFacts{slices.ContainsFunc(all.Settings, allowsMoves)}, err
 }
 
 // moveGate is the data for the notice that an admin has to allow moving.
@@ -156,7 +148,7 @@ func (f *jobForm) moveGate() *moveGate {
 
 // showGoals shows the first step of a new job.
 func (f *jobForm) showGoals() error {
-	return f.showStep("jobgoals.html", nil, map[string]any{"Goals": f.goals(), "Gate": f.moveGate(), "Upgrading": f.cluster.Upgrading})
+	return f.showStep("jobgoals.html", nil, map[string]any{"Goals": f.goals(), "Gate": f.moveGate()})
 }
 
 // choice is the wording of a key that a goal asks about. It has either the two words of a checkbox,

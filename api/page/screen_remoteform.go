@@ -199,19 +199,15 @@ func (r *remoteForm) definition() client.RemoteDefinition {
 var azureAccount = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
 
 func (r *remoteForm) save() error {
-	cluster, err := r.readCluster()
-	if err != nil {
-		return err
-	}
 	d := r.definition()
-	// An older leader would reject the field. A remote without a label is shown as S3-compatible.
-	if !cluster.Upgrading && r.vendor.selfHosted() {
+	if r.vendor.selfHosted() {
 		d.Vendor = r.vendor.ID
 	}
 	if r.vendor.endpoint != "" && d.Endpoint == "" { // The credentials would be sent to Amazon.
 		return r.reject(http.StatusUnprocessableEntity, "endpoint", r.t("Enter the server's address."))
 	}
 	passed := r.test(d)
+	var err error
 	switch {
 	case len(r.failed) > 0:
 		r.status, r.notice = http.StatusUnprocessableEntity, &notice{Bad: true, Text: r.t("The connection test failed, so the remote was not saved.")}
@@ -245,7 +241,7 @@ func (r *remoteForm) reject(status int, field, text string) error {
 }
 
 // test tests a new remote in a job's form, sets r.failed, and reports whether the remote passed. It
-// ignores errors: saving reports an invalid remote, and an older leader cannot run the test.
+// ignores errors, because saving reports an invalid remote.
 func (r *remoteForm) test(d client.RemoteDefinition) bool {
 	var result client.RemoteTestResult
 	if r.job == nil || r.form.Get("do") == "save-untested" || r.call(http.MethodPost, "/v1/remote-test", d, &result) != nil {

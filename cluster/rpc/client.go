@@ -6,7 +6,10 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"github.com/bucketbrigade/brigade/cluster/keyring"
 )
 
 // Client returns the HTTP client for a node. Each node has its own connection pool.
@@ -147,12 +150,26 @@ func (t *Transport) Probe(ctx context.Context, nodeID string) error {
 // GetAt sends a GET request to a node at the given address, instead of the address in the member
 // table. It uses a dedicated connection.
 func (t *Transport) GetAt(ctx context.Context, nodeID, address, path string) (*http.Response, error) {
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return t.dialer.connectTo(ctx, nodeID, address, callByte)
-	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+nodeID+path, http.NoBody)
 	if err != nil {
 		return nil, err
 	}
-	return (&redialTransport{&http.Transport{DisableKeepAlives: true, DialContext: dial}, t.conf.Level}).RoundTrip(req)
+	return t.dialer.transportTo(nodeID, address, t.conf.Level).RoundTrip(req)
+}
+
+// ClientAt returns an HTTP client for the node at an address, for a process that has not opened a
+// peer port. The argument level is sent in LevelHeader.
+func ClientAt(id *keyring.PeerIdentity, level int, nodeID, address string) *http.Client {
+	var current atomic.Pointer[keyring.PeerIdentity]
+	current.Store(id)
+	d := &dialer{connSet: newConnSet(&current), dial: new(net.Dialer).DialContext}
+	return &http.Client{Transport: d.transportTo(nodeID, address, level)}
+}
+
+// transportTo returns a transport that opens a connection to the address for each request.
+func (d *dialer) transportTo(nodeID, address string, level int) http.RoundTripper {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return d.connectTo(ctx, nodeID, address, callByte)
+	}
+	return &redialTransport{&http.Transport{DisableKeepAlives: true, DialContext: dial}, level}
 }

@@ -30,8 +30,7 @@ func (s *Shared) serveHeld(context.Context, struct{}) (heldResponse, error) {
 
 // held reports whether any live node has called Hold and not released it yet. Sweep calls held
 // after it has determined the segments in use, so it cannot miss a hold that protects an older
-// state. A node that does not respond is assumed to have no hold, because earlier releases do not
-// support the call.
+// state. A node that does not respond is assumed to have no hold, so that it cannot stop the sweeps.
 func (s *Shared) held(ctx context.Context) bool {
 	if s.holds.Load() > 0 || s.conf.Cluster == nil {
 		return s.holds.Load() > 0

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
+	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 )
 
 // Rollout performs one operation on the machines in a host list.
@@ -32,6 +33,8 @@ type Rollout struct {
 	keyFile string // path of the key file on this machine
 	upgrade bool
 	join    []string // addresses of existing cluster members
+	// oldNodes holds the running nodes that are too old for a rolling upgrade, by ID.
+	oldNodes map[string]buildinfo.OldNode
 
 	mu     sync.Mutex
 	failed int
@@ -158,6 +161,7 @@ func (r *Rollout) Deploy(ctx context.Context, spec Spec) error {
 	if len(remaining) == 0 {
 		return nil
 	}
+	r.oldNodes = findOldNodes(ctx, remaining)
 	founder, remaining := r.bootstrap(ctx, remaining)
 	outdated := r.each(ctx, remaining, r.joinHost)
 	for i, h := range outdated {
@@ -281,6 +285,11 @@ func (r *Rollout) checkNoExistingNode(ctx context.Context, hosts []*host) error 
 // joinHost ensures that the host runs a node in the cluster. It returns "" if the node is outdated
 // and should be upgraded next.
 func (r *Rollout) joinHost(ctx context.Context, h *host) (string, error) {
+	if !h.running || r.upgrade {
+		if err := r.checkNoOtherOldNodes(h); err != nil {
+			return "", err
+		}
+	}
 	if err := errors.Join(h.retireStandalone(ctx), r.stopIfStaleJoin(ctx, h)); err != nil {
 		return "", err
 	}

@@ -24,7 +24,7 @@ func AddMigration(d *client.Job, s *fsm.State, j *fsm.Job) {
 		}
 	}
 	migrates := j.IsMigration() || j.OpenAttempt() != nil
-	if s.Level() < 4 || j.Parent != "" || !migrates {
+	if j.Parent != "" || !migrates {
 		return
 	}
 	step := migration.Next(j)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -9,14 +10,16 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster"
+	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
+	"github.com/bucketbrigade/brigade/internal/node/peers"
 )
 
 // Check returns an error if a node could not start unattended with cfg, once the node that is
-// running in its data directory has stopped. It checks the key and the addresses, and changes
-// nothing.
-func Check(cfg *Config) error {
+// running in its data directory has stopped. It checks the key, the addresses and the other nodes'
+// versions, and changes nothing.
+func Check(ctx context.Context, cfg *Config) error {
 	dir := &cluster.Dir{Path: cfg.DataDir}
 	err := cmp.Or(cfg.checkRole(dir.HasState()), cfg.checkNotFounder())
 	switch {
@@ -26,9 +29,12 @@ func Check(cfg *Config) error {
 	case cfg.lacksManagedKey(), cfg.KeyFile == "":
 		err = nodekeys.CheckNotRequired(cfg.DataDir)
 	default:
-		err = nodekeys.Check(cfg.KeyFile, cfg.DataDir)
+		_, err = nodekeys.Read(cfg.KeyFile, cfg.DataDir)
 	}
 	if err != nil {
+		return err
+	}
+	if err := checkPeerVersions(ctx, cfg); err != nil {
 		return err
 	}
 	if err := checkBind(cfg.Bind, 0); err != nil {
@@ -43,6 +49,16 @@ func Check(cfg *Config) error {
 		return err
 	}
 	return l.Close()
+}
+
+// checkPeerVersions returns an error if other nodes run a release that is too old for a rolling upgrade.
+func checkPeerVersions(ctx context.Context, cfg *Config) error {
+	if cfg.KeyFile == "" || cfg.lacksManagedKey() { // The node cannot call others.
+		return nil
+	}
+	return peers.CheckNoOldNodes(ctx, cfg.DataDir, func() ([]keyring.Key, error) {
+		return nodekeys.Read(cfg.KeyFile, cfg.DataDir)
+	})
 }
 
 func listenAPI(cfg *Config) (net.Listener, error) {

@@ -129,6 +129,9 @@ type node struct {
 
 // Run runs a node until a signal or the API stops it, or until it fails.
 func Run(cfg *Config, p Process) error {
+	if err := checkPeerVersions(p.Stopper.Soft, cfg); err != nil { // Even the log may be in the data directory.
+		return err
+	}
 	log, err := openLog(cfg, p.Stderr, p.Console)
 	if err != nil {
 		return err

@@ -1,17 +1,12 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/cluster"
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
-	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -21,10 +16,6 @@ const (
 	// temporaryDrain is how long the tasks of a stopping worker may take to settle their objects. It
 	// leaves time to hand back the tasks that do not, within 20 seconds in all.
 	temporaryDrain = 10 * time.Second
-
-	// levelTimeout is how long a worker waits for the leader of a new cluster to raise its level.
-	levelTimeout    = 15 * time.Second
-	levelCheckEvery = 100 * time.Millisecond
 )
 
 // checkRole returns an error if a start would turn a permanent node into a temporary worker, or the
@@ -48,26 +39,4 @@ func (c *Config) recordRole() error {
 		return nil
 	}
 	return fsutil.WriteFile(filepath.Join(c.DataDir, temporaryFile), []byte("This node is a temporary worker.\n"))
-}
-
-// awaitUpgradedCluster returns nil once the leader has reported a level that supports temporary
-// workers, and an error if it keeps reporting a lower one.
-func (n *node) awaitUpgradedCluster(ctx context.Context) error {
-	outdated := func(m cluster.Member) bool { return m.Alive && !m.Self && m.Level < fsm.WorkerLevel }
-	deadline := time.Now().Add(levelTimeout)
-	for range tick.NowAndEvery(ctx, levelCheckEvery) {
-		n.cluster.RefreshView(ctx)
-		var level int
-		var known bool
-		n.machine.Read(func(s *fsm.State) { level, known = s.Level(), s.Index() > 0 })
-		switch {
-		case level >= fsm.WorkerLevel:
-			return nil
-		case !known || n.cluster.Leader() == "":
-			deadline = time.Now().Add(levelTimeout)
-		case time.Now().After(deadline) || slices.ContainsFunc(n.cluster.Peers(), outdated):
-			return fsm.ErrWorkerTooEarly
-		}
-	}
-	return ctx.Err()
 }

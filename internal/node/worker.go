@@ -54,12 +54,6 @@ func (l *workerLoop) run(ctx context.Context) error {
 // to it. After that, every node periodically sweeps the segments that are old enough.
 func (l *workerLoop) prepare(ctx context.Context) error {
 	n := l.node
-	if n.cfg.Temporary {
-		waitCtx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		defer context.AfterFunc(l.leaving, cancel)()
-		return n.awaitUpgradedCluster(waitCtx)
-	}
 	if n.cluster != nil {
 		return nil
 	}

@@ -58,8 +58,8 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 	}
 	raft := cluster.Config{
 		Dir: cfg.Dir.Raft(), NodeID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, OnStuck: cfg.OnStuck,
-		Watcher: cfg.Watcher, Network: cfg.Network, Level: fsm.MaxLevel, Raised: cfg.Dir.Raise,
-		Multiplier: float64(cfg.Leader.TimeScale),
+		Watcher: cfg.Watcher, Network: cfg.Network, Multiplier: float64(cfg.Leader.TimeScale),
+		MinLevel: fsm.MinLevel, Level: fsm.MaxLevel, Raised: cfg.Dir.Raise,
 	}
 	r := &Replica{ID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, Local: local, Spool: local}
 	r.Raft, err = cluster.Start(ctx, raft)

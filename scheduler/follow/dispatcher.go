@@ -287,11 +287,7 @@ func (d *dispatcher) trim(ctx context.Context, blocked blockage) (err error) {
 	q := d.queue
 	cmd := fsm.TrimChanges{Job: d.id, Nonce: d.nonce, Remove: q.batchIDs(false), Queue: q.summary(), Through: q.through}
 	cmd.Queue.Held, cmd.Queue.Problem = blocked.held, cmp.Or(blocked.problem, cmd.Queue.Problem)
-	level := 0
-	d.read(func(s *fsm.State, _ *fsm.Job) { level = s.Level() })
-	if level >= 6 {
-		cmd.Queue.Slowest = q.slowest(d.now())
-	}
+	cmd.Queue.Slowest = q.slowest(d.now())
 	if blocked.waiting > 0 && cmd.Queue.Failing > 0 {
 		cmd.Queue.Problem = fmt.Sprintf("deletions wait until no key is failing (%d so far): %s", blocked.waiting, cmd.Queue.Problem)
 	}

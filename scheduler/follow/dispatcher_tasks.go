@@ -32,16 +32,12 @@ type target struct {
 	busy            rangeSet // the keys that other tasks may write
 	room            int      // the number of tasks that may be created
 	deletes         bool     // whether the job applies deletions
-	countsOwn       bool     // whether the feature level allows fsm.Changes.OnlyOwn
 	budget          fsm.DeleteBudget
 }
 
-// isOwnCopy reports whether a key that waits to be deleted counts as the job's own copy.
-func (t *target) isOwnCopy(e *entry) bool { return t.countsOwn && e.own }
-
 func (d *dispatcher) targetOf(bucket string) (t target) {
 	d.read(func(s *fsm.State, root *fsm.Job) {
-		t.owner, t.deletes, t.countsOwn = root, root.Limits.Delete.Apply, s.Level() >= 5
+		t.owner, t.deletes = root, root.Limits.Delete.Apply
 		if root.IsParent() {
 			t.owner = s.Job(fsm.ChildID(root.ID, bucket))
 		}
@@ -158,7 +154,7 @@ func (d *dispatcher) dispatchBucket(ctx context.Context, bucket string, t *targe
 	safe := d.queue.safeDeletions(bucket, deletions)
 	blocked.waiting += len(deletions) - len(safe)
 	for _, onlyOwn := range []bool{true, false} {
-		group := slices.DeleteFunc(slices.Clone(safe), func(e *entry) bool { return t.isOwnCopy(e) != onlyOwn })
+		group := slices.DeleteFunc(slices.Clone(safe), func(e *entry) bool { return e.own != onlyOwn })
 		if err := d.createTasks(ctx, t, group, fsm.Changes{MayDelete: true, OnlyOwn: onlyOwn}); err != nil {
 			return err
 		}
@@ -174,7 +170,7 @@ func (d *dispatcher) due(bucket string, t *target) (lookups, deletions []*entry,
 	for _, e := range d.queue.buckets[bucket] {
 		if e.extra && t.deletes {
 			extras++
-			if t.isOwnCopy(e) {
+			if e.own {
 				own++
 			}
 		}

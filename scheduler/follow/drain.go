@@ -65,7 +65,7 @@ func needsSample(job *fsm.Job) bool {
 // endDraining advances a cutover once a sample has confirmed the destination, the job has been drained
 // for QuietPeriod, and its subscription has proved that it is still working. It asks for a pass instead if the
 // source may have changes without events.
-func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
+func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool) error {
 	if job.Cutover().Gated() {
 		return sv.superviseGate(ctx, job, nodes, drained)
 	}
@@ -80,7 +80,7 @@ func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Nod
 		sv.quietSince, sv.activity = now+roundInterval, current // The job may stay busy until the next round.
 		return nil
 	case basis != sv.sampled && needsSample(job):
-		return sv.takeSample(ctx, job, basis, level)
+		return sv.takeSample(ctx, job, basis)
 	case now-sv.quietSince < QuietPeriod:
 		return nil
 	case w.Feed.State == fsm.FeedLive && !feedCaughtUp(job, nodes, sv.quietSince):
@@ -92,13 +92,10 @@ func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Nod
 }
 
 // takeSample queues a sample of the destination, and restarts the quiet period.
-func (sv *supervisor) takeSample(ctx context.Context, job *fsm.Job, basis sampleBasis, level int) error {
-	err := sv.queueSample(ctx, job, level)
+func (sv *supervisor) takeSample(ctx context.Context, job *fsm.Job, basis sampleBasis) error {
+	err := sv.queueSample(ctx, job)
 	if err == nil {
 		sv.sampled, sv.activity = basis, activity{}
-	}
-	if level < 3 { // The sample counts as changes.
-		sv.read(func(_ *fsm.State, job *fsm.Job) { sv.sampled.received = job.Watch.Received })
 	}
 	return err
 }

@@ -50,7 +50,7 @@ func (b *drainBench) drainsAfter(d time.Duration) bool {
 	b.t.Helper()
 	b.clock.elapsed, b.proposed = b.clock.elapsed+d, nil
 	nodes := []Node{{PolledAt: b.clock.elapsed, Feeds: []protocol.RunningFeed{b.feed}}}
-	if err := b.sv.endDraining(b.t.Context(), b.job, nodes, !b.busy, fsm.MaxLevel); err != nil {
+	if err := b.sv.endDraining(b.t.Context(), b.job, nodes, !b.busy); err != nil {
 		b.t.Fatalf("endDraining() = %v, want nil", err)
 	}
 	return slices.ContainsFunc(b.proposed, func(cmd fsm.Command) bool {

@@ -100,7 +100,7 @@ func (e *jobEnv) changedKeys(ctx context.Context, n int64) (lines []batchLine, e
 // queueSample queues some of the keys that the job's records show at the destination. The job watches
 // only its source, so it would not notice otherwise that the destination has been emptied or replaced.
 // The dispatcher opens a gap if one of the keys has to be copied or deleted.
-func (e *jobEnv) queueSample(ctx context.Context, job *fsm.Job, level int) error {
+func (e *jobEnv) queueSample(ctx context.Context, job *fsm.Job) error {
 	random := rand.New(rand.NewPCG(uint64(job.Cutover().Stopped), job.Watch.LastBatch)) //nolint:gosec // not a secret
 	owners := slices.DeleteFunc(e.owners(), func(j *fsm.Job) bool { return len(j.Audit)+len(j.ChangeRecords) == 0 })
 	owners = pick(random, owners, sampleBuckets)
@@ -119,7 +119,7 @@ func (e *jobEnv) queueSample(ctx context.Context, job *fsm.Job, level int) error
 	if err != nil || len(batches) == 0 {
 		return err
 	}
-	return e.Propose(ctx, fsm.QueueChanges{Job: e.id, Nonce: e.nonce, Batches: batches, Internal: level >= 3})
+	return e.Propose(ctx, fsm.QueueChanges{Job: e.id, Nonce: e.nonce, Batches: batches, Internal: true})
 }
 
 // sampleOf returns up to sampleKeys keys from each of the wanted number of random segments.

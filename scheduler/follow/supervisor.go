@@ -67,9 +67,8 @@ func newSupervisor(env *jobEnv) *supervisor {
 func (sv *supervisor) round(ctx context.Context) error {
 	var job *fsm.Job
 	var drained bool
-	var level int
 	losses := sv.reported.losses.Load()
-	sv.read(func(s *fsm.State, root *fsm.Job) { job, drained, level = root, s.Drained(root), s.Level() })
+	sv.read(func(s *fsm.State, root *fsm.Job) { job, drained = root, s.Drained(root) })
 	if job == nil {
 		return nil
 	}
@@ -82,7 +81,7 @@ func (sv *supervisor) round(ctx context.Context) error {
 	inDoubt, err := sv.auditPasses(ctx, job, nodes, losses)
 	return errors.Join(
 		err, sv.checkWebhook(ctx, job, nodes), sv.assignFeed(ctx, job, nodes), sv.planPass(ctx, job), sv.queueChanged(ctx, job),
-		sv.endDraining(ctx, job, nodes, drained && !inDoubt, level),
+		sv.endDraining(ctx, job, nodes, drained && !inDoubt),
 	)
 }
 

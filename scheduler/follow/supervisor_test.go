@@ -53,7 +53,7 @@ func TestNextPassWaitsForTheApprovalOfDeletions(t *testing.T) {
 		}
 	}
 	limits := fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchPoll}, Delete: fsm.DeleteLimits{Apply: true, Max: 1, Percent: 100}}
-	apply(fsm.RaiseLevel{Level: 2},
+	apply(fsm.RaiseLevel{Level: fsm.MinLevel},
 		fsm.SubmitJob{ID: "j", Nonce: nonce, Kind: fsm.TypeCopy, Spec: []byte(`{"delete":{"mode":"apply"}}`), Limits: limits, At: 1},
 		fsm.StepCutover{Job: "j", Nonce: nonce, Step: fsm.StepStopped, At: 2},
 		fsm.StartPass{Job: "j", Nonce: nonce, Pass: 1, At: 3, Clock: 3})

@@ -229,13 +229,3 @@ func keyRangeOf(segments []fsm.Segment) (first, last string) {
 	}
 	return first, last
 }
-
-// Flatten returns a single manifest without nested manifests, which is the format that level 0
-// requires. It copies the entries of any manifests in the list.
-func Flatten(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (fsm.Segment, error) {
-	flat, err := Leaves(ctx, spool, list)
-	if err != nil {
-		return fsm.Segment{}, err
-	}
-	return put(ctx, spool, flat)
-}

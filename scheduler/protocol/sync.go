@@ -119,10 +119,10 @@ type RunningTask struct {
 	Lost bool `json:"x,omitempty"`
 	// Job is the ID of the task's job. It is set only with Lost, because the state may no longer have the task.
 	Job string `json:"j,omitempty"`
-	// Backlog is nil unless the task measures its work. Releases up to 0.6.0 never do.
+	// Backlog is nil unless the task measures its work.
 	Backlog *limit.Backlog `json:"b,omitempty"`
 
-	Underway
+	transfer.InFlight
 }
 
 // JobKey identifies one pass of one job. A job that is removed and submitted again with the same ID
@@ -237,10 +237,6 @@ const (
 	MaxSplitParts = 64 // maximum number of pieces requested from one task at a time
 	MinSplitLeft  = 8  // a listing with fewer requests left is not worth splitting
 )
-
-// Underway is an alias that preserves the name of the embedded field in RunningTask, which is part
-// of a released API.
-type Underway = transfer.InFlight
 
 // Limits on a Sync call.
 const (

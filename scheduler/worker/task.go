@@ -74,7 +74,7 @@ func (t *leasedTask) status() protocol.RunningTask {
 	defer t.mu.Unlock()
 	status := protocol.RunningTask{
 		Task: t.lease.Task, Epoch: t.lease.Epoch, From: t.from, Line: t.line, Progress: t.progress,
-		Moved: t.moved.Load(), Underway: t.inFlight, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
+		Moved: t.moved.Load(), InFlight: t.inFlight, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
 		Backlog: backlog,
 	}
 	if status.Lost {

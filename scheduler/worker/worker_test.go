@@ -187,7 +187,7 @@ func (emptySpool) Get(_ context.Context, name [32]byte) ([]byte, error) {
 func TestPollReportsBytesInFlight(t *testing.T) {
 	run, want := &leasedTask{}, transfer.InFlight{Worked: 2, Kept: 6}
 	transfer.InFlightCommitter(run).Underway(want)
-	if got := run.status().Underway; got != want {
+	if got := run.status().InFlight; got != want {
 		t.Errorf("the task reports %+v in flight, want %+v", got, want)
 	}
 }

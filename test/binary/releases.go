@@ -1,5 +1,11 @@
 package binary
 
+import (
+	"slices"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
+)
+
 // Release is a published version of the program. Later versions must stay compatible with it.
 type Release struct {
 	Version string
@@ -24,3 +30,12 @@ var Releases = []Release{
 
 // LatestRelease returns the newest of Releases.
 func LatestRelease() Release { return Releases[len(Releases)-1] }
+
+// PreviousRelease returns the release from which a rolling upgrade starts.
+func PreviousRelease() Release { return Releases[len(OlderReleases())] }
+
+// OlderReleases returns the releases before PreviousRelease, whose clusters must stop to be upgraded.
+func OlderReleases() []Release {
+	i := slices.IndexFunc(Releases, func(r Release) bool { return r.Version == buildinfo.Previous })
+	return Releases[:i:i]
+}

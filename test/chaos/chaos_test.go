@@ -92,7 +92,7 @@ func run(t *testing.T, p *plan) {
 		w.jobs = append(w.jobs, j)
 		operate(&owners, func(ctx context.Context) error { return j.live(ctx, t) })
 	}
-	if !p.old { // The release cannot preserve links, directories or histories, or follow changes.
+	if !p.old { // Their judges expect the fixes of this version.
 		tree := newTreeJob(t, w)
 		operate(&owners, func(ctx context.Context) error { return tree.live(ctx, t) })
 		histories := newHistoryJob(t, w)
@@ -101,7 +101,7 @@ func run(t *testing.T, p *plan) {
 		operate(&owners, func(ctx context.Context) error { return watch.live(ctx, t) })
 	}
 	var judges []func(*testing.T)
-	if !p.old { // a deposed leader of the release refuses verbs by what it knew last
+	if !p.old {
 		c := &contest{world: w, histories: map[string][]porcupine.Operation{}}
 		for i := range rivals {
 			operate(&others, func(ctx context.Context) error { return c.compete(ctx, w.random(fmt.Sprint("rival", i))) })

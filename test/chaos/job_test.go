@@ -175,11 +175,8 @@ func (j *job) pass(ctx context.Context, t *testing.T, healed bool) (err error) {
 	p.Ended = time.Now()
 	t.Logf("%s %s, pass %d: %s after %v, %d of %d copied %s", p.Ended.Format(time.TimeOnly), j.id, j.passes, d.State,
 		p.Ended.Sub(p.Began).Round(time.Millisecond), d.Objects.Copied, d.Objects.Found, d.Reason)
-	switch {
-	case healed && d.State != "succeeded":
+	if healed && d.State != "succeeded" {
 		return fmt.Errorf("all is healed, and the job has %s: %s %+v %+v", d.State, d.Reason, d.Tasks, d.Errors)
-	case j.old && !healed: // what the release does wrong is mended
-		return nil
 	}
 	if p.Outcome, err = j.outcome(ctx, d); err != nil {
 		return err
@@ -243,9 +240,6 @@ func (j *job) begin(ctx context.Context) error {
 	path := "/v1/jobs/" + j.id
 	if j.passes > 1 {
 		verb := pick(j.rand, "redo", "run", "run", "rm")
-		if j.old && verb == "run" { // which the release does not have
-			verb = "redo"
-		}
 		if verb != "rm" {
 			return j.requestPass(ctx, path+"/"+verb)
 		}
@@ -259,7 +253,7 @@ func (j *job) begin(ctx context.Context) error {
 	}
 	if j.folder != "" {
 		j.spec["destination"] = map[string]any{"url": "file://" + j.folder + "/"}
-	} else if !j.old {
+	} else {
 		j.spec["multipart"] = map[string]any{"threshold": "5MiB", "part_size": "5MiB"}
 	}
 	if j.usesRemote() {

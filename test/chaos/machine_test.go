@@ -29,9 +29,7 @@ func cutPower(t *testing.T, nodes ...*node) {
 	}
 	for _, n := range nodes {
 		n.kill(t)
-		if !n.released { // the release does not sync all that it needs to start
-			n.disk.LosePower(t)
-		}
+		n.disk.LosePower(t)
 	}
 }
 
@@ -68,7 +66,7 @@ func (w *world) discard(t *testing.T, nodes ...*node) {
 		w.destroyed.Store(n.id, true)
 		n.disk.Format(t)
 		n.disks++
-		n.id, n.released = "", false
+		n.id = ""
 	}
 }
 

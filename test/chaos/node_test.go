@@ -31,7 +31,6 @@ type node struct {
 	program         string
 	site            string // the value of its label
 	host            *netlab.Host
-	released        bool // it began with the released program
 	temporary       bool // it is a temporary worker
 	disk            *loopdisk.Disk
 	key             string         // file of the cluster key
@@ -136,9 +135,7 @@ func (n *node) checkAlive(t *testing.T) {
 	if n.proc != nil && !n.ended && !n.proc.Running() {
 		n.ended = true
 		said := n.said(t)
-		// A leader of the release takes a late call of a dead process for that of a new one.
-		superseded := n.released && strings.Contains(said, "another process speaks for this node")
-		if !superseded && !n.diedOfInjection(said) && !n.joinedTooEarly(said) {
+		if !n.diedOfInjection(said) {
 			t.Errorf(finding+" %s exited unexpectedly: %v\n%s", n.name, n.proc.State(), said)
 		}
 	}
@@ -285,7 +282,7 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	begins := program
 	if old {
 		var err error
-		if begins, err = binary.Released(binary.Releases[0].Commit); err != nil {
+		if begins, err = binary.Released(binary.PreviousRelease().Commit); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -293,11 +290,11 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	for i, h := range hosts {
 		name := fmt.Sprintf("n%d", i+1)
 		n := &node{name: name, disk: loopdisk.New(t, loopdisk.Ext4, filepath.Join(dir, name)), data: filepath.Join(dir, name, "data"), log: filepath.Join(dir, name+".log"),
-			program: begins, released: old, host: h, key: key, peers: peers, door: open(t, h), site: sites[i%len(sites)]}
+			program: begins, host: h, key: key, peers: peers, door: open(t, h), site: sites[i%len(sites)]}
 		nodes = append(nodes, n)
 		t.Cleanup(func() { n.close(t) })
 	}
 	spare := nodes[len(nodes)-1]
-	spare.program, spare.released = program, false
+	spare.program = program
 	return nodes
 }

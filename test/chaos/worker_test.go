@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/netlab"
 )
 
@@ -43,11 +42,6 @@ func newWorker(t *testing.T, host *netlab.Host, member *node) *node {
 		host: host, key: member.key, peers: member.peers, site: "cloud", temporary: true}
 	t.Cleanup(func() { n.close(t) })
 	return n
-}
-
-// joinedTooEarly reports whether a worker exited because faults kept a new cluster from raising its level.
-func (n *node) joinedTooEarly(said string) bool {
-	return n.temporary && strings.Contains(said, fsm.ErrWorkerTooEarly.Error())
 }
 
 // reclaimWorker begins a fault of the worker, and returns the function that starts its successor.

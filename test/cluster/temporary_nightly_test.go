@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
-	"github.com/bucketbrigade/brigade/test/binary"
-	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
@@ -113,34 +110,4 @@ func newProxiedMigration(t *testing.T, versions int) (j *job, both *liveMigratio
 		t.Fatal(err)
 	}
 	return j, both, file
-}
-
-func TestWorkerJoinsOnlyAnUpgradedCluster(t *testing.T) {
-	parallel(t)
-	old, err := binary.Released("818a0acf2bb51fbb592bbf1105236495d66822ed") // 0.8.0, the last release without workers
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := newCluster(t, 1)
-	c.useRealTime()
-	first := c.nodes[0]
-	first.program = old
-	c.start(t)
-	worker := c.addNode(t)
-	worker.args = append(worker.args, "--worker")
-	worker.start(t)
-	worker.waitExit(t, 1)
-	worker.waitSaid(t, "fully upgraded")
-	m, ok := first.machines(t)
-	if !ok || slices.ContainsFunc(m.Nodes, func(n driver.Machine) bool { return n.ID == worker.id(t) }) {
-		t.Errorf("the old node lists %+v, want only itself", m.Nodes)
-	}
-
-	first.stop(t)
-	first.program = ""
-	c.start(t)
-	j := newJob(t)
-	j.files(t, newRandom(t), 5)
-	first.must(t, "ctl", "add", j.telling(t, 5, fmt.Sprintf("placement: {nodes: [%q]}", worker.id(t))), "--yes")
-	j.finish(t, first)
 }

@@ -3,23 +3,16 @@
 package cluster_test
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/binary"
 )
 
-// TestRollingUpgradeFromOlderReleases repeats TestRollingUpgrade and TestRollingUpgradeWhileWatching
-// for the releases that those leave out.
-func TestRollingUpgradeFromOlderReleases(t *testing.T) {
+// TestUpgradeFromEveryOlderRelease repeats TestUpgradeFromAnOlderRelease for the releases before its own.
+func TestUpgradeFromEveryOlderRelease(t *testing.T) {
 	parallel(t)
-	for i, release := range binary.Releases {
-		if slices.Contains(recentReleases(), release) {
-			continue
-		}
-		t.Run(release.Version, func(t *testing.T) { testRollingUpgrade(t, release) })
-		if i > 0 { // The first release has neither watching jobs nor schedules.
-			t.Run(release.Version+" while watching", func(t *testing.T) { testUpgradeWhileWatching(t, release) })
-		}
+	older := binary.OlderReleases()
+	for _, release := range older[:len(older)-1] {
+		t.Run(release.Version, func(t *testing.T) { testUpgradeFromOlder(t, release) })
 	}
 }

@@ -24,30 +24,12 @@ const leaderless = 20 * time.Second
 // currentFormat is the version of a data directory after the upgrade.
 const currentFormat = fsm.MaxLevel + 1
 
-// recentReleases returns the releases from which the integration suite upgrades. Those are the latest
-// one and, because only its upgrade raises the feature level, the latest one with a lower format.
-func recentReleases() []binary.Release {
-	var lower binary.Release
-	for _, release := range binary.Releases {
-		if release.Format < currentFormat {
-			lower = release
-		}
-	}
-	return slices.Compact([]binary.Release{lower, binary.LatestRelease()})
-}
-
-// TestRollingUpgrade upgrades a cluster of each recent release node by node while a job runs. Until
+// TestRollingUpgrade upgrades a cluster of the previous release node by node while a job runs. Until
 // the last node is upgraded, the old nodes can read everything that is written. After that a program
 // with an older format is rejected, both on an upgraded data directory and as a new member.
 func TestRollingUpgrade(t *testing.T) {
 	parallel(t)
-	for _, release := range recentReleases() {
-		t.Run(release.Version, func(t *testing.T) { testRollingUpgrade(t, release) })
-	}
-}
-
-func testRollingUpgrade(t *testing.T, release binary.Release) {
-	parallel(t)
+	release := binary.PreviousRelease()
 	old, err := binary.Released(release.Commit)
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +92,6 @@ func (c *cluster) refuseOld(t *testing.T, old string, format int) {
 	back.start(t)
 	back.waitExit(t, 1)
 	line := strings.TrimSpace(back.said(t)[before:])
-	// The releases word this differently.
 	want := fmt.Sprintf(`^.*written by a newer version: .*version %d, .*this binary .* %d$`, currentFormat, format)
 	if !regexp.MustCompile(want).MatchString(line) {
 		t.Errorf("the old program printed %q, want one line with %q", line, want)
@@ -147,9 +128,8 @@ func (c *cluster) longestWithoutLeader(t *testing.T) (longest time.Duration) {
 	var turns []turn
 	for _, n := range c.nodes {
 		for line := range strings.Lines(n.said(t)) {
-			// The logs are from both programs, and the released one words these messages differently.
-			lost := strings.Contains(line, "this node is no longer the leader") || strings.Contains(line, "this node leads no more")
-			if !lost && !strings.Contains(line, "this node is now the leader") && !strings.Contains(line, "this node leads") {
+			lost := strings.Contains(line, "this node is no longer the leader")
+			if !lost && !strings.Contains(line, "this node is now the leader") {
 				continue
 			}
 			at, err := time.Parse(time.RFC3339Nano, timeOf(line))

@@ -14,23 +14,11 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// firstMovingFormat is the format of the first release that has moves and the preset for migrations.
-const firstMovingFormat = 4
-
 // TestRollingUpgradeDuringMigrationAndMove upgrades a cluster node by node while it follows a MinIO
-// server that is in use and moves a directory. With a release that has no moves, the move starts
-// after the last upgrade.
+// server that is in use and moves a directory.
 func TestRollingUpgradeDuringMigrationAndMove(t *testing.T) {
 	parallel(t)
-	for _, release := range binary.Releases {
-		if release.Format >= firstWatchingFormat {
-			t.Run(release.Version, func(t *testing.T) { testUpgradeDuringMigration(t, release) })
-		}
-	}
-}
-
-func testUpgradeDuringMigration(t *testing.T, release binary.Release) {
-	parallel(t)
+	release := binary.PreviousRelease()
 	old, err := binary.Released(release.Commit)
 	if err != nil {
 		t.Fatal(err)
@@ -42,27 +30,16 @@ func testUpgradeDuringMigration(t *testing.T, release binary.Release) {
 	}
 	c.start(t)
 	c.waitFormat(t, release.Format)
-	first, move, hasMoves := c.nodes[0], newJob(t), release.Format >= firstMovingFormat
+	first, move := c.nodes[0], newJob(t)
 	move.files(t, newRandom(t), 600)
-	startMove := func() {
-		first.must(t, "ctl", "set", "allow_move=on")
-		first.must(t, "ctl", "add", move.jobFile(t, 4), "--move", "--set", "move.min_age=0s", "--set", "limits.requests=10", "--yes")
-	}
-	keys := "buckets: {all: true}\nversions: all"
-	if hasMoves {
-		keys = "preset: migrate"
-	}
-	m := startLiveMigration(t, first, keys)
+	m := startLiveMigration(t, first, "preset: migrate")
 	m.waitEqual(t)
-	if hasMoves {
-		move.slow(time.Second)
-		startMove()
-	}
+	move.slow(time.Second)
+	first.must(t, "ctl", "set", "allow_move=on")
+	first.must(t, "ctl", "add", move.jobFile(t, 4), "--move", "--set", "move.min_age=0s", "--set", "limits.requests=10", "--yes")
 	for _, n := range c.nodes {
-		if hasMoves { // Each mixture of versions must delete some sources.
-			before := move.sourcesLeft()
-			eventually(t, "the move deletes a source", func() bool { return move.sourcesLeft() < before })
-		}
+		before := move.sourcesLeft() // Each mixture of versions must delete some sources.
+		eventually(t, "the move deletes a source", func() bool { return move.sourcesLeft() < before })
 		m.change(t) // The node stops while these changes are on their way.
 		n.stop(t)
 		m.change(t)
@@ -73,9 +50,6 @@ func testUpgradeDuringMigration(t *testing.T, release binary.Release) {
 		m.waitEqual(t)
 	}
 	c.waitFormat(t, currentFormat)
-	if !hasMoves {
-		startMove()
-	}
 	if move.sourcesLeft() == 0 {
 		t.Error("the move ended before the upgrade did")
 	}

@@ -16,26 +16,16 @@ import (
 	"github.com/bucketbrigade/brigade/test/binary"
 )
 
-// firstWatchingFormat is the format of the first release that has watching jobs.
-const firstWatchingFormat = 3
-
 // TestRollingUpgradeWhileWatching upgrades a cluster node by node while the source of a job keeps
-// changing, and then cuts that job over. A release without watching jobs repeats passes instead, and
-// the job starts to watch once all nodes are upgraded.
+// changing, and then cuts that job over.
 func TestRollingUpgradeWhileWatching(t *testing.T) {
 	parallel(t)
-	for _, release := range recentReleases() {
-		t.Run(release.Version, func(t *testing.T) { testUpgradeWhileWatching(t, release) })
-	}
-}
-
-func testUpgradeWhileWatching(t *testing.T, release binary.Release) {
-	parallel(t)
+	release := binary.PreviousRelease()
 	old, err := binary.Released(release.Commit)
 	if err != nil {
 		t.Fatal(err)
 	}
-	j := &changingJob{job: newJob(t), random: newRandom(t), deletes: release.Format >= firstWatchingFormat}
+	j := &changingJob{job: newJob(t), random: newRandom(t)}
 	j.files(t, j.random, 20)
 	c := newCluster(t, 3)
 	c.useRealTime() // as the release does
@@ -45,13 +35,8 @@ func testUpgradeWhileWatching(t *testing.T, release binary.Release) {
 	c.start(t)
 	c.waitFormat(t, release.Format)
 	first := c.nodes[0]
-	if j.deletes {
-		first.must(t, "ctl", "add", j.jobFile(t, 4), "--watch", "--set", "delete.mode=apply", "--set", "delete.max_share=100%", "--yes")
-		j.waitInSync(t, first)
-	} else {
-		first.must(t, "ctl", "add", j.jobFile(t, 4), "--set", "schedule.every=1h")
-		j.runAt = first
-	}
+	first.must(t, "ctl", "add", j.jobFile(t, 4), "--watch", "--set", "delete.mode=apply", "--set", "delete.max_share=100%", "--yes")
+	j.waitInSync(t, first)
 	j.waitCopied(t)
 
 	for _, n := range c.nodes {
@@ -65,13 +50,6 @@ func testUpgradeWhileWatching(t *testing.T, release binary.Release) {
 		j.waitCopied(t)
 	}
 	c.waitFormat(t, currentFormat)
-	if j.runAt != nil {
-		j.runAt = nil
-		eventually(t, "the job accepts watch=true", func() bool {
-			_, err := first.brigade("ctl", "edit", j.id, "--set", "watch=true", "--set", "schedule.every=never")
-			return err == nil
-		})
-	}
 	j.waitInSync(t, first)
 	j.change(t)
 	j.waitCopied(t)
@@ -94,21 +72,16 @@ func (c *cluster) waitFormat(t *testing.T, format int) {
 type changingJob struct {
 	*job
 	random  io.Reader
-	deletes bool  // whether files are deleted too
-	runAt   *node // where passes are started while the job does not watch, or nil
 	changes int
 	deleted []string
 }
 
-// change creates a file, rewrites another and, if the job follows deletions, deletes a third.
+// change creates a file, rewrites another and deletes a third.
 func (j *changingJob) change(t *testing.T) {
 	t.Helper()
 	j.changes++
 	j.file(t, j.random, fmt.Sprintf("new/f%d", j.changes), 100)
 	j.file(t, j.random, "d000/f00000", int64(100+j.changes))
-	if !j.deletes {
-		return
-	}
 	key := fmt.Sprintf("d000/f%05d", j.changes)
 	if err := os.Remove(filepath.Join(j.source, key)); err != nil {
 		t.Fatal(err)
@@ -125,11 +98,7 @@ func (j *changingJob) waitCopied(t *testing.T) {
 		eventually(t, key+" is copied", func() bool {
 			content, err := os.ReadFile(filepath.Join(dir, key))
 			sum := md5.Sum(content)
-			copied := err == nil && hex.EncodeToString(sum[:]) == want.md5
-			if !copied && j.runAt != nil {
-				j.runAt.brigade("ctl", "run", j.id) // This fails while a pass is running.
-			}
-			return copied
+			return err == nil && hex.EncodeToString(sum[:]) == want.md5
 		})
 	}
 	for _, key := range j.deleted {

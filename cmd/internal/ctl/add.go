@@ -308,11 +308,7 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 	if err != nil {
 		return err
 	}
-	id := ""
-	err = d.send(func(text []byte) (err error) {
-		id, err = c.Submit(ctx, text, nonce)
-		return err
-	})
+	id, err := c.Submit(ctx, d.text, nonce)
 	if hasCode(err, client.CodeJobExists) {
 		p, perr := d.preview(ctx, c)
 		switch {
@@ -326,7 +322,6 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 	if err != nil {
 		return err
 	}
-	a.noteDroppedKeys(d, id)
 	err = a.print(cmd, client.Created{ID: id}, "%s submitted", id)
 	a.warnOfWrongKey(ctx, c, d, id)
 	if p := a.printer(cmd); p.Brief && !term.WantsJSON(cmd) {
@@ -467,7 +462,7 @@ func (a *app) prepareJob(ctx context.Context, f *clientFlags, j *conf.Job) (*pre
 	if j.Move.Enabled {
 		d.moveQuestion = cli.MoveQuestion(j, false)
 	}
-	return d, d.prepareFallback(j)
+	return d, nil
 }
 
 // noteMissingSource prints a note if the source directory does not exist on this machine. The path

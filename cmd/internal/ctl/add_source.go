@@ -19,11 +19,7 @@ func (a *app) confirmSource(ctx context.Context, cmd *cobra.Command, c *client.C
 	if bucket == "" || !a.Interactive() || term.WantsJSON(cmd) {
 		return nil
 	}
-	var p *client.Preview
-	err := d.send(func(text []byte) (err error) {
-		p, err = c.PreviewSource(ctx, text)
-		return err
-	})
+	p, err := c.PreviewSource(ctx, d.text)
 	if err != nil || !p.SourceMissing { // A script would not fail here, so neither does a terminal.
 		return nil
 	}

@@ -319,7 +319,7 @@ func (a *app) describeEdited(
 	if err := cmp.Or(j.ReadCustomerKeys(), j.Validate()); err != nil {
 		return nil, exitcode.UsageError(err)
 	}
-	if was.Migration == (fsm.MigrationSpec{}) { // The job may be older than those keys, or its cluster may be.
+	if was.Migration == (fsm.MigrationSpec{}) { // The job may be older than those keys.
 		j.Migration = j.WithoutPresetMigration()
 		j.DropPresetQuestions(&j.Buckets)
 	}

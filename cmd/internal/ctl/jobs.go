@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
@@ -134,7 +135,7 @@ func each(ids []string, do func(id string) error) error {
 
 func (a *app) printState(cmd *cobra.Command, job *client.Job) error {
 	text := stateAfter(cmd.Name(), job)
-	if word := summaryOf(job).String(); a.Terminals.Out && text == "is "+string(job.State) && word != string(job.State) {
+	if word := jobstatus.Summarize(job).String(); a.Terminals.Out && text == "is "+string(job.State) && word != string(job.State) {
 		return a.print(cmd, job, "%s: %s", job.ID, word)
 	}
 	return a.print(cmd, job, "%s %s", job.ID, text)

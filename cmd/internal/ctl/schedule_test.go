@@ -28,8 +28,8 @@ func TestJobsBetweenPasses(t *testing.T) {
 		t.Errorf("output announces a start for job held or once, want neither:\n%s", text)
 	}
 	waiting := &list.Jobs[0]
-	if code, err := exitCodeOf(t.Context(), nil, waiting); !jobstatus.IsOver(waiting) || code != exitcode.OK || err != nil {
-		t.Errorf("over: %t, exit code %d, %v", jobstatus.IsOver(waiting), code, err)
+	if code := jobstatus.ExitCode(waiting); !jobstatus.IsOver(waiting) || code != exitcode.OK {
+		t.Errorf("over: %t, exit code %d", jobstatus.IsOver(waiting), code)
 	}
 	now := time.Now()
 	if asked := (&client.Job{State: fsm.Waiting, NextPassAt: &now}); jobstatus.IsOver(asked) {

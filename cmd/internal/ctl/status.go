@@ -229,9 +229,6 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		if err != nil {
 			return nil, err
 		}
-		if list.Stale && list.Index == 0 { // nodes of earlier releases respond with an empty state
-			return nil, errors.New("the cluster's state is unavailable, because the node has not found a leader since it started")
-		}
 		table := jobTable
 		if a.Terminals.Out && len(list.Jobs) > 0 {
 			table = terminalJobTable
@@ -433,7 +430,7 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 			row(name, "%s", value)
 		}
 	}
-	p, summary := &render.Printer{Brief: terminal}, summaryOf(j)
+	p, summary := &render.Printer{Brief: terminal}, jobstatus.Summarize(j)
 	row("job", "%s", j.ID)
 	if j.Parent != "" {
 		row("parent", "%s", j.Parent)

@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -63,7 +64,7 @@ func haltedJobText(j *client.Job) string {
 			lines = append(lines, fmt.Sprintf("%-10s %s", name, value))
 		}
 	}
-	summary := summaryOf(j)
+	summary := jobstatus.Summarize(j)
 	row("job", j.ID)
 	row("parent", j.Parent)
 	row("phase", string(summary.Phase))

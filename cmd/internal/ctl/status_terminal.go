@@ -14,19 +14,9 @@ import (
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
-// summaryOf returns the summary of a job. Nodes up to release 0.6.0 give no verdict, so the state of
-// their jobs takes the place of the phase.
-func summaryOf(j *client.Job) jobstatus.Summary {
-	s := jobstatus.Summarize(j)
-	if j.Verdict == nil {
-		s.Status, s.Tone = jobstatus.Status{Phase: jobstatus.Phase(j.State)}, jobstatus.ToneIdle
-	}
-	return s
-}
-
 // healthWord returns the health of a job, or "-" if it is unknown or no longer of interest.
 func healthWord(j *client.Job, s jobstatus.Status) string {
-	if j.Verdict == nil || s.Phase == jobstatus.Canceled {
+	if s.Phase == jobstatus.Canceled {
 		return "-"
 	}
 	if j.Stale {
@@ -44,9 +34,8 @@ func terminalJobTable(list *client.JobList, paint painter) string {
 	}
 	var notes []string
 	for i := range list.Jobs {
-		j := new(list.Jobs[i])
-		j.Stale = list.Stale // Releases up to 0.9.0 mark only the list.
-		s := summaryOf(j)
+		j := &list.Jobs[i]
+		s := jobstatus.Summarize(j)
 		all, copied, size, started, next := s.Total, "-", "-", "-", "-"
 		if j.Type == "" && j.Pass > 0 {
 			copied, size = humanize.Comma(all.Copied), display.Bytes(all.Bytes)

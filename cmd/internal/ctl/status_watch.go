@@ -89,10 +89,7 @@ func (w *watcher) poll(ctx context.Context) (code int, over bool, err error) {
 	w.lastResponse = now
 	for _, v := range views {
 		if v.job != nil && jobstatus.IsOver(v.job) {
-			over = true
-			if code, err = exitCodeOf(ctx, w.client, v.job); err != nil {
-				return 0, false, err
-			}
+			code, over = jobstatus.ExitCode(v.job), true
 		}
 	}
 	return code, over, w.show(now, views, over)

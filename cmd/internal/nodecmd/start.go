@@ -87,7 +87,7 @@ second signal.`,
 		case show:
 			return printConfig(cfg, env.Out, term.WantsJSON(cmd))
 		case check:
-			return exitcode.FatalOrNil(node.Check(cfg))
+			return exitcode.FatalOrNil(node.Check(cmd.Context(), cfg))
 		}
 		return runNode(cmd, env, source, cfg, remember)
 	}

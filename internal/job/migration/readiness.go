@@ -62,20 +62,12 @@ func Readiness(j *fsm.Job, children []*fsm.Job) (all []client.Obstacle) {
 	return all
 }
 
-// ObstaclesOf returns the result of Readiness from a job's document. For a node that is too old to publish
-// it, it returns the obstacles that other fields show.
+// ObstaclesOf returns the result of Readiness from a job's document.
 func ObstaclesOf(j *client.Job) []client.Obstacle {
-	switch {
-	case j.Final == nil:
+	if j.Final == nil {
 		return nil
-	case j.Final.Obstacles != nil:
-		return j.Final.Obstacles
 	}
-	all := deniedObstacles(j.Final.Denied)
-	if problem := leftbehind.UsersProblem(j.Leftovers); problem != "" && j.Remedy != nil {
-		all = append(all, usersObstacle(problem))
-	}
-	return all
+	return j.Final.Obstacles
 }
 
 // Beyond returns the obstacles that a verdict, which may be nil, does not state itself.

@@ -108,8 +108,7 @@ func TestObstaclesOf(t *testing.T) {
 	given := func(s *scene) { j = client.Job{Final: &client.Final{Denied: []string{"tags"}}} }
 	call := func(s *scene) int { return len(ObstaclesOf(&j)) }
 	checkRule(t, given, call, []ruleCase[int]{
-		{"an older node", nil, 1},
-		{"an older node with other advice", func(s *scene) { j.Remedy = &client.Remedy{} }, 1},
+		{"none published", nil, 0},
 		{"published", func(s *scene) { j.Final.Obstacles = make([]client.Obstacle, 2) }, 2},
 		{"no migration", func(s *scene) { j.Final = nil }, 0},
 	})

@@ -12,7 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
-// outlookPath is the peer call that returns the leader's Outlook. Releases up to 0.9.0 do not serve it.
+// outlookPath is the peer call that returns the leader's Outlook.
 const outlookPath = "/departure"
 
 // Outlook describes a cluster without one of its nodes.

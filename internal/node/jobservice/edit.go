@@ -64,7 +64,7 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 		Job: j.ID, Nonce: j.Nonce, Spec: encoded, Kind: spec.Type, Limits: job.LimitsOf(spec), Priority: spec.Priority,
 		Renews: len(renewed)+len(changedRemotes(&before, &spec)) > 0,
 	}}
-	c.Command.Harmless = svc.Machine.Level() >= 3 && !slices.ContainsFunc(fields, func(key string) bool {
+	c.Command.Harmless = !slices.ContainsFunc(fields, func(key string) bool {
 		return !conf.IsHarmless(key) && !strings.HasSuffix(key, ".remote") // only the credentials come from elsewhere
 	})
 	if err := svc.editOrigin(ctx, &c.Command, j, &before, &spec); err != nil {

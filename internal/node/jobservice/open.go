@@ -146,8 +146,8 @@ func (svc *Service) opposesMove(id string, ends *fsm.Ends) string {
 // guardTTL is how long the result of guardWithoutRecords is cached.
 const guardTTL = time.Second
 
-// guardWithoutRecords replaces fsm.Job.Guard in a plan, and during an upgrade while the level is
-// too low for the records of destinations. It returns a function like fsm.Guard.KeepReason.
+// guardWithoutRecords replaces fsm.Job.Guard in a plan, and while a leader of the previous release
+// keeps the level too low for the records of destinations. It returns a function like fsm.Guard.KeepReason.
 func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 	var mu sync.Mutex
 	var guard *fsm.Guard

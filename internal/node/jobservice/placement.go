@@ -6,13 +6,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/placement"
@@ -91,8 +89,6 @@ const (
 	identifyPath = "/paths/identify"
 	// identifyTimeout leaves time to commit the job before the client's request times out.
 	identifyTimeout = 2 * time.Second
-	// originLevel is the lowest feature level at which the state can store a job's origin.
-	originLevel = 2
 )
 
 // identifyRequest is the request body for identifyPath.
@@ -143,11 +139,7 @@ func (svc *Service) identifyAt(ctx context.Context, node string, req identifyReq
 func (svc *Service) originAt(ctx context.Context, node string, spec *fsm.Spec) (*fsm.Origin, error) {
 	dirs, err := svc.identifyAt(ctx, node, identifyRequest{job.LocalPathsOf(spec), spec.Placement})
 	if err != nil {
-		// Earlier releases do not support the call. Their preflight check will report the
-		// directories.
-		refusal, refused := errors.AsType[*rpc.Error](err)
-		older := refused && refusal.Status == http.StatusNotFound && svc.Machine.Level() < originLevel
-		return &fsm.Origin{Node: node, Unknown: !older}, nil
+		return &fsm.Origin{Node: node, Unknown: true}, nil
 	}
 	return place.NewOrigin(node, dirs.Source, dirs.Destination, dirs.List)
 }
@@ -162,17 +154,8 @@ func (svc *Service) setOrigin(ctx context.Context, cmd *fsm.SubmitJob, spec *fsm
 	if err != nil {
 		return err
 	}
-	svc.storeOrigin(cmd, origin)
-	return nil
-}
-
-// storeOrigin puts an origin in the command, or in the leader's memory if the state cannot hold it.
-func (svc *Service) storeOrigin(cmd *fsm.SubmitJob, origin *fsm.Origin) {
-	if svc.Machine.Level() < originLevel {
-		svc.Replica.Leader.RememberOrigin(cmd.ID, cmd.Nonce, origin)
-		return
-	}
 	cmd.Origin = origin
+	return nil
 }
 
 // inheritOrigin binds the paths of a derived job to the directories of base, whichever node received
@@ -184,7 +167,7 @@ func (svc *Service) inheritOrigin(ctx context.Context, cmd *fsm.SubmitJob, base 
 	}
 	origin, err := svc.originOf(ctx, node, base, spec)
 	if origin != nil {
-		svc.storeOrigin(cmd, origin)
+		cmd.Origin = origin
 	}
 	return err
 }
@@ -243,7 +226,7 @@ func (svc *Service) editOrigin(ctx context.Context, cmd *fsm.EditJob, j *fsm.Job
 	was, is := job.LocalPathsOf(before), job.LocalPathsOf(now)
 	placed := !before.Placement.Equal(now.Placement)
 	editor := api.ReceivedBy(ctx)
-	if editor == "" || is == (job.LocalPaths{}) || was == is && !placed || svc.Machine.Level() < originLevel {
+	if editor == "" || is == (job.LocalPaths{}) || was == is && !placed {
 		return nil
 	}
 	cmd.NewList = was.List != is.List

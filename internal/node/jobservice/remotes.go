@@ -34,13 +34,6 @@ func (svc *Service) envWithRemotes(ctx context.Context) *job.Env {
 // machine then adds their definitions.
 func (svc *Service) specOf(j *conf.Job, sides job.Sides) fsm.Spec {
 	spec := job.SpecOf(svc.Env.Stores, j, sides)
-	if j.Preset != "" && svc.Machine.Level() < 4 {
-		spec.Migration = j.WithoutPresetMigration()
-		j.DropPresetQuestions(&spec.Buckets)
-	}
-	if j.PresetStrict() && svc.Machine.Level() < 5 {
-		spec.Delete.Strict = false
-	}
 	if spec.Source.Remote != "" {
 		spec.Source.RemoteStore = remoteservice.StoreOf(svc.Env.Stores, sides.Source.At)
 	}

@@ -55,7 +55,7 @@ func (svc *Service) removeJob(ctx context.Context, job *fsm.Job) error {
 	if err := svc.AbortUploads(abortCtx, job); err != nil {
 		svc.Replica.Logger.Warn("cannot abort the job's incomplete multipart uploads", "job", job.ID, "error", err)
 	}
-	err := svc.Replica.Propose(ctx, fsm.RemoveJob{Job: job.ID, Nonce: job.Nonce, Automatic: svc.Machine.Level() >= 3})
+	err := svc.Replica.Propose(ctx, fsm.RemoveJob{Job: job.ID, Nonce: job.Nonce, Automatic: true})
 	switch {
 	case errors.Is(err, fsm.ErrNoJob), errors.Is(err, fsm.ErrJobState):
 		// The job was removed or restarted concurrently.

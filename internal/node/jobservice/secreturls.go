@@ -13,28 +13,19 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// sealedURLsLevel is the lowest feature level at which the secret parts of a spec's URLs are stored
-// encrypted.
-const sealedURLsLevel = 1
-
 // unsealSpec calls job.UnsealSpec with the node's sealer.
 func (svc *Service) unsealSpec(j *fsm.Job) (fsm.Spec, error) {
 	return job.UnsealSpec(j, func() (*keyring.Sealer, error) { return svc.Sealer, nil })
 }
 
-// sealURLs calls job.Sealing.Hide if the cluster's feature level supports sealed URLs.
+// sealURLs calls job.Sealing.Hide with the node's sealer.
 func (svc *Service) sealURLs(id string, nonce []byte, source *job.Side, spec, before *fsm.Spec) {
-	if svc.Machine.Level() >= sealedURLsLevel {
-		job.Sealing{Sealer: svc.Sealer, Job: id, Nonce: nonce, Side: source}.Hide(spec, before)
-	}
+	job.Sealing{Sealer: svc.Sealer, Job: id, Nonce: nonce, Side: source}.Hide(spec, before)
 }
 
 // sealURLsCommand returns the command that seals the URLs of a job that was stored with plain-text
 // URLs. needed is false if there is nothing to seal.
 func (svc *Service) sealURLsCommand(j *fsm.Job) (cmd fsm.EditJob, needed bool, err error) {
-	if svc.Machine.Level() < sealedURLsLevel {
-		return cmd, false, nil
-	}
 	stored, err := job.DecodeSpec(j)
 	if err != nil || job.RedactedURL(stored.Source.URL) == stored.Source.URL && store.RedactURLs(stored.Filter.KeysFrom) == stored.Filter.KeysFrom {
 		return cmd, false, err
@@ -55,7 +46,7 @@ func (svc *Service) sealURLsCommand(j *fsm.Job) (cmd fsm.EditJob, needed bool, e
 	base := j.SpecHash()
 	return fsm.EditJob{
 		Job: j.ID, Nonce: j.Nonce, Base: base[:], Spec: text, Kind: j.Type, Limits: j.Limits, Priority: j.Priority, Scope: fsm.EditLive,
-		Harmless: svc.Machine.Level() >= 3,
+		Harmless: true,
 	}, true, nil
 }
 
@@ -92,7 +83,7 @@ func restoreListURLs(j *conf.Job, before *fsm.Spec) error {
 // sealURLsEvery is the interval between checks for jobs with plain-text URLs.
 const sealURLsEvery = time.Second
 
-// RunURLSealing seals the URLs of jobs that were stored before all nodes supported sealed URLs. It
+// RunURLSealing seals the URLs of jobs that the first release stored in plain text. It
 // acts only while this node is the leader, checks each spec once, and runs until ctx ends.
 func (svc *Service) RunURLSealing(ctx context.Context) {
 	// checked identifies each job's spec by its address, because the state replaces a spec instead
@@ -100,9 +91,6 @@ func (svc *Service) RunURLSealing(ctx context.Context) {
 	checked := map[string]*byte{}
 	logged := map[string]bool{} // jobs for which a failure has been logged
 	for range svc.Replica.LeaderTicks(ctx, sealURLsEvery) {
-		if svc.Machine.Level() < sealedURLsLevel {
-			continue
-		}
 		var jobs []*fsm.Job
 		svc.Machine.Read(func(s *fsm.State) { jobs = s.Jobs() })
 		now := make(map[string]*byte, len(jobs))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -26,11 +27,11 @@ const (
 	pathSecret   = "Zm9vYmFyMTIzNDU2Nzg5"
 )
 
-// signedListJob reads a list by a URL with all that can open one, at a level of the state.
-func signedListJob(t *testing.T, server, key string, level int) (*Service, *fsm.Job) {
+// signedListJob reads a list by a URL with all that can open one.
+func signedListJob(t *testing.T, server, key string) (*Service, *fsm.Job) {
 	t.Helper()
 	b := newEditBench(t)
-	b.specs.Env.Stores, b.specs.Machine = job.Providers(), machineAt(t, level)
+	b.specs.Env.Stores, b.specs.Machine = job.Providers(), machineAt(t, fsm.MinLevel)
 	list := server + "/" + pathSecret + "/list?X-Signature=" + querySecret
 	text := `{"id":"j","type":"list","source":{"url":"urllist:` + list + `&max_size=7&header.X-Key=` + headerSecret + `"}}`
 	if key == "filter.keys_from" {
@@ -41,6 +42,21 @@ func signedListJob(t *testing.T, server, key string, level int) (*Service, *fsm.
 		t.Fatal(err)
 	}
 	return b.specs, &fsm.Job{ID: c.ID, Nonce: c.Nonce, Spec: c.Spec, Type: c.Kind}
+}
+
+// plainListJob is like signedListJob, but has its URLs in plain text, as the first release stored them.
+func plainListJob(t *testing.T, server, key string) (*Service, *fsm.Job) {
+	t.Helper()
+	specs, j := signedListJob(t, server, key)
+	spec, err := specs.unsealSpec(j)
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.DeleteFunc(spec.Source.Sealed, func(field string, _ []byte) bool { return !strings.HasSuffix(field, "_key") })
+	if j.Spec, err = job.EncodeSpec(spec); err != nil || showsSecret(string(j.Spec)) == "" {
+		t.Fatalf("EncodeSpec() = %s, %v; want a spec with secrets", j.Spec, err)
+	}
+	return specs, j
 }
 
 // showsSecret names the secret of signedListJob that a text has.
@@ -67,10 +83,10 @@ func TestSecretsOfListsAreHidden(t *testing.T) {
 	}))
 	defer server.Close()
 	for _, key := range []string{"source.url", "filter.keys_from"} {
-		for level := range fsm.MaxLevel + 1 {
-			t.Run(fmt.Sprint(key, " at level ", level), func(t *testing.T) {
-				specs, job := signedListJob(t, server.URL, key, level)
-				if clear := showsSecret(string(job.Spec)); (clear == "") != (level >= sealedURLsLevel) {
+		for form, stored := range map[string]func(*testing.T, string, string) (*Service, *fsm.Job){"sealed": signedListJob, "plain": plainListJob} {
+			t.Run(key+" "+form, func(t *testing.T) {
+				specs, job := stored(t, server.URL, key)
+				if clear := showsSecret(string(job.Spec)); (clear == "") != (form == "sealed") {
 					t.Errorf("the state has %q in clear", clear)
 				}
 				d, err := specs.Description(job)
@@ -108,10 +124,10 @@ func checkEditsOfList(t *testing.T, specs *Service, job *fsm.Job, key, shown str
 		}
 		after := *job
 		after.Spec = c.Command.Spec
-		if specs.Machine.Level() >= sealedURLsLevel && showsSecret(string(after.Spec)) != "" {
+		if showsSecret(string(after.Spec)) != "" {
 			t.Errorf("after a change of %s the state has secrets in clear", old)
 		}
-		if old == now && string(after.Spec) != string(job.Spec) {
+		if old == now && showsSecret(string(job.Spec)) == "" && string(after.Spec) != string(job.Spec) {
 			t.Errorf("an edit that changes nothing changes what the state keeps")
 		}
 		spec, err = specs.unsealSpec(&after)
@@ -148,11 +164,7 @@ func checkEditsOfList(t *testing.T, specs *Service, job *fsm.Job, key, shown str
 // TestListsOfLowerLevelsAreSealed: what a state kept in clear is sealed once it may be, and the job does not notice.
 func TestListsOfLowerLevelsAreSealed(t *testing.T) {
 	for _, key := range []string{"source.url", "filter.keys_from"} {
-		specs, j := signedListJob(t, "http://127.0.0.1:1", key, 0)
-		if _, needed, err := specs.sealURLsCommand(j); needed || err != nil {
-			t.Errorf("%s at level 0: %v, %v", key, needed, err)
-		}
-		specs.Machine = machineAt(t, sealedURLsLevel)
+		specs, j := plainListJob(t, "http://127.0.0.1:1", key)
 		cmd, needed, err := specs.sealURLsCommand(j)
 		if !needed || err != nil || showsSecret(string(cmd.Spec)) != "" {
 			t.Fatalf("%s: sealURLsCommand() = %v, %v; want true, nil and a spec without secrets", key, needed, err)
@@ -175,7 +187,7 @@ func TestListsOfLowerLevelsAreSealed(t *testing.T) {
 
 // TestSelectionsTellApart: a new query may name another list, so that descriptions differ where the state looks.
 func TestSelectionsTellApart(t *testing.T) {
-	specs, job := signedListJob(t, "http://127.0.0.1:1", "filter.keys_from", sealedURLsLevel)
+	specs, job := signedListJob(t, "http://127.0.0.1:1", "filter.keys_from")
 	d, err := specs.Description(job)
 	if err != nil {
 		t.Fatal(err)
@@ -206,14 +218,13 @@ func TestUsersOfListsAreRefused(t *testing.T) {
 
 // TestURLsFollowTheKey: a change of the cluster key takes sealed URLs along, as it does credentials.
 func TestURLsFollowTheKey(t *testing.T) {
-	specs, j := signedListJob(t, "http://127.0.0.1:1", "source.url", 0)
+	specs, j := plainListJob(t, "http://127.0.0.1:1", "source.url")
 	dir := t.TempDir()
 	first, err := keyring.NewKeyFile(filepath.Join(dir, "first"))
 	second, err2 := keyring.NewKeyFile(filepath.Join(dir, "second"))
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	specs.Machine = machineAt(t, sealedURLsLevel)
 	if specs.Sealer, err = keyring.NewSealer(first); err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +264,7 @@ func TestURLsFollowTheKey(t *testing.T) {
 // TestStricterHidingKeepsURLs: a version that hides more than the one which stored a job keeps what that had sealed.
 func TestStricterHidingKeepsURLs(t *testing.T) {
 	for _, key := range []string{"source.url", "filter.keys_from"} {
-		specs, j := signedListJob(t, "http://127.0.0.1:1", key, sealedURLsLevel)
+		specs, j := signedListJob(t, "http://127.0.0.1:1", key)
 		before, err := specs.unsealSpec(j)
 		if err != nil {
 			t.Fatal(err)

@@ -3,12 +3,9 @@ package jobservice
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
-	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/moved"
@@ -60,9 +57,6 @@ func (svc *Service) surroundingsOf(ctx context.Context, j *fsm.Job, o *job.Opene
 		return svc.surroundingsHere(req), nil
 	}
 	found, err := svc.surroundingsAtLeader(ctx, req)
-	if isUnknownCall(err) && !mayReplaceMoved(j, o) {
-		err = nil // Releases up to 0.8.0 lack the call.
-	}
 	if err != nil {
 		return found, fmt.Errorf("ask the leader which objects at the destination are protected: %w", err)
 	}
@@ -88,17 +82,6 @@ func (svc *Service) awaitMoves(ctx context.Context, g *fsm.Guard) error {
 	return nil
 }
 
-// mayReplaceMoved reports whether a job could destroy a moved object if it did not know its key.
-func mayReplaceMoved(j *fsm.Job, o *job.Opened) bool {
-	hasMoved := j.Guard != nil && j.Guard.Moved
-	return hasMoved && o.Work.BackupDir == "" && moved.Concerns(o.Work)
-}
-
-func isUnknownCall(err error) bool {
-	refusal, ok := errors.AsType[*rpc.Error](err)
-	return ok && refusal.Status == http.StatusNotFound
-}
-
 func (svc *Service) surroundingsAtLeader(ctx context.Context, req surroundingsRequest) (found surroundings, err error) {
 	ctx, cancel := context.WithTimeout(ctx, surroundingsTimeout)
 	defer cancel()
@@ -106,8 +89,8 @@ func (svc *Service) surroundingsAtLeader(ctx context.Context, req surroundingsRe
 		attempt, done := context.WithTimeout(ctx, surroundingsAttempt)
 		err = svc.cluster.Call(attempt, svc.cluster.Leader(), surroundingsPath, req, &found)
 		done()
-		if err == nil || isUnknownCall(err) {
-			return found, err
+		if err == nil {
+			return found, nil
 		}
 	}
 	return found, cmp.Or(err, ctx.Err())

@@ -65,10 +65,13 @@ func Open(file, data string, log *slog.Logger) (*Manager, error) {
 	return m, nil
 }
 
-// Check returns the error that Open would return for a key file, without writing anything.
-func Check(file, data string) error {
-	_, err := read(file, data, nil)
-	return err
+// Read returns the valid keys in a key file, or the error that Open would return. It writes nothing.
+func Read(file, data string) ([]keyring.Key, error) {
+	m, err := read(file, data, nil)
+	if err != nil {
+		return nil, err
+	}
+	return m.valid, nil
 }
 
 // read returns a Manager that has at least one valid key.

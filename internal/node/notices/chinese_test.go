@@ -44,11 +44,8 @@ func wantChinese(t *testing.T, s *Sender, n notify.Notice) *notify.Message {
 
 func TestEveryKindOfEmailIsChinese(t *testing.T) {
 	const address = "10.0.0.2:7461"
-	upgrading := alertAtLevel(fsm.PostNotice{
-		Reason: address, Alert: &fsm.Alert{Cause: fsm.Cause{Code: causeStopped}}, Jobs: &[]string{"j"},
-	}, 1)
 	nodeReasons := map[notify.Kind]string{
-		notify.NodeDead: upgrading.Reason,
+		notify.NodeDead: address + "; stopped cleanly; needed by j", // as release 0.7.0 queued it
 		notify.DiskLow:  assessDisk(peers.Node{State: client.Alive, DiskLow: true, Address: address}).reason,
 	}
 	inChinese(t, func(t *testing.T, b *watcherBench, s *Sender) {

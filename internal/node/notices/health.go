@@ -2,20 +2,12 @@ package notices
 
 import (
 	"context"
-	"encoding/hex"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/scheduler"
-)
-
-// The key and values that record an alert below fsm.HealthLevel. Release 0.7.0 uses the same ones.
-const (
-	keyStalled   = "stalled/"
-	valueStalled = "stalled"
-	valueMoving  = "moving"
 )
 
 // jobHealth is a job and its health at one moment.
@@ -87,34 +79,4 @@ func kindOf(h jobHealth) notify.Kind {
 		return notify.JobOverdue
 	}
 	return notify.JobStalled
-}
-
-// isReportedByState reports whether, below fsm.HealthLevel, the state machine has queued a notice about a
-// sick job's problem.
-func isReportedByState(h jobHealth) bool {
-	failedForGood := h.Condition == fsm.ConditionFailing && h.job.RetryAt == 0
-	return failedForGood || h.job.PausedItself()
-}
-
-// watchHealthDuringUpgrade replaces watchHealth below fsm.HealthLevel. There the state machine reports
-// every pause and every final failure, and the next leader may know only the kinds of release 0.7.0.
-func (w *watcher) watchHealthDuringUpgrade(ctx context.Context, h jobHealth) error {
-	key := keyStalled + h.job.ID + "/" + hex.EncodeToString(h.job.Nonce)
-	last, _ := w.lastNotified(key)
-	switch {
-	case h.Clear && last.Value == valueStalled:
-		return w.Post(ctx, fsm.PostNotice{Key: key, Value: valueMoving})
-	case !h.Sick(), isReportedByState(h):
-		return nil
-	case last.Value == valueStalled && w.Now().Sub(time.Unix(0, last.At)) < remindEvery:
-		return nil
-	}
-	kind, cause := kindOf(h), jobstatus.NewCause(h.Cause)
-	if kind == notify.JobOverdue {
-		kind = notify.JobStalled
-	}
-	return w.Post(ctx, fsm.PostNotice{
-		Kind: string(kind), Key: key, Value: valueStalled, Again: int64(remindEvery), First: true, Job: h.job.ID,
-		Reason: cause.Text + "; " + cause.Remedy,
-	})
 }

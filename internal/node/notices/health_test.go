@@ -2,7 +2,6 @@ package notices
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -310,30 +309,20 @@ func TestIsNews(t *testing.T) {
 
 func TestKindsOfAlerts(t *testing.T) {
 	for name, c := range map[string]struct {
-		job                 *fsm.Job
-		condition           fsm.Condition
-		kind, duringUpgrade notify.Kind
+		job       *fsm.Job
+		condition fsm.Condition
+		kind      notify.Kind
 	}{
-		"paused":            {&fsm.Job{State: fsm.Paused}, fsm.ConditionBlocked, "job-paused", ""},
-		"failed for good":   {&fsm.Job{}, fsm.ConditionFailing, "job-failed", ""},
-		"with retries left": {&fsm.Job{RetryAt: 1}, fsm.ConditionFailing, "job-failed", "job-failed"},
-		"overdue":           {&fsm.Job{}, fsm.ConditionOverdue, "job-overdue", "job-stalled"},
-		"blocked":           {&fsm.Job{}, fsm.ConditionBlocked, "job-stalled", "job-stalled"},
+		"paused":            {&fsm.Job{State: fsm.Paused}, fsm.ConditionBlocked, "job-paused"},
+		"failed for good":   {&fsm.Job{}, fsm.ConditionFailing, "job-failed"},
+		"with retries left": {&fsm.Job{RetryAt: 1}, fsm.ConditionFailing, "job-failed"},
+		"overdue":           {&fsm.Job{}, fsm.ConditionOverdue, "job-overdue"},
+		"blocked":           {&fsm.Job{}, fsm.ConditionBlocked, "job-stalled"},
 	} {
-		watching(t, func(t *testing.T, b *watcherBench) {
-			var posted notify.Kind
-			b.Post = func(_ context.Context, n fsm.PostNotice) error {
-				posted = notify.Kind(n.Kind)
-				return nil
-			}
-			h := jobHealth{scheduler.Health{Condition: c.condition, Cause: fsm.Cause{Code: fsm.CauseUnknown}}, c.job}
-			if err := b.watchHealthDuringUpgrade(t.Context(), h); err != nil || posted != c.duringUpgrade {
-				t.Errorf("%s: watchHealthDuringUpgrade() = %v and posted %q, want %q", name, err, posted, c.duringUpgrade)
-			}
-			if got := kindOf(h); got != c.kind {
-				t.Errorf("%s: kindOf() = %q, want %q", name, got, c.kind)
-			}
-		})
+		h := jobHealth{scheduler.Health{Condition: c.condition, Cause: fsm.Cause{Code: fsm.CauseUnknown}}, c.job}
+		if got := kindOf(h); got != c.kind {
+			t.Errorf("%s: kindOf() = %q, want %q", name, got, c.kind)
+		}
 	}
 }
 

@@ -2,10 +2,7 @@ package notices
 
 import (
 	"context"
-	"errors"
-	"slices"
 
-	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
@@ -52,28 +49,7 @@ func (r *resolver) resolve(ctx context.Context, alarm noleader.Alarm) error {
 	if r.cluster == nil || leader == r.replica.ID {
 		return r.post(ctx, alarm)
 	}
-	isOldLeader := func(m cluster.Member) bool { return m.ID == leader && m.Alive && m.Level < fsm.ClusterHealthLevel }
-	if slices.ContainsFunc(r.cluster.Peers(), isOldLeader) {
-		return r.resolveDuringUpgrade(ctx, alarm, leader)
-	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	return r.cluster.Call(ctx, leader, leaderBackPath, alarm, &struct{}{})
-}
-
-// resolveDuringUpgrade sends the all-clear from the node that named the alarm, because a leader of
-// release 0.8.0 or earlier cannot. It fails only if no recipient got it, so that a retry repeats nothing.
-func (r *resolver) resolveDuringUpgrade(ctx context.Context, alarm noleader.Alarm, leader string) error {
-	if alarm.Node != r.replica.ID {
-		return nil
-	}
-	notice := notify.Notice{Kind: notify.LeaderBack, At: r.sender.now(), Node: r.sender.names.Display(leader), Recovered: true}
-	var errs []error
-	for _, receiver := range r.sender.currentConfig().receivers() {
-		errs = append(errs, r.sender.sendDirectly(ctx, receiver, notice))
-	}
-	if slices.Contains(errs, nil) {
-		return nil
-	}
-	return errors.Join(errs...)
 }

@@ -144,9 +144,9 @@ func (s *Sender) sendDirectly(ctx context.Context, receiver string, n notify.Not
 	return err
 }
 
-// confirmLeader asks the node that is known as the leader whether it leads. Nodes below level 2
-// cannot be asked. If the node does not respond, Raft is believed, but gossip is not: when most nodes
-// die at once, it can take half a minute to report that the leader has stepped down or died.
+// confirmLeader asks the node that is known as the leader whether it leads. If the node does not
+// respond, Raft is believed, but gossip is not: when most nodes die at once, it can take half a minute
+// to report that the leader has stepped down or died.
 func confirmLeader(ctx context.Context, c *peers.Cluster, r *replica.Replica) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.CallTimeout)
 	defer cancel()
@@ -154,23 +154,15 @@ func confirmLeader(ctx context.Context, c *peers.Cluster, r *replica.Replica) bo
 	if leader == "" || leader == r.ID {
 		return false
 	}
-	for _, member := range c.Peers() {
-		if member.ID != leader {
-			continue
-		}
-		if member.Level < 2 {
-			return true
-		}
-		var status noleader.Status
-		if c.Call(ctx, leader, noLeaderPath, struct{}{}, &status) == nil {
-			return !status.Leaderless
-		}
+	var status noleader.Status
+	if c.Call(ctx, leader, noLeaderPath, struct{}{}, &status) == nil {
+		return !status.Leaderless
 	}
 	return r.LeaderID() == leader && !r.Raft.Apart()
 }
 
 // noLeaderStatuses queries the other alerting nodes for their status. It omits nodes that do not
-// respond, including those of releases 0.4.0 and 0.5.0, which may send a duplicate alert.
+// respond.
 func noLeaderStatuses(ctx context.Context, c *peers.Cluster, self string) map[string]noleader.Status {
 	alerting := alertingNodes(c.Nodes())
 	if !slices.Contains(alerting, self) {

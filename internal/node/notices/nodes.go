@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -33,8 +32,8 @@ const (
 	causeDiskLow     fsm.CauseCode = "disk_low"
 )
 
-// part describes the record of a node, or of its disk. Releases up to 0.8.0 use the same keys and
-// values, so leaders of either version continue each other's alerts.
+// part describes the record of a node, or of its disk. Its keys and values are stored, so they must
+// not change.
 type part struct {
 	prefix          string // of the key, which ends with the node's ID
 	alarm, allClear notify.Kind
@@ -174,7 +173,7 @@ func (w *watcher) watchPart(ctx context.Context, p part, n peers.Node, f finding
 			notice.Jobs = &jobs
 		}
 	}
-	return w.Post(ctx, alertAtLevel(notice, w.Machine.Level()))
+	return w.Post(ctx, notice)
 }
 
 // nodeNotice returns the command that records a value for a part of a node. If kind is "", no message is sent.
@@ -182,21 +181,6 @@ func (w *watcher) nodeNotice(p part, n peers.Node, kind notify.Kind, value strin
 	return fsm.PostNotice{
 		Kind: string(kind), Key: p.prefix + n.ID, Value: value, First: true, Node: w.nodeName(n.ID), Reason: n.Address,
 	}
-}
-
-// alertAtLevel moves the details of an alert that a feature level cannot store into its reason.
-func alertAtLevel(n fsm.PostNotice, level int) fsm.PostNotice {
-	if level < fsm.ClusterHealthLevel {
-		if n.Alert.Cause.Code == causeStopped {
-			n.Reason += "; stopped cleanly"
-		}
-		n.Alert = nil
-	}
-	if level < fsm.HealthLevel && n.Jobs != nil {
-		n.Reason += "; needed by " + strings.Join(*n.Jobs, ", ")
-		n.Jobs = nil
-	}
-	return n
 }
 
 // waitsForNode reports whether a job has work to do now, and no node to do it.

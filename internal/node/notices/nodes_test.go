@@ -191,23 +191,6 @@ func TestAssessDisk(t *testing.T) {
 	}
 }
 
-func TestAlertAtLevel(t *testing.T) {
-	for _, c := range []struct {
-		level int
-		cause fsm.CauseCode
-		want  string
-	}{
-		{fsm.ClusterHealthLevel, causeStopped, ""},
-		{fsm.HealthLevel, causeStopped, "; stopped cleanly"},
-		{fsm.HealthLevel - 1, causeUnreachable, "; needed by j"},
-	} {
-		n := fsm.PostNotice{Alert: &fsm.Alert{Cause: fsm.Cause{Code: c.cause}}, Jobs: &[]string{"j"}}
-		if got := alertAtLevel(n, c.level).Reason; got != c.want {
-			t.Errorf("alertAtLevel(%q, %d) has the reason %q, want %q", c.cause, c.level, got, c.want)
-		}
-	}
-}
-
 func TestJobThatRunsAnywhereDependsOnNoNode(t *testing.T) {
 	watching(t, func(t *testing.T, b *watcherBench) {
 		b.running()

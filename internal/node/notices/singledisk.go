@@ -16,8 +16,6 @@ var statePart = part{
 
 const (
 	causeSingleDisk fsm.CauseCode = "single_disk"
-	// singleDiskLevel is the feature level from which every leader can end the alert.
-	singleDiskLevel = 6
 	// minForQuorum is the smallest cluster that has several voters. A cluster of two is expected to run on
 	// one disk whenever a machine reboots.
 	minForQuorum = 3
@@ -67,9 +65,6 @@ func (c census) isSafeAgain() bool {
 // watchStateCopies reports that the leader's disk has the only current copy of the state, and when that
 // ends. A leader that is alone must be the only voter, or it could not commit the notice.
 func (w *watcher) watchStateCopies(ctx context.Context) error {
-	if w.Machine.Level() < singleDiskLevel {
-		return nil
-	}
 	c, alert := w.takeCensus(), w.openAlert(statePart, "")
 	if !c.hasShrunkToOne() {
 		w.aloneSince = time.Time{}

@@ -42,7 +42,7 @@ func (b *watcherBench) wantsOfState(d time.Duration, want ...string) {
 }
 
 func TestSingleDiskIsReportedOnceAndEnds(t *testing.T) {
-	watchingThree(t, singleDiskLevel, func(b *watcherBench, second, third *peers.Node) {
+	watchingThree(t, fsm.MinLevel, func(b *watcherBench, second, third *peers.Node) {
 		stopCleanly(third)
 		b.wantsOfState(time.Minute)
 		stopCleanly(second)
@@ -68,7 +68,7 @@ func TestSingleDiskIsReportedOnceAndEnds(t *testing.T) {
 }
 
 func TestSingleDiskEndsWithTheSecondNodeOfTwo(t *testing.T) {
-	watchingThree(t, singleDiskLevel, func(b *watcherBench, second, third *peers.Node) {
+	watchingThree(t, fsm.MinLevel, func(b *watcherBench, second, third *peers.Node) {
 		stopCleanly(second, third)
 		b.wantsOfState(time.Minute, singleDisk)
 		third.State = client.Left
@@ -79,7 +79,7 @@ func TestSingleDiskEndsWithTheSecondNodeOfTwo(t *testing.T) {
 }
 
 func TestSingleDiskIsNotRemindedOfOnceTheOthersAreRemoved(t *testing.T) {
-	watchingThree(t, singleDiskLevel, func(b *watcherBench, second, third *peers.Node) {
+	watchingThree(t, fsm.MinLevel, func(b *watcherBench, second, third *peers.Node) {
 		stopCleanly(second, third)
 		b.wantsOfState(time.Minute, singleDisk)
 		b.wantsOfState(25*time.Hour, singleDisk)
@@ -92,20 +92,16 @@ func TestSingleDiskIsNotRemindedOfOnceTheOthersAreRemoved(t *testing.T) {
 }
 
 func TestSingleDiskIsNotReported(t *testing.T) {
-	for name, test := range map[string]struct {
-		level  int
-		change func(second, third *peers.Node)
-	}{
-		"during an upgrade": {singleDiskLevel - 1, func(second, third *peers.Node) { stopCleanly(second, third) }},
-		"after two crashes": {singleDiskLevel, func(second, third *peers.Node) { second.State, third.State = client.Dead, client.Dead }},
-		"in a cluster of two": {singleDiskLevel, func(second, third *peers.Node) {
+	for name, change := range map[string]func(second, third *peers.Node){
+		"after two crashes": func(second, third *peers.Node) { second.State, third.State = client.Dead, client.Dead },
+		"in a cluster of two": func(second, third *peers.Node) {
 			stopCleanly(second)
 			third.State = client.Left
-		}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			watchingThree(t, test.level, func(b *watcherBench, second, third *peers.Node) {
-				test.change(second, third)
+			watchingThree(t, fsm.MinLevel, func(b *watcherBench, second, third *peers.Node) {
+				change(second, third)
 				b.wantsOfState(time.Minute)
 			})
 		})

@@ -143,13 +143,12 @@ func (w *watcher) lastNotified(key string) (t fsm.LastNotified, known bool) {
 func (w *watcher) watchJobs(ctx context.Context) error {
 	now := w.Now()
 	var jobs []jobHealth
-	var upgrading bool
 	var recordAfter time.Duration
 	var maxShare float64
 	w.Machine.Read(func(s *fsm.State) {
-		upgrading, recordAfter, maxShare = s.Level() < fsm.HealthLevel, scheduler.RecordAfter(s), errorShareOf(s.Settings())
+		recordAfter, maxShare = scheduler.RecordAfter(s), errorShareOf(s.Settings())
 		all := s.Active
-		if !upgrading && now.Sub(w.sweptAt).Abs() >= sweepEvery {
+		if now.Sub(w.sweptAt).Abs() >= sweepEvery {
 			all, w.sweptAt = s.Jobs, now
 			maps.DeleteFunc(w.clearSince, func(key string, _ time.Time) bool {
 				id, isJob := strings.CutPrefix(key, keyJob)
@@ -167,22 +166,16 @@ func (w *watcher) watchJobs(ctx context.Context) error {
 	var errs []error
 	for _, h := range jobs {
 		errs = append(errs, w.watchCutover(ctx, h.job))
-		if upgrading || h.job.State == fsm.Running {
+		if h.job.State == fsm.Running {
 			st, ok := w.Status(h.job.ID)
 			if !ok {
 				continue
 			}
-			if h.job.State == fsm.Running && h.job.HealthRecord().Alert == nil {
+			if h.job.HealthRecord().Alert == nil {
 				errs = append(errs, w.watchErrors(ctx, h.job, st.Counts, maxShare))
 			}
-			if upgrading {
-				h.Health = st.Health
-			}
 		}
-		switch {
-		case upgrading && (h.Sick() || now.Sub(w.leadsSince) >= 2*recordAfter):
-			errs = append(errs, w.watchHealthDuringUpgrade(ctx, h))
-		case !upgrading && informed:
+		if informed {
 			errs = append(errs, w.watchHealth(ctx, h, 2*recordAfter))
 		}
 	}

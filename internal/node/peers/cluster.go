@@ -261,7 +261,7 @@ func (c *Cluster) fetchSelf(ctx context.Context, machine *client.Machine, req se
 	return self.Gone
 }
 
-// selfRequest asks a node for its description. Releases up to 0.7.0 ignore its fields.
+// selfRequest asks a node for its description.
 type selfRequest struct {
 	Warnings int `json:"warnings,omitempty"` // the maximum number of warnings to include
 }

@@ -193,10 +193,7 @@ func (n *Names) ReplaceAttr(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-const (
-	recordNamesEvery = 500 * time.Millisecond
-	namesLevel       = 2 // the lowest feature level that stores node names
-)
+const recordNamesEvery = 500 * time.Millisecond
 
 // Record keeps this node's copy of the names in the replicated state up to date, until ctx
 // ends. While the node leads, it also records the names that the state lacks.
@@ -205,7 +202,7 @@ func (n *Names) Record(ctx context.Context, r *replica.Replica, members Members)
 		var recorded []fsm.NodeName
 		r.Machine.Read(func(s *fsm.State) { recorded = s.NodeNames() })
 		n.SetRecorded(recorded)
-		if r.LeaderID() != r.ID || r.Machine.Level() < namesLevel {
+		if r.LeaderID() != r.ID {
 			continue
 		}
 		missing := n.unrecorded(members.Nodes())

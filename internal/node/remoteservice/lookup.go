@@ -41,10 +41,8 @@ func (svc *Service) lookup(ctx context.Context, name string) (lookupResponse, er
 	if found.Remote != nil || svc.cluster == nil {
 		return found, nil
 	}
-	// Below level 2 there are no remotes, and the leader may not know the call.
-	level, leader := 0, svc.cluster.Leader()
-	svc.Machine.Read(func(s *fsm.State) { level = s.Level() })
-	if level < 2 || leader == svc.Node {
+	leader := svc.cluster.Leader()
+	if leader == svc.Node {
 		return found, nil
 	}
 	if err := svc.cluster.Call(ctx, leader, lookupPath, name, &found); err != nil {

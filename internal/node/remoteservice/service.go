@@ -68,11 +68,9 @@ func (svc *Service) Put(old *fsm.Remote, d client.RemoteDefinition) (cmd fsm.Put
 	if !vendorPattern.MatchString(d.Vendor) {
 		return fsm.PutRemote{}, nil, api.InvalidRemote(errors.New("invalid vendor: use up to 32 lowercase letters and digits"))
 	}
-	if svc.Machine.Level() >= 5 {
-		cmd.FormerServer, cmd.Server = job.ServerOf(svc.Env.Stores, before), job.ServerOf(svc.Env.Stores, def)
-	}
+	cmd.FormerServer, cmd.Server = job.ServerOf(svc.Env.Stores, before), job.ServerOf(svc.Env.Stores, def)
 	changed, err = changedFields(before, def)
-	cmd.Vendor = svc.vendorAfter(old, cmd.Store, d.Vendor)
+	cmd.Vendor = vendorAfter(old, cmd.Store, d.Vendor)
 	if old != nil && cmd.Vendor != old.Vendor {
 		changed = append(changed, "vendor") // It sorts after all other fields.
 	}
@@ -83,11 +81,8 @@ var vendorPattern = regexp.MustCompile(`^[a-z0-9]{0,32}$`)
 
 // vendorAfter returns the vendor to store when old, which may be nil, is replaced by a definition with
 // the given store digest and vendor.
-func (svc *Service) vendorAfter(old *fsm.Remote, digest, vendor string) string {
-	switch {
-	case svc.Machine.Level() < 3:
-		return ""
-	case vendor == "" && old != nil && old.Store == digest:
+func vendorAfter(old *fsm.Remote, digest, vendor string) string {
+	if vendor == "" && old != nil && old.Store == digest {
 		return old.Vendor
 	}
 	return vendor

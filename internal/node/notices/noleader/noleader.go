@@ -36,8 +36,7 @@ type Status struct {
 	Offered    []string `json:"offered,omitempty"`   // recipients that the node is about to send to
 	Sending    []string `json:"sending,omitempty"`   // recipients with a message in flight from the node
 	Delivered  []string `json:"delivered,omitempty"` // recipients known to have the alert, from any node
-	// Ages holds the time since each delivery, and Alarm identifies the alert. Releases up to 0.8.0 send
-	// neither.
+	// Ages holds the time since each delivery, and Alarm identifies the alert.
 	Ages  map[string]time.Duration `json:"ages,omitempty"`
 	Alarm Alarm                    `json:"alarm,omitzero"`
 }
