@@ -87,7 +87,7 @@ linters:
             - {pkg: math/rand, desc: the state machine has no randomness}
             - {pkg: crypto/rand, desc: the state machine has no randomness}
             - {pkg: github.com/bucketbrigade/brigade, desc: fsm is at the bottom}
-          allow: [github.com/bucketbrigade/brigade/tally]
+          allow: [github.com/bucketbrigade/brigade/internal/leaf/tally]
           list-mode: lax
         transfer:
           files: ["**/transfer/*.go", "!$test"]

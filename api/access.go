@@ -16,7 +16,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/auth"
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
@@ -93,7 +92,7 @@ type authenticator struct {
 	authority   func() [32]byte // see Config.Authority
 	metricsOpen bool
 	state       *localState
-	failures    *ratelimit.Buckets // failed authentications, by client network
+	failures    *rateLimiters // failed authentications, by client network
 	losses      *lossReporter
 	out         *responder
 	now         func() time.Time
@@ -153,7 +152,7 @@ func (a *authenticator) newCaller(w http.ResponseWriter, r *http.Request) Caller
 	setTokenAuthority(r, a.authority())
 	id := make([]byte, 8)
 	rand.Read(id) // rand.Read never returns an error
-	c := Caller{From: ratelimit.Host(r.RemoteAddr), Node: a.node, Request: hex.EncodeToString(id)}
+	c := Caller{From: hostOf(r.RemoteAddr), Node: a.node, Request: hex.EncodeToString(id)}
 	w.Header().Set(client.RequestHeader, c.Request)
 	return c
 }
@@ -213,7 +212,7 @@ func (a *authenticator) reject(w http.ResponseWriter, r *http.Request, c Caller,
 		a.out.fail(w, r, err) // the token could not be checked
 		return
 	}
-	allowed, shouldLog := a.failures.Allow(ratelimit.Network(c.From).String(), a.now())
+	allowed, shouldLog := a.failures.Allow(networkOf(c.From).String(), a.now())
 	if shouldLog {
 		level := slog.LevelWarn
 		if r.URL.Path == joinPath { // A new node that was given the API's address tries this port first.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -55,7 +55,7 @@ type Config struct {
 	// Changes stores the changes of watching jobs. If it is nil, changes and events are rejected.
 	Changes ChangeQueue
 	// EventScope returns the part of a store whose events concern a job. Changes requires it.
-	EventScope func(*fsm.Job) (event.Scope, error)
+	EventScope func(*fsm.Job) (change.Scope, error)
 }
 
 func (cfg *Config) setDefaults() {

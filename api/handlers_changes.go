@@ -8,9 +8,8 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/change"
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 )
 
@@ -27,7 +26,7 @@ type changeHandlers struct {
 	state  *localState
 	leader Leader
 	queue  ChangeQueue // may be nil
-	scope  func(*fsm.Job) (event.Scope, error)
+	scope  func(*fsm.Job) (change.Scope, error)
 	losses *lossReporter
 }
 
@@ -116,7 +115,7 @@ func (h *changeHandlers) addKeys(ctx context.Context, in *request) (*response, e
 
 // changesOf returns the changes for those keys that the job can use. It also returns the reason for a
 // gap if one of the others is malformed, and not just in a bucket that the job does not copy.
-func changesOf(scope event.Scope, keys []string) (changes []change.Change, gap string) {
+func changesOf(scope change.Scope, keys []string) (changes []change.Change, gap string) {
 	for _, key := range keys {
 		c, valid := change.Change{Key: key}, scope.CanHold(key)
 		if scope.Selects != nil {
@@ -125,7 +124,7 @@ func changesOf(scope event.Scope, keys []string) (changes []change.Change, gap s
 		}
 		switch {
 		case !valid:
-			gap = event.GapUnusable
+			gap = change.GapUnusable
 		case scope.Selects == nil || scope.HasBucket(c.Bucket):
 			changes = append(changes, c)
 		}
@@ -142,16 +141,16 @@ func (h *changeHandlers) addEvent(ctx context.Context, in *request) (*response, 
 	}
 	var r client.Receipt
 	sender := in.URL.Query().Get("sender")
-	if sender != "" && !slices.Contains(event.Senders(), sender) {
+	if sender != "" && !slices.Contains(change.Senders(), sender) {
 		// A typo must not lose events. Without a sender, every reading of a key is looked up.
-		sender, r.Detail = "", "the unknown sender was ignored; expected "+joinOr(event.Senders())
+		sender, r.Detail = "", "the unknown sender was ignored; expected "+joinOr(change.Senders())
 	}
 	if len(in.body) == 0 { // a probe
 		return h.acknowledge(in, r)
 	}
-	message, err := event.Parse(sender, in.body)
+	message, err := change.ParseMessage(sender, in.body)
 	if err != nil {
-		message, r.Detail = event.Message{Malformed: 1}, err.Error()
+		message, r.Detail = change.Message{Malformed: 1}, err.Error()
 	}
 	scope, err := h.scope(job)
 	if err != nil {

@@ -17,10 +17,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/auth"
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
-	"github.com/bucketbrigade/brigade/change"
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/test/output"
 )
@@ -49,7 +47,7 @@ func (b *bench) awaitGap(reason string) {
 	b.eventually("a gap is reported because "+reason, func() bool { return b.submissions().Gap == reason })
 }
 
-func photosScope(*fsm.Job) (event.Scope, error) { return event.Scope{Bucket: "photos"}, nil }
+func photosScope(*fsm.Job) (change.Scope, error) { return change.Scope{Bucket: "photos"}, nil }
 
 // addWatching submits the watching job w.
 func (b *bench) addWatching(nonce []byte) {
@@ -189,7 +187,7 @@ func TestUnusableEventsAreAcknowledgedAndCounted(t *testing.T) {
 	if gap := leader.submissions().Gap; gap != "" {
 		t.Errorf("gap after an event for another bucket = %q, want none", gap)
 	}
-	drop(putEvent("photos", strings.Repeat("a", 2*event.MaxMessage)))
+	drop(putEvent("photos", strings.Repeat("a", 2*change.MaxMessage)))
 	leader.awaitGap(gapOversized)
 	if r := follower.submit(200, webhookPath+"?sender=typo", "Bearer "+token, putEvent("photos", "a")); r.Accepted != 1 || r.Detail == "" {
 		t.Errorf("receipt for an unknown sender = %+v, want the event accepted with a remark", r)
@@ -243,7 +241,7 @@ func TestRefusedConnectionOfSenderOpensGap(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer plain.Close()
-	full := b.server.LimitConnections(plain).(*ratelimit.Listener)
+	full := b.server.LimitConnections(plain).(*limitedListener)
 	full.Conns.Max = 0
 	go full.Accept()
 	conn, err := net.Dial("tcp", plain.Addr().String())
@@ -264,13 +262,13 @@ func TestSubmitChanges(t *testing.T) {
 	const path = "/v1/jobs/w/changes"
 	follower.submit(400, path, "Bearer "+token, `{"key":"a"}`)
 	follower.submit(400, path, "Bearer "+token, `{"keys":[`+strings.Repeat(`"a",`, change.MaxBatch)+`"a"]}`)
-	follower.submit(413, path, "Bearer "+token, strings.Repeat(" ", event.MaxMessage+1))
+	follower.submit(413, path, "Bearer "+token, strings.Repeat(" ", change.MaxMessage+1))
 	leader.bring(fsm.Running)
 	follower.submit(409, "/v1/jobs/j/changes", "Bearer "+auth.Bearer(follower.token), `{"keys":["a"]}`)
 }
 
 func TestChangesOfAllBuckets(t *testing.T) {
-	scope := event.Scope{Selects: func(name string) bool { return name == "photos" }}
+	scope := change.Scope{Selects: func(name string) bool { return name == "photos" }}
 	for _, key := range []string{"photos", "./photos/a", "/photos/a"} {
 		if got, gap := changesOf(scope, []string{key}); got != nil || gap == "" {
 			t.Errorf("changesOf(%q) = %v, %q; want only a gap", key, got, gap)
@@ -287,7 +285,7 @@ func TestChangesOfADirectory(t *testing.T) {
 		"a": true, "d/": true, ".a/..b": true, "\xff": true,
 		"": false, ".": false, "./a": false, "/a": false, "a/../b": false, "a//b": false, "a\x00": false,
 	} {
-		if got, gap := changesOf(event.Scope{Paths: true}, []string{key}); (got != nil) != valid || (gap == "") != valid {
+		if got, gap := changesOf(change.Scope{Paths: true}, []string{key}); (got != nil) != valid || (gap == "") != valid {
 			t.Errorf("changesOf(%q) = %v, %q; want a change if it is valid (%t), and otherwise a gap", key, got, gap, valid)
 		}
 	}
@@ -308,7 +306,7 @@ func TestUnusableSubmissionOpensGap(t *testing.T) {
 	} {
 		follower, leader, _, token := senderPair(t)
 		follower.submit(c.status, c.path, "Bearer "+token, c.body)
-		leader.awaitGap(event.GapUnusable)
+		leader.awaitGap(change.GapUnusable)
 	}
 }
 

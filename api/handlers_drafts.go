@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 // Drafts helps a client to write a job. Its methods change nothing, and return an InvalidJob error

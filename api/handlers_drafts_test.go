@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 // fixedDrafts returns the same documents for every request.

@@ -17,7 +17,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/auth"
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
@@ -61,7 +60,7 @@ type invitationHandlers struct {
 	now      func() time.Time
 	log      *slog.Logger
 
-	rejections *ratelimit.Buckets // limits the log lines about rejected attempts, by network
+	rejections *rateLimiters // limits the log lines about rejected attempts, by network
 }
 
 // routes returns the part of the route table that concerns invitations.
@@ -263,7 +262,7 @@ func (h *invitationHandlers) rejectRedemption(in *request, err error) error {
 		if !errors.Is(err, reason) {
 			continue
 		}
-		if _, shouldLog := h.rejections.Allow(ratelimit.Network(in.caller.From).String(), h.now()); shouldLog {
+		if _, shouldLog := h.rejections.Allow(networkOf(in.caller.From).String(), h.now()); shouldLog {
 			h.log.Warn("rejected an attempt to join", "from", in.caller.From, "reason", text)
 		}
 		return problemf(http.StatusForbidden, client.CodeForbidden, "invitation rejected",
@@ -292,10 +291,10 @@ func (h *invitationHandlers) linkAuthority(ctx context.Context, from, to string)
 // JoinHandler returns the handler for the peer port's clients that have no cluster key. Its only
 // route redeems an invitation.
 func (s *Server) JoinHandler() http.Handler {
-	attempts, out := ratelimit.NewBuckets(joinBurst, joinInterval), s.router.out
+	attempts, out := newRateLimiters(joinBurst, joinInterval), s.router.out
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := s.auth.newCaller(w, r)
-		if allowed, _ := attempts.Allow(ratelimit.Network(c.From).String(), s.auth.now()); !allowed {
+		if allowed, _ := attempts.Allow(networkOf(c.From).String(), s.auth.now()); !allowed {
 			out.fail(w, r, tooManyRequests(w, "1", "too many attempts to join from this address"))
 			return
 		}

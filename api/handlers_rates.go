@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/throughput"
+	"github.com/bucketbrigade/brigade/internal/throughput"
 )
 
 // rateHandlers serves the throughput history.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/throughput"
+	"github.com/bucketbrigade/brigade/internal/throughput"
 )
 
 // moved is what nodes remember, the same in each 10 s of a time.

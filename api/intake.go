@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/change/event"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // Limits on the submissions in flight on one node. They replace the per-token rate limit, which
@@ -82,12 +82,12 @@ func (it *intake) accept(w http.ResponseWriter, in *request, rt route) loss {
 		return loss{Gap: gapFlood}
 	}
 	defer release()
-	in.body, err = io.ReadAll(io.LimitReader(in.Body, event.MaxMessage+1))
+	in.body, err = io.ReadAll(io.LimitReader(in.Body, change.MaxMessage+1))
 	switch {
 	case err != nil:
 		it.out.fail(w, in.Request, bodyProblem(err))
 		return loss{Dropped: 1, Gap: gapIncomplete}
-	case len(in.body) > event.MaxMessage:
+	case len(in.body) > change.MaxMessage:
 		it.dropOversized(w, in, rt)
 		return loss{Dropped: 1, Gap: gapOversized}
 	}
@@ -99,15 +99,15 @@ func (it *intake) accept(w http.ResponseWriter, in *request, rt route) loss {
 	case status == http.StatusForbidden:
 		return loss{Dropped: 1, Gap: gapToken}
 	case status == http.StatusBadRequest && rt.pattern != eventsPattern:
-		return loss{Gap: event.GapUnusable}
+		return loss{Gap: change.GapUnusable}
 	}
 	return loss{Gap: gapUndelivered}
 }
 
 // reserve waits up to intakeWait until there is room for a body. Its length is -1 if it is unknown.
 func (it *intake) reserve(ctx context.Context, length int64) (release func(), err error) {
-	if length < 0 || length > event.MaxMessage {
-		length = event.MaxMessage
+	if length < 0 || length > change.MaxMessage {
+		length = change.MaxMessage
 	}
 	cost := max(length, minIntakeCost)
 	ctx, cancel := context.WithTimeout(ctx, intakeWait)
@@ -121,12 +121,12 @@ func (it *intake) reserve(ctx context.Context, length int64) (release func(), er
 // dropOversized responds to a body that exceeds the limit. An event is acknowledged.
 func (it *intake) dropOversized(w http.ResponseWriter, in *request, rt route) {
 	if rt.pattern != eventsPattern {
-		it.out.fail(w, in.Request, bodyProblem(&http.MaxBytesError{Limit: event.MaxMessage}))
+		it.out.fail(w, in.Request, bodyProblem(&http.MaxBytesError{Limit: change.MaxMessage}))
 		return
 	}
 	// A sender that cannot finish its request would retry. The server's read timeout ends the copy.
 	_, _ = io.Copy(io.Discard, in.Body)
-	detail := fmt.Sprintf("the message is larger than %d bytes; a full pass will find its changes", event.MaxMessage)
+	detail := fmt.Sprintf("the message is larger than %d bytes; a full pass will find its changes", change.MaxMessage)
 	it.out.respond(w, in, &response{document: &client.Receipt{Dropped: 1, Detail: detail}}, nil)
 }
 

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -150,7 +149,7 @@ func (lr *lossReporter) rememberSender(host string, from eventSender) {
 	if len(lr.addresses) >= maxSenders {
 		clear(lr.addresses) // Active senders are added again by their next event.
 	}
-	lr.addresses[senderAddress{ratelimit.Network(host), from.job}] = from
+	lr.addresses[senderAddress{networkOf(host), from.job}] = from
 }
 
 // tokenRejected opens a gap for a submission whose token was not accepted. A stranger must not be able
@@ -163,7 +162,7 @@ func (lr *lossReporter) tokenRejected(r *http.Request, c Caller) {
 	}
 	lr.mu.Lock()
 	defer lr.mu.Unlock()
-	from, known := lr.addresses[senderAddress{ratelimit.Network(c.From), job}]
+	from, known := lr.addresses[senderAddress{networkOf(c.From), job}]
 	if c.maySubmit(job) {
 		from, known = eventSender{job, c.Nonce}, true
 	}

@@ -16,7 +16,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/auth"
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -25,8 +24,8 @@ import (
 func TestCallsAreLimited(t *testing.T) {
 	var now atomic.Int64
 	b := newBench(t, func(c *Config) { c.Now = func() time.Time { return time.Unix(0, now.Load()) } })
-	b.server.limits.calls = ratelimit.NewBuckets(5, time.Second)
-	b.server.limits.probes = ratelimit.NewBuckets(5, time.Second)
+	b.server.limits.calls = newRateLimiters(5, time.Second)
+	b.server.limits.probes = newRateLimiters(5, time.Second)
 	ann, bob := b.hold("ann", fsm.Viewer, 0), b.hold("bob", fsm.Viewer, 0)
 	ask := func(path string, token client.Token) (*http.Response, string) {
 		return b.request(http.MethodGet, path, "", map[string]string{"Authorization": "Bearer " + auth.Bearer(token)})
@@ -90,7 +89,7 @@ func dial(t *testing.T, l net.Listener) net.Conn {
 // TestConnectionsAreLimited opens more than may be open.
 func TestConnectionsAreLimited(t *testing.T) {
 	b := newBench(t)
-	l := LimitConnections(listenLocal(t)).(*ratelimit.Listener)
+	l := LimitConnections(listenLocal(t)).(*limitedListener)
 	if l.Conns.Max != 1024 || l.Conns.MaxPerKey != 256 {
 		t.Errorf("%d, %d of one", l.Conns.Max, l.Conns.MaxPerKey)
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 // PlanFunc lists a job's stores and returns its complete plan. It calls examined, possibly

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 )
 
@@ -36,8 +35,8 @@ func tooManyRequests(w http.ResponseWriter, after, format string, args ...any) *
 
 // rateLimiter is the middleware that limits the request rate of each caller.
 type rateLimiter struct {
-	calls  *ratelimit.Buckets // by token
-	probes *ratelimit.Buckets // by network, for the routes that need no token
+	calls  *rateLimiters // by token
+	probes *rateLimiters // by network, for the routes that need no token
 	out    *responder
 	now    func() time.Time
 	log    *slog.Logger
@@ -64,7 +63,7 @@ func (l *rateLimiter) wrap(next http.Handler) http.Handler {
 // by address.
 func (l *rateLimiter) admit(w http.ResponseWriter, c Caller) error {
 	if c.Name == "" {
-		if allowed, _ := l.probes.Allow(ratelimit.Network(c.From).String(), l.now()); !allowed {
+		if allowed, _ := l.probes.Allow(networkOf(c.From).String(), l.now()); !allowed {
 			return tooManyRequests(w, "1", "too many requests from this address")
 		}
 		return nil

@@ -7,8 +7,8 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // Paths that need no token.
@@ -208,7 +208,7 @@ func (h *handlers) watchRoutes() []route {
 	op := openapi.New
 	webhook := func(id, summary string) openapi.Operation {
 		return op(id, summary).Returns(client.Receipt{}).
-			Param("sender", "query", "string", "The kind of store, which determines how keys are decoded: "+joinOr(event.Senders())+".").
+			Param("sender", "query", "string", "The kind of store, which determines how keys are decoded: "+joinOr(change.Senders())+".").
 			Param(tokenParam, "query", "string", "A token with the role events, for a sender that cannot set headers. "+
 				"It can also be the password of Basic authentication.")
 	}

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
@@ -60,10 +59,10 @@ func New(cfg Config) *Server {
 	s := &Server{state: state, waiting: newWaiters()}
 	s.auth = &authenticator{
 		node: node, version: cfg.Version, localToken: cfg.Token, metricsOpen: cfg.MetricsOpen, state: state,
-		authority: cfg.Authority, failures: ratelimit.NewBuckets(failureBurst, failureInterval), out: out, now: now, log: log,
+		authority: cfg.Authority, failures: newRateLimiters(failureBurst, failureInterval), out: out, now: now, log: log,
 	}
 	s.limits = &rateLimiter{
-		calls: ratelimit.NewBuckets(callBurst, callInterval), probes: ratelimit.NewBuckets(probeBurst, probeInterval),
+		calls: newRateLimiters(callBurst, callInterval), probes: newRateLimiters(probeBurst, probeInterval),
 		out: out, now: now, log: log,
 	}
 	s.handlers = &handlers{
@@ -98,7 +97,7 @@ func New(cfg Config) *Server {
 	}
 	s.handlers.invitations = invitationHandlers{
 		issuer: cfg.Issuer, tokens: &s.handlers.tokens, state: state, proposer: proposer, now: now, log: log,
-		rejections: ratelimit.NewBuckets(failureBurst, failureInterval),
+		rejections: newRateLimiters(failureBurst, failureInterval),
 	}
 	s.handlers.keys.issuer, s.handlers.keys.invitations = cfg.Issuer, &s.handlers.invitations
 	s.router = &router{state: state, peers: peers, proposer: proposer, watcher: s.handlers.watcher, out: out, log: log}
@@ -186,5 +185,5 @@ func (s *Server) LimitConnections(l net.Listener) net.Listener {
 }
 
 func limitConnections(l net.Listener, refused func(netip.Prefix)) net.Listener {
-	return &ratelimit.Listener{Listener: l, Refused: refused, Conns: ratelimit.Counter[netip.Prefix]{Max: maxConnections, MaxPerKey: maxConnectionsPerAddress}}
+	return &limitedListener{Listener: l, Refused: refused, Conns: connCounter[netip.Prefix]{Max: maxConnections, MaxPerKey: maxConnectionsPerAddress}}
 }

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 )
 
@@ -98,13 +97,13 @@ func (wa *watcher) awaitNext(ctx context.Context, changed <-chan struct{}) bool 
 // waiters limits the number of long-running requests: long polls, event streams and snapshot
 // downloads.
 type waiters struct {
-	count  ratelimit.Counter[string] // by caller
+	count  connCounter[string] // by caller
 	closed chan struct{}
 	close  func()
 }
 
 func newWaiters() *waiters {
-	w := &waiters{closed: make(chan struct{}), count: ratelimit.Counter[string]{Max: maxWaiting, MaxPerKey: maxWaitingPerToken}}
+	w := &waiters{closed: make(chan struct{}), count: connCounter[string]{Max: maxWaiting, MaxPerKey: maxWaitingPerToken}}
 	w.close = sync.OnceFunc(func() { close(w.closed) })
 	return w
 }

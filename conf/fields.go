@@ -11,11 +11,11 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // Fields is a job file in the shape of a form: the text of each key, by dotted path. A list has one
-// entry per line, and a mapping one KEY=VALUE per line, each encoded by fieldtext. A key whose text
+// entry per line, and a mapping one KEY=VALUE per line, each encoded by display.EncodeField. A key whose text
 // is blank is not set.
 type Fields map[string]string
 
@@ -79,7 +79,7 @@ func (f Fields) add(path string, at position, v value) error {
 	case k.path != "" && len(v.fields) > 0 && (k.set == nil || path == watchKey):
 		return f.addAll(path+".", v)
 	case k.set != nil && v.kind == scalar && !IsList(path) && path != watchKey:
-		f[path] = fieldtext.Encode(v.text)
+		f[path] = display.EncodeField(v.text)
 		return nil
 	case IsList(path) && v.kind == list && !slices.ContainsFunc(v.items, func(item value) bool { return item.kind != scalar }):
 		var entries []string
@@ -120,17 +120,17 @@ func (f Fields) add(path string, at position, v value) error {
 func (f Fields) appendEntries(path string, entries []string) {
 	var lines []string
 	for _, entry := range append(f.entries(path), entries...) {
-		lines = append(lines, fieldtext.Encode(entry))
+		lines = append(lines, display.EncodeField(entry))
 	}
-	f[path] = cmp.Or(strings.Join(lines, "\n"), fieldtext.EmptyList)
+	f[path] = cmp.Or(strings.Join(lines, "\n"), display.EmptyListField)
 }
 
 // entries returns the decoded lines of a list. The result is never nil.
 func (f Fields) entries(path string) []string {
 	entries := []string{}
 	for line := range strings.Lines(f[path]) {
-		if text := strings.TrimSpace(line); text != "" && text != fieldtext.EmptyList {
-			entries = append(entries, fieldtext.Decode(text))
+		if text := strings.TrimSpace(line); text != "" && text != display.EmptyListField {
+			entries = append(entries, display.DecodeField(text))
 		}
 	}
 	return entries
@@ -176,7 +176,7 @@ func appendError(errs []*Error, err error) []*Error {
 func (f Fields) job() (j *Job, errs []*Error) {
 	j = New("job")
 	for _, path := range f.setKeys() {
-		v := value{text: fieldtext.Decode(f[path])}
+		v := value{text: display.DecodeField(f[path])}
 		if IsList(path) {
 			v = value{kind: list}
 			for _, entry := range f.entries(path) {
@@ -198,7 +198,7 @@ func (f Fields) Document() map[string]any {
 			sections[section] = map[string]any{}
 			root[section] = sections[section]
 		}
-		sections[section][name] = fieldtext.Decode(f[path])
+		sections[section][name] = display.DecodeField(f[path])
 		if IsList(path) {
 			sections[section][name] = f.entries(path)
 		}
@@ -221,7 +221,7 @@ func (f Fields) YAML() string {
 		}
 		switch entries := f.entries(path); {
 		case !IsList(path):
-			b.WriteString(name + ": " + yamlScalar(fieldtext.Decode(f[path])) + "\n")
+			b.WriteString(name + ": " + yamlScalar(display.DecodeField(f[path])) + "\n")
 		case len(entries) == 0:
 			b.WriteString(name + ": []\n")
 		default:

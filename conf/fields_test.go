@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 func TestFieldsSurviveYAMLAndJSON(t *testing.T) {
@@ -23,7 +23,7 @@ func TestFieldsSurviveYAMLAndJSON(t *testing.T) {
 			for range r.IntN(5) {
 				text += pieces[r.IntN(len(pieces))]
 			}
-			return fieldtext.Encode(text)
+			return display.EncodeField(text)
 		}
 		for _, key := range FieldKeys() {
 			if seed > 0 && r.IntN(4) > 0 { // The first job has every key.
@@ -31,7 +31,7 @@ func TestFieldsSurviveYAMLAndJSON(t *testing.T) {
 			}
 			want[key] = line()
 			if IsList(key) {
-				want[key] = []string{fieldtext.EmptyList, line(), line() + "\n" + line()}[r.IntN(3)]
+				want[key] = []string{display.EmptyListField, line(), line() + "\n" + line()}[r.IntN(3)]
 			}
 		}
 		asJSON, _ := json.Marshal(want.Document())

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 )
 
 // Note is a message for the user about how a key is interpreted, or that it has no effect.

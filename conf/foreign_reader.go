@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
 // OldKey describes a key in a legacy tool's configuration file.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
 // key describes one key of the job file format. The key table drives parsing, --set and its

@@ -3,7 +3,7 @@ package conf
 import (
 	"strings"
 
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 const labelsKey = "placement.labels"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
 // maxNodeFile is the maximum size of a node configuration file in bytes.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/bucketbrigade/brigade/tally"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // JobState is the lifecycle state of a job.

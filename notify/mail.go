@@ -20,8 +20,8 @@ import (
 
 	gomail "github.com/wneessen/go-mail"
 
-	"github.com/bucketbrigade/brigade/clip"
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // Security is the encryption mode of a connection to an SMTP server.

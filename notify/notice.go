@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
-	"github.com/bucketbrigade/brigade/tally"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // Notice is one event to notify users about. Its strings are shown to users, so they must not

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/tally"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 var began = time.Date(2026, 3, 1, 22, 15, 0, 0, time.UTC)

@@ -9,8 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/failure"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
-	"github.com/bucketbrigade/brigade/tally"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // row is one row of a table.
@@ -72,12 +71,12 @@ func (r *Renderer) hashes(j *Job) []row {
 }
 
 // outcomesOf returns the outcomes that objects had at the time of the notification.
-func outcomesOf(j *Job) outcome.List {
+func outcomesOf(j *Job) tally.Outcomes {
 	classes := map[string]int64{}
 	for _, f := range j.Failures {
 		classes[f.Class] = f.Count
 	}
-	return outcome.Of(j.Type, &j.Counts, classes).NonZero()
+	return tally.OutcomesOf(j.Type, &j.Counts, classes).NonZero()
 }
 
 // outcomes summarizes what a successful pass did with its objects, such as "1 copied, 9 vanished".

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // Limits for webhook requests.

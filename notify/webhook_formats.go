@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 )
 
 // jsonNotice is one notification in the generic JSON format.

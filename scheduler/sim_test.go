@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/scheduler/worker"
 	"github.com/bucketbrigade/brigade/transfer"

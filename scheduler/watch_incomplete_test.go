@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // recordingBubble runs a test with a job that is in sync, and whose passes keep records.

@@ -15,9 +15,9 @@ func commandImports() map[string][]string {
 		"internal/snapshot":       nil,
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
 		"cmd/internal/ctl": {
-			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
+			"api", "api/client", "api/settings", "internal/change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/snapshot", "internal/doubt",
-			"internal/job/audit", "internal/job/export", "internal/job/erasure", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
+			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 			"internal/job/leftbehind", "internal/job/migration", "internal/job/switchover", "cmd/internal/switchwith",
 		},
 	}
@@ -27,7 +27,9 @@ func commandImports() map[string][]string {
 // import only packages of the layers before its own, and the leaves.
 func applicationLayers() [][]string {
 	return [][]string{
-		{"internal/logging"},
+		{"internal/logging", "internal/change", "internal/schedule", "internal/throughput"},
+
+		{"internal/change/files", "internal/change/minio", "internal/change/sqs", "internal/node/metrics"},
 
 		{"internal/job/leftbehind"},
 
@@ -39,8 +41,8 @@ func applicationLayers() [][]string {
 
 		{"internal/job/inventory", "internal/job/switchover"},
 
-		{"internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
-			"internal/job/bucketsetup/setting", "internal/job/selection", "internal/job/reversal"},
+		{"internal/machine", "internal/snapshot", "internal/job/audit", "internal/job/ledger",
+			"internal/job/bucketsetup/setting", "internal/job/selection"},
 
 		{"internal/job/moved", "internal/job/destinations"},
 
@@ -52,20 +54,20 @@ func applicationLayers() [][]string {
 
 		{"internal/job", "internal/remote/foreign", "internal/remote/probe"},
 
-		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/erasure", "internal/job/plan", "internal/job/browse", "internal/job/trail",
+		{"internal/deploy", "internal/backup", "internal/job/report", "internal/job/export", "internal/job/plan", "internal/job/browse",
 			"internal/job/gatecheck"},
 
 		{"internal/job/localrun"},
 
-		{"internal/node/peers", "internal/node/systemd", "internal/node/vitals"},
+		{"internal/node/peers"},
 
 		{"internal/node/remoteservice"},
 
 		{"internal/node/nodekeys", "internal/node/rates", "internal/node/records"},
 
-		{"internal/node/samefiles", "internal/node/departure"},
+		{"internal/node/samefiles"},
 
-		{"internal/job/localrecords", "internal/node/jobservice", "internal/node/notices"},
+		{"internal/node/jobservice", "internal/node/notices"},
 
 		{"internal/node"},
 
@@ -75,7 +77,7 @@ func applicationLayers() [][]string {
 
 		{"cmd/internal/cli", "cmd/internal/switchwith", "internal/render/plantext"},
 
-		{"cmd/internal/compat", "cmd/internal/localcmd", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd",
+		{"cmd/internal/compat", "cmd/internal/localcmd", "cmd/internal/ctl", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd",
 			"cmd/internal/oldtoolscmd"},
 
 		{"cmd/internal/tree"},

@@ -93,7 +93,7 @@ func packages(t *testing.T) []*listed {
 
 // isLeaf reports whether a package is one of the small helpers that every layer may import.
 func isLeaf(name string) bool {
-	return withinAny(name, "internal/leaf", "clip", "redact", "suggest", "tally")
+	return within(name, "internal/leaf")
 }
 
 // importRule says which packages of this module a tree of packages may import, besides the leaves.
@@ -105,17 +105,12 @@ type importRule struct {
 // mayImport lists the rules. The first whose tree holds a package decides; cmd and test may import everything.
 func mayImport() []importRule {
 	return []importRule{
-		{"change/files", []string{"change", "fsm", "transfer/store", "transfer/store/escape", "transfer/store/file", "transfer/store/mountinfo"}},
-		{"change/minio", []string{"change", "change/event", "fsm"}},
-		{"change/sqs", []string{"change", "change/event", "fsm", "transfer/store"}},
-		{"change", []string{"change", "change/event"}},
+		{"internal/change/files", []string{"internal/change", "fsm", "transfer/store", "transfer/store/escape", "transfer/store/file", "transfer/store/mountinfo"}},
+		{"internal/change/minio", []string{"internal/change", "fsm"}},
+		{"internal/change/sqs", []string{"internal/change", "fsm", "transfer/store"}},
+		{"internal/change", nil},
 		{"internal/leaf", nil},
-		{"clip", nil},
-		{"tally", nil},
-		{"redact", nil},
-		{"suggest", nil},
-		{"placement", nil},
-		{"fsm", []string{"tally"}},
+		{"fsm", []string{"internal/leaf/tally"}},
 		{"transfer/store/storetest", []string{"internal/conformance", "transfer/store"}},
 		// Providers, and what they share; store itself would import itself.
 		{"transfer/store/escape", []string{"transfer/store"}},
@@ -185,20 +180,18 @@ func mayImport() []importRule {
 		{"transfer/internal/journal", nil},
 		{"transfer/internal/spread", nil},
 		{"transfer/internal/samedirs", []string{"transfer/store"}},
-		{"transfer/internal/snapshots", []string{"transfer/filter", "transfer/store"}},
 		{"transfer/internal/rights", []string{"transfer/store", "transfer/store/xattr"}},
 		{"transfer/internal/restrict", []string{"transfer/internal/rights", "transfer/store"}},
-		{"transfer/bundle", nil},
 		{"transfer/workpool", nil},
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/access", []string{"transfer/checksum", "transfer/compare", "transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer", []string{
-			"transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
+			"transfer/access", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
 			"transfer/internal/keyset", "transfer/internal/restrict", "transfer/internal/rights",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/internal/samedirs", "transfer/internal/snapshots", "transfer/internal/spread", "transfer/internal/privacy",
+			"transfer/internal/samedirs", "transfer/internal/spread", "transfer/internal/privacy",
 			"transfer/internal/objectcopy", "transfer/internal/plainer", "transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
 			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
@@ -208,36 +201,36 @@ func mayImport() []importRule {
 		{"cluster", []string{"cluster/keyring", "cluster/rpc", "cluster/spool"}},
 		{"deploy", nil}, // files that are built into the program
 		{"notify", nil},
-		{"throughput", nil},
-		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "placement", "schedule", "transfer/filter"}}, // one folder for each foreign format
+		{"internal/throughput", nil},
+		{"internal/schedule", []string{"fsm"}},
+		{"conf", []string{"conf", "fsm", "internal/schedule", "transfer/filter"}}, // one folder for each foreign format
 		// No package here imports the leader.
 		{"scheduler/follow", []string{
-			"change", "fsm", "schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"internal/change", "fsm", "internal/schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer/record", "transfer/store",
 		}},
-		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
+		{"scheduler/protocol", []string{"internal/change", "fsm", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"scheduler/outbox", []string{"fsm"}},
-		{"scheduler/limitshare", []string{"fsm", "schedule", "scheduler/protocol", "transfer/limit"}},
+		{"scheduler/limitshare", []string{"fsm", "internal/schedule", "scheduler/protocol", "transfer/limit"}},
 		{"scheduler/manifest", []string{"fsm", "scheduler/protocol", "transfer", "transfer/record"}},
 		{"scheduler/place", []string{"fsm", "scheduler/protocol", "transfer/store"}},
 		{"scheduler/worker", []string{
-			"change", "fsm", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"internal/change", "fsm", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer", "transfer/backlog", "transfer/breaker", "transfer/limit", "transfer/record",
 			"transfer/request", "transfer/store",
 		}},
 		{"scheduler", []string{
-			"fsm", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
+			"fsm", "internal/schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
 			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "transfer",
 			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
 		}},
-		{"api/client", []string{"api/internal/auth", "api/internal/wire", "fsm", "placement"}},
+		{"api/client", []string{"api/internal/auth", "api/internal/wire", "fsm"}},
 		{"api/internal", []string{"api/client", "api/internal/wire", "fsm"}},
 		{"api/settings", []string{"api/client", "api/internal/wire", "fsm", "notify"}},
 		{"api", []string{
-			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "api",
-			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
-			"change", "change/event", "scheduler/follow", "internal/jobstatus",
+			"fsm", "internal/schedule", "scheduler", "scheduler/protocol", "notify", "internal/throughput", "api",
+			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/wire",
+			"internal/change", "scheduler/follow", "internal/jobstatus",
 			"internal/doubt", "internal/job/leftbehind", "internal/job/migration",
 		}},
 		// These packages are in internal only to keep their names private. Lower layers import them, so
@@ -247,10 +240,10 @@ func mayImport() []importRule {
 		{"internal/job/leftbehind", []string{"api/client", "fsm"}},
 		{"internal/job/migration", []string{"api/client", "conf", "fsm", "internal/doubt", "internal/job/leftbehind", "transfer/filter"}},
 		{"internal/jobstatus", []string{
-			"api/client", "fsm", "schedule", "scheduler",
+			"api/client", "fsm", "internal/schedule", "scheduler",
 			"internal/doubt", "internal/job/leftbehind", "internal/job/migration",
 		}},
-		{"metrics", []string{
+		{"internal/node/metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",
 			"transfer/request", "transfer/store",
 		}},
@@ -316,7 +309,10 @@ func TestCtlCannotStartAnEngine(t *testing.T) {
 
 // Programs that import the Go client must not link the engine, or any other module.
 func TestClientDependsOnlyOnLeafPackages(t *testing.T) {
-	allowed := []string{"api/client", "api/internal/auth", "api/internal/wire", "clip", "fsm", "internal/leaf/message", "internal/leaf/reasoncode", "placement", "tally"}
+	allowed := []string{
+		"api/client", "api/internal/auth", "api/internal/wire", "fsm",
+		"internal/leaf/clip", "internal/leaf/message", "internal/leaf/placement", "internal/leaf/reasoncode", "internal/leaf/tally",
+	}
 	byName := map[string]*listed{}
 	for _, p := range packages(t) {
 		byName[p.name()] = p
@@ -351,14 +347,14 @@ func TestLibrariesHaveOneHome(t *testing.T) {
 		"github.com/hashicorp/raft":        {"cluster", "test/released/replay"},
 		"github.com/hashicorp/raft-boltdb": {"cluster", "test/released/replay"},
 		"go.etcd.io/bbolt":                 {"cluster"},
-		"github.com/prometheus":            {"metrics", "test"},
+		"github.com/prometheus":            {"internal/node/metrics", "test"},
 		"github.com/spf13/cobra":           {"cmd"},
 		"github.com/spf13/pflag":           {"cmd", "test"},
 		"github.com/vbauerster/mpb":        {"cmd"},
 		"github.com/goccy/go-yaml":         {"conf", "api/page"},
 		"github.com/parquet-go":            {"internal/job/report", "internal/job/inventory", "internal/leaf/parquetfooter"},
 		"github.com/jedib0t/go-pretty":     {"cmd", "internal/render", "test", "tools"},
-		"github.com/netresearch/go-cron":   {"schedule"},
+		"github.com/netresearch/go-cron":   {"internal/schedule"},
 		"github.com/secure-io/sio-go":      {"transfer/store/s3"},
 		"github.com/wneessen/go-mail":      {"notify"},
 		"github.com/wcharczuk/go-chart":    {"notify"},

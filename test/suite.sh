@@ -12,11 +12,11 @@ cd "$(dirname "$0")/.."
 
 suite=${1:-}
 results=bin/results/$suite.json
-concurrent=(./cluster/... ./scheduler/... ./transfer/... ./change/... ./api/... ./internal/node/... ./internal/replica)
+concurrent=(./cluster/... ./scheduler/... ./transfer/... ./internal/change/... ./api/... ./internal/node/... ./internal/replica)
 # These start no goroutines, or count allocations.
-sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|tally|transfer/listformat'
+sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|transfer/listformat'
 # These are slow with the race detector and share little between goroutines, so only race-all has them.
-rarely_racing='api/page|internal/node/notices|scheduler/manifest|transfer/(history|keylist|record)'
+rarely_racing='api/page|internal/node/(metrics|notices)|scheduler/manifest|transfer/(history|keylist|record)'
 # These take the longest, mostly by waiting. They start first, so that the others fill their idle time.
 slowest=(./test/cluster ./test/e2e ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/localcmd
   ./cmd/internal/nodecmd ./test/released ./test/histories)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/bucketbrigade/brigade/transfer/bundle"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/workpool"
 )
 
 // A small object is copied to a local disk in three stages:
@@ -18,8 +18,8 @@ import (
 var errDeferred = errors.New("the write is deferred")
 
 // newBundles returns the collector for the keys whose writes are deferred.
-func (p *pipeline) newBundles(ctx context.Context) *bundle.Collector[*queuedKey] {
-	return bundle.NewCollector(func(keys []*queuedKey) {
+func (p *pipeline) newBundles(ctx context.Context) *workpool.Collector[*queuedKey] {
+	return workpool.NewCollector(func(keys []*queuedKey) {
 		growStack(0)
 		if err := store.CatchPanic(func() error { return p.writeBundle(ctx, keys) }); err != nil {
 			p.fail(err)

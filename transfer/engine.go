@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/tally"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -20,7 +20,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/restrict"
-	"github.com/bucketbrigade/brigade/transfer/internal/snapshots"
 	"github.com/bucketbrigade/brigade/transfer/internal/uploadstate"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -457,7 +456,7 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 
 // newJoiner returns a joiner over the listings of the job's source and destination.
 func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
-	opts.Show, opts.Pruner, opts.Fresh = e.listedProperties(), snapshots.Pruner{Filter: e.job.Filter}, e.listsFresh()
+	opts.Show, opts.Pruner, opts.Fresh = e.listedProperties(), snapshotPruner{Filter: e.job.Filter}, e.listsFresh()
 	opts.OnDir = e.observeDirs()
 	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
 	if e.job.Destination != nil && !e.job.WriteOnly {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"

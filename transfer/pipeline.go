@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/bundle"
 	"github.com/bucketbrigade/brigade/transfer/internal/spread"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -57,7 +56,7 @@ type pipeline struct {
 	outer       context.Context // the task's context, used to commit progress after a failure
 	cancel      context.CancelCauseFunc
 	batch       *batch
-	bundles     *bundle.Collector[*queuedKey] // collects the keys whose writes are deferred; may be nil
+	bundles     *workpool.Collector[*queuedKey] // collects the keys whose writes are deferred; may be nil
 
 	attempted sync.Map // the keys of inherited uploads that a copy has handled
 }

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
-	"github.com/bucketbrigade/brigade/transfer/internal/snapshots"
 )
 
 // meetSnapshot returns the name of the snapshot directory that holds a file which the job would copy, or ""
@@ -14,7 +13,7 @@ func (job *Job) meetSnapshot(l *scanEntry) string {
 	case job.Type != TypeCopy, !job.Source.Abilities().HasDirectories():
 		return ""
 	}
-	dir, name := snapshots.DirOf(l.src.Key)
+	dir, name := snapshotDirOf(l.src.Key)
 	if name == "" {
 		return ""
 	}

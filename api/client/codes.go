@@ -2,7 +2,7 @@ package client
 
 import (
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 // The types in this file are defined in other packages. Their aliases and constants let a program

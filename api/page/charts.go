@@ -7,7 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // bar is a stacked bar, 100 units wide.
@@ -32,12 +32,12 @@ func outcomes(j *client.Job) (parts bar) {
 	for _, o := range jobstatus.Summarize(j).Outcomes.NonZero() {
 		part := barPart{Name: string(o.Kind), Word: string(o.Kind), Count: o.Objects, X: at, W: 100 * float64(o.Objects) / total}
 		switch {
-		case o.Kind == outcome.Filtered && j.Objects.Conflicts > 0: // The API does not count them apart.
+		case o.Kind == tally.Filtered && j.Objects.Conflicts > 0: // The API does not count them apart.
 			part.Word = "kept as a conflict, or filtered"
-		case o.Kind == outcome.Matching, o.Kind == outcome.Listed:
-			part.Name = string(outcome.Skipped)
+		case o.Kind == tally.Matching, o.Kind == tally.Listed:
+			part.Name = string(tally.Skipped)
 		case o.Kind.IsFailure():
-			part.Name = string(outcome.Failed)
+			part.Name = string(tally.Failed)
 		}
 		parts, at = append(parts, part), at+part.W
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // maxDraftForm is the maximum size of a job's or a remote's form, in bytes.
@@ -185,7 +185,7 @@ func (f *jobForm) maskedFile() (string, error) {
 
 // value returns the decoded value of a key, or the one that its preset gives to it.
 func (f *jobForm) value(key string) string {
-	return fieldtext.Decode(cmp.Or(f.values[key], f.preset[key]))
+	return display.DecodeField(cmp.Or(f.values[key], f.preset[key]))
 }
 
 // readFile replaces the values with those of the posted job file.

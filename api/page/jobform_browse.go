@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 // browseStep is one page of the store browser.
@@ -17,7 +17,7 @@ type browseStep struct {
 }
 
 // Field encodes a location for a form field.
-func (*browseStep) Field(location string) string { return fieldtext.Encode(location) }
+func (*browseStep) Field(location string) string { return display.EncodeField(location) }
 
 // side returns the side that is being browsed.
 func (f *jobForm) side() string {
@@ -30,15 +30,15 @@ func (f *jobForm) side() string {
 // browse shows the entry that was opened, the next page, or at first the side's current location.
 func (f *jobForm) browse() error {
 	step := &browseStep{Side: f.side()}
-	value := func(name string) string { return fieldtext.Decode(f.values[step.Side+"."+name]) }
+	value := func(name string) string { return display.DecodeField(f.values[step.Side+"."+name]) }
 	request := client.Browse{
-		Location: fieldtext.Decode(cmp.Or(f.form.Get("open"), f.form.Get("location"), f.values[step.Side+".url"])),
+		Location: display.DecodeField(cmp.Or(f.form.Get("open"), f.form.Get("location"), f.values[step.Side+".url"])),
 		Continue: f.form.Get("continue"), AccessKey: value("access_key"), SecretKey: value("secret_key"), SessionToken: value("session_token"),
 	}
 	err := f.call(http.MethodPost, "/v1/browse", request, &step.Directory)
 	if problem, ok := errors.AsType[*client.Problem](err); ok {
 		f.status, f.notice = problem.Status, f.p.errorNotice(f.r, err)
-		step.Failed, step.Location, step.Parent = true, maskURLs(request.Location), fieldtext.Decode(f.form.Get("location"))
+		step.Failed, step.Location, step.Parent = true, maskURLs(request.Location), display.DecodeField(f.form.Get("location"))
 	} else if err != nil {
 		return err
 	}

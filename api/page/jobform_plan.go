@@ -12,7 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 const (
@@ -114,7 +114,7 @@ func (f *jobForm) remoteRevisions() (map[string]string, error) {
 	revisions := map[string]string{}
 	for _, r := range list.Remotes {
 		for _, key := range []string{"source.url", "destination.url"} {
-			if strings.HasPrefix(fieldtext.Decode(f.values[key]), r.Definition.Name+":") {
+			if strings.HasPrefix(display.DecodeField(f.values[key]), r.Definition.Name+":") {
 				revisions[r.Definition.Name] = r.Revision
 			}
 		}
@@ -240,7 +240,7 @@ func (f *jobForm) explainWarnings(step *planStep) {
 // warnOfOtherNode adds a warning if the destination is a path, and the job may use another node's
 // directory of that name.
 func (f *jobForm) warnOfOtherNode(step *planStep, job map[string]any) error {
-	if to := fieldtext.Decode(step.To); !strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "file:") {
+	if to := display.DecodeField(step.To); !strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "file:") {
 		return nil
 	}
 	var p client.Preview

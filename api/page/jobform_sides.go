@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 )
 
 const (
@@ -31,7 +31,7 @@ var remoteLocation = regexp.MustCompile(`(?s)^([\pL\pN_][\pL\pN_.-]+):(.*)$`)
 
 // cutRemote splits the text of a location that has the form NAME:rest. It decodes rest.
 func cutRemote(text string) (name, rest string, ok bool) {
-	m := remoteLocation.FindStringSubmatch(fieldtext.Decode(text))
+	m := remoteLocation.FindStringSubmatch(display.DecodeField(text))
 	if m == nil || strings.HasPrefix(m[2], "//") || m[1] == "file" || m[1] == "urllist" {
 		return "", "", false
 	}
@@ -43,7 +43,7 @@ func (f *jobForm) readSides() {
 	for _, side := range []string{"source", "destination"} {
 		name, key := f.input(side+".remote"), side+".url"
 		if name != "" && name != noRemote {
-			f.values[key] = fieldtext.Encode(name + ":" + strings.TrimPrefix(fieldtext.Decode(f.values[key]), name+":"))
+			f.values[key] = display.EncodeField(name + ":" + strings.TrimPrefix(display.DecodeField(f.values[key]), name+":"))
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (f *jobForm) sideField(side, text string, remotes []client.RemoteInfo) *for
 		if d.Name == name {
 			other.Chosen, field.Value = false, ""
 			if rest != "" {
-				field.Value = fieldtext.Encode(rest)
+				field.Value = display.EncodeField(rest)
 			}
 			if strings.HasPrefix(rest, name+":") { // readSides removes the name once.
 				field.Value = text
@@ -107,7 +107,7 @@ func (f *jobForm) jobValues() map[string]string {
 		values["buckets.all"] = cmp.Or(values["buckets.all"], "true")
 	}
 	if to, there, ok := cutRemote(values["destination.url"]); ok && there == "" && to != from {
-		values["destination.url"] = fieldtext.Encode(to + ":" + rest)
+		values["destination.url"] = display.EncodeField(to + ":" + rest)
 	}
 	name := cmp.Or(rest, from)
 	if strings.HasPrefix(values["source.url"], "/") {

@@ -9,7 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 func TestCertificateKeepsItsLines(t *testing.T) {

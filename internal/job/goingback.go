@@ -5,18 +5,17 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job/reversal"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // reversalOf returns the switches that a migration between two servers reverses, or nil if it does not go
 // back. records is the result of fsm.SwitchRecords, and listed holds the buckets of the pass.
-func (a *Env) reversalOf(s Sides, spec fsm.Spec, records []fsm.Destination, listed []fsm.BucketPair) *reversal.Reversal {
+func (a *Env) reversalOf(s Sides, spec fsm.Spec, records []fsm.Destination, listed []fsm.BucketPair) *reversal {
 	if records == nil || !s.areServers() {
 		return nil
 	}
 	ends := s.Bucket(fsm.BucketPair{Source: AnyBucket, Destination: AnyBucket}).locate(a.Stores)
-	return reversal.Find(records, ends.Source.Server, ends.Destination.Server, spec.Buckets, listed)
+	return findReversal(records, ends.Source.Server, ends.Destination.Server, spec.Buckets, listed)
 }
 
 // areServers reports whether both sides of a job with buckets.all are whole servers.

@@ -10,8 +10,8 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 	"github.com/bucketbrigade/brigade/internal/remote"
-	"github.com/bucketbrigade/brigade/suggest"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

@@ -8,12 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
-	"github.com/bucketbrigade/brigade/change/event"
-	"github.com/bucketbrigade/brigade/change/files"
-	"github.com/bucketbrigade/brigade/change/minio"
-	"github.com/bucketbrigade/brigade/change/sqs"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/change/files"
+	"github.com/bucketbrigade/brigade/internal/change/minio"
+	"github.com/bucketbrigade/brigade/internal/change/sqs"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	places "github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -30,7 +29,7 @@ type subscription struct {
 	env     *Env
 	job     *fsm.Job
 	source  *Side
-	scope   event.Scope
+	scope   change.Scope
 	sink    change.Sink
 	checker change.Checker // nil if the sink takes no findings about the source
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/bucketbrigade/brigade/change"
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )

@@ -4,18 +4,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
 // EventScope returns the buckets and the prefix whose events concern a job. It needs no credentials.
 // The scope of a local directory contains no events.
-func EventScope(stores store.Registry, j *fsm.Job) (event.Scope, error) {
+func EventScope(stores store.Registry, j *fsm.Job) (change.Scope, error) {
 	spec, err := DecodeSpec(j)
 	if err != nil {
-		return event.Scope{}, err
+		return change.Scope{}, err
 	}
 	var sides Sides
 	sides.Source, err = StoredSide(j, store.RoleSource, &spec.Source)
@@ -23,21 +23,21 @@ func EventScope(stores store.Registry, j *fsm.Job) (event.Scope, error) {
 		sides.Destination, err = StoredSide(j, store.RoleDestination, spec.Destination)
 	}
 	if err != nil {
-		return event.Scope{}, err
+		return change.Scope{}, err
 	}
 	return passScope(stores, sides, j, &spec), nil
 }
 
 // eventScope leaves out the keys that the job's patterns exclude. Writes to them may continue during
 // a cutover, and must not keep it from draining.
-func eventScope(stores store.Registry, sides Sides, spec *fsm.Spec) event.Scope {
+func eventScope(stores store.Registry, sides Sides, spec *fsm.Spec) change.Scope {
 	scope := bucketScope(stores, sides, spec.Buckets)
 	scope.Ignores = ignoredKeys(spec, true)
 	return scope
 }
 
 // passScope is like eventScope, but reads the patterns as the current pass of j does.
-func passScope(stores store.Registry, sides Sides, j *fsm.Job, spec *fsm.Spec) event.Scope {
+func passScope(stores store.Registry, sides Sides, j *fsm.Job, spec *fsm.Spec) change.Scope {
 	scope := eventScope(stores, sides, spec)
 	if !j.ExcludesContents {
 		scope.Ignores = ignoredKeys(spec, false)
@@ -45,7 +45,7 @@ func passScope(stores store.Registry, sides Sides, j *fsm.Job, spec *fsm.Spec) e
 	return scope
 }
 
-// ignoredKeys returns the value of event.Scope.Ignores, which may be nil.
+// ignoredKeys returns the value of change.Scope.Ignores, which may be nil.
 func ignoredKeys(spec *fsm.Spec, excludesContents bool) func(key string) bool {
 	patterns, err := filterOf(spec)
 	if err != nil || spec.Delete.Excluded { // A job whose patterns are invalid reports that when it is opened.
@@ -57,13 +57,13 @@ func ignoredKeys(spec *fsm.Spec, excludesContents bool) func(key string) bool {
 	return func(key string) bool { return !strings.HasSuffix(key, "/") && patterns.SkipsKey(key) }
 }
 
-func bucketScope(stores store.Registry, sides Sides, buckets fsm.BucketsSpec) event.Scope {
+func bucketScope(stores store.Registry, sides Sides, buckets fsm.BucketsSpec) change.Scope {
 	at := sides.Source.At
 	if at.Bucket != "" {
-		return event.Scope{Bucket: at.Bucket, Prefix: wire.Folder(at.Path)}
+		return change.Scope{Bucket: at.Bucket, Prefix: wire.Folder(at.Path)}
 	}
 	if !buckets.All {
-		return event.Scope{Paths: at.Scheme == "file" && at.Options.Get("names") != "escape"}
+		return change.Scope{Paths: at.Scheme == "file" && at.Options.Get("names") != "escape"}
 	}
 	var output []string // the job's own destinations, which selection.Select also leaves out
 	if sides.sameServer(stores) {
@@ -72,7 +72,7 @@ func bucketScope(stores store.Registry, sides Sides, buckets fsm.BucketsSpec) ev
 			output = append(output, target)
 		}
 	}
-	return event.Scope{Selects: func(name string) bool {
+	return change.Scope{Selects: func(name string) bool {
 		return fsm.ValidBucketName(name) && buckets.Selects(name) && !slices.Contains(output, name)
 	}}
 }

@@ -3,14 +3,14 @@ package job
 import (
 	"testing"
 
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func TestEventScopeIgnoresExcludedKeys(t *testing.T) {
 	sides := Sides{Source: &Side{At: store.Location{Scheme: "s3", Bucket: "b", Path: "data/"}}}
-	message := event.Message{Records: []event.Record{{Bucket: "b", Keys: []string{"data/photo", "data/logs/today"}}}}
+	message := change.Message{Records: []change.Event{{Bucket: "b", Keys: []string{"data/photo", "data/logs/today"}}}}
 	for deletesExcluded, want := range map[bool]int{false: 1, true: 2} {
 		spec := fsm.Spec{Filter: fsm.FilterSpec{Exclude: []string{"logs/**"}}, Delete: fsm.DeleteSpec{Excluded: deletesExcluded}}
 		if changes, dropped := eventScope(Providers(), sides, &spec).Changes(message); len(changes) != want || changes[0].Key != "photo" || dropped != 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
-	"github.com/bucketbrigade/brigade/schedule"
+	"github.com/bucketbrigade/brigade/internal/schedule"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 

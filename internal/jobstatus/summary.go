@@ -8,7 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -22,7 +22,7 @@ type Summary struct {
 	CauseMessage *client.Message // Cause as a code; may be nil
 	// Obstructed is set for a migration that cannot finish until someone acts, whatever its passes do.
 	Obstructed bool
-	Outcomes   outcome.List    // the objects of the latest pass
+	Outcomes   tally.Outcomes  // the objects of the latest pass
 	Total      client.Lifetime // the work of all passes and changes
 	NextRun    *time.Time      // when the job resumes, retries or starts a pass; nil if it does not
 }
@@ -37,7 +37,7 @@ func Summarize(j *client.Job) Summary {
 		s.Cause, s.CauseMessage = causeOf(j, s.Status)
 	}
 	o := &j.Objects
-	s.Outcomes = outcome.Of(j.Type, &fsm.Counts{
+	s.Outcomes = tally.OutcomesOf(j.Type, &fsm.Counts{
 		Copied: o.Copied, Skipped: o.Skipped, Filtered: o.Filtered, Vanished: o.Vanished, Changed: o.Changed, Failed: o.Failed,
 	}, j.FailedBy)
 	s.Total = *cmp.Or(j.Lifetime, &client.Lifetime{StartedAt: j.StartedAt, Copied: o.Copied, Bytes: j.Bytes.Arrived()})

@@ -10,8 +10,8 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/internal/machine"
-	"github.com/bucketbrigade/brigade/placement"
 )
 
 // Config is the validated configuration of a node.

@@ -14,7 +14,6 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/node/departure"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 )
 
@@ -172,7 +171,7 @@ func (n *node) leave(a *leaveAttempt) {
 	}
 	if !n.cfg.Temporary {
 		n.stopNotes.awaited.Store(a.detached.Load())
-		n.report(n.life, departure.Notes(before, n.departures.After(n.life), n.dir.NodeID, n.log.names.Display))
+		n.report(n.life, departureNotes(before, n.departures.After(n.life), n.dir.NodeID, n.log.names.Display))
 	}
 	a.set(client.LeaveDone, nil)
 	if a.detached.Load() {

@@ -13,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
-	"github.com/bucketbrigade/brigade/internal/node/vitals"
 )
 
 // nodeLog holds a node's logger and its output.
@@ -23,7 +22,7 @@ type nodeLog struct {
 	file   io.Closer // nil if the log goes to stderr
 	names  *peers.Names
 
-	warnings *vitals.Warnings
+	warnings *recentWarnings
 	path     string   // of the file; "" if the log goes to stderr
 	console  *console // discards its lines unless Process.Console is set
 }
@@ -33,7 +32,7 @@ type nodeLog struct {
 func openLog(cfg *Config, stderr io.Writer, hasConsole bool) (*nodeLog, error) {
 	names := &peers.Names{}
 	path, terminal := cfg.LogFile, newConsole(io.Discard)
-	warnings := &vitals.Warnings{}
+	warnings := &recentWarnings{}
 	if hasConsole {
 		path, terminal = cmp.Or(path, filepath.Join(cfg.DataDir, consoleLogName)), newConsole(stderr)
 		warnings.Echo = terminal.warn

@@ -26,22 +26,19 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/machine"
-	"github.com/bucketbrigade/brigade/internal/node/departure"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
+	"github.com/bucketbrigade/brigade/internal/node/metrics"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
 	"github.com/bucketbrigade/brigade/internal/node/records"
 	"github.com/bucketbrigade/brigade/internal/node/remoteservice"
-	"github.com/bucketbrigade/brigade/internal/node/systemd"
-	"github.com/bucketbrigade/brigade/internal/node/vitals"
 	"github.com/bucketbrigade/brigade/internal/replica"
-	"github.com/bucketbrigade/brigade/metrics"
-	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -89,7 +86,7 @@ type node struct {
 	reloaded chan struct{}          // signaled when a reload has replaced live; capacity 1
 	log      *nodeLog
 	logger   *slog.Logger
-	systemd  *systemd.Notifier
+	systemd  *systemdNotifier
 	dir      *cluster.Dir
 	address  string // listen address of the API
 
@@ -110,7 +107,7 @@ type node struct {
 	notices   *notices.Sender
 	rates     *rates.History
 	writeRate rates.Recent
-	usage     vitals.Sampler
+	usage     usageSampler
 	diskLow   flag // the disk of the data directory is nearly full
 	metrics   *metrics.Metrics
 	server    *http.Server
@@ -123,7 +120,7 @@ type node struct {
 	stop    chan struct{}                // signaled when the API asks the node to stop; capacity 1
 	failed  chan error                   // receives the error that stops the node; capacity 1
 
-	departures *departure.Service // nil on a standalone node
+	departures *departureService // nil on a standalone node
 	stopNotes  stopNotes
 }
 
@@ -137,7 +134,7 @@ func Run(cfg *Config, p Process) error {
 		return err
 	}
 	n := &node{
-		process: p, cfg: cfg, log: log, logger: log.logger, systemd: systemd.New(p.Env.Getenv, log.logger),
+		process: p, cfg: cfg, log: log, logger: log.logger, systemd: newSystemdNotifier(p.Env.Getenv, log.logger),
 		machine: fsm.NewMachine(), cancel: func() {},
 		reloaded: make(chan struct{}, 1), stop: make(chan struct{}, 1), failed: make(chan error, 1),
 	}
@@ -283,7 +280,7 @@ func (n *node) joinCluster(ctx context.Context) error {
 	n.forgetKeepVote()
 	n.cluster = peers.NewCluster(n.replica, n.log.names, n.self)
 	n.members = n.cluster
-	n.departures = departure.NewService(n.replica, n.cluster)
+	n.departures = newDepartureService(n.replica, n.cluster)
 	n.keysAPI = n.keys.Connect(n.cluster, n.dir.NodeID)
 	n.issuer = nodekeys.NewIssuer(n.keys, n.cluster, n.machine, n.dir.NodeID)
 	n.rates.Connect(n.cluster)

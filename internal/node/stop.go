@@ -10,7 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
-	"github.com/bucketbrigade/brigade/internal/node/departure"
 )
 
 const (
@@ -111,10 +110,10 @@ func (n *node) depart(ctx context.Context) []string {
 	before := n.departures.Before(ctx)
 	n.drainMember(ctx, takenOut && before.HasWork())
 	after := n.departures.After(ctx)
-	if warning := departure.SignalWarning(before, after, n.dir.NodeID); warning != "" && !commanded {
+	if warning := signalWarning(before, after, n.dir.NodeID); warning != "" && !commanded {
 		n.logger.Warn(warning)
 	}
-	return departure.Notes(before, after, n.dir.NodeID, n.log.names.Display)
+	return departureNotes(before, after, n.dir.NodeID, n.log.names.Display)
 }
 
 // drainMember releases the tasks of a permanent member. At the same time it hands the node's vote and

@@ -22,8 +22,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/failure"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // Runner is the process that runs a job, as seen from the command that prints its report.
@@ -202,7 +202,7 @@ func (r *Report) table() string {
 // outcomeRow is one row of the outcome table. bytes is negative if sizes are not tracked for the
 // outcome.
 type outcomeRow struct {
-	kind    outcome.Kind
+	kind    tally.Outcome
 	name    string
 	objects int64
 	bytes   int64
@@ -218,7 +218,7 @@ func (o outcomeRow) bytesText() string {
 }
 
 // outcomes returns the outcomes of the pass.
-func (r *Report) outcomes() outcome.List {
+func (r *Report) outcomes() tally.Outcomes {
 	j := r.Job
 	j.Type, j.FailedBy = r.Type, r.Classes
 	return jobstatus.Summarize(&j).Outcomes
@@ -228,15 +228,15 @@ func (r *Report) rows() (rows []outcomeRow) {
 	for _, o := range r.outcomes() {
 		row := outcomeRow{kind: o.Kind, name: string(o.Kind), objects: o.Objects, bytes: -1}
 		switch o.Kind {
-		case outcome.Copied:
+		case tally.Copied:
 			row.bytes, row.always, row.color = r.Job.Bytes.Copied, r.Type == fsm.TypeCopy, text.FgGreen
-		case outcome.Skipped:
+		case tally.Skipped:
 			row.name, row.bytes, row.always = "skipped (already there)", r.Job.Bytes.Skipped, true
-		case outcome.Matching, outcome.Listed:
+		case tally.Matching, tally.Listed:
 			row.bytes, row.always = r.Job.Bytes.Skipped, true
-		case outcome.Vanished, outcome.Changed, outcome.Missing, outcome.Different:
+		case tally.Vanished, tally.Changed, tally.Missing, tally.Different:
 			row.color = text.FgYellow
-		case outcome.Failed:
+		case tally.Failed:
 			row.color = text.FgRed
 		}
 		rows = append(rows, row)

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // The limits of a small copy. Above them, the rate and the bottleneck are of interest.
@@ -88,7 +88,7 @@ func (r *Report) briefLine() string {
 	for _, row := range r.rows() {
 		what := r.color(row)
 		switch {
-		case row.kind != outcome.Copied:
+		case row.kind != tally.Copied:
 		case checked == 0:
 			what += " (" + row.bytesText() + ")"
 		case checked < row.objects:

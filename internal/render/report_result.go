@@ -12,7 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -260,7 +260,7 @@ func (r *Report) caveats() string {
 // verdict summarizes the findings of a verify job.
 func (r *Report) verdict() string {
 	c, all := r.Job.Objects, r.outcomes()
-	missing, differ, other := all.Objects(outcome.Missing), all.Objects(outcome.Different), all.Objects(outcome.Failed)
+	missing, differ, other := all.Objects(tally.Missing), all.Objects(tally.Different), all.Objects(tally.Failed)
 	if c.Found == 0 && c.Extra == 0 && r.Job.Tasks.Failed == 0 {
 		return "nothing matched: the source has no objects"
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
-	"github.com/bucketbrigade/brigade/internal/leaf/outcome"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 )
 
 // BytesText describes the bytes that a pass has processed, in the terms of the job's type.
@@ -76,7 +76,7 @@ func OutcomeCounts(j *client.Job) (counts []Count) {
 // OutcomeLines lists a job's outcomes on two lines. Scripts rely on their order, and on the zeros.
 func OutcomeLines(j *client.Job) (first, second string) {
 	all := jobstatus.Summarize(j).Outcomes
-	list := func(kinds ...outcome.Kind) string {
+	list := func(kinds ...tally.Outcome) string {
 		var counts []Count
 		for _, kind := range kinds {
 			counts = append(counts, Count{all.Objects(kind), string(kind)})
@@ -86,12 +86,12 @@ func OutcomeLines(j *client.Job) (first, second string) {
 	switch j.Type {
 	case fsm.TypeVerify:
 		second = fmt.Sprintf("%s, %s not verified; %s only at the destination",
-			list(outcome.Vanished), humanize.Comma(all.Objects(outcome.Failed)), humanize.Comma(j.Objects.Extra))
-		return list(outcome.Matching, outcome.Missing, outcome.Different, outcome.Filtered), second
+			list(tally.Vanished), humanize.Comma(all.Objects(tally.Failed)), humanize.Comma(j.Objects.Extra))
+		return list(tally.Matching, tally.Missing, tally.Different, tally.Filtered), second
 	case fsm.TypeList:
-		return list(outcome.Listed, outcome.Filtered), list(outcome.Failed)
+		return list(tally.Listed, tally.Filtered), list(tally.Failed)
 	}
-	return list(outcome.Copied, outcome.Skipped, outcome.Filtered, outcome.Vanished), list(outcome.Changed, outcome.Failed)
+	return list(tally.Copied, tally.Skipped, tally.Filtered, tally.Vanished), list(tally.Changed, tally.Failed)
 }
 
 // BriefOutcomes is like OutcomeLines, but has only the most important counts.

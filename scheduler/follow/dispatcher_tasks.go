@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/schedule"
+	"github.com/bucketbrigade/brigade/internal/schedule"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 

@@ -3,8 +3,8 @@ package follow
 import (
 	"testing"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // keySetBits is the size of a keySet, which then takes 512 KiB. With a million keys, one lookup in five

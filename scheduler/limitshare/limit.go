@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/schedule"
+	"github.com/bucketbrigade/brigade/internal/schedule"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 

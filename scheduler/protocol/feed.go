@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // FeedID identifies one assignment of a job's subscription.

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/limit"

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
-	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 

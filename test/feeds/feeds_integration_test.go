@@ -16,14 +16,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/bucketbrigade/brigade/change"
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/test/feeds/feedtest"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-var record = flag.Bool("record", false, "save the servers' messages in change/event/testdata")
+var record = flag.Bool("record", false, "save the servers' messages in internal/change/testdata")
 
 // recordedKey is the key in the recorded messages, below photos/in/.
 const recordedKey = "a b+c%41é"
@@ -34,7 +33,7 @@ func save(t *testing.T, name string, body []byte) {
 	if !*record {
 		return
 	}
-	if err := os.WriteFile("../../change/event/testdata/"+name+".json", body, 0o644); err != nil {
+	if err := os.WriteFile("../../internal/change/testdata/"+name+".json", body, 0o644); err != nil {
 		t.Error(err)
 	}
 }
@@ -109,8 +108,8 @@ func startWebhook(t *testing.T, sender, authorization string) (host string, sink
 	sink = new(feedtest.Sink).Start(t, func(context.Context, change.Sink) error { return nil })
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		message, err := event.Parse(sender, body)
-		changes, dropped := event.Scope{Bucket: "photos", Prefix: "in/"}.Changes(message)
+		message, err := change.ParseMessage(sender, body)
+		changes, dropped := change.Scope{Bucket: "photos", Prefix: "in/"}.Changes(message)
 		if err != nil || dropped > 0 {
 			t.Errorf("Parse(%s) = %v with %d dropped, want a usable message", body, err, dropped)
 		}
@@ -127,7 +126,7 @@ func startWebhook(t *testing.T, sender, authorization string) (host string, sink
 }
 
 func TestVersitygwGetsAdviceAndSendsWebhooks(t *testing.T) {
-	host, sink := startWebhook(t, event.Versitygw, "Basic YnJpZ2FkZTpUT0tFTg==")
+	host, sink := startWebhook(t, change.Versitygw, "Basic YnJpZ2FkZTpUT0tFTg==")
 	t.Setenv("VGW_EVENT_WEBHOOK_URL", "http://brigade:TOKEN@"+host)
 	server := servers.StartVersityGW(t)
 	b := newBucket(t, server, "photos")

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/test/feeds/feedtest"
 	"github.com/bucketbrigade/brigade/test/servers"

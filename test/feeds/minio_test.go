@@ -11,8 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/test/feeds/feedtest"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -35,7 +35,7 @@ func TestMinIOStreamReportsEveryKindOfChange(t *testing.T) {
 	sink.TakeOnly(recordedKey)
 	for lines := bufio.NewScanner(stream); lines.Scan(); {
 		if bytes.Contains(lines.Bytes(), []byte("photos")) {
-			save(t, event.MinIOStream, lines.Bytes())
+			save(t, change.MinIOStream, lines.Bytes())
 			break
 		}
 	}
@@ -91,7 +91,7 @@ func TestMinIORefusalsAreExplained(t *testing.T) {
 }
 
 func TestMinIOSendsWebhooks(t *testing.T) {
-	host, sink := startWebhook(t, event.MinIO, "Bearer TOKEN")
+	host, sink := startWebhook(t, change.MinIO, "Bearer TOKEN")
 	t.Setenv("MINIO_NOTIFY_WEBHOOK_ENABLE_BRIGADE", "on")
 	t.Setenv("MINIO_NOTIFY_WEBHOOK_ENDPOINT_BRIGADE", "http://"+host)
 	t.Setenv("MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_BRIGADE", "TOKEN")

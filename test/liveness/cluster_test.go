@@ -18,7 +18,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
-	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -44,7 +43,7 @@ type node struct {
 	working bool   // the node is alive and not draining
 	stopped bool   // the node is dead after a clean stop
 	diskLow bool
-	alerter *noleader.Alerter // of its current process
+	alerter *notices.NoLeaderAlerter // of its current process
 	worker  *worker.Worker
 	kill    context.CancelFunc
 }

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	appjob "github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
 )

@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	appjob "github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/test/fakes/memory"

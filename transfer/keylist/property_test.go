@@ -16,7 +16,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/bucketbrigade/brigade/tally"
+	"github.com/bucketbrigade/brigade/internal/leaf/tally"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/clip"
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // Class is the category of a failure, which determines how the caller handles it.

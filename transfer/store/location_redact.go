@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // Hidden replaces a part of a URL that would grant access to anyone who saw it.

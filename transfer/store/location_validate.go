@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/text/width"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
 // Effect describes how a URL option affects which hosts receive the credentials.

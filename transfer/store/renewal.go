@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 )
 
 // renewalError is the cause of an error from RenewalPending. It holds only text, so that a token

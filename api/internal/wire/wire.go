@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 )
 
 // The media types of requests and responses.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // secretName matches the end of the name of a flag, option, job key or header whose value is a secret.

@@ -10,7 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
-	"github.com/bucketbrigade/brigade/internal/job/erasure"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -25,7 +24,7 @@ func (a *app) reportErased(ctx context.Context, j *queriedJob) error {
 		return exitcode.UsageError(fmt.Errorf("%s is a %s job; name the migration itself", j.id, totals.Job.Type))
 	}
 	out := bufio.NewWriterSize(a.Out, 64<<10)
-	script, err := erasure.Begin(out, totals.Job.Buckets != nil)
+	script, err := beginErasureScript(out, totals.Job.Buckets != nil)
 	if err != nil {
 		return err
 	}

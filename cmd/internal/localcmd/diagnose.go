@@ -11,7 +11,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
-	"github.com/bucketbrigade/brigade/internal/job/trail"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -46,12 +45,12 @@ func (a *app) printer(f *importFlags) *render.Printer {
 
 // trail returns the printer for -v, or nil if the flag was not given. The lines go to standard error
 // if standard output is reserved for JSON or for the keys of a listing.
-func (f *importFlags) trail(jobType string) *trail.Printer {
+func (f *importFlags) trail(jobType string) *trailPrinter {
 	d := &f.diagnosis
 	if d.verbose <= 0 {
 		return nil
 	}
-	p := &trail.Printer{Out: d.stdout, Level: d.verbose, JSON: f.json, JobType: jobType}
+	p := &trailPrinter{Out: d.stdout, Level: d.verbose, JSON: f.json, JobType: jobType}
 	if f.json || jobType == fsm.TypeList && !f.dryRun {
 		p.Out = d.stderr
 	}

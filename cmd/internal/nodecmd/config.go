@@ -19,12 +19,12 @@ import (
 	"github.com/bucketbrigade/brigade/internal/deploy"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/node"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
-	"github.com/bucketbrigade/brigade/placement"
 )
 
 // nodeName validates the node name given by the user. If none was given, it returns the machine's

@@ -17,7 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/machine"
-	"github.com/bucketbrigade/brigade/metrics"
+	"github.com/bucketbrigade/brigade/internal/node/metrics"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/output"

@@ -1,5 +1,6 @@
-// Package oldtoolscmd implements `brigade oldtools`, the hidden command that the scripts in
-// deploy/oldtools call. The work is done in package oldtools.
+// Package oldtoolscmd implements the commands for users of ossimport and osstransfer: `brigade convert`,
+// and `brigade oldtools`, the hidden command that the scripts in deploy/oldtools call. Package oldtools
+// does the work of the second.
 package oldtoolscmd
 
 import (

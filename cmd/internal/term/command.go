@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
-	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
 // FilterPrefix returns the completions that start with word. It modifies words in place.

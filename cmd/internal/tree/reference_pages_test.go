@@ -19,7 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/node"
-	"github.com/bucketbrigade/brigade/metrics"
+	"github.com/bucketbrigade/brigade/internal/node/metrics"
 )
 
 // documentedCommands returns every command that help shows, each followed by its subcommands.

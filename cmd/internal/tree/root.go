@@ -13,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
-	"github.com/bucketbrigade/brigade/cmd/internal/convert"
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
 	"github.com/bucketbrigade/brigade/cmd/internal/deploycmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
@@ -23,7 +22,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/localrecords"
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/leaf/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
@@ -71,7 +69,7 @@ Exit codes:
 		localcmd.NewSync(a), localcmd.NewCheck(a), localcmd.NewMigrate(a),
 		localcmd.NewList(a), localcmd.NewSize(a), localcmd.NewCat(a), localcmd.NewRcat(a),
 		localcmd.NewRemove(a), localcmd.NewMakeDir(a), localcmd.NewForeignList(a), remotecmd.New(a))
-	addGroup(root, "jobs", "Jobs and reports:", localcmd.New(a), localcmd.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a),
+	addGroup(root, "jobs", "Jobs and reports:", localcmd.New(a), localcmd.NewPlan(a), oldtoolscmd.NewConvert(a), ctl.NewVerifyReport(a),
 		localcmd.NewState(a))
 	addGroup(root, "cluster", "Clusters:",
 		newNode(a), newControl(a), deploycmd.New(a, nodecmd.CheckConfig), nodecmd.NewRaft(a), nodecmd.NewKeygen(a))
@@ -161,7 +159,7 @@ func newControl(a *cli.Env) *cobra.Command {
 			planner.Shared = clusterBandwidth
 			return planner.Plan(ctx, env, j)
 		},
-		ReadImport: localrun.ReadState, QueryImport: localrecords.Open, ImportIDs: localrun.SavedIDs,
+		ReadImport: localrun.ReadState, QueryImport: openLocalRecords, ImportIDs: localrun.SavedIDs,
 		Destinations: func(env *job.Env, stateDir string) (ctl.Destinations, error) {
 			return localrun.OpenDestinations(env, stateDir)
 		},

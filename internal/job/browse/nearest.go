@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
 // Limits on the search for a similar name, which only serves a hint.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

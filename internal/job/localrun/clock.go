@@ -3,7 +3,7 @@ package localrun
 import (
 	"time"
 
-	"github.com/bucketbrigade/brigade/schedule"
+	"github.com/bucketbrigade/brigade/internal/schedule"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/remote"
-	"github.com/bucketbrigade/brigade/schedule"
+	"github.com/bucketbrigade/brigade/internal/schedule"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/limit"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/internal/job"
 )
 

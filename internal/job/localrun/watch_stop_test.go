@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // storingSink counts the changes that were added, and those that were then flushed.

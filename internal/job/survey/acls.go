@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

@@ -23,8 +23,8 @@ import (
 // coveredPackages lists the packages whose errors and warnings reach pages, emails and reports without a
 // code. "/..." includes the packages below.
 var coveredPackages = []string{
-	"conf", "schedule", "placement", "fsm", "api", "api/settings", "internal/job/...", "internal/node/...",
-	"internal/remote", "internal/remote/probe", "change/...", "scheduler/...", "transfer/...",
+	"conf", "internal/schedule", "internal/leaf/placement", "fsm", "api", "api/settings", "internal/job/...", "internal/node/...",
+	"internal/remote", "internal/remote/probe", "internal/change/...", "scheduler/...", "transfer/...",
 }
 
 // notForPages matches the functions whose string arguments no page shows: logs, programming errors, text

@@ -19,7 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/browse"
-	"github.com/bucketbrigade/brigade/internal/leaf/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -86,7 +86,7 @@ func (svc *Service) browsedSide(ctx context.Context, b client.Browse) (*job.Side
 		"url": location, job.FieldAccessKey: b.AccessKey, job.FieldSecretKey: b.SecretKey, job.FieldSessionToken: b.SessionToken,
 	} {
 		if value != "" {
-			fields["source."+name] = fieldtext.Encode(value)
+			fields["source."+name] = display.EncodeField(value)
 		}
 	}
 	text, err := json.Marshal(fields.Document())

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/moved"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
@@ -265,6 +265,6 @@ func (svc *Service) LogLostKeys(keyFile string) {
 }
 
 // EventScope returns the events that concern a watching job.
-func (svc *Service) EventScope(j *fsm.Job) (event.Scope, error) {
+func (svc *Service) EventScope(j *fsm.Job) (change.Scope, error) {
 	return job.EventScope(svc.Env.Stores, j)
 }

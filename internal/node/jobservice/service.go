@@ -15,12 +15,12 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
 	"github.com/bucketbrigade/brigade/internal/node/remoteservice"
 	"github.com/bucketbrigade/brigade/internal/node/samefiles"
 	"github.com/bucketbrigade/brigade/internal/replica"
-	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )

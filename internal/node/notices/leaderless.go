@@ -13,16 +13,15 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
-	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/replica"
 	"github.com/bucketbrigade/brigade/notify"
 )
 
-// noLeaderPath is the peer call that returns a node's noleader.Status.
+// noLeaderPath is the peer call that returns a node's NoLeaderStatus.
 const noLeaderPath = "/noleader"
 
-// alarmFile is the name of noleader.Config.File in the data directory.
+// alarmFile is the name of NoLeaderConfig.File in the data directory.
 const alarmFile = "no-leader.json"
 
 const noLeaderSendTimeout = time.Minute
@@ -31,26 +30,26 @@ const noLeaderSendTimeout = time.Minute
 // A temporary worker sends it only in place of the permanent nodes; see standsIn.
 func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Members, sender *Sender, temporary bool) {
 	c, clustered := members.(*peers.Cluster)
-	cfg := noleader.Config{
+	cfg := NoLeaderConfig{
 		Self: r.ID, Logger: r.Logger, Now: time.Now, RemindEvery: remindEvery, File: filepath.Join(sender.dir, alarmFile),
 		Send: func(ctx context.Context, receiver string, since time.Time, reminder bool) error {
 			return sender.sendDirectly(ctx, receiver, sender.noLeaderAlert(since, reminder, members))
 		},
 		Resolve: newResolver(r, c, sender).resolve,
-		Peers:   func(context.Context) map[string]noleader.Status { return nil },
+		Peers:   func(context.Context) map[string]NoLeaderStatus { return nil },
 		Settings: func() (time.Duration, []string) {
 			p := sender.currentConfig()
 			return p.noLeader, p.receivers()
 		},
 	}
 	if clustered {
-		cfg.Peers = func(ctx context.Context) map[string]noleader.Status { return noLeaderStatuses(ctx, c, r.ID) }
+		cfg.Peers = func(ctx context.Context) map[string]NoLeaderStatus { return noLeaderStatuses(ctx, c, r.ID) }
 		cfg.ConfirmLeader = func(ctx context.Context) bool { return leads(r) || confirmLeader(ctx, c, r) }
 	}
 	if temporary {
 		cfg.MaySend = func() bool { return standsIn(r.ID, members.Nodes()) }
 	}
-	alerter := noleader.New(cfg)
+	alerter := NewNoLeaderAlerter(cfg)
 	defer alerter.Wait()
 	if clustered {
 		c.Handle(noLeaderPath, func(w http.ResponseWriter, _ *http.Request) {
@@ -154,7 +153,7 @@ func confirmLeader(ctx context.Context, c *peers.Cluster, r *replica.Replica) bo
 	if leader == "" || leader == r.ID {
 		return false
 	}
-	var status noleader.Status
+	var status NoLeaderStatus
 	if c.Call(ctx, leader, noLeaderPath, struct{}{}, &status) == nil {
 		return !status.Leaderless
 	}
@@ -163,14 +162,14 @@ func confirmLeader(ctx context.Context, c *peers.Cluster, r *replica.Replica) bo
 
 // noLeaderStatuses queries the other alerting nodes for their status. It omits nodes that do not
 // respond.
-func noLeaderStatuses(ctx context.Context, c *peers.Cluster, self string) map[string]noleader.Status {
+func noLeaderStatuses(ctx context.Context, c *peers.Cluster, self string) map[string]NoLeaderStatus {
 	alerting := alertingNodes(c.Nodes())
 	if !slices.Contains(alerting, self) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.CallTimeout)
 	defer cancel()
-	statuses := map[string]noleader.Status{}
+	statuses := map[string]NoLeaderStatus{}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for _, id := range alerting {
@@ -178,7 +177,7 @@ func noLeaderStatuses(ctx context.Context, c *peers.Cluster, self string) map[st
 			continue
 		}
 		calls.Go(func() {
-			var status noleader.Status
+			var status NoLeaderStatus
 			if c.Call(ctx, id, noLeaderPath, struct{}{}, &status) == nil {
 				mu.Lock()
 				defer mu.Unlock()

@@ -22,7 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
-	"github.com/bucketbrigade/brigade/throughput"
+	"github.com/bucketbrigade/brigade/internal/throughput"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/throughput"
 	"github.com/bucketbrigade/brigade/test/output"
-	"github.com/bucketbrigade/brigade/throughput"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
+	"github.com/bucketbrigade/brigade/internal/throughput"
 	"github.com/bucketbrigade/brigade/notify"
-	"github.com/bucketbrigade/brigade/throughput"
 )
 
 // countsRequest asks a node for its throughput counts for a job or, if Job is "", for all

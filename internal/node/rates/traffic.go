@@ -3,7 +3,7 @@ package rates
 import (
 	"sync"
 
-	"github.com/bucketbrigade/brigade/throughput"
+	"github.com/bucketbrigade/brigade/internal/throughput"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 	"github.com/bucketbrigade/brigade/internal/remote"
-	"github.com/bucketbrigade/brigade/suggest"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/internal/change"
 )
 
 // Reports holds everything that a feed has reported.

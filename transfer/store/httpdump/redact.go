@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/clip"
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // keyName extracts the access key ID from each vendor's Authorization header, and signaturePart

@@ -19,8 +19,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
-	"github.com/bucketbrigade/brigade/internal/job/trail"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -147,7 +147,7 @@ func TestVerboseLeavesJSONIntact(t *testing.T) {
 		}
 		var got []string
 		for text := range strings.Lines(errs) {
-			var line trail.Line
+			var line localcmd.TrailLine
 			must(t, json.Unmarshal([]byte(text), &line))
 			got = append(got, line.Action+" "+line.Key)
 		}
