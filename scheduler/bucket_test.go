@@ -20,7 +20,6 @@ var errBucketDenied = &store.Error{Op: "create bucket", Class: store.Auth, Err: 
 
 // submitBucketJob submits the job a, whose bucket needs work before and after its pass.
 func (r *rig) submitBucketJob(limits fsm.JobLimits) {
-	r.log.apply(r.t, fsm.RaiseLevel{Level: 2})
 	spec := []byte(`{"version":1,"buckets":{"create":true,"settings":["policy"]}}`)
 	r.must(fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: spec, Limits: limits})
 }

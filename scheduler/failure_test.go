@@ -22,20 +22,17 @@ func TestLossWaitsForAbsentNodes(t *testing.T) {
 	nextPass := func(j *fsm.Job) bool { return j.Pass == 2 }
 	paused := func(j *fsm.Job) bool { return j.State == fsm.Paused && j.Class == string(record.ListLost) }
 	for name, c := range map[string]struct {
-		level int
 		class store.Class
 		away  bool
 		done  func(*fsm.Job) bool
 	}{
-		"segment":             {2, record.SegmentLost, false, nextPass},
-		"segment, nodes away": {2, record.SegmentLost, true, nextPass},
-		"segment at level 1":  {1, record.SegmentLost, true, nextPass},
-		"list":                {2, record.ListLost, false, paused},
-		"list, nodes away":    {2, record.ListLost, true, paused},
+		"segment":             {record.SegmentLost, false, nextPass},
+		"segment, nodes away": {record.SegmentLost, true, nextPass},
+		"list":                {record.ListLost, false, paused},
+		"list, nodes away":    {record.ListLost, true, paused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {
-				r.must(fsm.RaiseLevel{Level: c.level})
 				p := r.puppet("n", 1)
 				r.submit("a", 0)
 				began := time.Now()

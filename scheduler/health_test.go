@@ -15,11 +15,10 @@ import (
 
 const testStalled = 4 * time.Minute
 
-// healthBubble runs a test at the given level, with a stall time that is longer than that of tasks.
-func healthBubble(t *testing.T, level int, test func(t *testing.T, r *rig)) {
+// healthBubble runs a test with a stall time that is longer than that of tasks.
+func healthBubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	t.Helper()
 	bubble(t, func(t *testing.T, r *rig) {
-		r.must(fsm.RaiseLevel{Level: level})
 		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingStalled: testStalled.String(), fsm.SettingTaskStall: "90s"}})
 		test(t, r)
 	})
@@ -118,24 +117,22 @@ func TestStuckJobNamesItsCause(t *testing.T) {
 			req.Bottlenecks = map[string]request.Bottleneck{"a": {Cause: request.ByLimit}}
 		}, fsm.ConditionOK, fsm.CauseRateLimit},
 	} {
-		for _, level := range []int{fsm.HealthLevel - 1, fsm.HealthLevel} {
-			t.Run(name, func(t *testing.T) {
-				healthBubble(t, level, func(t *testing.T, r *rig) {
-					p := copyingOne(r)
-					p.pollFor(testStalled-30*time.Second, true, c.report)
-					r.wantHealth("a", fsm.ConditionOK, c.code)
-					p.pollFor(90*time.Second, true, c.report)
-					if h := r.wantHealth("a", c.condition, c.code); h.Sick() && (len(h.Cause.Nodes) != 1 || h.Cause.Nodes[0].ID != "n") {
-						t.Errorf("the cause names the nodes %v, want n", h.Cause.Nodes)
-					}
-				})
+		t.Run(name, func(t *testing.T) {
+			healthBubble(t, func(t *testing.T, r *rig) {
+				p := copyingOne(r)
+				p.pollFor(testStalled-30*time.Second, true, c.report)
+				r.wantHealth("a", fsm.ConditionOK, c.code)
+				p.pollFor(90*time.Second, true, c.report)
+				if h := r.wantHealth("a", c.condition, c.code); h.Sick() && (len(h.Cause.Nodes) != 1 || h.Cause.Nodes[0].ID != "n") {
+					t.Errorf("the cause names the nodes %v, want n", h.Cause.Nodes)
+				}
 			})
-		}
+		})
 	}
 }
 
 func TestStallSurvivesLeadersAndEndsWithProgress(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		p := copyingOne(r)
 		for range 3 {
 			p.pollFor(testStalled/2, true, resend)
@@ -152,7 +149,7 @@ func TestStallSurvivesLeadersAndEndsWithProgress(t *testing.T) {
 }
 
 func TestFirstBytesOfEachTaskAreNoProgress(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
 		r.submit("a", 0)
 		scan := p.work()[0].Task
@@ -178,7 +175,7 @@ func TestFirstBytesOfEachTaskAreNoProgress(t *testing.T) {
 
 func TestHealthyWaitsWriteNothing(t *testing.T) {
 	for code, maxJobs := range map[fsm.CauseCode]string{fsm.CauseMaxJobs: "1", fsm.CauseBusy: ""} {
-		healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		healthBubble(t, func(t *testing.T, r *rig) {
 			r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingMaxJobs: maxJobs}})
 			p := copyingOne(r)
 			r.submit("b", -1)
@@ -201,7 +198,7 @@ func TestHealthyWaitsWriteNothing(t *testing.T) {
 }
 
 func TestJobThatCannotStartNamesItsCause(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		r.submit("a", 0)
 		r.must(fsm.SubmitJob{
 			ID: "placed", Nonce: nonceOf("placed"), Kind: fsm.TypeCopy, Spec: []byte(`{}`),
@@ -224,7 +221,7 @@ func TestJobThatCannotStartNamesItsCause(t *testing.T) {
 }
 
 func TestOutageOfAParentNamesItsBuckets(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		twoBuckets(r)
 		r.puppet("n", 4).pollFor(testStalled+time.Minute, true, func(req *protocol.SyncRequest) {
 			if len(req.Running) == 2 {
@@ -273,7 +270,7 @@ func TestWhenAJobBecomesOverdue(t *testing.T) {
 }
 
 func TestHangNamesItsObject(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		copyingOne(r).pollFor(10*time.Second, true, func(req *protocol.SyncRequest) {
 			req.Stalled, req.Troubles = []string{"a"}, map[string]transfer.Trouble{"a": {Side: "source", Key: "2024/a.jpg"}}
 		})
@@ -295,7 +292,7 @@ func TestStuckJobNamesTheErrorThatIsRetried(t *testing.T) {
 		"a listing":   {true, nil, "", fsm.CauseNoResponse},
 		"a preflight": {false, nil, "", fsm.CausePreflight},
 	} {
-		healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		healthBubble(t, func(t *testing.T, r *rig) {
 			var p *puppet
 			if c.opened {
 				p = copyingOne(r)
@@ -314,7 +311,7 @@ func TestStuckJobNamesTheErrorThatIsRetried(t *testing.T) {
 }
 
 func TestBackoffNamesTheErrorOfItsTask(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		p := copyingOne(r)
 		for _, reason := range []string{"an earlier error", "HTTP 502 [request 7]"} {
 			p.pollFor(time.Minute, true, nil)
@@ -331,7 +328,7 @@ func TestBackoffNamesTheErrorOfItsTask(t *testing.T) {
 }
 
 func TestBlockedJobDoesNotCountTowardMaxJobs(t *testing.T) {
-	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingMaxJobs: "1"}})
 		p := copyingOne(r)
 		r.submit("b", 0)
@@ -365,7 +362,7 @@ func (r *rig) listAllBut(stuck string) func(*protocol.SyncRequest) {
 }
 
 func TestStuckBucketIsReportedWhileOthersRun(t *testing.T) {
-	healthBubble(t, fsm.ClusterHealthLevel, func(t *testing.T, r *rig) {
+	healthBubble(t, func(t *testing.T, r *rig) {
 		twoBuckets(r)
 		p, report := r.puppet("n", 4), r.listAllBut(fsm.ChildID("p", "two"))
 		p.pollFor(testStalled-time.Minute, true, report)
@@ -386,7 +383,7 @@ func TestStuckBucketIsReportedWhileOthersRun(t *testing.T) {
 }
 
 func TestFailedBucketIsReportedButAQueuedOneIsNot(t *testing.T) {
-	healthBubble(t, fsm.ClusterHealthLevel, func(_ *testing.T, r *rig) {
+	healthBubble(t, func(_ *testing.T, r *rig) {
 		twoBuckets(r)
 		p := r.puppet("n", 1)
 		p.pollFor(2*testStalled, true, r.listAllBut(""))
@@ -400,7 +397,7 @@ func TestFailedBucketIsReportedButAQueuedOneIsNot(t *testing.T) {
 
 // The buckets share the job's limit, so a bucket whose requests fail also has it as its bottleneck.
 func TestRateLimitDoesNotExcuseAFailingBucket(t *testing.T) {
-	healthBubble(t, fsm.ClusterHealthLevel, func(_ *testing.T, r *rig) {
+	healthBubble(t, func(_ *testing.T, r *rig) {
 		twoBuckets(r)
 		p, stuck := r.puppet("n", 4), fsm.ChildID("p", "two")
 		var troubles map[string]transfer.Trouble

@@ -40,7 +40,6 @@ type limitRig struct {
 }
 
 func newLimitRig(r *rig, nodes int) *limitRig {
-	r.must(fsm.RaiseLevel{Level: 1})
 	l := &limitRig{capRig: newCapRig(r, 1_000_000, fsm.JobLimits{}), clock: &tickingClock{}, rates: map[protocol.LimitID]int64{}}
 	l.mu.Lock()
 	l.limit = 0 // the limits change, so checkConverged is the oracle

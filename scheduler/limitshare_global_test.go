@@ -26,7 +26,6 @@ const pacedSides = `{"version":1,"source":{"url":"s3://from/"},"destination":{"u
 
 // newPacedRig has each key take four requests.
 func newPacedRig(r *rig, keys int, limits fsm.JobLimits) *pacedRig {
-	r.must(fsm.RaiseLevel{Level: 1})
 	p := &pacedRig{capRig: newCapRig(r, keys, limits)}
 	p.limit = 0 // the oracle is the server
 	r.must(fsm.SetJobLimits{Job: "a", Nonce: nonceOf("a"), Spec: []byte(pacedSides), Limits: limits})
@@ -81,7 +80,6 @@ func TestEndpointSpelledOtherwise(t *testing.T) {
 // TestBandwidthOfTheCluster: jobs share a limit that is nobody's own.
 func TestBandwidthOfTheCluster(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
-		r.must(fsm.RaiseLevel{Level: 1})
 		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingBandwidth: "12M"}})
 		c := newCapRig(r, 6000, fsm.JobLimits{})
 		defer c.end()

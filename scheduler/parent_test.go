@@ -24,7 +24,6 @@ func (r *rig) submitParent(buckets int, limits fsm.JobLimits) (children []string
 		r.buckets = append(r.buckets, fsm.BucketPair{Source: name, Destination: name})
 		children = append(children, fsm.ChildID("a", name))
 	}
-	r.log.apply(r.t, fsm.RaiseLevel{Level: 2})
 	spec := []byte(`{"version":1,"buckets":{"all":true}}`)
 	r.must(fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: spec, Limits: limits})
 	return children
@@ -147,7 +146,7 @@ func TestParentRetriesBucketsAndFollowsItsSchedule(t *testing.T) {
 }
 
 func TestOnlyTheSubmitterListsASourceDirectory(t *testing.T) {
-	withFleet(t, 4, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		e := &engine{keys: 1}
 		f.buckets = []fsm.BucketPair{{Source: "stale", Destination: "stale"}}
 		defer f.node("another", 8, e.on("another")).end(t)

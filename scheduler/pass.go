@@ -213,7 +213,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		if ctl.inGracePeriod(job, failed) {
 			return nil
 		}
-		return ctl.failureCommand(state.Level(), job, key, failed, stamp)
+		return ctl.failureCommand(job, key, failed, stamp)
 	}
 	if job.State == fsm.Running && job.Unfinished == 0 {
 		if job.IsFollower() || ctl.cfg.Hold != nil && ctl.cfg.Hold(job) {
@@ -259,26 +259,24 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 			Ends:       passed.ResolvedEnds().At(state.Level()), Survey: passed.Survey.At(state.Level()),
 		}
 	}
-	return ctl.failureCommand(state.Level(), job, key, failed, stamp)
+	return ctl.failureCommand(job, key, failed, stamp)
 }
 
 // failureCommand returns the command, if any, for a job that no node can work on. failed is nil if
 // that is not known yet.
-func (ctl *passController) failureCommand(
-	level int, job *fsm.Job, key protocol.JobKey, failed *protocol.Preflight, stamp int64,
-) fsm.Command {
+func (ctl *passController) failureCommand(job *fsm.Job, key protocol.JobKey, failed *protocol.Preflight, stamp int64) fsm.Command {
 	switch {
 	case failed == nil:
 		return nil
 	case job.State == fsm.Running || job.State == fsm.Pending:
 		return fsm.PauseJob{
 			Job: job.ID, Nonce: job.Nonce, At: stamp,
-			Class: failed.Class, Reason: failed.Reason, Diagnosis: failed.Diagnosis.At(level),
+			Class: failed.Class, Reason: failed.Reason, Diagnosis: failed.Diagnosis,
 		}
 	}
 	ctl.activeJobs.failRequest(job.ID, key, &PreflightError{Class: failed.Class, Reason: failed.Reason, Diagnosis: failed.Diagnosis})
 	if ctl.policy.passDue(job) {
-		return ctl.policy.postponeCommand(level, job, failed, stamp)
+		return ctl.policy.postponeCommand(job, failed, stamp)
 	}
 	return nil
 }

@@ -136,14 +136,14 @@ func (pp *passPolicy) planCommand(job *fsm.Job) fsm.Command {
 
 // postponeCommand returns the command that skips a scheduled pass which cannot start without an
 // operator's help. The following pass keeps its regular time.
-func (pp *passPolicy) postponeCommand(level int, job *fsm.Job, failed *protocol.Preflight, now int64) fsm.Command {
+func (pp *passPolicy) postponeCommand(job *fsm.Job, failed *protocol.Preflight, now int64) fsm.Command {
 	next := nextPassAt(job, now)
 	if next != 0 {
 		next = max(next, now+int64(fsm.MinEvery))
 	}
 	return fsm.PlanPass{
 		Job: job.ID, Nonce: job.Nonce, Pass: job.Pass, Next: next, At: now,
-		Class: failed.Class, Reason: failed.Reason, Diagnosis: failed.Diagnosis.At(level),
+		Class: failed.Class, Reason: failed.Reason, Diagnosis: failed.Diagnosis,
 	}
 }
 

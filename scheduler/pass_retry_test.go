@@ -107,7 +107,6 @@ func TestRetriesOfAJob(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {
 				p := r.puppet("n", 1)
 				r.submit("a", 0)
-				r.must(fsm.RaiseLevel{Level: 1})
 				r.must(fsm.SetJobLimits{Job: "a", Nonce: nonceOf("a"), Spec: r.job("a").Spec, Limits: fsm.JobLimits{Retries: &test.job}})
 				for range test.job {
 					r.fails(p, "transient")
@@ -130,7 +129,6 @@ func TestStopAtALostRange(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {
 				p := r.puppet("n", 1)
 				r.submit("a", 0)
-				r.must(fsm.RaiseLevel{Level: 1})
 				r.must(fsm.SetJobLimits{Job: "a", Nonce: nonceOf("a"), Spec: r.job("a").Spec, Limits: fsm.JobLimits{StopOnError: true}})
 				for s := r.job("a").State; s == fsm.Pending || s == fsm.Running; s = r.job("a").State {
 					for _, a := range p.poll().Assignments {
@@ -183,6 +181,9 @@ func TestRetryWaitsForRoom(t *testing.T) {
 		r.submit("b", 0)
 		b := p.work()[0].Task
 		for begin := time.Now(); time.Since(begin) < 3*time.Minute; {
+			for i := range p.running { // A job without progress would give up its place.
+				p.running[i].Worked += 100 << 20
+			}
 			p.poll()
 			if state := r.job("a").State; state != fsm.Failed {
 				t.Fatalf("a is %s while b runs", state)
@@ -232,26 +233,6 @@ func TestArchivedFailuresAreNotAwaited(t *testing.T) {
 		r.fails(p, fsm.ArchivedClass)
 		r.stays(p)
 	}, retrying)
-}
-
-// TestRetriesAvoidOlderNodes: during a rolling upgrade the retry of what failed goes to a node that knows how to prove it, and waits for one. The
-// first release would take objects that were found altered for copied.
-func TestRetriesAvoidOlderNodes(t *testing.T) {
-	bubble(t, func(t *testing.T, r *rig) {
-		old, fresh := r.puppet("a", 2), r.puppet("b", 2)
-		old.level = 0
-		r.submit("a", 0)
-		r.fails(old, "mismatch")
-		r.must(fsm.RetryJob{Job: "a", Nonce: nonceOf("a")})
-		for end := time.Now().Add(time.Minute); time.Now().Before(end); {
-			if as := old.poll().Assignments; len(as) > 0 {
-				t.Fatalf("the older node was given %+v", as[0].Task)
-			}
-		}
-		if as := fresh.work(); !as[0].Task.Retry {
-			t.Errorf("the other node was given %+v", as[0].Task)
-		}
-	})
 }
 
 // TestRetriesGoToNodesOfLevelOne checks that only the first release is excluded from retries.

@@ -13,7 +13,6 @@ const day = 24 * time.Hour
 // follows submits job a with a schedule, and ends its first pass.
 func (r *rig) follows(p *puppet, s fsm.Schedule) {
 	r.t.Helper()
-	r.must(fsm.RaiseLevel{Level: 1})
 	r.must(fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: []byte(`{}`), Limits: fsm.JobLimits{Schedule: s}, At: time.Now().UnixNano()})
 	r.passes(p, 1)
 }
@@ -86,7 +85,7 @@ func TestSettlingRestsAfterRefusals(t *testing.T) {
 	job := &fsm.Job{ID: "a", State: fsm.Waiting, Pass: 1, NextAt: 1, Limits: fsm.JobLimits{Schedule: fsm.Schedule{UntilSettled: true}}}
 	r := &passPolicy{cfg: &LeaderConfig{Clock: bubbleClock{}}}
 	now := time.Now()
-	plan, ok := r.postponeCommand(fsm.MaxLevel, job, &protocol.Preflight{Class: "auth"}, now.UnixNano()).(fsm.PlanPass)
+	plan, ok := r.postponeCommand(job, &protocol.Preflight{Class: "auth"}, now.UnixNano()).(fsm.PlanPass)
 	if !ok || plan.Next != now.Add(fsm.MinEvery).UnixNano() {
 		t.Fatalf("postponeCommand() = %+v, want a PlanPass with Next %v from now", plan, fsm.MinEvery)
 	}

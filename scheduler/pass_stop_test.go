@@ -15,7 +15,6 @@ import (
 var midnight = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (r *rig) submitWithin(limits fsm.JobLimits) {
-	r.must(fsm.RaiseLevel{Level: 1})
 	r.must(fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: fsm.TypeCopy, Spec: []byte(`{}`), Limits: limits, At: time.Now().UnixNano()})
 }
 

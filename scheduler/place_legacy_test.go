@@ -27,7 +27,7 @@ func (f *fleet) finishAs050(dir *store.Identity) {
 }
 
 func TestOldJobAvoidsTheEmptyDirectoryOfAClone(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.finishAs050(onDisk(""))
 		f.add(&host{id: "n0", paths: place.Paths{altered(onDisk("a"), func(id *store.Identity) { id.Empty = true })}})
 		f.add(&host{id: "n1", paths: place.Paths{onDisk("b")}})
@@ -39,7 +39,7 @@ func TestOldJobAvoidsTheEmptyDirectoryOfAClone(t *testing.T) {
 }
 
 func TestOldJobDoesNotRunWithoutItsMachine(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.finishAs050(onDisk(""))
 		for _, node := range []string{"n0", "n2"} {
 			f.add(&host{id: node, paths: place.Paths{altered(onDisk(node), func(id *store.Identity) { id.Inode, id.Empty = 8, true })}})

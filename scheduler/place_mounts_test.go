@@ -248,7 +248,7 @@ func TestTemporaryWorkersOnUnknownFileSystems(t *testing.T) {
 		"only those, unchecked": {"own", fsm.Placement{Labels: []string{"pool=spot"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFleet(t, fsm.WorkerLevel, func(f *fleet) {
+			withFleet(t, fsm.MinLevel, func(f *fleet) {
 				f.add(&host{id: "p", paths: place.Paths{nil, onFUSE("p")}})
 				var worker *host
 				for _, id := range []string{"w1", "w2"} {
@@ -301,7 +301,7 @@ func TestPassStartsWithThePreflightOfTheRecordedNode(t *testing.T) {
 
 func TestOldJobWithoutANodeDoesNotGuess(t *testing.T) {
 	for store, ready := range map[string]string{"": "n1 n2", "another": ""} {
-		withFleet(t, 2, func(f *fleet) {
+		withFleet(t, fsm.MinLevel, func(f *fleet) {
 			f.finishAs050(onFUSE(""))
 			f.addFUSE("n1", "")
 			f.addFUSE("n2", store)

@@ -203,7 +203,7 @@ func altered(id *store.Identity, change func(*store.Identity)) *store.Identity {
 }
 
 func TestJobWaitsForItsSubmitter(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.add(&host{id: "clone", paths: place.Paths{onDisk("b")}})
 		f.add(&host{id: "lacking", lacks: true})
 		own := f.add(&host{id: "own", paths: place.Paths{onDisk("a")}})
@@ -250,7 +250,7 @@ func TestMissingDirectoryNamesTheNodes(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFleet(t, 2, func(f *fleet) {
+			withFleet(t, fsm.MinLevel, func(f *fleet) {
 				for _, h := range c.hosts {
 					f.add(h)
 				}
@@ -265,7 +265,7 @@ func TestMissingDirectoryNamesTheNodes(t *testing.T) {
 }
 
 func TestTaskNamesTheNodeThatLostItsDirectory(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		gone := &store.Error{Op: "list", Class: store.Misconfigured, Err: errors.New("source directory does not exist: /data")}
 		f.submitWith(f.originOn(f.add(&host{id: "n1", paths: place.Paths{onDisk("a")}, fail: gone})), fsm.Placement{})
 		after(3 * stuckGracePeriod)
@@ -277,7 +277,7 @@ func TestTaskNamesTheNodeThatLostItsDirectory(t *testing.T) {
 }
 
 func TestRunningJobKeepsItsDirectoryUnderANewPlacement(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.add(&host{id: "clone", paths: place.Paths{onDisk("b")}})
 		own := f.add(&host{id: "own", paths: place.Paths{onDisk("a")}})
 		f.submitWith(f.originOn(own), fsm.Placement{})
@@ -290,7 +290,7 @@ func TestRunningJobKeepsItsDirectoryUnderANewPlacement(t *testing.T) {
 }
 
 func TestSharedDirectoryOutlivesEveryNode(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		nas := func(inode uint64) place.Paths {
 			return place.Paths{altered(mounted(inode), func(id *store.Identity) { id.Path = "data" })}
 		}
@@ -314,7 +314,7 @@ func TestSharedDirectoryOutlivesEveryNode(t *testing.T) {
 }
 
 func TestDisagreementOutlastsARestart(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.add(&host{id: "n0", paths: place.Paths{onDisk("a")}})
 		other := f.add(&host{id: "n1", paths: place.Paths{onDisk("b")}})
 		f.submitWith(nil, fsm.Placement{}) // as an earlier release stored it
@@ -327,7 +327,7 @@ func TestDisagreementOutlastsARestart(t *testing.T) {
 }
 
 func TestIneligibleNodesNeverOpenAJob(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		plain := f.add(&host{id: "plain"})
 		dc1 := f.add(&host{id: "dc1", labels: placement.Labels{"site": "dc1"}})
 		f.submitWith(nil, fsm.Placement{Labels: []string{"site=dc2"}})
@@ -352,7 +352,7 @@ func TestIneligibleNodesNeverOpenAJob(t *testing.T) {
 }
 
 func TestAdviceForANodeThatAcceptsNoWork(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		own := f.add(&host{id: "own", paths: place.Paths{onDisk("a")}})
 		f.submitWith(f.originOn(own), fsm.Placement{})
 		f.expect("own", "")
@@ -372,7 +372,7 @@ func TestAdviceForANodeThatAcceptsNoWork(t *testing.T) {
 }
 
 func TestChosenDirectorySurvivesRedo(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		submitter := f.add(&host{id: "n1", lacks: true})
 		chosen := f.add(&host{id: "n3", paths: place.Paths{onDisk("c")}})
 		f.submitWith(f.originOn(submitter), fsm.Placement{})
@@ -391,7 +391,7 @@ func TestChosenDirectorySurvivesRedo(t *testing.T) {
 }
 
 func TestRedoRecreatesTheChosenDestination(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		missing := altered(onDisk("a"), func(id *store.Identity) { id.Inode, id.Empty, id.Missing = 0, true, 2 })
 		f.submitWith(f.originOn(f.add(&host{id: "own", paths: place.Paths{1: missing}})), fsm.Placement{})
 		f.expect("own", "")
@@ -402,7 +402,7 @@ func TestRedoRecreatesTheChosenDestination(t *testing.T) {
 }
 
 func TestJobKeepsWaitingWhenANodeJoins(t *testing.T) {
-	withFleet(t, 2, func(f *fleet) {
+	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.add(&host{id: "clone", paths: place.Paths{onDisk("b")}})
 		f.submitWith(f.originOn(&host{id: "gone", paths: place.Paths{onDisk("a")}}), fsm.Placement{})
 		f.expect("", "placement.nodes=NAME")

@@ -15,7 +15,7 @@ func TestNewLeaderAfterARemount(t *testing.T) {
 		{"another volume", "loop0", "loop7", "", "directories on old"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			withFleet(t, 2, func(f *fleet) {
+			withFleet(t, fsm.MinLevel, func(f *fleet) {
 				old := f.add(&host{id: "old", paths: place.Paths{1: onDisk(test.before)}})
 				f.submitWith(f.originOn(old), fsm.Placement{})
 				f.expect("old", "")

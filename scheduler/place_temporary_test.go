@@ -28,7 +28,7 @@ func TestDestinationOnATemporaryWorker(t *testing.T) {
 		"selected by label":   {onDisk("a"), onDisk("b"), true, byLabel, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFleet(t, fsm.WorkerLevel, func(f *fleet) {
+			withFleet(t, fsm.MinLevel, func(f *fleet) {
 				at := f.add(&host{id: "p", paths: place.Paths{nil, c.permanent}})
 				w := f.add(&host{id: "w", paths: place.Paths{nil, c.worker}, temporary: true, labels: placement.Labels{"pool": "spot"}})
 				if c.submitAtWorker {

@@ -192,7 +192,6 @@ func TestAnotherDirectoryIsLookedAtAnew(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
 		p.source, p.destination = mounted(5), mounted(6)
-		r.must(fsm.RaiseLevel{Level: 1})
 		firstPassOf(r, p)
 		for pass, next := range []struct {
 			source, destination uint64

@@ -17,7 +17,6 @@ import (
 func TestAnswersAreBoundedWithWhatIsCarried(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		const tasks = 30
-		r.must(fsm.RaiseLevel{Level: 1})
 		p := r.puppet("n", 1)
 		r.submit("a", 0)
 		scan := p.work()[0].Task

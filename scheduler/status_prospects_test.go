@@ -18,7 +18,7 @@ func TestProspects(t *testing.T) {
 		return all[0]
 	}
 	t.Run("running, then paused", func(t *testing.T) {
-		healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		healthBubble(t, func(t *testing.T, r *rig) {
 			copyingOne(r)
 			if p := want(t, r, true); !p.RunsOn("n") || !p.RunsOn("other") {
 				t.Errorf("the prospect is %+v, want a job that runs on any node", p)
@@ -37,7 +37,7 @@ func TestProspects(t *testing.T) {
 		})
 	})
 	t.Run("preflights fail", func(t *testing.T) {
-		healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		healthBubble(t, func(t *testing.T, r *rig) {
 			copyingOne(r)
 			for node, class := range map[string]string{"denied": "auth", "offline": protocol.ClassOutage} {
 				p := r.puppet(node, 1)

@@ -87,33 +87,26 @@ func TestRates(t *testing.T) {
 
 // TestRateOfLargeObjects: it is that at which bytes flow, also between two polls, and does not leap when an object is done.
 func TestRateOfLargeObjects(t *testing.T) {
-	for name, level := range map[string]int{"this version": fsm.MaxLevel, "the first release": 0} {
-		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, r *rig) {
-				p := r.puppet("n", 1)
-				p.level = level
-				copying(r, p, 1)
-				h := &p.running[0]
-				if level > 0 {
-					p.flows = map[string]protocol.Flow{"a": {Sent: 2000, Read: 2000}} // in 2 s
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		copying(r, p, 1)
+		h := &p.running[0]
+		p.flows = map[string]protocol.Flow{"a": {Sent: 2000, Read: 2000}} // in 2 s
+		for i := range 40 {
+			if h.Moved += 2 * 2000; i%15 == 14 {
+				h.Progress.BytesMoved += 15 * 2000
+			}
+			polled := make(chan struct{})
+			go func() { defer close(polled); p.poll() }()
+			for range 3 {
+				after(600 * time.Millisecond)
+				if st, _ := r.leader.Status("a"); i > 6 && (st.Rate.Bytes < 990 || st.Rate.Bytes > 1010) {
+					t.Errorf("after %d polls the rate is %v, want 1000", i, st.Rate.Bytes)
 				}
-				for i := range 40 {
-					if h.Moved += 2 * 2000; i%15 == 14 {
-						h.Progress.BytesMoved += 15 * 2000
-					}
-					polled := make(chan struct{})
-					go func() { defer close(polled); p.poll() }()
-					for range 3 {
-						after(600 * time.Millisecond)
-						if st, _ := r.leader.Status("a"); i > 6 && (st.Rate.Bytes < 990 || st.Rate.Bytes > 1010) {
-							t.Errorf("after %d polls the rate is %v, want 1000", i, st.Rate.Bytes)
-						}
-					}
-					<-polled
-				}
-			})
-		})
-	}
+			}
+			<-polled
+		}
+	})
 }
 
 // TestRatesOfANewLeader: what was done before it led is not counted as done since.

@@ -258,7 +258,6 @@ func TestCutoverWaitsForTheFindingsOfAPass(t *testing.T) {
 func TestGateWaitsForTheFindingsOfAPass(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		recordingBubble(t, fsm.WatchMinIO, func(t *testing.T, w *watchedStores) {
-			w.must(fsm.RaiseLevel{Level: 5})
 			step := func(step fsm.GateStep) {
 				w.must(fsm.StepGate{Job: "w", Nonce: nonceOf("w"), Step: step, Gate: fsm.Gate{Attempt: "1"}})
 			}

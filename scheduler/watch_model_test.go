@@ -53,7 +53,6 @@ func watchedBubble(t *testing.T, kind string, deletes fsm.DeleteLimits, test fun
 			w.put(i)
 		}
 		r.watch = w.subscribe
-		r.must(fsm.RaiseLevel{Level: 2})
 		limits := fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchAuto}, Delete: deletes}
 		r.must(fsm.SubmitJob{ID: "w", Nonce: nonceOf("w"), Kind: fsm.TypeCopy, Spec: []byte(`{"version":1}`), Limits: limits})
 		w.nodes = []*node{r.node("a", 4, w), r.node("b", 4, w)}

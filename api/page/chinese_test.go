@@ -129,7 +129,7 @@ func TestChinesePagesOfAMigration(t *testing.T) {
 
 func TestRemedyOfAnObstacleIsTranslated(t *testing.T) {
 	j := &client.Job{
-		State: fsm.Succeeded, Final: &client.Final{Denied: []string{"s3:DeleteObject"}},
+		State: fsm.Succeeded, Final: &client.Final{Obstacles: []client.Obstacle{{Code: client.DoubtDenied}}},
 		Remedy: &client.Remedy{
 			Text:     "a store denies requests that the last pass may need; when you have allowed them",
 			Commands: []string{"brigade ctl edit j", "brigade ctl run j"},

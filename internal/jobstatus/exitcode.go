@@ -7,9 +7,11 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
-// ExitCode returns the exit code of a command that has stopped waiting for a job, which must have a
-// verdict.
+// ExitCode returns the exit code of a command that has stopped waiting for a job.
 func ExitCode(j *client.Job) int {
+	if j.Verdict == nil { // The document proves nothing.
+		return exitcode.Fatal
+	}
 	code := doubt.ExitCode(j)
 	if code != exitcode.Fatal && SettingsDiffer(j) {
 		return exitcode.Differs

@@ -77,7 +77,6 @@ func verifies(j *client.Job)  { j.Type = fsm.TypeVerify }
 func retries(j *client.Job)   { j.NextRetryAt = new(time.Now().Add(time.Minute)) }
 func scheduled(j *client.Job) { j.NextPassAt = new(time.Now().Add(time.Hour)) }
 func outage(j *client.Job)    { j.Outages = []client.Outage{{}} }
-func denied(j *client.Job)    { j.Final = &client.Final{Denied: []string{"DeleteObject"}} }
 func remedy(j *client.Job)    { j.Remedy = &client.Remedy{Text: "remedy"} }
 func gap(j *client.Job)       { j.Watch.Gap = &client.Gap{} }
 func firstPass(j *client.Job) { j.Watch.LastFullPass = nil }
@@ -205,4 +204,9 @@ func TestFinalCutover(t *testing.T) {
 			t.Errorf("%s: finalCutover() = %+v, want the stage %q, withdrawn: %v", c.name, got, c.stage, c.withdrawn)
 		}
 	}
+}
+
+func denied(j *client.Job) {
+	obstacle := client.Obstacle{Code: client.DoubtDenied, Text: "the last pass may lack a permission: DeleteObject"}
+	j.Final = &client.Final{Denied: []string{"DeleteObject"}, Obstacles: []client.Obstacle{obstacle}}
 }

@@ -28,6 +28,10 @@ func TestJobsBetweenPasses(t *testing.T) {
 		t.Errorf("output announces a start for job held or once, want neither:\n%s", text)
 	}
 	waiting := &list.Jobs[0]
+	if code := jobstatus.ExitCode(waiting); code != exitcode.Fatal {
+		t.Errorf("without a verdict, ExitCode() = %d, want %d", code, exitcode.Fatal)
+	}
+	waiting.Verdict = &client.Verdict{Proven: true}
 	if code := jobstatus.ExitCode(waiting); !jobstatus.IsOver(waiting) || code != exitcode.OK {
 		t.Errorf("over: %t, exit code %d", jobstatus.IsOver(waiting), code)
 	}

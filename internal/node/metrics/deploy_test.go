@@ -80,7 +80,7 @@ var (
 // TestEveryAlertIsDocumented checks that the reference lists exactly the alerts in the rules.
 func TestEveryAlertIsDocumented(t *testing.T) {
 	for _, page := range []string{"reference/metrics.md", "zh/reference/metrics.md"} {
-		text, err := os.ReadFile(filepath.Join("..", "docs", page))
+		text, err := os.ReadFile(filepath.Join("../../../docs", page))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -211,24 +211,10 @@ func TestJobsThatFailedBeforeTheUpgradeAreNotReportedAgain(t *testing.T) {
 	})
 }
 
-func TestAlertsContinueDuringAnUpgrade(t *testing.T) {
-	watching(t, func(_ *testing.T, b *watcherBench) {
-		b.repeating(fsm.HealthLevel - 1)
-		sick := scheduler.Health{Condition: fsm.ConditionOverdue, Cause: fsm.Cause{Code: fsm.CauseNoNodes}}
-		b.stand.Health = sick
-		b.wantsMail(23*time.Hour, "job-stalled")
-		b.wantsMail(2*time.Hour, "job-stalled")
-		b.stand.Health = scheduler.Health{Condition: fsm.ConditionOK, Clear: true}
-		b.wantsMail(time.Minute)
-		b.stand.Health = sick
-		b.wantsMail(time.Minute, "job-stalled")
-	})
-}
-
 func TestDeadNodeNamesTheJobsThatNeedIt(t *testing.T) {
 	for want, hosts := range map[string][]string{"j": {otherID}, "": {otherID, selfID}} {
 		watching(t, func(t *testing.T, b *watcherBench) {
-			b.repeating(fsm.HealthLevel)
+			b.repeating(fsm.MinLevel)
 			b.stand.Hosts, b.seen[1].State = hosts, client.Dead
 			if got := b.mail(time.Minute); len(got) != 1 || strings.Join(got[0].Jobs, ",") != want {
 				t.Errorf("with the hosts %q, notices = %+v, want one that names the jobs %q", hosts, got, want)

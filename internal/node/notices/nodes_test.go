@@ -16,16 +16,12 @@ const (
 	otherBack = "node-back 333333333333"
 )
 
-// watchingNode runs a test of the other node with and without the stored health record.
+// watchingNode runs a test of the other node.
 func watchingNode(t *testing.T, test func(b *watcherBench, n *peers.Node)) {
-	for _, level := range []int{fsm.ClusterHealthLevel - 1, fsm.ClusterHealthLevel} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			watching(t, func(_ *testing.T, b *watcherBench) {
-				b.repeating(level)
-				test(b, &b.seen[1])
-			})
-		})
-	}
+	watching(t, func(_ *testing.T, b *watcherBench) {
+		b.repeating(fsm.MinLevel)
+		test(b, &b.seen[1])
+	})
 }
 
 func (b *watcherBench) changeLeader() { b.watcher = &watcher{Sources: b.Sources} }

@@ -90,6 +90,7 @@ func (b *watcherBench) wants(d time.Duration, want ...string) {
 // TestWatchOfNodes: those of a fresh cluster are no news, nor is one that restarts within seconds.
 func TestWatchOfNodes(t *testing.T) {
 	watching(t, func(_ *testing.T, b *watcherBench) {
+		b.must(fsm.RaiseLevel{Level: fsm.MinLevel})
 		other := &b.seen[1]
 		b.wants(time.Minute)
 		other.State = client.Dead
