@@ -1,5 +1,5 @@
-# Contents of the deb and rpm packages. `make packages` sets the variables. STAGE contains the binary
-# and the generated files (unit, man pages and shell completions).
+# Contents of the deb and rpm packages. `make packages` sets the variables. STAGE contains the binary,
+# the generated files (unit, man pages and shell completions), and the manual with the files that it links to.
 name: brigade
 arch: ${ARCH}
 platform: linux
@@ -28,19 +28,7 @@ contents:
   - {src: "deploy/oldtools/*", dst: /usr/share/brigade/oldtools/, file_info: {mode: 0755}}
   - {src: "deploy/haproxy/haproxy-switch*", dst: /usr/share/brigade/haproxy/, file_info: {mode: 0755}}
   - {src: "deploy/haproxy/*.*", dst: /usr/share/brigade/haproxy/, file_info: {mode: 0644}}
-  # The manual and the files that it links to keep their relative paths.
-  - {src: docs/, dst: /usr/share/doc/brigade/docs, file_info: {mode: 0644}}
-  - {src: README.md, dst: /usr/share/doc/brigade/README.md, file_info: {mode: 0644}}
-  - {src: CHANGELOG.md, dst: /usr/share/doc/brigade/CHANGELOG.md, file_info: {mode: 0644}}
-  - {src: SECURITY.md, dst: /usr/share/doc/brigade/SECURITY.md, file_info: {mode: 0644}}
-  - {src: LICENSE, dst: /usr/share/doc/brigade/LICENSE, file_info: {mode: 0644}}
-  - {src: deploy/grafana/, dst: /usr/share/doc/brigade/deploy/grafana, file_info: {mode: 0644}}
-  - {src: deploy/haproxy/, dst: /usr/share/doc/brigade/deploy/haproxy, file_info: {mode: 0644}}
-  - {src: deploy/helm/, dst: /usr/share/doc/brigade/deploy/helm, file_info: {mode: 0644}}
-  - {src: deploy/prometheus/, dst: /usr/share/doc/brigade/deploy/prometheus, file_info: {mode: 0644}}
-  - {src: deploy/kubernetes.yaml, dst: /usr/share/doc/brigade/deploy/kubernetes.yaml, file_info: {mode: 0644}}
-  - {src: deploy/node.yaml, dst: /usr/share/doc/brigade/deploy/node.yaml, file_info: {mode: 0644}}
-  - {src: tools/bench/README.md, dst: /usr/share/doc/brigade/tools/bench/README.md, file_info: {mode: 0644}}
+  - {src: "${STAGE}/manual/", dst: /usr/share/doc/brigade, file_info: {mode: 0644}, expand: true}
   - {src: LICENSE, dst: /usr/share/doc/brigade/copyright, file_info: {mode: 0644}}
 scripts:
   postinstall: deploy/packages/postinstall.sh

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,7 +42,7 @@ func (m *maker) archive(p platform, program string) (name string, err error) {
 
 // entries reads the files that belong in an archive.
 func (m *maker) entries(top, program string) (all []entry, err error) {
-	files := []string{program, "LICENSE", "README.md", "CHANGELOG.md", "SECURITY.md"}
+	files := []string{program}
 	for _, pattern := range []string{"man/*", "completion/*"} {
 		found, err := filepath.Glob(filepath.Join(m.work, pattern))
 		if err != nil {
@@ -83,34 +82,11 @@ func (m *maker) entries(top, program string) (all []entry, err error) {
 		}
 		all = append(all, e)
 	}
-	for _, path := range manualPaths {
-		pages, err := treeEntries(top, path)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, pages...)
+	pages, err := manual()
+	for _, e := range pages {
+		e.name = top + "/" + e.name
+		all = append(all, e)
 	}
-	return all, nil
-}
-
-// manualPaths are the manual, which the README and the program's messages refer to, and the files that
-// it links to.
-var manualPaths = []string{
-	"docs", "deploy/grafana", "deploy/haproxy", "deploy/helm", "deploy/prometheus", "deploy/kubernetes.yaml",
-	"deploy/node.yaml", "tools/bench/README.md",
-}
-
-// treeEntries reads a file or directory that keeps its path in the archive.
-func treeEntries(top, path string) (all []entry, err error) {
-	checkout := os.DirFS(".")
-	err = fs.WalkDir(checkout, path, func(name string, file fs.DirEntry, err error) error {
-		if err != nil || file.IsDir() {
-			return err
-		}
-		content, err := fs.ReadFile(checkout, name)
-		all = append(all, entry{name: top + "/" + name, mode: 0o644, content: content})
-		return err
-	})
 	return all, err
 }
 

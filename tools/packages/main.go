@@ -181,8 +181,8 @@ func (m *maker) platform(ctx context.Context, p platform) (made []string, err er
 	return made, nil
 }
 
-// stage copies the generated files that a package needs into the program's directory, and returns
-// that directory.
+// stage copies the generated files and the manual into the program's directory, where nfpm reads them,
+// and returns that directory.
 func (m *maker) stage(program string) (dir string, err error) {
 	dir = filepath.Dir(program)
 	unit, err := os.ReadFile("deploy/brigade.service")
@@ -198,7 +198,7 @@ func (m *maker) stage(program string) (dir string, err error) {
 			return "", err
 		}
 	}
-	return dir, nil
+	return dir, stageManual(filepath.Join(dir, "manual"))
 }
 
 // run runs a command. If the command fails, the error includes its output.

@@ -15,6 +15,7 @@ rm -f /var/lib/man-db/auto-update # Otherwise dpkg has all manual pages indexed 
 dpkg --path-include '/usr/share/doc/*' --install /brigade.deb # Slim container images exclude that directory.
 test -s /usr/share/doc/brigade/README.md || fail "no README"
 test -s /usr/share/doc/brigade/docs/reference/nodes.md || fail "no manual"
+test -s /usr/share/doc/brigade/transfer/DESIGN.md || fail "no design note where the manual links to it"
 test -s /usr/share/doc/brigade/docs/../deploy/prometheus/brigade.rules.yml || fail "no alerting rules where the manual links to them"
 test -s /usr/share/man/man1/brigade-import.1.gz || test -s /usr/share/man/man1/brigade-import.1 || fail "no manual page"
 test -x /usr/share/brigade/haproxy/haproxy-switch -a -s /usr/share/brigade/haproxy/brigade-gate.lua || fail "no gate for HAProxy"
