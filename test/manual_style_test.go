@@ -40,13 +40,22 @@ func TestGuidesAreFew(t *testing.T) {
 }
 
 func TestManualIsShort(t *testing.T) {
-	const maxWords = 154_000 // 10% above the aim
+	const maxWords = 153_500 // about 3% above its size
 	words := 0
 	for _, page := range manualPages(t, englishDocs) {
 		words += len(strings.Fields(readText(t, filepath.Join(englishDocs, page))))
 	}
 	if words > maxWords {
 		t.Errorf("the manual has %d words, want at most %d; state each rule on one page", words, maxWords)
+	}
+}
+
+func TestUpgradeNotesAndChangelogAreShort(t *testing.T) {
+	const maxWords, notes = 2000, "/reference/upgrade-notes.md"
+	for _, path := range []string{englishDocs + notes, chineseDocs + notes, "../CHANGELOG.md"} {
+		if words := len(strings.Fields(readText(t, path))); words > maxWords {
+			t.Errorf("%s has %d words, want at most %d; condense the older releases", path, words, maxWords)
+		}
 	}
 }
 
