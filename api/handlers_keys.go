@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // keyHandlers serves the routes for rotating the cluster key.
@@ -453,9 +454,7 @@ func (h *keyHandlers) await(ctx context.Context, done func(*keyRotation) bool) (
 		if err != nil || done(d) || time.Now().After(deadline) {
 			return d, err
 		}
-		select {
-		case <-time.After(keyPoll):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, keyPoll) {
 			return d, nil
 		}
 	}

@@ -89,7 +89,7 @@ func dial(t *testing.T, l net.Listener) net.Conn {
 // TestConnectionsAreLimited opens more than may be open.
 func TestConnectionsAreLimited(t *testing.T) {
 	b := newBench(t)
-	l := LimitConnections(listenLocal(t)).(*limitedListener)
+	l := limitConnections(listenLocal(t), nil).(*limitedListener)
 	if l.Conns.Max != 1024 || l.Conns.MaxPerKey != 256 {
 		t.Errorf("%d, %d of one", l.Conns.Max, l.Conns.MaxPerKey)
 	}

@@ -175,11 +175,8 @@ func ServerTLS(cert func() (*tls.Certificate, error)) *tls.Config {
 }
 
 // LimitConnections limits l to 1,024 concurrent connections, and to 256 per address (per /64 for
-// IPv6). Excess connections are closed immediately.
-func LimitConnections(l net.Listener) net.Listener { return limitConnections(l, nil) }
-
-// LimitConnections is like the function of that name. It also opens a gap for a job if it closes a
-// connection from an address that sends the job's events.
+// IPv6). Excess connections are closed immediately. That opens a gap for a job whose events come from
+// the same address.
 func (s *Server) LimitConnections(l net.Listener) net.Listener {
 	return limitConnections(l, s.router.intake.losses.connectionRefused)
 }

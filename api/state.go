@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // localState wraps this node's copy of the replicated state and tracks how current it is.
@@ -117,9 +118,7 @@ func poll(ctx context.Context, timeout, interval time.Duration, try func(context
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, interval) {
 			return err
 		}
 	}

@@ -282,10 +282,8 @@ func (n *network) rejoin(ctx context.Context) {
 		if len(n.table.alive()) == 0 {
 			pause /= 10
 		}
-		select {
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

@@ -18,16 +18,16 @@ func TestAlternativesAreBounded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := New("test")
-			err := j.SetFlagList("include", "filter.include", []string{test.pattern})
+			err := j.setFlagList("include", "filter.include", []string{test.pattern})
 			if test.count == 0 && (err == nil || !strings.Contains(err.Error(), "expand to too many alternatives")) || test.count > 0 && err != nil {
-				t.Errorf("SetFlagList() = %v, want a \"too many alternatives\" error: %v", err, test.count == 0)
+				t.Errorf("setFlagList() = %v, want a \"too many alternatives\" error: %v", err, test.count == 0)
 			}
 			if n := alternativesOf(test.pattern); test.count > 0 && n != test.count {
 				t.Errorf("counted %d, want %d", n, test.count)
 			}
 		})
 	}
-	if err := New("test").SetFlagList("include", "filter.include", []string{strings.Repeat("{a,b}", 12), strings.Repeat("{a,b}", 12)}); err == nil {
+	if err := New("test").setFlagList("include", "filter.include", []string{strings.Repeat("{a,b}", 12), strings.Repeat("{a,b}", 12)}); err == nil {
 		t.Error("two that are too many together are taken")
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // CustomerKeyField is the name of the job key, within a source or destination, of a key for SSE-C.
@@ -45,7 +47,7 @@ func (s Secret) readKey() (string, error) {
 	if len(data) == customerKeySize {
 		return string(data), err
 	}
-	return TrimSecret(string(asUTF8(data))), err
+	return TrimSecret(string(fsutil.Text(data))), err
 }
 
 // CustomerKey returns a literal customer key in base64, or the placeholder of a masked one. It returns

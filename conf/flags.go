@@ -30,16 +30,6 @@ func (j *Job) SetFlag(flag, path, text string) error {
 	return j.set(path, at, value{at: at, kind: scalar, text: text, flag: true})
 }
 
-// SetFlagList sets the key at path from the values of a repeatable flag.
-func (j *Job) SetFlagList(flag, path string, texts []string) error {
-	at := position{origin: "flag --" + flag}
-	v := value{at: at, kind: list}
-	for _, text := range texts {
-		v.items = append(v.items, value{at: at, kind: scalar, text: text, flag: true})
-	}
-	return j.set(path, at, v)
-}
-
 // CheckKey returns an error if path, a dotted key given to --set, is not a known key.
 func CheckKey(path string) error {
 	if err := secretInKey(path); err != nil {

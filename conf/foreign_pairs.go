@@ -2,14 +2,14 @@ package conf
 
 import (
 	"bytes"
-	"fmt"
 	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/simplifiedchinese"
-	xunicode "golang.org/x/text/encoding/unicode"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // Pair is one key=value line of a file.
@@ -59,31 +59,19 @@ func ReadPairs(name string, data []byte) (pairs []Pair, notes []Note, err error)
 	return pairs, notes, nil
 }
 
-// decodeLegacyText decodes a file in any encoding that editors use on Chinese Windows, and reports
-// whether it was GBK.
+// decodeLegacyText is like DecodeText, but also accepts GBK, which editors on Chinese Windows use for
+// the files of ossimport and osstransfer. It reports whether the file was GBK.
 func decodeLegacyText(name string, data []byte) (text string, gbk bool, err error) {
-	if len(data) > MaxFile {
-		return "", false, &Error{Origin: name, Problem: "configuration file is too large", Allowed: fmt.Sprintf("at most %d bytes", MaxFile)}
-	}
-	// UTF-16 without a BOM
-	if len(data) > 3 && data[0] != 0 && data[1] == 0 && data[2] != 0 && data[3] == 0 {
-		if text, err := xunicode.UTF16(xunicode.LittleEndian, xunicode.IgnoreBOM).NewDecoder().Bytes(data); err == nil {
-			data = text
-		}
-	}
-	data = plainText(data)
-	if !utf8.Valid(data) {
-		text, err := simplifiedchinese.GB18030.NewDecoder().Bytes(data)
-		if at := bytes.IndexRune(text, utf8.RuneError); err != nil || at >= 0 {
-			line := 1 + bytes.Count(text[:max(at, 0)], []byte("\n"))
+	if len(data) <= MaxFile && !utf8.Valid(fsutil.Text(data)) {
+		gbk = true
+		data, err = simplifiedchinese.GB18030.NewDecoder().Bytes(plainText(data))
+		if at := bytes.IndexRune(data, utf8.RuneError); err != nil || at >= 0 {
+			line := 1 + bytes.Count(data[:max(at, 0)], []byte("\n"))
 			return "", false, &Error{Origin: name, Line: line, Column: 1, Problem: "file is neither UTF-8 nor GBK text", Allowed: "a file saved as UTF-8"}
 		}
-		data, gbk = text, true
 	}
-	if at := bytes.IndexByte(data, 0); at >= 0 {
-		return "", false, &Error{Origin: name, Line: 1 + bytes.Count(data[:at], []byte("\n")), Column: 1, Problem: "not a text file", Allowed: "key=value lines"}
-	}
-	return string(data), gbk, nil
+	text, err = DecodeText(name, data)
+	return text, gbk, err
 }
 
 // trimBlanks removes leading and trailing white space and zero-width characters.

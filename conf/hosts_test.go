@@ -10,9 +10,9 @@ import (
 func TestReadHosts(t *testing.T) {
 	for in, want := range map[string][]Host{
 		"\ufeff# machines\r\n10.0.0.1\r\n\r\n  node-2.example.com:2222 # new\r\n10.0.0.1\r\n": {{Name: "10.0.0.1"}, {Name: "node-2.example.com", Port: 2222}},
-		"root@10.0.0.1:22\nops@store_3":                        {{"root", "10.0.0.1", 22}, {User: "ops", Name: "store_3"}},
-		"::1\n[::1]\n[fe80::1%eth0]:22\nroot@[::2]":            {{Name: "::1"}, {Name: "fe80::1%eth0", Port: 22}, {User: "root", Name: "::2"}},
-		"1\x000\x00.\x000\x00.\x000\x00.\x001\x00\r\x00\n\x00": {{Name: "10.0.0.1"}},
+		"root@10.0.0.1:22\nops@store_3":                                {{"root", "10.0.0.1", 22}, {User: "ops", Name: "store_3"}},
+		"::1\n[::1]\n[fe80::1%eth0]:22\nroot@[::2]":                    {{Name: "::1"}, {Name: "fe80::1%eth0", Port: 22}, {User: "root", Name: "::2"}},
+		"\xff\xfe1\x000\x00.\x000\x00.\x000\x00.\x001\x00\r\x00\n\x00": {{Name: "10.0.0.1"}},
 	} {
 		hosts, err := ReadHosts("workers", []byte(in))
 		if diff := cmp.Diff(want, hosts); err != nil || diff != "" {

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 const full = `# a comment
@@ -194,7 +195,7 @@ func TestFlags(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := j.SetFlagList("exclude", "filter.exclude", []string{"a,b", "c"}); err != nil {
+	if err := j.setFlagList("exclude", "filter.exclude", []string{"a,b", "c"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := j.SetFlag("min-size", "filter.min_size", "1k"); err != nil {

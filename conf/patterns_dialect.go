@@ -122,7 +122,8 @@ func (v value) markerNames() ([]string, *problem) {
 	return names, bad
 }
 
-// SetFlagVerbatim is like SetFlagList, but never splits or unquotes a value.
+// SetFlagVerbatim sets the key at path from the values of a repeatable flag. It never splits or
+// unquotes a value.
 func (j *Job) SetFlagVerbatim(flag, path string, texts []string) error {
 	v := value{at: position{origin: "flag --" + flag}, kind: list}
 	for _, text := range texts {

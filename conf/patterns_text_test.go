@@ -12,7 +12,7 @@ func excludeIn(way, text string) (*Job, error) {
 	j := New("test")
 	switch way {
 	case "flag":
-		return j, j.SetFlagList("exclude", "filter.exclude", []string{text})
+		return j, j.setFlagList("exclude", "filter.exclude", []string{text})
 	case "set":
 		return j, j.Assign("filter.exclude=" + text)
 	case "list":
@@ -129,4 +129,14 @@ func TestPatternThatLooksLikeARuleIsKeptWithAWarning(t *testing.T) {
 			}
 		}
 	}
+}
+
+// setFlagList sets the key at path to a list whose items are parsed like the value of a flag.
+func (j *Job) setFlagList(flag, path string, texts []string) error {
+	at := position{origin: "flag --" + flag}
+	v := value{at: at, kind: list}
+	for _, text := range texts {
+		v.items = append(v.items, value{at: at, kind: scalar, text: text, flag: true})
+	}
+	return j.set(path, at, v)
 }

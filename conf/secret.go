@@ -10,6 +10,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // maxSecretFile is the maximum size of a secret file in bytes.
@@ -129,7 +131,7 @@ func readSecret(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := TrimSecret(string(asUTF8(data)))
+	text := TrimSecret(string(fsutil.Text(data)))
 	if text == "" {
 		return "", fmt.Errorf("read secret %s: the file is empty", path)
 	}

@@ -2,18 +2,38 @@ package conf
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 )
 
+// allowedEncodings describes the text that DecodeText accepts.
+const allowedEncodings = "text in UTF-8, or in UTF-16 with a byte order mark"
+
 // DecodeText returns the text of a configuration file as UTF-8 without a byte order mark, and with
-// LF line endings. It also accepts UTF-16 and GBK. name is used in errors, which never quote the text.
+// LF line endings. It also accepts UTF-16 that starts with its mark. name is used in errors, which
+// never quote the text.
 func DecodeText(name string, data []byte) (string, error) {
-	text, _, err := decodeLegacyText(name, data)
-	return text, err
+	if len(data) > MaxFile {
+		return "", &Error{Origin: name, Problem: "configuration file is too large", Allowed: fmt.Sprintf("at most %d bytes", MaxFile)}
+	}
+	text := string(plainText(data))
+	number := 0
+	for line := range strings.Lines(text) {
+		number++
+		if strings.Contains(line, "\x00") {
+			return "", &Error{Origin: name, Line: number, Column: 1, Problem: "not a text file", Allowed: allowedEncodings}
+		}
+		if !utf8.ValidString(line) {
+			return "", &Error{Origin: name, Line: number, Column: 1, Problem: "invalid UTF-8", Allowed: allowedEncodings}
+		}
+	}
+	return text, nil
 }
 
 // YAMLValue is a scalar in another tool's YAML file.

@@ -11,9 +11,9 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
-	"golang.org/x/text/encoding/unicode"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // Limits on the parser's input. Its running time is quadratic in the number of keys in a mapping.
@@ -233,20 +233,9 @@ func FromJSON(doc []byte, remarks map[string]string) ([]byte, error) {
 
 // plainText normalizes a configuration file to UTF-8 with LF line endings and no byte order mark.
 func plainText(data []byte) []byte {
-	data = bytes.TrimPrefix(asUTF8(data), []byte("\xef\xbb\xbf"))
+	data = fsutil.Text(data)
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	return bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
-}
-
-// asUTF8 converts data to UTF-8 if it starts with a UTF-16 byte order mark. Otherwise it returns
-// data unchanged.
-func asUTF8(data []byte) []byte {
-	if bytes.HasPrefix(data, []byte{0xff, 0xfe}) || bytes.HasPrefix(data, []byte{0xfe, 0xff}) {
-		if text, err := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Bytes(data); err == nil {
-			return text
-		}
-	}
-	return data
 }
 
 // checkText returns an error at the position of the first NUL byte or invalid UTF-8 sequence in

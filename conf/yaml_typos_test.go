@@ -84,7 +84,7 @@ func TestListsInFlags(t *testing.T) {
 		"[*.bin, *.txt]": nil, "[*.bin]": nil, "*.{bin, txt}": {"*.{bin, txt}"},
 	} {
 		flag, set := New("x"), New("x")
-		for job, err := range map[*Job]error{flag: flag.SetFlagList("exclude", "filter.exclude", []string{text}), set: set.Assign("filter.exclude=" + text)} {
+		for job, err := range map[*Job]error{flag: flag.setFlagList("exclude", "filter.exclude", []string{text}), set: set.Assign("filter.exclude=" + text)} {
 			if (err != nil) != (want == nil) || !cmp.Equal(want, job.Filter.Exclude) {
 				t.Errorf("%s: %q, %v; want %q", text, job.Filter.Exclude, err, want)
 			}
@@ -125,7 +125,7 @@ func TestCommasInPatterns(t *testing.T) {
 		"tmp, *.bin": {"tmp, *.bin"}, "*.bin,,*.txt": nil, "– tmp": nil, `-"*.bin"`: nil,
 	} {
 		j := New("x")
-		if err := j.SetFlagList("exclude", "filter.exclude", []string{text}); (err != nil) != (want == nil) || !cmp.Equal(want, j.Filter.Exclude) {
+		if err := j.setFlagList("exclude", "filter.exclude", []string{text}); (err != nil) != (want == nil) || !cmp.Equal(want, j.Filter.Exclude) {
 			t.Errorf("%s: %q, %v; want %q", text, j.Filter.Exclude, err, want)
 		}
 	}

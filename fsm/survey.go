@@ -30,9 +30,6 @@ const (
 	FactSet         Fact = "set"
 )
 
-// Lacking reports whether the bucket is known not to have the setting.
-func (f Fact) Lacking() bool { return f == FactAbsent || f == FactUnsupported }
-
 // Mode is the way in which a pass handles the keys of a bucket.
 type Mode string
 

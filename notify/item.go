@@ -9,6 +9,7 @@ import (
 	"text/template"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
 
@@ -58,7 +59,7 @@ func (r *Renderer) readKind(k Kind) error {
 		parts[name] = text
 	}
 	r.wording[k] = template.New(string(k)).Funcs(template.FuncMap{
-		"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word,
+		"count": count, "plural": display.Plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word,
 		"time": formatTime, "outcomes": r.outcomes, "join": strings.Join, "tolerance": r.tolerance,
 		"translate": r.translate, "gist": gist, "withExample": r.withExample, "isDeletionLimit": isDeletionLimit,
 	})

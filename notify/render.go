@@ -201,14 +201,6 @@ func (r *Renderer) word(name string) string {
 
 func count(n int64) string { return humanize.Comma(n) }
 
-// plural returns n followed by the matching form of a noun.
-func plural(n int64, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return count(n) + " " + many
-}
-
 // addsDetail reports whether a failed job's reason contains more than the number of failed objects,
 // which the message already shows.
 func addsDetail(reason string) bool { return reason != "" && !reasoncode.IsFailureCount(reason) }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -69,7 +70,7 @@ func (l *simLink) pass(ctx context.Context, n, rest int64) (int64, error) {
 }
 
 func simWait(ctx context.Context, d time.Duration) error {
-	if d > 0 && !sleep(ctx, d) {
+	if d > 0 && !tick.Sleep(ctx, d) {
 		return &store.Error{Op: "wait", Class: store.Canceled, Err: context.Cause(ctx)}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
 )
 
@@ -44,7 +45,7 @@ func (cp *compactor) run(ctx context.Context, delay func() time.Duration) {
 				retry, changed = time.After(compactRetry), nil
 			}
 		}
-		if !sleep(ctx, delay()) {
+		if !tick.Sleep(ctx, delay()) {
 			return
 		}
 		select {

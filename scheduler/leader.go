@@ -228,7 +228,7 @@ func (l *Leader) establish(ctx context.Context) *leadership {
 			return nil
 		}
 		l.cfg.Logger.Warn("cannot establish leadership, will retry", "error", err)
-		if !sleep(ctx, establishRetry) {
+		if !tick.Sleep(ctx, establishRetry) {
 			return nil
 		}
 	}

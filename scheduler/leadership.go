@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/scheduler/limitshare"
 	"github.com/bucketbrigade/brigade/scheduler/outbox"
@@ -155,18 +156,18 @@ const (
 
 // dispatch runs a round after every state change or wakeup, and at least once per dispatchTick.
 func (r *leadership) dispatch(ctx context.Context) {
-	tick := time.NewTicker(dispatchTick)
-	defer tick.Stop()
+	ticker := time.NewTicker(dispatchTick)
+	defer ticker.Stop()
 	for {
 		changed := r.cfg.Machine.Changed()
 		r.round(ctx)
-		if !sleep(ctx, r.assigner.roundDelay()) {
+		if !tick.Sleep(ctx, r.assigner.roundDelay()) {
 			return
 		}
 		select {
 		case <-changed:
 		case <-r.wake:
-		case <-tick.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
@@ -217,7 +218,7 @@ func (r *leadership) watchState(ctx context.Context) {
 	for {
 		changed := r.cfg.Machine.Changed()
 		jobs = r.wakeChanged(jobs)
-		if !sleep(ctx, r.wakeDelay()) {
+		if !tick.Sleep(ctx, r.wakeDelay()) {
 			return
 		}
 		select {
@@ -275,19 +276,6 @@ func roundDelay(nodes, jobs int) time.Duration {
 		return 0
 	}
 	return min(d, maxRoundDelay)
-}
-
-// sleep waits for d. It returns false if ctx is canceled first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return true
-	}
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // signal wakes one goroutine. It has a buffer of one, and send never blocks.

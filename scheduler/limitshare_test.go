@@ -57,7 +57,7 @@ func everyDay(rate int64) fsm.JobLimits {
 
 // move is what copying a key takes at a node.
 func (c *capRig) move(ctx context.Context, node string, lease transfer.Lease) error {
-	if err := lease.(transfer.LimitedLease).Limiter().Take(ctx, lease, moverAt); err != nil {
+	if err := lease.(limit.LimitedLease).Limiter().Take(ctx, lease, moverAt); err != nil {
 		return err
 	}
 	c.mu.Lock()

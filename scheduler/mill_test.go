@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/worker"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
 // mill is a Runner over imaginary sources: each job has cuts of so many objects of so many bytes, and every slot of a node
@@ -100,7 +101,7 @@ func (m *mill) copy(ctx context.Context, node, job string, speed int64, task tra
 			}
 			end = number(task.To, 0)
 			m.note(job, move{time.Now(), node, size})
-			lease.(transfer.MovedLease).Moved(2 * size)
+			lease.(limit.MovedLease).Moved(2 * size)
 			a.Objects, a.Bytes = a.Objects+1, a.Bytes+size
 			a.Counts.Copied++
 			a.Counts.BytesFound += size

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -77,7 +78,7 @@ func TestChildrenShareOneBandwidthLimit(t *testing.T) {
 		const buckets, keys, rate = 60, 4, mib
 		r.submitParent(buckets, everyDay(rate))
 		e := &engine{keys: keys, move: func(ctx context.Context, _ string, lease transfer.Lease) error {
-			return lease.(transfer.LimitedLease).Limiter().Take(ctx, lease, moverAt)
+			return lease.(limit.LimitedLease).Limiter().Take(ctx, lease, moverAt)
 		}}
 		began := time.Now()
 		for _, name := range []string{"m", "n"} {

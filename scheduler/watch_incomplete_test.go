@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // recordingBubble runs a test with a job that is in sync, and whose passes keep records.
@@ -285,7 +286,7 @@ func TestCutoverAsksTheFeedToCheckItsSource(t *testing.T) {
 			w.eachStream(func(sink change.Sink) {
 				go func(checker change.Checker) {
 					for done := checker.AwaitCheck(t.Context(), time.Minute); done != nil; done = checker.AwaitCheck(t.Context(), time.Minute) {
-						sleep(t.Context(), 20*time.Second)
+						tick.Sleep(t.Context(), 20*time.Second)
 						w.locked(func() { checks++ })
 						if incomplete {
 							checker.Incomplete(fsm.WatchMinIO, "replicas")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -133,11 +134,11 @@ func (w *watchedStores) subscribe(ctx context.Context, _ *fsm.Job, sink change.S
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	sleep(ctx, time.Second)
+	tick.Sleep(ctx, time.Second)
 	w.locked(func() { w.streams[sink] = cancel })
 	defer w.locked(func() { delete(w.streams, sink) })
 	sink.Subscribed(w.kind, "")
-	for sleep(ctx, time.Second) {
+	for tick.Sleep(ctx, time.Second) {
 		w.locked(func() {
 			if !w.stalled {
 				sink.CaughtUp()
@@ -270,7 +271,7 @@ func (w *watchedStores) apply(ctx context.Context, lease transfer.Lease, k strin
 		}
 		w.working[k], version, r.ModTime = lease, w.src[k], w.written[k]
 	})
-	sleep(ctx, 100*time.Millisecond)
+	tick.Sleep(ctx, 100*time.Millisecond)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.working, k)

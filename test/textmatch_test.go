@@ -167,7 +167,8 @@ func TestSentencesWithoutCodesAreStillProduced(t *testing.T) {
 		{"transfer/filter", `"another tool would keep it with the same patterns"`},
 		{"transfer/history", `"the history differs at the destination`},
 		{"transfer/history", `run the job with migration.hide_newer=true`},
-		{"transfer/record", `", but the job requests "`},
+		{"transfer/compare", ", but the job requests "},
+		{"transfer/history", ", but the job requests "},
 	} {
 		produces := func(name string) bool {
 			source, _ := os.ReadFile(name)

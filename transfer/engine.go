@@ -249,10 +249,6 @@ func (e *JobError) Unwrap() error { return e.Err }
 type (
 	// Lease reports whether a task still belongs to this node.
 	Lease = limit.Lease
-	// MovedLease is a Lease that receives progress reports.
-	MovedLease = limit.MovedLease
-	// LimitedLease is a Lease whose job may have a bandwidth limit.
-	LimitedLease = limit.LimitedLease
 	// Tuning holds the size thresholds that select a copy method.
 	Tuning = limit.Tuning
 	// Spool stores immutable segments.

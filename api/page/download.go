@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -109,9 +110,7 @@ func (p *Page) signedReportWriter(r *http.Request, who *visitor) (func(*http.Req
 	}
 	return func(r *http.Request, who *visitor, w io.Writer) error {
 		for proof.Statement == "" {
-			select {
-			case <-time.After(proofPoll):
-			case <-r.Context().Done():
+			if !tick.Sleep(r.Context(), proofPoll) {
 				return r.Context().Err()
 			}
 			if err := p.get(r, who, path, proof); err != nil {

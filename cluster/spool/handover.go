@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // ErrNoSuccessor means that no other node can take over this node's segments.
@@ -105,10 +107,7 @@ func (h *HandOver) Run(ctx context.Context, stallTimeout time.Duration) error {
 		if began.Sub(lastProgress) >= stallTimeout {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(copyRetryDelay + stallTimeout/20):
-		}
+		tick.Sleep(ctx, copyRetryDelay+stallTimeout/20)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -150,10 +151,8 @@ func (s *Shared) copyToPeers(ctx context.Context, name [32]byte, data []byte, co
 		case errors.Is(err, ErrFull):
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, copyRetryDelay) {
 			return err
-		case <-time.After(copyRetryDelay):
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 var (
@@ -24,7 +25,7 @@ func flatten(data []byte) []byte {
 		prefix string
 	}
 	var open []section
-	lines := strings.Split(strings.TrimPrefix(string(data), "\ufeff"), "\n")
+	lines := strings.Split(string(fsutil.Text(data)), "\n")
 	for i, line := range lines {
 		line = strings.TrimRight(line, " \t\r")
 		if line == "---" {

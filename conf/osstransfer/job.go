@@ -10,9 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// JobID converts an osstransfer job name to a job ID. See conf.IDFromName.
-func JobID(name string) string { return conf.IDFromName(name) }
-
 // Read converts an osstransfer job file. Times in the file are interpreted in zone, which is
 // normally the local time zone.
 func Read(name string, data []byte, zone *time.Location) (*conf.Foreign, error) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // Spec describes what Deploy installs.
@@ -70,7 +70,7 @@ func readConfig(name string, check func(file string) error) ([]byte, error) {
 // readThreads returns the per-machine concurrency from ossimport's sys.properties, or 0 if it is
 // not set.
 func readThreads(properties string) (int64, error) {
-	text, err := readLimited(properties, conf.MaxFile)
+	text, err := fsutil.ReadLimited(properties, conf.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
@@ -92,18 +92,4 @@ func (o *Options) warnExposed(files ...string) {
 			fmt.Fprintf(o.Warnings, "warning: %s is accessible to other users (mode %04o); restrict it with chmod 600\n", display.EscapeControls(file), info.Mode().Perm())
 		}
 	}
-}
-
-// readLimited returns the content of a file or pipe, or an error if it exceeds limit bytes.
-func readLimited(name string, limit int) ([]byte, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	if len(data) > limit {
-		return nil, fmt.Errorf("%s is larger than %d bytes", name, limit)
-	}
-	return data, err
 }

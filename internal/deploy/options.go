@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/internal/deploy/sshhost"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 const (
@@ -75,7 +76,7 @@ func (o *Options) loadHosts() (all []*host, login ossimport.Login, err error) {
 		return nil, login, exitcode.UsageError(err)
 	}
 	beside := filepath.Join(filepath.Dir(name), "sys.properties")
-	if data, err := readLimited(beside, conf.MaxFile); err == nil {
+	if data, err := fsutil.ReadLimited(beside, conf.MaxFile); err == nil {
 		if login, err = ossimport.ReadLogin(beside, data); err != nil {
 			return nil, login, exitcode.UsageError(err)
 		}
@@ -197,7 +198,7 @@ func (o *Options) password(login ossimport.Login) (string, error) {
 		}
 		var text []byte
 		if err == nil {
-			text, err = readLimited(o.PasswordFile, maxPassword)
+			text, err = fsutil.ReadLimited(o.PasswordFile, maxPassword)
 		}
 		if err != nil {
 			return "", exitcode.BadFlag("password-file", "%w", err)

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/versions"
@@ -100,12 +101,10 @@ func awaitTime(ctx context.Context, at, clock time.Time) error {
 		return pointInTimeError("choose an earlier time", "%s is in the future: the source's clock shows %s",
 			conf.TimeText(at.UnixNano()), clock.UTC().Format(time.RFC3339))
 	}
-	select {
-	case <-time.After(at.Truncate(time.Second).Add(time.Second).Sub(clock)):
-		return nil
-	case <-ctx.Done():
+	if !tick.Sleep(ctx, at.Truncate(time.Second).Add(time.Second).Sub(clock)) {
 		return ctx.Err()
 	}
+	return nil
 }
 
 // errNoSnapshot prevents a caller that omits Sides.For from silently reading the current objects.

@@ -87,7 +87,7 @@ func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job, sp
 	}
 	cfg := store.Config{Location: sides.Destination.At, Role: store.RoleDestination, Guard: a.Own}
 	transfer.AwaitSubmission(time.Unix(0, j.Submitted))
-	return file.CreateOwnedRoot(ctx, cfg, recorded.Destination, permissions, owners)
+	return file.CreateRoot(ctx, cfg, recorded.Destination, permissions, owners)
 }
 
 // run subscribes to the kind of events that the job and its source call for. The argument deletes is
@@ -184,9 +184,7 @@ func (s subscription) followMinIO(ctx context.Context) error {
 		case !reported:
 			s.sink.Unavailable(expandAdvice(adviceListen, s.job.ID, s.source.At))
 		}
-		select {
-		case <-time.After(relistenInterval):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, relistenInterval) {
 			return ctx.Err()
 		}
 	}

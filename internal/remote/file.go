@@ -23,8 +23,7 @@ const (
 	fileVersion = 1
 	maxFile     = 16 << 20 // bytes
 
-	lockTimeout  = time.Minute
-	lockInterval = 10 * time.Millisecond
+	lockTimeout = time.Minute
 )
 
 // FileVariable is the environment variable that overrides the path of the user's File.
@@ -265,23 +264,7 @@ func (f File) lock(ctx context.Context) (*os.File, error) {
 	if err := fsutil.MakeDir(filepath.Dir(f.Path)); err != nil {
 		return nil, err
 	}
-	lock, err := os.OpenFile(f.lockPath(), os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, err
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, lockTimeout, errors.New("another command is changing the remotes; try again"))
 	defer cancel()
-	err = fsutil.LockFile(lock)
-	for errors.Is(err, fsutil.ErrLockHeld) {
-		select {
-		case <-ctx.Done():
-			err = context.Cause(ctx)
-		case <-time.After(lockInterval):
-			err = fsutil.LockFile(lock)
-		}
-	}
-	if err != nil {
-		return nil, errors.Join(err, lock.Close())
-	}
-	return lock, nil
+	return fsutil.Lock(ctx, f.lockPath())
 }

@@ -3,10 +3,9 @@ package remote
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -15,19 +14,12 @@ func ReadPEM(path string) (string, error) {
 	if strings.Contains(path, "-----BEGIN") {
 		return "", errors.New("expected the name of a file, not its contents")
 	}
-	f, err := os.Open(path)
+	data, err := fsutil.ReadLimited(path, store.MaxPEM)
 	if err != nil {
 		return "", err
 	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, store.MaxPEM+1))
-	switch {
-	case err != nil:
-		return "", err
-	case len(data) == 0:
+	if len(data) == 0 {
 		return "", fmt.Errorf("%s is empty", path)
-	case len(data) > store.MaxPEM:
-		return "", fmt.Errorf("%s is larger than %d bytes", path, store.MaxPEM)
 	}
-	return strings.TrimPrefix(string(data), "\ufeff"), nil
+	return string(fsutil.Text(data)), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
@@ -86,7 +87,7 @@ func (in *intake) submit(ctx context.Context, s Submission) error {
 			return g.wait(ctx)
 		}
 		// A sender that gives up may never send the event again, so it gets a gap too.
-		if !sleep(ctx, roomPoll) || in.Clock.Monotonic() >= deadline {
+		if !tick.Sleep(ctx, roomPoll) || in.Clock.Monotonic() >= deadline {
 			s.Changes, s.Gap = nil, overflowReason
 			in.pressure.overflow.Store(true)
 		}
@@ -156,7 +157,7 @@ func (in *intake) run(ctx context.Context) {
 			g.err = protocol.ErrNotLeader
 		}
 		close(g.done)
-		sleep(ctx, min(time.Duration(g.senders-1)*groupDelay, maxGroupDelay))
+		tick.Sleep(ctx, min(time.Duration(g.senders-1)*groupDelay, maxGroupDelay))
 	}
 }
 
@@ -181,15 +182,5 @@ func (in *intake) close(err error) {
 	if g := in.open; g != nil {
 		in.open, g.err = nil, err
 		close(g.done)
-	}
-}
-
-// sleep waits for d. It returns false if ctx is canceled first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/change"
 	"github.com/bucketbrigade/brigade/internal/leaf/shortlived"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -219,7 +220,7 @@ func (e *jobEnv) repeat(ctx context.Context, round func(context.Context) error) 
 				interval = holdInterval
 			}
 		})
-		sleep(ctx, interval-time.Since(began))
+		tick.Sleep(ctx, interval-time.Since(began))
 	}
 }
 

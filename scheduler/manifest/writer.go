@@ -33,13 +33,6 @@ func (w *Writer) Add(ctx context.Context, line []byte) error {
 	return nil
 }
 
-// Keep ends the current segment, and appends one that is already in the spool.
-func (w *Writer) Keep(ctx context.Context, s fsm.Segment) error {
-	err := w.Flush(ctx)
-	w.List = append(w.List, s)
-	return err
-}
-
 // Buffered returns the size in bytes of the lines that have not been flushed.
 func (w *Writer) Buffered() int { return len(w.text) }
 

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -215,9 +215,7 @@ func (t *leasedTask) send(ctx context.Context, req protocol.SyncRequest) error {
 		if errors.Is(err, protocol.ErrRefused) {
 			return err
 		}
-		select {
-		case <-time.After(delays.NextBackOff()):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, delays.NextBackOff()) {
 			return context.Cause(ctx)
 		}
 	}

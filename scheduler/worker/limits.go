@@ -138,7 +138,7 @@ func globalLimitIDs(endpoints []string) (bytes, requests []protocol.LimitID) {
 	return bytes, requests
 }
 
-// Limiter implements transfer.LimitedLease.
+// Limiter implements limit.LimitedLease.
 func (t *leasedTask) Limiter() *limit.Limiter { return t.limits.bytes }
 
 // Pace implements transfer.PacedLease.

@@ -155,7 +155,7 @@ func (t *leasedTask) requestSplit() {
 	}
 }
 
-// Moved implements transfer.MovedLease.
+// Moved implements limit.MovedLease.
 func (t *leasedTask) Moved(n int64) { t.moved.Add(n) }
 
 // Underway implements transfer.InFlightCommitter.

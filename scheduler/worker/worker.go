@@ -18,6 +18,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
@@ -182,10 +183,8 @@ func (w *Worker) deregister(ctx context.Context) {
 // requests in flight get as long to complete as they do after a lease has been lost.
 func (w *Worker) handBack(ctx context.Context) {
 	w.loseAll()
-	select {
-	case <-time.After(w.cfg.TimeScale.Of(protocol.LeaseTTL - protocol.WorkerTTL)):
+	if tick.Sleep(ctx, w.cfg.TimeScale.Of(protocol.LeaseTTL-protocol.WorkerTTL)) {
 		w.deregister(ctx)
-	case <-ctx.Done():
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
@@ -199,7 +200,7 @@ func isPausedBy(class string) func(*client.Job) bool {
 func (w *world) causeJobAlert(ctx context.Context, a jobAlert) error {
 	id := alertJobID(a.kind)
 	r := w.random(id)
-	sleep(ctx, time.Duration(r.Int64N(int64(w.lasts/2))))
+	tick.Sleep(ctx, time.Duration(r.Int64N(int64(w.lasts/2))))
 	select {
 	case <-w.mail.ready:
 	case <-ctx.Done():

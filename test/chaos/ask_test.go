@@ -9,22 +9,14 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
 	longest = 5 * time.Minute // without faults, until something counts as never coming; far more than anything needs
 	poll    = 500 * time.Millisecond
 )
-
-// sleep reports whether the time has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // ask calls nodes at random until one gives the answer that is waited for. No progress is owed while faults go on.
 func (w *world) ask(ctx context.Context, r *rand.Rand, what string, call func(context.Context, *caller) (bool, error)) error {
@@ -42,7 +34,7 @@ func (w *world) ask(ctx context.Context, r *rand.Rand, what string, call func(co
 		if !w.healed() {
 			since = time.Now()
 		}
-		if !sleep(ctx, poll) {
+		if !tick.Sleep(ctx, poll) {
 			break
 		}
 	}
@@ -95,7 +87,7 @@ func (w *world) awaitUpgrade(ctx context.Context) error {
 // await waits, while there are no faults, until check has no objection.
 func (w *world) await(t *testing.T, what string, check func(context.Context) error) {
 	t.Helper()
-	for since := time.Now(); ; sleep(t.Context(), poll) {
+	for since := time.Now(); ; tick.Sleep(t.Context(), poll) {
 		w.supervise(t)
 		err := check(t.Context())
 		if err == nil {

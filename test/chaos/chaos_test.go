@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // Without settings a known seed is played for so long.
@@ -137,7 +139,7 @@ func (w *world) superviseUntil(t *testing.T, wait func()) {
 		wait()
 		done()
 	}()
-	for sleep(working, poll) {
+	for tick.Sleep(working, poll) {
 		w.supervise(t)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // limit queues the changes of a limited event, and returns the function that queues the removal.
@@ -36,7 +38,7 @@ func (w *world) changeLimits(ctx context.Context) error {
 				return err
 			}
 			if !w.healed() {
-				sleep(ctx, 2*time.Second)
+				tick.Sleep(ctx, 2*time.Second)
 			}
 		}
 	}
@@ -72,7 +74,7 @@ func (w *world) liftAfterRestart(t *testing.T, order []*node) {
 	for _, n := range w.nodes {
 		w.awaitReady(t, n)
 	}
-	sleep(t.Context(), time.Second) // The nodes poll for their shares meanwhile.
+	tick.Sleep(t.Context(), time.Second) // The nodes poll for their shares meanwhile.
 	setLimits("", "")
 	w.awaitSuccess(t, n, id, "a job finishes after the limit was lifted")
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -55,7 +56,7 @@ func (p *post) order(ctx context.Context) error {
 		return err == nil, err
 	})
 	close(p.ready)
-	for err == nil && !p.healed() && sleep(ctx, time.Second) {
+	for err == nil && !p.healed() && tick.Sleep(ctx, time.Second) {
 		if int64(len(p.owed)) < p.mailOutages.Load() {
 			id := fmt.Sprint("owner", len(p.owed))
 			p.owed = append(p.owed, id)

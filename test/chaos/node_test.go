@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/loopdisk"
@@ -113,7 +114,7 @@ func (n *node) freeze(t *testing.T) {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", n.proc.PID()))
 	must(t, err)
 	for _, thread := range threads {
-		for sleep(t.Context(), time.Millisecond) {
+		for tick.Sleep(t.Context(), time.Millisecond) {
 			if stat, err := os.ReadFile(thread); err != nil || bytes.Contains(stat, []byte(") T ")) {
 				break
 			}

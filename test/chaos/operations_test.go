@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -101,7 +102,7 @@ func (w *world) leave(t *testing.T, r *rand.Rand, leaving ...*node) {
 			// A leave may be refused or canceled while there is no leader, or a peer is down.
 			for n.proc.Running() {
 				_, err := runProgram(ctx, n.host.Prefix(), "node", "leave", "--yes", "--data", n.data)
-				if err == nil || !sleep(ctx, poll) {
+				if err == nil || !tick.Sleep(ctx, poll) {
 					return
 				}
 				t.Logf("%s: %v", n.name, err)
@@ -109,7 +110,7 @@ func (w *world) leave(t *testing.T, r *rand.Rand, leaving ...*node) {
 		})
 	}
 	if r.IntN(3) == 0 {
-		sleep(ctx, time.Duration(r.Int64N(int64(time.Second))))
+		tick.Sleep(ctx, time.Duration(r.Int64N(int64(time.Second))))
 		w.crashAndRestart(t, pick(r, remaining...))
 	}
 	for _, n := range leaving {
@@ -137,7 +138,7 @@ func (w *world) stopAllButOne(t *testing.T, r *rand.Rand, order []*node, witness
 		commands.Go(func() { stopping.stopByCommand(ctx) })
 		crash := r.IntN(6)
 		if crash == 0 {
-			sleep(t.Context(), time.Duration(r.Int64N(int64(3*time.Second))))
+			tick.Sleep(t.Context(), time.Duration(r.Int64N(int64(3*time.Second))))
 			w.crashAndRestart(t, pick(r, remaining...))
 			mayHalt = true // The stopping node does not wait for one that gossip has declared dead.
 		}
@@ -161,7 +162,7 @@ func (w *world) stopAllButOne(t *testing.T, r *rand.Rand, order []*node, witness
 func (n *node) stopByCommand(ctx context.Context) {
 	for n.proc.Running() {
 		_, err := runProgram(ctx, n.host.Prefix(), "node", "stop", "--data", n.data)
-		if err == nil || !sleep(ctx, poll) {
+		if err == nil || !tick.Sleep(ctx, poll) {
 			return
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // signalAll sends SIGTERM to all nodes some seconds apart, as a UPS does, and starts a random subset again.
@@ -22,7 +23,7 @@ func (w *world) signalAll(t *testing.T, r *rand.Rand, order []*node) {
 	w.singleCopies = true
 	for _, n := range order {
 		n.signal(t, syscall.SIGTERM)
-		sleep(t.Context(), time.Duration(r.Int64N(int64(5*time.Second))))
+		tick.Sleep(t.Context(), time.Duration(r.Int64N(int64(5*time.Second))))
 	}
 	for _, n := range order {
 		n.awaitCleanExit(t)

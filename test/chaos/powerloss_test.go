@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/loopdisk"
 	"github.com/bucketbrigade/brigade/test/needs"
@@ -240,7 +241,7 @@ func (r *powerRig) killAfterRename(t *testing.T, key string) {
 		if !p.Running() || time.Now().After(end) {
 			t.Fatalf("the import did not rename a file to %q:\n%s", key, r.output(t))
 		}
-		sleep(t.Context(), 5*time.Millisecond)
+		tick.Sleep(t.Context(), 5*time.Millisecond)
 	}
 	p.Kill()
 }

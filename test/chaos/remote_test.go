@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // remoteJob writes to its destination through a remote of the cluster, which has the job's name.
@@ -72,7 +73,7 @@ func (j *job) finishRotating(ctx context.Context, since time.Time, healed bool) 
 	rotated := make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && sleep(running, time.Duration(j.remoteRand.Int64N(int64(4*time.Second)))) {
+		for err == nil && tick.Sleep(running, time.Duration(j.remoteRand.Int64N(int64(4*time.Second)))) {
 			err = j.putRemote(ctx, http.MethodPut, "/v1/remotes/"+j.id)
 		}
 		rotated <- err

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // A restore and a recovery both roll the state back. The operations in this file block the
@@ -34,7 +36,7 @@ func (w *world) restoreSnapshot(t *testing.T, r *rand.Rand, order []*node) {
 	})
 	late := fmt.Sprint("after-snapshot", w.performed[restore])
 	w.addAt(t, order[0], w.emptyJob(late, "priority", 0))
-	sleep(t.Context(), time.Duration(r.Int64N(int64(4*time.Second))))
+	tick.Sleep(t.Context(), time.Duration(r.Int64N(int64(4*time.Second))))
 
 	killTogether(t, order...)
 	w.destroyWorker(t)
@@ -83,7 +85,7 @@ func (w *world) recoverRaft(t *testing.T, r *rand.Rand, order []*node) {
 		return err
 	})
 	survivor.signal(t, syscall.SIGSTOP)
-	sleep(t.Context(), time.Duration(r.Int64N(int64(3*time.Second))))
+	tick.Sleep(t.Context(), time.Duration(r.Int64N(int64(3*time.Second))))
 
 	killTogether(t, order...)
 	w.destroyWorker(t)

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -83,7 +85,7 @@ type contest struct {
 
 // compete sends verbs until everything is healed.
 func (c *contest) compete(ctx context.Context, r *rand.Rand) error {
-	for !c.healed() && sleep(ctx, time.Duration(r.Int64N(int64(4*time.Second)))) {
+	for !c.healed() && tick.Sleep(ctx, time.Duration(r.Int64N(int64(4*time.Second)))) {
 		n := int(c.sent.Add(1) - 1)
 		v := verb{name: pick(r, "add", "add", "edit", "edit", "edit", "pause", "continue", "redo", "rm"), to: 1 + n%verbsPerJob}
 		if err := c.send(ctx, r, fmt.Sprint("contested", n/verbsPerJob), v); err != nil {

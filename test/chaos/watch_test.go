@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/oracle"
 )
 
@@ -52,7 +53,7 @@ func (j *watchJob) follow(ctx context.Context) error {
 		"watch":  map[string]any{"source": "webhook"},
 		"delete": map[string]any{"mode": "apply", "max": 1_000_000, "max_share": "100%"},
 	})))
-	for err == nil && !j.healed() && sleep(ctx, poll) {
+	for err == nil && !j.healed() && tick.Sleep(ctx, poll) {
 		err = errors.Join(j.changeKeys(ctx, 2), j.reportKeys(ctx))
 	}
 	return err
@@ -123,7 +124,7 @@ func (j *watchJob) cutOver(ctx context.Context, t *testing.T) error {
 	strict, began := j.random("strict").IntN(3) == 0, time.Now()
 	// A key that the job writes while it drains is current, but an earlier write may be outdated, and
 	// must not seem to follow the switch.
-	sleep(ctx, 2*usualLatency)
+	tick.Sleep(ctx, 2*usualLatency)
 	if err := j.post(ctx, "cutover", map[string]any{"step": "stopped", "strict": strict}); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/netlab"
 	"github.com/bucketbrigade/brigade/test/s3op"
@@ -147,7 +148,7 @@ func (w *world) play(t *testing.T) {
 	heal, end := map[int]func(){}, time.Now().Add(w.lasts)
 	var now time.Duration
 	for _, m := range w.moments() {
-		if !sleep(t.Context(), min(m.at-now, time.Until(end))) || t.Failed() {
+		if !tick.Sleep(t.Context(), min(m.at-now, time.Until(end))) || t.Failed() {
 			t.FailNow()
 		}
 		now = max(now, m.at)
@@ -171,7 +172,7 @@ func (w *world) play(t *testing.T) {
 			t.Logf("%s %v", time.Now().Format(time.TimeOnly), e)
 		}
 	}
-	sleep(t.Context(), time.Until(end))
+	tick.Sleep(t.Context(), time.Until(end))
 	close(w.limitChanges)
 	close(w.calm)
 }

@@ -4,8 +4,6 @@ package cluster_test
 
 import (
 	"slices"
-	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -51,28 +49,4 @@ func stopsAtOnce(t *testing.T, prepare func(*cluster)) {
 func checkStops(t *testing.T, c *cluster) {
 	t.Helper()
 	figure.AtMost(t, "stopping all nodes", slices.Max(c.stopAll(t)), allStopLimit)
-}
-
-// stopAll tells all nodes to stop at the same time, and measures how long each takes.
-func (c *cluster) stopAll(t *testing.T) []time.Duration {
-	t.Helper()
-	took := make([]time.Duration, len(c.nodes))
-	begin := time.Now()
-	for _, n := range c.nodes {
-		n.signal(t, syscall.SIGTERM)
-	}
-	var ends sync.WaitGroup
-	for i, n := range c.nodes {
-		ends.Go(func() {
-			<-n.proc.Done()
-			took[i] = time.Since(begin)
-		})
-	}
-	ends.Wait()
-	for _, n := range c.nodes {
-		if code := n.proc.State().ExitCode(); code != 0 {
-			t.Errorf("%s: exit %d, want 0", n.name, code)
-		}
-	}
-	return took
 }

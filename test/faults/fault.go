@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/time/rate"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
@@ -77,7 +78,7 @@ const maxCorrupt = 64 << 20
 
 func (p *Proxy) apply(w http.ResponseWriter, r *http.Request, q s3op.Request, f *Fault) {
 	if f.Latency > 0 {
-		sleep(r.Context(), f.Latency)
+		tick.Sleep(r.Context(), f.Latency)
 	}
 	if f.Until != nil {
 		select {

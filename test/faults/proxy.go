@@ -18,7 +18,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -283,16 +282,6 @@ func (b *countingBody) Read(p []byte) (int, error) {
 		b.proxy.mu.Unlock()
 	}
 	return n, err
-}
-
-// sleep waits until d has elapsed or ctx is done.
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // quiet returns a logger that discards its output, because the proxy breaks connections on purpose.

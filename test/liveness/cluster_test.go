@@ -17,6 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -210,7 +211,7 @@ func (c *cluster) elect() {
 	c.term.Store(t)
 	c.running.Go(func() { _ = t.leader.Run(t.ctx) })
 	c.running.Go(func() {
-		if !sleep(t.ctx, electionTime) {
+		if !tick.Sleep(t.ctx, electionTime) {
 			return
 		}
 		t.elected <- true
@@ -239,7 +240,7 @@ func (t *term) propose(ctx context.Context, cmd fsm.Command) error {
 }
 
 func (t *term) Apply(ctx context.Context, entry []byte) (any, error) {
-	if !sleep(ctx, commitTime) {
+	if !tick.Sleep(ctx, commitTime) {
 		return nil, context.Cause(ctx)
 	}
 	c := t.cluster
@@ -332,16 +333,4 @@ func (m *mailbox) read() []*fsm.Notice {
 	unread := m.unread
 	m.unread = nil
 	return unread
-}
-
-// sleep waits for d. It returns false if ctx is canceled first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

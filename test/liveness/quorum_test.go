@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
 	"github.com/bucketbrigade/brigade/notify"
 )
@@ -37,7 +38,7 @@ func (c *cluster) startAlerter(n *node) {
 	c.change(func() { n.alerter = a })
 	c.running.Go(func() {
 		defer a.Wait()
-		for sleep(c.ctx, time.Second) && c.alerters()[n.id] == a {
+		for tick.Sleep(c.ctx, time.Second) && c.alerters()[n.id] == a {
 			a.Tick(c.ctx, c.leader() != nil)
 		}
 	})

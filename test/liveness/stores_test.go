@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/change"
 	appjob "github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -97,7 +98,7 @@ func (h *host) request(ctx context.Context, op string, to target) error {
 	if to.store == mount {
 		ctx = context.WithoutCancel(ctx) // Nothing interrupts a file system call.
 	}
-	if !sleep(ctx, h.latency) {
+	if !tick.Sleep(ctx, h.latency) {
 		return wire.Wrap(ctx, op, to.key, ctx.Err())
 	}
 	if err := h.suffer(ctx, op, to); err != nil {
@@ -117,7 +118,7 @@ func (h *host) suffer(ctx context.Context, op string, to target) error {
 		case refuses:
 			return wire.Wrap(ctx, op, to.key, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED})
 		case dropsPackets:
-			sleep(ctx, wire.DialTimeout)
+			tick.Sleep(ctx, wire.DialTimeout)
 			return wire.Wrap(ctx, op, to.key, &net.OpError{Op: "dial", Net: "tcp", Err: os.ErrDeadlineExceeded})
 		case hangs:
 			var timeout <-chan time.Time
@@ -248,7 +249,7 @@ func (h *host) watch(ctx context.Context, stored *fsm.Job, sink change.Sink) err
 	j.sinks.Store(sink, ctx)
 	defer j.sinks.Delete(sink)
 	sink.Subscribed(fsm.WatchMinIO, "")
-	for sleep(ctx, 2*time.Second) {
+	for tick.Sleep(ctx, 2*time.Second) {
 		if err := h.suffer(ctx, "listen", to); err != nil && store.ClassOf(err) != store.Throttled {
 			return err
 		}

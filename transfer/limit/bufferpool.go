@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // BufferPool is a pool of buffers with a memory budget. The budget can change while the pool is in
@@ -188,10 +190,8 @@ func (m *BufferPool) waitPart(ctx context.Context, size int64, now func() time.T
 func (m *BufferPool) awaitPartTimeout(ctx context.Context, interval time.Duration) {
 	for {
 		saturations, released := m.saturations.Load(), m.parts.state().released
-		select {
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, interval) {
 			return
-		case <-time.After(interval):
 		}
 		if m.saturations.Load() == saturations || m.parts.state().released == released {
 			return

@@ -74,6 +74,8 @@ func TestLists(t *testing.T) {
 		"a slash before some":     {"a\n/b\n", "a\n/b\n", ""},
 		"slashes that are meant":  {"# keys\n/a\n", "# keys\n/a\n", ""},
 		"find with folders":       {".\n./a\n./a/b\n", "", "-type f"},
+		"UTF-16 without a mark":   {"a\x00\n\x00b\x00\n\x00", "", "byte order mark"},
+		"Chinese in UTF-16BE":     {"N\x2d\x00\nN\x2d", "", "byte order mark"},
 		"find -print0":            {"./a.jpg\x00./b.jpg\x00", "", "-print0"},
 		"a blank at the end":      {"a \nb \n", "", "trailing spaces"},
 		"sizes, and blanks":       {"a\t3 \nb \n", "", "trailing spaces"},

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // sampleSize is the number of bytes at the start of a list that are used to detect its format.
@@ -106,15 +108,8 @@ func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain 
 		return nil, false, lineError(0, "the file uses an unsupported compression format; decompress it, or recompress it with gzip")
 	case bytes.HasPrefix(head, []byte("PAR1")):
 		return nil, false, lineError(0, "a Parquet file can be read only as a bucket inventory, with filter.keys_from")
-	case bytes.HasPrefix(head, []byte(byteOrderMark)):
-		_, _ = b.Discard(len(byteOrderMark))
-		return b, false, nil
-	case bytes.HasPrefix(head, []byte{0xff, 0xfe}), bytes.HasPrefix(head, []byte{0xfe, 0xff}):
-		return transform.NewReader(b, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()), false, nil
-	case len(head) == 4 && head[0] != 0 && head[1] == 0 && head[3] == 0:
-		return transform.NewReader(b, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()), false, nil
-	case len(head) == 4 && head[0] == 0 && head[1] != 0 && head[2] == 0:
-		return transform.NewReader(b, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()), false, nil
+	case !bytes.Equal(fsutil.Text(head), head): // It starts with a byte order mark.
+		return transform.NewReader(b, unicode.BOMOverride(transform.Nop)), false, nil
 	}
 	return b, true, nil
 }

@@ -34,7 +34,6 @@ var foreignFormats = []struct {
 	{regexp.MustCompile(`^( *\d+  \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ  gs://|TOTAL: )`), `the output of "gsutil ls -l"`, "keys only, without the bucket"},
 	{regexp.MustCompile(`^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \w+\] `), `the output of "mc ls"`, "keys only, without the bucket"},
 	{regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d +(\d+|DIR) +s3://`), `the output of "s3cmd ls"`, "keys only, without the bucket"},
-	{regexp.MustCompile(`\x00$`), `the output of "find -print0"`, "one key per line, as printed by: find . -type f"},
 	{regexp.MustCompile(`^\.(/|$)`), `the output of "find", including directories`, "files only, as printed by: find . -type f"},
 	{regexp.MustCompile(`[ \x{a0}\x{3000}]$`), "keys with trailing spaces", "no trailing spaces"},
 	{regexp.MustCompile(`^[^\t,;]+, *\d+ *$`), "comma-separated keys and sizes", `a tab as the separator, or the header line "key,size"`},
@@ -76,6 +75,10 @@ func recognize(s sample) (converter, error) {
 		}
 		return nil, nil
 	}
+	if n := slices.IndexFunc(s.lines, func(line string) bool { return strings.Contains(line, "\x00") }); n >= 0 {
+		return nil, lineError(s.numbers[n], "the list has NUL bytes, so it is not plain UTF-8 text; "+
+			`save UTF-16 with a byte order mark, and run "find" without -print0`)
+	}
 	if t := findHeader(s.lines); t != nil {
 		return t.convert, nil
 	}
@@ -95,7 +98,7 @@ func recognize(s sample) (converter, error) {
 		return inventory, nil
 	case s.all(isQuoted):
 		return unquoted, nil
-	case s.all(func(line string) bool { return strings.HasPrefix(line, "./") && !strings.HasSuffix(line, "\x00") }):
+	case s.all(func(line string) bool { return strings.HasPrefix(line, "./") }):
 		return withoutDot, nil
 	}
 	if s.all(beginsWithURL) {

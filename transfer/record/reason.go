@@ -19,8 +19,6 @@ const (
 	ReasonSuperseded = "migrated, and then changed or deleted at the destination after the switch"
 	// ReasonAlreadyMoved is for a filtered object that the source lacks, because the job has moved it.
 	ReasonAlreadyMoved = "already moved"
-	// Unrequested is part of the reason for an object that lacks a value of the job keys set or object_lock.
-	Unrequested = ", but the job requests "
 	// ReasonKeptNewer is for a filtered object that a job with update did not overwrite.
 	ReasonKeptNewer = "newer at the destination, and different: kept"
 	// ReasonListed is for every object of a list job.

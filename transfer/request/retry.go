@@ -9,6 +9,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -247,16 +248,8 @@ func (c Client) Pause(ctx context.Context, d time.Duration) error { return c.tas
 
 // Sleep waits for d or until ctx is done. It is the usual value of Config.Sleep.
 func Sleep(ctx context.Context, d time.Duration) error {
-	// Expired timers can crash the race detector in tests (https://go.dev/issue/78156).
-	if d <= 0 && ctx.Err() == nil {
-		return nil
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
+	if !tick.Sleep(ctx, d) {
 		return fmt.Errorf("wait before retry: %w", context.Cause(ctx))
 	}
+	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -292,7 +293,7 @@ func (co *cutover) drain(ctx context.Context) error {
 			return err
 		}
 	case stage != "" && !co.switched(): // The cluster waits only for the events from before the first confirmation.
-		if !sleep(ctx, eventDelay) {
+		if !tick.Sleep(ctx, eventDelay) {
 			return ctx.Err()
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -192,7 +193,7 @@ func (co *cutover) await(ctx context.Context, obstacle func() (string, error)) e
 			log.show(text)
 			co.advise()
 		}
-		if !sleep(ctx, min(max(time.Since(began)/50, cutoverPoll), watchEvery)) {
+		if !tick.Sleep(ctx, min(max(time.Since(began)/50, cutoverPoll), watchEvery)) {
 			return fmt.Errorf("timed out after %v: %s; run this command again to keep waiting", co.flags.timeout, log.current)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -112,9 +113,7 @@ func (a *app) followLeave(ctx context.Context, c *client.Client, p *client.Leave
 			fmt.Fprintln(a.Err, line)
 			printed, printedAt = line, time.Now()
 		}
-		select {
-		case <-time.After(leavePollEvery):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, leavePollEvery) {
 			return nil, nil, context.Cause(ctx)
 		}
 		self, err := c.Self(ctx)

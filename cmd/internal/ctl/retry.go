@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -14,7 +15,8 @@ const (
 )
 
 // retryTransient repeats a request while the node restarts or the cluster elects a leader. It must
-// be safe to repeat the request.
+// be safe to repeat the request. The timeout starts at the first failure, because a request such as
+// the download of a report may run for longer than that.
 func retryTransient[T any](ctx context.Context, request func() (T, error)) (T, error) {
 	var failingSince time.Time
 	for {
@@ -26,18 +28,8 @@ func retryTransient[T any](ctx context.Context, request func() (T, error)) (T, e
 		if failingSince.IsZero() {
 			failingSince = time.Now()
 		}
-		if time.Since(failingSince) > outageTimeout || !sleep(ctx, outageRetry) {
+		if time.Since(failingSince) > outageTimeout || !tick.Sleep(ctx, outageRetry) {
 			return result, err
 		}
-	}
-}
-
-// sleep waits for d, and reports whether it did so before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

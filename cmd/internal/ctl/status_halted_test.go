@@ -17,7 +17,8 @@ func TestHaltedJobsOnATerminal(t *testing.T) {
 		NextPassAt: new(time.Now().Add(time.Hour)), Settled: true, NextPassSeconds: new(int64(5)),
 	}
 	finished := client.Job{ID: "done", State: fsm.Succeeded, Pass: 1, Verdict: &client.Verdict{Proven: true}}
-	list := &client.JobList{Jobs: []client.Job{running, scheduled, finished}, Freshness: client.Freshness{Stale: true}}
+	list := &client.JobList{Jobs: []client.Job{running, scheduled, finished}}
+	list.Stamp(client.Freshness{Stale: true})
 	running.Stale = true
 	for _, text := range []string{terminalJobTable(list, func(word string) string { return word }), haltedJobText(&running)} {
 		if !strings.Contains(text, "halted") {

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/schedule"
 )
 
@@ -129,14 +130,7 @@ func (a *app) recordSignals() (came func() bool, quiet func()) {
 func (a *app) sleepUntil(ctx context.Context, until time.Time) bool {
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
-	over := time.NewTimer(time.Until(until))
-	defer over.Stop()
-	select {
-	case <-over.C:
-		return true
-	case <-stop.Soft.Done():
-		return false
-	}
+	return tick.Sleep(stop.Soft, time.Until(until))
 }
 
 // takeSchedule moves the schedule from j to f. An import runs a single pass unless a flag such as

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // destinationInterval is the time between two checks of a destination directory.
@@ -37,10 +38,8 @@ func HoldDestination(ctx context.Context, path string, sink change.Sink, subscri
 	var checking sync.WaitGroup
 	checking.Go(func() {
 		for d.check() {
-			select {
-			case <-ctx.Done():
+			if !tick.Sleep(ctx, destinationInterval) {
 				return
-			case <-time.After(destinationInterval):
 			}
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/internal/change"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -82,9 +83,7 @@ func (f *feed) receiveWithPauses(ctx context.Context) error {
 		if time.Since(began) > maxPause {
 			pauses.Reset()
 		}
-		select {
-		case <-time.After(pauses.NextBackOff()):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, pauses.NextBackOff()) {
 			return ctx.Err()
 		}
 	}
@@ -226,9 +225,7 @@ func (f *feed) acknowledge(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		select {
-		case <-time.After(flushDelay):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, flushDelay) {
 			return ctx.Err()
 		}
 		for range len(f.receipts) {

@@ -29,9 +29,6 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
 )
 
-// lockRetry is the time between two attempts to lock the record.
-const lockRetry = 5 * time.Millisecond
-
 // Record is the record of one state directory. It is not safe for concurrent use, but any number of
 // Records may use the same directory.
 type Record struct {
@@ -175,18 +172,7 @@ func lockFile(ctx context.Context, path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-	for err == nil {
-		if err = fsutil.LockFile(f); err == nil {
-			return f, nil
-		}
-		if errors.Is(err, fsutil.ErrLockHeld) {
-			time.Sleep(lockRetry)
-			err = context.Cause(ctx)
-		}
-	}
-	_ = f.Close() // It may be nil.
-	return nil, err
+	return fsutil.Lock(ctx, path)
 }
 
 // keepSegments copies the segments of w from a job's spool to the record's, and replaces each list in w

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
@@ -68,10 +69,9 @@ func (f *dataFile) UnmarshalJSON(data []byte) error {
 
 var manifestField = regexp.MustCompile(`"(sourceBucket|fileFormat|fileSchema|MD5checksum|md5Checksum|ReportSchema|TaskExecutionStatus)"\s*:`)
 
-const byteOrderMark = "\ufeff"
-
 func isManifest(head []byte) bool {
-	return bytes.HasPrefix(bytes.TrimLeft(head, byteOrderMark+" \t\r\n"), []byte("{")) && manifestField.Match(head)
+	head = bytes.TrimSpace(fsutil.Text(head))
+	return bytes.HasPrefix(head, []byte("{")) && manifestField.Match(head)
 }
 
 func parseManifest(r io.Reader) (*manifest, error) {
@@ -83,7 +83,7 @@ func parseManifest(r io.Reader) (*manifest, error) {
 		return nil, invalid("the manifest is larger than %d MiB; divide its files among several manifests", maxManifest>>20)
 	}
 	m := &manifest{}
-	if err := json.Unmarshal(bytes.TrimPrefix(data, []byte(byteOrderMark)), m); err != nil {
+	if err := json.Unmarshal(fsutil.Text(data), m); err != nil {
 		return nil, invalid("invalid inventory manifest: %v", err)
 	}
 	if m.ReportSchema != "" {

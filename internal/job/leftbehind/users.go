@@ -46,16 +46,6 @@ var usersCauses = map[string]struct{ reason, remedy text }{
 	},
 }
 
-// UsersProblem returns why a migration could not install its users, or "" if list has no such entry.
-func UsersProblem(list []client.Leftover) string {
-	for _, l := range list {
-		if l.Code == CodeUsers && l.Cause == CauseFailed {
-			return l.Detail
-		}
-	}
-	return ""
-}
-
 // usersEntries returns the entries for the identities of a whole server.
 func usersEntries(spec *fsm.Spec, facts []Facts) (list []client.Leftover) {
 	var u *fsm.Users

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -193,10 +194,7 @@ func awaitQuiet(ctx context.Context, j *fsm.Job) {
 	if j.Rests() && !j.Limits.Watch.Enabled() {
 		wait = migration.QuietIn(migration.LastWrite(j), time.Now(), wait)
 	}
-	select {
-	case <-time.After(wait):
-	case <-ctx.Done():
-	}
+	tick.Sleep(ctx, wait)
 }
 
 // children returns the children of a parent, or nil for any other job.

@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -81,10 +82,8 @@ func (rn *Runner) concludePass(j *fsm.Job) (*fsm.Job, error) {
 // findChange describes one change that j's pass has missed, or returns "" if there is none.
 func (rn *Runner) findChange(ctx context.Context, j *fsm.Job) (string, error) {
 	defer inBackground(ctx, func(ctx context.Context) {
-		select {
-		case <-time.After(quietComparison):
+		if tick.Sleep(ctx, quietComparison) {
 			rn.ui.Notef("pass %d was resumed; checking for changes since it began", j.Pass)
-		case <-ctx.Done():
 		}
 	})()
 	defer rn.filter.Store(rn.filter.Load()) // the report needs the filter of the pass

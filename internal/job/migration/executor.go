@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // Host does the parts of the steps that differ between a node and a local command.
@@ -41,10 +42,7 @@ const failureRefresh = 30 * time.Second
 func (e Executor) Take(ctx context.Context, j *fsm.Job) (Step, error) {
 	step := Next(j)
 	if wait := QuietIn(LastWrite(j), time.Now(), e.Quiet); wait > 0 && needsQuiet(step, j.Cutover().Ready != 0) {
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+		tick.Sleep(ctx, wait)
 		return Settle, ctx.Err()
 	}
 	err := e.run(ctx, j, step)

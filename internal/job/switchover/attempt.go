@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -124,7 +125,7 @@ func (s *Switch) decide(ctx context.Context, id string) error {
 			}
 		}
 		pending = whyNotDrained(j)
-		if !sleep(ctx, holdPoll) {
+		if !tick.Sleep(ctx, holdPoll) {
 			return pending
 		}
 	}

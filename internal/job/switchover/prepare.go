@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // This file has the slow work, which is done while applications write freely.
@@ -109,7 +110,7 @@ func (s *Switch) keepWaiting(ctx context.Context, began time.Time, d time.Durati
 	if s.Timeout > 0 && time.Since(began) > s.Timeout {
 		return fmt.Errorf("timed out after %v", s.Timeout)
 	}
-	sleep(ctx, d)
+	tick.Sleep(ctx, d)
 	return ctx.Err()
 }
 

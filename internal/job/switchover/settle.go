@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // This file keeps writes from going to both servers. Point runs only under a stored decision, and only
@@ -121,7 +122,7 @@ func (s *Switch) insist(ctx context.Context, action Action, timeout time.Duratio
 	for began := time.Now(); ; {
 		_, err := s.do(context.WithoutCancel(ctx), action)
 		known := err == nil || errors.Is(err, ErrLapsed)
-		if known || time.Since(began) > timeout || !sleep(ctx, max(repeatPause, time.Since(began)/4)) {
+		if known || time.Since(began) > timeout || !tick.Sleep(ctx, max(repeatPause, time.Since(began)/4)) {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // The default and the limits of Switch.Deadline.
@@ -121,7 +122,7 @@ func (s *Switch) Run(ctx context.Context) error {
 			return s.giveUp(ctx, err)
 		}
 		s.UI.Notef("attempt %d of %d failed, and applications still use the source: %s", n, maxAttempts, display.Printable(err.Error()))
-		sleep(ctx, pauses.NextBackOff())
+		tick.Sleep(ctx, pauses.NextBackOff())
 		if errors.Is(cause.error, errSettingsChanged) { // A pass removes the outdated settings, and surveys the users.
 			if _, err := s.compare(ctx); err != nil {
 				return s.giveUp(ctx, err)
@@ -147,14 +148,4 @@ func (s *Switch) do(ctx context.Context, action Action) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	return s.Gate.Do(ctx, action)
-}
-
-// sleep waits for d, and reports whether it did so before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 // A multipart upload can finish only at the server where it began.
@@ -130,7 +131,7 @@ func (s *Switch) drainUploads(ctx context.Context, since time.Time) error {
 		wait = s.uploadTime()
 	}
 	for ; ; wait = 2 * holdPoll {
-		sleep(ctx, wait)
+		tick.Sleep(ctx, wait)
 		key, err := s.openUpload(ctx, since, s.idle)
 		if key == "" {
 			return err

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
 const (
@@ -88,10 +90,8 @@ func (m *Monitor) server(name string) *server {
 
 func (m *Monitor) run() {
 	for {
-		select {
-		case <-m.ctx.Done():
+		if !tick.Sleep(m.ctx, checkEvery) {
 			return
-		case <-time.After(checkEvery):
 		}
 		for _, name := range m.check() {
 			m.report(name)

@@ -1,4 +1,4 @@
-// Package tick turns a time.Ticker into an iterator that ends with a context.
+// Package tick provides sleeps and tickers that end with a context.
 package tick
 
 import (
@@ -6,6 +6,22 @@ import (
 	"iter"
 	"time"
 )
+
+// Sleep waits for d. It returns false if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	// Expired timers can crash the race detector in tests (https://go.dev/issue/78156).
+	if d <= 0 {
+		return ctx.Err() == nil
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
 
 // Every yields the time once per interval until ctx ends. The first value comes after one interval.
 // Like a time.Ticker, it drops ticks while the loop body is slow.

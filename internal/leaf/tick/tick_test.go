@@ -31,3 +31,19 @@ func TestTicksEndWithTheContext(t *testing.T) {
 		})
 	}
 }
+
+func TestSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		start := time.Now()
+		for _, step := range []struct {
+			d, elapsed time.Duration
+			want       bool
+		}{{0, 0, true}, {time.Second, time.Second, true}, {time.Hour, time.Minute, false}, {0, time.Minute, false}} {
+			if got := Sleep(ctx, step.d); got != step.want || time.Since(start) != step.elapsed {
+				t.Errorf("Sleep(%v) = %v at %v, want %v at %v", step.d, got, time.Since(start), step.want, step.elapsed)
+			}
+		}
+	})
+}

@@ -44,9 +44,7 @@ func (c *Cluster) followView(ctx context.Context) {
 				c.log.Debug("cannot fetch tokens, keys and settings from the leader yet", "reason", err)
 			}
 		}
-		select {
-		case <-time.After(viewEvery + time.Duration(len(c.raft.Members()))*viewSpread):
-		case <-ctx.Done():
+		if !tick.Sleep(ctx, viewEvery+time.Duration(len(c.raft.Members()))*viewSpread) {
 			return
 		}
 	}

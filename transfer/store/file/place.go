@@ -209,15 +209,9 @@ func (d *disk) below() string {
 }
 
 // CreateRoot creates the root of a destination if it is missing, with the permissions of the source's
-// root. It fails if the root is not in the same mount as the given directory. Both mount and source
-// may be nil.
-func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource) error {
-	return CreateOwnedRoot(ctx, cfg, mount, source, nil)
-}
-
-// CreateOwnedRoot is like CreateRoot. If this process can change owners and owners is not nil, a new root
-// also gets the owner of that store's root.
-func CreateOwnedRoot(
+// root. It fails if the root is not in the same mount as the given directory. If this process can change
+// owners, a new root gets the owner of the root of owners. mount, source and owners may each be nil.
+func CreateRoot(
 	ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource, owners store.Owned,
 ) (err error) {
 	s, err := Open(ctx, cfg)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/moby/sys/mountinfo"
 )
 
 // Mount is one line of /proc/self/mountinfo; see proc_pid_mountinfo(5).
@@ -25,17 +27,31 @@ type Mount struct {
 // Read returns the mounts that are visible to this process, in the order in which they were
 // created.
 func Read() ([]Mount, error) {
-	text, err := os.ReadFile("/proc/self/mountinfo")
+	table, err := mountinfo.GetMounts(nil)
 	if err != nil {
 		return nil, fmt.Errorf("read mounts: %w", err)
 	}
-	var all []Mount
-	for line := range strings.Lines(string(text)) {
-		if m, ok := parse(line); ok {
-			all = append(all, m)
-		}
+	all := make([]Mount, len(table))
+	for i, info := range table {
+		all[i] = mountOf(info)
 	}
 	return all, nil
+}
+
+// optionEscapes decodes the characters that the kernel escapes in options. The library decodes only
+// the other fields.
+var optionEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\054`, ",", `\075`, "=", `\134`, `\`)
+
+func mountOf(info *mountinfo.Info) Mount {
+	return Mount{
+		ID:      uint64(info.ID),
+		Device:  fmt.Sprintf("%d:%d", info.Major, info.Minor),
+		Root:    info.Root,
+		Point:   info.Mountpoint,
+		Type:    info.FSType,
+		Source:  info.Source,
+		Options: optionEscapes.Replace(info.VFSOptions),
+	}
 }
 
 // IDOf returns the ID of the mount that contains an open file, or 0 if it is unavailable. The ID is
@@ -66,43 +82,6 @@ func Find(id uint64) (Mount, bool) {
 		return Mount{}, false
 	}
 	return all[i], true
-}
-
-// parse parses a line of the form "ID PARENT MAJOR:MINOR ROOT POINT OPTIONS [TAGS...] - TYPE SOURCE
-// OPTIONS".
-func parse(line string) (Mount, bool) {
-	fields := strings.Fields(line)
-	dash := slices.Index(fields, "-")
-	if dash < 6 || len(fields) < dash+3 {
-		return Mount{}, false
-	}
-	id, err := strconv.ParseUint(fields[0], 10, 64)
-	options := ""
-	if len(fields) > dash+3 {
-		options = unescape(fields[dash+3])
-	}
-	return Mount{
-		ID: id, Device: fields[2], Root: unescape(fields[3]), Point: unescape(fields[4]), Type: fields[dash+1], Source: unescape(fields[dash+2]), Options: options,
-	}, err == nil
-}
-
-// unescape decodes the octal escapes that mountinfo uses for white space and backslashes.
-func unescape(s string) string {
-	if !strings.Contains(s, `\`) {
-		return s
-	}
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' && i+3 < len(s) {
-			if c, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
-				b.WriteByte(byte(c))
-				i += 3
-				continue
-			}
-		}
-		b.WriteByte(s[i])
-	}
-	return b.String()
 }
 
 // IsOnOwnDevice reports whether the file system is on a block device that only this machine can have

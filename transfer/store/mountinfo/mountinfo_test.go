@@ -2,18 +2,22 @@
 
 package mountinfo
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/moby/sys/mountinfo"
+)
 
 func TestMountinfo(t *testing.T) {
-	line := `36 35 98:0 /mnt\0401 /mnt/two\134x rw,noatime master:1 shared:2 - nfs4 srv:/a\040b rw,errors=continue`
-	got, ok := parse(line)
-	if want := (Mount{36, "98:0", "/mnt 1", `/mnt/two\x`, "nfs4", "srv:/a b", "rw,errors=continue"}); !ok || got != want {
-		t.Errorf("read %+v, %v; want %+v", got, ok, want)
+	line := `36 35 98:0 /mnt\0401 /mnt/two\134x rw,noatime master:1 shared:2 - nfs4 srv:/a\040b rw,upperdir=/c\040d\134040`
+	table, err := mountinfo.GetMountsFromReader(strings.NewReader(line), nil)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, bad := range []string{"", "36", "36 35 98:0 / /mnt rw", "36 35 98:0 / /mnt rw - ext4", "x" + line} {
-		if got, ok := parse(bad); ok {
-			t.Errorf("of %q it made %+v", bad, got)
-		}
+	want := Mount{36, "98:0", "/mnt 1", `/mnt/two\x`, "nfs4", "srv:/a b", `rw,upperdir=/c d\040`}
+	if got := mountOf(table[0]); got != want {
+		t.Errorf("mountOf(%q) = %+v, want %+v", line, got, want)
 	}
 }
 

@@ -1,7 +1,6 @@
 package oss
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -131,7 +131,7 @@ func loadProfile(with wire.KeyServices, name string) (*profile, error) {
 		if err != nil {
 			return nil, err
 		}
-		file, err := kind.parse(bytes.TrimPrefix(data, []byte("\ufeff")))
+		file, err := kind.parse(fsutil.Text(data))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}

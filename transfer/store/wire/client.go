@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/http1"
 )
@@ -55,7 +56,7 @@ func Tune(t *http.Transport, concurrency int) {
 func NewTransport(concurrency int) (*http.Transport, error) {
 	var roots *x509.CertPool // nil makes crypto/tls load the system roots on first use
 	if bundle := os.Getenv("AWS_CA_BUNDLE"); bundle != "" {
-		pem, err := readLimited(bundle, maxCABundle)
+		pem, err := fsutil.ReadLimited(bundle, maxCABundle)
 		if err != nil {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
 		}
@@ -414,17 +415,3 @@ const (
 	maxCABundle  = 16 << 20
 	maxTokenFile = 1 << 20
 )
-
-// readLimited returns the content of a file, or an error if it exceeds limit bytes.
-func readLimited(name string, limit int) ([]byte, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	if len(data) > limit {
-		return nil, fmt.Errorf("%s is larger than %d bytes", name, limit)
-	}
-	return data, err
-}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -47,7 +48,9 @@ func (s KeyServices) Role(name string) KeySource { return s.role.keys(name) }
 func (s KeyServices) Program(setting, command string) KeySource { return programKeys(setting, command) }
 
 // ReadFile reads a token file or a configuration file of limited size.
-func (s KeyServices) ReadFile(name string) ([]byte, error) { return readLimited(name, maxTokenFile) }
+func (s KeyServices) ReadFile(name string) ([]byte, error) {
+	return fsutil.ReadLimited(name, maxTokenFile)
+}
 
 // Exchange sends a request to a token service, and parses the credentials in the response. hint is
 // the advice to give if the service refuses. Requests over plain HTTP bypass any proxy, which would

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -366,7 +367,7 @@ func (w *WebIdentity) isSet() bool {
 func (w WebIdentity) keys(clock *Clock) KeySource {
 	return func(ctx context.Context) (keys store.Credentials, ends time.Time, err error) {
 		hint := "check " + w.Role + ", " + w.Provider + " and " + w.File
-		token, err := readLimited(os.Getenv(w.File), maxTokenFile)
+		token, err := fsutil.ReadLimited(os.Getenv(w.File), maxTokenFile)
 		if err != nil {
 			return keys, ends, keyError(store.Auth, hint, err)
 		}
