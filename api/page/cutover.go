@@ -16,9 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
-// lateEventDelay is how long after writes have stopped their events are still expected.
-const lateEventDelay = 3 * time.Second
-
 func cutoverScreens() []screen {
 	return []screen{
 		{pattern: "/jobs/{id}/cutover", get: showCutover},
@@ -33,7 +30,7 @@ type cutoverPage struct {
 	jobRow
 	Cutover          client.Cutover // zero until the cutover begins
 	Obstacle, Detail string         // the result of cutoverObstacle
-	LateWrites       bool           // changes arrived after writes were confirmed to have stopped
+	Guidance         migration.Guidance
 	Operates         bool
 	Unsurveyed       bool // the job copies bucket settings, and no pass has found out yet which ones wait
 }
@@ -53,11 +50,6 @@ func (d *cutoverPage) Pause() string {
 		return ""
 	}
 	return (time.Duration(d.Final.PauseSeconds) * time.Second).String()
-}
-
-// Blocked reports whether the cutover continues only if its first step is taken again.
-func (d *cutoverPage) Blocked() bool {
-	return d.Final != nil && d.Final.Step == string(migration.Blocked)
 }
 
 // Waiting returns the settings that only wait for the last pass.
@@ -95,27 +87,20 @@ func showCutover(x *exchange) error {
 			return err
 		}
 		d.Unsurveyed = w.LastFullPass == nil && len(head.Spec.Buckets.Settings) > 0
-		d.Obstacle, d.Detail = cutoverObstacle(x, j)
-		if c := w.Cutover; c != nil {
-			d.Cutover = *c
-			d.LateWrites = c.StoppedAt != nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > lateEventDelay
-			d.LateWrites = d.LateWrites && c.Stage != client.CutoverPreparing
-		}
-	} else if f := j.Final; f != nil { // Its cutover has the same steps as that of a job that repeats passes.
-		polling := *j
-		polling.Watch = &client.Watch{State: client.WatchPolling, Cutover: f.Cutover}
-		d.Obstacle, d.Detail = cutoverObstacle(x, &polling)
-		d.Cutover = *cmp.Or(f.Cutover, &client.Cutover{})
+	}
+	if j.Watch != nil || j.Final != nil {
+		d.Guidance = migration.Guide(j, migration.DefaultMaxLag)
+		d.Cutover = *cmp.Or(migration.WatchOf(j).Cutover, &client.Cutover{})
+		d.Obstacle, d.Detail = cutoverObstacle(x, j, d.Guidance)
 	}
 	x.live = true
 	return x.showTab(j, "cutover", "cutover.html", "Cutover", d)
 }
 
-// cutoverObstacle describes what the cutover of a watching job is waiting for. It returns "" if the
+// cutoverObstacle describes what a cutover is waiting for. It returns "" if the
 // next step is the operator's. detail is a message from the API.
-func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
-	delay := migration.DelayOf(j, migration.DefaultMaxLag)
-	switch delay {
+func cutoverObstacle(x *exchange, j *client.Job, g migration.Guidance) (text, detail string) {
+	switch g.Delay {
 	case migration.DelayPaused, migration.DelayWindow, migration.DelayPlacement:
 		return x.t("The job is not running."), j.Reason
 	case migration.DelayOutage:
@@ -131,32 +116,32 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	case migration.DelayPass:
 		return x.t("Waiting for a full pass to finish. Objects so far: %s.", formatCount(j.Objects.Found)), ""
 	case migration.NoDelay:
-		if j.Watch.Cutover != nil {
+		if migration.WatchOf(j).Cutover != nil {
 			return "", ""
 		}
 	}
 	if d := doubt.First(j.Verdict, doubt.Kind.KeepsDifferences); d != nil {
 		return x.t("Some objects differ from the source, and were kept."), doubtText(x.lang, d)
 	}
-	if cause := blockingCause(x.lang, j, delay); cause != "" {
+	if cause := blockingCause(x.lang, j, g); cause != "" {
 		return x.t("The cutover cannot continue. Fix the cause, then try again."), cause
 	}
-	return waitText(x, j, delay)
+	return waitText(x, j, g.Delay)
 }
 
 // blockingCause describes why a cutover needs the operator's help, or returns "".
-func blockingCause(lang string, j *client.Job, delay migration.Delay) string {
-	lasting, obstacles := doubt.Lasting(j), migration.ObstaclesOf(j)
+func blockingCause(lang string, j *client.Job, g migration.Guidance) string {
+	lasting := doubt.Lasting(j)
 	switch {
-	case delay == migration.DelayStep:
+	case g.Delay == migration.DelayStep:
 		return TranslateMessage(lang, j.Health.Cause.Text, j.Health.Cause.Message)
-	case delay == migration.DelayDifferences:
+	case g.Delay == migration.DelayDifferences:
 		return doubtText(lang, migration.Differences(j))
-	case delay == migration.DelayGap: // The next pass may remove the cause.
-	case lasting != nil && j.Watch.Cutover != nil:
+	case g.Delay == migration.DelayGap: // The next pass may remove the cause.
+	case lasting != nil && migration.WatchOf(j).Cutover != nil:
 		return doubtText(lang, lasting)
-	case obstacles != nil:
-		return TranslateMessage(lang, obstacles[0].Text, obstacles[0].Message)
+	case g.Obstacles != nil:
+		return TranslateMessage(lang, g.Obstacles[0].Text, g.Obstacles[0].Message)
 	}
 	return ""
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/migration"
 )
 
 func (s *stand) addWatching() {
@@ -82,6 +83,21 @@ func TestCutoverPageServesAMigrationThatDoesNotWatch(t *testing.T) {
 		text, err := s.page.render("en", "cutover.html", &cutoverPage{jobRow: newRow(j), Cutover: c, Operates: true})
 		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("render(cutover.html) = %s, %v; want %q in it", text, err, want)
+		}
+	}
+}
+
+func TestCutoverPageShowsALateWrite(t *testing.T) {
+	s, stopped := newStand(t), time.Unix(1e9, 0)
+	for stage, want := range map[string]string{
+		client.CutoverPreparing: "Applications are still writing to the source",
+		client.CutoverDraining:  "An application may still be writing",
+	} {
+		c := client.Cutover{Stage: stage, StoppedAt: &stopped}
+		j := &client.Job{State: fsm.Waiting, Watch: &client.Watch{Cutover: &c, LastChangeAt: new(stopped.Add(time.Minute))}}
+		text, err := s.page.render("en", "cutover.html", &cutoverPage{jobRow: newRow(j), Cutover: c, Guidance: migration.Guide(j, 0)})
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("render(cutover.html) in the stage %s = %s, %v; want %q in it", stage, text, err, want)
 		}
 	}
 }

@@ -215,7 +215,7 @@ func (co *cutover) guide(ctx context.Context) error {
 		}
 	}
 	if !co.switched() {
-		if co.job.Watch.Stage() == client.CutoverReady && !co.job.Watch.Cutover.Withdrawn { // Applications may be using the destination already.
+		if co.guidance().Due == fsm.StepSwitched { // Applications may be using the destination already.
 			co.say("it was safe to switch at %s; to check that again, use --step stopped", co.job.Watch.Cutover.ReadyAt.Format(time.RFC3339))
 		} else if err := co.drain(ctx); err != nil {
 			return err
@@ -246,7 +246,7 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		case j.Watch.Cutover != nil:
 		case co.unwatched && j.State == fsm.Failed && j.NextPassAt == nil:
 			return "", comparisonError(j)
-		case migration.ObstaclesOf(j) != nil && j.NextPassAt != nil && !j.NextPassAt.After(time.Now()):
+		case co.guidance().Obstacles != nil && j.NextPassAt != nil && !j.NextPassAt.After(time.Now()):
 			return "a full pass is about to start", nil // It may find that the obstacles are gone.
 		}
 		return lagObstacle(co.job, co.flags.maxLag), nil
@@ -263,8 +263,8 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		co.say("the cutover of job %s has already begun, and is %s", co.id, display.Printable(w.Stage()))
 		return nil
 	}
-	if err := obstaclesError(co.job); err != nil {
-		return err
+	if g := co.guidance(); g.Due != fsm.StepStopped {
+		return obstaclesError(g.Obstacles)
 	}
 	checks := co.job.Final != nil && co.job.Final.Check != ""
 	if checks {
@@ -287,13 +287,13 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 // drain confirms that writes have stopped, and waits until it is safe to switch.
 func (co *cutover) drain(ctx context.Context) error {
 	switch stage := co.job.Watch.Stage(); {
-	case co.unwatched, finalStep(co.job) == migration.Blocked: // The step begins with a pass.
+	case co.unwatched, co.guidance().Blocked: // The step begins with a pass.
 	case stage == client.CutoverReady: // Either side may have changed since.
 		if err := co.renewProof(ctx); err != nil {
 			return err
 		}
 	case stage != "" && !co.switched(): // The cluster waits only for the events from before the first confirmation.
-		if !tick.Sleep(ctx, eventDelay) {
+		if !tick.Sleep(ctx, migration.EventDelay) {
 			return ctx.Err()
 		}
 	}

@@ -20,11 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
-const (
-	cutoverPoll = 200 * time.Millisecond // the shortest interval; it grows to watchEvery
-	// eventDelay is how long after writes have stopped their events are still expected.
-	eventDelay = 3 * time.Second
-)
+const cutoverPoll = 200 * time.Millisecond // the shortest interval; it grows to watchEvery
 
 // withTimeout applies --timeout to one wait.
 func (co *cutover) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -58,9 +54,7 @@ func (co *cutover) setStatus(j *client.Job) error {
 		return fmt.Errorf("job %s has been canceled", j.ID)
 	}
 	co.job, co.unwatched = j, j.Watch == nil
-	if co.unwatched { // Its cutover has the same steps as that of a job that repeats passes.
-		j.Watch = &client.Watch{State: client.WatchPolling, Cutover: j.Final.Cutover}
-	}
+	j.Watch = migration.WatchOf(j)
 	return nil
 }
 
@@ -85,16 +79,16 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 	return co.await(ctx, func() (string, error) {
 		j := co.job
 		failures = min(failures, failedPasses(j))
-		switch c := j.Watch.Cutover; {
+		switch c, g := j.Watch.Cutover, co.guidance(); {
 		case c == nil:
 			return "", errors.New("the cutover was aborted, or the job was restarted; do not switch")
 		case reached(c):
 			return "", nil
 		case co.comparisonFailed(before, failures):
 			return "", comparisonError(j)
-		case finalStep(j) == migration.Blocked:
+		case g.Blocked:
 			return "", blockedError(j)
-		case co.unwatched && migration.DelayOf(j, 0) == migration.DelayQuiet:
+		case co.unwatched && g.Delay == migration.DelayQuiet:
 			return "the next step is about to start", nil
 		case co.unwatched:
 			return cutoverObstacle(j), nil
@@ -116,9 +110,7 @@ func (co *cutover) comparisonFailed(before *client.Job, failures int) bool {
 	return failedPasses(co.job) > failures || failedSince(co.job, before)
 }
 
-func finalStep(j *client.Job) migration.Step {
-	return migration.Step(cmp.Or(j.Final, &client.Final{}).Step)
-}
+func (co *cutover) guidance() migration.Guidance { return migration.Guide(co.job, co.flags.maxLag) }
 
 // blockedError returns the error for an attempt that cannot succeed without help.
 func blockedError(j *client.Job) error {
@@ -251,11 +243,9 @@ func lagObstacle(j *client.Job, maxLag time.Duration) string {
 
 // cutoverObstacle says why a cutover has not reached its next stage.
 func cutoverObstacle(j *client.Job) string {
-	w, c := j.Watch, j.Watch.Cutover
 	text := cmp.Or(delayText(j, 0), "the next step is about to start")
-	if c.ReadyAt == nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > eventDelay {
-		return fmt.Sprintf("writes may still be arriving at the source: the latest change came %v after you confirmed that they had stopped; %s",
-			display.RoundDuration(w.LastChangeAt.Sub(*c.StoppedAt)), text)
+	if g := migration.Guide(j, 0); g.LateWrite > 0 {
+		return g.LateWriteText() + "; " + text
 	}
 	return text
 }
@@ -304,14 +294,11 @@ func delayText(j *client.Job, maxLag time.Duration) string {
 	return ""
 }
 
-// obstaclesError returns an error if a migration has obstacles, so that writes should not be stopped.
-func obstaclesError(j *client.Job) error {
+// obstaclesError returns the error for a migration whose obstacles mean that writes should not be stopped.
+func obstaclesError(obstacles []client.Obstacle) error {
 	var texts []string
-	for _, o := range migration.ObstaclesOf(j) {
+	for _, o := range obstacles {
 		texts = append(texts, display.Printable(o.Text))
-	}
-	if texts == nil {
-		return nil
 	}
 	return &exitcode.Error{Code: exitcode.Differs, Err: errors.New("do not stop writes yet: " + strings.Join(texts, "; "))}
 }

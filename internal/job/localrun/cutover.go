@@ -211,33 +211,43 @@ func (w *watchRun) guide(j *fsm.Job) error {
 	return w.prompt(j)
 }
 
-// mayStopWrites reports whether a job is ready for its cutover. It shows any new obstacles to the user.
-func (w *watchRun) mayStopWrites(j *fsm.Job) bool {
-	if j.State != fsm.Waiting {
-		return false
+// showObstacles shows the obstacles to the user, unless they are those that were shown last.
+func (w *watchRun) showObstacles(j *fsm.Job, obstacles []client.Obstacle) {
+	if slices.EqualFunc(obstacles, w.obstacles, func(a, b client.Obstacle) bool { return a.Code == b.Code }) {
+		return
 	}
-	obstacles := migration.Readiness(j, w.engine.children(j))
-	if obstacles == nil {
-		return migration.DelayOf(new(jobstatus.NewJob(j)), migration.DefaultMaxLag) == migration.NoDelay
+	var remedy *migration.Remedy
+	w.engine.machine.Read(func(s *fsm.State) { remedy = cmp.Or(migration.Preparation(s, j), migration.RemedyFor(s, j)) })
+	w.opts.Cutover.Blocked(obstacles, remedy)
+	w.obstacles, w.asked, w.confirmed = obstacles, "", nil
+}
+
+// dueStep returns the step that the user may take now, or "". It shows what is in the way.
+func (w *watchRun) dueStep(j *fsm.Job) fsm.CutoverStep {
+	begun := j.Cutover().Stage != ""
+	if !begun && j.State != fsm.Waiting {
+		return ""
 	}
-	if !slices.EqualFunc(obstacles, w.obstacles, func(a, b client.Obstacle) bool { return a.Code == b.Code }) {
-		var remedy *migration.Remedy
-		w.engine.machine.Read(func(s *fsm.State) { remedy = cmp.Or(migration.Preparation(s, j), migration.RemedyFor(s, j)) })
-		w.opts.Cutover.Blocked(obstacles, remedy)
-		w.obstacles, w.asked, w.confirmed = obstacles, "", nil
+	status := jobstatus.NewJob(j)
+	if !begun {
+		status.Final = &client.Final{Obstacles: migration.Readiness(j, w.engine.children(j))}
 	}
-	return false
+	g := migration.Guide(&status, migration.DefaultMaxLag)
+	switch {
+	case g.Due == fsm.StepStopped:
+		w.obstacles = nil
+	case g.Obstacles != nil:
+		w.showObstacles(j, g.Obstacles)
+	case g.LateWrite > 0 && !w.notedLateWrite:
+		w.notedLateWrite = true
+		w.ui.Notef("%s", g.LateWriteText())
+	}
+	return g.Due
 }
 
 // prompt asks the user for the next step of the cutover once that step is due.
 func (w *watchRun) prompt(j *fsm.Job) error {
-	var due fsm.CutoverStep
-	switch stage := j.Cutover().Stage; {
-	case stage == "" && w.mayStopWrites(j):
-		due, w.obstacles = fsm.StepStopped, nil
-	case stage == fsm.CutoverReady && j.Verdict().Proven():
-		due = fsm.StepSwitched
-	}
+	due := w.dueStep(j)
 	if due == "" || due == w.asked {
 		return nil
 	}

@@ -87,6 +87,8 @@ type watchRun struct {
 	asked     fsm.CutoverStep   // the last step that the user was asked to take; "" if none
 	confirmed <-chan struct{}   // closed when the user confirms that step; nil once it has been taken
 	obstacles []client.Obstacle // those that the user was shown last
+
+	notedLateWrite bool // the user has been told that writes arrive during the cutover
 }
 
 // passEnd identifies the end of a pass, of one of its retries, or of an attempt to start the next.

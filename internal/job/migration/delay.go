@@ -39,8 +39,7 @@ const (
 
 // DelayOf returns what the cutover of a job waits for. maxLag applies until writes have stopped.
 func DelayOf(j *client.Job, maxLag time.Duration) Delay {
-	final := cmp.Or(j.Final, &client.Final{})
-	w := cmp.Or(j.Watch, &client.Watch{State: client.WatchPolling, Cutover: final.Cutover})
+	final, w := cmp.Or(j.Final, &client.Final{}), WatchOf(j)
 	if w.Stage() == client.CutoverDone || w.Stage() == client.CutoverReady && !w.Cutover.Withdrawn {
 		return NoDelay
 	}

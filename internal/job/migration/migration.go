@@ -1,7 +1,7 @@
 // Package migration decides how a migration is finished: by a last pass, a check, the protection of the
-// destination, and the bucket settings that have waited for it. Readiness and DelayOf decide whether writes
-// may be stopped. Next derives the step that is due from the stored job, an Executor takes it, and RemedyFor
-// finds the way out of a state that blocks it. Commands and pages only ask and display.
+// destination, and the bucket settings that have waited for it. Guide decides which step the operator
+// may take, from Readiness and DelayOf. Next derives Brigade's own next step from the stored job, an Executor
+// takes it, and RemedyFor finds the way out of a state that blocks it. Commands and pages only ask and display.
 package migration
 
 import (

@@ -1,0 +1,72 @@
+package migration
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/display"
+)
+
+// EventDelay is how long after writes have stopped their events are still expected.
+const EventDelay = 3 * time.Second
+
+// Guidance is what the operator of a cutover needs to know. The terminal, the web UI and a local run
+// each put it into their own words, and decide nothing themselves.
+type Guidance struct {
+	// Due is the step that the operator may take now: fsm.StepStopped, fsm.StepSwitched, or "" for none.
+	Due   fsm.CutoverStep
+	Delay Delay // what the cutover waits for
+	// Obstacles holds the reasons not to stop writes, which waiting does not remove.
+	Obstacles []client.Obstacle
+	// Blocked is set if the cutover continues only when the operator takes its first step again.
+	Blocked bool
+	// LateWrite is how long after the cutover began the latest change arrived. It is 0 unless that was later
+	// than EventDelay, and the cutover has not been ready yet.
+	LateWrite time.Duration
+}
+
+// Guide returns the guidance for a job. maxLag is the lag above which writes should not be stopped.
+func Guide(j *client.Job, maxLag time.Duration) Guidance {
+	final, w := cmp.Or(j.Final, &client.Final{}), WatchOf(j)
+	g := Guidance{
+		Delay: DelayOf(j, maxLag), Obstacles: final.Obstacles, Blocked: Step(final.Step) == Blocked, LateWrite: lateWrite(w),
+	}
+	isCaughtUp := g.Delay == NoDelay && len(g.Obstacles) == 0
+	switch {
+	case w.Cutover == nil && isCaughtUp:
+		g.Due = fsm.StepStopped
+	case w.Stage() == client.CutoverReady && !w.Cutover.Withdrawn:
+		g.Due = fsm.StepSwitched
+	}
+	return g
+}
+
+// WatchOf returns j.Watch or, for a migration that does not watch, the equivalent. Its cutover has the same
+// steps as that of a job that repeats passes.
+func WatchOf(j *client.Job) *client.Watch {
+	if j.Watch != nil {
+		return j.Watch
+	}
+	return &client.Watch{State: client.WatchPolling, Cutover: cmp.Or(j.Final, &client.Final{}).Cutover}
+}
+
+func lateWrite(w *client.Watch) time.Duration {
+	c := w.Cutover
+	isUnderWay := c != nil && c.StoppedAt != nil && c.ReadyAt == nil
+	if !isUnderWay || w.LastChangeAt == nil {
+		return 0
+	}
+	if late := w.LastChangeAt.Sub(*c.StoppedAt); late > EventDelay {
+		return late
+	}
+	return 0
+}
+
+// LateWriteText describes g.LateWrite for a terminal.
+func (g Guidance) LateWriteText() string {
+	return fmt.Sprintf("writes may still be arriving at the source: the latest change came %v after you confirmed that they had stopped",
+		display.RoundDuration(g.LateWrite))
+}
