@@ -30,9 +30,19 @@ type Remotes interface {
 	Test(ctx context.Context, r *fsm.Remote, test client.RemoteTest) (*client.RemoteTestResult, error)
 }
 
+// fieldError is an error that concerns one field of a request.
+type fieldError interface {
+	error
+	Field() string
+}
+
 // InvalidRemote returns the problem for an invalid definition of a remote.
 func InvalidRemote(err error) error {
-	return problemf(http.StatusUnprocessableEntity, client.CodeInvalidRemote, "invalid remote", "%s", err)
+	p := problemf(http.StatusUnprocessableEntity, client.CodeInvalidRemote, "invalid remote", "%s", err)
+	if invalid, ok := errors.AsType[fieldError](err); ok {
+		p.Field = invalid.Field()
+	}
+	return p
 }
 
 // remoteHandlers serves the cluster's named remotes.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -190,13 +189,8 @@ func (r *remoteForm) definition() client.RemoteDefinition {
 			d.Options[strings.TrimSpace(name)] = strings.TrimSpace(value)
 		}
 	}
-	if d.Provider == "azblob" && r.name == "" && d.Options["account"] == "" && azureAccount.MatchString(d.AccessKey) {
-		d.Options["account"] = d.AccessKey
-	}
 	return d
 }
-
-var azureAccount = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
 
 func (r *remoteForm) save() error {
 	d := r.definition()
@@ -251,24 +245,13 @@ func (r *remoteForm) test(d client.RemoteDefinition) bool {
 	return result.OK
 }
 
-// remoteSubject has a group for each field, which matches the terms that the API's errors use for it.
-var remoteSubject = regexp.MustCompile(`\b(?:(?P<name>remote name)|` +
-	`(?P<options>unknown option|the option|anonymous|\w+ is a setting)|(?P<endpoint>endpoint)|(?P<region>region)|` +
-	`(?P<access_key>access.key)|(?P<secret_key>secret.key)|(?P<session_token>session.token)|` +
-	`(?P<role_session_name>role.session.name)|(?P<role_external_id>role_external_id)|(?P<role_arn>role)|(?P<ca>CA\b)|` +
-	`(?P<fingerprint>fingerprint)|(?P<client_cert>client.cert)|(?P<client_key>client.key)|(?P<proxy>proxy))`)
-
-// remoteFieldOf returns the first field that a problem mentions, or "".
+// remoteFieldOf returns the field of the form that a problem concerns, or "".
 func remoteFieldOf(problem *client.Problem) string {
 	switch problem.Code() {
 	case client.CodeRemoteExists:
 		return "name"
 	case client.CodeInvalidRemote:
-		for i, text := range remoteSubject.FindStringSubmatch(problem.Detail) {
-			if i > 0 && text != "" {
-				return remoteSubject.SubexpNames()[i]
-			}
-		}
+		return problem.Field
 	}
 	return ""
 }

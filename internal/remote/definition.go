@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -22,11 +21,8 @@ const (
 	maxSecret  = 64 << 10 // bytes in an access key, a secret key or a session token
 )
 
-// The URL options that have a field of their own in a Definition.
-const (
-	optionEndpoint = "endpoint"
-	optionRegion   = "region"
-)
+// fieldOptions is the field for all URL options that have none of their own.
+const fieldOptions = "options"
 
 // OptionProfile is the URL option that selects a profile of the shared AWS configuration.
 const OptionProfile = "profile"
@@ -94,10 +90,10 @@ func (d *Definition) Location(bucket, path string) store.Location {
 		options.Set(name, value)
 	}
 	if d.Endpoint != "" {
-		options.Set(optionEndpoint, d.Endpoint)
+		options.Set(store.FieldEndpoint, d.Endpoint)
 	}
 	if d.Region != "" {
-		options.Set(optionRegion, d.Region)
+		options.Set(store.FieldRegion, d.Region)
 	}
 	return store.Location{Scheme: d.Provider, Bucket: bucket, Path: path, Options: options}
 }
@@ -126,20 +122,32 @@ var namePattern = regexp.MustCompile(`^[\pL\pN_][\pL\pN_.-]*$`)
 func CheckName(name string) error {
 	switch {
 	case !namePattern.MatchString(name) || utf8.RuneCountInString(name) > maxName:
-		return fmt.Errorf(`invalid remote name: use up to %d letters, digits, "_", "-" and ".", and do not start with "-" or "."`, maxName)
+		return store.Invalidf("name", `invalid remote name: use up to %d letters, digits, "_", "-" and ".", and do not start with "-" or "."`, maxName)
 	case len(name) == 1:
-		return fmt.Errorf("invalid remote name %q: it could be a Windows drive; use at least two characters", name)
+		return store.Invalidf("name", "invalid remote name %q: it could be a Windows drive; use at least two characters", name)
 	case slices.Contains([]string{"file", store.ListScheme, "http", "https", "env", "arn"}, strings.ToLower(name)):
-		return fmt.Errorf("invalid remote name %q: %s: already has a meaning; choose another name", name, name)
+		return store.Invalidf("name", "invalid remote name %q: %s: already has a meaning; choose another name", name, name)
 	}
 	return nil
+}
+
+var azureAccount = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
+
+// SetDefaults fills in the settings of a new remote that follow from the others. An Azure access key is the
+// name of the storage account, which the option must repeat unless the endpoint begins with it.
+func (d *Definition) SetDefaults() {
+	lacksAccount := d.Provider == "azblob" && d.Options["account"] == "" && !strings.Contains(d.Endpoint, ".blob.")
+	if lacksAccount && azureAccount.MatchString(string(d.AccessKey)) {
+		d.Options = maps.Collect(maps.All(d.Options))
+		d.Options["account"] = string(d.AccessKey)
+	}
 }
 
 // sampleBucket stands in for the bucket when a definition is validated. Every provider accepts it.
 const sampleBucket = "bucket-1250000000"
 
 // Validate checks the definition without I/O, so it does not follow references. Its errors contain
-// no secrets.
+// no secrets, and name their field if they concern only one; see store.Invalidf.
 func (d *Definition) Validate(stores store.Registry) error {
 	if err := CheckName(d.Name); err != nil {
 		return err
@@ -151,7 +159,7 @@ func (d *Definition) Validate(stores store.Registry) error {
 		return err
 	}
 	if err := stores.Validate(d.Location(sampleBucket, "")); err != nil {
-		return errors.New(strings.ReplaceAll(err.Error(), sampleBucket, "BUCKET"))
+		return store.Invalidf(fieldOfOption(store.FieldOf(err)), "%s", strings.ReplaceAll(err.Error(), sampleBucket, "BUCKET"))
 	}
 	if err := d.validateCredentials(); err != nil {
 		return err
@@ -164,42 +172,50 @@ func (d *Definition) Validate(stores store.Registry) error {
 
 func (d *Definition) validateSettings() error {
 	if strings.ContainsAny(d.Endpoint, "@?") {
-		return errors.New("invalid endpoint: do not put credentials or a query in the URL")
+		return store.Invalidf(store.FieldEndpoint, "invalid endpoint: do not put credentials or a query in the URL")
 	}
-	settings := map[string]string{optionEndpoint: d.Endpoint, optionRegion: d.Region, "role_arn": d.RoleARN, "role_session_name": d.RoleSessionName}
+	settings := map[string]string{store.FieldEndpoint: d.Endpoint, store.FieldRegion: d.Region, "role_arn": d.RoleARN, "role_session_name": d.RoleSessionName}
 	for name, value := range d.Options {
 		if _, taken := settings[name]; taken {
-			return fmt.Errorf("%s is a setting of its own, not an option", name)
+			return store.Invalidf(fieldOptions, "%s is a setting of its own, not an option", name)
 		}
 		if value == "" {
-			return fmt.Errorf("the option %.40q has no value", name)
+			return store.Invalidf(fieldOptions, "the option %.40q has no value", name)
 		}
 	}
 	maps.Copy(settings, d.Options)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		if value := settings[name]; len(value) > maxSetting || !utf8.ValidString(value) || strings.ContainsFunc(value, unicode.IsControl) {
-			return fmt.Errorf("invalid %.40s: expected one line of text of at most %d bytes", name, maxSetting)
+			return store.Invalidf(fieldOfOption(name), "invalid %.40s: expected one line of text of at most %d bytes", name, maxSetting)
 		}
 	}
 	return nil
+}
+
+// fieldOfOption returns the field that holds the setting or the URL option with the given name.
+func fieldOfOption(name string) string {
+	if slices.Contains([]string{store.FieldEndpoint, store.FieldRegion, "role_arn", "role_session_name"}, name) {
+		return name
+	}
+	return fieldOptions
 }
 
 func (d *Definition) validateCredentials() error {
 	fields := d.secrets()
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		if err := fields[field].validate(); err != nil {
-			return fmt.Errorf("%s %w", field, err)
+			return store.Invalidf(field, "%s %w", field, err)
 		}
 	}
 	switch {
 	case max(len(d.AccessKey), len(d.SecretKey), len(d.SessionToken), len(d.RoleExternalID)) > maxSecret:
 		return fmt.Errorf("a credential is larger than %d bytes", maxSecret)
 	case (d.AccessKey == "") != (d.SecretKey == ""):
-		return errors.New("an access key and a secret key must be given together")
+		return store.Invalidf("access_key", "an access key and a secret key must be given together")
 	case d.AccessKey == "" && d.SessionToken != "":
-		return errors.New("a session token requires an access key and a secret key")
+		return store.Invalidf("session_token", "a session token requires an access key and a secret key")
 	case d.AccessKey != "" && d.Options["anonymous"] == "true":
-		return errors.New("anonymous=true cannot be used with an access key")
+		return store.Invalidf(fieldOptions, "anonymous=true cannot be used with an access key")
 	case !d.AccessKey.IsReference():
 		return checkAccessKey(string(d.AccessKey))
 	}
@@ -209,7 +225,7 @@ func (d *Definition) validateCredentials() error {
 // checkAccessKey rejects an access key that could not be sent in an HTTP header.
 func checkAccessKey(key string) error {
 	if strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return errors.New("the access key contains a space, a line break or a character outside ASCII; retype the key")
+		return store.Invalidf("access_key", "the access key contains a space, a line break or a character outside ASCII; retype the key")
 	}
 	return nil
 }
@@ -219,17 +235,17 @@ var sessionNamePattern = regexp.MustCompile(`^(?:[\w+=,.@-]{2,64})?$`)
 func (d *Definition) validateRole() error {
 	switch {
 	case d.RoleARN == "" && (d.RoleExternalID != "" || d.RoleSessionName != ""):
-		return errors.New("an external ID or a session name requires a role to assume")
+		return store.Invalidf("role_arn", "an external ID or a session name requires a role to assume")
 	case d.RoleARN == "":
 		return nil
 	case d.Provider != "s3":
-		return errors.New("only s3 remotes can assume a role")
+		return store.Invalidf("role_arn", "only s3 remotes can assume a role")
 	case !strings.HasPrefix(d.RoleARN, "arn:"):
-		return errors.New("invalid role: expected an ARN such as arn:aws:iam::123456789012:role/NAME")
+		return store.Invalidf("role_arn", "invalid role: expected an ARN such as arn:aws:iam::123456789012:role/NAME")
 	case d.Options["anonymous"] == "true":
-		return errors.New("anonymous=true cannot be used with a role")
+		return store.Invalidf(fieldOptions, "anonymous=true cannot be used with a role")
 	case !sessionNamePattern.MatchString(d.RoleSessionName):
-		return errors.New("invalid role session name: expected 2 to 64 letters, digits or characters from _+=,.@-")
+		return store.Invalidf("role_session_name", "invalid role session name: expected 2 to 64 letters, digits or characters from _+=,.@-")
 	}
 	return nil
 }
@@ -242,7 +258,7 @@ func (d *Definition) validateConnection() error {
 	if d.ClientKey.IsReference() && d.ClientCert != "" {
 		// The pair is checked by Resolve. The certificate must pass the same checks as a CA's.
 		if (store.Connection{CA: d.ClientCert}).Validate() != nil {
-			return errors.New("invalid client certificate: expected PEM certificates without a private key")
+			return store.Invalidf("client_cert", "invalid client certificate: expected PEM certificates without a private key")
 		}
 		c.ClientCert, c.ClientKey = "", ""
 	}

@@ -2,6 +2,7 @@ package remote_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func sample(name string) *remote.Definition {
@@ -93,6 +95,59 @@ func TestValidateRejectsUnusableDefinitions(t *testing.T) {
 		}
 		change(d)
 		wantError(t, "Validate()", d.Validate(job.Providers()), want)
+	}
+}
+
+func TestErrorsNameTheirField(t *testing.T) {
+	for i, test := range []struct {
+		field string
+		d     remote.Definition
+	}{
+		{"name", remote.Definition{Name: "c"}},
+		{"endpoint", remote.Definition{Endpoint: "ftp://h"}},
+		{"endpoint", remote.Definition{Provider: "oss", Endpoint: "ftp://h", Region: "cn-hangzhou"}},
+		{"endpoint", remote.Definition{Provider: "gs", Endpoint: "https://h/path"}},
+		{"endpoint", remote.Definition{Provider: "cos", Endpoint: "cos.ap-beijing.myqcloud.com", Region: "ap-guangzhou"}},
+		{"region", remote.Definition{Region: "two\nlines"}},
+		{"region", remote.Definition{Provider: "oss"}},
+		{"region", remote.Definition{Provider: "bos", Region: "a b"}},
+		{"region", remote.Definition{Provider: "kodo", Region: "nowhere"}},
+		{"options", remote.Definition{Options: map[string]string{"regoin": "x"}}},
+		{"options", remote.Definition{Options: map[string]string{"path_style": "endpoint"}}},
+		{"options", remote.Definition{Provider: "azblob"}},
+		{"access_key", remote.Definition{AccessKey: "id"}},
+		{"secret_key", remote.Definition{AccessKey: "id", SecretKey: "file:relative"}},
+		{"session_token", remote.Definition{SessionToken: "token"}},
+		{"role_arn", remote.Definition{RoleARN: "mover"}},
+		{"role_session_name", remote.Definition{RoleARN: "arn:x", RoleSessionName: "?"}},
+		{"ca", remote.Definition{CA: "text"}},
+		{"fingerprint", remote.Definition{Fingerprint: "00"}},
+		{"client_cert", remote.Definition{ClientCert: "text"}},
+		{"proxy", remote.Definition{Proxy: "ftp://h"}},
+	} {
+		test.d.Name, test.d.Provider = cmp.Or(test.d.Name, "nas"), cmp.Or(test.d.Provider, "s3")
+		if err := test.d.Validate(job.Providers()); store.FieldOf(err) != test.field {
+			t.Errorf("case %d: Validate() = %v in the field %q, want %q", i, err, store.FieldOf(err), test.field)
+		}
+	}
+}
+
+func TestAzureAccountDefaultsToTheAccessKey(t *testing.T) {
+	for name, test := range map[string]struct {
+		d    remote.Definition
+		want string
+	}{
+		"a key":             {remote.Definition{Provider: "azblob", AccessKey: "photos"}, "photos"},
+		"another cloud":     {remote.Definition{Provider: "azblob", AccessKey: "photos", Endpoint: "blob.core.chinacloudapi.cn"}, "photos"},
+		"an option":         {remote.Definition{Provider: "azblob", AccessKey: "photos", Options: map[string]string{"account": "own"}}, "own"},
+		"an account's host": {remote.Definition{Provider: "azblob", AccessKey: "photos", Endpoint: "own.blob.core.windows.net"}, ""},
+		"a reference":       {remote.Definition{Provider: "azblob", AccessKey: "env:ID"}, ""},
+		"another provider":  {remote.Definition{Provider: "s3", AccessKey: "photos"}, ""},
+	} {
+		test.d.SetDefaults()
+		if got := test.d.Options["account"]; got != test.want {
+			t.Errorf("%s: the account after SetDefaults() is %q, want %q", name, got, test.want)
+		}
 	}
 }
 

@@ -71,7 +71,7 @@ func (c Connection) Validate() error {
 		return fmt.Errorf("a certificate or key is larger than %d bytes", MaxPEM)
 	}
 	if c.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(c.CA)) {
-		return errors.New("the CA file contains no PEM certificate; convert a DER file with: openssl x509 -inform der -in FILE")
+		return Invalidf("ca", "the CA file contains no PEM certificate; convert a DER file with: openssl x509 -inform der -in FILE")
 	}
 	if strings.Contains(c.CA, "PRIVATE KEY-----") || strings.Contains(c.ClientCert, "PRIVATE KEY-----") {
 		return errors.New("a certificate file contains a private key; extract the certificate with: openssl x509 -in FILE")
@@ -96,7 +96,7 @@ func (c Connection) Pin() ([]byte, error) {
 	text = strings.TrimPrefix(strings.TrimPrefix(text, "sha256 fingerprint="), "sha256:")
 	pin, err := hex.DecodeString(strings.NewReplacer(":", "", " ", "").Replace(text))
 	if err != nil || len(pin) != sha256.Size {
-		return nil, errors.New("invalid fingerprint: expected the 64 hexadecimal digits of a SHA-256 digest, " +
+		return nil, Invalidf("fingerprint", "invalid fingerprint: expected the 64 hexadecimal digits of a SHA-256 digest, "+
 			"as printed by: openssl x509 -noout -fingerprint -sha256 -in FILE")
 	}
 	return pin, nil
@@ -111,13 +111,13 @@ func (c Connection) Certificate() (*tls.Certificate, error) {
 	case c.ClientCert == "" && c.ClientKey == "":
 		return nil, nil
 	case c.ClientCert == "" || c.ClientKey == "":
-		return nil, errors.New("a client certificate and its private key must be given together")
+		return nil, Invalidf("client_cert", "a client certificate and its private key must be given together")
 	case strings.Contains(c.ClientKey, "ENCRYPTED PRIVATE KEY"), strings.Contains(c.ClientKey, "4,ENCRYPTED"):
-		return nil, errors.New("the client key is encrypted; decrypt it with: openssl pkey -in FILE")
+		return nil, Invalidf("client_key", "the client key is encrypted; decrypt it with: openssl pkey -in FILE")
 	}
 	pair, err := tls.X509KeyPair([]byte(c.ClientCert), []byte(c.ClientKey))
 	if err != nil {
-		return nil, fmt.Errorf("invalid client certificate or key: %w", err)
+		return nil, Invalidf("client_cert", "invalid client certificate or key: %w", err)
 	}
 	return &pair, nil
 }
@@ -130,7 +130,7 @@ func (c Connection) ProxyURL() (*url.URL, error) {
 	// The error of url.Parse would quote the password.
 	u, err := url.Parse(c.Proxy)
 	if err != nil || len(c.Proxy) > maxProxyURL || !isProxyURL(u) {
-		return nil, errors.New(`invalid proxy: expected "none" or [http|https|socks5]://[USER:PASSWORD@]HOST[:PORT], ` +
+		return nil, Invalidf("proxy", `invalid proxy: expected "none" or [http|https|socks5]://[USER:PASSWORD@]HOST[:PORT], `+
 			"with special characters in the password percent-encoded")
 	}
 	return u, nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -177,6 +178,7 @@ func (f *RemoteFlags) Apply(env *Env, def *remote.Definition) error {
 	if f.given.AccessKey != "" && f.given.SecretKey == "" {
 		return exitcode.BadFlag("access-key", "the secret key is missing; add --secret-key with env:NAME, file:PATH, or - to pipe it")
 	}
+	isNew := def.Provider == ""
 	def.Options = maps.Collect(maps.All(def.Options))
 	for _, name := range f.unset {
 		if err := unsetField(def, name); err != nil {
@@ -202,8 +204,9 @@ func (f *RemoteFlags) Apply(env *Env, def *remote.Definition) error {
 	if f.profile != "" {
 		def.Options[remote.OptionProfile] = f.profile
 	}
-	if def.Provider == "" {
-		def.Provider = "s3"
+	if isNew {
+		def.Provider = cmp.Or(def.Provider, "s3")
+		def.SetDefaults()
 	}
 	if err := def.Validate(env.Stores); err != nil {
 		return exitcode.UsageError(err)

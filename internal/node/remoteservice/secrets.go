@@ -1,8 +1,6 @@
 package remoteservice
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/remote"
@@ -13,7 +11,7 @@ import (
 // files and the environment of the nodes.
 func (svc *Service) validate(def *remote.Definition) error {
 	if fields := def.References(); len(fields) > 0 {
-		return fmt.Errorf("%s refers to an environment variable or a file, which nodes do not read; "+
+		return store.Invalidf(fields[0], "%s refers to an environment variable or a file, which nodes do not read; "+
 			"send the value itself (ctl remote resolves references before it sends them)", fields[0])
 	}
 	return def.Validate(svc.Env.Stores)
@@ -25,7 +23,7 @@ func (svc *Service) unmask(def, before *remote.Definition) error {
 	if def.Proxy == before.View().Proxy {
 		def.Proxy = before.Proxy
 	} else if strings.Contains(string(def.Proxy), remote.Masked) {
-		return errors.New("the proxy's password is masked, but the stored one belongs to another proxy; specify the complete URL")
+		return store.Invalidf("proxy", "the proxy's password is masked, but the stored one belongs to another proxy; specify the complete URL")
 	}
 	moved := ""
 	switch {
@@ -48,11 +46,11 @@ func (svc *Service) unmask(def, before *remote.Definition) error {
 		switch {
 		case *f.given != remote.Masked:
 		case f.kept == "":
-			return fmt.Errorf("%s is masked, but the cluster has no readable value for it; specify the value", f.name)
+			return store.Invalidf(f.name, "%s is masked, but the cluster has no readable value for it; specify the value", f.name)
 		case moved != "":
-			return fmt.Errorf("the stored %s would be used with requests %s; specify the remote's secrets again", f.name, moved)
+			return store.Invalidf(f.name, "the stored %s would be used with requests %s; specify the remote's secrets again", f.name, moved)
 		case f.given == &def.SessionToken && def.SecretKey != before.SecretKey:
-			return errors.New("session_token belongs to the access keys being replaced; specify the new token, or remove it")
+			return store.Invalidf(f.name, "session_token belongs to the access keys being replaced; specify the new token, or remove it")
 		default:
 			*f.given = f.kept
 		}

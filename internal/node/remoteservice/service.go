@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // Service implements api.Remotes.
@@ -44,7 +45,9 @@ func (svc *Service) Definition(r *fsm.Remote) (client.RemoteDefinition, error) {
 // names of the fields that it changes.
 func (svc *Service) Put(old *fsm.Remote, d client.RemoteDefinition) (cmd fsm.PutRemote, changed []string, err error) {
 	def, before := job.RemoteOf(d), &remote.Definition{Name: d.Name}
-	if old != nil {
+	if old == nil {
+		def.SetDefaults()
+	} else {
 		// If the stored definition cannot be decrypted, the edit must supply all of its secrets.
 		if opened, err := Open(svc.Sealer, old); err == nil {
 			before = opened
@@ -61,7 +64,7 @@ func (svc *Service) Put(old *fsm.Remote, d client.RemoteDefinition) (cmd fsm.Put
 		return fsm.PutRemote{}, nil, err
 	}
 	if len(cmd.Sealed) > fsm.MaxRemoteSize {
-		return fsm.PutRemote{}, nil, api.InvalidRemote(fmt.Errorf(
+		return fsm.PutRemote{}, nil, api.InvalidRemote(store.Invalidf("ca",
 			"the remote takes %d bytes, but a cluster stores at most %d; use a CA file with only the certificates that it needs",
 			len(cmd.Sealed), fsm.MaxRemoteSize))
 	}

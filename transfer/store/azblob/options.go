@@ -103,7 +103,7 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if o.managed && o.base.Scheme != "https" {
-		return options{}, errors.New("managed_identity requires an https endpoint")
+		return options{}, store.Invalidf(store.FieldEndpoint, "managed_identity requires an https endpoint")
 	}
 	return o, nil
 }
@@ -150,13 +150,13 @@ func (o *options) parseEndpoint(l store.Location) error {
 	case first == "blob":
 		host = o.account + "." + host
 	case strings.HasPrefix(rest, "blob."):
-		return fmt.Errorf("endpoint %q belongs to account %q; use account=%s", host, first, first)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q belongs to account %q; use account=%s", host, first, first)
 	}
 	if first == l.Bucket && strings.HasPrefix(rest, o.account+".") {
-		return fmt.Errorf("endpoint %q includes the container name; use endpoint=%s", host, rest)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the container name; use endpoint=%s", host, rest)
 	}
 	if u.Path != "" && u.Path != "/"+o.account {
-		return fmt.Errorf("invalid endpoint %q: expected https://host or https://host:port without a path", l.Options.Get("endpoint"))
+		return store.Invalidf(store.FieldEndpoint, "invalid endpoint %q: expected https://host or https://host:port without a path", l.Options.Get("endpoint"))
 	}
 	if err := wire.ParseBool(l, "path_style", &pathStyle); err != nil {
 		return err

@@ -78,11 +78,11 @@ func parseOptions(l store.Location) (options, error) {
 // region.
 func (o *options) parseEndpoint(text, region string) error {
 	if region != "" && !regionName.MatchString(region) {
-		return fmt.Errorf("invalid region %q: expected a name such as bj or gz", region)
+		return store.Invalidf(store.FieldRegion, "invalid region %q: expected a name such as bj or gz", region)
 	}
 	if text == "" {
 		if region == "" {
-			return fmt.Errorf("a region or endpoint is required, such as region=bj or endpoint=bj%s", vendorDomain)
+			return store.Invalidf(store.FieldRegion, "a region or endpoint is required, such as region=bj or endpoint=bj%s", vendorDomain)
 		}
 		text = region + vendorDomain
 	}
@@ -121,14 +121,14 @@ func (o *options) checkDomain(l store.Location) error {
 	first, rest, more := strings.Cut(inside, ".")
 	switch {
 	case more && first == "s3":
-		return fmt.Errorf("endpoint %q is for the S3-compatible API; use endpoint=%s%s, or change the URL to s3://%s/", host, rest, vendorDomain, bucket)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q is for the S3-compatible API; use endpoint=%s%s, or change the URL to s3://%s/", host, rest, vendorDomain, bucket)
 	case more && first == bucket:
-		return fmt.Errorf("endpoint %q includes the bucket name; use endpoint=%s%s", host, rest, vendorDomain)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name; use endpoint=%s%s", host, rest, vendorDomain)
 	case more:
-		return fmt.Errorf("endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in bos://%s/", host, first, rest, vendorDomain, bucket)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in bos://%s/", host, first, rest, vendorDomain, bucket)
 	}
 	if region := l.Options.Get("region"); region != "" && region != inside {
-		return fmt.Errorf("region %q does not match endpoint %q; remove one of them", region, host)
+		return store.Invalidf(store.FieldRegion, "region %q does not match endpoint %q; remove one of them", region, host)
 	}
 	return nil
 }

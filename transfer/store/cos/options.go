@@ -103,10 +103,10 @@ func checkBucket(l store.Location) error {
 func (o *options) parseRegion(region string) error {
 	region = strings.TrimPrefix(region, "cos.") // some tools print the region with this prefix
 	if known := oldRegions[region]; known != "" {
-		return fmt.Errorf("region %q has been renamed; use region=%s", region, known)
+		return store.Invalidf(store.FieldRegion, "region %q has been renamed; use region=%s", region, known)
 	}
 	if region != "" && region != accelerated && !regionName.MatchString(region) {
-		return fmt.Errorf("invalid region %q: expected a name such as ap-guangzhou", region)
+		return store.Invalidf(store.FieldRegion, "invalid region %q: expected a name such as ap-guangzhou", region)
 	}
 	o.region = region
 	return nil
@@ -117,7 +117,7 @@ func (o *options) parseRegion(region string) error {
 func (o *options) parseEndpoint(text string) error {
 	if text == "" {
 		if o.region == "" {
-			return fmt.Errorf("a region or endpoint is required, such as region=ap-guangzhou or endpoint=cos.ap-guangzhou.myqcloud.com")
+			return store.Invalidf(store.FieldRegion, "a region or endpoint is required, such as region=ap-guangzhou or endpoint=cos.ap-guangzhou.myqcloud.com")
 		}
 		text = "cos." + o.region + vendorDomain
 	}
@@ -172,21 +172,21 @@ func (o *options) checkDomain(bucket string) error {
 	name := strings.TrimPrefix(host, inside+".")
 	switch {
 	case o.bound:
-		return fmt.Errorf("endpoint %q is a default COS domain, not a custom domain; remove bound_domain", host)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q is a default COS domain, not a custom domain; remove bound_domain", host)
 	case service != "cos" && service != "cos-internal":
-		return fmt.Errorf("endpoint %q is not an object storage endpoint; use one such as "+
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q is not an object storage endpoint; use one such as "+
 			"endpoint=cos.ap-guangzhou.myqcloud.com, or set only the region", host)
 	case inside == bucket:
-		return fmt.Errorf("endpoint %q includes the bucket name; use endpoint=%s", host, name)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name; use endpoint=%s", host, name)
 	case inside != "":
-		return fmt.Errorf("endpoint %q includes the bucket name %q; use endpoint=%s and put the bucket in the URL, as in cos://%s/", host, inside, name, bucket)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name %q; use endpoint=%s and put the bucket in the URL, as in cos://%s/", host, inside, name, bucket)
 	case region != accelerated && !regionName.MatchString(region):
-		return fmt.Errorf("endpoint %q has invalid region %q: expected a name such as ap-guangzhou", host, region)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q has invalid region %q: expected a name such as ap-guangzhou", host, region)
 	case region == accelerated && o.region == accelerated:
 		o.region = "" // the real region is unknown
 	case region == accelerated: // keep the region from the option
 	case o.region != "" && o.region != region:
-		return fmt.Errorf("endpoint %q does not match region %q; remove one of them", host, o.region)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q does not match region %q; remove one of them", host, o.region)
 	default:
 		o.region = region
 	}

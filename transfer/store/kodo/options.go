@@ -85,7 +85,7 @@ func (o *options) parseHosts(l store.Location) error {
 	case o.region == "":
 		o.hosts[ofBuckets] = &url.URL{Scheme: "https", Host: hostOfBuckets}
 	case !regions[o.region]:
-		return fmt.Errorf("unknown region %q: use one of %s, or set endpoint=https://host to send all requests to one host",
+		return store.Invalidf(store.FieldRegion, "unknown region %q: use one of %s, or set endpoint=https://host to send all requests to one host",
 			o.region, strings.Join(slices.Sorted(maps.Keys(regions)), ", "))
 	default:
 		o.hosts = hosts{
@@ -110,9 +110,9 @@ func (o *options) parseHosts(l store.Location) error {
 func checkEndpoint(host, bucket string) error {
 	switch {
 	case strings.HasSuffix(host, ".qiniucs.com"):
-		return fmt.Errorf("endpoint %q is for the S3-compatible API; use it with s3://%s/?endpoint=..., or use kodo:// with region=", host, bucket)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q is for the S3-compatible API; use it with s3://%s/?endpoint=..., or use kodo:// with region=", host, bucket)
 	case strings.HasPrefix(host, strings.ToLower(bucket)+"."), strings.HasSuffix(host, ".clouddn.com"), strings.HasSuffix(host, ".qiniudn.com"):
-		return fmt.Errorf("endpoint %q is a download domain of the bucket; use domain=%s, and set region= to the bucket's region", host, host)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q is a download domain of the bucket; use domain=%s, and set region= to the bucket's region", host, host)
 	}
 	return nil
 }

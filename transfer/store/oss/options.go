@@ -68,7 +68,7 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if o.region == "" && !o.v1 {
-		return options{}, fmt.Errorf("cannot determine the region from endpoint %q; set the bucket's region, such as "+
+		return options{}, store.Invalidf(store.FieldRegion, "cannot determine the region from endpoint %q; set the bucket's region, such as "+
 			"region=cn-hangzhou, or set signature=v1", o.endpoint.Host)
 	}
 	return o, checkDomain(o, l.Bucket)
@@ -79,12 +79,12 @@ func parseOptions(l store.Location) (options, error) {
 func (o *options) parseEndpoint(text, region string) error {
 	region = strings.TrimPrefix(region, "oss-") // the console shows regions with this prefix
 	if strings.ContainsAny(region, " /:.") {
-		return fmt.Errorf("invalid region %q: expected a name such as cn-hangzhou", region)
+		return store.Invalidf(store.FieldRegion, "invalid region %q: expected a name such as cn-hangzhou", region)
 	}
 	bothGiven := text != "" && region != ""
 	if text == "" {
 		if region == "" {
-			return fmt.Errorf("a region or endpoint is required, such as region=cn-hangzhou or endpoint=oss-cn-hangzhou.aliyuncs.com")
+			return store.Invalidf(store.FieldRegion, "a region or endpoint is required, such as region=cn-hangzhou or endpoint=oss-cn-hangzhou.aliyuncs.com")
 		}
 		text = "oss-" + region + ".aliyuncs.com"
 	}
@@ -165,9 +165,9 @@ func checkDomain(o options, bucket string) error {
 		return nil
 	}
 	if first == bucket {
-		return fmt.Errorf("endpoint %q includes the bucket name; use endpoint=%s%s", host, rest, vendorDomain)
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name; use endpoint=%s%s", host, rest, vendorDomain)
 	}
-	return fmt.Errorf("endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in oss://%s/", host, first, rest, vendorDomain, bucket)
+	return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in oss://%s/", host, first, rest, vendorDomain, bucket)
 }
 
 // regionOf extracts the region from an endpoint of the form oss-REGION.aliyuncs.com,

@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -134,11 +133,11 @@ func (d *dialect) endpointOf(region string) string {
 // complete derives a missing endpoint from the region, or a missing region from the endpoint.
 func (d *dialect) complete(l store.Location, o *options) error {
 	if o.endpoint == "" && o.region == "" {
-		return fmt.Errorf("%s: a region is required, as in %s://%s/?region=REGION for the endpoint %s", l.Plain(), l.Scheme, l.Bucket,
+		return store.Invalidf(store.FieldRegion, "%s: a region is required, as in %s://%s/?region=REGION for the endpoint %s", l.Plain(), l.Scheme, l.Bucket,
 			strings.Replace(d.host, "*", "REGION", 1))
 	}
 	if host := hostOf(o.endpoint); strings.HasPrefix(host, l.Bucket+".") && strings.HasSuffix(host, d.others) && d.regionOf(o.endpoint) == "" {
-		return fmt.Errorf("endpoint %q includes the bucket name, which is already in the URL; use %q", o.endpoint, strings.TrimPrefix(host, l.Bucket+"."))
+		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name, which is already in the URL; use %q", o.endpoint, strings.TrimPrefix(host, l.Bucket+"."))
 	}
 	if o.pathStyle == nil && strings.HasSuffix(hostOf(o.endpoint), ".privatelink.aliyuncs.com") {
 		o.pathStyle = new(true) // as for oss://

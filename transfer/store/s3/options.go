@@ -50,7 +50,7 @@ func parseOptions(l store.Location) (options, error) {
 	}
 	o := options{region: l.Options.Get("region"), profile: l.Options.Get("profile")}
 	if strings.ContainsAny(o.region, " /\\:.?#@%") {
-		return options{}, fmt.Errorf("invalid region %q", o.region)
+		return options{}, store.Invalidf(store.FieldRegion, "invalid region %q", o.region)
 	}
 	if l.Options.Get("path_style") != "" {
 		o.pathStyle = new(bool)
@@ -95,13 +95,13 @@ func parseEndpoint(text string) (string, error) {
 	u, err := url.Parse(whole)
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("invalid endpoint: expected a URL such as https://host:port")
+		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint: expected a URL such as https://host:port")
 	case u.User != nil:
-		return "", fmt.Errorf("invalid endpoint for host %q: do not put credentials in the URL", u.Host)
+		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint for host %q: do not put credentials in the URL", u.Host)
 	case u.Scheme != "http" && u.Scheme != "https":
-		return "", fmt.Errorf("invalid endpoint %q: expected http:// or https://", text)
+		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint %q: expected http:// or https://", text)
 	case u.Host == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return "", fmt.Errorf("invalid endpoint %q: expected https://host or https://host:port without a path", text)
+		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint %q: expected https://host or https://host:port without a path", text)
 	}
 	return u.Scheme + "://" + u.Host, nil
 }

@@ -82,13 +82,13 @@ func isAPI(host string) bool { return strings.HasSuffix(host, apiDomain) }
 func checkEndpoint(host, bucket string) error {
 	if inside, ok := strings.CutSuffix(host, apiDomain); ok {
 		if service, line, ok := strings.Cut(inside, "."); ok {
-			return fmt.Errorf("endpoint %q includes a service name; use endpoint=%s%s and put the service in the URL, as in uss://%s/", host, line, apiDomain, service)
+			return store.Invalidf(store.FieldEndpoint, "endpoint %q includes a service name; use endpoint=%s%s and put the service in the URL, as in uss://%s/", host, line, apiDomain, service)
 		}
 		return nil
 	}
 	for _, cdn := range []string{".upaiyun.com", ".upcdn.net"} {
 		if strings.HasSuffix(host, cdn) {
-			return fmt.Errorf("endpoint %q is a download domain for %s; use domain=%s and remove endpoint=", host, bucket, host)
+			return store.Invalidf(store.FieldEndpoint, "endpoint %q is a download domain for %s; use domain=%s and remove endpoint=", host, bucket, host)
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 func ParseHost(option, text, example string) (*url.URL, error) {
 	u, err := ParseBase(option, text, example)
 	if err == nil && u.Path != "" {
-		err = fmt.Errorf("invalid %s %q: expected https://host or https://host:port without a path", option, text)
+		err = store.Invalidf(option, "invalid %s %q: expected https://host or https://host:port without a path", option, text)
 	}
 	if err != nil {
 		return nil, err
@@ -34,13 +34,13 @@ func ParseBase(option, text, example string) (*url.URL, error) {
 	switch {
 	case err != nil || strings.ContainsAny(u.Host, "=;"):
 		// do not echo the text, which may hold a password or a connection string
-		return nil, fmt.Errorf("invalid %s: expected a URL such as %s", option, example)
+		return nil, store.Invalidf(option, "invalid %s: expected a URL such as %s", option, example)
 	case u.User != nil:
-		return nil, fmt.Errorf("invalid %s for host %q: do not put credentials in the URL", option, u.Host)
+		return nil, store.Invalidf(option, "invalid %s for host %q: do not put credentials in the URL", option, u.Host)
 	case u.Scheme != "http" && u.Scheme != "https":
-		return nil, fmt.Errorf("invalid %s %q: expected http:// or https://", option, text)
+		return nil, store.Invalidf(option, "invalid %s %q: expected http:// or https://", option, text)
 	case u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "":
-		return nil, fmt.Errorf("invalid %s for host %q: expected https://host or https://host:port without a path, query or credentials", option, u.Host)
+		return nil, store.Invalidf(option, "invalid %s for host %q: expected https://host or https://host:port without a path, query or credentials", option, u.Host)
 	}
 	return &url.URL{Scheme: u.Scheme, Host: strings.ToLower(u.Host), Path: strings.TrimRight(u.Path, "/")}, nil
 }
