@@ -155,7 +155,7 @@ func mayImport() []importRule {
 		}},
 		{"transfer/internal/move", []string{
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/internal/proof", "transfer/listing", "transfer/record",
-			"transfer/request", "transfer/store", "transfer/versions",
+			"transfer/request", "transfer/store", "transfer/versions", "transfer/internal/overlap",
 		}},
 		{"transfer/internal/proof", []string{
 			"transfer/checksum", "transfer/compare", "transfer/internal/handler", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
@@ -175,6 +175,7 @@ func mayImport() []importRule {
 			"transfer/internal/proof", "transfer/internal/properties", "transfer/internal/streamparts", "transfer/internal/uploadstate",
 			"transfer/internal/partlimit", "transfer/internal/privacy",
 		}},
+		{"transfer/internal/overlap", []string{"transfer/listing", "transfer/request", "transfer/store", "transfer/versions"}},
 		{"transfer/internal/privacy", []string{"transfer/request", "transfer/store"}},
 		{"transfer/internal/uploadstate", []string{"transfer/internal/plainer", "transfer/record", "transfer/store"}},
 		{"transfer/internal/journal", nil},
@@ -191,7 +192,7 @@ func mayImport() []importRule {
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/internal/samedirs", "transfer/internal/spread", "transfer/internal/privacy",
+			"transfer/internal/overlap", "transfer/internal/samedirs", "transfer/internal/spread", "transfer/internal/privacy",
 			"transfer/internal/objectcopy", "transfer/internal/plainer", "transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
 			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},

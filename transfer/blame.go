@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -176,8 +177,8 @@ func (t *taskRun) deniesWrite(ctx context.Context, dir string, meta store.Metada
 	if status := store.StatusOf(err); status/100 != 4 {
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
-		versioned, _ := t.job.destinationKeeps(last)
-		if gone := t.removeProbe(last, key, versioned); gone != nil && store.ClassOf(gone) != store.NotFound {
+		versioned, _ := overlap.Keeps(last, t.job.DestinationBucket)
+		if gone := t.prober().Remove(last, key, versioned); gone != nil && store.ClassOf(gone) != store.NotFound {
 			t.engine.Log.Warn("failed to delete a temporary object", "job", t.job.ID, "task", t.task.ID, "key", key, "error", gone)
 		}
 	}

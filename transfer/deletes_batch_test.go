@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -248,7 +249,7 @@ func TestPrefixWithTheWitnessStillProtectsTheSource(t *testing.T) {
 
 func testAliasAmongPrefixes(t *testing.T, witnessDeleted bool) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newBatchBench(t, slices.Concat(numberedKeys("old/", pageWorth), numberedKeys("tmp/", pageWorth))...)
+		d := newBatchBench(t, slices.Concat(numberedKeys("old/", overlap.PageWorth), numberedKeys("tmp/", overlap.PageWorth))...)
 		for _, key := range []string{"a/1", "z"} {
 			d.dst.Set("src/"+key, d.src.Data(key), func(o *store.Object) { o.ModTime = d.old })
 		}
@@ -300,7 +301,7 @@ func TestIncompleteListingStillProtectsTheSource(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				to := omittingStore{memBatchStore{memstore.New()}, "src/a/1"}
-				d := newDeleteBench(t, memstore.New(), to, numberedKeys(c.stale, pageWorth)...)
+				d := newDeleteBench(t, memstore.New(), to, numberedKeys(c.stale, overlap.PageWorth)...)
 				d.src.Location, d.dst.Page = c.place, 1000
 				for _, key := range []string{"a/1", "z"} {
 					d.dst.Set("src/"+key, d.src.Data(key), func(o *store.Object) { o.ModTime = d.old })

@@ -2,13 +2,11 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"slices"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -60,22 +58,6 @@ func TestOverlapIsRuledOutByAWitnessOrAProbe(t *testing.T) {
 	}
 }
 
-func TestOverlapIsCheckedOncePerPass(t *testing.T) {
-	var o overlaps
-	for i, c := range []struct {
-		pass   uint64
-		prefix string
-		err    error
-		probes bool
-	}{{0, "a", io.EOF, true}, {0, "a", nil, true}, {0, "b", nil, true}, {0, "a", nil, false}, {1, "a", nil, true}} {
-		probed := false
-		found, err := o.check(t.Context(), c.pass, c.prefix, func() (bool, error) { probed = true; return true, c.err })
-		if probed != c.probes || !found || !errors.Is(err, c.err) {
-			t.Errorf("call %d: check() = %t, %v and probed: %t; want true, %v and %t", i, found, err, probed, c.err, c.probes)
-		}
-	}
-}
-
 func TestProbesBypassTheViewsOfHistories(t *testing.T) {
 	s, run := newExtraScene(t, (*extraScene).copiesHistories)
 	run.requests = run.requests.WithStores(memstore.New(), memstore.New())
@@ -87,7 +69,7 @@ func TestProbesBypassTheViewsOfHistories(t *testing.T) {
 func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
 	type x = *extraScene
 	keys := []string{extraKey}
-	for i := range pageWorth {
+	for i := range overlap.PageWorth {
 		keys = append(keys, fmt.Sprintf("b%02d/k", i))
 	}
 	named, unconfirmed := func(s x) { s.src.Location = "bucket/d" }, destinationFails("stat", "d/a/1", store.Auth)
@@ -108,22 +90,16 @@ func TestPrefixIsApartOnlyIfItLacksTheWitness(t *testing.T) {
 		"with short pages":      {inOrder(mirrored, func(s x) { s.dst.Page = 1 }), false},
 	} {
 		_, run := newExtraScene(t, c.change)
-		if got := run.prefixesApart(t.Context(), keys)["d/"]; got != c.want {
-			t.Errorf("%s: prefixesApart() = %t for d/, want %t", name, got, c.want)
+		if got := run.prober().PrefixesApart(t.Context(), keys)["d/"]; got != c.want {
+			t.Errorf("%s: PrefixesApart() = %t for d/, want %t", name, got, c.want)
 		}
-	}
-}
-
-func TestPathSuffixes(t *testing.T) {
-	if got, want := pathSuffixes("ab/cd/"), []string{"cd/", "ab/cd/"}; !slices.Equal(got, want) {
-		t.Errorf("pathSuffixes() = %q, want %q", got, want)
 	}
 }
 
 func TestManyDeletionsNeedAConfirmedWitness(t *testing.T) {
 	_, run := newExtraScene(t, destinationFails("stat", "d/a/1", store.Auth))
-	if run.prefixesApart(t.Context(), numberedKeys("d/", pageWorth))["d/"] {
-		t.Error("prefixesApart() = true although only a listing lacks the witness, want false")
+	if run.prober().PrefixesApart(t.Context(), numberedKeys("d/", overlap.PageWorth))["d/"] {
+		t.Error("PrefixesApart() = true although only a listing lacks the witness, want false")
 	}
 }
 
@@ -144,9 +120,9 @@ func TestWithinSource(t *testing.T) {
 		"a store without any path": {func(s x) { s.job.Destination = struct{ store.Destination }{s.dst} }, "false 0"},
 	} {
 		s, run := newExtraScene(t, func(s x) { s.dst.Location = "/srv/copies/" }, c.change)
-		within, err := run.withinSource(t.Context())
-		if got := fmt.Sprint(within, s.dst.Count("put")); got != c.want || err != nil {
-			t.Errorf("%s: withinSource() = %s, %v, want %s", name, got, err, c.want)
+		within, err := run.prober().WithinSource(t.Context())
+		if got := fmt.Sprint(within == overlap.Same, s.dst.Count("put")); got != c.want || err != nil {
+			t.Errorf("%s: WithinSource() = %s, %v, want %s", name, got, err, c.want)
 		}
 	}
 }

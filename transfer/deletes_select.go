@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -48,7 +49,7 @@ type Deletes struct {
 	// be nil.
 	Unversioned func(key string) bool
 
-	overlaps overlaps
+	overlaps overlap.Cache[overlap.Result]
 }
 
 // applied reports whether the job actually deletes objects.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -57,7 +58,7 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	}
 	t.deletes = t.newDeleteBatcher()
 	if t.deletes != nil && !t.job.Source.Abilities().HasDirectories() { // Looking up a file costs no request.
-		t.apart = t.prefixesApart(ctx, lines.keys)
+		t.apart = t.prober().PrefixesApart(ctx, lines.keys)
 	}
 	remaining := t.sweepForDeleted(lines.keys)
 	defer remaining.Close()
@@ -100,8 +101,8 @@ func (t *taskRun) checkKeepAll(ctx context.Context) error {
 		}
 	}
 	if t.task.Spares == "" {
-		within, err := t.withinSource(ctx)
-		if within {
+		within, err := t.prober().WithinSource(ctx)
+		if within == overlap.Same {
 			t.task.Spares = "the destination is located inside the source, under a different name"
 		}
 		return err

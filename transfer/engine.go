@@ -324,7 +324,7 @@ type taskState struct {
 	live    liveCounts
 
 	deletes *deleteBatcher  // nil unless the task deletes objects in batches
-	apart   map[string]bool // see prefixesApart; may be nil
+	apart   map[string]bool // see overlap.Prober.PrefixesApart; may be nil
 
 	previewed previewedDirs // used only by a preview
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
@@ -32,7 +33,7 @@ type Move struct {
 	// OnLeftover, if not nil, gets each recent temporary file of another job at the destination.
 	OnLeftover func(key string)
 
-	probes overlaps
+	probes overlap.Cache[bool]
 	marker move.Marker
 
 	mu        sync.Mutex
@@ -272,7 +273,7 @@ func (e moveEnv) Find(ctx context.Context, s request.Store, key string) (*store.
 
 // Once implements move.Env.
 func (e moveEnv) Once(ctx context.Context, name string, test func() (bool, error)) (bool, error) {
-	return e.job.Move.probes.check(ctx, e.job.Pass, name, test)
+	return e.job.Move.probes.Once(ctx, e.job.Pass, name, test)
 }
 
 // OverlapIsVisible implements move.Env.
@@ -287,7 +288,8 @@ func (e moveEnv) OverlapIsVisible() bool {
 
 // Probe implements move.Env.
 func (e moveEnv) Probe(ctx context.Context, dir string, at []string) (bool, error) {
-	return e.probe(ctx, dir, at, false)
+	result, err := e.prober().Probe(ctx, dir, at, false)
+	return result == overlap.Same, err
 }
 
 // CanRemoveTemp implements move.Env. Deleting a key that does not exist shows whether that is
@@ -321,7 +323,7 @@ func (e moveEnv) CanRemoveTemp(ctx context.Context, sample string) (bool, error)
 
 // PutTemp implements move.Env.
 func (e moveEnv) PutTemp(ctx context.Context, key string, condition store.Condition) error {
-	return e.putTemp(ctx, key, condition)
+	return e.prober().PutTemp(ctx, key, condition)
 }
 
 // RemoveTemp implements move.Env.
@@ -329,7 +331,7 @@ func (e moveEnv) RemoveTemp(key string) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	to := e.job.Destination
-	if versioned, _ := e.job.destinationKeeps(ctx); versioned && versions.RemoveTemporary(ctx, to, key) == nil {
+	if versioned, _ := overlap.Keeps(ctx, e.job.DestinationBucket); versioned && versions.RemoveTemporary(ctx, to, key) == nil {
 		return
 	}
 	if err := Retry(ctx, func() error { return to.Delete(ctx, key) }); err != nil {

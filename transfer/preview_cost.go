@@ -73,7 +73,7 @@ func (t *taskRun) historyCost(r *history.Replay, pending history.Pending) (e Cos
 // deleteCost estimates the cost of keyWorker.remove. It must be called once for each object.
 func (p *previewer) deleteCost(o *store.Object) Cost {
 	checks := Cost{Reads: 1, Looks: 2}
-	if p.batches == nil { // belongsToSource makes a request per directory, unless prefixesApart has ruled it out.
+	if p.batches == nil { // belongsToSource makes a request per directory, unless PrefixesApart has ruled it out.
 		checks.Reads += int64(strings.Count(strings.TrimSuffix(o.Key, "/"), "/"))
 	}
 	e := checks

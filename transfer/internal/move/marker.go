@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -120,7 +121,7 @@ func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error)
 		return err
 	})
 	if t.objection != nil && t.Options.From == t.Options.To { // The marker may be the move's own.
-		if shared, _, _ := probe(ctx, t.env, "", []string{""}, key); shared {
+		if result, _ := probe(ctx, t.env, "", []string{""}, key); result == overlap.Same {
 			t.objection = errSameObject
 		}
 	}

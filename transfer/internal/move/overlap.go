@@ -3,11 +3,11 @@ package move
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -41,15 +41,20 @@ func mayBeSame(a, b *store.Object) bool {
 	return near(a.ModTime, b.ModTime) || near(a.ModTime, recordedB) || near(recordedA, b.ModTime)
 }
 
-// probe reports whether the destination's directory dir is one of the source's directories at.
-// known is false if no probe can be written. sample is the key of an object at the destination.
-func probe(ctx context.Context, env Env, dir string, at []string, sample string) (shared, known bool, err error) {
-	if known, err = env.CanRemoveTemp(ctx, sample); !known {
-		return false, false, err
+// probe finds out whether the destination's directory dir is one of the source's directories at. The
+// result is unknown if no probe can be written. sample is the key of an object at the destination.
+func probe(ctx context.Context, env Env, dir string, at []string, sample string) (overlap.Result, error) {
+	if removable, err := env.CanRemoveTemp(ctx, sample); !removable {
+		return overlap.Unknown, err
 	}
 	name := strings.Join(append([]string{"probe", dir}, at...), "\x00")
-	shared, err = env.Once(ctx, name, func() (bool, error) { return env.Probe(ctx, dir, at) })
-	return shared, err == nil, err
+	switch shared, err := env.Once(ctx, name, func() (bool, error) { return env.Probe(ctx, dir, at) }); {
+	case shared:
+		return overlap.Same, err
+	case err != nil:
+		return overlap.Unknown, err
+	}
+	return overlap.Different, nil
 }
 
 // compareFiles compares the source's file at from with the destination's at to. local is true if
@@ -86,18 +91,18 @@ func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error
 	case !mayBeSame(src, dst):
 		return nil
 	}
-	shared, known, err := probe(ctx, m.env, parent(m.key), []string{parent(m.key)}, m.key)
-	m.mayOverlap = !known && hasFiles // removeFile finds out, without deleting anything.
+	result, err := probe(ctx, m.env, parent(m.key), []string{parent(m.key)}, m.key)
+	m.mayOverlap = result == overlap.Unknown && hasFiles // removeFile finds out, without deleting anything.
 	why := errMayOverlap
 	switch {
-	case shared:
+	case result == overlap.Same:
 		why = errSameObject
 	case err != nil:
 		return err
-	case known, hasFiles, m.looksSeparate(ctx, src, dst):
+	case result == overlap.Different, hasFiles, m.looksSeparate(ctx, src, dst):
 		return nil
 	}
-	if (shared || m.Options.From == m.Options.To) && !m.Follower {
+	if (result == overlap.Same || m.Options.From == m.Options.To) && !m.Follower {
 		m.Marker.overlap.Store(why)
 	}
 	return why
@@ -151,7 +156,7 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 	dir := parent(dst.Key)
 	shared, err := env.Once(ctx, "replace "+dir, func() (bool, error) {
 		var at []string
-		for _, above := range append(suffixes(dir), "") {
+		for _, above := range append(overlap.Suffixes(dir), "") {
 			key := above + dst.Key[len(dir):]
 			twin, err := env.Requests().Source().Stat(ctx, key)
 			if request.IsAborted(err) {
@@ -164,8 +169,8 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 		if len(at) == 0 {
 			return false, nil
 		}
-		shared, _, err := probe(ctx, env, dir, at, dst.Key)
-		return shared, err
+		result, err := probe(ctx, env, dir, at, dst.Key)
+		return result == overlap.Same, err
 	})
 	if shared {
 		return fail(errSameObject.text)
@@ -191,20 +196,14 @@ func mayBeTwin(c request.Client, key string, src, dst *store.Object) bool {
 	return mayBeSame(src, dst)
 }
 
-// If the root of one side is inside the other under another name, each pass would move the objects
-// one level further. The path of that root within the other side is a suffix of its own path.
-
 // writesIntoSource reports whether the destination is known to be inside the source. key is that of
 // any source object.
-func (r Rules) writesIntoSource(ctx context.Context, env Env, key string) (shared bool, err error) {
+func (r Rules) writesIntoSource(ctx context.Context, env Env, key string) (bool, error) {
 	if r.Single || env.OverlapIsVisible() {
 		return false, nil
 	}
-	lacks := func(dir string) bool { return !hasDirectory(ctx, env.Requests().Source(), dir) }
-	if at := slices.DeleteFunc(suffixesOf(env.Requests().Destination()), lacks); len(at) > 0 {
-		shared, _, err = probe(ctx, env, "", at, key)
-	}
-	return shared, err
+	result, err := nestingOf(env).DestinationInSource(ctx, key)
+	return result == overlap.Same, err
 }
 
 // isNested is like writesIntoSource, but also detects a source that is inside the destination.
@@ -212,43 +211,19 @@ func (r Rules) isNested(ctx context.Context, env Env, key string) (bool, error) 
 	if r.Single || env.OverlapIsVisible() {
 		return false, nil
 	}
-	if shared, err := r.writesIntoSource(ctx, env, key); shared || err != nil {
-		return shared, err
+	if nested, err := r.writesIntoSource(ctx, env, key); nested || err != nil {
+		return nested, err
 	}
-	source, destination := env.Requests().Source(), env.Requests().Destination()
-	for _, dir := range suffixesOf(source) {
-		if _, err := destination.Stat(ctx, dir+key); request.IsAborted(err) {
-			return false, err
-		} else if err != nil {
-			continue
-		}
-		if shared, _, err := probe(ctx, env, dir, []string{""}, dir+key); shared || err != nil {
-			return shared, err
-		}
-	}
-	return false, nil
+	result, err := nestingOf(env).SourceInDestination(ctx, key)
+	return result == overlap.Same, err
 }
 
-// hasDirectory reports whether s is known to have a directory, or a key below it.
-func hasDirectory(ctx context.Context, s request.Store, dir string) bool {
-	if a := s.Raw.Abilities(); a.HasDirectories() || !a.CanSeek() {
-		return dirStatus(s.Raw, dir) != nil
+func nestingOf(env Env) overlap.Nesting {
+	return overlap.Nesting{
+		Source:      env.Requests().Source(),
+		Destination: env.Requests().Destination(),
+		Probe: func(ctx context.Context, dir string, at []string, sample string) (overlap.Result, error) {
+			return probe(ctx, env, dir, at, sample)
+		},
 	}
-	page, _ := listing.PageAt(ctx, s, dir, 2)
-	return slices.ContainsFunc(page, func(o store.Object) bool { return strings.HasPrefix(o.Key, dir) })
-}
-
-func suffixesOf(s request.Store) []string {
-	if at, ok := s.Raw.(store.PathBacked); ok {
-		return suffixes(at.Place())
-	}
-	return nil
-}
-
-// suffixes returns "a/b/" and "b/" for the path "a/b".
-func suffixes(path string) (dirs []string) {
-	for path = strings.Trim(path, "/"); path != ""; _, path, _ = strings.Cut(path, "/") {
-		dirs = append(dirs, path+"/")
-	}
-	return dirs
 }
