@@ -23,7 +23,7 @@ type SwitchVersions struct {
 func (v *SwitchVersions) SwitchedAt(key string) int64 {
 	rest, below := bytes.CutPrefix([]byte(key), v.Filling.Prefix)
 	path := slices.Concat(v.Filling.Within, rest)
-	w := Writer{Protected: v.Protected, Only: v.Only, Released: v.Released}
+	w := Writer{Protected: v.Protected, SwitchScope: SwitchScope{Only: v.Only, Released: v.Released}}
 	if !below || !w.protects(path) {
 		return 0
 	}

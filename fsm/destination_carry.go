@@ -185,8 +185,11 @@ func (w *Writer) movesCopy(d *Destination, from, to *Location) (copied Writer, a
 	}
 	within := from.Path[min(len(from.Path), len(d.At.Path)):]
 	copied = Writer{
-		Job: w.Job, Source: w.Source, Origin: w.movesOrigin(d), Within: slices.Concat(w.Within, within),
-		Moves: w.Moves, Moved: w.Moved, Unsettled: w.Unsettled, ReleasedMoves: w.ReleasedMoves, Sightings: w.Sightings,
+		Job: w.Job, Source: w.Source,
+		Provenance: Provenance{Origin: w.movesOrigin(d), Within: slices.Concat(w.Within, within)},
+		Moves:      w.Moves, MovedRecords: MovedRecords{Moved: w.Moved, Unsettled: w.Unsettled},
+		SwitchScope:  SwitchScope{ReleasedMoves: w.ReleasedMoves},
+		MoveActivity: MoveActivity{Sightings: w.Sightings},
 	}
 	if len(within) > 0 {
 		copied.Source.Path, copied.ReleasedMoves = slices.Concat(w.Source.Path, within), span.Except
@@ -200,10 +203,14 @@ func (c *Carrier) copySwitch(d *Destination, w Writer, to *Location) {
 		return
 	}
 	copied := Writer{
-		Job: w.Job, Source: w.Source, Origin: w.switchOrigin(d), Aliases: w.Aliases, Earlier: c.earlierSources(&d.At, &w),
-		Protected: w.Protected, Filled: w.Filled, Released: w.Released, Only: w.Only, Selection: w.Selection,
-		SourceInode: w.SourceInode, Routes: w.Routes, ExemptRoutes: w.ExemptRoutes, Vanished: w.Vanished,
-		Identities: w.Identities,
+		Job: w.Job, Source: w.Source, Provenance: Provenance{Origin: w.switchOrigin(d)},
+		Aliases: w.Aliases,
+		EarlierWriters: EarlierWriters{
+			Earlier: c.earlierSources(&d.At, &w), Routes: w.Routes, ExemptRoutes: w.ExemptRoutes,
+		},
+		Protected: w.Protected, Filled: w.Filled,
+		SwitchScope: SwitchScope{Released: w.Released, Only: w.Only, Selection: w.Selection},
+		SourceInode: w.SourceInode, Vanished: w.Vanished, Identities: w.Identities,
 	}
 	if w.Source.Server == d.At.Server { // The migration stayed within the server.
 		copied.Source.Server, copied.Aliases = to.Server, w.sourceServers()

@@ -161,7 +161,7 @@ func TestRefreshACopy(t *testing.T) {
 	given := func(s *scene) {
 		s.formerMove()
 		s.entry.ReleasedMoves = pathsOf("a/")
-		copied, direct = Writer{Left: 9, Moves: true, Moved: s.entry.Moved}, true
+		copied, direct = Writer{Left: 9, Moves: true, MovedRecords: MovedRecords{Moved: s.entry.Moved}}, true
 	}
 	call := func(s *scene) result {
 		s.entry.refresh(&copied, direct)

@@ -168,8 +168,9 @@ func (m *mirror) mirrorMove(d *Destination, w Writer, to *Location) {
 		return
 	}
 	m.put(&w, Writer{
-		Job: w.Job, Source: w.Source, Origin: origin,
-		Moves: true, Moving: active, Moved: w.Moved, Unsettled: w.Unsettled, ReleasedMoves: w.ReleasedMoves,
+		Job: w.Job, Source: w.Source, Provenance: Provenance{Origin: origin}, Moves: true,
+		MovedRecords: MovedRecords{Moving: active, Moved: w.Moved, Unsettled: w.Unsettled},
+		SwitchScope:  SwitchScope{ReleasedMoves: w.ReleasedMoves},
 	}, &d.At, to)
 	if active {
 		m.active[mirroredKey{origin, to.Server}] = true

@@ -62,7 +62,7 @@ func TestMoveStopsDeletionsAtBothAddresses(t *testing.T) {
 
 func TestReleaseAtOneAddressLastsUntilTheMoveRunsAgain(t *testing.T) {
 	for _, released := range []string{"A", "B"} {
-		c := newCarrier(Writer{Job: "move", Moves: true, Moved: []Segment{*segment('m', 1)}})
+		c := newCarrier(Writer{Job: "move", Moves: true, MovedRecords: MovedRecords{Moved: []Segment{*segment('m', 1)}}})
 		holds := func(server string) bool {
 			writers := destinations(c.Records).writersAt(new(onServer(server, "b/")))
 			return slices.ContainsFunc(writers, func(w Writer) bool { return w.NamesMoved() })
@@ -73,7 +73,7 @@ func TestReleaseAtOneAddressLastsUntilTheMoveRunsAgain(t *testing.T) {
 		if holds(released) || holds("A") == holds("B") {
 			t.Errorf("after a release at %s, protected: A %t, B %t; want only the other", released, holds("A"), holds("B"))
 		}
-		c.store(new(onServer("A", "b/")), []Writer{{Job: "move", Moves: true, Moved: []Segment{*segment('n', 2)}}})
+		c.store(new(onServer("A", "b/")), []Writer{{Job: "move", Moves: true, MovedRecords: MovedRecords{Moved: []Segment{*segment('n', 2)}}}})
 		c.Mirror()
 		if !holds("B") {
 			t.Error("B is unprotected after the move has run again, want it protected")

@@ -13,7 +13,7 @@ type relocation struct {
 func newRelocation() *relocation {
 	r := &relocation{newScene(), Ends{Source: onS3("from/"), Destination: onDisk("/new/")}}
 	r.record.At, r.job.Ends = onDisk("/old/"), nil
-	r.record.Writers = []Writer{{Job: "move", Left: 1, Disowned: true, Moves: true, Moved: segmentsNamed("m")}}
+	r.record.Writers = []Writer{{Job: "move", Left: 1, Disowned: true, Moves: true, MovedRecords: MovedRecords{Moved: segmentsNamed("m")}}}
 	return r
 }
 

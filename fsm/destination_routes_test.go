@@ -112,7 +112,7 @@ func TestLevel6AddsRoutesToEarlierSwitches(t *testing.T) {
 }
 
 func TestSourceBetweenTwoWavesIsBoundOnlyByTheSecond(t *testing.T) {
-	w := Writer{Job: "m", Source: onS3("old/"), Protected: 1, Only: pathsOf("first/")}
+	w := Writer{Job: "m", Source: onS3("old/"), Protected: 1, SwitchScope: SwitchScope{Only: pathsOf("first/")}}
 	w.noteWave(3)
 	w.extendProtection(nil, nil)
 	earlier := &Job{ID: "i", Arrived: 2, Ends: endsAt("feed/", "to/")}

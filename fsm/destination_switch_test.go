@@ -67,7 +67,7 @@ func TestSwitchBindsOnlyJobsThatCanUndoIt(t *testing.T) {
 }
 
 func TestJobBetweenTwoWavesIsBoundOnlyByTheSecond(t *testing.T) {
-	w := Writer{Job: "m", Source: onServer("s3", "old/"), Protected: 1, Only: Paths{[]byte("first/")}}
+	w := Writer{Job: "m", Source: onServer("s3", "old/"), Protected: 1, SwitchScope: SwitchScope{Only: Paths{[]byte("first/")}}}
 	w.noteWave(3)
 	w.extendProtection(nil, nil)
 	job := &Job{ID: "j", Arrived: 2, Ends: endsAt("feed/", "to/")}
@@ -137,7 +137,7 @@ func newCarrier(writers ...Writer) *Carrier {
 }
 
 func TestProtectionFollowsARemoteBackAndForth(t *testing.T) {
-	c := newCarrier(Writer{Job: "move", Moves: true, Moved: []Segment{*segment('m', 1)}},
+	c := newCarrier(Writer{Job: "move", Moves: true, MovedRecords: MovedRecords{Moved: []Segment{*segment('m', 1)}}},
 		Writer{Job: "m", Source: onServer("old", "b/"), Protected: 5})
 	feed := &Job{ID: "feed", Type: TypeCopy, Arrived: 1, Ends: &Ends{Source: onServer("file", "/feed/"), Destination: onServer("A", "b/")}}
 	c.Jobs = func() []*Job { return []*Job{feed} }
@@ -159,7 +159,10 @@ func TestProtectionFollowsARemoteBackAndForth(t *testing.T) {
 
 func TestMigrationInheritsMovedObjects(t *testing.T) {
 	for _, to := range []Location{onServer("B", "c/"), onServer("A", "b/sub/to/"), onServer("A", "b/")} {
-		c := newCarrier(Writer{Job: "move", Moves: true, Moved: []Segment{*segment('m', 1)}, ReleasedMoves: Paths{[]byte("sub/x")}})
+		c := newCarrier(Writer{
+			Job: "move", Moves: true, MovedRecords: MovedRecords{Moved: []Segment{*segment('m', 1)}},
+			SwitchScope: SwitchScope{ReleasedMoves: Paths{[]byte("sub/x")}},
+		})
 		for range 3 {
 			c.Inherit(new(onServer("A", "b/sub/")), &to)
 		}

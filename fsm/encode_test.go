@@ -65,7 +65,7 @@ func everyCommand() []Command {
 		LocateJob{Job: "j", Nonce: testNonce, Ends: Ends{Location{"s", []byte("a/"), "m", "v", "n", "d"}, Location{Server: "t"}, "i", []Move{{[]byte("b/"), []byte("c/")}}, "s", "r",
 			[]byte("l/"), []Move{{[]byte("d/"), []byte("e/")}}, [][]byte{[]byte("f/")}, true}},
 		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}, Moves: true, Nested: true, Except: Paths{[]byte("b/")}, Selection: "s", Job: "j"},
-		LoadDestinations{Entries: []LoadedEntry{{"e", Digests{"job": 1}, &Writer{Job: "j", ID: "e", Moving: true}, Location{Server: "s"}}}},
+		LoadDestinations{Entries: []LoadedEntry{{"e", Digests{"job": 1}, &Writer{Job: "j", ID: "e", MovedRecords: MovedRecords{Moving: true}}, Location{Server: "s"}}}},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},
 		AbandonPass{Job: "j", Nonce: testNonce, At: 1},
 		EditJob{Job: "j", Nonce: testNonce, Base: digest(1), Spec: []byte(`{}`), Kind: "copy", Limits: JobLimits{MaxFailures: 3}, Scope: EditLive, Renews: true, At: 5, Priority: 6,

@@ -213,7 +213,9 @@ func levelOf(v reflect.Value) (level int, what string) {
 			if of := fieldLevel(field); of > level && !v.Field(i).IsZero() {
 				level, what = of, key
 			}
-			if of, name := levelOf(v.Field(i)); of > level {
+			if field.Anonymous { // Its fields are encoded as those of v.
+				higher(v.Field(i))
+			} else if of, name := levelOf(v.Field(i)); of > level {
 				level, what = of, key+"."+name
 			}
 		}

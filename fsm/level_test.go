@@ -58,6 +58,10 @@ func addFields(t *testing.T, forms map[string]form, name string, of reflect.Type
 			if key == "-" {
 				continue
 			}
+			if f.Anonymous && key == "" {
+				addFields(t, forms, name, f.Type, level)
+				continue
+			}
 			if mark, marked := f.Tag.Lookup(fieldTag); marked {
 				if n, err := strconv.Atoi(mark); err != nil || n < 1 || n > MaxLevel {
 					t.Errorf("%s.%s has the level %q, want a number from 1 to %d", of, f.Name, mark, MaxLevel)

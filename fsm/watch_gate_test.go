@@ -63,7 +63,10 @@ func TestMovedObjectsCrossAGate(t *testing.T) {
 	at := func(server, path string) *Location { return &Location{Server: server, Path: []byte(path)} }
 	c := &Carrier{Index: 1, Complete: func(w Writer) Writer { return w }}
 	for _, l := range []*Location{at("s3 alias", "data/a/"), at("s3 new", "data/b/"), at("s3 alias", "data2/"), at("gs gs", "data/c/")} {
-		c.Records = WithWriters(c.Records, l, []Writer{{Job: "move", Left: 1, Moves: true, Moved: []Segment{*segment('m', 1)}}})
+		c.Records = WithWriters(c.Records, l, []Writer{{
+			Job: "move", Left: 1, Moves: true,
+			MovedRecords: MovedRecords{Moved: []Segment{*segment('m', 1)}},
+		}})
 	}
 	job := &Job{Type: TypeCopy, Ends: &Ends{Source: *at("s3 old", "data/"), Destination: *at("s3 new", "data/")}}
 	for range 2 {

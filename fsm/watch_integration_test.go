@@ -57,7 +57,10 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 			if s.level < 4 {
 				break
 			}
-			other := &Writer{ID: bucket, Job: "other", Protected: rnd.Int64N(2), Moves: true, Moving: rnd.IntN(2) == 0}
+			other := &Writer{
+				ID: bucket, Job: "other", Protected: rnd.Int64N(2), Moves: true,
+				MovedRecords: MovedRecords{Moving: rnd.IntN(2) == 0},
+			}
 			return LoadDestinations{Entries: []LoadedEntry{{ID: bucket, Seen: Digests{"job": 1}, Writer: other, At: start.Ends.Destination}}}
 		}
 	}

@@ -86,8 +86,12 @@ func (s *simulation) join(speed simSpeed) {
 			time.Sleep(s.opening)
 		}
 		return &transfer.Job{
-			ID: "a", Type: transfer.TypeCopy, Compare: "size", Verify: "size", CutObjects: 10_000, CutBytes: 1e9, PartSize: simPart, WriteOnly: s.writeOnly,
-			Source: simStore{simBucket: s.src, down: down}, Destination: simStore{simBucket: s.dst, down: down, up: up},
+			ID: "a", Type: transfer.TypeCopy,
+			Options: transfer.Options{Compare: "size", Verify: "size", CutObjects: 10_000, CutBytes: 1e9, PartSize: simPart},
+			Stores: transfer.Stores{
+				WriteOnly: s.writeOnly, Source: simStore{simBucket: s.src, down: down},
+				Destination: simStore{simBucket: s.dst, down: down, up: up},
+			},
 		}
 	}
 	n.launch(name, 8, transfer.NewEngine(name, s.spool, slog.New(slog.DiscardHandler), 512, 256<<20))

@@ -75,7 +75,7 @@ func (l *storeLink) Check(context.Context) (time.Time, error) {
 func (r *rig) linkedNode(name string, e *engine, down func(job string) bool) *node {
 	l := &storeLink{side: side{closed: new(atomic.Int64)}, runner: e.on(name), down: down, waiting: map[string]int{}}
 	n := &node{wire: r.wire(), spool: r.spool, result: make(chan error, 1), buckets: r.buckets}
-	n.side = func() *transfer.Job { return &transfer.Job{Source: l, Destination: l} }
+	n.side = func() *transfer.Job { return &transfer.Job{Stores: transfer.Stores{Source: l, Destination: l}} }
 	n.launch(name, 4, l)
 	return n
 }

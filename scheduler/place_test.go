@@ -338,7 +338,7 @@ func (g *ground) open(_ context.Context, job *fsm.Job) (*transfer.Job, protocol.
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.opened++
-	return &transfer.Job{ID: job.ID, Source: placed{g: g, id: g.now}}, protocol.Preflight{Source: g.now}, nil
+	return &transfer.Job{ID: job.ID, Stores: transfer.Stores{Source: placed{g: g, id: g.now}}}, protocol.Preflight{Source: g.now}, nil
 }
 
 // placed is a store that knows its place.

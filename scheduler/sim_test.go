@@ -347,7 +347,7 @@ func (n *node) open(_ context.Context, job *fsm.Job) (*transfer.Job, protocol.Pr
 	}
 	n.opened.Add(1)
 	s := side{closed: &n.closed}
-	return &transfer.Job{ID: job.ID, Source: s, Destination: s}, protocol.Preflight{SourceClockOffset: time.Minute}, nil
+	return &transfer.Job{ID: job.ID, Stores: transfer.Stores{Source: s, Destination: s}}, protocol.Preflight{SourceClockOffset: time.Minute}, nil
 }
 
 // end kills the worker and waits for it.

@@ -134,7 +134,10 @@ func (l *listingRun) run(t *testing.T) {
 			engine := transfer.NewEngine(name, r.spool, slog.New(slog.DiscardHandler), 8, 8<<20)
 			n := &node{wire: &wire{to: func() protocol.Syncer { return r.leader }}, spool: r.spool, result: make(chan error, 1)}
 			n.side = func() *transfer.Job {
-				job := &transfer.Job{ID: "a", Type: "list", Source: l.src, CutObjects: 10000, CutBytes: 1 << 30, Filter: &filter.Filter{}}
+				job := &transfer.Job{
+					ID: "a", Type: "list", Stores: transfer.Stores{Source: l.src},
+					Options: transfer.Options{CutObjects: 10000, CutBytes: 1 << 30, Filter: &filter.Filter{}},
+				}
 				if l.dst != nil {
 					job.Type, job.Destination, job.Compare = "copy", l.dst, "size"
 				}

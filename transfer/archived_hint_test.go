@@ -8,7 +8,7 @@ import (
 )
 
 func TestJobWithHistoriesIsNotAdvisedToRestore(t *testing.T) {
-	for _, job := range []*Job{{}, {Histories: &history.Stores{}}} {
+	for _, job := range []*Job{{}, {Stores: Stores{Histories: &history.Stores{}}}} {
 		task := &taskRun{taskEnv: &taskEnv{job: job}}
 		done, err := task.settleArchived(t.Context(), nil, &keyResult{})
 		if want := job.Histories == nil; err != nil || strings.Contains(done.Record.Reason, "archived: restore") != want {

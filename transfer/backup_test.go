@@ -192,7 +192,7 @@ func TestAsideLooksAgainBeforeDeleting(t *testing.T) {
 
 func TestAsideFoldersAreLeftAlone(t *testing.T) {
 	d := newAsideBench(t, memstore.New())
-	others := "x/" + (&Job{Nonce: "ff", PassStart: time.Unix(0, 0)}).backupFolder("bin/", 2) + "k"
+	others := "x/" + (&Job{Nonce: "ff", PassState: PassState{PassStart: time.Unix(0, 0)}}).backupFolder("bin/", 2) + "k"
 	for _, key := range []string{"trash/note", "old/k", others} {
 		d.put(d.dst, key)
 	}

@@ -57,7 +57,7 @@ func TestReplacesOwnTarget(t *testing.T) {
 		"from a bucket":          {store.KindSymlink, memstore.New(), disk, false},
 		"to a bucket":            {store.KindSymlink, disk, memstore.New(), false},
 	} {
-		job := &Job{Source: c.from, Destination: c.to}
+		job := &Job{Stores: Stores{Source: c.from, Destination: c.to}}
 		if got := job.replacesOwnTarget(&store.Object{Key: "k", Kind: c.kind}); got != c.want {
 			t.Errorf("%s: replacesOwnTarget() = %t, want %t", name, got, c.want)
 		}

@@ -45,7 +45,10 @@ func newCopyBench(t testing.TB, src store.Source, dst store.Destination) *copyBe
 		return ctx.Err()
 	}
 	b.n.Tuning = Tuning{BufferedMax: 64, MultipartMin: 1000, PartSize: 100, PartUnit: 10, PartMin: 50, PartMax: 2560, StreamBuffer: 32}
-	b.job = &Job{ID: "job", Type: "copy", Source: src, Destination: dst, Compare: "default", Verify: "checksum", Metadata: true}
+	b.job = &Job{
+		ID: "job", Type: "copy", Stores: Stores{Source: src, Destination: dst},
+		Options: Options{Compare: "default", Verify: "checksum", Metadata: true},
+	}
 	return b
 }
 

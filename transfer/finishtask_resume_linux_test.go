@@ -237,7 +237,7 @@ func TestFindOutdatedNoticesWhatAResumedFinishHasPassed(t *testing.T) {
 func TestAttributeScopeCoversWhatIsPreserved(t *testing.T) {
 	f := newFinishBench(t)
 	scope := func(change func(*Job)) string {
-		job := &Job{Type: TypeCopy, Source: f.job.Source, Destination: f.job.Destination}
+		job := &Job{Type: TypeCopy, Stores: Stores{Source: f.job.Source, Destination: f.job.Destination}}
 		job.Keep = Preserve{Refresh: true, Owner: true, Xattrs: true, HardLinks: true}
 		change(job)
 		return (&taskEnv{job: job, policy: job.choosePolicy()}).attributeScope()

@@ -119,7 +119,12 @@ func TestCheckOfAnUnknownMountUsesLists(t *testing.T) {
 		kind, mount string
 		ranges      bool
 	}{{TypeVerify, "fuse.x", false}, {TypeVerify, "ext4", true}, {TypeCopy, "fuse.x", true}} {
-		job := &Job{Type: c.kind, Source: memstore.New(), Destination: mountedDisk{Disk: memstore.NewDisk(), kind: c.mount}}
+		job := &Job{
+			Type: c.kind,
+			Stores: Stores{
+				Source: memstore.New(), Destination: mountedDisk{Disk: memstore.NewDisk(), kind: c.mount},
+			},
+		}
 		if got := job.RangeCuts(); got != c.ranges {
 			t.Errorf("RangeCuts() of a %s job on %s = %v, want %v", c.kind, c.mount, got, c.ranges)
 		}

@@ -43,10 +43,10 @@ func TestOverlapIsVisible(t *testing.T) {
 		want bool
 	}{
 		"two disks":   {&Job{}, false},
-		"nested":      {&Job{Nested: true}, true},
-		"one bucket":  {&Job{SourceBucketName: "a", DestinationBucketName: "a"}, true},
-		"two buckets": {&Job{SourceBucketName: "a", DestinationBucketName: "b"}, false},
-		"two hosts":   {&Job{SourceBucketName: "a", DestinationBucketName: "a", SourceEndpoint: "x"}, false},
+		"nested":      {&Job{Stores: Stores{Nested: true}}, true},
+		"one bucket":  {&Job{Stores: Stores{SourceBucketName: "a", DestinationBucketName: "a"}}, true},
+		"two buckets": {&Job{Stores: Stores{SourceBucketName: "a", DestinationBucketName: "b"}}, false},
+		"two hosts":   {&Job{Stores: Stores{SourceBucketName: "a", DestinationBucketName: "a", SourceEndpoint: "x"}}, false},
 	} {
 		if got := (moveEnv{&taskRun{taskEnv: &taskEnv{job: c.job}}}).OverlapIsVisible(); got != c.want {
 			t.Errorf("%s: OverlapIsVisible() = %t, want %t", name, got, c.want)
@@ -88,7 +88,7 @@ func TestSourceKeepsVersions(t *testing.T) {
 
 func TestOnlyAMoveWithoutHandoffSuggestsIt(t *testing.T) {
 	for m, want := range map[*Move]string{nil: "", {}: move.HandoffHint, {MoveOptions: MoveOptions{Handoff: true}}: ""} {
-		if got := (&Job{Move: m}).withHandoffHint(""); got != want {
+		if got := (&Job{Options: Options{Move: m}}).withHandoffHint(""); got != want {
 			t.Errorf("withHandoffHint() = %q, want %q", got, want)
 		}
 	}

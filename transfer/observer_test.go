@@ -110,7 +110,7 @@ func TestObservedClasses(t *testing.T) {
 	h := newHeard()
 	s := memstore.New()
 	n := &Engine{Now: time.Now, Watcher: h, Slots: limit.NewSlots(1), Memory: limit.NewBufferPool(0)}
-	job := &Job{Source: s, SourceEndpoint: "mem"}
+	job := &Job{Stores: Stores{Source: s, SourceEndpoint: "mem"}}
 	var c request.Client
 	for range 2 { // by two tasks
 		var release func()

@@ -73,10 +73,10 @@ func TestMayBeFollowersCopy(t *testing.T) {
 		job  *Job
 		want bool
 	}{
-		"during a pass": {&Job{Watched: true}, true},
-		"before a pass": {&Job{Watched: true, PassStart: time.Unix(101, 0)}, false},
-		"last pass":     {&Job{Watched: true, LastPass: true}, false},
-		"follower":      {&Job{Watched: true, Follower: true}, false},
+		"during a pass": {&Job{Options: Options{Watched: true}}, true},
+		"before a pass": {&Job{Options: Options{Watched: true}, PassState: PassState{PassStart: time.Unix(101, 0)}}, false},
+		"last pass":     {&Job{Options: Options{Watched: true}, PassState: PassState{LastPass: true}}, false},
+		"follower":      {&Job{Options: Options{Watched: true}, PassState: PassState{Follower: true}}, false},
 		"not watching":  {&Job{}, false},
 	} {
 		env := taskEnv{job: c.job, policy: c.job.choosePolicy()}

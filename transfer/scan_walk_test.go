@@ -78,13 +78,13 @@ func TestWhichScansOfFilesAreSplit(t *testing.T) {
 		job  *Job
 		want bool
 	}{
-		"to a bucket":               {&Job{Source: src, Destination: memstore.New()}, true},
-		"with backups":              {&Job{Source: src, Destination: memstore.New(), BackupDir: "old/"}, true},
-		"a listing":                 {&Job{Source: src}, true},
-		"to an unseekable listing":  {&Job{Source: src, Destination: unordered}, false},
-		"a move":                    {&Job{Source: src, Destination: memstore.New(), Move: &Move{}}, false},
-		"a bucket is not a walk":    {&Job{Source: memstore.New()}, false},
-		"one file is not a listing": {&Job{Source: src, SingleKey: new("a")}, false},
+		"to a bucket":               {&Job{Stores: Stores{Source: src, Destination: memstore.New()}}, true},
+		"with backups":              {&Job{Stores: Stores{Source: src, Destination: memstore.New()}, Options: Options{BackupDir: "old/"}}, true},
+		"a listing":                 {&Job{Stores: Stores{Source: src}}, true},
+		"to an unseekable listing":  {&Job{Stores: Stores{Source: src, Destination: unordered}}, false},
+		"a move":                    {&Job{Stores: Stores{Source: src, Destination: memstore.New()}, Options: Options{Move: &Move{}}}, false},
+		"a bucket is not a walk":    {&Job{Stores: Stores{Source: memstore.New()}}, false},
+		"one file is not a listing": {&Job{Stores: Stores{Source: src}, Options: Options{SingleKey: new("a")}}, false},
 	} {
 		if got := c.job.dividesWalk(); got != c.want {
 			t.Errorf("%s: dividesWalk() = %v, want %v", name, got, c.want)

@@ -69,8 +69,15 @@ func newShareModel(t *testing.T, seed uint64, nodes, parts int) *shareModel {
 	}
 	m.src.Set("k", content(parts*100-50, seed))
 	m.dst.Want = [2]bool{true, true}
-	m.job = &Job{ID: "j", Nonce: "00", Type: "copy", Source: m.src, Destination: memstore.Multipart{Store: m.dst}, Compare: "default",
-		Verify: "checksum", Metadata: true, CutObjects: 100, CutBytes: 1 << 30, Pass: 1, Filter: &filter.Filter{}}
+	m.job = &Job{
+		ID: "j", Nonce: "00", Type: "copy",
+		Stores: Stores{Source: m.src, Destination: memstore.Multipart{Store: m.dst}},
+		Options: Options{
+			Compare: "default", Verify: "checksum", Metadata: true, CutObjects: 100, CutBytes: 1 << 30,
+			Filter: &filter.Filter{},
+		},
+		PassState: PassState{Pass: 1},
+	}
 	for i := range nodes {
 		n := NewEngine(fmt.Sprintf("n%d", i), &memSpool{data: map[[32]byte][]byte{}}, slog.New(slog.DiscardHandler), 3, 8<<20)
 		n.Sleep = func(ctx context.Context, _ time.Duration) error { return ctx.Err() }

@@ -74,8 +74,12 @@ func newBench(t *testing.T, src store.Source, dst store.Destination) *bench {
 	n.Sleep = func(context.Context, time.Duration) error { return nil }
 	n.Jitter = func() float64 { return 0.5 }
 	job := &Job{
-		ID: "j", Nonce: "00", Type: "copy", Source: src, Destination: dst, Compare: "default", Verify: "checksum",
-		Metadata: true, CutObjects: 10000, CutBytes: 1 << 30, Pass: 1, Filter: &filter.Filter{},
+		ID: "j", Nonce: "00", Type: "copy", Stores: Stores{Source: src, Destination: dst},
+		Options: Options{
+			Compare: "default", Verify: "checksum", Metadata: true, CutObjects: 10000, CutBytes: 1 << 30,
+			Filter: &filter.Filter{},
+		},
+		PassState: PassState{Pass: 1},
 	}
 	return &bench{t: t, n: n, job: job, classes: map[string]int64{}, stop: make(chan struct{})}
 }

@@ -48,7 +48,7 @@ func TestUnchangedAttributes(t *testing.T) {
 			src:    store.Object{Fresh: true}, dst: store.Object{Fresh: true}, scope: "s",
 		}
 		c.change(&f)
-		e := &taskEnv{job: &Job{Source: memstore.New()}, ledger: &f.ledger, scope: f.scope}
+		e := &taskEnv{job: &Job{Stores: Stores{Source: memstore.New()}}, ledger: &f.ledger, scope: f.scope}
 		if got := e.unchangedAttributes(&f.src, &f.dst); (got.Scope != "") != c.want {
 			t.Errorf("%s: unchangedAttributes() = %+v, want a finding: %t", name, got, c.want)
 		}
@@ -85,7 +85,7 @@ func TestMayRelyOn(t *testing.T) {
 		f := facts{
 			FilePair: proof.FilePair{Src: file, Dst: file, ReadAt: now.Add(time.Millisecond)},
 			r:        record.Record{Outcome: record.Skipped, SourceCtime: old, StoredAt: old},
-			env:      taskEnv{job: &Job{Keep: Preserve{Owner: true}}},
+			env:      taskEnv{job: &Job{Options: Options{Keep: Preserve{Owner: true}}}},
 		}
 		c.change(&f)
 		if got := f.env.mayRelyOn(&f.r, &f.FilePair); got != c.want {

@@ -11,7 +11,7 @@ import (
 
 func TestInheritedUploadsToAbort(t *testing.T) {
 	const folder = "brigade-20240501T120000Z-0123abcd/"
-	job := &Job{Filter: &filter.Filter{Reserved: []string{"backup/"}}}
+	job := &Job{Options: Options{Filter: &filter.Filter{Reserved: []string{"backup/"}}}}
 	for _, row := range []struct {
 		upload, settled string
 		update, want    bool

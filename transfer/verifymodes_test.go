@@ -24,8 +24,11 @@ func b2i(b bool) int {
 // the job's nonce.
 func TestSampleIsSteady(t *testing.T) {
 	const keys, share = 20_000, 0.05
-	job := &Job{Verify: "sample:5%", Nonce: "00112233445566778899aabbccddeeff", Pass: 1}
-	next, other := &Job{Verify: job.Verify, Nonce: job.Nonce, Pass: 2}, &Job{Verify: job.Verify, Nonce: "ff112233445566778899aabbccddeeff", Pass: 1}
+	job := &Job{Options: Options{Verify: "sample:5%"}, Nonce: "00112233445566778899aabbccddeeff", PassState: PassState{Pass: 1}}
+	next, other := &Job{Options: Options{Verify: job.Verify}, Nonce: job.Nonce, PassState: PassState{Pass: 2}}, &Job{
+		Options: Options{Verify: job.Verify}, Nonce: "ff112233445566778899aabbccddeeff",
+		PassState: PassState{Pass: 1},
+	}
 	var chosen, inNext, inOther int
 	for i := range keys {
 		key := fmt.Sprintf("folder/%d", i)
@@ -107,7 +110,7 @@ func TestHeadersAreCompared(t *testing.T) {
 		}, "the source was modified at 2024-01-02T04:04:05Z, after the destination object was written"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			job := &Job{Source: memstore.New(), Destination: memstore.New(), Metadata: true}
+			job := &Job{Stores: Stores{Source: memstore.New(), Destination: memstore.New()}, Options: Options{Metadata: true}}
 			src, dst := &store.Object{ModTime: at, Meta: full()}, &store.Object{ModTime: at, Meta: full()}
 			c.change(src, dst)
 			if got := job.headerDiffs(src, dst); got != c.want {

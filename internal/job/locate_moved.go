@@ -30,7 +30,9 @@ func ProtectedDirectories(records []*fsm.Destination) (found []*fsm.Destination)
 		var writers []fsm.Writer
 		for i := range d.Writers {
 			if w := &d.Writers[i]; w.Protected != 0 || w.Moves {
-				writers = append(writers, fsm.Writer{Protected: w.Protected, Moves: w.Moves, Inode: w.Inode, Named: w.Named})
+				writers = append(writers, fsm.Writer{
+					Protected: w.Protected, Moves: w.Moves, Inode: w.Inode, PathNames: fsm.PathNames{Named: w.Named},
+				})
 			}
 		}
 		if writers != nil {

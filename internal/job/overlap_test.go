@@ -264,7 +264,7 @@ func TestKeepApart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		j := transfer.Job{Filter: patterns, SingleKey: c.single}
+		j := transfer.Job{Options: transfer.Options{Filter: patterns, SingleKey: c.single}}
 		keepApart(Providers(), &j, c.sides, &spec)
 		if j.Nested != c.nested || patterns.Output != c.output {
 			t.Errorf("%s: keepApart() set Nested = %t and Output = %q, want %t and %q", name, j.Nested, patterns.Output, c.nested, c.output)

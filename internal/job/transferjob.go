@@ -20,16 +20,18 @@ import (
 // state.
 func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) *transfer.Job {
 	job := &transfer.Job{
-		ID: spec.ID, Type: spec.Type, Source: open.source.Reader(), SingleKey: open.source.single,
-		Filter:  selection,
-		Compare: compareRule(&spec), Verify: spec.Verify, Metadata: spec.Preserve.Metadata,
-		Keep: preserveOf(spec.Preserve), Archived: spec.Archived, RestoreDays: spec.Restore.Days, RestoreSpeed: spec.Restore.Speed,
-		PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize, NoServerSideCopy: spec.NoServerSideCopy,
-		StopOnError: spec.OnError == conf.OnErrorStop, RemoveStaleMarkers: spec.RemoveStaleMarkers,
-		Deletes: deletesOf(spec.Delete),
-		Update:  spec.Update, BackupDir: spec.BackupDir, RecordMD5: spec.RecordMD5,
-		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
-		PassStart: time.Now().Add(open.source.clockOffset()),
+		ID: spec.ID, Type: spec.Type, Stores: transfer.Stores{Source: open.source.Reader()},
+		Options: transfer.Options{
+			SingleKey: open.source.single, Filter: selection, Compare: compareRule(&spec),
+			Verify: spec.Verify, Metadata: spec.Preserve.Metadata, Keep: preserveOf(spec.Preserve),
+			Archived: spec.Archived, RestoreDays: spec.Restore.Days, RestoreSpeed: spec.Restore.Speed,
+			PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize,
+			NoServerSideCopy: spec.NoServerSideCopy, StopOnError: spec.OnError == conf.OnErrorStop,
+			RemoveStaleMarkers: spec.RemoveStaleMarkers, Deletes: deletesOf(spec.Delete),
+			Update: spec.Update, BackupDir: spec.BackupDir, RecordMD5: spec.RecordMD5,
+			CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
+		},
+		PassState: transfer.PassState{PassStart: time.Now().Add(open.source.clockOffset())},
 	}
 	job.Requested = requestedOf(&spec)
 	job.KeepNewer = spec.Migration.KeepNewer

@@ -81,7 +81,7 @@ func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job, sp
 		}
 		defer func() { _ = source.Close() }() // It was only read.
 		permissions, _ = source.(store.PermissionSource)
-		if work := (&transfer.Job{Keep: preserveOf(spec.Preserve), Move: moveOf(spec.Move)}); work.KeepsDirOwners() {
+		if work := (&transfer.Job{Options: transfer.Options{Keep: preserveOf(spec.Preserve), Move: moveOf(spec.Move)}}); work.KeepsDirOwners() {
 			owners, _ = source.(store.Owned)
 		}
 	}

@@ -202,7 +202,7 @@ func TestApplyGuard(t *testing.T) {
 	} {
 		c.job.ID = "j"
 		ApplyGuard(&transfer.Job{}, c.job, nil) // A job that does not delete has no Deletes.
-		opened := &transfer.Job{Deletes: &transfer.Deletes{}, SourceOffset: 10}
+		opened := &transfer.Job{Options: transfer.Options{Deletes: &transfer.Deletes{}}, PassState: transfer.PassState{SourceOffset: 10}}
 		ApplyGuard(opened, c.job, nil)
 		if got := restrictionsOf(opened); got != c.want {
 			t.Errorf("%s: ApplyGuard() set %q, want %q", name, got, c.want)

@@ -36,7 +36,7 @@ func TestRemountFailsThePreflightOnlyWhereEvidenceIsNeeded(t *testing.T) {
 		job := &fsm.Job{ID: "j", Places: &fsm.Places{Pass: 1, Source: fix.Source}}
 		w := &Worker{cfg: Config{Node: "self", Clock: protocol.SystemClock{}, Logger: slog.New(slog.DiscardHandler)}}
 		w.jobs = newOpenJobs(func(context.Context, *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
-			return &transfer.Job{Source: remountedSource{}}, protocol.Preflight{Source: dir}, nil
+			return &transfer.Job{Stores: transfer.Stores{Source: remountedSource{}}}, protocol.Preflight{Source: dir}, nil
 		}, nil, w.cfg.Logger)
 		if _, err := w.open(t.Context(), protocol.KeyOf(job, 1), job); (err != nil) != c.fails {
 			t.Errorf("open() on %s as recorded by %q = %v, want an error: %v", c.kind, c.recordedBy, err, c.fails)

@@ -205,11 +205,17 @@ func (h *host) open(ctx context.Context, stored *fsm.Job) (*transfer.Job, protoc
 // transferJob returns the engine's job for one bucket.
 func (h *host) transferJob(id string, j *job, b *bucket) *transfer.Job {
 	return &transfer.Job{
-		ID: id, Type: transfer.TypeCopy, Compare: "size", Verify: "size", Filter: &filter.Filter{},
-		CutObjects: taskSize.Objects, CutBytes: taskSize.Bytes,
-		Source: &side{h, j, j.source, b.name, b.source}, Destination: &side{h, j, j.destination, b.name, b.destination},
-		SourceEndpoint: endpointOf(j.source), DestinationEndpoint: endpointOf(j.destination),
-		SourceBucketName: b.name, DestinationBucketName: b.name,
+		ID: id, Type: transfer.TypeCopy,
+		Options: transfer.Options{
+			Compare: "size", Verify: "size", Filter: &filter.Filter{}, CutObjects: taskSize.Objects,
+			CutBytes: taskSize.Bytes,
+		},
+		Stores: transfer.Stores{
+			Source:         &side{h, j, j.source, b.name, b.source},
+			Destination:    &side{h, j, j.destination, b.name, b.destination},
+			SourceEndpoint: endpointOf(j.source), DestinationEndpoint: endpointOf(j.destination),
+			SourceBucketName: b.name, DestinationBucketName: b.name,
+		},
 	}
 }
 

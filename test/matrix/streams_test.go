@@ -160,8 +160,9 @@ func (fewParts) PartLimits() (smallest, largest int64, limit int) { return 1, 9 
 func (s *streamTarget) checkGrowingParts() {
 	content := streamContent(17<<20 + 1)
 	job := &transfer.Job{
-		Type: transfer.TypeCopy, Verify: "checksum", Filter: &filter.Filter{}, SingleKey: new(partsKey),
-		Destination: fewParts{s.dst.(summingUploader)},
+		Type:    transfer.TypeCopy,
+		Options: transfer.Options{Verify: "checksum", Filter: &filter.Filter{}, SingleKey: new(partsKey)},
+		Stores:  transfer.Stores{Destination: fewParts{s.dst.(summingUploader)}},
 	}
 	engine := transfer.NewEngine("test", nil, slog.New(slog.DiscardHandler), 8, 32<<20)
 	stream := transfer.Stream{Content: bytes.NewReader(content), Memory: 32 << 20}

@@ -58,7 +58,7 @@ func locationOf(b *bucket, onDisk bool) *Location {
 	if onDisk {
 		s = disk{Source: b}
 	}
-	return &Location{work: &transfer.Job{Source: s}, requests: request.Plain(s), source: &job.Side{}}
+	return &Location{work: &transfer.Job{Stores: transfer.Stores{Source: s}}, requests: request.Plain(s), source: &job.Side{}}
 }
 
 func TestPlanRemoval(t *testing.T) {

@@ -110,8 +110,9 @@ func storedForm(w fsm.Writer, stored *fsm.Writer) fsm.Writer {
 // blank returns the part of an entry that identifies it. It stands for an entry that is absent.
 func blank(w *fsm.Writer) fsm.Writer {
 	return fsm.Writer{
-		ID: w.ID, Job: w.Job, Source: w.Source, SourceNamed: w.SourceNamed, Inode: w.Inode, Named: w.Named,
-		Left: 1, Disowned: true,
+		ID: w.ID, Job: w.Job, Source: w.Source,
+		PathNames: fsm.PathNames{SourceNamed: w.SourceNamed, Named: w.Named}, Inode: w.Inode, Left: 1,
+		Disowned: true,
 	}
 }
 

@@ -42,7 +42,10 @@ func TestSharedForm(t *testing.T) {
 	var j fsm.Job
 	var ended bool
 	given := func(s *scene) {
-		w, ended = fsm.Writer{Moving: true, Activity: fsm.MoveBusy, Filled: []fsm.Segment{{}}}, false
+		w, ended = fsm.Writer{
+			MovedRecords: fsm.MovedRecords{Moving: true},
+			MoveActivity: fsm.MoveActivity{Activity: fsm.MoveBusy}, Filled: []fsm.Segment{{}},
+		}, false
 		j = fsm.Job{State: fsm.Running, Counts: fsm.Counts{Listed: 5}}
 		j.Limits.Delete.Brought = 2
 	}

@@ -153,7 +153,10 @@ func TestMergeOfAnotherJobsEntry(t *testing.T) {
 func TestSegmentsOfAnOwnEntry(t *testing.T) {
 	one := []fsm.Segment{{}}
 	given := func(s *scene) {
-		s.inState = &fsm.Writer{Filled: one, Sightings: one, Moved: one, Unsettled: one, Found: &fsm.Finding{Failed: one}}
+		s.inState = &fsm.Writer{
+			Filled: one, MoveActivity: fsm.MoveActivity{Sightings: one},
+			MovedRecords: fsm.MovedRecords{Moved: one, Unsettled: one}, Found: &fsm.Finding{Failed: one},
+		}
 	}
 	call := func(s *scene) int {
 		w := withSegmentsOf(*s.record, s.inState)

@@ -9,7 +9,7 @@ import (
 
 func TestMoveCountsAsKilledWithoutItsLock(t *testing.T) {
 	m := &Member{Record: newStateDir(t).record()}
-	move := fsm.Writer{ID: "e", Job: fsm.ChildID("j", "bucket"), Activity: fsm.MoveBusy}
+	move := fsm.Writer{ID: "e", Job: fsm.ChildID("j", "bucket"), MoveActivity: fsm.MoveActivity{Activity: fsm.MoveBusy}}
 	c := &contents{Destinations: []*fsm.Destination{{Writers: []fsm.Writer{move, {ID: "copy", Job: "c"}}}}}
 	wantKilled := func(when string, want int) {
 		t.Helper()

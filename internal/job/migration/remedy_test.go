@@ -35,7 +35,10 @@ func TestChangedMovedObjectCanBeAccepted(t *testing.T) {
 func TestReleaseSparesAnExcludedWave(t *testing.T) {
 	at := func(path string) fsm.Location { return fsm.Location{Server: "s3", Path: []byte(path)} }
 	records := []*fsm.Destination{
-		{At: at("b/"), Writers: []fsm.Writer{{Job: "m", Left: 1, Disowned: true, Protected: 1, Only: fsm.Paths{[]byte("x/"), []byte("y/")}}}},
+		{At: at("b/"), Writers: []fsm.Writer{{
+			Job: "m", Left: 1, Disowned: true, Protected: 1,
+			SwitchScope: fsm.SwitchScope{Only: fsm.Paths{[]byte("x/"), []byte("y/")}},
+		}}},
 		{At: at("b/wave/"), Writers: []fsm.Writer{{Job: "first", Left: 1, Disowned: true, Protected: 1}}},
 	}
 	spec := fsm.Spec{Filter: fsm.FilterSpec{Exclude: []string{"wave/**"}, ExcludePaths: []string{"x/"}}}

@@ -58,7 +58,7 @@ func (h *past) addMove(from, to string, r record.Record) *fsm.Writer {
 	if !r.IsFolder() {
 		r.Size = 1
 	}
-	return h.add(from, to, fsm.Writer{Moves: true, Moved: h.spool(r)})
+	return h.add(from, to, fsm.Writer{Moves: true, MovedRecords: fsm.MovedRecords{Moved: h.spool(r)}})
 }
 
 // account returns the ways in which the job treats a key as moved.
@@ -113,7 +113,7 @@ func TestAccount(t *testing.T) {
 	}
 	sighted := func(from string, s record.Sighting, when time.Time) func(*past) {
 		r := record.Record{Key: "k", Outcome: record.Copied, Sighting: s, At: when, MovedAt: movedAt}
-		return func(h *past) { h.add(from, "to/", fsm.Writer{Sightings: h.spool(r)}) }
+		return func(h *past) { h.add(from, "to/", fsm.Writer{MoveActivity: fsm.MoveActivity{Sightings: h.spool(r)}}) }
 	}
 	for name, c := range map[string]struct {
 		changes   changes
@@ -172,9 +172,9 @@ func TestConcerns(t *testing.T) {
 		want bool
 	}{
 		"a listing":  {&transfer.Job{}, false},
-		"a copy":     {&transfer.Job{Destination: to}, true},
-		"a deletion": {&transfer.Job{Deletes: &transfer.Deletes{}}, true},
-		"a move":     {&transfer.Job{Destination: to, Move: &transfer.Move{}}, false},
+		"a copy":     {&transfer.Job{Stores: transfer.Stores{Destination: to}}, true},
+		"a deletion": {&transfer.Job{Options: transfer.Options{Deletes: &transfer.Deletes{}}}, true},
+		"a move":     {&transfer.Job{Stores: transfer.Stores{Destination: to}, Options: transfer.Options{Move: &transfer.Move{}}}, false},
 	} {
 		if got := Concerns(c.work); got != c.want {
 			t.Errorf("%s: Concerns() = %t, want %t", name, got, c.want)

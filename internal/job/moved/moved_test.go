@@ -64,7 +64,10 @@ func TestListingShowsTheLatestObjectOfEachKey(t *testing.T) {
 		data, _ := record.Encode(records)
 		name, _ := spool.Put(t.Context(), data)
 		at := &fsm.Destination{At: fsm.Location{Path: []byte("to/")}}
-		mover := Mover{fsm.Writer{Moves: true, Moved: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}, at}
+		mover := Mover{fsm.Writer{
+			Moves:        true,
+			MovedRecords: fsm.MovedRecords{Moved: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}},
+		}, at}
 		set, err := Accounting{Spool: spool}.load(t.Context(), &fsm.Ends{Destination: at.At}, []Mover{mover}, toVerify)
 		if err != nil {
 			t.Fatal(err)
@@ -98,7 +101,7 @@ func TestUnsettledObjectsAreProtected(t *testing.T) {
 	data, _ := record.Encode(records)
 	name, _ := spool.Put(t.Context(), data)
 	ends := &fsm.Ends{Destination: fsm.Location{Path: []byte("to/")}}
-	w := fsm.Writer{Moves: true, Unsettled: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}
+	w := fsm.Writer{Moves: true, MovedRecords: fsm.MovedRecords{Unsettled: []fsm.Segment{{Name: name[:], Lines: int64(len(records))}}}}
 	all := []*fsm.Destination{{At: ends.Destination, Writers: []fsm.Writer{w}}}
 	movers := Movers(all, &ends.Destination, func(w fsm.Writer) fsm.Writer { return w })
 	work := &transfer.Job{Type: transfer.TypeCopy}

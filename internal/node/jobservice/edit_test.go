@@ -228,7 +228,7 @@ func TestRenewOfOpenStores(t *testing.T) {
 			src, dst := &renewed{}, &renewed{}
 			now := *b.job
 			now.Spec = c.Command.Spec
-			if err := b.specs.Renew(b.job.Spec, &now, &transfer.Job{Source: src, Destination: dst}); !errors.Is(err, test.err) {
+			if err := b.specs.Renew(b.job.Spec, &now, &transfer.Job{Stores: transfer.Stores{Source: src, Destination: dst}}); !errors.Is(err, test.err) {
 				t.Errorf("%v, want %v", err, test.err)
 			}
 			if !slices.Equal(src.got, test.source) || !slices.Equal(dst.got, test.destination) {
@@ -243,7 +243,7 @@ func TestRenewOfOpenStores(t *testing.T) {
 	}
 	now := *b.job
 	now.Spec = c.Command.Spec
-	if err := b.specs.Renew(b.job.Spec, &now, &transfer.Job{Source: struct{ store.Source }{}}); !errors.Is(err, errMustReopen) {
+	if err := b.specs.Renew(b.job.Spec, &now, &transfer.Job{Stores: transfer.Stores{Source: struct{ store.Source }{}}}); !errors.Is(err, errMustReopen) {
 		t.Errorf("a store that cannot: %v", err)
 	}
 }
