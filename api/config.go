@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"net/http"
 	"time"
@@ -97,10 +98,15 @@ type Leader interface {
 	Held(node string) map[uint64]scheduler.HeldWork
 	// Ready waits until this node is the leader and has applied all previously committed entries.
 	Ready(ctx context.Context) error
+	// WindDown stops the tasks of a job, and starts no others until resume is called.
+	WindDown(ctx context.Context, id string) (resume func())
+	// NodeStatuses returns what the nodes' polls have shown, by node ID.
+	NodeStatuses() map[string]scheduler.NodeStatus
 }
 
 // Jobs interprets job configurations, which are opaque to this package and to the state machine.
 type Jobs interface {
+	Inquiries
 	// Submission converts a submitted job configuration to a command, and seals its credentials. It
 	// returns an InvalidJob error if the configuration is invalid.
 	Submission(ctx context.Context, description, nonce []byte) (fsm.SubmitJob, error)
@@ -113,10 +119,20 @@ type Jobs interface {
 	// Preview checks a job configuration and its destination without submitting the job. It returns
 	// an InvalidJob error if the configuration is invalid.
 	Preview(ctx context.Context, description []byte) (*client.Preview, error)
-	Inquiries
 	// AbortUploads aborts the job's multipart uploads. It is called before the state discards their
 	// IDs.
 	AbortUploads(ctx context.Context, job *fsm.Job) error
+	// PreviewEdit is like Preview, for the edited configuration of the job with the given ID.
+	PreviewEdit(ctx context.Context, id string, description []byte) (*client.Preview, error)
+	// PreviewSource reports whether the source bucket of a job is missing.
+	PreviewSource(ctx context.Context, description []byte) (*client.Preview, error)
+	// Derive returns the command that submits a job with the options and credentials of base. check
+	// is the job that wanted.Repair names, or nil.
+	Derive(ctx context.Context, base, check *fsm.Job, wanted client.DerivedJob, nonce []byte) (fsm.SubmitJob, error)
+	// Openable returns an error if the key that sealed the job's credentials is not available.
+	Openable(job *fsm.Job) error
+	// InspectGate examines a job's servers for a switch through a gate.
+	InspectGate(context.Context, *fsm.Job, client.GateQuery) (*client.GateFindings, error)
 }
 
 // Members provides this node's view of the cluster's membership.
@@ -125,19 +141,37 @@ type Members interface {
 	Leader() string
 	// Machines returns all nodes. The caller adds their task counts from the state.
 	Machines(ctx context.Context) []client.Machine
+	// States returns the state of each node by ID: alive, dead or left.
+	States() map[string]string
+	// Halt returns what the cluster needs to elect a leader, or nil if that is unknown. It is meant for a
+	// node without a leader. It calls other nodes, but waits only briefly for them.
+	Halt() *client.Halt
+	// VoterHealth reports for each voter, by ID, whether it responds.
+	VoterHealth() map[string]bool
 }
 
 // Forwarder sends a request to the leader's API over a mutually authenticated connection.
 type Forwarder interface {
 	Forward(r *http.Request) (*http.Response, error)
+	// ForwardTo is like Forward, but sends the request to the given node.
+	ForwardTo(node string, r *http.Request) (*http.Response, error)
 }
 
-// Control stops this node or removes it from the cluster.
+// Control stops this node, removes it from the cluster, or saves its state.
 type Control interface {
 	// Stop starts a graceful shutdown and returns without waiting for it.
 	Stop()
+	// StopReport returns what a shutdown leaves behind, or nil.
+	StopReport() *client.StopReport
+	// MayLeave returns an error if Leave would be rejected.
+	MayLeave(ctx context.Context, opts client.LeaveOptions) error
 	// Leave removes the node from the cluster and then stops it.
-	Leave(ctx context.Context) error
+	Leave(ctx context.Context, opts client.LeaveOptions) error
+	// LeaveProgress returns nil if this node has not been asked to leave.
+	LeaveProgress() *client.LeaveProgress
+	// SaveSnapshot writes a snapshot of this node's state to w. stale means that no leader has
+	// confirmed the state. If it fails, the partial output is not a valid snapshot.
+	SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error
 }
 
 // Sealer encrypts secrets, which must not be stored in the replicated state as plaintext.

@@ -135,3 +135,7 @@ func TestPeersSayThatTheyForward(t *testing.T) {
 		t.Errorf("peer handler response = %d: %s; want 400 naming %s", rec.Code, rec.Body, ForwardedHeader)
 	}
 }
+
+func (w *peerLink) ForwardTo(string, *http.Request) (*http.Response, error) {
+	return nil, errors.New("only the leader can be reached")
+}

@@ -7,20 +7,13 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
-// haltFinder is an optional extension of Members that finds out why there is no leader.
-type haltFinder interface {
-	// Halt returns what the cluster needs to elect a leader, or nil if that is unknown.
-	Halt() *client.Halt
-}
-
 // haltFor returns what the cluster needs, or nil. The names and addresses of nodes are only for callers
 // with a token, so /readyz does not show them.
 func (s *localState) haltFor(r *http.Request) *client.Halt {
-	finder, ok := s.members.(haltFinder)
-	if !ok || rank(callerOf(r.Context()).Role) == 0 {
+	if rank(callerOf(r.Context()).Role) == 0 {
 		return nil
 	}
-	return finder.Halt()
+	return s.members.Halt()
 }
 
 // leaderless returns a no-leader problem with a general remedy, which addHalt may replace.

@@ -11,12 +11,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
-// deletionLister is an optional extension of Jobs.
-type deletionLister interface {
-	// Deletions returns up to limit objects of job.ToDelete, without the first after of them.
-	Deletions(ctx context.Context, job *fsm.Job, after int64, limit int) ([]client.Deletion, error)
-}
-
 func (h *jobHandlers) deletionRoutes() []route {
 	return []route{
 		{"GET /v1/jobs/{id}/deletions", atCurrentNode, fsm.Viewer, h.listDeletions,
@@ -59,8 +53,8 @@ func (h *jobHandlers) listDeletions(ctx context.Context, in *request) (*response
 	if err != nil {
 		return nil, err
 	}
-	if lister, ok := h.jobs.(deletionLister); ok && after < list.Total {
-		list.Objects, err = lister.Deletions(ctx, job, after, int(limit))
+	if after < list.Total {
+		list.Objects, err = h.jobs.Deletions(ctx, job, after, int(limit))
 	}
 	if len(list.Objects) == int(limit) && after+limit < list.Total {
 		list.Next = after + limit

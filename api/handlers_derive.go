@@ -10,13 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// jobDeriver is an optional extension of Jobs.
-type jobDeriver interface {
-	// Derive returns the command that submits a job with the options and credentials of base. check
-	// is the job that wanted.Repair names, or nil.
-	Derive(ctx context.Context, base, check *fsm.Job, wanted client.DerivedJob, nonce []byte) (fsm.SubmitJob, error)
-}
-
 func (h *jobHandlers) deriveRoute() route {
 	return route{"POST /v1/jobs/{id}/derive", atLeader, fsm.Operator, h.derive,
 		withInstance(openapi.New("deriveJob", "Submit a job that verifies or repairs a copy job, with its options and credentials")).
@@ -30,10 +23,6 @@ func (h *jobHandlers) derive(ctx context.Context, in *request) (*response, error
 	}
 	if wanted.ID == "" || (wanted.Verify == "") == (wanted.Repair == "") {
 		return nil, badRequest("expected an id, and either verify or repair")
-	}
-	deriver, ok := h.jobs.(jobDeriver)
-	if !ok {
-		return nil, notFound("this node cannot derive jobs")
 	}
 	base, err := h.state.job(in.PathValue("id"))
 	if err != nil {
@@ -49,7 +38,7 @@ func (h *jobHandlers) derive(ctx context.Context, in *request) (*response, error
 			return nil, err
 		}
 	}
-	cmd, err := deriver.Derive(ctx, base, check, wanted, nonceOf(in))
+	cmd, err := h.jobs.Derive(ctx, base, check, wanted, nonceOf(in))
 	if err != nil {
 		return nil, err
 	}

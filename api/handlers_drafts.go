@@ -28,6 +28,8 @@ type Drafts interface {
 	// Plan predicts a job's first pass. If the job's placement excludes this node, the plan has a
 	// problem and elsewhere is that placement.
 	Plan(context.Context, client.PlanRequest) (plan *client.Plan, elsewhere *placement.Rule, err error)
+	// PreparePlan is like Plan, but leaves the listing to complete, which is nil if the plan is final.
+	PreparePlan(context.Context, client.PlanRequest) (p *client.Plan, complete PlanFunc, elsewhere *placement.Rule, err error)
 }
 
 // Limits on the requests that read stores.
@@ -88,7 +90,7 @@ func (h *draftHandlers) routes() []route {
 		{"POST /v1/plan", atNode, fsm.Operator, supported(h.plans.limit(h.plan)),
 			op("planJob", "Predict a job's first pass, without submitting it").
 				Body(client.PlanRequest{}).Returns(client.Plan{}).Errors(missing)},
-		{"POST /v1/plans", atNode, fsm.Operator, h.startPlan,
+		{"POST /v1/plans", atNode, fsm.Operator, supported(h.startPlan),
 			op("startPlan", "Start a plan that continues in the background until it is complete").
 				Body(client.PlanRequest{}).Returns(client.PlanRun{}).Status(http.StatusAccepted).Errors(missing)},
 		{"GET /v1/plans/{id}", atNode, fsm.Operator, h.atPlanNode(h.showPlan),
@@ -151,15 +153,11 @@ func (h *draftHandlers) plan(ctx context.Context, in *request) (*response, error
 
 // startPlan is like plan, but starts a run in the background.
 func (h *draftHandlers) startPlan(ctx context.Context, in *request) (*response, error) {
-	preparer, ok := h.drafts.(planPreparer)
-	if !ok {
-		return nil, notFound("this node cannot prepare jobs")
-	}
 	r, err := planRequestOf(in)
 	if err != nil {
 		return nil, err
 	}
-	plan, complete, elsewhere, err := preparer.PreparePlan(ctx, r)
+	plan, complete, elsewhere, err := h.drafts.PreparePlan(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -213,8 +211,7 @@ func (h *draftHandlers) relayRun(ctx context.Context, in *request, node string) 
 }
 
 func (h *draftHandlers) canForward(in *request) bool {
-	_, ok := h.peers.transport.(nodeForwarder)
-	return ok && in.Header.Get(ForwardedHeader) == ""
+	return h.peers.transport != nil && in.Header.Get(ForwardedHeader) == ""
 }
 
 // planElsewhere forwards a request to the nodes that rule allows, and returns the first document that
@@ -243,7 +240,7 @@ func (h *draftHandlers) askNode(ctx context.Context, in *request, node string, i
 	if err != nil {
 		return err
 	}
-	resp, err := h.peers.transport.(nodeForwarder).ForwardTo(node, r)
+	resp, err := h.peers.transport.ForwardTo(node, r)
 	if err != nil {
 		return err
 	}

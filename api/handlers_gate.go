@@ -11,11 +11,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// gateInspector is a Jobs that can examine a job's servers for a switch through a gate.
-type gateInspector interface {
-	InspectGate(context.Context, *fsm.Job, client.GateQuery) (*client.GateFindings, error)
-}
-
 func (h *jobHandlers) stepGate(ctx context.Context, in *request) (*response, error) {
 	var body client.GateStep
 	job, err := h.gatedJob(in, &body)
@@ -44,7 +39,6 @@ func (h *jobHandlers) stepGate(ctx context.Context, in *request) (*response, err
 func (h *jobHandlers) inspectGate(ctx context.Context, in *request) (*response, error) {
 	var query client.GateQuery
 	job, err := h.gatedJob(in, &query)
-	inspector, ok := h.jobs.(gateInspector)
 	subjects := []string{client.GateScope, client.GateUploads, client.GateBypass, client.GateSettings}
 	switch {
 	case err != nil:
@@ -53,10 +47,8 @@ func (h *jobHandlers) inspectGate(ctx context.Context, in *request) (*response, 
 		return nil, badRequest("unknown subject %q; expected %s", wire.Sanitize(query.Subject, wire.MaxEcho), joinOr(subjects))
 	case len(query.Addresses) > fsm.MaxGateServers:
 		return nil, badRequest("a gate may have at most %d addresses", fsm.MaxGateServers)
-	case !ok:
-		return nil, jobStateProblem("this node cannot open the stores of job %q", job.ID)
 	}
-	findings, err := inspector.InspectGate(ctx, job, query)
+	findings, err := h.jobs.InspectGate(ctx, job, query)
 	if err != nil {
 		return nil, problemf(http.StatusConflict, client.CodeConflict, "cannot examine the job's servers", "%v", err)
 	}

@@ -73,22 +73,8 @@ func retryNow(j *fsm.Job, _ client.Reason) fsm.Command {
 	return fsm.RetryJob{Job: j.ID, Nonce: j.Nonce}
 }
 
-// openableJobs is an optional extension of Jobs that detects jobs that cannot be resumed.
-type openableJobs interface {
-	// Openable returns an error if the key that sealed the job's credentials is not available.
-	Openable(job *fsm.Job) error
-}
-
 // pauseTimeout lets a job's tasks commit their progress before the pause itself is committed.
 const pauseTimeout = scheduler.MaxWindDown + writeTimeout
-
-// windingLeader is an optional extension of Leader that keeps a pause from losing progress.
-type windingLeader interface {
-	// WindDown stops the tasks of a job, and starts no others until resume is called.
-	WindDown(ctx context.Context, id string) (resume func())
-}
-
-var _ windingLeader = (*scheduler.Leader)(nil)
 
 func (h *jobHandlers) verb(v verb) func(context.Context, *request) (*response, error) {
 	return func(ctx context.Context, in *request) (*response, error) {
@@ -135,13 +121,13 @@ func (h *jobHandlers) act(ctx context.Context, in *request, v verb) (left, err e
 	if !v.permits(job) {
 		return nil, verbNotAllowed(v, job)
 	}
-	if jobs, ok := h.jobs.(openableJobs); ok && v.name == "continue" {
-		if err := jobs.Openable(job); err != nil {
+	if v.name == "continue" {
+		if err := h.jobs.Openable(job); err != nil {
 			return nil, problemf(http.StatusConflict, client.CodeConflict, "the job cannot be resumed", "%s", wire.Sanitize(err.Error(), maxReason))
 		}
 	}
-	if leader, ok := h.leader.(windingLeader); ok && v.name == "pause" {
-		resume := leader.WindDown(ctx, job.ID)
+	if v.name == "pause" {
+		resume := h.leader.WindDown(ctx, job.ID)
 		defer resume()
 	}
 	if v.aborts {

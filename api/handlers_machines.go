@@ -33,11 +33,6 @@ type statusLister interface {
 	MachineStatus(ctx context.Context, warnings bool) []client.Machine
 }
 
-// nodeReporter is an optional extension of Leader that reports what the nodes' polls have shown.
-type nodeReporter interface {
-	NodeStatuses() map[string]scheduler.NodeStatus
-}
-
 func (h *machineHandlers) list(ctx context.Context, in *request) (*response, error) {
 	// Warnings name callers, their addresses and the node's files, so they need the history's role.
 	warnings := rank(in.caller.Role) >= rank(fsm.Operator)
@@ -47,10 +42,7 @@ func (h *machineHandlers) list(ctx context.Context, in *request) (*response, err
 	} else {
 		d.Nodes = h.members.Machines(ctx)
 	}
-	var polls map[string]scheduler.NodeStatus
-	if l, ok := h.leader.(nodeReporter); ok {
-		polls = l.NodeStatuses()
-	}
+	polls := h.leader.NodeStatuses()
 	if m, ok := h.members.(interface{ KeptOut() []string }); ok {
 		d.KeptOut = m.KeptOut()
 	}
@@ -58,8 +50,8 @@ func (h *machineHandlers) list(ctx context.Context, in *request) (*response, err
 		d.Waiting = m.Waiting()
 	}
 	// Without a leader, this node's list of voters may be outdated, and the cluster has already failed.
-	if m, ok := h.members.(interface{ VoterHealth() map[string]bool }); ok && d.Leader != "" && !in.stale {
-		SetTolerance(d, m.VoterHealth())
+	if d.Leader != "" && !in.stale {
+		SetTolerance(d, h.members.VoterHealth())
 	}
 	d.StateUnavailable = h.state.lacksState(ctx)
 	h.state.Read(func(state *fsm.State) {

@@ -27,22 +27,6 @@ type nodeHandlers struct {
 	log      *slog.Logger
 }
 
-// leaver is an optional extension of Control that accepts LeaveOptions and reports the progress of
-// leaving.
-type leaver interface {
-	LeaveWith(ctx context.Context, opts client.LeaveOptions) error
-	LeaveProgress() *client.LeaveProgress
-}
-
-// leaveChecker is an optional extension of Control that can reject a request to leave before it
-// starts.
-type leaveChecker interface {
-	MayLeave(ctx context.Context, opts client.LeaveOptions) error
-}
-
-// stopReporter is an optional extension of Control that reports what a shutdown leaves behind.
-type stopReporter interface{ StopReport() *client.StopReport }
-
 // health reports that the process is alive.
 func (h *nodeHandlers) health(context.Context, *request) (*response, error) {
 	return &response{document: &client.Health{Status: "ok"}}, nil
@@ -83,10 +67,7 @@ func (h *nodeHandlers) showDocument(context.Context, *request) (*response, error
 
 func (h *nodeHandlers) show(context.Context, *request) (*response, error) {
 	host, _ := os.Hostname() // empty on error
-	self := &client.Self{ID: h.node, Host: host, PID: os.Getpid(), Leave: h.leaveProgress()}
-	if c, ok := h.control.(stopReporter); ok {
-		self.Stop = c.StopReport()
-	}
+	self := &client.Self{ID: h.node, Host: host, PID: os.Getpid(), Leave: h.control.LeaveProgress(), Stop: h.control.StopReport()}
 	return &response{document: self}, nil
 }
 
@@ -105,7 +86,7 @@ func (h *nodeHandlers) leave(ctx context.Context, in *request) (*response, error
 			return nil, err
 		}
 	}
-	return &response{status: http.StatusAccepted, document: &client.Self{ID: h.node, Leave: h.leaveProgress()}}, nil
+	return &response{status: http.StatusAccepted, document: &client.Self{ID: h.node, Leave: h.control.LeaveProgress()}}, nil
 }
 
 func (h *nodeHandlers) beginLeave(ctx context.Context, in *request) error {
@@ -114,25 +95,12 @@ func (h *nodeHandlers) beginLeave(ctx context.Context, in *request) error {
 		return err
 	}
 	h.log.Info("leave requested", "by", in.caller, "force", opts.Force)
-	if c, ok := h.control.(leaveChecker); ok {
-		if err := c.MayLeave(ctx, opts); err != nil {
-			return err
-		}
+	if err := h.control.MayLeave(ctx, opts); err != nil {
+		return err
 	}
 	// Record the event first, because a node that has left cannot write to the history.
 	h.proposer.recordNodeEvent(ctx, in, "leave")
-	if c, ok := h.control.(leaver); ok {
-		return c.LeaveWith(ctx, opts)
-	}
-	return h.control.Leave(ctx)
-}
-
-// leaveProgress returns nil if this node has not been asked to leave.
-func (h *nodeHandlers) leaveProgress() *client.LeaveProgress {
-	if c, ok := h.control.(leaver); ok {
-		return c.LeaveProgress()
-	}
-	return nil
+	return h.control.Leave(ctx, opts)
 }
 
 // hashState returns a hash of the state. It has its own route because it encodes the whole state,

@@ -50,12 +50,6 @@ func previewReplaces(p, best, own *client.Preview) bool {
 	return best.Problem != "" || p.Objects > best.Objects
 }
 
-// nodeForwarder is an optional extension of Forwarder that can reach any node.
-type nodeForwarder interface {
-	// ForwardTo is like Forward, but sends the request to the given node.
-	ForwardTo(node string, r *http.Request) (*http.Response, error)
-}
-
 // preview checks a job without submitting it. If this node cannot list the destination, it asks the
 // other nodes, because credentials and paths may exist on only some of them.
 func (h *previewHandler) preview(ctx context.Context, in *request) (*response, error) {
@@ -67,37 +61,26 @@ func (h *previewHandler) preview(ctx context.Context, in *request) (*response, e
 		return nil, err
 	}
 	own.Node = h.node
-	if to, ok := h.peers.transport.(nodeForwarder); ok && (own.Local || own.Problem != "" || own.Ineligible) && in.Header.Get(ForwardedHeader) == "" {
+	needsOthers := own.Local || own.Problem != "" || own.Ineligible
+	if to := h.peers.transport; to != nil && needsOthers && in.Header.Get(ForwardedHeader) == "" {
 		own = h.previewOnOthers(ctx, in, to, own)
 	}
 	return &response{document: own}, nil
 }
 
-// editPreviewer is an optional extension of Jobs.
-type editPreviewer interface {
-	// PreviewEdit is like Jobs.Preview, for the edited configuration of the job with the given ID.
-	PreviewEdit(ctx context.Context, id string, description []byte) (*client.Preview, error)
-}
-
-// sourcePreviewer is an optional extension of Jobs.
-type sourcePreviewer interface {
-	// PreviewSource reports whether the source bucket of a job is missing.
-	PreviewSource(ctx context.Context, description []byte) (*client.Preview, error)
-}
-
 func (h *previewHandler) previewHere(ctx context.Context, in *request) (*client.Preview, error) {
-	if edits, ok := h.jobs.(editPreviewer); ok && in.URL.Query().Has("edit") {
-		return edits.PreviewEdit(ctx, in.URL.Query().Get("edit"), in.body)
+	if in.URL.Query().Has("edit") {
+		return h.jobs.PreviewEdit(ctx, in.URL.Query().Get("edit"), in.body)
 	}
-	if sources, ok := h.jobs.(sourcePreviewer); ok && in.URL.Query().Get("source") == "true" {
-		return sources.PreviewSource(ctx, in.body)
+	if in.URL.Query().Get("source") == "true" {
+		return h.jobs.PreviewSource(ctx, in.body)
 	}
 	return h.jobs.Preview(ctx, in.body)
 }
 
 // previewOnOthers asks the other nodes to list the destination as well. Of the directories that the
 // job may use, it returns the preview of the one with the most objects.
-func (h *previewHandler) previewOnOthers(ctx context.Context, in *request, to nodeForwarder, own *client.Preview) *client.Preview {
+func (h *previewHandler) previewOnOthers(ctx context.Context, in *request, to Forwarder, own *client.Preview) *client.Preview {
 	best, fallback := own, own
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
@@ -136,7 +119,7 @@ func (h *previewHandler) previewOnOthers(ctx context.Context, in *request, to no
 	return best
 }
 
-func (h *previewHandler) previewOn(ctx context.Context, in *request, to nodeForwarder, node string) (*client.Preview, error) {
+func (h *previewHandler) previewOn(ctx context.Context, in *request, to Forwarder, node string) (*client.Preview, error) {
 	r, err := h.peers.newRequest(ctx, in)
 	if err != nil {
 		return nil, err

@@ -37,6 +37,13 @@ type Inquiries interface {
 	Totals(ctx context.Context, job *fsm.Job, from string) (*client.Totals, error)
 	// Trace searches for one key.
 	Trace(ctx context.Context, job *fsm.Job, key, from string) (*client.Trace, error)
+	// Deletions returns up to limit objects of job.ToDelete, without the first after of them.
+	Deletions(ctx context.Context, job *fsm.Job, after int64, limit int) ([]client.Deletion, error)
+	// Proof returns the job's signed statement. If that is not ready, Proof starts reading the
+	// records and returns the progress.
+	Proof(ctx context.Context, job *fsm.Job) (*client.Proof, error)
+	// SummaryProof is like Proof, but may omit the root hash, which requires reading every record.
+	SummaryProof(ctx context.Context, job *fsm.Job) (*client.Proof, error)
 }
 
 // StaleToken returns the error for a continuation token whose listing is no longer current.
@@ -123,35 +130,18 @@ func queryKey(q url.Values) (string, error) {
 	return key, nil
 }
 
-// provingJobs is an optional extension of Jobs that signs reports.
-type provingJobs interface {
-	// Proof returns the job's signed statement. If that is not ready, Proof starts reading the
-	// records and returns the progress.
-	Proof(ctx context.Context, job *fsm.Job) (*client.Proof, error)
-}
-
-// summarizingJobs is an optional extension of provingJobs.
-type summarizingJobs interface {
-	// SummaryProof is like Proof, but may omit the root hash, which requires reading every record.
-	SummaryProof(ctx context.Context, job *fsm.Job) (*client.Proof, error)
-}
-
 func (h *reportHandlers) showProof(ctx context.Context, in *request) (*response, error) {
 	job, err := h.state.job(in.PathValue("id"))
 	if err != nil {
 		return nil, err
-	}
-	jobs, ok := h.jobs.(provingJobs)
-	if !ok {
-		return nil, notFound("this node does not sign reports")
 	}
 	if job.State == fsm.Running || job.State == fsm.Pending {
 		return nil, problemWith(http.StatusConflict, client.CodeConflict, "the job has not finished",
 			message.New("api.unfinished",
 				"%s is %s, so its records are incomplete; its report can be signed once it has finished or is paused", job.ID, job.State))
 	}
-	if brief, ok := jobs.(summarizingJobs); ok && in.URL.Query().Get("summary") == "true" {
-		return responseWith(brief.SummaryProof(ctx, job))
+	if in.URL.Query().Get("summary") == "true" {
+		return responseWith(h.jobs.SummaryProof(ctx, job))
 	}
-	return responseWith(jobs.Proof(ctx, job))
+	return responseWith(h.jobs.Proof(ctx, job))
 }

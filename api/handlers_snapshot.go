@@ -28,20 +28,8 @@ const (
 	snapshotLeaderTimeout = writeTimeout
 )
 
-// snapshotSaver is an optional extension of Control that can save the replicated state together
-// with its segments.
-type snapshotSaver interface {
-	// SaveSnapshot writes a snapshot of this node's state to w. stale means that no leader has
-	// confirmed the state. If it fails, the partial output is not a valid snapshot.
-	SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error
-}
-
 // save responds to GET /v1/snapshot.
 func (h *snapshotHandler) save(_ context.Context, in *request) (*response, error) {
-	saver, ok := h.control.(snapshotSaver)
-	if !ok {
-		return nil, notFound("this node does not support snapshots")
-	}
 	allowStale := false
 	if text := in.URL.Query().Get("stale"); text != "" {
 		var err error
@@ -52,7 +40,7 @@ func (h *snapshotHandler) save(_ context.Context, in *request) (*response, error
 	}
 	return &response{stream: func(w http.ResponseWriter) {
 		out := &snapshotWriter{w: w}
-		switch err := h.send(out, in, saver, allowStale); {
+		switch err := h.send(out, in, allowStale); {
 		case err == nil:
 			h.log.Info("snapshot saved", "by", in.caller, "bytes", out.written)
 		case out.written == 0:
@@ -66,7 +54,7 @@ func (h *snapshotHandler) save(_ context.Context, in *request) (*response, error
 	}}, nil
 }
 
-func (h *snapshotHandler) send(out *snapshotWriter, in *request, saver snapshotSaver, allowStale bool) error {
+func (h *snapshotHandler) send(out *snapshotWriter, in *request, allowStale bool) error {
 	leave, err := h.waiting.acquire(out.w, in.caller)
 	if err != nil {
 		return err
@@ -85,7 +73,7 @@ func (h *snapshotHandler) send(out *snapshotWriter, in *request, saver snapshotS
 		return problemf(http.StatusServiceUnavailable, client.CodeNoLeader, "no leader",
 			"no leader has confirmed that this node's state is current; try again, or use --stale to save it anyway")
 	}
-	return saver.SaveSnapshot(in.Context(), out, !current)
+	return h.control.SaveSnapshot(in.Context(), out, !current)
 }
 
 // relay streams the leader's snapshot for a node that does not hold the state.

@@ -313,7 +313,7 @@ func (b *bench) Stop() {
 	b.stopped++
 }
 
-func (b *bench) Leave(context.Context) error {
+func (b *bench) Leave(context.Context, client.LeaveOptions) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.left++
@@ -463,3 +463,35 @@ func rawToken(id, secret string) client.Token {
 	token, _ := auth.Parse(fmt.Sprintf("%s.%s.%016s", auth.Version, id, secret))
 	return token
 }
+
+func (*bench) StopReport() *client.StopReport { return nil }
+
+func (*bench) MayLeave(context.Context, client.LeaveOptions) error { return nil }
+
+func (*bench) LeaveProgress() *client.LeaveProgress { return nil }
+
+func (*bench) Openable(*fsm.Job) error { return nil }
+
+func (b *bench) PreviewEdit(ctx context.Context, _ string, text []byte) (*client.Preview, error) {
+	return b.Preview(ctx, text)
+}
+
+func (b *bench) PreviewSource(ctx context.Context, text []byte) (*client.Preview, error) {
+	return b.Preview(ctx, text)
+}
+
+func (b *bench) SummaryProof(ctx context.Context, job *fsm.Job) (*client.Proof, error) {
+	return b.Proof(ctx, job)
+}
+
+func (*bench) Deletions(context.Context, *fsm.Job, int64, int) ([]client.Deletion, error) {
+	return nil, nil
+}
+
+func (*bench) WindDown(context.Context, string) (resume func()) { return func() {} }
+
+func (*bench) NodeStatuses() map[string]scheduler.NodeStatus { return nil }
+
+func (members) Halt() *client.Halt { return nil }
+
+func (members) VoterHealth() map[string]bool { return nil }

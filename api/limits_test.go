@@ -345,3 +345,10 @@ func TestSlowListenersAreDropped(t *testing.T) {
 	})
 	t.Logf("given up after %d jobs", jobs)
 }
+
+// Total returns the current number of users.
+func (c *connCounter[K]) Total() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.total
+}

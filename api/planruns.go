@@ -12,18 +12,11 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 )
 
 // PlanFunc lists a job's stores and returns its complete plan. It calls examined, possibly
 // concurrently, with the size of each object.
 type PlanFunc func(ctx context.Context, examined func(size int64)) *client.Plan
-
-// planPreparer is an optional extension of Drafts for plans that run in the background.
-type planPreparer interface {
-	// PreparePlan is like Plan, but leaves the listing to complete, which is nil if the plan is final.
-	PreparePlan(context.Context, client.PlanRequest) (p *client.Plan, complete PlanFunc, elsewhere *placement.Rule, err error)
-}
 
 // Limits on background plans, per node.
 const (

@@ -132,13 +132,6 @@ func (c *connCounter[K]) release(key K) {
 	}
 }
 
-// Total returns the current number of users.
-func (c *connCounter[K]) Total() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.total
-}
-
 // limitedListener closes the connections that Conns does not admit. The key is the client's Network.
 type limitedListener struct {
 	net.Listener

@@ -113,15 +113,11 @@ func (s *localState) awaitFirstElection(ctx context.Context) {
 func poll(ctx context.Context, timeout, interval time.Duration, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for {
-		err := try(ctx)
-		if err == nil {
-			return nil
-		}
-		if !tick.Sleep(ctx, interval) {
-			return err
-		}
+	err := try(ctx)
+	for err != nil && tick.Sleep(ctx, interval) {
+		err = try(ctx)
 	}
+	return err
 }
 
 // tryFirstSync makes one attempt to catch up with the leader. Concurrent calls are serialized.

@@ -203,3 +203,5 @@ func TestRequestsWaitForTheFirstElection(t *testing.T) {
 		t.Errorf("Preview() = %v after the election, want no error", err)
 	}
 }
+
+func (s starting) ForwardTo(_ string, r *http.Request) (*http.Response, error) { return s.Forward(r) }

@@ -24,13 +24,6 @@ const (
 	resumeHeader         = "Last-Event-ID"
 )
 
-// Presence is an optional extension of Members that reports node states without contacting the
-// nodes.
-type Presence interface {
-	// States returns the state of each node by ID: alive, dead or left.
-	States() map[string]string
-}
-
 // followEvents handles GET /v1/events.
 func (wa *watcher) followEvents(_ context.Context, in *request) (*response, error) {
 	last := int64(-1)
@@ -136,14 +129,12 @@ func (wa *watcher) queueNodeEvents(st *eventStream) {
 		st.queue(client.EventLeader, "", client.LeaderChange{ID: leader})
 	}
 	now := map[string]client.NodeChange{}
-	if p, ok := wa.members.(Presence); ok {
-		states := p.States()
-		wa.state.Read(func(state *fsm.State) {
-			for id, is := range states {
-				now[id] = client.NodeChange{ID: id, State: is, Draining: state.Draining(id)}
-			}
-		})
-	}
+	states := wa.members.States()
+	wa.state.Read(func(state *fsm.State) {
+		for id, is := range states {
+			now[id] = client.NodeChange{ID: id, State: is, Draining: state.Draining(id)}
+		}
+	})
 	for _, id := range slices.Sorted(maps.Keys(now)) {
 		if st.nodes[id] != now[id] {
 			st.queue(client.EventNode, "", now[id])

@@ -19,6 +19,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 )
 
@@ -190,12 +191,8 @@ func KnowsOtherNodes(dir string) bool { return len(savedMembers(dir)) > 1 }
 
 // savedMembers returns the members saved in a data directory, or nil if they cannot be read.
 func savedMembers(dir string) (all []Member) {
-	f, err := os.Open(filepath.Join(dir, membersName))
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	if json.NewDecoder(io.LimitReader(f, maxMemberFile)).Decode(&all) != nil {
+	text, err := fsutil.ReadLimited(filepath.Join(dir, membersName), maxMemberFile)
+	if err != nil || json.Unmarshal(text, &all) != nil {
 		return nil
 	}
 	return all

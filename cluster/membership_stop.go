@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -77,7 +76,6 @@ func (n *Node) handOverVote(ctx context.Context, req stoppingRequest, report sto
 		case demotedBy == 0: // The demotion is a sign of life from the leader, like a response.
 			demotedBy, lastResponse = n.raft.LastIndex(), time.Now()
 		}
-		var remote *rpc.Error
 		switch {
 		case err == nil && !resp.Wait:
 			return nil
@@ -87,11 +85,6 @@ func (n *Node) handOverVote(ctx context.Context, req stoppingRequest, report sto
 			// A busy leader may move the vote and never respond in time. Later entries do not
 			// matter, and a busy cluster always has some that are not committed yet.
 			return nil
-		case errors.As(err, &remote) && remote.Status == http.StatusNotFound:
-			if !n.mayHaveSuccessor() {
-				return nil
-			}
-			return errors.New("hand over the vote: the leader runs an older release, which reassigns the vote after two minutes")
 		case req.Yield && n.mayYield(): // The next leader decides.
 		case !n.mayHaveSuccessor() && (!wait || !n.Quorate()):
 			return nil

@@ -2,7 +2,6 @@ package conf
 
 import (
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 var (
@@ -41,15 +42,10 @@ func (h Host) String() string {
 
 // LoadHosts reads a host list from the named file.
 func LoadHosts(name string) ([]Host, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, fmt.Errorf("open host list: %w", err)
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.IsDir() {
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		return nil, &Error{Origin: name, Problem: "is a directory, not a host list"}
 	}
-	data, err := io.ReadAll(io.LimitReader(f, MaxFile+1))
+	data, err := fsutil.ReadLimited(name, MaxFile)
 	if err != nil {
 		return nil, fmt.Errorf("read host list: %w", err)
 	}

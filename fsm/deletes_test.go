@@ -346,7 +346,7 @@ func TestAllowanceExemptsFromTheShareOnly(t *testing.T) {
 		limits.Allowance = c.allowance
 		j := Job{Counts: Counts{Listed: c.kept, Skipped: c.kept, Held: c.kept, ToDelete: c.deleted}, Limits: JobLimits{Delete: limits}}
 		budget := DeleteBudget{limits: limits, baseline: c.deleted + c.kept}
-		for name, got := range map[string]string{"SparesAll": j.SparesAll(), "Exceeded": budget.Exceeded(c.deleted)} {
+		for name, got := range map[string]string{"SparesAll": j.SparesAll(), "Exceeded": budget.ExceededBy(c.deleted, 0)} {
 			if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 				t.Errorf("%s for %+v = %q, want the limit %q", name, c, got, c.want)
 			}

@@ -93,7 +93,7 @@ func TestBaselineGrowsWithFollowedChanges(t *testing.T) {
 		b.must(b.dispatch("p", "a", "b", 0))
 		b.endTask(b.m.state.LastTask(), test.followed)
 		b.must(CollectChanges{Job: FollowerID("p"), Nonce: testNonce, At: b.now()})
-		if got := b.m.state.DeleteBudget(b.job("p"), b.now()).Exceeded(90); !strings.HasPrefix(got, test.want) {
+		if got := b.m.state.DeleteBudget(b.job("p"), b.now()).ExceededBy(90, 0); !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s: Exceeded(90) = %q, want %q", name, got, test.want)
 		}
 	}

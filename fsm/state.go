@@ -199,9 +199,6 @@ func (s *State) TaskCounts(job string) TaskCounts {
 	}
 }
 
-// Outstanding counts the outstanding tasks of all jobs.
-func (s *State) Outstanding() int { return len(s.tasks) }
-
 // TaskKinds counts the outstanding tasks of all jobs, grouped by kind and lease status.
 func (s *State) TaskKinds() map[KindHeld]int { return maps.Clone(s.byKind) }
 

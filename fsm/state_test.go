@@ -135,3 +135,6 @@ func TestIDSet(t *testing.T) {
 
 // list returns a copy in ascending order.
 func (s *idSet) list() []uint64 { return slices.Clone(s.buf[s.head:]) }
+
+// Outstanding counts the outstanding tasks of all jobs.
+func (s *State) Outstanding() int { return len(s.tasks) }

@@ -107,11 +107,8 @@ func (s *State) DeleteBudget(owner *Job, at int64) DeleteBudget {
 	return b
 }
 
-// Exceeded describes the limit that n more deletions would exceed, or returns "" if they are
-// allowed. The text is stored in Job.Reason and must not change.
-func (b DeleteBudget) Exceeded(n int64) string { return b.ExceededBy(n, 0) }
-
-// ExceededBy is like Exceeded, for n objects of which own are the job's own unchanged copies.
+// ExceededBy describes the limit that n more deletions would exceed, or returns "" if they are allowed.
+// own of them are the job's own unchanged copies.
 func (b DeleteBudget) ExceededBy(n, own int64) string {
 	return b.exceededWith(deletionCount{n, own}, b.exceededInWindow)
 }

@@ -164,7 +164,7 @@ func TestBaselineKeepsDeletedObjectsDuringAPass(t *testing.T) {
 		b.must(RaiseLevel{Level: level}, SubmitJob{ID: "p", Nonce: testNonce, Kind: TypeCopy, Spec: []byte("{}"), Limits: limits, At: 1})
 		check := func(when string, n int64, want string) {
 			t.Helper()
-			if got := b.m.state.DeleteBudget(b.job("p"), b.now()).Exceeded(n); !strings.HasPrefix(got, want) {
+			if got := b.m.state.DeleteBudget(b.job("p"), b.now()).ExceededBy(n, 0); !strings.HasPrefix(got, want) {
 				t.Errorf("at level %d, Exceeded(%d) %s = %q, want %q", level, n, when, got, want)
 			}
 		}

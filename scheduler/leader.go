@@ -27,15 +27,9 @@ type Log interface {
 	// LeaderCh delivers true when this node becomes the leader, and false when it loses leadership.
 	// Several changes may be coalesced into one value.
 	LeaderCh() <-chan bool
-}
-
-// termLog is a Log that reports its Raft term. For other logs the term is always 1, which is
-// correct if the leader never changes.
-type termLog interface{ Term() uint64 }
-
-// verifyingLog is a Log that can confirm that this node is still in contact with a quorum. For
-// other logs, only a committed command confirms that.
-type verifyingLog interface {
+	// Term returns the current Raft term.
+	Term() uint64
+	// Verify confirms that this node is still in contact with a quorum.
 	Verify(ctx context.Context) error
 }
 

@@ -54,10 +54,7 @@ type leadership struct {
 
 // newLeadership builds the components in dependency order.
 func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
-	r := &leadership{cfg: cfg, term: 1, wake: make(signal, 1)}
-	if t, ok := cfg.Log.(termLog); ok {
-		r.term = t.Term()
-	}
+	r := &leadership{cfg: cfg, term: cfg.Log.Term(), wake: make(signal, 1)}
 	mu, began, sessions, yielding := &r.mu, cfg.Clock.Monotonic(), sessionTable{}, yieldRequests{}
 	policy := &passPolicy{cfg: cfg}
 	failures := &failurePolicy{cfg: cfg, mu: mu, attempts: map[uint64]*failedAttempts{}}

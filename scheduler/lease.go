@@ -101,11 +101,7 @@ func (lk *leaseKeeper) verifyQuorum(ctx context.Context, results []protocol.Comm
 	if slices.ContainsFunc(results, func(c protocol.CommandResult) bool { return c.Index > 0 }) {
 		return nil // a successful commit already proves a quorum
 	}
-	v, ok := lk.cfg.Log.(verifyingLog)
-	if !ok {
-		return nil
-	}
-	if err := v.Verify(ctx); err != nil {
+	if err := lk.cfg.Log.Verify(ctx); err != nil {
 		return fmt.Errorf("%w: %w", protocol.ErrNotLeader, err)
 	}
 	return nil

@@ -50,6 +50,8 @@ func (l *countedLog) Apply(_ context.Context, entry []byte) (any, error) {
 }
 
 func (l *countedLog) Barrier(context.Context) error { return nil }
+func (l *countedLog) Term() uint64                  { return 1 }
+func (l *countedLog) Verify(context.Context) error  { return nil }
 func (l *countedLog) LeaderCh() <-chan bool         { return l.leaders }
 
 // swarm is an engine without stores. Its tasks have the default size, and advance as often as real ones.

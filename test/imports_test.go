@@ -348,7 +348,7 @@ func TestLibrariesHaveOneHome(t *testing.T) {
 		"github.com/hashicorp/raft":        {"cluster", "test/released/replay"},
 		"github.com/hashicorp/raft-boltdb": {"cluster", "test/released/replay"},
 		"go.etcd.io/bbolt":                 {"cluster"},
-		"github.com/prometheus":            {"internal/node/metrics", "test"},
+		"github.com/prometheus":            {"internal/node", "test"},
 		"github.com/spf13/cobra":           {"cmd"},
 		"github.com/spf13/pflag":           {"cmd", "test"},
 		"github.com/vbauerster/mpb":        {"cmd"},

@@ -92,14 +92,7 @@ func (unrecordedUploads) CloseUpload(context.Context, string) error { return nil
 // statDestination returns the destination's current object at key, or nil if there is none.
 func (t *taskRun) statDestination(ctx context.Context, key string) (*store.Object, error) {
 	o, err := t.requests.Destination().Stat(ctx, key)
-	if store.ClassOf(err) == store.NotFound {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	o.Key = key
-	return &o, nil
+	return existing(key, &o, err)
 }
 
 // findEarlierBackup returns the directory in which a previous owner of the task last backed up key,

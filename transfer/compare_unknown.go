@@ -17,13 +17,6 @@ import (
 // migration therefore compares the headers of each copy that it has not written. The ledger remembers the
 // result, so that the last pass does not repeat the requests.
 
-// headerLedger is a LedgerCursor that knows which headers have been compared.
-type headerLedger interface {
-	// KnowsHeaders reports whether an earlier pass has copied or compared the headers of the two versions
-	// that r names.
-	KnowsHeaders(r *record.Record) bool
-}
-
 // lacksHeaderEvidence reports whether a migration has to compare the headers of two objects or histories,
 // because nothing shows that they are equal.
 func (e *taskEnv) lacksHeaderEvidence(src, dst *store.Object) bool {
@@ -34,11 +27,10 @@ func (e *taskEnv) lacksHeaderEvidence(src, dst *store.Object) bool {
 	case job.isOfUpload(src, dst): // Only a migration or the server's replication keeps the exact time.
 		return false
 	}
-	ledger, ok := e.ledger.(headerLedger)
-	if !ok {
+	if e.ledger == nil {
 		return job.PrevStart.IsZero()
 	}
-	return !ledger.KnowsHeaders(job.versionsRecord(src, dst))
+	return !e.ledger.KnowsHeaders(job.versionsRecord(src, dst))
 }
 
 // ownedMetadataDiffs describes the differences in the metadata that other jobs ignore because a copy may

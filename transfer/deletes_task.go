@@ -501,6 +501,11 @@ func (t *taskRun) otherKeyReason(ctx context.Context, key string) (string, error
 // statOnce returns the current object at key, or nil if there is none. It does not retry.
 func statOnce(ctx context.Context, s request.Store, key string) (*store.Object, error) {
 	o, err := s.StatOnce(ctx, key)
+	return existing(key, &o, err)
+}
+
+// existing converts the result of a Stat, so that a missing object is nil instead of an error.
+func existing(key string, o *store.Object, err error) (*store.Object, error) {
 	if store.ClassOf(err) == store.NotFound {
 		return nil, nil
 	}
@@ -508,7 +513,7 @@ func statOnce(ctx context.Context, s request.Store, key string) (*store.Object, 
 		return nil, err
 	}
 	o.Key = key
-	return &o, nil
+	return o, nil
 }
 
 // Pruning needs no coordination and no state. Every deletion is followed by an attempt to remove

@@ -408,14 +408,7 @@ func (t *taskRun) run(ctx context.Context) error {
 }
 
 // stopping reports whether the task was asked to end early.
-func (e *taskEnv) stopping() bool {
-	select {
-	case <-e.lease.Stopping():
-		return true
-	default:
-		return false
-	}
-}
+func (e *taskEnv) stopping() bool { return limit.IsStopping(e.lease) }
 
 // copyRange lists the task's key range at the source and the destination, and processes each key.
 func (t *taskRun) copyRange(ctx context.Context) error {

@@ -96,7 +96,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	engine.inspects = w.mayHaveUnrecordedVersions(it.src, it.dst)
 	examinesACLs := w.policy.refreshesACLs || w.closesAllCopies()
 	if w.policy.comparesTags || examinesACLs || engine.inspects {
-		replay.RefreshListed = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
+		replay.Refresh = func(ctx context.Context, r *record.Record, src, dst *store.Listed) error {
 			if it.newestOnly && !engine.inspects && isCostlyOlderVersion(replay, r.Entry, src, dst) {
 				engine.skippedTags = true
 				return nil

@@ -33,6 +33,15 @@ type LedgerCursor interface {
 	Join(r *record.Record) (replaced []string, complete bool)
 	// Advance is called instead of Join for a record that needs nothing from the ledger.
 	Advance(key string)
+	// KnowsHeaders reports whether an earlier pass has copied or compared the headers of the two versions
+	// that r names.
+	KnowsHeaders(r *record.Record) bool
+	// Attributes returns the finding in the latest record of r's key. unchanged is set if that
+	// record names the same two versions as r.
+	Attributes(r *record.Record) (found record.EqualAttributes, unchanged bool)
+	// Changes compares the two versions that r names with the latest record of their key. copied is set if the
+	// job has evidence that it wrote the recorded copy.
+	Changes(r *record.Record) (recorded, sameSource, sameCopy, copied bool)
 }
 
 // withLedger gives the environment its scope and, if the job has a ledger, a cursor.

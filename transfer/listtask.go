@@ -279,14 +279,7 @@ func (t *taskRun) clean(ctx context.Context, s store.TempCleaner, keys []string)
 }
 
 // parent returns key up to and including its last "/".
-func parent(key string) string {
-	for i := len(key) - 1; i >= 0; i-- {
-		if key[i] == '/' {
-			return key[:i+1]
-		}
-	}
-	return ""
-}
+func parent(key string) string { return key[:strings.LastIndexByte(key, '/')+1] }
 
 // unreadableObject returns a copy of o marked with err, in the form that a listing uses for an
 // unreadable entry.

@@ -17,13 +17,6 @@ import (
 // This file connects package restrict to the engine. A scan restricts the directories that it lists, before it
 // cuts the keys in them, and leaves the files to a task. Any other task checks a directory before it writes there.
 
-// historyLedger is a LedgerCursor that knows whether a file and its copy have changed since they were recorded.
-type historyLedger interface {
-	// Changes compares the two versions that r names with the latest record of their key. copied is set if the
-	// job has evidence that it wrote the recorded copy.
-	Changes(r *record.Record) (recorded, sameSource, sameCopy, copied bool)
-}
-
 // newRestricter returns the Restricter of a task, or nil unless the job copies between file systems with modes.
 func (e *taskEnv) newRestricter() *restrict.Restricter {
 	job := e.job
@@ -52,11 +45,10 @@ func AwaitSubmission(submitted time.Time) { restrict.AwaitSubmission(submitted) 
 
 // recallFile implements restrict.Options.Recall.
 func (e *taskEnv) recallFile(src, dst *store.Object) restrict.History {
-	ledger, ok := e.ledger.(historyLedger)
-	if !ok {
+	if e.ledger == nil {
 		return restrict.History{SourceChanged: e.job.Follower} // It gets the keys of events.
 	}
-	recorded, sameSource, sameCopy, copied := ledger.Changes(e.job.versionsRecord(src, dst))
+	recorded, sameSource, sameCopy, copied := e.ledger.Changes(e.job.versionsRecord(src, dst))
 	return restrict.History{Recorded: recorded, SourceChanged: recorded && !sameSource, AsWritten: copied && sameCopy}
 }
 

@@ -143,6 +143,14 @@ func (l sceneLedger) KnowsHeaders(*record.Record) bool     { return l.headers }
 func (l sceneLedger) Join(*record.Record) ([]string, bool) { return nil, !l.incomplete }
 func (sceneLedger) Advance(string)                         {}
 
+func (sceneLedger) Attributes(*record.Record) (none record.EqualAttributes, unchanged bool) {
+	return none, false
+}
+
+func (sceneLedger) Changes(*record.Record) (recorded, sameSource, sameCopy, copied bool) {
+	return false, false, false, false
+}
+
 func (l sceneLedger) Recall(_, _ *store.Object, _ time.Time) Change { return l.change }
 
 func recordShows(c Change) sceneFact { return ledgerIs(sceneLedger{change: c}) }

@@ -21,13 +21,6 @@ import (
 // attributes.
 const attributeRules = 2
 
-// attributeLedger is a LedgerCursor that knows which attributes earlier passes have compared.
-type attributeLedger interface {
-	// Attributes returns the finding in the latest record of r's key. unchanged is set if that
-	// record names the same two versions as r.
-	Attributes(r *record.Record) (found record.EqualAttributes, unchanged bool)
-}
-
 // attributeScope returns the record.EqualAttributes.Scope of the job's comparisons on this node, or
 // "" if the job neither records nor uses them. A migration and its check have the same scope.
 func (e *taskEnv) attributeScope() string {
@@ -63,15 +56,14 @@ func (e *taskEnv) listsFresh() bool {
 // recordedAttributes returns the ledger's finding for the key of two files, if it has the job's
 // scope. unchanged is set if the finding still holds.
 func (e *taskEnv) recordedAttributes(src, dst *store.Object) (found record.EqualAttributes, unchanged bool) {
-	ledger, ok := e.ledger.(attributeLedger)
-	if !ok || e.scope == "" {
+	if e.ledger == nil || e.scope == "" {
 		return record.EqualAttributes{}, false
 	}
 	now := e.ledgerQuery(src, dst)
 	if now == nil {
 		return record.EqualAttributes{}, false
 	}
-	found, unchanged = ledger.Attributes(now)
+	found, unchanged = e.ledger.Attributes(now)
 	switch {
 	case found.Scope != e.scope:
 		return record.EqualAttributes{}, false

@@ -126,3 +126,9 @@ type soleMember struct{}
 func (soleMember) Leader() string { return "node-1" }
 
 func (soleMember) Machines(context.Context) []client.Machine { return nil }
+
+func (soleMember) Halt() *client.Halt { return nil }
+
+func (soleMember) States() map[string]string { return nil }
+
+func (soleMember) VoterHealth() map[string]bool { return nil }

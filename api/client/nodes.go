@@ -277,8 +277,7 @@ func (c *Client) Leave(ctx context.Context) error {
 	return c.call(ctx, http.MethodPost, "/v1/node/leave", nil, nil, nil)
 }
 
-// LeaveWith is like Leave, but takes options. Nodes of releases 0.4 and 0.5 ignore the options and
-// do not hand over segments, and for them the returned progress is nil.
+// LeaveWith is like Leave, but takes options.
 func (c *Client) LeaveWith(ctx context.Context, opts LeaveOptions) (*LeaveProgress, error) {
 	d, err := send[Self](ctx, c, http.MethodPost, "/v1/node/leave", opts)
 	if d == nil {

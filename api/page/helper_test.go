@@ -219,7 +219,7 @@ func (s *stand) RemoveMachine(context.Context, string) error { return nil }
 func (s *stand) Stop() {}
 
 // Leave implements api.Control.
-func (s *stand) Leave(context.Context) error { return nil }
+func (s *stand) Leave(context.Context, client.LeaveOptions) error { return nil }
 
 // must commits commands as if the cluster had gone on by itself.
 func (s *stand) must(cmds ...fsm.Command) {
@@ -339,3 +339,48 @@ func (s *stand) Stateless() bool {
 	defer s.mu.Unlock()
 	return s.worker
 }
+
+func (*stand) StopReport() *client.StopReport { return nil }
+
+func (*stand) MayLeave(context.Context, client.LeaveOptions) error { return nil }
+
+func (*stand) LeaveProgress() *client.LeaveProgress { return nil }
+
+func (*stand) Openable(*fsm.Job) error { return nil }
+
+func (s *stand) PreviewEdit(ctx context.Context, _ string, text []byte) (*client.Preview, error) {
+	return s.Preview(ctx, text)
+}
+
+func (s *stand) PreviewSource(ctx context.Context, text []byte) (*client.Preview, error) {
+	return s.Preview(ctx, text)
+}
+
+func (s *stand) SummaryProof(ctx context.Context, job *fsm.Job) (*client.Proof, error) {
+	return s.Proof(ctx, job)
+}
+
+// lacks returns the problem for a feature that the stand does not have.
+func lacks(feature string) error {
+	return &client.Problem{Status: http.StatusNotFound, Title: "not found", Detail: "the stand does not support " + feature}
+}
+
+func (*stand) Derive(context.Context, *fsm.Job, *fsm.Job, client.DerivedJob, []byte) (fsm.SubmitJob, error) {
+	return fsm.SubmitJob{}, lacks("derived jobs")
+}
+
+func (*stand) InspectGate(context.Context, *fsm.Job, client.GateQuery) (*client.GateFindings, error) {
+	return nil, lacks("gates")
+}
+
+func (*stand) Proof(context.Context, *fsm.Job) (*client.Proof, error) { return nil, lacks("reports") }
+
+func (*stand) SaveSnapshot(context.Context, io.Writer, bool) error { return lacks("snapshots") }
+
+func (*stand) WindDown(context.Context, string) (resume func()) { return func() {} }
+
+func (*stand) NodeStatuses() map[string]scheduler.NodeStatus { return nil }
+
+func (*stand) States() map[string]string { return nil }
+
+func (*stand) VoterHealth() map[string]bool { return nil }

@@ -50,7 +50,7 @@ func (s Sides) MarkWrongKey(err error) error {
 }
 
 // ReportedWrongKey returns a *WrongKeyError if a node has reported that the credentials of one of the
-// sides were rejected, and otherwise nil. Older nodes send only the text.
+// sides were rejected, and otherwise nil. Stored reports may have only the text.
 func (s Sides) ReportedWrongKey(text, codes, role string) error {
 	return s.wrongKey(errors.New(text), reasoncode.OfError(codes, text), reasoncode.SideOfError(role, text))
 }

@@ -106,12 +106,9 @@ func (n *node) MayLeave(ctx context.Context, opts client.LeaveOptions) error {
 	return peers.CheckRemainingDisks(n.members.Machines(ctx), n.dir.NodeID)
 }
 
-// Leave implements api.Control.
-func (n *node) Leave(ctx context.Context) error { return n.LeaveWith(ctx, client.LeaveOptions{}) }
-
-// LeaveWith starts a leave, or joins the one under way. Unless opts.Detach is set, it waits for the
+// Leave starts a leave, or joins the one under way. Unless opts.Detach is set, it waits for the
 // result. If ctx ends first, it returns nil and the leave continues.
-func (n *node) LeaveWith(ctx context.Context, opts client.LeaveOptions) error {
+func (n *node) Leave(ctx context.Context, opts client.LeaveOptions) error {
 	if err := n.members.MayLeave(); err != nil {
 		return err
 	}

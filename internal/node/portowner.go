@@ -1,15 +1,15 @@
 package node
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/bucketbrigade/brigade/cluster"
 )
@@ -39,55 +39,34 @@ func describePortOwner(err error, address string) string {
 	if splitErr != nil || convErr != nil {
 		return ""
 	}
-	for _, table := range []string{"tcp", "tcp6", "udp", "udp6"} {
-		for _, socket := range socketsAt("/proc/net/"+table, port) {
-			if pid, name := socketOwner(socket); pid != "" {
-				return fmt.Sprintf(" by process %s (%s)", pid, name)
-			}
+	sockets := socketsAt(port)
+	processes, _ := procfs.AllProcs() // There are none on other systems.
+	for _, p := range processes {
+		targets, _ := p.FileDescriptorTargets() // Those of other users are hidden.
+		if slices.ContainsFunc(targets, func(target string) bool { return sockets[target] }) {
+			name, _ := p.Comm() // The process may have just ended.
+			return fmt.Sprintf(" by process %d (%s)", p.PID, name)
 		}
 	}
 	return ""
 }
 
-// socketsAt returns the unconnected sockets that are bound to port in a /proc/net table.
-func socketsAt(table string, port uint64) (sockets []string) {
-	f, err := os.Open(table)
+// socketsAt returns the unconnected sockets that are bound to port, as the targets of file descriptors.
+func socketsAt(port uint64) map[string]bool {
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
-		return nil // This system has no such table.
+		return nil
 	}
-	defer f.Close()
-	const local, remote, inode = 1, 2, 9
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		fields := strings.Fields(lines.Text())
-		if len(fields) <= inode || !strings.HasSuffix(fields[remote], ":0000") {
-			continue
-		}
-		if _, hex, ok := strings.Cut(fields[local], ":"); ok {
-			if n, err := strconv.ParseUint(hex, 16, 16); err == nil && n == port {
-				sockets = append(sockets, "socket:["+fields[inode]+"]")
-			}
+	// A table is missing if its protocol is disabled.
+	tcp, _ := proc.NetTCP()
+	tcp6, _ := proc.NetTCP6()
+	udp, _ := proc.NetUDP()
+	udp6, _ := proc.NetUDP6()
+	sockets := map[string]bool{}
+	for _, s := range slices.Concat(tcp, tcp6, procfs.NetTCP(udp), procfs.NetTCP(udp6)) {
+		if s.LocalPort == port && s.RemPort == 0 {
+			sockets[fmt.Sprintf("socket:[%d]", s.Inode)] = true
 		}
 	}
 	return sockets
-}
-
-// socketOwner returns the ID and name of a process that has the socket open, or empty strings if
-// none is found.
-func socketOwner(socket string) (pid, name string) {
-	open, err := filepath.Glob("/proc/[0-9]*/fd/*")
-	if err != nil {
-		return "", ""
-	}
-	for _, path := range open {
-		if target, err := os.Readlink(path); err != nil || target != socket {
-			continue
-		}
-		process := filepath.Dir(filepath.Dir(path))
-		name, err := os.ReadFile(filepath.Join(process, "comm"))
-		if err != nil {
-			return "", ""
-		}
-		return filepath.Base(process), strings.TrimSpace(string(name))
-	}
-	return "", ""
 }

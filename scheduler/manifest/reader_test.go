@@ -73,7 +73,7 @@ func TestWriterLimitsTheSizeOfSegments(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(w.List) != 1 || w.List[0].Lines != 2 || w.Buffered() != len(line)+1 {
-		t.Errorf("the writer stored %+v and holds %d bytes, want one segment of 2 lines and %d bytes", w.List, w.Buffered(), len(line)+1)
+	if len(w.List) != 1 || w.List[0].Lines != 2 || len(w.text) != len(line)+1 {
+		t.Errorf("the writer stored %+v and holds %d bytes, want one segment of 2 lines and %d bytes", w.List, len(w.text), len(line)+1)
 	}
 }

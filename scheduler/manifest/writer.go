@@ -11,9 +11,7 @@ import (
 // Writer stores lines in as many segments as they need.
 type Writer struct {
 	Spool record.Spool
-	// First and Last are the key range that new segments get. They are empty if it is unknown.
-	First, Last string
-	// List holds the segments that have been stored or kept, in order.
+	// List holds the segments that have been stored, in order.
 	List []fsm.Segment
 
 	text  []byte
@@ -33,9 +31,6 @@ func (w *Writer) Add(ctx context.Context, line []byte) error {
 	return nil
 }
 
-// Buffered returns the size in bytes of the lines that have not been flushed.
-func (w *Writer) Buffered() int { return len(w.text) }
-
 // Discard drops the lines that have not been flushed.
 func (w *Writer) Discard() { w.text, w.lines = w.text[:0], 0 }
 
@@ -52,7 +47,7 @@ func (w *Writer) Flush(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("store a segment: %w", err)
 	}
-	w.List = append(w.List, fsm.Segment{Name: name[:], Lines: w.lines, First: w.First, Last: w.Last})
+	w.List = append(w.List, fsm.Segment{Name: name[:], Lines: w.lines})
 	w.Discard()
 	return nil
 }

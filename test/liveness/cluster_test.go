@@ -258,6 +258,7 @@ func (t *term) Apply(ctx context.Context, entry []byte) (any, error) {
 
 func (t *term) Barrier(context.Context) error   { return nil }
 func (t *term) LeaderCh() <-chan bool           { return t.elected }
+func (t *term) Verify(context.Context) error    { return nil }
 func (t *term) Term() uint64                    { return t.number }
 func (t *term) Level() (level int, held string) { return fsm.MaxLevel, "" }
 

@@ -63,11 +63,8 @@ type Replay struct {
 	// destination's clock, must stay current.
 	Protects func(time.Time) bool
 	// Refresh, if not nil, is called by Finish for each version that the destination already had, and
-	// before its lock is set.
-	Refresh func(ctx context.Context, entry *record.Record) error
-	// RefreshListed is like Refresh, and takes precedence. src and dst hold what the listings showed of
-	// the version and its copy.
-	RefreshListed func(ctx context.Context, entry *record.Record, src, dst *store.Listed) error
+	// before its lock is set. src and dst hold what the listings showed of the version and its copy.
+	Refresh func(ctx context.Context, entry *record.Record, src, dst *store.Listed) error
 	// Show holds the properties that listings are asked for; see store.VersionQuery.Show.
 	Show store.Features
 	// InRange is set if the task works on a range of keys, whose replays can share listings.
@@ -241,19 +238,13 @@ type Result struct {
 // Finish copies or compares the locks, and returns the result.
 func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 	res := &Result{History: record.History{Deleted: r.src.Latest.Marker}, SentChecked: bySize}
-	refresh := r.RefreshListed
-	if refresh == nil && r.Refresh != nil {
-		refresh = func(ctx context.Context, entry *record.Record, _, _ *store.Listed) error {
-			return r.Refresh(ctx, entry)
-		}
-	}
 	err := r.eachEntry(ctx, func(entry *record.Record, src, dst *store.Listed) error {
 		existed := entry.Entry.State == record.EntryPresent || r.replacesFolder && isPaired(entry.Entry)
-		if refresh != nil && existed && !entry.Entry.Marker {
+		if r.Refresh != nil && existed && !entry.Entry.Marker {
 			if err := r.step(ctx); err != nil {
 				return err
 			}
-			if err := refresh(ctx, entry, src, dst); err != nil {
+			if err := r.Refresh(ctx, entry, src, dst); err != nil {
 				return err
 			}
 		}

@@ -40,6 +40,16 @@ var (
 // HeartbeatInterval is how often a task that is waiting reports progress to its lease.
 const HeartbeatInterval = 30 * time.Second
 
+// IsStopping reports whether the task of a lease has been asked to stop.
+func IsStopping(lease Lease) bool {
+	select {
+	case <-lease.Stopping():
+		return true
+	default:
+		return false
+	}
+}
+
 // ReportProgress reports n units of progress to the lease, if it is a MovedLease and n is positive.
 func ReportProgress(lease Lease, n int) {
 	if m, ok := lease.(MovedLease); ok && n > 0 {

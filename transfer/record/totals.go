@@ -148,9 +148,6 @@ type Tally struct {
 	records int64
 }
 
-// Add counts a record.
-func (t *Tally) Add(r *Record) { t.add(kindOf(r), r.Size, r.versions()) }
-
 func (r *Record) versions() int64 {
 	if r.History == nil {
 		return 0

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/internal/remote/foreign"
 )
@@ -50,12 +50,7 @@ type rcloneRemotes struct {
 }
 
 func (r rcloneRemotes) read() (*foreign.Config, error) {
-	file, err := os.Open(r.path)
-	if err != nil {
-		return nil, fmt.Errorf("read rclone's configuration: %w", err)
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, conf.MaxFile+1))
+	data, err := fsutil.ReadLimited(r.path, conf.MaxFile)
 	if err != nil {
 		return nil, fmt.Errorf("read rclone's configuration: %w", err)
 	}

@@ -39,9 +39,6 @@ func (a *app) remotesFor(connect connector, j *conf.Job, inUse ...string) (*job.
 	}
 	return env, remotes, connect(func(ctx context.Context, c *client.Client) error {
 		list, err := c.Remotes(ctx)
-		if hasCode(err, client.CodeNotFound) {
-			return nil // the node is of a release that has no remotes
-		}
 		remotes.Cluster = list.Remotes
 		return err
 	})

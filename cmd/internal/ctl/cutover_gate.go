@@ -68,11 +68,7 @@ func (g *gatedCutover) Step(ctx context.Context, step client.GateStep) error {
 
 // Inspect implements switchover.Host.
 func (g *gatedCutover) Inspect(ctx context.Context, query client.GateQuery) (*client.GateFindings, error) {
-	found, err := retryTransient(ctx, func() (*client.GateFindings, error) { return g.client.InspectGate(ctx, g.id, query) })
-	if hasCode(err, client.CodeNotFound) {
-		err = fmt.Errorf("the node is too old to switch through a gate: %w", err)
-	}
-	return found, err
+	return retryTransient(ctx, func() (*client.GateFindings, error) { return g.client.InspectGate(ctx, g.id, query) })
 }
 
 // Notef implements switchover.UI.

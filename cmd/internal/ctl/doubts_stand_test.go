@@ -177,3 +177,9 @@ func plainText(contentType, encoding string, body io.Reader) string {
 	}
 	return string(must(io.ReadAll(body)))
 }
+
+func (standMembers) Halt() *client.Halt { return nil }
+
+func (standMembers) States() map[string]string { return nil }
+
+func (standMembers) VoterHealth() map[string]bool { return nil }

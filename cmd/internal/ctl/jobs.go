@@ -27,7 +27,7 @@ const jobWord = "job"
 func startsWithJobWord(args []string) bool { return len(args) > 1 && args[0] == jobWord }
 
 // jobsNamed returns the job IDs in a command's arguments, without the optional jobWord. If a job is
-// actually named "job", then "job photos" means both jobs, as it did in release 0.5.0, and a
+// actually named "job", then "job photos" means both jobs, and a
 // warning is printed. On a terminal, the user is asked instead.
 func (a *app) jobsNamed(ctx context.Context, c *client.Client, args []string) ([]string, error) {
 	if !startsWithJobWord(args) {

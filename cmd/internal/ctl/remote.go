@@ -42,14 +42,11 @@ them, but cannot read their secrets or send them to another server.`,
 	return cmd
 }
 
-// withRemotes is like withClient, but explains the response of a node that has no remotes.
+// withRemotes is like withClient, but treats an invalid remote as a usage error.
 func (a *app) withRemotes(cmd *cobra.Command, f *clientFlags, do func(context.Context, *client.Client) error) error {
 	return a.withClient(cmd.Context(), f, func(ctx context.Context, c *client.Client) error {
 		err := do(ctx, c)
-		switch {
-		case hasCode(err, client.CodeNotFound):
-			return fmt.Errorf("the cluster does not support remotes; upgrade all of its nodes first (%w)", err)
-		case hasCode(err, client.CodeInvalidRemote):
+		if hasCode(err, client.CodeInvalidRemote) {
 			return exitcode.UsageError(err)
 		}
 		return err

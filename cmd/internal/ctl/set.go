@@ -2,11 +2,8 @@ package ctl
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -145,15 +143,7 @@ func settingOf(key, value string) (string, error) {
 
 // readCertificates reads the certificate file for mail.ca_file.
 func readCertificates(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", exitcode.UsageError(fmt.Errorf("%s: %w", settings.MailCA, err))
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxCAFile+1))
-	if err == nil && len(text) > maxCAFile {
-		err = errors.New("the certificate file is too large")
-	}
+	text, err := fsutil.ReadLimited(path, maxCAFile)
 	if err != nil {
 		return "", exitcode.UsageError(fmt.Errorf("%s: %w", settings.MailCA, err))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/text"
+	"github.com/mattn/go-runewidth"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
@@ -172,14 +173,7 @@ func snip(line string) string {
 	if text.StringWidthWithoutEscSequences(line) <= machineWidth {
 		return line
 	}
-	width := 0
-	for i, r := range line {
-		width += text.RuneWidth(r)
-		if width >= machineWidth {
-			return line[:i] + "…"
-		}
-	}
-	return line
+	return runewidth.Truncate(line, machineWidth, "…")
 }
 
 // allWarningLines returns a section with one node's warnings in full, or "" if there are none.

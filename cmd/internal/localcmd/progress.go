@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -257,20 +258,13 @@ func (a *app) showProgress(ctx context.Context, s *sampler, now func() localrun.
 		return
 	}
 	s.view(time.Now(), now()) // record the start of the run
-	ticks := time.NewTicker(term.ProgressEvery)
-	defer ticks.Stop()
-	for {
-		select {
-		case t := <-ticks.C:
-			current := now()
-			v := s.view(t, current)
-			if suspended(current) {
-				continue // the user was already told when the window opens
-			}
-			if _, err := fmt.Fprintln(a.Err, v.String()); err != nil {
-				return
-			}
-		case <-ctx.Done():
+	for t := range tick.Every(ctx, term.ProgressEvery) {
+		current := now()
+		v := s.view(t, current)
+		if suspended(current) {
+			continue // the user was already told when the window opens
+		}
+		if _, err := fmt.Fprintln(a.Err, v.String()); err != nil {
 			return
 		}
 	}
@@ -325,23 +319,16 @@ func drawBar(ctx context.Context, w io.Writer, overlay *term.Overlay, s *sampler
 		bar.SetCurrent(int64(v.share() * barSteps))
 	}
 	draw() // a resumed run starts at its previous position
-	ticks := time.NewTicker(barEvery)
-	defer ticks.Stop()
-	for {
-		select {
-		case t := <-ticks.C:
-			next := s.view(t, now())
-			mu.Lock()
-			v = next
-			mu.Unlock()
-			draw()
-		case <-ctx.Done():
-			overlay.SetBar(nil)
-			bar.Abort(true)
-			bars.Wait()
-			return
-		}
+	for t := range tick.Every(ctx, barEvery) {
+		next := s.view(t, now())
+		mu.Lock()
+		v = next
+		mu.Unlock()
+		draw()
 	}
+	overlay.SetBar(nil)
+	bar.Abort(true)
+	bars.Wait()
 }
 
 func suspended(p localrun.Progress) bool { return p.Job != nil && p.Job.Suspended() }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -41,10 +40,9 @@ func readOptions(data string) (o options, err error) {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || !fsutil.IsOwn(info) {
 		return o, nil // Starting the node reports a directory that cannot be used.
 	}
-	f, err := os.Open(path)
+	text, err := fsutil.ReadLimited(path, maxOptionsFile)
 	if err == nil {
-		defer f.Close()
-		err = json.NewDecoder(io.LimitReader(f, maxOptionsFile)).Decode(&o)
+		err = json.Unmarshal(text, &o)
 	}
 	if err != nil {
 		return o, exitcode.UsageError(fmt.Errorf("read the remembered options: %s: %w; delete the file, and start the "+

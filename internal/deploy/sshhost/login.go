@@ -3,13 +3,13 @@ package sshhost
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"os"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 )
 
 // Identity holds the user's SSH credentials.
@@ -87,17 +87,9 @@ const maxKeyFile = 1 << 20
 
 // readKey reads a private key. If the key is encrypted and passphrase is nil, it returns an error.
 func readKey(file string, passphrase func(string) (string, error)) (ssh.Signer, error) {
-	f, err := os.Open(file)
+	text, err := fsutil.ReadLimited(file, maxKeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile+1))
-	if err != nil {
-		return nil, fmt.Errorf("read key: %w", err)
-	}
-	if len(text) > maxKeyFile {
-		return nil, fmt.Errorf("read key: %s is larger than %d bytes", file, maxKeyFile)
 	}
 	signer, err := ssh.ParsePrivateKey(text)
 	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted && passphrase != nil {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/parquetfooter"
 )
 
 // TestForgedFilesTakeLittleMemory: nobody who verifies a file knows who made it.
@@ -49,7 +51,7 @@ func TestForgedFilesTakeLittleMemory(t *testing.T) {
 		},
 		"a large footer": func(t *testing.T) string {
 			t.Helper()
-			end := binary.LittleEndian.AppendUint32(nil, maxFooterSize+1)
+			end := binary.LittleEndian.AppendUint32(nil, parquetfooter.MaxSize+1)
 			file := filepath.Join(t.TempDir(), "report.parquet")
 			if err := os.WriteFile(file, slices.Concat([]byte(parquetMagic), long, end, []byte(parquetMagic)), 0o600); err != nil {
 				t.Fatal(err)

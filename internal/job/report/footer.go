@@ -7,12 +7,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/parquetfooter"
 )
 
-// Limits on the footer of a Parquet report.
-const (
-	maxFooterSize = parquetfooter.MaxSize
-	maxRowGroups  = parquetfooter.MaxRowGroups
-)
-
 // checkFooter returns an error if the footer exceeds the limits that every real report meets.
 func checkFooter(in io.ReaderAt, size int64) error {
 	err := parquetfooter.Check(in, size)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"pgregory.net/rapid"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/parquetfooter"
 )
 
 func framed(footer []byte) *bytes.Reader {
@@ -33,7 +35,7 @@ func TestFootersThatExpandAreRefused(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		f := framed(rapid.SliceOf(rapid.Byte()).Draw(t, "footer"))
-		if n := allocated(func() { _ = checkFooter(f, f.Size()) }); n > maxFooterSize {
+		if n := allocated(func() { _ = checkFooter(f, f.Size()) }); n > parquetfooter.MaxSize {
 			t.Fatalf("%d bytes were allocated", n)
 		}
 	})

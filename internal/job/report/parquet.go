@@ -14,6 +14,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/parquetfooter"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -73,8 +74,8 @@ func newParquetEncoder(out io.Writer) *parquetEncoder {
 }
 
 func (s *parquetEncoder) encode(rows []row) func() error {
-	if rows[len(rows)-1].n > maxRowGroups*rowsPerGroup {
-		return failed(fmt.Errorf("a Parquet report is limited to %d records; use jsonl or csv, which have no limit", maxRowGroups*rowsPerGroup))
+	if rows[len(rows)-1].n > parquetfooter.MaxRowGroups*rowsPerGroup {
+		return failed(fmt.Errorf("a Parquet report is limited to %d records; use jsonl or csv, which have no limit", parquetfooter.MaxRowGroups*rowsPerGroup))
 	}
 	lines := make([]parquetRow, len(rows))
 	for i, line := range rows {

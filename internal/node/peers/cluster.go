@@ -51,7 +51,7 @@ func NewCluster(r *replica.Replica, names *Names, self func() client.Machine) *C
 // Leader implements api.Members.
 func (c *Cluster) Leader() string { return c.raft.LeaderID() }
 
-// States implements api.Presence.
+// States implements api.Members.
 func (c *Cluster) States() map[string]string {
 	states := map[string]string{}
 	for _, member := range c.namedMembers() {

@@ -39,15 +39,11 @@ type Node struct {
 // Members is the membership of a cluster. It is implemented by Standalone and Cluster.
 type Members interface {
 	api.Members
-	api.Presence
 	// Nodes returns the status of every member, including this node. It makes no calls.
 	Nodes() []Node
 	// Health returns the number of members in each state, and the failure tolerance or nil if it is
 	// unknown. It calls other nodes, and reaches the same results as the API's list of machines.
 	Health() (states map[string]int, tolerance *int)
-	// Halt returns what the cluster needs to elect a leader, or nil if that is unknown. It is meant for a
-	// node without a leader. It calls other nodes, but waits only briefly for them.
-	Halt() *client.Halt
 	// MayLeave returns an error if the cluster cannot continue without this node.
 	MayLeave() error
 }
@@ -116,7 +112,7 @@ type Standalone struct {
 // Leader implements api.Members.
 func (s Standalone) Leader() string { return s.Replica.LeaderID() }
 
-// States implements api.Presence.
+// States implements api.Members.
 func (s Standalone) States() map[string]string { return map[string]string{s.Replica.ID: client.Alive} }
 
 // Machines implements api.Members.

@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/url"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -66,12 +65,7 @@ func Open(data, self string, machine *fsm.Machine, log *slog.Logger, now func() 
 }
 
 func (h *History) load() error {
-	f, err := os.Open(h.file)
-	if err != nil {
-		return fmt.Errorf("open throughput history: %w", err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, throughput.MaxFile+1))
+	data, err := fsutil.ReadLimited(h.file, throughput.MaxFile)
 	if err != nil {
 		return fmt.Errorf("read throughput history: %w", err)
 	}

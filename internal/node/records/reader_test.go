@@ -504,3 +504,9 @@ func TestProofIsOfOnePass(t *testing.T) {
 		t.Error("the records of one pass were signed as those of another")
 	}
 }
+
+func (alone) Halt() *client.Halt { return nil }
+
+func (alone) States() map[string]string { return nil }
+
+func (alone) VoterHealth() map[string]bool { return nil }

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"net/url"
 	"path"
 	"time"
@@ -74,11 +73,7 @@ func (s *Service) Compare(ctx context.Context, known string, req Request) (found
 
 // plainError returns the error of a call without the details of the call, which mean nothing to users.
 func plainError(err error) error {
-	response, responded := errors.AsType[*rpc.Error](err)
-	switch {
-	case responded && response.Status == http.StatusNotFound:
-		return errors.New("one of the nodes runs an older release")
-	case responded:
+	if response, responded := errors.AsType[*rpc.Error](err); responded {
 		return errors.New(response.Message)
 	}
 	if transport, failed := errors.AsType[*url.Error](err); failed {

@@ -128,14 +128,7 @@ func (e *Env) with(requests request.Client) *Env {
 }
 
 // stopping reports whether the lease has asked its holder to end early.
-func (e *Env) stopping() bool {
-	select {
-	case <-e.Lease.Stopping():
-		return true
-	default:
-		return false
-	}
-}
+func (e *Env) stopping() bool { return limit.IsStopping(e.Lease) }
 
 // inParallel calls work for each of count parts of an object; see request.Client.Parallel.
 func (e *Env) inParallel(ctx context.Context, count int, work func(context.Context, request.Client, int) error) error {

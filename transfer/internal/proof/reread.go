@@ -28,15 +28,6 @@ func (o *Difference) Error() string {
 	return fmt.Sprintf("content differs at byte offset %d", o.at)
 }
 
-func (c Reader) stopping() bool {
-	select {
-	case <-c.Lease.Stopping():
-		return true
-	default:
-		return false
-	}
-}
-
 // ReadBoth compares two objects of equal size byte for byte, ignoring the checksums that their
 // stores report. Large objects are read in concurrent ranges. It returns the checksum of the
 // content, or the first difference that it finds.
@@ -46,7 +37,7 @@ func (c Reader) ReadBoth(ctx context.Context, src, dst *store.Object) (sum store
 	sums := make([]store.Part, n)
 	err = c.Requests.Parallel(ctx, n, c.Tuning.PartSize, func(ctx context.Context, requests request.Client, i int) error {
 		// An object that is read in a single range is allowed to finish, as a copy would be.
-		if n > 1 && c.stopping() {
+		if n > 1 && limit.IsStopping(c.Lease) {
 			return limit.ErrStopped
 		}
 		off := int64(i) * size

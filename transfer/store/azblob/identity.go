@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/netip"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -16,6 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -143,17 +142,9 @@ func (id identity) application(client azcore.ClientOptions) (azcore.TokenCredent
 
 // readFile reads the file that an environment variable names, which may hold up to limit bytes.
 func (id identity) readFile(variable string, limit int) ([]byte, error) {
-	f, err := os.Open(id.env(variable))
+	data, err := fsutil.ReadLimited(id.env(variable), limit)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", variable, err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%s: %w", variable, err)
-	case len(data) > limit:
-		return nil, fmt.Errorf("%s: the file is larger than %d bytes", variable, limit)
 	}
 	return data, nil
 }

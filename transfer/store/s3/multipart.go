@@ -61,16 +61,21 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 
 // withHeader returns an option that adds headers to an SDK request before it is signed.
 func withHeader(h http.Header) func(*s3.Options) {
+	return beforeSigning("brigadeHeader", func(req *smithyhttp.Request) { maps.Copy(req.Header, h) })
+}
+
+// beforeSigning returns an option that changes an SDK request. name must be unique within the request.
+func beforeSigning(name string, change func(*smithyhttp.Request)) func(*s3.Options) {
 	return func(o *s3.Options) {
 		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
-			return stack.Build.Add(middleware.BuildMiddlewareFunc("brigadeHeader", func(
+			return stack.Build.Add(middleware.BuildMiddlewareFunc(name, func(
 				ctx context.Context, in middleware.BuildInput, next middleware.BuildHandler,
 			) (middleware.BuildOutput, middleware.Metadata, error) {
 				req, ok := in.Request.(*smithyhttp.Request)
 				if !ok {
 					return middleware.BuildOutput{}, middleware.Metadata{}, fmt.Errorf("unexpected request %T", in.Request)
 				}
-				maps.Copy(req.Header, h)
+				change(req)
 				return next.HandleBuild(ctx, in)
 			}), middleware.After)
 		})

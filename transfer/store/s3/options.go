@@ -3,7 +3,6 @@ package s3
 import (
 	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -88,22 +87,11 @@ func parseEndpoint(text string) (string, error) {
 	if text == "" {
 		return "", nil
 	}
-	whole := text
-	if !strings.Contains(text, "://") {
-		whole = "https://" + text
+	u, err := wire.ParseHost(store.FieldEndpoint, text, "https://host:port")
+	if err != nil {
+		return "", err
 	}
-	u, err := url.Parse(whole)
-	switch {
-	case err != nil:
-		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint: expected a URL such as https://host:port")
-	case u.User != nil:
-		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint for host %q: do not put credentials in the URL", u.Host)
-	case u.Scheme != "http" && u.Scheme != "https":
-		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint %q: expected http:// or https://", text)
-	case u.Host == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return "", store.Invalidf(store.FieldEndpoint, "invalid endpoint %q: expected https://host or https://host:port without a path", text)
-	}
-	return u.Scheme + "://" + u.Host, nil
+	return u.String(), nil
 }
 
 // Options returns the query options that this provider's URLs support. The profile option affects

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -141,21 +140,8 @@ func stampRequest(h http.Header, stamp store.VersionStamp) (query string) {
 
 // withQuery returns an option that adds encoded parameters to an SDK request before it is signed.
 func withQuery(query string) func(*s3.Options) {
-	return func(o *s3.Options) {
-		if query == "" {
-			return
-		}
-		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
-			return stack.Build.Add(middleware.BuildMiddlewareFunc("brigadeQuery", func(
-				ctx context.Context, in middleware.BuildInput, next middleware.BuildHandler,
-			) (middleware.BuildOutput, middleware.Metadata, error) {
-				req, ok := in.Request.(*smithyhttp.Request)
-				if !ok {
-					return middleware.BuildOutput{}, middleware.Metadata{}, fmt.Errorf("unexpected request %T", in.Request)
-				}
-				req.URL.RawQuery += "&" + query
-				return next.HandleBuild(ctx, in)
-			}), middleware.After)
-		})
+	if query == "" {
+		return func(*s3.Options) {}
 	}
+	return beforeSigning("brigadeQuery", func(req *smithyhttp.Request) { req.URL.RawQuery += "&" + query })
 }

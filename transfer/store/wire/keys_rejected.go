@@ -52,9 +52,6 @@ func (k *Keys) Accepted() {
 	}
 }
 
-// Refused is like Rejected, for a request whose headers are unknown.
-func (k *Keys) Refused() bool { return k.Rejected(nil, false) }
-
 // Rejected records that the server rejected the credentials of a request, and fetches them again if
 // that may help. sent holds the request's headers; nil stands for the current credentials. expired
 // is true if the server blamed the session token. Rejected reports whether to retry the request,

@@ -105,7 +105,7 @@ func TestRefusedKeys(t *testing.T) {
 		}
 	}
 	get()
-	if keys.Refused() || GivenKeys(store.Credentials{}).Refused() {
+	if keys.Rejected(nil, false) || GivenKeys(store.Credentials{}).Rejected(nil, false) {
 		t.Error("new keys, or a job's own, are refused and tried again")
 	}
 	now = now.Add(time.Hour)
@@ -116,7 +116,7 @@ func TestRefusedKeys(t *testing.T) {
 	}
 	get()
 	now = now.Add(refetchInterval)
-	if keys.Refused() {
+	if keys.Rejected(nil, false) {
 		t.Error("keys are tried for ever")
 	}
 }

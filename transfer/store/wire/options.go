@@ -102,12 +102,3 @@ func NoCredentials() *store.Error {
 	rule := RuleOfFailure(store.ErrNoCredentials)
 	return &store.Error{Op: "open", Class: rule.Class, Hint: rule.Hint, Err: store.ErrNoCredentials}
 }
-
-// Connect returns a Client with a new transport, sized for the given number of concurrent requests.
-func Connect(concurrency int) (*Client, error) {
-	transport, err := NewTransport(concurrency)
-	if err != nil {
-		return nil, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}
-	}
-	return NewClient(transport), nil
-}

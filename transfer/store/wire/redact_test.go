@@ -24,7 +24,7 @@ func TestServersRepeatNoCredentials(t *testing.T) {
 		_, _ = io.WriteString(w, text)
 	}))
 	defer server.Close()
-	client, err := Connect(1)
+	client, err := connect(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestObjectsStayAsTheyAre(t *testing.T) {
 		_, _ = io.WriteString(w, req.Header.Get("Authorization"))
 	}))
 	defer server.Close()
-	client, err := Connect(1)
+	client, err := connect(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func TestServersSpellNoCredentials(t *testing.T) {
 		_, _ = io.WriteString(w, said+" for us-east-1")
 	}))
 	defer server.Close()
-	client, err := Connect(1)
+	client, err := connect(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func TestNeededAnswersStayAsTheyAre(t *testing.T) {
 	const answer = `<UploadId>test-2026-minio</UploadId><LastModified>2026-12-18T14:00:00.000Z</LastModified>`
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) }))
 	defer server.Close()
-	client, err := Connect(1)
+	client, err := connect(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -202,4 +202,13 @@ func TestNeededAnswersStayAsTheyAre(t *testing.T) {
 			t.Errorf("%s: body = %q, %v, want %q", name, text, err, answer)
 		}
 	}
+}
+
+// connect returns a Client with a new transport, sized for the given number of concurrent requests.
+func connect(concurrency int) (*Client, error) {
+	transport, err := NewTransport(concurrency)
+	if err != nil {
+		return nil, err
+	}
+	return NewClient(transport), nil
 }

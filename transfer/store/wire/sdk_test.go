@@ -23,7 +23,7 @@ func asking(t *testing.T, h http.HandlerFunc) *Caller {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := Connect(1)
+	client, err := connect(1)
 	if err != nil {
 		t.Fatal(err)
 	}
