@@ -485,7 +485,7 @@ func (b *bench) SummaryProof(ctx context.Context, job *fsm.Job) (*client.Proof, 
 }
 
 func (*bench) Deletions(context.Context, *fsm.Job, int64, int) ([]client.Deletion, error) {
-	return nil, nil
+	return []client.Deletion{}, nil
 }
 
 func (*bench) WindDown(context.Context, string) (resume func()) { return func() {} }

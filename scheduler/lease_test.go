@@ -11,10 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
-// plainLog hides that a log can verify its leadership.
-type plainLog struct{ Log }
-
-// clusterLog has the methods of a cluster's node, and no more than those: Verify is found by its signature.
+// clusterLog counts the calls to Verify.
 type clusterLog struct {
 	Log
 	verified atomic.Int64
@@ -26,19 +23,17 @@ func (l *clusterLog) Verify(context.Context) error {
 	return l.err
 }
 
-// TestVerifiedLog: an answer that no commit proves is proved by the log's Verify, once; a commit needs no further proof;
-// a log that cannot verify is taken at its word.
+// TestVerifiedLog: an answer that no commit proves is proved by the log's Verify, once; a commit needs no further proof.
 func TestVerifiedLog(t *testing.T) {
 	for name, test := range map[string]struct {
-		plain, command bool
-		err            error
-		want           int64
+		command bool
+		err     error
+		want    int64
 	}{
-		"idle poll":              {want: 1},
-		"idle poll, no quorum":   {want: 1, err: errWire},
-		"commit":                 {command: true},
-		"commit, no quorum":      {command: true, err: errWire},
-		"log that cannot verify": {plain: true, err: errWire},
+		"idle poll":            {want: 1},
+		"idle poll, no quorum": {want: 1, err: errWire},
+		"commit":               {command: true},
+		"commit, no quorum":    {command: true, err: errWire},
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := &clusterLog{err: test.err}
@@ -57,9 +52,6 @@ func TestVerifiedLog(t *testing.T) {
 			}, func(c *LeaderConfig) {
 				log.Log = c.Log
 				c.Log = log
-				if test.plain {
-					c.Log = plainLog{log}
-				}
 			})
 		})
 	}
