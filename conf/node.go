@@ -2,10 +2,11 @@ package conf
 
 import (
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
@@ -22,9 +23,17 @@ type NodeValue struct {
 // "peer-port" or "peer_port", to a value or a list. ReadNode returns the values in command-line
 // form, with lists joined by commas.
 func ReadNode(name string, flags []string) (map[string]NodeValue, error) {
-	data, err := fsutil.ReadLimited(name, maxNodeFile)
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, fmt.Errorf("open configuration: %w", err)
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, maxNodeFile+1))
 	if err != nil {
 		return nil, fmt.Errorf("read configuration: %w", err)
+	}
+	if len(data) > maxNodeFile {
+		return nil, &Error{Origin: name, Problem: "configuration file is too large", Allowed: fmt.Sprintf("at most %d bytes", maxNodeFile)}
 	}
 	data = plainText(data)
 	if onlyComments(string(data)) {
