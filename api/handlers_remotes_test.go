@@ -116,3 +116,14 @@ func TestRemoteInUseNamesItsJobs(t *testing.T) {
 		t.Errorf("Remote() = %+v, %v, want %d unfinished jobs", r, err, maxNamedJobs+2)
 	}
 }
+
+type regionError struct{ error }
+
+func (regionError) Field() string { return "region" }
+
+func TestInvalidRemoteNamesItsField(t *testing.T) {
+	err := InvalidRemote(fmt.Errorf("remote nas: %w", regionError{errors.New("unknown")}))
+	if p, ok := errors.AsType[*client.Problem](err); !ok || p.Field != "region" {
+		t.Errorf("InvalidRemote() = %#v, want a problem with the field region", err)
+	}
+}
