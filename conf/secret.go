@@ -135,6 +135,9 @@ func readSecret(path string) (string, error) {
 	if text == "" {
 		return "", fmt.Errorf("read secret %s: the file is empty", path)
 	}
+	if strings.Contains(text, "\x00") {
+		return "", fmt.Errorf("read secret %s: the file is not UTF-8; save it as UTF-8", path)
+	}
 	// JSON and PEM keys span multiple lines
 	if strings.Contains(text, "\n") && text[0] != '{' && !strings.Contains(text, "-----BEGIN ") {
 		return "", fmt.Errorf("read secret %s: the file has multiple lines; it must contain only the value", path)

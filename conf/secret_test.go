@@ -58,6 +58,7 @@ func TestReveal(t *testing.T) {
 		{"quotes and a mark", file("q", "\ufeff \"s3 cr3t\"\r\n"), "s3 cr3t", ""},
 		{"quotes of a word processor", file("w", "“s3cr3t”\n"), "s3cr3t", ""},
 		{"a blank that nobody sees", file("z", "\u200bs3cr3t\u00a0\n"), "s3cr3t", ""},
+		{"UTF-16 without a mark", file("v", "\x00s\x003"), "", "not UTF-8"},
 		{"UTF-16", file("u", "\xff\xfes\x003\x00\r\x00\n\x00"), "s3", ""},
 		{"windows newline", file("c", "s3cr3t\r\n"), "s3cr3t", ""},
 		{"both keys in one file", file("two", "AKID\ns3cr3t\n"), "", "multiple lines"},

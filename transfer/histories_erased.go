@@ -10,18 +10,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// VersionOrigins looks up the versions that a job has written in its earlier records.
-type VersionOrigins interface {
-	// OriginOf returns the origin of the destination's version with the given key and ID.
-	OriginOf(ctx context.Context, key, id string) (VersionOrigin, error)
-}
-
 // VersionOrigin describes a job's own copy of a version.
 type VersionOrigin = history.Origin
 
 // keyOrigins implements history.Origins.
 type keyOrigins struct {
-	records  VersionOrigins
+	records  EntryRecords
 	key      string
 	reversed history.Switch // see Job.Switch
 	// sourceRules is set if the source decides which versions of the key should exist.
@@ -33,13 +27,12 @@ type keyOrigins struct {
 // originsOf returns nil unless the job is a migration with records.
 func (t *taskRun) originsOf(key string) history.Origins {
 	job := t.job
-	records, ok := job.Entries.(VersionOrigins)
-	if !ok || !job.Migrates {
+	if job.Entries == nil || !job.Migrates {
 		return nil
 	}
 	versioned := job.Histories.DestinationState.Enabled && !job.Histories.Unversioned(key)
 	return keyOrigins{
-		records: records, key: key, reversed: job.Switch, keepsNull: versioned && !strings.HasSuffix(key, "/"),
+		records: job.Entries, key: key, reversed: job.Switch, keepsNull: versioned && !strings.HasSuffix(key, "/"),
 		// After a switch, the old server may be cleared out. A move removes versions that are still wanted.
 		sourceRules: !t.protectsKey(key) && job.MovedObjects == nil,
 	}

@@ -193,6 +193,8 @@ type EntryRecords interface {
 	// Recorded reports whether a job has written a destination entry, or found it equal to its source. If
 	// own is set, other jobs do not count.
 	Recorded(dst *store.Version, own bool) bool
+	// OriginOf returns the origin of the destination's version with the given key and ID.
+	OriginOf(ctx context.Context, key, id string) (VersionOrigin, error)
 }
 
 func (job *Job) hasRecorded(dst *store.Version, own bool) bool {

@@ -29,19 +29,12 @@ type Protection interface {
 	// Filled reports whether a job had put an object with this key at the destination, or found it
 	// there, before this pass.
 	Filled(ctx context.Context, key string) (bool, error)
-}
-
-// ReportingProtection is a Protection that decides how a job reports the objects that it may not delete.
-type ReportingProtection interface {
-	// ReportsKept reports whether each of them is a conflict. That is not so for a migration, which expects
-	// the applications to add objects.
+	// ReportsKept reports whether each object that the job may not delete is a conflict. That is not so
+	// for a migration, which expects the applications to add objects.
 	ReportsKept() bool
 }
 
-func (job *Job) reportsKept() bool {
-	p, ok := job.Protection.(ReportingProtection)
-	return ok && p.ReportsKept()
-}
+func (job *Job) reportsKept() bool { return job.Protection != nil && job.Protection.ReportsKept() }
 
 // Author says how a destination object relates to a job. The values are ordered.
 type Author uint8

@@ -131,6 +131,10 @@ type sceneEntries struct {
 func (e sceneEntries) CopyOf(context.Context, *store.Version) (string, error) { return e.copyID, e.err }
 func (e sceneEntries) Recorded(_ *store.Version, own bool) bool               { return e.own || e.other && !own }
 
+func (sceneEntries) OriginOf(context.Context, string, string) (none VersionOrigin, err error) {
+	return none, nil
+}
+
 func entriesAre(e sceneEntries) sceneFact { return func(s *scene) { s.job.Entries = e } }
 
 var entryIsOwn = entriesAre(sceneEntries{own: true})

@@ -22,8 +22,8 @@ type Verdict struct {
 	Reasons []Doubt `json:"reasons,omitempty"`
 	// Notes lists the limits of a copy job's result. They do not make Proven false. Their codes are
 	// etag_mismatches, denied_read, denied_list, lossy and excluded_copies, which a verify job can
-	// have too. A migration can also have late_copies, selection, point_in_time, empty_dirs and
-	// extra.
+	// have too. A job that has been cut over can have late_copies, and a migration also selection,
+	// point_in_time, empty_dirs and extra.
 	Notes []Doubt `json:"notes,omitempty"`
 }
 

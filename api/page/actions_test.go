@@ -177,6 +177,20 @@ func TestDownloadNeedsNoAcceptHeader(t *testing.T) {
 	b.do(http.MethodGet, "/jobs/d/records.jsonl", nil, func(h http.Header) { h.Del("Accept") }).expect(t, http.StatusOK, `"key"`)
 }
 
+func TestCutoverPageShowsLateCopies(t *testing.T) {
+	b := signedInAs(t, fsm.Operator)
+	b.must(fsm.RaiseLevel{Level: 2}, fsm.SubmitJob{
+		ID: "w", Nonce: make([]byte, 16), Kind: fsm.TypeCopy, Spec: []byte(`{}`), At: 1,
+		Limits: fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchWebhook}},
+	})
+	b.machine.Read(func(s *fsm.State) { // Nothing else reads the state yet.
+		j := s.Job("w")
+		j.State, j.Pass, j.Started, j.Counts.Copied = fsm.Succeeded, 2, 4, 6
+		j.Watch = &fsm.Watch{Cutover: fsm.Cutover{Stage: fsm.CutoverDone, Stopped: 2, Ready: 3, Switched: 4, Done: 5}}
+	})
+	b.get("/jobs/w/cutover").expect(t, http.StatusOK, "6 objects still had to be copied after the cutover")
+}
+
 func TestCutoverNamesTheRepairOfItsOwnJob(t *testing.T) {
 	b := signedInAs(t, fsm.Operator)
 	w := fsm.SubmitJob{

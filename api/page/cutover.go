@@ -31,6 +31,7 @@ type cutoverPage struct {
 	Cutover          client.Cutover // zero until the cutover begins
 	Obstacle, Detail string         // the result of cutoverObstacle
 	Guidance         migration.Guidance
+	LateCopies       string // the text of Guidance.LateCopies, or ""
 	Operates         bool
 	Unsurveyed       bool // the job copies bucket settings, and no pass has found out yet which ones wait
 }
@@ -92,6 +93,9 @@ func showCutover(x *exchange) error {
 		d.Guidance = migration.Guide(j, migration.DefaultMaxLag)
 		d.Cutover = *cmp.Or(migration.WatchOf(j).Cutover, &client.Cutover{})
 		d.Obstacle, d.Detail = cutoverObstacle(x, j, d.Guidance)
+	}
+	if late := d.Guidance.LateCopies; late != nil {
+		d.LateCopies = doubtText(x.lang, late)
 	}
 	x.live = true
 	return x.showTab(j, "cutover", "cutover.html", "Cutover", d)

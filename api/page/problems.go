@@ -267,7 +267,7 @@ func slowdownsOf(j *client.Job) []slowdown {
 	}
 	all := bottleneckSlowdowns(j.Bottleneck, j.Limits)
 	for _, g := range jobstatus.IdleNodes(j.Nodes) {
-		if !reasoncode.IsPreflightPending(cmp.Or(g.Message, &client.Message{}).Code, g.Reason) {
+		if cmp.Or(g.Message, &client.Message{}).Code != "node.preflight" { // That wait is brief.
 			all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason, g.Message})
 		}
 	}

@@ -116,7 +116,7 @@ func TestWaitingSettingsAreMentionedAtTheSwitch(t *testing.T) {
 }
 
 func TestPreflightIsNotASlowdown(t *testing.T) {
-	if got := slowdownsOf(&client.Job{State: fsm.Running, Nodes: []client.Node{{Reason: "the node has not finished its preflight check yet"}}}); len(got) > 0 {
+	if got := slowdownsOf(&client.Job{State: fsm.Running, Nodes: []client.Node{{Reason: "unchecked", Message: &client.Message{Code: "node.preflight"}}}}); len(got) > 0 {
 		t.Errorf("slowdownsOf(starting job) = %v, want none", got)
 	}
 }

@@ -34,7 +34,8 @@ func Verdict(j *fsm.Job) *client.Verdict {
 // other jobs get no notes about that.
 func notesOf(j *fsm.Job) (all []client.Doubt) {
 	for _, note := range j.Notes() {
-		if doubt.Of(note.Code).Subject == doubt.Source && !j.IsMigration() {
+		isReplaced := j.IsMigration() || note.Code == fsm.DoubtLateCopies // That note implies a cutover.
+		if doubt.Of(note.Code).Subject == doubt.Source && !isReplaced {
 			continue
 		}
 		losses := cmdline.New("ctl report", j.Root()).With("--lost")

@@ -58,8 +58,8 @@ func socketsAt(port uint64) map[string]bool {
 		return nil
 	}
 	// A table is missing if its protocol is disabled.
-	tcp, _ := proc.NetTCP()
-	tcp6, _ := proc.NetTCP6()
+	tcp, _ := proc.NetTCP()   //nolint:staticcheck // Netlink is faster, but this runs once.
+	tcp6, _ := proc.NetTCP6() //nolint:staticcheck // See above.
 	udp, _ := proc.NetUDP()
 	udp6, _ := proc.NetUDP6()
 	sockets := map[string]bool{}

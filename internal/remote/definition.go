@@ -201,6 +201,7 @@ func fieldOfOption(name string) string {
 }
 
 func (d *Definition) validateCredentials() error {
+	const keysTogether = "an access key and a secret key must be given together"
 	fields := d.secrets()
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		if err := fields[field].validate(); err != nil {
@@ -210,8 +211,10 @@ func (d *Definition) validateCredentials() error {
 	switch {
 	case max(len(d.AccessKey), len(d.SecretKey), len(d.SessionToken), len(d.RoleExternalID)) > maxSecret:
 		return fmt.Errorf("a credential is larger than %d bytes", maxSecret)
-	case (d.AccessKey == "") != (d.SecretKey == ""):
-		return store.Invalidf("access_key", "an access key and a secret key must be given together")
+	case d.AccessKey == "" && d.SecretKey != "":
+		return store.Invalidf("access_key", keysTogether)
+	case d.AccessKey != "" && d.SecretKey == "":
+		return store.Invalidf("secret_key", keysTogether)
 	case d.AccessKey == "" && d.SessionToken != "":
 		return store.Invalidf("session_token", "a session token requires an access key and a secret key")
 	case d.AccessKey != "" && d.Options["anonymous"] == "true":

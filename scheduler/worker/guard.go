@@ -132,7 +132,7 @@ func (p *protection) update(filled []fsm.Filling) {
 // Covers implements transfer.Protection.
 func (p *protection) Covers(key string) bool { return p.keys.JobOf(key) != "" }
 
-// ReportsKept implements transfer.ReportingProtection.
+// ReportsKept implements transfer.Protection.
 func (p *protection) ReportsKept() bool { return p.earlier || p.forgotten }
 
 // Filled implements transfer.Protection.

@@ -43,7 +43,7 @@ func isOwnEntry(e *record.Entry, owner *record.Record) bool {
 	return provesWrite(owner)
 }
 
-// OriginOf implements transfer.VersionOrigins.
+// OriginOf implements transfer.EntryRecords.
 func (p *protection) OriginOf(ctx context.Context, key, id string) (origin transfer.VersionOrigin, err error) {
 	err = p.each(ctx, key, entryName("origin", id, ""), true, func(k filledKey) bool {
 		// A change may have been copied after the pass listed the source, which then only seems to lack it.

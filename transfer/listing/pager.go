@@ -7,9 +7,11 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -132,26 +134,19 @@ func (p *Pager) keepAlive() (stop func()) {
 	if _, ok := lease.(limit.MovedLease); !ok {
 		return func() {}
 	}
-	quit, done := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
-		tick := time.NewTicker(limit.HeartbeatInterval)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				if now := p.steps.Load(); now != steps || p.Source.IsServer() {
-					steps = now
-					limit.ReportProgress(lease, 1)
-				}
-			case <-quit:
-				return
+	ctx, quit := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for range tick.Every(ctx, limit.HeartbeatInterval) {
+			if now := p.steps.Load(); now != steps || p.Source.IsServer() {
+				steps = now
+				limit.ReportProgress(lease, 1)
 			}
 		}
-	}()
+	})
 	return func() {
-		close(quit)
-		<-done
+		quit()
+		running.Wait()
 	}
 }
 

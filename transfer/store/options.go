@@ -60,7 +60,7 @@ func CheckOptions(l Location, known ...string) error {
 	slices.Sort(known)
 	for _, name := range slices.Sorted(maps.Keys(l.Options)) {
 		if err := checkOption(l.Scheme, name, known); err != nil {
-			return err
+			return Invalidf(name, "%w", err)
 		}
 	}
 	return nil

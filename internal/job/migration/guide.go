@@ -26,13 +26,16 @@ type Guidance struct {
 	// LateWrite is how long after the cutover began the latest change arrived. It is 0 unless that was later
 	// than EventDelay, and the cutover has not been ready yet.
 	LateWrite time.Duration
+	// LateCopies describes the objects that still had to be copied after it was safe to switch, or is nil.
+	LateCopies *client.Doubt
 }
 
 // Guide returns the guidance for a job. maxLag is the lag above which writes should not be stopped.
 func Guide(j *client.Job, maxLag time.Duration) Guidance {
 	final, w := cmp.Or(j.Final, &client.Final{}), WatchOf(j)
 	g := Guidance{
-		Delay: DelayOf(j, maxLag), Obstacles: final.Obstacles, Blocked: Step(final.Step) == Blocked, LateWrite: lateWrite(w),
+		Delay: DelayOf(j, maxLag), Obstacles: final.Obstacles, Blocked: Step(final.Step) == Blocked,
+		LateWrite: lateWrite(w), LateCopies: lateCopies(j.Verdict),
 	}
 	isCaughtUp := g.Delay == NoDelay && len(g.Obstacles) == 0
 	switch {
@@ -63,6 +66,15 @@ func lateWrite(w *client.Watch) time.Duration {
 		return late
 	}
 	return 0
+}
+
+func lateCopies(v *client.Verdict) *client.Doubt {
+	for _, note := range cmp.Or(v, &client.Verdict{}).Notes {
+		if note.Code == fsm.DoubtLateCopies {
+			return &note
+		}
+	}
+	return nil
 }
 
 // LateWriteText describes g.LateWrite for a terminal.

@@ -112,15 +112,6 @@ func IsAboutLooseFiles(warning string) bool {
 	return strings.HasPrefix(warning, "only subdirectories become buckets")
 }
 
-// IsPreflightPending reports whether a node is idle only because it has yet to open the job. code is
-// that of the reason's message, which older nodes omit.
-func IsPreflightPending(code, text string) bool {
-	if code != "" {
-		return code == "node.preflight"
-	}
-	return text == "the node has not finished its preflight check yet"
-}
-
 var settingPhrases = []phrase{
 	{NotRequested, pattern(`^not requested`)},
 	{BucketExisted, pattern(`^(not requested, and )?the bucket already existed`)},

@@ -55,7 +55,4 @@ func TestValuesOverrideText(t *testing.T) {
 			t.Errorf("SideOfError(%q, %q) = %q, want %q", c.side, c.text, got, c.want)
 		}
 	}
-	if !IsPreflightPending("node.preflight", "reworded") || IsPreflightPending("node.draining", "") {
-		t.Error("IsPreflightPending() ignores the code")
-	}
 }

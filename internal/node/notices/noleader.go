@@ -108,7 +108,7 @@ func NewNoLeaderAlerter(cfg NoLeaderConfig) *NoLeaderAlerter {
 	return &NoLeaderAlerter{cfg: cfg, unresolved: loadAlarm(cfg.File)}
 }
 
-// NoLeaderStatus returns this node's progress in sending the alert, for its peers.
+// Status returns this node's progress in sending the alert, for its peers.
 func (a *NoLeaderAlerter) Status() NoLeaderStatus {
 	s := a.progress()
 	if !a.maySend() {

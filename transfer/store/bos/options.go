@@ -125,7 +125,8 @@ func (o *options) checkDomain(l store.Location) error {
 	case more && first == bucket:
 		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name; use endpoint=%s%s", host, rest, vendorDomain)
 	case more:
-		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in bos://%s/", host, first, rest, vendorDomain, bucket)
+		return store.Invalidf(store.FieldEndpoint,
+			"endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in bos://%s/", host, first, rest, vendorDomain, bucket)
 	}
 	if region := l.Options.Get("region"); region != "" && region != inside {
 		return store.Invalidf(store.FieldRegion, "region %q does not match endpoint %q; remove one of them", region, host)

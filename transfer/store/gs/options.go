@@ -117,7 +117,8 @@ func checkHost(u *url.URL, bucket string) error {
 	case inside == bucket:
 		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name; remove the endpoint option", u.Host)
 	}
-	return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name %q; remove the endpoint option and put the bucket in the URL, as in gs://%s/", u.Host, inside, inside)
+	return store.Invalidf(store.FieldEndpoint,
+		"endpoint %q includes the bucket name %q; remove the endpoint option and put the bucket in the URL, as in gs://%s/", u.Host, inside, inside)
 }
 
 // address returns the endpoint. In order of preference, that is the endpoint option,

@@ -167,7 +167,8 @@ func checkDomain(o options, bucket string) error {
 	if first == bucket {
 		return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name; use endpoint=%s%s", host, rest, vendorDomain)
 	}
-	return store.Invalidf(store.FieldEndpoint, "endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in oss://%s/", host, first, rest, vendorDomain, bucket)
+	return store.Invalidf(store.FieldEndpoint,
+		"endpoint %q includes the bucket name %q; use endpoint=%s%s and put the bucket in the URL, as in oss://%s/", host, first, rest, vendorDomain, bucket)
 }
 
 // regionOf extracts the region from an endpoint of the form oss-REGION.aliyuncs.com,

@@ -82,7 +82,8 @@ func isAPI(host string) bool { return strings.HasSuffix(host, apiDomain) }
 func checkEndpoint(host, bucket string) error {
 	if inside, ok := strings.CutSuffix(host, apiDomain); ok {
 		if service, line, ok := strings.Cut(inside, "."); ok {
-			return store.Invalidf(store.FieldEndpoint, "endpoint %q includes a service name; use endpoint=%s%s and put the service in the URL, as in uss://%s/", host, line, apiDomain, service)
+			return store.Invalidf(store.FieldEndpoint,
+				"endpoint %q includes a service name; use endpoint=%s%s and put the service in the URL, as in uss://%s/", host, line, apiDomain, service)
 		}
 		return nil
 	}
