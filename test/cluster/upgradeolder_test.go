@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -64,8 +66,12 @@ func testUpgradeFromOlder(t *testing.T, release binary.Release) {
 	c.waitWhole(t)
 	eventually(t, "the level is that of the previous release", func() bool { return first.version(t) >= fsm.MinLevel+1 })
 	last.start(t)
-	first.waitSaid(t, "rejected a node", "too old for this cluster")
-	last.stop(t)
+	// The leader may reach it before gossip shows its version. It then stops at an entry that it cannot read.
+	eventually(t, "the old node is kept out", func() bool {
+		return strings.Contains(first.said(t), "too old for this cluster") || strings.Contains(last.said(t), "written by a newer version")
+	})
+	_, _ = last.proc.Stop(syscall.SIGTERM, timeout) // It may have exited already.
+	last.waitEnd(t)
 	last.program = ""
 	last.start(t)
 	c.waitWhole(t)
