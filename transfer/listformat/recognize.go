@@ -75,7 +75,7 @@ func recognize(s sample) (converter, error) {
 		}
 		return nil, nil
 	}
-	if n := slices.IndexFunc(s.lines, func(line string) bool { return strings.Contains(line, "\x00") }); n >= 0 {
+	if n := slices.IndexFunc(s.lines, hasNUL); n >= 0 {
 		return nil, lineError(s.numbers[n], "the list has NUL bytes, so it is not plain UTF-8 text; "+
 			`save UTF-16 with a byte order mark, and run "find" without -print0`)
 	}
@@ -117,6 +117,8 @@ func recognize(s sample) (converter, error) {
 	}
 	return nil, nil
 }
+
+func hasNUL(line string) bool { return strings.Contains(line, "\x00") }
 
 // lateHeader returns the index of a table header that follows title lines, or 0 if there is none.
 // The header must name two columns and be followed by more lines.
@@ -206,7 +208,7 @@ func CheckUnconverted(list io.Reader, urls bool) (doubtful bool, err error) {
 		return false, nil
 	case slices.ContainsFunc(s.lines[:min(2, len(s.lines))], IsHeader) || lateHeader(s.lines) > 0:
 		return false, s.errorf("the list is a table with a header" + verbatimHint)
-	case urls:
+	case urls, slices.ContainsFunc(s.lines, hasNUL):
 		return false, err
 	}
 	return true, nil
