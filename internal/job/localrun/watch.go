@@ -88,7 +88,7 @@ type watchRun struct {
 	confirmed <-chan struct{}   // closed when the user confirms that step; nil once it has been taken
 	obstacles []client.Obstacle // those that the user was shown last
 
-	notedLateWrite bool // the user has been told that writes arrive during the cutover
+	notedLateWrite bool // a note has reported that writes arrive during the cutover
 }
 
 // passEnd identifies the end of a pass, of one of its retries, or of an attempt to start the next.
