@@ -66,6 +66,9 @@ func (d *disk) setAccess(f *os.File, was store.FileStatus, owner store.Owner, mo
 		if !complete {
 			mode &^= fs.ModeSetuid | fs.ModeSetgid
 		}
+		if !complete && statusOf(now).Mode == mode { // A chmod would change the ctime, and so void the evidence.
+			return nil
+		}
 	}
 	if keepsACL {
 		return unlessRefused(xattr.Chmod(f, mode))

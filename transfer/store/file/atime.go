@@ -65,10 +65,14 @@ func (d *disk) SetDirTimes(key string, like fs.FileInfo) error {
 	return d.setDirTimes(key, atime, like.ModTime())
 }
 
-// setTimes is like setTime, but also sets the access time unless atime is zero.
+// setTimes sets the times of a file. A zero atime means now, because libfuse 2 ignores a request that sets
+// only the modification time.
 func setTimes(dir *os.Root, name string, atime, mtime time.Time) error {
 	if !fitsNanoseconds(mtime) {
-		return setTime(dir, name, mtime)
+		return setLinkTime(dir, name, mtime)
+	}
+	if atime.IsZero() {
+		atime = time.Now()
 	}
 	return dir.Chtimes(name, atime, mtime)
 }

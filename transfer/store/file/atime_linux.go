@@ -23,10 +23,10 @@ func accessTime(info fs.FileInfo) time.Time {
 // that. Unlike an open, a refused call never reaches a file server.
 func keepDirAtime(fd int) { _, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, openNoAtime|openNonblock) }
 
-// atimeSpec returns the argument of utimensat for an access time. The zero time leaves it unchanged.
+// atimeSpec returns the argument of utimensat for an access time. The zero time means now; see setTimes.
 func atimeSpec(atime time.Time) unix.Timespec {
 	if atime.IsZero() {
-		return unix.Timespec{Nsec: unix.UTIME_OMIT}
+		return unix.Timespec{Nsec: unix.UTIME_NOW}
 	}
 	return unix.NsecToTimespec(atime.UnixNano())
 }

@@ -27,7 +27,7 @@ func (d *disk) SetDirTime(key string, mtime time.Time) error {
 	return d.setDirTimes(key, time.Time{}, mtime)
 }
 
-// setDirTimes sets the times of a directory. A zero atime leaves the access time unchanged.
+// setDirTimes sets the times of a directory. A zero atime means now.
 func (d *disk) setDirTimes(key string, atime, mtime time.Time) error {
 	const op = "set time"
 	if d.role == store.RoleSource {

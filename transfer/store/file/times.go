@@ -26,14 +26,6 @@ var (
 
 func fitsNanoseconds(t time.Time) bool { return !t.Before(firstTime) && !t.After(lastTime) }
 
-// setTime sets the modification time of a file.
-func setTime(dir *os.Root, name string, mtime time.Time) error {
-	if !fitsNanoseconds(mtime) {
-		return setLinkTime(dir, name, mtime)
-	}
-	return dir.Chtimes(name, time.Time{}, mtime)
-}
-
 // refusesTimes reports whether err means that the file system does not let this user set times. On
 // an SMB or exFAT mount that assigns all files to one owner, other users can write files but not
 // set their times (https://github.com/rclone/rclone/issues/738). The file then keeps the time at
@@ -86,7 +78,7 @@ func (d *disk) tryTime(mtime time.Time) time.Time {
 	if errors.Join(err, f.Close()) != nil {
 		return mtime
 	}
-	if err := setTime(root, name, mtime); err != nil {
+	if err := setTimes(root, name, time.Time{}, mtime); err != nil {
 		return mtime
 	}
 	info, err := root.Lstat(name)

@@ -86,7 +86,7 @@ func (d *disk) putDir(ctx context.Context, key string, opts store.PutOptions) (s
 		return store.Object{}, err
 	}
 	if !opts.ModTime.IsZero() {
-		if err := dir.Chtimes(".", opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
+		if err := setTimes(dir.Root, ".", opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
 			return store.Object{}, classify("put", key, err)
 		}
 	}
