@@ -287,7 +287,7 @@ func (a *app) warnAmbiguous(n int64) {
 // warnLeftOut warns if a pass did not find n names in --files-from, or skipped them as symbolic links.
 func (a *app) warnLeftOut(n int64) {
 	if n > 0 {
-		a.Warnf("%s in --files-from matched no object at the source; a directory does not stand for its contents, "+
-			"so list each object, and a symbolic link needs --links", display.Plural(n, "name", "names"))
+		a.Warnf("%s in --files-from matched no object at the source; to select the contents of directories, "+
+			"use --include-from instead; a symbolic link needs --links", display.Plural(n, "name", "names"))
 	}
 }

@@ -79,24 +79,44 @@ func (f folder) renameNew(oldname, newname string) (supported bool, err error) {
 func (f folder) leadsStraightTo(prefix string, info fs.FileInfo) bool {
 	var now unix.Stat_t
 	err := f.withFD(func(fd int) (err error) {
-		for i := range len(prefix) {
-			if prefix[i] != '/' {
-				continue
-			}
-			if now, err = inodeAt(fd, prefix[:i]); err != nil {
-				return err
-			}
-			if now.Mode&unix.S_IFMT != unix.S_IFDIR {
-				return errNotDir
-			}
-		}
-		return nil
+		now, err = statStraight(fd, prefix)
+		return err
 	})
 	want, ok := info.Sys().(*syscall.Stat_t)
 	if err != nil || !ok {
 		return false
 	}
 	return now.Dev == want.Dev && now.Ino == want.Ino
+}
+
+// straightLevels is the number of levels that statStraight checks from one descriptor. Each lookup repeats
+// the levels before it, so the cost of a deep path would otherwise grow with the square of its length.
+const straightLevels = 16
+
+// statStraight describes the directory at a prefix below dir. It fails unless every part is a directory.
+func statStraight(dir int, prefix string) (now unix.Stat_t, err error) {
+	levels := 0
+	for i := range len(prefix) {
+		if prefix[i] != '/' {
+			continue
+		}
+		if now, err = inodeAt(dir, prefix[:i]); err != nil {
+			return now, err
+		}
+		if now.Mode&unix.S_IFMT != unix.S_IFDIR {
+			return now, errNotDir
+		}
+		levels++
+		if levels == straightLevels && i+1 < len(prefix) {
+			below, err := unix.Openat(dir, prefix[:i], openPathOnly|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+			if err != nil {
+				return now, err
+			}
+			defer func() { _ = unix.Close(below) }() // Closing a directory loses nothing.
+			return statStraight(below, prefix[i+1:])
+		}
+	}
+	return now, nil
 }
 
 // rightsAt returns the size, the times and the rights of the entry at a path below the open root. It fails for a

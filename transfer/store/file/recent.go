@@ -142,14 +142,19 @@ func (r *recentFolders) getChecked(root folder, prefix string) (folder, bool) {
 	return folder{}, false
 }
 
-// touch marks a directory and its cached ancestors as used. The next directory is usually opened from
-// one of them. The caller must hold r.mu.
+// touchedLevels is the number of directories that touch marks. With more than the cache holds, the
+// ancestors of a deep directory would evict it.
+const touchedLevels = 16
+
+// touch marks a directory and its nearest cached ancestors as used. The next directory is usually opened
+// from one of them. The caller must hold r.mu.
 func (r *recentFolders) touch(prefix string) {
-	for ; prefix != ""; prefix = parentOf(prefix) {
+	for level := 0; prefix != "" && level < touchedLevels; level++ {
 		if kept := r.open[prefix]; kept != nil {
 			r.clock++
 			kept.used = r.clock
 		}
+		prefix = parentOf(prefix)
 	}
 }
 
