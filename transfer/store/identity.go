@@ -43,8 +43,8 @@ type Identity struct {
 	Device bool `json:"device,omitempty"`
 	// Submounts is a hash of the mounts below the root. Same and SameMount ignore it.
 	Submounts string `json:"submounts,omitempty"`
-	// Path is a hash of the root's path below the mount point, with symbolic links resolved. Same and
-	// SameMount ignore it.
+	// Path is a hash of the root's path below the mount point, with symbolic links resolved. SameMount
+	// ignores it.
 	Path string `json:"path,omitempty"`
 	// Missing is the number of directories that must be created for a destination's root to exist.
 	Missing int `json:"missing,omitempty"`
@@ -69,7 +69,19 @@ func (a *Identity) SameMount(b *Identity) bool {
 // Same reports whether a and b are the same directory. A root that has not been created yet matches
 // any directory in the same mount.
 func (a *Identity) Same(b *Identity) bool {
-	return a.SameMount(b) && equalIfKnown(a.Inode, b.Inode) && equalIfKnown(a.Born, b.Born)
+	return a.SameMount(b) && equalIfKnown(a.Inode, b.Inode) && equalIfKnown(a.Born, b.Born) && !a.mayBeOnOuterDisk(b)
+}
+
+// mayBeOnOuterDisk reports whether one of two directories may be on the file system that holds the other's
+// mount point. Two local disks of one type differ only in their birth times. Without those, a missing mount
+// shows in the path below the mount point.
+func (a *Identity) mayBeOnOuterDisk(b *Identity) bool {
+	hasBirthTimes := a.MountBorn != 0 && b.MountBorn != 0
+	hasPaths := a.Path != "" && b.Path != ""
+	if !a.IsLocal() || hasBirthTimes || !hasPaths {
+		return false
+	}
+	return a.Path != b.Path && a.MountPoint != b.MountPoint
 }
 
 // equalIfKnown reports whether a and b are equal, or either is 0 (unknown).
