@@ -28,7 +28,7 @@ type Identity struct {
 	Source     string `json:"source,omitempty"`      // mount source, such as "server:/export"; "" for a local type
 	Machine    string `json:"machine,omitempty"`     // machine ID, for a local type
 	MountRoot  string `json:"mount_root,omitempty"`  // the mounted subtree; "/" for the whole file system
-	MountPoint string `json:"mount_point,omitempty"` // the local mount point; not compared
+	MountPoint string `json:"mount_point,omitempty"` // the local mount point; see Path
 	MountInode uint64 `json:"mount_inode,omitempty"` // inode of the mount's top directory
 	MountBorn  int64  `json:"mount_born,omitempty"`  // birth time of that directory, in Unix nanoseconds
 	Inode      uint64 `json:"inode,omitempty"`       // inode of the store's root; 0 if not created yet
@@ -43,8 +43,8 @@ type Identity struct {
 	Device bool `json:"device,omitempty"`
 	// Submounts is a hash of the mounts below the root. Same and SameMount ignore it.
 	Submounts string `json:"submounts,omitempty"`
-	// Path is a hash of the root's path below the mount point, with symbolic links resolved. SameMount
-	// ignores it.
+	// Path is a hash of the root's path below the mount point, with symbolic links resolved. Same and
+	// SameMount use it only if there are no birth times.
 	Path string `json:"path,omitempty"`
 	// Missing is the number of directories that must be created for a destination's root to exist.
 	Missing int `json:"missing,omitempty"`
@@ -62,6 +62,9 @@ func (a *Identity) HasUnknownType() bool { return !mountinfo.IsLocal(a.Type) && 
 
 // SameMount reports whether a and b are in the same mounted subtree of the same file system.
 func (a *Identity) SameMount(b *Identity) bool {
+	if a.mayBeOnOuterDisk(b) {
+		return false
+	}
 	return a.Type == b.Type && a.Source == b.Source && a.Machine == b.Machine && a.MountRoot == b.MountRoot &&
 		equalIfKnown(a.MountInode, b.MountInode) && equalIfKnown(a.MountBorn, b.MountBorn)
 }
@@ -69,7 +72,7 @@ func (a *Identity) SameMount(b *Identity) bool {
 // Same reports whether a and b are the same directory. A root that has not been created yet matches
 // any directory in the same mount.
 func (a *Identity) Same(b *Identity) bool {
-	return a.SameMount(b) && equalIfKnown(a.Inode, b.Inode) && equalIfKnown(a.Born, b.Born) && !a.mayBeOnOuterDisk(b)
+	return a.SameMount(b) && equalIfKnown(a.Inode, b.Inode) && equalIfKnown(a.Born, b.Born)
 }
 
 // mayBeOnOuterDisk reports whether one of two directories may be on the file system that holds the other's
