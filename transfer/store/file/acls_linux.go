@@ -17,7 +17,7 @@ func includesSMB(dir *heldDir) bool {
 func hasSMBMount(mounts []mountinfo.Mount, home uint64, path string) bool {
 	return slices.ContainsFunc(mounts, func(m mountinfo.Mount) bool {
 		included := m.ID == home || strings.HasPrefix(m.Point, strings.TrimSuffix(path, "/")+"/")
-		isSMB := m.Type == "cifs" || m.Type == "smb3"
+		isSMB := mountinfo.IsSMB(m.Type)
 		return included && isSMB
 	})
 }

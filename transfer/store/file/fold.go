@@ -38,7 +38,8 @@ type foldCache struct {
 	dirs map[string]*foldingDir // the value is nil for directories that do not fold names
 	own  map[string]bool        // directories known to exist under exactly this path
 
-	probing flights
+	probing flights // the tests of directories
+	owning  flights // the checks of disk.ownFolders
 }
 
 // foldingDir is a directory that treats differently spelled names as the same name. Its lock is

@@ -9,19 +9,43 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
+// dirProber implements nameProber for a directory.
+type dirProber struct {
+	folder
+	// isSMB is set for Linux's SMB client. If a directory is looked up in another case, it stops using the
+	// server's inode numbers for the whole mount.
+	isSMB bool
+}
+
+func (d *disk) prober(dir folder) dirProber {
+	root := d.held()
+	return dirProber{folder: dir, isSMB: root != nil && mountinfo.IsSMB(root.identity.Type)}
+}
+
 // same implements nameProber.
-func (f folder) same(a, b string) (bool, error) {
-	one, err := f.Lstat(a)
+func (p dirProber) same(a, b string) (bool, error) {
+	one, err := p.Lstat(a)
 	if err != nil {
 		return false, err
 	}
-	two, err := f.Lstat(b)
-	if err != nil { // b does not exist or is not a valid name
-		return false, nil
+	if !p.isSMB || !one.IsDir() { // Otherwise assume that b resolves, as it does on nearly every share.
+		two, err := p.Lstat(b)
+		if err != nil { // b does not exist or is not a valid name
+			return false, nil
+		}
+		if os.SameFile(one, two) {
+			return true, nil
+		}
 	}
-	return os.SameFile(one, two), nil
+	// Some mounts invent an inode number for each spelling, so only the listing shows two entries.
+	names, err := p.list()
+	if err != nil {
+		return false, err
+	}
+	return !slices.Contains(names, a) || !slices.Contains(names, b), nil
 }
 
 // list implements nameProber.
@@ -49,7 +73,8 @@ func (f folder) lowers() (bool, error) {
 // collide with a differently spelled entry.
 func (t *tempFile) rename(do func() error) error {
 	prefix, _ := splitKey(t.key)
-	f, err := t.d.folds.at(&t.dir, prefix, t.name)
+	dir := t.d.prober(t.dir)
+	f, err := t.d.folds.at(dir, prefix, t.name)
 	if err != nil {
 		return err
 	}
@@ -58,7 +83,7 @@ func (t *tempFile) rename(do func() error) error {
 	}
 	f.Lock()
 	defer f.Unlock()
-	other, err := f.taken(t.dir, t.base)
+	other, err := f.taken(dir, t.base)
 	if err == nil && other == "" {
 		if err = do(); err == nil {
 			f.recordName(t.base)
@@ -68,7 +93,7 @@ func (t *tempFile) rename(do func() error) error {
 			if names, listErr := t.dir.list(); listErr == nil {
 				f.recordListing(names)
 				// If this lookup fails, the error from the rename is good enough.
-				other, _ = f.taken(t.dir, t.base)
+				other, _ = f.taken(dir, t.base)
 			}
 		}
 	}
@@ -89,18 +114,25 @@ func (d *disk) ownFolders(op, key string, root *os.Root, prefix string, claim bo
 	if err := d.ownFolders(op, key, root, parent, claim); err != nil {
 		return err
 	}
+	// The writers of a deep tree all ask for the same ancestors, and each check costs a walk.
+	if done := d.folds.owning.join(prefix); done != nil {
+		defer done()
+	}
+	if d.folds.owns(prefix) {
+		return nil
+	}
 	dir, err := d.walkRecent(root, parent, keepMissing)
 	if err != nil {
 		return err
 	}
 	defer dir.close()
 	name := strings.TrimSuffix(prefix[len(parent):], "/")
-	f, err := d.folds.at(dir, parent, name)
+	f, err := d.folds.at(d.prober(dir), parent, name)
 	if err != nil {
 		return err
 	}
 	if f != nil {
-		if err := f.ownFolder(dir, name, claim); err != nil {
+		if err := f.ownFolder(d.prober(dir), name, claim); err != nil {
 			if other := (*otherNameError)(nil); errors.As(err, &other) {
 				return collisionError(op, key, prefix, parent+other.name+"/")
 			}
@@ -159,9 +191,9 @@ func (d *disk) ownName(op, key string, dir folder, name string) error {
 		}
 		return err
 	}
-	f, err := d.folds.at(dir, prefix, name)
+	f, err := d.folds.at(d.prober(dir), prefix, name)
 	if f != nil && err == nil {
-		err = f.ownFolder(dir, name, false)
+		err = f.ownFolder(d.prober(dir), name, false)
 	}
 	if _, other := errors.AsType[*otherNameError](err); other || isAbsent(err) {
 		return notFound(op, key)

@@ -29,6 +29,9 @@ func IsNetwork(kind, source string) bool {
 	return false
 }
 
+// IsSMB reports whether a file system type is that of Linux's SMB client.
+func IsSMB(kind string) bool { return kind == "cifs" || kind == "smb3" }
+
 // isLoopback reports whether a source such as "host:/export" or "//host/share" names the mounting
 // machine. That may be its own server, or a tunnel to any other.
 func isLoopback(source string) bool {
