@@ -33,12 +33,12 @@ func (d *disk) CreateRanged(ctx context.Context, key string, size int64, opts st
 	}
 	t, err := d.createTemp(key, &opts, true)
 	if err != nil {
-		return nil, err
+		return nil, d.blameQuota(key, err)
 	}
 	content, err := newContentWriter(t.f.osFile(), size, size > holeSize && d.wantsHoles(key, opts.Source))
 	if err != nil {
 		t.discard()
-		return nil, classify("put", key, err)
+		return nil, d.blameQuota(key, classify("put", key, err))
 	}
 	return &rangedFile{t: t, content: content, size: size, opts: opts}, nil
 }
@@ -54,7 +54,7 @@ func (r *rangedFile) WriteAt(p []byte, off int64) (int, error) {
 		return 0, wrongSize(r.t.key, fmt.Sprintf("a range at offset %d with length %d", off, len(p)), r.size)
 	}
 	n, err := r.content.WriteAt(p, off)
-	return n, classify("put", r.t.key, err)
+	return n, r.t.d.blameQuota(r.t.key, classify("put", r.t.key, err))
 }
 
 // Commit moves the file into place and makes both its content and its directory entry durable. It
@@ -72,7 +72,7 @@ func (r *rangedFile) Commit(ctx context.Context) (store.Object, error) {
 	}
 	o, err := r.t.commit(ctx, r.opts)
 	if err != nil {
-		return store.Object{}, err
+		return store.Object{}, r.t.d.blameQuota(r.t.key, err)
 	}
 	return o, r.t.d.Flush(ctx, []string{r.t.key})
 }

@@ -42,6 +42,11 @@ func (d *disk) Put(ctx context.Context, key string, body store.Body, opts store.
 	if err := d.writable(ctx, "put", key, opts.Kind == store.KindDir); err != nil {
 		return store.Object{}, err
 	}
+	o, err := d.put(ctx, key, body, opts)
+	return o, d.blameQuota(key, err)
+}
+
+func (d *disk) put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	switch opts.Kind {
 	case store.KindObject:
 		return d.putFile(ctx, key, body, opts)
