@@ -15,8 +15,8 @@ type sceneFiles struct {
 	store.FileSystem
 }
 
-func (sceneFiles) Doubt(_ context.Context, _ string, since time.Time, _ bool) (string, error) {
-	if since.Before(hour(1)) {
+func (sceneFiles) Doubt(_ context.Context, _ string, q store.DeleteQuery) (string, error) {
+	if !q.Own && q.Since.Before(hour(1)) {
 		return "moved", nil
 	}
 	return "", nil

@@ -345,6 +345,9 @@ func (t *taskRun) outsideKeepReason(ctx context.Context, o *store.Object, mayPro
 	if at != nil {
 		why, err = t.sourceKeepReason(ctx, at, mayProbe)
 	}
+	if why == record.CodeKeptAtSource.Text() && t.isRespelled(o.Key) {
+		why = ""
+	}
 	if why != "" || err != nil {
 		return why, err
 	}
@@ -352,6 +355,13 @@ func (t *taskRun) outsideKeepReason(ctx context.Context, o *store.Object, mayPro
 		return record.CodeKeptUnmounted.Text(), err
 	}
 	return "", nil
+}
+
+// isRespelled reports whether the source responds to key only because it ignores case. The object has then been
+// renamed, and has a copy under its new key.
+func (t *taskRun) isRespelled(key string) bool {
+	names, ok := t.job.Source.(store.NameChecker)
+	return ok && names.HasOtherSpelling(key)
 }
 
 // maybeUnmounted reports whether the object's directory at the source is empty and was last
@@ -428,12 +438,9 @@ func (t *taskRun) destinationKeepReason(ctx context.Context, o *store.Object) (w
 	if !ok {
 		return "", nil
 	}
-	since := t.passArrivals()
-	if t.isOwnCopy(o) { // Setting the attributes of a directory looks like moving it into place.
-		since = t.job.PassStart.AddDate(100, 0, 0) // never
-	}
+	q := store.DeleteQuery{Since: t.passArrivals(), Partly: t.job.protectingFilter().MayExclude(), Own: t.isOwnCopy(o)}
 	err = t.requests.Destination().Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
-		why, err = by.Doubt(ctx, o.Key, since, t.job.protectingFilter().MayExclude())
+		why, err = by.Doubt(ctx, o.Key, q)
 		return err
 	})
 	return why, err

@@ -25,9 +25,11 @@ type wary struct {
 	err           error
 }
 
-func (w wary) Doubt(context.Context, string, time.Time, bool) (string, error) { return w.doubt, w.err }
-func (w wary) Shares(store.Source) (string, error)                            { return w.shares, w.err }
-func (w wary) ListsEmptyDirectories() bool                                    { return w.listsDirs }
+func (w wary) Doubt(context.Context, string, store.DeleteQuery) (string, error) {
+	return w.doubt, w.err
+}
+func (w wary) Shares(store.Source) (string, error) { return w.shares, w.err }
+func (w wary) ListsEmptyDirectories() bool         { return w.listsDirs }
 
 func (w wary) EmptySince(context.Context, string) (time.Time, bool, error) {
 	return w.emptySince, !w.emptySince.IsZero(), w.err
@@ -75,7 +77,7 @@ func sourceAt(prefix, name string) extraStep {
 // doubtFails is a destination whose own check of a deletion fails.
 type doubtFails struct{ *memstore.Store }
 
-func (doubtFails) Doubt(context.Context, string, time.Time, bool) (string, error) {
+func (doubtFails) Doubt(context.Context, string, store.DeleteQuery) (string, error) {
 	return "", errInScene
 }
 

@@ -192,6 +192,11 @@ func (h passHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, err
 	case it.damage != "":
 		return w.fail(it.src, string(store.Mismatch), handler.GoneAfterDamage(it.damage)), nil
 	}
+	if names, ok := w.job.Source.(store.NameChecker); ok && it.src != nil {
+		if err := names.Unopenable(it.src.Name()); err != nil {
+			return w.fail(it.src, string(store.ClassOf(err)), sourceErr(err).Error()), nil
+		}
+	}
 	done, err = w.confirmVanished(ctx, it, done)
 	if err != nil || done.Record.Outcome != record.Vanished {
 		return done, err

@@ -15,10 +15,31 @@ import (
 // apparent from its listing.
 type DeleteChecker interface {
 	// Doubt returns a reason to keep an object that appears to be missing from the source, or "" if
-	// there is none. Examples are that a parent directory was moved into place at or after the time
-	// since, or that the object is on another file system. The argument partly is true if the job
-	// covers only part of the source, so that an excluded source file may have an equivalent name.
-	Doubt(ctx context.Context, key string, since time.Time, partly bool) (reason string, err error)
+	// there is none. Examples are that a parent directory was moved into place recently, or that the
+	// object is on another file system.
+	Doubt(ctx context.Context, key string, q DeleteQuery) (reason string, err error)
+}
+
+// DeleteQuery holds what a job knows about an object that it would delete.
+type DeleteQuery struct {
+	Since time.Time // the time from which a directory that is moved into place counts as recent
+	// Partly is set if the job covers only part of the source, so that an excluded source file may have an
+	// equivalent name.
+	Partly bool
+	Own    bool // the object is an unchanged copy that the job has made
+}
+
+// NameChecker is a Source whose lookups may disagree with its directories. A mount answers lookups from its
+// cache, may ignore case, and may list names that it cannot open. The methods list a directory afresh.
+type NameChecker interface {
+	// IsListed reports whether key exists, although a Stat has not found it.
+	IsListed(key string) (bool, error)
+	// Unopenable returns nil if key, which a lookup has not found, is really gone. Otherwise it returns the
+	// error for that object.
+	Unopenable(key string) error
+	// HasOtherSpelling reports whether key, which a Stat has found, only resolves to an entry whose name differs
+	// in case.
+	HasOtherSpelling(key string) bool
 }
 
 // Fetcher is a Source that has no request for an object's properties alone, so that a Stat followed

@@ -111,11 +111,30 @@ func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versione
 		switch class := store.ClassOf(err); class {
 		case "":
 			return Same, nil
-		case store.NotFound, store.Permanent, store.Misconfigured:
-			// Permanent and Misconfigured mean that the key is not valid at the source.
+		case store.NotFound:
+			if result, err := p.lookAfresh(above + name); result != Different {
+				return result, err
+			}
+		case store.Permanent, store.Misconfigured: // The key is not valid at the source.
 		default:
 			return Unknown, err
 		}
+	}
+	return Different, nil
+}
+
+// lookAfresh looks for a probe that a Stat of the source has not found. On a mount, that result may have come
+// from the cache.
+func (p *Prober) lookAfresh(key string) (Result, error) {
+	names, ok := p.Source.Raw.(store.NameChecker)
+	if !ok {
+		return Different, nil
+	}
+	switch listed, err := names.IsListed(key); {
+	case err != nil:
+		return Unknown, fmt.Errorf("check whether the source and destination overlap: %w", err)
+	case listed:
+		return Same, nil
 	}
 	return Different, nil
 }

@@ -178,7 +178,7 @@ func (d *disk) lstatFresh(dir folder, name string) (info fs.FileInfo, fresh bool
 	return info, fresh && root.tracks(info), nil
 }
 
-// refresh updates the cached attributes of an entry.
+// refresh updates the cached attributes of an entry, or of the directory itself if name is "".
 func (f folder) refresh(name string) (err error) {
 	self := f.file
 	if self == nil { // An os.Root does not reveal its descriptor. With O_PATH, another costs no round trip.

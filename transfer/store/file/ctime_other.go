@@ -12,3 +12,6 @@ func (*disk) lstatFresh(dir folder, name string) (info fs.FileInfo, fresh bool, 
 	info, err = dir.Lstat(name)
 	return info, false, err
 }
+
+// refresh does nothing, because these systems cannot bypass the cache.
+func (folder) refresh(string) error { return nil }

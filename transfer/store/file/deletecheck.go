@@ -15,7 +15,7 @@ import (
 )
 
 // Doubt implements store.DeleteChecker. A key that ends in "/" names a directory.
-func (d *disk) Doubt(ctx context.Context, key string, since time.Time, partly bool) (reason string, err error) {
+func (d *disk) Doubt(ctx context.Context, key string, q store.DeleteQuery) (reason string, err error) {
 	if err := contextError(ctx, "stat", key); err != nil {
 		return "", err
 	}
@@ -23,32 +23,31 @@ func (d *disk) Doubt(ctx context.Context, key string, since time.Time, partly bo
 	if err != nil {
 		return "", d.rootError("stat", err)
 	}
-	for from := 0; ; {
-		name, _, below := strings.Cut(key[from:], "/")
-		dir, err := d.walk(root, key[:from], keepMissing)
-		if isAbsent(err) {
-			return "", nil
-		}
-		if err == nil {
-			reason, err = d.checkFolder(dir, name, since, partly && name != "")
-			if reason == "" && err == nil && !below {
-				reason = d.ownStateReason(dir, key, name)
-			}
-			dir.close()
-		}
-		if err != nil || reason != "" {
+	dir := folder{Root: root}
+	defer func() { dir.close() }()
+	for rest := key; ; {
+		name, after, below := strings.Cut(rest, "/")
+		if reason, err := d.checkFolder(dir, name, q); reason != "" || err != nil {
 			return reason, classify("stat", key, err)
 		}
 		if !below {
+			return d.ownStateReason(dir, key, name), nil
+		}
+		next, err := d.descend(dir.Root, name)
+		if isAbsent(err) {
 			return "", nil
 		}
-		from += len(name) + 1
+		if err != nil {
+			return "", classify("stat", key, err)
+		}
+		dir.close()
+		dir, rest = folder{Root: next, owned: true}, after
 	}
 }
 
 // checkFolder returns a reason not to delete an object, based on one of its ancestor directories
 // and on name, the next path element. It returns "" if there is no such reason.
-func (d *disk) checkFolder(dir folder, name string, since time.Time, partly bool) (reason string, err error) {
+func (d *disk) checkFolder(dir folder, name string, q store.DeleteQuery) (reason string, err error) {
 	f, err := dir.Open(".")
 	if err != nil {
 		return "", err
@@ -62,15 +61,16 @@ func (d *disk) checkFolder(dir folder, name string, since time.Time, partly bool
 	home := d.root.dirID
 	d.mu.Unlock()
 	switch {
-	case at.mount != home.mount:
+	case at.mount != home.mount && (!q.Own || !isChildExport(home.mount, at.mount)):
 		return "it is on a file system that is mounted below the destination", nil
-	case arrivedSince(d.changeTimeAt(dir.Root, ".", at.info), at.info.ModTime(), since):
+	// Setting the attributes of a directory looks like moving it into place, but cannot have brought the job's copy.
+	case !q.Own && arrivedSince(d.changeTimeAt(dir.Root, ".", at.info), at.info.ModTime(), q.Since):
 		return "one of its parent directories was moved into place after this pass started", nil
-	case !partly:
+	case !q.Partly, name == "":
 		return "", nil
 	}
 	for _, other := range foldedNames(name) {
-		if same, err := dir.same(name, other); same || err != nil && !isAbsent(err) {
+		if same, err := d.prober(dir).same(name, other); same || err != nil && !isAbsent(err) {
 			return fmt.Sprintf("the destination treats %q as the same name, and the job's filters may exclude part of the source", other), err
 		}
 	}

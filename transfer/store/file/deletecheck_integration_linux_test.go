@@ -35,7 +35,7 @@ func TestMountsShareFolders(t *testing.T) {
 			}
 		}
 		d := open(t, path("e"), store.RoleDestination)
-		if why, err := d.Doubt(t.Context(), "m/precious", time.Now().Add(time.Hour), false); err != nil || !strings.Contains(why, "mounted below") {
+		if why, err := d.Doubt(t.Context(), "m/precious", store.DeleteQuery{Since: time.Now().Add(time.Hour)}); err != nil || !strings.Contains(why, "mounted below") {
 			t.Errorf("below a mount: %q, %v", why, err)
 		}
 	})

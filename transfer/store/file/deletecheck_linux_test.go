@@ -22,11 +22,11 @@ func TestDoubtOfMovedFolder(t *testing.T) {
 	must(t, os.Rename(from, to))
 	d := open(t, dir, store.RoleDestination)
 	for key, want := range map[string]string{"moved/sub/a": "was moved into place", "stays/a": "", "gone/a": ""} {
-		if why, err := d.Doubt(t.Context(), key, since, false); err != nil || want == "" != (why == "") || !strings.Contains(why, want) {
+		if why, err := d.Doubt(t.Context(), key, store.DeleteQuery{Since: since}); err != nil || want == "" != (why == "") || !strings.Contains(why, want) {
 			t.Errorf("%s: %q, %v; want %q", key, why, err, want)
 		}
 	}
-	if why, err := d.Doubt(t.Context(), "moved/sub/a", time.Now().Add(time.Hour), false); err != nil || why != "" {
+	if why, err := d.Doubt(t.Context(), "moved/sub/a", store.DeleteQuery{Since: time.Now().Add(time.Hour)}); err != nil || why != "" {
 		t.Errorf("moved before: %q, %v", why, err)
 	}
 }

@@ -24,13 +24,13 @@ func TestDoubtOfOwnFilesAndFoldedNames(t *testing.T) {
 		{"sub/missing", true, false}, {"node/raft/", true, false},
 		{"part/photo", false, false}, {"part/photo", true, true}, {"part/photo.", true, true},
 	} {
-		why, err := d.Doubt(t.Context(), c.key, time.Now().Add(time.Hour), c.partly)
+		why, err := d.Doubt(t.Context(), c.key, store.DeleteQuery{Since: time.Now().Add(time.Hour), Partly: c.partly})
 		if err != nil || (why != "") != c.kept {
 			t.Errorf("Doubt(%s, %t) = %q, %v; want a reason: %t", c.key, c.partly, why, err, c.kept)
 		}
 	}
 	d.guard = &store.Guard{}
-	if why, err := d.Doubt(t.Context(), "sub/secret", time.Now().Add(time.Hour), false); why != "" || err != nil {
+	if why, err := d.Doubt(t.Context(), "sub/secret", store.DeleteQuery{Since: time.Now().Add(time.Hour)}); why != "" || err != nil {
 		t.Errorf("Doubt() without a guard = %q, %v; want no reason", why, err)
 	}
 }
@@ -54,7 +54,7 @@ func TestDoubtOfAnotherMount(t *testing.T) {
 	write(t, dir, "sub/f")
 	d := open(t, dir, store.RoleDestination)
 	for _, want := range []bool{false, true} {
-		why, err := d.Doubt(t.Context(), "sub/f", time.Now().Add(time.Hour), false)
+		why, err := d.Doubt(t.Context(), "sub/f", store.DeleteQuery{Since: time.Now().Add(time.Hour)})
 		if err != nil || (why != "") != want {
 			t.Errorf("Doubt() = %q, %v; want a reason: %t", why, err, want)
 		}

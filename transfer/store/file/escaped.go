@@ -268,10 +268,22 @@ func (e escaped) CheckKey(key string) error {
 func (e escaped) Protected(key string) error { return keyError(e.disk.Protected(e.PathOf(key))) }
 
 // Doubt implements store.DeleteChecker.
-func (e escaped) Doubt(ctx context.Context, key string, since time.Time, partly bool) (string, error) {
-	reason, err := e.disk.Doubt(ctx, e.PathOf(key), since, partly)
+func (e escaped) Doubt(ctx context.Context, key string, q store.DeleteQuery) (string, error) {
+	reason, err := e.disk.Doubt(ctx, e.PathOf(key), q)
 	return reason, keyError(err)
 }
+
+// IsListed implements store.NameChecker.
+func (e escaped) IsListed(key string) (bool, error) {
+	listed, err := e.disk.IsListed(e.PathOf(key))
+	return listed, keyError(err)
+}
+
+// Unopenable implements store.NameChecker.
+func (e escaped) Unopenable(key string) error { return keyError(e.disk.Unopenable(e.PathOf(key))) }
+
+// HasOtherSpelling implements store.NameChecker.
+func (e escaped) HasOtherSpelling(key string) bool { return e.disk.HasOtherSpelling(e.PathOf(key)) }
 
 // EmptySince implements store.EmptyFolderSource.
 func (e escaped) EmptySince(ctx context.Context, key string) (time.Time, bool, error) {

@@ -79,6 +79,7 @@ type disk struct {
 	times     sync.Mutex    // guards timeUnit
 	timeUnit  time.Duration // precision of mtimes (see KeptTime); 0 until detected
 	folds     foldCache
+	listing   freshListing
 	ctimes    ctimeFacts
 	modes     modeFacts
 	recent    recentFolders

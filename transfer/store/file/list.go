@@ -393,8 +393,13 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 	case errors.Is(err, errLink) && runtime.GOOS == "windows":
 		// A directory entry need not reveal that it is a mounted folder. Those of Wine do not.
 		return l.skippedDir(f.prefix, store.ReasonSymlink), nil
-	case isAbsent(err) || errors.Is(err, errLink) && l.d.options.links != linksFollow:
-		return nil, nil // deleted or replaced in the meantime
+	case isAbsent(err):
+		if err := l.checkGone(f.prefix); err != nil {
+			return l.unreadable(f.prefix, err)
+		}
+		return nil, nil
+	case errors.Is(err, errLink) && l.d.options.links != linksFollow:
+		return nil, nil // replaced in the meantime
 	case errors.Is(err, store.ErrOwnState):
 		return l.skippedDir(f.prefix, store.WhyLeftOut(err)), nil
 	default:
@@ -408,6 +413,14 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 	}
 	l.push(f)
 	return found, nil
+}
+
+// checkGone returns an error if a source still lists a path that a lookup has not found.
+func (l *lister) checkGone(path string) error {
+	if l.d.role != store.RoleSource {
+		return nil
+	}
+	return l.d.checkGone(path)
 }
 
 // skippedDir returns the listing entries for a directory that is not entered. A source lists it as
@@ -509,7 +522,10 @@ func (l *lister) describe(f *frame, name string) statResult {
 		o.Fresh = fresh
 	}
 	switch {
-	case isAbsent(err) || errors.Is(err, errIsDir) && !f.within(info):
+	case isAbsent(err):
+		err := l.checkGone(key)
+		return statResult{gone: err == nil, unreadable: err}
+	case errors.Is(err, errIsDir) && !f.within(info):
 		return statResult{gone: true}
 	case errors.Is(err, errIsDir):
 		return statResult{object: skippedObject(key, info, store.ReasonLinkLoop)}

@@ -33,6 +33,9 @@ func (d *disk) Permissions(key string) (g store.FileRights, ok bool) {
 	if _, err := d.handle(); err != nil {
 		return g, false
 	}
+	if store.IsTemporary(key) { // A mount would cache that a probe is missing, before it is written.
+		return rightsOfMode(privateFile), true
+	}
 	o, err := d.StatRights(key)
 	switch g.Rights = o.Rights; {
 	case err == nil && g.Mode&rights.Shared != 0:

@@ -26,3 +26,6 @@ func mountedOverlaps(_, _ string) []Overlap { return nil }
 
 // addMountsBelow does nothing, because the mount table is available only on Linux.
 func addMountsBelow(map[string]string, string) {}
+
+// isChildExport returns false, because the mount table is available only on Linux.
+func isChildExport(_, _ uint64) bool { return false }

@@ -37,13 +37,25 @@ func submountsOf(all []mountinfo.Mount, home mountinfo.Mount, root, boot string)
 // isMountedOnDemand reports whether m, which is below home, appears when a process first enters it. The
 // mount tables of two machines then differ although they see the same files.
 func isMountedOnDemand(all []mountinfo.Mount, home, m mountinfo.Mount) bool {
-	// The NFS client mounts each of the server's file systems when it crosses into it.
-	crossed := m.Type == home.Type && path.Clean(m.Source) == path.Join(home.Source, strings.TrimPrefix(m.Point, home.Point))
-	if crossed && mountinfo.IsNetwork(m.Type, m.Source) {
+	if isCrossed(home, m) {
 		return true
 	}
 	return slices.ContainsFunc(all, func(trigger mountinfo.Mount) bool {
 		belowHome := strings.HasPrefix(trigger.Point, strings.TrimSuffix(home.Point, "/")+"/")
 		return trigger.Type == "autofs" && belowHome && strings.HasPrefix(m.Point+"/", trigger.Point+"/")
 	})
+}
+
+// isCrossed reports whether m is a file system of home's server, at its own place within home's export. The NFS
+// client mounts such a child export when it crosses into it.
+func isCrossed(home, m mountinfo.Mount) bool {
+	inPlace := path.Clean(m.Source) == path.Join(home.Source, strings.TrimPrefix(m.Point, home.Point))
+	return m.Type == home.Type && inPlace && mountinfo.IsNetwork(m.Type, m.Source)
+}
+
+// isChildExport is like isCrossed, for the IDs of the mounts.
+func isChildExport(home, mount uint64) bool {
+	outer, hasOuter := mountinfo.Find(home)
+	inner, hasInner := mountinfo.Find(mount)
+	return hasOuter && hasInner && isCrossed(outer, inner)
 }
