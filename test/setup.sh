@@ -85,6 +85,11 @@ swift-object-server     swift-object            Swift
 memcached               memcached               Swift
 wine                    wine                    the Windows build
 bindfs                  bindfs                  FUSE mounts that nodes share or do not share
+linux.uml               user-mode-linux         the guest with real NFS and SMB mounts
+modprobe                kmod                    that guest's modules
+rpc.nfsd                nfs-kernel-server       that guest's NFS server
+smbd                    samba                   that guest's SMB server
+mount.cifs              cifs-utils              that guest's SMB mounts
 haproxy                 haproxy                 the gate in deploy/haproxy
 socat                   socat                   the gate in deploy/haproxy
 shellcheck              shellcheck              the scripts in deploy
@@ -134,6 +139,8 @@ install_packages() {
       nginx-light) disable nginx ;;
       exim4-daemon-light) disable exim4 ;;
       openssh-server) disable ssh ;;
+      nfs-kernel-server) disable nfs-server; disable rpcbind.socket; disable rpcbind ;;
+      samba) disable smbd; disable nmbd; disable samba-ad-dc ;;
       prometheus | prometheus-alertmanager | memcached | swift-*) disable "$package" ;;
       haproxy | docker-registry | postgresql) disable "$package" ;;
     esac

@@ -18,7 +18,7 @@ sequential='cmd/internal/tree/allocs|conf|conf/.*|fsm|notify|transfer/listformat
 # These are slow with the race detector and share little between goroutines, so only race-all has them.
 rarely_racing='api/page|internal/node/(metrics|notices)|scheduler/manifest|transfer/(history|keylist|record)'
 # These take the longest, mostly by waiting. They start first, so that the others fill their idle time.
-slowest=(./test/cluster ./test/e2e ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/localcmd
+slowest=(./test/cluster ./test/e2e ./test/nas ./test/chaos ./test/stories ./cluster ./cmd/internal/ctl ./cmd/internal/localcmd
   ./cmd/internal/nodecmd ./test/released ./test/histories)
 
 # has_memory_dir reports whether /dev/shm has 8 GiB free, lets programs run, and supports the extended

@@ -1,0 +1,139 @@
+//go:build integration
+
+package nas
+
+import (
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// protocol is a way to mount a directory of the server.
+type protocol string
+
+const (
+	nfs3  protocol = "NFSv3"
+	nfs42 protocol = "NFSv4.2"
+	smb3  protocol = "SMB3"
+)
+
+var protocols = []protocol{nfs3, nfs42, smb3}
+
+// addresses holds the address through which each of the server's disks is usually mounted.
+var addresses = map[string]string{"old": "10.9.0.1", "new": "10.9.0.2"}
+
+// share is a directory of the server, and its mount.
+type share struct {
+	disk  string // the path on the server's disk
+	mount string
+}
+
+// newDirectory creates a directory on the server's disk "old" or "new".
+func newDirectory(t *testing.T, disk string) string {
+	dir, err := os.MkdirTemp("/srv/"+disk, "share")
+	must(t, err)
+	must(t, os.Chmod(dir, 0o755))
+	return dir
+}
+
+// newShare mounts a new directory on the server's disk "old" or "new".
+func newShare(t *testing.T, p protocol, disk string) share {
+	return mount(t, p, addresses[disk], newDirectory(t, disk))
+}
+
+// mount mounts a directory of the server through an address, until the test ends.
+func mount(t *testing.T, p protocol, address, dir string) share {
+	t.Helper()
+	s, exported := share{disk: dir, mount: t.TempDir()}, strings.TrimPrefix(dir, "/srv")
+	switch p {
+	case nfs3:
+		run(t, "mount", "-t", "nfs", "-o", "vers=3", address+":"+dir, s.mount)
+	case nfs42:
+		run(t, "mount", "-t", "nfs", "-o", "vers=4.2", address+":"+exported, s.mount)
+	case smb3:
+		awaitSamba(t, address)
+		run(t, "mount", "-t", "cifs", "-o", "vers=3.1.1,iocharset=utf8,user=root,password=test", "//"+address+exported, s.mount)
+	}
+	t.Cleanup(func() { run(t, "umount", "-l", s.mount) })
+	return s
+}
+
+func awaitSamba(t *testing.T, address string) {
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		conn, err := net.Dial("tcp", address+":445")
+		if err == nil {
+			must(t, conn.Close())
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("Samba does not listen: %v", err)
+		}
+	}
+}
+
+// options returns the line of a share in the mount table.
+func (s share) options(t *testing.T) string { return run(t, "grep", " "+s.mount+" ", "/proc/mounts") }
+
+// user runs Brigade with one state directory.
+type user struct {
+	t     *testing.T
+	state string
+}
+
+func newUser(t *testing.T) user { return user{t, t.TempDir()} }
+
+// brigade runs a command, which must end with one of the exit codes, and returns its output.
+func (u user) brigade(codes []int, args ...string) string {
+	u.t.Helper()
+	cmd := exec.Command("/mnt/brigade", args...)
+	cmd.Env = []string{"HOME=" + u.state, "XDG_STATE_HOME=" + u.state}
+	out, err := cmd.CombinedOutput()
+	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
+		must(u.t, err)
+	}
+	if code := cmd.ProcessState.ExitCode(); !slices.Contains(codes, code) {
+		u.t.Errorf("brigade %q: exit %d, want one of %v\n%s", args, code, codes, out)
+	}
+	return string(out)
+}
+
+// The exit codes of user.brigade.
+var (
+	succeeds = []int{0}
+	fails    = []int{1, 3, 4}
+)
+
+// write creates files in a directory. Each holds its own name.
+func write(t *testing.T, dir string, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		must(t, os.WriteFile(path, []byte(name), 0o644))
+	}
+}
+
+// contents returns the content of each regular file below a directory, by its relative path.
+func contents(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	must(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		files[strings.TrimPrefix(path, dir+"/")] = string(data)
+		return err
+	}))
+	return files
+}
+
+// age waits until the latest writes are too old to be taken for those of a pass that starts next.
+func age() { time.Sleep(3 * time.Second) }
