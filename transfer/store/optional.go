@@ -29,8 +29,8 @@ type DeleteQuery struct {
 	Own    bool // the object is an unchanged copy that the job has made
 }
 
-// NameChecker is a Source whose lookups may disagree with its directories. A mount answers lookups from its
-// cache, may ignore case, and may list names that it cannot open. The methods list a directory afresh.
+// NameChecker is a Source whose lookups may disagree with its directories. A mount serves lookups from its
+// cache, may ignore case, and may list names that it cannot open. The methods use a new listing of the directory.
 type NameChecker interface {
 	// IsListed reports whether key exists, although a Stat has not found it.
 	IsListed(key string) (bool, error)

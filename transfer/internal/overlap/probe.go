@@ -71,7 +71,7 @@ func (p *Prober) Compare(ctx context.Context, prefix string, at []string) (Resul
 }
 
 // WithinSource is like Compare for the root of the destination and any directory of the source. That
-// directory would be a suffix of the destination's path, so WithinSource looks for a probe object
+// directory would be a suffix of the destination's path, so WithinSource searches for a probe object
 // under each such suffix.
 func (p *Prober) WithinSource(ctx context.Context) (Result, error) {
 	by, ok := p.Writer.(store.PathBacked)
@@ -90,8 +90,8 @@ func (p *Prober) WithinSource(ctx context.Context) (Result, error) {
 	return p.Compare(ctx, "", append(at, Suffixes(place)...))
 }
 
-// Probe writes a probe object under a destination prefix, and looks for it at the source under each of the
-// prefixes at. versioned is set if the destination may keep versions.
+// Probe writes a probe object under a destination prefix, and searches for it at the source under each of
+// the prefixes at. versioned is set if the destination may keep versions.
 func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versioned bool) (Result, error) {
 	name := ProbeName(p.Nonce, p.Task, prefix)
 	err := p.PutTemp(ctx, prefix+name, store.Condition{})
@@ -112,7 +112,7 @@ func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versione
 		case "":
 			return Same, nil
 		case store.NotFound:
-			if result, err := p.lookAfresh(above + name); result != Different {
+			if result, err := p.findInListing(above + name); result != Different {
 				return result, err
 			}
 		case store.Permanent, store.Misconfigured: // The key is not valid at the source.
@@ -123,9 +123,9 @@ func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versione
 	return Different, nil
 }
 
-// lookAfresh looks for a probe that a Stat of the source has not found. On a mount, that result may have come
-// from the cache.
-func (p *Prober) lookAfresh(key string) (Result, error) {
+// findInListing searches a new listing for a probe that a Stat of the source has not found. On a mount, the result
+// of the Stat may have come from the cache.
+func (p *Prober) findInListing(key string) (Result, error) {
 	names, ok := p.Source.Raw.(store.NameChecker)
 	if !ok {
 		return Different, nil
