@@ -17,7 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/limit"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Tests run in synctest bubbles: time stands still while anything runs and then jumps to the next timer, so that
@@ -282,7 +282,7 @@ type puppet struct {
 	opened   []protocol.JobKey
 	shares   []protocol.ShareUse // that it goes by
 
-	source, destination *store.Identity // what both sides are on this node
+	source, destination *mount.Identity // what both sides are on this node
 	stalled             []string
 	bottlenecks         map[string]Bottleneck
 	speeds              map[string]limit.Speed

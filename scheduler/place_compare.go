@@ -111,7 +111,7 @@ func (mc *mountComparer) reference(job *fsm.Job, members []mountKey, other mount
 	recorded := mc.places.groupedRecord(job, mc.places.placesOf(job))
 	want := recorded.Paths()[other.path]
 	for _, k := range members {
-		if k.path != other.path || !mounts[k].dir.SameMount(mounts[other].dir) {
+		if k.path != other.path || !mounts[k].dir.MatchesMount(mounts[other].dir) {
 			continue
 		}
 		switch {

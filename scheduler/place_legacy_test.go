@@ -7,12 +7,12 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/place"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // finishAs050 stores a job that has finished a pass, with its places as 0.5.0 recorded them.
-func (f *fleet) finishAs050(dir *store.Identity) {
-	source, err := json.Marshal(altered(dir, func(id *store.Identity) { id.Path = "" }))
+func (f *fleet) finishAs050(dir *mount.Identity) {
+	source, err := json.Marshal(altered(dir, func(id *mount.Identity) { id.Path = "" }))
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func (f *fleet) finishAs050(dir *store.Identity) {
 func TestOldJobAvoidsTheEmptyDirectoryOfAClone(t *testing.T) {
 	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.finishAs050(onDisk(""))
-		f.add(&host{id: "n0", paths: place.Paths{altered(onDisk("a"), func(id *store.Identity) { id.Empty = true })}})
+		f.add(&host{id: "n0", paths: place.Paths{altered(onDisk("a"), func(id *mount.Identity) { id.Empty = true })}})
 		f.add(&host{id: "n1", paths: place.Paths{onDisk("b")}})
 		if _, err := f.leader.RequestPass(f.t.Context(), "a", 1); err != nil {
 			t.Fatal(err)
@@ -42,7 +42,7 @@ func TestOldJobDoesNotRunWithoutItsMachine(t *testing.T) {
 	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		f.finishAs050(onDisk(""))
 		for _, node := range []string{"n0", "n2"} {
-			f.add(&host{id: node, paths: place.Paths{altered(onDisk(node), func(id *store.Identity) { id.Inode, id.Empty = 8, true })}})
+			f.add(&host{id: node, paths: place.Paths{altered(onDisk(node), func(id *mount.Identity) { id.Inode, id.Empty = 8, true })}})
 		}
 		_, err := f.leader.RequestPass(f.t.Context(), "a", 1)
 		if err == nil || !strings.Contains(err.Error(), "empty directory") {

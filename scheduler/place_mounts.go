@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // This file holds the placeRegistry's evidence about file systems of unknown types. Their identities can
@@ -26,7 +26,7 @@ type mountKey struct {
 
 // mountMemo holds the evidence about a directory on a file system of an unknown type.
 type mountMemo struct {
-	dir     *store.Identity // from the node's latest preflight
+	dir     *mount.Identity // from the node's latest preflight
 	written bool            // whether the job writes to the directory
 	group   string
 	// pass is that of the latest preflight, and joinedIn the last one in which the directory was compared or
@@ -41,8 +41,8 @@ type mountMemo struct {
 }
 
 // covers reports whether the memo's evidence applies to a directory that its node has reported.
-func (m *mountMemo) covers(dir *store.Identity, written bool) bool {
-	if m.written != written || !m.dir.Same(dir) {
+func (m *mountMemo) covers(dir *mount.Identity, written bool) bool {
+	if m.written != written || !m.dir.Matches(dir) {
 		return false
 	}
 	return m.dir.Volume == dir.Volume && m.dir.Path == dir.Path
@@ -113,7 +113,7 @@ func (pr *placeRegistry) mountsOf(job *fsm.Job) map[mountKey]*mountMemo {
 func (pr *placeRegistry) grouped(job *fsm.Job, node string, dirs place.Paths) place.Paths {
 	for path, dir := range dirs {
 		m := pr.mountsOf(job)[mountKey{node, path}]
-		if dir != nil && m != nil && m.dir.SameMount(dir) {
+		if dir != nil && m != nil && m.dir.MatchesMount(dir) {
 			dirs[path] = new(*dir)
 			dirs[path].Volume = m.group
 		}
@@ -211,7 +211,7 @@ func (pr *placeRegistry) watchOwner(job *fsm.Job, key protocol.JobKey) {
 func (pr *placeRegistry) sharesDestination(job *fsm.Job, p *protocol.Preflight) bool {
 	mounts := pr.mountsOf(job)
 	own := mounts[mountKey{p.Sender, place.DestinationPath}]
-	if own == nil || !own.dir.SameMount(p.Destination) {
+	if own == nil || !own.dir.MatchesMount(p.Destination) {
 		return false
 	}
 	for key, other := range mounts {

@@ -12,7 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // compare implements LeaderConfig.Compare.
@@ -30,12 +30,12 @@ func (f *fleet) compare(_ context.Context, _ *fsm.Job, c place.Comparison) (plac
 }
 
 // onFUSE returns a directory on a mount whose identity is the same on every machine, except for its volume.
-func onFUSE(volume string) *store.Identity {
-	return &store.Identity{Type: "fuse.x", Source: "data", MountRoot: "/", MountPoint: "/mnt", MountInode: 1, Inode: 7, Volume: volume, Path: "p"}
+func onFUSE(volume string) *mount.Identity {
+	return &mount.Identity{Type: "fuse.x", Source: "data", MountRoot: "/", MountPoint: "/mnt", MountInode: 1, Inode: 7, Volume: volume, Path: "p"}
 }
 
-func onUSB(volume string) *store.Identity {
-	return altered(onFUSE(volume), func(id *store.Identity) { id.Type, id.Device = "fuseblk", volume != "" })
+func onUSB(volume string) *mount.Identity {
+	return altered(onFUSE(volume), func(id *mount.Identity) { id.Type, id.Device = "fuseblk", volume != "" })
 }
 
 // addFUSE adds a host whose source is on the given store.
@@ -44,12 +44,12 @@ func (f *fleet) addFUSE(id, store string) *host {
 }
 
 func TestNodesJoinOnlyWithEvidence(t *testing.T) {
-	otherInode := func(id *store.Identity) { id.Inode++ }
-	submounts := func(digest string) *store.Identity {
-		return altered(mounted(5), func(id *store.Identity) { id.Submounts = digest })
+	otherInode := func(id *mount.Identity) { id.Inode++ }
+	submounts := func(digest string) *mount.Identity {
+		return altered(mounted(5), func(id *mount.Identity) { id.Submounts = digest })
 	}
 	for name, c := range map[string]struct {
-		own, other *store.Identity
+		own, other *mount.Identity
 		store      string
 		joins      bool
 		compared   bool
@@ -63,7 +63,7 @@ func TestNodesJoinOnlyWithEvidence(t *testing.T) {
 		"two older releases":      {onFUSE(""), onFUSE(""), "", false, false},
 		"cloned disks":            {onUSB("a"), onUSB("b"), "", false, false},
 		"a disk and an older one": {onUSB("a"), onUSB(""), "", false, false},
-		"not Linux":               {&store.Identity{Volume: "a"}, &store.Identity{Volume: "b"}, "another", false, true},
+		"not Linux":               {&mount.Identity{Volume: "a"}, &mount.Identity{Volume: "b"}, "another", false, true},
 		"NFS":                     {submounts("x"), submounts("x"), "another", true, false},
 		"a mount is missing":      {submounts("x"), submounts("y"), "", false, false},
 	} {
@@ -134,7 +134,7 @@ func TestRemountedNodeNeedsNewEvidence(t *testing.T) {
 }
 
 // startWith starts a pass as an earlier leader did, in which the node other has held a task.
-func (f *fleet) startWith(source *store.Identity) {
+func (f *fleet) startWith(source *mount.Identity) {
 	f.submitWith(nil, fsm.Placement{})
 	job := f.job("a")
 	fix, err := place.FixCommand(job, protocol.KeyOf(job, 1), &protocol.Preflight{Sender: "own", Source: source}, false)
@@ -161,7 +161,7 @@ func TestNewLeaderTrustsTheWorkersOfAPass(t *testing.T) {
 
 func TestIdentitiesOf090MatchOnlyOnTheirNode(t *testing.T) {
 	for name, c := range map[string]struct {
-		dir   func(volume string) *store.Identity
+		dir   func(volume string) *mount.Identity
 		ready string
 	}{"disks": {onUSB, "own"}, "one store": {onFUSE, "other own"}} {
 		t.Run(name, func(t *testing.T) {

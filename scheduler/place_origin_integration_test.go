@@ -8,17 +8,17 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/place"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestPathsBelongToTheSubmitter(t *testing.T) {
-	empty := func(id *store.Identity) { id.Empty = true }
-	absent := func(n int) func(*store.Identity) {
-		return func(id *store.Identity) { id.Inode, id.Empty, id.Missing = 0, true, n }
+	empty := func(id *mount.Identity) { id.Empty = true }
+	absent := func(n int) func(*mount.Identity) {
+		return func(id *mount.Identity) { id.Inode, id.Empty, id.Missing = 0, true, n }
 	}
-	ownMount := func(id *store.Identity) { id.MountPoint, id.MountInode = "/data", 9 }
-	linked := func(id *store.Identity) { id.Inode, id.Path = 8, "other" }
-	a, b, c := func() *store.Identity { return onDisk("a") }, func() *store.Identity { return onDisk("b") }, func() *store.Identity { return onDisk("c") }
+	ownMount := func(id *mount.Identity) { id.MountPoint, id.MountInode = "/data", 9 }
+	linked := func(id *mount.Identity) { id.Inode, id.Path = 8, "other" }
+	a, b, c := func() *mount.Identity { return onDisk("a") }, func() *mount.Identity { return onDisk("b") }, func() *mount.Identity { return onDisk("c") }
 	for name, test := range map[string]struct {
 		sees          [3]place.Paths // of n0, n1 and the submitter n2; a node without paths lacks the source
 		ready, reason string

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/worker"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // host is a real worker whose tasks never finish, on a machine with the given directories.
@@ -193,11 +194,11 @@ func (f *fleet) expect(ready, reason string) {
 }
 
 // onDisk returns a directory on a machine's own disk. All machines are clones: only the boot differs.
-func onDisk(boot string) *store.Identity {
-	return &store.Identity{Type: "ext4", Machine: "image", MountRoot: "/", MountPoint: "/", MountInode: 2, Inode: 7, Volume: boot, Path: "data"}
+func onDisk(boot string) *mount.Identity {
+	return &mount.Identity{Type: "ext4", Machine: "image", MountRoot: "/", MountPoint: "/", MountInode: 2, Inode: 7, Volume: boot, Path: "data"}
 }
 
-func altered(id *store.Identity, change func(*store.Identity)) *store.Identity {
+func altered(id *mount.Identity, change func(*mount.Identity)) *mount.Identity {
 	change(id)
 	return id
 }
@@ -292,7 +293,7 @@ func TestRunningJobKeepsItsDirectoryUnderANewPlacement(t *testing.T) {
 func TestSharedDirectoryOutlivesEveryNode(t *testing.T) {
 	withFleet(t, fsm.MinLevel, func(f *fleet) {
 		nas := func(inode uint64) place.Paths {
-			return place.Paths{altered(mounted(inode), func(id *store.Identity) { id.Path = "data" })}
+			return place.Paths{altered(mounted(inode), func(id *mount.Identity) { id.Path = "data" })}
 		}
 		f.add(&host{id: "stranger", paths: place.Paths{onDisk("b")}})
 		old := f.add(&host{id: "n0", paths: nas(5)})
@@ -392,7 +393,7 @@ func TestChosenDirectorySurvivesRedo(t *testing.T) {
 
 func TestRedoRecreatesTheChosenDestination(t *testing.T) {
 	withFleet(t, fsm.MinLevel, func(f *fleet) {
-		missing := altered(onDisk("a"), func(id *store.Identity) { id.Inode, id.Empty, id.Missing = 0, true, 2 })
+		missing := altered(onDisk("a"), func(id *mount.Identity) { id.Inode, id.Empty, id.Missing = 0, true, 2 })
 		f.submitWith(f.originOn(f.add(&host{id: "own", paths: place.Paths{1: missing}})), fsm.Placement{})
 		f.expect("own", "")
 		f.add(&host{id: "other", paths: place.Paths{1: onDisk("b")}})

@@ -48,7 +48,7 @@ func (pr *placeRegistry) placesOf(job *fsm.Job) place.Record {
 func (pr *placeRegistry) differs(job *fsm.Job, recorded place.Record, key protocol.JobKey, p *protocol.Preflight) (side, how string) {
 	side, how = recorded.Differs(key, p)
 	// Places from before level 2 name neither a node nor a volume, so Foreign cannot detect a clone.
-	if side == "" && recorded.Node == "" && len(pr.sessions) > 1 && recorded.Emptied(p) && !recorded.Source.Same(p.Source) {
+	if side == "" && recorded.Node == "" && len(pr.sessions) > 1 && recorded.Emptied(p) && !recorded.Source.Matches(p.Source) {
 		return "source", fmt.Sprintf("source: the node sees an empty directory (%s), but the job uses %s", p.Source, recorded.Source)
 	}
 	if side != "" {

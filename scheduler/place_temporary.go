@@ -6,6 +6,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // mayVanish reports whether the destination in a preflight is on a disk of a temporary worker that
@@ -20,7 +21,7 @@ func (pr *placeRegistry) mayVanish(job *fsm.Job, p *protocol.Preflight) bool {
 }
 
 // mayBeOwnDisk reports whether dir is a directory that is not known to be on a network file system.
-func mayBeOwnDisk(dir *store.Identity) bool { return dir != nil && !dir.IsNetwork() }
+func mayBeOwnDisk(dir *mount.Identity) bool { return dir != nil && !dir.IsNetwork() }
 
 // sharesChosenDisk reports whether a node's destination is on the volume that another node has
 // supplied for the pass, because both run on one machine.
@@ -29,8 +30,8 @@ func sharesChosenDisk(recorded place.Record, pass uint64, p *protocol.Preflight)
 		return false
 	}
 	chosenElsewhere := recorded.Node != "" && recorded.Node != p.Sender
-	sameVolume := p.Destination.Volume != "" && p.Destination.Volume == recorded.Destination.Volume
-	return chosenElsewhere && sameVolume
+	_, why := mount.CompareMounts(recorded.Destination, p.Destination)
+	return chosenElsewhere && why == mount.OneVolume
 }
 
 // temporaryDisk returns the eligibility of a node for which mayVanish is true.

@@ -8,14 +8,14 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestDestinationOnATemporaryWorker(t *testing.T) {
-	nfs := &store.Identity{Type: "nfs4", Source: "server:/export", MountPoint: "/mnt", Inode: 7}
+	nfs := &mount.Identity{Type: "nfs4", Source: "server:/export", MountPoint: "/mnt", Inode: 7}
 	byLabel, byName := fsm.Placement{Labels: []string{"pool=spot"}}, fsm.Placement{Nodes: []string{"name-w"}}
 	for name, c := range map[string]struct {
-		permanent, worker *store.Identity
+		permanent, worker *mount.Identity
 		submitAtWorker    bool
 		placement         fsm.Placement
 		ready             string // "" if the job must be refused

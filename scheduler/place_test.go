@@ -18,18 +18,19 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/worker"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // mounted is a directory at the top of a mount of its own, bare the empty one under the mount point.
-func mounted(inode uint64) *store.Identity {
-	return &store.Identity{Type: "nfs4", Source: "srv:/export", MountRoot: "/", MountPoint: "/mnt/data", MountInode: 2, Inode: inode}
+func mounted(inode uint64) *mount.Identity {
+	return &mount.Identity{Type: "nfs4", Source: "srv:/export", MountRoot: "/", MountPoint: "/mnt/data", MountInode: 2, Inode: inode}
 }
 
-func bare(inode uint64) *store.Identity {
-	return &store.Identity{Type: "ext4", Machine: "m", MountRoot: "/", MountPoint: "/", MountInode: 2, Inode: inode, Empty: true}
+func bare(inode uint64) *mount.Identity {
+	return &mount.Identity{Type: "ext4", Machine: "m", MountRoot: "/", MountPoint: "/", MountInode: 2, Inode: inode, Empty: true}
 }
 
-func full(id *store.Identity) *store.Identity { id.Empty = false; return id }
+func full(id *mount.Identity) *mount.Identity { id.Empty = false; return id }
 
 // TestChoose covers jobs whose submitting node is not known. Nodes that remain must agree.
 func TestChoose(t *testing.T) {
@@ -37,19 +38,19 @@ func TestChoose(t *testing.T) {
 	other.Source = "srv:/other"
 	const ambiguous = "ambiguous"
 	for name, test := range map[string]struct {
-		sides [][2]*store.Identity // of nodes n0, n1, ...
+		sides [][2]*mount.Identity // of nodes n0, n1, ...
 		want  string
 	}{
-		"one node":                    {[][2]*store.Identity{{bare(1), nil}}, "n0"},
-		"a mount beats the bare ones": {[][2]*store.Identity{{bare(1), nil}, {bare(1), nil}, {mounted(5), nil}}, "n2"},
-		"files against a mount":       {[][2]*store.Identity{{full(bare(1)), nil}, {&store.Identity{Type: "tmpfs", MountPoint: "/mnt", Inode: 1, Empty: true}, nil}}, ambiguous},
-		"a majority":                  {[][2]*store.Identity{{mounted(5), nil}, {other, nil}, {other, nil}}, ambiguous},
-		"one is empty":                {[][2]*store.Identity{{bare(1), nil}, {full(bare(2)), nil}}, ambiguous},
-		"both have files":             {[][2]*store.Identity{{full(bare(1)), nil}, {full(bare(2)), nil}}, ambiguous},
-		"destination missing on all":  {[][2]*store.Identity{{nil, bare(0)}, {nil, bare(0)}, {nil, mounted(0)}}, "n2"},
-		"both sides on one node":      {[][2]*store.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}, {mounted(5), mounted(6)}}, "n2"},
-		"each side on another node":   {[][2]*store.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}}, ""},
-		"one has the destination":     {[][2]*store.Identity{{full(bare(1)), full(bare(4))}, {full(bare(2)), bare(0)}}, ambiguous},
+		"one node":                    {[][2]*mount.Identity{{bare(1), nil}}, "n0"},
+		"a mount beats the bare ones": {[][2]*mount.Identity{{bare(1), nil}, {bare(1), nil}, {mounted(5), nil}}, "n2"},
+		"files against a mount":       {[][2]*mount.Identity{{full(bare(1)), nil}, {&mount.Identity{Type: "tmpfs", MountPoint: "/mnt", Inode: 1, Empty: true}, nil}}, ambiguous},
+		"a majority":                  {[][2]*mount.Identity{{mounted(5), nil}, {other, nil}, {other, nil}}, ambiguous},
+		"one is empty":                {[][2]*mount.Identity{{bare(1), nil}, {full(bare(2)), nil}}, ambiguous},
+		"both have files":             {[][2]*mount.Identity{{full(bare(1)), nil}, {full(bare(2)), nil}}, ambiguous},
+		"destination missing on all":  {[][2]*mount.Identity{{nil, bare(0)}, {nil, bare(0)}, {nil, mounted(0)}}, "n2"},
+		"both sides on one node":      {[][2]*mount.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}, {mounted(5), mounted(6)}}, "n2"},
+		"each side on another node":   {[][2]*mount.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}}, ""},
+		"one has the destination":     {[][2]*mount.Identity{{full(bare(1)), full(bare(4))}, {full(bare(2)), bare(0)}}, ambiguous},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var found []place.Candidate
@@ -324,11 +325,11 @@ func TestReasonsOfAllNodes(t *testing.T) {
 // ground is what a path leads to on a node; opened stores keep what it led to.
 type ground struct {
 	mu     sync.Mutex
-	now    *store.Identity
+	now    *mount.Identity
 	opened int
 }
 
-func (g *ground) set(id *store.Identity) {
+func (g *ground) set(id *mount.Identity) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.now = id
@@ -345,11 +346,11 @@ func (g *ground) open(_ context.Context, job *fsm.Job) (*transfer.Job, protocol.
 type placed struct {
 	store.Source
 	g  *ground
-	id *store.Identity
+	id *mount.Identity
 }
 
 func (p placed) Close() error                                     { return nil }
-func (p placed) Identity(context.Context) (store.Identity, error) { return *p.id, nil }
+func (p placed) Identity(context.Context) (mount.Identity, error) { return *p.id, nil }
 func (p placed) SamePlace(context.Context) error {
 	p.g.mu.Lock()
 	defer p.g.mu.Unlock()
@@ -365,7 +366,7 @@ func TestPlaceBeforeEachTask(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		g := &ground{now: mounted(5)}
 		var mu sync.Mutex
-		var ran []*store.Identity
+		var ran []*mount.Identity
 		run := runnerFunc(func(ctx context.Context, job *transfer.Job, task transfer.Task, _ transfer.Lease, ledger transfer.Committer) error {
 			mu.Lock()
 			ran = append(ran, job.Source.(placed).id)

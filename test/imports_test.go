@@ -105,7 +105,7 @@ type importRule struct {
 // mayImport lists the rules. The first whose tree holds a package decides; cmd and test may import everything.
 func mayImport() []importRule {
 	return []importRule{
-		{"internal/change/files", []string{"internal/change", "fsm", "transfer/store", "transfer/store/escape", "transfer/store/file", "transfer/store/mountinfo"}},
+		{"internal/change/files", []string{"internal/change", "fsm", "transfer/store", "transfer/store/escape", "transfer/store/file", "transfer/store/mount"}},
 		{"internal/change/minio", []string{"internal/change", "fsm"}},
 		{"internal/change/sqs", []string{"internal/change", "fsm", "transfer/store"}},
 		{"internal/change", nil},
@@ -117,11 +117,11 @@ func mayImport() []importRule {
 		{"transfer/store/groupsync", nil},
 		{"transfer/store/http1", nil},
 		{"transfer/store/file", []string{
-			"transfer/store", "transfer/store/escape", "transfer/store/groupsync", "transfer/store/mountinfo", "transfer/store/sorting", "transfer/store/xattr",
+			"transfer/store", "transfer/store/escape", "transfer/store/groupsync", "transfer/store/mount", "transfer/store/sorting", "transfer/store/xattr",
 			"transfer/internal/rights",
 		}},
 		{"transfer/store", []string{
-			"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mountinfo",
+			"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mount",
 			"transfer/internal/partlimit", "transfer/internal/plainer", "transfer/internal/streamparts",
 		}},
 		{"transfer/limit", nil},
@@ -155,7 +155,7 @@ func mayImport() []importRule {
 		}},
 		{"transfer/internal/move", []string{
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/internal/proof", "transfer/listing", "transfer/record",
-			"transfer/request", "transfer/store", "transfer/versions", "transfer/internal/overlap",
+			"transfer/request", "transfer/store", "transfer/store/mount", "transfer/versions", "transfer/internal/overlap",
 		}},
 		{"transfer/internal/proof", []string{
 			"transfer/checksum", "transfer/compare", "transfer/internal/handler", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
@@ -175,7 +175,7 @@ func mayImport() []importRule {
 			"transfer/internal/proof", "transfer/internal/properties", "transfer/internal/streamparts", "transfer/internal/uploadstate",
 			"transfer/internal/partlimit", "transfer/internal/privacy",
 		}},
-		{"transfer/internal/overlap", []string{"transfer/listing", "transfer/request", "transfer/store", "transfer/versions"}},
+		{"transfer/internal/overlap", []string{"transfer/listing", "transfer/request", "transfer/store", "transfer/store/mount", "transfer/versions"}},
 		{"transfer/internal/privacy", []string{"transfer/request", "transfer/store"}},
 		{"transfer/internal/uploadstate", []string{"transfer/internal/plainer", "transfer/record", "transfer/store"}},
 		{"transfer/internal/journal", nil},
@@ -190,7 +190,7 @@ func mayImport() []importRule {
 			"transfer/access", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
 			"transfer/internal/keyset", "transfer/internal/restrict", "transfer/internal/rights",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
-			"transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
+			"transfer/store", "transfer/store/mount", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 			"transfer/internal/overlap", "transfer/internal/samedirs", "transfer/internal/spread", "transfer/internal/privacy",
 			"transfer/internal/objectcopy", "transfer/internal/plainer", "transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
@@ -210,20 +210,20 @@ func mayImport() []importRule {
 			"internal/change", "fsm", "internal/schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer/record", "transfer/store",
 		}},
-		{"scheduler/protocol", []string{"internal/change", "fsm", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
+		{"scheduler/protocol", []string{"internal/change", "fsm", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store", "transfer/store/mount"}},
 		{"scheduler/outbox", []string{"fsm"}},
 		{"scheduler/limitshare", []string{"fsm", "internal/schedule", "scheduler/protocol", "transfer/limit"}},
 		{"scheduler/manifest", []string{"fsm", "scheduler/protocol", "transfer", "transfer/record"}},
-		{"scheduler/place", []string{"fsm", "scheduler/protocol", "transfer/store"}},
+		{"scheduler/place", []string{"fsm", "scheduler/protocol", "transfer/store/mount"}},
 		{"scheduler/worker", []string{
 			"internal/change", "fsm", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer", "transfer/backlog", "transfer/breaker", "transfer/limit", "transfer/record",
-			"transfer/request", "transfer/store",
+			"transfer/request", "transfer/store", "transfer/store/mount",
 		}},
 		{"scheduler", []string{
 			"fsm", "internal/schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
 			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "transfer",
-			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
+			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store", "transfer/store/mount",
 		}},
 		{"api/client", []string{"api/internal/auth", "api/internal/wire", "fsm"}},
 		{"api/internal", []string{"api/client", "api/internal/wire", "fsm"}},
@@ -388,7 +388,7 @@ func TestProvidersImportTheirSDKOnly(t *testing.T) {
 	providers := 0
 	for _, p := range packages(t) {
 		if !strings.HasPrefix(p.name(), "transfer/store/") ||
-			withinAny(p.name(), "transfer/store/storetest", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo",
+			withinAny(p.name(), "transfer/store/storetest", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mount",
 				"transfer/store/escape", "transfer/store/groupsync", "transfer/store/http1", "transfer/store/xattr") {
 			continue
 		}

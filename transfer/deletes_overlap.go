@@ -6,6 +6,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // currentSource returns the source with its current objects, instead of its histories or its past.
@@ -32,10 +33,10 @@ func (t *taskRun) currentDestination() request.Store {
 // containsSource reports whether the given destination prefix is really the source under another
 // name. If that is unknown, it returns an error.
 func (t *taskRun) containsSource(ctx context.Context, prefix string) (bool, error) {
-	result, err := t.job.Deletes.overlaps.Once(ctx, t.job.Pass, prefix, func() (overlap.Result, error) {
+	result, err := t.job.Deletes.overlaps.Once(ctx, t.job.Pass, prefix, func() (mount.Result, error) {
 		return t.prober().Compare(ctx, prefix, []string{""})
 	})
-	return result == overlap.Same, err
+	return result == mount.Same, err
 }
 
 // prober returns the task's means of finding an overlap.

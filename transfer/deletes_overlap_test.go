@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // hiddenBucket denies the requests for its settings.
@@ -121,7 +122,7 @@ func TestWithinSource(t *testing.T) {
 	} {
 		s, run := newExtraScene(t, func(s x) { s.dst.Location = "/srv/copies/" }, c.change)
 		within, err := run.prober().WithinSource(t.Context())
-		if got := fmt.Sprint(within == overlap.Same, s.dst.Count("put")); got != c.want || err != nil {
+		if got := fmt.Sprint(within == mount.Same, s.dst.Count("put")); got != c.want || err != nil {
 			t.Errorf("%s: WithinSource() = %s, %v, want %s", name, got, err, c.want)
 		}
 	}

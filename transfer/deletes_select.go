@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Deletes configures how a job handles objects that exist only at the destination. A pass first
@@ -49,7 +50,7 @@ type Deletes struct {
 	// be nil.
 	Unversioned func(key string) bool
 
-	overlaps overlap.Cache[overlap.Result]
+	overlaps overlap.Cache[mount.Result]
 }
 
 // applied reports whether the job actually deletes objects.

@@ -11,13 +11,13 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
-	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // sourceCheckEvery is the number of deletions between two checks that the source is not empty.
@@ -102,7 +102,7 @@ func (t *taskRun) checkKeepAll(ctx context.Context) error {
 	}
 	if t.task.Spares == "" {
 		within, err := t.prober().WithinSource(ctx)
-		if within == overlap.Same {
+		if within == mount.Same {
 			t.task.Spares = "the destination is located inside the source, under a different name"
 		}
 		return err

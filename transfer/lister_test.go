@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // listerFunc is a ListingNode.
@@ -110,8 +111,8 @@ type mountedDisk struct {
 	kind string
 }
 
-func (d mountedDisk) Identity(context.Context) (store.Identity, error) {
-	return store.Identity{Type: d.kind}, nil
+func (d mountedDisk) Identity(context.Context) (mount.Identity, error) {
+	return mount.Identity{Type: d.kind}, nil
 }
 
 func TestCheckOfAnUnknownMountUsesLists(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
@@ -289,7 +290,7 @@ func (e moveEnv) OverlapIsVisible() bool {
 // Probe implements move.Env.
 func (e moveEnv) Probe(ctx context.Context, dir string, at []string) (bool, error) {
 	result, err := e.prober().Probe(ctx, dir, at, false)
-	return result == overlap.Same, err
+	return result == mount.Same, err
 }
 
 // CanRemoveTemp implements move.Env. Deleting a key that does not exist shows whether that is

@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // flushRecorder is a destination that records the keys that were flushed.
@@ -49,8 +50,8 @@ type movedDestination struct{ store.Destination }
 
 var errMoved = errors.New("the directory was replaced")
 
-func (movedDestination) Identity(context.Context) (store.Identity, error) {
-	return store.Identity{}, nil
+func (movedDestination) Identity(context.Context) (mount.Identity, error) {
+	return mount.Identity{}, nil
 }
 
 func (movedDestination) SamePlace(context.Context) error { return errMoved }

@@ -7,7 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/scheduler/place"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // relocator assigns a job's local directories to the restored node if this machine provably has the
@@ -37,9 +37,9 @@ func (r relocator) relocate(ctx context.Context, j *fsm.Job) (*fsm.Places, *fsm.
 	} else {
 		recorded = [3]json.RawMessage{origin.Source, origin.Destination, origin.List}
 	}
-	dirs := [3]*store.Identity{found.Source, found.Destination, found.List}
+	dirs := [3]*mount.Identity{found.Source, found.Destination, found.List}
 	for i, text := range recorded {
-		var want store.Identity
+		var want mount.Identity
 		switch {
 		case len(text) == 0:
 			dirs[i] = nil
@@ -48,7 +48,7 @@ func (r relocator) relocate(ctx context.Context, j *fsm.Job) (*fsm.Places, *fsm.
 		}
 	}
 	here, err := place.NewOrigin(r.node, dirs[0], dirs[1], dirs[2])
-	if err != nil || dirs == [3]*store.Identity{} {
+	if err != nil || dirs == [3]*mount.Identity{} {
 		return places, origin
 	}
 	if places != nil {
@@ -77,25 +77,25 @@ func (r relocator) find(ctx context.Context, paths job.LocalPaths) (found job.Di
 
 // sameDirectory reports whether the directory found here (have) is the one that was recorded
 // (want). On another machine, only an inode number together with its birth time proves that.
-func (r relocator) sameDirectory(j *fsm.Job, want, have *store.Identity) bool {
+func (r relocator) sameDirectory(j *fsm.Job, want, have *mount.Identity) bool {
 	if have == nil {
 		return false
 	}
 	moved := *want
 	moved.Machine = have.Machine
 	switch {
-	case !moved.Same(have):
+	case !moved.Matches(have):
 		return false
 	case want.Inode != 0 && have.Inode == 0: // The directory is missing here.
 		return false
 	case want.Inode != 0:
 		haveBirthTimes := want.Born != 0 && have.Born != 0
-		return haveBirthTimes || isRecognizable(want, have)
+		return haveBirthTimes || isRecognizable(&moved, have)
 	}
 	// The destination did not exist when it was recorded, so there is no inode to compare. It must be
 	// on a mount that can be recognized, or have been created while the job ran.
 	mountsHaveBirthTimes := want.MountBorn != 0 && have.MountBorn != 0
-	knownMount := mountsHaveBirthTimes || isRecognizable(want, have)
+	knownMount := mountsHaveBirthTimes || isRecognizable(&moved, have)
 	createdByJob := have.Born != 0 && have.Born >= j.Submitted && have.Born <= r.saved
 	samePath := want.Path == "" || want.Path == have.Path
 	return (knownMount || createdByJob) && samePath && (j.Counts.Copied == 0 || !have.Empty)
@@ -103,7 +103,8 @@ func (r relocator) sameDirectory(j *fsm.Job, want, have *store.Identity) bool {
 
 // isRecognizable reports whether two equal identities are certainly of the same file system, even
 // without birth times: it is on a named server, or has stayed mounted on this machine.
-func isRecognizable(want, have *store.Identity) bool {
-	staysMounted := want.HasUnknownType() && want.Volume != "" && want.Volume == have.Volume
-	return want.IsNetwork() || staysMounted
+func isRecognizable(want, have *mount.Identity) bool {
+	_, why := mount.CompareMounts(want, have)
+	staysMounted := want.HasUnknownType() && why == mount.OneVolume
+	return why == mount.OneShare || staysMounted
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/scheduler/place"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestRestoredNodeGetsOnlyTheSameDirectories(t *testing.T) {
-	source := store.Identity{Type: "ext4", Machine: "old", Volume: "old", MountInode: 2, MountBorn: 10, Inode: 50, Born: 20}
-	unmade := store.Identity{Type: "ext4", Machine: "old", Volume: "old", MountInode: 2, MountBorn: 10, Empty: true, Path: "p"}
+	source := mount.Identity{Type: "ext4", Machine: "old", Volume: "old", MountInode: 2, MountBorn: 10, Inode: 50, Born: 20}
+	unmade := mount.Identity{Type: "ext4", Machine: "old", Volume: "old", MountInode: 2, MountBorn: 10, Empty: true, Path: "p"}
 	recorded, err := place.NewOrigin("former", &source, &unmade, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -50,13 +50,13 @@ func TestRestoredNodeGetsOnlyTheSameDirectories(t *testing.T) {
 }
 
 func TestRestoredNodeDoesNotTakeALookalike(t *testing.T) {
-	usb := store.Identity{Type: "fuseblk", Source: "/dev/sdb1", Volume: "boot/1", MountInode: 5, Inode: 64}
-	rebooted, nfs := usb, store.Identity{Type: "nfs4", Source: "nas:/", Inode: 64}
+	usb := mount.Identity{Type: "fuseblk", Source: "/dev/sdb1", Volume: "boot/1", MountInode: 5, Inode: 64}
+	rebooted, nfs := usb, mount.Identity{Type: "nfs4", Source: "nas:/", Inode: 64}
 	rebooted.Volume = "another boot/1"
 	missing := nfs
 	missing.Inode = 0
 	for _, c := range []struct {
-		recorded, found store.Identity
+		recorded, found mount.Identity
 		want            bool
 	}{{usb, usb, true}, {usb, rebooted, false}, {nfs, nfs, true}, {nfs, missing, false}} {
 		if got := (relocator{}).sameDirectory(&fsm.Job{}, &c.recorded, &c.found); got != c.want {

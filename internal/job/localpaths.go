@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // LocalPaths holds a job's file:// URLs. A field is "" if the job has no such path.
@@ -44,9 +45,9 @@ func LocalPathsOf(spec *fsm.Spec) LocalPaths {
 // Directories identifies the directories that LocalPaths resolve to on one machine. A field is nil
 // if the job has no such path, or the path does not exist on the machine.
 type Directories struct {
-	Source      *store.Identity `json:"source,omitempty"`
-	Destination *store.Identity `json:"destination,omitempty"`
-	List        *store.Identity `json:"list,omitempty"`
+	Source      *mount.Identity `json:"source,omitempty"`
+	Destination *mount.Identity `json:"destination,omitempty"`
+	List        *mount.Identity `json:"list,omitempty"`
 }
 
 // Identify returns the directories that paths resolve to on this machine. A destination that does
@@ -68,7 +69,7 @@ func (a *Env) Identify(ctx context.Context, paths LocalPaths) Directories {
 // identify returns the identity of the directory at a file:// URL, or nil if it is missing or jobs
 // may not access it. A directory that the process has no permission to read still exists on this
 // machine, so it is identified by the mount of its nearest readable ancestor.
-func (a *Env) identify(ctx context.Context, url string, role store.Role) *store.Identity {
+func (a *Env) identify(ctx context.Context, url string, role store.Role) *mount.Identity {
 	at, err := store.Parse(url)
 	if url == "" || err != nil {
 		return nil
@@ -94,14 +95,14 @@ func (a *Env) OpenPath(ctx context.Context, at store.Location, role store.Role) 
 	return a.openStore(ctx, store.Config{Location: at, Role: role, Concurrency: 1})
 }
 
-func (a *Env) identityAt(ctx context.Context, at store.Location, role store.Role) (store.Identity, error) {
+func (a *Env) identityAt(ctx context.Context, at store.Location, role store.Role) (mount.Identity, error) {
 	s, err := a.OpenPath(ctx, at, role)
 	if err != nil {
-		return store.Identity{}, err
+		return mount.Identity{}, err
 	}
 	identifier, ok := s.(store.Identifier)
 	if !ok {
-		return store.Identity{}, errors.Join(errors.ErrUnsupported, s.Close())
+		return mount.Identity{}, errors.Join(errors.ErrUnsupported, s.Close())
 	}
 	id, err := identifier.Identity(ctx)
 	return id, errors.Join(err, s.Close())

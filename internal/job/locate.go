@@ -13,12 +13,13 @@ import (
 	"github.com/bucketbrigade/brigade/internal/remote"
 	places "github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
 // locate returns the form of a location that the records of destinations use. dir is the identity
 // of a directory, or nil. key is the only object that the job copies, or nil.
-func locate(stores store.Registry, at store.Location, dir *store.Identity, key *string) fsm.Location {
+func locate(stores store.Registry, at store.Location, dir *mount.Identity, key *string) fsm.Location {
 	l := fsm.Location{Server: at.Scheme}
 	var path string
 	switch at = s3.Place(at); at.Scheme {

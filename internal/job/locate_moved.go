@@ -9,11 +9,12 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // inodeOf returns the value of fsm.Ends.Inode for a directory, which may be nil. It requires a birth
 // time, because file systems reuse inode numbers.
-func inodeOf(dir *store.Identity) string {
+func inodeOf(dir *mount.Identity) string {
 	if dir == nil || dir.Inode == 0 || dir.Born == 0 {
 		return ""
 	}

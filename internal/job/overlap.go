@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
@@ -44,7 +45,7 @@ func overlap(stores store.Registry, src, dst store.Location, spec *fsm.Spec) err
 }
 
 // overlapsOf returns the places that belong to both locations.
-func overlapsOf(stores store.Registry, src, dst store.Location) []file.Overlap {
+func overlapsOf(stores store.Registry, src, dst store.Location) []mount.Overlap {
 	a, b := s3.Place(src), s3.Place(dst)
 	below := func(inner, outer string) string {
 		return strings.TrimSuffix(asDirectory("/" + inner)[len(asDirectory("/"+outer)):], "/")
@@ -55,9 +56,9 @@ func overlapsOf(stores store.Registry, src, dst store.Location) []file.Overlap {
 		return file.Overlaps(nativePath(src.Path), nativePath(dst.Path))
 	case !stores.SameBucket(a, b):
 	case within(dst.Path, src.Path):
-		return []file.Overlap{{Source: below(dst.Path, src.Path)}}
+		return []mount.Overlap{{Source: below(dst.Path, src.Path)}}
 	case within(src.Path, dst.Path):
-		return []file.Overlap{{Destination: below(src.Path, dst.Path)}}
+		return []mount.Overlap{{Destination: below(src.Path, dst.Path)}}
 	}
 	return nil
 }
@@ -147,7 +148,7 @@ func within(inner, outer string) bool {
 }
 
 // isHarmless reports whether a job never touches an overlap.
-func isHarmless(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
+func isHarmless(o mount.Overlap, src store.Location, spec *fsm.Spec) bool {
 	restores := o.Source == "" && record.IsSaved(o.Destination+"/") && !record.IsSaved(spec.BackupDir)
 	switch key := spec.Source.SingleKey; {
 	case o.Mounted && (spec.Type != fsm.TypeCopy || restores):
@@ -168,7 +169,7 @@ func isHarmless(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
 }
 
 // isExcluded reports whether a job's patterns keep it away from an overlap.
-func isExcluded(o file.Overlap, src store.Location, spec *fsm.Spec) bool {
+func isExcluded(o mount.Overlap, src store.Location, spec *fsm.Spec) bool {
 	filter, err := filterOf(spec)
 	if err != nil {
 		return false

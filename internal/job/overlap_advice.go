@@ -11,11 +11,11 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/file"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // describeOverlap returns the error for an overlap that is not harmless, with its remedy.
-func describeOverlap(o file.Overlap, from, to store.Location, spec *fsm.Spec) error {
+func describeOverlap(o mount.Overlap, from, to store.Location, spec *fsm.Spec) error {
 	src, dst := from.Plain(), to.Plain()
 	if from.Scheme == "file" {
 		src, dst = nativePath(from.Path), nativePath(to.Path)
@@ -47,7 +47,7 @@ func describeOverlap(o file.Overlap, from, to store.Location, spec *fsm.Spec) er
 }
 
 // exclusionHelps reports whether excluding the inner location would make an overlap harmless.
-func exclusionHelps(o file.Overlap, spec *fsm.Spec) bool {
+func exclusionHelps(o mount.Overlap, spec *fsm.Spec) bool {
 	switch {
 	case spec.Delete.Mode != "":
 		return false

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/file"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestOverlapOfURLs(t *testing.T) {
@@ -138,39 +138,39 @@ func TestIsHarmless(t *testing.T) {
 		t.Fatal(err)
 	}
 	type spec = fsm.Spec
-	mount := func(source, destination string) file.Overlap {
-		return file.Overlap{Source: source, Destination: destination, Mounted: true}
+	mounted := func(source, destination string) mount.Overlap {
+		return mount.Overlap{Source: source, Destination: destination, Mounted: true}
 	}
-	inSource, inDestination := file.Overlap{Source: "dir"}, file.Overlap{Destination: "dir"}
+	inSource, inDestination := mount.Overlap{Source: "dir"}, mount.Overlap{Destination: "dir"}
 	withoutDir, keys := excluding("/dir/**"), fsm.FilterSpec{KeysFrom: "keys"}
 	object := func(key string) fsm.Side { return fsm.Side{SingleKey: &key} }
 	for name, c := range map[string]struct {
-		overlap file.Overlap
+		overlap mount.Overlap
 		spec    spec
 		want    bool
 	}{
-		"mount in a copy":                     {mount("dir", ""), spec{}, false},
-		"mount in a check":                    {mount("dir", ""), spec{Type: fsm.TypeVerify}, true},
+		"mount in a copy":                     {mounted("dir", ""), spec{}, false},
+		"mount in a check":                    {mounted("dir", ""), spec{Type: fsm.TypeVerify}, true},
 		"nested check":                        {inSource, spec{Type: fsm.TypeVerify}, false},
-		"restore from a mount":                {mount("", savedDir), spec{}, true},
-		"mounted backup within the source":    {mount("dir", savedDir), spec{}, false},
-		"restore that saves into the backup":  {mount("", savedDir), spec{BackupDir: savedDir + "/"}, false},
-		"nested restore is left to isRestore": {file.Overlap{Destination: savedDir}, excluding("/trash/**"), false},
-		"sync without the mount":              {mount("dir", ""), spec{Filter: withoutDir.Filter, Delete: fsm.DeleteSpec{Mode: "apply"}}, true},
-		"mount with a key list":               {mount("dir", ""), spec{Filter: keys}, false},
-		"same location with a key list":       {file.Overlap{}, spec{Filter: keys}, false},
+		"restore from a mount":                {mounted("", savedDir), spec{}, true},
+		"mounted backup within the source":    {mounted("dir", savedDir), spec{}, false},
+		"restore that saves into the backup":  {mounted("", savedDir), spec{BackupDir: savedDir + "/"}, false},
+		"nested restore is left to isRestore": {mount.Overlap{Destination: savedDir}, excluding("/trash/**"), false},
+		"sync without the mount":              {mounted("dir", ""), spec{Filter: withoutDir.Filter, Delete: fsm.DeleteSpec{Mode: "apply"}}, true},
+		"mount with a key list":               {mounted("dir", ""), spec{Filter: keys}, false},
+		"same location with a key list":       {mount.Overlap{}, spec{Filter: keys}, false},
 		"wildcard excludes the destination":   {inSource, excluding("d*"), true},
-		"wildcard may not exclude a mount":    {mount("dir", ""), excluding("d*"), false},
+		"wildcard may not exclude a mount":    {mounted("dir", ""), excluding("d*"), false},
 		"wildcard may not exclude the source": {inDestination, excluding("d*"), false},
-		"excluded mounted file":               {mount("file", ""), excluding("/file"), true},
-		"pattern that misses a mounted file":  {mount("file", ""), excluding("/file/*"), false},
-		"mount is written under another path": {mount("other", "dir"), excluding("/other/**"), false},
-		"both paths are excluded":             {mount("other", "dir"), excluding("/other/**", "/dir/**"), true},
-		"the source lacks the other path":     {mount("dir", "other"), withoutDir, true},
+		"excluded mounted file":               {mounted("file", ""), excluding("/file"), true},
+		"pattern that misses a mounted file":  {mounted("file", ""), excluding("/file/*"), false},
+		"mount is written under another path": {mounted("other", "dir"), excluding("/other/**"), false},
+		"both paths are excluded":             {mounted("other", "dir"), excluding("/other/**", "/dir/**"), true},
+		"the source lacks the other path":     {mounted("dir", "other"), withoutDir, true},
 		"object onto itself":                  {inDestination, spec{Source: object("dir"), Destination: &fsm.Side{}}, false},
 		"object with a new name":              {inDestination, spec{Source: object("dir"), Destination: new(object("b"))}, true},
 		"object among the backups":            {inDestination, spec{Source: object("a"), BackupDir: "dir/"}, false},
-		"source in the trash":                 {file.Overlap{Destination: "dir/a"}, spec{Filter: withoutDir.Filter, Delete: fsm.DeleteSpec{Trash: "dir/"}}, false},
+		"source in the trash":                 {mount.Overlap{Destination: "dir/a"}, spec{Filter: withoutDir.Filter, Delete: fsm.DeleteSpec{Trash: "dir/"}}, false},
 		"backups elsewhere":                   {inDestination, spec{Filter: withoutDir.Filter, BackupDir: "old/"}, true},
 	} {
 		c.spec.Type = cmp.Or(c.spec.Type, fsm.TypeCopy)

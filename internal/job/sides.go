@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
@@ -202,7 +203,7 @@ type OpenedSide struct {
 	clock    time.Time          // the store's time; zero if it does not report one
 	askedAt  time.Time          // local time at the midpoint of the request that returned clock
 	single   *string            // the object's key, if the source is a single object
-	Place    *store.Identity    // nil if the location is the same on every machine
+	Place    *mount.Identity    // nil if the location is the same on every machine
 	unlisted bool               // the store denies listing
 	snapshot *versions.Snapshot // the source at the time that the job key at gives; nil without that key
 	// versioning holds the facts about the versioning of a bucket that has a snapshot.
@@ -420,7 +421,7 @@ func (o *OpenedSide) identify(ctx context.Context) error {
 }
 
 // identity returns o.Place, or nil if o is nil.
-func (o *OpenedSide) identity() *store.Identity {
+func (o *OpenedSide) identity() *mount.Identity {
 	if o == nil {
 		return nil
 	}

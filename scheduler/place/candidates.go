@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Candidate is a node's successful preflight, which identifies the directories that the job's paths
@@ -65,7 +65,7 @@ func (p Record) Narrowed(key protocol.JobKey, found []Candidate) Record {
 // isBare reports whether id is an empty directory at a path where other nodes have mounted a shared
 // file system, meaning one that may be on a server or that two nodes see. A disk that only one node
 // has does not count.
-func isBare(id *store.Identity, found []Candidate, path int) bool {
+func isBare(id *mount.Identity, found []Candidate, path int) bool {
 	if id == nil || !id.Empty {
 		return false
 	}
@@ -86,14 +86,9 @@ func isBare(id *store.Identity, found []Candidate, path int) bool {
 
 // sameVolume reports whether two identities, taken at about the same time, belong to the same
 // mounted volume.
-func sameVolume(a, b *store.Identity) bool {
-	switch {
-	case !a.SameMount(b):
-		return false
-	case a.Volume == "" || b.Volume == "": // Network file systems and older releases have none.
-		return !a.HasUnknownType()
-	}
-	return a.Volume == b.Volume
+func sameVolume(a, b *mount.Identity) bool {
+	result, _ := mount.CompareMounts(a, b)
+	return result == mount.Same
 }
 
 // WithoutPlaceholders removes the candidates that have only a placeholder at some path. A

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // candidatesOf returns the nodes a, b, c and so on, with the given sources and destinations.
@@ -18,7 +18,7 @@ func candidatesOf(nodes ...Paths) (found []Candidate) {
 
 func TestAgree(t *testing.T) {
 	for name, c := range map[string]struct {
-		a, b *store.Identity
+		a, b *mount.Identity
 		want bool
 	}{
 		"the same directory":       {dir(), dir(), true},

@@ -3,14 +3,14 @@ package place
 import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Comparison asks whether two nodes see the same files at one of a job's paths.
 type Comparison struct {
 	Path         int             // index into Paths
 	Known, Other string          // node IDs; only Known may write
-	Directory    *store.Identity // the directory on Known
+	Directory    *mount.Identity // the directory on Known
 	// Probe is set if the job writes to the directory. Equal files then prove nothing, and Other must
 	// find a file that Known has written.
 	Probe bool
@@ -33,7 +33,7 @@ func IsWritten(job *fsm.Job, path int) bool {
 
 // NeedsComparison reports whether only a Comparison can show that another mount is the same as that
 // of dir, which may be nil.
-func NeedsComparison(dir *store.Identity) bool {
+func NeedsComparison(dir *mount.Identity) bool {
 	return dir != nil && dir.HasUnknownType() && !dir.Device
 }
 
@@ -62,7 +62,7 @@ func (p Record) ReliesOnSample(job *fsm.Job, found *protocol.Preflight) bool {
 
 // isOtherMount reports whether a node other than p.Node has a mount of its own, whose type does not
 // show whether it is shared. Either directory may be nil.
-func (p Record) isOtherMount(want, have *store.Identity, node string) bool {
+func (p Record) isOtherMount(want, have *mount.Identity, node string) bool {
 	if p.Node == "" || node == "" || node == p.Node {
 		return false
 	}

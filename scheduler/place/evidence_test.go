@@ -4,18 +4,18 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
-func fuse(id *store.Identity) { id.Type, id.Source, id.Machine = "fuse.x", "data", "" }
-func usb(id *store.Identity) {
+func fuse(id *mount.Identity) { id.Type, id.Source, id.Machine = "fuse.x", "data", "" }
+func usb(id *mount.Identity) {
 	id.Type, id.Source, id.Machine, id.Device = "fuseblk", "/dev/sdb1", "", true
 }
 
 func TestEqualLabelsProveNothing(t *testing.T) {
-	for _, recorded := range []*store.Identity{dir(fuse), dir(fuse, noVolume)} {
+	for _, recorded := range []*mount.Identity{dir(fuse), dir(fuse, noVolume)} {
 		job := placedJob(t, "own", recorded)
-		for _, found := range []*store.Identity{dir(fuse, cloned), dir(fuse, noVolume)} {
+		for _, found := range []*mount.Identity{dir(fuse, cloned), dir(fuse, noVolume)} {
 			if got := OtherOwner(job, "other", found, nil, nil); got != "own" {
 				t.Errorf("OtherOwner(volume %q, recorded as %q) = %q, want own", found.Volume, recorded.Volume, got)
 			}
@@ -29,7 +29,7 @@ func TestEqualLabelsProveNothing(t *testing.T) {
 func TestAnotherMachinesDiskDoesNotReplaceAnEmptyDirectory(t *testing.T) {
 	own := Record{Node: "own", Source: dir(unmounted, empty)}
 	for _, c := range []struct {
-		other *store.Identity
+		other *mount.Identity
 		kept  bool
 	}{{dir(usb), true}, {dir(fuse), false}} {
 		found := []Candidate{{Node: "other", Preflight: protocol.Preflight{Sender: "other", Source: c.other}}}

@@ -5,13 +5,13 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // NewOrigin records the directories that a job's paths resolve to on the node to which the job is
 // submitted. An identity is nil if the job has no such path, or if the path does not exist on the
 // node.
-func NewOrigin(node string, source, destination, list *store.Identity) (*fsm.Origin, error) {
+func NewOrigin(node string, source, destination, list *mount.Identity) (*fsm.Origin, error) {
 	encoded, err := encodePlaces(node, Paths{source, destination, list})
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func Bound(job *fsm.Job) (Record, error) {
 // OtherOwner returns the node whose directories a job uses, if the given node has a different
 // directory at one of the job's paths, or one that needs a Comparison. Otherwise it returns "". A
 // missing path or an empty mount point does not count as a different directory.
-func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Identity) string {
+func OtherOwner(job *fsm.Job, node string, source, destination, list *mount.Identity) string {
 	bound, err := Bound(job)
 	if err != nil || Vouched(job, bound, node) {
 		return ""
@@ -105,7 +105,7 @@ func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Iden
 }
 
 // isMountPointOf reports whether dir looks like the empty directory on which another node has mounted other.
-func isMountPointOf(dir, other *store.Identity) bool { return dir.Empty && dir.Depth() < other.Depth() }
+func isMountPointOf(dir, other *mount.Identity) bool { return dir.Empty && dir.Depth() < other.Depth() }
 
 // ReadOrigin decodes the directories in an origin.
 func ReadOrigin(origin *fsm.Origin) (Record, error) {

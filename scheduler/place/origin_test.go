@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
-func originOf(t *testing.T, node string, source *store.Identity) *fsm.Origin {
+func originOf(t *testing.T, node string, source *mount.Identity) *fsm.Origin {
 	t.Helper()
 	origin, err := NewOrigin(node, source, nil, nil)
 	if err != nil {
@@ -44,7 +44,7 @@ func TestOtherOwner(t *testing.T) {
 	chosen.Chosen = "a"
 	for name, c := range map[string]struct {
 		job   *fsm.Job
-		found *store.Identity
+		found *mount.Identity
 		want  string
 	}{
 		"the same directory":          {placed, dir(), ""},

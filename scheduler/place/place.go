@@ -12,7 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Indexes into Paths.
@@ -24,7 +24,7 @@ const (
 
 // Paths holds the directories of a job's source, destination and key list. An entry is nil if it is
 // not a local path, or is unknown.
-type Paths [3]*store.Identity
+type Paths [3]*mount.Identity
 
 // pathNames holds the name of each entry of Paths.
 var pathNames = [...]string{"source", "destination", "list"}
@@ -37,9 +37,9 @@ type Record struct {
 	From        *fsm.Places // the stored value that this was decoded from
 	Pass        uint64
 	Node        string // the node that reported them; "" for an import and for older versions
-	Source      *store.Identity
-	Destination *store.Identity
-	List        *store.Identity
+	Source      *mount.Identity
+	Destination *mount.Identity
+	List        *mount.Identity
 }
 
 // Paths returns the recorded directories.
@@ -59,7 +59,7 @@ func (p Record) IsPath(side string) bool {
 
 // storedPlace is the form in which a directory is stored in the state. Older versions ignore Node.
 type storedPlace struct {
-	store.Identity
+	mount.Identity
 	Node string `json:"node,omitempty"`
 }
 
@@ -114,10 +114,10 @@ func FixCommand(job *fsm.Job, key protocol.JobKey, p *protocol.Preflight, moved 
 func (p Record) Differs(key protocol.JobKey, found *protocol.Preflight) (side, how string) {
 	for i, want := range p.Paths() {
 		have := PathsOf(found)[i]
-		same := (*store.Identity).SameMount
+		same := (*mount.Identity).MatchesMount
 		// Each mount of a bucket assigns its own inode numbers, so a Comparison takes their place.
 		if p.Pass == key.Pass && !p.isOtherMount(want, have, found.Sender) {
-			same = (*store.Identity).Same
+			same = isResumable
 		}
 		if want == nil || have == nil || same(want, have) {
 			continue
@@ -136,6 +136,14 @@ func (p Record) Differs(key protocol.JobKey, found *protocol.Preflight) (side, h
 		return pathNames[i], how
 	}
 	return "", ""
+}
+
+// isResumable reports whether a pass that began in the directory want may continue in have.
+func isResumable(want, have *mount.Identity) bool {
+	if _, why := mount.Compare(want, have); why == mount.InventedInodes {
+		return !have.Empty // An empty directory may have replaced the one that held the copies.
+	}
+	return want.Matches(have)
 }
 
 // Foreign detects a node, other than p.Node, whose directory only looks like the recorded one. Such
@@ -164,9 +172,9 @@ func (p Record) Foreign(found *protocol.Preflight, aliases *[3]string) (side str
 }
 
 // leadsElsewhere reports whether a path is known to resolve to another directory of the same volume.
-func leadsElsewhere(want, have *store.Identity) bool {
+func leadsElsewhere(want, have *mount.Identity) bool {
 	switch {
-	case want.Inode != 0 && have.Inode != 0 && want.Same(have): // One directory may be mounted at two paths.
+	case want.Inode != 0 && have.Inode != 0 && want.Matches(have): // One directory may be mounted at two paths.
 		return false
 	case want.Path == "" || have.Path == "": // Older releases report no path.
 		return false
@@ -176,7 +184,7 @@ func leadsElsewhere(want, have *store.Identity) bool {
 
 // hasOtherSubmounts reports whether two directories are known to have different mounts below them. Older
 // releases do not report those, and a missing directory has none.
-func hasOtherSubmounts(want, have *store.Identity) bool {
+func hasOtherSubmounts(want, have *mount.Identity) bool {
 	return want.Submounts != "" && have.Submounts != "" && want.Submounts != have.Submounts
 }
 
@@ -190,7 +198,7 @@ func Vouched(job *fsm.Job, recorded Record, node string) bool {
 // Moved reports whether the source or destination is a different directory than in the recorded
 // pass.
 func (p Record) Moved(found *protocol.Preflight) bool {
-	other := func(was, is *store.Identity) bool { return was != nil && is != nil && !was.Same(is) }
+	other := func(was, is *mount.Identity) bool { return was != nil && is != nil && !was.Matches(is) }
 	return other(p.Source, found.Source) || other(p.Destination, found.Destination)
 }
 

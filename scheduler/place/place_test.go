@@ -7,27 +7,27 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // trait changes one property of a directory.
-type trait func(*store.Identity)
+type trait func(*mount.Identity)
 
-func replaced(id *store.Identity)  { id.Inode++ }
-func empty(id *store.Identity)     { id.Empty = true }
-func cloned(id *store.Identity)    { id.Volume = "clone" }
-func noVolume(id *store.Identity)  { id.Volume = "" }
-func linked(id *store.Identity)    { id.Path = "/mnt/other" }
-func noPath(id *store.Identity)    { id.Path = "" }
-func remote(id *store.Identity)    { id.Machine = "other" }
-func unmounted(id *store.Identity) { id.Type, id.MountPoint = "rootfs", "/" }
-func nfs(id *store.Identity)       { id.Type, id.Source, id.Machine, id.Volume = "nfs", "nas:/", "", "" }
-func missing(id *store.Identity)   { id.Inode, id.Missing = 0, 1 }
-func noParent(id *store.Identity)  { id.Inode, id.Missing = 0, 2 }
+func replaced(id *mount.Identity)  { id.Inode++ }
+func empty(id *mount.Identity)     { id.Empty = true }
+func cloned(id *mount.Identity)    { id.Volume = "clone" }
+func noVolume(id *mount.Identity)  { id.Volume = "" }
+func linked(id *mount.Identity)    { id.Path = "/mnt/other" }
+func noPath(id *mount.Identity)    { id.Path = "" }
+func remote(id *mount.Identity)    { id.Machine = "other" }
+func unmounted(id *mount.Identity) { id.Type, id.MountPoint = "rootfs", "/" }
+func nfs(id *mount.Identity)       { id.Type, id.Source, id.Machine, id.Volume = "nfs", "nas:/", "", "" }
+func missing(id *mount.Identity)   { id.Inode, id.Missing = 0, 1 }
+func noParent(id *mount.Identity)  { id.Inode, id.Missing = 0, 2 }
 
 // dir returns a directory with entries on a mounted local disk, changed by the given traits.
-func dir(traits ...trait) *store.Identity {
-	id := &store.Identity{Type: "ext4", Machine: "m", MountPoint: "/mnt", Inode: 7, Volume: "v", Path: "/mnt/data"}
+func dir(traits ...trait) *mount.Identity {
+	id := &mount.Identity{Type: "ext4", Machine: "m", MountPoint: "/mnt", Inode: 7, Volume: "v", Path: "/mnt/data"}
 	for _, change := range traits {
 		change(id)
 	}
@@ -35,7 +35,7 @@ func dir(traits ...trait) *store.Identity {
 }
 
 // placedJob returns a job whose first pass has recorded a source on the given node.
-func placedJob(t *testing.T, node string, source *store.Identity) *fsm.Job {
+func placedJob(t *testing.T, node string, source *mount.Identity) *fsm.Job {
 	t.Helper()
 	fix, err := FixCommand(&fsm.Job{}, protocol.JobKey{Pass: 1}, &protocol.Preflight{Sender: node, Source: source}, false)
 	if err != nil {
@@ -46,7 +46,7 @@ func placedJob(t *testing.T, node string, source *store.Identity) *fsm.Job {
 
 func TestCheck(t *testing.T) {
 	for name, c := range map[string]struct {
-		recorded, found    *store.Identity
+		recorded, found    *mount.Identity
 		pass               uint64
 		refused, elsewhere bool
 	}{
@@ -69,7 +69,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestLocalFileSystemOfAnotherMachine(t *testing.T) {
-	tmpfs := func(id *store.Identity) { id.Type = "tmpfs" }
+	tmpfs := func(id *mount.Identity) { id.Type = "tmpfs" }
 	got := fmt.Sprint(Check(placedJob(t, "a", dir(tmpfs)), 1, protocol.Preflight{Source: dir(tmpfs, remote)}))
 	if strings.Count(got, dir(tmpfs).String()) != 1 || !strings.Contains(got, "tmpfs is local to each machine") {
 		t.Errorf("Check() = %q, want one description, and that tmpfs is local to each machine", got)
@@ -79,7 +79,7 @@ func TestLocalFileSystemOfAnotherMachine(t *testing.T) {
 func TestForeign(t *testing.T) {
 	for name, c := range map[string]struct {
 		owner           string
-		recorded, found *store.Identity
+		recorded, found *mount.Identity
 		aliases         *[3]string
 		want            string
 	}{
@@ -108,7 +108,7 @@ func TestForeign(t *testing.T) {
 
 func TestMovedAndEmptied(t *testing.T) {
 	for name, c := range map[string]struct {
-		recorded, found *store.Identity
+		recorded, found *mount.Identity
 		moved, emptied  bool
 	}{
 		"unchanged":        {dir(), dir(), false, false},
@@ -149,8 +149,8 @@ func TestIsPath(t *testing.T) {
 
 // A new directory often gets the inode number of the one that it replaces.
 func TestDirectoryThatLooksTheSameIsSaidToBeNew(t *testing.T) {
-	born := func(at int64) trait { return func(id *store.Identity) { id.Born = at } }
-	for found, want := range map[*store.Identity]bool{dir(born(2)): true, dir(born(1), replaced): false} {
+	born := func(at int64) trait { return func(id *mount.Identity) { id.Born = at } }
+	for found, want := range map[*mount.Identity]bool{dir(born(2)): true, dir(born(1), replaced): false} {
 		err := Check(placedJob(t, "a", dir(born(1))), 1, protocol.Preflight{Source: found})
 		if err == nil || strings.Contains(err.Error(), "created again") != want {
 			t.Errorf("Check() = %v, want an error about a directory that was created again: %t", err, want)

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Preflight is the result of a node's attempt to open a job's source and destination.
@@ -23,10 +24,10 @@ type Preflight struct {
 	Diagnosis *fsm.Diagnosis `json:"diagnosis,omitempty"`
 	// Source and Destination identify the directories on this node. They are nil for stores that
 	// are the same on every machine.
-	Source      *store.Identity `json:"source,omitempty"`
-	Destination *store.Identity `json:"destination,omitempty"`
+	Source      *mount.Identity `json:"source,omitempty"`
+	Destination *mount.Identity `json:"destination,omitempty"`
 	// List identifies the directory of the job's key list, if the node reads the list from a file.
-	List *store.Identity `json:"list,omitempty"`
+	List *mount.Identity `json:"list,omitempty"`
 	// Ends holds the locations that the job resolves to on this node. Older releases omit it.
 	Ends *fsm.Ends `json:"ends,omitempty"`
 	// The clock offsets are each store's clock minus the node's clock.

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Runner runs a single task. It is implemented by *transfer.Engine.
@@ -65,7 +66,7 @@ type Config struct {
 	Ledger func(job *fsm.Job) transfer.LedgerReader
 	// ListingNode connects to the node that reported a job's source directory. If it is nil, this node
 	// trusts its own mount.
-	ListingNode func(job *fsm.Job, node string, source *store.Identity) transfer.ListingNode
+	ListingNode func(job *fsm.Job, node string, source *mount.Identity) transfer.ListingNode
 
 	Spool transfer.Spool
 	Slots int // maximum number of concurrent tasks

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 const (
@@ -71,7 +72,7 @@ func (w *Worker) needsEvidence(job *fsm.Job) bool {
 		return false
 	}
 	dirs := recorded.Paths()
-	return slices.ContainsFunc(dirs[:], func(dir *store.Identity) bool { return dir != nil && dir.HasUnknownType() })
+	return slices.ContainsFunc(dirs[:], func(dir *mount.Identity) bool { return dir != nil && dir.HasUnknownType() })
 }
 
 // listingNode returns the value of transfer.Job.ListingNode.

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // remountedSource is a directory whose path has come to lead to another mount.
@@ -28,7 +29,7 @@ func TestRemountFailsThePreflightOnlyWhereEvidenceIsNeeded(t *testing.T) {
 		kind, recordedBy string
 		fails            bool
 	}{{"fuse.x", "other", true}, {"fuse.x", "self", false}, {"fuse.x", "", false}, {"nfs", "other", false}} {
-		dir := &store.Identity{Type: c.kind, Source: "nas:/"}
+		dir := &mount.Identity{Type: c.kind, Source: "nas:/"}
 		fix, err := place.FixCommand(&fsm.Job{}, protocol.JobKey{Pass: 1}, &protocol.Preflight{Sender: c.recordedBy, Source: dir}, false)
 		if err != nil {
 			t.Fatal(err)

@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // taken is a Runner that keeps the task that it got.
@@ -268,7 +269,7 @@ var _ interface {
 
 // The feed may not notice a directory that is gone only briefly, so a change must not create another.
 func TestFollowerDoesNotOpenAMissingDestination(t *testing.T) {
-	destination := &store.Identity{Missing: 1}
+	destination := &mount.Identity{Missing: 1}
 	w := &Worker{jobs: newOpenJobs(func(context.Context, *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
 		return &transfer.Job{}, protocol.Preflight{Destination: destination}, nil
 	}, nil, slog.New(slog.DiscardHandler))}
@@ -283,7 +284,7 @@ func TestFollowerDoesNotOpenAMissingDestination(t *testing.T) {
 	if err := open(follower); store.ClassOf(err) != store.Misconfigured {
 		t.Errorf("open() for a follower = %v, want class %s", err, store.Misconfigured)
 	}
-	destination = &store.Identity{Inode: 1}
+	destination = &mount.Identity{Inode: 1}
 	if err := open(follower); err != nil {
 		t.Errorf("open() for a follower after the directory's return = %v, want nil", err)
 	}

@@ -52,7 +52,7 @@ type node struct {
 }
 
 // withoutBootID hides the boot ID in the mount namespace that "ip netns exec" gives a node, so that the
-// shared disk has no volume (see store.Identity), like a network file system. A power loss may move the
+// shared disk has no volume (see mount.Identity), like a network file system. A power loss may move the
 // disk to another loop device, and nodes that join later would take it for a clone.
 var withoutBootID = []string{"sh", "-c", `mount -t tmpfs tmpfs /proc/sys/kernel/random && exec "$@"`, "sh"}
 

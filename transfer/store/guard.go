@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // snapshotTTL is how long a snapshot of the protected paths stays valid. It is short because key
@@ -322,7 +324,7 @@ func (g *Guard) snapshot() *guardSnapshot {
 		if info, err := os.Stat(resolved); err == nil && info.IsDir() && resolved != "/proc" {
 			dirs = append(dirs, guarded{resolved, own.reason})
 		}
-		for _, name := range append(aliasPaths(resolved), resolved) {
+		for _, name := range append(mount.Aliases(resolved), resolved) {
 			now.paths = append(now.paths, guarded{name, own.reason})
 			if info, err := os.Stat(name); err == nil {
 				now.infos = append(now.infos, ownFile{guarded{name, own.reason}, info})

@@ -2,10 +2,8 @@ package store
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Identifier is a store whose location may resolve to a different directory over time, because file
@@ -14,106 +12,9 @@ type Identifier interface {
 	// Identity describes the store's root. It is determined on first use, and again when a
 	// destination's root is created. The store keeps its root open, so later changes to the path do
 	// not affect the result.
-	Identity(ctx context.Context) (Identity, error)
+	Identity(ctx context.Context) (mount.Identity, error)
 	// SamePlace verifies that the location still resolves to the open root. If it does not, the
 	// error has class Misconfigured and describes the current directory, and the caller should
 	// reopen the store.
 	SamePlace(ctx context.Context) error
-}
-
-// Identity identifies a directory and its file system. That holds across machines too, unless
-// HasUnknownType is true. A zero field means that the value is unknown.
-type Identity struct {
-	Type       string `json:"type,omitempty"`        // file system type, such as "nfs4"
-	Source     string `json:"source,omitempty"`      // mount source, such as "server:/export"; "" for a local type
-	Machine    string `json:"machine,omitempty"`     // machine ID, for a local type
-	MountRoot  string `json:"mount_root,omitempty"`  // the mounted subtree; "/" for the whole file system
-	MountPoint string `json:"mount_point,omitempty"` // the local mount point; see Path
-	MountInode uint64 `json:"mount_inode,omitempty"` // inode of the mount's top directory
-	MountBorn  int64  `json:"mount_born,omitempty"`  // birth time of that directory, in Unix nanoseconds
-	Inode      uint64 `json:"inode,omitempty"`       // inode of the store's root; 0 if not created yet
-	Born       int64  `json:"born,omitempty"`        // birth time of the root, in Unix nanoseconds
-	Empty      bool   `json:"empty,omitempty"`       // the root was empty when opened; not compared
-
-	// Volume identifies any file system but a network one by the machine's boot ID and the device
-	// number. It distinguishes clones of one image, but changes with a reboot, so Same and SameMount
-	// ignore it. Releases up to 0.9.0 set it only for local types.
-	Volume string `json:"volume,omitempty"`
-	// Device is set if a file system of an unknown type is on a block device, and therefore local.
-	Device bool `json:"device,omitempty"`
-	// Submounts is a hash of the mounts below the root. Same and SameMount ignore it.
-	Submounts string `json:"submounts,omitempty"`
-	// Path is a hash of the root's path below the mount point, with symbolic links resolved. Same and
-	// SameMount use it only if there are no birth times.
-	Path string `json:"path,omitempty"`
-	// Missing is the number of directories that must be created for a destination's root to exist.
-	Missing int `json:"missing,omitempty"`
-}
-
-// IsNetwork reports whether Source names a server, so that other machines can recognize the directory.
-func (a *Identity) IsNetwork() bool { return mountinfo.IsNetwork(a.Type, a.Source) }
-
-// IsLocal reports whether only one machine can have the directory.
-func (a *Identity) IsLocal() bool { return a.Device || mountinfo.IsLocal(a.Type) }
-
-// HasUnknownType reports whether the type is neither a local nor a network one. Unrelated directories
-// on two machines can then be equal in everything but their volumes.
-func (a *Identity) HasUnknownType() bool { return !mountinfo.IsLocal(a.Type) && !a.IsNetwork() }
-
-// SameMount reports whether a and b are in the same mounted subtree of the same file system.
-func (a *Identity) SameMount(b *Identity) bool {
-	if a.mayBeOnOuterDisk(b) {
-		return false
-	}
-	return a.Type == b.Type && a.Source == b.Source && a.Machine == b.Machine && a.MountRoot == b.MountRoot &&
-		equalIfKnown(a.MountInode, b.MountInode) && equalIfKnown(a.MountBorn, b.MountBorn)
-}
-
-// Same reports whether a and b are the same directory. A root that has not been created yet matches
-// any directory in the same mount.
-func (a *Identity) Same(b *Identity) bool {
-	return a.SameMount(b) && equalIfKnown(a.Inode, b.Inode) && equalIfKnown(a.Born, b.Born)
-}
-
-// mayBeOnOuterDisk reports whether one of two directories may be on the file system that holds the other's
-// mount point. Two local disks of one type differ only in their birth times. Without those, a missing mount
-// shows in the path below the mount point.
-func (a *Identity) mayBeOnOuterDisk(b *Identity) bool {
-	hasBirthTimes := a.MountBorn != 0 && b.MountBorn != 0
-	hasPaths := a.Path != "" && b.Path != ""
-	if !a.IsLocal() || hasBirthTimes || !hasPaths {
-		return false
-	}
-	return a.Path != b.Path && a.MountPoint != b.MountPoint
-}
-
-// equalIfKnown reports whether a and b are equal, or either is 0 (unknown).
-func equalIfKnown[N int64 | uint64](a, b N) bool { return a == b || a == 0 || b == 0 }
-
-// Depth returns the number of path elements in the mount point, which is 0 for the root file
-// system. If an expected mount is missing, the path falls in a mount with a smaller depth.
-func (a *Identity) Depth() int {
-	return strings.Count(strings.TrimSuffix(a.MountPoint, "/"), "/")
-}
-
-// String returns a description such as "nfs4 server:/export mounted at /mnt/data, directory inode
-// 128".
-func (a *Identity) String() string {
-	text := a.Type
-	if text == "" {
-		text = "a file system"
-	}
-	if a.Source != "" {
-		text += " " + a.Source
-	}
-	if a.MountRoot != "" && a.MountRoot != "/" {
-		text += " (subtree " + a.MountRoot + ")"
-	}
-	if a.MountPoint != "" {
-		text += " mounted at " + a.MountPoint
-	}
-	if a.Inode == 0 {
-		return text + ", directory not created yet"
-	}
-	return text + fmt.Sprintf(", directory inode %d", a.Inode)
 }

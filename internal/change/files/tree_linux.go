@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // maxDirectories bounds the memory for watches, whatever the kernel allows.
@@ -130,7 +130,7 @@ func (f *feed) watch(name string, id inode, dir *os.File) error {
 		if err != nil {
 			return err
 		}
-		if !mountinfo.IsLocal(kind) {
+		if !mount.IsLocal(kind) {
 			return UnavailableError(fmt.Sprintf("%.200q is on a file system of type %s, where inotify misses the changes "+
 				"made by other machines; run the job on the file server", f.path(name), kind))
 		}
@@ -162,7 +162,7 @@ var localTypes = map[uint32]string{
 // fileSystemType returns the type of the file system that holds dir. In a chroot or without /proc, the mount
 // table may lack it. A type that is not in localTypes is then a number.
 func fileSystemType(dir *os.File) (string, error) {
-	if m, ok := mountinfo.Find(mountinfo.IDOf(dir)); ok {
+	if m, ok := mount.Find(mount.IDOf(dir)); ok {
 		return m.Type, nil
 	}
 	var s unix.Statfs_t
@@ -196,7 +196,7 @@ func (f *feed) mountedTwice(d *directory, dir *os.File) bool {
 		return false
 	}
 	defer first.Close()
-	return f.leadsTo(d.name, d.inode) && mountinfo.IDOf(first) != mountinfo.IDOf(dir)
+	return f.leadsTo(d.name, d.inode) && mount.IDOf(first) != mount.IDOf(dir)
 }
 
 func (f *feed) leadsTo(name string, id inode) bool {

@@ -1,11 +1,11 @@
 package browse
 
-import "github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+import "github.com/bucketbrigade/brigade/transfer/store/mount"
 
 // mountPointTest returns a function that reports whether a directory may be a mount point. Its path must
 // have no symbolic links. Unlike device numbers, the mount table also shows bind mounts.
 func mountPointTest() func(dir string) bool {
-	mounts, err := mountinfo.Read()
+	mounts, err := mount.Read()
 	if err != nil {
 		return mayBeTopOfDevice
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/samefiles"
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Compare implements scheduler.LeaderConfig.Compare.
@@ -32,7 +32,7 @@ func (svc *Service) Compare(ctx context.Context, j *fsm.Job, c place.Comparison)
 }
 
 // ListingNode implements worker.Config.ListingNode.
-func (svc *Service) ListingNode(j *fsm.Job, node string, source *store.Identity) transfer.ListingNode {
+func (svc *Service) ListingNode(j *fsm.Job, node string, source *mount.Identity) transfer.ListingNode {
 	if svc.files == nil {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (svc *Service) withoutSharedMounts(ctx context.Context, j *fsm.Job, dirs pl
 		return dirs
 	}
 	for i, want := range bound.Paths() {
-		if !place.NeedsComparison(want) || dirs[i] == nil || !want.SameMount(dirs[i]) {
+		if !place.NeedsComparison(want) || dirs[i] == nil || !want.MatchesMount(dirs[i]) {
 			continue
 		}
 		c := place.Comparison{Path: i, Known: bound.Node, Other: svc.Self.ID, Directory: want, Probe: place.IsWritten(j, i)}

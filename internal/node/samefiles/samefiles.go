@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // The peer calls.
@@ -54,7 +55,7 @@ func New(c *peers.Cluster, open Open) *Service {
 // Directory is a job's path, with the mount that it must lead to.
 type Directory struct {
 	URL   string         `json:"url"`
-	Mount store.Identity `json:"mount"`
+	Mount mount.Identity `json:"mount"`
 }
 
 // Request describes a comparison.
@@ -173,15 +174,15 @@ func (s *Service) compareByProbe(ctx context.Context, at store.Location, req Req
 // openMount opens a directory, unless the path now leads to another mount. The files would then seem to
 // be missing.
 func (s *Service) openMount(
-	ctx context.Context, at store.Location, role store.Role, mount *store.Identity,
-) (store.Destination, store.Identity, error) {
+	ctx context.Context, at store.Location, role store.Role, want *mount.Identity,
+) (store.Destination, mount.Identity, error) {
 	dir, err := s.open(ctx, at, role)
 	if err != nil {
-		return nil, store.Identity{}, err
+		return nil, mount.Identity{}, err
 	}
 	id, err := dir.(store.Identifier).Identity(ctx)
-	if err == nil && !id.SameMount(mount) {
-		err = fmt.Errorf("the path leads to %s instead of %s", &id, mount)
+	if err == nil && !id.MatchesMount(want) {
+		err = fmt.Errorf("the path leads to %s instead of %s", &id, want)
 	}
 	if err != nil {
 		return nil, id, errors.Join(err, dir.Close())

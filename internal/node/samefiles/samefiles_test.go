@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // pair is two nodes, "known" and "other". On each, the path /mnt leads to the directory in roots.
@@ -21,15 +22,15 @@ type pair struct {
 	*testing.T
 	known      *Service
 	roots      map[string]string
-	mount      store.Identity
+	mount      mount.Identity
 	beforeStat func() // may be nil
 	// wrap replaces each directory that a node opens. It may be nil.
-	wrap  func(mount) mount
+	wrap  func(mounted) mounted
 	asked int // number of keys that nodes were asked for
 }
 
 // mount has the methods that a comparison needs of a directory.
-type mount interface {
+type mounted interface {
 	store.Destination
 	store.PathBacked
 	store.Identifier
@@ -65,7 +66,7 @@ func (p *pair) node(name string) *Service {
 		if err != nil || p.wrap == nil {
 			return dir, err
 		}
-		return p.wrap(dir.(mount)), nil
+		return p.wrap(dir.(mounted)), nil
 	}
 	return &Service{open: open, call: p.statOn}
 }
@@ -131,13 +132,13 @@ func TestSampleOfOneStore(t *testing.T) {
 
 // slowMount delays each stat of a file.
 type slowMount struct {
-	mount
+	mounted
 	delay time.Duration
 }
 
 func (m slowMount) Stat(ctx context.Context, key string) (store.Object, error) {
 	time.Sleep(m.delay)
-	return m.mount.Stat(ctx, key)
+	return m.mounted.Stat(ctx, key)
 }
 
 func TestSampleIsSmallerOnASlowMount(t *testing.T) {
@@ -149,7 +150,7 @@ func TestSampleIsSmallerOnASlowMount(t *testing.T) {
 	for delay, want := range filesByDelay {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPair(t, root, root)
-			p.wrap = func(dir mount) mount { return slowMount{dir, delay} }
+			p.wrap = func(dir mounted) mounted { return slowMount{dir, delay} }
 			wantError(t, p.compare("file:///mnt/", ""), "")
 			if p.asked != want {
 				t.Errorf("with %v for each stat, the comparison asked for %d files, want %d", delay, p.asked, want)

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/internal/overlap"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Opposite moves could each take the other's source object for their copy, and both delete. The
@@ -121,7 +121,7 @@ func (t *Task) guardAgainstOpposite(ctx context.Context, key string) (err error)
 		return err
 	})
 	if t.objection != nil && t.Options.From == t.Options.To { // The marker may be the move's own.
-		if result, _ := probe(ctx, t.env, "", []string{""}, key); result == overlap.Same {
+		if result, _ := probe(ctx, t.env, "", []string{""}, key); result == mount.Same {
 			t.objection = errSameObject
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // The two sides may be the same storage under different names: a second host name, a mount, or a
@@ -43,44 +44,49 @@ func mayBeSame(a, b *store.Object) bool {
 
 // probe finds out whether the destination's directory dir is one of the source's directories at. The
 // result is unknown if no probe can be written. sample is the key of an object at the destination.
-func probe(ctx context.Context, env Env, dir string, at []string, sample string) (overlap.Result, error) {
+func probe(ctx context.Context, env Env, dir string, at []string, sample string) (mount.Result, error) {
 	if removable, err := env.CanRemoveTemp(ctx, sample); !removable {
-		return overlap.Unknown, err
+		return mount.Unknown, err
 	}
 	name := strings.Join(append([]string{"probe", dir}, at...), "\x00")
 	switch shared, err := env.Once(ctx, name, func() (bool, error) { return env.Probe(ctx, dir, at) }); {
 	case shared:
-		return overlap.Same, err
+		return mount.Same, err
 	case err != nil:
-		return overlap.Unknown, err
+		return mount.Unknown, err
 	}
-	return overlap.Different, nil
+	return mount.Different, nil
 }
 
-// compareFiles compares the source's file at from with the destination's at to. local is true if
-// both are on one mounted file system, whose inode numbers then show whether they are the same.
-func compareFiles(c request.Client, from, to string) (same, local bool) {
+// compareFiles compares the source's file at from with the destination's at to. Inode numbers decide
+// that only if both are on one mounted file system.
+func compareFiles(c request.Client, from, to string) mount.Result {
 	source, fromDisk := c.Source().Raw.(store.FileSystem)
 	destination, toDisk := c.Destination().Raw.(store.FileSystem)
 	if !fromDisk || !toDisk {
-		return false, false
+		return mount.Unknown
 	}
 	a, errA := source.Status(from)
 	b, errB := destination.Status(to)
 	if errA != nil || errB != nil {
-		return false, false
+		return mount.Unknown
 	}
-	local = a.ID != store.FileID{} && a.ID.Device == b.ID.Device
-	return local && a.ID == b.ID, local
+	switch {
+	case a.ID == store.FileID{}, a.ID.Device != b.ID.Device:
+		return mount.Unknown
+	case a.ID == b.ID:
+		return mount.Same
+	}
+	return mount.Different
 }
 
 // checkSeparate returns an error if deleting src might also delete its copy dst, which may be nil.
 func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error {
 	hasFiles := m.source.Raw.Abilities().HasDirectories()
-	switch same, local := compareFiles(m.env.Requests(), m.key, m.key); {
-	case same:
+	switch files := compareFiles(m.env.Requests(), m.key, m.key); {
+	case files == mount.Same:
 		return errSameFile
-	case local, dst == nil:
+	case files == mount.Different, dst == nil:
 		return nil
 	case m.copied.Created && m.isUntouched(src): // The key was free while the source object existed.
 		return nil
@@ -92,17 +98,17 @@ func (m *mover) checkSeparate(ctx context.Context, src, dst *store.Object) error
 		return nil
 	}
 	result, err := probe(ctx, m.env, parent(m.key), []string{parent(m.key)}, m.key)
-	m.mayOverlap = result == overlap.Unknown && hasFiles // removeFile finds out, without deleting anything.
+	m.mayOverlap = result == mount.Unknown && hasFiles // removeFile finds out, without deleting anything.
 	why := errMayOverlap
 	switch {
-	case result == overlap.Same:
+	case result == mount.Same:
 		why = errSameObject
 	case err != nil:
 		return err
-	case result == overlap.Different, hasFiles, m.looksSeparate(ctx, src, dst):
+	case result == mount.Different, hasFiles, m.looksSeparate(ctx, src, dst):
 		return nil
 	}
-	if (result == overlap.Same || m.Options.From == m.Options.To) && !m.Follower {
+	if (result == mount.Same || m.Options.From == m.Options.To) && !m.Follower {
 		m.Marker.overlap.Store(why)
 	}
 	return why
@@ -170,7 +176,7 @@ func CheckReplace(ctx context.Context, env Env, src, dst *store.Object) error {
 			return false, nil
 		}
 		result, err := probe(ctx, env, dir, at, dst.Key)
-		return result == overlap.Same, err
+		return result == mount.Same, err
 	})
 	if shared {
 		return fail(errSameObject.text)
@@ -190,7 +196,7 @@ func replacesContentWithLink(src, dst *store.Object) bool {
 
 // mayBeTwin reports whether src, which is the source's object at key, could be dst under another name.
 func mayBeTwin(c request.Client, key string, src, dst *store.Object) bool {
-	if same, local := compareFiles(c, key, dst.Key); local && !same {
+	if compareFiles(c, key, dst.Key) == mount.Different {
 		return false
 	}
 	return mayBeSame(src, dst)
@@ -203,7 +209,7 @@ func (r Rules) writesIntoSource(ctx context.Context, env Env, key string) (bool,
 		return false, nil
 	}
 	result, err := nestingOf(env).DestinationInSource(ctx, key)
-	return result == overlap.Same, err
+	return result == mount.Same, err
 }
 
 // isNested is like writesIntoSource, but also detects a source that is inside the destination.
@@ -215,14 +221,14 @@ func (r Rules) isNested(ctx context.Context, env Env, key string) (bool, error) 
 		return nested, err
 	}
 	result, err := nestingOf(env).SourceInDestination(ctx, key)
-	return result == overlap.Same, err
+	return result == mount.Same, err
 }
 
 func nestingOf(env Env) overlap.Nesting {
 	return overlap.Nesting{
 		Source:      env.Requests().Source(),
 		Destination: env.Requests().Destination(),
-		Probe: func(ctx context.Context, dir string, at []string, sample string) (overlap.Result, error) {
+		Probe: func(ctx context.Context, dir string, at []string, sample string) (mount.Result, error) {
 			return probe(ctx, env, dir, at, sample)
 		},
 	}

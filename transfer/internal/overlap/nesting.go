@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // Nesting finds out whether the root of one side is inside the other under another name. Each pass of a
@@ -17,37 +18,37 @@ type Nesting struct {
 	Source, Destination request.Store
 	// Probe compares the destination's directory dir with the source's directories at. sample is the key of
 	// an object at the destination.
-	Probe func(ctx context.Context, dir string, at []string, sample string) (Result, error)
+	Probe func(ctx context.Context, dir string, at []string, sample string) (mount.Result, error)
 }
 
 // DestinationInSource compares the destination with the directories of the source. key is that of any
 // source object.
-func (n Nesting) DestinationInSource(ctx context.Context, key string) (Result, error) {
+func (n Nesting) DestinationInSource(ctx context.Context, key string) (mount.Result, error) {
 	lacks := func(dir string) bool { return !hasDirectory(ctx, n.Source, dir) }
 	at := slices.DeleteFunc(suffixesOf(n.Destination), lacks)
 	if len(at) == 0 {
-		return Different, nil
+		return mount.Different, nil
 	}
 	return n.Probe(ctx, "", at, key)
 }
 
 // SourceInDestination is the reverse of DestinationInSource.
-func (n Nesting) SourceInDestination(ctx context.Context, key string) (Result, error) {
-	all := Different
+func (n Nesting) SourceInDestination(ctx context.Context, key string) (mount.Result, error) {
+	all := mount.Different
 	for _, dir := range suffixesOf(n.Source) {
 		_, err := n.Destination.Stat(ctx, dir+key)
 		if request.IsAborted(err) {
-			return Unknown, err
+			return mount.Unknown, err
 		}
 		if err != nil {
 			continue
 		}
 		result, err := n.Probe(ctx, dir, []string{""}, dir+key)
-		if result == Same || err != nil {
+		if result == mount.Same || err != nil {
 			return result, err
 		}
-		if result == Unknown {
-			all = Unknown
+		if result == mount.Unknown {
+			all = mount.Unknown
 		}
 	}
 	return all, nil

@@ -10,16 +10,6 @@ package overlap
 
 import "strings"
 
-// Result says whether two places are the same storage.
-type Result int
-
-// The results. Same and Different need evidence.
-const (
-	Unknown Result = iota
-	Same
-	Different
-)
-
 // Suffixes returns "b/" and "a/b/" for "a/b" or "a/b/".
 func Suffixes(place string) (dirs []string) {
 	place = strings.Trim(place, "/")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
@@ -48,20 +49,20 @@ func Keeps(ctx context.Context, bucket store.BucketInspector) (versions, locks b
 //
 // A bucket that keeps versions gets a probe object only if its objects leave that open, and one with locks
 // never does, because the probe could stay there for years.
-func (p *Prober) Compare(ctx context.Context, prefix string, at []string) (Result, error) {
+func (p *Prober) Compare(ctx context.Context, prefix string, at []string) (mount.Result, error) {
 	versioned, locks := Keeps(ctx, p.Bucket)
 	if versioned || locks {
 		left, err := p.ruleOut(ctx, prefix, at)
 		if err != nil {
-			return Unknown, err
+			return mount.Unknown, err
 		}
 		if len(left) == 0 {
-			return Different, nil
+			return mount.Different, nil
 		}
 		at = left
 	}
 	if locks {
-		return Unknown, &store.Error{
+		return mount.Unknown, &store.Error{
 			Op: "delete", Class: store.Permanent, Hint: "delete the objects yourself",
 			Err: fmt.Errorf("cannot rule out that %q at the destination is %q at the source, "+
 				"because a test object might be locked", "/"+prefix, "/"+at[0]),
@@ -73,14 +74,14 @@ func (p *Prober) Compare(ctx context.Context, prefix string, at []string) (Resul
 // WithinSource is like Compare for the root of the destination and any directory of the source. That
 // directory would be a suffix of the destination's path, so WithinSource searches for a probe object
 // under each such suffix.
-func (p *Prober) WithinSource(ctx context.Context) (Result, error) {
+func (p *Prober) WithinSource(ctx context.Context) (mount.Result, error) {
 	by, ok := p.Writer.(store.PathBacked)
 	if !ok {
-		return Different, nil
+		return mount.Different, nil
 	}
 	place := strings.Trim(by.Place(), "/")
 	if place == "" {
-		return Different, nil
+		return mount.Different, nil
 	}
 	var at []string
 	// If the two are the same place, the last check of each deletion finds its object at the source.
@@ -92,11 +93,11 @@ func (p *Prober) WithinSource(ctx context.Context) (Result, error) {
 
 // Probe writes a probe object under a destination prefix, and searches for it at the source under each of
 // the prefixes at. versioned is set if the destination may keep versions.
-func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versioned bool) (Result, error) {
+func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versioned bool) (mount.Result, error) {
 	name := ProbeName(p.Nonce, p.Task, prefix)
 	err := p.PutTemp(ctx, prefix+name, store.Condition{})
 	if err != nil {
-		return Unknown, fmt.Errorf("check whether the source and destination overlap: %w", err)
+		return mount.Unknown, fmt.Errorf("check whether the source and destination overlap: %w", err)
 	}
 	defer func() {
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
@@ -110,33 +111,33 @@ func (p *Prober) Probe(ctx context.Context, prefix string, at []string, versione
 		_, err := p.Source.Stat(ctx, above+name)
 		switch class := store.ClassOf(err); class {
 		case "":
-			return Same, nil
+			return mount.Same, nil
 		case store.NotFound:
-			if result, err := p.findInListing(above + name); result != Different {
+			if result, err := p.findInListing(above + name); result != mount.Different {
 				return result, err
 			}
 		case store.Permanent, store.Misconfigured: // The key is not valid at the source.
 		default:
-			return Unknown, err
+			return mount.Unknown, err
 		}
 	}
-	return Different, nil
+	return mount.Different, nil
 }
 
 // findInListing searches a new listing for a probe that a Stat of the source has not found. On a mount, the result
 // of the Stat may have come from the cache.
-func (p *Prober) findInListing(key string) (Result, error) {
+func (p *Prober) findInListing(key string) (mount.Result, error) {
 	names, ok := p.Source.Raw.(store.NameChecker)
 	if !ok {
-		return Different, nil
+		return mount.Different, nil
 	}
 	switch listed, err := names.IsListed(key); {
 	case err != nil:
-		return Unknown, fmt.Errorf("check whether the source and destination overlap: %w", err)
+		return mount.Unknown, fmt.Errorf("check whether the source and destination overlap: %w", err)
 	case listed:
-		return Same, nil
+		return mount.Same, nil
 	}
-	return Different, nil
+	return mount.Different, nil
 }
 
 // PutTemp writes a small temporary object to the destination, with retries. It asks for the

@@ -3,11 +3,11 @@ package file
 import (
 	"testing"
 
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestHasSMBMount(t *testing.T) {
-	mounts := []mountinfo.Mount{{ID: 1, Point: "/", Type: "ext4"}, {ID: 2, Point: "/mnt/share", Type: "cifs"}}
+	mounts := []mount.Mount{{ID: 1, Point: "/", Type: "ext4"}, {ID: 2, Point: "/mnt/share", Type: "cifs"}}
 	for _, test := range []struct {
 		home uint64
 		path string

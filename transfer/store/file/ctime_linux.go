@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 var _ store.ChangeTracker = (*disk)(nil)
@@ -40,11 +40,11 @@ func (d *disk) AttributeView() string {
 	return d.ctimes.view
 }
 
-// viewOf returns the AttributeView of a mount.
-func viewOf(mount uint64) string {
+// viewOf returns the AttributeView of the mount with the given ID.
+func viewOf(id uint64) string {
 	var capabilities [2]unix.CapUserData
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &capabilities[0])
-	m, found := mountinfo.Find(mount)
+	m, found := mount.Find(id)
 	if err != nil || !found {
 		return ""
 	}
@@ -170,7 +170,7 @@ func (*disk) RefreshDir(dir *os.File) {
 func (d *disk) lstatFresh(dir folder, name string) (info fs.FileInfo, fresh bool, err error) {
 	root := d.held()
 	if root != nil { // Otherwise the store has been closed.
-		fresh = mountinfo.IsLocal(root.identity.Type) || dir.refresh(name) == nil
+		fresh = mount.IsLocal(root.identity.Type) || dir.refresh(name) == nil
 	}
 	if info, err = dir.Lstat(name); err != nil {
 		return nil, false, err

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
 // TestDoubtOfMovedFolder: the files in a folder that was moved keep their times.
@@ -28,18 +27,5 @@ func TestDoubtOfMovedFolder(t *testing.T) {
 	}
 	if why, err := d.Doubt(t.Context(), "moved/sub/a", store.DeleteQuery{Since: time.Now().Add(time.Hour)}); err != nil || why != "" {
 		t.Errorf("moved before: %q, %v", why, err)
-	}
-}
-
-// TestRegionsOfNetworkDisks: an export that is mounted twice counts as two devices.
-func TestRegionsOfNetworkDisks(t *testing.T) {
-	all := []mountinfo.Mount{
-		{ID: 1, Device: "0:50", Root: "/", Point: "/mnt/all", Type: "nfs4", Source: "srv:/export"},
-		{ID: 2, Device: "0:51", Root: "/", Point: "/mnt/part", Type: "nfs4", Source: "srv:/export/part"},
-		{ID: 3, Device: "0:52", Root: "/", Point: "/mnt/other", Type: "nfs4", Source: "srv:/exports"},
-	}
-	whole, part, other := regionsOf(all, 1, "/mnt/all")[0], regionsOf(all, 2, "/mnt/part/in")[0], regionsOf(all, 3, "/mnt/other")[0]
-	if !whole.holds(part) || part.holds(whole) || whole.holds(other) {
-		t.Errorf("regions whole, part, other = %v, %v, %v; want whole to hold part but not other, and part not to hold whole", whole, part, other)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // dirProber implements nameProber for a directory.
@@ -22,7 +22,7 @@ type dirProber struct {
 
 func (d *disk) prober(dir folder) dirProber {
 	root := d.held()
-	return dirProber{folder: dir, isSMB: root != nil && mountinfo.IsSMB(root.identity.Type)}
+	return dirProber{folder: dir, isSMB: root != nil && mount.IsSMB(root.identity.Type)}
 }
 
 // same implements nameProber.

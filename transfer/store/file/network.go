@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 var (
@@ -31,7 +31,7 @@ func (d *disk) nearestDir() (*heldDir, error) {
 // renamed in it, which on a local file system is too brief to matter.
 func (d *disk) LocksDirectories() bool {
 	dir, err := d.nearestDir()
-	return runtime.GOOS == "linux" && err == nil && !mountinfo.IsLocal(dir.identity.Type)
+	return runtime.GOOS == "linux" && err == nil && !mount.IsLocal(dir.identity.Type)
 }
 
 // TimeCall implements store.CallTimer. It looks up a random name, which no cache can know.

@@ -6,43 +6,35 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
-
-// Overlap is a directory or file that is reachable from both a job's source and its destination.
-type Overlap struct {
-	// Source and Destination are its slash-separated paths relative to each side's root.
-	// The root itself is "".
-	Source, Destination string
-	// Mounted is set if only the mount table reveals the overlap, not the two paths.
-	Mounted bool
-}
 
 // Overlaps returns the places where a write below the path dst would change the source at the path
 // src. The destination need not exist, and the source may be a single file. Overlaps writes nothing.
 //
 // It compares the inodes along both paths and, on Linux, the parts of file systems that are mounted
 // at or below them. It does not search the source for symbolic links.
-func Overlaps(src, dst string) []Overlap {
+func Overlaps(src, dst string) []mount.Overlap {
 	name := filepath.Base(src)
 	src, dst = store.ResolvePath(src), store.ResolvePath(dst)
 	if info, err := os.Stat(src); err == nil && !info.IsDir() {
 		// The job writes a single key, so the rest of the destination does not matter. A mount
 		// does not change a file's inode.
 		if sameFile(src, filepath.Join(dst, name)) {
-			return []Overlap{{}}
+			return []mount.Overlap{{}}
 		}
 		if _, ok := relativeByInode(src, dst); ok {
-			return []Overlap{{Source: name}}
+			return []mount.Overlap{{Source: name}}
 		}
 		return nil
 	}
 	if rel, ok := relativeByInode(src, dst); ok {
-		return []Overlap{{Source: rel}}
+		return []mount.Overlap{{Source: rel}}
 	}
 	if rel, ok := relativeByInode(dst, src); ok {
-		return []Overlap{{Destination: rel}}
+		return []mount.Overlap{{Destination: rel}}
 	}
-	return mountedOverlaps(src, dst)
+	return mount.Overlaps(src, dst)
 }
 
 // relativeByInode returns the path inner relative to the path outer, provided that outer has the

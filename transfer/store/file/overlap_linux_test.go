@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // mountAll makes mounts below dir. Each is "KIND SOURCE POINT", with the kind bind, ro, tmpfs or
@@ -42,24 +43,24 @@ func mountAll(t *testing.T, dir string, mounts []string) {
 }
 
 func TestOverlapsThroughMounts(t *testing.T) {
-	mounted := func(src, dst string) []Overlap { return []Overlap{{src, dst, true}} }
+	mounted := func(src, dst string) []mount.Overlap { return []mount.Overlap{{src, dst, true}} }
 	needs.WithMounts(t, func(t *testing.T) {
 		for name, tc := range map[string]struct {
 			mounts   []string
 			src, dst string
-			want     []Overlap
+			want     []mount.Overlap
 		}{
 			"destination inside":     {[]string{"bind data/sub m"}, "data", "m", mounted("sub", "")},
 			"source inside":          {[]string{"bind data/sub m"}, "m", "data", mounted("", "sub")},
 			"both are mounts":        {[]string{"ro data m", "bind data/sub n"}, "m", "n", mounted("sub", "")},
-			"same directory":         {[]string{"bind data m"}, "data", "m", []Overlap{{}}},
+			"same directory":         {[]string{"bind data m"}, "data", "m", []mount.Overlap{{}}},
 			"missing destination":    {[]string{"bind data/sub m"}, "data", "m/new/deep", mounted("sub/new/deep", "")},
 			"mount in destination":   {[]string{"bind data/sub out/m"}, "data", "out", mounted("sub", "m")},
 			"mount in source":        {[]string{"bind out/m data/sub"}, "data", "out", mounted("sub", "m")},
 			"mount in both":          {[]string{"bind m data/sub", "bind m out/m"}, "data", "out", mounted("sub", "m")},
 			"parent in source":       {[]string{"bind out data/sub"}, "data", "out/m", mounted("sub/m", "")},
-			"file onto itself":       {[]string{"bind data/sub m"}, "data/sub/f", "m", []Overlap{{}}},
-			"mounted file":           {[]string{"bind data/f m/f"}, "m/f", "data", []Overlap{{}}},
+			"file onto itself":       {[]string{"bind data/sub m"}, "data/sub/f", "m", []mount.Overlap{{}}},
+			"mounted file":           {[]string{"bind data/f m/f"}, "m/f", "data", []mount.Overlap{{}}},
 			"upper layer in source":  {[]string{"overlay n,data/sub m"}, "data", "m", mounted("sub", "")},
 			"file to its neighbor":   {[]string{"bind data/sub m"}, "data/f", "m", nil},
 			"file to a parent":       {[]string{"bind data m"}, "data/sub/f", "m", nil},

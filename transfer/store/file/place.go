@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // heldDir is an open directory, along with its identity at the time it was opened. All access goes
@@ -25,7 +26,7 @@ type heldDir struct {
 	file     *os.File // the same directory as root
 	path     string   // the path it was opened with
 	dirID    dirID
-	identity store.Identity
+	identity mount.Identity
 }
 
 // dirID identifies a directory on this machine for as long as the directory is open.
@@ -36,7 +37,7 @@ type dirID struct {
 
 func (a dirID) same(b dirID) bool { return a.mount == b.mount && os.SameFile(a.info, b.info) }
 
-// processVolume returns the store.Identity.Volume for a system that has no boot ID. No other node has it.
+// processVolume returns the mount.Identity.Volume for a system that has no boot ID. No other node has it.
 var processVolume = sync.OnceValue(rand.Text)
 
 // holdDir opens a directory and records its identity.
@@ -116,9 +117,9 @@ func (h *heldDir) checkUnchanged() error {
 
 // Identity returns the identity of the root directory. If a destination's root does not exist yet,
 // the result describes the file system on which it will be created, and has no inode.
-func (d *disk) Identity(ctx context.Context) (store.Identity, error) {
+func (d *disk) Identity(ctx context.Context) (mount.Identity, error) {
 	if err := contextError(ctx, "identify", ""); err != nil {
-		return store.Identity{}, err
+		return mount.Identity{}, err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -132,11 +133,11 @@ func (d *disk) Identity(ctx context.Context) (store.Identity, error) {
 		id.Missing = strings.Count(d.below(), string(filepath.Separator)) + 1
 		return d.withPath(id), nil
 	}
-	return store.Identity{}, classifyRoot("identify", d.path, err)
+	return mount.Identity{}, classifyRoot("identify", d.path, err)
 }
 
 // withPath sets the Path of the root's identity, if the mount point is known.
-func (d *disk) withPath(id store.Identity) store.Identity {
+func (d *disk) withPath(id mount.Identity) mount.Identity {
 	if below, err := filepath.Rel(id.MountPoint, d.path); err == nil {
 		sum := sha256.Sum256([]byte(below))
 		id.Path = hex.EncodeToString(sum[:8])
@@ -209,10 +210,10 @@ func (d *disk) below() string {
 }
 
 // CreateRoot creates the root of a destination if it is missing, with the permissions of the source's
-// root. It fails if the root is not in the same mount as the given directory. If this process can change
-// owners, a new root gets the owner of the root of owners. mount, source and owners may each be nil.
+// root. It fails if the root is not in the same mount as the directory want. If this process can change
+// owners, a new root gets the owner of the root of owners. want, source and owners may each be nil.
 func CreateRoot(
-	ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource, owners store.Owned,
+	ctx context.Context, cfg store.Config, want *mount.Identity, source store.PermissionSource, owners store.Owned,
 ) (err error) {
 	s, err := Open(ctx, cfg)
 	if err != nil {
@@ -224,8 +225,8 @@ func CreateRoot(
 	if err != nil {
 		return err
 	}
-	if mount != nil && !mount.SameMount(&id) {
-		return newError(store.Misconfigured, "open", "", fmt.Sprintf("this node sees %s, but the job uses %s", &id, mount))
+	if want != nil && !want.MatchesMount(&id) {
+		return newError(store.Misconfigured, "open", "", fmt.Sprintf("this node sees %s, but the job uses %s", &id, want))
 	}
 	if source != nil {
 		d.KeepPermissions(source)

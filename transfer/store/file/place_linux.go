@@ -10,20 +10,19 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // mountOf returns the ID of the mount that contains an open file, or 0 if it is unavailable.
-func mountOf(f *os.File) uint64 { return mountinfo.IDOf(f) }
+func mountOf(f *os.File) uint64 { return mount.IDOf(f) }
 
 // identify returns the identity of an open directory. Fields that the system does not provide are
 // left zero.
-func identify(f *os.File, path string, at dirID) (store.Identity, error) {
-	var id store.Identity
+func identify(f *os.File, path string, at dirID) (mount.Identity, error) {
+	var id mount.Identity
 	id.Inode, id.Born = inodeOf(int(f.Fd()), "", unix.AT_EMPTY_PATH)
-	mounts, _ := mountinfo.Read() // Without /proc, the mount is not found.
-	i := slices.IndexFunc(mounts, func(m mountinfo.Mount) bool { return m.ID == at.mount })
+	mounts, _ := mount.Read() // Without /proc, the mount is not found.
+	i := slices.IndexFunc(mounts, func(m mount.Mount) bool { return m.ID == at.mount })
 	if i < 0 || at.mount == 0 {
 		var s unix.Statfs_t
 		if err := unix.Fstatfs(int(f.Fd()), &s); err != nil {
@@ -36,10 +35,11 @@ func identify(f *os.File, path string, at dirID) (store.Identity, error) {
 	id.Submounts = submountsOf(mounts, m, path, bootID())
 	id.Type, id.MountRoot, id.MountPoint = m.Type, sanitizeName(m.Root), sanitizeName(m.Point)
 	id.MountInode, id.MountBorn = inodeOf(unix.AT_FDCWD, m.Point, unix.AT_SYMLINK_NOFOLLOW)
+	id.InventsInodes = m.InventsInodes()
 	switch {
-	case mountinfo.IsLocal(m.Type):
+	case mount.IsLocal(m.Type):
 		id.Machine, id.Volume = machineID(), volumeOf(at)
-	case mountinfo.IsNetwork(m.Type, m.Source):
+	case mount.IsNetwork(m.Type, m.Source):
 		id.Source = sanitizeName(m.Source)
 	default: // Setting Machine instead of Source would not match the identities that 0.9.0 has stored.
 		id.Source, id.Device = sanitizeName(m.Source), m.IsOnOwnDevice()
@@ -70,7 +70,7 @@ func machineID() string {
 	return sanitizeName(strings.TrimSpace(string(text)))
 }
 
-// volumeOf returns a directory's store.Identity.Volume, or "" if the boot ID is not available.
+// volumeOf returns a directory's mount.Identity.Volume, or "" if the boot ID is not available.
 func volumeOf(at dirID) string {
 	boot := bootID()
 	stat, ok := at.info.Sys().(*syscall.Stat_t)
@@ -103,7 +103,7 @@ func pathOf(h *heldDir) string {
 // addMountsBelow adds the mounts below root to anchors. It omits mount IDs and device numbers,
 // because they change whenever a network file system is remounted.
 func addMountsBelow(anchors map[string]string, root string) {
-	mounts, err := mountinfo.Read()
+	mounts, err := mount.Read()
 	if err != nil {
 		return
 	}

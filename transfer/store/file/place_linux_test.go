@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // stage is a tmpfs at a mount point, seen at a second place too, so that one can look at it when it is gone from the first.
@@ -51,7 +52,7 @@ func elsewhere(t *testing.T, d *disk) {
 	wantClass(t, "same place", d.SamePlace(t.Context()), store.Misconfigured, "unmounted")
 }
 
-func identity(t *testing.T, d *disk) store.Identity {
+func identity(t *testing.T, d *disk) mount.Identity {
 	t.Helper()
 	id, err := d.Identity(t.Context())
 	must(t, err)
@@ -131,7 +132,7 @@ func TestNothingFallsThrough(t *testing.T) {
 			if got := paths(t, filepath.Join(s.window, root)); !slices.Equal(got, []string{"a", "d/", "d/b", "d/ranged"}) {
 				t.Errorf("root %q: the file system holds %q", root, got)
 			}
-			if after := identity(t, dst); after.Inode == 0 || !before.Same(&after) {
+			if after := identity(t, dst); after.Inode == 0 || !before.Matches(&after) {
 				t.Errorf("root %q: made, the identity is %+v, before %+v", root, after, before)
 			}
 			elsewhere(t, dst)
@@ -149,17 +150,17 @@ func TestIdentities(t *testing.T) {
 		for _, name := range []string{"one", "same", "two", "bare"} {
 			must(t, os.Mkdir(filepath.Join(dir, name), 0o755))
 		}
-		of := func(path string) store.Identity { return identity(t, open(t, path, store.RoleSource)) }
+		of := func(path string) mount.Identity { return identity(t, open(t, path, store.RoleSource)) }
 		for at, from := range map[string]string{"one": "one", "same": "one", "two": "two"} {
 			must(t, unix.Mount(filepath.Join(s.point, from), filepath.Join(dir, at), "", unix.MS_BIND, ""))
 			t.Cleanup(func() { must(t, unix.Unmount(filepath.Join(dir, at), unix.MNT_DETACH)) })
 		}
 		one := of(filepath.Join(dir, "one"))
-		if same := of(filepath.Join(dir, "same")); !one.Same(&same) || !one.SameMount(&same) {
+		if same := of(filepath.Join(dir, "same")); !one.Matches(&same) || !one.MatchesMount(&same) {
 			t.Errorf("the same folder: %s and %s", &one, &same)
 		}
 		for _, other := range []string{"two", "bare"} {
-			if id := of(filepath.Join(dir, other)); one.SameMount(&id) || one.Same(&id) {
+			if id := of(filepath.Join(dir, other)); one.MatchesMount(&id) || one.Matches(&id) {
 				t.Errorf("%s and %s are the same", &one, &id)
 			}
 		}
@@ -167,7 +168,7 @@ func TestIdentities(t *testing.T) {
 			t.Errorf("bare %+v, mounted %+v", bare, one)
 		}
 		a, b := of(filepath.Join(s.point, "one")), of(filepath.Join(s.point, "two"))
-		if !a.SameMount(&b) || a.Same(&b) {
+		if !a.MatchesMount(&b) || a.Matches(&b) {
 			t.Errorf("two folders in one mount: %s and %s", &a, &b)
 		}
 	})

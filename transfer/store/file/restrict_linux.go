@@ -8,16 +8,16 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // modeSupportOf returns what the type and the options of a directory's mount show about its modes.
 func modeSupportOf(dir *heldDir) store.ModeSupport {
-	m, _ := mountinfo.Find(dir.dirID.mount) // Without /proc, the type is unknown.
+	m, _ := mount.Find(dir.dirID.mount) // Without /proc, the type is unknown.
 	return modeSupportOfMount(m)
 }
 
-func modeSupportOfMount(m mountinfo.Mount) store.ModeSupport {
+func modeSupportOfMount(m mount.Mount) store.ModeSupport {
 	hasOption := func(names ...string) bool {
 		return slices.ContainsFunc(strings.Split(m.Options, ","), func(o string) bool { return slices.Contains(names, o) })
 	}

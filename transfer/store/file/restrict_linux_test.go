@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestModeSupportOfMount(t *testing.T) {
-	for m, want := range map[mountinfo.Mount]store.ModeSupport{
+	for m, want := range map[mount.Mount]store.ModeSupport{
 		{Type: "ext4"}: store.ModesStored, {Type: "nfs4"}: store.ModesStored, {Type: "vfat"}: store.ModesInvented,
 		{Type: "cifs", Options: "rw,nounix,file_mode=0755"}: store.ModesInvented,
 		{Type: "cifs", Options: "rw,posix"}:                 store.ModesUnknown,

@@ -3,17 +3,17 @@ package file
 import (
 	"testing"
 
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestSubmountsOfTwoMachines(t *testing.T) {
-	type mounts = []mountinfo.Mount
-	nfs := func(source, point string) mountinfo.Mount {
-		return mountinfo.Mount{Type: "nfs4", Source: source, Point: point, Root: "/"}
+	type mounts = []mount.Mount
+	nfs := func(source, point string) mount.Mount {
+		return mount.Mount{Type: "nfs4", Source: source, Point: point, Root: "/"}
 	}
 	home, archive := nfs("nas:/vol", "/mnt"), nfs("nas:/archive", "/mnt/data/old")
-	disk := mountinfo.Mount{Type: "ext4", Device: "8:1", Point: "/mnt/data/old"}
-	trigger := mountinfo.Mount{Type: "autofs", Device: "0:40", Point: "/mnt/data/old"}
+	disk := mount.Mount{Type: "ext4", Device: "8:1", Point: "/mnt/data/old"}
+	trigger := mount.Mount{Type: "autofs", Device: "0:40", Point: "/mnt/data/old"}
 	for name, c := range map[string]struct {
 		a, b mounts
 		same bool

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 func TestVolumeAndPathOfAnIdentity(t *testing.T) {
@@ -16,11 +17,11 @@ func TestVolumeAndPathOfAnIdentity(t *testing.T) {
 		s, other := newStage(t), newStage(t)
 		write(t, s.point, "real/a")
 		must(t, os.Symlink("real", filepath.Join(s.point, "link")))
-		of := func(path ...string) store.Identity {
+		of := func(path ...string) mount.Identity {
 			return identity(t, open(t, filepath.Join(path...), store.RoleDestination))
 		}
 		dir := of(s.point, "real")
-		for name, id := range map[string]store.Identity{"link": of(s.point, "link"), "second mount": of(s.window, "real")} {
+		for name, id := range map[string]mount.Identity{"link": of(s.point, "link"), "second mount": of(s.window, "real")} {
 			if dir.Volume == "" || dir.Path == "" || id.Volume != dir.Volume || id.Path != dir.Path {
 				t.Errorf("Identity through a %s = %+v, want the volume and path of %+v", name, id, dir)
 			}

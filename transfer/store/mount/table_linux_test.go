@@ -1,6 +1,4 @@
-//go:build linux
-
-package mountinfo
+package mount
 
 import (
 	"strings"

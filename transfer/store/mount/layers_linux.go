@@ -1,12 +1,10 @@
-package file
+package mount
 
 import (
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
-
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
 // unknownLayer represents an underlying directory that cannot be identified, for example because it
@@ -19,20 +17,15 @@ const maxLayers = 8
 // layersOf returns the directories that underlie the given directory, if its file system or one
 // mounted below it is stacked on other directories, as overlayfs, mergerfs and bindfs are. If the
 // argument written is true, it returns only the writable layers.
-func layersOf(all []mountinfo.Mount, at mountedFolder, written bool) (found []region) {
-	for _, m := range all {
-		switch {
-		case m.ID == at.mount:
-			found = append(found, lowerLayers(all, m, strings.TrimPrefix(at.folder, strings.TrimSuffix(m.Point, "/")), written, maxLayers)...)
-		case strings.HasPrefix(m.Point, strings.TrimSuffix(at.folder, "/")+"/"):
-			found = append(found, lowerLayers(all, m, "", written, maxLayers)...)
-		}
+func layersOf(all []Mount, dir Dir, written bool) (found []region) {
+	for _, m := range Visible(all, dir) {
+		found = append(found, lowerLayers(all, m, dir.pathIn(m), written, maxLayers)...)
 	}
 	return found
 }
 
 // lowerLayers returns the directories that underlie the given path within mount m.
-func lowerLayers(all []mountinfo.Mount, m mountinfo.Mount, below string, written bool, depth int) (found []region) {
+func lowerLayers(all []Mount, m Mount, below string, written bool, depth int) (found []region) {
 	if depth == 0 {
 		return []region{unknownLayer}
 	}
@@ -65,7 +58,7 @@ func lowerLayers(all []mountinfo.Mount, m mountinfo.Mount, below string, written
 }
 
 // layerNames returns the directories that the mount table lists as a file system's layers.
-func layerNames(m mountinfo.Mount, written bool) (names []string) {
+func layerNames(m Mount, written bool) (names []string) {
 	if m.Type != "overlay" {
 		// "//" introduces an SMB server
 		if strings.HasPrefix(m.Source, "/") && !strings.HasPrefix(m.Source, "//") {
@@ -91,7 +84,7 @@ func layerNames(m mountinfo.Mount, written bool) (names []string) {
 
 // mountAbove returns the mount that contains a resolved path. It picks the deepest mount point and,
 // if several mounts share it, the most recent.
-func mountAbove(all []mountinfo.Mount, name string) (found mountinfo.Mount, ok bool) {
+func mountAbove(all []Mount, name string) (found Mount, ok bool) {
 	for _, m := range all {
 		point := strings.TrimSuffix(m.Point, "/") + "/"
 		if strings.HasPrefix(name+"/", point) && (!ok || len(m.Point) >= len(found.Point)) {

@@ -1,4 +1,4 @@
-package store
+package mount
 
 import "testing"
 
@@ -21,8 +21,8 @@ func TestMissingDiskIsNoticedWithoutBirthTimes(t *testing.T) {
 	} {
 		was, now := disk, disk
 		c.change(&was, &now)
-		if got, reversed := was.SameMount(&now), now.SameMount(&was); got != c.want || reversed != c.want {
-			t.Errorf("%s: SameMount() = %t, and %t in reverse; want %t", name, got, reversed, c.want)
+		if got, reversed := was.MatchesMount(&now), now.MatchesMount(&was); got != c.want || reversed != c.want {
+			t.Errorf("%s: MatchesMount() = %t, and %t in reverse; want %t", name, got, reversed, c.want)
 		}
 	}
 }

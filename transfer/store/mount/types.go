@@ -1,5 +1,10 @@
-// Package mountinfo reads the Linux mount table, and classifies the file systems in it.
-package mountinfo
+// Package mount decides whether two paths are the same storage. It reads the Linux mount table, classifies
+// the file systems in it, and compares the identities of directories.
+//
+// A comparison has three results, because neither a mount table nor an inode number always shows the
+// truth. On Unknown, a caller asks for evidence, such as a probe. Without any, it deletes nothing and shares
+// no work.
+package mount
 
 import (
 	"net/netip"
@@ -31,6 +36,9 @@ func IsNetwork(kind, source string) bool {
 
 // IsSMB reports whether a file system type is that of Linux's SMB client.
 func IsSMB(kind string) bool { return kind == "cifs" || kind == "smb3" }
+
+// IsNFS reports whether a file system type is that of Linux's NFS client.
+func IsNFS(kind string) bool { return kind == "nfs" || kind == "nfs4" }
 
 // isLoopback reports whether a source such as "host:/export" or "//host/share" names the mounting
 // machine. That may be its own server, or a tunnel to any other.

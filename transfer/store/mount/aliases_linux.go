@@ -1,27 +1,25 @@
-package store
+package mount
 
 import (
 	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
-// aliasPaths returns other paths that expose a file or directory, or part of its contents, through
+// Aliases returns other paths that expose a file or directory, or part of its contents, through
 // bind mounts or additional mounts of its file system.
-func aliasPaths(path string) (names []string) {
+func Aliases(path string) (names []string) {
 	f, err := os.OpenFile(path, unix.O_PATH, 0)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	home, ok := mountinfo.Find(mountinfo.IDOf(f))
+	home, ok := Find(IDOf(f))
 	if !ok || !isWithin(path, home.Point) {
 		return nil
 	}
-	mounts, err := mountinfo.Read()
+	mounts, err := Read()
 	if err != nil {
 		return nil
 	}

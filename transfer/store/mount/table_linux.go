@@ -1,6 +1,4 @@
-//go:build linux
-
-package mountinfo
+package mount
 
 import (
 	"fmt"
@@ -82,6 +80,26 @@ func Find(id uint64) (Mount, bool) {
 		return Mount{}, false
 	}
 	return all[i], true
+}
+
+// Option returns the value of one of the file system's options, and whether it has that option.
+func (m Mount) Option(name string) (value string, ok bool) {
+	for option := range strings.SplitSeq(m.Options, ",") {
+		if key, value, _ := strings.Cut(option, "="); key == name {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+// InventsInodes reports whether the inode numbers may change when the file system is mounted again. For SMB, see
+// "inode numbers" in mount.cifs(8). Most FUSE servers number their files as they are looked up.
+func (m Mount) InventsInodes() bool {
+	if IsSMB(m.Type) {
+		_, usesServer := m.Option("serverino")
+		return !usesServer
+	}
+	return m.Type == "fuse" || strings.HasPrefix(m.Type, "fuse.")
 }
 
 // IsOnOwnDevice reports whether the file system is on a block device that only this machine can have

@@ -1,26 +1,25 @@
-package file
+package mount
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path"
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
 
-// mountedOverlaps returns the overlaps between two resolved paths that the mount table reveals.
+// Overlaps returns the overlaps between two resolved paths that the mount table reveals.
 //
-// It starts from the same regions as disk.Shares. Shares only prevents deletions, so it reports
-// every possible overlap. An overlap found here stops the job, so harmless and unproven ones are
-// omitted.
-func mountedOverlaps(src, dst string) (found []Overlap) {
-	all, err := mountinfo.Read()
+// It starts from the same regions as CompareTrees, which only prevents deletions. An overlap found here
+// stops the job, so harmless and unproven ones are omitted.
+func Overlaps(src, dst string) (found []Overlap) {
+	all, err := Read()
 	if err != nil {
 		return nil // without /proc, only inodes are compared
 	}
-	for written, read := range sharedRegions(all, mountedFolder{mountAt(all, dst), dst}, mountedFolder{mountAt(all, src), src}) {
+	for written, read := range sharedRegions(all, Dir{mountAt(all, dst), dst}, Dir{mountAt(all, src), src}) {
 		if written == unknownLayer || read == unknownLayer {
 			continue
 		}
@@ -54,17 +53,17 @@ func relative(outer, inner string) string {
 }
 
 // mountAt returns the ID of the mount that contains a path, or would contain it once it is created.
-func mountAt(all []mountinfo.Mount, name string) uint64 {
+func mountAt(all []Mount, name string) uint64 {
 	for dir := name; ; dir = path.Dir(dir) {
 		f, err := os.OpenFile(dir, unix.O_PATH, 0)
 		if err == nil {
-			id := mountinfo.IDOf(f)
+			id := IDOf(f)
 			_ = f.Close() // nothing was written, so the error does not matter
 			if id != 0 {
 				return id
 			}
 		}
-		if !isMissing(err) || dir == path.Dir(dir) {
+		if !errors.Is(err, fs.ErrNotExist) || dir == path.Dir(dir) {
 			break
 		}
 	}
