@@ -91,6 +91,8 @@ type disk struct {
 	unlocks   atomic.Bool                            // see UnlockDirs
 	sortLimit int
 
+	delegations delegationFacts
+
 	// sharesFlushes is set when a small file shares a flush, and cleared when a bundle does not.
 	sharesFlushes atomic.Bool
 	dirTurns      [256]sync.Mutex // indexed by the hash of a directory; see eachWriteInTurn

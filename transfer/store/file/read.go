@@ -82,11 +82,19 @@ func (d *disk) openFile(dir folder, key, name string) (*os.File, fs.FileInfo, er
 // openNamed opens the file for key, which is name in dir. It does not block if the file has been
 // replaced by a pipe. info describes the file, and may be nil.
 func (d *disk) openNamed(dir *os.Root, key, name string, info fs.FileInfo) (*os.File, error) {
-	return openKeepingAtime(info, func(flag int) (*os.File, error) {
+	open := func(flag int) (*os.File, error) {
 		if d.options.links == linksFollow {
 			return os.OpenFile(d.native(key), os.O_RDONLY|openNonblock|flag, 0)
 		}
 		return dir.OpenFile(name, os.O_RDONLY|openNonblock|flag, 0)
+	}
+	return openToRead(d, info, open, (*os.File).Fd)
+}
+
+// openToRead combines openKeepingAtime and openUndelegated.
+func openToRead[T any](d *disk, info fs.FileInfo, open func(flag int) (T, error), descriptor func(T) uintptr) (T, error) {
+	return openKeepingAtime(info, func(noAtime int) (T, error) {
+		return openUndelegated(d, func(direct int) (T, error) { return open(noAtime | direct) }, descriptor)
 	})
 }
 

@@ -29,7 +29,8 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	var fd int
 	err = dir.withFD(func(dirFD int) (err error) {
 		const flags = syscall.O_RDONLY | syscall.O_NOFOLLOW | syscall.O_NONBLOCK | syscall.O_NOCTTY | syscall.O_CLOEXEC
-		fd, err = openKeepingAtime(info, func(flag int) (int, error) { return syscall.Openat(dirFD, name, flags|flag, 0) })
+		open := func(flag int) (int, error) { return syscall.Openat(dirFD, name, flags|flag, 0) }
+		fd, err = openToRead(d, info, open, func(fd int) uintptr { return uintptr(fd) })
 		return err
 	})
 	if err != nil {

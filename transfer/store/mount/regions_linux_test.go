@@ -3,6 +3,7 @@ package mount
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -88,4 +89,13 @@ func TestCompareTreesOfRecordedMounts(t *testing.T) {
 func shares(all []Mount, to, from Dir) bool {
 	result, why := CompareTrees(all, to, from)
 	return result == Same || why == HiddenLayer
+}
+
+func TestVisible(t *testing.T) {
+	all := []Mount{{ID: 1, Point: "/", Type: "ext4"}, {ID: 2, Point: "/mnt/share", Type: "cifs"}}
+	for dir, want := range map[Dir]bool{{2, "/mnt/share/a"}: true, {1, "/mnt"}: true, {1, "/"}: true, {1, "/mnt/sh"}: false} {
+		if got := slices.Contains(Visible(all, dir), all[1]); got != want {
+			t.Errorf("Visible(%v) has the share: %t, want %t", dir, got, want)
+		}
+	}
 }

@@ -1,0 +1,48 @@
+package file
+
+import (
+	"errors"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+// An NFSv4 server may delegate a file to the client that opens it. That client then trusts its cache until the
+// server recalls the delegation, which Linux's server does not do for a change of the ACL. Each recall also
+// delays the user who writes the file. A client declines the delegation if the file is opened with O_DIRECT; see
+// OPEN4_SHARE_ACCESS_WANT_NO_DELEG in RFC 8881, section 18.16.3.
+
+// delegationFacts caches whether a store's files may be delegated.
+type delegationFacts struct {
+	known    sync.Once
+	possible bool
+}
+
+// mayBeDelegated reports whether a file below the root, which must be open, may be on an NFSv4 mount.
+func (d *disk) mayBeDelegated() bool {
+	d.delegations.known.Do(func() {
+		if root := d.held(); root != nil {
+			d.delegations.possible = root.includes(func(kind string) bool { return kind == "nfs4" || kind == "autofs" })
+		}
+	})
+	return d.delegations.possible
+}
+
+// openUndelegated calls open with the flag to add to a read-only open. descriptor returns the descriptor of its
+// result. The file's reads use the page cache as usual.
+func openUndelegated[T any](d *disk, open func(flag int) (T, error), descriptor func(T) uintptr) (T, error) {
+	if !d.mayBeDelegated() {
+		return open(0)
+	}
+	f, err := open(unix.O_DIRECT)
+	if errors.Is(err, unix.EINVAL) { // It is on another file system, which has no direct I/O.
+		return open(0)
+	}
+	if err != nil {
+		return f, err
+	}
+	if flags, err := unix.FcntlInt(descriptor(f), unix.F_GETFL, 0); err == nil {
+		_, _ = unix.FcntlInt(descriptor(f), unix.F_SETFL, flags&^unix.O_DIRECT) // Otherwise reads succeed or report it.
+	}
+	return f, nil
+}
