@@ -47,7 +47,8 @@ func (job *Job) FileFeatures() (names []string) {
 	if job.Keep.AccessTimes && !job.rules().KeepsAccessTimes() {
 		names = append(names, properties.AccessTimeLoss)
 	}
-	if files.HasUncheckedACLs() {
+	readsSMBACLs := job.Keep.Xattrs && files.ShareDescriptor() != ""
+	if !readsSMBACLs && files.MayHaveSMBACLs() {
 		names = append(names, smbACLs)
 	}
 	return names

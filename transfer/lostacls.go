@@ -18,18 +18,27 @@ const (
 
 var lostACLLine = store.Loss{What: fileACLLoss, Reason: "users and groups that the ACL names may have lost their access"}.String()
 
-// noteLostACL adds that line to r if the job is a migration to a file system with modes, and r names a lost ACL.
+// noteLostACL adds that line to r if the job is a migration, and r names a lost ACL that could have had an effect.
 func (e *taskEnv) noteLostACL(r *record.Record) {
-	if !e.job.Migrates || e.restricter == nil || !slices.ContainsFunc(r.Lost, xattr.NamesLostACL) {
+	if !e.job.Migrates || !slices.ContainsFunc(r.Lost, xattr.NamesLostACL) {
 		return
 	}
-	if trial, err := e.restricter.Destination.TryModes(""); err == nil && !trial.Kept {
+	if !slices.ContainsFunc(r.Lost, xattr.NamesLostSMBACL) && !e.mayKeepModes() {
 		return
 	}
 	r.Lost = record.MergeLosses(r.Lost, []string{lostACLLine})
 	if r.Evidence != nil {
 		r.Evidence.Lost = r.Lost
 	}
+}
+
+// mayKeepModes reports whether the job copies between file systems that are not known to lack modes.
+func (e *taskEnv) mayKeepModes() bool {
+	if e.restricter == nil {
+		return false
+	}
+	trial, err := e.restricter.Destination.TryModes("")
+	return err != nil || trial.Kept
 }
 
 // noteEqualXattrs ends the earlier losses of attributes if the comparison of src with its copy, whose record is r,

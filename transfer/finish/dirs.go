@@ -78,6 +78,9 @@ func (t *Task) HasChanged(src store.Source, dst store.Destination, key string, s
 	if t.DirTimes && !want.ModTime().Equal(have.ModTime()) {
 		return true
 	}
+	if t.Xattrs && xattr.SMBDiffers(src, dst, key) {
+		return true
+	}
 	return t.rightsDiffer(sources, from, to, want, have)
 }
 

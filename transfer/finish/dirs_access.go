@@ -41,7 +41,23 @@ func (t *Task) copyAccess(key string, from, to *os.File, want, have fs.FileInfo)
 		}
 	}
 	t.setMode(key, to, mode, have.Mode()&modeBits)
+	if t.Xattrs {
+		t.copySMBACL(key, to)
+	}
 	return have, nil
+}
+
+// copySMBACL gives the directory to the SMB ACL of its source, if that has one.
+func (t *Task) copySMBACL(key string, to *os.File) {
+	var u store.XattrUpdate
+	var err error
+	if u.Want, u.Lost, err = xattr.ReadSMB(t.from, t.to, key); err == nil {
+		err = xattr.Of(to).ApplySMB(&u)
+	}
+	if err != nil {
+		u.Lost = append(u.Lost, store.Loss{What: "xattr", Name: xattr.SMBACL, Reason: causeOf(err)})
+	}
+	t.lose(key, u.Lost...)
 }
 
 // copyXattrs gives the directory to, which c describes, the attributes of from. It returns the ACLs of from,

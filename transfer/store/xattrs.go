@@ -33,6 +33,11 @@ type ACLStore interface {
 	// StorableXattrs try such ACLs on temporary files. If the caller only checks the store, the times of
 	// their directories are restored.
 	KeepACLs(onlyChecks bool)
-	// HasUncheckedACLs reports whether files may have SMB ACLs, which Xattrs does not return.
-	HasUncheckedACLs() bool
+	// MayHaveSMBACLs reports whether files may have SMB ACLs, which Xattrs does not return.
+	MayHaveSMBACLs() bool
+	// ShareDescriptor returns the security descriptor of the top directory of the store's mount. It returns ""
+	// unless that is an SMB mount whose client shows descriptors.
+	ShareDescriptor() string
+	// SMBDescriptor returns the security descriptor of a file or directory, or "" if it has none.
+	SMBDescriptor(key string) (string, error)
 }

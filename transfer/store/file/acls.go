@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
@@ -17,19 +18,21 @@ var _ store.ACLStore = (*disk)(nil)
 // maxTriedBytes limits the total size of the ACLs that an aclState remembers.
 const maxTriedBytes = 4 << 20
 
-// aclState holds what a store knows about NFSv4 ACLs.
+// aclState holds what a store knows about the ACLs of file servers.
 type aclState struct {
 	preserved, onlyChecks atomic.Bool // see KeepACLs
 
-	mu         sync.Mutex            // guards the following fields, and serializes the trials
-	tried      map[aclAttempt]string // the results of xattr.TryNFS4
+	share atomic.Pointer[string] // see ShareDescriptor; nil until it is known
+
+	mu         sync.Mutex                  // guards the following fields, and serializes the trials
+	tried      map[aclAttempt]store.Xattrs // the results of tryACL
 	triedBytes int
 }
 
 // aclAttempt is an ACL on one of the file systems below the root.
 type aclAttempt struct {
 	device uint64
-	acl    string
+	acl    string // the result of xattr.Encode
 }
 
 // KeepACLs implements store.ACLStore.
@@ -38,13 +41,54 @@ func (d *disk) KeepACLs(onlyChecks bool) {
 	d.acls.preserved.Store(true)
 }
 
-// HasUncheckedACLs implements store.ACLStore.
-func (d *disk) HasUncheckedACLs() bool {
+// MayHaveSMBACLs implements store.ACLStore.
+func (d *disk) MayHaveSMBACLs() bool {
 	if _, err := d.handle(); err != nil {
 		return false
 	}
 	root := d.held()
 	return root != nil && (includesSMB(root) || xattr.HasSMBACL(root.file))
+}
+
+// ShareDescriptor implements store.ACLStore.
+func (d *disk) ShareDescriptor() string {
+	if known := d.acls.share.Load(); known != nil {
+		return *known
+	}
+	dir, err := d.nearestDir()
+	if err != nil {
+		return ""
+	}
+	share := ""
+	if mount.IsSMB(dir.identity.Type) {
+		if share, err = xattr.SMBDescriptorAt(dir.identity.MountPoint); err != nil {
+			return store.UnreadableACL // The files still have descriptors, and the next call tries again.
+		}
+	}
+	d.acls.share.Store(&share)
+	return share
+}
+
+// SMBDescriptor implements store.ACLStore.
+func (d *disk) SMBDescriptor(key string) (string, error) {
+	if _, err := d.handle(); err != nil {
+		return "", d.rootError("stat", err)
+	}
+	text, err := xattr.SMBDescriptorAt(d.native(key))
+	return text, classify("stat", key, err)
+}
+
+// storableSMB returns the attributes of xattr.ReadSMB that a new copy of the file at key would have if it were
+// given want, which may be nil.
+func (d *disk) storableSMB(key string, want store.Xattrs) store.Xattrs {
+	if want == nil || !d.acls.preserved.Load() { // A preview writes nothing.
+		return want
+	}
+	kept, err := d.tryACL(key, want, xattr.TrySMB)
+	if err != nil { // The write finds out.
+		return want
+	}
+	return kept
 }
 
 // withStorableNFS4 returns want with the result of storableNFS4 for its NFSv4 ACL.
@@ -68,7 +112,11 @@ func (d *disk) storableNFS4(key string, e xattr.Entry, want string) string {
 	if err != nil || have == want {
 		return want
 	}
-	kept, err := d.tryNFS4(key, want)
+	tried, err := d.tryACL(key, store.Xattrs{xattr.NFS4ACL: want}, func(f *os.File, _ store.Xattrs) (store.Xattrs, error) {
+		kept, err := xattr.TryNFS4(f, want)
+		return store.Xattrs{xattr.NFS4ACL: kept}, err
+	})
+	kept := tried[xattr.NFS4ACL]
 	switch {
 	case err != nil: // The write finds out.
 		return want
@@ -78,12 +126,15 @@ func (d *disk) storableNFS4(key string, e xattr.Entry, want string) string {
 	return kept
 }
 
-// tryNFS4 tries an ACL on a temporary file beside key, because NFS has no unnamed files. A tree has few
+// aclTrial returns the attributes that the new file f has after it is given those in want.
+type aclTrial func(f *os.File, want store.Xattrs) (kept store.Xattrs, err error)
+
+// tryACL tries an ACL on a temporary file beside key, because file servers have no unnamed files. A tree has few
 // distinct ACLs, so it remembers the results.
-func (d *disk) tryNFS4(key, acl string) (kept string, err error) {
+func (d *disk) tryACL(key string, want store.Xattrs, try aclTrial) (kept store.Xattrs, err error) {
 	dir, _, err := d.find("stat", key)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer dir.close()
 	s := &d.acls
@@ -91,24 +142,24 @@ func (d *disk) tryNFS4(key, acl string) (kept string, err error) {
 	defer s.mu.Unlock()
 	before, err := dir.Lstat(".")
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	attempt := aclAttempt{statusOf(before).ID.Device, acl}
+	attempt := aclAttempt{statusOf(before).ID.Device, xattr.Encode(want)}
 	if known, ok := s.tried[attempt]; ok {
 		return known, nil
 	}
 	err = d.withScratchFile(dir, before.ModTime(), func(f *os.File) (err error) {
-		kept, err = xattr.TryNFS4(f, acl)
+		kept, err = try(f, want)
 		return err
 	})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if s.tried == nil || s.triedBytes > maxTriedBytes {
-		s.tried, s.triedBytes = map[aclAttempt]string{}, 0
+		s.tried, s.triedBytes = map[aclAttempt]store.Xattrs{}, 0
 	}
 	s.tried[attempt] = kept
-	s.triedBytes += len(acl) + len(kept)
+	s.triedBytes += len(attempt.acl) + len(xattr.Encode(kept))
 	return kept, nil
 }
 

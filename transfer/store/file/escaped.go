@@ -301,6 +301,12 @@ func (e escaped) Xattrs(key string) (store.Xattrs, store.Object, error) {
 	return attrs, version, err
 }
 
+// SMBDescriptor implements store.ACLStore.
+func (e escaped) SMBDescriptor(key string) (string, error) {
+	text, err := e.disk.SMBDescriptor(e.PathOf(key))
+	return text, keyError(err)
+}
+
 // StorableXattrs implements store.XattrStore.
 func (e escaped) StorableXattrs(key string, want store.Xattrs) store.Xattrs {
 	return e.disk.StorableXattrs(e.PathOf(key), want)

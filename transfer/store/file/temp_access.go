@@ -43,7 +43,10 @@ func (t *tempFile) setAccess(u *store.XattrUpdate) error {
 		}
 	}
 	if u != nil {
-		return t.setXattrs(u, c)
+		if err := t.setXattrs(u, c); err != nil {
+			return err
+		}
+		return xattr.Of(t.f.osFile()).ApplySMB(u)
 	}
 	perm := rights.Allowed(t.source, c)
 	if t.source.Known && rights.HidesFromOthers(perm) {

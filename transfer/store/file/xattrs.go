@@ -26,6 +26,7 @@ func (d *disk) Xattrs(key string) (attrs store.Xattrs, version store.Object, err
 
 // StorableXattrs implements store.XattrStore.
 func (d *disk) StorableXattrs(key string, want store.Xattrs) store.Xattrs {
+	want, smb := xattr.SplitSMB(want)
 	// If the entry cannot be examined, all attributes count as storable, and the write finds out.
 	_ = d.withEntry(key, func(e xattr.Entry, o store.Object) error {
 		want = d.withoutForbiddenACLs(key, o.Rights, want)
@@ -41,7 +42,7 @@ func (d *disk) StorableXattrs(key string, want store.Xattrs) store.Xattrs {
 		}
 		return nil
 	})
-	return want
+	return xattr.Merge(want, d.storableSMB(key, smb))
 }
 
 // withoutForbiddenACLs returns want without the ACLs that a new copy would not get, if that had the same owner

@@ -159,5 +159,10 @@ func NamesLostACL(line string) bool {
 		return false
 	}
 	return strings.Contains(line, `"`+AccessACL+`"`) || strings.Contains(line, `"`+DefaultACL+`"`) ||
-		strings.Contains(line, `"`+NFS4ACL+`"`)
+		strings.Contains(line, `"`+NFS4ACL+`"`) || NamesLostSMBACL(line)
+}
+
+// NamesLostSMBACL is like NamesLostACL, but only for an SMB ACL.
+func NamesLostSMBACL(line string) bool {
+	return strings.HasPrefix(line, "xattr") && strings.Contains(line, `"`+SMBACL+`"`)
 }

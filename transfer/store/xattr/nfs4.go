@@ -154,10 +154,3 @@ func TryNFS4(f *os.File, want string) (kept string, err error) {
 	}
 	return kept, e.resetNFS4(u) // The ACL may forbid deleting the file.
 }
-
-// HasSMBACL reports whether an open file or directory has an SMB ACL, which Linux does not list among its
-// attributes.
-func HasSMBACL(f *os.File) bool {
-	acl, err := Of(f).get("system.cifs_acl")
-	return err == nil && acl != ""
-}

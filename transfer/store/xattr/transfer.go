@@ -36,6 +36,7 @@ type Transfer struct {
 	onFile  bool         // the source is a file system, and not an object's metadata
 	attrs   store.Xattrs // set if onFile is
 	version store.Object // the file that attrs were read from
+	unheld  []store.Loss // the SMB ACL, if the destination cannot hold it
 	lost    []store.Loss
 	update  store.XattrUpdate
 }
@@ -50,6 +51,11 @@ func Start(src store.Source, dst store.Destination, name string) (*Transfer, err
 	var err error
 	t.onFile = true
 	t.attrs, t.version, err = from.Xattrs(name)
+	if isFile := t.version.Key != ""; err != nil || !isFile { // Package finish copies the SMB ACLs of directories.
+		return t, err
+	}
+	smb, unheld, err := ReadSMB(src, dst, name)
+	t.attrs, t.unheld = Merge(t.attrs, smb), unheld
 	return t, err
 }
 
@@ -81,7 +87,7 @@ func (t *Transfer) Lost() []store.Loss {
 	if t == nil {
 		return nil
 	}
-	return slices.Concat(t.lost, t.update.Lost)
+	return slices.Concat(t.unheld, t.lost, t.update.Lost)
 }
 
 // Comparison compares the attributes of a source object and its copy.
@@ -116,6 +122,16 @@ func (c Comparison) Difference(src, dst *store.Object) (string, error) {
 	}
 	if !t.onFile {
 		have = withoutInherited(files, dst.Key, want, have)
+	}
+	if len(t.unheld) > 0 && !c.Repairable {
+		return difference(store.Xattrs{SMBACL: ""}, nil), nil
+	}
+	if want[SMBACL] != "" {
+		smb, _, err := ReadSMB(files, files, dst.Key)
+		if err != nil {
+			return "", err
+		}
+		have = Merge(have, smb)
 	}
 	if c.Repairable && !maps.Equal(want, have) {
 		want = storable(files, dst, want)

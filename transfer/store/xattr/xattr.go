@@ -11,7 +11,7 @@
 //     write to a bucket could otherwise make a root process install a program with capabilities.
 //
 // An NFSv4 ACL is copied only between file systems too, and never translated. It counts as an attribute
-// only if it says more than the file's mode.
+// only if it says more than the file's mode. For SMB ACLs, see ReadSMB.
 //
 // This package is not a supported API; only api/client is.
 package xattr
@@ -39,7 +39,7 @@ func IsLocal(name string) bool {
 	switch name {
 	case "security.selinux", "security.SMACK64", "security.ima", "security.evm",
 		"system.nfs4_dacl", "system.nfs4_sacl", // NFSv4.1 shows the parts of an ACL a second time
-		"system.cifs_acl",
+		SMBACL, // see ReadSMB
 		"btrfs.compression", "com.apple.provenance", "com.apple.decmpfs",
 		"trusted.SGI_ACL_FILE", "trusted.SGI_ACL_DEFAULT", // XFS shows root each ACL a second time
 		"lustre.lov", "trusted.lov", "trusted.lma", "trusted.link":
@@ -137,7 +137,7 @@ func (e Entry) Apply(u *store.XattrUpdate) (hasACL bool, err error) {
 	}
 	// ACLs come first, so that they get the space if a file system limits the total size.
 	for _, name := range byPriority(u.Want) {
-		if name == NFS4ACL {
+		if name == NFS4ACL || isSMB(name) {
 			continue
 		}
 		lost := len(u.Lost)
