@@ -276,6 +276,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c finishedCopy) (*
 			return w.settleError(ctx, it.src, err)
 		}
 		done.Counts.Lossy = int64(min(len(done.Record.Lost), 1))
+		w.noteCopiedAttributes(ctx, it.src, res, &done.Record)
 	}
 	// Keep the reason of a filtered object unchanged, because reports group these objects by
 	// reason.

@@ -126,8 +126,15 @@ func (e *taskEnv) beforeComparison(ctx context.Context, src *store.Object) (proo
 // noteEqualAttributes marks r, the record of a comparison that has found no difference in the
 // extended attributes, if later passes may rely on it. before is the result of beforeComparison.
 func (e *taskEnv) noteEqualAttributes(r *record.Record, before *proof.FilePair) {
-	if e.mayRelyOn(r, before) && e.job.Destination.(store.ChangeTracker).TrustsCtimes(e.job.Source) {
-		r.NoteEqualAttributes(record.EqualAttributes{Scope: e.scope, OneName: before.HasOneName()})
+	if e.mayRelyOn(r, before) {
+		e.markEqual(r, before)
+	}
+}
+
+// markEqual marks r, which describes the files p, unless their ctimes may miss a change.
+func (e *taskEnv) markEqual(r *record.Record, p *proof.FilePair) {
+	if e.job.Destination.(store.ChangeTracker).TrustsCtimes(e.job.Source) {
+		r.NoteEqualAttributes(record.EqualAttributes{Scope: e.scope, OneName: p.HasOneName()})
 	}
 }
 
@@ -141,10 +148,46 @@ func (e *taskEnv) mayRelyOn(r *record.Record, before *proof.FilePair) bool {
 		return false
 	case r.Outcome != record.Skipped, len(r.Lost) > 0: // Each pass tries again to repair a loss.
 		return false
-	case !r.SourceCtime.Equal(before.Src.Changed), !r.StoredAt.Equal(before.Dst.Changed):
+	}
+	return e.describesEqualAccess(r, before)
+}
+
+// describesEqualAccess reports whether r has the ctimes of the files p, and their owners and modes are equal.
+func (e *taskEnv) describesEqualAccess(r *record.Record, p *proof.FilePair) bool {
+	hasCtimes := r.SourceCtime.Equal(p.Src.Changed) && r.StoredAt.Equal(p.Dst.Changed)
+	return hasCtimes && p.AccessDifference(e.job.Keep.Owner) == ""
+}
+
+// noteCopiedAttributes marks r, the record of a copy, if later passes need not compare its attributes. That is
+// worth its while only on a file server, where a comparison takes several round trips.
+func (e *taskEnv) noteCopiedAttributes(ctx context.Context, src *store.Object, res *Result, r *record.Record) {
+	switch {
+	case e.scope == "", e.policy.protected:
+		return
+	case !res.NoXattrs, res.Found, len(r.Lost) > 0: // Only a comparison shows what the server has stored.
+		return
+	case !e.job.writesToFileServer(ctx):
+		return
+	}
+	// The client has both in its cache. An outdated ctime only costs a comparison.
+	from, srcErr := e.job.Source.(store.FileSystem).Status(src.Name())
+	to, dstErr := e.job.Destination.(store.FileSystem).Status(src.Key)
+	if srcErr != nil || dstErr != nil {
+		return
+	}
+	now := proof.FilePair{Src: from, Dst: to}
+	if e.describesEqualAccess(r, &now) {
+		e.markEqual(r, &now)
+	}
+}
+
+func (job *Job) writesToFileServer(ctx context.Context) bool {
+	dir, ok := job.Destination.(store.Identifier)
+	if !ok {
 		return false
 	}
-	return before.AccessDifference(e.job.Keep.Owner) == ""
+	id, err := dir.Identity(ctx)
+	return err == nil && id.IsNetwork()
 }
 
 // attributeVerifier wraps the handler of a migration's check. If a file has changed since the last

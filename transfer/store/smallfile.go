@@ -17,4 +17,6 @@ type FileAttrs struct {
 	Known  bool // if false, the other fields are not set
 	Sparse bool // the file occupies less disk space than its size
 	Rights FileRights
+	// NoXattrs is set if the file is known to have neither extended attributes nor an ACL.
+	NoXattrs bool
 }

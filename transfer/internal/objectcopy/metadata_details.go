@@ -12,16 +12,19 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
-// readDetails reads the source object's tags and ACL if the job preserves them. Each takes a
+// readDetails reads the source object's extended attributes, tags and ACL if the job preserves them. Each takes a
 // separate request.
-func (b *metadataBuilder) readDetails(ctx context.Context) error { return b.startDetails(ctx, false) }
-
-// startDetails is like readDetails. If laterTags is set, it leaves the tags to finishTags.
-func (b *metadataBuilder) startDetails(ctx context.Context, laterTags bool) error {
-	b.details, b.lost, b.tagsDue = store.Metadata{}, nil, laterTags
+func (b *metadataBuilder) readDetails(ctx context.Context) error {
 	if err := b.readXattrs(ctx); err != nil {
 		return err
 	}
+	return b.startDetails(ctx, false)
+}
+
+// startDetails is like readDetails, without the extended attributes. If laterTags is set, it leaves the tags to
+// finishTags.
+func (b *metadataBuilder) startDetails(ctx context.Context, laterTags bool) error {
+	b.details, b.lost, b.tagsDue = store.Metadata{}, nil, laterTags
 	if err := b.readAnnotations(ctx); err != nil {
 		return detailErr(err)
 	}
@@ -110,6 +113,15 @@ func (b *metadataBuilder) readXattrs(ctx context.Context) error {
 		return err
 	})
 	return detailErr(err)
+}
+
+// finishXattrs is like readXattrs for content that is in memory. Its read may have shown that there are none.
+func (b *metadataBuilder) finishXattrs(ctx context.Context) error {
+	if b.Options.KeepsXattrs() && b.source.attrs.NoXattrs {
+		b.xattrs = xattr.None(b.Options.Destination)
+		return nil
+	}
+	return b.readXattrs(ctx)
 }
 
 // detailErr returns the error of a copy whose request for a property of the source has ended with err, which

@@ -23,8 +23,9 @@ const (
 	byParts                         // a concurrent multipart upload
 	byRanges                        // concurrent writes to one file
 
-	unbuffered = byStream | byParts | byRanges
-	readsFirst = byBuffer | byStream // these open the source before they need its tags
+	unbuffered  = byStream | byParts | byRanges
+	readsFirst  = byBuffer | byStream  // these open the source before they need its tags
+	readsXattrs = byBuffer | bySymlink // these get the extended attributes themselves
 )
 
 // chooseMethod returns the best method for the version being copied. The argument declined holds the
@@ -91,6 +92,11 @@ func (c *copier) attempt(ctx context.Context) error {
 	var declined method
 	for {
 		m := c.chooseMethod(declined)
+		if m&readsXattrs == 0 {
+			if err := c.meta.readXattrs(ctx); err != nil {
+				return err
+			}
+		}
 		if m&readsFirst == 0 {
 			if err := c.meta.finishTags(ctx); err != nil {
 				return err

@@ -100,6 +100,9 @@ func (c *copier) readForPut(ctx context.Context, content []byte) (store.Checksum
 		return err
 	})
 	if err == nil {
+		err = c.meta.finishXattrs(ctx)
+	}
+	if err == nil {
 		err = c.meta.finishTags(ctx)
 	}
 	if err == nil {

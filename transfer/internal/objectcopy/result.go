@@ -52,6 +52,9 @@ type Result struct {
 	// store.Object.Identity. Both are zero for other sources.
 	SourceCtime    time.Time
 	SourceIdentity int64
+	// NoXattrs is set if the source file had no extended attributes or ACL at SourceCtime, and any later change gives
+	// it another ctime.
+	NoXattrs bool
 	// Created and Fingerprint are set only for a move. They are the fields of record.Record that spare
 	// the deletion of the source a second proof.
 	Created     bool
@@ -99,6 +102,7 @@ func (c *copier) result(err error) Result {
 	// Put these losses first, because a record holds at most MaxLosses.
 	r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
 	r.Tags = c.copiedTags(&r)
+	r.NoXattrs = c.source.attrs.NoXattrs && !c.source.ctimeWasRecent()
 	c.Node.Meter.Objects.Add(1)
 	if r.How == "server-side" {
 		c.Node.Meter.ServerSide.Add(r.Source.Size)

@@ -29,27 +29,29 @@ func hasXattrs(f *os.File) bool {
 		return false
 	}
 	found := false
-	err = raw.Control(func(fd uintptr) { found = listsXattrs(int(fd)) })
+	err = raw.Control(func(fd uintptr) { found, _ = listsXattrs(int(fd)) })
 	return found && err == nil
 }
 
 // xattrNames holds buffers that are large enough for all the ignored names together.
 var xattrNames = sync.Pool{New: func() any { return new([512]byte) }}
 
-func listsXattrs(fd int) bool {
+// listsXattrs is like hasXattrs. known is false if the attributes could not be listed.
+func listsXattrs(fd int) (found, known bool) {
 	names := xattrNames.Get().(*[512]byte)
 	defer xattrNames.Put(names)
 	n, err := unix.Flistxattr(fd, names[:])
 	if err != nil {
-		return errors.Is(err, unix.ERANGE)
+		found = errors.Is(err, unix.ERANGE)
+		return found, found || errors.Is(err, errors.ErrUnsupported)
 	}
 	listsACL := false
 	for name := range bytes.SplitSeq(names[:n], []byte{0}) {
 		if string(name) == xattr.NFS4ACL {
 			listsACL = true
 		} else if len(name) > 0 && !xattr.IsLocal(string(name)) {
-			return true
+			return true, true
 		}
 	}
-	return listsACL && xattr.HasNFS4ACL(fd)
+	return listsACL && xattr.HasNFS4ACL(fd), true
 }

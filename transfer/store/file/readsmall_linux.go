@@ -39,12 +39,13 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	defer func() { _ = syscall.Close(fd) }() // the file was only read
 	o, _, _ = describeFile(key, info)        // never fails for a regular file
 	o.Meta = &store.Metadata{}
-	mayHaveACL := listsXattrs(fd)
+	mayHaveACL, listed := listsXattrs(fd)
 	o.Features |= store.FeatureXattrs.If(mayHaveACL)
 	if !readUnchanged(fd, content, info.Sys().(*syscall.Stat_t)) {
 		return o, attrs, false
 	}
 	attrs = store.FileAttrs{Known: true, Sparse: hasHoles(info), Rights: store.FileRights{Rights: o.Rights}}
+	attrs.NoXattrs = listed && !mayHaveACL && d.ShareDescriptor() == ""
 	if mayHaveACL {
 		attrs.Rights, _ = d.Permissions(key) // A key that could be read always has permissions.
 	}

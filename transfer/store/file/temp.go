@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // tempFile is a temporary file or link in the same directory as its target. It must be finished
@@ -143,9 +144,12 @@ func (t *tempFile) setAttrs(opts *store.PutOptions) (err error) {
 	}
 	mayHavePerm := t.early && isPublic(t.source)
 	if !mayHavePerm {
-		if err := t.setAccess(opts.Xattrs); err != nil {
-			return err
-		}
+		err = t.setAccess(opts.Xattrs)
+	} else if opts.Xattrs != nil { // This only removes what the file has inherited.
+		_, err = xattr.Of(t.f.osFile()).Apply(opts.Xattrs)
+	}
+	if err != nil {
+		return err
 	}
 	if !opts.ModTime.IsZero() {
 		if err := t.setTime(opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {

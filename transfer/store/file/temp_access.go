@@ -14,7 +14,7 @@ import (
 // saves a call. The content must be in memory, so that others do not find a partial file for long. No ACL
 // may follow, because it could deny what the permissions allow.
 func setsPermissionsEarly(content []byte, opts *store.PutOptions) bool {
-	return content != nil && opts.Xattrs == nil
+	return content != nil && (opts.Xattrs == nil || opts.Source.NoXattrs)
 }
 
 // isPublic reports whether everyone may read a file, and only its owner may write it. Such a file has

@@ -59,6 +59,9 @@ func Start(src store.Source, dst store.Destination, name string) (*Transfer, err
 	return t, err
 }
 
+// None is like Start for a file that is known to have no attributes.
+func None(dst store.Destination) *Transfer { return &Transfer{dst: dst, onFile: true} }
+
 // AddTo adds the attributes to the options of a write, which must already hold all other metadata.
 // src is the source object's metadata, or nil.
 func (t *Transfer) AddTo(opts *store.PutOptions, src *store.Metadata) {
