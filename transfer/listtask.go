@@ -266,9 +266,14 @@ func (t *taskRun) removeTemp(ctx context.Context, lines *taskLines) error {
 // name, the task continues. A write to that directory will hit the same error and fail only that
 // object.
 func (t *taskRun) clean(ctx context.Context, s store.TempCleaner, keys []string) error {
+	return t.cleanAfter(ctx, s, t.task.ID, keys)
+}
+
+// cleanAfter is like clean for the temporary files of any task.
+func (t *taskRun) cleanAfter(ctx context.Context, s store.TempCleaner, task uint64, keys []string) error {
 	err := t.requests.Retry(ctx, func() error {
 		return t.requests.Destination().Call(ctx, request.OpCleanTemp, func(ctx context.Context) error {
-			return s.RemoveTemp(ctx, t.task.ID, keys)
+			return s.RemoveTemp(ctx, task, keys)
 		})
 	})
 	if err = listing.AsObjectError(ctx, t.requests.Destination(), err); listing.IsObjectError(err) {

@@ -68,6 +68,10 @@ func (t *taskRun) scan(ctx context.Context) error {
 		dirs = t.newDirConfirmer(emptyDirs)
 		opts.Observer = dirs
 	}
+	left := &leftovers{scan: t.task.ID, passStart: t.job.PassStart}
+	if !t.traits.ReadOnly && !t.policy.protected { // A removal would look like an application's write to the directory.
+		opts.OnTemp = left.note
+	}
 	j, costly := t.job.parked.take(t)
 	if j == nil {
 		j = t.newJoiner(opts)
@@ -98,6 +102,9 @@ func (t *taskRun) scan(ctx context.Context) error {
 		began := t.engine.Now()
 		stretch, more, err := s.read(ctx, j)
 		if err != nil {
+			return err
+		}
+		if err := t.removeLeftovers(ctx, left); err != nil {
 			return err
 		}
 		costly = costly || t.engine.Now().Sub(began) >= costlyStretch

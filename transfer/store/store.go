@@ -282,6 +282,9 @@ type ListOptions struct {
 	Observer ListObserver
 	// OnDir, if not nil, is called in key order for each directory that the walk of a RightsReader enters.
 	OnDir func(dir Object)
+	// OnTemp, if not nil, is called for each of the job's temporary files that the walk of a destination omits. It
+	// must be safe for concurrent use.
+	OnTemp func(key string, task uint64, changed time.Time)
 	// Pruner, if not nil, is a hint for file systems. It names directories that need not be entered.
 	Pruner Pruner
 	// Steps, if not nil, is incremented while the walk of a file system makes progress within a page.

@@ -30,12 +30,13 @@ const pageTime = 250 * time.Millisecond
 type lister struct {
 	d        *disk
 	from, to string
-	since    time.Time          // see store.ListOptions
-	steps    *atomic.Int64      // see store.ListOptions
-	observer store.ListObserver // may be nil
-	onDir    func(store.Object) // may be nil
-	fresh    bool               // see store.ListOptions
-	pruner   store.Pruner       // may be nil
+	since    time.Time                                        // see store.ListOptions
+	steps    *atomic.Int64                                    // see store.ListOptions
+	observer store.ListObserver                               // may be nil
+	onDir    func(store.Object)                               // may be nil
+	onTemp   func(key string, task uint64, changed time.Time) // may be nil
+	fresh    bool                                             // see store.ListOptions
+	pruner   store.Pruner                                     // may be nil
 	page     int
 	began    time.Time
 	remote   bool                        // the file system is not known to be local; set by begin
@@ -107,7 +108,7 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 	}
 	l := &lister{
 		d: d, from: opts.From, to: opts.To, end: opts.To, page: page, since: opts.Since, fresh: opts.Fresh,
-		observer: opts.Observer, onDir: opts.OnDir, pruner: opts.Pruner, steps: opts.Steps,
+		observer: opts.Observer, onDir: opts.OnDir, onTemp: opts.OnTemp, pruner: opts.Pruner, steps: opts.Steps,
 		began: time.Now(), turn: make(chan struct{}, 1),
 	}
 	l.batch.l = l

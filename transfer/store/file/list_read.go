@@ -180,10 +180,21 @@ func (l *lister) listedName(f *frame, name string, e fs.DirEntry) string {
 	if e.IsDir() || e.Type()&fs.ModeSymlink != 0 && l.descends(f, name) {
 		return name + "/"
 	}
-	if _, ours := l.d.tempTask(name); ours && l.d.role == store.RoleDestination {
+	if task, ours := l.d.tempTask(name); ours && l.d.role == store.RoleDestination {
+		l.reportTemp(f, name, task)
 		return ""
 	}
 	return name
+}
+
+// reportTemp passes a task's temporary file to store.ListOptions.OnTemp, unless it is gone by now.
+func (l *lister) reportTemp(f *frame, name string, task uint64) {
+	if l.onTemp == nil {
+		return
+	}
+	if info, err := f.dir.Lstat(name); err == nil {
+		l.onTemp(l.keyOf(f.prefix)+name, task, changeTime(info))
+	}
 }
 
 // descends reports whether the walk should follow a symbolic link, which it does if links=follow

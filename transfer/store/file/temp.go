@@ -208,6 +208,9 @@ func (t *tempFile) publish(ctx context.Context, opts store.PutOptions) error {
 		t.name = ""
 		return nil
 	}
+	if isMissing(err) {
+		return newError(store.Transient, t.op, t.key, "the temporary file was removed before it could be renamed")
+	}
 	if info, statErr := t.dir.Lstat(t.base); statErr == nil && info.IsDir() {
 		return newError(store.Permanent, t.op, t.key, fmt.Sprintf("%q is a directory at the destination, so the file %q cannot be created",
 			t.key+"/", t.key))
