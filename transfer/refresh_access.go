@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/rights"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -98,7 +99,7 @@ func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *R
 	}
 	reason := "it may have been changed at the destination since the cutover"
 	if copied != nil || !t.protectsKey(src.Key) {
-		reason = "the destination does not allow this user to set it"
+		reason = process.WithServiceHint("the destination does not allow this user to set it")
 		if err := t.requests.CheckLease(ctx); err != nil {
 			return err
 		}

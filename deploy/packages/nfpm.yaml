@@ -18,6 +18,7 @@ contents:
   - {src: "${STAGE}/brigade", dst: /usr/bin/brigade, file_info: {mode: 0755}, expand: true}
   - {src: "${STAGE}/brigade.service", dst: /usr/lib/systemd/system/brigade.service, file_info: {mode: 0644}, expand: true}
   - {src: deploy/brigade.sysusers, dst: /usr/lib/sysusers.d/brigade.conf, file_info: {mode: 0644}}
+  - {src: deploy/file-server.conf, dst: /usr/share/brigade/file-server.conf, file_info: {mode: 0644}}
   - {src: deploy/node.yaml, dst: /etc/brigade/node.yaml, type: config|noreplace, file_info: {mode: 0644}}
   - {src: deploy/node.env, dst: /etc/brigade/node.env, type: config|noreplace, file_info: {mode: 0600}}
   - {src: "${STAGE}/man/*.1", dst: /usr/share/man/man1/, file_info: {mode: 0644}, expand: true}

@@ -15,7 +15,7 @@ import (
 // manualRoots are the manual, which the program's messages refer to, and the files that its commands use.
 var manualRoots = []string{
 	"README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs",
-	"deploy/grafana", "deploy/haproxy", "deploy/helm", "deploy/prometheus", "deploy/kubernetes.yaml", "deploy/node.yaml",
+	"deploy/file-server.conf", "deploy/grafana", "deploy/haproxy", "deploy/helm", "deploy/prometheus", "deploy/kubernetes.yaml", "deploy/node.yaml",
 }
 
 var (

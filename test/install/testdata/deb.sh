@@ -19,6 +19,7 @@ test -s /usr/share/doc/brigade/transfer/DESIGN.md || fail "no design note where 
 test -s /usr/share/doc/brigade/docs/../deploy/prometheus/brigade.rules.yml || fail "no alerting rules where the manual links to them"
 test -s /usr/share/man/man1/brigade-import.1.gz || test -s /usr/share/man/man1/brigade-import.1 || fail "no manual page"
 test -x /usr/share/brigade/haproxy/haproxy-switch -a -s /usr/share/brigade/haproxy/brigade-gate.lua || fail "no gate for HAProxy"
+test -s /usr/share/brigade/file-server.conf || fail "no drop-in for file servers"
 test -s /usr/share/bash-completion/completions/brigade || fail "no completion"
 grep -q '^ExecStart=/usr/bin/brigade node start --config /etc/brigade/node.yaml$' /usr/lib/systemd/system/brigade.service || fail "the unit starts something else"
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
@@ -67,7 +68,7 @@ func (b *metadataBuilder) lostOwner() []store.Loss {
 			return nil
 		}
 	}
-	return []store.Loss{{What: "owner", Reason: "only root can change the owner of a file"}}
+	return []store.Loss{{What: "owner", Reason: process.WithServiceHint("only root can change the owner of a file")}}
 }
 
 // droppedOwner returns a loss if root has copied a file with these rights without its owner. A move has a stricter

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
 )
@@ -48,6 +49,9 @@ func classify(op, key string, err error) error {
 	}
 	if e.Class == store.Full {
 		e.Hint = "free up space or make the destination writable, then run the job again"
+	}
+	if e.Class == store.Auth || errno == syscall.EROFS {
+		e.Hint = process.WithServiceHint(e.Hint)
 	}
 	// FAT, NTFS and APFS reject some names that Linux and macOS otherwise accept.
 	if op == "put" && (errno == syscall.EINVAL || errno == syscall.EILSEQ) && escape.Path(key) != key {
