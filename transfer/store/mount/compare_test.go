@@ -5,7 +5,7 @@ import "testing"
 func TestCompareRecordedDirectories(t *testing.T) {
 	disk := Identity{Type: "ext4", Machine: "m", MountRoot: "/", MountInode: 2, MountBorn: 5, Inode: 12, Born: 7, Volume: "boot/2049"}
 	nfs := Identity{Type: "nfs", Source: "nas:/data", MountRoot: "/", MountInode: 64, Inode: 96, Path: "a"}
-	smb := Identity{Type: "cifs", Source: "//nas/data", MountRoot: "/", MountInode: 3, Inode: 4, Born: 7, Path: "a", InventsInodes: true}
+	smb := Identity{Type: "cifs", Source: "//nas/data", MountRoot: "/", MountInode: 3, MountBorn: 5, Inode: 4, Born: 7, InventsInodes: true}
 	fuse := Identity{Type: "fuse.sshfs", Source: "host:/", MountInode: 1, Inode: 4, Volume: "boot/60", Path: "a", InventsInodes: true}
 	for name, c := range map[string]struct {
 		was     Identity
@@ -26,8 +26,9 @@ func TestCompareRecordedDirectories(t *testing.T) {
 		"the server lacks a disk": {nfs, func(now *Identity) { now.MountInode = 65 }, Different, OtherInode, false},
 		"another NFS directory":   {nfs, func(now *Identity) { now.Inode = 97 }, Different, OtherInode, false},
 		"SMB mounted again":       {smb, func(now *Identity) { now.MountInode, now.Inode = 30, 40 }, Unknown, InventedInodes, false},
+		"Samba's birth times":     {smb, func(now *Identity) { now.MountBorn, now.Born = 6, 8 }, Same, OneShare, true},
 		"SMB as type smb3":        {smb, func(now *Identity) { now.Type = "smb3" }, Same, OneShare, true},
-		"another SMB directory":   {smb, func(now *Identity) { now.Inode, now.Born = 40, 8 }, Different, OtherInode, false},
+		"another SMB directory":   {smb, func(now *Identity) { now.Inode, now.Path = 40, "b" }, Different, OtherInode, false},
 		"FUSE mounted again":      {fuse, func(now *Identity) { now.Inode, now.Volume = 9, "boot/61" }, Unknown, InventedInodes, false},
 		"another FUSE directory":  {fuse, func(now *Identity) { now.Inode, now.Path = 9, "b" }, Different, OtherInode, false},
 		"another FUSE top":        {fuse, func(now *Identity) { now.MountInode = 2 }, Different, OtherInode, false},
