@@ -282,6 +282,7 @@ type taskEnv struct {
 	requests   request.Client        // all requests to the job's stores go through this client
 	ledger     LedgerCursor          // nil if the job has no ledger
 	scope      string                // see attributeScope
+	predicts   bool                  // set for a preview, which may rely on the cache of a network file system
 	restricter *restrict.Restricter  // nil outside a task, and unless the job copies between file systems
 	notes      *journal.Writer       // nil outside a task
 	earlyRead  *objectcopy.EarlyRead // nil unless the task has opened an object before listing it

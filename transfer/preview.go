@@ -24,6 +24,7 @@ import (
 // every source object and every destination-only key. It writes nothing.
 func (e *Engine) Preview(ctx context.Context, job *Job, visit func(Preview) error) error {
 	t := newTaskRun(e.detachedEnv(job, &Task{}, request.NoLease{}))
+	t.predicts = true
 	ctx, cancel := context.WithCancel(ctx)
 	p := t.newPreviewer(ctx, job.previewMoves(visit))
 	defer p.workers.Wait()

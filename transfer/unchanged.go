@@ -50,7 +50,8 @@ func (e *taskEnv) attributeScope() string {
 // listsFresh reports whether the task's listings must bypass the cache of a network file system.
 // The other kinds of tasks do not skip files by their ctimes.
 func (e *taskEnv) listsFresh() bool {
-	return e.scope != "" && e.ledger != nil && e.task.Kind != Range && e.task.Kind != Finish
+	skipsByCtimes := e.scope != "" && e.ledger != nil && e.task.Kind != Range && e.task.Kind != Finish
+	return skipsByCtimes && !e.predicts
 }
 
 // recordedAttributes returns the ledger's finding for the key of two files, if it has the job's
@@ -64,10 +65,11 @@ func (e *taskEnv) recordedAttributes(src, dst *store.Object) (found record.Equal
 		return record.EqualAttributes{}, false
 	}
 	found, unchanged = e.ledger.Attributes(now)
+	mayBeCached := !src.Fresh || !dst.Fresh
 	switch {
 	case found.Scope != e.scope:
 		return record.EqualAttributes{}, false
-	case !src.Fresh, !dst.Fresh:
+	case mayBeCached && !e.predicts:
 		return found, false
 	case found.OneName && (src.Features|dst.Features)&store.FeatureHardLink != 0: // A ctime need not follow links.
 		return found, false

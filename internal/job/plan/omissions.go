@@ -104,20 +104,18 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job, parallel in
 	o.inspectFiles(ctx, work, min(parallel, concurrency.Initial))
 }
 
-// inspectFiles opens the sampled files, several at a time, because each takes a few round trips on a NAS.
+// inspectFiles examines the sampled files, several at a time, because each takes a few round trips on a NAS.
 func (o *Omissions) inspectFiles(ctx context.Context, work *transfer.Job, parallel int) {
 	var counting sync.Mutex
 	var files errgroup.Group
 	files.SetLimit(max(parallel, 1))
 	for _, name := range o.sample {
 		files.Go(func() error {
-			body, object, err := work.Source.Open(ctx, name, store.OpenOptions{})
+			object, err := describeFile(ctx, work, name)
 			if err != nil {
 				return err
 			}
-			_ = body.Close() // nothing was read
 			object.Features &^= store.FeatureHardLink.If(work.KeepsHardLinks())
-			object.Features &^= store.FeatureXattrs.If(work.Keep.Xattrs)
 			counting.Lock()
 			defer counting.Unlock()
 			o.count(&object)
@@ -129,6 +127,18 @@ func (o *Omissions) inspectFiles(ctx context.Context, work *transfer.Job, parall
 	}
 	_ = files.Wait() // The real copy will report an error.
 	o.sample = nil
+}
+
+// describeFile returns a source file. It opens the file only to find extended attributes that the job would lose.
+func describeFile(ctx context.Context, work *transfer.Job, name string) (store.Object, error) {
+	if work.Keep.Xattrs {
+		return work.Source.Stat(ctx, name)
+	}
+	body, object, err := work.Source.Open(ctx, name, store.OpenOptions{})
+	if err == nil {
+		_ = body.Close() // nothing was read
+	}
+	return object, err
 }
 
 // inspectObjects stats a few of the objects that would be copied from one of several buckets.

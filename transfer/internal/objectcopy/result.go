@@ -102,7 +102,7 @@ func (c *copier) result(err error) Result {
 	// Put these losses first, because a record holds at most MaxLosses.
 	r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
 	r.Tags = c.copiedTags(&r)
-	r.NoXattrs = c.source.attrs.NoXattrs && !c.source.ctimeWasRecent()
+	r.NoXattrs = c.source.provedNoXattrs
 	c.Node.Meter.Objects.Add(1)
 	if r.How == "server-side" {
 		c.Node.Meter.ServerSide.Add(r.Source.Size)

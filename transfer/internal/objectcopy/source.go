@@ -50,7 +50,8 @@ type sourceState struct {
 	attrs     store.FileAttrs // the file's attributes, if fill got them from ReadSmall
 	features  seenFeatures
 
-	sumIsUnusable bool // the checksum that the source reports cannot be announced to the destination
+	provedNoXattrs bool // see Result.NoXattrs
+	sumIsUnusable  bool // the checksum that the source reports cannot be announced to the destination
 }
 
 // sourceChanges describes how the source has changed during the earlier rounds of a copy. The zero
@@ -236,6 +237,7 @@ func (s sourceReader) nextVersion(ctx context.Context, failure error, round int)
 // version.
 func (s sourceReader) setVersion(src store.Object) {
 	s.src, s.ctime, s.head, s.prehashed = src, time.Time{}, nil, nil
+	s.provedNoXattrs = false
 	s.recordCtime(&src)
 }
 
@@ -270,7 +272,7 @@ func (s sourceReader) readWhole(ctx context.Context, content []byte) (store.Chec
 // already confirmed that the object did not change during the read.
 func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool, err error) {
 	began := s.Node.Now()
-	s.attrs = store.FileAttrs{}
+	s.attrs, s.provedNoXattrs = store.FileAttrs{}, false
 	if now, attrs, ok := s.Requests.Source().ReadSmall(s.src.Name(), content); ok {
 		if !s.sameVersion(&now) {
 			return false, s.changedError(handler.ErrVersionChanged)
@@ -278,7 +280,9 @@ func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool,
 		s.attrs = attrs
 		s.recordCtimeAt(&now, began)
 		s.mergeResponse(&now)
-		return s.readProvesUnchanged(&now), nil
+		unchanged = s.readProvesUnchanged(&now)
+		s.provedNoXattrs = unchanged && attrs.NoXattrs
+		return unchanged, nil
 	}
 	r, now, err := s.open(ctx, 0, int64(len(content)))
 	if err != nil {

@@ -29,14 +29,11 @@ type ctimeFacts struct {
 
 // AttributeView implements store.ChangeTracker.
 func (d *disk) AttributeView() string {
-	if _, err := d.handle(); err != nil {
+	dir, err := d.nearestDir()
+	if err != nil {
 		return ""
 	}
-	d.ctimes.viewed.Do(func() {
-		if root := d.held(); root != nil {
-			d.ctimes.view = viewOf(root.dirID.mount)
-		}
-	})
+	d.ctimes.viewed.Do(func() { d.ctimes.view = viewOf(dir.dirID.mount) })
 	return d.ctimes.view
 }
 
