@@ -345,7 +345,7 @@ func (t *taskRun) outsideKeepReason(ctx context.Context, o *store.Object, mayPro
 	if at != nil {
 		why, err = t.sourceKeepReason(ctx, at, mayProbe)
 	}
-	if why == record.CodeKeptAtSource.Text() && t.isRespelled(o.Key) {
+	if why == record.CodeKeptAtSource.Text() && t.isRenamed(o.Key) {
 		why = ""
 	}
 	if why != "" || err != nil {
@@ -357,11 +357,11 @@ func (t *taskRun) outsideKeepReason(ctx context.Context, o *store.Object, mayPro
 	return "", nil
 }
 
-// isRespelled reports whether the source responds to key only because it ignores case. The object has then been
-// renamed, and has a copy under its new key.
-func (t *taskRun) isRespelled(key string) bool {
+// isRenamed reports whether the source responds to key only because it ignores case, or from its cache. The object
+// has then been renamed or deleted.
+func (t *taskRun) isRenamed(key string) bool {
 	names, ok := t.job.Source.(store.NameChecker)
-	return ok && names.HasOtherSpelling(key)
+	return ok && names.IsFormerName(key)
 }
 
 // maybeUnmounted reports whether the object's directory at the source is empty and was last

@@ -37,9 +37,9 @@ type NameChecker interface {
 	// Unopenable returns nil if key, which a lookup has not found, is really gone. Otherwise it returns the
 	// error for that object.
 	Unopenable(key string) error
-	// HasOtherSpelling reports whether key, which a Stat has found, only resolves to an entry whose name differs
-	// in case.
-	HasOtherSpelling(key string) bool
+	// IsFormerName reports whether key, which a Stat has found, only resolves to an entry whose name differs in
+	// case, or to one that the client has cached.
+	IsFormerName(key string) bool
 }
 
 // Fetcher is a Source that has no request for an object's properties alone, so that a Stat followed

@@ -282,8 +282,8 @@ func (e escaped) IsListed(key string) (bool, error) {
 // Unopenable implements store.NameChecker.
 func (e escaped) Unopenable(key string) error { return keyError(e.disk.Unopenable(e.PathOf(key))) }
 
-// HasOtherSpelling implements store.NameChecker.
-func (e escaped) HasOtherSpelling(key string) bool { return e.disk.HasOtherSpelling(e.PathOf(key)) }
+// IsFormerName implements store.NameChecker.
+func (e escaped) IsFormerName(key string) bool { return e.disk.IsFormerName(e.PathOf(key)) }
 
 // EmptySince implements store.EmptyFolderSource.
 func (e escaped) EmptySince(ctx context.Context, key string) (time.Time, bool, error) {

@@ -81,11 +81,11 @@ func (d *disk) IsListed(key string) (listed bool, err error) {
 	return listed, classify("list", key, err)
 }
 
-// HasOtherSpelling implements store.NameChecker.
-func (d *disk) HasOtherSpelling(key string) bool {
+// IsFormerName implements store.NameChecker.
+func (d *disk) IsFormerName(key string) bool {
 	for path := strings.TrimSuffix(key, "/"); path != ""; {
 		prefix, name := splitKey(path)
-		if d.listsOnlyVariant(prefix, name) {
+		if d.lacks(prefix, name) {
 			return true
 		}
 		path = strings.TrimSuffix(prefix, "/")
@@ -93,8 +93,10 @@ func (d *disk) HasOtherSpelling(key string) bool {
 	return false
 }
 
-// listsOnlyVariant reports whether a directory is known to lack name, and to have it in another case.
-func (d *disk) listsOnlyVariant(prefix, name string) bool {
+// lacks reports whether a directory is known to lack name, although a lookup finds it. A listing alone is no proof,
+// so it must have the name in another case, or the server must deny it. The SMB client keeps serving the old name
+// of a renamed file while it has the attributes of the new one.
+func (d *disk) lacks(prefix, name string) bool {
 	dir, err := d.openFolder(prefix)
 	if err != nil {
 		return false
@@ -106,7 +108,10 @@ func (d *disk) listsOnlyVariant(prefix, name string) bool {
 		variant = variant || strings.EqualFold(other, name)
 		return !exact
 	})
-	return err == nil && variant && !exact
+	if err != nil || exact {
+		return false
+	}
+	return variant || isMissing(dir.refresh(name))
 }
 
 // Unopenable implements store.NameChecker. It trusts a local disk, whose listings have already looked up each
