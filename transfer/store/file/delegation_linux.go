@@ -2,6 +2,7 @@ package file
 
 import (
 	"errors"
+	"os"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -45,4 +46,12 @@ func openUndelegated[T any](d *disk, open func(flag int) (T, error), descriptor 
 		_, _ = unix.FcntlInt(descriptor(f), unix.F_SETFL, flags&^unix.O_DIRECT) // Otherwise reads succeed or report it.
 	}
 	return f, nil
+}
+
+// forgetListing makes the client read an open directory from the server again. Other programs on this machine may hold
+// delegations, and only a listing then makes it drop an outdated ACL.
+func (d *disk) forgetListing(dir *os.File) {
+	if d.mayBeDelegated() {
+		_ = unix.Fadvise(int(dir.Fd()), 0, 0, unix.FADV_DONTNEED) // This is only advice.
+	}
 }

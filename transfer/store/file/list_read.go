@@ -108,6 +108,9 @@ func (r *dirReader) read(ctx context.Context, f *frame) (err error) {
 	if err = errors.Join(paceErr, err); err != nil {
 		return err
 	}
+	if r.fresh {
+		r.d.forgetListing(file)
+	}
 	s := sorting.New(r.sortLimit)
 	defer s.Discard()
 	marks, subdirs := r.d.guard.StateFiles(), 0
