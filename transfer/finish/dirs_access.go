@@ -24,6 +24,9 @@ func (t *Task) copyAccess(key string, from, to *os.File, want, have fs.FileInfo)
 			return nil, err
 		}
 	}
+	if xattr.IsHiddenBySMB(t.from, key) {
+		source.Mode &^= rights.Shared
+	}
 	c := rights.OfDir(t.to.DirRights(have), t.Owner)
 	if t.Xattrs {
 		source.ACL, c.ACL = t.copyXattrs(key, from, to, source.Rights, c)

@@ -40,6 +40,9 @@ func (d *disk) Permissions(key string) (g store.FileRights, ok bool) {
 	switch g.Rights = o.Rights; {
 	case err == nil && g.Mode&rights.Shared != 0:
 		g.ACL = xattr.ACLAt(d.native(key), g.Mode)
+		if xattr.IsHiddenBySMB(d, key) {
+			g.Mode &^= rights.Shared
+		}
 	case err == nil: // No ACL could make a copy more private.
 	case key == "" || strings.HasSuffix(key, "/"):
 		g.Mode = fs.ModeDir | privateFolder

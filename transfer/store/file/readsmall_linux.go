@@ -45,9 +45,12 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 		return o, attrs, false
 	}
 	attrs = store.FileAttrs{Known: true, Sparse: hasHoles(info), Rights: store.FileRights{Rights: o.Rights}}
-	attrs.NoXattrs = listed && !mayHaveACL && d.ShareDescriptor() == ""
+	attrs.NoXattrs = listed && !mayHaveACL
 	if mayHaveACL {
 		attrs.Rights, _ = d.Permissions(key) // A key that could be read always has permissions.
+	}
+	if d.ShareDescriptor() != "" { // Its ACL takes further calls, which only a file system needs.
+		attrs = store.FileAttrs{}
 	}
 	// Replacing a directory changes nothing in the files below it, so check the whole path too.
 	root := d.held()

@@ -83,6 +83,22 @@ func ReadSMB(src, dst any, key string) (attrs store.Xattrs, lost []store.Loss, e
 	return nil, []store.Loss{loss(SMBACL, "an SMB ACL is copied only between SMB mounts")}, nil
 }
 
+// IsHiddenBySMB reports whether the SMB ACL of an entry may keep it from a user who can read the rest of its share.
+// Its mode does not show that, because the mount invents it.
+func IsHiddenBySMB(src any, key string) bool {
+	from, shareText, ok := onSMB(src)
+	if !ok {
+		return false
+	}
+	text, err := from.SMBDescriptor(key)
+	if text == "" && err == nil {
+		return false
+	}
+	d, parsed := parseDescriptor(text)
+	share, _ := parseDescriptor(shareText) // Nothing follows one that cannot be read.
+	return !parsed || d.hides(share)
+}
+
 // SMBDiffers reports whether the copy at key is known to have another descriptor than ReadSMB returns.
 func SMBDiffers(src, dst any, key string) bool {
 	want, _, err := ReadSMB(src, dst, key)

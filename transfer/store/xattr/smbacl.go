@@ -2,7 +2,6 @@ package xattr
 
 import (
 	"encoding/binary"
-	"maps"
 	"slices"
 )
 
@@ -50,6 +49,11 @@ type smbEntry struct {
 	perms       uint32
 	who         string // the rest of the entry, which is a SID for the basic types
 }
+
+// applies reports whether the entry concerns its own file or directory.
+func (e smbEntry) applies() bool { return e.flags&smbOnlyHeirs == 0 }
+
+func (e smbEntry) isInheritable() bool { return e.flags&smbInheritable != 0 }
 
 var little = binary.LittleEndian
 
@@ -148,51 +152,4 @@ func (d descriptor) encodeACL() string {
 		header = little.AppendUint16(header, field)
 	}
 	return string(header) + string(body)
-}
-
-// grant names the users of an entry, and whether it allows or denies.
-type grant struct {
-	kind byte
-	who  string
-}
-
-// dataRights holds the rights to a file's data that entries name. Servers differ in the lesser rights, such as
-// that to execute, which they derive from a mode.
-type dataRights struct{ reads, writes bool }
-
-// grants returns the rights in the selected entries. names replaces some of their SIDs.
-func (d descriptor) grants(selects func(smbEntry) bool, names map[string]string) map[grant]dataRights {
-	all := map[grant]dataRights{}
-	for _, e := range d.entries {
-		if !selects(e) || e.perms&(smbReads|smbWrites) == 0 && e.kind == smbAllow {
-			continue
-		}
-		g := grant{e.kind, e.who}
-		if name, ok := names[e.who]; ok {
-			g.who = name
-		}
-		all[g] = dataRights{all[g].reads || e.perms&smbReads != 0, all[g].writes || e.perms&smbWrites != 0}
-	}
-	return all
-}
-
-// follows reports whether d says no more than the descriptor of its share. It does if it gives the same users the
-// same rights as the share's top directory has, or as that passes on to new files.
-func (d descriptor) follows(share descriptor) bool {
-	if !d.hasACL {
-		return true
-	}
-	applies := func(e smbEntry) bool { return e.flags&smbOnlyHeirs == 0 }
-	isInheritable := func(e smbEntry) bool { return e.flags&smbInheritable != 0 }
-	creators := map[string]string{creatorOwner: d.owner, creatorGroup: d.group}
-	own, withHeirs := d.grants(applies, creators), d.grants(func(smbEntry) bool { return true }, creators)
-	defaults := []map[grant]dataRights{
-		share.grants(isInheritable, creators),
-		share.grants(applies, creators),
-		share.grants(applies, map[string]string{share.owner: d.owner, share.group: d.group}), // Samba derives them from modes.
-	}
-	isDefault := func(rights map[grant]dataRights) bool {
-		return slices.ContainsFunc(defaults, func(other map[grant]dataRights) bool { return maps.Equal(rights, other) })
-	}
-	return d.encodeACL() == share.encodeACL() || isDefault(own) && isDefault(withHeirs)
 }

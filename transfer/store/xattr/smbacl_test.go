@@ -50,24 +50,28 @@ func TestWhichSMBACLsSayMoreThanTheirShare(t *testing.T) {
 	}
 	inherited := of(alice, team, allow(root, full, smbInherited), allow(alice, full, smbInherited), allow(everyone, read, smbInherited))
 	for name, c := range map[string]struct {
-		file, share descriptor
-		follows     bool
+		file, share    descriptor
+		follows, hides bool
 	}{
-		"the share itself":      {windows, windows, true},
-		"a public file":         {public(), samba, true},
-		"inherited from it":     {inherited, windows, true},
-		"no ACL":                {descriptor{}, samba, true},
-		"an entry of no rights": {public(allow(bob, 0, 0)), samba, true},
-		"a private file":        {of(alice, team, allow(alice, readWrite, 0), allow(team, 0, 0), allow(everyone, 0, 0)), samba, false},
-		"an empty ACL":          {of(alice, team), samba, false},
-		"a named user":          {public(allow(bob, read, 0)), samba, false},
-		"a denial":              {public(smbEntry{deny, 0, 0x10000, bob}), samba, false},
-		"the group writes":      {public(allow(team, readWrite, 0)), samba, false},
-		"only for new files":    {public(allow(bob, read, heirs)), samba, false},
-		"without administrator": {public(), windows, false},
+		"the share itself":      {windows, windows, true, false},
+		"a public file":         {public(), samba, true, false},
+		"inherited from it":     {inherited, windows, true, false},
+		"no ACL":                {descriptor{}, samba, true, false},
+		"an entry of no rights": {public(allow(bob, 0, 0)), samba, true, false},
+		"a private file":        {of(alice, team, allow(alice, readWrite, 0), allow(team, 0, 0), allow(everyone, 0, 0)), samba, false, true},
+		"an empty ACL":          {of(alice, team), samba, false, true},
+		"a named user":          {public(allow(bob, read, 0)), samba, false, false},
+		"a denial":              {public(smbEntry{deny, 0, 0x10000, bob}), samba, false, false},
+		"a denial of reads":     {public(smbEntry{deny, 0, read, bob}), samba, false, true},
+		"the group writes":      {public(allow(team, readWrite, 0)), samba, false, false},
+		"only for new files":    {public(allow(bob, read, heirs)), samba, false, false},
+		"without administrator": {public(), windows, false, true},
 	} {
 		if got := c.file.follows(c.share); got != c.follows {
 			t.Errorf("%s: follows() = %t, want %t", name, got, c.follows)
+		}
+		if got := c.file.hides(c.share); got != c.hides {
+			t.Errorf("%s: hides() = %t, want %t", name, got, c.hides)
 		}
 	}
 }
