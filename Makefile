@@ -167,7 +167,7 @@ lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## 
 	GOGC=400 GOMEMLIMIT=6GiB $(TOOLS)/golangci-lint run ./...
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
 	$(TOOLS)/actionlint
-	shellcheck deploy/haproxy/haproxy-switch* deploy/oldtools/*.sh test/nas/guest.sh
+	shellcheck deploy/haproxy/haproxy-switch* deploy/oldtools/*.sh test/nas/*.sh
 	pyflakes3 deploy/oldtools/ts.py
 	mypy --strict --cache-dir /dev/null deploy/oldtools/ts.py
 	go mod tidy -diff

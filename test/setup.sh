@@ -111,6 +111,7 @@ missing_packages() {
   while read -r program package _; do
     PATH=$PATH:/usr/sbin:/sbin command -v "$program" >/dev/null || echo "$package"
   done < <(programs)
+  compgen -G '/usr/lib/*/samba/vfs/acl_xattr.so' >/dev/null || echo samba-vfs-modules
   [[ -e /usr/include/stdlib.h ]] || echo libc6-dev
   [[ -e /etc/ssl/certs/ca-certificates.crt ]] || echo ca-certificates
   /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || python3 -c 'import aiosmtpd' 2>/dev/null || echo python3-aiosmtpd

@@ -30,6 +30,16 @@ func TestRealMounts(t *testing.T) {
 		t.Run("quota", testQuota)
 		t.Run("refused chown", testRefusedChown)
 		t.Run("libfuse 2", testTimesOnLibfuse2)
+		t.Run("cached name", testCachedName)
+		t.Run("remount", testRemount)
+		t.Run("leftovers", testLeftovers)
+		t.Run("SMB ACLs", testSMBACLs)
+		t.Run("lost SMB ACL", testLostSMBACL)
+		t.Run("delegation", testACLBehindDelegation)
+		for _, p := range []protocol{nfs3, nfs42} {
+			t.Run("calls/"+string(p), func(t *testing.T) { testCalls(t, p) })
+		}
+		t.Run("service", testService)
 	})
 }
 
@@ -182,4 +192,43 @@ func testTimesOnLibfuse2(t *testing.T) {
 	if !info.ModTime().Equal(want) {
 		t.Errorf("the copy has the time %v, want %v", info.ModTime(), want)
 	}
+}
+
+func testCachedName(t *testing.T) {
+	from := mount(t, smb3, addresses["old"], newDirectory(t, "old"), "actimeo=600")
+	to, u := newDirectory(t, "new"), newUser(t)
+	write(t, from.disk, "draft", "other")
+	u.brigade(succeeds, "sync", from.mount, to, "--yes")
+	must(t, os.Rename(from.disk+"/draft", from.disk+"/report"))
+	age()
+	u.brigade(succeeds, "sync", from.mount, to, "--yes")
+	checkNames(t, to, "other", "report")
+}
+
+func testRemount(t *testing.T) {
+	from, u := newDirectory(t, "old"), newUser(t)
+	to := mount(t, smb3, addresses["new"], newDirectory(t, "new"), "noserverino")
+	for _, name := range []string{"monday", "tuesday"} {
+		write(t, from, name)
+		u.brigade(succeeds, "copy", from, to.mount+"/nightly")
+		to.remount(t)
+	}
+	checkNames(t, to.disk, "nightly/monday", "nightly/tuesday")
+}
+
+// While its directory is append-only, a temporary file can neither be renamed nor removed, as in an outage.
+func testLeftovers(t *testing.T) {
+	from, to, u := newDirectory(t, "old"), newShare(t, nfs3, "new"), newUser(t)
+	write(t, from, "first", "sub/first")
+	u.brigade(succeeds, "copy", from, to.mount)
+	write(t, from, "second", "sub/second")
+	run(t, "chattr", "+a", to.disk+"/sub")
+	u.brigade(fails, "copy", from, to.mount)
+	run(t, "chattr", "-a", to.disk+"/sub")
+	if left, _ := filepath.Glob(to.disk + "/sub/.brigade-*"); len(left) == 0 {
+		t.Fatal("the failed write has left no temporary file")
+	}
+	age()
+	u.brigade(succeeds, "copy", from, to.mount)
+	checkNames(t, to.disk, "first", "second", "sub/first", "sub/second")
 }

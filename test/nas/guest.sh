@@ -48,6 +48,7 @@ disable spoolss = yes
 smb ports = 445
 read only = no
 mangled names = no
+vfs objects = acl_xattr
 [old]
 path = /srv/old
 [new]

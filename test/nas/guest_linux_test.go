@@ -35,6 +35,7 @@ func runInGuest(t *testing.T, test func(*testing.T)) {
 	for tool, debianPackage := range map[string]string{
 		"rpc.nfsd": "nfs-kernel-server", "smbd": "samba", "mount.cifs": "cifs-utils", "modprobe": "kmod",
 		"ip": "iproute2", "xfs_quota": "xfsprogs", "rsync": "rsync", "setfacl": "acl", "bindfs": "bindfs",
+		"systemctl": "systemd", "getfattr": "attr",
 	} {
 		needs.Tool(t, tool, debianPackage)
 	}
@@ -71,6 +72,7 @@ func prepareJob(t *testing.T) string {
 	must(t, err)
 	run(t, "cp", program, job+"/brigade")
 	run(t, "cp", self, job+"/test")
+	run(t, "cp", "-r", "../../deploy", job)
 	for _, disk := range []string{"old", "new"} {
 		run(t, needs.Tool(t, "mkfs.ext4", "e2fsprogs"), "-q", "-E", "lazy_journal_init=1,nodiscard", filepath.Join(job, disk), "1G")
 	}
@@ -80,7 +82,8 @@ func prepareJob(t *testing.T) string {
 	}
 	must(t, os.WriteFile(job+"/pattern", []byte(pattern), 0o600))
 	must(t, os.WriteFile(job+"/seed", []byte(os.Getenv("TEST_SEED")), 0o600))
-	command := fmt.Sprintf(`%s=1 TEST_SEED=$(cat /mnt/seed) /mnt/test -test.v -test.timeout 0 -test.run "$(cat /mnt/pattern)"`, guestVariable)
+	must(t, os.WriteFile(job+"/trees", []byte(os.Getenv("NAS_TREES")), 0o600))
+	command := fmt.Sprintf(`%s=1 NAS_TREES=$(cat /mnt/trees) TEST_SEED=$(cat /mnt/seed) /mnt/test -test.v -test.timeout 0 -test.run "$(cat /mnt/pattern)"`, guestVariable)
 	must(t, os.WriteFile(job+"/command", []byte(command), 0o600))
 	must(t, os.WriteFile(job+"/init", guestScript, 0o700))
 	return job

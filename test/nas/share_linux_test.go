@@ -33,6 +33,8 @@ var addresses = map[string]string{"old": "10.9.0.1", "new": "10.9.0.2"}
 type share struct {
 	disk  string // the path on the server's disk
 	mount string
+
+	arguments []string // those of the command mount
 }
 
 // newDirectory creates a directory on the server's disk "old" or "new".
@@ -49,33 +51,67 @@ func newShare(t *testing.T, p protocol, disk string) share {
 }
 
 // mount mounts a directory of the server through an address, until the test ends.
-func mount(t *testing.T, p protocol, address, dir string) share {
+func mount(t *testing.T, p protocol, address, dir string, options ...string) share {
 	t.Helper()
 	s, exported := share{disk: dir, mount: t.TempDir()}, strings.TrimPrefix(dir, "/srv")
+	var kind, always, source string
 	switch p {
 	case nfs3:
-		run(t, "mount", "-t", "nfs", "-o", "vers=3", address+":"+dir, s.mount)
+		kind, always, source = "nfs", "vers=3", address+":"+dir
 	case nfs42:
-		run(t, "mount", "-t", "nfs", "-o", "vers=4.2", address+":"+exported, s.mount)
+		kind, always, source = "nfs", "vers=4.2", address+":"+exported
 	case smb3:
 		awaitSamba(t, address)
-		run(t, "mount", "-t", "cifs", "-o", "vers=3.1.1,iocharset=utf8,user=root,password=test", "//"+address+exported, s.mount)
+		kind, always, source = "cifs", "vers=3.1.1,iocharset=utf8,user=root,password=test", "//"+address+exported
 	}
+	s.arguments = []string{"-t", kind, "-o", strings.Join(append(options, always), ","), source, s.mount}
+	run(t, "mount", s.arguments...)
 	t.Cleanup(func() { run(t, "umount", "-l", s.mount) })
 	return s
 }
 
-func awaitSamba(t *testing.T, address string) {
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		conn, err := net.Dial("tcp", address+":445")
-		if err == nil {
-			must(t, conn.Close())
-			return
-		}
+// remount mounts the share again, which empties the client's caches.
+func (s share) remount(t *testing.T) {
+	run(t, "umount", s.mount)
+	run(t, "mount", s.arguments...)
+}
+
+// secondClient mounts the share once more, with caches of its own.
+func (s share) secondClient(t *testing.T, p protocol) share {
+	if p == smb3 {
+		return mount(t, p, addresses["new"], s.disk, "nosharesock")
+	}
+	return mount(t, p, addresses["new"], s.disk, "nosharecache")
+}
+
+// restartServer ends the server of a protocol as a crash would, and starts it again.
+func restartServer(t *testing.T, p protocol) {
+	if p != smb3 {
+		run(t, "rpc.nfsd", "0")
+		run(t, "rpc.nfsd", "--grace-time", "10", "8")
+		return
+	}
+	// The process that listens has started one for each connection.
+	run(t, "bash", "-c", `kill -9 -- -$(cat /run/samba/smbd.pid) && rm /run/samba/smbd.pid &&
+		until smbd -D -s /run/smb.conf; do sleep 1; done </dev/null >/dev/null 2>&1`)
+	awaitSamba(t, addresses["old"])
+}
+
+// await waits until a condition holds.
+func await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(5 * time.Minute); !holds(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("Samba does not listen: %v", err)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
+}
+
+func awaitSamba(t *testing.T, address string) {
+	await(t, "Samba", func() bool {
+		conn, err := net.Dial("tcp", address+":445")
+		return err == nil && conn.Close() == nil
+	})
 }
 
 // options returns the line of a share in the mount table.

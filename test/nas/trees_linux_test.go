@@ -3,44 +3,66 @@
 package nas
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
+	gocmp "github.com/google/go-cmp/cmp"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
+// NAS_TREES is the number of trees for each protocol.
 func TestRandomTreesOnRealMounts(t *testing.T) {
-	const trees = 5 // for each protocol
+	trees, err := strconv.Atoi(cmp.Or(os.Getenv("NAS_TREES"), "5"))
+	must(t, err)
 	runInGuest(t, func(t *testing.T) {
-		for _, p := range protocols {
-			for i := range trees {
-				t.Run(fmt.Sprint(p, "/", i), func(t *testing.T) { testRandomTree(t, p) })
+		for i := range trees {
+			for _, p := range protocols {
+				t.Run(fmt.Sprint(p, "/", i), func(t *testing.T) { testRandomTree(t, p, i%5 == 0) })
 			}
 		}
 	})
 }
 
-// testRandomTree migrates, syncs and moves a tree.
-func testRandomTree(t *testing.T, p protocol) {
+// testRandomTree migrates, syncs and moves a tree. If restarts is set, the server crashes during the first pass.
+func testRandomTree(t *testing.T, p protocol, restarts bool) {
 	from, to, u := newShare(t, p, "old"), newShare(t, p, "new"), newUser(t)
-	tree := &tree{t: t, random: rand.New(rand.NewPCG(seeds.For(t), 0)), root: from.disk, isPOSIX: p != smb3, dirs: []string{"."}}
+	seed := seeds.For(t)
+	tree := &tree{t: t, random: rand.New(rand.NewPCG(seed, 0)), root: from.disk, isPOSIX: p != smb3, dirs: []string{"."}}
 	tree.grow(20)
-	u.brigade(succeeds, "migrate", from.mount, to.mount+"/migrated", "--yes")
-	u.brigade(succeeds, "sync", from.mount, to.mount+"/synced", "--yes")
 
-	// These changes bypass the client's cache, like those of another client.
+	// These passes may fail for the files that change. Only the later ones must be complete.
+	stop := keepChanging(from.secondClient(t, p).mount, tree.dirs, rand.New(rand.NewPCG(seed, 1)))
+	mayFail := append([]int{0}, fails...)
+	var first sync.WaitGroup
+	first.Go(func() { u.brigade(mayFail, "migrate", from.mount, to.mount+"/migrated", "--yes") })
+	if restarts {
+		await(t, "the first write", func() bool {
+			written, _ := os.ReadDir(to.disk + "/migrated")
+			return len(written) > 0
+		})
+		restartServer(t, p)
+	}
+	first.Wait()
+	u.brigade(mayFail, "sync", from.mount, to.mount+"/synced", "--yes")
+	stop()
+
+	// These changes bypass the caches of both clients.
 	tree.shrink(3)
 	tree.grow(4)
 	want := contents(t, from.disk)
 	check := func(name string) {
 		t.Helper()
-		if diff := cmp.Diff(want, contents(t, to.disk+"/"+name)); diff != "" {
+		if diff := gocmp.Diff(want, contents(t, to.disk+"/"+name)); diff != "" {
 			t.Errorf("the %s files differ (-source +copy):\n%.2000s", name, diff)
 		}
 	}
@@ -58,6 +80,32 @@ func testRandomTree(t *testing.T, p protocol) {
 	u.brigade(succeeds, "move", from.mount, to.mount+"/moved", "--yes", "--set", "move.min_age=0s", "--accept-loss", "all")
 	check("moved")
 	checkNames(t, from.disk)
+}
+
+// keepChanging creates, rewrites, renames and deletes files in some directories below root, until stop is called.
+func keepChanging(root string, dirs []string, random *rand.Rand) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	name := func() string {
+		return filepath.Join(root, dirs[random.IntN(len(dirs))], fmt.Sprint("live", random.IntN(2)))
+	}
+	var user sync.WaitGroup
+	user.Go(func() {
+		for range tick.Every(ctx, 100*time.Millisecond) {
+			// The file may not exist, and the server may be down.
+			switch random.IntN(4) {
+			case 0:
+				_ = os.Remove(name())
+			case 1:
+				_ = os.Rename(name(), name())
+			default:
+				_ = os.WriteFile(name(), fmt.Append(nil, random.Uint32()), 0o644)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		user.Wait()
+	}
 }
 
 // tree builds a random tree on the server's disk.

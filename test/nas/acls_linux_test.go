@@ -1,0 +1,112 @@
+//go:build integration
+
+package nas
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// isDelegated reports whether the server has delegated a file on its disk to a client.
+func isDelegated(t *testing.T, path string) bool {
+	var s unix.Stat_t
+	must(t, unix.Stat(path, &s))
+	lease := fmt.Sprintf(`DELEG .* %02x:%02x:%d `, unix.Major(s.Dev), unix.Minor(s.Dev), s.Ino)
+	return regexp.MustCompile(lease).MatchString(run(t, "cat", "/proc/locks"))
+}
+
+// The server keeps a client's delegation when another client changes the ACL.
+func testACLBehindDelegation(t *testing.T) {
+	from, to, u := newShare(t, nfs42, "old"), newShare(t, nfs42, "new"), newUser(t)
+	write(t, from.disk, "a/salaries", "b/salaries")
+	await(t, "a server that grants delegations", func() bool {
+		write(t, from.disk, "probe")
+		_, err := os.ReadFile(from.mount + "/probe")
+		must(t, err)
+		granted := isDelegated(t, from.disk+"/probe")
+		must(t, os.Remove(from.mount+"/probe"))
+		return granted
+	})
+	u.brigade(succeeds, "migrate", from.mount, to.mount, "--yes")
+	if locks := run(t, "cat", "/proc/locks"); strings.Contains(locks, "DELEG") {
+		t.Errorf("the pass has left delegations:
+%s", locks)
+	}
+	reader, err := os.Open(from.mount + "/b/salaries") // Another program gets one.
+	must(t, err)
+	defer reader.Close()
+	run(t, "getfattr", "-n", "system.nfs4_acl", reader.Name())
+
+	admin := from.secondClient(t, nfs3)
+	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/a/salaries", admin.mount+"/b/salaries")
+	age()
+	u.brigade(succeeds, "migrate", from.mount, to.mount, "--final", "--yes")
+	for _, name := range []string{"/a/salaries", "/b/salaries"} {
+		output.Contains(t, "the ACL of "+name, run(t, "getfacl", "-n", to.disk+name), "user:2002:---")
+	}
+}
+
+// descriptorOf returns the security descriptor of a file, which the client never caches.
+func descriptorOf(t *testing.T, path string) []byte {
+	t.Helper()
+	data := make([]byte, 4096)
+	n, err := unix.Getxattr(path, "system.cifs_acl", data)
+	must(t, err)
+	return data[:n]
+}
+
+func testSMBACLs(t *testing.T) {
+	from, to, u := newShare(t, smb3, "old"), newShare(t, smb3, "new"), newUser(t)
+	write(t, from.disk, "public", "private", "hr/named")
+	run(t, "chown", "2001:3000", from.disk+"/private")
+	run(t, "chmod", "go=", from.disk+"/private", from.disk+"/hr")
+	run(t, "setfacl", "-m", "u:2002:rw", from.disk+"/hr/named")
+	check := func(pass string) {
+		t.Helper()
+		for _, name := range []string{"/public", "/private", "/hr", "/hr/named"} {
+			if want, got := descriptorOf(t, from.mount+name), descriptorOf(t, to.mount+name); !bytes.Equal(got, want) {
+				t.Errorf("after the %s pass, %s has the descriptor %x, want %x", pass, name, got, want)
+			}
+		}
+	}
+	age()
+	u.brigade(succeeds, "migrate", from.mount, to.mount, "--yes")
+	check("first")
+
+	unchanged := run(t, "stat", "-c", "%i %z", to.disk+"/private")
+	run(t, "setfacl", "-m", "u:2003:rw", from.disk+"/public")
+	run(t, "setfacl", "-m", "u:2003:rx", from.disk+"/hr")
+	age()
+	out := u.brigade(succeeds, "migrate", from.mount, to.mount, "--final", "--yes")
+	check("last")
+	if now := run(t, "stat", "-c", "%i %z", to.disk+"/private"); now != unchanged || strings.Contains(out, "SMB ACLs") {
+		t.Errorf("the unchanged copy went from %q to %q, or SMB ACLs are listed as left behind:\n%s", unchanged, now, out)
+	}
+}
+
+func testLostSMBACL(t *testing.T) {
+	from, to, u := newShare(t, smb3, "old"), newDirectory(t, "new"), newUser(t)
+	write(t, from.disk, "public", "private", "hr/memo")
+	run(t, "chmod", "go=", from.disk+"/private", from.disk+"/hr")
+	age()
+	last := []string{"migrate", from.mount, to, "--final", "--yes"}
+	for range 2 { // The second pass finds the file unchanged.
+		output.Contains(t, "migrate", u.brigade(fails, last...), "migration.allow_lost_acls")
+	}
+	u.brigade(succeeds, append(last, "--set", "migration.allow_lost_acls=true")...)
+	copied := newDirectory(t, "new")
+	u.brigade(succeeds, "copy", from.mount, copied)
+	for _, dir := range []string{to, copied} {
+		if got, want := run(t, "stat", "-c", "%a", dir+"/public", dir+"/private", dir+"/hr"), "755\n700\n700\n"; got != want {
+			t.Errorf("the copies of public, private and hr have the modes %q, want %q", got, want)
+		}
+	}
+}
