@@ -36,9 +36,8 @@ func testACLBehindDelegation(t *testing.T) {
 		return granted
 	})
 	u.brigade(succeeds, "migrate", from.mount, to.mount, "--yes")
-	if locks := run(t, "cat", "/proc/locks"); strings.Contains(locks, "DELEG") {
-		t.Errorf("the pass has left delegations:
-%s", locks)
+	if isDelegated(t, from.disk+"/a/salaries") {
+		t.Error("the pass has left a delegation")
 	}
 	reader, err := os.Open(from.mount + "/b/salaries") // Another program gets one.
 	must(t, err)

@@ -56,9 +56,9 @@ func (d *disk) findDir(op, key string) (folder, error) {
 	switch {
 	case err != nil:
 	case d.role == store.RoleSource:
-		dir, err = d.openFolder(key)
+		dir, err = d.openRecent(key)
 	default:
-		dir, err = d.walk(root, key, keepMissing)
+		dir, err = d.walkRecent(root, key, keepMissing)
 	}
 	if isAbsent(err) || errors.Is(err, errLink) || errors.Is(err, store.ErrOwnState) {
 		return folder{}, notFound(op, key)
