@@ -45,7 +45,8 @@ func testACLBehindDelegation(t *testing.T) {
 	run(t, "getfattr", "-n", "system.nfs4_acl", reader.Name())
 
 	admin := from.secondClient(t, nfs3)
-	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/a/salaries", admin.mount+"/b/salaries")
+	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/a/salaries")
+	run(t, "setfacl", "-m", "u:2002:-,o:-", admin.mount+"/b/salaries") // Only a change of the mode gets past a delegation.
 	age()
 	u.brigade(succeeds, "migrate", from.mount, to.mount, "--final", "--yes")
 	for _, name := range []string{"/a/salaries", "/b/salaries"} {

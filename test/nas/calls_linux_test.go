@@ -29,7 +29,7 @@ func (s share) calls(t *testing.T) map[string]int {
 
 // The counts of GETATTR depend on the time, because cached attributes expire. Those of these operations do not.
 func testCalls(t *testing.T, p protocol) {
-	const files = 60
+	const files, others = 60, 45 // The other calls are for directories, and for the speed that the plan measures.
 	from, to, u := newShare(t, p, "old"), newShare(t, p, "new"), newUser(t)
 	for i := range files {
 		write(t, from.disk, fmt.Sprint("f", i))
@@ -42,7 +42,7 @@ func testCalls(t *testing.T, p protocol) {
 		u.brigade(succeeds, "migrate", from.mount, to.mount+"/new", "--yes")
 		source, destination := from.calls(t), to.calls(t)
 		for op, most := range perFile {
-			if n := source[op] + destination[op]; n > most*files+files/2 {
+			if n := source[op] + destination[op]; n > most*files+others {
 				t.Errorf("pass %d made %d calls of %s for %d files, want %d for each", pass+1, n, op, files, most)
 			}
 		}

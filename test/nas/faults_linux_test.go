@@ -201,7 +201,7 @@ func testCachedName(t *testing.T) {
 	u.brigade(succeeds, "sync", from.mount, to, "--yes")
 	must(t, os.Rename(from.disk+"/draft", from.disk+"/report"))
 	age()
-	u.brigade(succeeds, "sync", from.mount, to, "--yes")
+	u.brigade(succeeds, "sync", from.mount, to, "--yes", "--max-delete", "100")
 	checkNames(t, to, "other", "report")
 }
 

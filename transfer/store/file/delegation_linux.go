@@ -49,7 +49,7 @@ func openUndelegated[T any](d *disk, open func(flag int) (T, error), descriptor 
 }
 
 // forgetListing makes the client read an open directory from the server again. Other programs on this machine may hold
-// delegations, and only a listing then makes it drop an outdated ACL.
+// delegations, and a stat then shows the cached mode. A listing updates that, and with it the ACL.
 func (d *disk) forgetListing(dir *os.File) {
 	if d.mayBeDelegated() {
 		_ = unix.Fadvise(int(dir.Fd()), 0, 0, unix.FADV_DONTNEED) // This is only advice.

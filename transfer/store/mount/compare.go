@@ -11,31 +11,25 @@ const (
 )
 
 // Reason is the cause of a Result.
-type Reason string
+type Reason int
 
-// The reasons for Same.
+// The reasons for Same, for Different and for Unknown.
 const (
-	OneShare   Reason = "the server and the share have the same names"
-	OneVolume  Reason = "the device is the same, and its machine has not been restarted"
-	OneMachine Reason = "the file system is local to the same machine"
-	OneTree    Reason = "one directory contains the other"
-)
+	OneShare   Reason = iota + 1 // the server and the share have the same names
+	OneVolume                    // the device is the same, and its machine has not been restarted
+	OneMachine                   // the file system is local to the same machine
+	OneTree                      // one directory contains the other
 
-// The reasons for Different.
-const (
-	OtherFileSystem Reason = "the type, the machine or the mounted tree differs"
-	OtherInode      Reason = "the inode number or the birth time differs"
-	OtherTree       Reason = "neither directory contains the other"
-)
+	OtherFileSystem // the type, the machine or the mounted tree differs
+	OtherInode      // the inode number or the birth time differs
+	OtherTree       // neither directory contains the other
 
-// The reasons for Unknown.
-const (
-	OtherName      Reason = "one server or share may have several names"
-	MayBeUnmounted Reason = "one directory may be on the disk that holds the other's mount point"
-	MayBeClone     Reason = "the file system may be a clone, or have the same label"
-	NotCreated     Reason = "a directory does not exist yet"
-	InventedInodes Reason = "the inode numbers change when the file system is mounted again"
-	HiddenLayer    Reason = "a file system is built on a directory that cannot be identified"
+	OtherName      // one server or share may have several names
+	MayBeUnmounted // one directory may be on the disk that holds the other's mount point
+	MayBeClone     // the file system may be a clone, or have the same label
+	NotCreated     // a directory does not exist yet
+	InventedInodes // the inode numbers change when the file system is mounted again
+	HiddenLayer    // a file system is built on a directory that cannot be identified
 )
 
 // CompareMounts reports whether a and b are in the same mounted subtree of the same file system.

@@ -37,7 +37,7 @@ func TestCompareRecordedDirectories(t *testing.T) {
 		now := c.was
 		c.change(&now)
 		if got, why := Compare(&c.was, &now); got != c.want || why != c.why {
-			t.Errorf("%s: Compare() = %v, %q; want %v, %q", name, got, why, c.want, c.why)
+			t.Errorf("%s: Compare() = %v, %v; want %v, %v", name, got, why, c.want, c.why)
 		}
 		if got := c.was.Matches(&now); got != c.matches {
 			t.Errorf("%s: Matches() = %t, want %t", name, got, c.matches)

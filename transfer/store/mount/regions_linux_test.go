@@ -80,7 +80,7 @@ func TestCompareTreesOfRecordedMounts(t *testing.T) {
 		c.to.ID, c.to.Device, c.to.Root, c.to.Point = 1, "0:50", "/", "/to"
 		c.from.ID, c.from.Device, c.from.Root, c.from.Point = 2, "0:51", "/", "/from"
 		if got, why := CompareTrees([]Mount{c.to, c.from}, Dir{1, "/to"}, Dir{2, "/from"}); got != c.want {
-			t.Errorf("%s: CompareTrees() = %v, %q; want %v", name, got, why, c.want)
+			t.Errorf("%s: CompareTrees() = %v, %v; want %v", name, got, why, c.want)
 		}
 	}
 }

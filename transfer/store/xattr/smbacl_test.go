@@ -65,7 +65,7 @@ func TestWhichSMBACLsSayMoreThanTheirShare(t *testing.T) {
 		"a denial of reads":     {public(smbEntry{deny, 0, read, bob}), samba, false, true},
 		"the group writes":      {public(allow(team, readWrite, 0)), samba, false, false},
 		"only for new files":    {public(allow(bob, read, heirs)), samba, false, false},
-		"without administrator": {public(), windows, false, true},
+		"without administrator": {public(), windows, false, false},
 	} {
 		if got := c.file.follows(c.share); got != c.follows {
 			t.Errorf("%s: follows() = %t, want %t", name, got, c.follows)
