@@ -439,11 +439,21 @@ func (t *taskRun) destinationKeepReason(ctx context.Context, o *store.Object) (w
 		return "", nil
 	}
 	q := store.DeleteQuery{Since: t.passArrivals(), Partly: t.job.protectingFilter().MayExclude(), Own: t.isOwnCopy(o)}
+	q.Copied = q.Own || t.hasRecordedCopy(o)
 	err = t.requests.Destination().Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
 		why, err = by.Doubt(ctx, o.Key, q)
 		return err
 	})
 	return why, err
+}
+
+// hasRecordedCopy reports whether an earlier pass has written the file dst, which has not changed since.
+func (t *taskRun) hasRecordedCopy(dst *store.Object) bool {
+	if t.ledger == nil {
+		return false
+	}
+	_, _, sameCopy, copied := t.ledger.Changes(t.job.versionsRecord(dst, dst))
+	return sameCopy && copied
 }
 
 // belongsToSource reports whether a destination object is really a source object. A second host

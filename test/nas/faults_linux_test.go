@@ -127,12 +127,16 @@ func testChildExport(t *testing.T) {
 	u.brigade(succeeds, "migrate", from, to.mount, "--final", "--yes")
 	checkNames(t, dir, "sales/kept")
 
-	// Another job has not written there.
+	// Another job deletes only its own copies there.
 	other := t.TempDir()
-	write(t, other, "index")
+	nightly := []string{"sync", other, to.mount, "--yes", "--max-delete", "100"}
+	write(t, other, "index", "sales/daily", "sales/weekly")
+	u = newUser(t)
+	u.brigade(succeeds, nightly...)
+	must(t, os.Remove(other+"/sales/daily"))
 	age()
-	newUser(t).brigade(append([]int{0}, fails...), "sync", other, to.mount, "--yes")
-	checkNames(t, dir, "index", "sales/kept")
+	u.brigade(succeeds, nightly...)
+	checkNames(t, dir, "index", "sales/kept", "sales/weekly")
 }
 
 func testQuota(t *testing.T) {

@@ -26,7 +26,8 @@ type DeleteQuery struct {
 	// Partly is set if the job covers only part of the source, so that an excluded source file may have an
 	// equivalent name.
 	Partly bool
-	Own    bool // the object is an unchanged copy that the job has made
+	Own    bool // the object is an unchanged copy that the job, a migration, has made
+	Copied bool // like Own, for a job of any kind
 }
 
 // NameChecker is a Source whose lookups may disagree with its directories. A mount serves lookups from its

@@ -61,7 +61,7 @@ func (d *disk) checkFolder(dir folder, name string, q store.DeleteQuery) (reason
 	home := d.root.dirID
 	d.mu.Unlock()
 	switch {
-	case at.mount != home.mount && (!q.Own || !isChildExport(home.mount, at.mount)):
+	case at.mount != home.mount && (!q.Copied || !isChildExport(home.mount, at.mount)):
 		return "it is on a file system that is mounted below the destination", nil
 	// Setting the attributes of a directory looks like moving it into place, but cannot have brought the job's copy.
 	case !q.Own && arrivedSince(d.changeTimeAt(dir.Root, ".", at.info), at.info.ModTime(), q.Since):
