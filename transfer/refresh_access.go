@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/rights"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // A chown or chmod changes neither the size nor the time of a file. With Keep.Refresh, a job between file
@@ -81,6 +82,7 @@ func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *R
 	if copied == nil && t.job.Keep.Owner {
 		r.Refreshed = append(r.Refreshed, ownerLoss)
 	}
+	t.noteSMBOwner(src, want.Owner, r)
 	if !t.job.Keep.Owner {
 		want.Owner.UID, want.Mode = have.Owner.UID, want.Mode&^setIDBits|have.Mode&setIDBits
 	}
@@ -128,6 +130,18 @@ func (t *taskRun) updateAccess(ctx context.Context, src *store.Object, copied *R
 	}
 	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
 	return nil
+}
+
+// noteSMBOwner adds a loss to r if the source's mount hides the owner of src. shown is the owner that it shows.
+func (t *taskRun) noteSMBOwner(src *store.Object, shown store.Owner, r *record.Record) {
+	if !t.job.Keep.Owner || !xattr.LosesSMBOwner(t.job.Source, t.job.Destination, src.Name()) {
+		return
+	}
+	if root, err := t.job.Source.(store.RightsReader).StatRights(""); err == nil && root.Rights.Owner().UID != shown.UID {
+		return // The mount translates owners.
+	}
+	lost := store.Loss{What: ownerLoss, Reason: "the SMB mount shows one owner for all files"}
+	r.Lost = record.MergeLosses(r.Lost, record.LossLines([]store.Loss{lost}))
 }
 
 // mayHaveNewACL reports whether src may have an ACL that its copy lacks, although their modes are equal. want and

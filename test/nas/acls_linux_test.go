@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -94,19 +95,35 @@ func testSMBACLs(t *testing.T) {
 
 func testLostSMBACL(t *testing.T) {
 	from, to, u := newShare(t, smb3, "old"), newDirectory(t, "new"), newUser(t)
-	write(t, from.disk, "public", "private", "hr/memo")
+	write(t, from.disk, "public", "private", "hr/memo", "shut")
 	run(t, "chmod", "go=", from.disk+"/private", from.disk+"/hr")
+	run(t, "setfacl", "-m", "u:2002:-", from.disk+"/shut")
+	run(t, "chown", "2001", from.disk+"/public")
 	age()
 	last := []string{"migrate", from.mount, to, "--final", "--yes"}
 	for range 2 { // The second pass finds the file unchanged.
-		output.Contains(t, "migrate", u.brigade(fails, last...), "migration.allow_lost_acls")
+		output.Contains(t, "migrate", u.brigade(fails, last...), "migration.allow_lost_acls", "owner")
 	}
 	u.brigade(succeeds, append(last, "--set", "migration.allow_lost_acls=true")...)
 	copied := newDirectory(t, "new")
 	u.brigade(succeeds, "copy", from.mount, copied)
 	for _, dir := range []string{to, copied} {
-		if got, want := run(t, "stat", "-c", "%a", dir+"/public", dir+"/private", dir+"/hr"), "755\n700\n700\n"; got != want {
-			t.Errorf("the copies of public, private and hr have the modes %q, want %q", got, want)
+		if got, want := run(t, "stat", "-c", "%a", dir+"/public", dir+"/private", dir+"/hr", dir+"/shut"), "755\n700\n700\n700\n"; got != want {
+			t.Errorf("the copies of public, private, hr and shut have the modes %q, want %q", got, want)
+		}
+	}
+}
+
+// An SMB mount ignores the mode that would close the copy.
+func testPlainCopyBetweenSMBMounts(t *testing.T) {
+	from, to := newShare(t, smb3, "old"), newShare(t, smb3, "new")
+	write(t, from.disk, "public", "private", "hr/memo")
+	run(t, "chmod", "go=", from.disk+"/private", from.disk+"/hr")
+	newUser(t).brigade(succeeds, "copy", from.mount, to.mount+"/new")
+	for name, want := range map[string]bool{"/public": true, "/private": false, "/hr/memo": false} {
+		reader := exec.Command("setpriv", "--reuid", "2002", "--regid", "3000", "--clear-groups", "cat", to.disk+"/new"+name)
+		if got := reader.Run() == nil; got != want {
+			t.Errorf("another user can read the copy of %s: %t, want %t", name, got, want)
 		}
 	}
 }

@@ -34,6 +34,7 @@ func TestRealMounts(t *testing.T) {
 		t.Run("remount", testRemount)
 		t.Run("leftovers", testLeftovers)
 		t.Run("SMB ACLs", testSMBACLs)
+		t.Run("plain SMB copy", testPlainCopyBetweenSMBMounts)
 		t.Run("lost SMB ACL", testLostSMBACL)
 		t.Run("delegation", testACLBehindDelegation)
 		for _, p := range []protocol{nfs3, nfs42} {

@@ -24,7 +24,7 @@ func (t *Task) copyAccess(key string, from, to *os.File, want, have fs.FileInfo)
 			return nil, err
 		}
 	}
-	if xattr.IsHiddenBySMB(t.from, key) {
+	if xattr.PrivateSMBACL(t.from, key) != "" {
 		source.Mode &^= rights.Shared
 	}
 	c := rights.OfDir(t.to.DirRights(have), t.Owner)

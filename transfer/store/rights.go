@@ -26,6 +26,8 @@ const UnreadableACL = "?"
 type FileRights struct {
 	Rights
 	ACL ACL
+	// PrivateSMBACL is the descriptor of an entry on an SMB mount that not all users of its share may read.
+	PrivateSMBACL string
 }
 
 // PermissionSource is a Source whose objects have Unix permissions.

@@ -40,7 +40,8 @@ func (d *disk) Permissions(key string) (g store.FileRights, ok bool) {
 	switch g.Rights = o.Rights; {
 	case err == nil && g.Mode&rights.Shared != 0:
 		g.ACL = xattr.ACLAt(d.native(key), g.Mode)
-		if xattr.IsHiddenBySMB(d, key) {
+		g.PrivateSMBACL = xattr.PrivateSMBACL(d, key)
+		if g.PrivateSMBACL != "" {
 			g.Mode &^= rights.Shared
 		}
 	case err == nil: // No ACL could make a copy more private.
@@ -247,7 +248,19 @@ func (d *disk) setDirAccess(e newEntry, dir *os.File, source store.FileRights) e
 	if !d.preservesOwner(e.key) && c.GID == rightsOf(info).Owner().GID {
 		mode |= info.Mode() & fs.ModeSetgid // It has inherited the bit with the group, and passes both on.
 	}
-	return unlessNoModes(dir.Chmod(mode))
+	if err := unlessNoModes(dir.Chmod(mode)); err != nil {
+		return err
+	}
+	return keepPrivateOnSMB(dir, source)
+}
+
+// keepPrivateOnSMB gives the copy of a private entry its SMB ACL, because an SMB mount ignores the mode that
+// closes it.
+func keepPrivateOnSMB(f *os.File, source store.FileRights) error {
+	if source.PrivateSMBACL == "" || !xattr.HasSMBACL(f) {
+		return nil
+	}
+	return xattr.Of(f).SetSMBACL(source.PrivateSMBACL)
 }
 
 // unlessNoModes returns the error of a chmod, or nil if the file system does not support permissions.

@@ -54,7 +54,10 @@ func (t *tempFile) setAccess(u *store.XattrUpdate) error {
 			return err
 		}
 	}
-	return setPermissions(t.f, perm)
+	if err := setPermissions(t.f, perm); err != nil || t.source.PrivateSMBACL == "" {
+		return err
+	}
+	return keepPrivateOnSMB(t.f.osFile(), t.source)
 }
 
 // setXattrs applies u to the file, which c describes, and sets the permissions unless an ACL has determined them.

@@ -83,20 +83,43 @@ func ReadSMB(src, dst any, key string) (attrs store.Xattrs, lost []store.Loss, e
 	return nil, []store.Loss{loss(SMBACL, "an SMB ACL is copied only between SMB mounts")}, nil
 }
 
-// IsHiddenBySMB reports whether the SMB ACL of an entry may keep it from a user who can read the rest of its share.
-// Its mode does not show that, because the mount invents it.
-func IsHiddenBySMB(src any, key string) bool {
+// PrivateSMBACL returns the SMB descriptor of an entry if that may keep it from a user who can read the rest of its
+// share, and otherwise "". The entry's mode does not show that, because the mount invents it.
+func PrivateSMBACL(src any, key string) string {
 	from, shareText, ok := onSMB(src)
 	if !ok {
-		return false
+		return ""
 	}
 	text, err := from.SMBDescriptor(key)
-	if text == "" && err == nil {
+	if err != nil {
+		return store.UnreadableACL
+	}
+	share, _ := parseDescriptor(shareText) // Nothing follows one that cannot be read.
+	if d, ok := parseDescriptor(text); ok && !d.hides(share) {
+		return ""
+	}
+	return text
+}
+
+// SetSMBACL gives the entry the ACL in a result of PrivateSMBACL.
+func (e Entry) SetSMBACL(text string) error {
+	acl := smbAttributes(text)[SMBACL]
+	if acl == "" {
+		return fs.ErrPermission // It could not be read.
+	}
+	return e.set(SMBACL, acl)
+}
+
+// LosesSMBOwner reports whether an entry has another SMB owner than its share, and dst cannot hold that.
+func LosesSMBOwner(src, dst any, key string) bool {
+	from, shareText, ok := onSMB(src)
+	if _, _, holds := onSMB(dst); !ok || holds {
 		return false
 	}
-	d, parsed := parseDescriptor(text)
-	share, _ := parseDescriptor(shareText) // Nothing follows one that cannot be read.
-	return !parsed || d.hides(share)
+	text, _ := from.SMBDescriptor(key) // ReadSMB reports one that cannot be read.
+	d, ok := parseDescriptor(text)
+	share, _ := parseDescriptor(shareText)
+	return ok && d.owner != share.owner
 }
 
 // SMBDiffers reports whether the copy at key is known to have another descriptor than ReadSMB returns.

@@ -57,7 +57,7 @@ func TestWhichSMBACLsSayMoreThanTheirShare(t *testing.T) {
 		"a public file":         {public(), samba, true, false},
 		"inherited from it":     {inherited, windows, true, false},
 		"no ACL":                {descriptor{}, samba, true, false},
-		"an entry of no rights": {public(allow(bob, 0, 0)), samba, true, false},
+		"an entry of no rights": {public(allow(bob, 0, 0)), samba, false, true},
 		"a private file":        {of(alice, team, allow(alice, readWrite, 0), allow(team, 0, 0), allow(everyone, 0, 0)), samba, false, true},
 		"an empty ACL":          {of(alice, team), samba, false, true},
 		"a named user":          {public(allow(bob, read, 0)), samba, false, false},

@@ -34,8 +34,7 @@ func (g grants) hasReadersOf(other grants) bool {
 func (d descriptor) grants(selects func(smbEntry) bool, names map[string]string) grants {
 	all := grants{}
 	for _, e := range d.entries {
-		allowsNothing := e.kind == smbAllow && e.perms&(smbReads|smbWrites) == 0
-		if !selects(e) || allowsNothing {
+		if !selects(e) {
 			continue
 		}
 		g := grant{e.kind, e.who}
@@ -70,7 +69,8 @@ func (d descriptor) hides(share descriptor) bool {
 	}
 	own := d.grants(smbEntry.applies, d.creators())
 	for g, rights := range own {
-		if g.kind != smbAllow && rights.reads {
+		// Samba shows a user whom a POSIX ACL shuts out as an entry that allows nothing.
+		if isAllowing := g.kind == smbAllow; isAllowing != rights.reads {
 			return true
 		}
 	}
