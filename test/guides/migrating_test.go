@@ -21,6 +21,7 @@ func TestMigrateANAS(t *testing.T) {
 		step{command: "--final", answers: confirms(1), after: r.then("brigade verify-report migration.html")},
 		step{command: "ctl cutover", after: r.holds("/mnt/new-home", "ann/b.txt")},
 		step{command: "file-server.conf", skip: "test/nas runs it under systemd"},
+		step{command: "systemctl", skip: "test/nas runs it under systemd"},
 		step{command: "brigade copy", after: r.then("test -L /mnt/spare/docs/link && diff -r /mnt/old /mnt/spare")},
 	)
 }

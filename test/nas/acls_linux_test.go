@@ -114,6 +114,25 @@ func testLostSMBACL(t *testing.T) {
 	}
 }
 
+func testAlteredSMBACL(t *testing.T) {
+	from, dir, u := newShare(t, smb3, "old"), newDirectory(t, "new"), newUser(t)
+	to := mount(t, smb3, addresses["new"], strings.Replace(dir, "/new/", "/posix/", 1))
+	write(t, from.disk, "f")
+	acl := descriptorOf(t, from.mount+"/f")
+	const readAttributes, lastMask = 0x08, 16 // The last entry ends with its mask and the 12 bytes of Everyone.
+	acl[len(acl)-lastMask] &^= readAttributes
+	must(t, unix.Setxattr(from.mount+"/f", "system.cifs_acl", acl, 0))
+	age()
+	last := []string{"migrate", from.mount, to.mount, "--final", "--yes"}
+	output.Contains(t, "migrate", u.brigade(fails, last...), "migration.allow_lost_acls")
+	before := run(t, "stat", "-c", "%i %z", dir+"/f")
+	u.brigade(succeeds, append(last, "--set", "migration.allow_lost_acls=true")...)
+	if now := run(t, "stat", "-c", "%i %z", dir+"/f"); now != before {
+		t.Errorf("the copy went from %q to %q, although a new one is no better", before, now)
+	}
+	checkNames(t, dir, "f")
+}
+
 // An SMB mount ignores the mode that would close the copy.
 func testPlainCopyBetweenSMBMounts(t *testing.T) {
 	from, to := newShare(t, smb3, "old"), newShare(t, smb3, "new")

@@ -29,10 +29,14 @@ func (s share) calls(t *testing.T) map[string]int {
 
 // The counts of GETATTR depend on the time, because cached attributes expire. Those of these operations do not.
 func testCalls(t *testing.T, p protocol) {
-	const files, others = 60, 45 // The other calls are for directories, and for the speed that the plan measures.
+	const files, others = 60, 55 // The other calls are for directories, ACLs and the speed that the plan measures.
 	from, to, u := newShare(t, p, "old"), newShare(t, p, "new"), newUser(t)
 	for i := range files {
 		write(t, from.disk, fmt.Sprint("f", i))
+	}
+	const withACL = 4
+	for i := range withACL {
+		run(t, "setfacl", "-m", "u:2003:r", fmt.Sprint(from.disk, "/f", files-1-i))
 	}
 	age()
 	for pass, perFile := range []map[string]int{
@@ -45,6 +49,9 @@ func testCalls(t *testing.T, p protocol) {
 			if n := source[op] + destination[op]; n > most*files+others {
 				t.Errorf("pass %d made %d calls of %s for %d files, want %d for each", pass+1, n, op, files, most)
 			}
+		}
+		if p == nfs42 && pass == 1 && destination["CLOSE"] < withACL {
+			t.Errorf("the second pass made the calls %v, too few to compare the ACLs that the first has copied", destination)
 		}
 		from.remount(t)
 		to.remount(t)

@@ -35,6 +35,7 @@ func TestRealMounts(t *testing.T) {
 		t.Run("leftovers", testLeftovers)
 		t.Run("SMB ACLs", testSMBACLs)
 		t.Run("plain SMB copy", testPlainCopyBetweenSMBMounts)
+		t.Run("altered SMB ACL", testAlteredSMBACL)
 		t.Run("lost SMB ACL", testLostSMBACL)
 		t.Run("delegation", testACLBehindDelegation)
 		for _, p := range []protocol{nfs3, nfs42} {
@@ -131,13 +132,14 @@ func testChildExport(t *testing.T) {
 	// Another job deletes only its own copies there.
 	other := t.TempDir()
 	nightly := []string{"sync", other, to.mount, "--yes", "--max-delete", "100"}
-	write(t, other, "index", "sales/daily", "sales/weekly")
+	write(t, other, "index", "sales/daily", "sales/edited", "sales/weekly")
 	u = newUser(t)
 	u.brigade(succeeds, nightly...)
-	must(t, os.Remove(other+"/sales/daily"))
+	run(t, "rm", other+"/sales/daily", other+"/sales/edited")
+	write(t, to.mount, "sales/edited")
 	age()
 	u.brigade(succeeds, nightly...)
-	checkNames(t, dir, "index", "sales/kept", "sales/weekly")
+	checkNames(t, dir, "index", "sales/edited", "sales/kept", "sales/weekly")
 }
 
 func testQuota(t *testing.T) {

@@ -53,6 +53,10 @@ vfs objects = acl_xattr
 path = /srv/old
 [new]
 path = /srv/new
+# This share keeps only what a POSIX ACL can express.
+[posix]
+path = /srv/new
+vfs objects =
 END
   printf 'test\ntest\n' | smbpasswd -c /run/smb.conf -s -a root >/dev/null
   smbd -D -s /run/smb.conf
