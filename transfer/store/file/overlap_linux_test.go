@@ -43,7 +43,9 @@ func mountAll(t *testing.T, dir string, mounts []string) {
 }
 
 func TestOverlapsThroughMounts(t *testing.T) {
-	mounted := func(src, dst string) []mount.Overlap { return []mount.Overlap{{src, dst, true}} }
+	mounted := func(src, dst string) []mount.Overlap {
+		return []mount.Overlap{{Source: src, Destination: dst, Mounted: true}}
+	}
 	needs.WithMounts(t, func(t *testing.T) {
 		for name, tc := range map[string]struct {
 			mounts   []string
