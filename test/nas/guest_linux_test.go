@@ -50,7 +50,8 @@ func runInGuest(t *testing.T, test func(*testing.T)) {
 		"root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "init="+job+"/init", "JOB="+job,
 		"con=null", "con0=null,fd:1", "quiet", "cryptomgr.notests")
 	guest.Env = []string{"HOME=" + job}
-	guest.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // The kernel signals its process group when it ends.
+	guest.SysProcAttr = &syscall.SysProcAttr{Setsid: true}                                   // The kernel signals its process group when it ends.
+	guest.Cancel = func() error { return syscall.Kill(-guest.Process.Pid, syscall.SIGKILL) } // Its helpers hold the pipe too.
 	console, err := guest.CombinedOutput()
 	output, _ := os.ReadFile(job + "/output") // It is missing if the guest did not boot.
 	t.Logf("the guest printed:\n%s", output)
