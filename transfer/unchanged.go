@@ -50,8 +50,11 @@ func (e *taskEnv) attributeScope() string {
 // listsFresh reports whether the task's listings must bypass the cache of a network file system.
 // The other kinds of tasks do not skip files by their ctimes.
 func (e *taskEnv) listsFresh() bool {
-	skipsByCtimes := e.scope != "" && e.ledger != nil && e.task.Kind != Range && e.task.Kind != Finish
-	return skipsByCtimes && !e.predicts
+	hasMarks := e.scope != "" && e.ledger != nil
+	if !hasMarks || e.predicts {
+		return false
+	}
+	return e.task.Kind != Range && e.task.Kind != Finish
 }
 
 // recordedAttributes returns the ledger's finding for the key of two files, if it has the job's

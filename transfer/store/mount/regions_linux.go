@@ -23,6 +23,13 @@ func (r region) holds(b region) bool {
 	return (r.system == b.system || oneAddress) && isWithin(b.path, r.path)
 }
 
+func (r region) mayOverlap(b region) bool {
+	if r == unknownLayer || b == unknownLayer {
+		return true
+	}
+	return r.holds(b) || b.holds(r)
+}
+
 // isWithin reports whether name is the directory dir, or is below it.
 func isWithin(name, dir string) bool {
 	return strings.HasPrefix(strings.TrimSuffix(name, "/")+"/", strings.TrimSuffix(dir, "/")+"/")
@@ -109,7 +116,7 @@ func sharedRegions(all []Mount, to, from Dir) iter.Seq2[region, region] {
 	return func(yield func(written, read region) bool) {
 		for _, a := range written {
 			for _, b := range read {
-				if (a.holds(b) || b.holds(a) || a == unknownLayer || b == unknownLayer) && !yield(a, b) {
+				if a.mayOverlap(b) && !yield(a, b) {
 					return
 				}
 			}
