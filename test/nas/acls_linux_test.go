@@ -27,32 +27,51 @@ func isDelegated(t *testing.T, path string) bool {
 // The server keeps a client's delegation when another client changes the ACL.
 func testACLBehindDelegation(t *testing.T) {
 	from, to, u := newShare(t, nfs42, "old"), newShare(t, nfs42, "new"), newUser(t)
-	write(t, from.disk, "a/salaries", "b/salaries")
+	write(t, from.disk, "a/salaries", "b/salaries", "c/salaries", "c/unchanged", "probe")
 	await(t, "a server that grants delegations", func() bool {
-		write(t, from.disk, "probe")
 		_, err := os.ReadFile(from.mount + "/probe")
 		must(t, err)
-		granted := isDelegated(t, from.disk+"/probe")
-		must(t, os.Remove(from.mount+"/probe"))
-		return granted
+		return isDelegated(t, from.disk+"/probe")
 	})
+	must(t, os.Remove(from.mount+"/probe"))
 	u.brigade(succeeds, "migrate", from.mount, to.mount, "--yes")
 	if isDelegated(t, from.disk+"/a/salaries") {
 		t.Error("the pass has left a delegation")
 	}
-	reader, err := os.Open(from.mount + "/b/salaries") // Another program gets one.
-	must(t, err)
-	defer reader.Close()
-	run(t, "getfattr", "-n", "system.nfs4_acl", reader.Name())
-
-	admin := from.secondClient(t, nfs3)
-	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/a/salaries")
-	run(t, "setfacl", "-m", "u:2002:-,o:-", admin.mount+"/b/salaries") // Only a change of the mode gets past a delegation.
-	age()
-	u.brigade(succeeds, "migrate", from.mount, to.mount, "--final", "--yes")
-	for _, name := range []string{"/a/salaries", "/b/salaries"} {
+	var readers []*os.File // Another program gets delegations.
+	for _, name := range []string{"/b/salaries", "/c/salaries", "/c/unchanged"} {
+		reader, err := os.Open(from.mount + name)
+		must(t, err)
+		readers = append(readers, reader)
+		run(t, "getfattr", "-n", "system.nfs4_acl", reader.Name())
+	}
+	wantDenied := func(name string) {
+		t.Helper()
 		output.Contains(t, "the ACL of "+name, run(t, "getfacl", "-n", to.disk+name), "user:2002:---")
 	}
+
+	admin := from.secondClient(t, nfs3)
+	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/a/salaries", admin.mount+"/c/salaries")
+	run(t, "setfacl", "-m", "u:2002:-,o:-", admin.mount+"/b/salaries") // Only a change of the mode gets past a delegation.
+	age()
+	last := []string{"migrate", from.mount, to.mount, "--final", "--yes"}
+	for range 2 { // The doubt outlasts the pass that has recorded the new ctime.
+		id, _, _ := strings.Cut(u.brigade(fails, last...), ":")
+		out := u.brigade(append([]int{0}, fails...), "ctl", "report", id, "--local", "--lost")
+		output.Contains(t, "the list of losses", out, "c/salaries", "mount the source again")
+		if strings.Contains(out, "c/unchanged") {
+			t.Errorf("the last pass doubts a file that has not changed:\n%s", out)
+		}
+	}
+	wantDenied("/a/salaries")
+	wantDenied("/b/salaries")
+
+	for _, reader := range readers {
+		must(t, reader.Close())
+	}
+	from.remount(t)
+	u.brigade(succeeds, last...)
+	wantDenied("/c/salaries")
 }
 
 // descriptorOf returns the security descriptor of a file, which the client never caches.

@@ -1,5 +1,7 @@
 package store
 
+import "time"
+
 // Xattrs maps the names of a file's extended attributes to their values, which may be binary.
 type Xattrs map[string]string
 
@@ -40,4 +42,7 @@ type ACLStore interface {
 	ShareDescriptor() string
 	// SMBDescriptor returns the security descriptor of a file or directory, or "" if it has none.
 	SMBDescriptor(key string) (string, error)
+	// MayShowOldACL reports whether a file has changed since the given time, and another program is known to have
+	// got an NFSv4 delegation for it. Xattrs may then return an outdated ACL.
+	MayShowOldACL(key string, since time.Time) bool
 }

@@ -4,8 +4,11 @@ import (
 	"errors"
 	"os"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
 // An NFSv4 server may delegate a file to the client that opens it. That client then trusts its cache until the
@@ -17,6 +20,7 @@ import (
 type delegationFacts struct {
 	known    sync.Once
 	possible bool
+	declined bool // the root's mount can decline delegations
 }
 
 // mayBeDelegated reports whether a file below the root, which must be open, may be on an NFSv4 mount.
@@ -24,6 +28,9 @@ func (d *disk) mayBeDelegated() bool {
 	d.delegations.known.Do(func() {
 		if root := d.held(); root != nil {
 			d.delegations.possible = root.includes(func(kind string) bool { return kind == "nfs4" || kind == "autofs" })
+			m, _ := mount.Find(root.dirID.mount)
+			version, _ := m.Option("vers")
+			d.delegations.declined = m.Type == "nfs4" && version != "4.0"
 		}
 	})
 	return d.delegations.possible
@@ -54,4 +61,28 @@ func (d *disk) forgetListing(dir *os.File) {
 	if d.mayBeDelegated() {
 		_ = unix.Fadvise(int(dir.Fd()), 0, 0, unix.FADV_DONTNEED) // This is only advice.
 	}
+}
+
+// MayShowOldACL implements store.ACLStore. From Linux 5.14 on, the client grants a lease only for a delegated file.
+func (d *disk) MayShowOldACL(key string, since time.Time) bool {
+	root := d.held()
+	if root == nil || !d.mayBeDelegated() || !d.delegations.declined {
+		return false
+	}
+	dir, name, err := d.find("stat", key)
+	if err != nil {
+		return false
+	}
+	defer dir.close()
+	info, err := dir.Lstat(name)
+	if err != nil || !root.sharesDevice(info) || changeTime(info).Before(since) {
+		return false
+	}
+	f, _, err := d.openFile(dir, key, name)
+	if err != nil {
+		return false
+	}
+	defer f.Close() // That ends the lease.
+	_, err = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
+	return err == nil
 }

@@ -2,7 +2,10 @@
 
 package file
 
-import "os"
+import (
+	"os"
+	"time"
+)
 
 type delegationFacts struct{}
 
@@ -12,3 +15,6 @@ func openUndelegated[T any](_ *disk, open func(flag int) (T, error), _ func(T) u
 }
 
 func (*disk) forgetListing(*os.File) {}
+
+// MayShowOldACL implements store.ACLStore.
+func (*disk) MayShowOldACL(string, time.Time) bool { return false }
