@@ -80,9 +80,9 @@ func (t *tail) stamp(v *store.Version, server store.VersionStamper) store.Versio
 	stamp := store.VersionStamp{Time: versions.Written(v).Truncate(time.Millisecond)}
 	switch {
 	case v.ModTime.IsZero():
-	case stamp.Time.Equal(t.newest):
+	case stamp.Time.Equal(t.newest) && !t.diverged: // Another client's entry may be anywhere in its millisecond.
 		stamp.Time = t.newest.Add(time.Duration(t.ties))
-	case stamp.Time.Before(t.newest):
+	case !stamp.Time.After(t.newest):
 		stamp.Time = t.newest.Add(time.Millisecond)
 	}
 	// A write with an existing ID would replace that entry.

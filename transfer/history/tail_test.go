@@ -48,6 +48,21 @@ func TestStampOfTheNextEntry(t *testing.T) {
 	})
 }
 
+// The listing hides the fractions of a millisecond that another client's entries have.
+func TestStampFollowsEntriesOfTheSameMillisecond(t *testing.T) {
+	listed := time.UnixMilli(1e12)
+	for state, want := range map[record.EntryState]time.Duration{record.EntryCopied: 2, record.EntrySurplus: time.Millisecond} {
+		var earlier tail
+		for range 2 {
+			earlier.add(&record.Entry{State: state, DestinationTime: listed})
+		}
+		next := &store.Version{Object: store.Object{ModTime: listed}}
+		if got := earlier.stamp(next, stampingStore{}).Time.Sub(listed); got != want {
+			t.Errorf("after two %s entries, stamp() is %v later than their listed time, want %v", state, got, want)
+		}
+	}
+}
+
 func TestCopyKeepsItsID(t *testing.T) {
 	shared := given(stamps, both("a", ""))
 	sceneRows{
