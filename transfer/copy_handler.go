@@ -94,6 +94,8 @@ func (h *copyHandler) compareAndCopy(ctx context.Context, w *keyWorker, it *item
 	switch {
 	case it.deferred != nil:
 		return w.resumeCopy(ctx, it)
+	case it.dst != nil && w.mayShowOldACL(it.src):
+		return w.fail(it.src, string(store.Permanent), reasonDelegated), nil
 	case it.verdict == compare.Equal:
 		return w.settleEqual(ctx, it, it.src, w.settlePresent(it.src, it.dst))
 	case it.verdict == compare.Undecided:

@@ -50,19 +50,3 @@ func (e *taskEnv) noteEqualXattrs(src *store.Object, r *record.Record) {
 		r.Refreshed = append(slices.Clip(r.Refreshed), xattrLoss, fileACLLoss)
 	}
 }
-
-// noteDelegatedACL adds a loss to r if the ACLs of src and its copy dst, which may be nil, may only look equal because
-// the source's client serves an outdated one. The ctime still shows whether src has changed since it was copied.
-func (e *taskEnv) noteDelegatedACL(src, dst *store.Object, r *record.Record) {
-	files, ok := e.job.Source.(store.ACLStore)
-	if !ok || dst == nil {
-		return
-	}
-	compared := e.policy.refreshesAccess && e.comparesXattrs(src)
-	copied := ownCtime(dst).Add(-sourceWindow) // The clocks of the two servers may differ.
-	if !compared || !files.MayShowOldACL(src.Name(), copied) {
-		return
-	}
-	const reason = "another program on this machine has read the file, so its ACL may be outdated; mount the source again"
-	r.Lost = record.MergeLosses(r.Lost, record.LossLines([]store.Loss{{What: xattrLoss, Name: xattr.NFS4ACL, Reason: reason}}))
-}

@@ -84,7 +84,6 @@ func (w *keyWorker) refresh(ctx context.Context, it *item, done *keyResult) (*ke
 		err = w.refreshAccess(ctx, src, nil, r)
 	}
 	if err == nil {
-		w.noteDelegatedACL(src, it.dst, r)
 		err = w.noteUnstorableXattrs(ctx, src, it.dst, r)
 	}
 	if err == nil && w.mayBeUnrecorded(src, it.dst, it.failedClass) { // A property that was just set is no loss.

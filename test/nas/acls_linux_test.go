@@ -24,54 +24,75 @@ func isDelegated(t *testing.T, path string) bool {
 	return regexp.MustCompile(lease).MatchString(run(t, "cat", "/proc/locks"))
 }
 
+// delegate makes another program get a delegation for a file, and cache its ACL.
+func delegate(t *testing.T, s share, name string) *os.File {
+	var reader *os.File
+	await(t, "a delegation", func() bool { // A server that has just started grants none.
+		var err error
+		reader, err = os.Open(s.mount + name)
+		must(t, err)
+		if isDelegated(t, s.disk+name) {
+			return true
+		}
+		must(t, reader.Close())
+		return false
+	})
+	run(t, "getfattr", "-n", "system.nfs4_acl", reader.Name())
+	return reader
+}
+
+func wantDenied(t *testing.T, path string) {
+	t.Helper()
+	output.Contains(t, "the ACL of "+path, run(t, "getfacl", "-n", path), "user:2002:---")
+}
+
 // The server keeps a client's delegation when another client changes the ACL.
 func testACLBehindDelegation(t *testing.T) {
 	from, to, u := newShare(t, nfs42, "old"), newShare(t, nfs42, "new"), newUser(t)
-	write(t, from.disk, "a/salaries", "b/salaries", "c/salaries", "c/unchanged", "probe")
-	await(t, "a server that grants delegations", func() bool {
-		_, err := os.ReadFile(from.mount + "/probe")
-		must(t, err)
-		return isDelegated(t, from.disk+"/probe")
-	})
-	must(t, os.Remove(from.mount+"/probe"))
-	u.brigade(succeeds, "migrate", from.mount, to.mount, "--yes")
-	if isDelegated(t, from.disk+"/a/salaries") {
+	write(t, from.disk, "unread", "salaries", "unchanged", "rewritten")
+	run(t, "setfacl", "-m", "u:2003:r", from.disk+"/unchanged") // The next pass compares it.
+	readers := []*os.File{delegate(t, from, "/unchanged")}
+	age()
+	pass := []string{"migrate", from.mount, to.mount, "--yes", "--set", "migration.allow_lost_acls=true"}
+	u.brigade(succeeds, pass...)
+	if isDelegated(t, from.disk+"/unread") {
 		t.Error("the pass has left a delegation")
 	}
-	var readers []*os.File // Another program gets delegations.
-	for _, name := range []string{"/b/salaries", "/c/salaries", "/c/unchanged"} {
-		reader, err := os.Open(from.mount + name)
-		must(t, err)
-		readers = append(readers, reader)
-		run(t, "getfattr", "-n", "system.nfs4_acl", reader.Name())
-	}
-	wantDenied := func(name string) {
-		t.Helper()
-		output.Contains(t, "the ACL of "+name, run(t, "getfacl", "-n", to.disk+name), "user:2002:---")
-	}
+
+	// Programs that only read or rewrite files cost a pass nothing.
+	must(t, os.WriteFile(from.disk+"/rewritten", []byte("new"), 0o644))
+	age()
+	readers = append(readers, delegate(t, from, "/rewritten"), delegate(t, from, "/salaries"))
+	u.brigade(succeeds, pass...)
 
 	admin := from.secondClient(t, nfs3)
-	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/a/salaries", admin.mount+"/c/salaries")
-	run(t, "setfacl", "-m", "u:2002:-,o:-", admin.mount+"/b/salaries") // Only a change of the mode gets past a delegation.
+	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/unread", admin.mount+"/salaries")
 	age()
-	last := []string{"migrate", from.mount, to.mount, "--final", "--yes"}
-	for range 2 { // The doubt outlasts the pass that has recorded the new ctime.
-		id, _, _ := strings.Cut(u.brigade(fails, last...), ":")
-		out := u.brigade(append([]int{0}, fails...), "ctl", "report", id, "--local", "--lost")
-		output.Contains(t, "the list of losses", out, "c/salaries", "mount the source again")
-		if strings.Contains(out, "c/unchanged") {
-			t.Errorf("the last pass doubts a file that has not changed:\n%s", out)
-		}
+	last := append(pass, "--final")
+	for range 2 { // A later pass would copy a failed file again, with its old ACL.
+		output.Contains(t, "the last pass", u.brigade(fails, last...), "1 object failed", "salaries", "mount the source again")
 	}
-	wantDenied("/a/salaries")
-	wantDenied("/b/salaries")
+	wantDenied(t, to.disk+"/unread")
 
 	for _, reader := range readers {
 		must(t, reader.Close())
 	}
 	from.remount(t)
 	u.brigade(succeeds, last...)
-	wantDenied("/c/salaries")
+	wantDenied(t, to.disk+"/salaries")
+}
+
+// NFSv4.0 cannot decline a delegation. A listing still reveals an ACL that has changed the mode.
+func testModeBehindDelegation(t *testing.T) {
+	from, to, u := newShare(t, nfs40, "old"), newShare(t, nfs42, "new"), newUser(t)
+	write(t, from.disk, "salaries")
+	reader := delegate(t, from, "/salaries")
+	defer reader.Close()
+	u.brigade(succeeds, "migrate", from.mount, to.mount, "--yes")
+	run(t, "setfacl", "-m", "u:2002:-,o:-", from.secondClient(t, nfs3).mount+"/salaries")
+	age()
+	u.brigade(succeeds, "migrate", from.mount, to.mount, "--final", "--yes")
+	wantDenied(t, to.disk+"/salaries")
 }
 
 // descriptorOf returns the security descriptor of a file, which the client never caches.

@@ -38,6 +38,7 @@ func TestRealMounts(t *testing.T) {
 		t.Run("altered SMB ACL", testAlteredSMBACL)
 		t.Run("lost SMB ACL", testLostSMBACL)
 		t.Run("delegation", testACLBehindDelegation)
+		t.Run("delegation in NFSv4.0", testModeBehindDelegation)
 		for _, p := range []protocol{nfs3, nfs42} {
 			t.Run("calls/"+string(p), func(t *testing.T) { testCalls(t, p) })
 		}

@@ -20,6 +20,7 @@ type protocol string
 
 const (
 	nfs3  protocol = "NFSv3"
+	nfs40 protocol = "NFSv4.0"
 	nfs42 protocol = "NFSv4.2"
 	smb3  protocol = "SMB3"
 )
@@ -58,8 +59,8 @@ func mount(t *testing.T, p protocol, address, dir string, options ...string) sha
 	switch p {
 	case nfs3:
 		kind, always, source = "nfs", "vers=3", address+":"+dir
-	case nfs42:
-		kind, always, source = "nfs", "vers=4.2", address+":"+exported
+	case nfs40, nfs42:
+		kind, always, source = "nfs", "vers="+strings.TrimPrefix(string(p), "NFSv"), address+":"+exported
 	case smb3:
 		awaitSamba(t, address)
 		kind, always, source = "cifs", "vers=3.1.1,iocharset=utf8,user=root,password=test", "//"+address+exported

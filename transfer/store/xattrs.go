@@ -1,7 +1,5 @@
 package store
 
-import "time"
-
 // Xattrs maps the names of a file's extended attributes to their values, which may be binary.
 type Xattrs map[string]string
 
@@ -42,7 +40,14 @@ type ACLStore interface {
 	ShareDescriptor() string
 	// SMBDescriptor returns the security descriptor of a file or directory, or "" if it has none.
 	SMBDescriptor(key string) (string, error)
-	// MayShowOldACL reports whether a file has changed since the given time, and another program is known to have
-	// got an NFSv4 delegation for it. Xattrs may then return an outdated ACL.
-	MayShowOldACL(key string, since time.Time) bool
+}
+
+// DelegationChecker is a ChangeTracker that may be on an NFSv4 mount. While the client holds a delegation for a
+// file, it serves the file's ACL from its cache.
+type DelegationChecker interface {
+	ChangeTracker
+	// DetectsDelegations reports whether IsDelegated can ever return true. It makes no call to a server.
+	DetectsDelegations() bool
+	// IsDelegated reports whether the client is known to hold a delegation for a file.
+	IsDelegated(key string) bool
 }

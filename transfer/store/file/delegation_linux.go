@@ -4,10 +4,10 @@ import (
 	"errors"
 	"os"
 	"sync"
-	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
@@ -16,11 +16,13 @@ import (
 // delays the user who writes the file. A client declines the delegation if the file is opened with O_DIRECT; see
 // OPEN4_SHARE_ACCESS_WANT_NO_DELEG in RFC 8881, section 18.16.3.
 
+var _ store.DelegationChecker = (*disk)(nil)
+
 // delegationFacts caches whether a store's files may be delegated.
 type delegationFacts struct {
-	known    sync.Once
-	possible bool
-	declined bool // the root's mount can decline delegations
+	known      sync.Once
+	possible   bool
+	declinable bool // the root's mount uses NFSv4.1 or later
 }
 
 // mayBeDelegated reports whether a file below the root, which must be open, may be on an NFSv4 mount.
@@ -30,7 +32,7 @@ func (d *disk) mayBeDelegated() bool {
 			d.delegations.possible = root.includes(func(kind string) bool { return kind == "nfs4" || kind == "autofs" })
 			m, _ := mount.Find(root.dirID.mount)
 			version, _ := m.Option("vers")
-			d.delegations.declined = m.Type == "nfs4" && version != "4.0"
+			d.delegations.declinable = m.Type == "nfs4" && version != "4.0"
 		}
 	})
 	return d.delegations.possible
@@ -63,10 +65,17 @@ func (d *disk) forgetListing(dir *os.File) {
 	}
 }
 
-// MayShowOldACL implements store.ACLStore. From Linux 5.14 on, the client grants a lease only for a delegated file.
-func (d *disk) MayShowOldACL(key string, since time.Time) bool {
+// DetectsDelegations implements store.DelegationChecker. With NFSv4.0, the test itself would get a delegation.
+func (d *disk) DetectsDelegations() bool {
+	_, err := d.handle()
+	return err == nil && d.mayBeDelegated() && d.delegations.declinable
+}
+
+// IsDelegated implements store.DelegationChecker. From Linux 5.14 on, the client grants a lease only for a
+// delegated file.
+func (d *disk) IsDelegated(key string) bool {
 	root := d.held()
-	if root == nil || !d.mayBeDelegated() || !d.delegations.declined {
+	if root == nil || !d.DetectsDelegations() {
 		return false
 	}
 	dir, name, err := d.find("stat", key)
@@ -74,15 +83,14 @@ func (d *disk) MayShowOldACL(key string, since time.Time) bool {
 		return false
 	}
 	defer dir.close()
-	info, err := dir.Lstat(name)
-	if err != nil || !root.sharesDevice(info) || changeTime(info).Before(since) {
-		return false
-	}
-	f, _, err := d.openFile(dir, key, name)
+	f, info, err := d.openFile(dir, key, name)
 	if err != nil {
 		return false
 	}
-	defer f.Close() // That ends the lease.
+	defer f.Close()               // That ends the lease.
+	if !root.sharesDevice(info) { // A local disk below the root would grant any lease.
+		return false
+	}
 	_, err = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
 	return err == nil
 }

@@ -2,10 +2,7 @@
 
 package file
 
-import (
-	"os"
-	"time"
-)
+import "os"
 
 type delegationFacts struct{}
 
@@ -15,6 +12,3 @@ func openUndelegated[T any](_ *disk, open func(flag int) (T, error), _ func(T) u
 }
 
 func (*disk) forgetListing(*os.File) {}
-
-// MayShowOldACL implements store.ACLStore.
-func (*disk) MayShowOldACL(string, time.Time) bool { return false }

@@ -307,11 +307,6 @@ func (e escaped) SMBDescriptor(key string) (string, error) {
 	return text, keyError(err)
 }
 
-// MayShowOldACL implements store.ACLStore.
-func (e escaped) MayShowOldACL(key string, since time.Time) bool {
-	return e.disk.MayShowOldACL(e.PathOf(key), since)
-}
-
 // StorableXattrs implements store.XattrStore.
 func (e escaped) StorableXattrs(key string, want store.Xattrs) store.Xattrs {
 	return e.disk.StorableXattrs(e.PathOf(key), want)

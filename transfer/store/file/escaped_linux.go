@@ -18,3 +18,6 @@ func (e escaped) FreshStatus(key string) (store.FileStatus, error) {
 	status, err := e.disk.FreshStatus(e.PathOf(key))
 	return status, keyError(err)
 }
+
+// IsDelegated implements store.DelegationChecker.
+func (e escaped) IsDelegated(key string) bool { return e.disk.IsDelegated(e.PathOf(key)) }

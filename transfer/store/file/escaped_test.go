@@ -192,7 +192,7 @@ func TestEscapedTranslatesEveryKey(t *testing.T) {
 		"AttributeView", "RefreshDir", "TrustsCtimes",
 		"Abilities", "Check", "Close", "GivesAway", "Identity", "KeptTime", "ListsEmptyDirectories", "Place", "SamePlace", "Shares",
 		"Single", "SweepTemp", "DirChanged", "DirRights", "Modes", "UnlockDirs", "WantsBundles", "Clones", "RecoverWhileListing", "ShowAs",
-		"AssumeSingle", "KeepACLs", "MayHaveSMBACLs", "ShareDescriptor", "DescribeDir", "LocksDirectories", "TimeCall",
+		"AssumeSingle", "KeepACLs", "MayHaveSMBACLs", "ShareDescriptor", "DetectsDelegations", "DescribeDir", "LocksDirectories", "TimeCall",
 	} {
 		handled[keyless] = true
 	}

@@ -23,6 +23,7 @@ func (r region) holds(b region) bool {
 	return (r.system == b.system || oneAddress) && isWithin(b.path, r.path)
 }
 
+// mayOverlap reports whether one of the two regions contains the other, or is unknown.
 func (r region) mayOverlap(b region) bool {
 	if r == unknownLayer || b == unknownLayer {
 		return true
@@ -109,7 +110,6 @@ func (dir Dir) pathIn(m Mount) string {
 
 // sharedRegions yields the pairs of regions that may overlap. In each pair, one region is written
 // through the destination directory (to) and the other is read through the source directory (from).
-// Two regions may overlap if one contains the other or either is unknown.
 func sharedRegions(all []Mount, to, from Dir) iter.Seq2[region, region] {
 	written := append(regionsOf(all, to), layersOf(all, to, true)...)
 	read := append(regionsOf(all, from), layersOf(all, from, false)...)
