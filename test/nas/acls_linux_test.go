@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,7 +69,7 @@ func testACLBehindDelegation(t *testing.T) {
 	admin := from.secondClient(t, nfs3)
 	run(t, "setfacl", "-m", "u:2002:-", admin.mount+"/unread", admin.mount+"/salaries")
 	age()
-	last := append(pass, "--final")
+	last := append(slices.Clone(pass), "--final")
 	for range 2 { // A later pass would copy a failed file again, with its old ACL.
 		output.Contains(t, "the last pass", u.brigade(fails, last...), "1 object failed", "salaries", "mount the source again")
 	}
