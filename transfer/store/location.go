@@ -83,7 +83,17 @@ const ListScheme = "urllist"
 // listOption reports whether an option applies to the URLs in a list. Other options are part of the
 // list's own URL.
 func listOption(name string) bool {
-	return name == "auth_host" || name == "max_size" || strings.HasPrefix(name, "header.")
+	switch name {
+	case "auth_host", "max_size":
+		return true
+	}
+	return strings.HasPrefix(name, "header.") || slices.Contains(ListFormatOptions(), name)
+}
+
+// ListFormatOptions returns the options that say how to read a URL list, whether it is a file or a
+// URL. Their names are unlikely to be parameters of the list's own URL.
+func ListFormatOptions() []string {
+	return []string{"list_encoding", "url_column", "key_column", "size_column", "md5_column", "key_style"}
 }
 
 func parseList(ref string) (Location, error) {

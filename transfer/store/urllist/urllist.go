@@ -28,11 +28,6 @@ const (
 	optionAuthHost = "auth_host" // comma-separated hosts that receive the credentials
 	optionMaxSize  = "max_size"  // the maximum size in bytes of a response without a length
 	headerPrefix   = "header."   // header.NAME=VALUE adds a header to every request
-
-	// These options describe the list itself, and are read by transfer/listformat.
-	optionColumns   = "columns"
-	optionCut       = "cut"
-	optionCutLength = "cut_length"
 )
 
 // Limits that protect against slow or misbehaving servers.
@@ -57,8 +52,16 @@ type options struct {
 // Options returns the query options that a urllist location supports. Any other parameters belong
 // to the list's own URL.
 func Options() store.Options {
-	return store.Options{optionAuthHost: store.AffectsHost, optionMaxSize: store.Harmless, headerPrefix: store.Harmless,
-		optionColumns: store.Harmless, optionCut: store.Harmless, optionCutLength: store.Harmless}
+	all := store.Options{optionAuthHost: store.AffectsHost, optionMaxSize: store.Harmless, headerPrefix: store.Harmless}
+	for _, name := range formatOptions() {
+		all[name] = store.Harmless
+	}
+	return all
+}
+
+// formatOptions returns the options that describe the list itself. Package listformat reads them.
+func formatOptions() []string {
+	return append(store.ListFormatOptions(), "columns", "cut", "cut_length")
 }
 
 // Validate checks a location's options.
@@ -76,7 +79,7 @@ func readOptions(values url.Values) (options, error) {
 		value := values.Get(name)
 		header, isHeader := strings.CutPrefix(name, headerPrefix)
 		switch {
-		case name == optionColumns, name == optionCut, name == optionCutLength:
+		case slices.Contains(formatOptions(), name):
 		case name == optionAuthHost:
 			for host := range strings.SplitSeq(value, ",") {
 				if host == "" || strings.ContainsAny(host, "/@ ") {
@@ -95,7 +98,8 @@ func readOptions(values url.Values) (options, error) {
 				return o, err
 			}
 		default:
-			return o, fmt.Errorf("unknown option %q for urllist; supported options: auth_host, max_size, header.NAME, columns, cut, cut_length", name)
+			return o, fmt.Errorf("unknown option %q for urllist; supported options: auth_host, max_size, header.NAME, %s",
+				name, strings.Join(formatOptions(), ", "))
 		}
 	}
 	return o, nil
