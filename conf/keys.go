@@ -89,6 +89,8 @@ func keyTable() []key {
 			{path: "limits"},
 			markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 			markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
+			markLive(fieldKey("limits.host_connections", func(j *Job) *string { return &j.Limits.HostConnections }, value.hostConnections)),
+			markLive(fieldKey("limits.host_requests", func(j *Job) *string { return &j.Limits.HostRequests }, value.hostRequests)),
 			fieldKey("list", func(j *Job) *string { return &j.List }, value.uploadedList),
 			{path: "notify"},
 			markLive(key{path: "notify.mail", set: func(j *Job, v value) *problem { return setAddresses(&j.Notify.Mail, v) }}),

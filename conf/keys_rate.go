@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 )
 
 // Rate is one entry of a bandwidth timetable. It applies from the given minute of the week until
@@ -40,6 +41,28 @@ func (v value) requestRates() (string, *problem) {
 	const allowed = `off, a number of requests per second such as 300, or a timetable such as "08:00,100 19:00,off"`
 	return parseScalar(v, allowed, func(text string) (string, error) {
 		if table, err := fsm.ParseRequests(text); err != nil || len(table) == 0 {
+			return "", err
+		}
+		return clip.OneLine(text), nil
+	})
+}
+
+// hostConnections validates the limits on the connections to hosts, and returns their text, or "" if there
+// are none.
+func (v value) hostConnections() (string, *problem) {
+	const allowed = `off, a number of connections to each host such as 4, or a list such as "4,example.com=16"`
+	return v.hostLimits(allowed, hostlimit.ParseConnections)
+}
+
+// hostRequests is like hostConnections for requests per second.
+func (v value) hostRequests() (string, *problem) {
+	const allowed = `off, a number of requests per second to each host such as 10, or a list such as "10,example.com=0.5"`
+	return v.hostLimits(allowed, hostlimit.ParseRequests)
+}
+
+func (v value) hostLimits(allowed string, parse func(string) (hostlimit.Table, error)) (string, *problem) {
+	return parseScalar(v, allowed, func(text string) (string, error) {
+		if table, err := parse(text); err != nil || table.IsZero() {
 			return "", err
 		}
 		return clip.OneLine(text), nil

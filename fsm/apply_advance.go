@@ -36,6 +36,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 		s.addCut(job, &c.Cuts[i])
 	}
 	s.addMoveTask(job, old, &c)
+	s.addDeferredTask(job, old, &c)
 	if c.Done {
 		if c.Parts != nil {
 			s.endShare(old, c.Parts)
@@ -94,7 +95,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 	if err := checkPartsAdvance(t, c); err != nil {
 		return err
 	}
-	return checkCuts(t, c)
+	return cmp.Or(checkDeferred(t, c), checkCuts(t, c))
 }
 
 // applyAdvance adds the command's counts and segments to job, and returns a copy of the task with

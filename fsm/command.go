@@ -333,6 +333,9 @@ type AdvanceTask struct {
 	Folders *Segment `json:"fo,omitempty" level:"4"`
 	// Unanswered lists the keys for which a write of a move may still take effect.
 	Unanswered *Segment `json:"un,omitempty" level:"4"`
+	// Deferred holds the lines in [FromLine, ToLine) that a list task has left to a new task, because their
+	// hosts are slow. They are not counted.
+	Deferred *Segment `json:"df,omitempty" level:"7"`
 	// Notes replaces Job.FinishNotes.
 	Notes *Segment `json:"no,omitempty" level:"6"`
 	// Unordered is set if the writes were confirmed one by one, because the destination lists out of

@@ -343,6 +343,9 @@ type JobLimits struct {
 	Bandwidth []RateSlot `json:"bandwidth,omitempty"`
 	// Requests is the weekly timetable of request limits, in ascending order. Empty means no limit.
 	Requests []RateSlot `json:"requests,omitempty" level:"1"`
+	// HostConnections and HostRequests are those of LimitsSpec. Only the leader interprets them.
+	HostConnections string `json:"host_connections,omitempty" level:"7"`
+	HostRequests    string `json:"host_requests,omitempty" level:"7"`
 	// AwaitArchived is set if the job restores archived objects and waits for them.
 	AwaitArchived bool     `json:"await_archived,omitempty"`
 	Schedule      Schedule `json:"schedule,omitzero" level:"1"` // when passes start automatically

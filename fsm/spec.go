@@ -202,6 +202,9 @@ type NotifySpec struct {
 type LimitsSpec struct {
 	Bandwidth string `json:"bandwidth,omitempty"`
 	Requests  string `json:"requests,omitempty" level:"1"`
+	// HostConnections and HostRequests limit each host of a URL list.
+	HostConnections string `json:"host_connections,omitempty" level:"7"`
+	HostRequests    string `json:"host_requests,omitempty" level:"7"`
 }
 
 // Preserve selects the properties of an object that are copied along with its content. In old

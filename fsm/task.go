@@ -30,6 +30,9 @@ type Task struct {
 	EndLine int64  `json:"end_line,omitempty"` // exclusive upper bound of a ListTask or PartsTask
 	Cut     uint64 `json:"cut,omitempty"`      // ID of the task's Cut; 0 for scans and list tasks
 	Retry   bool   `json:"retry,omitempty"`    // whether its keys were previously counted as failed
+	// Deferred is when another task left the keys of this ListTask to it, in Unix nanoseconds by the leader's
+	// clock. It is 0 for all other tasks.
+	Deferred int64 `json:"deferred,omitempty" level:"7"`
 	// Move is set for a ListTask whose lines are committed audit records. It deletes the copied and
 	// skipped objects among them from the source.
 	Move bool `json:"move,omitempty" level:"3"`

@@ -201,6 +201,7 @@ func (r *leadership) forgetJobs(state *fsm.State, active map[protocol.JobKey]boo
 	r.passes.forget(state, active, gone)
 	r.progress.forget(gone, stopped)
 	r.limits.ForgetJobs(gone)
+	r.server.hosts.ForgetJobs(stopped)
 	deleteKeys(r.chooser.disputes, func(key protocol.JobKey) bool { return !active[key] })
 	deleteKeys(r.blame.jobs, gone)
 	deleteKeys(r.assigner.balancer.jobs, stopped)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/scheduler/limitshare"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -27,7 +28,7 @@ func (l *Leader) Sync(ctx context.Context, req protocol.SyncRequest) (protocol.S
 }
 
 // syncServer serves the Sync call. It passes each part of a request to the relevant component, and
-// assembles the response from their results. Its only state is in the sessions.
+// assembles the response from their results. Its only state is in the sessions and the shares of hosts.
 type syncServer struct {
 	cfg        *LeaderConfig
 	mu         *sync.Mutex
@@ -39,6 +40,7 @@ type syncServer struct {
 	leases     *leaseKeeper
 	activeJobs *activeJobs
 	limits     *limitshare.Allocator
+	hosts      limitshare.Hosts
 	places     *placeRegistry
 	preflight  *preflightTracker
 	progress   *progressTracker
@@ -75,6 +77,7 @@ func (sv *syncServer) serve(ctx context.Context, req *protocol.SyncRequest) (pro
 	} else {
 		sv.mu.Lock()
 		resp.Yield = taskIDs(sv.yieldsOf(s))
+		resp.Hosts = sv.shareHosts(s.node, req.Hosts)
 		sv.mu.Unlock()
 	}
 	if err == nil {
@@ -84,6 +87,19 @@ func (sv *syncServer) serve(ctx context.Context, req *protocol.SyncRequest) (pro
 		return protocol.SyncResponse{}, err
 	}
 	return resp, nil
+}
+
+// shareHosts returns the response to a report, which may be nil. The caller must hold mu.
+func (sv *syncServer) shareHosts(node string, report *protocol.HostReport) (grant *hostlimit.Grant) {
+	if report == nil {
+		return nil
+	}
+	sv.cfg.Machine.Read(func(state *fsm.State) {
+		if job := state.Job(report.Job); job != nil && job.State == fsm.Running {
+			grant = sv.hosts.Grant(state, job, node, report.Held, sv.cfg.Clock.Now())
+		}
+	})
+	return grant
 }
 
 // admit renews the caller's lease and records the contents of its request. It returns the tasks

@@ -36,6 +36,8 @@ type batch struct {
 	records          record.Buffer
 	unanswered       record.Buffer // see Advance.Unanswered
 	overflow         []Segment     // see Advance.Overflow
+	deferred         []byte        // the lines of the deferred keys
+	deferredLines    int64         // the number of lines in deferred
 	wrote            []written
 	inherited        []string         // the keys that the task's previous owner may have written but not flushed
 	demoted          []Settled        // the copies that failed the check against the destination's listing
@@ -164,6 +166,10 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 		return false, err
 	}
 	a.Done, a.Cuts = done, cuts
+	a.Deferred, err = t.spoolDeferred(ctx, b)
+	if err != nil {
+		return false, err
+	}
 	if err := t.spoolForMove(ctx, b, &a); err != nil {
 		return false, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/hosts"
 	"github.com/bucketbrigade/brigade/transfer/internal/journal"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/restrict"
@@ -62,6 +63,7 @@ type Engine struct {
 
 	concurrency int64 // the initial size of Slots
 	hub         request.Hub
+	gates       hosts.Registry
 	journal     journal.Journal
 	failureLog  failureLog
 	parked      cheapListings
@@ -154,6 +156,7 @@ type Advance struct {
 	Folders          *Segment  // for a move, the records in Audit of a bucket's folder markers
 	Unanswered       *Segment  // for a move, the keys whose writes may still take effect
 	Notes            []Segment // for a Finish task, the findings below To that its next owner needs
+	Deferred         *Segment  // the lines in [FromLine, ToLine) that are left to a new task; may be nil
 	Cuts             []Cut
 	Newest           time.Time    // the latest listed time of a confirmed write; zero if none
 	NewestFound      int64        // see fsm.AdvanceTask

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/internal/blame"
+	"github.com/bucketbrigade/brigade/transfer/internal/hosts"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
@@ -53,6 +54,7 @@ type Job struct {
 	plannedHistories atomic.Int64 // the histories that a preview has found to need writes
 	copies           copyTracker
 	blame            blame.Tracker
+	hostMemory       hosts.Memory
 	deleteChecks     deleteChecks
 	parked           parkedListings
 	snapshotsMet     sync.Map                     // the names that OnSnapshots has been called for

@@ -3,6 +3,7 @@ package transfer
 import (
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/history"
@@ -74,6 +75,9 @@ type Options struct {
 	HideNewerVersions bool
 	// CopiesPolicy is set if the destination's bucket may get the policy of the source's.
 	CopiesPolicy bool
+
+	// HostLimits applies to a URL list until the leader reports other limits.
+	HostLimits hostlimit.Settings
 
 	CutObjects int64
 	CutBytes   int64

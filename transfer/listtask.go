@@ -28,7 +28,12 @@ func (t *taskRun) copyList(ctx context.Context) error {
 	t.countRetryBacklog(1, lines.sizes...)
 	find := t.newRefresher(lines)
 	defer find.close()
-	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
+	p := t.newPipeline(true, t.newListSplitter(lines))
+	if t.job.List != nil && t.job.List.URLs {
+		p.useParking(lines)
+		defer p.parking.queue.Close()
+	}
+	return p.run(ctx, func(ctx context.Context) (item, bool, error) {
 		it, ok, err := lines.take()
 		if err != nil || !ok {
 			return item{}, false, err
@@ -48,7 +53,15 @@ type taskLines struct {
 	keys  []string // the keys in order; set only if they have to be looked up
 	named bool     // the keys come from the job's key list
 	parse func(line string) (item, error)
+
+	latest   string // the line that was taken last
+	meanSize int64  // of the task's objects, in bytes
+	// lastHostFrom is the zero-based number of the line from which on all URLs have the same host.
+	lastHostFrom int64
 }
+
+// hasOtherHosts reports whether a remaining line may have another host than the latest one.
+func (l *taskLines) hasOtherHosts() bool { return l.next <= l.lastHostFrom }
 
 // take returns the next line as an item; ok is false at the end.
 func (l *taskLines) take() (it item, ok bool, err error) {
@@ -59,7 +72,7 @@ func (l *taskLines) take() (it item, ok bool, err error) {
 	if it, err = l.parse(line); err != nil {
 		return item{}, false, err
 	}
-	l.text, l.sizes = rest, l.sizes[1:]
+	l.latest, l.text, l.sizes = line, rest, l.sizes[1:]
 	l.next++
 	it.line = l.next
 	return it, true, nil
@@ -98,7 +111,7 @@ func (l *taskLines) bound(from, to int64, keys bool) error {
 	if from < 0 || from > to {
 		return fmt.Errorf("invalid line range %d to %d", from, to)
 	}
-	rest := l.text
+	rest, lastHost, total := l.text, "", int64(0)
 	for line := int64(0); line < to; line++ {
 		if rest == "" {
 			return fmt.Errorf("line range %d to %d exceeds the segment's line count of %d", from, to, line)
@@ -114,12 +127,15 @@ func (l *taskLines) bound(from, to int64, keys bool) error {
 			return fmt.Errorf("line %d: %w", line+1, err)
 		}
 		l.named = l.named || it.listEntry != nil
-		l.sizes = append(l.sizes, it.size())
+		l.sizes, total = append(l.sizes, it.size()), total+it.size()
+		if host := it.host(); host != lastHost {
+			lastHost, l.lastHostFrom = host, line
+		}
 		if keys || it.listEntry != nil {
 			l.keys = append(l.keys, it.key())
 		}
 	}
-	l.next = from
+	l.next, l.meanSize = from, total/max(to-from, 1)
 	return nil
 }
 

@@ -36,6 +36,7 @@ type pipeline struct {
 	small, large *keyWorker
 	pool         *workpool.Pool[*queuedKey]
 	held         heldKeys
+	parking      *parking                 // nil unless the keys are URLs
 	spread       *spread.Order[queuedKey] // nil if the keys start in order
 	// recheck, if not nil, must pass again before every sourceCheckEvery held keys that start.
 	recheck    func(context.Context) error
@@ -113,12 +114,15 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 	})
 	defer p.pool.Close()
 	go p.watch(ctx)
+	endParking := p.startParking(ctx)
 	err := p.endPostponed(ctx, p.dispatch(ctx, next))
 	if err != nil && !errors.Is(err, ErrStopped) {
 		p.fail(err)
 	}
-	p.backlog.SetQueued(0, 0)
+	p.endDispatch()
 	p.awaitWorkers(ctx)
+	endParking()
+	p.leaveSeats()
 	p.mu.Lock()
 	p.ended, p.reachedEnd = true, err == nil
 	p.mu.Unlock()

@@ -34,8 +34,12 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 					return err
 				}
 			}
-			p.addItem(s)
-			p.addDetails(p.batch, s)
+			if s.done == deferredResult {
+				p.addDeferred(s)
+			} else {
+				p.addItem(s)
+				p.addDetails(p.batch, s)
+			}
 			p.pending.Add(-1)
 			p.signalRoom()
 		}
@@ -236,7 +240,8 @@ func (p *pipeline) reportQueued() {
 	p.mu.Lock()
 	queued := len(p.queue) == 0 && p.acquiring.Load()
 	p.mu.Unlock()
-	waits := queued || p.held.any() || p.spread.Any()
+	holdsKeys := p.held.any() || p.spread.Any() || p.parking.any()
+	waits := queued || holdsKeys
 	if waits && p.requests.JobActive(advanceEvery) {
 		limit.ReportProgress(p.lease, 1)
 	}

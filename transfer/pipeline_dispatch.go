@@ -26,6 +26,9 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 			}
 			continue
 		}
+		if err := p.await(ctx, p.hasRoomToPark); err != nil {
+			return err
+		}
 		it, ok, err := next(ctx)
 		if err != nil || !ok {
 			return err
@@ -41,6 +44,13 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 			}
 			s.done = done
 			p.enqueue(s)
+			continue
+		}
+		if p.parking != nil {
+			if err := p.park(&it); err != nil {
+				return err
+			}
+			p.split.queue.report(false)
 			continue
 		}
 		s := p.prepare(&it)
@@ -78,18 +88,27 @@ func (p *pipeline) start(s *queuedKey) {
 	p.pool.Add(s)
 }
 
-// awaitRoom waits until there is room for another pending key. It handles split requests in the
-// meantime.
+// awaitRoom waits until there is room for another pending key, and takes it.
 func (p *pipeline) awaitRoom(ctx context.Context) error {
-	for {
-		room := p.maxPending
-		if p.job.blame.Active() {
-			room *= failingRoom
-		}
-		if p.pending.Load() < int64(room) {
-			p.pending.Add(1)
-			return p.checkDispatch(ctx)
-		}
+	if err := p.await(ctx, p.hasRoom); err != nil {
+		return err
+	}
+	p.pending.Add(1)
+	return p.checkDispatch(ctx)
+}
+
+func (p *pipeline) hasRoom() bool {
+	room := p.maxPending
+	if p.job.blame.Active() {
+		room *= failingRoom
+	}
+	return p.pending.Load() < int64(room)
+}
+
+// await waits until hasRoom returns true, which it calls again after each signalRoom. It handles split
+// requests in the meantime.
+func (p *pipeline) await(ctx context.Context, hasRoom func() bool) error {
+	for !hasRoom() {
 		var err error
 		select {
 		case <-p.freed:
@@ -110,6 +129,7 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 			return err
 		}
 	}
+	return nil
 }
 
 // checkDispatch returns an error if no more keys may be dispatched.
@@ -127,10 +147,19 @@ func (p *pipeline) checkDispatch(ctx context.Context) error {
 // errHandedOff means that a waiting item has gone to another task, along with all later ones.
 var errHandedOff = errors.New("the key was handed off")
 
-// prepare returns the queued key for an item that needs requests, with its worker and its claim.
+// prepare returns the queued key for an item that needs requests.
 func (p *pipeline) prepare(from *item) *queuedKey {
-	all := &keyEnv{queued: queuedKey{item: *from, key: from.key(), line: from.line}}
-	s, it, shared := &all.queued, &all.queued.item, p.small
+	both := &struct { // One allocation is cheaper than two.
+		key queuedKey
+		env keyEnv
+	}{key: queuedKey{item: *from, key: from.key(), line: from.line}}
+	p.equip(&both.key, &both.env)
+	return &both.key
+}
+
+// equip gives a key its worker and its claim, which it keeps in all.
+func (p *pipeline) equip(s *queuedKey, all *keyEnv) {
+	it, shared := &s.item, p.small
 	if it.bytes() > p.engine.Tuning.BufferedMax {
 		shared = p.large
 	}
@@ -157,7 +186,6 @@ func (p *pipeline) prepare(from *item) *queuedKey {
 	if it.claim != nil && !p.traits.NoContent && (it.knownSize() >= trackedFrom(&p.engine.Tuning) || it.knownSize() < 0) {
 		all.env.requests = all.env.requests.WithClaim(it.claim)
 	}
-	return s
 }
 
 // awaitSlot waits for room in the window, bandwidth, a concurrency permit and a slot for an item. In

@@ -119,6 +119,7 @@ func (p *pipeline) releaseHeld(ctx, waiting context.Context) error {
 				return err
 			}
 			started++
+			s.item.seat.Resume()
 			p.start(s)
 		}
 	}

@@ -3,9 +3,11 @@ package transfer
 import (
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/hosts"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
 	"github.com/bucketbrigade/brigade/transfer/internal/properties"
@@ -22,7 +24,8 @@ type queuedKey struct {
 	line int64 // in a list task, the key's line number
 	done *keyResult
 
-	object *request.Object // nil if the key needs no request
+	object *request.Object // nil unless the key needs requests, is not parked and has not finished
+	parked parkedKey       // zero unless the key is a URL
 	denied time.Time       // when the key ended with the class auth; zero if it did not
 	spread bool            // the key was offered to pipeline.spread
 
@@ -53,6 +56,7 @@ type item struct {
 
 	worker      *keyWorker             // the item's view of the worker for its size class
 	object      *request.Object        // follows the item's requests
+	seat        *hosts.Seat            // nil unless the key is a URL
 	progress    *objectProgress        // nil if progress is not tracked
 	reservation *request.Reservation   // bandwidth reserved for the item; nil if the job has no limit
 	claim       *limit.Claim           // the item's place in the node's window; may be nil
@@ -75,6 +79,14 @@ func (it *item) key() string {
 		return it.src.Key
 	}
 	return it.dst.Key
+}
+
+// host returns the name of the host in the item's URL, or "" if it has none.
+func (it *item) host() string {
+	if it.src == nil {
+		return ""
+	}
+	return hostlimit.NameOfURL(it.src.Origin)
 }
 
 // size returns the object's size in bytes.
@@ -113,9 +125,8 @@ func (it *item) Verdict() compare.Result { return it.verdict }
 // Env implements handler.Key.
 func (it *item) Env() handler.Env { return it.worker }
 
-// keyEnv is the environment of one key that needs requests. It is allocated together with the key.
+// keyEnv is the environment of one key that needs requests.
 type keyEnv struct {
-	queued queuedKey
 	object request.Object
 	env    taskEnv
 	run    taskRun

@@ -86,6 +86,7 @@ func (w *keyWorker) admit(ctx context.Context, it *item) error {
 		it.turn.Pass()
 		return nil
 	}
+	it.seat.Disconnect() // An earlier key may need the connection before its turn ends.
 	return it.turn.Admit(ctx, it.size())
 }
 

@@ -33,6 +33,7 @@ func (it *item) AwaitsFlush() { it.releasePermit() }
 
 // releasePermit releases the item's concurrency permit before its copy has finished.
 func (it *item) releasePermit() {
+	it.seat.Leave()
 	it.object.DropPermit()
 	it.admission.Completed(it.began, it.bytes()+concurrency.RequestWork)
 	it.admission.Leave()
@@ -66,6 +67,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	if s.spread {
 		p.spread.Finished(parent(s.key))
 	}
+	s.item.seat.Leave()
 	s.object.End(s.item.began, err == nil && done.Wrote != nil)
 	if !s.item.slotless {
 		p.engine.Slots.Release(p.job.ID)
@@ -85,7 +87,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	p.account(s, &s.item, done)
 	s.item = item{}
 	p.mu.Lock()
-	s.done = done
+	s.done, s.object = done, nil
 	if done.Record.Class == string(store.Auth) {
 		s.denied = time.Now()
 	}
@@ -105,7 +107,7 @@ func (p *pipeline) watch(ctx context.Context) {
 		}
 		p.mu.Lock()
 		for _, s := range p.queue {
-			if s.done == nil {
+			if s.done == nil && s.object != nil {
 				objects = append(objects, s.object)
 			}
 		}

@@ -328,6 +328,7 @@ type keyQueue struct {
 	waiting  *item
 	idle     func() bool // reports whether the task has nothing in flight
 	reported time.Time
+	parking  *parking // holds further keys that have not started; nil unless the keys are URLs
 }
 
 // unreadKeys is the rest of a range or a list.
@@ -393,7 +394,8 @@ func (q *keyQueue) report(force bool) {
 	if !all { // Assume that as many follow again.
 		keys, work = 2*keys, 2*work
 	}
-	q.account.SetQueued(keys, work)
+	parkedKeys, parkedWork := q.parking.work(q.account)
+	q.account.SetQueued(keys+parkedKeys, work+parkedWork)
 	q.reported = time.Now()
 }
 

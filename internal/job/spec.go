@@ -100,6 +100,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	// Both were validated at submission. An empty string means no limit.
 	limits.Bandwidth, _ = fsm.ParseBandwidth(spec.Limits.Bandwidth)
 	limits.Requests, _ = fsm.ParseRequests(spec.Limits.Requests)
+	limits.HostConnections, limits.HostRequests = spec.Limits.HostConnections, spec.Limits.HostRequests
 	return limits
 }
 

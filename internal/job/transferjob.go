@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -30,6 +31,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 			RemoveStaleMarkers: spec.RemoveStaleMarkers, Deletes: deletesOf(spec.Delete),
 			Update: spec.Update, BackupDir: spec.BackupDir, RecordMD5: spec.RecordMD5,
 			CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
+			HostLimits: hostlimit.Settings{Connections: spec.Limits.HostConnections, Requests: spec.Limits.HostRequests},
 		},
 		PassState: transfer.PassState{PassStart: time.Now().Add(open.source.clockOffset())},
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -75,7 +76,7 @@ func autoBufferSize(memory int64, cores int) int64 {
 // Concurrency returns limit, reduced if necessary to fit the available file descriptors and memory.
 // DefaultConcurrency is first raised to suit the number of cores.
 func Concurrency(limit int) int {
-	return capConcurrency(raiseDefault(limit, runtime.GOMAXPROCS(0)), openFiles(), memoryLimit())
+	return capConcurrency(raiseDefault(limit, runtime.GOMAXPROCS(0)), process.MaxOpenFiles(), memoryLimit())
 }
 
 func raiseDefault(limit, cores int) int {

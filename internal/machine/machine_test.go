@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
@@ -30,8 +31,8 @@ func TestDefaultsFollowTheMachine(t *testing.T) {
 			t.Errorf("%+v: %d bytes, %d in flight", c, buffers, n)
 		}
 	}
-	if memoryLimit() <= 0 || openFiles() <= 0 {
-		t.Errorf("this machine: %d bytes, %d files", memoryLimit(), openFiles())
+	if memoryLimit() <= 0 || process.MaxOpenFiles() <= 0 {
+		t.Errorf("this machine: %d bytes, %d files", memoryLimit(), process.MaxOpenFiles())
 	}
 }
 
@@ -56,7 +57,7 @@ func TestDefaultsGrowWithTheCores(t *testing.T) {
 
 func TestStoresGetAConnectionForEachSlot(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(16))
-	for explicit, want := range map[bool]int{true: 512, false: max(512, capConcurrency(1024, openFiles(), memoryLimit()))} {
+	for explicit, want := range map[bool]int{true: 512, false: max(512, capConcurrency(1024, process.MaxOpenFiles(), memoryLimit()))} {
 		limits := Limits{Concurrency: DefaultConcurrency, ExplicitConcurrency: explicit}
 		slots := NewEngine("n", nil, slog.New(slog.DiscardHandler), limits).Slots.Size()
 		if got := limits.Connections(); got != want || slots > got {

@@ -6,9 +6,6 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// openFiles returns the maximum number of handles per process.
-func openFiles() int64 { return 1 << 24 }
-
 func cpuTime() time.Duration {
 	var created, exited, kernel, user windows.Filetime
 	if windows.GetProcessTimes(windows.CurrentProcess(), &created, &exited, &kernel, &user) != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 	"github.com/bucketbrigade/brigade/internal/leaf/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
@@ -35,7 +36,7 @@ type Syncer interface {
 //
 // A request with Seq above 0 is a poll. It describes the worker's whole state, and the response may
 // assign tasks. A worker has only one poll in flight at a time. A request with Seq 0 carries only
-// Commands, Preflights, News or Feed. It does not wait for work, and any number may be in flight.
+// Commands, Preflights, News, Feed or Hosts. It does not wait for work, and any number may be in flight.
 // Both kinds renew the leases.
 type SyncRequest struct {
 	Node     string `json:"node"`
@@ -99,6 +100,14 @@ type SyncRequest struct {
 
 	Feeds []RunningFeed `json:"feeds,omitempty"` // the node's subscriptions; polls only
 	Feed  *FeedReport   `json:"feed,omitempty"`  // only when Seq is 0
+
+	Hosts *HostReport `json:"hosts,omitempty"` // only when Seq is 0
+}
+
+// HostReport asks for shares of the limits on the hosts of a job's URL list.
+type HostReport struct {
+	Job  string           `json:"job"`
+	Held hostlimit.Report `json:"held,omitempty"`
 }
 
 // RunningTask is the status of a task that a worker is running.
@@ -179,6 +188,9 @@ type SyncResponse struct {
 	Close     []JobKey        `json:"close,omitempty"`     // open jobs that have no more work
 	Renew     []fsm.Job       `json:"renew,omitempty"`     // open jobs whose spec has changed
 	Shares    []Share         `json:"shares,omitempty"`    // new rates for the node's shares of rate limits
+
+	// Hosts is the response to SyncRequest.Hosts. It is nil if the job is not running.
+	Hosts *hostlimit.Grant `json:"hosts,omitempty"`
 
 	StartFeeds []fsm.Job   `json:"start_feeds,omitempty"` // jobs whose source the node must watch
 	StopFeeds  []FeedID    `json:"stop_feeds,omitempty"`
@@ -274,6 +286,8 @@ func (r *SyncRequest) Validate() error {
 		return fmt.Errorf("%w: too many outages in one call", ErrRefused)
 	case len(r.Feeds) > MaxRunning || !r.Feed.valid():
 		return fmt.Errorf("%w: too many subscriptions or changes in one call", ErrRefused)
+	case r.Hosts != nil && !r.Hosts.Held.Valid():
+		return fmt.Errorf("%w: too many or invalid hosts in one call", ErrRefused)
 	case r.Wait < 0 || r.Wait > MaxWait:
 		return fmt.Errorf("%w: the wait time is out of range", ErrRefused)
 	}

@@ -61,14 +61,14 @@ func TestListSurvivesKill(t *testing.T) {
 	}
 }
 
-// addList submits the job with a list of URLs as its source.
-func (j *job) addList(t *testing.T, at *node, ref string) {
+// addList submits the job with a list of URLs as its source, and more lines in its file.
+func (j *job) addList(t *testing.T, at *node, ref string, more ...string) {
 	t.Helper()
 	text := fmt.Sprintf(`id: %s
 source: {url: "urllist:%s"}
 destination: {url: "s3://%s/?endpoint=%s&region=%s", access_key: %q, secret_key: %q}
 task: {objects: 20}
-`, j.id, ref, j.bucket, j.proxy.URL, j.gateway.Region, j.gateway.AccessKey, j.gateway.SecretKey)
+`, j.id, ref, j.bucket, j.proxy.URL, j.gateway.Region, j.gateway.AccessKey, j.gateway.SecretKey) + strings.Join(more, "\n")
 	path := filepath.Join(t.TempDir(), "job.yaml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

@@ -56,7 +56,7 @@ func (b *bench) dataset(ctx context.Context, w workload) (*dataset, error) {
 }
 
 // hasFiles reports whether the content comes from files. Otherwise it is synthetic.
-func (d *dataset) hasFiles() bool { return d.kind == disk || d.goTree != "" }
+func (d *dataset) hasFiles() bool { return d.kind == disk || d.kind == web || d.goTree != "" }
 
 // storeDir returns the directory from which the source reads the dataset.
 func (d *dataset) storeDir() string {
@@ -70,7 +70,7 @@ func (d *dataset) create(ctx context.Context, scale int) error {
 	switch {
 	case d.goTree != "":
 		return d.copyGoTree(ctx, scale)
-	case d.kind == disk:
+	case d.hasFiles():
 		return d.generateFiles()
 	}
 	for i := range d.count {

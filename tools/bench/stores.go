@@ -63,6 +63,8 @@ func openSource(ctx context.Context, w workload, d *dataset) (*store, error) {
 		return &store{Location: bare.Location{Dir: d.dir}, close: func() error { return nil }}, nil
 	case minio, plainMinIO:
 		return startMinIOSource(ctx, d)
+	case web:
+		return startWeb(ctx, w, d)
 	}
 	return serveSynthetic(w, 0), nil
 }

@@ -50,6 +50,7 @@ const (
 	plainMinIO           // MinIO without TLS
 	secure               // a server of package sink over TLS
 	slowDisk             // a directory behind a file system that delays every call
+	web                  // nginx with webHosts addresses; see web.go
 )
 
 func (k storeKind) isMinIO() bool { return k == minio || k == plainMinIO }
@@ -153,6 +154,7 @@ func workloads(scale int) []workload {
 		{row("minio-minio-large", rclone(1.2)), copying, minio, minio, parted, 0},
 		{row("pipe-minio", rclone(1), results.Target{Program: results.MC, Speed: 1}), streaming, disk, minio, shape{count: 1, size: 2 << 30}, 0},
 		{row("urls", results.Target{Program: results.Aria2, Speed: 1}), downloading, synthetic, disk, shape{count: 10_000, size: 4 << 10}, delay},
+		{row("urls-hosts", results.Target{Program: results.Aria2, Speed: 1}), downloading, web, disk, shape{count: 19_000, size: 4 << 10}, delay},
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
 		{row("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
@@ -207,6 +209,9 @@ func (w workload) describeRoute() results.Text {
 	case streaming:
 		return text("Standard input to MinIO over TLS", "标准输入到 MinIO（TLS）")
 	case downloading:
+		if w.from == web {
+			return text("URL list on 200 hosts to disk, with slow hosts and dead links", "200 个主机上的 URL 列表到磁盘，含慢速主机和失效链接")
+		}
 		return text("URL list to disk", "URL 列表到磁盘")
 	case finishing:
 		return text("Finish an unchanged synthetic migration", "完成没有变更的模拟迁移")

@@ -28,7 +28,7 @@ const (
 type Bottleneck struct {
 	Cause     string `json:"cause"`
 	Side      string `json:"side,omitempty"`      // for ByDisk: "source" or "destination"
-	Limit     string `json:"limit,omitempty"`     // for ByLimit: "bandwidth" or "requests"
+	Limit     string `json:"limit,omitempty"`     // for ByLimit: "bandwidth", "requests" or "host"
 	LimitOf   string `json:"limit_of,omitempty"`  // the limit's scope: job, cluster, nodes, or an endpoint
 	Throttled bool   `json:"throttled,omitempty"` // the store is throttling requests
 	Capped    bool   `json:"capped,omitempty"`    // all slots of the node are in use
@@ -67,6 +67,9 @@ func (f *flow) sample(load limit.Load) {
 	}
 	if s.rate.Throttled && f.endpoints[0] == f.endpoints[1] {
 		s.rate.Cause = ByBothSides
+	}
+	if w := f.hostWait.Load(); w != nil && s.when.Sub(w.seen) < hostWaitTTL {
+		s.rate = w.cause
 	}
 	if l, ok := f.lease.(BoundLease); ok {
 		if of := l.AwaitedBandwidth(); of != "" {

@@ -62,7 +62,8 @@ type flow struct {
 	aside       counter    // objects that have released their permits and slots; see Object
 	inFlight    store.Flights
 	rateLimited atomic.Bool
-	latencies   [2]latency // of the source and the destination
+	hostWait    atomic.Pointer[hostWait] // the latest one; nil if there was none
+	latencies   [2]latency               // of the source and the destination
 
 	mu      sync.Mutex
 	lease   limit.Lease // the latest task's lease; all tasks have the same limits

@@ -43,6 +43,7 @@ type Object struct {
 	Key     blame.Key
 	task    *task
 	hooks   store.Hooks
+	hosts   hostPacer // see SetSeat
 	flights store.Flights
 
 	waits  atomic.Int32  // the calls and reads that are waiting for a store
@@ -330,7 +331,10 @@ func (o *Object) state() blame.State {
 // backOff sets a key aside before it pauses after err, unless other parts of it are in flight.
 // After a sign of overload it keeps its permit, which lowers the load.
 func (o *Object) backOff(err error) {
-	if o == nil || suggestsOverload(err) || o.state().Early {
+	if o == nil || o.state().Early {
+		return
+	}
+	if suggestsOverload(err) && !o.failedAtHost() {
 		return
 	}
 	o.mu.Lock()

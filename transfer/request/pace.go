@@ -36,10 +36,10 @@ func (c Client) WithHooks(ctx context.Context) context.Context {
 		hooks = &c.object.hooks
 	}
 	if c.burst != nil {
-		hooks = &store.Hooks{Pacer: c.burst, InFlight: hooks.InFlight}
+		hooks = &store.Hooks{Pacer: c.burst, Hosts: hooks.Hosts, InFlight: hooks.InFlight}
 	}
 	if c.unmetered {
-		hooks = &store.Hooks{Pacer: hooks.Pacer, InFlight: hooks.InFlight, Unmetered: true}
+		hooks = &store.Hooks{Pacer: hooks.Pacer, Hosts: hooks.Hosts, InFlight: hooks.InFlight, Unmetered: true}
 	}
 	return store.WithHooks(ctx, hooks)
 }

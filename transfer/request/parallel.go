@@ -114,7 +114,7 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 			limiter.Leave()
 		}
 	}
-	if count > 1 {
+	if count > 1 && !c.object.hasOneConnection() {
 		wg.Go(func() {
 			for extras := semaphore.NewWeighted(int64(most - 1)); extras.Acquire(growing, 1) == nil; {
 				claim := c.claim.Part()

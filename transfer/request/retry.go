@@ -97,7 +97,7 @@ func (c Client) Retry(ctx context.Context, operation func() error) error {
 			return err // the operation itself seems to cause the outages
 		}
 		switch {
-		case excused || !IsUnavailable(err):
+		case excused, !IsUnavailable(err), c.object.failedAtHost():
 		case !suggestsOverload(err):
 			unexplained++
 		case !c.object.isAside() && (verdict == blame.Retry || c.object.state().Early):

@@ -11,9 +11,10 @@ import (
 // requests, often from inside a vendor's SDK, so a wrapper around the store cannot see them. Like an
 // httptrace.ClientTrace, hooks therefore reach the transport in the context.
 type Hooks struct {
-	Pacer     Pacer    // may be nil; may also be a BytePacer
-	InFlight  *Flights // may be nil
-	Unmetered bool     // makes Metered ignore the BytePacer, for reads that must not be delayed
+	Pacer     Pacer     // may be nil; may also be a BytePacer
+	Hosts     HostPacer // nil unless the request is for a key of a URL list
+	InFlight  *Flights  // may be nil
+	Unmetered bool      // makes Metered ignore the BytePacer, for reads that must not be delayed
 }
 
 type hooksKey struct{}
@@ -58,6 +59,19 @@ func Paced(ctx context.Context, endpoint string, send func() (*http.Response, er
 	}
 	return resp, err
 }
+
+// HostPacer limits the requests of one key to each host of a URL list.
+type HostPacer interface {
+	// AwaitHost waits until a request may be sent to host, which has the form of url.URL.Host. If it
+	// returns an error, the request is not sent.
+	AwaitHost(ctx context.Context, host string) error
+	// HostAnswered receives the status and the Retry-After of a response, and the time when its request
+	// was sent.
+	HostAnswered(host string, sent time.Time, status int, retryAfter time.Duration)
+}
+
+// HostPacerOf returns the context's HostPacer, or nil if it has none.
+func HostPacerOf(ctx context.Context) HostPacer { return hooksOf(ctx).Hosts }
 
 // BytePacer is a Pacer that also limits the bandwidth of reads that a store makes internally.
 type BytePacer interface {

@@ -81,6 +81,9 @@ func (s *scope) failsFast(name string) bool {
 
 // awaitsBreaker reports whether the scope is new, and may still turn out to be an outage of the bucket.
 func (s *scope) awaitsBreaker() bool {
+	if s.host != "" { // A host of a URL list has no breaker.
+		return false
+	}
 	return !s.partial && s.failFast == nil && time.Since(s.created) < breakerWait
 }
 

@@ -108,7 +108,7 @@ func (s *Store) get(ctx context.Context, raw string, header http.Header) (*http.
 	}
 	first, g := u, &guard{}
 	for hop := 0; ; hop++ {
-		resp, err := s.send(ctx, u, first, header, g)
+		resp, err := s.sendPaced(ctx, u, func() (*http.Response, error) { return s.send(ctx, u, first, header, g) })
 		if err != nil {
 			return nil, s.requestError(ctx, raw, err)
 		}

@@ -169,6 +169,7 @@ func newStore(cfg store.Config) (*Store, error) {
 		}
 	}
 	wire.ResumeSessions(s.transport)
+	sockets().limit(s.transport)
 	s.client = &http.Client{
 		Transport:     pacedTransport{cfg.Diagnostics.Traced(s.transport), cfg.Endpoint},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
