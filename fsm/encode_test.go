@@ -36,7 +36,7 @@ func everyCommand() []Command {
 			Lost:    map[string]int64{"tag": 1},
 			Objects: 5, Bytes: 6, Digest: digest(1), Classes: map[string]int64{"c": 1}, Failed: segment('f', 1), Audit: segment('a', 1), ToDelete: segment('d', 1),
 			Folders: segment('b', 1), Unanswered: segment('c', 1), Notes: segment('n', 1), Snapshots: ".zfs",
-			ExcludedCopies: []ExcludedCopies{{"tmpl/", "tmp*"}}, NewestFound: 8, Replaced: map[string]int64{"tag": 1}, Unread: true,
+			ExcludedCopies: []ExcludedCopies{{"tmpl/", "tmp*"}}, NewestFound: 8, Deferred: segment('e', 1), Replaced: map[string]int64{"tag": 1}, Unread: true,
 			Cuts: []NewCut{{From: []byte("a"), To: []byte("b"), Segment: segment('s', 1), Objects: 1, Bytes: 2, Digest: digest(2)}}, At: 7,
 			Parts: &PartsResult{Tags: digest(1), CRC64: digest(2), CRC32C: digest(3), CRC64ECMA: digest(4), Shown: "s", Class: "c", Reason: "r"}},
 		FailTask{Task: 1, Epoch: 2, Class: "c", Reason: "r", NotBefore: 3, GiveUp: true, Pause: true, At: 4},

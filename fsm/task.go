@@ -30,9 +30,6 @@ type Task struct {
 	EndLine int64  `json:"end_line,omitempty"` // exclusive upper bound of a ListTask or PartsTask
 	Cut     uint64 `json:"cut,omitempty"`      // ID of the task's Cut; 0 for scans and list tasks
 	Retry   bool   `json:"retry,omitempty"`    // whether its keys were previously counted as failed
-	// Deferred is when another task left the keys of this ListTask to it, in Unix nanoseconds by the leader's
-	// clock. It is 0 for all other tasks.
-	Deferred int64 `json:"deferred,omitempty" level:"7"`
 	// Move is set for a ListTask whose lines are committed audit records. It deletes the copied and
 	// skipped objects among them from the source.
 	Move bool `json:"move,omitempty" level:"3"`
@@ -45,6 +42,9 @@ type Task struct {
 	Parts   *Parts    `json:"parts,omitempty"`   // set only for a PartsTask
 	// Changes is set for the list tasks of a follower.
 	Changes *Changes `json:"changes,omitempty" level:"2"`
+	// Deferred is when another task left the keys of this ListTask to it, in Unix nanoseconds by the leader's
+	// clock. It is 0 for all other tasks.
+	Deferred int64 `json:"deferred,omitempty" level:"7"`
 	// AfterCut is the ID of the Cut whose tasks must end before a Move task begins, or 0.
 	AfterCut uint64 `json:"after_cut,omitempty" level:"3"`
 	// Unanswered lists the writes that could still replace the copies of a Move task.

@@ -54,14 +54,10 @@ type taskLines struct {
 	named bool     // the keys come from the job's key list
 	parse func(line string) (item, error)
 
-	latest   string // the line that was taken last
-	meanSize int64  // of the task's objects, in bytes
-	// lastHostFrom is the zero-based number of the line from which on all URLs have the same host.
-	lastHostFrom int64
+	latest       string // the line that was taken last
+	meanSize     int64  // of the task's objects, in bytes
+	severalHosts bool   // the lines are URLs of more than one host
 }
-
-// hasOtherHosts reports whether a remaining line may have another host than the latest one.
-func (l *taskLines) hasOtherHosts() bool { return l.next <= l.lastHostFrom }
 
 // take returns the next line as an item; ok is false at the end.
 func (l *taskLines) take() (it item, ok bool, err error) {
@@ -128,9 +124,11 @@ func (l *taskLines) bound(from, to int64, keys bool) error {
 		}
 		l.named = l.named || it.listEntry != nil
 		l.sizes, total = append(l.sizes, it.size()), total+it.size()
-		if host := it.host(); host != lastHost {
-			lastHost, l.lastHostFrom = host, line
+		host := it.host()
+		if line > from && host != lastHost {
+			l.severalHosts = true
 		}
+		lastHost = host
 		if keys || it.listEntry != nil {
 			l.keys = append(l.keys, it.key())
 		}

@@ -144,24 +144,26 @@ const sweptLines = 20_000
 
 // walkList examines every key in the job's list.
 func (f *outdatedFinder) walkList(ctx context.Context) error {
+	limits := f.newDetachedHosts()
+	defer limits.Close()
 	var named []*store.Object
 	_, err := f.eachLine(ctx, func(line keylist.Line) (err error) {
 		if f.job.Filter.KeyReason(line.Key) == "" {
 			named = append(named, line.Object())
 		}
 		if len(named) == sweptLines {
-			named, err = nil, f.examineNamed(ctx, named)
+			named, err = nil, f.examineNamed(ctx, limits, named)
 		}
 		return cmp.Or(err, context.Cause(ctx))
 	})
 	if err != nil {
 		return err
 	}
-	return f.examineNamed(ctx, named)
+	return f.examineNamed(ctx, limits, named)
 }
 
 // examineNamed starts to examine the objects that some lines name. It sorts them.
-func (f *outdatedFinder) examineNamed(ctx context.Context, named []*store.Object) error {
+func (f *outdatedFinder) examineNamed(ctx context.Context, limits detachedHosts, named []*store.Object) error {
 	slices.SortFunc(named, func(a, b *store.Object) int { return strings.Compare(a.Key, b.Key) })
 	keys := make([]string, len(named))
 	for i, o := range named {
@@ -174,11 +176,11 @@ func (f *outdatedFinder) examineNamed(ctx context.Context, named []*store.Object
 		if err := cmp.Or(context.Cause(ctx), sweeper.find(ctx, o, entry)); err != nil {
 			return err
 		}
-		needsRequest := entry.source == nil && f.requests.Source().IsServer()
-		if needsRequest && entry.copy != nil && f.isCopiedSinceResumed(entry.copy) {
-			continue
-		}
-		f.start(func() error { return f.examineEntry(ctx, o, entry) })
+		f.start(func() error {
+			ctx, leave := limits.forKey(ctx)
+			defer leave()
+			return f.examineEntry(ctx, o, entry)
+		})
 	}
 	return nil
 }
@@ -192,18 +194,22 @@ func (f *outdatedFinder) isCopiedSinceResumed(dst *store.Object) bool {
 // examineEntry looks up an object of the list in the stores whose listings have not shown it, and then judges it.
 func (f *outdatedFinder) examineEntry(ctx context.Context, named *store.Object, entry *listEntry) error {
 	p := listing.Pair{Src: entry.listedSource(), Dst: entry.copy}
-	if p.Src == nil {
-		switch src, err := f.statSource(ctx, named); {
-		case err == nil:
-			src.Key, p.Src = named.Key, &src
-		case store.ClassOf(err) != store.NotFound:
-			return err
-		}
-	}
 	if !entry.copyKnown {
 		switch dst, err := f.lookUp(ctx, named.Key, false); {
 		case err == nil:
 			dst.Key, p.Dst = named.Key, &dst
+		case store.ClassOf(err) != store.NotFound:
+			return err
+		}
+	}
+	needsRequest := entry.source == nil && f.requests.Source().IsServer()
+	if needsRequest && p.Dst != nil && f.isCopiedSinceResumed(p.Dst) {
+		return nil
+	}
+	if p.Src == nil {
+		switch src, err := f.statSource(ctx, named); {
+		case err == nil:
+			src.Key, p.Src = named.Key, &src
 		case store.ClassOf(err) != store.NotFound:
 			return err
 		}

@@ -159,7 +159,7 @@ func TestExamineListedKey(t *testing.T) {
 			for i := range 20 { // A shorter list is looked up key by key.
 				list = append(list, &store.Object{Key: "absent" + strconv.Itoa(i), Size: -1})
 			}
-			return f.examineNamed(ctx, list)
+			return f.examineNamed(ctx, detachedHosts{}, list)
 		}))
 	})
 	t.Run("lookups", func(t *testing.T) {

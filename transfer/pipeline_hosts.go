@@ -15,7 +15,7 @@ import (
 // The dispatcher does not start the keys of a URL list. It parks them: it queues them, and leaves the
 // choice of the next one to the job's hosts.Gate. See "Hosts of a URL list" in DESIGN.md.
 
-// minParked is the number of keys that a task keeps parked if it has no reason to read further ahead. The
+// minParked is the number of keys that a task keeps parked if they all have one host. The
 // gate would otherwise give the permits of a fast host to a slow one whenever the dispatcher is late.
 const minParked = 128
 
@@ -113,10 +113,12 @@ func (p *pipeline) hasRoomToPark() bool {
 		return true
 	case p.quota != nil: // A quota admits keys in order.
 		return false
+	case p.held.any(): // A distant key may show that only some of the host's URLs fail.
+		return true
 	case p.mayNeedOtherNodes():
-		return k.lines.hasOtherHosts() && k.queue.Blocked()
+		return k.lines.severalHosts && k.queue.Blocked()
 	}
-	return parked < minParked || k.lines.hasOtherHosts()
+	return parked < minParked || k.lines.severalHosts
 }
 
 // mayNeedOtherNodes reports whether the task's objects may be so large that other nodes should share them.

@@ -7,12 +7,10 @@ import (
 	"io"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
-	"github.com/bucketbrigade/brigade/transfer/internal/hosts"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/listing"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -255,17 +253,16 @@ func (s *listScan) lineFrom(ctx context.Context, offset int64) (at int64, err er
 
 // previewList previews every line of the job's list.
 func (p *previewer) previewList(ctx context.Context) error {
-	// A preview gets no share from the leader, so it must not use the gate of a running job.
-	queue := new(hosts.Registry).Open(hosts.Task{Memory: new(hosts.Memory), Settings: p.job.HostLimits})
-	defer queue.Close()
+	limits := p.newDetachedHosts()
+	defer limits.Close()
 	total, err := p.eachLine(ctx, func(line keylist.Line) error {
 		if err := p.excluded.meetLine(ctx, line.Key); err != nil {
 			return err
 		}
 		return p.add(p.job.Destination != nil, func() (Preview, error) {
-			seat := queue.NewSeat()
-			defer seat.Leave()
-			return p.previewLine(request.WithSeat(ctx, seat), &line)
+			ctx, leave := limits.forKey(ctx)
+			defer leave()
+			return p.previewLine(ctx, &line)
 		})
 	})
 	if err == nil {

@@ -93,9 +93,13 @@ func TestInterruptionKeepsTheURLsBehindASlowHost(t *testing.T) {
 	awaitRequests(t, fast, 300)
 	p.signal(t, os.Interrupt)
 	p.wait().want(t, 130)
-	c.run(t, args...).want(t, 0)
-	if got := fast.Requests(); got != 300 {
-		t.Errorf("the fast host had %d requests in both runs, want 300", got)
+	slow.SetDelay(5 * time.Millisecond)
+	c.run(t, append(args, "--set=limits.host_connections=3")...).want(t, 0)
+	if got := fast.Downloads(); got != 300 {
+		t.Errorf("both runs downloaded %d objects from the fast host, want 300", got)
+	}
+	if got := slow.MaxInFlight(); got > 3 {
+		t.Errorf("the slow host had %d requests in flight, want at most 3", got)
 	}
 	if got := len(holdings(t, to)); got != 600 {
 		t.Errorf("the destination has %d files, want 600", got)

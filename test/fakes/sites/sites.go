@@ -20,6 +20,7 @@ type Site struct {
 	delay       time.Duration
 	inFlight    int
 	maxInFlight int
+	downloads   int
 	arrivals    []time.Time
 }
 
@@ -38,6 +39,9 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	s.inFlight++
 	s.maxInFlight, s.arrivals = max(s.maxInFlight, s.inFlight), append(s.arrivals, time.Now())
+	if r.Header.Get("Range") == "" {
+		s.downloads++
+	}
 	delay := s.delay
 	s.mu.Unlock()
 	time.Sleep(delay)
@@ -63,6 +67,13 @@ func (s *Site) Requests() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.arrivals)
+}
+
+// Downloads is like Requests, without those for a range.
+func (s *Site) Downloads() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.downloads
 }
 
 // MaxInFlight returns the highest number of requests that were in flight at once.

@@ -144,7 +144,7 @@ func (g *Gate) admit() *Seat {
 		return nil
 	}
 	h := g.ready[0]
-	s := h.first()
+	s := h.nextSeat()
 	s.queue.remove(s)
 	s.state, s.began, s.connected, s.unsent = running, time.Now(), h, true
 	h.active++

@@ -49,6 +49,18 @@ func (h *host) first() *Seat {
 	return h.seats[0]
 }
 
+// nextSeat returns the seat that should start next. There must be one. If the host is failing, the last key
+// that may wait for it comes from the far end of the queue, because it is the best test of the whole host.
+func (h *host) nextSeat() *Seat {
+	if h.stalled < maxStalled-1 {
+		return h.first()
+	}
+	for h.seats[len(h.seats)-1].state != queued {
+		h.seats = h.seats[:len(h.seats)-1]
+	}
+	return h.seats[len(h.seats)-1]
+}
+
 // hasConnection reports whether another seat may connect.
 func (h *host) hasConnection() bool {
 	return h.whole.Connections == 0 || h.connections < h.share.Connections
