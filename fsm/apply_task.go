@@ -104,7 +104,7 @@ func (s *State) splitTask(c SplitTask) error {
 		// the split point, but earlier holders may have.
 		Grants: t.Grants - 1,
 		Parts:  t.Parts.withCheckpoint(nil), Changes: t.Changes, Move: t.Move,
-		Unanswered: t.Unanswered, SkipsFolders: t.SkipsFolders, Deferred: t.Deferred,
+		Unanswered: t.Unanswered, SkipsFolders: t.SkipsFolders,
 	}
 	switch t.Kind {
 	case ListTask, PartsTask:

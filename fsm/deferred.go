@@ -20,7 +20,7 @@ func (s *State) addDeferredTask(job *Job, t *Task, c *AdvanceTask) {
 		return
 	}
 	s.addTask(job, &Task{
-		Kind: ListTask, Segment: c.Deferred, EndLine: c.Deferred.Lines, Retry: t.Retry, Deferred: c.At,
+		Kind: ListTask, Segment: c.Deferred, EndLine: c.Deferred.Lines, Retry: t.Retry, NotBefore: c.At,
 		Grants: t.Grants - 1, // The holder has not worked on these keys, but earlier holders may have.
 	})
 }

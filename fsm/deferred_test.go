@@ -16,7 +16,7 @@ func TestDeferredKeysGetANewTask(t *testing.T) {
 	b.refuses(advance, ErrInvalid)
 	advance.Deferred, advance.Counts = segment('d', 4), Counts{Copied: 6, Failed: -6}
 	b.must(advance)
-	want := &Task{ID: 4, Job: "j", Kind: ListTask, Segment: segment('d', 4), EndLine: 4, Retry: true, Grants: 1, Deferred: 77}
+	want := &Task{ID: 4, Job: "j", Kind: ListTask, Segment: segment('d', 4), EndLine: 4, Retry: true, Grants: 1, NotBefore: 77}
 	if d := cmp.Diff(want, b.soleTask(ListTask)); d != "" {
 		t.Errorf("the new task mismatch (-want +got):\n%s", d)
 	}

@@ -42,9 +42,6 @@ type Task struct {
 	Parts   *Parts    `json:"parts,omitempty"`   // set only for a PartsTask
 	// Changes is set for the list tasks of a follower.
 	Changes *Changes `json:"changes,omitempty" level:"2"`
-	// Deferred is when another task left the keys of this ListTask to it, in Unix nanoseconds by the leader's
-	// clock. It is 0 for all other tasks.
-	Deferred int64 `json:"deferred,omitempty" level:"7"`
 	// AfterCut is the ID of the Cut whose tasks must end before a Move task begins, or 0.
 	AfterCut uint64 `json:"after_cut,omitempty" level:"3"`
 	// Unanswered lists the writes that could still replace the copies of a Move task.
@@ -56,7 +53,8 @@ type Task struct {
 
 	Grants  int `json:"grants,omitempty"`  // number of times the task was assigned
 	Attempt int `json:"attempt,omitempty"` // number of failed attempts
-	// end of the backoff, in Unix nanoseconds by the leader's clock
+	// NotBefore is the end of the backoff, or the time when another task deferred the keys, in Unix
+	// nanoseconds by the leader's clock.
 	NotBefore int64  `json:"not_before,omitempty"`
 	Node      string `json:"node,omitempty"`  // ID of the lease holder; "" while pending
 	Epoch     uint64 `json:"epoch,omitempty"` // Raft index of the assignment; 0 while pending

@@ -121,11 +121,11 @@ func (j *jobHosts) divide(host string, whole hostlimit.Share, nodes []string, no
 	return target, room
 }
 
-// hasWaitingTask reports whether the job has a pending task that may have keys for idle hosts.
+// hasWaitingTask reports whether the job has a pending task that may have keys for idle hosts. A task that
+// has just been deferred or has just failed does not count.
 func hasWaitingTask(state *fsm.State, job *fsm.Job, now time.Time) bool {
 	for t := range state.Pending(job.ID) {
-		isDue := t.NotBefore <= now.UnixNano()
-		if isDue && now.Sub(time.Unix(0, t.Deferred)) >= revisitAfter {
+		if now.Sub(time.Unix(0, t.NotBefore)) >= revisitAfter {
 			return true
 		}
 	}

@@ -60,6 +60,7 @@ func TestFilters(t *testing.T) {
 			after:   r.holds("s3://archive/web", "2019/c.jpg", "photos/2019/a b.jpg"),
 		},
 		step{command: "?cut=", after: r.then("brigade cat 's3://archive/web/2019/a b.jpg'")},
+		step{command: "host_connections", after: r.holds("s3://backup/web", "2019/c.jpg", "photos/2019/a b.jpg")},
 	)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/fakes/sites"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -25,6 +26,8 @@ func TestReadme(t *testing.T) {
 	}
 	r.writeOld("/srv/photos/a.jpg", "docs/a.txt", "/mnt/old/a.txt")
 	r.run(r.localize("mkdir /mnt/new"))
+	site := sites.Start(t, 0)
+	r.write("urls.txt", site.Line(1))
 	r.createCluster("node1")
 	secretOf := func(server *servers.S3Server) []answer { return []answer{{"ecret key", server.SecretKey}} }
 	const needsMachines = "TestSetupGuide runs it on several machines"
@@ -47,6 +50,10 @@ func TestReadme(t *testing.T) {
 		}},
 		step{command: "remote add backup", answers: secretOf(oldServer)},
 		step{command: "brigade check", after: r.holds("backup:files/docs", "a.txt")},
+		step{command: "./images", after: r.then("test -s images/000001")},
+		step{command: "ctl add urllist:", after: func(string) {
+			r.waitFor("the cluster's download", func() bool { return site.Downloads() == 2 })
+		}},
 		step{command: "migrate /mnt/old", answers: confirms(1)},
 		step{command: "nas.html", answers: confirms(1), after: r.then("diff -r /mnt/old /mnt/new")},
 		step{command: "remote add old", answers: secretOf(oldServer)},

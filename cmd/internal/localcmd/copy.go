@@ -44,6 +44,10 @@ of a remote such as NAME:bucket/prefix. The contents of SRC are copied into DST,
 with or without trailing slashes. If SRC is a single object, it is copied into
 DST under its own name; to give it another, use "brigade copyto".
 
+To download a list of URLs, give urllist:FILE or urllist:URL as SRC. It may be
+a list for wget or aria2c, or a CSV or TSV table. To copy only the names in a
+file from SRC, use --files-from.
+
 You can interrupt the command at any time and run it again to resume. It is the
 same as "brigade import", whose help explains where credentials come from.
 
@@ -56,6 +60,7 @@ Exit codes:
 		Example: `  brigade copy ./photos s3://archive/photos
   brigade copy s3://photos/2019 /mnt/photos --include '*.jpg' --dry-run
   brigade cp report.pdf s3://archive/reports/
+  brigade copy urllist:urls.txt ./images
   brigade copy job.yaml`,
 	}
 	(&app{env}).runsJob(cmd, &importFlags{command: copyCommand})
