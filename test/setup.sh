@@ -56,6 +56,8 @@ jq                      jq                      the examples in docs/reference/a
 node                    nodejs                  Azurite and the vendors' SDKs
 npm                     npm                     Azurite and the vendors' SDKs
 nginx                   nginx-light             URL lists
+wget                    wget                    the requests for a URL list
+aria2c                  aria2                   the requests for its input files
 rclone                  rclone                  the command lines in docs/guides/from-rclone.md
 aws                     awscli                  the meaning of its patterns
 rsync                   rsync                   checking a copy of hard links, xattrs and ACLs

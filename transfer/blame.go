@@ -218,7 +218,7 @@ func (t *taskRun) sampleList(ctx context.Context, visit func(*store.Object) bool
 		var ok bool
 		line, ok, err = s.line(ctx)
 		s.close()
-		if ok && !visit(line.Object()) {
+		if ok && line.Problem == "" && !visit(line.Object()) {
 			return nil
 		}
 	}

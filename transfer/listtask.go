@@ -150,7 +150,7 @@ func (t *taskRun) listedItem(line string) (item, error) {
 	it := item{src: &e.Source, verdict: e.Result}
 	switch e.Result {
 	case compare.Unseen:
-		it.verdict, it.listEntry = compare.Undecided, &listEntry{size: e.Size, md5: e.Source.Sums.MD5}
+		it.verdict, it.listEntry = compare.Undecided, &listEntry{size: e.Size, digest: keylist.DigestOf(e.Source.Sums)}
 	case compare.Absent:
 		it.childless = true
 	default:
@@ -225,6 +225,9 @@ func (f *itemRefresher) refresh(ctx context.Context, it *item) error {
 	// The filter may have changed since the scan made the list or the object failed.
 	// The size and time are still unknown, so excludeReason checks them later.
 	if it.listEntry != nil {
+		if it.listEntry.problem != "" {
+			return nil
+		}
 		if it.reason = f.t.job.Filter.KeyReason(it.src.Key); it.reason != "" {
 			return nil
 		}

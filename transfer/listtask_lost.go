@@ -101,7 +101,7 @@ func (t *taskRun) deriveFromKeyList(ctx context.Context) ([]*openCut, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !ok {
+		if !ok || line.Problem != "" {
 			continue
 		}
 		if l := t.lineEntry(&line); l.reason == "" {

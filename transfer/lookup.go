@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -17,9 +18,10 @@ import (
 
 // listEntry holds the information that a key list gives about one key.
 type listEntry struct {
-	size  int64  // in bytes; -1 if not given
-	md5   string // 16 raw bytes; "" if not given
-	found bool   // the object has been found at the source
+	size    int64  // in bytes; -1 if not given
+	digest  string // as in keylist.Line; "" if not given
+	problem string // why the line is invalid; "" for a line that names an object
+	found   bool   // the object has been found at the source
 
 	// The entries that a listSweeper has found. source is nil unless it has found one. copy is nil if the
 	// destination lacks the key, and counts only with copyKnown.
@@ -29,7 +31,10 @@ type listEntry struct {
 
 // listEntryOf recovers a listEntry from the record of a failed key.
 func listEntryOf(r *record.Record) *listEntry {
-	n := &listEntry{size: -1, md5: string(r.WantMD5)}
+	n := &listEntry{size: -1, digest: string(r.WantMD5)}
+	if r.Class == classInvalidLine {
+		n.problem = r.Reason
+	}
 	if r.WantSize != nil {
 		n.size = *r.WantSize
 	}
@@ -42,14 +47,17 @@ func (n *listEntry) note(r *record.Record, o *store.Object) {
 	if n.size >= 0 {
 		r.WantSize = &n.size
 	}
-	if n.md5 != "" {
-		r.WantMD5 = []byte(n.md5)
+	if n.digest != "" {
+		r.WantMD5 = []byte(n.digest)
 	}
 }
 
 // statListEntry looks up a key from a key list at the source and the destination. It returns a result
 // if that settles the key. Otherwise it fills in the item as a scan of the listings would have.
 func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, error) {
+	if it.listEntry.problem != "" {
+		return w.fail(it.src, classInvalidLine, it.listEntry.problem), nil
+	}
 	destination := destinationLookup{worker: w, item: it}
 	var now store.Object
 	var err error
@@ -69,9 +77,7 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 	if reason := it.listEntry.differs(&now); reason != "" {
 		return w.fail(it.src, string(store.Mismatch), reason), nil
 	}
-	if it.listEntry.md5 != "" {
-		now.Sums.MD5 = it.listEntry.md5
-	}
+	now.Sums = it.listEntry.expectedSums(now.Sums)
 	it.src = &now
 	if reason := w.job.excludeReason(&now); reason != "" {
 		return w.settle(&now, record.Filtered, reason), nil
@@ -172,11 +178,20 @@ func (n *listEntry) differs(o *store.Object) string {
 	if n.size >= 0 && n.size != o.Size {
 		return fmt.Sprintf("the list gives a size of %d B, but the source reports %d B; correct the size in the list or omit it", n.size, o.Size)
 	}
-	sums := store.Checksums{MD5: n.md5}
-	if equal, known, _ := sums.Match(o.Sums); known && !equal {
-		return fmt.Sprintf("the list gives the MD5 %s, but the source reports %s", sums.Hex()["md5"], o.Sums.Hex()["md5"])
+	sums := keylist.SumsOfDigest(n.digest)
+	if equal, known, by := sums.Match(o.Sums); known && !equal {
+		return fmt.Sprintf("the list gives the MD5 %s, but the source reports %s", sums.Hex()[by], o.Sums.Hex()[by])
 	}
 	return ""
+}
+
+// expectedSums returns the checksums that the content must have, given those that the source reports.
+// A copy checks only one, so a digest in the list replaces the others.
+func (n *listEntry) expectedSums(reported store.Checksums) store.Checksums {
+	if n.digest == "" {
+		return reported
+	}
+	return keylist.SumsOfDigest(n.digest)
 }
 
 // reasonRecreated is the reason recorded for a key that vanished and then existed again.

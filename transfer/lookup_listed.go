@@ -80,11 +80,11 @@ func (n *listEntry) listedSource() *store.Object {
 	switch o := n.source; {
 	case o == nil, o.Kind != store.KindObject:
 		return nil
-	case n.size >= 0 && n.size != o.Size, n.md5 != "" && n.md5 != o.Sums.MD5: // The listing may lag, or lack the MD5.
+	case n.size >= 0 && n.size != o.Size, n.digest != "" && n.digest != o.Sums.MD5: // The listing may lag, or lack the MD5.
 		return nil
 	}
 	o := *n.source
-	o.Sums.Provisional = o.Sums.Provisional && n.md5 == ""
+	o.Sums.Provisional = o.Sums.Provisional && n.digest == ""
 	return &o
 }
 

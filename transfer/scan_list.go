@@ -11,8 +11,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// classInvalidLine is the class of a line of a URL list that cannot be used.
+const classInvalidLine = "invalid-line"
 
 // listScan is the state of a scan over the job's key list.
 type listScan struct {
@@ -188,6 +192,10 @@ func (t *taskRun) lineEntry(line *keylist.Line) scanEntry {
 
 // takeLine counts the line at offset start, and either settles it or adds it to the open cut.
 func (s *listScan) takeLine(ctx context.Context, line *keylist.Line, start int64) error {
+	if line.Problem != "" {
+		s.settleInvalid(line)
+		return nil
+	}
 	l := s.lineEntry(line)
 	if err := s.excluded.meetLine(ctx, l.src.Key); err != nil {
 		return err
@@ -206,6 +214,30 @@ func (s *listScan) takeLine(ctx context.Context, line *keylist.Line, start int64
 		return s.closeCut(ctx)
 	}
 	return nil
+}
+
+// settleInvalid settles a line that cannot be used.
+func (s *listScan) settleInvalid(line *keylist.Line) {
+	var done *keyResult
+	if reason := s.wantedKeyReason(line); reason != "" {
+		done = s.settle(line.Object(), record.Filtered, reason)
+	} else {
+		done = s.fail(line.Object(), classInvalidLine, line.Problem)
+	}
+	done.Record.Origin = line.Origin
+	s.batch.counts.Listed++
+	s.addResult(s.batch, done)
+	s.addLive(done.Counts)
+	s.announce(settledOf(&done.Record))
+}
+
+// wantedKeyReason returns why the filter excludes the key that an invalid line has lost to an earlier
+// one, or "". Nothing is missing if the job wants neither line.
+func (t *taskRun) wantedKeyReason(line *keylist.Line) string {
+	if line.WantedKey == "" {
+		return ""
+	}
+	return t.job.Filter.KeyReason(line.WantedKey)
 }
 
 // handOut hands off portions of the remaining list to other tasks, and returns the rest of the request.
@@ -255,7 +287,10 @@ func (s *listScan) lineFrom(ctx context.Context, offset int64) (at int64, err er
 func (p *previewer) previewList(ctx context.Context) error {
 	limits := p.newDetachedHosts()
 	defer limits.Close()
-	total, err := p.eachLine(ctx, func(line keylist.Line) error {
+	total, err := p.eachEntry(ctx, func(line keylist.Line) error {
+		if line.Problem != "" {
+			return p.add(false, func() (Preview, error) { return p.previewInvalid(&line), nil })
+		}
 		if err := p.excluded.meetLine(ctx, line.Key); err != nil {
 			return err
 		}
@@ -273,7 +308,17 @@ func (p *previewer) previewList(ctx context.Context) error {
 
 // eachLine calls visit for every line of the job's list that names a key, and returns the counts of
 // all lines.
-func (t *taskRun) eachLine(ctx context.Context, visit func(keylist.Line) error) (total Counts, err error) {
+func (t *taskRun) eachLine(ctx context.Context, visit func(keylist.Line) error) (Counts, error) {
+	return t.eachEntry(ctx, func(line keylist.Line) error {
+		if line.Problem != "" {
+			return nil
+		}
+		return visit(line)
+	})
+}
+
+// eachEntry is like eachLine, but also visits the invalid lines.
+func (t *taskRun) eachEntry(ctx context.Context, visit func(keylist.Line) error) (total Counts, err error) {
 	s := &listScan{scanRun: &scanRun{taskRun: t}}
 	if err := s.locate(ctx); err != nil {
 		return total, err
@@ -294,6 +339,13 @@ func (t *taskRun) eachLine(ctx context.Context, visit func(keylist.Line) error) 
 		}
 	}
 	return total, nil
+}
+
+func (t *taskRun) previewInvalid(line *keylist.Line) Preview {
+	if reason := t.wantedKeyReason(line); reason != "" {
+		return Preview{Key: line.Key, Action: "filter", Reason: reason}
+	}
+	return Preview{Key: line.Key, Action: "copy", Reason: line.Problem, Fails: true}
 }
 
 func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line) (Preview, error) {

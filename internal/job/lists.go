@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,10 +27,11 @@ import (
 
 // KeyList is a list that names a job's objects, one per line.
 type KeyList struct {
-	ref  string // an absolute file path or a URL
-	Key  string // the job key that specifies the list
-	URLs bool   // the lines are URLs rather than keys
-	form listformat.Form
+	ref     string          // an absolute file path or a URL
+	Key     string          // the job key that specifies the list
+	URLs    bool            // the lines are URLs rather than keys
+	form    listformat.Form // the options of a key list
+	options url.Values      // the options of a URL list
 	// keys is the list's text if the command has already read it. ref is then only a description.
 	keys []byte
 }
@@ -48,17 +50,20 @@ func ListOf(job *conf.Job, ends Sides) (*KeyList, error) {
 	case urls && job.Filter.KeysFrom != "":
 		return nil, exitcode.UsageError(job.Fail("filter.keys_from", "cannot be used when the source is a URL list", ""))
 	case urls:
-		form, err := listformat.ReadForm(ends.Source.At.Options)
-		if err != nil {
+		if err := keylist.CheckURLOptions(ends.Source.At.Options); err != nil {
 			return nil, exitcode.UsageError(job.Fail("source.url", err.Error(), ""))
 		}
-		return &KeyList{ref: ends.Source.At.Path, Key: "source.url", URLs: true, form: form}, nil
+		return &KeyList{ref: ends.Source.At.Path, Key: "source.url", URLs: true, options: ends.Source.At.Options}, nil
 	case job.Filter.KeysFrom == "":
 		return nil, nil
 	case job.Filter.Keys != nil:
 		return &KeyList{ref: job.Filter.KeysFrom, Key: "filter.keys_from", keys: job.Filter.Keys}, nil
 	}
 	l := &KeyList{ref: keysFromURL(job.Filter.KeysFrom, ends.Source), Key: "filter.keys_from"}
+	l.splitOptions()
+	if err := listformat.CheckEncoding(l.form.Encoding); err != nil {
+		return nil, exitcode.UsageError(job.Fail("filter.keys_from", err.Error(), ""))
+	}
 	if !l.Local() {
 		if err := store.CheckNoCredentials(l.ref); err != nil {
 			return nil, exitcode.UsageError(job.Fail("filter.keys_from", err.Error(), ""))
@@ -68,7 +73,6 @@ func ListOf(job *conf.Job, ends Sides) (*KeyList, error) {
 		}
 		return l, nil
 	}
-	l.ref, l.form = listformat.SplitCut(l.ref)
 	abs, err := store.AbsPath(l.ref)
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("make %q absolute: %w", l.ref, err))
@@ -81,16 +85,22 @@ func ListOf(job *conf.Job, ends Sides) (*KeyList, error) {
 func listOfSpec(spec fsm.Spec, ends Sides) *KeyList {
 	switch {
 	case ends.Source.At.Scheme == store.ListScheme:
-		form, _ := listformat.ReadForm(ends.Source.At.Options) // validated when the job was submitted
-		return &KeyList{ref: ends.Source.At.Path, URLs: true, form: form}
+		return &KeyList{ref: ends.Source.At.Path, URLs: true, options: ends.Source.At.Options}
 	case spec.Filter.KeysFrom != "":
 		l := &KeyList{ref: spec.Filter.KeysFrom, keys: ends.keys}
-		if l.Local() {
-			l.ref, l.form = listformat.SplitCut(l.ref)
-		}
+		l.splitOptions()
 		return l
 	}
 	return nil
+}
+
+// splitOptions moves the options of a key list from its name to its form.
+func (l *KeyList) splitOptions() {
+	if l.Local() {
+		l.ref, l.form = listformat.SplitOptions(l.ref)
+		return
+	}
+	l.ref, l.form.Encoding = listformat.SplitEncoding(l.ref)
 }
 
 // text returns the contents of a local list.
@@ -127,7 +137,7 @@ func (a *Env) ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalLi
 		return nil, err
 	}
 	if job.Filter.KeysFrom != "" {
-		job.Filter.KeysFrom = list.form.JoinCut(list.ref)
+		job.Filter.KeysFrom = list.form.JoinOptions(list.ref)
 	}
 	loaded, err := a.loadList(ctx, list, list.text(), ends.Source)
 	var bad *keylist.Error
@@ -143,7 +153,7 @@ func (a *Env) ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalLi
 		a.Warnf("%s: %s", list.ref, warning)
 	}
 	l := &LocalList{from: list, text: loaded.text}
-	l.name, err = l.pack(ctx, func(_ context.Context, data []byte) ([32]byte, error) { return sha256.Sum256(data), nil })
+	l.name, err = keylist.Pack(ctx, l.text, func(_ context.Context, data []byte) ([32]byte, error) { return sha256.Sum256(data), nil })
 	if err != nil {
 		return nil, exitcode.FatalError(err)
 	}
@@ -160,25 +170,12 @@ func mayListNothing(job *conf.Job) bool {
 	return job.SelectsNoKeys() && !proves
 }
 
-func (l *LocalList) pack(ctx context.Context, put func(context.Context, []byte) ([32]byte, error)) (name [32]byte, err error) {
-	_, version, err := keylist.StatStored(ctx, l.text)
-	if err != nil {
-		return name, err
-	}
-	r, err := l.text.Open(ctx, version, 0)
-	if err != nil {
-		return name, err
-	}
-	defer r.Close()
-	return keylist.PackText(ctx, r, put)
-}
-
 // Upload stores the list's segments by calling put. It does nothing if l is nil.
 func (l *LocalList) Upload(ctx context.Context, put func(context.Context, []byte) ([32]byte, error)) error {
 	if l == nil {
 		return nil
 	}
-	name, err := l.pack(ctx, put)
+	name, err := keylist.Pack(ctx, l.text, put)
 	if err != nil {
 		return fmt.Errorf("upload the list %s: %w", l.from.ref, err)
 	}
@@ -382,15 +379,15 @@ func NamesList(set []string) bool {
 	})
 }
 
-// check reads an entire list and returns its summary and any warnings. The error is a
+// check reads an entire key list and returns its summary and any warnings. The error is a
 // *keylist.Error if the list's content is invalid.
 func (l *KeyList) check(
 	ctx context.Context, text keylist.Text, converted bool, source store.Location,
 ) (sum keylist.Summary, warnings []string, err error) {
-	sum, err = (&keylist.List{Text: text, URLs: l.URLs}).Check(ctx, "")
+	sum, err = (&keylist.List{Text: text}).Check(ctx, "")
 	if err == nil && !l.Local() && !converted {
 		err = inspectList(ctx, text, sum.Version, func(r io.Reader) error {
-			doubtful, err := listformat.CheckUnconverted(r, l.URLs)
+			doubtful, err := listformat.CheckUnconverted(r)
 			if doubtful {
 				warnings = append(warnings, "the list looks like the output of another program, but every line is read "+
 					`as a key; download it and use the local file, or add "# keys" as its first line`)
@@ -408,7 +405,7 @@ func (l *KeyList) check(
 		warnings = append(warnings, lines+": read as part of a quoted cell that starts on an earlier line; "+
 			"if rows are missing, remove the stray quotes")
 	}
-	if lines := sum.Doubts.Comments.String(); lines != "" && !isDirectory && !l.URLs {
+	if lines := sum.Doubts.Comments.String(); lines != "" && !isDirectory {
 		warnings = append(warnings, lines+`: skipped as a comment, but may be a key; `+
 			`write such a key as \b64:BASE64, or put a space after the # of a comment`)
 	}

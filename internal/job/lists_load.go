@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/inventory"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -27,14 +28,25 @@ type loadedList struct {
 	warnings  []string
 }
 
-// loadList validates a list. If it is an inventory, has URLs of the source's objects or repeats lines,
-// loadList converts it first. It never closes text. The error is a *keylist.Error if the list's content
+// loadList validates a list. It first converts a URL list, and a key list that is an inventory, has
+// URLs of the source's objects or repeats lines. It never closes text. The error is a *keylist.Error if the list's content
 // is invalid.
 func (a *Env) loadList(ctx context.Context, list *KeyList, text keylist.Text, source *Side) (loadedList, error) {
+	if list.URLs {
+		return loadURLs(ctx, list, text)
+	}
 	l := loadedList{text: text}
 	lookup := &sourceLookup{env: a, source: source, local: list.Local()}
 	defer lookup.close()
-	if !list.URLs && list.keys == nil {
+	switch {
+	case list.keys != nil:
+	case list.form.Encoding != "" && !list.Local():
+		keys, err := decodeKeys(ctx, list, text)
+		if err != nil {
+			return loadedList{converted: true}, err
+		}
+		l.replace(keys)
+	default:
 		keys, warnings, err := inventory.Read(ctx, a.inventoryFiles(list, text, source), inventoryScope(list, lookup))
 		if err != nil {
 			return loadedList{converted: true}, asListError(err)
@@ -44,7 +56,7 @@ func (a *Env) loadList(ctx context.Context, list *KeyList, text keylist.Text, so
 			l.replace(keys)
 		}
 	}
-	isInventory := l.converted // Its keys are literal.
+	isInventory := l.converted && list.form.Encoding == "" // Its keys are literal.
 	warnings, err := l.check(ctx, list, source.At)
 	if err == nil && l.sum.ObjectURLs > 0 && !isInventory {
 		var resolved bool
@@ -60,14 +72,47 @@ func (a *Env) loadList(ctx context.Context, list *KeyList, text keylist.Text, so
 	return l, err
 }
 
+// loadURLs converts a URL list, which it reads only once.
+func loadURLs(ctx context.Context, list *KeyList, text keylist.Text) (loadedList, error) {
+	l := loadedList{converted: true}
+	file, err := keylist.OpenStored(ctx, text)
+	if err != nil {
+		return l, err
+	}
+	defer file.Close()
+	urls, err := keylist.ConvertURLs(ctx, file, list.options)
+	if err != nil {
+		return l, err
+	}
+	l.text, l.warnings, l.sum.Lines = urls.Text, urls.Warnings, urls.Lines
+	if urls.Repeats > 0 {
+		l.warnOfRepeats(urls.Repeats)
+	}
+	_, l.sum.Version, err = l.text.Stat(ctx)
+	if err != nil {
+		return l, errors.Join(err, l.text.Close())
+	}
+	return l, nil
+}
+
+// decodeKeys converts a key list at a URL, which cannot be read in place because of its encoding.
+func decodeKeys(ctx context.Context, list *KeyList, text keylist.Text) (keylist.Text, error) {
+	file, err := keylist.OpenStored(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return keylist.ConvertKeys(ctx, file, list.form)
+}
+
 // check validates the text, drops its repeated lines if that is allowed, and sets l.sum. It returns
 // the warnings about the resulting text.
 func (l *loadedList) check(ctx context.Context, list *KeyList, source store.Location) (warnings []string, err error) {
 	l.sum, warnings, err = list.check(ctx, l.text, l.converted, source)
 	// A key list at a URL is read in place, however long it is, so it must not repeat lines.
-	mayRepeat := list.Local() || list.URLs || l.converted
+	mayRepeat := list.Local() || l.converted
 	if bad, ok := errors.AsType[*keylist.Error](err); ok && bad.Duplicates && mayRepeat {
-		err = l.dropRepeats(ctx, list.URLs)
+		err = l.dropRepeats(ctx)
 		if err == nil {
 			l.sum, warnings, err = list.check(ctx, l.text, true, source)
 		}
@@ -84,14 +129,18 @@ func (l *loadedList) replace(text keylist.Text) {
 }
 
 // dropRepeats replaces the text with one that has no repeated lines.
-func (l *loadedList) dropRepeats(ctx context.Context, urls bool) error {
-	text, n, err := (&keylist.List{Text: l.text, URLs: urls}).WithoutRepeats(ctx)
+func (l *loadedList) dropRepeats(ctx context.Context) error {
+	text, n, err := (&keylist.List{Text: l.text}).WithoutRepeats(ctx)
 	if err != nil {
 		return err
 	}
 	l.replace(text)
-	l.warnings = append(l.warnings, "ignored "+display.Plural(n, "line that repeats", "lines that repeat")+" an earlier line")
+	l.warnOfRepeats(n)
 	return nil
+}
+
+func (l *loadedList) warnOfRepeats(n int64) {
+	l.warnings = append(l.warnings, "ignored "+display.Plural(n, "line that repeats", "lines that repeat")+" an earlier line")
 }
 
 // inventoryScope returns the part of a bucket that the source stands for.
@@ -117,7 +166,7 @@ func sourcePrefix(source store.Location) string {
 // bucket. A manifest therefore gains no access that its submitter lacks.
 func (a *Env) inventoryFiles(list *KeyList, text keylist.Text, source *Side) inventory.Files {
 	if list.Local() {
-		return inventory.Files{Path: filepath.ToSlash(list.ref), Open: openRegularFile}
+		return inventory.Files{Path: filepath.ToSlash(list.ref), Open: list.openLocal}
 	}
 	at, _ := store.Parse(list.ref) // It was parsed when text was opened.
 	files := inventory.Files{Path: at.Path, InBucket: at.Scheme != "file", Retry: a.Retry}
@@ -140,7 +189,20 @@ func (a *Env) inventoryFiles(list *KeyList, text keylist.Text, source *Side) inv
 	return files
 }
 
-func openRegularFile(_ context.Context, path string) (io.ReadCloser, error) {
+// openLocal opens a local list, or a file that it names. It decodes the list if it has an encoding.
+func (l *KeyList) openLocal(_ context.Context, path string) (io.ReadCloser, error) {
+	file, err := openRegularFile(path)
+	if err != nil || l.form.Encoding == "" || path != filepath.ToSlash(l.ref) {
+		return file, err
+	}
+	text, err := listformat.OpenText(file, l.form.Encoding)
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return dataFile{io.NopCloser(text), file}, nil
+}
+
+func openRegularFile(path string) (io.ReadCloser, error) {
 	path = filepath.FromSlash(path)
 	info, err := os.Stat(path)
 	if err != nil {

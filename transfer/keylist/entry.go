@@ -43,14 +43,16 @@ const (
 
 // AppendEntry writes e to b as one line.
 func AppendEntry(b *bytes.Buffer, e *Entry) {
-	size := e.Source.Size
+	size, sums := e.Source.Size, e.Source.Sums
 	if e.Result == compare.Unseen {
-		size = e.Size
+		// A list's digest is always labeled as an MD5. An older node would ignore another label, and
+		// accept any content.
+		size, sums.MD5 = e.Size, DigestOf(sums)
 	}
 	cols := [columns]string{
 		colKey: EncodeKey(e.Source.Key), colSize: strconv.FormatInt(size, 10),
 		colTime: strconv.FormatInt(e.Source.ModTime.UnixNano(), 10), colKind: strconv.Itoa(int(e.Source.Kind)),
-		colETag: e.Source.ETag, colSums: formatFarTime(e.Source.ModTime) + formatSums(e.Source.Sums),
+		colETag: e.Source.ETag, colSums: formatFarTime(e.Source.ModTime) + formatSums(sums),
 		colResult: strconv.Itoa(int(e.Result)), colDstETag: e.DstETag, colTarget: EncodeKey(e.Source.Target),
 		colOrigin: e.Source.Origin,
 	}
@@ -102,6 +104,9 @@ func ParseEntry(line string) (Entry, error) {
 	}
 	if e.Result == compare.Unseen {
 		e.Size, e.Source.Size, e.Source.ModTime = e.Source.Size, max(0, e.Source.Size), time.Time{}
+		if sums.MD5 != "" {
+			e.Source.Sums = SumsOfDigest(sums.MD5)
+		}
 	}
 	return e, nil
 }

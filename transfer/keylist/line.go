@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/urlformat"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -28,11 +29,15 @@ type Line struct {
 	Key    string // the destination key; also the source key if Origin is ""
 	Origin string // the source URL, in a URL list
 	Size   int64  // in bytes; -1 if not given
-	MD5    string // 16 raw bytes; "" if not given
+	Digest string // the raw MD5, SHA-1 or SHA-256 of the content; "" if not given
+
+	// Problem is set for a line of a URL list that must fail without a request. Key is then only a label
+	// such as "line 12", and WantedKey is the key that an earlier line has taken, if that is the problem.
+	Problem, WantedKey string
 }
 
 // errNotUTF8 is returned for a line that is not valid UTF-8.
-var errNotUTF8 = errors.New(`invalid UTF-8; save the list as UTF-8, or write keys that are not valid UTF-8 as \b64:BASE64`)
+var errNotUTF8 = fmt.Errorf(`%w; write a key that is not valid UTF-8 as \b64:BASE64`, listformat.EncodingError(0))
 
 // ParseKeyLine parses a line of a key list, given without its line ending. The line is a key in the
 // format of EncodeKey, optionally followed by a tab and a size. ok is false for blank lines and
@@ -76,15 +81,18 @@ func signedURL(key string) (redacted string, is bool) {
 }
 
 // ParseURLLine parses a line of a URL list, given without its line ending. The tab-separated
-// columns are the URL, the destination key, the size in bytes and the MD5 in hexadecimal. All but
+// columns are the URL, the destination key, the size in bytes and a digest in hexadecimal. All but
 // the URL may be empty or missing. The key defaults to the URL's path. ok is false for blank lines
-// and comments.
+// and comments. This is the format in which jobs store their lists; ConvertURLs writes it.
 func ParseURLLine(text string) (l Line, ok bool, err error) {
 	if listformat.KindOf(text, true) != listformat.Entry {
 		return Line{}, false, nil
 	}
 	if !utf8.ValidString(text) {
 		return Line{}, false, errNotUTF8
+	}
+	if rest, invalid := strings.CutPrefix(text, invalidPrefix); invalid {
+		return parseInvalid(rest)
 	}
 	cols := append(strings.Split(text, "\t"), "", "", "")
 	if n := len(cols) - 3; n > 4 {
@@ -94,11 +102,11 @@ func ParseURLLine(text string) (l Line, ok bool, err error) {
 	path, urlErr := listedURL(cols[0])
 	key, keyErr := listedKey(cols[1])
 	size, sizeErr := listedSize(cols[2])
-	md5, md5Err := listedMD5(cols[3])
-	if err := cmp.Or(urlErr, keyErr, sizeErr, md5Err); err != nil {
+	digest, digestErr := listedDigest(cols[3])
+	if err := cmp.Or(urlErr, keyErr, sizeErr, digestErr); err != nil {
 		return Line{}, false, err
 	}
-	l = Line{Key: cmp.Or(key, path), Origin: cols[0], Size: size, MD5: md5}
+	l = Line{Key: cmp.Or(key, path), Origin: urlformat.Escape(cols[0]), Size: size, Digest: digest}
 	if l.Key == "" {
 		return Line{}, false, errors.New("the URL has no path to use as the key; specify the key in the second column")
 	}
@@ -126,9 +134,9 @@ func listedSize(text string) (int64, error) {
 	return size, nil
 }
 
-func listedMD5(text string) (string, error) {
+func listedDigest(text string) (string, error) {
 	raw, err := hex.DecodeString(text)
-	if err != nil || len(raw) != 0 && len(raw) != 16 {
+	if err != nil || len(raw) != 0 && !urlformat.IsDigestSize(len(raw)) {
 		return "", fmt.Errorf("invalid MD5 %q: expected 32 hexadecimal digits", text)
 	}
 	return string(raw), nil
@@ -158,7 +166,7 @@ func listedURL(text string) (path string, err error) {
 
 // Object returns the object as the line describes it, before any request is sent.
 func (l *Line) Object() *store.Object {
-	return &store.Object{Key: l.Key, Origin: l.Origin, Size: max(0, l.Size), Sums: store.Checksums{MD5: l.MD5}}
+	return &store.Object{Key: l.Key, Origin: l.Origin, Size: max(0, l.Size), Sums: SumsOfDigest(l.Digest)}
 }
 
 // LineReader reads the lines of a text and tracks their offsets.

@@ -1,7 +1,7 @@
 // Package keylist reads the lists of keys or URLs that a job can use instead of listing its source.
 // A [List] parses and validates a [Text], which is a local file, an object, or segments in the
-// spool. An [Entry] is a line of the lists that a scan writes for its copy tasks. Package
-// listformat converts other formats to the one read here.
+// spool. An [Entry] is a line of the lists that a scan writes for its copy tasks. Packages
+// listformat and urlformat convert other formats to the one read here.
 //
 // This package is not a supported API; only api/client is.
 package keylist
@@ -162,7 +162,7 @@ func (l *List) Check(ctx context.Context, dir string) (sum Summary, err error) {
 		sum.Doubts.Note(number, text)
 		verbatim = verbatim || number == 1 && listformat.IsVerbatim(text)
 		line, ok, err := l.Parse(text)
-		if err := cmp.Or(l.checkIntent(text, verbatim), err); err != nil {
+		if err := cmp.Or(checkComment(text), err); err != nil {
 			bad.add(number, "%v", err)
 		} else if ok {
 			sum.Lines++
@@ -198,14 +198,11 @@ func readError(err error) error {
 	return fmt.Errorf("read the list: %w", err)
 }
 
-// checkIntent rejects a line that is valid but probably does not mean what its author intended. The
-// scan does not repeat this check, so a list that is already stored in a job remains readable.
-func (l *List) checkIntent(text string, verbatim bool) error {
-	switch kind := listformat.KindOf(text, l.URLs); {
-	case kind == listformat.Comment && strings.Contains(strings.TrimRight(text, "\r"), "\r"):
+// checkComment rejects a comment that probably hides a key. The scan does not repeat this check, so a
+// list that is already stored in a job remains readable.
+func checkComment(text string) error {
+	if strings.HasPrefix(text, "#") && strings.Contains(strings.TrimRight(text, "\r"), "\r") {
 		return errors.New("the comment contains a carriage return, which would hide the text after it; end every line with LF or CRLF")
-	case kind == listformat.Entry && l.URLs && !verbatim:
-		return listformat.CheckURLLine(text)
 	}
 	return nil
 }

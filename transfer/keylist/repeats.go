@@ -1,7 +1,6 @@
 package keylist
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,9 @@ import (
 
 // repeatedLine replaces a line that repeats an earlier one, so that line numbers do not change.
 const repeatedLine = "# (repeats an earlier line)"
+
+// repeatMark is the mark of a line that repeats an earlier one.
+const repeatMark = -1
 
 // WithoutRepeats returns a temporary copy of the list in which each line that repeats an earlier
 // one is a comment, and the number of such lines. Lines that have the same key but differ in
@@ -20,25 +22,21 @@ func (l *List) WithoutRepeats(ctx context.Context) (text Text, repeats int64, er
 	if err != nil {
 		return nil, 0, err
 	}
-	marks, err := NewTempFile() // The byte at offset n-1 is 1 if line n is a repeat.
+	marks, err := newLineMarks()
 	if err != nil {
 		return nil, 0, err
 	}
-	defer func() { _ = marks.Close() }() // removes temporary files only
+	defer marks.close()
 	repeats, err = l.markRepeats(ctx, version, marks)
 	if err != nil {
 		return nil, 0, err
 	}
-	marked := bufio.NewReader(marks)
 	text, err = l.Rewrite(ctx, version, func(_ int64, line string) (string, error) {
-		mark, err := marked.ReadByte()
-		if err != nil && err != io.EOF {
-			return "", fmt.Errorf("sort the list: %w", err)
-		}
-		if mark == 1 {
+		mark, err := marks.next()
+		if mark == repeatMark {
 			return repeatedLine, nil
 		}
-		return line, nil
+		return line, err
 	})
 	return text, repeats, err
 }
@@ -61,7 +59,7 @@ func (l *List) Rewrite(
 }
 
 // markRepeats writes a mark for each repeated line, and returns their number.
-func (l *List) markRepeats(ctx context.Context, version string, marks io.WriterAt) (repeats int64, err error) {
+func (l *List) markRepeats(ctx context.Context, version string, marks *lineMarks) (repeats int64, err error) {
 	finder, err := newDuplicateFinder("")
 	if err != nil {
 		return 0, err
@@ -69,22 +67,19 @@ func (l *List) markRepeats(ctx context.Context, version string, marks io.WriterA
 	defer func() { err = errors.Join(err, finder.close()) }()
 	err = l.eachLine(ctx, version, func(number int64, text string) error {
 		line, ok, _ := l.Parse(text) // Check reports malformed lines.
-		if !ok {
+		if !ok || line.Problem != "" {
 			return nil
 		}
-		return finder.add(fmt.Sprintf("%s\t%d\t%x\t%s", line.Origin, line.Size, line.MD5, line.Key), number)
+		return finder.add(fmt.Sprintf("%s\t%d\t%x\t%s", line.Origin, line.Size, line.Digest, line.Key), number)
 	})
 	if err != nil {
 		return 0, err
 	}
-	var markErr error
 	err = finder.find(func(line, _ int64) {
 		repeats++
-		if markErr == nil {
-			_, markErr = marks.WriteAt([]byte{1}, line-1)
-		}
+		marks.set(line, repeatMark)
 	})
-	return repeats, errors.Join(err, markErr)
+	return repeats, err
 }
 
 // eachLine calls visit for each line of the given version of the list.

@@ -241,6 +241,23 @@ func PackText(ctx context.Context, r io.Reader, put func(context.Context, []byte
 	return put(ctx, data)
 }
 
+// Pack is like PackText for the current version of a text.
+func Pack(ctx context.Context, t Text, put func(context.Context, []byte) ([32]byte, error)) (name [32]byte, err error) {
+	if temp, ok := t.(*tempText); ok {
+		return temp.copySegments(ctx, put)
+	}
+	_, version, err := StatStored(ctx, t)
+	if err != nil {
+		return name, err
+	}
+	r, err := t.Open(ctx, version, 0)
+	if err != nil {
+		return name, err
+	}
+	defer r.Close()
+	return PackText(ctx, r, put)
+}
+
 // SpoolText returns the Text that PackText stored in the spool under name.
 func SpoolText(s record.Spool, name [32]byte) Text { return &spoolText{s, name} }
 

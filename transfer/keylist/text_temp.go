@@ -105,6 +105,27 @@ func (t *tempText) Open(ctx context.Context, version string, off int64) (io.Read
 	return t.packed.Open(ctx, hex.EncodeToString(t.packed.name[:]), off)
 }
 
+// copySegments passes the segments that PackText has already made to put, with the index last.
+func (t *tempText) copySegments(
+	ctx context.Context, put func(context.Context, []byte) ([32]byte, error),
+) (name [32]byte, err error) {
+	segments, err := TextSegments(ctx, t.packed.spool, t.packed.name)
+	if err != nil {
+		return name, err
+	}
+	for _, segment := range append(segments, t.packed.name) {
+		data, err := t.packed.spool.Get(ctx, segment)
+		if err != nil {
+			return name, err
+		}
+		name, err = put(ctx, data)
+		if err != nil {
+			return name, err
+		}
+	}
+	return name, nil
+}
+
 func (t *tempText) Close() error { return t.file.Close() }
 
 // tempSpool is a record.Spool in a single file. Get may be called concurrently, but only after the

@@ -87,22 +87,6 @@ func unquoted(r io.Reader) io.Reader {
 	})
 }
 
-// unquotedCells converts tab-separated lines in which a spreadsheet has quoted some cells.
-func unquotedCells(r io.Reader) io.Reader {
-	return mapLines(r, func(line string) string {
-		cells := strings.Split(line, "\t")
-		for i, cell := range cells {
-			switch {
-			case isQuoted(cell) && i == 1:
-				cells[i] = quotedURLKey(unquote(cell))
-			case isQuoted(cell):
-				cells[i] = unquote(cell)
-			}
-		}
-		return strings.Join(cells, "\t")
-	})
-}
-
 func unquote(cell string) string { return strings.ReplaceAll(cell[1:len(cell)-1], `""`, `"`) }
 
 // hasBreak reports whether text contains a tab or a line break.

@@ -1,4 +1,4 @@
-// Package listformat reads lists of keys or URLs in the formats that users commonly have:
+// Package listformat reads lists of keys in the formats that users commonly have:
 // spreadsheet exports, compressed files, UTF-16, tables and bucket inventories. Unambiguous input
 // is converted to Brigade's list format. Input that merely resembles another format is rejected,
 // because each line would be read as a key that does not exist.
@@ -7,4 +7,6 @@
 // list, which KindOf classifies, or causes an error that gives its line number.
 //
 // A list whose first line is "# keys" is read verbatim.
+//
+// Lists of URLs share only the decoding and the kinds of lines. Package urlformat reads them.
 package listformat

@@ -17,8 +17,8 @@ const (
 	// keylist.MaxLine.
 	maxLine = 16 << 10
 
-	// maxRow is the maximum length of a table's row, including unused columns and line breaks.
-	maxRow = 1 << 20
+	// MaxRow is the maximum length of a table's row, including unused columns and line breaks.
+	MaxRow = 1 << 20
 )
 
 // A compressed list may expand to ratioGrace bytes plus maxRatio times its compressed size. Keys

@@ -29,16 +29,16 @@ func TestRowsAreLimited(t *testing.T) {
 		"inventory":         {"\"b\",\"k\"\n\"b\",\"l\"\n", "xxxxxxxx"},
 	} {
 		file := &countingReader{r: io.MultiReader(strings.NewReader(test.head), &endless{text: test.repeated})}
-		r, _, err := New(io.LimitReader(file, 8*maxRow))
+		r, _, err := New(io.LimitReader(file, 8*MaxRow))
 		if err == nil {
 			_, err = io.Copy(io.Discard, r)
 		}
 		var bad *Error
-		if !errors.As(err, &bad) || bad.Line != 3 || file.n > 2*maxRow {
-			t.Errorf("%s: reading = %v after %d bytes, want an error in line 3 within %d", name, err, file.n, 2*maxRow)
+		if !errors.As(err, &bad) || bad.Line != 3 || file.n > 2*MaxRow {
+			t.Errorf("%s: reading = %v after %d bytes, want an error in line 3 within %d", name, err, file.n, 2*MaxRow)
 		}
 	}
-	wide := "key,size,note\na,1," + strings.Repeat("x", maxRow-5) + "\n"
+	wide := "key,size,note\na,1," + strings.Repeat("x", MaxRow-5) + "\n"
 	if got, err := read([]byte(wide)); err != nil || got != keyHeader+"\na\t1\n" {
 		t.Errorf("reading a row at the limit = %.40q, %v; want its key", got, err)
 	}

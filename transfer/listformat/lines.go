@@ -46,6 +46,12 @@ func KindOf(line string, urls bool) Kind {
 	return Comment
 }
 
+// URLPlaceholder returns the line of a converted URL list that stands for a line of the given kind,
+// which must not be Entry.
+func URLPlaceholder(kind Kind) string {
+	return [...]string{Blank: "", Comment: "#", Header: urlHeader, Continued: continuedLine}[kind]
+}
+
 // IsVerbatim reports whether a list's first line turns off the detection of other formats.
 func IsVerbatim(firstLine string) bool { return strings.TrimSpace(firstLine) == "# keys" }
 

@@ -33,29 +33,17 @@ func lineError(line int64, format string, args ...any) error {
 	return &Error{Line: line, Text: fmt.Sprintf(format, args...)}
 }
 
-// New returns a reader that converts file to the list format, with one line for each line of the
-// file. plain is true if no conversion is needed, in which case r returns the file's exact bytes.
-func New(file io.Reader) (r io.Reader, plain bool, err error) {
-	text, plain, err := openText(file)
-	if err != nil {
-		return nil, false, err
-	}
-	head, err := peek(text, sampleSize)
-	if err != nil {
-		return nil, false, err
-	}
-	convert, err := recognize(sampleOf(head, len(head) < sampleSize))
-	if err != nil || convert == nil {
-		return text, plain, err
-	}
-	return convert(text), false, nil
+// OpenText returns the text of a list in UTF-8, with lines that end in LF or CRLF. It decompresses
+// gzip. encoding is the value of OptionEncoding, which a byte order mark overrides.
+func OpenText(file io.Reader, encoding string) (io.Reader, error) {
+	text, _, err := openText(file, encoding)
+	return text, err
 }
 
-// openText returns the text of a file in UTF-8, with lines that end in LF or CRLF. plain reports
-// whether the text is identical to the file.
-func openText(file io.Reader) (text *bufio.Reader, plain bool, err error) {
+// openText is like OpenText. plain reports whether the text is identical to the file.
+func openText(file io.Reader, encoding string) (text *bufio.Reader, plain bool, err error) {
 	counted := &countingReader{r: file}
-	r, plain, err := decode(counted, counted, 0)
+	r, plain, err := decode(counted, counted, 0, encoding)
 	if err != nil {
 		return nil, false, err
 	}
@@ -79,9 +67,9 @@ func peek(r *bufio.Reader, n int) ([]byte, error) {
 	return head, nil
 }
 
-// decode decompresses gzip and converts UTF-16. Its input is the content of file after the given
+// decode decompresses gzip and converts to UTF-8. Its input is the content of file after the given
 // number of gzip layers has been removed.
-func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain bool, err error) {
+func decode(in io.Reader, file *countingReader, layers int, encoding string) (r io.Reader, plain bool, err error) {
 	b := bufio.NewReaderSize(in, sampleSize)
 	head, err := peek(b, 4)
 	if err != nil {
@@ -100,7 +88,7 @@ func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain 
 		if layers == 0 {
 			unpacked.in = b
 		}
-		r, _, err := decode(unpacked, file, layers+1)
+		r, _, err := decode(unpacked, file, layers+1, encoding)
 		return r, false, err
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
 		return nil, false, lineError(0, "the file is a workbook or a zip archive; save the sheet as CSV in UTF-8")
@@ -111,7 +99,8 @@ func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain 
 	case !bytes.Equal(fsutil.Text(head), head): // It starts with a byte order mark.
 		return transform.NewReader(b, unicode.BOMOverride(transform.Nop)), false, nil
 	}
-	return b, true, nil
+	r, err = decoded(b, encoding)
+	return r, encoding == "", err
 }
 
 // crReader converts carriage returns to line feeds. Some Mac spreadsheets still end lines with a

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -58,14 +57,6 @@ var failedRow = regexp.MustCompile(`^[^\t]+\t\d+\t[^\t]*$`)
 // separatorLine matches the line above the header in which a spreadsheet declares its separator.
 var separatorLine = regexp.MustCompile(`^sep=.$`)
 
-var md5Sum = regexp.MustCompile(`^[0-9a-fA-F]{32}$`)
-
-// randomUUID matches a version 4 UUID without dashes, which applications often use to name uploads.
-// One MD5 in 64 also matches.
-var randomUUID = regexp.MustCompile(`(?i)^[0-9a-f]{12}4[0-9a-f]{3}[89ab][0-9a-f]{15}$`)
-
-var urlRows = regexp.MustCompile(`^https?://([^\t,]+,[^\t]*,|[^\t;]+;[^\t]*;)\d+$`)
-
 // recognize detects a list's format and returns its converter, or nil if it needs no conversion. It
 // returns an error for an unsupported format.
 func recognize(s sample) (converter, error) {
@@ -79,11 +70,11 @@ func recognize(s sample) (converter, error) {
 		return nil, lineError(s.numbers[n], "the list has NUL bytes, so it is not plain UTF-8 text; "+
 			`save UTF-16 with a byte order mark, and run "find" without -print0`)
 	}
-	if t := findHeader(s.lines); t != nil {
+	if t := parseHeader(s.lines[0]); t != nil {
 		return t.convert, nil
 	}
 	if len(s.lines) > 1 && s.numbers[0] == 1 && separatorLine.MatchString(s.lines[0]) {
-		if t := findHeader(s.lines[1:]); t != nil {
+		if t := parseHeader(s.lines[1]); t != nil {
 			return t.convert, nil
 		}
 	}
@@ -100,12 +91,6 @@ func recognize(s sample) (converter, error) {
 		return unquoted, nil
 	case s.all(func(line string) bool { return strings.HasPrefix(line, "./") }):
 		return withoutDot, nil
-	}
-	if s.all(beginsWithURL) {
-		if !s.all(func(line string) bool { return !slices.ContainsFunc(strings.Split(line, "\t"), isQuoted) }) {
-			return unquotedCells, checkURLs(s)
-		}
-		return nil, checkURLs(s)
 	}
 	if s.all(failedRow.MatchString) {
 		return withoutReason, nil
@@ -132,46 +117,6 @@ func lateHeader(lines []string) int {
 	return 0
 }
 
-// checkURLs rejects a URL list whose columns appear to be misplaced.
-func checkURLs(s sample) error {
-	if s.all(urlRows.MatchString) {
-		return s.errorf(`the columns appear to be separated by commas or semicolons; expected URL, KEY, SIZE and MD5, separated by tabs`)
-	}
-	size := func(line string) bool {
-		cols := strings.Split(line, "\t")
-		last := cols[0][strings.LastIndexByte(cols[0], '/')+1:]
-		return len(cols) == 2 && cols[1] != "" && strings.Trim(cols[1], "0123456789") == "" && strings.Contains(last, ".")
-	}
-	if s.all(size) {
-		return s.errorf(`the second column (the key) looks like a size; expected URL, KEY and SIZE, separated by tabs, where KEY may be empty` + verbatimHint)
-	}
-	sum := func(line string) bool {
-		cols := strings.Split(line, "\t")
-		place, _, _ := strings.Cut(cols[0], "?")
-		// If the URL has no file name, the second column may well be a hash that is meant as the
-		// key.
-		named := path.Ext(place) != ""
-		return len(cols) == 2 && named && md5Sum.MatchString(cols[1]) && !strings.Contains(cols[0], cols[1])
-	}
-	uuid := func(line string) bool { return randomUUID.MatchString(line[strings.LastIndexByte(line, '\t')+1:]) }
-	if s.all(sum) && !s.all(uuid) {
-		return s.errorf(`the second column (the key) looks like an MD5; expected URL, KEY, SIZE and MD5, separated by tabs even if a column is empty` + verbatimHint)
-	}
-	padded := func(line string) bool {
-		cols := strings.Split(line, "\t")
-		return len(cols) > 1 && strings.TrimSpace(cols[1]) != cols[1]
-	}
-	if s.all(padded) {
-		return s.errorf(looksLike, "keys with leading or trailing spaces", "no spaces around the key")
-	}
-	return nil
-}
-
-func beginsWithURL(line string) bool {
-	line = strings.TrimPrefix(line, `"`)
-	return strings.HasPrefix(line, "http://") || strings.HasPrefix(line, "https://")
-}
-
 func isQuoted(line string) bool {
 	return len(line) > 2 && line[0] == '"' && line[len(line)-1] == '"' && !strings.Contains(strings.ReplaceAll(line[1:len(line)-1], `""`, ""), `"`)
 }
@@ -189,16 +134,16 @@ func (s sample) sameBucket() bool {
 }
 
 // CheckUnconverted examines the start of a list that will be read without conversion. It returns an
-// *Error if the list would be misread. If New would convert or reject the list, but its lines could
+// *Error if the list would be misread. If NewFormed would convert or reject the list, but its lines could
 // also be literal keys, it sets the result doubtful instead.
-func CheckUnconverted(list io.Reader, urls bool) (doubtful bool, err error) {
+func CheckUnconverted(list io.Reader) (doubtful bool, err error) {
 	head, err := peek(bufio.NewReaderSize(list, sampleSize), sampleSize)
 	if err != nil {
 		return false, err
 	}
 	complete := len(head) < sampleSize
 	head = bytes.TrimPrefix(head, []byte(byteOrderMark))
-	if _, plain, err := openText(bytes.NewReader(head)); err == nil && !plain {
+	if _, plain, err := openText(bytes.NewReader(head), ""); err == nil && !plain {
 		return false, lineError(0, "the list is not plain UTF-8 text with LF or CRLF line endings")
 	}
 	s := sampleOf(head, complete)
@@ -208,8 +153,26 @@ func CheckUnconverted(list io.Reader, urls bool) (doubtful bool, err error) {
 		return false, nil
 	case slices.ContainsFunc(s.lines[:min(2, len(s.lines))], IsHeader) || lateHeader(s.lines) > 0:
 		return false, s.errorf("the list is a table with a header" + verbatimHint)
-	case urls, slices.ContainsFunc(s.lines, hasNUL):
+	case slices.ContainsFunc(s.lines, hasNUL):
 		return false, err
 	}
 	return true, nil
 }
+
+// HasColumns reports whether the start of a list shows that its lines hold more than a name each: it
+// is a table with a header, every line is quoted, or a line has a size after a tab.
+func HasColumns(text []byte) bool {
+	s := sampleOf(text[:min(len(text), sampleSize)], len(text) <= sampleSize)
+	if len(s.lines) > 1 && separatorLine.MatchString(s.lines[0]) {
+		s.lines = s.lines[1:]
+	}
+	if len(s.lines) > 1 {
+		if t := parseHeader(s.lines[0]); t != nil && strings.Contains(s.lines[1], t.separator) {
+			return true
+		}
+	}
+	return s.all(isQuoted) || s.all(failedRow.MatchString) || slices.ContainsFunc(s.lines, sizedRow.MatchString)
+}
+
+// sizedRow matches a line of a key list that has a size.
+var sizedRow = regexp.MustCompile(`^[^\t]+\t\d+$`)

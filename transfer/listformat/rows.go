@@ -8,10 +8,10 @@ import (
 // HeaderLine is the line that stands for a table's header in a converted key list.
 const HeaderLine = keyHeader
 
-// IsHeader reports whether New would read a list's first line as the header of a table.
+// IsHeader reports whether NewFormed would read a list's first line as the header of a table.
 func IsHeader(line string) bool { return parseHeader(line) != nil }
 
-// Rows reads a CSV file that has one row per line, such as a bucket inventory. Like New, it accepts
+// Rows reads a CSV file that has one row per line, such as a bucket inventory. Like OpenText, it accepts
 // gzip and UTF-16, and enforces the limits on a list.
 type Rows struct {
 	lines *lineScanner
@@ -21,11 +21,11 @@ type Rows struct {
 
 // NewRows returns a reader of the rows in file.
 func NewRows(file io.Reader) (*Rows, error) {
-	text, _, err := openText(file)
+	text, _, err := openText(file, "")
 	if err != nil {
 		return nil, err
 	}
-	return &Rows{lines: newLineScanner(text, maxRow)}, nil
+	return &Rows{lines: newLineScanner(text, MaxRow)}, nil
 }
 
 // Next returns the next line without its line ending, or io.EOF after the last line.

@@ -54,17 +54,13 @@ func (t *table) judgeSpan(cells []cell, lines []string) spanVerdict {
 }
 
 // resemblesRow reads line as if its quotes were ordinary text. The result complete is true if its
-// cells fit the header. The result named is true if it has a URL or a file name where the header
+// cells fit the header. The result named is true if it has a file name where the header
 // expects one.
 func (t *table) resemblesRow(line string) (complete, named bool) {
 	cells := strings.Split(line, t.separator)
-	first := t.used[0].index
+	first := t.columns["key"]
 	if len(cells) < 2 || first >= len(cells) {
 		return false, false
-	}
-	if t.urls { // Separators within the text may shift the column.
-		found := slices.ContainsFunc(cells[first:], func(c string) bool { return beginsWithURL(strings.TrimLeft(c, " ")) })
-		return found, found
 	}
 	text := func(i int) string { return strings.Trim(cells[i], `" `) }
 	isSize := func(i int) bool { return i < len(cells) && text(i) != "" && strings.Trim(text(i), "0123456789") == "" }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -14,22 +13,17 @@ import (
 // columnNames maps each column to the names that a header may use for it, in lower case and without
 // spaces or punctuation. If a header has several of them, the earliest in this list wins.
 var columnNames = map[string][]string{
-	"url": {"url", "link", "sourceurl", "链接", "网址"},
 	"key": {
 		"key", "objectkey", "objectname", "object", "path", "filepath", "对象名", "对象名称", "文件路径", "路径",
 		"filename", "name", "文件名", "文件名称",
 	},
 	"size": {"size", "bytes", "filesize", "objectsize", "contentlength", "大小", "文件大小", "对象大小"},
-	"md5":  {"md5"},
 	// These columns are not used, but they identify a line as a header.
 	"other": {
 		"bucket", "etag", "lastmodified", "modified", "date", "storageclass", "class", "owner", "versionid",
-		"contenttype", "type",
+		"contenttype", "type", "md5", "url", "link", "sourceurl", "链接", "网址",
 	},
 }
-
-// formulaError matches the value that a spreadsheet exports for a formula that failed.
-var formulaError = regexp.MustCompile(`^#(N/A|[A-Z/0]+[!?])$`)
 
 // table describes a CSV or TSV file by its header.
 type table struct {
@@ -37,53 +31,6 @@ type table struct {
 	header  string         // the header line
 	names   []cell         // the cells of the header
 	columns map[string]int // the position of each column that the header has
-	urls    bool           // whether the table has a URL column
-	used    []column       // the columns of the list format, in its order
-}
-
-// column is a column of the list format.
-type column struct {
-	name  string
-	index int // the position in the table, or -1 if the table lacks the column
-}
-
-func usedColumns(columns map[string]int, urls bool) (used []column) {
-	names := []string{"key", "size"}
-	if urls {
-		names = []string{"url", "key", "size", "md5"}
-	}
-	for _, name := range names {
-		index, ok := columns[name]
-		if !ok {
-			index = -1
-		}
-		used = append(used, column{name, index})
-	}
-	return used
-}
-
-// findHeader returns the table whose header is the first of the lines, or nil. A header whose only
-// known column is the URL counts only if the next row has a URL in that column.
-func findHeader(lines []string) *table {
-	if t := parseHeader(lines[0]); t != nil || len(lines) == 1 {
-		return t
-	}
-	// The tab comes first, so that commas and semicolons in a single column are part of the URL.
-	for _, separator := range []string{"\t", ",", ";"} {
-		d := dialect{separator: separator, quotesAll: strings.HasPrefix(lines[0], `"`)}
-		names, err := d.split(nil, lines[0], noMoreLines)
-		columns := findColumns(names)
-		at, ok := columns["url"]
-		if err != nil || !ok {
-			continue
-		}
-		row, err := d.split(nil, lines[1], noMoreLines)
-		spansLines := err != nil && strings.Contains(lines[1], "://")
-		if spansLines || at < len(row) && beginsWithURL(strings.TrimSpace(row[at].text)) {
-			return &table{dialect: d, header: lines[0], names: names, columns: columns, urls: true, used: usedColumns(columns, true)}
-		}
-	}
-	return nil
 }
 
 // parseHeader parses line as a table header. It returns nil if line is not a header.
@@ -96,9 +43,8 @@ func parseHeader(line string) *table {
 		}
 		columns := findColumns(names)
 		_, keys := columns["key"]
-		_, urls := columns["url"]
-		if (keys || urls) && len(columns) >= 2 { // A single known word may be an object's name.
-			return &table{dialect: d, header: line, names: names, columns: columns, urls: urls, used: usedColumns(columns, urls)}
+		if keys && len(columns) >= 2 { // A single known word may be an object's name.
+			return &table{dialect: d, header: line, names: names, columns: columns}
 		}
 	}
 	return nil
@@ -125,11 +71,8 @@ func findColumns(names []cell) map[string]int {
 
 // convert implements converter for the table.
 func (t *table) convert(r io.Reader) io.Reader {
-	lines := newLineScanner(r, maxRow)
-	marker, inBody := keyHeader, false
-	if t.urls {
-		marker = urlHeader
-	}
+	lines := newLineScanner(r, MaxRow)
+	inBody := false
 	return &lineReader{next: func() (string, error) {
 		line, err := lines.next()
 		switch {
@@ -137,13 +80,13 @@ func (t *table) convert(r io.Reader) io.Reader {
 			return "", err
 		case line == t.header: // Concatenated files repeat the header.
 			inBody = true
-			return marker, nil
+			return keyHeader, nil
 		case isBlank(line):
 			return "", nil
 		case !inBody && line[0] == '#': // Below the header, "#" starts a key.
 			return line, nil
 		case !inBody && separatorLine.MatchString(line):
-			return marker, nil
+			return keyHeader, nil
 		}
 		first := lines.number
 		text, err := t.readRow(line, lines)
@@ -173,8 +116,8 @@ func (t *table) readRow(line string, lines *lineScanner) (string, error) {
 			return "", err
 		}
 		size += 1 + len(more)
-		if size > maxRow {
-			return "", quoteError("a quote is still open after %d bytes", maxRow)
+		if size > MaxRow {
+			return "", quoteError("a quote is still open after %d bytes", MaxRow)
 		}
 		further = append(further, more)
 		return more, nil
@@ -201,40 +144,30 @@ func (t *table) format(cells []cell) (string, error) {
 	if !slices.ContainsFunc(cells, filled) {
 		return "", nil
 	}
-	var buffer [4]string
-	out := buffer[:len(t.used)]
-	for i, c := range t.used {
-		column, j := c.name, c.index
-		if j < 0 || j >= len(cells) {
-			continue
-		}
-		isName := column == "key" || column == "url"
-		if isName && j == len(t.names)-1 && slices.ContainsFunc(cells[j+1:], filled) {
-			return "", fmt.Errorf("the row has more cells than the header; put a %s that contains %q in double quotes",
-				column, t.separator)
-		}
-		if column == "key" {
-			out[i] = t.key(cells[j], t.names[j].text)
-			continue
-		}
-		out[i] = strings.TrimSpace(cells[j].text)
-		if whole, fraction, ok := strings.Cut(out[i], "."); column == "size" && ok && fraction == "0" {
-			out[i] = whole // pandas writes a column of integers this way if it has an empty cell.
-		}
-		if hasBreak(out[i]) {
-			return "", fmt.Errorf("the %s contains a tab or line break; check the row's quotes", column)
-		}
+	at := t.columns["key"]
+	if at >= len(cells) {
+		return "", errEmptyKey
+	}
+	if at == len(t.names)-1 && slices.ContainsFunc(cells[at+1:], filled) {
+		return "", fmt.Errorf("the row has more cells than the header; put a key that contains %q in double quotes", t.separator)
+	}
+	key, size := t.key(cells[at], t.names[at].text), ""
+	if at, sized := t.columns["size"]; sized && at < len(cells) {
+		// pandas adds ".0" to a column of integers that has an empty cell.
+		size = strings.TrimSuffix(strings.TrimSpace(cells[at].text), ".0")
 	}
 	switch {
-	case out[0] == "":
-		return "", fmt.Errorf("the %s column is empty", t.used[0].name)
-	case t.urls && formulaError.MatchString(out[0]):
-		return "", fmt.Errorf("the URL is %s; correct the spreadsheet's formula", out[0])
-	case t.urls && out[0][0] == '#':
-		return out[0], nil // No URL starts with "#", so the row is commented out.
+	case hasBreak(size):
+		return "", errors.New("the size contains a tab or line break; check the row's quotes")
+	case key == "":
+		return "", errEmptyKey
+	case size == "":
+		return key, nil
 	}
-	return strings.TrimRight(strings.Join(out, "\t"), "\t"), nil
+	return key + "\t" + size, nil
 }
+
+var errEmptyKey = errors.New("the key column is empty")
 
 // key returns a key cell in the list format. If the column's name is padded, as in "size, key", it
 // also removes padding from the same side of an unquoted key.
@@ -246,18 +179,15 @@ func (t *table) key(c cell, name string) string {
 	if !c.quoted && strings.HasSuffix(name, " ") {
 		key = strings.TrimRightFunc(key, unicode.IsSpace)
 	}
-	switch {
-	case key == "":
+	if key == "" {
 		return ""
-	case t.urls && c.quoted:
-		return quotedURLKey(key)
 	}
 	return escaped(key)
 }
 
 // inventory converts an S3 or OSS inventory. Its keys are URL-encoded, so each row is one line.
 func inventory(r io.Reader) io.Reader {
-	return convertLines(r, maxRow, func(line string) (string, error) {
+	return convertLines(r, MaxRow, func(line string) (string, error) {
 		if isBlank(line) {
 			return "", nil
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
 // maxNamesFile is the maximum size in bytes of a file for --files-from, which is held in memory.
@@ -42,9 +41,7 @@ func (in *inputFiles) read(flag, path string, limit int64) (name string, data []
 	if failed, ok := errors.AsType[*os.PathError](err); ok {
 		err = failed.Err
 	}
-	switch _, isRef := remote.ParseRef(path); {
-	case errors.Is(err, os.ErrNotExist) && isRef && flag == "files-from":
-		return "", nil, fmt.Errorf("flag --%s: read %s: %w; for a key list in a remote, use --set filter.keys_from=%s", flag, name, err, name)
+	switch {
 	case err != nil:
 		return "", nil, fmt.Errorf("flag --%s: read %s: %w", flag, name, err)
 	case int64(len(data)) > limit:

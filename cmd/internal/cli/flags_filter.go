@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 
 // filterFlags holds the flags that select objects, other than --since and --min-size. The zero
@@ -179,23 +182,54 @@ func (p *filterFlags) applyNames(j *conf.Job) ([]conf.Note, error) {
 	if len(p.filesFrom) == 0 {
 		return nil, nil
 	}
+	only := p.filesFrom[0]
+	if len(p.filesFrom) == 1 && isListURL(only) {
+		return nil, j.SetFilesFrom(only, nil)
+	}
 	list := job.NameList{Raw: p.rawNames}
 	var names []string
-	for _, path := range p.filesFrom {
+	for _, arg := range p.filesFrom {
+		path, form := listformat.SplitOptions(arg)
+		if isListURL(path) {
+			return nil, errors.New("flag --files-from: a list at a URL or in a remote must be the only one")
+		}
 		name, data, err := p.files.read("files-from", path, maxNamesFile)
 		if err != nil {
 			return nil, err
 		}
-		if err := list.Add(name, data); err != nil {
+		mayDefer := len(p.filesFrom) == 1 && isRegularFile(path)
+		err = list.AddFile(name, data, form, maxNamesFile, mayDefer)
+		switch {
+		case errors.Is(err, job.ErrInventory) && mayDefer:
+			return nil, j.SetFilesFrom(only, nil)
+		case errors.Is(err, job.ErrInventory):
+			return nil, fmt.Errorf("flag --files-from: %s: %w", name, err)
+		case err != nil:
 			return nil, err
 		}
 		names = append(names, name)
 	}
-	j.List, j.Filter.Keys = "", list.Text()
-	if j.Filter.Keys == nil {
-		j.Filter.Keys = []byte(conf.NoKeys)
+	keys := list.Text()
+	if keys == nil {
+		keys = []byte(conf.NoKeys)
 	}
-	return list.Warnings, j.SetFlag("files-from", "filter.keys_from", strings.Join(names, ", "))
+	return list.Warnings, j.SetFilesFrom(strings.Join(names, ", "), keys)
+}
+
+// isListURL reports whether an argument of --files-from names a list at a URL or in a remote.
+func isListURL(arg string) bool {
+	path, _ := listformat.SplitOptions(arg)
+	if _, err := os.Lstat(path); err == nil {
+		return false
+	}
+	_, isRef := remote.ParseRef(arg)
+	return isRef || strings.Contains(arg, "://")
+}
+
+// isRegularFile reports whether path can be read a second time, unlike standard input or a pipe.
+func isRegularFile(path string) bool {
+	info, err := os.Lstat(path) // /dev/stdin is a link.
+	return path != "-" && err == nil && info.Mode().IsRegular()
 }
 
 // KeysRequired is the job key that RequireNames sets.
@@ -204,7 +238,7 @@ const KeysRequired = "filter.keys_required"
 // RequireNames makes a pass of j fail if the source lacks a name in --files-from, unless the user has
 // decided otherwise. Apply must have been called.
 func RequireNames(j *conf.Job) {
-	if j.Filter.Keys != nil && !j.Written(KeysRequired) {
+	if j.HasFilesFrom() && !j.Written(KeysRequired) {
 		j.Filter.KeysRequired = true
 	}
 }

@@ -328,7 +328,8 @@ func (l *Location) listed(ctx context.Context, visit func(*store.Object) error) 
 			return fmt.Errorf("read the list: %w", err)
 		}
 		line, ok, err := list.Parse(next)
-		if ok && l.work.Filter.KeyReason(line.Key) == "" {
+		// The warning about the list has named any invalid lines.
+		if ok && line.Problem == "" && l.work.Filter.KeyReason(line.Key) == "" {
 			err = l.stat(ctx, line.Object(), visit)
 		}
 		if err != nil {

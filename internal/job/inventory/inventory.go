@@ -46,6 +46,9 @@ type Scope struct {
 // headSize is the number of bytes that identify a manifest or a Parquet file.
 const headSize = 4 << 10
 
+// parquetStart is the magic number of a Parquet file, followed by the start of a page header.
+const parquetStart = "PAR1\x15"
+
 // Read converts a list to a temporary key list, which the caller must close. It returns nil if the
 // list has none of this package's formats, possibly with warnings. The error is a
 // *listformat.Error if the content is invalid.
@@ -81,7 +84,7 @@ func recognize(ctx context.Context, files Files, s *selection) (func(*selection)
 	case isManifest(head):
 		m, err := parseManifest(in)
 		return func(s *selection) error { return m.read(ctx, files, s) }, err
-	case bytes.HasPrefix(head, []byte("PAR1\x15")): // The magic number is followed by a page header.
+	case bytes.HasPrefix(head, []byte(parquetStart)):
 		return func(s *selection) error {
 			data, err := download(ctx, files, files.Path)
 			if err != nil {
