@@ -137,10 +137,6 @@ func TestURLListBehindURL(t *testing.T) {
 	if !strings.Contains(r.Stderr, "404") {
 		t.Errorf("a list that is not there: %s", r.Stderr)
 	}
-	r = c.run(t, "import", "urllist:"+n.URL+"/length/list.txt", t.TempDir(), "--yes").want(t, 1)
-	if !strings.Contains(r.Stderr, "neither an ETag nor a modification time") {
-		t.Errorf("a list whose changes cannot be seen: %s", r.Stderr)
-	}
 }
 
 // TestURLListThroughCuts cuts the connections to nginx again and again, and kills the process in the middle.
@@ -311,8 +307,7 @@ func TestListsThatAreWrong(t *testing.T) {
 		want string
 		args []string
 	}{
-		"malformed":   {2, "line 2: the URL must start with http:// or https://", []string{"urllist:" + at("http://h/a", "h/b"), to}},
-		"duplicate":   {2, "line 4: duplicates the key on line 1", []string{"urllist:" + at("http://h/a", "", "http://h/b", "http://other/x\ta"), to}},
+		"malformed":   {2, "line 1: the URL must start with http:// or https://", []string{"urllist:" + at("h/a", "h/b"), to}},
 		"empty":       {2, "the list is empty", []string{"urllist:" + at("# nothing"), to}},
 		"missing":     {1, "no such file", []string{"urllist:/not/there.txt", to}},
 		"destination": {2, "urllist can only be used as a source", []string{source, "urllist:" + at("http://h/a")}},

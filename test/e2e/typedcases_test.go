@@ -78,9 +78,9 @@ var typedLists = map[string]typedCase{
 
 // typedURLs are lists of URLs. None of them is asked for.
 var typedURLs = map[string]typedCase{
-	"CSV without header": {"http://127.0.0.1:9/2019/a.jpg,x.jpg,3\n", 2, "separated by tabs", nil},
-	"GBK":                {"http://127.0.0.1:9/2019/a.jpg\tx/\xd2\xd2.jpg\t3\n", 2, "line 1: invalid UTF-8", nil},
-	"a size as key":      {"http://127.0.0.1:9/2019/a.jpg\t3\n", 2, "looks like a size", nil},
+	"two URL columns": {"a,b\nhttp://127.0.0.1:9/a.jpg,http://127.0.0.1:9/b.jpg\n", 2, "url_column=", nil},
+	"GBK":             {"http://127.0.0.1:9/2019/a.jpg\tx/\xd2\xd2.jpg\t3\n", 2, "line 1: invalid UTF-8", nil},
+	"a size as key":   {"http://127.0.0.1:9/2019/a.jpg\t3\n", 2, "size_column=2", nil},
 }
 
 // TestTypedCases gives the program files as people type and save them.

@@ -54,9 +54,10 @@ func TestListLines(t *testing.T) {
 		"":                          {},
 		"#http://h/x":               {},
 		"http://h/a%20b/c?s=1":      {Line{Key: "a b/c", Origin: "http://h/a%20b/c?s=1", Size: -1}, true, ""},
-		"https://h/a\tb\t5\t" + sum: {Line{Key: "b", Origin: "https://h/a", Size: 5, MD5: strings.Repeat("\x0a", 16)}, true, ""},
+		"https://h/a\tb\t5\t" + sum: {Line{Key: "b", Origin: "https://h/a", Size: 5, Digest: strings.Repeat("\x0a", 16)}, true, ""},
 		"http://h/a\t\t5":           {Line{Key: "a", Origin: "http://h/a", Size: 5}, true, ""},
 		"http://h/%ff":              {Line{Key: "\xff", Origin: "http://h/%ff", Size: -1}, true, ""},
+		"http://h/é%2B":             {Line{Key: "é+", Origin: "http://h/%C3%A9%2B", Size: -1}, true, ""},
 		"http://h/a ":               {Line{Key: "a", Origin: "http://h/a", Size: -1}, true, ""},
 		"  ":                        {},
 		"http://h":                  {err: "no path"},
@@ -93,7 +94,7 @@ func check(t *testing.T, parse func(string) (Line, bool, error), text string, wa
 
 // FuzzListLine parses anything: what is taken can be written down and read again as the same.
 func FuzzListLine(f *testing.F) {
-	for _, text := range []string{"", "a", "a\t5", "#", `\b64:YQ==`, `\b64:aHR0cDovL2gvYT9i`, "http://h/a\tb\t5\t", "https://[::1]:8/x?y#z", "http://h/%2e%2e/\t\xff"} {
+	for _, text := range []string{"", "a", "a\t5", "#", `\b64:YQ==`, `\b64:aHR0cDovL2gvYT9i`, "http://h/a\tb\t5\t", "https://[::1]:8/x?y#z", "http://h/a\t\t\t" + strings.Repeat("ab", 32), "http://h/%2e%2e/\t\xff"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -110,11 +111,11 @@ func FuzzListLine(f *testing.F) {
 			}
 		}
 		l, ok, err := ParseURLLine(text)
-		if err != nil || !ok {
+		if err != nil || !ok || l.Problem != "" {
 			return
 		}
-		if l.Key == "" || l.Size < -1 || !strings.HasPrefix(strings.ToLower(l.Origin), "http") || len(l.MD5) != 0 && len(l.MD5) != 16 || strings.ContainsAny(l.Origin, "\t\r\n #") {
-			t.Fatalf("parsing %q = %+v, want a key, a size of at least -1, a clean HTTP origin and an MD5 of 0 or 16 bytes", text, l)
+		if l.Key == "" || l.Size < -1 || !strings.HasPrefix(strings.ToLower(l.Origin), "http") || l.Digest != "" && len(l.Digest) < 16 || strings.ContainsAny(l.Origin, "\t\r\n #") {
+			t.Fatalf("parsing %q = %+v, want a key, a size of at least -1, a clean HTTP origin and no short digest", text, l)
 		}
 		// It goes through a segment unchanged.
 		data, err := packEntries([]Entry{{Source: *l.Object(), Result: compare.Unseen, Size: l.Size}})
@@ -126,7 +127,7 @@ func FuzzListLine(f *testing.F) {
 			t.Fatal(err)
 		}
 		back, err := ParseEntry(strings.TrimSuffix(string(line), "\n"))
-		if err != nil || back.Source.Key != l.Key || back.Source.Origin != l.Origin || back.Size != l.Size || back.Source.Sums.MD5 != l.MD5 {
+		if err != nil || back.Source.Key != l.Key || back.Source.Origin != l.Origin || back.Size != l.Size || back.Source.Sums != SumsOfDigest(l.Digest) {
 			t.Fatalf("%q: %+v came back as %+v: %v", text, l, back, err)
 		}
 	})

@@ -27,7 +27,7 @@ func readListFile(t *testing.T, dir string, data []byte, form listformat.Form) (
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	list := &List{Text: FormedText(path, form), URLs: form.URLs}
+	list := &List{Text: FormedText(path, form)}
 	sum, err := list.Check(t.Context(), dir)
 	if err != nil {
 		return nil, c, err
@@ -229,25 +229,6 @@ var listWriters = map[string]struct {
 				return cell(name)
 			})
 	}},
-	"URLs": {listformat.Form{URLs: true}, func(w *listWriter) {
-		w.rows(true, func() string {
-			key := w.key("")
-			cell := EncodeKey(key)
-			if key[0] == '"' { // It could be read as a spreadsheet's quoting.
-				cell = EncodeRawKey(key)
-			}
-			return "http://h/" + url.PathEscape(key) + []string{"", "\t" + cell, "\t\t7"}[w.IntN(3)]
-		})
-	}},
-	"table of URLs": {listformat.Form{URLs: true}, func(w *listWriter) {
-		cell := w.keyCell("\n \u3000")
-		w.table([]string{"url", "key", "size", "note"}, w.quoting(), func(name string) string {
-			if name == "url" {
-				return "http://h/get?a=1,2"
-			}
-			return cell(name)
-		})
-	}},
 }
 
 // TestListRowsWrittenEqualKeysRead writes random lists in every format. The keys read must equal the
@@ -273,7 +254,7 @@ func TestListRowsWrittenEqualKeysRead(t *testing.T) {
 func TestStrayQuotesNeverSwallowRows(t *testing.T) {
 	dir := t.TempDir()
 	headers := [][]string{
-		{"key", "size", "note"}, {"key", "size"}, {"key", "owner"}, {"key", "date", "note"}, {"url", "key", "note"},
+		{"key", "size", "note"}, {"key", "size"}, {"key", "owner"}, {"key", "date", "note"},
 	}
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
@@ -282,7 +263,7 @@ func TestStrayQuotesNeverSwallowRows(t *testing.T) {
 		const rows = 6
 		table := [][]string{names}
 		for i := range rows {
-			values := map[string]string{"key": fmt.Sprint("f", i), "size": "1", "url": "http://h/a"}
+			values := map[string]string{"key": fmt.Sprint("f", i), "size": "1"}
 			var cells []string
 			for _, name := range names {
 				cells = append(cells, values[name])
@@ -299,7 +280,7 @@ func TestStrayQuotesNeverSwallowRows(t *testing.T) {
 		for _, cells := range table {
 			text.WriteString(strings.Join(cells, separator) + "\n")
 		}
-		keys, _, err := readListFile(t, dir, []byte(text.String()), listformat.Form{URLs: slices.Contains(names, "url")})
+		keys, _, err := readListFile(t, dir, []byte(text.String()), listformat.Form{})
 		line := fmt.Sprintf("line %d: ", opens+1)
 		if err == nil && len(keys) != rows || err != nil && !strings.HasPrefix(err.Error(), line) {
 			t.Fatalf("seed %d: reading %q = %q, %v; want %d keys or an error in %s", seed, &text, keys, err, rows, line)
@@ -309,7 +290,7 @@ func TestStrayQuotesNeverSwallowRows(t *testing.T) {
 
 func TestAwkwardLists(t *testing.T) {
 	dir := t.TempDir()
-	urls, cut := listformat.Form{URLs: true}, listformat.Form{Cut: "/d/"}
+	cut := listformat.Form{Cut: "/d/"}
 	var keys listformat.Form
 	for name, test := range map[string]struct {
 		form listformat.Form
@@ -323,7 +304,6 @@ func TestAwkwardLists(t *testing.T) {
 		"JSON in a note":             {keys, "key,size,note\na,1,\"{\n \"\"b\"\": [1,2,3]\n}\"\nb,1,x\n", "a|b"},
 		"numbers in a note":          {keys, "key,size,note\na.jpg,1,\"x\n1,2,3\n4,5,6\"\nb,1,x\n", "a.jpg|b"},
 		"prose without a size":       {keys, "key,owner\na,\"Dear Sir\nthanks, Bob\"\nb,x\n", "a|b"},
-		"links in a note":            {urls, "url,key,note\nhttp://h/a,a,\"see\nhttp://h/b\"\n", "a"},
 		"TSV note of two lines":      {keys, "key\tnote\tsize\na.jpg\t\"see\nb.jpg\"\t1\n", "a.jpg"},
 		"stray quotes, size as text": {keys, "key,size,note\na.jpg,1,\"best\nb.jpg,1 KB,12\"\n", "line 2: invalid table row"},
 		"stray quotes, no size":      {keys, "key\tnote\tsize\na\t\"best\tn/a\nb\t12\"\t1\n", "line 2: invalid table row"},
@@ -340,24 +320,7 @@ func TestAwkwardLists(t *testing.T) {
 		"hash from find":             {keys, "./a\n./#1 hits.mp3\t3\n./\\b64:YQ==\n", `a|#1 hits.mp3|\b64:YQ==`},
 		"hash in a table":            {keys, "key,size\n#1,3\n", "#1"},
 		"padded key in a table":      {keys, "key,size\n a ,3\n", " a "},
-		"padded columns":             {urls, "url, key\nhttp://h/a, b\n", "b"},
 		"long line from find":        {keys, "./a\n./" + strings.Repeat("x", MaxLine) + "\n", "line 2: longer than 16384"},
-		"mirror":                     {urls, "http://h/a\nhttp://h/b\tFTP://m/b\n", "line 2: the line has a second URL"},
-		"two mirrors":                {urls, "http://h/a\tx\thttp://m/a?sig=1\n", "line 1: the line has a second URL"},
-		"mirror in a table":          {urls, "url,name\nhttp://h/a,\"http://m/a\"\n", "line 2: the line has a second URL"},
-		"URL as a key":               {urls, "# keys\nhttp://h/a\thttp://m/a\n", "http://m/a"},
-		"option for aria2":           {urls, "http://h/a\n  out=b\n", "line 2: the line looks like an aria2 option"},
-		"option after a tab":         {urls, "http://h/a\n\tdir=b\n", "line 2: the line looks like an aria2 option"},
-		"padded key":                 {urls, "http://h/a\tx\nhttp://h/b\t y\n", `line 2: the key " y" begins`},
-		"padded key of a URL":        {urls, "url,key\nhttp://h/a,x \n", `line 2: the key "x " begins`},
-		"space that the URL has":     {urls, "http://h/a\tx\nhttp://h/d/y%20\tnew/y \n", "x|new/y "},
-		"space in quotes":            {urls, "http://h/a\t\" x\"\n", " x"},
-		"space under # keys":         {urls, "# keys\nhttp://h/a\t x\n", " x"},
-		"empty row of URLs":          {urls, "http://h/a\n\t\t\n", "a"},
-		"failed formula for a URL":   {urls, "url,key\nhttp://h/a,x\n#N/A,y\n", "line 3: the URL is #N/A"},
-		"quotes far down": {
-			urls, strings.Repeat("#\n", 40_000) + "http://h/a\t\"x,y\"\n", `line 40001: the key "x,y" is in quotes`,
-		},
 	} {
 		read, _, err := readListFile(t, dir, []byte(test.text), test.form)
 		got := strings.Join(read, "|")

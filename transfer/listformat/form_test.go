@@ -3,47 +3,13 @@ package listformat
 import (
 	"errors"
 	"io"
-	"net/url"
 	"strings"
 	"testing"
 )
 
 func TestForms(t *testing.T) {
-	for name, test := range map[string]struct {
-		options, in, want string
-		line              int64 // of the refusal; 0 for none
-	}{
-		"two columns": {"columns=1,2", "http://h/aa/   bb.jpg\r\nhttp://h/\taa/bb.jpg\n\n# no more\n", "http://h/aa/bb.jpg\tbb.jpg\nhttp://h/aa/bb.jpg\taa/bb.jpg\n\n# no more\n", 0},
-		"far columns": {"columns=1,4", "h/aa/ bb/cc dd/ee ff.jpg\n", "http://h/aa/ff.jpg\tff.jpg\n", 0},
-		"odd names": {"columns=1,2", "http://h/ 100%.jpg\nhttp://h/ a%20b#1.jpg\nhttp://h /c.jpg\n",
-			"http://h/100%25.jpg\t100%.jpg\nhttp://h/a%20b%231.jpg\ta b#1.jpg\nhttp://h/c.jpg\tc.jpg\n", 0},
-		"a name with a blank": {"columns=1,2", "http://h/\t2019/a b.jpg\n", "http://h/2019/a%20b.jpg\t2019/a b.jpg\n", 0},
-		"wide blank":          {"columns=1,2", "http://h/ 照片\u30001\u00a0.jpg\n", "http://h/照片\u30001\u00a0.jpg\t照片\u30001\u00a0.jpg\n", 0},
-		"one column":          {"columns=1,2", "http://h/ a\nhttp://h/b\n", "", 2},
-		"no name":             {"columns=1,2", "http://h/ /\n", "", 1},
-		"cut":                 {"cut=http://h/p/", "http://h/p/a.jpg\nhttp://h/p/b/c.jpg\t12\ttimed out\n", "http://h/p/a.jpg\ta.jpg\nhttp://h/p/b/c.jpg\tb/c.jpg\n", 0},
-		"cut less":            {"cut=http://", "http://h/p/a.jpg\n", "http://h/p/a.jpg\th/p/a.jpg\n", 0},
-		"signed columns":      {"columns=1,2", "http://h/ a%20b.jpg?Expires=1&Signature=x\n", "http://h/a%20b.jpg?Expires=1&Signature=x\ta b.jpg\n", 0},
-		"cut signed":          {"cut=http://h/", "http://h/2019/a%20b.jpg?Expires=1&Signature=x%2Fy\n", "http://h/2019/a%20b.jpg?Expires=1&Signature=x%2Fy\t2019/a b.jpg\n", 0},
-		"cut in GBK":          {"cut=http://h/", "http://h/%D5%D5.jpg\n", "http://h/%D5%D5.jpg\t\\b64:1dUuanBn\n", 0},
-		"cut to a query":      {"cut=http://h/", "http://h/?id=7\n", "", 1},
-		"cut other":           {"cut=http://h/p/", "http://h/p/a.jpg\nhttp://other/a.jpg\n", "", 2},
-		"cut all":             {"cut=http://h/p/", "http://h/p/\n", "", 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			options, err := url.ParseQuery(test.options)
-			if err != nil {
-				t.Fatal(err)
-			}
-			form, err := ReadForm(options)
-			if err != nil {
-				t.Fatal(err)
-			}
-			checkFormed(t, form, test.in, test.want, test.line)
-		})
-	}
-	if _, form := SplitCut("/lists/keys.txt?cut=%2Fdata%2Fphotos%2F"); form.Cut != "/data/photos/" {
-		t.Errorf("SplitCut() form = %+v, want Cut /data/photos/", form)
+	if _, form := SplitOptions("/lists/keys.txt?cut=%2Fdata%2Fphotos%2F"); form.Cut != "/data/photos/" {
+		t.Errorf("SplitOptions() form = %+v, want Cut /data/photos/", form)
 	} else {
 		checkFormed(t, form, "/data/photos/a.jpg\t3\n/data/photos/#b\n", "a.jpg\n\\b64:I2I=\n", 0)
 		checkFormed(t, form, "/data/photos/a.jpg\n/data/a.jpg\n", "", 2)
@@ -75,38 +41,21 @@ func checkFormed(t *testing.T, form Form, in, want string, line int64) {
 	}
 }
 
-func TestFormsRefused(t *testing.T) {
-	for _, options := range []string{"columns=1", "columns=0,1", "columns=a,b", "columns=1,2,3", "columns=1,2&cut=x"} {
-		values, err := url.ParseQuery(options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if form, err := ReadForm(values); err == nil {
-			t.Errorf("ReadForm(%s) = %+v, want an error", options, form)
-		}
-	}
+func TestOptionsInTheName(t *testing.T) {
 	for name, cut := range map[string]string{"keys.txt": "", "what?cut=": "", "a?cut=b?cut=c%2F": "c/"} {
-		if file, form := SplitCut(name); form.Cut != cut || form.JoinCut(file) != name {
-			t.Errorf("SplitCut(%q) = %q, %+v, want Cut %q and a result that JoinCut reverses", name, file, form, cut)
+		if file, form := SplitOptions(name); form.Cut != cut || form.JoinOptions(file) != name {
+			t.Errorf("SplitOptions(%q) = %q, %+v, want Cut %q and a result that JoinOptions reverses", name, file, form, cut)
 		}
 	}
 }
 
-func TestCutLength(t *testing.T) {
-	form, err := ReadForm(url.Values{"cut_length": {"10"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line, want := range map[string]string{
-		"http://a1/b%20c?s=1\t7": "http://a1/b%20c?s=1\tb c", "http://图2/d": "http://图2/d\td", "http://a?signature=1": "",
-	} {
-		if got, err := form.line(line); got != want || (err != nil) != (want == "") {
-			t.Errorf("line(%q) = %q, %v; want %q", line, got, err, want)
+func TestEncodingOption(t *testing.T) {
+	want := Form{Cut: "照片/", Encoding: "gbk"}
+	for _, name := range []string{want.JoinOptions("a"), "a?list_encoding=gbk&cut=照片/"} {
+		if file, form := SplitOptions(name); file != "a" || form != want {
+			t.Errorf("SplitOptions(%q) = %q, %+v, want a, %+v", name, file, form, want)
 		}
 	}
-	for _, options := range []url.Values{{"cut_length": {"0"}}, {"cut_length": {"7"}, "cut": {"http://"}}} {
-		if _, err := ReadForm(options); err == nil {
-			t.Errorf("ReadForm(%v) succeeded, want an error", options)
-		}
-	}
+	checkFormed(t, want, "\xd5\xd5\xc6\xac/\xd2\xbb.jpg\n", "一.jpg\n", 0)
+	checkFormed(t, Form{Encoding: "gbk"}, "\ufeff一.jpg\n", "一.jpg\n", 0)
 }

@@ -29,7 +29,7 @@ func TestRowsAreLimited(t *testing.T) {
 		"inventory":         {"\"b\",\"k\"\n\"b\",\"l\"\n", "xxxxxxxx"},
 	} {
 		file := &countingReader{r: io.MultiReader(strings.NewReader(test.head), &endless{text: test.repeated})}
-		r, _, err := New(io.LimitReader(file, 8*MaxRow))
+		r, _, err := NewFormed(io.LimitReader(file, 8*MaxRow), Form{})
 		if err == nil {
 			_, err = io.Copy(io.Discard, r)
 		}
@@ -51,7 +51,7 @@ func TestCompressionIsLimited(t *testing.T) {
 		nested = zipped(t, string(nested))
 	}
 	for name, data := range map[string][]byte{"bomb": bomb, "bomb in gzip": zipped(t, string(bomb)), "layers": nested} {
-		r, _, err := New(bytes.NewReader(data))
+		r, _, err := NewFormed(bytes.NewReader(data), Form{})
 		var n int64
 		if err == nil {
 			n, err = io.CopyN(io.Discard, r, 4*ratioGrace)

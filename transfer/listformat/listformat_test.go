@@ -33,16 +33,10 @@ func TestLists(t *testing.T) {
 		"failures with base64":   {"\\b64:I2I=\t1\treason\na\t1\treason\n", "\\b64:I2I=\na\n", ""},
 		"failures, all base64":   {"\\b64:I2I=\t1\treason\n# note\n", "\\b64:I2I=\n# note\n", ""},
 		"base64 with a size":     {"\\b64:I2I=\t1\n", "\\b64:I2I=\t1\n", ""},
-		"only a URL column":      {"URL\nhttp://h/a,b;c\n\"http://h/d\"\n", "# url, key, size, md5\nhttp://h/a,b;c\nhttp://h/d\n", ""},
-		"URL and unknown ones":   {"ID,URL,Note\n1,http://h/a,\"x, y\"\n", "# url, key, size, md5\nhttp://h/a\n", ""},
-		"URL, with semicolons":   {"sep=;\n链接;备注\nhttp://h/a;x\n", "# url, key, size, md5\n# url, key, size, md5\nhttp://h/a\n", ""},
 		"a key called url":       {"url\nlink\n", "url\nlink\n", ""},
 		"find":                   {"./a\n./b/c\n", "a\nb/c\n", ""},
 		"a row of blanks":        {"Key,Size\na,3\n  \n", "# key, size\na\t3\n\n", ""},
 		"blanks hide no format":  {"a,3\n  \nb,4\n", "", "comma-separated"},
-		"URLs with semicolons":   {"https://h/a;b;3\n", "", "semicolons"},
-		"URLs":                   {"https://h/a,b.jpg\nhttps://h/c\n", "https://h/a,b.jpg\nhttps://h/c\n", ""},
-		"URLs of a spreadsheet":  {"URL,Name,Size\nhttps://h/a?x=1,b,3\n", "# url, key, size, md5\nhttps://h/a?x=1\tb\t3\n", ""},
 		"taken as it stands":     {"# keys\na,3\nb,4\n", "# keys\na,3\nb,4\n", ""},
 		"aws s3 ls":              {"2023-06-01 00:00:00          3 2019/a.jpg\n", "", "aws s3 ls"},
 		"rclone ls":              {"        3 2019/a.jpg\n     2000 big.bin\n", "", "rclone ls"},
@@ -79,20 +73,10 @@ func TestLists(t *testing.T) {
 		"find -print0":            {"./a.jpg\x00./b.jpg\x00", "", "-print0"},
 		"a blank at the end":      {"a \nb \n", "", "trailing spaces"},
 		"sizes, and blanks":       {"a\t3 \nb \n", "", "trailing spaces"},
-		"URLs with commas":        {"http://h/a.jpg,x.jpg,3\n", "", "tab"},
-		"URLs, sizes as keys":     {"http://h/a.jpg\t3\n", "", "looks like a size"},
 		"workbook":                {"PK\x03\x04rest", "", "workbook"},
 		"a title above a table":   {"Photos of 2019\n\nKey,Size\n2019/a.jpg,3\n", "", "header must be the first line"},
 		"separator named first":   {"sep=;\r\nKey;Size\n2019/a.jpg;3\n", "# key, size\n# key, size\n2019/a.jpg\t3\n", ""},
 		"a name beside the path":  {"Name,Path,Size\na.jpg,2019/a.jpg,3\n", "# key, size\n2019/a.jpg\t3\n", ""},
-		"URLs, some cells quoted": {"http://h/a\t\"x,y.jpg\"\t3\n\"http://h/b\"\tz\n", "http://h/a\tx,y.jpg\t3\nhttp://h/b\tz\n", ""},
-		"URLs, MD5s as keys":      {"http://h/a.jpg\t9e107d9d372bb6826bd81d3542a419d6\n", "", "looks like an MD5"},
-		"URLs without names, hexadecimal keys": {"http://h/get?id=7.1\t9e107d9d372bb6826bd81d3542a419d6\n",
-			"http://h/get?id=7.1\t9e107d9d372bb6826bd81d3542a419d6\n", ""},
-		"URLs, UUIDs as keys": {"http://h/a.jpg\t3f2b8c1e9d4a4f6b8a7c5e0d1b2c3d4e\n", "http://h/a.jpg\t3f2b8c1e9d4a4f6b8a7c5e0d1b2c3d4e\n", ""},
-		"URLs named by MD5": {"http://h/9e107d9d372bb6826bd81d3542a419d6.jpg\t9e107d9d372bb6826bd81d3542a419d6\n",
-			"http://h/9e107d9d372bb6826bd81d3542a419d6.jpg\t9e107d9d372bb6826bd81d3542a419d6\n", ""},
-		"URLs, blanks at keys":    {"http://h/a\tx.jpg \nhttp://h/b\t y.jpg\t3\n", "", "trailing spaces"},
 		"a table that breaks off": {"key,size\n\"a,3\n", "", "invalid table row"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,7 +95,7 @@ func TestLists(t *testing.T) {
 }
 
 func read(in []byte) (string, error) {
-	r, _, err := New(bytes.NewReader(in))
+	r, _, err := NewFormed(bytes.NewReader(in), Form{})
 	if err != nil {
 		return "", err
 	}

@@ -19,6 +19,17 @@ const moduleDir = "../../.."
 // assembled lists the parts of keys in zh/stored*.tsv that the code builds from pieces, or that only
 // earlier releases produce.
 var assembled = []string{
+	// 0.10.0 stored these refusals of a list at a URL.
+	`save the list as UTF-8, or write keys that are not valid UTF-8 as \b64:BASE64`,
+	"the columns appear to be separated by commas or semicolons", "the second column (the key) looks like a size",
+	"expected URL, KEY and SIZE, separated by tabs, where KEY may be empty", "the second column (the key) looks like an MD5",
+	"expected URL, KEY, SIZE and MD5, separated by tabs even if a column is empty",
+	"keys with leading or trailing spaces", "no spaces around the key", "begins or ends with spaces", "is in quotes",
+	"the line looks like an aria2 option", "remove it, and put the name from out= after the URL, separated by a tab",
+	"the line has a second URL",
+	`mirrors are not supported, so keep one URL per line (if it is the key, start the list with the line "# keys")`,
+	`remove them (if they are part of the key, start the list with the line "# keys", or quote the cell if the list has a header)`,
+
 	fsm.DisplayReason("2 objects were not deleted from the source"), ", and the bucket already existed",
 	"outside its time window until", "objects failed, 1 key range abandoned", "its copy was kept",
 	"to install the missing settings", "to install the earlier policy", "to use the present policy",

@@ -54,7 +54,7 @@ func isWebURL(cell string) bool {
 // startsWithHost reports whether text is a URL without a scheme, such as example.com/a.
 func startsWithHost(text string) bool {
 	host, _, hasPath := strings.Cut(text, "/")
-	if !hasPath || !isPlainHost(host) {
+	if !hasPath || !isPlainHost(host) || !isAlphanumeric(host[0]) || strings.HasSuffix(host, ":") {
 		return false
 	}
 	name, port, _ := strings.Cut(host, ":")

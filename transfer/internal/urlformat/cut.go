@@ -17,7 +17,7 @@ type cutForm struct {
 
 func (f cutForm) read(c *converter) error {
 	for l := range c.lines.all() {
-		e := entry{number: l.number, kind: kindOf(l), problem: l.problem}
+		e := entry{number: l.number, kind: kindOf(l), problem: l.problem, rawKey: true}
 		if e.isUsable() {
 			e.url, e.key, e.problem = f.split(strings.Trim(l.text, blanks))
 		}

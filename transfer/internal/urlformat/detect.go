@@ -45,11 +45,24 @@ func (c *converter) findTable(sample []line) (*grid, error) {
 	if separated[1].score() > separated[0].score() {
 		slices.Reverse(separated)
 	}
-	if len(tabs.filledColumns()) > 1 || tabs.hasHeader() && tabs.width > 1 {
+	switch {
+	case tabs.hasHeadings():
+		return tabs, nil
+	case separated[0].hasHeadings():
+		return separated[0], nil
+	case len(tabs.filledColumns()) > 1:
 		return c.tabTable(tabs)
 	}
 	for _, g := range separated {
 		if g.width > 1 && c.separates(g, tabs) {
+			return g, nil
+		}
+	}
+	// These are more common within URLs than between columns.
+	for _, separator := range []string{"|", " "} {
+		g := newGrid(sample, separator, &c.options)
+		requested := c.options.choosesColumns() && !tabs.hasHeader()
+		if g.width > 1 && (requested || hasURLsInside(g, tabs)) {
 			return g, nil
 		}
 	}
@@ -68,7 +81,7 @@ func (c *converter) findTable(sample []line) (*grid, error) {
 // score is higher for the separator that is more likely to be the table's.
 func (g *grid) score() int {
 	n := count(g.rows, func(row sampleRow) bool { return len(row.cells) > 1 })
-	if g.hasHeader() && g.width > 1 {
+	if g.hasHeadings() {
 		n += sampleLines
 	}
 	return n
@@ -78,13 +91,9 @@ func (g *grid) score() int {
 // the URLs in a plain list, which is whole.
 func (c *converter) separates(g, whole *grid) bool {
 	switch {
-	case g.hasHeader(), c.options.choosesColumns() && !whole.hasHeader():
-		return true
 	case whole.hasHeader():
 		return false
-	case len(whole.rows)*2 < len(g.rows): // The lines do not start with their URLs.
-		return true
-	case mostly(g.rows, endsAfterFirstCell):
+	case c.options.choosesColumns(), hasURLsInside(g, whole), mostly(g.rows, endsAfterFirstCell):
 		return true
 	case mostly(g.rows, hasNameAfterQuery):
 		c.warnf("the text after %q is read as another column; if it is part of the URL, add the option url_column=line",
@@ -93,6 +102,9 @@ func (c *converter) separates(g, whole *grid) bool {
 	}
 	return false
 }
+
+// hasURLsInside reports whether most of the lines in which g finds a URL do not start with it.
+func hasURLsInside(g, whole *grid) bool { return 2*len(whole.rows) < len(g.rows) }
 
 // endsAfterFirstCell reports whether the URL in a row's first cell is clearly complete.
 func endsAfterFirstCell(row sampleRow) bool {

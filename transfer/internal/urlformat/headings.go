@@ -55,7 +55,11 @@ func (o *Options) isKnownHeading(cell string) bool {
 			return true
 		}
 	}
-	return strings.HasSuffix(name, "url") && len(strings.Fields(cell)) <= 2
+	return strings.HasSuffix(name, "url") && countWords(cell) <= 2
+}
+
+func countWords(cell string) int {
+	return len(strings.FieldsFunc(cell, func(r rune) bool { return strings.ContainsRune(" _-", r) }))
 }
 
 // mayBeHeading reports whether a cell could be a heading rather than a value.

@@ -29,7 +29,7 @@ type entry struct {
 
 	url, key, size, digest string
 	dir                    string // a directory for the key, or else for the URL's file name
-	rawKey                 bool   // the key was given in base64, so it may hold any bytes
+	rawKey                 bool   // the key was decoded from base64 or from the URL, so it may hold any bytes
 }
 
 func (e *entry) isUsable() bool { return e.kind == listformat.Entry && e.problem == nil }

@@ -1,6 +1,8 @@
 package urlformat
 
 import (
+	"encoding/csv"
+	"errors"
 	"slices"
 	"strings"
 
@@ -47,10 +49,9 @@ type grid struct {
 
 func newGrid(sample []line, separator string, o *Options) *grid {
 	const maxTitleLines = 20
-	g, s := &grid{separator: separator}, newSplitter(separator)
-	for i, l := range sample {
-		cells, _ := s.split(l.text)
-		row := sampleRow{l, slices.Clone(cells)}
+	g := &grid{separator: separator}
+	for i, row := range splitSample(sample, separator) {
+		cells := row.cells
 		switch {
 		case slices.ContainsFunc(cells, isURL):
 			g.rows = append(g.rows, row)
@@ -73,6 +74,31 @@ func newGrid(sample []line, separator string, o *Options) *grid {
 	}
 	return g
 }
+
+func splitSample(sample []line, separator string) (rows []sampleRow) {
+	s := newSplitter(separator)
+	peek := func(i int) (line, bool) {
+		if i >= len(sample) {
+			return line{}, false
+		}
+		return sample[i], true
+	}
+	for len(sample) > 0 {
+		l := sample[0]
+		sample = sample[1:]
+		cells, err := s.split(l.text)
+		if errors.Is(err, csv.ErrQuote) {
+			row, further := s.joinLines(l.text, peek, func(text string) bool { return strings.Contains(text, "://") })
+			sample = sample[further:]
+			cells, _ = s.split(row)
+		}
+		rows = append(rows, sampleRow{l, slices.Clone(cells)})
+	}
+	return rows
+}
+
+// hasHeadings reports whether the separator divides the header.
+func (g *grid) hasHeadings() bool { return g.hasHeader() && g.width > 1 }
 
 func (g *grid) hasHeader() bool { return g.header.number > 0 }
 
@@ -98,7 +124,7 @@ func (g *grid) findHeader(o *Options) (header sampleRow) {
 		return sampleRow{}
 	case !isFilled(cellAt(last.cells, columns[0])):
 		return sampleRow{}
-	case g.width == 1 && len(strings.Fields(last.text)) > 1: // It is more likely to be a bad line.
+	case g.width == 1 && countWords(last.text) > 1: // It is more likely to be a bad line.
 		return sampleRow{}
 	}
 	return last

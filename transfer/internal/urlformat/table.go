@@ -10,9 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 
-// maxSpan is the number of further lines that a row with quoted line breaks may have.
-const maxSpan = 1000
-
 // tableForm reads rows whose columns are known.
 type tableForm struct {
 	*splitter
@@ -26,7 +23,7 @@ func (t *tableForm) read(c *converter) error {
 		cells, err := t.split(l.text)
 		further := 0
 		if errors.Is(err, csv.ErrQuote) {
-			l.text, further = t.joinLines(l.text, c.lines)
+			l.text, further = t.joinLines(l.text, c.lines.peek, t.resemblesRow)
 			cells, _ = t.split(l.text)
 		}
 		e := entry{number: l.number, kind: t.kindOf(l, cells), problem: l.problem}
@@ -44,30 +41,6 @@ func (t *tableForm) read(c *converter) error {
 		}
 	}
 	return nil
-}
-
-// joinLines returns the row that starts with an open quote in first, and the number of its further
-// lines. Two stray quotes look the same, so the row is only the first line if several have a URL.
-func (t *tableForm) joinLines(first string, lines *lineSource) (row string, further int) {
-	parts, size := []string{first}, len(first)
-	quotes, urls := strings.Count(first, `"`), count([]string{first}, t.resemblesRow)
-	for quotes%2 == 1 {
-		next, ok := lines.peek(len(parts) - 1)
-		parts, size = append(parts, next.text), size+len(next.text)
-		quotes += strings.Count(next.text, `"`)
-		if t.resemblesRow(next.text) {
-			urls++
-		}
-		tooLong := size > listformat.MaxRow || len(parts) > maxSpan
-		if !ok || next.problem != nil || tooLong || urls > 1 {
-			return first, 0
-		}
-	}
-	row = strings.Join(parts, "\n")
-	if _, err := t.split(row); err != nil {
-		return first, 0
-	}
-	return row, len(parts) - 1
 }
 
 // resemblesRow reports whether a line has a URL where a row would, if its quotes are ordinary text.
@@ -92,7 +65,7 @@ func (t *tableForm) kindOf(l line, cells []string) listformat.Kind {
 		return listformat.Comment
 	case isURL(cellAt(cells, t.columns[roleURL])): // A caption may start with "#".
 		return listformat.Entry
-	case kindOf(l) == listformat.Comment && !isFormulaError(cells[0]):
+	case kindOf(l) == listformat.Comment && !isFormulaError(cellAt(cells, 0)):
 		return listformat.Comment
 	case l.number < t.header.number: // It is a title.
 		return listformat.Header

@@ -189,8 +189,8 @@ func TestURLListsWithRepeatsOrOnlyAURLColumn(t *testing.T) {
 		checkFiles(t, dst, "d/1|d/2")
 	}
 	conflict := writeFile(t, b.Dir, "conflict.txt", repeats+server.URL+"/d/3\td/2\n")
-	_, errs := b.Run(exitcode.Usage, "import", "urllist:"+conflict, b.Dst, "--yes")
-	output.Contains(t, "conflict", errs, "conflict.txt: line 4: duplicates the key on line 2")
+	_, errs := b.Run(exitcode.Failed, "import", "urllist:"+conflict, b.Dst, "--yes")
+	output.Contains(t, "conflict", errs, "line 4: line 2 already has the same key")
 }
 
 func TestChineseJobName(t *testing.T) {
