@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -345,7 +346,8 @@ func (t *taskRun) previewInvalid(line *keylist.Line) Preview {
 	if reason := t.wantedKeyReason(line); reason != "" {
 		return Preview{Key: line.Key, Action: "filter", Reason: reason}
 	}
-	return Preview{Key: line.Key, Action: "copy", Reason: line.Problem, Fails: true}
+	reason := "rejected: " + strings.TrimPrefix(line.Problem, line.Key+": ")
+	return Preview{Key: line.Key, Action: "copy", Reason: reason, Refused: true}
 }
 
 func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line) (Preview, error) {

@@ -83,8 +83,8 @@ func TestInvalidLinesFailAlone(t *testing.T) {
 	text := strings.ReplaceAll("id,url\n1,U/a?1\n2,U/a?2\n3,ftp://127.0.0.1/b\n4,U/c\n5,U/a?1\n", "U/", site.URL+"/")
 	for name, list := range map[string]string{"local": writeFile(t, n.Dir, "list.csv", text), "remote": serveList(t, gzipped(text))} {
 		source, dst := "urllist:"+list, filepath.Join(n.Dst, name)
-		out, errs := n.Run(exitcode.Failed, "copy", source, dst, "--dry-run", "-v")
-		output.Contains(t, "the dry run", out+errs, "line 4: the URL must start with http://")
+		out, errs := n.Run(exitcode.OK, "copy", source, dst, "--dry-run")
+		output.Contains(t, "the dry run", out+errs, "2 objects, 6 B would be copied", "line 4", "the URL must start with http://")
 		site.take()
 
 		out, errs = n.Run(exitcode.Failed, "copy", source, dst)
