@@ -100,3 +100,15 @@ func TestLostDeleteListDeletesNothing(t *testing.T) {
 		t.Errorf("Run = %v after %d deletions, want class %q and none", err, dst.Count("delete"), record.SegmentLost)
 	}
 }
+
+func TestLostListIsDerivedWithoutItsInvalidLines(t *testing.T) {
+	b, src, _ := sparseBench(t)
+	b.job.Source = urlStore{src}
+	text := fmt.Sprintf("http://h/%s\n!\t2\t\t\tinvalid URL\n", lostKey(0))
+	b.job.List = &keylist.List{URLs: true, Text: pack(t, b.n.Spool, text)}
+	b.scanAndLose()
+	b.drain()
+	if c := b.totals; c.Copied+c.Skipped != 1 || b.classes[classInvalidLine] != 1 {
+		t.Errorf("counts = %+v, classes = %v; want 1 object and 1 invalid line", c, b.classes)
+	}
+}

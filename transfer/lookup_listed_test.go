@@ -97,12 +97,12 @@ func TestScatteredOrUnlistableKeysAreLookedUpOneByOne(t *testing.T) {
 
 func TestAListingDoesNotExcuseAWrongSizeOrMD5(t *testing.T) {
 	listed := &store.Object{Size: 3, Sums: store.Checksums{MD5: "a", Provisional: true}}
-	for _, n := range []listEntry{{size: 4}, {size: -1, md5: "b"}} {
+	for _, n := range []listEntry{{size: 4}, {size: -1, digest: "b"}} {
 		if n.source = listed; n.listedSource() != nil {
-			t.Errorf("the listing replaces a Stat for the size %d and the MD5 %q", n.size, n.md5)
+			t.Errorf("the listing replaces a Stat for the size %d and the MD5 %q", n.size, n.digest)
 		}
 	}
-	if o := (&listEntry{size: 3, md5: "a", source: listed}).listedSource(); o == nil || o.Sums.Provisional {
+	if o := (&listEntry{size: 3, digest: "a", source: listed}).listedSource(); o == nil || o.Sums.Provisional {
 		t.Errorf("listedSource() = %+v for a matching entry, want it with a binding MD5", o)
 	}
 }

@@ -60,6 +60,14 @@ func TestTheFirstURLKeepsAKey(t *testing.T) {
 	}
 }
 
+func TestWarningNamesTheFirstInvalidLine(t *testing.T) {
+	list, _ := convert(t, "http://h/a?1\nhttp://h/a?2\nftp://h/b\n")
+	const want = "lines that will fail: 2 in all, first on line 2: line 1 already has"
+	if len(list.Warnings) != 1 || !strings.HasPrefix(list.Warnings[0], want) {
+		t.Errorf("the warnings are %q, want one that starts with %q", list.Warnings, want)
+	}
+}
+
 func TestLinesNearTheLimitFailAlone(t *testing.T) {
 	name := strings.Repeat("x", maxURLLine-len("http://h/?1"))
 	_, lines := convert(t, "http://h/"+name+"?1\nhttp://h/"+name+"?2\nhttp://h/"+strings.Repeat("é", MaxLine/4)+"\nhttp://h/a\n")

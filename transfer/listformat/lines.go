@@ -18,7 +18,7 @@ const (
 	Blank                 // the line is empty
 	Comment               // the line starts with "#"
 	Header                // the line is a table header or a separator declaration
-	Continued             // the line continues a quoted cell from the row above
+	Continued             // the line continues a quoted cell, or is an option of the URL above
 )
 
 // Conversion yields one line for each line of the file, so that errors and counts refer to the

@@ -131,6 +131,7 @@ func TestListsOfOtherTools(t *testing.T) {
 		"absolute":         {text: "U/a\n dir=/etc\n", want: "a>etc/a", warning: "below the destination"},
 		"outside":          {text: "U/a\n out=../a\nU/b\n dir=x/../..\nU/c\n", want: "!1|!3|c>c"},
 		"bad options":      {text: " out=x\nU/a\n checksum=sha-1=" + hexMD5 + "\nU/b\n junk\n out=c\n", want: "!1|!2|b>c|!5"},
+		"option too early": {text: "# U/a\n out=x\nU/b\n", want: "!2|b>b"},
 		"options far down": {text: strings.Repeat("#\n", 70_000) + "U/a\n out=b\n", want: "a>b"},
 		"Google":           {text: "TsvHttpData-1.0\nU/a\t3\t" + base64MD5 + "\nU/b\nU/c\tx\n", want: "a>a 3 #9e10|b>b|!4"},
 		"columns": {
@@ -155,6 +156,7 @@ func TestTables(t *testing.T) {
 		"title":            {text: "Photos, 2019\n\nsep=,\nurl,key\nU/a,x\nurl,key\n#U/b,y\n#N/A,z\n,w\n", want: "a>x|!8|!9"},
 		"ids":              {text: "id,url\n1,U/a\n2,U/b,c\n", want: "a>a|b,c>b,c", warning: `1 "id"`},
 		"labels":           {text: "url,target\nU/a,0\nU/b,1\n", want: "a>a|b>b", warning: `2 "target"`},
+		"missing values":   {text: "url,size,md5\nU/a,NA,null\nU/b,3,\n", want: "a>a|b>b 3"},
 		"sizes in words":   {text: "url,name,size\nU/a,x,large\n", want: "a>x", warning: `3 "size"`},
 		"padded":           {text: "url, key\nU/a, b\nU/c,\" d\"\n", want: "a>b|c> d"},
 		"Open Images":      {text: openImages, want: "o.jpg>o.jpg 7 #9e10", warning: `7 "Thumbnail300KURL"`},
@@ -176,6 +178,7 @@ func TestTables(t *testing.T) {
 		"line breaks":     {text: "note,url\n\"a\n\nb, c\",U/a\nd,U/b\n", want: "a>a|b>b", warning: "note"},
 		"link in a note":  {text: "url,key,note\nU/a,x,\"see\nU/b\"\n", want: "a>x", warning: "note"},
 		"stray quotes":    {text: "url,key,note\nU/a,x,\"best\nU/b,y,\nU/c,\"z,z\",12\"\n", want: "a>x|b>y|c>z,z", warning: "note"},
+		"paired quotes":   {text: "url,key,note\nU/a,x,\"best\nU/b,y,12\"\n", want: "a>x|b>y", warning: "note"},
 		"extra cells":     {text: "url,key\nU/a,b.jpg,x\nU/c,y,,\n", want: "!2|c>y"},
 		"commas in notes": {text: "url,note\nU/a.jpg,b, c\nU/d?e=1,2,f\n", want: "a.jpg>a.jpg|!3", warning: "note"},
 	})

@@ -20,10 +20,19 @@ func isNumber(text string) bool {
 	return text != ""
 }
 
-// parseSize returns the size in a cell, or -1 if it is empty.
+// isMissing reports whether a cell is empty, or has the word that R, pandas or a database writes instead.
+func isMissing(cell string) bool {
+	switch cell {
+	case "", "NA", "N/A", "NaN", "nan", "NULL", "null", "None", "-", `\N`:
+		return true
+	}
+	return false
+}
+
+// parseSize returns the size in a cell, or -1 if it has none.
 func parseSize(cell string) (int64, error) {
 	cell = strings.TrimSpace(cell)
-	if cell == "" {
+	if isMissing(cell) {
 		return -1, nil
 	}
 	// pandas adds ".0" to a column of integers that has an empty cell.
@@ -38,10 +47,10 @@ func parseSize(cell string) (int64, error) {
 // identifies the algorithm.
 func IsDigestSize(n int) bool { return n == md5.Size || n == sha1.Size || n == sha256.Size }
 
-// parseDigest returns the raw bytes of a digest in hexadecimal or base64, or "" for an empty cell.
+// parseDigest returns the raw bytes of a digest in hexadecimal or base64, or "" if it has none.
 func parseDigest(cell string) (string, error) {
 	cell = strings.TrimSpace(cell)
-	if cell == "" {
+	if isMissing(cell) {
 		return "", nil
 	}
 	raw, err := hex.DecodeString(cell)
