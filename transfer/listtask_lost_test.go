@@ -104,11 +104,14 @@ func TestLostDeleteListDeletesNothing(t *testing.T) {
 func TestLostListIsDerivedWithoutItsInvalidLines(t *testing.T) {
 	b, src, _ := sparseBench(t)
 	b.job.Source = urlStore{src}
-	text := fmt.Sprintf("http://h/%s\n!\t2\t\t\tinvalid URL\n", lostKey(0))
-	b.job.List = &keylist.List{URLs: true, Text: pack(t, b.n.Spool, text)}
+	var text strings.Builder
+	for i := range 40 {
+		fmt.Fprintf(&text, "http://h/%s\n!\t%d\t\t\tinvalid URL\n", lostKey(i), 2*i+2)
+	}
+	b.job.List = &keylist.List{URLs: true, Text: pack(t, b.n.Spool, text.String())}
 	b.scanAndLose()
 	b.drain()
-	if c := b.totals; c.Copied+c.Skipped != 1 || b.classes[classInvalidLine] != 1 {
-		t.Errorf("counts = %+v, classes = %v; want 1 object and 1 invalid line", c, b.classes)
+	if c := b.totals; c.Copied+c.Skipped != 40 || b.classes[classInvalidLine] != 40 {
+		t.Errorf("counts = %+v, classes = %v; want 40 objects and 40 invalid lines", c, b.classes)
 	}
 }

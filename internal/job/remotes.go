@@ -3,6 +3,8 @@ package job
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -222,12 +225,17 @@ func StoredLocation(s *fsm.Side) string {
 // keysFromURL returns filter.keys_from, with a reference to the source's remote replaced by the URL
 // that it stands for.
 func keysFromURL(keysFrom string, source *Side) string {
-	ref, ok := remote.ParseRef(keysFrom)
+	name, encoding := listformat.SplitEncoding(keysFrom)
+	ref, ok := remote.ParseRef(name)
 	if !ok || ref.Name != source.Remote {
 		return keysFrom
 	}
 	at := source.At
 	at.Bucket, at.Path = ref.Bucket, ref.Path
+	if encoding != "" {
+		at.Options = url.Values{listformat.OptionEncoding: {encoding}}
+		maps.Copy(at.Options, source.At.Options)
+	}
 	return at.String()
 }
 

@@ -94,7 +94,8 @@ func check(t *testing.T, parse func(string) (Line, bool, error), text string, wa
 
 // FuzzListLine parses anything: what is taken can be written down and read again as the same.
 func FuzzListLine(f *testing.F) {
-	for _, text := range []string{"", "a", "a\t5", "#", `\b64:YQ==`, `\b64:aHR0cDovL2gvYT9i`, "http://h/a\tb\t5\t", "https://[::1]:8/x?y#z", "http://h/a\t\t\t" + strings.Repeat("ab", 32), "http://h/%2e%2e/\t\xff"} {
+	for _, text := range []string{"", "a", "a\t5", "#", `\b64:YQ==`, `\b64:aHR0cDovL2gvYT9i`, "http://h/a\tb\t5\t",
+		"https://[::1]:8/x?y#z", "http://h/a\t\t\t" + strings.Repeat("ab", 32), "http://h/%2e%2e/\t\xff"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

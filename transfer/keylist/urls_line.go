@@ -21,7 +21,7 @@ import (
 const invalidPrefix = "!\t"
 
 // maxURLLine is the length in bytes of the longest usable line. The rest of MaxLine is room for a problem.
-const maxURLLine = MaxLine - 256
+const maxURLLine = 16<<10 - 256
 
 // appendRow appends a row as a line of a stored list. If that would be too long, it gives r a problem.
 func appendRow(b []byte, r *urlformat.Row) []byte {

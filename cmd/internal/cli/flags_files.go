@@ -7,7 +7,6 @@ import (
 	"os"
 
 	"github.com/dustin/go-humanize"
-
 )
 
 // maxNamesFile is the maximum size in bytes of a file for --files-from, which is held in memory.

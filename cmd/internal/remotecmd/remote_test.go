@@ -128,7 +128,6 @@ func TestMistakesWithRemotesAreRejected(t *testing.T) {
 		{"import SRC nas:bucket/*", "wildcards are not supported"},
 		{"import SRC nass:bucket/", "did you mean nas?"},
 		{"import nas:bucket/ SRC --set filter.keys_from=twin:bucket/keys", "only if the source is in the same remote"},
-		{"import nas:bucket/ SRC --files-from nas:bucket/keys", "--set filter.keys_from=nas:bucket/keys"},
 		{"import " + keys, "cannot be used with remote nas"},
 		{"remote add new --access-key id --secret-key SECRET", "other users can see"},
 		{"remote add new --proxy http://me:SECRET@proxy", "other users can see"},

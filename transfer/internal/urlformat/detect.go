@@ -196,7 +196,7 @@ func checkSecondColumn(g *grid) error {
 		return len(value) == 32 && isDigest(value) && !strings.Contains(address, value)
 	}
 	// Applications often name uploads with a version 4 UUID. One MD5 in 64 looks like one.
-	isUUID := func(_, value string) bool { return value[12] == '4' && strings.Contains("89abAB", value[16:17]) }
+	isUUID := func(_, value string) bool { return value[12] == '4' && strings.ContainsAny(value[16:17], "89abAB") }
 	switch {
 	case all(isMD5) && !all(isUUID):
 		return refuse(g.rows[0].number, "the second column may be an MD5 or a key; add the option md5_column=2 or key_column=2")

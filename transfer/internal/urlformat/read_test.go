@@ -204,7 +204,7 @@ func TestRefusals(t *testing.T) {
 		{"", "U/a.jpg\t" + hexMD5 + "\n", "md5_column=2"},
 		{"", "small,large\nU/a.jpg,U/b.jpg\n", `1 "small", 2 "large"; choose one with the option url_column`},
 		{"", "<html>\n<body>\n", "no HTTP or HTTPS URL"},
-		{"key_column=nmae", "url,name\nU/a,b\n", `1 "url", 2 "name"`},
+		{"key_column=title", "url,name\nU/a,b\n", `1 "url", 2 "name"`},
 		{"key_column=3", "url,name\nU/a,b\n", "key_column names the column"},
 		{"list_encoding=klingon", "", "invalid list_encoding"},
 		{"key_style=x", "", "invalid key_style"},

@@ -165,6 +165,11 @@ func TestInventoryInARemote(t *testing.T) {
 	b.Run(exitcode.OK, "copy", "nas:pics/photos/", b.Dst, set)
 	checkFiles(t, b.Dst, "a b|dir/c")
 
+	put("gbk.txt", "# \xd5\xd5\na b\n")
+	named := filepath.Join(b.Dir, "named")
+	b.Run(exitcode.OK, "copy", "nas:pics/photos/", named, "--files-from=nas:reports/gbk.txt?list_encoding=gbk")
+	checkFiles(t, named, "a b")
+
 	put("inv/pics/daily/data/2.csv", `"pics","photos/unlisted","","true","false"`)
 	_, errs := b.Run(exitcode.Fatal, "copy", "nas:pics/photos/", b.Dst, set)
 	output.Contains(t, "copy", errs, `data file "inv/pics/daily/data/2.csv": its MD5 is`)
