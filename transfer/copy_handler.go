@@ -218,6 +218,12 @@ func (h *copyHandler) runCopy(ctx context.Context, w *keyWorker, it *item) (_ *k
 		Source: it.src, Existing: it.dst, Rewrite: it.rewrite, MayRename: w.mayLeaveToRename(it.key()),
 		Progress: it.progress, Sharer: w.sharer, EarlyRead: cmp.Or(it.fetched, w.earlyRead),
 	}
+	if entry := it.listEntry; entry != nil && it.src.Origin != "" {
+		req.Listed.MD5 = entry.md5
+		if entry.size >= 0 {
+			req.Listed.Size = &entry.size
+		}
+	}
 	if it.src.Size <= maxEarlyRelease {
 		req.Waiter = it
 	}
@@ -271,6 +277,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c finishedCopy) (*
 		return w.refresh(ctx, it, done)
 	}
 	if done.Record.Outcome == record.Copied {
+		done.Record.Reason = record.JoinReasons(done.Record.Reason, res.Note)
 		if err := w.retagReplacedFolder(ctx, it, &done.Record); err != nil {
 			return w.settleError(ctx, it.src, err)
 		}

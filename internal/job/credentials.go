@@ -17,12 +17,22 @@ const (
 	FieldAccessKey    = "access_key"
 	FieldSecretKey    = "secret_key"
 	FieldSessionToken = "session_token"
+	FieldHeaders      = "headers" // the secret headers of a URL list; not a job key
 )
 
 // CredentialsOf returns the credentials for a source or destination from the job or, if it has
 // none, from the environment variables that start with prefix (BRIGADE_SRC_ or BRIGADE_DST_). If
 // neither has any, the result is empty and the provider uses its default credential chain.
 func (a *Env) CredentialsOf(job *conf.Job, side string, s conf.Side, prefix string) (store.Credentials, error) {
+	c, err := a.keysOf(job, side, s, prefix)
+	if err == nil {
+		c.Headers, err = SecretHeadersOf(job, side, s, conf.Secret.Reveal)
+	}
+	return c, err
+}
+
+// keysOf is CredentialsOf without the secret headers.
+func (a *Env) keysOf(job *conf.Job, side string, s conf.Side, prefix string) (store.Credentials, error) {
 	if s.AccessKey.IsZero() {
 		of := func(name string) string { return conf.TrimSecret(a.Getenv(prefix + name)) }
 		c := store.Credentials{AccessKey: of("ACCESS_KEY"), SecretKey: of("SECRET_KEY"), SessionToken: of("SESSION_TOKEN")}
@@ -93,7 +103,11 @@ func credentialFiles(job *conf.Job, side string, s conf.Side) store.CredentialFi
 // ExplicitCredentials is a CredentialSource that uses only the credentials in the job's
 // configuration. It ignores the environment, so that an edit can remove credentials.
 func ExplicitCredentials(job *conf.Job, side string, s conf.Side, _ string) (store.Credentials, error) {
-	return resolveCredentials(job, side, s)
+	c, err := resolveCredentials(job, side, s)
+	if err == nil {
+		c.Headers, err = SecretHeadersOf(job, side, s, conf.Secret.Reveal)
+	}
+	return c, err
 }
 
 // vendorVariable matches the names of environment variables that hold credentials for the vendors'

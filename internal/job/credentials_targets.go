@@ -56,8 +56,11 @@ func credentialPlaces(stores store.Registry, role store.Role, spec *fsm.Spec) ([
 
 // listTakesCredentials reports whether the store that holds a list is accessed with the source's
 // credentials. If a URL list has the auth_host option, the credentials are meant for the listed
-// URLs instead.
+// URLs instead, and a web server with the list gets them only if it is one of those hosts.
 func listTakesCredentials(list *KeyList, from, source store.Location) bool {
+	if from.Scheme == "http" || from.Scheme == "https" {
+		return list.URLs
+	}
 	return list.URLs && !source.Options.Has("auth_host") || from.Scheme == source.Scheme
 }
 

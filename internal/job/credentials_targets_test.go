@@ -56,3 +56,12 @@ func TestChangedCredentialTarget(t *testing.T) {
 		t.Error("listTakesCredentials() with auth_host = true, want false")
 	}
 }
+
+func TestListOnAWebServerGetsRenewedCredentials(t *testing.T) {
+	source := store.Location{Scheme: store.ListScheme, Options: map[string][]string{"auth_host": {"h"}}}
+	for scheme, want := range map[string]bool{"https": true, "s3": false} {
+		if got := listTakesCredentials(&KeyList{URLs: true}, store.Location{Scheme: scheme}, source); got != want {
+			t.Errorf("listTakesCredentials(%s) = %t, want %t", scheme, got, want)
+		}
+	}
+}

@@ -70,6 +70,7 @@ func (s Sealing) Seal(c store.Credentials) map[string][]byte {
 	var sealed map[string][]byte
 	for field, value := range map[string]string{
 		FieldAccessKey: c.AccessKey, FieldSecretKey: c.SecretKey, FieldSessionToken: c.SessionToken,
+		FieldHeaders: string(c.Headers),
 	} {
 		if value == "" {
 			continue
@@ -87,6 +88,7 @@ func (s Sealing) Open(side fsm.Side) (store.Credentials, error) {
 	var c store.Credentials
 	for field, to := range map[string]*string{
 		FieldAccessKey: &c.AccessKey, FieldSecretKey: &c.SecretKey, FieldSessionToken: &c.SessionToken,
+		FieldHeaders: (*string)(&c.Headers),
 	} {
 		data, ok := side.Sealed[field]
 		if !ok {

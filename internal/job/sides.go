@@ -172,6 +172,7 @@ func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix str
 	if why := a.remoteLookalike(c.URL, at); why != "" && a.RejectLookalikes {
 		return nil, exitcode.UsageError(job.Fail(key, cmp.Or(a.foreignRemote(c.URL), a.lookalikeText(c.URL, why)), ""))
 	}
+	at = maskSecretHeaders(at)
 	if err := a.validateSide(job, role, at); err != nil {
 		return nil, exitcode.UsageError(job.Fail(key, err.Error(), ""))
 	}

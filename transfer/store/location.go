@@ -200,6 +200,7 @@ type Credentials struct {
 	AccessKey    string
 	SecretKey    string
 	SessionToken string
+	Headers      SecretHeaders // only for a URL list
 }
 
 // String returns a placeholder so that secrets are never printed.

@@ -15,8 +15,8 @@ const Hidden = "***"
 // sensitive as a password.
 const HiddenQuery = "?" + Hidden
 
-// headerOption is the prefix of the urllist options that are sent as HTTP headers.
-const headerOption = "header."
+// HeaderOption is the prefix of the urllist options that are sent as HTTP headers.
+const HeaderOption = "header."
 
 // webURL matches an HTTP URL in free text. It excludes trailing punctuation. It includes
 // apostrophes, which occur in presigned URLs with a file name, and literal spaces if they are
@@ -122,7 +122,7 @@ func (l Location) Redacted() Location {
 	l.Path = RedactURLs(l.Path)
 	options := make(map[string][]string, len(l.Options))
 	for name, values := range l.Options {
-		if strings.HasPrefix(name, headerOption) {
+		if strings.HasPrefix(name, HeaderOption) {
 			values = []string{Hidden}
 		}
 		options[name] = values
@@ -156,7 +156,7 @@ func (l Location) Unhide(was Location) (whole Location, masked string) {
 	l.Path = path
 	options := make(map[string][]string, len(l.Options))
 	for name, values := range l.Options {
-		if strings.HasPrefix(name, headerOption) && l.Options.Get(name) == Hidden {
+		if strings.HasPrefix(name, HeaderOption) && l.Options.Get(name) == Hidden {
 			if !same || !was.Options.Has(name) {
 				return l, name
 			}

@@ -46,9 +46,15 @@ type NameChecker interface {
 // Fetcher is a Source that has no request for an object's properties alone, so that a Stat followed
 // by an Open asks for the content twice.
 type Fetcher interface {
-	// Fetch is Stat for a caller that intends to read the object. If the object has at most maxSize
-	// bytes, it may also return all of the content, which the caller must close. Otherwise content is nil.
+	// Fetch is Stat for a caller that intends to read the object. It also returns all of the content, which
+	// the caller must close, unless the object has more than maxSize bytes and can be read in ranges. With
+	// content, the size may be UnknownSize, and OneStream is set if the server does not announce ranges.
 	Fetch(ctx context.Context, key string, maxSize int64) (content io.ReadCloser, o Object, err error)
+	// Distrust records that the ETags or times of key's server differ between responses, so that none of
+	// its objects can be read in ranges.
+	Distrust(key string)
+	// Distrusts reports whether Distrust was called for key's server.
+	Distrusts(key string) bool
 }
 
 // EmptyFolderSource is a Source that can report when a directory became empty.

@@ -43,7 +43,9 @@ func literalCredentials(j *conf.Job, side string, from conf.Side, _ string) (sto
 		}
 		*f.to = value
 	}
-	return c, nil
+	var err error
+	c.Headers, err = job.SecretHeadersOf(j, side, from, rejectHeaderReference)
+	return c, err
 }
 
 // resealBoth seals the source and destination credentials for the edited spec, and returns the job
@@ -111,7 +113,14 @@ func (svc *Service) reseal(j *fsm.Job, end *job.Side, before, now *fsm.Side, els
 		}
 	}
 	moved := !bytes.Equal(own.Binding(""), was.Binding(""))
+	changed, err = restoreHeaders(&end.Credentials, old, elsewhere)
+	if err != nil {
+		return nil, err
+	}
 	sealed := own.Seal(end.Credentials)
+	if old.Headers != "" && len(changed) == 0 {
+		sealed[job.FieldHeaders] = before.Sealed[job.FieldHeaders]
+	}
 	for _, field := range secretFields() {
 		key := string(end.Role) + "." + field
 		given, kept := *fieldOf(&end.Credentials, field), *fieldOf(&old, field)
@@ -164,6 +173,9 @@ func rejectMasks(j *conf.Job, sides job.Sides) error {
 	for _, end := range []*job.Side{sides.Source, sides.Destination} {
 		if end == nil {
 			continue
+		}
+		if _, err := restoreHeaders(&end.Credentials, store.Credentials{}, ""); err != nil {
+			return err
 		}
 		if end.CustomerKey == job.MaskedSecret {
 			return j.Fail(string(end.Role)+"."+job.FieldCustomerKey, "is masked", "the actual value, env:NAME or file:PATH")

@@ -143,6 +143,8 @@ func (c *copier) prepareAnnouncement(ctx context.Context) (a putAnnouncement, er
 		a.fromSource = true
 	case c.source.prehashed != nil: // sourceReader.confirm checks that the file still has this content.
 		a.sums = c.source.prehashed.sums
+	case c.source.streamsDownload():
+		err = errMustHold
 	default:
 		a.want = checksum.Set{CRC64NVME: true}
 		a.sums, err = c.source.hashInAdvance(ctx, 0, c.src.Size, a.want.Union(c.Options.checkedSum()))

@@ -20,6 +20,8 @@ type Request struct {
 	Source *store.Object // the version that was listed; its Key is the destination key
 	// Existing is the object that was seen at the destination, or nil. The write is conditional on it.
 	Existing *store.Object
+	// Listed is enforced if the source is a store.Fetcher, whose response may describe another version.
+	Listed Listed
 
 	// Replacer, if not nil, decides whether an object at the destination may be overwritten. It is asked
 	// whenever a write's condition fails.
@@ -110,6 +112,7 @@ type copyState struct {
 	guard func(context.Context) error
 
 	// These fields come from the Request.
+	listed              Listed
 	progress            Progress
 	sharer              Sharer
 	link                *hardlink.Turn
@@ -128,7 +131,7 @@ func newCopier(env Env, req Request) *copier {
 		meta        metadataBuilder
 		copier      copier
 	}{env: env, state: copyState{
-		key: req.Source.Key, src: *req.Source,
+		key: req.Source.Key, src: *req.Source, listed: req.Listed,
 		progress: req.Progress, sharer: req.Sharer, link: req.Link, earlyRead: req.EarlyRead, waiter: req.Waiter,
 		mayRename: req.MayRename, mayDefer: req.MayDefer,
 	}}
@@ -188,6 +191,9 @@ func (c *copier) run(ctx context.Context) error {
 
 // copyRound copies one version of the source.
 func (c *copier) copyRound(ctx context.Context) error {
+	if c.downloads() {
+		return c.copyDownload(ctx)
+	}
 	if c.source.changes.growing {
 		if err := c.source.takeBaseline(ctx); err != nil {
 			return err

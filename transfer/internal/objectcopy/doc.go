@@ -166,6 +166,17 @@
 // owner accepts that share of the parts only if it sees the same values. Otherwise it takes the share back,
 // and treats its uploaded parts like parts without a checkpoint.
 //
+// # Downloads
+//
+// A web server (a store.Fetcher) may not be able to send the same version twice. A round therefore takes a
+// URL's content from one unconditional response, which defines the version (download.go). Only an object that
+// is written in parts or ranges is read in several, and only while its host has shown no fault. The store
+// notices wrong ranges. If an object seems to change in two rounds, nextVersion blames its host's validators.
+//
+// A download is passed on as it arrives. If its length is unknown, or a method would read it in ranges or
+// twice (errMustHold), it is first held in memory or a temporary file, which then serves as the source
+// (download_held.go). download_confirm.go protects a previous copy from a file that is being rewritten.
+//
 // # Streams
 //
 // A stream that ends within its first part is an ordinary copy from memory. A longer one is a multipart

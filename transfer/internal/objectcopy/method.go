@@ -72,7 +72,8 @@ func (c *copier) prefersOneRequest(inParts int64, declined method) bool {
 	case c.src.Size < inParts:
 		return true
 	}
-	return c.src.OneStream && c.src.Size <= maxSinglePut
+	_, needsParts := c.Options.Destination.(store.MultipartUploader)
+	return c.src.OneStream && (c.src.Size <= maxSinglePut || !needsParts)
 }
 
 // attempt copies the object once, using the best method that works, and checks the response.
@@ -92,6 +93,9 @@ func (c *copier) attempt(ctx context.Context) error {
 	var declined method
 	for {
 		m := c.chooseMethod(declined)
+		if m&(byParts|byRanges) != 0 && c.source.streamsDownload() {
+			return errMustHold
+		}
 		if m&readsXattrs == 0 {
 			if err := c.meta.readXattrs(ctx); err != nil {
 				return err

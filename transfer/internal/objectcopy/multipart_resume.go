@@ -23,6 +23,9 @@ const headersMark = stampMark + "headers "
 // without checkpoint support, it returns only the source version, because those nodes would treat a
 // suffix as a different version.
 func (m *multipart) uploadVersion() string {
+	if d := m.source.download; d != nil { // Only its content identifies a download.
+		return fmt.Sprintf("download-%x", d.held.md5)
+	}
 	if m.checkpointCommitter() == nil {
 		return store.VersionOf(&m.src)
 	}

@@ -21,6 +21,8 @@ func (m *multipart) shareable() bool {
 		return false
 	case m.serverSideBy != nil: // The content passes through no node.
 		return false
+	case m.source.download != nil: // Only this node has the content.
+		return false
 	case m.unlisted: // The parts from other nodes could not be confirmed.
 		return false
 	case m.source.changes.needsHash():

@@ -113,7 +113,7 @@ func isBroken(err error) bool {
 
 // canDivide reports whether a request of the given size can be replaced by smaller parts.
 func (c *copier) canDivide(size int64) bool {
-	if size <= c.Node.Tuning.PartMin || c.src.OneStream {
+	if size <= c.Node.Tuning.PartMin {
 		return false
 	}
 	_, hasParts := c.Options.Destination.(store.MultipartUploader)
@@ -127,7 +127,7 @@ func (c *copier) tryStream(ctx context.Context) (done bool, err error) {
 	if chosenByUser || !c.canDivide(size) {
 		return true, c.putStream(ctx)
 	}
-	onlyForETag := size >= c.Options.MultipartThreshold(c.Node.Tuning)
+	onlyForETag := size >= c.Options.MultipartThreshold(c.Node.Tuning) && !c.src.OneStream
 	if onlyForETag {
 		defer limit.awaitFirst(ctx)()
 	}

@@ -48,6 +48,8 @@ type Result struct {
 	Resumed bool
 	// ETagMismatch is a record.ETagMismatchReason, or "" if no multipart ETag contradicted the data.
 	ETagMismatch string
+	// Note says what was checked of a URL that needed one whole GET, and is "" for an ordinary copy.
+	Note string
 	// SourceCtime is the ctime of the source file that was read, and SourceIdentity its
 	// store.Object.Identity. Both are zero for other sources.
 	SourceCtime    time.Time

@@ -35,8 +35,8 @@ type sourceReader struct {
 type sourceState struct {
 	changes sourceChanges
 	noETag  bool // the latest response had no ETag
-	// sizedWhole is set if the latest response was for the whole object, and declared its length.
-	sizedWhole atomic.Bool
+	// download is the response being copied, if the round takes its content from a single one.
+	download *download
 
 	ctime     time.Time    // the file's change time before it was read; see recordCtime
 	identity  int64        // the file's store.Object.Identity at that time
@@ -79,6 +79,9 @@ func (s sourceReader) with(requests request.Client) sourceReader {
 // open opens a range of the version being copied. It returns an error of class Changed if the
 // source has another version, and one that wraps errVanished if the object no longer exists.
 func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadCloser, store.Object, error) {
+	if s.streamsDownload() {
+		return s.openDownload(ctx, off, length)
+	}
 	whole := s.isWhole(off, length)
 	r, now, err := s.openUnchecked(ctx, off, length)
 	switch store.ClassOf(err) {
@@ -90,8 +93,7 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	default:
 		return nil, now, sourceErr(err)
 	}
-	s.sizedWhole.Store(whole && now.Size >= 0)
-	if whole && now.Size < 0 { // the size is unknown until the whole body is read
+	if whole && now.Size < 0 && !s.joinsResponses() { // the size is unknown until the whole body is read
 		now.Size = s.src.Size
 	}
 	if s.openedOtherVersion(&now, whole) {
@@ -180,6 +182,10 @@ func (s sourceReader) loadMetadata(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if s.cannotJoin(&now) {
+		s.src.OneStream = now.OneStream
+		return s.changedError(handler.ErrVersionChanged)
+	}
 	if !s.sameVersion(&now) {
 		return s.changedError(handler.ErrVersionChanged)
 	}
@@ -224,8 +230,18 @@ func (s sourceReader) explainReadError(ctx context.Context, err error) error {
 
 // nextVersion switches to the current version of a source that changed during a round.
 func (s sourceReader) nextVersion(ctx context.Context, failure error, round int) error {
+	switch from, isWeb := s.Options.Source.(store.Fetcher); {
+	case isWeb && round == maxRounds-1:
+		from.Distrust(s.src.Name()) // Two changes in a row are more likely the server's fault.
+		return nil
+	case isWeb && s.src.OneStream: // The next download defines the version.
+		return nil
+	}
 	fresh, err := s.statStored(ctx)
 	if err != nil {
+		return err
+	}
+	if err := s.applyListed(&fresh); err != nil {
 		return err
 	}
 	s.changes.note(failure, s.keepsGrowing(&fresh, failure, round))

@@ -26,11 +26,11 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 	if err := s.checkMultipartETag(ctx, sums, pieces); err != nil {
 		return err
 	}
+	if s.download != nil {
+		return s.confirmDownload(ctx, sums)
+	}
 	if !s.needsRecheck(len(pieces)) {
 		return nil
-	}
-	if s.src.OneStream { // The Stat may have to read the whole object while the destination waits.
-		s = s.with(s.Requests.Unmetered())
 	}
 	now, err := s.statSameVersion(ctx)
 	switch {
@@ -48,7 +48,7 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 // recheck returns an error if the source is no longer the version being copied. It is for sources
 // whose reads are not conditional on an ETag, and compares only size and time.
 func (s sourceReader) recheck(ctx context.Context) error {
-	if s.pinned() {
+	if s.pinned() || s.download != nil { // A download that is repeated takes whatever version it gets.
 		return nil
 	}
 	_, err := s.statSameVersion(ctx)
@@ -70,6 +70,9 @@ func (s sourceReader) statSameVersion(ctx context.Context) (store.Object, error)
 func (s sourceReader) addConfirmSum(w checksum.Set) checksum.Set {
 	if s.src.Size == store.UnknownSize && !w.IsEmpty() {
 		w.CRC64NVME = true // A stream cannot be read again, so a read-back needs a checksum of all of it.
+	}
+	if s.download != nil && s.replaces() && s.distrusted() {
+		w.CRC64NVME = true // See confirmBySecondDownload.
 	}
 	movesParts := s.Options.Move != nil && s.src.Size >= s.Options.MultipartThreshold(s.Node.Tuning)
 	w.CRC64NVME = w.CRC64NVME || s.changes.needsHash() || movesParts

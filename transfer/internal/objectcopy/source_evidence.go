@@ -15,15 +15,10 @@ import (
 // needsRecheck reports whether the source must be statted again before the copy becomes visible.
 // The content was read in the given number of pieces, and checkSums has accepted it.
 func (s sourceReader) needsRecheck(pieces int) bool {
-	matchedChecksum := s.res.SourceChecked != ""
 	switch {
-	case matchedChecksum && s.src.OneStream: // A Stat may have to read the whole object again.
-		return false
-	case s.isFirstCopyOfURL() && s.sizedWhole.Load(): // The server has sent as much as it announced.
-		return false
 	case !s.pinned():
 		return true
-	case matchedChecksum:
+	case s.res.SourceChecked != "":
 		return false
 	case !s.replaces(): // The condition of the reads is enough if no previous copy is at stake.
 		return false
@@ -32,11 +27,6 @@ func (s sourceReader) needsRecheck(pieces int) bool {
 	}
 	// A web server keeps sending a file that is rewritten during the response.
 	return s.Options.Source.Abilities().Scheme == store.ListScheme
-}
-
-// isFirstCopyOfURL reports whether the source is a web server and no previous copy is at stake.
-func (s sourceReader) isFirstCopyOfURL() bool {
-	return s.Options.Source.Abilities().Scheme == store.ListScheme && !s.replaces()
 }
 
 // doubtsListedMD5 reports whether the source must be statted to learn if its listed ETag is really

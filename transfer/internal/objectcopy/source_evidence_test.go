@@ -15,12 +15,10 @@ func TestNeedsRecheck(t *testing.T) {
 			return c.source.needsRecheck(pieces)
 		}
 	}
-	oneStream := given(srcIgnoresETags, theSrc.with(func(o *sceneSide) { o.OneStream = true }))
 	t.Run("one piece", func(t *testing.T) {
 		sceneRows{
 			{"pinned", nil, false},
 			{"not pinned", given(srcIgnoresETags, theDst.isMissing), true},
-			{"one stream", oneStream, true},
 			{"web server", theSrc.isURL, true},
 			{"web server, new key", given(theSrc.isURL, theDst.isMissing), false},
 		}.check(t, nil, needsRecheck(1, ""))
@@ -35,7 +33,6 @@ func TestNeedsRecheck(t *testing.T) {
 		sceneRows{
 			{"pinned", nil, false},
 			{"not pinned", srcIgnoresETags, true},
-			{"one stream", oneStream, false},
 		}.check(t, nil, needsRecheck(2, "md5"))
 	})
 }

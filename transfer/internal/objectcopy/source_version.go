@@ -22,12 +22,31 @@ func (s sourceReader) pinned() bool { return s.Options.Source.Abilities().Pinned
 func (s sourceReader) openedOtherVersion(now *store.Object, whole bool) bool {
 	sizeIsFixed := whole && !s.changes.growing
 	switch {
+	case s.cannotJoin(now):
+		return true
 	case sizeIsFixed && now.Size != s.src.Size:
 		return true
 	case s.pinned(): // The store has compared the ETag, unless it ignores conditions.
 		return s.timeDiffers(now)
 	}
 	return !s.sameVersion(now)
+}
+
+// joinsResponses reports whether the content comes from several responses of a web server.
+func (s sourceReader) joinsResponses() bool {
+	_, isWeb := s.Options.Source.(store.Fetcher)
+	return isWeb && s.download == nil
+}
+
+// cannotJoin reports whether a web server's response is unfit to supply a range of the version being copied.
+func (s sourceReader) cannotJoin(now *store.Object) bool {
+	switch {
+	case !s.joinsResponses():
+		return false
+	case now.OneStream: // Each range would be read from the start of the object.
+		return true
+	}
+	return now.Size != s.src.Size || now.Identity != s.src.Identity
 }
 
 // timeDiffers reports whether the response to a pinned read lacks an ETag, and has a different

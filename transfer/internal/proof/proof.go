@@ -125,7 +125,7 @@ func (c Reader) ReadSums(ctx context.Context, s request.Store, o *store.Object, 
 	want.MD5 = want.MD5 || c.WithMD5
 	err = c.Requests.RetryRead(ctx, func() error {
 		whole, parts := checksum.NewHasher(want), checksum.NewETagMatcher(o.Size, told.PartsMD5).WithPartSize(o.Size, c.PartSize)
-		err := c.readInto(ctx, s, o, store.OpenOptions{Length: -1, IfMatch: o.ETag}, o.Size, func(p []byte) {
+		err := c.readInto(ctx, s, o, wholeOf(s, o), o.Size, func(p []byte) {
 			whole.Add(p)
 			parts.Add(p)
 		})
@@ -134,6 +134,15 @@ func (c Reader) ReadSums(ctx context.Context, s request.Store, o *store.Object, 
 		return err
 	})
 	return sums, err
+}
+
+// wholeOf returns the options for reading all of o. The read has no condition if s is a web server, whose
+// mirrors may have different ETags. One response is always one version.
+func wholeOf(s request.Store, o *store.Object) store.OpenOptions {
+	if _, isWeb := s.Raw.(store.Fetcher); isWeb {
+		return store.OpenOptions{Length: -1}
+	}
+	return store.OpenOptions{Length: -1, IfMatch: o.ETag}
 }
 
 // SumRange returns the MD5 of the range of an object that opts selects, with retries.

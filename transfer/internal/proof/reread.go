@@ -65,7 +65,8 @@ func (c Reader) ReadBoth(ctx context.Context, src, dst *store.Object) (sum store
 // Ranges divides an object into ranges to read concurrently, and returns their number and size. An
 // object that is small or does not support range reads gets a single range.
 func (c Reader) Ranges(o *store.Object) (n int, size int64) {
-	if o.OneStream || o.Size < c.Tuning.MultipartMin {
+	_, isWeb := c.Source.(store.Fetcher) // Its ranges may be unreliable.
+	if isWeb || o.OneStream || o.Size < c.Tuning.MultipartMin {
 		return 1, o.Size
 	}
 	const most = 10_000
@@ -154,7 +155,7 @@ type rangeReader struct {
 func (r *rangeReader) open(ctx context.Context, off, length int64) (err error) {
 	opts := store.OpenOptions{Offset: off, Length: length, IfMatch: r.o.ETag, Size: r.o.Size}
 	if length == r.o.Size {
-		opts = store.OpenOptions{Length: -1, IfMatch: r.o.ETag}
+		opts = wholeOf(r.s, r.o)
 	}
 	body, _, err := r.s.Open(ctx, r.o.Name(), opts)
 	if err != nil {

@@ -32,7 +32,8 @@ func New(h slog.Handler) *Dumper { return &Dumper{to: h} }
 func (d *Dumper) Tracer(at store.Location, attrs ...slog.Attr) store.Tracer {
 	t := &tracer{dumper: d, to: d.to.WithAttrs(attrs), foreign: at.Scheme == store.ListScheme}
 	for option := range at.Options {
-		if name, ok := strings.CutPrefix(option, "header."); ok {
+		if name, ok := strings.CutPrefix(option, store.HeaderOption); ok {
+			name = name[strings.LastIndexByte(name, ':')+1:] // See store.SecretHeaderOption.
 			t.userHeaders = append(t.userHeaders, strings.ToLower(name))
 		}
 	}
@@ -48,9 +49,19 @@ type tracer struct {
 	userHeaders []string // the lower-case names of the headers that the location's options set
 }
 
+// userSecrets returns the values of a request's headers that the location's options set.
+func (t *tracer) userSecrets(req *http.Request) (secrets []string) {
+	for _, name := range t.userHeaders {
+		if value := req.Header.Get(name); value != "" {
+			secrets = append(secrets, store.SecretParts(value)...)
+		}
+	}
+	return secrets
+}
+
 // Trace implements store.Tracer.
 func (t *tracer) Trace(next http.RoundTripper, req *http.Request) (*http.Response, error) {
-	id, secrets := slog.Int64("id", t.dumper.last.Add(1)), wire.SecretsOf(req)
+	id, secrets := slog.Int64("id", t.dumper.last.Add(1)), wire.SecretsOf(req, t.userSecrets(req)...)
 	attrs := []slog.Attr{id, slog.String("method", req.Method), slog.String("url", t.url(req.URL))}
 	if req.ContentLength > 0 {
 		attrs = append(attrs, slog.Int64("length", req.ContentLength))

@@ -51,15 +51,13 @@ func (s *Store) requestError(ctx context.Context, raw string, err error) error {
 // responseError classifies a response with an unexpected status.
 func (s *Store) responseError(raw string, resp *http.Response) error {
 	e := &store.Error{Op: "get", Key: redactURL(raw), Class: store.Permanent, Status: resp.StatusCode, Code: strconv.Itoa(resp.StatusCode),
-		RequestID: clip.Bytes(resp.Header.Get("X-Request-Id"), 100, ""), Err: fmt.Errorf("the server responded with %d %s", resp.StatusCode, http.StatusText(resp.StatusCode))}
+		RequestID: clip.Bytes(s.hideCredentials(resp.Header.Get("X-Request-Id")), 100, ""),
+		Err:       fmt.Errorf("the server responded with %d %s", resp.StatusCode, http.StatusText(resp.StatusCode))}
 	switch status := resp.StatusCode; {
 	case status == http.StatusNotFound || status == http.StatusGone:
 		e.Class = store.NotFound
 	case status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusProxyAuthRequired:
-		e.Class = store.Auth
-		if s.user == "" {
-			e.Hint = "set access_key, secret_key and the auth_host option, or use signed URLs"
-		}
+		e.Class, e.Hint = store.Auth, s.authHint(resp.Request.URL)
 	case status == http.StatusPreconditionFailed:
 		e.Class = store.Precondition
 	case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:

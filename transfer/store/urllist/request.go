@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -196,8 +197,8 @@ func (s *Store) send(ctx context.Context, u, first *url.URL, header http.Header,
 			req.Header[name] = values
 		}
 	}
-	if s.authorised(u) {
-		req.SetBasicAuth(s.user, s.password)
+	if s.opts.isAuthHost(u) {
+		maps.Copy(req.Header, *s.credentials.Load())
 	}
 	timer := time.AfterFunc(s.idle, func() { cancel(stalledError{s.idle}) })
 	resp, err := s.client.Do(req)
@@ -211,12 +212,6 @@ func (s *Store) send(ctx context.Context, u, first *url.URL, header http.Header,
 	}
 	resp.Body = &watchedBody{body: resp.Body, ctx: ctx, cancel: cancel, timer: timer, idle: s.idle}
 	return resp, nil
-}
-
-// authorised reports whether the credentials should be sent to a URL's host.
-func (s *Store) authorised(u *url.URL) bool {
-	return s.user != "" && (slices.Contains(s.opts.authHosts, strings.ToLower(u.Host)) ||
-		slices.Contains(s.opts.authHosts, strings.ToLower(u.Hostname())))
 }
 
 // stalledError is the error for a request that exceeded the idle timeout.

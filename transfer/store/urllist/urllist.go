@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -27,7 +28,6 @@ import (
 const (
 	optionAuthHost = "auth_host" // comma-separated hosts that receive the credentials
 	optionMaxSize  = "max_size"  // the maximum size in bytes of a response without a length
-	headerPrefix   = "header."   // header.NAME=VALUE adds a header to every request
 )
 
 // Limits that protect against slow or misbehaving servers.
@@ -44,15 +44,16 @@ const (
 
 // options holds a location's parsed options.
 type options struct {
-	authHosts []string
-	maxSize   int64
-	headers   http.Header
+	authHosts     []string
+	maxSize       int64
+	headers       http.Header // for every host in the list
+	secretHeaders []string    // the names of the headers in store.Credentials, which only authHosts get
 }
 
 // Options returns the query options that a urllist location supports. Any other parameters belong
 // to the list's own URL.
 func Options() store.Options {
-	all := store.Options{optionAuthHost: store.AffectsHost, optionMaxSize: store.Harmless, headerPrefix: store.Harmless}
+	all := store.Options{optionAuthHost: store.AffectsHost, optionMaxSize: store.Harmless, store.HeaderOption: store.Harmless}
 	for _, name := range formatOptions() {
 		all[name] = store.Harmless
 	}
@@ -77,7 +78,7 @@ func readOptions(values url.Values) (options, error) {
 	o := options{maxSize: defaultMaxSize, headers: http.Header{}}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := values.Get(name)
-		header, isHeader := strings.CutPrefix(name, headerPrefix)
+		header, isHeader := strings.CutPrefix(name, store.HeaderOption)
 		switch {
 		case slices.Contains(formatOptions(), name):
 		case name == optionAuthHost:
@@ -93,6 +94,12 @@ func readOptions(values url.Values) (options, error) {
 				return o, fmt.Errorf("option max_size: %q is not a positive number of bytes", value)
 			}
 			o.maxSize = size
+		case strings.HasPrefix(name, store.SecretHeaderOption):
+			header = strings.TrimPrefix(name, store.SecretHeaderOption)
+			if err := CheckSecretHeader(header, value, values); err != nil {
+				return o, err
+			}
+			o.secretHeaders = append(o.secretHeaders, textproto.CanonicalMIMEHeaderKey(header))
 		case isHeader:
 			if err := o.addHeader(header, value); err != nil {
 				return o, err
@@ -105,21 +112,39 @@ func readOptions(values url.Values) (options, error) {
 	return o, nil
 }
 
-// addHeader adds a custom header. It rejects headers that this package sets itself, and headers
-// that carry secrets, because locations are displayed.
+// addHeader adds a header for every host. It rejects those that are always secret.
 func (o *options) addHeader(name, value string) error {
+	if err := checkHeader(name, value); err != nil {
+		return err
+	}
+	switch name = textproto.CanonicalMIMEHeaderKey(name); name {
+	case "Authorization", "Cookie", "Proxy-Authorization":
+		return fmt.Errorf("option header.%s: do not put secrets in the URL; write env:NAME or file:PATH, and add auth_host=HOST", name)
+	}
+	o.headers.Set(name, value)
+	return nil
+}
+
+// CheckSecretHeader returns an error if a location with the given options cannot send a secret header. The
+// error does not include the value.
+func CheckSecretHeader(name, value string, options url.Values) error {
+	if !options.Has(optionAuthHost) {
+		return fmt.Errorf("option header.%s: a secret is sent only to the hosts that you name; add auth_host=HOST", name)
+	}
+	return checkHeader(name, value)
+}
+
+// checkHeader rejects invalid headers, and those that this package sets itself.
+func checkHeader(name, value string) error {
 	strange := func(r rune) bool { return r < ' ' || r > '~' }
 	blank := func(r rune) bool { return strange(r) || strings.ContainsRune(" :()<>@,;\\\"/[]?={}", r) }
 	if name == "" || strings.ContainsFunc(name, blank) || strings.ContainsFunc(value, strange) {
 		return fmt.Errorf("option header.%s: invalid header name or value", name)
 	}
 	switch name = textproto.CanonicalMIMEHeaderKey(name); name {
-	case "Authorization", "Cookie", "Proxy-Authorization":
-		return fmt.Errorf("option header.%s: do not put secrets in the URL; use access_key, secret_key and auth_host", name)
 	case "Host", "Range", "If-Range", "If-Match", "If-None-Match", "Accept-Encoding", "Connection", "Content-Length", "Transfer-Encoding", "Te":
 		return fmt.Errorf("option header.%s: this header is managed by Brigade and cannot be set", name)
 	}
-	o.headers.Set(name, value)
 	return nil
 }
 
@@ -128,12 +153,12 @@ type Store struct {
 	client    *http.Client
 	transport *http.Transport
 	opts      options
-	user      string
-	password  string
 	now       func() time.Time
 	idle      time.Duration
 	log       *slog.Logger // may be nil
-	ranges    rangeProbes
+	faults    hostFaults
+
+	credentials atomic.Pointer[http.Header] // the headers for the hosts in auth_host
 }
 
 // Provider describes this store for a store.Registry.
@@ -156,11 +181,8 @@ func newStore(cfg store.Config) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{opts: opts, now: time.Now, idle: idleTimeout, log: cfg.Diagnostics.Log}
-	if len(opts.authHosts) > 0 {
-		if s.user, s.password = cfg.Credentials.AccessKey, cfg.Credentials.SecretKey; s.user == "" {
-			return nil, &store.Error{Op: "open", Class: store.Misconfigured,
-				Err: errors.New("auth_host is set, but there are no credentials to send; set access_key and secret_key")}
-		}
+	if err := s.Renew(context.Background(), cfg.Credentials); err != nil {
+		return nil, err
 	}
 	s.transport = newTransport(cfg.Concurrency)
 	if cfg.Connection != (store.Connection{}) {

@@ -18,9 +18,8 @@ var (
 	signaturePart = regexp.MustCompile(`(?i)(?:signature=|^bce-auth-v[0-9]+/.*/|^[a-z]+ [^ :]+:)([^&, ]+)$`)
 )
 
-// SecretsOf collects the credentials and signatures in a request.
-func SecretsOf(req *http.Request) *redact.Secrets {
-	var values []string
+// SecretsOf collects the credentials and signatures in a request, and adds them to the given values.
+func SecretsOf(req *http.Request, values ...string) *redact.Secrets {
 	for name, given := range req.Header {
 		switch {
 		case name == "Authorization":
