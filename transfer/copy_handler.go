@@ -219,7 +219,7 @@ func (h *copyHandler) runCopy(ctx context.Context, w *keyWorker, it *item) (_ *k
 		Progress: it.progress, Sharer: w.sharer, EarlyRead: cmp.Or(it.fetched, w.earlyRead),
 	}
 	if entry := it.listEntry; entry != nil && it.src.Origin != "" {
-		req.Listed.MD5 = entry.md5
+		req.Listed.Sums = store.Checksums{MD5: entry.md5}
 		if entry.size >= 0 {
 			req.Listed.Size = &entry.size
 		}

@@ -90,7 +90,7 @@ func optionSamples() map[string]optionSample {
 		"urllist key_column":      {list, "1", "2"},
 		"urllist size_column":     {list, "1", "2"},
 		"urllist md5_column":      {list, "1", "2"},
-		"urllist key_style":       {list, "path", "unique"},
+		"urllist key_style":       {list, "", "unique"},
 		"urllist columns":         {list, "1,2", "2,3"},
 		"urllist cut":             {list, "one/", "two/"},
 		"urllist cut_length":      {list, "20", "21"},
@@ -140,6 +140,9 @@ func changeOption(t *testing.T, location, name string, sample optionSample) erro
 		name += "X-Sample"
 	}
 	with := func(value string) string {
+		if value == "" {
+			return location
+		}
 		sep := "?"
 		if strings.Contains(location, "?") {
 			sep = "&"

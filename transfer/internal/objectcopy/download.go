@@ -18,7 +18,7 @@ import (
 // Listed holds what a list of URLs says about an object. The zero value says nothing.
 type Listed struct {
 	Size *int64 // in bytes
-	MD5  string // 16 raw bytes
+	Sums store.Checksums
 }
 
 // download is the response that a round copies.
@@ -144,10 +144,10 @@ func (s sourceReader) adoptDownload() error {
 	return s.matchSums(store.Checksums{MD5: d.held.md5})
 }
 
-// applyListed gives a new version the MD5 from the list. It returns an error if the list has another size.
+// applyListed gives a new version the checksum from the list. It returns an error if the list has another size.
 func (s sourceReader) applyListed(now *store.Object) error {
-	if s.listed.MD5 != "" {
-		now.Sums.MD5 = s.listed.MD5
+	if !s.listed.Sums.IsZero() {
+		now.Sums = s.listed.Sums
 	}
 	if size := s.listed.Size; size != nil && *size != now.Size {
 		const text = "the list gives a size of %d B, but the source reports %d B; correct the size in the list or omit it"

@@ -74,7 +74,7 @@ func (s sourceReader) downloadNote() string {
 	case sized && !isLarge && !s.distrusted(): // Any server would have got the same request.
 		return ""
 	case s.res.SourceChecked != "":
-		return record.ReasonWholeMD5
+		return record.ReasonWholeChecksum
 	case sized, s.listed.Size != nil:
 		return record.ReasonWholeLength
 	}

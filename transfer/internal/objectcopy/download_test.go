@@ -2,6 +2,7 @@ package objectcopy
 
 import (
 	"bytes"
+	"context"
 	"crypto/md5"
 	"fmt"
 	"net/http"
@@ -112,6 +113,8 @@ type webBench struct {
 	url  string
 	dst  *memstore.Store
 	list Listed
+	// replacer, if not nil, examines the key before the copy.
+	replacer Replacer
 
 	mu    sync.Mutex
 	sent  [][]byte       // the content of the object at each request
@@ -159,6 +162,7 @@ func (b *webBench) copyURL(key string, old *store.Object) Result {
 	}
 	defer b.node.Slots.Release(b.job.JobID)
 	req := Request{Source: &store.Object{Key: key, Origin: b.url + "/" + key}, Existing: old, Listed: b.list}
+	req.Replacer, req.LookFirst = b.replacer, b.replacer != nil
 	var now store.Object
 	var err error
 	if old == nil {
@@ -327,7 +331,7 @@ func TestDownloadMustMatchItsList(t *testing.T) {
 	for _, name := range []string{"mirrors", "short ranges", "chunked"} {
 		eachWebCopy(t, func(t *testing.T, size int, disk bool) {
 			right, wrong := md5.Sum(content(size, 0)), md5.Sum(nil)
-			for _, list := range []Listed{{Size: new(int64(size + 1))}, {MD5: string(wrong[:])}} {
+			for _, list := range []Listed{{Size: new(int64(size + 1))}, {Sums: store.Checksums{MD5: string(wrong[:])}}} {
 				b := newWebBench(t, servers[name], size, disk)
 				b.list = list
 				if res := b.copyURL("k", nil); store.ClassOf(res.Err) != store.Mismatch || b.dst.Data("k") != nil {
@@ -335,7 +339,7 @@ func TestDownloadMustMatchItsList(t *testing.T) {
 				}
 			}
 			b := newWebBench(t, servers[name], size, disk)
-			b.list = Listed{Size: new(int64(size)), MD5: string(right[:])}
+			b.list = Listed{Size: new(int64(size)), Sums: store.Checksums{MD5: string(right[:])}}
 			res := b.copyURL("k", nil)
 			b.checkCopy("k", res)
 			if res.SourceChecked != "md5" {
@@ -389,5 +393,52 @@ func TestLargeReplacementIsDownloadedOnce(t *testing.T) {
 	b.checkCopy("k", b.copyURL("k", &old))
 	if whole != 1 {
 		t.Errorf("the object was downloaded %d times, want once", whole)
+	}
+}
+
+func TestRepeatedDownloadMayHaveAnotherSize(t *testing.T) {
+	breaksOnce := webServer{changes: true, grows: true, serve: func(r webResponse) {
+		r.Header().Set("Content-Length", strconv.Itoa(len(r.data)))
+		if r.n == 1 {
+			r.data = r.data[:10]
+		}
+		_, _ = r.Write(r.data)
+	}}
+	eachWebCopy(t, func(t *testing.T, size int, disk bool) {
+		b := newWebBench(t, breaksOnce, size, disk)
+		b.checkCopy("k", b.copyURL("k", nil))
+	})
+}
+
+// oneVersionReplacer approves an overwrite only by the version that it was shown.
+type oneVersionReplacer struct{ old *store.Object }
+
+func (r oneVersionReplacer) Current(context.Context) (*store.Object, error) { return r.old, nil }
+func (oneVersionReplacer) ApproveNew(context.Context) error                 { return nil }
+
+func (oneVersionReplacer) Approve(context.Context, Overwrite) (Approval, error) {
+	return Approval{OneVersion: true}, nil
+}
+
+func TestDownloadOfAnotherVersionThanWasApproved(t *testing.T) {
+	changesOnce := webServer{serve: func(r webResponse) { r.serveFile(strconv.Itoa(min(r.n, 2)), longAgo) }}
+	b := newWebBench(t, changesOnce, 20, false)
+	old := b.dst.Set("k", []byte("old"))
+	b.replacer = oneVersionReplacer{&old}
+	if res := b.copyURL("k", &old); res.Outcome != record.Changed || string(b.dst.Data("k")) != "old" {
+		t.Errorf("Copy() = %s, %v; want changed, and the previous copy", res.Outcome, res.Err)
+	}
+}
+
+func TestUploadOfADownloadIsIdentifiedByItsContent(t *testing.T) {
+	versions := map[string]bool{}
+	for _, text := range []string{"one", "two"} {
+		b := newCopyBench(t, memstore.New(), memstore.New())
+		m := &multipart{copier: newCopier(b.env(b), Request{Source: &store.Object{Key: "k", Size: 3}})}
+		m.source.download = &download{held: heldInMemory([]byte(text), nil)}
+		versions[m.uploadVersion()] = true
+	}
+	if len(versions) != 2 {
+		t.Errorf("uploadVersion() = %v for two contents, want that neither resumes the other's upload", versions)
 	}
 }
