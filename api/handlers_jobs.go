@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
+	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // jobHandlers serves the routes that submit, show, edit and control jobs.
@@ -117,15 +118,29 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 		d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job)
 		jobstatus.AddMigration(&d, s, st.Job)
 	})
-	found, err := h.jobs.Errors(ctx, st.Job, "", defaultErrorsPage)
+	found, err := h.firstErrors(ctx, st.Job)
 	if err != nil {
 		// The rest of the document is still useful. The errors have their own endpoint, which will
 		// report this failure.
 		h.log.Warn("cannot read the job's failed keys", "job", id, "error", err)
-	} else if len(found.Errors) > 0 {
-		d.Errors = found.Errors
+	} else if len(found) > 0 {
+		d.Errors = found
 	}
 	return &response{document: &d}, nil
+}
+
+// firstErrors returns the first page of a job's errors. Other failures leave room for some dead links.
+func (h *jobHandlers) firstErrors(ctx context.Context, job *fsm.Job) ([]client.KeyError, error) {
+	page, err := h.jobs.Errors(ctx, job, "", defaultErrorsPage)
+	if err != nil {
+		return nil, err
+	}
+	if page.Continue == "" || len(job.DeadLinks) == 0 {
+		return page.Errors, nil
+	}
+	dead, err := h.jobs.FirstDeadLinks(ctx, job)
+	others := slices.DeleteFunc(page.Errors, func(e client.KeyError) bool { return e.Class == record.ClassDeadLink })
+	return append(others[:min(len(others), defaultErrorsPage-len(dead))], dead...), err
 }
 
 func (h *jobHandlers) showSpec(_ context.Context, in *request) (*response, error) {

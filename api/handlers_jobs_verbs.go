@@ -38,7 +38,7 @@ func verbs() []verb {
 				return fsm.RedoJob{Job: j.ID, Nonce: j.Nonce, Paused: given.Paused}
 			}},
 		{"run", "Start a job's next pass now", []fsm.JobState{fsm.Waiting, fsm.Succeeded, fsm.Failed}, false, runNow},
-		{"retry", "Retry a job's failed objects", []fsm.JobState{fsm.Failed}, false, retryNow},
+		{"retry", "Retry a job's failed objects and dead links", []fsm.JobState{fsm.Failed}, false, retryNow},
 		{"cancel", "End a job that is not running; it keeps its records, but cannot be resumed", []fsm.JobState{fsm.Pending, fsm.Paused, fsm.Waiting}, true,
 			func(j *fsm.Job, given client.Reason) fsm.Command {
 				return fsm.CancelJob{Job: j.ID, Nonce: j.Nonce, Reason: given.Reason}
@@ -52,9 +52,13 @@ func removeVerb() verb {
 }
 
 // permits reports whether the job's state allows the verb. A failed job can be paused if another
-// pass of it is scheduled.
+// pass of it is scheduled, and a successful one can be retried if it has dead links.
 func (v verb) permits(job *fsm.Job) bool {
-	return slices.Contains(v.allowed, job.State) || v.name == "pause" && job.Scheduled()
+	switch {
+	case v.name == "pause" && job.Scheduled(), v.name == "retry" && job.CanRetry():
+		return true
+	}
+	return slices.Contains(v.allowed, job.State)
 }
 
 // runNow returns a command that starts a job's next pass immediately, without changing its

@@ -27,8 +27,12 @@ const (
 // continuation token. A page may be short or even empty although its token indicates that more
 // follow.
 type Inquiries interface {
-	// Errors returns up to limit failed keys and failed key ranges.
+	// Errors returns up to limit failed keys, failed key ranges and dead links.
 	Errors(ctx context.Context, job *fsm.Job, from string, limit int) (*client.ErrorList, error)
+	// FirstDeadLinks returns a few of the dead links that Errors lists last.
+	FirstDeadLinks(ctx context.Context, job *fsm.Job) ([]client.KeyError, error)
+	// FailedURLs returns the URLs among up to limit failed keys, without redacting them.
+	FailedURLs(ctx context.Context, job *fsm.Job, from string, limit int) (*client.URLList, error)
 	// Records returns up to limit object records.
 	Records(ctx context.Context, job *fsm.Job, from string, limit int) (*client.RecordList, error)
 	// HistoryRecords returns up to limit records of histories, including those of earlier passes.
@@ -78,6 +82,14 @@ func (h *reportHandlers) listErrors(ctx context.Context, in *request) (*response
 		return nil, err
 	}
 	return responseWith(h.jobs.Errors(ctx, job, from, limit))
+}
+
+func (h *reportHandlers) listFailedURLs(ctx context.Context, in *request) (*response, error) {
+	job, from, limit, err := h.parsePage(in, maxPage, maxRecords)
+	if err != nil {
+		return nil, err
+	}
+	return responseWith(h.jobs.FailedURLs(ctx, job, from, limit))
 }
 
 func (h *reportHandlers) listRecords(ctx context.Context, in *request) (*response, error) {

@@ -78,6 +78,9 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			OptionalBody(client.Reason{}).Returns(client.Removed{}).Errors(missing, conflict)},
 		{"GET /v1/jobs/{id}/errors", atCurrentNode, fsm.Viewer, h.reports.listErrors, op("listErrors", "List a job's failed keys").
 			PagedByToken().Returns(client.ErrorList{}).Errors(missing, conflict, unavailable)},
+		{"GET /v1/jobs/{id}/failed-urls", atCurrentNode, fsm.Admin, h.reports.listFailedURLs,
+			op("listFailedURLs", "Export a job's dead links and other failed URLs as a URL list, with their secrets").
+				PagedByToken().Returns(client.URLList{}).Errors(missing, conflict, unavailable)},
 		{"GET /v1/jobs/{id}/records", atCurrentNode, fsm.Viewer, h.reports.listRecords, op("listRecords", "List the outcome of each object, collected from all nodes").
 			Param("histories", "query", "boolean", "Whether to list instead what all stored passes and changes have "+
 				"recorded about versions, also in the buckets that the last pass did not include.").

@@ -49,6 +49,8 @@ type Job struct {
 	start   position            // position used in errors about missing keys
 	stored  []string            // existing patterns of the job being edited
 
+	acceptsDeadLinks bool // the job being replaced does; see KeepAcceptingDeadLinks
+
 	presetOptions []string            // the names in SourceOptions that only the preset has set
 	parseWarnings map[string][]string // warnings from parsing each filter list, by dotted path
 }
@@ -68,7 +70,7 @@ type Filter struct {
 	Since            time.Time // zero means no limit
 	MinSize          int64     // in bytes
 	KeysFrom         string    // path or URL of a key list; empty means all keys
-	KeysRequired     bool      // a pass fails if the source lacks a key in the list
+	KeysRequired     bool      // as written; see Job.RequiresKeys
 	NoDirMarkers     bool      // directory markers are filtered out
 
 	Rules          []string // see fsm.FilterSpec

@@ -84,7 +84,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 			return invalid("invalid failure count %d for error class %q", n, class)
 		}
 	}
-	for _, seg := range []*Segment{c.Failed, c.Audit, c.ToDelete, c.Folders, c.Unanswered, c.Notes} {
+	for _, seg := range []*Segment{c.Failed, c.DeadLinks, c.Audit, c.ToDelete, c.Folders, c.Unanswered, c.Notes} {
 		if seg == nil {
 			continue
 		}
@@ -127,6 +127,9 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 	} else if c.Failed != nil {
 		job.Failed = append(slices.Clip(job.Failed), *c.Failed)
 	}
+	if c.DeadLinks != nil {
+		job.DeadLinks = append(slices.Clip(job.DeadLinks), *c.DeadLinks)
+	}
 	if c.ToDelete != nil {
 		job.ToDelete = append(slices.Clip(job.ToDelete), *c.ToDelete)
 	}
@@ -163,6 +166,9 @@ func addClasses(sums, more map[string]int64) map[string]int64 {
 func tooManyFailures(j *Job, level int) bool {
 	limit, percent := cmp.Or(j.Limits.MaxFailures, 10000), cmp.Or(j.Limits.MaxFailuresPercent, 1)
 	failed := j.Counts.Failed - j.Awaited() - j.Tolerated - j.postponed()
+	if level >= 7 { // Each is a line of its own, and says nothing about the stores.
+		failed -= j.Classes[InvalidLineClass]
+	}
 	if j.Limits.Delete.Apply {
 		failed -= j.blocked(level)
 	}

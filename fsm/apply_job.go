@@ -407,6 +407,9 @@ func (s *State) foldSegments(old *Job, c FoldSegments) error {
 	if c.Failed {
 		list = &job.Failed
 	}
+	if c.DeadLinks {
+		list = &job.DeadLinks
+	}
 	if c.ToDelete {
 		list = &job.ToDelete
 	}

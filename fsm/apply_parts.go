@@ -211,7 +211,7 @@ func checkPartsAdvance(t *Task, c *AdvanceTask) error {
 	case r == nil || !c.Done:
 		return invalid("a parts task must report exactly once, when it finishes")
 	case c.Counts != Counts{BytesMoved: c.Counts.BytesMoved} || c.Objects != 0 || c.Bytes != 0 || len(c.Digest) != 0 ||
-		len(c.Classes) != 0 || c.Failed != nil || c.Audit != nil || c.ToDelete != nil:
+		len(c.Classes) != 0 || c.Failed != nil || c.DeadLinks != nil || c.Audit != nil || c.ToDelete != nil:
 		return invalid("a parts task may only count bytes transferred")
 	case r.Class == "" && len(r.Tags) != nameSize, len(r.Tags) > nameSize, len(r.CRC64) > sumSize, len(r.CRC32C) > sumSize, len(r.CRC64ECMA) > sumSize,
 		len(r.Shown) > maxName, len(r.Class) > maxName, len(r.Reason) > maxReason:

@@ -7,7 +7,7 @@ func (s *State) retryJob(old *Job, c RetryJob) error {
 	if c.Approves != "" {
 		return s.approveDeletions(old, c)
 	}
-	if old.State != Failed || old.Abandoned || c.Auto && old.RetryAt == 0 {
+	if !old.CanRetry() || c.Auto && old.RetryAt == 0 {
 		return ErrJobState
 	}
 	if s.level >= 3 && !c.Auto && s.ListingsDisagree(old) {
@@ -43,8 +43,11 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 		s.recordResumption(job, old, c.At)
 	}
 	job.Tolerated = job.Counts.Failed - job.Awaited()
-	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.SourceEmptied() || old.lacksKeys() && old.Counts.Failed+old.TasksLost == 0) {
+	if s.level >= 1 && !old.IsParent() && old.retryNeedsScan() {
 		s.rescan(job)
+	}
+	if !c.Auto {
+		s.retryDeadLinks(job)
 	}
 	for _, seg := range job.Failed {
 		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
@@ -55,6 +58,28 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 	job.TasksLost -= int64(len(job.LostRanges))
 	job.Failed, job.LostRanges = nil, nil
 	return job
+}
+
+// CanRetry reports whether an operator can retry the job's last pass.
+func (j *Job) CanRetry() bool {
+	switch j.State {
+	case Failed:
+		return !j.Abandoned
+	case Succeeded, Waiting:
+		return len(j.DeadLinks) > 0
+	}
+	return false
+}
+
+// retryNeedsScan reports whether the pass failed for lack of objects that none of its lists names.
+func (j *Job) retryNeedsScan() bool {
+	switch {
+	case j.SourceEmptied():
+		return true
+	case j.lacksOnlyDeadLinks():
+		return false
+	}
+	return j.FoundNothing() || j.lacksKeys() && j.Counts.Failed+j.TasksLost == 0
 }
 
 // retryRange recreates an abandoned task. The new task resumes where the old one stopped.

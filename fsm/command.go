@@ -319,7 +319,9 @@ type AdvanceTask struct {
 	Failed  *Segment         `json:"x,omitempty"`
 	Audit   *Segment         `json:"a,omitempty"`
 	Cuts    []NewCut         `json:"u,omitempty"` // cuts that a scan made in [From, To)
-	Parts   *PartsResult     `json:"p,omitempty"` // set only by a parts task
+	// DeadLinks is added to Job.DeadLinks.
+	DeadLinks *Segment     `json:"dead,omitempty" level:"7"`
+	Parts     *PartsResult `json:"p,omitempty"` // set only by a parts task
 	// Newest is the latest modification time, as listed by the destination, of the objects that
 	// were written and verified in [From, To).
 	Newest int64 `json:"w,omitempty" level:"1"`
@@ -438,8 +440,8 @@ type ShareParts struct {
 }
 
 // FoldSegments compacts one of a job's segment lists by replacing its first Count segments with a
-// manifest, which is a segment that lists other segments. The list is Job.Audit unless Failed,
-// ToDelete or Moved is set.
+// manifest, which is a segment that lists other segments. The list is Job.Audit unless a field
+// selects another.
 type FoldSegments struct {
 	Job      string `json:"job"`
 	Nonce    []byte `json:"nonce"`
@@ -448,6 +450,8 @@ type FoldSegments struct {
 	Moved    bool   `json:"moved,omitempty" level:"4"`  // selects Job.Moved
 	// Sightings selects Job.Sightings.
 	Sightings bool `json:"sightings,omitempty" level:"5"`
+	// DeadLinks selects Job.DeadLinks.
+	DeadLinks bool `json:"dead_links,omitempty" level:"7"`
 	// First is the name of the first segment to replace. It guards against applying the command to
 	// a list that has changed.
 	First    []byte  `json:"first"`

@@ -25,6 +25,7 @@ var rewordings = []rewording{
 		"waiting for $1 archived objects to be restored; next check at "),
 	reword(`^the source lists nothing any more, where it listed (\d+) objects before; nothing was changed at the destination`,
 		"the source is now empty, but previously had $1 objects; the destination was not changed"),
+	reword(`^the list has 1 dead links;`, "the list has 1 dead link;"),
 	// Such an object may no longer be at the source.
 	reword(`(\d+ objects were|1 object was) not deleted from the source`, "$1 not moved"),
 	reword(`^started afresh, to begin when it is continued$`, "restarted from scratch; resume the job to start it"),

@@ -222,6 +222,9 @@ func (j *Job) failureCause() Cause {
 			c.Class = class
 		}
 	}
+	if c.Class == "" && j.TasksLost == 0 && j.Counts.DeadLinks > 0 {
+		c.Class = DeadLinkClass
+	}
 	if len(j.LostRanges) > 0 {
 		c.Class, c.Detail = cmp.Or(c.Class, j.LostRanges[0].Class), truncate(c.Detail+"; "+j.LostRanges[0].Reason)
 	}

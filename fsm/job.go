@@ -77,6 +77,9 @@ type Job struct {
 	Counts  Counts           `json:"counts"`
 	Classes map[string]int64 `json:"classes,omitempty"` // failed objects by error class
 	Failed  []Segment        `json:"failed,omitempty"`  // segments that list the failed keys
+	// DeadLinks holds the segments that list the dead links of a URL list. They are apart from Failed,
+	// because only an operator's retry requests them again, and the next pass need not know them.
+	DeadLinks []Segment `json:"dead_links,omitempty" level:"7"`
 	// Audit holds the segments of audit records. The leader replaces them with a manifest when
 	// there are more than MaxSegments.
 	Audit []Segment `json:"audit,omitempty"`
@@ -466,7 +469,7 @@ func (j *Job) NothingReason() string {
 // nothing, because such a pass has no failed keys.
 func (s *State) rescan(job *Job) {
 	job.Counts, job.Audit, job.ToDelete, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
-	job.Approved = ""
+	job.Approved, job.DeadLinks = "", nil
 	if l := job.Ledger; l != nil {
 		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged, Joined: l.Joined, Repeats: l.Repeats}
 	}

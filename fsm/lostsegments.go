@@ -19,7 +19,7 @@ func (c AdvanceTask) WithoutKeyRanges() AdvanceTask {
 		return &Segment{Name: s.Name, Lines: s.Lines, Manifest: s.Manifest}
 	}
 	c.Audit, c.Failed, c.ToDelete = bare(c.Audit), bare(c.Failed), bare(c.ToDelete)
-	c.Folders, c.Unanswered = bare(c.Folders), bare(c.Unanswered)
+	c.Folders, c.Unanswered, c.DeadLinks = bare(c.Folders), bare(c.Unanswered), bare(c.DeadLinks)
 	c.Cuts = slices.Clone(c.Cuts)
 	for i := range c.Cuts {
 		c.Cuts[i].Segment = bare(c.Cuts[i].Segment)

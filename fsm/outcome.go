@@ -20,7 +20,7 @@ func (j *Job) decideOutcome(c FinishPass, level int) {
 		}
 	}
 	if j.State != Failed && j.lacksKeys() {
-		j.State, j.Reason = Failed, fmt.Sprintf("the source lacks %d of the objects that the list names", j.Counts.Vanished)
+		j.State, j.Reason = Failed, j.lackedKeysReason()
 	}
 	if level >= 1 && j.FoundNothing() {
 		j.State, j.Reason = Failed, j.NothingReason()

@@ -152,7 +152,7 @@ type FilterSpec struct {
 	MaxSize *int64   `json:"max_size,omitempty" level:"2"` // in bytes; nil means no limit
 	MinAge  Age      `json:"min_age,omitzero" level:"2"`   // younger objects are filtered
 	MaxAge  Age      `json:"max_age,omitzero" level:"2"`   // older objects are filtered
-	// KeysRequired makes a pass fail if the source lacks a key in KeysFrom.
+	// KeysRequired makes a pass fail if the source lacks a key in KeysFrom, or if a URL list has a dead link.
 	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
 	// NoDirMarkers filters out directory markers.
 	NoDirMarkers bool `json:"no_dir_markers,omitempty" level:"3"`

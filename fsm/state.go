@@ -222,7 +222,7 @@ func (s *State) Segments() iter.Seq[Segment] {
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 			j := s.jobs[id]
-			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Moved, j.Sightings, j.Ledger.Segments(), j.watchSegments(), j.moveSegments()) {
+			for _, seg := range slices.Concat(j.Failed, j.DeadLinks, j.Audit, j.ToDelete, j.Moved, j.Sightings, j.Ledger.Segments(), j.watchSegments(), j.moveSegments()) {
 				if !yield(seg) {
 					return
 				}

@@ -22,7 +22,7 @@ func (s *State) CountActive() int { return len(s.active) }
 func (j *Job) active() bool {
 	pending := j.State == Pending && (j.Child == nil || j.Child.State == BucketRunning)
 	return pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
-		j.Watching() || j.OpenAttempt() != nil || max(len(j.Audit), len(j.Failed), len(j.Moved), len(j.Sightings)) > MaxSegments
+		j.Watching() || j.OpenAttempt() != nil || max(len(j.Audit), len(j.Failed), len(j.DeadLinks), len(j.Moved), len(j.Sightings)) > MaxSegments
 }
 
 // putJob adds a job, or replaces the job with the same ID.

@@ -11,6 +11,7 @@ const (
 	DoubtDeniedRead     Doubt = "denied_read"     // see Counts.DeniedRead
 	DoubtDeniedList     Doubt = "denied_list"     // see Counts.DeniedList
 	DoubtExcludedCopies Doubt = "excluded_copies" // see Job.ExcludedCopies
+	DoubtDeadLinks      Doubt = "dead_links"      // see Counts.DeadLinks
 	DoubtLossy          Doubt = "lossy"           // copies lack some metadata
 	DoubtLateCopies     Doubt = "late_copies"     // see Job.LateCopies
 	DoubtSelection      Doubt = "selection"       // the job selects only part of its source
@@ -29,6 +30,9 @@ type Note struct {
 func (j *Job) Notes() (all []Note) {
 	if len(j.ExcludedCopies) > 0 { // A verify job leaves them out too.
 		all = append(all, Note{Code: DoubtExcludedCopies})
+	}
+	if j.Counts.DeadLinks > 0 {
+		all = append(all, Note{DoubtDeadLinks, j.Counts.DeadLinks})
 	}
 	if j.Type != TypeCopy {
 		return all
@@ -79,5 +83,12 @@ func (j *Job) RemainingExtras() int64 {
 
 // SelectsPart reports whether a job has a filter for objects or buckets.
 func (s *Spec) SelectsPart() bool {
-	return !reflect.ValueOf(s.Filter).IsZero() || len(s.Buckets.Include)+len(s.Buckets.Exclude) > 0
+	return s.Filter.Selects() || len(s.Buckets.Include)+len(s.Buckets.Exclude) > 0
+}
+
+// Selects reports whether f may leave out objects.
+func (f *FilterSpec) Selects() bool {
+	selecting := *f
+	selecting.KeysRequired = false
+	return !reflect.ValueOf(selecting).IsZero()
 }

@@ -90,6 +90,8 @@ type Job struct {
 	Obstacles []string
 	// Notes describes the objects that were checked less thoroughly, in the language of the message.
 	Notes []string
+	// DeadLinks and FailedURLs hold the first URLs of a URL list that did not arrive.
+	DeadLinks, FailedURLs []FailedURL
 	// KeyEdits has an entry for each side whose credentials may have been rejected.
 	KeyEdits []KeyEdit
 	// DeniedPath is the job's file or directory if its file system, and not a server, has denied access.
@@ -105,6 +107,18 @@ type Job struct {
 	ReachedLimit bool
 	// UnprovenMessage is Unproven as a code, for Renderer.Translate. It may be nil.
 	UnprovenMessage *message.Message
+}
+
+// FailedURL is a URL of a URL list that did not arrive.
+type FailedURL struct {
+	URL    string `json:"url"` // without secrets
+	Key    string `json:"key"`
+	Reason string `json:"reason"`
+}
+
+// HasOnlyInvalidLines reports whether the job has failures, and no retry can resolve any of them.
+func (j *Job) HasOnlyInvalidLines() bool {
+	return len(j.Failures) == 1 && j.Failures[0].Class == "invalid-line"
 }
 
 // KeyEdit is the command that gives one side of a job new keys.

@@ -116,6 +116,7 @@ func (r *Renderer) readLayouts() error {
 		"pad": runewidth.FillRight, "right": runewidth.FillLeft,
 		"totals": r.totals, "buckets": r.buckets, "failedBuckets": r.failedBuckets, "failures": r.failures,
 		"lines": oneLineEach, "leftovers": r.leftovers, "facts": r.facts, "hashes": r.hashes,
+		"urlSections": r.urlSections,
 	}
 	var err error
 	if r.html, err = htmltemplate.New("layout.html").Funcs(funcs).ParseFS(templates, "templates/layout.html"); err != nil {

@@ -178,6 +178,35 @@ func (r *Renderer) failures(j *Job) (rows []row) {
 	return rows
 }
 
+// urlSection lists the first URLs of one kind that did not arrive.
+type urlSection struct {
+	Heading string
+	Lines   []string
+}
+
+// urlSections returns the sections for a job's dead links and its other failed URLs, if it has any.
+func (r *Renderer) urlSections(j *Job) (sections []urlSection) {
+	add := func(heading string, first []FailedURL) {
+		s := urlSection{Heading: heading}
+		for _, u := range first {
+			line := r.translate(u.Reason)
+			if !strings.Contains(line, u.URL) {
+				line = oneLine(u.URL, maxText) + "  " + line
+			}
+			s.Lines = append(s.Lines, oneLine(line, 2*maxText))
+		}
+		if len(first) > 0 {
+			sections = append(sections, s)
+		}
+	}
+	add(r.wordWith("dead links", count(j.Counts.DeadLinks)), j.DeadLinks)
+	if more := j.Counts.DeadLinks - int64(len(j.DeadLinks)); more > 0 && sections != nil {
+		sections[0].Lines = append(sections[0].Lines, r.wordWith("n more", count(more)))
+	}
+	add(r.word("failed urls"), j.FailedURLs)
+	return sections
+}
+
 // oneLineEach returns texts, such as the obstacles of a migration, on one line each.
 func oneLineEach(texts []string) (lines []string) {
 	for _, text := range texts {

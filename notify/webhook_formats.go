@@ -44,6 +44,10 @@ type jsonNotice struct {
 	Dependents []string `json:"dependent_jobs,omitempty"`
 	Tolerance  *int     `json:"failure_tolerance,omitempty"`
 
+	DeadLinks  int64       `json:"dead_links,omitempty"`
+	DeadURLs   []FailedURL `json:"dead_urls,omitempty"`
+	FailedURLs []FailedURL `json:"failed_urls,omitempty"`
+
 	Buckets        int64           `json:"buckets,omitempty"`
 	FailedBuckets  int64           `json:"failed_buckets,omitempty"`
 	BucketProblems []BucketProblem `json:"bucket_problems,omitempty"`
@@ -82,6 +86,7 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 			c := &n.Job.Counts
 			one.Found, one.Copied, one.Failed, one.Deleted = c.Found(), c.Copied, c.Failed, c.Deleted
 			one.Moved, one.Unmoved = c.Moved, c.Unmoved
+			one.DeadLinks, one.DeadURLs, one.FailedURLs = c.DeadLinks, n.Job.DeadLinks, n.Job.FailedURLs
 		}
 		doc.Notices = append(doc.Notices, one)
 	}

@@ -64,6 +64,7 @@ func (cp *compactor) overlong() (work []segmentList) {
 			for _, w := range []segmentList{
 				{job: job, segments: job.Audit},
 				{job: job, segments: job.Failed, which: fsm.FoldSegments{Failed: true}},
+				{job: job, segments: job.DeadLinks, which: fsm.FoldSegments{DeadLinks: true}},
 				{job: job, segments: job.ToDelete, which: fsm.FoldSegments{ToDelete: true}},
 				{job: job, segments: job.Moved, which: fsm.FoldSegments{Moved: true}},
 				{job: job, segments: job.Sightings, which: fsm.FoldSegments{Sightings: true}},

@@ -204,6 +204,9 @@ func (t *taskRun) spoolBatch(ctx context.Context, b *batch) (a Advance, err erro
 	if a.Failed, err = b.records.Spool(ctx, t.recordSpool(), record.FailedLine); err != nil {
 		return a, err
 	}
+	if a.DeadLinks, err = b.records.Spool(ctx, t.recordSpool(), record.DeadLinkLine); err != nil {
+		return a, err
+	}
 	if t.job.Deletes != nil { // planned deletions may be approved later
 		if a.ToDelete, err = b.records.Spool(ctx, t.recordSpool(), record.DeletionLine); err != nil {
 			return a, err

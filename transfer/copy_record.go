@@ -46,6 +46,9 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 		done.Record.Attempts = res.Attempts
 		return done
 	}
+	if res.Outcome == record.Vanished {
+		reason = vanishedReason(src, res.Err, reason)
+	}
 	now := src
 	if res.Source.Key == src.Key {
 		now = &res.Source // the version that was read

@@ -152,6 +152,7 @@ type Advance struct {
 	Unread           bool             // some of the ledger could not be read
 	Failed, Audit    *Segment
 	Overflow         []Segment // further audit records: the entries of a history that did not fit in Audit
+	DeadLinks        *Segment  // the records in Audit of dead links
 	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished
 	Folders          *Segment  // for a move, the records in Audit of a bucket's folder markers
 	Unanswered       *Segment  // for a move, the keys whose writes may still take effect

@@ -61,6 +61,9 @@ func (t *taskRun) newKeyHandler() handler.Handler {
 		h = switchedHandler{h, records}
 	}
 	h = archivedHandler{h}
+	if committer, ok := t.committer.(DeadLinkCommitter); ok && t.job.List != nil {
+		h = deadLinkHandler{h, committer}
+	}
 	if t.job.Move != nil {
 		h = t.beforeMove(h)
 	}
@@ -330,7 +333,7 @@ func (t *taskRun) settleError(ctx context.Context, src *store.Object, err error)
 	case request.IsAborted(err):
 		return nil, err // the error is not about this object
 	case class == store.NotFound && isSourceErr(err):
-		return t.settle(src, record.Vanished, "gone from the source"), nil
+		return t.settle(src, record.Vanished, vanishedReason(src, err, "gone from the source")), nil
 	case isSourceErr(err) && store.WhySkipped(err) != "":
 		return t.settle(src, record.Filtered, store.WhySkipped(err)), nil
 	default:

@@ -223,9 +223,9 @@ func (p *pipeline) addItem(s *queuedKey) {
 		b.digest = b.digest.Add(s.entry)
 	}
 	if s.failedClass != "" {
-		b.classes[s.failedClass]--
-		b.counts.Failed--
-		b.counts.BytesFound -= s.failedBytes
+		earlier := retracted(s.failedClass, s.failedBytes)
+		b.classes[s.failedClass] += earlier.Failed
+		b.counts = b.counts.Add(earlier)
 	}
 	if s.line > 0 {
 		b.toLine = s.line

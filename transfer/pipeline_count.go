@@ -23,7 +23,7 @@ func (p *pipeline) account(s *queuedKey, it *item, done *keyResult) {
 			done.Counts.RetryMissed = 1
 		}
 		// Subtract the earlier failure first, because the leader keeps the highest total that it sees.
-		p.addLive(Counts{Failed: -1, BytesFound: -it.failedBytes})
+		p.addLive(retracted(it.failedClass, it.failedBytes))
 	case it.listEntry != nil: // the list may not have given the size
 		done.Counts.BytesListed = done.Counts.BytesFound - max(0, it.listEntry.size)
 	}

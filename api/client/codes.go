@@ -132,6 +132,7 @@ const (
 	DoubtFailed          = fsm.DoubtFailed      // the last pass failed
 	DoubtUnfinished      = fsm.DoubtUnfinished  // a pass has yet to finish
 	DoubtOutdated        = fsm.DoubtOutdated    // the proof belongs to an earlier generation
+	DoubtDeadLinks       = fsm.DoubtDeadLinks
 	DoubtRetryMissed     = fsm.DoubtRetryMissed
 	DoubtNothingCompared = fsm.DoubtNothingCompared
 	DoubtNoDestination   = fsm.DoubtNoDestination

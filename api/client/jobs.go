@@ -231,6 +231,8 @@ type Objects struct {
 	Extra     int64 `json:"extra"`
 	Deleted   int64 `json:"deleted"`
 	Lossy     int64 `json:"lossy"` // Copied objects for which some metadata could not be preserved.
+	// DeadLinks counts the URLs of a URL list that returned 404 or 410. Each is also counted in Vanished.
+	DeadLinks int64 `json:"dead_links,omitempty"`
 	// Conflicts counts the objects that were kept because they were written at the destination since a
 	// cutover. Each is also counted in Filtered or Extra.
 	Conflicts int64 `json:"conflicts,omitempty"`

@@ -47,6 +47,8 @@ type KeyError struct {
 	Class     string `json:"class"`
 	Reason    string `json:"reason"`
 	GivenUp   bool   `json:"given_up,omitempty"` // Whether the error applies to a whole key range.
+	// The object's URL in a URL list, with its secrets redacted.
+	URL string `json:"url,omitempty"`
 }
 
 // NewKeyError describes a failed key.
@@ -60,6 +62,17 @@ func (e *KeyError) Exact() string { return ObjectKey{e.Key, e.KeyBase64}.Exact()
 // ErrorList is a page of a job's failed keys.
 type ErrorList struct {
 	Errors []KeyError `json:"errors"`
+	// The `continue` value for the next page; empty on the last page.
+	Continue string   `json:"continue,omitempty"`
+	Missing  *Missing `json:"missing,omitempty"` // Records on this page that could not be read.
+	Freshness
+}
+
+// URLList is a page of the URLs of a job that did not arrive.
+type URLList struct {
+	// Lines of a URL list, with a URL, a key, a size and an MD5, separated by tabs. The URLs are not
+	// redacted. A line of the job's list that was invalid is a comment.
+	Lines []string `json:"lines"`
 	// The `continue` value for the next page; empty on the last page.
 	Continue string   `json:"continue,omitempty"`
 	Missing  *Missing `json:"missing,omitempty"` // Records on this page that could not be read.
@@ -279,6 +292,11 @@ type Proof struct {
 // Errors returns a page of a job's failed keys.
 func (c *Client) Errors(ctx context.Context, id, from string, limit int) (*ErrorList, error) {
 	return get[ErrorList](ctx, c, pagePath(id, "errors", from, limit))
+}
+
+// FailedURLs returns a page of the dead links and other failed URLs of a job. It needs the role admin.
+func (c *Client) FailedURLs(ctx context.Context, id, from string, limit int) (*URLList, error) {
+	return get[URLList](ctx, c, pagePath(id, "failed-urls", from, limit))
 }
 
 // Records returns a page of a job's object records.

@@ -61,6 +61,9 @@ func (p *Page) download(w http.ResponseWriter, r *http.Request) {
 	if r.PathValue("file") == signedReport && p.cfg.ReportIn != nil && err == nil {
 		write, err = p.signedReportWriter(r, who)
 	}
+	if r.PathValue("file") == failedURLs && err == nil {
+		write, err = p.failedURLsWriter(r, who)
+	}
 	if err == nil && write == nil {
 		err = &client.Problem{Title: "file not found", Status: http.StatusNotFound}
 	}

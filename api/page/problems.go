@@ -173,6 +173,7 @@ func stopProblems(j *client.Job) (all []problem) {
 		})
 	case j.State == fsm.Failed && j.Buckets != nil && len(j.Buckets.FirstFailed) > 0:
 	case j.State == fsm.Failed && j.PendingDeletions > 0 && exceedsDeleteLimit(j.ReasonCodes, j.Reason): // See heldDeletions.
+	case j.Class == "" && j.Objects.DeadLinks > 0 && j.Objects.Failed+j.Tasks.Failed == 0: // They have their own group.
 	case j.State == fsm.Failed && !onlyCountsObjects(j):
 		all = append(all, problem{Title: say("The pass failed"), Cause: j.Reason, Remedy: remedyFor(j.Class)})
 	}

@@ -181,9 +181,16 @@ func failedGuidance(j *client.Job) guidance {
 		s.Sentence, s.Next = say("The pass failed, so its work is incomplete."), "run"
 	case j.Buckets != nil && j.Buckets.Failed > 1:
 		s.Sentence = say("The pass is incomplete, because %s buckets failed.", formatCount(j.Buckets.Failed))
+	case j.Objects.Failed > 0 && j.Objects.Failed == j.FailedBy[fsm.InvalidLineClass]: // A retry cannot help.
+		s.Next = "edit"
+		s.Sentence = counted(j.Objects.Failed, "The pass is incomplete, because the list has %s invalid line.",
+			"The pass is incomplete, because the list has %s invalid lines.")
 	case j.Objects.Failed > 0:
 		s.Sentence = counted(j.Objects.Failed, "The pass is incomplete, because %s object failed.",
 			"The pass is incomplete, because %s objects failed.")
+	case j.Objects.DeadLinks > 0:
+		s.Sentence = counted(j.Objects.DeadLinks, "The pass is incomplete, because the list has %s dead link.",
+			"The pass is incomplete, because the list has %s dead links.")
 	case j.Objects.Unmoved > 0:
 		s.Next = "unmoved"
 		s.Sentence = counted(j.Objects.Unmoved, "The pass is incomplete, because %s object was not moved.",

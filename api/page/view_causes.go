@@ -20,6 +20,7 @@ type sharedCause struct {
 // The placeholders in a shared error.
 const (
 	keyPlaceholder    = "KEY"
+	urlPlaceholder    = "URL"
 	bucketPlaceholder = "BUCKET"
 )
 
@@ -27,7 +28,7 @@ const (
 func groupByCause(errors []client.KeyError, placeholder string) (causes []*sharedCause) {
 	byReason := map[string]*sharedCause{}
 	for _, e := range errors {
-		reason := generalReason(e.Reason, e.Exact(), placeholder)
+		reason := generalError(&e, placeholder)
 		if c := byReason[reason]; c != nil {
 			c.Reason, c.Keys = reason, append(c.Keys, e)
 			continue
@@ -40,6 +41,11 @@ func groupByCause(errors []client.KeyError, placeholder string) (causes []*share
 
 // requestID matches the ID that store.Error appends, and those that servers put into their own text.
 var requestID = regexp.MustCompile(` ?\[request [^\]]*\]|(?i:,? ?\b(?:request|host)[ _-]?id ?[:=] ?[\w+/=-]+)`)
+
+// generalError is generalReason for an error that may have a URL.
+func generalError(e *client.KeyError, placeholder string) string {
+	return generalReason(replaceName(e.Reason, e.URL, urlPlaceholder), e.Exact(), placeholder)
+}
 
 // generalReason returns an error without the parts that are specific to one key.
 func generalReason(reason, key, placeholder string) string {

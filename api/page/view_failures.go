@@ -17,6 +17,7 @@ import (
 
 const (
 	keysPerGroup     = 5    // examples of each class, without a search
+	urlsPerGroup     = 20   // replaces keysPerGroup for a URL list
 	causesPerGroup   = 5    // distinct errors of each class that are sure to have an example
 	matchesPerGroup  = 100  // results shown for each class
 	maxFailureSearch = 1024 // length of the search text, in bytes
@@ -34,6 +35,7 @@ type failureList struct {
 	Continue    string // where the search can continue; empty if it reached the end
 	Incomplete  bool   // some records could not be read
 	Problem     string // why the search failed
+	ExportsURLs bool   // the job has failed URLs, and the visitor may download them
 }
 
 // Searching reports whether Groups holds search results instead of examples.
@@ -44,6 +46,8 @@ func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failur
 	query := r.URL.Query()
 	text := strings.TrimSpace(query.Get("failure"))
 	f := &failureList{Text: strings.ToValidUTF8(text[:min(len(text), maxFailureSearch)], ""), Class: query.Get("class")}
+	hasURLs := slices.ContainsFunc(j.Errors, func(e client.KeyError) bool { return e.URL != "" })
+	f.ExportsURLs = hasURLs && who.Rules()
 	if !f.Searching() {
 		counts, sum := j.FailedBy, int64(0)
 		for _, n := range counts {
@@ -52,7 +56,11 @@ func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failur
 		if j.State == fsm.Running && sum != j.Objects.Failed { // The counts by class lag behind the total.
 			counts = nil
 		}
-		f.Groups = groupFailures(counts, failedKeys(j), keysPerGroup)
+		examples := keysPerGroup
+		if hasURLs {
+			examples = urlsPerGroup
+		}
+		f.Groups = groupFailures(withDeadLinks(counts, j), failedKeys(j), examples)
 		return f
 	}
 	f.Continue = query.Get("continue")
@@ -61,6 +69,13 @@ func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failur
 		return page, p.get(r, who, jobPath(j.ID)+"/errors?limit=1000&continue="+url.QueryEscape(from), page)
 	})
 	return f
+}
+
+// withDeadLinks returns counts by class, together with the number of the job's dead links.
+func withDeadLinks(counts map[string]int64, j *client.Job) map[string]int64 {
+	all := map[string]int64{fsm.DeadLinkClass: j.Objects.DeadLinks}
+	maps.Copy(all, counts)
+	return all
 }
 
 // failedKeys returns a job's errors without those that repeat the reason of a failed bucket, which
@@ -84,7 +99,7 @@ func (f *failureList) search(read func(from string) (*client.ErrorList, error)) 
 			break
 		}
 		for _, e := range page.Errors {
-			if (f.Class == "" || f.Class == e.Class) && containsLower(text, e.Key, e.Reason, e.Class) {
+			if (f.Class == "" || f.Class == e.Class) && containsLower(text, e.Key, e.URL, e.Reason, e.Class) {
 				counts[e.Class]++
 				matches = append(matches, e)
 			}
@@ -156,7 +171,7 @@ func groupFailures(counts map[string]int64, keys []client.KeyError, limit int) (
 	}
 	causes := map[string][]string{} // of the kept keys, by class
 	for _, e := range keys {
-		g, cause := at(e.Class), generalReason(e.Reason, e.Exact(), keyPlaceholder)
+		g, cause := at(e.Class), generalError(&e, keyPlaceholder)
 		isNew := len(causes[e.Class]) < causesPerGroup && !slices.Contains(causes[e.Class], cause)
 		if isNew {
 			causes[e.Class] = append(causes[e.Class], cause)

@@ -33,6 +33,7 @@ func source(r *conf.ForeignReader) {
 	case "http":
 		r.Idle("srcType=http", "srcBucket", "srcPrefix")
 		r.Give("source.url", listOf(r), "", "httpListFilePath", "httpPrefixColumn", "relativePathColumn")
+		r.AcceptDeadLinks("httpListFilePath")
 		return
 	}
 	r.Idle("srcType="+kind, "httpListFilePath")

@@ -169,6 +169,7 @@ func applicationURLs(r *conf.ForeignReader) {
 		r.Note("urlFilePrefix", "is not set, so each URL's path is used as the key")
 	}
 	r.Give("source.url", source, "", "filePath", "urlFilePrefix")
+	r.AcceptDeadLinks("filePath")
 }
 
 // applicationDestination converts the destination and the way in which it is written. kept is put

@@ -86,4 +86,5 @@ func urls(r *conf.ForeignReader) {
 	r.Idle("src-filetype=urlfile", "src-absolutepath", "src-bucketName")
 	r.Note("src-prefix", "is stripped from each URL; the rest is percent-decoded and used as the key without its query string "+"(osstransfer kept %20 and signatures)")
 	r.Give("source.url", "urllist:"+file+"?cut="+url.QueryEscape(cut), "", "src-file-list", "src-prefix")
+	r.AcceptDeadLinks("src-file-list")
 }

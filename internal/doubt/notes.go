@@ -61,6 +61,11 @@ func deniedList(f Facts) (text, remedy *message.Message) {
 		message.New("remedy.check_with_reading", "check them with credentials that may list and read")
 }
 
+func deadLinks(f Facts) (text, remedy *message.Message) {
+	return message.New("doubt.dead_links", "%s could not be downloaded", count(f.Count, "dead link", "dead links")),
+		message.New("remedy.dead_links", "find the content elsewhere, or retry the job when it is back")
+}
+
 // lossy takes the command that lists the losses from Facts.Detail.
 func lossy(f Facts) (text, remedy *message.Message) {
 	return message.New("doubt.lossy", "%s some metadata", count(f.Count, "object lacks", "objects lack")),

@@ -134,6 +134,7 @@ var table = []Kind{
 	{Code: fsm.DoubtDeniedRead, Effect: Note, Subject: Evidence, Explain: deniedRead},
 	{Code: fsm.DoubtDeniedList, Effect: Note, Subject: Evidence, Explain: deniedList},
 	{Code: fsm.DoubtExcludedCopies, Effect: Note, Subject: Patterns, Explain: excludedCopies},
+	{Code: fsm.DoubtDeadLinks, Effect: Note, Subject: Source, Explain: deadLinks},
 	{Code: fsm.DoubtLossy, Effect: Note, Subject: Metadata, Explain: lossy},
 	{Code: fsm.DoubtLateCopies, Effect: Note, Subject: Source, Explain: lateCopies},
 	{Code: fsm.DoubtSelection, Effect: Note, Subject: Source, Explain: selection},

@@ -60,7 +60,7 @@ func UsedSegments(ctx context.Context, machine *fsm.Machine, from transfer.Spool
 	machine.Read(func(s *fsm.State) {
 		list = slices.Collect(s.Segments())
 		for _, job := range s.AllJobs("") {
-			for _, segment := range slices.Concat(job.Failed, job.Audit, job.ToDelete, job.Moved, job.Sightings, job.Ledger.Segments()) {
+			for _, segment := range slices.Concat(job.Failed, job.DeadLinks, job.Audit, job.ToDelete, job.Moved, job.Sightings, job.Ledger.Segments()) {
 				owners[string(segment.Name)] = job.ID
 			}
 		}

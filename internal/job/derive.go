@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strconv"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -48,11 +47,8 @@ func Repairable(j *fsm.Job) int64 {
 // WriteRepairList writes the objects that a verify job found missing or different, as a key list or, if
 // urls is set, as a URL list. It holds one segment of records in memory at a time.
 func WriteRepairList(ctx context.Context, w io.Writer, spool transfer.Spool, check *fsm.Job, urls bool) error {
-	if !urls {
-		// The header keeps unusual keys from being mistaken for another program's output.
-		if _, err := fmt.Fprintln(w, "# keys"); err != nil {
-			return err
-		}
+	if _, err := fmt.Fprintln(w, audit.ListHeader); err != nil {
+		return err
 	}
 	return audit.EachRecord(ctx, spool, check.Failed, func(failed *record.Record) error {
 		if failed.Class != audit.ClassMissing && failed.Class != audit.ClassDiffers {
@@ -60,11 +56,7 @@ func WriteRepairList(ctx context.Context, w io.Writer, spool transfer.Spool, che
 		}
 		line := keylist.EncodeKey(failed.RawKey())
 		if urls {
-			size := ""
-			if failed.WantSize != nil {
-				size = strconv.FormatInt(*failed.WantSize, 10)
-			}
-			line = fmt.Sprintf("%s\t%s\t%s\t%x", failed.Origin, line, size, failed.WantMD5)
+			line = audit.URLListLine(failed)
 		}
 		_, err := fmt.Fprintln(w, line)
 		return err

@@ -62,7 +62,7 @@ type filterDescription struct {
 	DirMarkers *bool `json:"dir_markers,omitempty"` // nil means true
 
 	KeysFrom     string `json:"keys_from,omitempty"`
-	KeysRequired bool   `json:"keys_required,omitempty"`
+	KeysRequired *bool  `json:"keys_required,omitempty"` // always set for a URL list, where nil means true
 
 	Patterns         string   `json:"patterns,omitempty"`
 	RcloneRules      []string `json:"rclone_rules,omitempty"`
@@ -118,12 +118,15 @@ func Describe(spec fsm.Spec) Description {
 			Include: patterns.Include, Exclude: patterns.Exclude, Rules: patterns.Rules, Patterns: patterns.Patterns,
 			RcloneRules: patterns.RcloneRules, IgnoreCase: patterns.IgnoreCase, TypedRules: patterns.TypedRules,
 			ExcludeIfPresent: patterns.ExcludeIfPresent, ExcludePaths: spec.Filter.ExcludePaths,
-			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, KeysRequired: spec.Filter.KeysRequired,
+			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom,
 			MaxSize: spec.Filter.MaxSize, MinAge: conf.AgeText(spec.Filter.MinAge), MaxAge: conf.AgeText(spec.Filter.MaxAge),
 		},
 		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),
 	}
 	d.Watch = describeWatch(spec.Watch)
+	if spec.Filter.KeysRequired || conf.IsURLList(spec.Source.URL) {
+		d.Filter.KeysRequired = &spec.Filter.KeysRequired
+	}
 	if spec.Filter.NoDirMarkers {
 		d.Filter.DirMarkers = new(bool)
 	}

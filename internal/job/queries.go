@@ -12,6 +12,7 @@ import (
 type Queries interface {
 	Buckets(ctx context.Context, id, after string, limit int) (*client.BucketList, error)
 	Errors(ctx context.Context, id, from string, limit int) (*client.ErrorList, error)
+	FailedURLs(ctx context.Context, id, from string, limit int) (*client.URLList, error)
 	Records(ctx context.Context, id, from string, limit int) (*client.RecordList, error)
 	HistoryRecords(ctx context.Context, id, from string, limit int) (*client.RecordList, error)
 	Totals(ctx context.Context, id, from string) (*client.Totals, error)

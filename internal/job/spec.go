@@ -21,7 +21,7 @@ func SpecOf(stores store.Registry, job *conf.Job, s Sides) fsm.Spec {
 	spec.Filter = job.PatternSpec()
 	f := &spec.Filter
 	f.MinSize, f.MaxSize, f.MinAge, f.MaxAge = job.Filter.MinSize, job.Filter.MaxSize, job.Filter.MinAge, job.Filter.MaxAge
-	f.KeysFrom, f.KeysRequired = keysFromURL(job.Filter.KeysFrom, s.Source), job.Filter.KeysRequired
+	f.KeysFrom, f.KeysRequired = keysFromURL(job.Filter.KeysFrom, s.Source), job.RequiresKeys()
 	f.ExcludeIfPresent, f.ExcludePaths, f.NoDirMarkers = job.Filter.ExcludeIfPresent, job.Filter.ExcludePaths, job.Filter.NoDirMarkers
 	// Defaults that have no effect are not stored, so that the spec equals one stored by an older
 	// version.

@@ -153,7 +153,7 @@ func objectsOf(c fsm.Counts) client.Objects {
 	return client.Objects{
 		Listed: c.Listed, Found: c.Found(), Copied: c.Copied, Skipped: c.Skipped, Filtered: c.Filtered, Vanished: c.Vanished,
 		Changed: c.Changed, Failed: c.Failed, Recovered: c.Recovered, Verified: c.Verified, Extra: c.Extra, Deleted: c.Deleted,
-		Lossy: c.Lossy, Conflicts: c.Conflicts, Moved: c.Moved, Unmoved: c.Unmoved,
+		Lossy: c.Lossy, Conflicts: c.Conflicts, Moved: c.Moved, Unmoved: c.Unmoved, DeadLinks: c.DeadLinks,
 	}
 }
 

@@ -80,6 +80,14 @@ func NewCause(c fsm.Cause) *client.Cause {
 		remedy = message.New("cause.failed.remedy_pass",
 			"fix the cause, then start another pass with ctl run, or remove the job")
 	}
+	if c.Code == fsm.CauseFailed && c.Class == fsm.InvalidLineClass {
+		remedy = message.New("cause.failed.remedy_lines",
+			"correct the lines that ctl errors lists, then run the job with the new list")
+	}
+	if c.Code == fsm.CauseFailed && c.Class == fsm.DeadLinkClass {
+		remedy = message.New("cause.failed.remedy_dead_links",
+			"ctl errors lists the dead links, and ctl retry requests them again")
+	}
 	d := &client.Cause{
 		Code: c.Code, Remedy: remedy.String(), RemedyMessage: remedy,
 		Side: c.Side, Endpoint: c.Endpoint, Class: c.Class, Buckets: c.Buckets, Jobs: c.Jobs,

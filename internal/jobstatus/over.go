@@ -41,5 +41,8 @@ func Actions(j *client.Job) map[string]bool {
 	case fsm.Failed:
 		return map[string]bool{"retry": true, "redo": true}
 	}
+	if j.State != fsm.Canceled && j.Objects.DeadLinks > 0 {
+		return map[string]bool{"retry": true, "redo": true}
+	}
 	return map[string]bool{"redo": true}
 }

@@ -2,7 +2,6 @@ package jobstatus
 
 import (
 	"encoding/json"
-	"reflect"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -20,7 +19,7 @@ func SkippedEntries(j *fsm.Job, c *fsm.Counts) int64 {
 	if err != nil || !strings.HasPrefix(spec.Source.URL, "file:") {
 		return 0
 	}
-	selects := !reflect.ValueOf(spec.Filter).IsZero() || strings.Contains(spec.Source.URL, "one_file_system=true")
+	selects := spec.Filter.Selects() || strings.Contains(spec.Source.URL, "one_file_system=true")
 	// Objects that are not overwritten, or that have already been moved, count as filtered too.
 	spares := c.Kept+c.Conflicts > 0 || j.FollowsSwitch || spec.Move.Enabled
 	if selects || spares {

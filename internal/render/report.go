@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/failure"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/internal/leaf/tally"
+	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // Runner is the process that runs a job, as seen from the command that prints its report.
@@ -234,7 +235,12 @@ func (r *Report) rows() (rows []outcomeRow) {
 			row.name, row.bytes, row.always = "skipped (already there)", r.Job.Bytes.Skipped, true
 		case tally.Matching, tally.Listed:
 			row.bytes, row.always = r.Job.Bytes.Skipped, true
-		case tally.Vanished, tally.Changed, tally.Missing, tally.Different:
+		case tally.Vanished:
+			row.color = text.FgYellow
+			if o.Objects > 0 && r.Job.Objects.DeadLinks == o.Objects {
+				row.name = "dead"
+			}
+		case tally.Changed, tally.Missing, tally.Different:
 			row.color = text.FgYellow
 		case tally.Failed:
 			row.color = text.FgRed
@@ -426,7 +432,7 @@ func (r *Report) printFailures(p *Printer) {
 		p.Line("")
 		p.Line("%s (%s):", r.groupName(g.Class), humanize.Comma(g.Count))
 		for _, e := range g.First {
-			p.Line("  %s  %s", audit.FailedKeyText(&e), display.Printable(e.Reason))
+			p.Line("  %s  %s", audit.FailedKeyText(&e), audit.ReasonText(&e))
 		}
 		PrintMore(p, g.Count-int64(len(g.First)))
 	}
@@ -435,6 +441,9 @@ func (r *Report) printFailures(p *Printer) {
 func (r *Report) groupName(class string) string {
 	if class == audit.ClassMissing || class == audit.ClassDiffers {
 		return class
+	}
+	if class == record.ClassDeadLink {
+		return "dead links"
 	}
 	return "failed, " + failure.Name(class).Text
 }

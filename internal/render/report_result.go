@@ -127,6 +127,8 @@ func (r *Report) finishedResult() result {
 		return result{caveat, r.unproven()}
 	case buckets.text != "":
 		return buckets
+	case job.FoundNothing(j) && c.DeadLinks > 0:
+		return result{caveat, "the list has nothing but dead links; check its URLs"}
 	case job.FoundNothing(j):
 		lacks := "has none of the " + humanize.Comma(c.Vanished) + " objects"
 		if c.Vanished == 1 {
@@ -177,6 +179,8 @@ func (r *Report) verifyResult() result {
 	case r.Job.Tasks.Failed > 0:
 	case c.Failed+c.Extra > 0:
 		return result{counted, r.verdict()}
+	case c.DeadLinks > 0 && r.Job.State == fsm.Failed:
+		return result{caveat, display.Printable(r.Job.Reason) + "; " + r.matchesText()}
 	case c.Vanished > 0:
 		return result{caveat, r.notFound() + "; " + r.matchesText()}
 	}
@@ -224,6 +228,9 @@ func allLeftOut(n int64) string {
 // the headline must mention them.
 func (r *Report) notFound() string {
 	c, verb := r.Job.Objects, "were"
+	if c.DeadLinks == c.Vanished {
+		return "the list has " + display.Plural(c.DeadLinks, "dead link", "dead links") + ", which the job accepts"
+	}
 	if c.Vanished == 1 {
 		verb = "was"
 	}

@@ -102,7 +102,7 @@ func AdvanceCommand(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 		Classes: a.Classes, Failed: StateSegment(a.Failed), Audit: StateSegment(a.Audit), ToDelete: StateSegment(a.ToDelete),
 		Parts: resultFrom(a.Parts), Unordered: a.Unordered, Lost: a.Lost, Replaced: a.Replaced, Unread: a.Unread,
 		Folders: StateSegment(a.Folders), Unanswered: StateSegment(a.Unanswered), NewestFound: a.NewestFound,
-		Snapshots: a.Snapshots, Deferred: StateSegment(a.Deferred),
+		Snapshots: a.Snapshots, Deferred: StateSegment(a.Deferred), DeadLinks: StateSegment(a.DeadLinks),
 	}
 	if !a.Newest.IsZero() {
 		cmd.Newest = a.Newest.UnixNano()

@@ -147,6 +147,9 @@ func (t *leasedTask) OpenUpload(ctx context.Context, u transfer.Upload) error {
 // KeepsCheckpoints implements transfer.CheckpointCommitter.
 func (t *leasedTask) KeepsCheckpoints() bool { return t.w.level.Load() >= 1 }
 
+// KeepsDeadLinks implements transfer.DeadLinkCommitter.
+func (t *leasedTask) KeepsDeadLinks() bool { return t.w.level.Load() >= 7 }
+
 // Relists implements transfer.RelistingCommitter.
 func (t *leasedTask) Relists() bool { return t.w.level.Load() >= 7 }
 

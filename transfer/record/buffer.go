@@ -26,6 +26,7 @@ type Buffer struct {
 type Line struct {
 	end      int // the offset of the line's end; the line starts where the previous one ends
 	failed   bool
+	deadLink bool
 	toDelete bool // the object exists only at the destination and is marked for deletion
 	folder   bool // the key is that of a folder
 	listed   bool // set by MarkListed
@@ -69,7 +70,10 @@ func (l *Buffer) Add(r *Record) error {
 	case key < l.first:
 		l.first = key
 	}
-	l.lines = append(l.lines, Line{end: len(l.text), failed: r.needsNewCopy(), toDelete: r.ToDelete(), folder: r.IsFolder()})
+	l.lines = append(l.lines, Line{
+		end: len(l.text), failed: r.needsNewCopy(), deadLink: r.IsDeadLink(), toDelete: r.ToDelete(),
+		folder: r.IsFolder(),
+	})
 	l.classify(&l.lines[len(l.lines)-1], r)
 	return nil
 }

@@ -43,6 +43,7 @@ const (
 	flagEvidenceMismatch
 	flagUnsized // keeps negative sizes apart from empty objects
 	flagEarlier
+	flagDeadLink
 )
 
 func (k *kind) set(flag uint16, on bool) {
@@ -63,6 +64,7 @@ func kindOf(r *Record) kind {
 	k.set(flagListed, r.Listed)
 	k.set(flagGrew, r.Grew)
 	k.set(flagEarlier, !r.CheckedAt.IsZero())
+	k.set(flagDeadLink, r.IsDeadLink())
 	k.set(flagUnsized, r.Size < 0)
 	k.set(flagURL, r.Origin != "" || strings.IndexByte(r.Key, '?') >= 0)
 	if e := r.Evidence; e != nil {
@@ -106,6 +108,9 @@ func (k *kind) sample(size int64) *Record {
 	}
 	if lost := strings.SplitAfter(k.Lost, ":"); len(lost) > 1 {
 		r.Lost = lost[:len(lost)-1]
+	}
+	if has(flagDeadLink) {
+		r.Class = ClassDeadLink
 	}
 	if has(flagEarlier) {
 		r.CheckedAt = time.Unix(0, 0)

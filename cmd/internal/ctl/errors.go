@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/failure"
+	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 func newCtlErrors(a *app, f *clientFlags) *cobra.Command {
@@ -23,11 +24,13 @@ func newCtlErrors(a *app, f *clientFlags) *cobra.Command {
 		Short: "List a job's failed objects and their errors",
 		Long: `List the objects that failed in a job's current or most recent pass and have not
 succeeded since. Each line shows the error class, the key and the reason. Key
-ranges that were abandoned as a whole are listed last. With --json, each line is
-a JSON document.
+ranges that were abandoned as a whole follow, and then the dead links of a URL
+list. With --json, each line is a JSON document.
 
 --list prints only the keys, one per line, in a format that a job can use as a
 key list. Abandoned key ranges are omitted from this list, with a warning.
+For a URL list, --list prints a URL list instead, with the whole URLs and their
+keys. That needs the role admin, because URLs may contain secrets.
 
 ` + localJobsHelp + `
 
@@ -45,6 +48,9 @@ Exit codes:
 				return err
 			}
 			return a.queryJob(cmd.Context(), f, local, args[0], func(ctx context.Context, j *queriedJob) error {
+				if list && !term.WantsJSON(cmd) {
+					return a.exportErrors(ctx, j)
+				}
 				return a.listErrors(ctx, j, term.WantsJSON(cmd), list)
 			})
 		},
@@ -66,11 +72,13 @@ func (a *app) listErrors(ctx context.Context, j *queriedJob, asJSON, list bool) 
 			ranges++
 		case asJSON:
 			err = enc.Encode(e)
+		case list && e.Class == record.ClassInvalidLine:
+			_, err = fmt.Fprintln(out, audit.InvalidLineComment(e.Reason))
 		case list:
 			_, err = fmt.Fprintln(out, a.ListLine(e.Exact()))
 		default:
 			_, err = fmt.Fprintf(out, "%s  %s  %s\n",
-				failure.Name(e.Class), audit.FailedKeyText(e), display.Printable(e.Reason))
+				failure.Name(e.Class), audit.FailedKeyText(e), audit.ReasonText(e))
 		}
 		return err
 	}
@@ -85,10 +93,15 @@ func (a *app) listErrors(ctx context.Context, j *queriedJob, asJSON, list bool) 
 	case failed+missing.Records == 0 && !asJSON:
 		_, err = fmt.Fprintf(a.Err, "job %s has no failed objects\n", j.id)
 	case ranges > 0:
-		_, err = fmt.Fprintf(a.Err, "warning: this list omits %s; %s to retry everything that failed\n",
-			display.Plural(ranges, "abandoned key range", "abandoned key ranges"), j.retryHint())
+		err = a.warnOmittedRanges(j, ranges)
 	}
 	return errors.Join(err, missing.err())
+}
+
+func (a *app) warnOmittedRanges(j *queriedJob, ranges int64) error {
+	_, err := fmt.Fprintf(a.Err, "warning: this list omits %s; %s to retry everything that failed\n",
+		display.Plural(ranges, "abandoned key range", "abandoned key ranges"), j.retryHint())
+	return err
 }
 
 // eachFailingChange visits the changed keys that a watching job is retrying. The job keeps only the

@@ -344,6 +344,9 @@ every job with failures is retried.
 A job with transient failures is retried automatically after 1, 5 and 15
 minutes. This command retries it immediately and resets the retry count.
 
+The dead links of a URL list are retried only by this command, also if the job
+accepts them and has succeeded.
+
 If none of the objects in a job's key list were found at the source, the whole
 list is retried. If the job was paused by an error, such as missing permissions,
 it is resumed.

@@ -42,7 +42,7 @@ func (j *queriedJob) adviseVerify(ctx context.Context, r *render.Report) {
 		spec.Source.URL, spec.Destination.URL = "SRC", "DST"
 	}
 	if strings.HasPrefix(spec.Source.URL, "urllist:") { // a list of URLs cannot be combined with a list of keys
-		r.Repair = []string{"add a copy job with --set compare=always and a list of the URLs of the keys in " + r.Files.List}
+		r.Repair = []string{"add a copy job with --set compare=always and the URL list from " + r.Files.List}
 		return
 	}
 	add := cmdline.New("ctl add", spec.Source.URL, spec.Destination.URL).With(j.node...).With("--id", id)

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/doubt"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/migration"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
@@ -606,12 +607,16 @@ func jobText(j *client.Job, terminal bool, history ...string) string {
 	for _, idle := range idleNodes(j.Nodes) {
 		row("idle nodes", "%s", idle)
 	}
+	if n := j.Objects.DeadLinks; n > 0 {
+		row("dead links", "%s of %s; %s requests them again", humanize.Comma(n), display.Plural(j.Objects.Found, "URL", "URLs"),
+			cmdline.New("ctl retry", j.ID))
+	}
 	for i, e := range j.Errors {
 		if i == maxShownErrors {
 			row("", "… run %s for the full list", cmdline.New("ctl errors", j.ID))
 			break
 		}
-		row("error", "%s  %s  %s", failure.Name(e.Class), display.Printable(e.Key), display.Printable(e.Reason))
+		row("error", "%s  %s  %s", failure.Name(e.Class), display.Printable(e.Key), audit.ReasonText(&e))
 	}
 	return strings.TrimRight(b.String(), "\n")
 }

@@ -226,7 +226,7 @@ func briefRecordRows(row func(name, format string, args ...any), r *record.Recor
 		switch name {
 		case "evidence":
 			row("earlier", format, args...)
-		case "reason", "lost", "verified", "warning", "":
+		case "url", "reason", "lost", "verified", "warning", "":
 			row(name, format, args...)
 		}
 	}
@@ -237,6 +237,9 @@ func briefRecordRows(row func(name, format string, args ...any), r *record.Recor
 }
 
 func recordRows(row func(name, format string, args ...any), r *record.Record) {
+	if r.Origin != "" {
+		row("url", "%s", display.Printable(r.Origin))
+	}
 	if r.Reason != "" || r.Class != "" {
 		row("reason", "%s", display.Printable(strings.TrimPrefix(failure.Name(r.Class).Text+": "+r.Reason, ": ")))
 	}

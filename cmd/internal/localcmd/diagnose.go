@@ -3,12 +3,15 @@ package localcmd
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/localrun"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/render"
@@ -83,5 +86,9 @@ func (c *console) hintAtFailures(result *localrun.Result) {
 	// The first key is of no use if it starts an abandoned range, or if its secrets have been hidden.
 	if first := result.Failures.Errors[0]; !first.GivenUp && !strings.Contains(first.Key, store.Hidden) {
 		c.Notef("to examine one of them: %s", cli.WhyCommand(result.Job.ID, c.flags.stateDir, first.Exact()))
+	}
+	if slices.ContainsFunc(result.Failures.Groups, (*audit.FailureGroup).CanBeDownloaded) {
+		c.Notef("to export their URLs:   %s", job.LocalCommand("errors", c.flags.stateDir, result.Job.ID).With("--list"))
+		c.Notef("to retry only them, run the same command with --retry-failed")
 	}
 }

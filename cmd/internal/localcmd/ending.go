@@ -88,7 +88,8 @@ func fatalError(j *fsm.Job, r *render.Report) error {
 // or the user cannot be prompted.
 func (c *console) retryQuestion(result *localrun.Result) string {
 	j := result.Job
-	failed := j.State == fsm.Failed && !j.FoundNothing() && j.Counts.Failed+j.TasksLost > 0
+	invalid := j.Classes[fsm.InvalidLineClass]
+	failed := j.State == fsm.Failed && !j.FoundNothing() && j.Counts.Failed+j.TasksLost > invalid
 	copiesOnce := j.Type == fsm.TypeCopy && !j.Watching()
 	if !failed || !copiesOnce || !c.canAsk() {
 		return ""
@@ -96,7 +97,7 @@ func (c *console) retryQuestion(result *localrun.Result) string {
 	if result.RetriesWithPass() {
 		return "The source may have changed while it was listed. Run another pass?"
 	}
-	permanent := j.TasksLost == 0 && j.Classes[string(store.Permanent)] == j.Counts.Failed
+	permanent := j.TasksLost == 0 && j.Classes[string(store.Permanent)]+invalid == j.Counts.Failed
 	if permanent && c.flags.command != importCommand { // The replacement for ossimport's import.sh always asks.
 		return ""
 	}

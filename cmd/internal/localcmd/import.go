@@ -46,6 +46,7 @@ type importFlags struct {
 	concurrency                       int
 	memory, stateDir                  string
 	dryRun, restart, yes, quiet, json bool
+	retryFailed                       bool
 	progress                          bool // show progress even with --quiet or --json
 	needsTransfer                     bool // --error-on-no-transfer
 	follow, settle                    bool
@@ -182,6 +183,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.BoolVarP(&f.yes, "yes", "y", false, "never prompt")
 	fs.DurationVar(&f.outageTimeout, "patience", defaultOutageTimeout, "how long to wait for a store that has stopped responding")
 	fs.Var(term.NonEmpty(&f.Retries), "retries", "retry transient failures up to `N` times, after 1, 5 and then every 15 minutes (default 0)")
+	fs.BoolVar(&f.retryFailed, "retry-failed", false, "retry only the failed objects and dead links of the last run")
 	fs.BoolVar(&f.follow, "follow", false, "keep running passes to copy new and changed objects, until interrupted")
 	fs.DurationVar(&f.every, "every", 0, "like --follow, but wait this long between passes (default: the interval in job.cfg, or 24h)")
 	fs.BoolVar(&f.settle, "settle", false, "repeat passes until they stop getting shorter, then estimate how long the final pass will take")
@@ -274,7 +276,7 @@ func (a *app) newRunner(ctx context.Context, f *importFlags, j *conf.Job) (*loca
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
 		ConfirmExcess: a.excessPrompt(f, j),
 		Repeats:       f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
-		Limits: f.limits(),
+		Limits: f.limits(), RetryFailed: f.retryFailed,
 	})
 	if j.Watch.Enabled() {
 		opts.Watch, opts.ConfirmDeletions = newWatchConsole(&console{a, f}), nil

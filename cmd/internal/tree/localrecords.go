@@ -45,6 +45,11 @@ func (q *localQueries) Errors(ctx context.Context, _, from string, limit int) (*
 	return q.reader.Errors(ctx, q.job, from, limit)
 }
 
+// FailedURLs implements job.Queries.
+func (q *localQueries) FailedURLs(ctx context.Context, _, from string, limit int) (*client.URLList, error) {
+	return q.reader.FailedURLs(ctx, q.job, from, limit)
+}
+
 // Records implements job.Queries.
 func (q *localQueries) Records(ctx context.Context, _, from string, limit int) (*client.RecordList, error) {
 	return q.reader.Records(ctx, q.job, from, limit)

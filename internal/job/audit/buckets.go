@@ -162,15 +162,15 @@ func PartsOf(j *fsm.Job, buckets []jobstatus.BucketJob) []Part {
 	return parts
 }
 
-// EachFailed calls visit for each failed key of the parts. If lost is nil, missing records cause an
-// error.
+// EachFailed calls visit for each failed key of the parts, and then for each dead link. If lost is
+// nil, missing records cause an error.
 func EachFailed(ctx context.Context, spool transfer.Spool, parts []Part, lost func(*client.Missing), visit func(*record.Record) error) error {
 	for _, part := range parts {
 		reader := Reader{Get: spool.Get}
 		if lost != nil {
 			reader.Lost = LostInBucket(part.Bucket, lost)
 		}
-		err := reader.Lines(ctx, LinesFrom(part.Job.Failed, 0), Decoding(func(r *record.Record) error {
+		err := reader.Lines(ctx, LinesFrom(slices.Concat(part.Job.Failed, part.Job.DeadLinks), 0), Decoding(func(r *record.Record) error {
 			r.SetKey(KeyInBucket(part.Bucket, r.RawKey()))
 			return visit(r)
 		}))

@@ -35,7 +35,7 @@ const (
 type FailureGroup struct {
 	Class string
 	Count int64
-	First []client.KeyError // at most MaxExamples
+	First []client.KeyError // at most MaxExamples, or MaxURLExamples of a URL list
 }
 
 // Failures summarizes a job's failed keys.
@@ -65,7 +65,8 @@ func (f FailureFiles) remove() error {
 func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, dir string, buckets ...jobstatus.BucketJob) (Failures, FailureFiles, error) {
 	files := FailureFiles{filepath.Join(dir, "failed.jsonl"), filepath.Join(dir, "failed.list")}
 	parts := PartsOf(job, buckets)
-	if !slices.ContainsFunc(parts, func(p Part) bool { return len(p.Job.Failed)+len(p.Job.LostRanges) > 0 }) {
+	hasFailures := func(p Part) bool { return len(p.Job.Failed)+len(p.Job.DeadLinks)+len(p.Job.LostRanges) > 0 }
+	if !slices.ContainsFunc(parts, hasFailures) {
 		return Failures{}, FailureFiles{}, files.remove()
 	}
 	c := NewFailureCollector()
@@ -75,13 +76,17 @@ func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 			enc := json.NewEncoder(lines)
 			enc.SetEscapeHTML(false)
 			return EachFailed(ctx, spool, parts, missing.Add, func(r *record.Record) error {
-				c.Add(client.NewKeyError(store.RedactKey(r.RawKey()), r.Class, r.Reason))
+				c.Add(ErrorOf(r))
 				shown := *r
 				shown.Origin = store.RedactURLs(r.Origin) // users may share this file
 				if err := enc.Encode(&shown); err != nil {
 					return err
 				}
-				_, err := fmt.Fprintln(keys, keylist.EncodeKey(r.RawKey()))
+				line := keylist.EncodeKey(r.RawKey())
+				if r.Class == record.ClassInvalidLine {
+					line = InvalidLineComment(r.Reason)
+				}
+				_, err := fmt.Fprintln(keys, line)
 				return err
 			})
 		})
@@ -146,7 +151,11 @@ func (c *FailureCollector) Add(e client.KeyError) {
 		c.byClass[e.Class] = g
 	}
 	g.Count++
-	if len(g.First) < MaxExamples {
+	examples := MaxExamples
+	if e.URL != "" {
+		examples = MaxURLExamples
+	}
+	if len(g.First) < examples {
 		g.First = append(g.First, e)
 	}
 }

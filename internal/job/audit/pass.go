@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"bytes"
 	"context"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -59,7 +58,7 @@ func (p Pass) linesOf(ctx context.Context, part Part, lost func(*client.Missing)
 		return take(line)
 	}
 	err := r.Lines(ctx, LinesFrom(part.Job.Audit, 0), func(line []byte) error {
-		if bytes.Contains(line, []byte(`failed"`)) && bytes.Contains(line, []byte(MarkFailed)) { // The first is faster.
+		if IsRetryable(line) {
 			return nil // If the failure is the object's latest outcome, a list of failed keys has it.
 		}
 		return visit(line)
@@ -72,10 +71,10 @@ func (p Pass) linesOf(ctx context.Context, part Part, lost func(*client.Missing)
 	return err
 }
 
-// failed returns the ranges of records that hold the job's failed keys, including those assigned to
-// running or abandoned retry tasks.
+// failed returns the ranges of records that hold the job's failed keys and dead links, including those
+// assigned to running or abandoned retry tasks.
 func (p Pass) failed(j *fsm.Job) []LineRange {
-	lists := []LineRange{LinesFrom(j.Failed, 0)}
+	lists := []LineRange{LinesFrom(j.Failed, 0), LinesFrom(j.DeadLinks, 0)}
 	of := func(t *fsm.Task) {
 		if t.Retry && t.Kind == fsm.ListTask {
 			lists = append(lists, LineRange{List: []fsm.Segment{*t.Segment}, From: t.Line, To: t.EndLine})

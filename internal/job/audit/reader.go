@@ -152,7 +152,7 @@ func CheckRecords(ctx context.Context, job *fsm.Job, spool *spool.Local, buckets
 	missing := map[[32]byte]bool{}
 	var segments []fsm.Segment
 	for _, p := range PartsOf(job, buckets) {
-		segments = append(segments, slices.Concat(p.Job.Audit, p.Job.Failed, p.Job.ToDelete)...)
+		segments = append(segments, slices.Concat(p.Job.Audit, p.Job.Failed, p.Job.DeadLinks, p.Job.ToDelete)...)
 	}
 	err := manifest.Reader{Get: spool.Get}.Walk(ctx, manifest.All(segments...), func(s fsm.Segment, _ int64) error {
 		missing[[32]byte(s.Name)] = true

@@ -221,6 +221,9 @@ func (e *Summary) add(g record.Group) {
 	if g.Has(record.CodeListed) {
 		return // a list job copies and compares nothing
 	}
+	if g.IsDeadLink() {
+		return // As with failures, a retry may have replaced the record.
+	}
 	// Do not count the backup of a failed object, because a retry would record it again.
 	if g.Reason != "" && g.Outcome != record.Failed {
 		if folder := g.SavedIn(); folder != "" {

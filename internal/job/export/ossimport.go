@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -66,6 +67,9 @@ func (w *ossimport) add(r *record.Record) error {
 	}
 	name := w.names.line(r.RawKey())
 	_, err := fmt.Fprintf(w.audit, "%s %s %s Detail:%s\n", r.At.Local().Format(time.DateTime), event(w.names.job.Type, r), name, detail(r))
+	if r.Class == record.ClassInvalidLine {
+		name = audit.InvalidLineComment(r.Reason)
+	}
 	if err == nil && r.Outcome != extra {
 		_, err = fmt.Fprintf(w.all, "%s\t%d\n", name, r.Size)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -77,6 +78,9 @@ func (w *osstransfer) add(r *record.Record) (err error) {
 	switch r.Outcome {
 	case record.Failed, record.Vanished:
 		line := fmt.Sprintf("%s\t%d\t%s\n", w.names.whole(r), r.Size, reasonOf(r))
+		if r.Class == record.ClassInvalidLine {
+			line = audit.InvalidLineComment(r.Reason) + "\n"
+		}
 		verify := w.names.job.Type == fsm.TypeVerify
 		// Checksum mismatches go in this list too, because scripts use it to copy objects again.
 		if !verify {

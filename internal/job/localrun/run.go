@@ -120,6 +120,9 @@ func (rn *Runner) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := rn.keepAcceptingDeadLinks(&before); err != nil {
+		return exitcode.FatalError(err)
+	}
 	if err := rn.planSince(ctx, j); err != nil {
 		return exitcode.FatalError(err)
 	}
@@ -151,6 +154,10 @@ func (rn *Runner) begin(ctx context.Context) error {
 	}
 	if act == resume || act == unpause {
 		return exitcode.FatalOrNil(rn.resume(ctx, j))
+	}
+	if rn.retriesInstead(act, j) {
+		rn.engine.startWorker()
+		return exitcode.FatalOrNil(rn.retry(j))
 	}
 	return exitcode.FatalOrNil(rn.startPass(ctx))
 }

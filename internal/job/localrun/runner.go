@@ -43,6 +43,8 @@ type Options struct {
 	NewCheck func(context.Context, *conf.Job) (*Runner, UI, error)
 	// Release ends the protection of the destination before the pass.
 	Release bool
+	// RetryFailed retries the failures and dead links of the last pass, instead of starting another.
+	RetryFailed bool
 
 	StateDir      string // "" means the user's state directory
 	Limits        machine.Limits

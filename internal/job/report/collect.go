@@ -173,7 +173,7 @@ func (s *Statement) setTotals(records int64, sums *aggregator) {
 	s.Records, s.Sums = records, sums.Sums
 	s.Unchanged, s.Compared, s.Denied = sums.unchanged, audit.ComparedIn(s.Verify, sums.compared), sums.denied
 	s.ETagMismatches = sums.etagMismatches
-	s.Conflicts = sums.conflicts
+	s.Conflicts, s.URLs = sums.conflicts, sums.urls
 	if s.Type == fsm.TypeCopy {
 		s.Proof, s.FirstUnproven = sums.proof, sums.firstUnproven
 		s.firstSpecial = sums.firstSpecial

@@ -184,7 +184,8 @@ func (c *concerns) addRisks(j *fsm.Job, buckets []jobstatus.BucketJob) {
 // they cover the passes of every release.
 func (c *concerns) addNotes(j *fsm.Job, spec *fsm.Spec) {
 	s := c.statement
-	m, p := s.Migration, s.Proof
+	m, p := s.Migration, s.proofWithDeadLinks()
+	c.count(fsm.DoubtDeadLinks, s.URLs.Dead.Count)
 	c.count(fsm.DoubtLateCopies, j.LateCopies())
 	// Only links and special files are named, because the user has chosen to leave out most other objects.
 	c.count(doubt.LeftOut, p.LeftOut, examples(s.firstSpecial, p.LeftOut)...)

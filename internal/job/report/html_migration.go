@@ -61,7 +61,7 @@ func (v migrationView) Translated(settings []client.BucketSetting) []client.Buck
 // copied them. s.Migration must be set.
 func (s *Statement) Verified(lang string) string {
 	v := migrationView{&legacyView{Statement: s, M: s.Migration, Lang: lang}}
-	proven, all := v.Proven(s.Proof), s.Proof.Arrived()+s.Proof.Missing
+	proven, all := v.Proven(s.Proof), s.Proof.Arrived()+s.proofWithDeadLinks().Missing
 	switch {
 	case s.Migration.Answer == AnswerNo: // Objects may be missing from the counts, or have changed.
 		return v.T("The migration is not complete")
@@ -75,6 +75,16 @@ func (s *Statement) Verified(lang string) string {
 		return v.T("{|All }$1 selected {object|objects} verified", all)
 	}
 	return v.T("{|All }$1 {object|objects} verified", all)
+}
+
+// TotalPercent returns the share of all selected objects whose content is proven.
+func (v migrationView) TotalPercent() string { return v.Percent(v.proofWithDeadLinks()) }
+
+// ProofRows counts dead links as missing.
+func (v migrationView) ProofRows() []proofRow {
+	s := *v.Statement
+	s.Proof = s.proofWithDeadLinks()
+	return (&legacyView{Statement: &s, M: v.M, Lang: v.Lang}).ProofRows()
 }
 
 // Headlines returns the names of what is known to stay behind, for the first screen.

@@ -90,6 +90,9 @@ type Statement struct {
 	// Conflicts is a total of the records, like Sums.
 	Conflicts Conflicts `json:"conflicts,omitzero"`
 
+	// URLs is a total of the records, like Sums.
+	URLs URLs `json:"urls,omitzero"`
+
 	// Buckets is set for a job with buckets.all, whose keys have the form BUCKET/KEY.
 	Buckets *Buckets `json:"buckets,omitempty"`
 	// Bucket is set for a single-bucket job that creates its bucket or handles its settings.
@@ -124,8 +127,8 @@ func (s *Statement) ComparedRows() []audit.MatchRow { return audit.ComparedRows(
 // DeniedRows describes the objects that were checked less thoroughly for lack of a permission.
 func (s *Statement) DeniedRows() []audit.MatchRow { return audit.DeniedRows(s.Denied) }
 
-// hasMatchesOf reports whether Unchanged, Compared, Denied, Proof, FirstUnproven and ETagMismatches
-// agree with the totals of the records, if the statement has them.
+// hasMatchesOf reports whether Unchanged, Compared, Denied, Proof, FirstUnproven, ETagMismatches and
+// URLs agree with the totals of the records, if the statement has them.
 func (s *Statement) hasMatchesOf(sums *aggregator) bool {
 	switch {
 	case contradicts(s.Unchanged, sums.unchanged):
@@ -133,6 +136,8 @@ func (s *Statement) hasMatchesOf(sums *aggregator) bool {
 	case contradicts(s.ETagMismatches, sums.etagMismatches):
 		return false
 	case contradicts(s.Proof, sums.proof):
+		return false
+	case s.URLs.Dead.contradicts(sums.urls.Dead), s.URLs.Failed.contradicts(sums.urls.Failed):
 		return false
 	case contradicts(s.Denied, sums.denied):
 		return false

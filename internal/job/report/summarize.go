@@ -57,8 +57,8 @@ func (c *Collector) addTotals(bucket string, groups []record.Group) bool {
 		return false
 	}
 	for _, g := range groups {
-		if g.Outcome == record.Failed {
-			continue // Failures are read from the lists of failed keys, which have no totals.
+		if g.IsRetryable() {
+			continue // These are read from the lists of failed keys and dead links, which have no totals.
 		}
 		c.records += g.Count
 		c.sums.add(g)

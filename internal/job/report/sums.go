@@ -84,6 +84,7 @@ type aggregator struct {
 	denied     client.Denied
 	conflicts  Conflicts
 	proof      Proof
+	urls       URLs
 
 	etagMismatches int64
 	firstUnproven  []string
@@ -119,6 +120,7 @@ func (s *aggregator) add(r record.Group) {
 	audit.CountMatch(r, &s.unchanged, &s.compared)
 	audit.CountDenied(r, &s.denied)
 	s.addConflict(r)
+	s.urls.add(r.Record)
 	unproven := s.proof.unproven()
 	s.proof.add(r)
 	if s.proof.unproven() > unproven {
@@ -145,6 +147,9 @@ func isLeftOutSpecial(g record.Group) bool { return audit.IsSpecial(g) && g.Evid
 
 // needsKey reports whether the statement would name a record of g as an example.
 func (s *aggregator) needsKey(g record.Group) bool {
+	if namesMissingURL(g) {
+		return true
+	}
 	if isLeftOutSpecial(g) {
 		return len(s.firstSpecial) < maxSpecial
 	}
@@ -172,9 +177,8 @@ func (s *aggregator) copied(r record.Group) {
 }
 
 func (s *aggregator) failed(r *record.Record) {
-	class := clip.Runes(r.Class, maxText)
-	s.Failures[nameOf(s.Failures, class, func(a, b int64) int64 { return a + b })]++
-	e := Example{clip.Runes(keylist.EncodeKey(r.RawKey()), maxText), class, clip.Runes(r.Reason, maxText)}
+	e := exampleOf(r)
+	s.Failures[nameOf(s.Failures, e.Class, func(a, b int64) int64 { return a + b })]++
 	at, _ := slices.BinarySearchFunc(s.Failed, e, Example.compare)
 	if at < maxExamples {
 		s.Failed = slices.Insert(s.Failed, at, e)

@@ -108,6 +108,15 @@ var rows = sync.OnceValue(func() map[string]row {
 			message.New("class.segment_lost.remedy",
 				"Bring the missing nodes back and retry, or restart the job from scratch."),
 		},
+		"dead-link": {
+			message.New("class.dead_link", "dead link"),
+			message.New("class.dead_link.remedy",
+				"Retry when the server has these URLs again. Dead links fail the job unless filter.keys_required is false."),
+		},
+		"invalid-line": {
+			message.New("class.invalid_line", "invalid line"),
+			message.New("class.invalid_line.remedy", "Correct these lines, then run the job with the new list."),
+		},
 		"bucket": {
 			message.New("class.bucket", "failed bucket"),
 			message.New("class.bucket.remedy", "Open each of these buckets to see its problem."),

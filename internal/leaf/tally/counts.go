@@ -97,6 +97,8 @@ type Counts struct {
 	// because the destination denies reading or listing.
 	DeniedRead int64 `json:"dr,omitempty" level:"7"`
 	DeniedList int64 `json:"dl,omitempty" level:"7"`
+	// DeadLinks counts the Vanished objects of a URL list that a retry can request again.
+	DeadLinks int64 `json:"dk,omitempty" level:"7"`
 
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
@@ -162,6 +164,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.ETagMismatches += sign * d.ETagMismatches
 	c.DeniedRead += sign * d.DeniedRead
 	c.DeniedList += sign * d.DeniedList
+	c.DeadLinks += sign * d.DeadLinks
 	c.BytesFreed += sign * d.BytesFreed
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
@@ -220,6 +223,7 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.ETagMismatches = rest(c.ETagMismatches, d.ETagMismatches)
 	c.DeniedRead = rest(c.DeniedRead, d.DeniedRead)
 	c.DeniedList = rest(c.DeniedList, d.DeniedList)
+	c.DeadLinks = rest(c.DeadLinks, d.DeadLinks)
 	c.BytesFreed = rest(c.BytesFreed, d.BytesFreed)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
@@ -243,7 +247,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew, c.Revived,
 		c.Moved, c.Unmoved, c.Stayed, c.Sighted, c.Withheld, c.Contested, c.BytesFreed, c.OwnToDelete, c.OwnDeleted,
-		c.RetryMissed, c.ETagMismatches, c.DeniedRead, c.DeniedList,
+		c.RetryMissed, c.ETagMismatches, c.DeniedRead, c.DeniedList, c.DeadLinks,
 	} {
 		if n < low || n > high {
 			return false

@@ -275,6 +275,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	var buckets []jobstatus.BucketJob
 	s.machine.Read(func(state *fsm.State) { buckets = jobstatus.BucketsOf(state, j) })
 	out.Job.Failures, out.Job.Buckets = s.failures(ctx, j, buckets), bucketsOf(j, buckets)
+	out.Job.DeadLinks, out.Job.FailedURLs = s.firstURLs(ctx, j.DeadLinks), s.firstURLs(ctx, j.Failed)
 	out.Job.Abandoned = abandonedBecause(j, buckets)
 	out.Job.Leftovers = leftoversOf(j, buckets)
 	out.Job.Obstacles = s.obstacles(j, buckets)
@@ -440,6 +441,22 @@ func (s *Sender) failures(ctx context.Context, j *fsm.Job, buckets []jobstatus.B
 		return nil
 	})
 	return all
+}
+
+// firstURLs returns the URLs among the first records in a list of segments.
+func (s *Sender) firstURLs(ctx context.Context, list []fsm.Segment) (urls []notify.FailedURL) {
+	if s.Spool == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, exampleTimeout)
+	defer cancel()
+	first, _ := audit.FirstErrors(ctx, s.Spool, list) // On an error, the message is sent with fewer URLs.
+	for _, e := range first {
+		if e.URL != "" {
+			urls = append(urls, notify.FailedURL{URL: e.URL, Key: e.Key, Reason: e.Reason})
+		}
+	}
+	return urls
 }
 
 // recordResult records the error of the last delivery to a recipient, or clears it on success.

@@ -1,7 +1,6 @@
 package records
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -27,10 +26,11 @@ const (
 // others. Lists that are being retried come before the failed keys, because keys that fail again
 // are appended to the latter.
 const (
-	stageAudit  = iota // the records of all objects, except failed ones
+	stageAudit  = iota // the records of all objects, except failed ones and dead links
 	stageRetry         // the lists of unfinished retries, by task ID
 	stageFailed        // the job's failed keys
 	stageLost          // abandoned tasks, by their index in the job
+	stageDead          // the job's dead links, which come last so that they hide no other failure
 	stageEnd
 )
 
@@ -161,7 +161,7 @@ func (p *page) fill(ctx context.Context, w jobView, c cursor, take func(line []b
 }
 
 func (p *page) takeLine(stage int, line []byte, take func(line []byte) error) error {
-	if stage == stageAudit && bytes.Contains(line, []byte(audit.MarkFailed)) {
+	if stage == stageAudit && audit.IsRetryable(line) {
 		return nil // A later stage lists the key, unless it has a newer outcome.
 	}
 	if err := p.reserve(len(line)); err != nil {
@@ -200,6 +200,8 @@ func (w jobView) lists(stage int) (lists []recordList) {
 		}
 	case stageFailed:
 		return []recordList{{LineRange: audit.LinesFrom(w.job.Failed, 0)}}
+	case stageDead:
+		return []recordList{{LineRange: audit.LinesFrom(w.job.DeadLinks, 0)}}
 	case stageLost:
 		for i := range w.job.LostRanges {
 			l := &w.job.LostRanges[i]

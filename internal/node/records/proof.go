@@ -59,7 +59,7 @@ func (rd *Reader) proofKey(j *fsm.Job, brief bool) (key [32]byte, err error) {
 	add := func(j *fsm.Job) error {
 		return enc.Encode([]any{
 			listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges, jobstatus.NewBucket(j),
-			j.Cutover(), brief,
+			j.Cutover(), brief, j.DeadLinks,
 		})
 	}
 	err = add(j)

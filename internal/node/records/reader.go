@@ -93,7 +93,7 @@ func (rd *Reader) describeMissing(ctx context.Context, unread client.Missing) *c
 	return m
 }
 
-// Errors implements api.Inquiries. It lists the failed keys, followed by the abandoned key ranges.
+// Errors implements api.Inquiries. It lists the failed keys, the abandoned key ranges and the dead links.
 func (rd *Reader) Errors(ctx context.Context, j *fsm.Job, from string, limit int) (*client.ErrorList, error) {
 	if j.IsParent() {
 		return rd.parentErrors(ctx, j, from, limit)
@@ -121,7 +121,9 @@ func (rd *Reader) readErrors(ctx context.Context, p *page, j *fsm.Job, bucket, f
 	return rd.readPage(ctx, p, j, from, stageRetry, func(line []byte) error {
 		r, err := record.Decode(line)
 		if err == nil {
-			list.Errors = append(list.Errors, client.NewKeyError(shown(r.RawKey()), r.Class, r.Reason))
+			e := client.NewKeyError(shown(r.RawKey()), r.Class, r.Reason)
+			e.URL = store.RedactURLs(r.Origin)
+			list.Errors = append(list.Errors, e)
 		}
 		return err
 	}, func(l fsm.LostRange) error {

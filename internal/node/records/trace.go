@@ -49,7 +49,7 @@ type search struct {
 func outcomes() []record.Outcome {
 	return []record.Outcome{
 		"", record.Copied, record.Skipped, record.Filtered, record.Vanished, record.Changed, record.Failed, "extra", record.Deleted, record.Kept, record.Incomplete,
-		record.Moved, record.Unmoved,
+		record.Moved, record.Unmoved, record.ClassDeadLink, record.ClassInvalidLine,
 	}
 }
 
@@ -154,7 +154,7 @@ func (s *search) run(ctx context.Context, w jobView) error {
 	// Some audit records are missing. The key may still be found among the failed keys, which are
 	// stored separately.
 	if s.lost > 0 {
-		err := s.page.Lines(ctx, audit.LinesFrom(w.job.Failed, s.failed), s.visit)
+		err := s.page.Lines(ctx, audit.LinesFrom(slices.Concat(w.job.Failed, w.job.DeadLinks), s.failed), s.visit)
 		if s.failed = s.page.Next; err != nil {
 			return err
 		}
@@ -199,6 +199,14 @@ func listTasks(w jobView) (tasks []*fsm.Task) {
 	return tasks
 }
 
+// tracedOutcome returns the element of outcomes that explains r.
+func tracedOutcome(r *record.Record) record.Outcome {
+	if r.IsDeadLink() || r.Class == record.ClassInvalidLine {
+		return record.Outcome(r.Class)
+	}
+	return r.Outcome
+}
+
 // visit adds a record to the trace if it belongs to the key.
 func (s *search) visit(line []byte) error {
 	if !bytes.Contains(line, s.mark) {
@@ -220,7 +228,7 @@ func (s *search) visit(line []byte) error {
 		return nil
 	}
 	if r.Outcome != record.Incomplete || s.lastOutcome == 0 { // that record only adds to the key's own
-		s.lastOutcome = int64(max(0, slices.Index(outcomes(), r.Outcome)))
+		s.lastOutcome = int64(max(0, slices.Index(outcomes(), tracedOutcome(r))))
 	}
 	return nil
 }
@@ -276,6 +284,10 @@ func (s *search) explain(w jobView) {
 		retry = "the job's command again"
 	}
 	switch {
+	case last == record.ClassDeadLink:
+		conclude(client.Settled, message.New("key.dead_link", "its URL is a dead link; run %s to request it again", retry))
+	case last == record.ClassInvalidLine:
+		conclude(client.Settled, message.New("key.invalid_line", "this line of the list is invalid; its record gives the reason"))
 	case last != "" && last != record.Failed:
 		conclude(client.Settled, describeOutcome(last, w.job))
 	case t != nil:

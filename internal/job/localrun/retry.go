@@ -1,0 +1,21 @@
+package localrun
+
+import "github.com/bucketbrigade/brigade/fsm"
+
+// retriesInstead reports whether Options.RetryFailed replaces the pass that act would start, and says why if
+// a new pass must start all the same. j may be nil.
+func (rn *Runner) retriesInstead(act action, j *fsm.Job) bool {
+	switch {
+	case !rn.opts.RetryFailed:
+		return false
+	case rn.opts.Final:
+		rn.ui.Notef("ignoring --retry-failed, because the last pass of a migration must cover all objects")
+	case act == edit:
+		rn.ui.Notef("ignoring --retry-failed, because the job's options or its list have changed")
+	case act == submit, !j.CanRetry():
+		rn.ui.Notef("ignoring --retry-failed, because the job has nothing to retry")
+	default:
+		return true
+	}
+	return false
+}
