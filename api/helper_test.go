@@ -239,6 +239,14 @@ func (b *bench) Description(job *fsm.Job) (any, error) {
 	return map[string]string{"id": job.ID, "secret_key": "***"}, nil
 }
 
+// FirstDeadLinks implements Inquiries.
+func (b *bench) FirstDeadLinks(context.Context, *fsm.Job) ([]client.KeyError, error) { return nil, nil }
+
+// FailedURLs implements Inquiries.
+func (b *bench) FailedURLs(context.Context, *fsm.Job, string, int) (*client.URLList, error) {
+	return &client.URLList{Lines: []string{}}, nil
+}
+
 // Errors has tokens that are numbers.
 func (b *bench) Errors(_ context.Context, _ *fsm.Job, from string, limit int) (*client.ErrorList, error) {
 	b.mu.Lock()

@@ -49,8 +49,6 @@ type Job struct {
 	start   position            // position used in errors about missing keys
 	stored  []string            // existing patterns of the job being edited
 
-	acceptsDeadLinks bool // the job being replaced does; see KeepAcceptingDeadLinks
-
 	presetOptions []string            // the names in SourceOptions that only the preset has set
 	parseWarnings map[string][]string // warnings from parsing each filter list, by dotted path
 }
@@ -71,6 +69,7 @@ type Filter struct {
 	MinSize          int64     // in bytes
 	KeysFrom         string    // path or URL of a key list; empty means all keys
 	KeysRequired     bool      // as written; see Job.RequiresKeys
+	KeysWereOptional bool      // the stored job accepts dead links; see Job.KeepAcceptingDeadLinks
 	NoDirMarkers     bool      // directory markers are filtered out
 
 	Rules          []string // see fsm.FilterSpec

@@ -1,10 +1,6 @@
 package conf
 
-import (
-	"strings"
-
-	"github.com/bucketbrigade/brigade/fsm"
-)
+import "strings"
 
 // NoKeys is the value of Filter.Keys for a list without names, which selects no object. It is a blank
 // line, because nil stands for a list that has not been read.
@@ -21,13 +17,13 @@ func (j *Job) RequiresKeys() bool {
 	if j.Written(KeysRequiredKey) {
 		return j.Filter.KeysRequired
 	}
-	return j.Filter.KeysRequired || IsURLList(j.Source.URL) && !j.acceptsDeadLinks
+	return j.Filter.KeysRequired || IsURLList(j.Source.URL) && !j.Filter.KeysWereOptional
 }
 
 // KeepAcceptingDeadLinks makes j accept dead links if the stored job that it replaces does, unless j
-// sets filter.keys_required.
-func (j *Job) KeepAcceptingDeadLinks(stored *fsm.Spec) {
-	j.acceptsDeadLinks = IsURLList(stored.Source.URL) && !stored.Filter.KeysRequired
+// sets filter.keys_required. The arguments are the keys of that job.
+func (j *Job) KeepAcceptingDeadLinks(source string, keysRequired bool) {
+	j.Filter.KeysWereOptional = IsURLList(source) && !keysRequired
 }
 
 // IsURLList reports whether the URL of a source is that of a URL list.

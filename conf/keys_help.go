@@ -78,7 +78,7 @@ func KeyHelps() []KeyHelp {
 			"Select directory markers, which are empty objects whose key ends in a slash."},
 		{"filter.keys_from", "URL or path", "", none, "keys.txt",
 			"Select only the keys in this list, instead of listing the source."},
-		{"filter.keys_required", "boolean", "", "true for a URL list or --files-from", "false",
+		{"filter.keys_required", "boolean", "", "true for a URL list or --files-from", "true",
 			"Fail the pass if the source lacks a key in the list, or if a listed URL returns 404 or 410."},
 		{"compare", "", "default", "", "size",
 			"How to decide that an object at the destination is up to date and can be skipped."},

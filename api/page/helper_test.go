@@ -171,6 +171,17 @@ func (s *stand) Errors(context.Context, *fsm.Job, string, int) (*client.ErrorLis
 	return &client.ErrorList{Errors: append([]client.KeyError{}, s.failed...)}, nil
 }
 
+// FirstDeadLinks implements api.Inquiries. Errors has only one page, so nothing calls it.
+func (s *stand) FirstDeadLinks(context.Context, *fsm.Job) ([]client.KeyError, error) { return nil, nil }
+
+// FailedURLs implements api.Inquiries, in two pages.
+func (s *stand) FailedURLs(_ context.Context, _ *fsm.Job, from string, _ int) (*client.URLList, error) {
+	if from == "" {
+		return &client.URLList{Lines: []string{"http://host/a?sig=1\ta"}, Continue: "more"}, nil
+	}
+	return &client.URLList{Lines: []string{"http://host/b\tb"}}, nil
+}
+
 // Records implements api.Inquiries, in two pages.
 func (s *stand) Records(_ context.Context, _ *fsm.Job, from string, _ int) (*client.RecordList, error) {
 	d := &client.RecordList{Records: []json.RawMessage{json.RawMessage(`{"key":"k` + from + `"}`)}}

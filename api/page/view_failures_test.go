@@ -3,6 +3,7 @@ package page
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -41,6 +42,42 @@ func TestEveryClassHasATranslatedFix(t *testing.T) {
 		fix := failureGroup{Class: class}.Fix()
 		if fix.text == (failureGroup{}).Fix().text || fix.in(chinese) == fix.text {
 			t.Errorf("Fix(%s) = %q, want specific advice with a translation", class, fix.text)
+		}
+	}
+}
+
+func TestDeadLinksAreShownWithTheirURLs(t *testing.T) {
+	s := newStand(t)
+	s.addJob("j", nil)
+	for i := range 30 {
+		e := client.NewKeyError(fmt.Sprint("key", i), fsm.DeadLinkClass, "the server responded with 410 Gone")
+		e.URL = fmt.Sprintf("http://host/%d.jpg", i)
+		s.failed = append(s.failed, e)
+	}
+	viewer := s.browser().in(s.token("ann", fsm.Viewer, 0))
+	text := viewer.get("/jobs/j").text
+	wantVisible(t, text, "Dead link", "410 Gone", "host/19.jpg", "filter.keys_required")
+	if strings.Contains(text, "20.jpg") || strings.Contains(text, failedURLs) {
+		t.Errorf("a viewer's page has more than 20 URLs, or offers the export:\n%s", text)
+	}
+	wantVisible(t, viewer.get("/jobs/j?failure=29.jpg").text, "key29")
+	if text := viewer.get("/jobs/j/" + failedURLs).text; strings.Contains(text, "sig=1") {
+		t.Errorf("a viewer has downloaded %q, want an error", text)
+	}
+	admin := s.browser().in(s.token("bob", fsm.Admin, 0))
+	wantVisible(t, admin.get("/jobs/j").text, "Download as a URL list")
+	const want = "# keys\nhttp://host/a?sig=1\ta\nhttp://host/b\tb\n"
+	if got := admin.get("/jobs/j/" + failedURLs).text; got != want {
+		t.Errorf("an admin has downloaded %q, want %q", got, want)
+	}
+}
+
+func TestInvalidLinesAreNotMetWithRetry(t *testing.T) {
+	j := &client.Job{State: fsm.Failed, Objects: client.Objects{Failed: 2}}
+	for invalid, want := range map[int64]string{1: "retry", 2: "edit"} {
+		j.FailedBy = map[string]int64{fsm.InvalidLineClass: invalid}
+		if got := failedGuidance(j).Next; got != want {
+			t.Errorf("with %d invalid lines among 2 failures, the next action is %q, want %q", invalid, got, want)
 		}
 	}
 }

@@ -204,6 +204,16 @@ func (a *app) editFromFile(cmd *cobra.Command, f *clientFlags, id, file string) 
 		if err != nil {
 			return err
 		}
+		var stored struct {
+			Source struct{ URL string }
+			Filter struct {
+				KeysRequired bool `json:"keys_required"`
+			}
+		}
+		if err := json.Unmarshal(before, &stored); err != nil {
+			return fmt.Errorf("read job: %w", err)
+		}
+		j.KeepAcceptingDeadLinks(stored.Source.URL, stored.Filter.KeysRequired)
 		edited, err := a.describeEdited(ctx, connected(ctx, c), j, before, a.Jobs().CredentialsOf)
 		if err != nil {
 			return err

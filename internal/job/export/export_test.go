@@ -193,3 +193,31 @@ func TestReasonsAreThoseOfTheRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestInvalidLineIsOnlyAComment(t *testing.T) {
+	t.Parallel()
+	j := sample()
+	j.Source = "urllist:/l"
+	j.Records = func(visit func(*record.Record) error) (client.Missing, error) {
+		return client.Missing{}, visit(&record.Record{
+			Key: "line 2", Outcome: record.Failed, Class: record.ClassInvalidLine, Origin: "http://host/a",
+			Reason: "line 2: the key is taken", Node: "n1",
+		})
+	}
+	for _, format := range []string{Osstransfer, Ossimport} {
+		dir := t.TempDir()
+		if _, err := Write(dir, format, j); err != nil {
+			t.Fatal(err)
+		}
+		comments := 0
+		for name, text := range filesOf(t, dir) {
+			comments += strings.Count(text, "# line 2: the key is taken")
+			if strings.Contains(text, "http://") || strings.Contains("\n"+text, "\nline 2") {
+				t.Errorf("%s has the invalid line as an entry:\n%s", name, text)
+			}
+		}
+		if comments == 0 {
+			t.Errorf("the export for %s does not mention the invalid line", format)
+		}
+	}
+}

@@ -33,7 +33,7 @@ func (rn *Runner) keepAcceptingDeadLinks(stored *fsm.Spec) error {
 	case !errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("read the job's state: %w", err)
 	}
-	rn.job.KeepAcceptingDeadLinks(stored)
+	rn.job.KeepAcceptingDeadLinks(stored.Source.URL, stored.Filter.KeysRequired)
 	rn.want.Filter.KeysRequired = rn.job.RequiresKeys()
 	return nil
 }

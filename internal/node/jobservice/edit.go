@@ -27,7 +27,7 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 	if err != nil {
 		return api.Change{}, api.InvalidJob(err)
 	}
-	given.KeepAcceptingDeadLinks(&stored)
+	given.KeepAcceptingDeadLinks(stored.Source.URL, stored.Filter.KeysRequired)
 	if given.Written("id") && given.ID != j.ID {
 		return api.Change{}, api.InvalidJob(given.Fail("id", fmt.Sprintf("is %q, but the ID of job %s cannot be changed", given.ID, j.ID),
 			"the current ID, or a new job submitted with ctl add"))
