@@ -57,7 +57,7 @@ func wantedRoles() map[string]fsm.Role {
 		"GET /v1/jobs/{id}/deletions": v, "POST /v1/jobs/{id}/deletions": o, "POST /v1/jobs/{id}/derive": o, "POST /v1/jobs/{id}/cancel": o,
 		"POST /v1/jobs/{id}/redo": o, "POST /v1/jobs/{id}/retry": o, "POST /v1/jobs/{id}/run": o, "POST /v1/machines/{id}/drain": o, "POST /v1/machines/{id}/undrain": o,
 		"GET /v1/history":  o,
-		"PUT /v1/settings": a, "GET /v1/snapshot": a, "GET /v1/node/profile": a,
+		"PUT /v1/settings": a, "GET /v1/snapshot": a, "GET /v1/jobs/{id}/failed-urls": a, "GET /v1/node/profile": a,
 		"POST /v1/node/stop": a, "DELETE /v1/machines/{id}": a, "POST /v1/node/leave": a, "GET /v1/tokens": a, "POST /v1/tokens": a, "DELETE /v1/tokens/{name}": a,
 		"GET /v1/remotes": o, "GET /v1/remotes/{name}": o, "POST /v1/remotes/{name}/test": o,
 		"POST /v1/remote-test": a, "POST /v1/remotes": a, "PUT /v1/remotes/{name}": a, "DELETE /v1/remotes/{name}": a,

@@ -186,25 +186,29 @@ type urlSection struct {
 
 // urlSections returns the sections for a job's dead links and its other failed URLs, if it has any.
 func (r *Renderer) urlSections(j *Job) (sections []urlSection) {
-	add := func(heading string, first []FailedURL) {
-		s := urlSection{Heading: heading}
-		for _, u := range first {
-			line := r.translate(u.Reason)
-			if !strings.Contains(line, u.URL) {
-				line = oneLine(u.URL, maxText) + "  " + line
-			}
-			s.Lines = append(s.Lines, oneLine(line, 2*maxText))
+	if n := j.Counts.DeadLinks; n > 0 {
+		lines := r.urlLines(j.DeadLinks)
+		if more := n - int64(len(lines)); more > 0 {
+			lines = append(lines, r.wordWith("n more", count(more)))
 		}
-		if len(first) > 0 {
-			sections = append(sections, s)
-		}
+		sections = append(sections, urlSection{r.wordWith("dead links", count(n)), lines})
 	}
-	add(r.wordWith("dead links", count(j.Counts.DeadLinks)), j.DeadLinks)
-	if more := j.Counts.DeadLinks - int64(len(j.DeadLinks)); more > 0 && sections != nil {
-		sections[0].Lines = append(sections[0].Lines, r.wordWith("n more", count(more)))
+	if len(j.FailedURLs) > 0 {
+		sections = append(sections, urlSection{r.word("failed urls"), r.urlLines(j.FailedURLs)})
 	}
-	add(r.word("failed urls"), j.FailedURLs)
 	return sections
+}
+
+// urlLines returns a line for each URL, with its error.
+func (r *Renderer) urlLines(urls []FailedURL) (lines []string) {
+	for _, u := range urls {
+		line := r.translate(u.Reason)
+		if !strings.Contains(line, u.URL) {
+			line = oneLine(u.URL, maxText) + ": " + line
+		}
+		lines = append(lines, oneLine(line, 2*maxText))
+	}
+	return lines
 }
 
 // oneLineEach returns texts, such as the obstacles of a migration, on one line each.

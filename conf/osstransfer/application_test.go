@@ -72,7 +72,7 @@ func TestReadApplication(t *testing.T) {
 			src: "file:///%E6%95%B0%E6%8D%AE/?links=follow", "filter.keys_from": "/list?cut=%2F%E6%95%B0%E6%8D%AE%2F", dst: archive,
 		},
 		toArchive + "sourceType: urlfile\nfilePath: /urls\nurlType: onlyUrl\nurlFilePrefix: 35\n": {
-			src: "urllist:/urls?cut_length=35", dst: archive,
+			src: "urllist:/urls?cut_length=35", "filter.keys_required": "false", dst: archive,
 		},
 	} {
 		if diff := cmp.Diff(want, jobKeys(t, text)); diff != "" {

@@ -51,10 +51,16 @@ func newLinkServer(t *testing.T) *linkServer {
 			w.WriteHeader(status)
 			return
 		}
+		w.Header().Set("Last-Modified", "Mon, 01 Jan 2024 00:00:00 GMT")
 		_, _ = io.WriteString(w, "content")
 	}))
 	t.Cleanup(s.Close)
 	return s
+}
+
+func (s *linkServer) subscribe(n *treetest.Node) {
+	n.Env["HOOK"] = s.URL + "/hook"
+	n.Run(exitcode.OK, "ctl", "set", "webhook.w.url=env:HOOK", "webhook.w.private=true")
 }
 
 func (s *linkServer) notifications() string {
@@ -120,7 +126,7 @@ func signedPage(b *treetest.Bench, args ...string) string {
 func TestClusterNamesEveryMissingURL(t *testing.T) {
 	t.Parallel()
 	n, web := urlNode(t), newLinkServer(t)
-	n.Run(exitcode.OK, "ctl", "set", "webhook.w.url="+web.URL+"/hook", "webhook.w.private=true")
+	web.subscribe(n)
 	source := web.list(n.Bench, map[int]int{200: 3, 404: 120, 400: 110})
 	n.Run(exitcode.OK, "ctl", "add", source, n.Dst, "--id", "set", "--yes")
 	n.Reaches("set", fsm.Failed)
@@ -169,7 +175,7 @@ func TestClusterNamesEveryMissingURL(t *testing.T) {
 func TestAcceptedDeadLinksStayVisible(t *testing.T) {
 	t.Parallel()
 	n, web := urlNode(t), newLinkServer(t)
-	n.Run(exitcode.OK, "ctl", "set", "webhook.w.url="+web.URL+"/hook", "webhook.w.private=true")
+	web.subscribe(n)
 	source := web.list(n.Bench, map[int]int{200: 1, 410: 9})
 	n.Run(exitcode.OK, "ctl", "add", source, n.Dst, "--id", "set", "--yes",
 		"--set", "filter.keys_required=false", "--set", "verify=reread")
@@ -214,6 +220,8 @@ func TestDeadLinksOfALocalRun(t *testing.T) {
 	b.Run(exitcode.OK, append(command, "--set", "filter.keys_required=false")...)
 	wantRedacted(t, "the report", signedPage(b, "set", "--local"), "Dead links: 2")
 	b.Run(exitcode.Failed, command...) // The setting holds for one command.
+
+	b.Run(exitcode.Usage, append(command, "--retry-failed", "--restart")...)
 
 	web.repaired.Store(true)
 	before := web.good.Load()

@@ -181,10 +181,8 @@ var doubtScenes = map[fsm.Doubt]doubtScene{
 	fsm.DoubtDeniedList: note(sentence, func(s *scene) {
 		s.Counts.DeniedList, s.records = 2, func(r *report.Statement) { r.Denied.Unlisted = 2 }
 	}),
-	fsm.DoubtDeadLinks: note(sentence, func(s *scene) {
-		s.Counts.Vanished, s.Counts.DeadLinks = 2, 2
-		s.records = func(r *report.Statement) { r.URLs.Dead.Count = 2 }
-	}),
+	// The other surfaces list the links themselves; see TestAcceptedDeadLinksStayVisible.
+	fsm.DoubtDeadLinks: noteInRecords(func(r *report.Statement) { r.URLs.Dead.Count = 2 }),
 	fsm.DoubtExcludedCopies: note(sentence, func(s *scene) {
 		s.ExcludedCopies = []fsm.ExcludedCopies{{Dir: "tmpl/", Pattern: "tmp*"}}
 	}),

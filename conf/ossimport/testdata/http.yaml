@@ -6,6 +6,9 @@ destination:
   url: "oss://archive/web/?endpoint=http://oss-cn-hangzhou-internal.aliyuncs.com"
   access_key: env:BRIGADE_DST_ACCESS_KEY # from destAccessKey, line 10; use --secrets to include the value
   secret_key: env:BRIGADE_DST_SECRET_KEY # from destSecretKey, line 11; use --secrets to include the value
+filter:
+  # httpListFilePath: URLs that return 404 or 410 are listed, but do not fail the job
+  keys_required: false
 task:
   objects: 10000
   bytes: 1000000000

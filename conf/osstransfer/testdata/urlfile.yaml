@@ -8,5 +8,8 @@ destination:
   url: "s3://archive/photos/?endpoint=https://s3.cn-north-1.jdcloud-oss.com"
   access_key: env:BRIGADE_DST_ACCESS_KEY # from des-accesskey, line 6; use --secrets to include the value
   secret_key: env:BRIGADE_DST_SECRET_KEY # from des-secretkey, line 7; use --secrets to include the value
+filter:
+  # src-file-list: URLs that return 404 or 410 are listed, but do not fail the job
+  keys_required: false
 # check-mode: brigade ctl export --format osstransfer writes the MD5 list
 record_md5: true

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"context"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"

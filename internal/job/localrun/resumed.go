@@ -33,6 +33,9 @@ func (rn *Runner) needsComparison(j *fsm.Job) bool {
 	if j.Type == fsm.TypeList || rn.outdated.Load() != nil || j.Pass != rn.resumed && !rn.predatesRun(j) {
 		return false
 	}
+	if rn.retriesURLs { // Comparing would request every URL again, which the user has declined.
+		return false
+	}
 	if rn.opts.Repairs && job.Repairable(j) > 0 {
 		return true
 	}

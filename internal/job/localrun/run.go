@@ -156,8 +156,7 @@ func (rn *Runner) begin(ctx context.Context) error {
 		return exitcode.FatalOrNil(rn.resume(ctx, j))
 	}
 	if rn.retriesInstead(act, j) {
-		rn.engine.startWorker()
-		return exitcode.FatalOrNil(rn.retry(j))
+		return exitcode.FatalOrNil(rn.retryEarlierRun(j))
 	}
 	return exitcode.FatalOrNil(rn.startPass(ctx))
 }

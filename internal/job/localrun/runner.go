@@ -138,6 +138,8 @@ type Runner struct {
 	held    fsm.DeleteLimits // deletion limits inherited from a discarded job
 
 	started time.Time // when Run was called
+	// retriesURLs is set if the run only retries the URLs that an earlier one did not download.
+	retriesURLs bool
 	// outdated is the job after its resumed pass, once this run has started another one to catch up.
 	outdated atomic.Pointer[fsm.Job]
 
