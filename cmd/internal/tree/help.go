@@ -35,7 +35,7 @@ func Topics() []Topic {
 			"set-metadata set-tag lock-mode lock-until legal-hold"},
 		{"Buckets and versions", "all-buckets create-bucket versions at"},
 		{"Repeating and pausing", "watch follow every settle window stop-after"},
-		{"Speed and limits", "bandwidth bwlimit concurrency transfers memory retries patience"},
+		{"Speed and limits", "bandwidth bwlimit concurrency transfers memory retries retry-failed patience"},
 		{"Job state", "id type state-dir restart"},
 		{"Credentials and keys", "access-key secret-key session-token profile role-arn role-external-id role-session-name " +
 			"src-sse-c-key dst-sse-c-key identity ask-password password-file known-hosts accept-new"},

@@ -11,6 +11,8 @@ func (rn *Runner) retriesInstead(act action, j *fsm.Job) bool {
 	switch {
 	case !rn.opts.RetryFailed:
 		return false
+	case rn.opts.Restart, rn.opts.Repeats, rn.opts.Final:
+		rn.ui.Notef("ignoring --retry-failed, because a run that restarts, repeats or finishes the job needs whole passes")
 	case act == edit:
 		rn.ui.Notef("ignoring --retry-failed, because the job's options or its list have changed")
 	case act == submit, !j.CanRetry():
