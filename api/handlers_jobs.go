@@ -15,7 +15,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
-	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // jobHandlers serves the routes that submit, show, edit and control jobs.
@@ -139,7 +138,7 @@ func (h *jobHandlers) firstErrors(ctx context.Context, job *fsm.Job) ([]client.K
 		return page.Errors, nil
 	}
 	dead, err := h.jobs.FirstDeadLinks(ctx, job)
-	others := slices.DeleteFunc(page.Errors, func(e client.KeyError) bool { return e.Class == record.ClassDeadLink })
+	others := slices.DeleteFunc(page.Errors, func(e client.KeyError) bool { return e.Class == fsm.DeadLinkClass })
 	return append(others[:min(len(others), defaultErrorsPage-len(dead))], dead...), err
 }
 
