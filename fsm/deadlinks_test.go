@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -88,4 +89,15 @@ func TestRequiredKeysSelectNothing(t *testing.T) {
 	if spec := (Spec{Filter: FilterSpec{KeysRequired: true}}); spec.SelectsPart() {
 		t.Error("SelectsPart() = true for a job with only filter.keys_required, want false")
 	}
+}
+
+func TestDeadLinksKeepTheirSegments(t *testing.T) {
+	dead := segment('d', 5)
+	b := urlPass(t, JobLimits{}, AdvanceTask{Counts: Counts{Listed: 5, Vanished: 5, DeadLinks: 5}, DeadLinks: dead}, 0)
+	for seg := range b.m.state.Segments() {
+		if bytes.Equal(seg.Name, dead.Name) {
+			return
+		}
+	}
+	t.Error("Segments() lacks the list of dead links, so the spool would discard it")
 }

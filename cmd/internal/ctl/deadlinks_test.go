@@ -255,3 +255,24 @@ func TestConvertedJobAcceptsDeadLinks(t *testing.T) {
 	out, _ := b.Run(exitcode.OK, "convert", filepath.Join(b.Src, "job.cfg"))
 	wantRedacted(t, "the job file", out, "keys_required: false")
 }
+
+func TestLinkThatDiesAfterItsLookup(t *testing.T) {
+	t.Parallel()
+	b := urlBench(t)
+	var found atomic.Bool
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/dying" && found.Swap(true) {
+			w.WriteHeader(http.StatusGone)
+			return
+		}
+		_, _ = io.WriteString(w, "content")
+	}))
+	defer web.Close()
+	b.Write("list.txt", web.URL+"/good\n"+web.URL+"/dying\n")
+	// With a filter on the size, looking up and reading take a request each.
+	out, _ := b.Run(exitcode.Failed, "copy", "urllist:"+filepath.Join(b.Src, "list.txt"), b.Dst, "--min-size", "1")
+	wantRedacted(t, "the summary", out, "1 dead link;", web.URL+"/dying  the server responded with 410 Gone")
+	if strings.Contains(out, "vanished") {
+		t.Errorf("the summary lists the dead link as vanished too:\n%s", out)
+	}
+}
