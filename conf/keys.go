@@ -199,11 +199,11 @@ func IsSecret(path string) bool { return keyAt(path).secret }
 
 // IsLive reports whether the key can be changed while the job is running. Such keys include limits
 // and recipients, which the leader reads continuously, and credentials.
-func IsLive(path string) bool { return keyAt(path).live }
+func IsLive(path string) bool { return keyAt(path).live || path == SecretHeadersKey }
 
 // IsHarmless reports whether the key only affects how a job does its work. An edit of any other key
 // invalidates the results of the job's passes.
-func IsHarmless(path string) bool { k := keyAt(path); return k.harmless || k.live }
+func IsHarmless(path string) bool { return keyAt(path).harmless || IsLive(path) }
 
 // IsIdentity reports whether changing the key makes the job a different job.
 func IsIdentity(path string) bool { return keyAt(path).identity }

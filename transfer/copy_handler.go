@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/objectcopy"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -219,7 +220,7 @@ func (h *copyHandler) runCopy(ctx context.Context, w *keyWorker, it *item) (_ *k
 		Progress: it.progress, Sharer: w.sharer, EarlyRead: cmp.Or(it.fetched, w.earlyRead),
 	}
 	if entry := it.listEntry; entry != nil && it.src.Origin != "" {
-		req.Listed.Sums = store.Checksums{MD5: entry.md5}
+		req.Listed.Sums = keylist.SumsOfDigest(entry.digest)
 		if entry.size >= 0 {
 			req.Listed.Size = &entry.size
 		}

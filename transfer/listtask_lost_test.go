@@ -111,7 +111,7 @@ func TestLostListIsDerivedWithoutItsInvalidLines(t *testing.T) {
 	b.job.List = &keylist.List{URLs: true, Text: pack(t, b.n.Spool, text.String())}
 	b.scanAndLose()
 	b.drain()
-	if c := b.totals; c.Copied+c.Skipped != 40 || b.classes[classInvalidLine] != 40 {
+	if c := b.totals; c.Copied+c.Skipped != 40 || b.classes[record.ClassInvalidLine] != 40 {
 		t.Errorf("counts = %+v, classes = %v; want 40 objects and 40 invalid lines", c, b.classes)
 	}
 }

@@ -32,7 +32,7 @@ type listEntry struct {
 // listEntryOf recovers a listEntry from the record of a failed key.
 func listEntryOf(r *record.Record) *listEntry {
 	n := &listEntry{size: -1, digest: string(r.WantMD5)}
-	if r.Class == classInvalidLine {
+	if r.Class == record.ClassInvalidLine {
 		n.problem = r.Reason
 	}
 	if r.WantSize != nil {
@@ -56,7 +56,7 @@ func (n *listEntry) note(r *record.Record, o *store.Object) {
 // if that settles the key. Otherwise it fills in the item as a scan of the listings would have.
 func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, error) {
 	if it.listEntry.problem != "" {
-		return w.fail(it.src, classInvalidLine, it.listEntry.problem), nil
+		return w.fail(it.src, record.ClassInvalidLine, it.listEntry.problem), nil
 	}
 	destination := destinationLookup{worker: w, item: it}
 	var now store.Object

@@ -16,9 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// classInvalidLine is the class of a line of a URL list that cannot be used.
-const classInvalidLine = "invalid-line"
-
 // listScan is the state of a scan over the job's key list.
 type listScan struct {
 	*scanRun
@@ -223,7 +220,7 @@ func (s *listScan) settleInvalid(line *keylist.Line) {
 	if reason := s.wantedKeyReason(line); reason != "" {
 		done = s.settle(line.Object(), record.Filtered, reason)
 	} else {
-		done = s.fail(line.Object(), classInvalidLine, line.Problem)
+		done = s.fail(line.Object(), record.ClassInvalidLine, line.Problem)
 	}
 	done.Record.Origin = line.Origin
 	s.batch.counts.Listed++

@@ -27,6 +27,14 @@ type Compared struct {
 	Empty    int64 `json:"empty,omitempty"`         // Empty objects, directories and links, which have no content to read.
 }
 
+// WholeGET counts the URLs that were downloaded in one request because their servers have no reliable
+// length, ranges or validators, by what was checked.
+type WholeGET struct {
+	Checksum int64 `json:"checksum,omitempty"` // The content matches a checksum from the list or the server.
+	Length   int64 `json:"length,omitempty"`   // The content has the length from the list or the server.
+	End      int64 `json:"end,omitempty"`      // The response ended properly.
+}
+
 // Denied counts the objects that a copy job checked less thoroughly than usual, because the
 // destination denied a request.
 type Denied struct {

@@ -215,6 +215,7 @@ type Evidence struct {
 	Unchanged Unchanged `json:"unchanged,omitzero"` // In a copy job, objects with and without evidence from earlier passes.
 	Compared  Compared  `json:"compared,omitzero"`  // In a verify job, matching objects by what was compared.
 	Denied    Denied    `json:"denied,omitzero"`    // Objects that were checked less thoroughly for lack of a permission.
+	WholeGET  WholeGET  `json:"whole_get,omitzero"` // URLs that needed one whole GET, by what was checked.
 }
 
 // KeyGroup holds a count of keys and the first few as examples.

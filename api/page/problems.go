@@ -300,6 +300,7 @@ func bottleneckNames() map[string]string {
 		"limit bandwidth cluster":  "Cluster bandwidth limit",
 		"limit bandwidth nodes":    "Per-node bandwidth limit",
 		"limit bandwidth endpoint": "Bandwidth limit of endpoint",
+		"limit host job":           "Job limit on each host",
 		"limit requests job":       "Job request rate limit",
 		"limit requests cluster":   "Cluster request rate limit",
 		"limit requests nodes":     "Per-node request rate limit",

@@ -198,6 +198,8 @@ func (d *sideDescription) reveal(s *Side) {
 	}
 	if s.At.Scheme != store.ListScheme {
 		d.URL = s.At.Literal()
+	} else if at, err := store.Parse(d.URL); err == nil && s.Credentials.Headers != "" {
+		d.URL = RevealSecretHeaders(at, s.Credentials).String()
 	}
 	c := s.Credentials
 	d.AccessKey, d.SecretKey, d.SessionToken = plaintextSecret{c.AccessKey}, plaintextSecret{c.SecretKey}, plaintextSecret{c.SessionToken}

@@ -57,6 +57,7 @@ func (r *Report) printChecks(p *Printer) {
 		whyUnlisted = "a move does not look for the objects that it renames or hands off"
 	}
 	row("listed", e.Listed, "found in the destination's listing after the copy", whyUnlisted)
+	PrintMatchRows(p, WholeGETHeading, audit.WholeGETRows(e.WholeGET))
 }
 
 // printDenied prints how many objects were checked less thoroughly for lack of a permission.

@@ -53,6 +53,7 @@ func PrintMatchRows(p *Printer, heading string, rows []audit.MatchRow) {
 const (
 	UnchangedHeading = "evidence from earlier passes"
 	ComparedHeading  = "matching objects were compared by"
+	WholeGETHeading  = "URLs downloaded with one whole GET, by what was checked"
 	DeniedHeading    = "weaker checks, because the destination denied requests"
 )
 

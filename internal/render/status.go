@@ -115,7 +115,7 @@ func ListLinesText(l *client.ListLines) string {
 		display.Plural(l.Comments, "comment", "comments"), display.Plural(l.Blanks, "blank", "blanks"),
 		display.Plural(l.Headers, "header", "headers"))
 	if l.Continued > 0 {
-		text += ", " + display.Plural(l.Continued, "line that continues", "lines that continue") + " a quoted cell"
+		text += ", " + display.Plural(l.Continued, "line that continues", "lines that continue") + " an earlier one"
 	}
 	return text
 }

@@ -166,6 +166,19 @@ func (r *Record) HasETagMismatch() bool {
 	return r.Outcome == Copied && r.Has(CodeETagMismatch)
 }
 
+// WholeGET returns the reason from wholeget.go that r has, or "".
+func (r *Record) WholeGET() string {
+	if r.Outcome != Copied {
+		return ""
+	}
+	for _, reason := range [...]string{ReasonWholeChecksum, ReasonWholeLength, ReasonWholeEnd} {
+		if strings.Contains(r.Reason, reason) {
+			return reason
+		}
+	}
+	return ""
+}
+
 // SavedIn returns the destination directory that holds the deleted or overwritten object under its
 // original key, or "" if there is none.
 func (r *Record) SavedIn() string {

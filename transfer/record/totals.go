@@ -92,7 +92,7 @@ func (r *Record) CountedReason() string {
 		return strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), "")
 	}
 	switch {
-	case r.Has(CodeListed), r.Has(codeDenied), r.Has(CodeETagMismatch), r.Has(CodeSaved):
+	case r.Has(CodeListed), r.Has(codeDenied), r.Has(CodeETagMismatch), r.Has(CodeSaved), r.WholeGET() != "":
 		return r.Reason
 	}
 	return ""

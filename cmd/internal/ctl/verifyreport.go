@@ -138,6 +138,7 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	if s.ETagMismatches > 0 {
 		p.Line("%s %s", display.Plural(s.ETagMismatches, "object was", "objects were"), audit.ETagMismatchText)
 	}
+	render.PrintMatchRows(p, render.WholeGETHeading, s.WholeGETRows())
 	render.PrintMatchRows(p, render.DeniedHeading, s.DeniedRows())
 	if !complete {
 		render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())

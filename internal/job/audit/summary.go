@@ -230,6 +230,7 @@ func (e *Summary) add(g record.Group) {
 			e.addSaved(folder, g.Count)
 		}
 		CountDenied(g, &e.Denied)
+		CountWholeGET(g, &e.WholeGET)
 		e.Ambiguous += countIf(filter.IsAmbiguous(g.Reason), g)
 	}
 	if g.HasETagMismatch() {
@@ -400,6 +401,7 @@ func (e *Summary) Merge(more *client.Evidence) {
 	e.Excluded += more.Excluded
 	e.mergeMatches(more)
 	e.mergeDenied(more.Denied)
+	e.mergeWholeGET(more.WholeGET)
 	e.intersectUnmatched(more.Idle)
 	for reason, n := range more.Filtered {
 		e.addFiltered(reason, n)

@@ -47,7 +47,8 @@ func (r *Result) PlanRepair(base conf.Job) (*Repair, error) {
 		if err != nil {
 			return nil, fmt.Errorf("list the objects to repair: %w", err)
 		}
-		useList(&base, r.rn.sides.Source.At, repair.List)
+		source := r.rn.sides.Source
+		useList(&base, job.RevealSecretHeaders(source.At, source.Credentials), repair.List)
 	}
 	// Derived IDs cannot be those of the user's own jobs, whose state a restart would discard.
 	sum := sha256.Sum256([]byte(r.Job.ID))

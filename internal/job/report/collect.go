@@ -172,7 +172,7 @@ func (c *Collector) complete(s *Statement, t *Tree) (err error) {
 func (s *Statement) setTotals(records int64, sums *aggregator) {
 	s.Records, s.Sums = records, sums.Sums
 	s.Unchanged, s.Compared, s.Denied = sums.unchanged, audit.ComparedIn(s.Verify, sums.compared), sums.denied
-	s.ETagMismatches = sums.etagMismatches
+	s.ETagMismatches, s.WholeGET = sums.etagMismatches, sums.wholeGET
 	s.Conflicts, s.URLs = sums.conflicts, sums.urls
 	if s.Type == fsm.TypeCopy {
 		s.Proof, s.FirstUnproven = sums.proof, sums.firstUnproven

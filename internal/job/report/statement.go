@@ -71,6 +71,7 @@ type Statement struct {
 	Unchanged client.Unchanged `json:"unchanged,omitzero"`
 	Compared  client.Compared  `json:"compared,omitzero"`
 	Denied    client.Denied    `json:"denied,omitzero"`
+	WholeGET  client.WholeGET  `json:"whole_get,omitzero"`
 	// ETagMismatches counts the objects that were copied although their data does not match the source's
 	// multipart ETag.
 	ETagMismatches int64 `json:"etag_mismatches,omitempty"`
@@ -127,8 +128,11 @@ func (s *Statement) ComparedRows() []audit.MatchRow { return audit.ComparedRows(
 // DeniedRows describes the objects that were checked less thoroughly for lack of a permission.
 func (s *Statement) DeniedRows() []audit.MatchRow { return audit.DeniedRows(s.Denied) }
 
-// hasMatchesOf reports whether Unchanged, Compared, Denied, Proof, FirstUnproven, ETagMismatches and
-// URLs agree with the totals of the records, if the statement has them.
+// WholeGETRows describes what was checked of the URLs that needed one whole GET.
+func (s *Statement) WholeGETRows() []audit.MatchRow { return audit.WholeGETRows(s.WholeGET) }
+
+// hasMatchesOf reports whether the statement's optional totals, such as Unchanged and URLs, agree with
+// those of the records.
 func (s *Statement) hasMatchesOf(sums *aggregator) bool {
 	switch {
 	case contradicts(s.Unchanged, sums.unchanged):
@@ -139,7 +143,7 @@ func (s *Statement) hasMatchesOf(sums *aggregator) bool {
 		return false
 	case s.URLs.Dead.contradicts(sums.urls.Dead), s.URLs.Failed.contradicts(sums.urls.Failed):
 		return false
-	case contradicts(s.Denied, sums.denied):
+	case contradicts(s.Denied, sums.denied), contradicts(s.WholeGET, sums.wholeGET):
 		return false
 	case contradicts(s.Compared, audit.ComparedIn(s.Verify, sums.compared)):
 		return false

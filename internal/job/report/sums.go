@@ -82,6 +82,7 @@ type aggregator struct {
 	unchanged  client.Unchanged
 	compared   client.Compared
 	denied     client.Denied
+	wholeGET   client.WholeGET
 	conflicts  Conflicts
 	proof      Proof
 	urls       URLs
@@ -119,6 +120,7 @@ func (s *aggregator) add(r record.Group) {
 	s.Sizes[at].add(r)
 	audit.CountMatch(r, &s.unchanged, &s.compared)
 	audit.CountDenied(r, &s.denied)
+	audit.CountWholeGET(r, &s.wholeGET)
 	s.addConflict(r)
 	s.urls.add(r.Record)
 	unproven := s.proof.unproven()

@@ -16,7 +16,7 @@ import (
 // Result describes how one object was copied and verified.
 type Result struct {
 	Outcome     record.Outcome
-	Err         error           // the cause, if Outcome is Failed or Changed
+	Err         error           // the cause, if Outcome is Failed or Changed, or a URL has vanished
 	Moved       int64           // bytes sent to the destination, including failed attempts
 	Source      store.Object    // the version that was copied
 	Destination store.Object    // the written object, as the store acknowledged it
@@ -89,6 +89,9 @@ func (c *copier) result(err error) Result {
 		r.Source = c.src
 	}
 	r.setOutcome(err)
+	if r.Outcome == record.Vanished && c.src.Origin != "" {
+		r.Err = err // The record of a dead link has the status of the response.
+	}
 	if err != nil {
 		return r
 	}

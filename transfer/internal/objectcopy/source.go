@@ -172,7 +172,10 @@ func (s sourceReader) mergeResponse(now *store.Object) {
 		s.src.Meta = now.Meta
 	}
 	s.src.Privacy = max(s.src.Privacy, now.Privacy)
-	s.src.Sums = s.src.Sums.Merge(now.Sums)
+	// Only one checksum is compared, so a server's MD5 must not displace the SHA that a URL list gives.
+	if s.src.Origin == "" || s.src.Sums.IsZero() {
+		s.src.Sums = s.src.Sums.Merge(now.Sums)
+	}
 	s.res.Source, s.noETag = s.src, now.ETag == ""
 }
 

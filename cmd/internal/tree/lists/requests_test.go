@@ -107,7 +107,7 @@ func TestRequestsForTheFirstCopyOfAURL(t *testing.T) {
 		"no ranges, no ETag": {serve: withoutRanges, size: 100, want: "all"},
 		"empty":              {serve: withRanges, want: "all"},
 		"streamed":           {serve: withoutRanges, size: 5 << 20, want: "all"},
-		"unknown length":     {serve: chunked, size: 100, want: "all all"},
+		"unknown length":     {serve: chunked, size: 100, want: "all"},
 		"broken connection":  {serve: breaksOnce, size: 100, want: "all 10-99"},
 		"bandwidth limit":    {serve: withoutRanges, size: 100, flags: []string{limited}, want: "0-0 all"},
 		"limit and size":     {serve: withRanges, size: 100, columns: "\t\t100", flags: []string{limited}, want: "all"},
@@ -220,7 +220,7 @@ func TestURLIsRecheckedBeforeItReplacesACopy(t *testing.T) {
 	}
 }
 
-func TestRangesOfAServerAreProbedOnce(t *testing.T) {
+func TestRangesOfAServerAreNotProbed(t *testing.T) {
 	t.Parallel()
 	for name, serve := range map[string]serveFunc{"ranges": withRanges, "no ranges": withoutRanges} {
 		t.Run(name, func(t *testing.T) {
@@ -237,8 +237,8 @@ func TestRangesOfAServerAreProbedOnce(t *testing.T) {
 			if inParts {
 				probes -= 3 // Each upload in parts first reads its object's metadata.
 			}
-			if probes != 1 || inParts != (name == "ranges") {
-				t.Errorf("the copy requested %q, want one probe, and parts only from a server with ranges", got)
+			if probes != 0 || inParts != (name == "ranges") {
+				t.Errorf("the copy requested %q, want no probe, and parts only from a server with ranges", got)
 			}
 		})
 	}
