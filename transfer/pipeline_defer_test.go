@@ -3,12 +3,15 @@ package transfer
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
 	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/hosts"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
@@ -128,6 +131,20 @@ func TestStoppingTaskCommitsTheKeysBehindParkedOnes(t *testing.T) {
 	})
 }
 
+// freeConnections returns the number of further connections that the job's limit allows to a host.
+func (b *bench) freeConnections(host string) (n int) {
+	queue := b.n.gates.Open(hosts.Task{Job: b.job.ID, Memory: &b.job.hostMemory})
+	defer queue.Close()
+	for ; ; n++ {
+		seat := queue.NewSeat()
+		defer seat.Leave()
+		if allowed, cancel := seat.Request(host); allowed != nil {
+			cancel()
+			return n
+		}
+	}
+}
+
 func TestEndingTaskFreesItsHosts(t *testing.T) {
 	for name, end := range waysToEnd {
 		t.Run(name, func(t *testing.T) {
@@ -139,12 +156,39 @@ func TestEndingTaskFreesItsHosts(t *testing.T) {
 					t.Error("the task returned nil, want an error")
 				}
 				b.checkReleased()
+				if got := b.freeConnections("sick"); got != 8 {
+					t.Errorf("after the task, %d connections to the host are free, want 8", got)
+				}
 				src.Line = nil
-				// The next owner would wait forever for the connections of keys that were held back.
 				if done, err := b.one(l.task); !done || err != nil {
 					t.Errorf("the next owner returned %t, %v, want true, nil", done, err)
 				}
 			})
 		})
 	}
+}
+
+func TestThrottlingHostLowersNoConcurrency(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const urls = 1500
+		b, src := urlBench(t, urls, interleaved)
+		var requests atomic.Int64
+		var lastWell atomic.Pointer[time.Time]
+		src.Line = func(ctx context.Context, op, key string) error {
+			time.Sleep(100 * time.Millisecond)
+			if strings.HasPrefix(key, "http://well/") {
+				lastWell.Store(new(time.Now()))
+			} else if requests.Add(1)%2 == 0 {
+				return unavailable(ctx, op)
+			}
+			return nil
+		}
+		began := time.Now()
+		b.passAtOnce()
+		// Each URL takes two requests, and the host has at least half of the initial permits.
+		want := urls * 200 * time.Millisecond / (concurrency.Initial / 2)
+		if took := lastWell.Load().Sub(began); took > want {
+			t.Errorf("the healthy host took %v, want at most %v", took, want)
+		}
+	})
 }

@@ -323,3 +323,46 @@ func TestFirstTaskOfEachHostStays(t *testing.T) {
 		})
 	}
 }
+
+func TestLeaderChangesTheLimits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(8, hostlimit.Settings{Connections: "1"}, map[string]*site{"s": {latency: time.Second}})
+		n.broker = &fixedBroker{share: hostlimit.Share{Connections: 1}} // Its grants have no limits.
+		n.add(n.open(t), "s", 80)
+		n.wantTime(t, "s", 10*time.Second, 11*time.Second)
+	})
+}
+
+func TestShareIsKeptUntilTheRateAllowsARequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		settings := hostlimit.Settings{Requests: "0.1"}
+		n, broker := newNode(1, settings, map[string]*site{"s": {}}), &fixedBroker{grant: hostlimit.Grant{Settings: settings}}
+		n.broker = broker
+		n.add(n.open(t), "s", 1)
+		broker.set(hostlimit.Share{Rate: 0.1})
+		if report := broker.set(hostlimit.Share{Rate: 0.1}); report["s"].Rate != 0.1 {
+			t.Errorf("a second after its last request the node reports %v, want it to keep the rate", report)
+		}
+	})
+}
+
+func TestNodeWithoutTasksLosesItsShares(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		settings, memory := hostlimit.Settings{Connections: "1"}, new(Memory)
+		broker := &fixedBroker{grant: hostlimit.Grant{Settings: settings}, share: hostlimit.Share{Connections: 1}}
+		task, registry := Task{Job: "job", Memory: memory, Settings: settings, Broker: broker}, new(Registry)
+		q := registry.Open(task)
+		seat := q.NewSeat()
+		allowed, _ := seat.Request("s")
+		<-allowed
+		seat.Leave()
+		q.Close()
+
+		broker.set(hostlimit.Share{})
+		q = registry.Open(task)
+		defer q.Close()
+		if allowed, _ := q.NewSeat().Request("s"); allowed == nil {
+			t.Error("Request() allowed a request with the share of an earlier task, want it to wait")
+		}
+	})
+}
