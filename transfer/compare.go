@@ -550,13 +550,16 @@ func (e *taskEnv) listedUnit(src *store.Object) time.Duration {
 // copyMayBeOlder reports whether dst may be a copy of an earlier version of a bucket object even
 // though their times are equal. This can happen if the object was uploaded after the copy began,
 // either within the same second or with the same recorded time. Once a pass with the same filter
-// and comparison rule has started after the upload, later passes no longer need to check.
+// and comparison rule has started after the upload, later passes no longer need to check. For a URL, only
+// the record of the previous pass can show that the object is another one.
 func (e *taskEnv) copyMayBeOlder(src, dst *store.Object) bool {
 	job, from := e.job, e.job.Source.Abilities()
 	switch {
 	case job.Compare == "mtime", job.Compare == "rclone": // These rules trust equal times.
 		return false
-	case src.ETag == "", from.VersionsByTime(), from.Scheme == store.ListScheme: // The time is not that of an upload.
+	case from.Scheme == store.ListScheme: // The time may be that of many files.
+		return e.changeSinceRecord(src, dst) == SourceReplaced
+	case src.ETag == "", from.VersionsByTime(): // The time is not that of an upload.
 		return false
 	case job.isOfUpload(src, dst):
 		return false

@@ -83,7 +83,7 @@ func areObjects(src, dst *store.Object) bool {
 
 // versionsRecord returns a record that names the versions of two objects.
 func (job *Job) versionsRecord(src, dst *store.Object) *record.Record {
-	now := record.Record{Size: src.Size, ModTime: record.ValidTime(src.ModTime), Version: src.ETag}
+	now := record.Record{Size: src.Size, ModTime: record.ValidTime(src.ModTime), Version: src.ETag, Origin: src.Origin}
 	now.SetKey(src.Key)
 	job.noteVersions(&now, src, dst)
 	if job.Histories != nil {

@@ -13,7 +13,7 @@ type Change uint8
 const (
 	Unchanged      Change = iota
 	Altered               // a size, the source's time or the copy's ETag differs
-	SourceReplaced        // the source has another ETag
+	SourceReplaced        // the source has another ETag or URL
 	Unrecorded            // that record is unreadable, or shows neither a copy nor equal objects
 )
 

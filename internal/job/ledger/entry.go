@@ -175,10 +175,10 @@ func (e entry) describes(now *record.Record) bool {
 	return sameSource(was, now) && sameCopy(was, now)
 }
 
-// sameContent reports whether two records agree on the size, the source's version, the checksums that
-// both have, and the copy's ETag if the earlier record has one.
+// sameContent reports whether two records agree on the size, the source's version and URL, the checksums
+// that both have, and the copy's ETag if the earlier record has one.
 func sameContent(was, now *record.Record) bool {
-	if was.Size != now.Size || was.Version != now.Version {
+	if was.Size != now.Size || was.Version != now.Version || !sameURL(was, now.Origin, now.Version) {
 		return false
 	}
 	for name, sum := range now.Sums {

@@ -2,8 +2,10 @@ package ledger
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -23,10 +25,26 @@ func (c *cursor) Recall(src, dst *store.Object, stored time.Time) transfer.Chang
 		return transfer.Unrecorded
 	case was.Version != src.ETag && was.Version != "" && src.ETag != "": // The listings of USS have no ETags.
 		return transfer.SourceReplaced
+	case !sameURL(was, src.Origin, src.ETag):
+		return transfer.SourceReplaced
 	case was.Size != src.Size, !hasRecordedTime(was, src), !isRecordedCopy(was, dst, stored):
 		return transfer.Altered
 	}
 	return transfer.Unchanged
+}
+
+// sameURL reports whether a URL, whose response has the given ETag, names the object that was recorded. Different
+// files often share a size, a time, and an ETag that is derived from both. Only a signature may therefore differ.
+func sameURL(was *record.Record, url, etag string) bool {
+	switch {
+	case was.Origin == url, was.Origin == "", url == "":
+		return true
+	case etag == "" || etag != was.Version, store.RedactURLs(was.Origin) != store.RedactURLs(url):
+		return false
+	}
+	_, oldQuery, _ := strings.Cut(was.Origin, "?")
+	_, query, _ := strings.Cut(url, "?")
+	return query == oldQuery || redact.HasSecretParameter(query)
 }
 
 // hasRecordedTime reports whether src has the modification time in a record.
