@@ -96,6 +96,10 @@ func healthyGuidance(j *client.Job, s jobstatus.Status) guidance {
 		return guidance{say("The comparison found no differences."), "report", false}
 	case j.Type == fsm.TypeList:
 		return guidance{say("The listing is complete."), "report", false}
+	case j.Objects.DeadLinks > 0:
+		return guidance{counted(j.Objects.DeadLinks,
+			"The list has %s dead link. Every other object that the job selected is at the destination.",
+			"The list has %s dead links. Every other object that the job selected is at the destination."), "report", false}
 	}
 	return guidance{say("Every object that the job selected in its last pass is at the destination."), "report", false}
 }

@@ -145,3 +145,12 @@ func TestNewJobHasNoEmptySections(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusMentionsAcceptedDeadLinks(t *testing.T) {
+	j := &client.Job{State: fsm.Succeeded, Verdict: &client.Verdict{Proven: true}}
+	j.Objects.DeadLinks = 9
+	const want = "The list has 9 dead links. Every other object that the job selected is at the destination."
+	if got := statusOf(j).Sentence.in(english); got != want {
+		t.Errorf("the status is %q, want %q", got, want)
+	}
+}

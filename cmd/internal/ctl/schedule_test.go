@@ -58,3 +58,18 @@ func TestSettledJobs(t *testing.T) {
 		t.Errorf(`jobText() = %s, want a forecast without "stop writing"`, text)
 	}
 }
+
+func TestJobInSyncMentionsWhatItLeavesOut(t *testing.T) {
+	for want, objects := range map[string][2]int64{
+		"at that time":                           {0, 0},
+		"except filtered objects":                {1, 0},
+		"except dead links":                      {0, 1},
+		"except filtered objects and dead links": {1, 1},
+	} {
+		j := client.Job{InStepSince: new(time.Unix(1e9, 0))}
+		j.Objects.Filtered, j.Objects.DeadLinks = objects[0], objects[1]
+		if got := settledLines(&j)[0][1]; !strings.HasSuffix(got, want) {
+			t.Errorf("the row is %q, want it to end in %q", got, want)
+		}
+	}
+}

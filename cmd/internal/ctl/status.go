@@ -346,8 +346,15 @@ func waitReasons(jobs []client.Job) (lines []string) {
 func settledLines(j *client.Job) (lines [][2]string) {
 	if j.InStepSince != nil {
 		text := "since " + j.InStepSince.Format(time.RFC3339) + ": the destination has everything that was at the source at that time"
+		var exceptions []string
 		if j.Objects.Filtered > 0 { // filtered objects may be missing or different
-			text += ", except filtered objects"
+			exceptions = append(exceptions, "filtered objects")
+		}
+		if j.Objects.DeadLinks > 0 {
+			exceptions = append(exceptions, "dead links")
+		}
+		if len(exceptions) > 0 {
+			text += ", except " + strings.Join(exceptions, " and ")
 		}
 		lines = append(lines, [2]string{"in sync", text})
 	}
