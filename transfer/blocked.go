@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -138,7 +139,11 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 // obstacle will be kept, it adds the reason to the record. It returns an error only if the task
 // must end.
 func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResult) error {
-	if done.Class != string(store.Permanent) || t.job.Deletes == nil {
+	if done.Class != string(store.Permanent) {
+		return nil
+	}
+	fromURL := t.job.Source.Abilities().Scheme == store.ListScheme
+	if t.job.Deletes == nil && !fromURL {
 		return nil
 	}
 	in, err := t.findObstacle(ctx, key)
@@ -146,6 +151,8 @@ func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResu
 	case request.IsAborted(err):
 		return err
 	case err != nil || in.path == "": // the failure keeps its class
+	case t.job.Deletes == nil: // A site can have both /a and /a/b.
+		done.Record.Reason += "; " + keylist.UniqueKeysHint
 	case in.stays != "":
 		done.Record.Reason += "; " + in.stays
 		if t.job.Deletes.isShared(in.path) {

@@ -82,7 +82,7 @@ func NewCause(c fsm.Cause) *client.Cause {
 	}
 	if c.Code == fsm.CauseFailed && c.Class == fsm.InvalidLineClass {
 		remedy = message.New("cause.failed.remedy_lines",
-			"correct the invalid lines, then run the job with the new list")
+			"correct the invalid lines, then add a new job with the corrected list")
 	}
 	if c.Code == fsm.CauseFailed && c.Class == fsm.DeadLinkClass {
 		remedy = message.New("cause.failed.remedy_dead_links",

@@ -11,6 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 
+// UniqueKeysHint is the remedy for a URL whose key is taken.
+const UniqueKeysHint = "to give every URL a key of its own, add an option to the list, as in urllist:FILE?key_style=unique"
+
 // URLList is a list of URLs that has been converted to the format of ParseURLLine.
 type URLList struct {
 	Text     Text  // a temporary file, which the caller must close
@@ -110,7 +113,7 @@ func (u *URLList) settleDuplicates(ctx context.Context, keys *duplicateFinder, u
 	if err != nil {
 		return err
 	}
-	remedy := "to give every URL a key of its own, add the option key_style=unique"
+	remedy := UniqueKeysHint
 	if uniqueKeys {
 		remedy = "the lines differ only in the size or checksum, so remove the wrong one"
 	}

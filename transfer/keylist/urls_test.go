@@ -47,7 +47,7 @@ func TestTheFirstURLKeepsAKey(t *testing.T) {
 			case first > 0:
 				line.Key, line.WantedKey = fmt.Sprint("line ", number), key
 				line.Problem = fmt.Sprintf("line %d: line %d already has the same key; to give every URL a key of its own, "+
-					"add the option key_style=unique", number, first)
+					"add an option to the list, as in urllist:FILE?key_style=unique", number, first)
 			default:
 				owners[key] = number
 			}

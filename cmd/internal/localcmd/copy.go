@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // The commands that run a job.
@@ -163,6 +164,9 @@ func (f *importFlags) explainArgs(args []string, err error) error {
 // renameNotes warns if DST looks like a new name for the source object, as it would be for cp.
 func (f *importFlags) renameNotes(env *job.Env, j *conf.Job, args []string) []conf.Note {
 	if !f.isFrontEnd() || f.renames || len(args) != 2 || j.Type != fsm.TypeCopy || f.quiet && f.tool != "" {
+		return nil
+	}
+	if strings.HasPrefix(args[0], store.ListScheme+":") {
 		return nil
 	}
 	src, _, _ := strings.Cut(args[0], "?")

@@ -73,7 +73,7 @@ func FirstErrors(ctx context.Context, spool transfer.Spool, list []fsm.Segment) 
 // invalid line becomes a comment, because its key may belong to another URL.
 func URLListLine(r *record.Record) string {
 	if r.Class == record.ClassInvalidLine {
-		return InvalidLineComment(r.Reason)
+		return InvalidLineComment(strings.TrimSuffix(r.Reason+": "+r.Origin, ": "))
 	}
 	size := ""
 	if r.WantSize != nil {

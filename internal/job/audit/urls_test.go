@@ -10,9 +10,12 @@ import (
 
 func TestURLListLine(t *testing.T) {
 	for want, r := range map[string]record.Record{
-		"http://h/a?s=1\tk\t\t":    {Key: "k", Origin: "http://h/a?s=1"},
-		"http://h/a\tk\t0\t01ff":   {Key: "k", Origin: "http://h/a", WantSize: new(int64), WantMD5: []byte{1, 255}},
-		"# line 2: bad http://h/b": {Key: "line 2", Origin: "http://h/a", Class: fsm.InvalidLineClass, Reason: "line 2: bad\nhttp://h/b"},
+		"http://h/a?s=1\tk\t\t":  {Key: "k", Origin: "http://h/a?s=1"},
+		"# line 3: no URL":       {Key: "line 3", Class: fsm.InvalidLineClass, Reason: "line 3: no URL"},
+		"http://h/a\tk\t0\t01ff": {Key: "k", Origin: "http://h/a", WantSize: new(int64), WantMD5: []byte{1, 255}},
+		"# line 2: bad http://h/b: http://h/a": {
+			Key: "line 2", Origin: "http://h/a", Class: fsm.InvalidLineClass, Reason: "line 2: bad\nhttp://h/b",
+		},
 	} {
 		if got := URLListLine(&r); got != want {
 			t.Errorf("URLListLine(%+v) = %q, want %q", r, got, want)

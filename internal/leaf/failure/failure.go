@@ -115,7 +115,8 @@ var rows = sync.OnceValue(func() map[string]row {
 		},
 		"invalid-line": {
 			message.New("class.invalid_line", "invalid line"),
-			message.New("class.invalid_line.remedy", "Correct these lines, then run the job with the new list."),
+			message.New("class.invalid_line.remedy",
+				"Correct these lines. Then repeat the command or, on a cluster, add a new job with the corrected list."),
 		},
 		"bucket": {
 			message.New("class.bucket", "failed bucket"),
