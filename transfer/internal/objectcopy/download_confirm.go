@@ -25,7 +25,7 @@ func (s sourceReader) confirmDownload(ctx context.Context, sums store.Checksums)
 		return nil
 	case d.object.Size == store.UnknownSize: // A file would have a length.
 		return nil
-	case s.distrusted() && d.object.OneStream: // The server generates the content, and can tell no more.
+	case s.distrusted() && d.object.OneStream: // The server generates the content, so no further check is possible.
 		return nil
 	}
 	// The destination may be waiting for the last bytes.

@@ -2,7 +2,7 @@ package urlformat
 
 import "unicode/utf8"
 
-// encodingEvidence tells a UTF-8 list with a few damaged lines from a list in another encoding. It
+// encodingEvidence distinguishes a UTF-8 list with a few damaged lines from a list in another encoding. It
 // counts only the cells that are used.
 type encodingEvidence struct {
 	lines        int64
@@ -33,7 +33,7 @@ func (v *encodingEvidence) note(number int64, cells ...string) bool {
 
 // isForeign reports whether the list appears to be in another encoding.
 func (v *encodingEvidence) isForeign() bool {
-	const rare = 20 // fewer than one line in so many
+	const rare = 20 // "rare" means fewer than one line in 20
 	switch {
 	case v.invalid == 0, v.invalid < v.valid:
 		return false

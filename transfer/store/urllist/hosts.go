@@ -79,7 +79,7 @@ func acceptsRanges(resp *http.Response) bool {
 // whole seconds, so a second change within one of them would go unnoticed (RFC 9110, section 8.8.2.2).
 const minSettled = 2 * time.Second
 
-// mayJoinRanges reports whether ranges of o, which resp describes, can be told from those of another version.
+// mayJoinRanges reports whether ranges of o, which resp describes, are distinct from those of another version.
 func (s *Store) mayJoinRanges(o *store.Object, resp *http.Response) bool {
 	switch {
 	case s.faults.of(o.Key) != 0:
