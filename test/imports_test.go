@@ -141,7 +141,10 @@ func mayImport() []importRule {
 		{"transfer/internal/partlimit", []string{"transfer/store"}},
 		{"transfer/internal/plainer", []string{"transfer/store"}},
 		{"transfer/internal/blame", []string{"transfer/store"}},
-		{"transfer/request", []string{"transfer/breaker", "transfer/concurrency", "transfer/internal/blame", "transfer/limit", "transfer/store"}},
+		{"transfer/internal/hosts", []string{"transfer/breaker", "transfer/internal/blame"}},
+		{"transfer/request", []string{
+			"transfer/breaker", "transfer/concurrency", "transfer/internal/blame", "transfer/internal/hosts", "transfer/limit", "transfer/store",
+		}},
 		{"transfer/listing", []string{"transfer/keyspace", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/versions", []string{"transfer/request", "transfer/store"}},
 		{"transfer/history", []string{
@@ -196,7 +199,8 @@ func mayImport() []importRule {
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 			"transfer/internal/overlap", "transfer/internal/samedirs", "transfer/internal/spread", "transfer/internal/privacy",
 			"transfer/internal/objectcopy", "transfer/internal/plainer", "transfer/internal/journal", "transfer/internal/properties", "transfer/internal/uploadstate",
-			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
+			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/hosts",
+			"transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
 		{"cluster/keyring", nil},
 		{"cluster/rpc", []string{"cluster/keyring"}},

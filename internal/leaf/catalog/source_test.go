@@ -40,8 +40,9 @@ var assembled = []string{
 	record.ReasonListedTime, record.ReasonListedChecksum, record.ReasonUnlisted,
 	"an age such as 90m, 12h, 7d, 2w, 6M or 1y, off, or a date such as 2024-01-31 (UTC)",
 	"raise that limit, or set multipart.threshold and multipart.part_size below it",
-	"the server sent a partial response without a valid Content-Range", // stored by 0.10.0
-	"the server sent a different range than the one requested",         // stored by 0.10.0
+	"the server sent a partial response without a valid Content-Range",        // stored by 0.10.0
+	"the server sent a different range than the one requested",                // stored by 0.10.0
+	"set access_key, secret_key and the auth_host option, or use signed URLs", // stored by 0.10.0
 	"is a file at the destination, so nothing can be written below it",
 	"is a symbolic link at the destination, so nothing can be written below it",
 	"a response to HEAD gives no reason, but the object may be encrypted with", // stored by 0.9.0

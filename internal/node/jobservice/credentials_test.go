@@ -229,6 +229,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.allowance", "delete.trash",
 		"rename_to", "update", "backup_dir", "multipart.threshold", "multipart.part_size", "server_side_copy",
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
+		"limits.host_connections", "limits.host_requests",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
 		"window", "stop_after.bytes", "stop_after.objects", "stop_after.duration",
 		"watch", "watch.source", "watch.interval", "watch.max_lag",
