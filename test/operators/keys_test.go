@@ -102,6 +102,8 @@ var leftOut = map[string]string{
 	"destination.session_token": noCredentials,
 	"filter.keys_from":          noList,
 	"filter.keys_required":      noList,
+	"limits.host_connections":   noList,
+	"limits.host_requests":      noList,
 	"filter.patterns":           noDialects,
 	"filter.rclone_rules":       noDialects,
 	"filter.ignore_case":        noDialects,

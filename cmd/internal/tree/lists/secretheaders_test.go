@@ -122,6 +122,9 @@ func TestSecretHeaderInACluster(t *testing.T) {
 	n.Reaches("web", fsm.Failed)
 	shown, _ := n.Run(exitcode.OK, "ctl", "look", "web")
 	failures, _ := n.Run(exitcode.OK, "ctl", "errors", "web")
+	if !strings.Contains(failures, "replace them with ctl edit") {
+		t.Errorf("the failures are %q, want the remedy", failures)
+	}
 	masked := fmt.Sprintf("urllist:%s?header.secret:X-Pass=***&auth_host=%s", site.list, site.host)
 	if _, stderr := n.Run(exitcode.Usage, "ctl", "edit", "web", "--set=source.url="+masked+",other"); !strings.Contains(stderr, "auth_host") {
 		t.Errorf("an edit that adds a host is refused with %q, want the cause", stderr)

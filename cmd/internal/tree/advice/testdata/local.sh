@@ -109,7 +109,9 @@ touch dst/bkt/x; sleep 3; answer=y given '[12]' sync old: dst --all-buckets --se
 answer=n add --yes; holds dst/bkt $all
 given 2 import old: --all-buckets --type list; run 'brigade ls' old:; prints '^bkt$'
 fresh; given 1 copy old:bkt dst --at=2021-01-01; take 'without --at'; undo; again; holds dst $all
-fresh; echo a.log >list; s3 -T list $old/bkt/; given 2 copy old:bkt dst --files-from=old:bkt/list; swap '--set .*'; holds dst a.log
+fresh; echo a.log >list; s3 -T list $old/bkt/; ok copy old:bkt dst --files-from=old:bkt/list; holds dst a.log
+fresh; { echo a.log; seq -f '# %0200.0f' 340000; } | gzip -1 >long.gz
+given 2 copy old:bkt dst --files-from=long.gz; FILE=long.gz swap '--set .*'; holds dst a.log
 fresh; given 0 plan old:bkt dst; add 'use (--rate)' 1MB; prints 'bandwidth: 1.0 MB/s'; add --concurrency 1; prints 'up to 1,'
 s3 -X PUT -H x-amz-bucket-object-lock-enabled:true $old/locked; s3 -T src/a.log $old/locked/
 s3 -X PUT "$old/bkt?policy=" -d '{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::bkt/*"}]}'
