@@ -33,21 +33,12 @@ func (s *Store) List(opts store.ListOptions) store.Lister {
 	if opts.Prefix != "" {
 		listing.Order = wire.ListNone // Sorting a few keys is cheap, and works on every server.
 	}
-	if isShortRange := opts.To != "" && opts.First > 0; isShortRange {
-		listing.AvoidsToken = s.avoidsToken
+	isShortRange := opts.To != "" && opts.First > 0
+	listing.AvoidsToken = func(pages int, latest []store.Object) bool {
+		return s.isMinIO() && avoidsMinIOToken(isShortRange, pages, latest)
 	}
 	return listing.List(opts)
 }
-
-// maxPagesByKey limits the pages that avoidsToken applies to. For each of them, MinIO reads and sorts the
-// names in the key's directory again.
-const maxPagesByKey = 32
-
-// avoidsToken implements wire.Listing.AvoidsToken for the range of a task. At a listing's first token,
-// MinIO starts to read the metadata of the whole rest of the bucket, and continues for three minutes after
-// the client has left. See listAndSave in
-// https://github.com/minio/minio/blob/RELEASE.2025-01-20T14-49-07Z/cmd/metacache-server-pool.go.
-func (s *Store) avoidsToken(pages int) bool { return s.isMinIO() && pages < maxPagesByKey }
 
 // v1TokenPrefix marks the continuation tokens of ListObjects (V1). It lets a listing in progress
 // keep its API version after the store has switched to V1, because V2 tokens are not valid markers.

@@ -1,9 +1,11 @@
 package s3
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
+	"sort"
 	"sync/atomic"
 	"testing"
 
@@ -42,5 +44,70 @@ func TestShortRangesOfMinIOAvoidContinuationTokens(t *testing.T) {
 		if got := int(tokens.Load()); got != c.tokens {
 			t.Errorf("%s: List sent %d continuation tokens, want %d", c.name, got, c.tokens)
 		}
+	}
+}
+
+func TestScanOfMinIOAvoidsTokensUnlessADirectoryIsLarge(t *testing.T) {
+	page := func(key func(i int) string) (objects []store.Object) {
+		for i := range 1000 {
+			objects = append(objects, store.Object{Key: key(i)})
+		}
+		return objects
+	}
+	tree := page(func(i int) string { return fmt.Sprintf("top/d%02d/f%03d", i/20, i) })
+	for _, c := range []struct {
+		name   string
+		pages  int
+		latest []store.Object
+		want   bool
+	}{
+		{"small directories", 1, tree, true},
+		{"two trees", 1, page(func(i int) string { return fmt.Sprintf("t%d/d%03d/f", i/500, i) }), true},
+		{"a long listing", maxPagesByKey, tree, false},
+		{"one flat directory", 1, page(func(i int) string { return fmt.Sprintf("top/f%03d", i) }), false},
+		{"a flat bucket", 1, page(func(i int) string { return fmt.Sprintf("f%03d", i) }), false},
+		{"a directory for each key", 1, page(func(i int) string { return fmt.Sprintf("top/d%03d/f", i) }), false},
+		{"no keys", 1, nil, false},
+	} {
+		if got := avoidsMinIOToken(false, c.pages, c.latest); got != c.want {
+			t.Errorf("%s: avoidsMinIOToken() = %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestScanOfMinIOKeepsTheTokenOnceItHasOne(t *testing.T) {
+	var all []string
+	for i := range 200 {
+		dir := fmt.Sprintf("d%02d/", i/10)
+		if i/20 == 2 {
+			dir = "d04-flat-"
+		}
+		all = append(all, fmt.Sprintf("%sk%03d", dir, i))
+	}
+	var tokens atomic.Int64
+	list := func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Server", "MinIO")
+		query := r.URL.Query()
+		if query.Has("continuation-token") {
+			tokens.Add(1)
+		}
+		after := cmp.Or(query.Get("continuation-token"), query.Get("start-after"))
+		from := sort.SearchStrings(all, after+"\x00")
+		keys := all[from:min(from+20, len(all))]
+		fmt.Fprintf(w, "<ListBucketResult><KeyCount>%d</KeyCount><IsTruncated>%t</IsTruncated>", len(keys), from+20 < len(all))
+		if from+20 < len(all) {
+			fmt.Fprintf(w, "<NextContinuationToken>%s</NextContinuationToken>", keys[19])
+		}
+		for _, key := range keys {
+			fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>1</Size></Contents>", key)
+		}
+		fmt.Fprint(w, "</ListBucketResult>")
+	}
+	keys, err := listAll(t.Context(), openFake(t, "", list).List(store.ListOptions{}))
+	if err != nil || !slices.Equal(keys, all) {
+		t.Errorf("List = %q, %v, want all %d keys", keys, err, len(all))
+	}
+	if got := tokens.Load(); got != 7 {
+		t.Errorf("List sent %d continuation tokens, want one for each of the 7 pages after the flat one", got)
 	}
 }

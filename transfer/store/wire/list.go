@@ -43,8 +43,8 @@ type Listing struct {
 	// V1, if not nil, lets an ordered listing continue although its tokens do not work.
 	V1 *V1Fallback
 	// AvoidsToken, if not nil, reports whether an ordered listing that has read the given number of pages
-	// should continue after its last key, although the server's token would work too.
-	AvoidsToken func(pages int) bool
+	// should continue after the last key of the latest one, although the server's token would work too.
+	AvoidsToken func(pages int, latest []store.Object) bool
 }
 
 // List starts a listing.
@@ -333,7 +333,7 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 		l.skipped = n == 0
 		l.hasFloor = l.skipped
 	}
-	return objects[:n], l.advance(page)
+	return objects[:n], l.advance(page, objects[:n])
 }
 
 // dropStartKey removes the first entry of a page if it is the key that the page was to start after.
@@ -359,14 +359,14 @@ func (l *lister) noneInRange(page *Page, from int) error {
 }
 
 // advance determines whether there is another page and records its token.
-func (l *lister) advance(page *Page) error {
+func (l *lister) advance(page *Page, objects []store.Object) error {
 	l.lastPage = page.Truncated != "true"
 	if l.lastPage {
 		l.end(page)
 		return nil
 	}
 	l.pages++
-	if l.continuesByKey() && len(page.Entries) > 0 {
+	if l.continuesByKey(objects) && len(page.Entries) > 0 {
 		l.token, l.after = "", l.g.Prefix+l.last
 		return nil
 	}
@@ -386,11 +386,16 @@ func (l *lister) advance(page *Page) error {
 }
 
 // continuesByKey reports whether the next page starts after the last key instead of at the token.
-func (l *lister) continuesByKey() bool {
-	if l.byKey {
+func (l *lister) continuesByKey(latest []store.Object) bool {
+	switch {
+	case l.byKey:
 		return true
+	case l.anyOrder, l.g.AvoidsToken == nil:
+		return false
+	case l.token != "": // The server has already done the work that was to be avoided.
+		return false
 	}
-	return !l.anyOrder && l.g.AvoidsToken != nil && l.g.AvoidsToken(l.pages)
+	return l.g.AvoidsToken(l.pages, latest)
 }
 
 // end handles a page that is not marked as truncated. If the page is full or has a token, or if
