@@ -30,6 +30,8 @@ type Transport struct {
 
 	mu    sync.Mutex
 	pools map[origin]*pool
+	// latest is the pool of the most recent request. It is nil if the base transport has sent them all.
+	latest *pool
 }
 
 // origin identifies a server by two fields of a URL.
@@ -124,7 +126,19 @@ func (t *Transport) pool(server origin) *pool {
 		p = &pool{base: t.base, server: server, slots: make(chan struct{}, t.base.MaxConnsPerHost)}
 		t.pools[server] = p
 	}
+	t.latest = p
 	return p
+}
+
+// Preconnect opens one more connection to the server of the most recent request, unless there are already
+// wanted. It returns when the connection is ready. Errors are left for the request that needs it.
+func (t *Transport) Preconnect(ctx context.Context, wanted int) {
+	t.mu.Lock()
+	p := t.latest
+	t.mu.Unlock()
+	if p != nil {
+		p.preconnect(ctx, wanted)
+	}
 }
 
 // CloseIdleConnections closes all idle connections, including those of the base transport. Until the

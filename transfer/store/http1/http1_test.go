@@ -357,3 +357,31 @@ func TestEncodingMatchesNetHTTP(t *testing.T) {
 		t.Errorf("compared %d requests, want at least 200", compared)
 	}
 }
+
+func TestPreconnectOpensOnlyTheMissingConnections(t *testing.T) {
+	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
+		f := serve(func(http.ResponseWriter, *http.Request) {})
+		get := func() {
+			if _, err := f.do(t.Context(), http.MethodGet, "/", ""); err != nil {
+				t.Fatal(err)
+			}
+		}
+		expect := func(after string, want int32) {
+			if got := f.dials.Load(); got != want {
+				t.Errorf("%d dials after %s, want %d", got, after, want)
+			}
+		}
+		f.Preconnect(t.Context(), 2)
+		expect("Preconnect without a known server", 0)
+		get()
+		f.Preconnect(t.Context(), 2)
+		f.Preconnect(t.Context(), 2)
+		expect("two calls that want 2", 2)
+		get()
+		expect("another request", 2)
+		for range 9 {
+			f.Preconnect(t.Context(), 9)
+		}
+		expect("calls that want more than MaxConnsPerHost", 4)
+	})
+}

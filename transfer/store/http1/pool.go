@@ -114,6 +114,18 @@ func (p *pool) dialFor(ctx context.Context, w waiter) {
 	}
 }
 
+// preconnect implements Transport.Preconnect. It never waits for a slot.
+func (p *pool) preconnect(ctx context.Context, wanted int) {
+	if len(p.slots) >= wanted {
+		return
+	}
+	select {
+	case p.slots <- struct{}{}:
+		p.dialFor(ctx, nil) // No request waits for this dial, so the connection goes to the pool.
+	default:
+	}
+}
+
 func (p *pool) dial(ctx context.Context) (net.Conn, error) {
 	u := url.URL{Host: p.server.host}
 	if p.server.scheme == "http" {

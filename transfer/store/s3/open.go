@@ -155,9 +155,9 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 		creds:  ring, cfg: cfg,
 		listOrder: opts.listOrder, parts: opts.parts,
 		anonymous: opts.anonymous, requesterPays: opts.requesterPays,
-		conditions: conditions{first: newProbeGate()},
-		reads:      readState{first: newProbeGate(), pinned: newProbeGate()},
-		sums:       sumState{first: newProbeGate(), parts: newProbeGate(), bare: newProbeGate()},
+		conditions: conditions{first: newConnectingGate(client)},
+		reads:      readState{first: newConnectingGate(client), pinned: newProbeGate()},
+		sums:       sumState{first: newConnectingGate(client), parts: newProbeGate(), bare: newProbeGate()},
 	}
 	s.now = s.clock.Now
 	s.addressing.explicit = opts.pathStyle != nil

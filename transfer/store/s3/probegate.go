@@ -4,7 +4,10 @@ import (
 	"context"
 	"net/http/httptrace"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
 // probeGate admits one request at a time until a response shows whether the endpoint supports a
@@ -14,6 +17,10 @@ type probeGate struct {
 	open chan struct{} // closed when the gate opens
 	once sync.Once
 	back chan struct{} // signals that a probe finished without a result
+
+	// preconnect is wire.Client.Preconnect. It may be nil.
+	preconnect func(ctx context.Context, wanted int)
+	waiting    atomic.Int32 // the number of requests that wait for the probe
 
 	wait time.Duration // probeTimeout, except in tests
 	mu   sync.Mutex
@@ -28,10 +35,39 @@ func newProbeGate() *probeGate {
 	return &probeGate{open: make(chan struct{}), back: make(chan struct{}, 1), wait: probeTimeout}
 }
 
+// newConnectingGate returns a gate for a request that many objects send at the start of a job. Each opens its
+// connection while it waits, which saves the round trips of the handshake.
+func newConnectingGate(client *wire.Client) *probeGate {
+	g := newProbeGate()
+	g.preconnect = client.Preconnect
+	return g
+}
+
+// connect opens the connection of a request that has to wait, in addition to that of the probe.
+func (g *probeGate) connect(ctx context.Context, waiting int) {
+	if g.preconnect == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, g.wait)
+	defer cancel()
+	g.preconnect(ctx, waiting+1)
+}
+
 // pass waits until the gate is open or it is this request's turn to probe. After the response, the
 // caller must call the returned function, passing true if the response showed whether the feature
 // is supported.
 func (g *probeGate) pass(ctx context.Context) (done func(learned bool), err error) {
+	if g.isOpen() {
+		return func(bool) {}, nil
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if g.take(time.Now(), false) {
+		return g.done, nil
+	}
+	defer g.waiting.Add(-1)
+	g.connect(ctx, int(g.waiting.Add(1)))
 	for {
 		late := time.NewTimer(g.left(time.Now()))
 		given := false

@@ -106,6 +106,13 @@ func NewClient(t *http.Transport) *Client {
 // Proxy settings still apply.
 func (c *Client) SendDirectly() { c.direct = http1.New(c.Transport) }
 
+// Preconnect is http1.Transport.Preconnect. It does nothing unless the client sends directly.
+func (c *Client) Preconnect(ctx context.Context, wanted int) {
+	if c.direct != nil {
+		c.direct.Preconnect(ctx, wanted)
+	}
+}
+
 // CloseIdleConnections closes all of the client's idle connections.
 func (c *Client) CloseIdleConnections() {
 	if c.direct != nil {
