@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/workpool"
 )
@@ -20,7 +21,7 @@ var errDeferred = errors.New("the write is deferred")
 // newBundles returns the collector for the keys whose writes are deferred.
 func (p *pipeline) newBundles(ctx context.Context) *workpool.Collector[*queuedKey] {
 	return workpool.NewCollector(func(keys []*queuedKey) {
-		growStack(0)
+		stack.Grow()
 		if err := store.CatchPanic(func() error { return p.writeBundle(ctx, keys) }); err != nil {
 			p.fail(err)
 		}

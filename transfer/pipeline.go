@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/internal/spread"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -108,7 +109,7 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 		p.bundles = p.newBundles(ctx)
 	}
 	p.pool = workpool.New(func(s *queuedKey) {
-		growStack(0)
+		stack.Grow()
 		s.item.began = time.Now()
 		p.work(ctx, s)
 	})

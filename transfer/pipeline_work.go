@@ -10,20 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// growStack makes the goroutine's stack large enough for copying an object. Growing a stack is cheap
-// while it has few frames, whereas the runtime would otherwise do so several times in the middle of
-// a copy, at a cost of about 3% of the CPU time for 4 KiB files. The index must be 0; it keeps the
-// compiler from removing the large frame.
-//
-//go:noinline
-func growStack(index int) byte { //nolint:unparam // the result keeps the frame in use
-	if index == 0 {
-		return 0
-	}
-	var frame [20 << 10]byte
-	return frame[index]
-}
-
 // maxEarlyRelease is the size in bytes of the largest object that releases its concurrency permit
 // while it waits for a flush. It keeps its slot and its buffer, so this size limits the extra memory.
 const maxEarlyRelease = 64 << 10

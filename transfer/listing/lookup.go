@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"unicode/utf8"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -37,6 +37,8 @@ const (
 	statAhead   = 64
 	cursorAhead = 512
 	statAtOnce  = 8
+	// runsPerCursor is the number of runs of consecutive keys for each cursor, which evens out their work.
+	runsPerCursor = 4
 )
 
 // maxSkipped is how many other keys a lookup lists before it stats the wanted key instead.
@@ -106,26 +108,44 @@ func (l *Lookup) prefetch(ctx context.Context) {
 		ahead = cursorAhead
 	}
 	l.seen = make([]statResult, min(ahead, len(l.keys)))
-	var next atomic.Int64
+	for i := range l.seen {
+		l.seen[i].key = l.keys[i]
+	}
+	length := 1
+	if hasCursors { // Neighbors are usually in one directory, which a cursor keeps open.
+		length = max(1, len(l.seen)/(runsPerCursor*statAtOnce))
+	}
+	runs := make(chan []statResult, len(l.seen))
+	for run := range slices.Chunk(l.seen, length) {
+		runs <- run
+	}
+	close(runs)
 	var workers sync.WaitGroup
 	for range min(statAtOnce, len(l.seen)) {
 		workers.Go(func() {
+			stack.Grow()
 			var cursor store.StatCursor
 			if hasCursors {
 				cursor = cursors.NewStatCursor()
 				defer cursor.Close()
 			}
-			for i := int(next.Add(1)) - 1; i < len(l.seen); i = int(next.Add(1)) - 1 {
-				at := &l.seen[i]
-				at.key = l.keys[i]
-				at.err = store.CatchPanic(func() (err error) {
-					at.o, err = l.statWith(ctx, cursor, at.key)
-					return err
-				})
+			for run := range runs {
+				l.statRun(ctx, cursor, run)
 			}
 		})
 	}
 	workers.Wait()
+}
+
+// statRun fills in the results for the keys of a run.
+func (l *Lookup) statRun(ctx context.Context, cursor store.StatCursor, run []statResult) {
+	for i := range run {
+		at := &run[i]
+		at.err = store.CatchPanic(func() (err error) {
+			at.o, err = l.statWith(ctx, cursor, at.key)
+			return err
+		})
+	}
 }
 
 // statWith tries the cursor, which may be nil, and leaves failures to stat, which retries.
