@@ -47,6 +47,8 @@ linters:
           msg: use log/slog, and end the process in cmd only
         - pattern: ^time\.(Now|Since|Until|Sleep|After|Tick|NewTimer|NewTicker)$
           msg: the state machine has no clock, the leader stamps times into commands
+        - pattern: ^os\.SameFile$
+          msg: use store.SameFile, which also accepts the results of package dirfd
     gocritic:
       disabled-checks:
         - ifElseChain
@@ -118,6 +120,12 @@ linters:
         path-except: ^fsm/
       - linters: [forbidigo]
         text: the state machine has no clock
+        path: _test\.go$
+      - linters: [forbidigo]
+        text: use store.SameFile
+        path-except: ^transfer/store/(file/[^/]*|guard[^/]*)\.go$
+      - linters: [forbidigo]
+        text: use store.SameFile
         path: _test\.go$
       # cmd, tools and tests may exit the process.
       - linters: [forbidigo]

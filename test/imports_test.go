@@ -116,9 +116,10 @@ func mayImport() []importRule {
 		{"transfer/store/escape", []string{"transfer/store"}},
 		{"transfer/store/groupsync", nil},
 		{"transfer/store/http1", nil},
+		{"transfer/store/file/internal/dirfd", nil},
 		{"transfer/store/file", []string{
 			"transfer/store", "transfer/store/escape", "transfer/store/groupsync", "transfer/store/mount", "transfer/store/sorting", "transfer/store/xattr",
-			"transfer/internal/rights",
+			"transfer/store/file/internal/dirfd", "transfer/internal/rights",
 		}},
 		{"transfer/store", []string{
 			"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mount",
@@ -395,7 +396,8 @@ func TestProvidersImportTheirSDKOnly(t *testing.T) {
 	for _, p := range packages(t) {
 		if !strings.HasPrefix(p.name(), "transfer/store/") ||
 			withinAny(p.name(), "transfer/store/storetest", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mount",
-				"transfer/store/escape", "transfer/store/groupsync", "transfer/store/http1", "transfer/store/xattr") {
+				"transfer/store/escape", "transfer/store/groupsync", "transfer/store/http1", "transfer/store/xattr",
+				"transfer/store/file/internal/dirfd") {
 			continue
 		}
 		providers++

@@ -73,11 +73,11 @@ type ownFile struct {
 // is reports whether the given FileInfo describes this file. It stats the path again, because the
 // inode number may have been reused after the file was removed.
 func (o ownFile) is(found fs.FileInfo) bool {
-	if !os.SameFile(o.info, found) {
+	if !SameFile(o.info, found) {
 		return false
 	}
 	now, err := os.Stat(o.path)
-	return err == nil && os.SameFile(now, found)
+	return err == nil && SameFile(now, found)
 }
 
 // Protect protects files and directory trees as Brigade's own state. The paths need not exist yet.

@@ -179,7 +179,7 @@ func (d *disk) withScratchFile(dir folder, mtime time.Time, use func(*os.File) e
 	_ = f.Close()        // nothing was written
 	_ = dir.Remove(name) // a leftover is cleaned up like any temporary file
 	if d.acls.onlyChecks.Load() {
-		_ = setTimes(dir.Root, ".", time.Time{}, mtime) // only the directory's owner may do this
+		_ = setTimes(dir.Dir, ".", time.Time{}, mtime) // only the directory's owner may do this
 	}
 	return err
 }

@@ -14,17 +14,17 @@ func TestLinkIsFoundAtAnyDepth(t *testing.T) {
 	must(t, os.MkdirAll(filepath.Join(root, prefix), 0o755))
 	info, err := os.Stat(filepath.Join(root, prefix))
 	must(t, err)
-	top, err := os.Open(root)
+	top, err := takeDir(os.OpenRoot(root))
 	must(t, err)
 	defer top.Close()
-	if !(folder{file: top}).leadsStraightTo(prefix, info) {
+	if !(folder{Dir: top}).leadsStraightTo(prefix, info) {
 		t.Error("leadsStraightTo() = false without a link, want true")
 	}
 	for level := 1; level <= depth; level++ {
 		path := filepath.Join(root, strings.Repeat("d/", level))
 		must(t, os.Rename(path, path+"2"))
 		must(t, os.Symlink("d2", path))
-		if (folder{file: top}).leadsStraightTo(prefix, info) {
+		if (folder{Dir: top}).leadsStraightTo(prefix, info) {
 			t.Errorf("leadsStraightTo() = true with a link at level %d, want false", level)
 		}
 		must(t, os.Remove(path))

@@ -4,10 +4,8 @@ package file
 
 import (
 	"cmp"
-	"errors"
 	"io/fs"
 	"os"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,43 +16,10 @@ import (
 // The functions in this file call the system directly on a directory's descriptor. Package os would
 // take several more calls per file, because it tries to register each one with the network poller.
 
-// withFD calls use with the directory's descriptor, and repeats the call if a signal interrupts it.
-func (f folder) withFD(use func(fd int) error) error {
-	file := f.file
-	if file == nil {
-		opened, err := openSelf(f.Root)
-		if err != nil {
-			return err
-		}
-		defer opened.Close()
-		file = opened
-	}
-	raw, err := file.SyscallConn()
-	if err != nil {
-		return err
-	}
-	closed := raw.Control(func(fd uintptr) {
-		err = use(int(fd))
-		for errors.Is(err, unix.EINTR) {
-			err = use(int(fd))
-		}
-	})
-	if closed != nil {
-		return fs.ErrClosed
-	}
-	return err
-}
-
-// openSelf opens a directory as a file. The flag O_NONBLOCK has no effect on a directory, and saves
-// package os the calls that set and clear it.
-func openSelf(dir *os.Root) (*os.File, error) {
-	return dir.OpenFile(".", os.O_RDONLY|unix.O_NONBLOCK, 0)
-}
-
 // create creates and opens a file. It fails with fs.ErrExist if the name exists, even as a link.
 func (f folder) create(name string, perm fs.FileMode) (*rawFile, error) {
 	var created int
-	err := f.withFD(func(fd int) (err error) {
+	err := f.Control(func(fd int) (err error) {
 		created, err = unix.Openat(fd, name, unix.O_RDWR|unix.O_CREAT|unix.O_EXCL|unix.O_NOFOLLOW|unix.O_CLOEXEC, uint32(perm))
 		return err
 	})
@@ -67,7 +32,7 @@ func (f folder) create(name string, perm fs.FileMode) (*rawFile, error) {
 // renameNew atomically renames oldname to newname, and fails with EEXIST if newname exists.
 // supported is false if the file system does not offer this operation.
 func (f folder) renameNew(oldname, newname string) (supported bool, err error) {
-	err = f.withFD(func(fd int) error { return renameNoReplace(fd, oldname, fd, newname) })
+	err = f.Control(func(fd int) error { return renameNoReplace(fd, oldname, fd, newname) })
 	if errnoIn(err, unix.EINVAL, unix.ENOSYS, unix.ENOTSUP) {
 		return false, nil
 	}
@@ -78,15 +43,11 @@ func (f folder) renameNew(oldname, newname string) (supported bool, err error) {
 // part of the path is a symbolic link.
 func (f folder) leadsStraightTo(prefix string, info fs.FileInfo) bool {
 	var now unix.Stat_t
-	err := f.withFD(func(fd int) (err error) {
+	err := f.Control(func(fd int) (err error) {
 		now, err = statStraight(fd, prefix)
 		return err
 	})
-	want, ok := info.Sys().(*syscall.Stat_t)
-	if err != nil || !ok {
-		return false
-	}
-	return now.Dev == want.Dev && now.Ino == want.Ino
+	return err == nil && isInode(&now, info)
 }
 
 // straightLevels is the number of levels that statStraight checks from one descriptor. Each lookup repeats
@@ -132,7 +93,7 @@ func (d *disk) rightsAt(path string) (store.Object, error) {
 	}
 	var s unix.Stat_t
 	path = "./" + path
-	if err := (folder{file: held.file}).withFD(func(fd int) error { return unix.Fstatat(fd, path, &s, flags) }); err != nil {
+	if err := held.dir.Control(func(fd int) error { return unix.Fstatat(fd, path, &s, flags) }); err != nil {
 		return store.Object{}, err
 	}
 	r := store.Rights{Mode: fs.FileMode(s.Mode).Perm(), UID: s.Uid, GID: s.Gid, Known: true}
@@ -159,13 +120,13 @@ const syncFlags = os.O_RDONLY | unix.O_NONBLOCK
 
 // removeDir removes an empty directory. Unlike Remove, it never removes a file that has taken the name.
 func (f folder) removeDir(name string) error {
-	return f.withFD(func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
+	return f.Control(func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
 }
 
 // renameInto renames an entry to newname in the directory to, and fails with EEXIST if that exists.
 func (f folder) renameInto(name string, to folder, newname string) error {
-	return f.withFD(func(oldfd int) error {
-		return to.withFD(func(newfd int) error {
+	return f.Control(func(oldfd int) error {
+		return to.Control(func(newfd int) error {
 			err := renameNoReplace(oldfd, name, newfd, newname)
 			if !errnoIn(err, unix.EINVAL, unix.ENOSYS, unix.ENOTSUP) {
 				return err

@@ -12,9 +12,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// openSelf opens a directory as a file.
-func openSelf(dir *os.Root) (*os.File, error) { return dir.Open(".") }
-
 // create creates and opens a file. It fails with fs.ErrExist if the name exists.
 func (f folder) create(name string, perm fs.FileMode) (*rawFile, error) {
 	created, err := f.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, perm)
@@ -67,7 +64,7 @@ func (f folder) Remove(name string) error {
 // withEntry calls use with handles for the directory and for one of its entries, which is open for
 // renaming or deleting. If the entry is a link, the handle refers to the link itself.
 func (f folder) withEntry(name string, use func(dir, entry windows.Handle) error) error {
-	self, err := openSelf(f.Root)
+	self, err := f.OpenSelf()
 	if err != nil {
 		return err
 	}

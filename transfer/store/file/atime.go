@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // Reading a file updates its access time, unless it was opened with O_NOATIME. Only the file's owner and
@@ -67,7 +68,7 @@ func (d *disk) SetDirTimes(key string, like fs.FileInfo) error {
 
 // setTimes sets the times of a file. A zero atime means now, because libfuse 2 ignores a request that sets
 // only the modification time.
-func setTimes(dir *os.Root, name string, atime, mtime time.Time) error {
+func setTimes(dir *dirfd.Dir, name string, atime, mtime time.Time) error {
 	if !fitsNanoseconds(mtime) {
 		return setLinkTime(dir, name, mtime)
 	}

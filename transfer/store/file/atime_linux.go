@@ -21,7 +21,7 @@ func accessTime(info fs.FileInfo) time.Time {
 
 // keepDirAtime makes reads of an open directory leave its access time alone, if this process may ask for
 // that. Unlike an open, a refused call never reaches a file server.
-func keepDirAtime(fd int) { _, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, openNoAtime|openNonblock) }
+func keepDirAtime(fd int) { _, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, openNoAtime) }
 
 // atimeSpec returns the argument of utimensat for an access time. The zero time means now; see setTimes.
 func atimeSpec(atime time.Time) unix.Timespec {

@@ -51,8 +51,11 @@ func TestReadsLeaveAccessTimesAlone(t *testing.T) {
 func TestOnlyOneOpenIsWastedOnOtherUsersFiles(t *testing.T) {
 	was := noAtimeRefused.Swap(false)
 	t.Cleanup(func() { noAtimeRefused.Store(was) })
-	own, foreign := &regularInfo{}, &regularInfo{}
-	own.sys.Uid, foreign.sys.Uid = uint32(effectiveUID), uint32(effectiveUID)+1
+	own, err := os.Stat(t.TempDir())
+	must(t, err)
+	foreign, err := os.Stat(t.TempDir())
+	must(t, err)
+	foreign.Sys().(*syscall.Stat_t).Uid++
 	var flags []int
 	for _, info := range []fs.FileInfo{foreign, foreign, nil, own} {
 		_, err := openKeepingAtime(info, func(flag int) (int, error) {

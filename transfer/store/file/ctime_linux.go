@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
@@ -76,7 +77,7 @@ func (d *disk) TrustsCtimes(source store.Source) bool {
 	case hasFaithfulCtimes(to.identity.Type):
 		return true
 	}
-	d.ctimes.probed.Do(func() { d.ctimes.follows = d.probeCtimes(to.root) })
+	d.ctimes.probed.Do(func() { d.ctimes.follows = d.probeCtimes(to.dir) })
 	return d.ctimes.follows
 }
 
@@ -99,13 +100,13 @@ const (
 )
 
 // probeCtimes reports whether each kind of change updates the ctime of a temporary file in root.
-func (d *disk) probeCtimes(root *os.Root) bool {
+func (d *disk) probeCtimes(root *dirfd.Dir) bool {
 	name := d.tempName(0)
 	f, err := root.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, privateFile)
 	if err != nil {
 		return false
 	}
-	defer func() { _ = folder{Root: root}.Remove(name) }() // A leftover is cleaned up like any temporary file.
+	defer func() { _ = folder{Dir: root}.Remove(name) }() // A leftover is cleaned up like any temporary file.
 	defer f.Close()
 	if _, err := f.WriteString("\n"); err != nil || f.Sync() != nil { // See tryTime.
 		return false
@@ -148,14 +149,16 @@ func statFresh(dir *os.File, name string) (s unix.Statx_t, err error) {
 	if err != nil {
 		return s, err
 	}
-	const flags = unix.AT_STATX_FORCE_SYNC | unix.AT_SYMLINK_NOFOLLOW | unix.AT_EMPTY_PATH
 	closed := raw.Control(func(fd uintptr) {
 		for err = unix.EINTR; errors.Is(err, unix.EINTR); {
-			err = unix.Statx(int(fd), name, flags, unix.STATX_BASIC_STATS, &s)
+			err = unix.Statx(int(fd), name, freshFlags, unix.STATX_BASIC_STATS, &s)
 		}
 	})
 	return s, errors.Join(closed, err)
 }
+
+// freshFlags are the flags of statx that bypass the cache.
+const freshFlags = unix.AT_STATX_FORCE_SYNC | unix.AT_SYMLINK_NOFOLLOW | unix.AT_EMPTY_PATH
 
 // RefreshDir implements store.ChangeTracker.
 func (*disk) RefreshDir(dir *os.File) {
@@ -176,16 +179,8 @@ func (d *disk) lstatFresh(dir folder, name string) (info fs.FileInfo, fresh bool
 }
 
 // refresh updates the cached attributes of an entry, or of the directory itself if name is "".
-func (f folder) refresh(name string) (err error) {
-	self := f.file
-	if self == nil { // An os.Root does not reveal its descriptor. With O_PATH, another costs no round trip.
-		if self, err = f.OpenFile(".", unix.O_PATH|openNonblock, 0); err != nil {
-			return err
-		}
-		defer self.Close()
-	}
-	_, err = statFresh(self, name)
-	return err
+func (f folder) refresh(name string) error {
+	return f.Control(func(fd int) error { return unix.Statx(fd, name, freshFlags, unix.STATX_BASIC_STATS, new(unix.Statx_t)) })
 }
 
 // tracks reports whether the facts about the root's file system apply to a file, and its ctime is

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"testing/fstest"
 )
 
 func TestAttributeOptions(t *testing.T) {
@@ -38,7 +39,11 @@ func TestUpdatesCtime(t *testing.T) {
 }
 
 func TestTracksOnlyPreciseCtimesOnTheDeviceOfTheRoot(t *testing.T) {
-	file := func(sys syscall.Stat_t) fs.FileInfo { return &regularInfo{sys: sys} }
+	file := func(sys syscall.Stat_t) fs.FileInfo {
+		info, err := fstest.MapFS{"file": {Sys: &sys}}.Stat("file")
+		must(t, err)
+		return info
+	}
 	precise := syscall.Timespec{Sec: 1, Nsec: 1}
 	root := &heldDir{dirID: dirID{info: file(syscall.Stat_t{Dev: 1})}}
 	for name, c := range map[string]struct {

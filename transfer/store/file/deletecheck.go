@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ func (d *disk) Doubt(ctx context.Context, key string, q store.DeleteQuery) (reas
 	if err != nil {
 		return "", d.rootError("stat", err)
 	}
-	dir := folder{Root: root}
+	dir := folder{Dir: root}
 	defer func() { dir.close() }()
 	for rest := key; ; {
 		name, after, below := strings.Cut(rest, "/")
@@ -33,7 +34,7 @@ func (d *disk) Doubt(ctx context.Context, key string, q store.DeleteQuery) (reas
 		if !below {
 			return d.ownStateReason(dir, key, name), nil
 		}
-		next, err := d.descend(dir.Root, name)
+		next, _, err := d.descend(dir.Dir, name)
 		if isAbsent(err) {
 			return "", nil
 		}
@@ -41,14 +42,14 @@ func (d *disk) Doubt(ctx context.Context, key string, q store.DeleteQuery) (reas
 			return "", classify("stat", key, err)
 		}
 		dir.close()
-		dir, rest = folder{Root: next, owned: true}, after
+		dir, rest = folder{Dir: next, owned: true}, after
 	}
 }
 
 // checkFolder returns a reason not to delete an object, based on one of its ancestor directories
 // and on name, the next path element. It returns "" if there is no such reason.
 func (d *disk) checkFolder(dir folder, name string, q store.DeleteQuery) (reason string, err error) {
-	f, err := dir.Open(".")
+	f, err := dir.OpenSelf()
 	if err != nil {
 		return "", err
 	}
@@ -64,7 +65,7 @@ func (d *disk) checkFolder(dir folder, name string, q store.DeleteQuery) (reason
 	case at.mount != home.mount && (!q.Copied || !isChildExport(home.mount, at.mount)):
 		return "it is on a file system that is mounted below the destination", nil
 	// Setting the attributes of a directory looks like moving it into place, but cannot have brought the job's copy.
-	case !q.Own && arrivedSince(d.changeTimeAt(dir.Root, ".", at.info), at.info.ModTime(), q.Since):
+	case !q.Own && arrivedSince(d.changeTimeAt(dir.Dir, ".", at.info), at.info.ModTime(), q.Since):
 		return "one of its parent directories was moved into place after this pass started", nil
 	case !q.Partly, name == "":
 		return "", nil
@@ -116,7 +117,7 @@ func (d *disk) isKept(dir folder, key, name string) bool {
 	case !isFile(info), !kept.MayBeOwn(name, info.Size()):
 		return false
 	}
-	f, err := dir.Open(name)
+	f, err := dir.OpenFile(name, os.O_RDONLY|openNonblock, 0)
 	if err != nil {
 		return true
 	}
@@ -154,7 +155,7 @@ func (d *disk) EmptySince(ctx context.Context, key string) (since time.Time, emp
 			return time.Time{}, false, classify(op, key, err)
 		}
 		defer dir.close()
-		names, err := openNames(dir.Root)
+		names, err := openNames(dir.Dir)
 		if err != nil {
 			return time.Time{}, false, classify(op, key, err)
 		}
@@ -162,7 +163,7 @@ func (d *disk) EmptySince(ctx context.Context, key string) (since time.Time, emp
 		if _, err := names.Readdirnames(1); !errors.Is(err, io.EOF) {
 			return time.Time{}, false, classify(op, key, err)
 		}
-		info, err := dir.Stat(".")
+		info, err := dir.Lstat(".")
 		if err != nil {
 			return time.Time{}, false, classify(op, key, err)
 		}

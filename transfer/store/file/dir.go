@@ -10,13 +10,24 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // handle returns the open root. It fails with fs.ErrNotExist while the directory is missing.
-func (d *disk) handle() (*os.Root, error) {
+func (d *disk) handle() (*dirfd.Dir, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.openRoot()
+}
+
+// pathRoot is like handle, for calls that take a path of several elements.
+func (d *disk) pathRoot() (*os.Root, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if _, err := d.openRoot(); err != nil {
+		return nil, err
+	}
+	return d.root.root, nil
 }
 
 // held returns the root if it is open, and otherwise nil.
@@ -26,12 +37,12 @@ func (d *disk) held() *heldDir {
 	return d.root
 }
 
-func (d *disk) openRoot() (*os.Root, error) {
+func (d *disk) openRoot() (*dirfd.Dir, error) {
 	if d.closed {
 		return nil, fs.ErrClosed
 	}
 	if d.root != nil {
-		return d.root.root, nil
+		return d.root.dir, nil
 	}
 	root, err := d.holdRoot()
 	if err == nil {
@@ -41,7 +52,7 @@ func (d *disk) openRoot() (*os.Root, error) {
 		return nil, err
 	}
 	d.root, d.nameMax, d.base = root, nameMax(d.path), pathOf(root)
-	return root.root, nil
+	return root.dir, nil
 }
 
 // holdRoot opens the root. If a destination's root is missing, it holds the nearest existing
@@ -69,7 +80,7 @@ func (d *disk) longestName() int {
 
 // makeRoot returns the open root of a destination. If the root is missing, makeRoot creates it and
 // syncs its ancestors.
-func (d *disk) makeRoot() (*os.Root, error) {
+func (d *disk) makeRoot() (*dirfd.Dir, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	root, err := d.openRoot()
@@ -85,8 +96,7 @@ func (d *disk) makeRoot() (*os.Root, error) {
 // folder is an open directory below the root. Callers pass it only single path elements, so no path
 // resolution takes place.
 type folder struct {
-	*os.Root
-	file  *os.File // the same directory, only for calls relative to it; nil if it is opened on demand
+	*dirfd.Dir
 	owned bool
 	users *atomic.Int32 // reference count of a shared handle; nil if not shared
 	// newPerm caches the permissions that a new file gets in this directory, with permKnown set. It
@@ -99,9 +109,6 @@ type folder struct {
 func (f folder) close() {
 	if f.owned && (f.users == nil || f.users.Add(-1) == 0) {
 		_ = f.Close()
-		if f.file != nil {
-			_ = f.file.Close()
-		}
 	}
 }
 
@@ -117,17 +124,17 @@ func (d *disk) openFolder(prefix string) (folder, error) {
 		if err != nil {
 			return folder{}, err
 		}
-		return folder{Root: linked, owned: true}, nil
+		return folder{Dir: linked, owned: true}, nil
 	}
 	return d.walk(root, prefix, keepMissing)
 }
 
 // missingFunc is called by a walk for a directory that does not exist. The argument upTo is the
 // prefix up to and including that directory. If it returns nil, the walk tries once more.
-type missingFunc func(parent *os.Root, name, upTo string) error
+type missingFunc func(parent *dirfd.Dir, name, upTo string) error
 
 // keepMissing is the walk callback that creates no directories.
-func keepMissing(*os.Root, string, string) error { return fs.ErrNotExist }
+func keepMissing(*dirfd.Dir, string, string) error { return fs.ErrNotExist }
 
 // makeFolder opens the directory for a prefix in order to write key, creating any missing
 // directories.
@@ -136,7 +143,7 @@ func (d *disk) makeFolder(op, key, prefix string) (folder, error) {
 	if err != nil {
 		return folder{}, classify(op, key, err)
 	}
-	f, err := d.walkRecent(root, prefix, func(parent *os.Root, name, made string) error {
+	f, err := d.walkRecent(root, prefix, func(parent *dirfd.Dir, name, made string) error {
 		err := d.makeDir(parent, name, made)
 		if err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
@@ -152,26 +159,26 @@ func (d *disk) makeFolder(op, key, prefix string) (folder, error) {
 	}
 	switch {
 	case errors.Is(err, errNotDir):
-		return folder{}, blockedError(op, key, root, prefix, "a file")
+		return folder{}, d.blockedError(op, key, prefix, "a file")
 	case errors.Is(err, errLink):
-		return folder{}, blockedError(op, key, root, prefix, "a symbolic link")
+		return folder{}, d.blockedError(op, key, prefix, "a symbolic link")
 	}
 	return f, classify(op, key, err)
 }
 
 // blockedError returns the error for a key that has an ancestor that is not a directory.
-func blockedError(op, key string, root *os.Root, prefix, what string) error {
-	at := prefix[:blockedAt(root, prefix)]
+func (d *disk) blockedError(op, key, prefix, what string) error {
+	at := prefix[:d.blockedAt(prefix)]
 	return newError(store.Permanent, op, key, fmt.Sprintf("%q is %s at the destination, so nothing can be written below it", at, what))
 }
 
 // blockedAt returns the length of the shortest leading part of prefix that is not a directory.
-func blockedAt(root *os.Root, prefix string) int {
+func (d *disk) blockedAt(prefix string) int {
 	for i := range len(prefix) {
 		if prefix[i] != '/' {
 			continue
 		}
-		if info, err := root.Lstat(prefix[:i]); err != nil || !info.IsDir() {
+		if info, err := os.Lstat(d.native(prefix[:i])); err != nil || !info.IsDir() {
 			return i
 		}
 	}
@@ -179,67 +186,59 @@ func blockedAt(root *os.Root, prefix string) int {
 }
 
 // walk opens each directory in prefix in turn, starting at root, and returns the last.
-func (d *disk) walk(root *os.Root, prefix string, missing missingFunc) (folder, error) {
-	at := folder{Root: root}
+func (d *disk) walk(root *dirfd.Dir, prefix string, missing missingFunc) (folder, error) {
+	at := folder{Dir: root}
 	for done := 0; done < len(prefix); {
 		name, _, _ := strings.Cut(prefix[done:], "/")
 		done += len(name) + 1
-		next, err := d.step(at.Root, name, prefix[:done], missing)
+		next, _, err := d.step(at.Dir, name, prefix[:done], missing)
 		at.close()
 		if err != nil {
 			return folder{}, err
 		}
-		at = folder{Root: next, owned: true}
+		at = folder{Dir: next, owned: true}
 	}
 	return at, nil
 }
 
 // step is like descend, but calls the function missing if the directory does not exist.
-func (d *disk) step(parent *os.Root, name, upTo string, missing missingFunc) (*os.Root, error) {
-	next, err := d.descend(parent, name)
+func (d *disk) step(parent *dirfd.Dir, name, upTo string, missing missingFunc) (*dirfd.Dir, fs.FileInfo, error) {
+	next, info, err := d.descend(parent, name)
 	if !isMissing(err) {
-		return next, err
+		return next, info, err
 	}
 	if err := missing(parent, name, upTo); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	return d.descend(parent, name)
 }
 
-// descend opens the subdirectory name of parent without following a symbolic link. os.Root alone
-// would follow a link that stays inside the root, so that a write could modify a different key.
-func (d *disk) descend(parent *os.Root, name string) (*os.Root, error) {
-	child, _, err := d.descendInfo(parent, name)
-	return child, err
-}
-
-// descendInfo is like descend, and also describes the subdirectory.
-func (d *disk) descendInfo(parent *os.Root, name string) (*os.Root, fs.FileInfo, error) {
-	before, err := parent.Lstat(name)
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case before.Mode()&fs.ModeSymlink != 0:
-		return nil, nil, errLink
-	case !before.IsDir():
-		return nil, nil, errNotDir
+// descend opens and describes the subdirectory name of parent. It follows no symbolic link, because even one
+// that stays inside the root would let a write modify a different key.
+func (d *disk) descend(parent *dirfd.Dir, name string) (*dirfd.Dir, fs.FileInfo, error) {
+	child, info, err := parent.OpenDir(name)
+	if errors.Is(err, fs.ErrPermission) { // A protected directory is left out, even if it is unreadable.
+		info, _ = parent.Lstat(name)
 	}
-	if reason := d.guard.Find(before); reason != nil {
+	if reason := d.guard.Find(info); reason != nil {
+		if child != nil {
+			_ = child.Close() // Closing a directory loses nothing.
+		}
 		return nil, nil, reason
 	}
-	child, err := parent.OpenRoot(name)
 	if err != nil {
 		return nil, nil, err
 	}
-	after, err := child.Lstat(".")
-	if err == nil && !os.SameFile(before, after) {
-		err = errLink
-	}
+	return child, info, nil
+}
+
+// takeDir converts the results of opening an os.Root, and closes that.
+func takeDir(root *os.Root, err error) (*dirfd.Dir, error) {
 	if err != nil {
-		_ = child.Close()
-		return nil, nil, err
+		return nil, err
 	}
-	return child, after, nil
+	defer func() { _ = root.Close() }() // Closing a directory loses nothing.
+	return dirfd.FromRoot(root)
 }
 
 // native returns the file system path of a key or prefix, for calls that follow links. The root

@@ -18,7 +18,7 @@ func (d *disk) OpenDir(key string) (*os.File, error) {
 		return nil, err
 	}
 	defer dir.close()
-	f, err := dir.Open(".")
+	f, err := dir.OpenSelf()
 	return f, classify(op, key, err)
 }
 
@@ -38,7 +38,7 @@ func (d *disk) setDirTimes(key string, atime, mtime time.Time) error {
 		return err
 	}
 	defer dir.close()
-	return classify(op, key, setTimes(dir.Root, ".", atime, mtime))
+	return classify(op, key, setTimes(dir.Dir, ".", atime, mtime))
 }
 
 // DirRights implements store.FileSystem.

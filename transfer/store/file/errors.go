@@ -12,12 +12,13 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // Errors from walking a path.
 var (
-	errNotDir = errors.New("not a directory")
-	errLink   = errors.New("is a symbolic link, and links are not followed")
+	errNotDir = dirfd.ErrNotDir
+	errLink   = dirfd.ErrLink
 )
 
 // newError returns a classified error with the message reason.

@@ -87,7 +87,7 @@ func (d *disk) hasUnescaped(prefix, segment string) bool {
 	}
 	// FAT and SMB ignore trailing dots and spaces, so the entry may belong to another key.
 	if short := strings.TrimRight(segment, ". "); short != segment {
-		if other, err := os.Lstat(d.native(prefix + short)); err == nil && os.SameFile(found, other) {
+		if other, err := os.Lstat(d.native(prefix + short)); err == nil && store.SameFile(found, other) {
 			return false
 		}
 	}

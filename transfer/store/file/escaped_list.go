@@ -51,7 +51,7 @@ func (l *lister) collectEscaped(f *frame, head string, e fs.DirEntry, s *sorting
 
 // collectBelow collects the entries of a directory that holds the rest of long names.
 func (l *lister) collectBelow(f *frame, name string, s *sorting.Sorter) error {
-	dir, err := l.d.walk(f.dir.Root, name+"/", keepMissing)
+	dir, err := l.d.walk(f.dir.Dir, name+"/", keepMissing)
 	if isAbsent(err) {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (l *lister) collectBelow(f *frame, name string, s *sorting.Sorter) error {
 		return err
 	}
 	defer dir.close()
-	names, err := openNames(dir.Root)
+	names, err := openNames(dir.Dir)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -81,6 +82,7 @@ func (d *disk) Flush(ctx context.Context, keys []string) error {
 	// In this order, the parent of each directory is usually still open.
 	for _, prefix := range slices.Sorted(maps.Keys(d.synced.pending(dirs))) {
 		group.Go(func() error {
+			stack.Grow()
 			if err := contextError(ctx, "flush", prefix); err != nil {
 				return err
 			}
@@ -116,7 +118,7 @@ func (d *disk) syncFolder(prefix string) error {
 		return err
 	}
 	// A descriptor reports each write error only once, so concurrent flushes must not share one.
-	f, err := openSelf(dir.Root)
+	f, err := dir.OpenSelf()
 	dir.close()
 	if err != nil {
 		return err
@@ -179,7 +181,7 @@ func (d *disk) RemoveTemp(ctx context.Context, task uint64, keys []string) error
 }
 
 func (d *disk) removeTempIn(dir folder, task uint64) error {
-	f, err := openNames(dir.Root)
+	f, err := openNames(dir.Dir)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
@@ -36,7 +37,7 @@ func (p dirProber) same(a, b string) (bool, error) {
 		if err != nil { // b does not exist or is not a valid name
 			return false, nil
 		}
-		if os.SameFile(one, two) {
+		if store.SameFile(one, two) {
 			return true, nil
 		}
 	}
@@ -50,7 +51,7 @@ func (p dirProber) same(a, b string) (bool, error) {
 
 // list implements nameProber.
 func (f folder) list() ([]string, error) {
-	names, err := openNames(f.Root)
+	names, err := openNames(f.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +107,7 @@ func (t *tempFile) rename(do func() error) error {
 // ownFolders verifies that the directory for prefix and its ancestors exist under exactly these
 // names, rather than under variants that the destination treats as equal. If claim is true and the
 // file system lists names in lower case, it records the spelling in prefix as the real one.
-func (d *disk) ownFolders(op, key string, root *os.Root, prefix string, claim bool) error {
+func (d *disk) ownFolders(op, key string, root *dirfd.Dir, prefix string, claim bool) error {
 	if d.folds.owns(prefix) {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // guardRoot closes root and returns an error if it is protected or inside a protected directory.
@@ -59,7 +60,7 @@ func (d *disk) guardLinked(key string, target fs.FileInfo) error {
 
 // guardText rejects a source file whose content shows that it belongs to Brigade. It opens the file
 // only if its size or name matches one of Brigade's files.
-func (d *disk) guardText(dir *os.Root, key, name string, size int64) error {
+func (d *disk) guardText(dir *dirfd.Dir, key, name string, size int64) error {
 	if d.role != store.RoleSource || !d.guard.MayBeOwn(name, size) {
 		return nil
 	}
@@ -73,7 +74,7 @@ func (d *disk) guardText(dir *os.Root, key, name string, size int64) error {
 
 // guardReplaced refuses to overwrite a file that contains a Brigade secret, such as the key of
 // another node or of an import.
-func (d *disk) guardReplaced(dir *os.Root, key, name string) error {
+func (d *disk) guardReplaced(dir *dirfd.Dir, key, name string) error {
 	if d.guard == nil {
 		return nil
 	}
@@ -96,17 +97,17 @@ func (d *disk) Protected(key string) error {
 		return err
 	}
 	defer dir.close()
-	return d.guardReplaced(dir.Root, key, name)
+	return d.guardReplaced(dir.Dir, key, name)
 }
 
 // openLinked opens the directory for prefix, following symbolic links. It fails if they lead to a
 // protected directory.
-func (d *disk) openLinked(prefix string) (*os.Root, error) {
-	root, err := os.OpenRoot(d.native(prefix))
+func (d *disk) openLinked(prefix string) (*dirfd.Dir, error) {
+	root, err := takeDir(os.OpenRoot(d.native(prefix)))
 	if err != nil || d.guard == nil {
 		return root, err
 	}
-	f, err := root.Open(".")
+	f, err := root.OpenSelf()
 	if err == nil {
 		err = d.guardOpen(f, d.native(prefix))
 		_ = f.Close() // nothing was written, so the error does not matter

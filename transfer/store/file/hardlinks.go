@@ -18,7 +18,7 @@ func (d *disk) Status(key string) (store.FileStatus, error) {
 		return store.FileStatus{}, err
 	}
 	defer dir.close()
-	o, info, err := d.statEntry(dir.Root, key, name)
+	o, info, err := d.statEntry(dir.Dir, key, name)
 	if isAbsent(err) || errors.Is(err, errIsDir) || err == nil && o.Kind == store.KindSkipped {
 		return store.FileStatus{}, notFound(op, key)
 	}
@@ -47,7 +47,7 @@ func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key
 	if now, err := d.Status(from); err != nil || !now.SameVersion(want) {
 		return store.Object{}, linkedFileChanged(key)
 	}
-	root, err := d.handle()
+	root, err := d.pathRoot()
 	if err != nil {
 		return store.Object{}, classify(op, key, err)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -69,7 +68,7 @@ type frame struct {
 	parent *frame // nil for the root
 	depth  int    // 0 for the root
 	prefix string // "" or ending in "/"
-	dir    folder // the open directory; its Root is nil while the frame is parked
+	dir    folder // the open directory; its Dir is nil while the frame is parked
 	info   fs.FileInfo
 	total  int          // the number of entries, including those that the listing omits
 	sorted *sortedNames // the names that follow those in names; nil if there are none
@@ -229,7 +228,7 @@ func isDirName(name string) bool { return strings.HasSuffix(name, "/") }
 
 // park closes the directory handle. unpark reopens it.
 func (f *frame) park() {
-	if f.dir.Root != nil {
+	if f.dir.Dir != nil {
 		f.dir.close()
 		f.dir = folder{}
 	}
@@ -330,7 +329,7 @@ func (l *lister) prepare(f *frame) (bool, error) {
 // unpark reopens the directory if it was parked. It returns false if the directory no longer
 // exists.
 func (l *lister) unpark(f *frame) (bool, error) {
-	if f.dir.Root != nil {
+	if f.dir.Dir != nil {
 		return true, nil
 	}
 	dir, err := l.d.openFolder(f.prefix)
@@ -356,7 +355,7 @@ func (l *lister) begin(ctx context.Context) ([]store.Object, error) {
 	if held := l.d.held(); held != nil {
 		l.remote = !held.identity.IsLocal()
 	}
-	f := &frame{dir: folder{Root: root}}
+	f := &frame{dir: folder{Dir: root}}
 	if err := l.newReader().read(ctx, f); err != nil {
 		return nil, classifyRoot("list", l.d.path, err)
 	}
@@ -384,7 +383,7 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 	f := l.ahead.take(ctx, parent)
 	if f == nil {
 		f = parent.child(name)
-		err = l.newReader().open(ctx, parent.dir.Root, f)
+		err = l.newReader().open(ctx, parent.dir.Dir, f)
 	}
 	skip, isSkipped := errors.AsType[skipError](err)
 	switch {
@@ -496,7 +495,7 @@ func (l *lister) needs(key string, dir bool) bool {
 // within reports whether dir is f or one of its ancestors, comparing device and inode numbers.
 func (f *frame) within(dir fs.FileInfo) bool {
 	for ; f != nil; f = f.parent {
-		if os.SameFile(f.info, dir) {
+		if store.SameFile(f.info, dir) {
 			return true
 		}
 	}
@@ -519,7 +518,7 @@ func (l *lister) describe(f *frame, name string) statResult {
 	at, fresh, err := l.d.lstat(f.dir, name, l.fresh) // the entry itself; info may describe a link's target
 	info := at
 	if err == nil {
-		o, info, err = l.d.describe(f.dir.Root, key, name, at)
+		o, info, err = l.d.describe(f.dir.Dir, key, name, at)
 		o.Fresh = fresh
 	}
 	switch {

@@ -3,10 +3,11 @@ package file
 import (
 	"context"
 	"io/fs"
-	"os"
 	"sync"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // The limits of reading ahead. The window is the run of directories that the walk will enter next.
@@ -45,7 +46,7 @@ type prefetcher struct {
 // subdir is a directory that the walk has yet to enter. Its fields are guarded by prefetcher.mu.
 type subdir struct {
 	parent *frame
-	handle *os.Root // the parent's handle, which the walk may close at any time
+	handle *dirfd.Dir // the parent's handle, which the walk may close at any time
 	name   string
 
 	done      chan struct{} // closed when the read has ended; nil until it starts
@@ -72,7 +73,7 @@ func (a *prefetcher) add(f *frame, names []string) {
 	known := len(f.subdirs)
 	for _, name := range names {
 		if isDirName(name) {
-			f.subdirs = append(f.subdirs, &subdir{parent: f, handle: f.dir.Root, name: name})
+			f.subdirs = append(f.subdirs, &subdir{parent: f, handle: f.dir.Dir, name: name})
 		}
 	}
 	if f == a.top && len(f.subdirs) > known {
@@ -248,6 +249,7 @@ func (a *prefetcher) scheduleBelow(f *frame, w *window) {
 
 // read reads the directory s.
 func (a *prefetcher) read(s *subdir) {
+	stack.Grow()
 	l, f := a.l, s.parent.child(s.name)
 	r := &dirReader{lister: l, sortLimit: l.d.sortLimit / aheadSortDivisor}
 	r.whenLarge = func() error { return a.awaitTurn(s, r) }

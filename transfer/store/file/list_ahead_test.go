@@ -93,8 +93,8 @@ func TestReadingAheadIsBoundedAndReleased(t *testing.T) {
 		root := l.stack[0]
 		first := root.subdirs[0].frame
 		must(t, l.Close())
-		if a := l.ahead; a.dirs != 0 || a.large != 0 || first.dir.Root != nil {
-			t.Errorf("Close left %d directories, %d large ones and the handle %v; want none", a.dirs, a.large, first.dir.Root)
+		if a := l.ahead; a.dirs != 0 || a.large != 0 || first.dir.Dir != nil {
+			t.Errorf("Close left %d directories, %d large ones and the handle %v; want none", a.dirs, a.large, first.dir.Dir)
 		}
 		if calls := l.d.calls; calls.inFlight != 0 || calls.listings.Load() != 0 {
 			t.Errorf("Close left %d calls in flight and %d open listings, want none", calls.inFlight, calls.listings.Load())
@@ -187,7 +187,7 @@ func TestDirectoryIsParkedOnlyAfterItsStats(t *testing.T) {
 		outer := l.stack[1]
 		l.batch.workers.Go(func() {
 			time.Sleep(time.Second)
-			if outer.dir.Root == nil {
+			if outer.dir.Dir == nil {
 				t.Error("a directory was closed while one of its files had a stat in flight")
 			}
 		})
@@ -195,7 +195,7 @@ func TestDirectoryIsParkedOnlyAfterItsStats(t *testing.T) {
 			l.push(l.stack[len(l.stack)-1].child("d/"))
 		}
 		l.batch.wait()
-		if outer.dir.Root != nil {
+		if outer.dir.Dir != nil {
 			t.Errorf("the directory is still open %d levels above the walk", openFrames)
 		}
 	})

@@ -46,7 +46,7 @@ func TestListDeepTree(t *testing.T) {
 	if most > openFrames+8 {
 		t.Errorf("%d descriptors open at once, want about %d", most, openFrames)
 	}
-	if left := descriptors(t) - before; left > 2 { // the root's two
+	if left := descriptors(t) - before; left > 3 { // those of heldDir
 		t.Errorf("%d descriptors left open", left)
 	}
 }
@@ -97,7 +97,7 @@ func TestListSortsLargeDirectoriesOnDisk(t *testing.T) {
 	_, err := l.Next(t.Context())
 	must(t, err)
 	must(t, l.Close())
-	if left := descriptors(t) - before; left > 2 { // the root's two
+	if left := descriptors(t) - before; left > 3 { // those of heldDir
 		t.Errorf("%d descriptors left open after Close", left)
 	}
 	t.Setenv("TMPDIR", filepath.Join(tmp, "missing"))

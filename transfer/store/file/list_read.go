@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 	"github.com/bucketbrigade/brigade/transfer/store/sorting"
 )
 
@@ -46,7 +47,7 @@ func (r *dirReader) release() {
 }
 
 // open opens and reads the directory of f. The argument parent is the handle of f.parent.
-func (r *dirReader) open(ctx context.Context, parent *os.Root, f *frame) (err error) {
+func (r *dirReader) open(ctx context.Context, parent *dirfd.Dir, f *frame) (err error) {
 	if err := checkListed(f.prefix); err != nil {
 		return err
 	}
@@ -64,9 +65,9 @@ func (r *dirReader) open(ctx context.Context, parent *os.Root, f *frame) (err er
 	}
 	began := time.Now()
 	if r.d.options.links == linksFollow {
-		f.dir.Root, err = r.d.openLinked(f.prefix)
+		f.dir.Dir, err = r.d.openLinked(f.prefix)
 	} else {
-		f.dir.Root, f.info, err = r.d.descendInfo(parent, name)
+		f.dir.Dir, f.info, err = r.d.descend(parent, name)
 	}
 	if err != nil {
 		return err
@@ -101,7 +102,7 @@ func (r *dirReader) read(ctx context.Context, f *frame) (err error) {
 		}
 	}
 	var file *os.File
-	_, paceErr := r.call(ctx, func() { file, err = openNames(f.dir.Root) })
+	_, paceErr := r.call(ctx, func() { file, err = openNames(f.dir.Dir) })
 	if file != nil {
 		defer file.Close()
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // skipError means that a listing leaves out a directory on purpose. Its text is the entry's reason.
@@ -20,7 +21,7 @@ func (e skipError) Error() string { return string(e) }
 
 // skip returns a skipError if the listing does not enter the directory f, whose name in parent is name. It
 // does not open the directory, which would make the system mount a file system on demand.
-func (l *lister) skip(parent *os.Root, f *frame, name string) error {
+func (l *lister) skip(parent *dirfd.Dir, f *frame, name string) error {
 	if l.pruner != nil {
 		if reason := l.pruner.PruneReason(l.keyOf(f.prefix)); reason != "" {
 			return skipError(reason)
@@ -48,7 +49,7 @@ func (l *lister) leavesOut(f *frame, e fs.DirEntry) bool {
 	case l.d.recovers.Load(): // A move would take the directory for an empty one, and fail to remove it.
 		return false
 	case kind.IsDir():
-		_, skipped := errors.AsType[skipError](l.skip(f.dir.Root, f.child(e.Name()+"/"), e.Name()))
+		_, skipped := errors.AsType[skipError](l.skip(f.dir.Dir, f.child(e.Name()+"/"), e.Name()))
 		return skipped
 	case kind&fs.ModeSymlink != 0:
 		return l.d.options.links == linksSkip

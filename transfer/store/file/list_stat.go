@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -72,6 +73,7 @@ func (b *statBatch) start(ctx context.Context, f *frame, names []string, found [
 		}
 		run, results := names[:n], found[:n]
 		b.workers.Go(func() {
+			stack.Grow()
 			done := b.work(ctx, f, run, results)
 			calls.release()
 			b.start(ctx, f, run[done:], results[done:])

@@ -5,12 +5,12 @@ import (
 	"hash/maphash"
 	"io"
 	"io/fs"
-	"os"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // This file checks the results of lookups against fresh listings; see store.NameChecker.
@@ -25,7 +25,7 @@ func (f folder) revalidate() {
 // eachFreshName calls visit with the names in a directory, until it returns false.
 func (f folder) eachFreshName(visit func(name string) bool) error {
 	f.revalidate()
-	file, err := openNames(f.Root)
+	file, err := openNames(f.Dir)
 	if err != nil {
 		return err
 	}
@@ -63,8 +63,8 @@ func (d *disk) IsListed(key string) (listed bool, err error) {
 	}
 	prefix, name := splitKey(key)
 	// The client may have cached the absence of a directory too.
-	dir, err := d.walk(root, prefix, func(parent *os.Root, _, _ string) error {
-		folder{Root: parent}.revalidate()
+	dir, err := d.walk(root, prefix, func(parent *dirfd.Dir, _, _ string) error {
+		folder{Dir: parent}.revalidate()
 		return nil
 	})
 	if isAbsent(err) || errors.Is(err, errLink) {

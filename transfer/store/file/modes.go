@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/internal/rights"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
@@ -99,7 +100,7 @@ func (d *disk) createFile(
 		return nil, g, err
 	}
 	if replaces {
-		perm &= replacedPermissions(dir.Root, key)
+		perm &= replacedPermissions(dir.Dir, key)
 	}
 	return f, rightsOfMode(perm), nil
 }
@@ -143,7 +144,7 @@ func createWithDefaults(dir folder, name string, early bool) (*rawFile, fs.FileM
 
 // replacedPermissions returns the permissions of the existing file at key, which a replacement must
 // not exceed. It returns fs.ModePerm if there is no such file.
-func replacedPermissions(dir *os.Root, key string) fs.FileMode {
+func replacedPermissions(dir *dirfd.Dir, key string) fs.FileMode {
 	_, base := splitKey(key)
 	if now, err := dir.Lstat(base); err == nil && isFile(now) {
 		return now.Mode().Perm()
@@ -160,7 +161,7 @@ func setPermissions(f *rawFile, perm fs.FileMode) error {
 // newEntry is a file or directory that has just been created as the copy of another.
 type newEntry struct {
 	key    string
-	parent *os.Root
+	parent *dirfd.Dir
 	stat   func() (fs.FileInfo, error)
 	chown  func(uid, gid int) error
 }
@@ -200,7 +201,7 @@ func (d *disk) giveGroup(e newEntry, info fs.FileInfo, source store.Rights) (c r
 
 // makeDir creates the directory for prefix. The owner always gets full access, because otherwise
 // nothing could be copied into it.
-func (d *disk) makeDir(parent *os.Root, name, prefix string) error {
+func (d *disk) makeDir(parent *dirfd.Dir, name, prefix string) error {
 	source, known := d.permissions(prefix)
 	if !known {
 		return parent.Mkdir(name, 0o777)
@@ -218,7 +219,7 @@ func (d *disk) makeDir(parent *os.Root, name, prefix string) error {
 	if !source.Known {
 		return unlessNoModes(parent.Chmod(name, source.Mode.Perm()|privateFolder))
 	}
-	dir, err := parent.OpenFile(name, os.O_RDONLY|openNonblock, 0)
+	dir, err := parent.OpenFile(name, os.O_RDONLY|openDirOnly, 0)
 	if err != nil {
 		return err
 	}

@@ -53,5 +53,5 @@ func relativeByInode(outer, inner string) (rel string, ok bool) {
 func sameFile(a, b string) bool {
 	x, errX := os.Stat(a)
 	y, errY := os.Stat(b)
-	return errX == nil && errY == nil && os.SameFile(x, y)
+	return errX == nil && errY == nil && store.SameFile(x, y)
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 var (
@@ -34,7 +35,7 @@ func (d *disk) GivesAway() bool { return os.Geteuid() == 0 }
 func (d *disk) KeepOwners(from store.Owned) { d.owners.Store(&from) }
 
 // giveFolder sets a new directory's owner to its owner at the source.
-func (d *disk) giveFolder(parent *os.Root, name, prefix string) error {
+func (d *disk) giveFolder(parent *dirfd.Dir, name, prefix string) error {
 	from := d.owners.Load()
 	if from == nil {
 		return nil

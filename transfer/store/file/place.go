@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
@@ -22,9 +23,10 @@ import (
 // through the handle. A normal unmount therefore fails as busy, and after a lazy unmount the handle
 // still refers to the detached file system rather than to the empty mount point.
 type heldDir struct {
-	root     *os.Root
-	file     *os.File // the same directory as root
-	path     string   // the path it was opened with
+	root     *os.Root   // for paths
+	dir      *dirfd.Dir // the same directory, for its entries
+	file     *os.File   // the same directory, for its own attributes
+	path     string     // the path it was opened with
 	dirID    dirID
 	identity mount.Identity
 }
@@ -35,7 +37,7 @@ type dirID struct {
 	info  fs.FileInfo
 }
 
-func (a dirID) same(b dirID) bool { return a.mount == b.mount && os.SameFile(a.info, b.info) }
+func (a dirID) same(b dirID) bool { return a.mount == b.mount && store.SameFile(a.info, b.info) }
 
 // processVolume returns the mount.Identity.Volume for a system that has no boot ID. No other node has it.
 var processVolume = sync.OnceValue(rand.Text)
@@ -57,11 +59,14 @@ func holdRoot(root *os.Root, path string) (*heldDir, error) {
 		return nil, errors.Join(err, root.Close())
 	}
 	h := &heldDir{root: root, file: file, path: path}
+	if h.dir, err = dirfd.FromRoot(root); err != nil {
+		return nil, errors.Join(err, file.Close(), root.Close())
+	}
 	if h.dirID, err = dirIDOf(file); err == nil {
 		h.identity, err = identify(file, path, h.dirID)
 	}
 	if err == nil {
-		h.identity.Empty, err = isEmpty(root)
+		h.identity.Empty, err = isEmpty(h.dir)
 	}
 	if err != nil {
 		return nil, errors.Join(err, h.close())
@@ -73,7 +78,7 @@ func (h *heldDir) close() error {
 	if h == nil {
 		return nil
 	}
-	return errors.Join(h.file.Close(), h.root.Close())
+	return errors.Join(h.file.Close(), h.dir.Close(), h.root.Close())
 }
 
 func dirIDOf(file *os.File) (dirID, error) {
@@ -81,7 +86,7 @@ func dirIDOf(file *os.File) (dirID, error) {
 	return dirID{mount: mountOf(file), info: info}, err
 }
 
-func isEmpty(root *os.Root) (bool, error) {
+func isEmpty(root *dirfd.Dir) (bool, error) {
 	names, err := openNames(root)
 	if err != nil {
 		return false, err
@@ -263,7 +268,7 @@ func (d *disk) makeBelow() error {
 
 // makeRootIn creates the root, which is name in the directory at a path below d.above.
 func (d *disk) makeRootIn(path, name string) error {
-	parent, err := d.above.root.OpenRoot(filepath.Clean(path))
+	parent, err := takeDir(d.above.root.OpenRoot(filepath.Clean(path)))
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/mount"
 )
 
@@ -94,7 +95,7 @@ func bootID() string {
 // root. Without /proc, it returns the path that the directory was opened with.
 func pathOf(h *heldDir) string {
 	path := fmt.Sprintf("/proc/self/fd/%d", h.file.Fd())
-	if info, err := os.Stat(path); err != nil || !os.SameFile(info, h.dirID.info) {
+	if info, err := os.Stat(path); err != nil || !store.SameFile(info, h.dirID.info) {
 		return h.path
 	}
 	return path

@@ -63,7 +63,7 @@ func (d *disk) rootHasRoom() bool {
 	if err != nil {
 		return false
 	}
-	defer func() { _ = folder{Root: root}.Remove(name) }() // A leftover is cleaned up like any temporary file.
+	defer func() { _ = folder{Dir: root}.Remove(name) }() // A leftover is cleaned up like any temporary file.
 	_, err = f.Write(make([]byte, quotaProbeSize))
 	return errors.Join(err, f.Sync(), f.Close()) == nil
 }

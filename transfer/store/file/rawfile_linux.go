@@ -6,7 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
-	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // rawFile is a file that has just been created. The calls that every small file needs use its
@@ -54,13 +55,13 @@ func (f *rawFile) Write(p []byte) (written int, err error) {
 	return written, err
 }
 
-// Stat describes the file. The result works with sameInode, but not with os.SameFile.
-func (f *rawFile) Stat() (fs.FileInfo, error) {
-	info := &regularInfo{name: f.name}
-	if err := f.call("stat", func(fd int) error { return syscall.Fstat(fd, &info.sys) }); err != nil {
-		return nil, err
-	}
-	return info, nil
+// Stat describes the file.
+func (f *rawFile) Stat() (info fs.FileInfo, err error) {
+	err = f.call("stat", func(fd int) (err error) {
+		info, err = dirfd.Fstat(fd, f.name)
+		return err
+	})
+	return info, err
 }
 
 // Close closes the file. It never retries, because Linux frees the descriptor even after an error.
@@ -87,23 +88,4 @@ func (f *rawFile) call(op string, do func(fd int) error) error {
 			return &fs.PathError{Op: op, Path: f.name, Err: err}
 		}
 	}
-}
-
-// regularInfo is the fs.FileInfo of a regular file.
-type regularInfo struct {
-	name string
-	sys  syscall.Stat_t
-}
-
-func (i *regularInfo) Name() string       { return i.name }
-func (i *regularInfo) Size() int64        { return i.sys.Size }
-func (i *regularInfo) Mode() fs.FileMode  { return fs.FileMode(i.sys.Mode).Perm() }
-func (i *regularInfo) ModTime() time.Time { return time.Unix(i.sys.Mtim.Unix()) }
-func (i *regularInfo) IsDir() bool        { return false }
-func (i *regularInfo) Sys() any           { return &i.sys }
-
-// sameInode is like os.SameFile, but also accepts the result of rawFile.Stat.
-func sameInode(a, b fs.FileInfo) bool {
-	x, y := a.Sys().(*syscall.Stat_t), b.Sys().(*syscall.Stat_t)
-	return x.Dev == y.Dev && x.Ino == y.Ino
 }

@@ -3,7 +3,6 @@
 package file
 
 import (
-	"io/fs"
 	"os"
 )
 
@@ -11,5 +10,3 @@ import (
 type rawFile struct{ *os.File }
 
 func (f *rawFile) osFile() *os.File { return f.File }
-
-func sameInode(a, b fs.FileInfo) bool { return os.SameFile(a, b) }

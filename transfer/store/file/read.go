@@ -7,8 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"syscall"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // readAhead is the size in bytes above which the kernel is advised that a read is sequential.
@@ -57,7 +59,10 @@ func (d *disk) openFile(dir folder, key, name string) (*os.File, fs.FileInfo, er
 		if err != nil {
 			return nil, nil, err
 		}
-		f, err := d.openNamed(dir.Root, key, name, before)
+		f, err := d.openNamed(dir.Dir, key, name, before)
+		if errors.Is(err, syscall.ELOOP) { // A link has replaced it.
+			continue
+		}
 		if err != nil {
 			return nil, nil, err
 		}
@@ -68,7 +73,7 @@ func (d *disk) openFile(dir folder, key, name string) (*os.File, fs.FileInfo, er
 		if err == nil && d.role == store.RoleSource && d.guard.MayBeOwn(path.Base(key), after.Size()) {
 			err = d.guard.CheckFile(d.native(key), after.Size(), f)
 		}
-		if err == nil && os.SameFile(before, after) {
+		if err == nil && store.SameFile(before, after) {
 			return f, after, nil
 		}
 		_ = f.Close() // nothing was written, so the error does not matter
@@ -81,7 +86,7 @@ func (d *disk) openFile(dir folder, key, name string) (*os.File, fs.FileInfo, er
 
 // openNamed opens the file for key, which is name in dir. It does not block if the file has been
 // replaced by a pipe. info describes the file, and may be nil.
-func (d *disk) openNamed(dir *os.Root, key, name string, info fs.FileInfo) (*os.File, error) {
+func (d *disk) openNamed(dir *dirfd.Dir, key, name string, info fs.FileInfo) (*os.File, error) {
 	open := func(flag int) (*os.File, error) {
 		if d.options.links == linksFollow {
 			return os.OpenFile(d.native(key), os.O_RDONLY|openNonblock|flag, 0)
@@ -103,7 +108,7 @@ func (d *disk) statBeforeOpen(dir folder, key, name string) (fs.FileInfo, error)
 	if err != nil {
 		return nil, err
 	}
-	o, info, err := d.describeUnread(dir.Root, key, name, info)
+	o, info, err := d.describeUnread(dir.Dir, key, name, info)
 	switch {
 	case err != nil:
 		return nil, err

@@ -27,7 +27,7 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 		return o, attrs, false
 	}
 	var fd int
-	err = dir.withFD(func(dirFD int) (err error) {
+	err = dir.Control(func(dirFD int) (err error) {
 		const flags = syscall.O_RDONLY | syscall.O_NOFOLLOW | syscall.O_NONBLOCK | syscall.O_NOCTTY | syscall.O_CLOEXEC
 		open := func(flag int) (int, error) { return syscall.Openat(dirFD, name, flags|flag, 0) }
 		fd, err = openToRead(d, info, open, func(fd int) uintptr { return uintptr(fd) })
@@ -54,7 +54,7 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	}
 	// Replacing a directory changes nothing in the files below it, so check the whole path too.
 	root := d.held()
-	return o, attrs, root != nil && leadsTo(root.file, key, info)
+	return o, attrs, root != nil && leadsTo(root.dir, key, info)
 }
 
 // findCached is like find, but does not check that a cached directory is still at its path.

@@ -1,14 +1,14 @@
 package file
 
 import (
+	"container/list"
 	"io/fs"
-	"math"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // recentTTL is how long a directory's path is trusted to contain no link or protected directory
@@ -17,22 +17,22 @@ const recentTTL = time.Second
 
 // recentFolders caches handles for the directories that were used most recently. Keys arrive in
 // order, so most files are in the same directory as the previous one. Walking from the root takes
-// four system calls per level. A cached handle only needs to confirm that its path still resolves
+// three system calls per level. A cached handle only needs to confirm that its path still resolves
 // to it, which takes one call at a source and one per level at a destination.
 type recentFolders struct {
 	mu     sync.Mutex
 	open   map[string]*recentFolder // keyed by prefix
 	expiry *time.Timer
-	clock  uint64 // counts uses
+	order  list.List // the prefixes in open, most recently used first
 
 	opening flights
 }
 
 type recentFolder struct {
 	folder
-	info fs.FileInfo
-	root *os.File // the directory that the prefix is relative to
-	used uint64   // the value of recentFolders.clock at the latest use
+	info  fs.FileInfo
+	root  *dirfd.Dir    // the directory that the prefix is relative to
+	place *list.Element // in recentFolders.order
 }
 
 // openRecent is like openFolder, but caches the handle. It is used to stat and read single files.
@@ -42,7 +42,7 @@ func (d *disk) openRecent(prefix string) (folder, error) {
 	}
 	if prefix == "" {
 		if held := d.held(); held != nil {
-			return folder{Root: held.root, file: held.file}, nil
+			return folder{Dir: held.dir}, nil
 		}
 		return d.openFolder(prefix)
 	}
@@ -62,12 +62,11 @@ func (d *disk) openRecent(prefix string) (folder, error) {
 
 // walkRecent is like walk, but caches the handles of the directory and its ancestors. It is used
 // for writes, so it discards a handle as soon as any part of its path is a symbolic link.
-func (d *disk) walkRecent(root *os.Root, prefix string, missing missingFunc) (folder, error) {
-	held := d.held()
-	if !keepsFolders || held == nil {
+func (d *disk) walkRecent(root *dirfd.Dir, prefix string, missing missingFunc) (folder, error) {
+	if !keepsFolders || d.held() == nil {
 		return d.walk(root, prefix, missing)
 	}
-	return d.openKept(folder{Root: root, file: held.file}, prefix, missing)
+	return d.openKept(folder{Dir: root}, prefix, missing)
 }
 
 // openKept returns the cached directory for prefix, or opens it from its parent and caches it.
@@ -86,7 +85,7 @@ func (d *disk) openKept(root folder, prefix string, missing missingFunc) (folder
 	}
 	dir.users, dir.newPerm = new(atomic.Int32), new(atomic.Uint32)
 	dir.users.Store(2) // one reference for the caller and one for d.recent
-	d.recent.put(prefix, &recentFolder{folder: dir, info: info, root: root.file})
+	d.recent.put(prefix, &recentFolder{folder: dir, info: info, root: root.Dir})
 	return dir, nil
 }
 
@@ -101,17 +100,10 @@ func (d *disk) openToKeep(root folder, prefix string, missing missingFunc) (dir 
 		return folder{}, nil, err
 	}
 	defer parent.close()
-	if dir.Root, err = d.step(parent.Root, prefix[len(above):len(prefix)-1], prefix, missing); err != nil {
+	if dir.Dir, info, err = d.step(parent.Dir, prefix[len(above):len(prefix)-1], prefix, missing); err != nil {
 		return folder{}, nil, err
 	}
 	dir.owned = true
-	if dir.file, err = dir.OpenFile(".", openPathOnly, 0); err == nil {
-		info, err = dir.file.Stat()
-	}
-	if err != nil {
-		dir.close()
-		return folder{}, nil, err
-	}
 	return dir, info, nil
 }
 
@@ -124,8 +116,7 @@ func (r *recentFolders) get(prefix string) (recentFolder, bool) {
 		return recentFolder{}, false
 	}
 	kept.users.Add(1)
-	r.clock++
-	kept.used = r.clock
+	r.order.MoveToFront(kept.place)
 	return *kept, true
 }
 
@@ -151,37 +142,32 @@ const touchedLevels = 16
 func (r *recentFolders) touch(prefix string) {
 	for level := 0; prefix != "" && level < touchedLevels; level++ {
 		if kept := r.open[prefix]; kept != nil {
-			r.clock++
-			kept.used = r.clock
+			r.order.MoveToFront(kept.place)
 		}
 		prefix = parentOf(prefix)
 	}
 }
 
-// evict closes the least recently used directory. The caller must hold r.mu.
-func (r *recentFolders) evict() {
-	oldest, at := "", uint64(math.MaxUint64)
-	for prefix, kept := range r.open {
-		if kept.used < at {
-			oldest, at = prefix, kept.used
-		}
-	}
-	r.open[oldest].close()
-	delete(r.open, oldest)
+// evict closes a cached directory. The caller must hold r.mu.
+func (r *recentFolders) evict(prefix string) {
+	kept := r.open[prefix]
+	kept.close()
+	r.order.Remove(kept.place)
+	delete(r.open, prefix)
 }
 
 func (r *recentFolders) put(prefix string, f *recentFolder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if old := r.open[prefix]; old != nil {
-		old.close()
+	if r.open[prefix] != nil {
+		r.evict(prefix)
 	} else if len(r.open) == maxRecent {
-		r.evict()
+		r.evict(r.order.Back().Value.(string))
 	}
 	if r.open == nil {
 		r.open, r.expiry = map[string]*recentFolder{}, time.AfterFunc(recentTTL, r.forget)
 	}
-	r.open[prefix] = f
+	r.open[prefix], f.place = f, r.order.PushFront(prefix)
 	r.touch(prefix)
 }
 
@@ -200,5 +186,6 @@ func (r *recentFolders) closeAll() {
 		kept.close()
 	}
 	r.expiry.Stop()
+	r.order.Init()
 	r.open = nil
 }

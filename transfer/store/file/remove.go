@@ -141,7 +141,7 @@ func (d *disk) checkIdle(dir folder, name string, was *store.Object, byCtime boo
 		target, err := dir.Readlink(name)
 		same = err == nil && target == was.Target && info.ModTime().Equal(was.ModTime)
 	} else {
-		same = isComparedFile(info, was) && (!byCtime || d.changeTimeAt(dir.Root, name, info).Equal(was.Written))
+		same = isComparedFile(info, was) && (!byCtime || d.changeTimeAt(dir.Dir, name, info).Equal(was.Written))
 	}
 	if !same {
 		return newError(store.Changed, op, was.Key, "the file has changed since it was compared")
@@ -232,7 +232,7 @@ func (d *disk) RemoveEmptyDir(ctx context.Context, key string) (gone bool, err e
 	return err == nil, err
 }
 
-// SyncFile implements store.FileSyncer.
+// SyncFile implements store.FileSyncer. Concurrent calls share a flush, as writes do.
 func (d *disk) SyncFile(ctx context.Context, key string) error {
 	const op = "flush"
 	if err := contextError(ctx, op, key); err != nil {
@@ -248,5 +248,9 @@ func (d *disk) SyncFile(ctx context.Context, key string) error {
 		return classify(op, key, err)
 	}
 	defer f.Close()
-	return classify(op, key, f.Sync())
+	info, err := f.Stat()
+	if err != nil {
+		return classify(op, key, err)
+	}
+	return classify(op, key, d.syncs.Sync(f, info, nil))
 }

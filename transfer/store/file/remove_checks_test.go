@@ -160,13 +160,13 @@ func TestWhichListedEntriesGetTheirNamesBack(t *testing.T) {
 		write(t, dir, c.entry)
 		d := open(t, dir, store.RoleSource)
 		d.recovers.Store(c.recovers)
-		root, err := os.OpenRoot(dir)
+		root, err := takeDir(os.OpenRoot(dir))
 		must(t, err)
 		synctest.Test(t, func(t *testing.T) {
-			if d.recoverListed(folder{Root: root}, asidePrefix+"missing") {
+			if d.recoverListed(folder{Dir: root}, asidePrefix+"missing") {
 				t.Errorf("%s: recoverListed() of a missing file = true, want false", name)
 			}
-			if got := d.recoverListed(folder{Root: root}, strings.TrimSuffix(c.entry, "/")); got != c.want {
+			if got := d.recoverListed(folder{Dir: root}, strings.TrimSuffix(c.entry, "/")); got != c.want {
 				t.Errorf("%s: recoverListed() = %t, want %t", name, got, c.want)
 			}
 		})

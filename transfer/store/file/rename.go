@@ -45,7 +45,7 @@ func (d *disk) renameFrom(ctx context.Context, from store.Source, was *store.Obj
 			return classify("rename", path, err)
 		}
 		if info, err := to.Lstat(base); err == nil {
-			moved.Written = d.changeTimeAt(to.Root, base, info)
+			moved.Written = d.changeTimeAt(to.Dir, base, info)
 		}
 		return nil
 	})

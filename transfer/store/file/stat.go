@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // errIsDir indicates that an entry is not an object because it is a directory or a followed link to
@@ -17,7 +18,7 @@ var errIsDir = errors.New("is a directory")
 
 // statEntry returns the object for key, which is name in dir. It applies the rule for symbolic
 // links, and marks protected files as skipped.
-func (d *disk) statEntry(dir *os.Root, key, name string) (store.Object, fs.FileInfo, error) {
+func (d *disk) statEntry(dir *dirfd.Dir, key, name string) (store.Object, fs.FileInfo, error) {
 	info, err := dir.Lstat(name)
 	if err != nil {
 		return store.Object{}, nil, err
@@ -35,7 +36,7 @@ func (d *disk) lstat(dir folder, name string, bypassCache bool) (info fs.FileInf
 }
 
 // describe is like statEntry, but takes the result of an earlier Lstat.
-func (d *disk) describe(dir *os.Root, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
+func (d *disk) describe(dir *dirfd.Dir, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
 	o, info, err := d.describeUnread(dir, key, name, info)
 	if err == nil && o.Kind == store.KindObject {
 		if reason := d.guardText(dir, key, name, o.Size); reason != nil {
@@ -47,7 +48,7 @@ func (d *disk) describe(dir *os.Root, key, name string, info fs.FileInfo) (store
 }
 
 // describeUnread is like describe, but omits the checks that open the file.
-func (d *disk) describeUnread(dir *os.Root, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
+func (d *disk) describeUnread(dir *dirfd.Dir, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
 	if d.isBeingRemoved(name, info) {
 		return skippedObject(key, info, "being deleted by a move"), info, nil
 	}
@@ -67,7 +68,7 @@ func isLink(info fs.FileInfo) bool { return info.Mode()&fs.ModeSymlink != 0 }
 // their content. If none does, opening the file fails, so that it is never left out unnoticed.
 func isFile(info fs.FileInfo) bool { return info.Mode().Type()&^fs.ModeIrregular == 0 }
 
-func (d *disk) statLink(dir *os.Root, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
+func (d *disk) statLink(dir *dirfd.Dir, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
 	switch d.options.links {
 	case linksKeep:
 		target, err := dir.Readlink(name)
@@ -141,7 +142,7 @@ func (c *statCursor) stat(op, key string) (store.Object, error) {
 	if err != nil {
 		return store.Object{}, err
 	}
-	o, _, err := d.statEntry(dir.Root, key, name)
+	o, _, err := d.statEntry(dir.Dir, key, name)
 	if isAbsent(err) || errors.Is(err, errIsDir) {
 		return store.Object{}, notFound(op, key)
 	}
@@ -182,7 +183,7 @@ func (d *disk) statDir(op, key string) (store.Object, error) {
 // provedEmpty returns an error if a source directory is not empty. The directory may have been
 // unreadable when it was listed, and treating it as a marker now would silently lose its contents.
 func (d *disk) provedEmpty(op, key string, dir folder) error {
-	f, err := openNames(dir.Root)
+	f, err := openNames(dir.Dir)
 	if err != nil {
 		return err
 	}

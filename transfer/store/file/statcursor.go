@@ -16,7 +16,7 @@ func (d *disk) NewStatCursor() store.StatCursor { return &statCursor{d: d} }
 type statCursor struct {
 	d      *disk
 	prefix string
-	dir    folder // its Root is nil if no directory is open
+	dir    folder // its Dir is nil if no directory is open
 }
 
 // Stat implements store.StatCursor.
@@ -30,7 +30,7 @@ func (c *statCursor) Stat(ctx context.Context, key string) (store.Object, error)
 // find is like disk.find, but the directory belongs to the cursor.
 func (c *statCursor) find(op, key string) (dir folder, name string, err error) {
 	prefix, name := splitKey(key)
-	if c.dir.Root != nil && c.prefix == prefix && c.d.single == nil {
+	if c.dir.Dir != nil && c.prefix == prefix && c.d.single == nil {
 		return c.dir, name, c.d.checkKey(op, key, false)
 	}
 	c.Close()

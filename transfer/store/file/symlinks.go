@@ -51,10 +51,10 @@ func (t *tempFile) leadsToReplaced() bool {
 	}
 	prefix, _ := splitKey(t.key)
 	for path, info := range linkHops(t.d.absolute(prefix + t.name)) {
-		if dir, name := filepath.Split(path); os.SameFile(info, file) && strings.EqualFold(name, t.base) {
+		if dir, name := filepath.Split(path); store.SameFile(info, file) && strings.EqualFold(name, t.base) {
 			theirs, errTheirs := os.Stat(dir)
 			ours, errOurs := t.dir.Lstat(".")
-			return errTheirs != nil || errOurs != nil || os.SameFile(theirs, ours)
+			return errTheirs != nil || errOurs != nil || store.SameFile(theirs, ours)
 		}
 	}
 	return false

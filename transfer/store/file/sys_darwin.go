@@ -41,7 +41,7 @@ func renameNoReplace(oldfd int, oldname string, newfd int, newname string) error
 
 // setTime sets the file's times.
 func (t *tempFile) setTime(atime, mtime time.Time) error {
-	return setTimes(t.dir.Root, t.name, atime, mtime)
+	return setTimes(t.dir.Dir, t.name, atime, mtime)
 }
 
 func newRawFile(fd int, name string) *rawFile { return &rawFile{os.NewFile(uintptr(fd), name)} }

@@ -13,26 +13,23 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
 // openNonblock prevents open from blocking on a named pipe.
 const openNonblock = unix.O_NONBLOCK
 
-// openNames opens a directory for reading its names. It duplicates the descriptor, because a file
-// opened through os.Root calls lstat for every entry it reads, which costs a round trip each on a
-// network file system.
-func openNames(dir *os.Root) (*os.File, error) {
-	f, err := dir.OpenFile(".", os.O_RDONLY|openNonblock, 0) // Package os would set and clear the flag in four calls.
+// openDirOnly makes open fail for anything but a directory.
+const openDirOnly = unix.O_DIRECTORY
+
+// openNames opens a directory for reading its names.
+func openNames(dir *dirfd.Dir) (*os.File, error) {
+	f, err := dir.OpenSelf()
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0)
-	if err != nil {
-		return nil, &fs.PathError{Op: "dup", Path: f.Name(), Err: err}
-	}
-	keepDirAtime(fd)
-	return os.NewFile(uintptr(fd), f.Name()), nil
+	keepDirAtime(int(f.Fd()))
+	return f, nil
 }
 
 // syncsDirs is true, because a directory's entries are durable only once it has been synced.
@@ -43,17 +40,8 @@ const syncsDirs = true
 func cannotSyncDirs(err error) bool { return errnoIn(err, unix.EINVAL, unix.ENOTSUP, unix.EBADF) }
 
 // setLinkTime sets the modification time of a symbolic link itself.
-func setLinkTime(dir *os.Root, name string, mtime time.Time) error {
-	f, err := dir.Open(".")
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	t, err := unix.TimeToTimespec(mtime)
-	if err != nil {
-		return err
-	}
-	return unix.UtimesNanoAt(int(f.Fd()), name, []unix.Timespec{t, t}, unix.AT_SYMLINK_NOFOLLOW)
+func setLinkTime(dir *dirfd.Dir, name string, mtime time.Time) error {
+	return dir.Chtimes(name, mtime, mtime)
 }
 
 // ownerOf returns a file's owner and group.
@@ -83,7 +71,9 @@ func deviceOf(info fs.FileInfo) uint64 {
 }
 
 // changeTimeAt returns the ctime of an entry, which its FileInfo already has.
-func (*disk) changeTimeAt(_ *os.Root, _ string, info fs.FileInfo) time.Time { return changeTime(info) }
+func (*disk) changeTimeAt(_ *dirfd.Dir, _ string, info fs.FileInfo) time.Time {
+	return changeTime(info)
+}
 
 // hasHoles reports whether a file occupies less disk space than its size.
 func hasHoles(info fs.FileInfo) bool {
@@ -140,8 +130,8 @@ var maxDescriptors = func() uint64 {
 // keepsFolders enables recentFolders, unless they would leave too few descriptors for the copies.
 var keepsFolders = maxDescriptors >= 256
 
-// maxRecent is the number of directories that a store keeps open. Each takes two descriptors.
-var maxRecent = int(min(max(maxDescriptors/256, 32), 128))
+// maxRecent is the number of directories that a store keeps open. Each takes a descriptor.
+var maxRecent = int(min(max(maxDescriptors/128, 64), 256))
 
 // flushWorkers is the number of directories that are synced concurrently, and so can share a flush.
 // Each takes a descriptor.
@@ -149,15 +139,14 @@ var flushWorkers = int(min(max(maxDescriptors/64, 1), 256))
 
 // leadsTo reports whether path, relative to dir, resolves to the file that info describes. The
 // caller must keep that file open, so that its inode number cannot be reused.
-func leadsTo(dir *os.File, path string, info fs.FileInfo) (same bool) {
+func leadsTo(dir *dirfd.Dir, path string, info fs.FileInfo) bool {
+	var now unix.Stat_t
+	err := dir.Control(func(fd int) error { return unix.Fstatat(fd, path, &now, unix.AT_SYMLINK_NOFOLLOW) })
+	return err == nil && isInode(&now, info)
+}
+
+// isInode reports whether now and info describe the same file.
+func isInode(now *unix.Stat_t, info fs.FileInfo) bool {
 	want, ok := info.Sys().(*syscall.Stat_t)
-	raw, err := dir.SyscallConn()
-	if !ok || err != nil {
-		return false
-	}
-	err = raw.Control(func(fd uintptr) {
-		var now unix.Stat_t
-		same = unix.Fstatat(int(fd), path, &now, unix.AT_SYMLINK_NOFOLLOW) == nil && now.Dev == want.Dev && now.Ino == want.Ino
-	})
-	return same && err == nil
+	return ok && now.Dev == want.Dev && now.Ino == want.Ino
 }

@@ -12,15 +12,16 @@ import (
 	"golang.org/x/sys/windows"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file/internal/dirfd"
 )
 
-// openNonblock is not needed on Windows.
-const openNonblock = 0
+// openNonblock and openDirOnly are not needed on Windows.
+const openNonblock, openDirOnly = 0, 0
 
 func nameMax(string) int { return defaultNameMax }
 
 // openNames opens a directory for reading its names.
-func openNames(dir *os.Root) (*os.File, error) { return dir.Open(".") }
+func openNames(dir *dirfd.Dir) (*os.File, error) { return dir.OpenSelf() }
 
 // syncsDirs is false, because NTFS journals directory entries and directories cannot be flushed.
 const syncsDirs = false
@@ -28,7 +29,7 @@ const syncsDirs = false
 func cannotSyncDirs(error) bool { return false }
 
 // setLinkTime does nothing. Links are compared by their targets instead.
-func setLinkTime(*os.Root, string, time.Time) error { return nil }
+func setLinkTime(*dirfd.Dir, string, time.Time) error { return nil }
 
 // ownerOf always returns false, because Windows has no numeric owners.
 func ownerOf(fs.FileInfo) (owner store.Owner, ok bool) { return owner, false }
@@ -59,7 +60,7 @@ type basicInfo struct {
 //
 // A rename updates the change time ([MS-FSA], "FileRenameInformation"). A copy may inherit it from its
 // original, so a later creation time takes its place.
-func (d *disk) changeTimeAt(dir *os.Root, name string, info fs.FileInfo) time.Time {
+func (d *disk) changeTimeAt(dir *dirfd.Dir, name string, info fs.FileInfo) time.Time {
 	if d.role != store.RoleDestination {
 		return time.Time{}
 	}
@@ -72,7 +73,7 @@ func (d *disk) changeTimeAt(dir *os.Root, name string, info fs.FileInfo) time.Ti
 	err = windows.GetFileInformationByHandleEx(windows.Handle(f.Fd()), windows.FileBasicInfo,
 		(*byte)(unsafe.Pointer(&basic)), uint32(unsafe.Sizeof(basic)))
 	now, statErr := f.Stat()
-	if err != nil || statErr != nil || basic.changed <= 0 || !os.SameFile(info, now) {
+	if err != nil || statErr != nil || basic.changed <= 0 || !store.SameFile(info, now) {
 		return time.Time{}
 	}
 	if !timeOfTicks(basic.written).Equal(info.ModTime()) {
@@ -138,16 +139,13 @@ func isUnreachable(err error) bool { return errors.Is(err, windows.ERROR_BAD_NET
 // renaming the directory.
 const keepsFolders = false
 
-// These values are never used, because keepsFolders is false.
-const (
-	maxRecent    = 0
-	openPathOnly = 0
-)
+// maxRecent is never used, because keepsFolders is false.
+const maxRecent = 0
 
 // flushWorkers is the number of directories that Flush processes concurrently.
 const flushWorkers = 32
 
-func leadsTo(*os.File, string, fs.FileInfo) bool { return false }
+func leadsTo(*dirfd.Dir, string, fs.FileInfo) bool { return false }
 
 // setTime sets the file's modification time through the handle that wrote it. Windows may update the
 // time when a handle that has written is closed, and so undo a change made through another handle

@@ -110,13 +110,13 @@ func (t *tempFile) publishedAt(before fs.FileInfo) time.Time {
 	if err != nil || !isUnmodified(before, now) {
 		return changeTime(before)
 	}
-	return t.d.changeTimeAt(t.dir.Root, t.base, now)
+	return t.d.changeTimeAt(t.dir.Dir, t.base, now)
 }
 
 // isUnmodified reports whether now describes the same file as before, with the same size and
 // modification time.
 func isUnmodified(before, now fs.FileInfo) bool {
-	return sameInode(before, now) && now.Size() == before.Size() && now.ModTime().Equal(before.ModTime())
+	return store.SameFile(before, now) && now.Size() == before.Size() && now.ModTime().Equal(before.ModTime())
 }
 
 // finish sets the file's attributes, then syncs and closes it.
@@ -194,7 +194,7 @@ func (t *tempFile) publish(ctx context.Context, opts store.PutOptions) error {
 	}
 	// With the Absent condition no file can be overwritten, so the check is not needed.
 	if !opts.Condition.Absent {
-		if err := t.d.guardReplaced(t.dir.Root, t.key, t.base); err != nil {
+		if err := t.d.guardReplaced(t.dir.Dir, t.key, t.base); err != nil {
 			return err
 		}
 	}
@@ -272,14 +272,13 @@ func (d *disk) SweepTemp(ctx context.Context) error {
 	if d.role == store.RoleSource {
 		return newError(store.Permanent, op, "", "the store was opened as a source and is read-only")
 	}
-	root, err := d.handle()
+	root, err := d.pathRoot()
 	if isMissing(err) {
 		return nil
 	}
 	if err != nil {
 		return classify(op, "", err)
 	}
-	top := folder{Root: root}
 	var errs []error
 	err = fs.WalkDir(root.FS(), ".", func(path string, e fs.DirEntry, err error) error {
 		switch {
@@ -296,12 +295,23 @@ func (d *disk) SweepTemp(ctx context.Context) error {
 		if !d.isOwnTemp(path) {
 			return nil
 		}
-		if err := top.Remove(path); !isMissing(err) {
+		if err := d.removeAt(path); !isMissing(err) {
 			errs = append(errs, classify(op, path, err))
 		}
 		return nil
 	})
 	return errors.Join(append(errs, err)...)
+}
+
+// removeAt removes the file at a path below the root.
+func (d *disk) removeAt(path string) error {
+	prefix, name := splitKey(path)
+	dir, err := d.openFolder(prefix)
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	return dir.Remove(name)
 }
 
 // isOwnTemp reports whether path names a temporary file or a probe of this job.

@@ -104,7 +104,7 @@ func (t *tempFile) correctAccess() error {
 // giveGroup calls disk.giveGroup for the file, which info describes.
 func (t *tempFile) giveGroup(info fs.FileInfo) (c rights.Copy, changed bool, err error) {
 	chown := func(uid, gid int) error { return t.f.osFile().Chown(uid, gid) }
-	return t.d.giveGroup(newEntry{key: t.key, parent: t.dir.Root, stat: t.f.Stat, chown: chown}, info, t.source.Rights)
+	return t.d.giveGroup(newEntry{key: t.key, parent: t.dir.Dir, stat: t.f.Stat, chown: chown}, info, t.source.Rights)
 }
 
 // hasOwner reports whether the file belongs to owner. A mounted bucket may fail every chown, even one that

@@ -130,10 +130,10 @@ func TestIsUnmodified(t *testing.T) {
 func TestRenameByLink(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "temp", "taken")
-	root, err := os.OpenRoot(dir)
+	root, err := takeDir(os.OpenRoot(dir))
 	must(t, err)
 	defer root.Close()
-	tmp := &tempFile{dir: folder{Root: root}, name: "temp", base: "taken"}
+	tmp := &tempFile{dir: folder{Dir: root}, name: "temp", base: "taken"}
 	if err := tmp.linkNew(); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("over a file: %v", err)
 	}
@@ -149,7 +149,7 @@ func TestRenameByLink(t *testing.T) {
 func TestCtimeOfAPublishedFile(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "k", "other")
-	root, err := os.OpenRoot(dir)
+	root, err := takeDir(os.OpenRoot(dir))
 	must(t, err)
 	defer root.Close()
 	stat := func(name string) fs.FileInfo {
@@ -166,7 +166,7 @@ func TestCtimeOfAPublishedFile(t *testing.T) {
 		must(t, errors.Join(root.Chmod("other", 0o600), root.Chmod("k", 0o600)))
 	}
 	for base, want := range map[string]fs.FileInfo{"k": stat("k"), "other": before, "missing": before} {
-		temp := &tempFile{d: open(t, dir, store.RoleDestination), dir: folder{Root: root}, base: base}
+		temp := &tempFile{d: open(t, dir, store.RoleDestination), dir: folder{Dir: root}, base: base}
 		if got := temp.publishedAt(before); !got.Equal(changeTime(want)) {
 			t.Errorf("publishedAt() with the target %q = %v, want %v", base, got, changeTime(want))
 		}

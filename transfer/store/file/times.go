@@ -72,7 +72,7 @@ func (d *disk) tryTime(mtime time.Time) time.Time {
 	if err != nil {
 		return mtime
 	}
-	defer func() { _ = folder{Root: root}.Remove(name) }() // a leftover is cleaned up like any temporary file
+	defer func() { _ = folder{Dir: root}.Remove(name) }() // a leftover is cleaned up like any temporary file
 	// An rclone mount uploads an empty file only after it has been closed, and may then miss its removal.
 	_, err = f.WriteString("\n")
 	if errors.Join(err, f.Close()) != nil {

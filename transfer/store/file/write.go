@@ -91,7 +91,7 @@ func (d *disk) putDir(ctx context.Context, key string, opts store.PutOptions) (s
 		return store.Object{}, err
 	}
 	if !opts.ModTime.IsZero() {
-		if err := setTimes(dir.Root, ".", opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
+		if err := setTimes(dir.Dir, ".", opts.AccessTime, opts.ModTime); err != nil && !refusesTimes(err) {
 			return store.Object{}, classify("put", key, err)
 		}
 	}
@@ -127,7 +127,7 @@ func (d *disk) putLink(ctx context.Context, key string, opts store.PutOptions) (
 		return store.Object{}, err
 	}
 	if !opts.ModTime.IsZero() {
-		if err := setLinkTime(t.dir.Root, t.name, opts.ModTime); err != nil && !refusesTimes(err) {
+		if err := setLinkTime(t.dir.Dir, t.name, opts.ModTime); err != nil && !refusesTimes(err) {
 			return store.Object{}, classify("put", key, err)
 		}
 	}

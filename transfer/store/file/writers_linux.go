@@ -10,7 +10,7 @@ import (
 // kernel denies a read lease in that case (fcntl(2), "Leases"). It grants leases only to root and
 // to the file's owner, so the result is false for other users.
 func (f folder) hasWriter(name string) bool {
-	err := f.withFD(func(dir int) error {
+	err := f.Control(func(dir int) error {
 		fd, err := unix.Openat(dir, name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return err

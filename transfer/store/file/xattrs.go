@@ -99,7 +99,7 @@ func (d *disk) withDir(prefix string, use func(*os.File) error) error {
 		return err
 	}
 	defer dir.close()
-	f, err := dir.Open(".")
+	f, err := dir.OpenSelf()
 	if err != nil {
 		return err
 	}
