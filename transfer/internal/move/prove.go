@@ -8,6 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/stack"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -142,14 +145,17 @@ func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
 	if wasFlushed(m.copied, dst) {
 		return nil
 	}
-	var err error
+	// The content and the name may become durable in any order, so one flush of the disk can serve both.
+	var flushes errgroup.Group
 	if files, ok := m.destination.Raw.(store.FileSyncer); ok && dst.Kind == store.KindObject {
-		err = m.destination.Call(ctx, request.OpFlush, func(ctx context.Context) error { return files.SyncFile(ctx, m.key) })
+		flushes.Go(func() (err error) {
+			stack.Grow()
+			defer store.Recover(&err)
+			return m.destination.Call(ctx, request.OpFlush, func(ctx context.Context) error { return files.SyncFile(ctx, m.key) })
+		})
 	}
-	if err == nil {
-		err = m.destination.Flush(ctx, []string{m.key})
-	}
-	if err != nil {
+	nameErr := m.destination.Flush(ctx, []string{m.key})
+	if err := cmp.Or(flushes.Wait(), nameErr); err != nil {
 		return fmt.Errorf("destination: %w", err)
 	}
 	return nil
