@@ -21,7 +21,7 @@ var errDeferred = errors.New("the write is deferred")
 // newBundles returns the collector for the keys whose writes are deferred.
 func (p *pipeline) newBundles(ctx context.Context) *workpool.Collector[*queuedKey] {
 	return workpool.NewCollector(func(keys []*queuedKey) {
-		stack.Grow()
+		stack.GrowForCopy()
 		if err := store.CatchPanic(func() error { return p.writeBundle(ctx, keys) }); err != nil {
 			p.fail(err)
 		}

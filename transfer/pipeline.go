@@ -109,7 +109,7 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 		p.bundles = p.newBundles(ctx)
 	}
 	p.pool = workpool.New(func(s *queuedKey) {
-		stack.Grow()
+		stack.GrowForCopy()
 		s.item.began = time.Now()
 		p.work(ctx, s)
 	})

@@ -123,7 +123,7 @@ func (l *Lookup) prefetch(ctx context.Context) {
 	var workers sync.WaitGroup
 	for range min(statAtOnce, len(l.seen)) {
 		workers.Go(func() {
-			stack.Grow()
+			stack.GrowForCall()
 			var cursor store.StatCursor
 			if hasCursors {
 				cursor = cursors.NewStatCursor()

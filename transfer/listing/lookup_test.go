@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -121,5 +124,49 @@ func TestBoundsJustBefore(t *testing.T) {
 	}
 	if bound := JustBefore("k000001000"); bound <= "k0000009999" || bound <= "k00000099\U0010FFF0" {
 		t.Errorf("%q is far before the key", bound)
+	}
+}
+
+// cursorStore counts how often one of its cursors moves to another directory.
+type cursorStore struct {
+	statStore
+	moves atomic.Int32
+}
+
+func (s *cursorStore) NewStatCursor() store.StatCursor { return &countingCursor{s: s} }
+
+type countingCursor struct {
+	s   *cursorStore
+	dir string
+}
+
+func (c *countingCursor) Close() {}
+
+func (c *countingCursor) Stat(ctx context.Context, key string) (store.Object, error) {
+	if dir := path.Dir(key); dir != c.dir {
+		c.dir = dir
+		c.s.moves.Add(1)
+	}
+	runtime.Gosched() // Let the other cursors take their turns.
+	return c.s.Stat(ctx, key)
+}
+
+func TestEachDirectoryIsOpenedByFewCursors(t *testing.T) {
+	const dirs, files = 50, 20
+	s := &cursorStore{statStore: statStore{has: map[string]bool{}}}
+	var keys []string
+	for i := range dirs * files {
+		keys = append(keys, fmt.Sprintf("%02d/%04d", i/files, i))
+		s.has[keys[i]] = i%3 != 0
+	}
+	l := NewLookup(request.Plain(s).Source(), keys, true)
+	defer l.Close()
+	for _, key := range keys {
+		if o, err := l.Find(t.Context(), key); err != nil || (o != nil) != s.has[key] {
+			t.Errorf("Find(%q) = %v, %v, want found = %v", key, o, err, s.has[key])
+		}
+	}
+	if got := s.moves.Load(); got > 3*dirs {
+		t.Errorf("the cursors opened directories %d times, want at most %d", got, 3*dirs)
 	}
 }

@@ -149,7 +149,7 @@ func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
 	var flushes errgroup.Group
 	if files, ok := m.destination.Raw.(store.FileSyncer); ok && dst.Kind == store.KindObject {
 		flushes.Go(func() (err error) {
-			stack.Grow()
+			stack.GrowForCall()
 			defer store.Recover(&err)
 			return m.destination.Call(ctx, request.OpFlush, func(ctx context.Context) error { return files.SyncFile(ctx, m.key) })
 		})

@@ -3,6 +3,8 @@ package move
 import (
 	"maps"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -102,4 +104,21 @@ func TestRecordOfAMoveHasItsEvidence(t *testing.T) {
 			t.Errorf("%s: the record is %+v, want the MD5, the copy's ETag and %d losses", name, r, c.lost)
 		}
 	}
+}
+
+func TestFileAndItsDirectoryWaitForOneFlush(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const flushTime = time.Second
+		s := newScene(toDisk, overwritten, skipped)
+		for _, call := range []string{"dst.sync", "dst.flush"} {
+			s.hooks[call] = func() error {
+				time.Sleep(flushTime)
+				return nil
+			}
+		}
+		began := time.Now()
+		if got := outcomeOf(s.handle(t.Context())); got != moved || time.Since(began) != flushTime {
+			t.Errorf("the outcome is %q after %v, want %q after %v", got, time.Since(began), moved, flushTime)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -45,6 +46,7 @@ type scene struct {
 	record              *record.Record
 	nominee             *Nominee
 	now                 time.Time
+	counting            sync.Mutex // guards calls during the two flushes of a file, which run concurrently
 
 	lost    []string       // the result of Losses
 	details store.Metadata // the result of ReadDetails
@@ -143,8 +145,11 @@ func toDisk(s *scene) {
 
 // call counts a call, and runs its hook.
 func (s *scene) call(name string) error {
+	s.counting.Lock()
 	s.calls[name]++
-	for _, id := range []string{fmt.Sprintf("%s#%d", name, s.calls[name]), name} {
+	nth := s.calls[name]
+	s.counting.Unlock()
+	for _, id := range []string{fmt.Sprintf("%s#%d", name, nth), name} {
 		if hook := s.hooks[id]; hook != nil {
 			return hook()
 		}

@@ -82,7 +82,7 @@ func (d *disk) Flush(ctx context.Context, keys []string) error {
 	// In this order, the parent of each directory is usually still open.
 	for _, prefix := range slices.Sorted(maps.Keys(d.synced.pending(dirs))) {
 		group.Go(func() error {
-			stack.Grow()
+			stack.GrowForCall()
 			if err := contextError(ctx, "flush", prefix); err != nil {
 				return err
 			}

@@ -249,7 +249,7 @@ func (a *prefetcher) scheduleBelow(f *frame, w *window) {
 
 // read reads the directory s.
 func (a *prefetcher) read(s *subdir) {
-	stack.Grow()
+	stack.GrowForCall()
 	l, f := a.l, s.parent.child(s.name)
 	r := &dirReader{lister: l, sortLimit: l.d.sortLimit / aheadSortDivisor}
 	r.whenLarge = func() error { return a.awaitTurn(s, r) }

@@ -59,7 +59,7 @@ func newCallLimiter(concurrency int) *callLimiter {
 	if concurrency <= 0 {
 		concurrency = defaultMaxCalls
 	}
-	most := int(min(uint64(concurrency), max(maxDescriptors/32, 1))) // Reading a directory takes three descriptors.
+	most := int(min(uint64(concurrency), max(maxDescriptors/32, 1))) // Reading a directory takes two descriptors.
 	return &callLimiter{max: most, limit: min(initialCalls, most), paceTurn: make(chan struct{}, 1)}
 }
 

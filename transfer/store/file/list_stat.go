@@ -73,7 +73,7 @@ func (b *statBatch) start(ctx context.Context, f *frame, names []string, found [
 		}
 		run, results := names[:n], found[:n]
 		b.workers.Go(func() {
-			stack.Grow()
+			stack.GrowForCall()
 			done := b.work(ctx, f, run, results)
 			calls.release()
 			b.start(ctx, f, run[done:], results[done:])

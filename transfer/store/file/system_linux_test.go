@@ -279,3 +279,19 @@ func TestLongKeys(t *testing.T) {
 	must(t, r.Close())
 	must(t, dst.Delete(t.Context(), key))
 }
+
+func TestUnreadableProtectedDirectoryIsLeftOut(t *testing.T) {
+	d, dir := guarded(t, store.RoleSource, "skip")
+	source, _ := asDisk(d)
+	root, err := source.handle()
+	must(t, err)
+	closed(t, filepath.Join(dir, "own"), 0)
+	for _, path := range []string{dir, filepath.Dir(dir)} { // The guard looks up its paths again.
+		must(t, os.Chmod(path, 0o755))
+	}
+	unprivileged(t, func() {
+		if _, _, err := source.descend(root, "own"); !errors.Is(err, store.ErrOwnState) {
+			t.Errorf("descend() error = %v, want %v", err, store.ErrOwnState)
+		}
+	})
+}
