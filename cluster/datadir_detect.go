@@ -6,10 +6,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -74,7 +74,7 @@ func FileMarks() map[string]func(head []byte) bool {
 	return map[string]func([]byte) bool{logName: IsLog, membersName: memberList.Match}
 }
 
-var memberList = regexp.MustCompile(`^\[{"id":"[0-9a-f]{32}","peer":"`)
+var memberList = lazyre.New(`^\[{"id":"[0-9a-f]{32}","peer":"`)
 
 // entryData is the msgpack field name that precedes the data of each entry written by raft-boltdb.
 var entryData = []byte("\xa4Data")

@@ -6,7 +6,6 @@ import (
 	"io"
 	"log"
 	"log/slog"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // raftLogger returns a logger for Raft that writes to l.
@@ -231,7 +231,7 @@ func (q *logLimiter) allow(key string) (suppressed int, ok bool) {
 
 // localPort matches the local address of a connection, whose port differs between otherwise
 // identical lines.
-var localPort = regexp.MustCompile(`\S+->`)
+var localPort = lazyre.New(`\S+->`)
 
 // gossipLineKey returns the key under which repeated gossip log lines are suppressed.
 func gossipLineKey(text string) string { return localPort.ReplaceAllString(text, "") }

@@ -3,10 +3,10 @@ package conf
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Error describes one problem in a job file, another configuration file or a flag.
@@ -58,10 +58,10 @@ func (p position) fail(key string, bad *problem) error {
 
 // valueInKey matches a secret that YAML parsed as part of its key because the ": " separator is
 // missing.
-var valueInKey = regexp.MustCompile(`(?is)((?:key|secret|token|password)[\s=:：＝]).+`)
+var valueInKey = lazyre.New(`(?is)((?:key|secret|token|password)[\s=:：＝]).+`)
 
 // quotedValue matches a value formatted with %q in an error message.
-var quotedValue = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+var quotedValue = lazyre.New(`"(?:[^"\\]|\\.)*"`)
 
 // truncateValue shortens user input so that it fits in an error message.
 func truncateValue(text string) string {

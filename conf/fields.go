@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Fields is a job file in the shape of a form: the text of each key, by dotted path. A list has one
@@ -235,7 +235,7 @@ func (f Fields) YAML() string {
 }
 
 // unquotedScalar matches values that need no quotes in YAML.
-var unquotedScalar = regexp.MustCompile(`^[\w/]([\w/.:=-]*[\w/])?$`)
+var unquotedScalar = lazyre.New(`^[\w/]([\w/.:=-]*[\w/])?$`)
 
 func yamlScalar(text string) string {
 	if unquotedScalar.MatchString(text) && !strings.EqualFold(text, "null") {

@@ -1,8 +1,9 @@
 package conf
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Assign applies one key=value argument of the --set flag.
@@ -18,7 +19,7 @@ func (j *Job) Assign(assignment string) error {
 	return j.set(path, at, value{at: at, kind: scalar, text: text, flag: true})
 }
 
-var leadingName = regexp.MustCompile(`^[\w.-]*`)
+var leadingName = lazyre.New(`^[\w.-]*`)
 
 // LeadingName returns the key at the start of a malformed assignment. Error messages must not quote
 // the rest, because it may be a secret.

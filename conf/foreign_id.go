@@ -4,11 +4,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
-var notInIDs = regexp.MustCompile(`[^a-zA-Z0-9._-]+`)
+var notInIDs = lazyre.New(`[^a-zA-Z0-9._-]+`)
 
 // IDFromName converts another tool's job name to a job ID. If the name is not a valid ID, it
 // replaces the invalid characters and appends a short hash to keep different names distinct.

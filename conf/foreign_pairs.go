@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Pair is one key=value line of a file.
@@ -21,7 +22,7 @@ type Pair struct {
 // pairLine splits a line at its first separator, because values such as Azure keys may contain
 // more. It also accepts the colon of Java properties files and the full-width characters of Chinese
 // keyboards. One ossimport key has "(KB/s)" in its name.
-var pairLine = regexp.MustCompile(`^([A-Za-z][\w.-]*(?:\([\w/]+\))?)\s*[=:＝：](.*)$`)
+var pairLine = lazyre.New(`^([A-Za-z][\w.-]*(?:\([\w/]+\))?)\s*[=:＝：](.*)$`)
 
 // ignoredLineNote is the note for a line that cannot be parsed.
 const ignoredLineNote = "line ignored: it is neither key=value nor a comment"

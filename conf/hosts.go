@@ -5,17 +5,17 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 var (
-	hostName  = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
-	loginName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._\\$-]*$`)
+	hostName  = lazyre.New(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
+	loginName = lazyre.New(`^[A-Za-z0-9_][A-Za-z0-9._\\$-]*$`)
 )
 
 // NoHosts is the Error.Problem of a host list that has only comments and blank lines.

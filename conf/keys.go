@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
@@ -288,7 +289,7 @@ func setAddresses(to *[]string, v value) *problem {
 }
 
 // className matches the names that providers use for storage classes and restore tiers.
-var className = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
+var className = lazyre.New(`^[A-Za-z0-9_-]{1,64}$`)
 
 func (v value) storageClass() (string, *problem) {
 	const allowed = "keep, default, or one of the destination's storage classes, such as STANDARD_IA"

@@ -3,12 +3,11 @@ package conf
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const renameKey = "buckets.rename"
@@ -32,9 +31,7 @@ const (
 
 // bucketName accepts the bucket names of every provider. Each provider has stricter rules, which
 // apply when a bucket is created.
-var bucketName = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^[A-Za-z0-9$][A-Za-z0-9._$-]{0,254}$`) // too slow to compile at every start
-})
+var bucketName = lazyre.New(`^[A-Za-z0-9$][A-Za-z0-9._$-]{0,254}$`)
 
 func bucketKeys() []key {
 	return []key{
@@ -57,7 +54,7 @@ func bucketKeys() []key {
 }
 
 // flowList matches a list in YAML flow syntax, but not a pattern such as [a-c]*-[0-9].
-var flowList = regexp.MustCompile(`^\[([^\[\]]|\[[^\[\]]*\])*\]$`)
+var flowList = lazyre.New(`^\[([^\[\]]|\[[^\[\]]*\])*\]$`)
 
 // expandFlow converts a flag's value in YAML flow syntax to a list. An entry of a mapping becomes
 // KEY=VALUE. The YAML parser is not used, because it would take the pattern *-tmp for an alias.
@@ -100,9 +97,7 @@ func (v value) words(allowed string) (words []string, bad *problem) {
 
 // bucketPattern excludes the characters that no bucket name has, so that a pattern which could
 // never match is an error instead of an exclusion without effect.
-var bucketPattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^[A-Za-z0-9._$*?^\[\]-]{1,255}$`) // too slow to compile at every start
-})
+var bucketPattern = lazyre.New(`^[A-Za-z0-9._$*?^\[\]-]{1,255}$`)
 
 func (v value) bucketPatterns() ([]string, *problem) {
 	const allowed = `bucket names or patterns with *, ? and [a-z], such as [photos, "logs-*"]`
@@ -114,7 +109,7 @@ func (v value) bucketPatterns() ([]string, *problem) {
 		return nil, &problem{fmt.Sprintf("has %d patterns", len(patterns)), fmt.Sprintf("at most %d", maxBucketPatterns)}
 	}
 	for _, pattern := range patterns {
-		if _, err := path.Match(pattern, ""); err != nil || !bucketPattern().MatchString(pattern) {
+		if _, err := path.Match(pattern, ""); err != nil || !bucketPattern.MatchString(pattern) {
 			return nil, &problem{fmt.Sprintf("%.100q is not a valid bucket pattern", pattern), allowed}
 		}
 	}
@@ -131,7 +126,7 @@ func (v value) bucketNames() ([]string, *problem) {
 		return nil, &problem{fmt.Sprintf("has %d entries", len(names)), fmt.Sprintf("at most %d", maxBucketNames)}
 	}
 	for _, name := range names {
-		if !bucketName().MatchString(name) {
+		if !bucketName.MatchString(name) {
 			return nil, &problem{fmt.Sprintf("%.100q is not a valid bucket name", name), allowed}
 		}
 	}
@@ -156,7 +151,7 @@ func (v value) renames() (entries []string, bad *problem) {
 	for _, entry := range entries {
 		from, to, _ := strings.Cut(entry, "=")
 		switch {
-		case !bucketName().MatchString(from) || !bucketName().MatchString(to):
+		case !bucketName.MatchString(from) || !bucketName.MatchString(to):
 			return nil, &problem{fmt.Sprintf("%.100q is not a pair of bucket names", entry), allowed}
 		case renamed[from]:
 			return nil, &problem{"renames " + from + " twice", ""}

@@ -2,12 +2,12 @@ package conf
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const day = 24 * time.Hour
@@ -30,7 +30,7 @@ const AllowedAges = "an age such as 90m, 12h, 7d, 2w, 6M or 1y, off, or a date s
 // ageUnits holds the units of ages that time.ParseDuration does not know.
 var ageUnits = map[string]time.Duration{"": time.Second, "d": day, "w": 7 * day, "M": 30 * day, "y": 365 * day}
 
-var ageWithUnit = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)([dwMy]?)$`)
+var ageWithUnit = lazyre.New(`^(\d+\.?\d*|\.\d+)([dwMy]?)$`)
 
 // ParseAge parses an age in the syntax of rclone (https://rclone.org/docs/#time-options): "off", a
 // duration, or a time. A number without a unit is in seconds, and a time without a zone is in zone.

@@ -2,12 +2,12 @@ package conf
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/hostlimit"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Rate is one entry of a bandwidth timetable. It applies from the given minute of the week until
@@ -71,7 +71,7 @@ func (v value) hostLimits(allowed string, parse func(string) (hostlimit.Table, e
 
 // inBits matches rates that are explicitly in bits. For compatibility, a plain "10Mb" still means
 // megabytes.
-var inBits = regexp.MustCompile(`(?:^|[ ,])([0-9.]+ ?(?:[KMGT]i?b/s|(?i:[kmgt]?(?:bps|bits?(?:/s)?))))(?: |$)`)
+var inBits = lazyre.New(`(?:^|[ ,])([0-9.]+ ?(?:[KMGT]i?b/s|(?i:[kmgt]?(?:bps|bits?(?:/s)?))))(?: |$)`)
 
 // ParseRates parses a bandwidth limit from a job file. See fsm.ParseBandwidth for the syntax.
 func ParseRates(text string) ([]Rate, error) {

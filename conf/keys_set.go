@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -115,7 +115,7 @@ func (v value) retainUntil() (string, *problem) {
 }
 
 // headerName matches a token of RFC 9110, section 5.6.2, in lower case.
-var headerName = regexp.MustCompile("^[a-z0-9!#$%&'*+.^_`|~-]+$")
+var headerName = lazyre.New("^[a-z0-9!#$%&'*+.^_`|~-]+$")
 
 // metadataName returns the stored form of the name of user metadata.
 func metadataName(name string) (string, error) {

@@ -1,17 +1,18 @@
 package conf
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 var (
 	// innerBraces matches an escaped character, or braces that contain no other braces.
-	innerBraces = regexp.MustCompile(`(?s)\\.|\{(?:\\.|[^\\{}])*\}`)
+	innerBraces = lazyre.New(`(?s)\\.|\{(?:\\.|[^\\{}])*\}`)
 	// rootedAlternative matches an alternative that starts with "/" or "./". No key starts that
 	// way.
-	rootedAlternative = regexp.MustCompile(`^\{(?:[^{}]*,)? *\.?/`)
+	rootedAlternative = lazyre.New(`^\{(?:[^{}]*,)? *\.?/`)
 )
 
 // mapAlternatives applies change to the alternatives of each innermost pair of braces.

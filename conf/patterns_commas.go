@@ -2,11 +2,12 @@ package conf
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // commaReading is an interpretation of the commas in a filter value.
@@ -21,7 +22,7 @@ const (
 // listComma matches a comma that probably separates patterns, because it is unlikely in a name.
 // Such a comma follows an extension pattern, a hidden name or a directory, or it precedes a hidden
 // name or "**/". The comma in "*.c,v" does not match, because ",v" is the suffix of RCS files.
-var listComma = regexp.MustCompile(`(?:(?:^|, *)\*?\.\w+|/|/\*\*), *[^,]{2}|[^\\], *(?:\.\w|\*\*/)`)
+var listComma = lazyre.New(`(?:(?:^|, *)\*?\.\w+|/|/\*\*), *[^,]{2}|[^\\], *(?:\.\w|\*\*/)`)
 
 // readCommas decides whether text is one pattern or a list. It is a list if its parts look like
 // patterns on their own. A part that matches every key is never meant as an entry of a list.
@@ -55,7 +56,7 @@ func readCommas(text string) commaReading {
 }
 
 // classComma matches a comma between two character classes, or between a class and a digit.
-var classComma = regexp.MustCompile(`\],[\[\d]|\d,\[`)
+var classComma = lazyre.New(`\],[\[\d]|\d,\[`)
 
 // joinsClasses reports whether the comma between two parts is inside a name, as in "*[0-9],[0-9]*".
 // It is not if it follows an extension, as in "*.sw[op],[Tt]humbs.db".

@@ -3,12 +3,12 @@ package conf
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 
@@ -252,7 +252,7 @@ func CompilePatterns(job *fsm.Spec) (*filter.Filter, error) {
 	return f, nil
 }
 
-var globSyntax = regexp.MustCompile(`[*?[\]{}\\]`)
+var globSyntax = lazyre.New(`[*?[\]{}\\]`)
 
 // pathPatterns returns the patterns for those of a job's filter.exclude_paths that are in its source.
 func pathPatterns(job *fsm.Spec) (patterns []string) {

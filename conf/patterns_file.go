@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"iter"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // FileLines returns the lines of a pattern file or a list of names, with their 1-based numbers and
@@ -105,9 +106,9 @@ func checkFilePattern(line string) *problem {
 
 var (
 	// rcloneRegexp matches rclone's syntax for a regular expression within a pattern.
-	rcloneRegexp = regexp.MustCompile(`\{\{[^{}]*\}\}`)
+	rcloneRegexp = lazyre.New(`\{\{[^{}]*\}\}`)
 	// joinedStars matches a "**" that is only part of a path component.
-	joinedStars = regexp.MustCompile(`[^/]\*\*|\*\*[^/]`)
+	joinedStars = lazyre.New(`[^/]\*\*|\*\*[^/]`)
 )
 
 // ComparesDialects reports whether the note only says that another tool would match other keys.
@@ -133,7 +134,7 @@ func DiffersInRclone(pattern string) string {
 // rcloneOnly matches the syntax that has a meaning only in rclone: a regular expression, a class such
 // as \d or \pL, and a class such as [[:digit:]]. It also matches other escaped characters, without a
 // submatch, so that they do not start a match.
-var rcloneOnly = regexp.MustCompile(`(\{\{(?:[^{}]|\{[0-9,]+\})*\}\}|\\[dDsSwWpP]|\[:\^?[a-z]+:\])|\\.`)
+var rcloneOnly = lazyre.New(`(\{\{(?:[^{}]|\{[0-9,]+\})*\}\}|\\[dDsSwWpP]|\[:\^?[a-z]+:\])|\\.`)
 
 // rcloneSyntaxWarning returns a warning about the first pattern with syntax that only rclone has, or "".
 func rcloneSyntaxWarning(patterns []string) string {

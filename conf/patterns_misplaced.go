@@ -7,11 +7,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 
@@ -29,7 +29,7 @@ type place struct {
 }
 
 // serverPrefix matches a scheme or the name of a remote.
-var serverPrefix = regexp.MustCompile(`^[\w.+-]+:(?://)?`)
+var serverPrefix = lazyre.New(`^[\w.+-]+:(?://)?`)
 
 // locate parses a location as it is written or stored. The path is "" if it has none.
 func locate(location string) place {

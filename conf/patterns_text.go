@@ -2,11 +2,12 @@ package conf
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // patternText collects the patterns of one filter list from the user's input.
@@ -171,15 +172,15 @@ func trimPattern(text string) string { return strings.TrimPrefix(trimSpace(text)
 
 var (
 	// extensions matches several patterns such as "*.bin" with a separator other than a comma.
-	extensions = regexp.MustCompile(`^-?\*\.\w+(?:(?: *([;|]) *| +)-?\*\.\w+)+$`)
+	extensions = lazyre.New(`^-?\*\.\w+(?:(?: *([;|]) *| +)-?\*\.\w+)+$`)
 	// oneBrace matches braces whose alternatives are separated by full-width punctuation, and are
 	// therefore parsed as a single alternative.
-	oneBrace = regexp.MustCompile(`\{[^{},]*(，|；|、)[^{},]*\}`)
+	oneBrace = lazyre.New(`\{[^{},]*(，|；|、)[^{},]*\}`)
 	// bareList matches a list without quotes, such as [*.bin, *.txt].
-	bareList = regexp.MustCompile(`^\[[^\[\]]*\*\.\w[^\[\]]*\]$`)
+	bareList = lazyre.New(`^\[[^\[\]]*\*\.\w[^\[\]]*\]$`)
 	// noClass matches a list of directories in brackets. It cannot be meant as a character class,
 	// because a class never matches a slash.
-	noClass = regexp.MustCompile(`^\[[^\[\]]*/[^\[\]]*\]$`)
+	noClass = lazyre.New(`^\[[^\[\]]*/[^\[\]]*\]$`)
 )
 
 // checkPattern rejects a pattern that is syntactically valid but almost certainly a mistake.

@@ -2,11 +2,11 @@ package conf
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // PresetMigrate is the value of preset that selects everything that both sides support.
@@ -14,12 +14,12 @@ const PresetMigrate = "migrate"
 
 // wholeServer matches a remote or a store URL that names no bucket. A name with one letter is a
 // Windows drive.
-var wholeServer = regexp.MustCompile(`^[\pL\pN_.-]{2,}:(/?|///?(\?.*)?)$`)
+var wholeServer = lazyre.New(`^[\pL\pN_.-]{2,}:(/?|///?(\?.*)?)$`)
 
-var fileScheme = regexp.MustCompile(`(?i)^file:`)
+var fileScheme = lazyre.New(`(?i)^file:`)
 
 // scheme matches the start of a URL or of a reference to a remote.
-var scheme = regexp.MustCompile(`^[\pL\pN_.+-]{2,}:`)
+var scheme = lazyre.New(`^[\pL\pN_.+-]{2,}:`)
 
 // isPath reports whether a source or destination is on a file system.
 func isPath(location string) bool {

@@ -6,12 +6,12 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // maxSecretFile is the maximum size of a secret file in bytes.
@@ -69,7 +69,7 @@ func CanReread(secrets ...Secret) (ok bool) {
 
 // nearReference matches a reference in shell or template syntax, or an env: or file: reference with
 // a typo.
-var nearReference = regexp.MustCompile(`^(?:\$\{\w+\}$|\$[A-Z]+(?:_[A-Z]+)+$|(?i:env|file)[:：])`)
+var nearReference = lazyre.New(`^(?:\$\{\w+\}$|\$[A-Z]+(?:_[A-Z]+)+$|(?i:env|file)[:：])`)
 
 // IsMistypedReference reports whether the secret is a literal value that was probably meant as a
 // reference.
@@ -101,8 +101,8 @@ func (s Secret) Reveal() (string, error) {
 // If the user writes env:$KEY or file:$KEY, the shell substitutes the secret for the name. These
 // patterns ensure that errors only quote text that looks like a name.
 var (
-	variableName = regexp.MustCompile(`^[${]*(?:[A-Z][A-Z0-9_]*|[a-z]+(?:_[a-z0-9]+)+)\}?$`)
-	generatedKey = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+/]{29,}=*$`)
+	variableName = lazyre.New(`^[${]*(?:[A-Z][A-Z0-9_]*|[a-z]+(?:_[a-z0-9]+)+)\}?$`)
+	generatedKey = lazyre.New(`^[A-Za-z0-9+][A-Za-z0-9+/]{29,}=*$`)
 )
 
 const nameWithheld = "the name is not shown because it may be the secret itself"

@@ -1,10 +1,10 @@
 package conf
 
-import "regexp"
+import "github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 
 var (
-	sizeWithoutUnit = regexp.MustCompile(`^[0-9.]+$`)
-	sizeWithLetter  = regexp.MustCompile(`^[0-9.]+ ?[kKmMgGtTpPeE]$`)
+	sizeWithoutUnit = lazyre.New(`^[0-9.]+$`)
+	sizeWithLetter  = lazyre.New(`^[0-9.]+ ?[kKmMgGtTpPeE]$`)
 )
 
 // ParseRcloneSize is like ParseSize, but as in rclone, a bare number is in KiB, and a single letter

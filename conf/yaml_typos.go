@@ -2,25 +2,26 @@ package conf
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // These patterns match typos that the YAML parser reports obscurely or not at all.
 var (
-	tabIndent  = regexp.MustCompile(`^ *\t`)
-	wideColon  = regexp.MustCompile(`^[\s{-]*[A-Za-z_][\w.-]*\s*：`)
-	noBlank    = regexp.MustCompile(`^[\s{-]*([A-Za-z_][\w-]*):[^\s]`)
-	oddBlank   = regexp.MustCompile(`^[\s{-]*([A-Za-z_][\w-]*:)?[ ]*([\x{a0}\x{2000}-\x{200b}\x{3000}\x{feff}])`)
-	wideComma  = regexp.MustCompile(`，\s*([A-Za-z_]+)\s*[:：]`)
-	reserved   = regexp.MustCompile("(?:: +|^ *- +|\\[ *|, +)([@`%!｛［])")
+	tabIndent  = lazyre.New(`^ *\t`)
+	wideColon  = lazyre.New(`^[\s{-]*[A-Za-z_][\w.-]*\s*：`)
+	noBlank    = lazyre.New(`^[\s{-]*([A-Za-z_][\w-]*):[^\s]`)
+	oddBlank   = lazyre.New(`^[\s{-]*([A-Za-z_][\w-]*:)?[ ]*([\x{a0}\x{2000}-\x{200b}\x{3000}\x{feff}])`)
+	wideComma  = lazyre.New(`，\s*([A-Za-z_]+)\s*[:：]`)
+	reserved   = lazyre.New("(?:: +|^ *- +|\\[ *|, +)([@`%!｛［])")
 	smartQuote = "“”„‟‘’‚«»＂＇"
 )
 
 // jsonStart matches the start of a JSON object, in which tabs are ordinary white space.
-var jsonStart = regexp.MustCompile(`^\s*\{\s*"`)
+var jsonStart = lazyre.New(`^\s*\{\s*"`)
 
 // explainTypo looks for a common typo in a file that failed to parse, and returns a specific error
 // for it. If it finds none, it returns err.

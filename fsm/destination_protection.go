@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 )
 
@@ -91,11 +90,11 @@ func (w *Writer) ProtectedPaths(at, own *Location) (paths Paths) {
 }
 
 // literalDirectory matches the directory to which a pattern of Brigade's dialect is confined.
-var literalDirectory = regexp.MustCompile(`^/?([^*?[{\\/][^*?[{\\]*/)`)
+var literalDirectory = lazyRegexp(`^/?([^*?[{\\/][^*?[{\\]*/)`)
 
 // LiteralPrefix returns the prefix that all keys have which match a stored pattern, or nil.
 func LiteralPrefix(pattern string) []byte {
-	if match := literalDirectory.FindStringSubmatch(pattern); match != nil {
+	if match := literalDirectory().FindStringSubmatch(pattern); match != nil {
 		return []byte(match[1])
 	}
 	return nil

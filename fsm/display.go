@@ -4,11 +4,11 @@ import "regexp"
 
 // rewording replaces one phrase of a stored reason. The replacement may refer to submatches.
 type rewording struct {
-	stored *regexp.Regexp
+	stored func() *regexp.Regexp
 	shown  string
 }
 
-func reword(stored, shown string) rewording { return rewording{regexp.MustCompile(stored), shown} }
+func reword(stored, shown string) rewording { return rewording{lazyRegexp(stored), shown} }
 
 // rewordings covers the reasons that Apply generates. The entries are applied in order.
 var rewordings = []rewording{
@@ -53,7 +53,7 @@ var rewordings = []rewording{
 }
 
 // pluralOfOne matches a plural noun that follows a count of one.
-var pluralOfOne = regexp.MustCompile(`\b(1 (?:(?:other |archived |counted )?object|key range|byte))s`)
+var pluralOfOne = lazyRegexp(`\b(1 (?:(?:other |archived |counted )?object|key range|byte))s`)
 
 // DisplayReason returns the text to show to users for a reason stored in a Job, LostRange or Notice.
 // Text that Apply did not generate is returned unchanged.
@@ -61,10 +61,13 @@ var pluralOfOne = regexp.MustCompile(`\b(1 (?:(?:other |archived |counted )?obje
 // The stored text itself can never be reworded, because every version must compute the same state
 // from the same log. Change the wording here instead.
 func DisplayReason(stored string) string {
+	if stored == "" {
+		return "" // A job that succeeds need not compile the rewordings.
+	}
 	text := stored
 	for _, r := range rewordings {
-		text = r.stored.ReplaceAllStringFunc(text, func(phrase string) string {
-			return pluralOfOne.ReplaceAllString(r.stored.ReplaceAllString(phrase, r.shown), "$1")
+		text = r.stored().ReplaceAllStringFunc(text, func(phrase string) string {
+			return pluralOfOne().ReplaceAllString(r.stored().ReplaceAllString(phrase, r.shown), "$1")
 		})
 	}
 	return text

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 )
 
@@ -22,7 +21,7 @@ const (
 	EndpointRequests  = "requests"
 )
 
-var endpointSetting = regexp.MustCompile(`^endpoint\.([a-zA-Z0-9_-]{1,32})\.(url|bandwidth|requests)$`)
+var endpointSetting = lazyRegexp(`^endpoint\.([a-zA-Z0-9_-]{1,32})\.(url|bandwidth|requests)$`)
 
 // EndpointSetting returns the name of the setting for one field of an endpoint.
 func EndpointSetting(name, field string) string { return "endpoint." + name + "." + field }
@@ -30,7 +29,7 @@ func EndpointSetting(name, field string) string { return "endpoint." + name + ".
 // EndpointOf is the inverse of EndpointSetting. ok is false if the setting does not belong to an
 // endpoint.
 func EndpointOf(setting string) (name, field string, ok bool) {
-	m := endpointSetting.FindStringSubmatch(setting)
+	m := endpointSetting().FindStringSubmatch(setting)
 	if m == nil {
 		return "", "", false
 	}

@@ -11,7 +11,6 @@ import (
 	"html"
 	htmltemplate "html/template"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	texttemplate "text/template"
@@ -24,6 +23,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 )
@@ -213,7 +213,7 @@ func color(s Severity) htmltemplate.CSS {
 }
 
 // codeSpan matches text in backquotes.
-var codeSpan = regexp.MustCompile("`([^`]*)`")
+var codeSpan = lazyre.New("`([^`]*)`")
 
 // code escapes text for HTML and formats backquoted spans as code.
 func code(text string) htmltemplate.HTML {

@@ -1,10 +1,11 @@
 package notify
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Limits on titles, in characters.
@@ -18,13 +19,13 @@ const (
 
 var (
 	// errorPlace matches the key or the location at the start of an error.
-	errorPlace = regexp.MustCompile(`^(?:(source|destination):? )?(?:[a-z ]+ "(?:[^"\\]|\\.)*"|\S+://\S*(?: at \S+)?): `)
+	errorPlace = lazyre.New(`^(?:(source|destination):? )?(?:[a-z ]+ "(?:[^"\\]|\\.)*"|\S+://\S*(?: at \S+)?): `)
 	// chinesePlace is errorPlace for an error that has been translated.
-	chinesePlace = regexp.MustCompile(`^(?:(源端|目标端)[： ])?(?:\p{Han}+ "(?:[^"\\]|\\.)*"|\S+://[^：]*)：`)
+	chinesePlace = lazyre.New(`^(?:(源端|目标端)[： ])?(?:\p{Han}+ "(?:[^"\\]|\\.)*"|\S+://[^：]*)：`)
 	// requestID matches the ID that a server has given to a request.
-	requestID = regexp.MustCompile(` ?\[(?:request|请求) [^\]]*\]`)
+	requestID = lazyre.New(` ?\[(?:request|请求) [^\]]*\]`)
 	// httpStatus matches the status in a store's error.
-	httpStatus = regexp.MustCompile(`HTTP \d{3}\b`)
+	httpStatus = lazyre.New(`HTTP \d{3}\b`)
 )
 
 // subjectOf returns the subject of a message with n items: the title of its headline, a count if there

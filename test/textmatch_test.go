@@ -54,7 +54,7 @@ func (s phraseSet) in(file *ast.File, e ast.Expr) bool {
 	case *ast.SelectorExpr:
 		return s[types.ExprString(e)]
 	case *ast.CallExpr:
-		return types.ExprString(e.Fun) == "regexp.MustCompile" && s.in(file, e.Args[0])
+		return slices.Contains([]string{"regexp.MustCompile", "lazyre.New"}, types.ExprString(e.Fun)) && s.in(file, e.Args[0])
 	}
 	return false
 }

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // renewField is the token field of the sign-in form that carries a draft: the input of a form that
@@ -14,9 +15,9 @@ import (
 const renewField = "renewed_token"
 
 var (
-	secretField = regexp.MustCompile(`secret|password|passphrase|token|private_key|credential|sas|account_key|access_key`)
+	secretField = lazyre.New(`secret|password|passphrase|token|private_key|credential|sas|account_key|access_key`)
 	// secretValue matches URLs with a password or a signature.
-	secretValue = regexp.MustCompile(`(?i)://[^/\s]*:[^/\s]*@|[?&][\w-]*(sig|signature|token)=`)
+	secretValue = lazyre.New(`(?i)://[^/\s]*:[^/\s]*@|[?&][\w-]*(sig|signature|token)=`)
 )
 
 // draftOf returns the fields of a form that hold no secrets. secret may be nil.

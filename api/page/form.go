@@ -4,9 +4,10 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // formField is one labeled input. Its texts are already translated.
@@ -136,7 +137,7 @@ func (x *exchange) restoreSecrets(field string, values map[string]string) {
 
 // secretAssignment matches a key that may name a secret, even if misspelled, and its value, which
 // may be on the next line.
-var secretAssignment = regexp.MustCompile(`(?im)((?:^|[{,])[ \t#]*["']?[\w.-]*(?:key|secret[\w-]*|token|password)["']?)` +
+var secretAssignment = lazyre.New(`(?im)((?:^|[{,])[ \t#]*["']?[\w.-]*(?:key|secret[\w-]*|token|password)["']?)` +
 	`([ \t]*[:=：][ \t]*|[ \t]+)(?:[|>][-+]?)?\s*(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^}\r\n]+)`)
 
 // maskSecrets masks the secrets in a job file that may not be valid YAML.
@@ -145,7 +146,7 @@ func maskSecrets(text string) string {
 }
 
 // urlPassword matches the credentials in a URL.
-var urlPassword = regexp.MustCompile(`(?i)(://[^/:@\s]+:)[^@\s?]+(@)|([?&](?:secret_key|session_token|password)=)[^&\s"]+`)
+var urlPassword = lazyre.New(`(?i)(://[^/:@\s]+:)[^@\s?]+(@)|([?&](?:secret_key|session_token|password)=)[^&\s"]+`)
 
 // maskURLs masks credentials that were typed into a URL.
 func maskURLs(text string) string {

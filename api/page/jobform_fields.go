@@ -2,11 +2,11 @@ package page
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // key returns the description of a job key. ok is false if the node that has listed the keys runs an
@@ -155,10 +155,10 @@ func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 }
 
 // keyMention matches a job key in a message, with the value that the message asks for.
-var keyMention = regexp.MustCompile(`\b(?:[a-z_]+\.[a-z_]+(?:=true)?|versions=all)\b`)
+var keyMention = lazyre.New(`\b(?:[a-z_]+\.[a-z_]+(?:=true)?|versions=all)\b`)
 
 // flagMention matches a flag that a message gives beside a job key. A group holds the key if it follows.
-var flagMention = regexp.MustCompile(` \(--[a-z -]+\)|--[a-z-]+ \(job key ([a-z_.]+)\)`)
+var flagMention = lazyre.New(` \(--[a-z -]+\)|--[a-z-]+ \(job key ([a-z_.]+)\)`)
 
 // nameControls replaces the job keys and flags in a message with the labels of their controls. A key
 // without a control keeps its name, which is what the user has to type in the YAML.

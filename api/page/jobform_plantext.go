@@ -2,13 +2,13 @@ package page
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // The API returns the text of a plan in English, as package plantext formats it. A line that is not
@@ -16,11 +16,11 @@ import (
 const planGap = "  "
 
 var (
-	planCell = regexp.MustCompile(`( *)(\S+(?: \S+)*)`)
+	planCell = lazyre.New(`( *)(\S+(?: \S+)*)`)
 	// labeledRow matches a label that is followed by a figure, and the header of the table of buckets.
-	labeledRow = regexp.MustCompile(`^  \S+( \S+)*  +(\d|OBJECTS )`)
+	labeledRow = lazyre.New(`^  \S+( \S+)*  +(\d|OBJECTS )`)
 	// bucketRow matches a bucket's name with its two pairs of figures, and the note that follows them.
-	bucketRow = regexp.MustCompile(`^(  \S+(?: -> \S+)?(?: +(?:-|[\d,]+) +(?:-|[\d.]+ \w+)){2})(.*)`)
+	bucketRow = lazyre.New(`^(  \S+(?: -> \S+)?(?: +(?:-|[\d,]+) +(?:-|[\d.]+ \w+)){2})(.*)`)
 )
 
 // translatePlan returns the text of a plan in Chinese.

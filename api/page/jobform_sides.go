@@ -5,11 +5,11 @@ import (
 	"maps"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -27,7 +27,7 @@ type sidePicker struct {
 	CanAdd  bool // the visitor may add a remote
 }
 
-var remoteLocation = regexp.MustCompile(`(?s)^([\pL\pN_][\pL\pN_.-]+):(.*)$`)
+var remoteLocation = lazyre.New(`(?s)^([\pL\pN_][\pL\pN_.-]+):(.*)$`)
 
 // cutRemote splits the text of a location that has the form NAME:rest. It decodes rest.
 func cutRemote(text string) (name, rest string, ok bool) {
@@ -94,7 +94,7 @@ func (x *exchange) describeRemote(d client.RemoteDefinition) string {
 	return text
 }
 
-var plainName = regexp.MustCompile(`^\w[\w.-]{0,99}$`)
+var plainName = lazyre.New(`^\w[\w.-]{0,99}$`)
 
 // jobValues returns the form's values and, for a new job, those that its empty fields imply.
 func (f *jobForm) jobValues() map[string]string {

@@ -3,7 +3,6 @@ package page
 import (
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 func settingScreens() []screen {
@@ -73,7 +73,7 @@ func newSettingInput(x *exchange, s labeledSetting) settingInput {
 }
 
 // wordList matches the allowed values of a setting that has only a few, such as "on, off".
-var wordList = regexp.MustCompile(`^\w+(, \w+)+$`)
+var wordList = lazyre.New(`^\w+(, \w+)+$`)
 
 // saveSettingsForm sends only the settings that the user edited, so that it does not undo another
 // user's changes.

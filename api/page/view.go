@@ -8,12 +8,12 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
-	"regexp"
 	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // fragmentHeader is the request header with which the script asks for only the changing part of a
@@ -235,7 +235,7 @@ func (p *Page) change(v view) http.HandlerFunc {
 
 // filePosition matches the file position in a job validation error, which is meaningless for a
 // form.
-var filePosition = regexp.MustCompile(`^job:\d+:\d+: `)
+var filePosition = lazyre.New(`^job:\d+:\d+: `)
 
 // errorNotice converts an API problem to a message for the user. It returns nil for any other
 // error.

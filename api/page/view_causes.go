@@ -2,11 +2,11 @@ package page
 
 import (
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // sharedCause is an error and the keys that have it.
@@ -40,7 +40,7 @@ func groupByCause(errors []client.KeyError, placeholder string) (causes []*share
 }
 
 // requestID matches the ID that store.Error appends, and those that servers put into their own text.
-var requestID = regexp.MustCompile(` ?\[request [^\]]*\]|(?i:,? ?\b(?:request|host)[ _-]?id ?[:=] ?[\w+/=-]+)`)
+var requestID = lazyre.New(` ?\[request [^\]]*\]|(?i:,? ?\b(?:request|host)[ _-]?id ?[:=] ?[\w+/=-]+)`)
 
 // generalError is generalReason for an error that may have a URL.
 func generalError(e *client.KeyError, placeholder string) string {

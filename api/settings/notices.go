@@ -5,14 +5,13 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/notify"
 )
 
@@ -66,7 +65,7 @@ const (
 const MaxAddress = 250
 
 // webhookName matches webhook.NAME.FIELD.
-var webhookName = regexp.MustCompile(`^webhook\.([a-zA-Z0-9_-]{1,32})\.(url|kind|secret|private)$`)
+var webhookName = lazyre.New(`^webhook\.([a-zA-Z0-9_-]{1,32})\.(url|kind|secret|private)$`)
 
 // WebhookSetting returns the name of the setting for the given webhook and field.
 func WebhookSetting(name, field string) string { return "webhook." + name + "." + field }
@@ -140,11 +139,9 @@ func isAddress(v string) bool {
 	return err == nil && len(v) <= MaxAddress
 }
 
-var hostName = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^[a-zA-Z0-9]([a-zA-Z0-9.:_-]{0,251}[a-zA-Z0-9])?$`) // too slow to compile at every start
-})
+var hostName = lazyre.New(`^[a-zA-Z0-9]([a-zA-Z0-9.:_-]{0,251}[a-zA-Z0-9])?$`)
 
-func isHost(v string) bool { return hostName().MatchString(v) || v == "::1" }
+func isHost(v string) bool { return hostName.MatchString(v) || v == "::1" }
 
 func isPEM(v string) bool {
 	if len(v) > maxPEM {

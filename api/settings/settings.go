@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -19,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 )
 
@@ -130,7 +130,7 @@ func List(set map[string]string) []client.Setting {
 
 // hasPassword matches USER:PASSWORD@HOST, and the ADDRESS:PASSWORD form that the legacy tools use
 // for a sender.
-var hasPassword = regexp.MustCompile(`:.*@|@.*:`)
+var hasPassword = lazyre.New(`:.*@|@.*:`)
 
 // Check returns an error if change contains an unknown setting or an invalid value.
 func Check(change map[string]string) error {
@@ -234,12 +234,10 @@ func endpointSettings(name string) []definition {
 
 // endpointName matches an endpoint in the form used by store.Location. HTTP URLs also match, so
 // isEndpoint rejects them separately.
-var endpointName = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^[a-z][a-z0-9]*://[^\s/?#@]{1,255}$`) // too slow to compile at every start
-})
+var endpointName = lazyre.New(`^[a-z][a-z0-9]*://[^\s/?#@]{1,255}$`)
 
 func isEndpoint(v string) bool {
-	return endpointName().MatchString(v) && !regexp.MustCompile(`^https?:`).MatchString(v)
+	return endpointName.MatchString(v) && !regexp.MustCompile(`^https?:`).MatchString(v)
 }
 
 // CheckEndpoints rejects a limit for an endpoint that would have no URL after the change. Such a

@@ -2,7 +2,6 @@ package ossimport
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // noLimit is the throughput value, in KB/s, that the sys.properties template uses for "unlimited".
@@ -180,7 +180,7 @@ func destination(r *conf.ForeignReader, audit bool) {
 
 // escapes matches the Unicode escapes written by native2ascii and Java's Properties.store. It also
 // matches a double backslash, which does not start an escape.
-var escapes = regexp.MustCompile(`\\\\|(?:\\u[0-9a-fA-F]{4})+`)
+var escapes = lazyre.New(`\\\\|(?:\\u[0-9a-fA-F]{4})+`)
 
 // unescaped replaces Unicode escapes in data with their characters. Those tools never escape ASCII,
 // so escapes of ASCII characters are left unchanged.

@@ -2,12 +2,12 @@ package osstransfer
 
 import (
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // ApplicationKeys returns the keys of application.yml, the job file of osstransfer's Java version.
@@ -87,7 +87,7 @@ func ReadApplication(name string, data []byte, firstPath func(list string) (stri
 }
 
 // globCharacter matches the characters that have a meaning in a pattern.
-var globCharacter = regexp.MustCompile(`[\\*?\[\]{},]`)
+var globCharacter = lazyre.New(`[\\*?\[\]{},]`)
 
 // applicationBucket converts a source bucket, and returns the directory of its prefix. The prefix
 // selects keys, and is not removed from them.

@@ -1,19 +1,19 @@
 package osstransfer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 var (
 	// yamlLine captures the indentation, the key and the value of a line.
-	yamlLine = regexp.MustCompile(`^(\s*)([A-Za-z][\w.-]*)\s*:(.*)$`)
+	yamlLine = lazyre.New(`^(\s*)([A-Za-z][\w.-]*)\s*:(.*)$`)
 	// yamlValue captures a value without its comment.
-	yamlValue = regexp.MustCompile(`^(\s*"[^"]*"|\s*'[^']*'|.*?)(?:\s+#.*)?$`)
+	yamlValue = lazyre.New(`^(\s*"[^"]*"|\s*'[^']*'|.*?)(?:\s+#.*)?$`)
 )
 
 // flatten rewrites the YAML of application.yml for conf.ReadPairs, and keeps the line numbers. It

@@ -10,6 +10,7 @@ import (
 
 	files "github.com/bucketbrigade/brigade/deploy"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // maxJoin is the maximum number of join addresses in a node's configuration. At least one of those
@@ -21,7 +22,7 @@ const addedMarker = "# Added by brigade deploy."
 
 // addedJoin matches a join line that deploy added. It captures the added lines before it, and the
 // list of addresses.
-var addedJoin = regexp.MustCompile(`(?m)(^` + regexp.QuoteMeta(addedMarker) + `\n(?:[^\n]+\n)*?)join: \[(.*)\]$`)
+var addedJoin = lazyre.New(`(?m)(^` + regexp.QuoteMeta(addedMarker) + `\n(?:[^\n]+\n)*?)join: \[(.*)\]$`)
 
 // hasStaleJoin reports whether config has a join line added by deploy that lists none of the given
 // members.

@@ -3,15 +3,15 @@ package deploy
 import (
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // credentialName matches the names of variables that hold or select credentials.
-var credentialName = regexp.MustCompile(`KEY|SECRET|TOKEN|PASSWORD|CREDENTIAL|PROFILE|ROLE`)
+var credentialName = lazyre.New(`KEY|SECRET|TOKEN|PASSWORD|CREDENTIAL|PROFILE|ROLE`)
 
 // restartEnviron returns the environment in which to restart the host's node from a shell, and a
 // note for the user, which may be "". Only Linux shows the node's environment, and only to root,

@@ -3,12 +3,12 @@ package job
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -112,7 +112,7 @@ func ExplicitCredentials(job *conf.Job, side string, s conf.Side, _ string) (sto
 
 // vendorVariable matches the names of environment variables that hold credentials for the vendors'
 // own tools.
-var vendorVariable = regexp.MustCompile(`^(ALIBABA_CLOUD|AWS|AZURE|BCE|COS|OSS|QINIU|TENCENTCLOUD)_\w*(KEY|KEY_ID|SECRET|SECRET_?ID|TOKEN)$`)
+var vendorVariable = lazyre.New(`^(ALIBABA_CLOUD|AWS|AZURE|BCE|COS|OSS|QINIU|TENCENTCLOUD)_\w*(KEY|KEY_ID|SECRET|SECRET_?ID|TOKEN)$`)
 
 // TrimVendorVariables trims the credentials in the vendors' environment variables, just as
 // Brigade's own are trimmed. It modifies the process's environment, because the AWS SDK reads it

@@ -3,17 +3,17 @@ package job
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 var (
 	// optionInPath matches NAME= after a character that separates options in a URL or a connection string.
-	optionInPath = regexp.MustCompile(`([?？&＆;,# ])([A-Za-z][\w.-]*)=`)
+	optionInPath = lazyre.New(`([?？&＆;,# ])([A-Za-z][\w.-]*)=`)
 	// flagInPath matches a flag that misplaced quotes have made part of a path.
-	flagInPath = regexp.MustCompile(`(?:^|[ /])--[a-z][a-z0-9-]+`)
+	flagInPath = lazyre.New(`(?:^|[ /])--[a-z][a-z0-9-]+`)
 )
 
 // strayOption returns the start of the first option or flag in a path, without its value, or "". certain

@@ -6,12 +6,12 @@ import (
 	"maps"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
@@ -178,7 +178,7 @@ func (a *Env) missingRemote(text string) (hint string, isTypo bool) {
 }
 
 // likelyRef matches NAME:bucket with a typical bucket name, but not a name with a time of day in it.
-var likelyRef = regexp.MustCompile(`^[^:]*[^:0-9]:[a-z0-9][a-z0-9.-]{2,62}(?:/|$)`)
+var likelyRef = lazyre.New(`^[^:]*[^:0-9]:[a-z0-9][a-z0-9.-]{2,62}(?:/|$)`)
 
 // urlOf returns the text that the checks for typos apply to: the URL that a reference to a remote
 // stands for, or otherwise the text that the user typed.
@@ -193,7 +193,7 @@ func urlOf(s *Side, typed string) string {
 }
 
 // escapeAdvice matches the advice to escape a character in a message about a likely typo.
-var escapeAdvice = regexp.MustCompile(` \((?:write a literal|if this is part of the name)[^()]*\)`)
+var escapeAdvice = lazyre.New(` \((?:write a literal|if this is part of the name)[^()]*\)`)
 
 // typoText describes a likely typo in a side's prefix. s may be nil. A path in a remote has no
 // escapes, so the advice to use one is left out.

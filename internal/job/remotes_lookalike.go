@@ -3,23 +3,23 @@ package job
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 var (
 	// ordinaryColon matches the colons of a time of day, and a colon that a space follows.
-	ordinaryColon = regexp.MustCompile(`\d[:：][0-5]\d(?:[:：][0-5]\d)?(?:\D|$)|[:：] `)
+	ordinaryColon = lazyre.New(`\d[:：][0-5]\d(?:[:：][0-5]\d)?(?:\D|$)|[:：] `)
 	// bucketLike matches a typical bucket name.
-	bucketLike = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{2,62}$`)
+	bucketLike = lazyre.New(`^[a-z0-9][a-z0-9.-]{2,62}$`)
 	// connectionString matches rclone's NAME,OPTION=VALUE:PATH and :TYPE,OPTION=VALUE:PATH.
-	connectionString = regexp.MustCompile(`^:?[\pL\d_. -]+(?:,[\w-]+)*,[\w-]+=.*:`)
+	connectionString = lazyre.New(`^:?[\pL\d_. -]+(?:,[\w-]+)*,[\w-]+=.*:`)
 	// secretOption matches a secret in the options of any tool, and in Azure's connection strings.
-	secretOption = regexp.MustCompile(`(?i)(?:^|[?&;,])(?:\w*secret\w*key|account_?key|session_token)=`)
+	secretOption = lazyre.New(`(?i)(?:^|[?&;,])(?:\w*secret\w*key|account_?key|session_token)=`)
 )
 
 // isConnectionString reports whether text is a connection string with options, and not a URL or a

@@ -2,9 +2,9 @@ package job
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -88,7 +88,7 @@ func webhookDetail(id string, at store.Location) string {
 }
 
 // plainWord matches the values that need no quoting in a shell or in JSON.
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+var plainWord = lazyre.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 
 // expandAdvice fills in a job's values. One that is unsafe to paste into a shell becomes a placeholder.
 func expandAdvice(text, id string, at store.Location) string {

@@ -5,12 +5,12 @@ import (
 	"log/slog"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -116,7 +116,7 @@ func Providers(stores store.Registry) []string {
 	return slices.DeleteFunc(stores.Schemes(), func(scheme string) bool { return scheme == "file" || scheme == store.ListScheme })
 }
 
-var namePattern = regexp.MustCompile(`^[\pL\pN_][\pL\pN_.-]*$`)
+var namePattern = lazyre.New(`^[\pL\pN_][\pL\pN_.-]*$`)
 
 // CheckName returns an error unless name is valid for a remote. Names are case-sensitive.
 func CheckName(name string) error {
@@ -131,7 +131,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-var azureAccount = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
+var azureAccount = lazyre.New(`^[a-z0-9]{3,24}$`)
 
 // SetDefaults fills in the settings of a new remote that follow from the others. An Azure access key is the
 // name of the storage account, which the option must repeat unless the endpoint begins with it.
@@ -233,7 +233,7 @@ func checkAccessKey(key string) error {
 	return nil
 }
 
-var sessionNamePattern = regexp.MustCompile(`^(?:[\w+=,.@-]{2,64})?$`)
+var sessionNamePattern = lazyre.New(`^(?:[\w+=,.@-]{2,64})?$`)
 
 func (d *Definition) validateRole() error {
 	switch {

@@ -2,9 +2,9 @@ package remote
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -45,9 +45,9 @@ func Place(at store.Location) string {
 var (
 	// bucketPattern excludes every character that could end a host name, because the bucket may
 	// become part of one. It allows Azure's $web and Ceph's TENANT:BUCKET.
-	bucketPattern = regexp.MustCompile(`^(?:\$?[\w.-]+|\w*:[a-z0-9][a-z0-9.-]+)$`)
+	bucketPattern = lazyre.New(`^(?:\$?[\w.-]+|\w*:[a-z0-9][a-z0-9.-]+)$`)
 	// queryPattern matches a URL option that selects a server or credentials.
-	queryPattern = regexp.MustCompile(`[?？&](?:endpoint|region|profile|account|domain|path_style|anonymous|access_key|secret_key)=`)
+	queryPattern = lazyre.New(`[?？&](?:endpoint|region|profile|account|domain|path_style|anonymous|access_key|secret_key)=`)
 )
 
 // Check rejects a reference that has an invalid bucket name, or that tries to set URL options. It

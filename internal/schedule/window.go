@@ -3,13 +3,13 @@ package schedule
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -29,8 +29,8 @@ type Window struct {
 type span struct{ from, length int }
 
 var (
-	dashes = regexp.MustCompile(`\s*(?:[-–—－~～]|\.\.)\s*`)
-	hours  = regexp.MustCompile(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`)
+	dashes = lazyre.New(`\s*(?:[-–—－~～]|\.\.)\s*`)
+	hours  = lazyre.New(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`)
 	signs  = strings.NewReplacer(",", " ", "，", " ", "、", " ", "；", ";", "：", ":")
 )
 

@@ -2,11 +2,11 @@ package filter
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/reasoncode"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -151,7 +151,7 @@ func matchesParent(pattern, key string) bool {
 
 // filesOnly matches a pattern whose last element is one literal name in braces, such as {core}.
 // That form is documented to match files and not directories.
-var filesOnly = regexp.MustCompile(`(?s)(^|/)\{([^\\*?\[{},/]|\\.)+\}$`)
+var filesOnly = lazyre.New(`(?s)(^|/)\{([^\\*?\[{},/]|\\.)+\}$`)
 
 // matchesDirectory reports whether a pattern matches a directory, given without its final slash.
 // Stored patterns may name a directory with or without that slash.

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Rclone compiles patterns as rclone does (https://rclone.org/filtering/). flags holds
@@ -99,8 +101,8 @@ func (c *rcloneCompiler) rule(include bool, name, pattern string) (*listRule, er
 var (
 	// opaqueBraces matches the braces that make rclone look in every directory: those that are
 	// nested, or hold a regular expression or more than one path element.
-	opaqueBraces = regexp.MustCompile(`\{[^{}]*(?:\{|(?:/|\*\*)[^{}]*\})|\}\}`)
-	slashes      = regexp.MustCompile(`//+`)
+	opaqueBraces = lazyre.New(`\{[^{}]*(?:\{|(?:/|\*\*)[^{}]*\})|\}\}`)
+	slashes      = lazyre.New(`//+`)
 )
 
 // rcloneParents returns the patterns of the directories that rclone enters because of an include.

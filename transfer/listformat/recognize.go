@@ -4,9 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // converter converts text in another format to the list format.
@@ -14,31 +15,31 @@ type converter func(io.Reader) io.Reader
 
 // foreignFormats lists output formats of other tools that are easily mistaken for a key list.
 var foreignFormats = []struct {
-	like  *regexp.Regexp
+	like  *lazyre.Regexp
 	what  string
 	which string
 }{
-	{regexp.MustCompile(`^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d +\d+ \S| +PRE \S)`), `the output of "aws s3 ls"`,
+	{lazyre.New(`^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d +\d+ \S| +PRE \S)`), `the output of "aws s3 ls"`,
 		"keys only, as printed by: aws s3api list-objects-v2 --query 'Contents[].[Key]' --output text"},
-	{regexp.MustCompile(`^ *\d+ \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d+ \S`), `the output of "rclone lsl"`, "paths only, as printed by: rclone lsf -R --files-only"},
-	{regexp.MustCompile(`^( {8}\d| {7}\d\d| {6}\d{3}| {5}\d{4}| {4}\d{5}| {3}\d{6}|  \d{7}| \d{8}|\d{9,}) \S`), `the output of "rclone ls"`,
+	{lazyre.New(`^ *\d+ \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d+ \S`), `the output of "rclone lsl"`, "paths only, as printed by: rclone lsf -R --files-only"},
+	{lazyre.New(`^( {8}\d| {7}\d\d| {6}\d{3}| {5}\d{4}| {4}\d{5}| {3}\d{6}|  \d{7}| \d{8}|\d{9,}) \S`), `the output of "rclone ls"`,
 		"paths only, as printed by: rclone lsf -R --files-only"},
-	{regexp.MustCompile(`^([0-9a-fA-F]{32}|[0-9a-fA-F]{40}|[0-9a-fA-F]{56,128}) [ *]\S`), "a list of checksums", "file names only; for MD5, extract them with: cut -c 35-"},
-	{regexp.MustCompile(`^([-dl][-rwxsStT]{9}[.+@]? +\d+ |total \d+$)`), `the output of "ls -l"`, "file names only, as printed by: find . -type f"},
-	{regexp.MustCompile(`^\d+;[^;\t]+$`), `the output of "rclone lsf" with sizes`, "paths only, as printed by: rclone lsf -R --files-only"},
-	{regexp.MustCompile(`^(MD5|SHA[-0-9]+|BLAKE\w+|RMD160) ?\(.+\) = [0-9a-fA-F]{32,128}$`), "a list of checksums",
+	{lazyre.New(`^([0-9a-fA-F]{32}|[0-9a-fA-F]{40}|[0-9a-fA-F]{56,128}) [ *]\S`), "a list of checksums", "file names only; for MD5, extract them with: cut -c 35-"},
+	{lazyre.New(`^([-dl][-rwxsStT]{9}[.+@]? +\d+ |total \d+$)`), `the output of "ls -l"`, "file names only, as printed by: find . -type f"},
+	{lazyre.New(`^\d+;[^;\t]+$`), `the output of "rclone lsf" with sizes`, "paths only, as printed by: rclone lsf -R --files-only"},
+	{lazyre.New(`^(MD5|SHA[-0-9]+|BLAKE\w+|RMD160) ?\(.+\) = [0-9a-fA-F]{32,128}$`), "a list of checksums",
 		"file names only; extract them with: sed 's/^[^(]*(//; s/) = [^ ]*$//'"},
-	{regexp.MustCompile(`^(LastModified +Size\(B\) |\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [-+]\d{4} \w+ +\d+ |Object Number is: |\d+\.\d+\(s\) elapsed)`),
+	{lazyre.New(`^(LastModified +Size\(B\) |\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [-+]\d{4} \w+ +\d+ |Object Number is: |\d+\.\d+\(s\) elapsed)`),
 		`the output of "ossutil ls"`, "keys only, without the bucket; ossutil ls -s prints just the URL of each object"},
-	{regexp.MustCompile(`^( *\d+  \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ  gs://|TOTAL: )`), `the output of "gsutil ls -l"`, "keys only, without the bucket"},
-	{regexp.MustCompile(`^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \w+\] `), `the output of "mc ls"`, "keys only, without the bucket"},
-	{regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d +(\d+|DIR) +s3://`), `the output of "s3cmd ls"`, "keys only, without the bucket"},
-	{regexp.MustCompile(`^\.(/|$)`), `the output of "find", including directories`, "files only, as printed by: find . -type f"},
-	{regexp.MustCompile(`[ \x{a0}\x{3000}]$`), "keys with trailing spaces", "no trailing spaces"},
-	{regexp.MustCompile(`^[^\t,;]+, *\d+ *$`), "comma-separated keys and sizes", `a tab as the separator, or the header line "key,size"`},
-	{regexp.MustCompile(`^[^\t,;]+; *\d+ *$`), "semicolon-separated keys and sizes", `a tab as the separator, or the header line "key;size"`},
-	{regexp.MustCompile(`^[^\t,;]*[^\t,; ][,;]$`), "a table whose second column is empty", "no trailing comma or semicolon"},
-	{regexp.MustCompile(`^'[^']+'$`), "keys in single quotes", "double quotes or no quotes"},
+	{lazyre.New(`^( *\d+  \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ  gs://|TOTAL: )`), `the output of "gsutil ls -l"`, "keys only, without the bucket"},
+	{lazyre.New(`^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \w+\] `), `the output of "mc ls"`, "keys only, without the bucket"},
+	{lazyre.New(`^\d{4}-\d\d-\d\d \d\d:\d\d +(\d+|DIR) +s3://`), `the output of "s3cmd ls"`, "keys only, without the bucket"},
+	{lazyre.New(`^\.(/|$)`), `the output of "find", including directories`, "files only, as printed by: find . -type f"},
+	{lazyre.New(`[ \x{a0}\x{3000}]$`), "keys with trailing spaces", "no trailing spaces"},
+	{lazyre.New(`^[^\t,;]+, *\d+ *$`), "comma-separated keys and sizes", `a tab as the separator, or the header line "key,size"`},
+	{lazyre.New(`^[^\t,;]+; *\d+ *$`), "semicolon-separated keys and sizes", `a tab as the separator, or the header line "key;size"`},
+	{lazyre.New(`^[^\t,;]*[^\t,; ][,;]$`), "a table whose second column is empty", "no trailing comma or semicolon"},
+	{lazyre.New(`^'[^']+'$`), "keys in single quotes", "double quotes or no quotes"},
 }
 
 // looksLike is the error format for a list in a foreign format. Its arguments are the detected
@@ -49,13 +50,13 @@ const looksLike = `the list looks like %s; expected %s` + verbatimHint
 const verbatimHint = ` (to read every line literally, start the list with the line "# keys")`
 
 // document matches the first line of a JSON or XML document.
-var document = regexp.MustCompile(`^(\[$|\[ *[{"]|\{$|\{ *"|<\?xml |<ListBucketResult)`)
+var document = lazyre.New(`^(\[$|\[ *[{"]|\{$|\{ *"|<\?xml |<ListBucketResult)`)
 
 // failedRow matches a line in osstransfer's lists of failed objects: key, size and reason.
-var failedRow = regexp.MustCompile(`^[^\t]+\t\d+\t[^\t]*$`)
+var failedRow = lazyre.New(`^[^\t]+\t\d+\t[^\t]*$`)
 
 // separatorLine matches the line above the header in which a spreadsheet declares its separator.
-var separatorLine = regexp.MustCompile(`^sep=.$`)
+var separatorLine = lazyre.New(`^sep=.$`)
 
 // recognize detects a list's format and returns its converter, or nil if it needs no conversion. It
 // returns an error for an unsupported format.
@@ -175,4 +176,4 @@ func HasColumns(text []byte) bool {
 }
 
 // sizedRow matches a line of a key list that has a size.
-var sizedRow = regexp.MustCompile(`^[^\t]+\t\d+$`)
+var sizedRow = lazyre.New(`^[^\t]+\t\d+$`)

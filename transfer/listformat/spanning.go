@@ -1,9 +1,10 @@
 package listformat
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Two stray quotes in different rows form a valid quoted cell, which swallows the rows between
@@ -20,7 +21,7 @@ const (
 )
 
 // fileName matches text that has an extension or a directory.
-var fileName = regexp.MustCompile(`\S\.[A-Za-z]\w{0,7}$|^\S+/`)
+var fileName = lazyre.New(`\S\.[A-Za-z]\w{0,7}$|^\S+/`)
 
 // judgeSpan classifies the row that was split into cells from the given lines.
 func (t *table) judgeSpan(cells []cell, lines []string) spanVerdict {

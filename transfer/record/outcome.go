@@ -2,11 +2,11 @@ package record
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -74,7 +74,7 @@ func (r *Record) MovedObject() store.Object {
 // directory that could not be set at the end of the pass.
 const Incomplete Outcome = "incomplete"
 
-var backupFolderName = regexp.MustCompile(`(^|/)brigade-\d{8}T\d{6}Z-[0-9a-f]{8}(-\d+)?/`)
+var backupFolderName = lazyre.New(`(^|/)brigade-\d{8}T\d{6}Z-[0-9a-f]{8}(-\d+)?/`)
 
 // OriginalKey returns the original key of an object in a trash or backup directory. ok is false if
 // key is not in such a directory.

@@ -7,12 +7,12 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"regexp"
 	"runtime/debug"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
@@ -161,7 +161,7 @@ var displayHint = strings.NewReplacer(
 	"this machine's temporary credentials will be refreshed",
 )
 
-var requestID = regexp.MustCompile(` ?\[request [^\]]*\]`)
+var requestID = lazyre.New(` ?\[request [^\]]*\]`)
 
 // WithoutRequestIDs removes the request IDs from a message, so that equal errors have equal texts.
 func WithoutRequestIDs(text string) string { return requestID.ReplaceAllString(text, "") }

@@ -1,10 +1,10 @@
 package store
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
@@ -21,7 +21,7 @@ const HeaderOption = "header."
 // webURL matches an HTTP URL in free text. It excludes trailing punctuation. It includes
 // apostrophes, which occur in presigned URLs with a file name, and literal spaces if they are
 // followed by more of the query.
-var webURL = regexp.MustCompile(`(?i)https?://` +
+var webURL = lazyre.New(`(?i)https?://` +
 	`(?:[^\s"<>?]*(?: +[^\s"<>:?]+)+\?(?:\*\*\*|[^\s"<>:]*=))?` + // spaces in the path
 	`[^\s"<>]*(?:(?: +[^\s"<>:&]+)* +[^\s"<>:&]*&[^\s"<>]*)*` + // spaces in the query
 	`[^\s"'<>:;,.]`)

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // quoteChars lists the quotation marks that keyboards and word processors produce.
@@ -35,50 +35,50 @@ var storeSchemes = []string{"s3", "oss", "cos", "kodo", "bos", "azblob", "gs", "
 var (
 	// beforeColon matches the start of a path that resembles a URL or a remote path, such as
 	// "s3:/b", "nas:/volume1" or "C:\x".
-	beforeColon = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9+.@_-]*)\s*(?:[:：]|%3[Aa])`)
+	beforeColon = lazyre.New(`^([A-Za-z][A-Za-z0-9+.@_-]*)\s*(?:[:：]|%3[Aa])`)
 	// noColon matches a URL whose colon is missing or mistyped, such as "s3//b" or "oss;//b".
-	noColon = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9]*)[^A-Za-z0-9/]{0,2}//`)
+	noColon = lazyre.New(`^([A-Za-z][A-Za-z0-9]*)[^A-Za-z0-9/]{0,2}//`)
 	// ipHost matches a remote path that starts with an IP address, such as "10.0.0.5:/export".
-	ipHost = regexp.MustCompile(`^(?:[\w.-]+@)?[0-9]+(?:\.[0-9]+){3}\s*[:：]`)
+	ipHost = lazyre.New(`^(?:[\w.-]+@)?[0-9]+(?:\.[0-9]+){3}\s*[:：]`)
 	// storeHost matches an object store's host name without a scheme, as vendor consoles display
 	// it.
-	storeHost = regexp.MustCompile(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
+	storeHost = lazyre.New(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
 	// variable matches a variable or command substitution that no shell expanded. Without braces,
 	// only a name in capitals counts, because $web and $RECYCLE.BIN are real names.
-	variable = regexp.MustCompile(`\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|^[$＄][A-Z_][A-Z0-9_]*(?:[-/\\]|$)|[-_./]\$[A-Z][A-Z_]+(?:/|$)|\x60[a-z][^\x60]*\x60`)
+	variable = lazyre.New(`\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|^[$＄][A-Z_][A-Z0-9_]*(?:[-/\\]|$)|[-_./]\$[A-Z][A-Z_]+(?:/|$)|\x60[a-z][^\x60]*\x60`)
 	// variableOrName matches the other forms that may be a variable.
-	variableOrName = regexp.MustCompile(`^[$＄]|/\$[A-Za-z][A-Za-z_]+(?:/|$)`)
+	variableOrName = lazyre.New(`^[$＄]|/\$[A-Za-z][A-Za-z_]+(?:/|$)`)
 	// halfQuoted matches text with an unpaired quote at either end. A quote after a digit is
 	// allowed, because it denotes inches.
-	halfQuoted = regexp.MustCompile(`^["“][^"”]*$|^[^"“]*[^"“0-9]["”]$`)
+	halfQuoted = lazyre.New(`^["“][^"”]*$|^[^"“]*[^"“0-9]["”]$`)
 	// tenantsBucket matches TENANT:BUCKET with a valid S3 bucket name, which we believe is the form
 	// that Ceph allows.
-	tenantsBucket = regexp.MustCompile(`^\w*:[a-z0-9][a-z0-9.-]{2,62}$`)
+	tenantsBucket = lazyre.New(`^\w*:[a-z0-9][a-z0-9.-]{2,62}$`)
 	// wildcard matches the patterns other than "*" that shells and other tools expand.
-	wildcard = regexp.MustCompile(`＊|\{[^{}]*(?:,|\.\.)[^{}]*\}|\[[^\[\]]+\]`)
+	wildcard = lazyre.New(`＊|\{[^{}]*(?:,|\.\.)[^{}]*\}|\[[^\[\]]+\]`)
 	// placeholder matches a path element such as <NAME> that was copied from a manual or template.
-	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)`)
+	placeholder = lazyre.New(`(?:^|/)<[^/<>]+>(?:/|$)`)
 	// pathOption matches a URL option appended to a plain path, which does not support options.
-	pathOption = regexp.MustCompile(`[?？](?:endpoint|region|account|links|empty_dirs|names|reflink|one_file_system)=`)
+	pathOption = lazyre.New(`[?？](?:endpoint|region|account|links|empty_dirs|names|reflink|one_file_system)=`)
 	// strayOption matches an option that is missing its question mark. Such a URL is rejected
 	// without contacting the store, because the request would go to the wrong endpoint or leak a
 	// secret.
-	strayOption = regexp.MustCompile(`？[a-z_]+=|[&＆\s]endpoint=|[&＆](?:secret_key|session_token)=`)
+	strayOption = lazyre.New(`？[a-z_]+=|[&＆\s]endpoint=|[&＆](?:secret_key|session_token)=`)
 	// optionOrName matches text that is either a misplaced option or a directory name such as
 	// "year=2024&region=eu".
-	optionOrName = regexp.MustCompile(`[&＆](?:region|account|profile)=`)
-	keyInside    = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
+	optionOrName = lazyre.New(`[&＆](?:region|account|profile)=`)
+	keyInside    = lazyre.New(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
 	// userInfo matches KEY:SECRET@ even if a slash or question mark in the secret hides it from
 	// Parse. Ceph has buckets such as tenant:photos, and keys may contain an @, so it matches only
 	// the formats of generated credentials: an access key of capitals and digits, or a secret with
 	// the length that AWS or Azure uses.
-	userInfo = regexp.MustCompile(`^\w+://(?:[A-Z0-9]{16,}:[^@]*|[^/:@?]*:(?:[A-Za-z0-9+/]{40}|[A-Za-z0-9+/]{86}==|[^/@?]*\?[^=@]*|[^/@?]*%2[Ff][^/@?]*))@`)
+	userInfo = lazyre.New(`^\w+://(?:[A-Z0-9]{16,}:[^@]*|[^/:@?]*:(?:[A-Za-z0-9+/]{40}|[A-Za-z0-9+/]{86}==|[^/@?]*\?[^=@]*|[^/@?]*%2[Ff][^/@?]*))@`)
 	// badSeparator matches a wrong separator between options, as in a URL that was copied from HTML
 	// or written like a connection string.
-	badSeparator = regexp.MustCompile(`^[a-z0-9]+://[^?]*\?.*(?:&amp;|;(?:region|endpoint)=)`)
+	badSeparator = lazyre.New(`^[a-z0-9]+://[^?]*\?.*(?:&amp;|;(?:region|endpoint)=)`)
 	// secretInside matches a credential key after white space, without a comma. YAML produces this
 	// when it joins an over-indented line to the previous one.
-	secretInside = regexp.MustCompile(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
+	secretInside = lazyre.New(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
 )
 
 // ValidateLocation returns an error for a location that looks like a typo: a mistyped URL, an
@@ -223,7 +223,7 @@ var pathWarnings = []pathRule{
 	}},
 }
 
-func missingMatches(re *regexp.Regexp) func(localPath) bool {
+func missingMatches(re *lazyre.Regexp) func(localPath) bool {
 	return func(p localPath) bool { return re.MatchString(p.missing) }
 }
 

@@ -3,7 +3,8 @@ package store
 import (
 	"maps"
 	"net/url"
-	"regexp"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // RegionLocator returns the endpoint and region options for a bucket that the service at l lists in
@@ -12,7 +13,7 @@ type RegionLocator func(l Location, listed string) (endpoint, region string, ok 
 
 // regionLabel matches a region that is safe in a host name. A server chooses the text, and must not
 // be able to direct signed requests to another domain.
-var regionLabel = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
+var regionLabel = lazyre.New(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
 // InRegion returns l with the options that reach a bucket in a region, which is named as in Bucket.
 // It returns l itself if the region is empty or invalid, or if the provider needs no other options.

@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -79,4 +79,4 @@ func mustNotPrint(arg string) bool {
 
 // inheritedInput matches an argument that names standard input or another inherited file descriptor,
 // such as the result of a shell's <(command).
-var inheritedInput = regexp.MustCompile(`(^|-from=)-$|(^|[=:]|://)/(dev/stdin|(dev|proc/self)/fd/\d+)($|\?)`)
+var inheritedInput = lazyre.New(`(^|-from=)-$|(^|[=:]|://)/(dev/stdin|(dev|proc/self)/fd/\d+)($|\?)`)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // convertedFlag is a flag whose value has rclone's syntax, which differs from that of the job key.
@@ -38,8 +38,8 @@ func (c *convertedFlag) String() string { return c.text }
 func (c *convertedFlag) Type() string   { return "string" }
 
 var (
-	bareNumber = regexp.MustCompile(`^[0-9.]+$`)
-	zeroRate   = regexp.MustCompile(`^0[0.]*([kKmMgGtTpP]i?)?[bB]?$`)
+	bareNumber = lazyre.New(`^[0-9.]+$`)
+	zeroRate   = lazyre.New(`^0[0.]*([kKmMgGtTpP]i?)?[bB]?$`)
 )
 
 // convertSize converts a size to bytes. As in rclone, a bare number is in KiB, and a single letter

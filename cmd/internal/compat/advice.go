@@ -1,12 +1,12 @@
 package compat
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -49,10 +49,10 @@ func (l *line) readsFolders() bool {
 }
 
 // setsDeletion matches the job keys with which a copy could delete.
-var setsDeletion = regexp.MustCompile(`^(--set=)?(delete|move|type|preset)\b`)
+var setsDeletion = lazyre.New(`^(--set=)?(delete|move|type|preset)\b`)
 
 // changesSelection matches the arguments with which another filter could select or delete more.
-var changesSelection = regexp.MustCompile(`^(-f|--(include|exclude|filter|files-from|delete-excluded))|^(--set=)?(filter\.|delete\.excluded)`)
+var changesSelection = lazyre.New(`^(-f|--(include|exclude|filter|files-from|delete-excluded))|^(--set=)?(filter\.|delete\.excluded)`)
 
 // splitWildcard splits a location before its first element with a wildcard. dir keeps the remote's name
 // or the URL's options. It is "" if there is no wildcard, or if it is in the name of a bucket.
@@ -74,8 +74,8 @@ func splitWildcard(place string) (dir, pattern string) {
 }
 
 var (
-	advisedFlag = regexp.MustCompile(`--[a-z][a-z0-9-]*`)
-	alternative = regexp.MustCompile(`,? or `)
+	advisedFlag = lazyre.New(`--[a-z][a-z0-9-]*`)
+	alternative = lazyre.New(`,? or `)
 )
 
 // usableAdvice returns the text of a rejected row without the alternatives whose flags the command would

@@ -8,12 +8,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -31,7 +31,7 @@ func (l *line) isJobFile() bool {
 }
 
 // urlOptions matches the start of the options that a user has added to a URL of aws-cli.
-var urlOptions = regexp.MustCompile(`\?[a-z_]+=`)
+var urlOptions = lazyre.New(`\?[a-z_]+=`)
 
 // translatePlaces rewrites the locations that the line's tool reads differently.
 func (l *line) translatePlaces() error {
@@ -63,7 +63,7 @@ func isServer(place string) bool {
 }
 
 // setsBuckets matches the arguments that may stand for --all-buckets.
-var setsBuckets = regexp.MustCompile(`^(--set=|--)?(buckets\.all|preset)`)
+var setsBuckets = lazyre.New(`^(--set=|--)?(buckets\.all|preset)`)
 
 // selectBuckets translates a line of rclone or mc that names a whole server. Their patterns then start
 // at the bucket's name, and Brigade's after it, so it leaves such a line to the user.
@@ -200,7 +200,7 @@ func (l *line) isFor(tool Tools) bool {
 	return l.tool == tool || l.tool == 0 && l.dialect == "" && slices.ContainsFunc(l.foreign, func(u use) bool { return u.Tools == tool })
 }
 
-var deletesExcluded = regexp.MustCompile(`^--delete-excluded|^(--set=)?delete\.excluded`)
+var deletesExcluded = lazyre.New(`^--delete-excluded|^(--set=)?delete\.excluded`)
 
 // checkAges rejects an age limit with which rclone would select other objects to delete or overwrite.
 // In a bucket, it uses the time in an object's metadata, which listings do not show. If the

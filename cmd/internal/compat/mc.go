@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -154,7 +154,7 @@ func bucketRegion(l *line, region string) (err error) {
 }
 
 // mixedAge matches an age of mc that combines days with smaller units, such as 7d10h.
-var mixedAge = regexp.MustCompile(`^(\d{1,5})d(\d.*)$`)
+var mixedAge = lazyre.New(`^(\d{1,5})d(\d.*)$`)
 
 // ageFlag translates an age of mc to the given flag.
 func ageFlag(flag string) func(*line, string) error {

@@ -2,8 +2,9 @@ package compat
 
 import (
 	"path"
-	"regexp"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // This file resolves the forms that are ambiguous in Brigade, but have one meaning in rclone.
@@ -19,7 +20,7 @@ func (l *line) dropOverruled() {
 }
 
 // twoRates matches UPLOAD:DOWNLOAD, but no timetable.
-var twoRates = regexp.MustCompile(`^([\w.]+):([\w.]+)$`)
+var twoRates = lazyre.New(`^([\w.]+):([\w.]+)$`)
 
 // chooseRate keeps the half of --bwlimit that applies, if data crosses the network in one direction.
 func (l *line) chooseRate() {

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/internal/remote/foreign"
 )
@@ -95,7 +95,7 @@ func (l *line) isConnectionString(place string, hasRemoteFlags bool) bool {
 	return !createsOddPaths || hasRemoteFlags || strings.Contains(top, "=")
 }
 
-var machineSetting = regexp.MustCompile(`(cert|proxy|role.arn|profile)$`)
+var machineSetting = lazyre.New(`(cert|proxy|role.arn|profile)$`)
 
 // needsThisMachine reports whether a remote has settings that a cluster's job cannot store.
 func needsThisMachine(in foreign.Inline) bool {

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -48,7 +48,7 @@ func (l *line) expandWildcard() error {
 }
 
 // runsLater matches the arguments with which a job may read its source at another time or on another node.
-var runsLater = regexp.MustCompile(`^--(watch|follow|settle|every)\b|^(--set=)?(watch|schedule|placement)\b`)
+var runsLater = lazyre.New(`^--(watch|follow|settle|every)\b|^(--set=)?(watch|schedule|placement)\b`)
 
 // needsMatch reports whether the line copies local files once. Like cp, it then fails if its wildcard has no
 // match, because the program that should have written the files may have failed.

@@ -1,16 +1,16 @@
 package ctl
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // nodeCommand matches the name of a command that connects to a node. It omits "node leave", which
 // messages advise for another machine.
-var nodeCommand = regexp.MustCompile(
+var nodeCommand = lazyre.New(
 	`brigade (ctl ((remote|token|key|snapshot) [a-z]+|destinations release|[a-z]+)|node (invite list|invite|stop|rm))\b`)
 
 // onNode adds the flags that selected the node to the commands that a text advises. Without them, the

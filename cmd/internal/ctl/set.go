@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -112,7 +112,7 @@ func (a *app) settingsOf(cmd *cobra.Command, s *setFlags, args []string) (map[st
 
 // padded matches base64 text that ends in "=". It cannot match "KEY=", because every key that
 // contains a capital letter also contains a dot.
-var padded = regexp.MustCompile(`^[A-Za-z0-9+/]*[A-Z][A-Za-z0-9+/]*==?$`)
+var padded = lazyre.New(`^[A-Za-z0-9+/]*[A-Z][A-Za-z0-9+/]*==?$`)
 
 // mayBeSecret reports whether an argument that follows the bare name of a secret may be the
 // secret's value rather than an assignment.

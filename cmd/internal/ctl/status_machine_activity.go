@@ -3,7 +3,6 @@ package ctl
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -138,7 +138,7 @@ func unreachableText(u client.UnreachableStore) string {
 }
 
 // noise matches counts of zero and internal identifiers in the details of a warning.
-var noise = regexp.MustCompile(`\b(\w+=0|(epoch|segments?)=\S+) `)
+var noise = lazyre.New(`\b(\w+=0|(epoch|segments?)=\S+) `)
 
 // warningLines returns a section with the newest warnings, one line each, or "" if there are none.
 // For a terminal, it omits the details that noise matches.

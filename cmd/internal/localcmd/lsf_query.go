@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -31,7 +31,7 @@ type mcQuery struct {
 }
 
 // unsupportedField matches the fields of mc's templates that find cannot fill in.
-var unsupportedField = regexp.MustCompile(`\{(url|version|"[a-z]*")\}`)
+var unsupportedField = lazyre.New(`\{(url|version|"[a-z]*")\}`)
 
 func (q *mcQuery) validate() error {
 	if _, err := path.Match(q.pattern, ""); err != nil {

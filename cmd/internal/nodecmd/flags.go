@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/node"
 )
@@ -118,10 +118,10 @@ func normalizeValue(flag *pflag.Flag, value string) string {
 }
 
 // apiURL matches the URL of a node's API or web UI, and captures its host and port.
-var apiURL = regexp.MustCompile(`^https?://([^/@]+:\d+)/?$`)
+var apiURL = lazyre.New(`^https?://([^/@]+:\d+)/?$`)
 
 // paddedIPv4 matches an IPv4 address with an optional port, either of which may have leading zeros.
-var paddedIPv4 = regexp.MustCompile(`^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})(?::0*(\d+))?$`)
+var paddedIPv4 = lazyre.New(`^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})(?::0*(\d+))?$`)
 
 // trimLeadingZeros removes zero padding from an IPv4 address, because the system resolver would
 // parse padded numbers as octal.
@@ -147,14 +147,14 @@ func parseError(flag *pflag.Flag, value string) error {
 	return fmt.Errorf("%q is not a whole number", value)
 }
 
-var windowsPath = regexp.MustCompile(`^([A-Za-z]:[\\/]|\\\\)`)
+var windowsPath = lazyre.New(`^([A-Za-z]:[\\/]|\\\\)`)
 
 // shellExpansion matches a tilde or a variable reference in a path. A shell would expand it, but in
 // a configuration file or environment variable it stays literal.
-var shellExpansion = regexp.MustCompile(`(?:^|,)\s*(?:[~～$＄]|%[A-Za-z_]+%)|\$\{`)
+var shellExpansion = lazyre.New(`(?:^|,)\s*(?:[~～$＄]|%[A-Za-z_]+%)|\$\{`)
 
 // invitationToken matches the part of a token that precedes its secret.
-var invitationToken = regexp.MustCompile(`brigade1\.[0-9a-f]{16}\.[\w-]{16}`)
+var invitationToken = lazyre.New(`brigade1\.[0-9a-f]{16}\.[\w-]{16}`)
 
 // checkValue rejects string values that are almost certainly mistakes if taken literally.
 func checkValue(flag *pflag.Flag, value string) error {
@@ -199,7 +199,7 @@ func hasPort(address string) bool {
 }
 
 // nextPath matches a separator other than a comma that is followed by an absolute path.
-var nextPath = regexp.MustCompile(`[;|，；｜､、\s\p{Zs}]/`)
+var nextPath = lazyre.New(`[;|，；｜､、\s\p{Zs}]/`)
 
 // looksLikePathList reports whether path does not exist and looks like several paths. The caller
 // rejects such a value instead of splitting it, because a wrong guess could give jobs access to

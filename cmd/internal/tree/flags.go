@@ -3,7 +3,6 @@ package tree
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,13 +14,14 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // leadingZeros matches a number that the flag parser would interpret as octal.
-var leadingZeros = regexp.MustCompile(`^0+([0-9]+)$`)
+var leadingZeros = lazyre.New(`^0+([0-9]+)$`)
 
 // shorthands matches an argument that may consist of one-letter flags.
-var shorthands = regexp.MustCompile(`^-[a-zA-Z]+$`)
+var shorthands = lazyre.New(`^-[a-zA-Z]+$`)
 
 // translateArgs turns a command line of another tool into Brigade's own. Hints that repeat the command
 // show the result, to which they can safely add flags.

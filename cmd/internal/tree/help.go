@@ -3,12 +3,13 @@ package tree
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -131,7 +132,7 @@ func visibleFlags(set *pflag.FlagSet) (flags []*pflag.Flag) {
 }
 
 // flagLine matches the line that pflag prints for a flag, and captures its name and its description.
-var flagLine = regexp.MustCompile(`(?s)^( +\S.*?) {3,}(.*)$`)
+var flagLine = lazyre.New(`(?s)^( +\S.*?) {3,}(.*)$`)
 
 func writeFlags(b *strings.Builder, title string, flags []*pflag.Flag) {
 	if len(flags) > 0 {
@@ -169,7 +170,7 @@ func fitParagraph(text string) (fitted string) {
 }
 
 // exampleWord matches a word of a shell command.
-var exampleWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
+var exampleWord = lazyre.New(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 
 // fitExample breaks a shell command that is too wide, so that it can still be pasted. Its comment moves
 // to the line above.

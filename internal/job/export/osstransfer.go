@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -14,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -125,7 +125,7 @@ func (w *osstransfer) end(notes []string) ([]string, error) {
 	return notes, errors.Join(err, os.WriteFile(filepath.Join(w.dir, stateFile), []byte(Status(&w.names.job.Job)), 0o600))
 }
 
-var hexMD5 = regexp.MustCompile(`^[0-9a-f]{32}$`)
+var hexMD5 = lazyre.New(`^[0-9a-f]{32}$`)
 
 // md5Of returns an object's MD5, or "" if it is unknown. It uses the checksum that this pass or
 // an earlier one recorded or, failing that, the destination's ETag if the content was verified

@@ -11,11 +11,11 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
@@ -67,7 +67,7 @@ func (f *dataFile) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-var manifestField = regexp.MustCompile(`"(sourceBucket|fileFormat|fileSchema|MD5checksum|md5Checksum|ReportSchema|TaskExecutionStatus)"\s*:`)
+var manifestField = lazyre.New(`"(sourceBucket|fileFormat|fileSchema|MD5checksum|md5Checksum|ReportSchema|TaskExecutionStatus)"\s*:`)
 
 func isManifest(head []byte) bool {
 	head = bytes.TrimSpace(fsutil.Text(head))

@@ -3,9 +3,9 @@ package inventory
 import (
 	"context"
 	"errors"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 
@@ -13,8 +13,8 @@ import (
 // units of 100 ns and MIME type, and optionally its storage class and owner, separated by tabs
 // (https://github.com/qiniu/qshell/blob/master/docs/listbucket2.md). With --readable, the size has a unit.
 var (
-	qshellRow    = regexp.MustCompile(`^(.+?)\t\d[\d.]* ?[KMGTP]?B?\t[\w=-]{28,}\t\d{17}\t[^\t]*(\t[^\t]*){0,2}$`)
-	qshellHeader = regexp.MustCompile(`^Key\t(File)?Size\tHash\tPutTime\tMimeType(\t\w+){0,2}\t?$`)
+	qshellRow    = lazyre.New(`^(.+?)\t\d[\d.]* ?[KMGTP]?B?\t[\w=-]{28,}\t\d{17}\t[^\t]*(\t[^\t]*){0,2}$`)
+	qshellHeader = lazyre.New(`^Key\t(File)?Size\tHash\tPutTime\tMimeType(\t\w+){0,2}\t?$`)
 )
 
 // errQshell ends the survey of a table that turns out to be the output of qshell.

@@ -29,7 +29,7 @@ func Resembles(text []byte) bool {
 	for _, line := range lines {
 		bucket, rest, _ := strings.Cut(line, ",")
 		isKey := strings.Trim(rest, "0123456789") != "" && rest[0] != ' '
-		if line != "" && (!isKey || !bucketName().MatchString(strings.Trim(bucket, `"`))) {
+		if line != "" && (!isKey || !bucketName.MatchString(strings.Trim(bucket, `"`))) {
 			return false
 		}
 	}

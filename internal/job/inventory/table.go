@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
-	"sync"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 
@@ -44,15 +43,13 @@ type table struct {
 const certainRows = 16
 
 var (
-	bucketName = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^[A-Za-z0-9][\w.-]{1,254}$`) // too slow to compile at every start
-	})
-	cosAppID = regexp.MustCompile(`^1\d{9}$`)
+	bucketName = lazyre.New(`^[A-Za-z0-9][\w.-]{1,254}$`)
+	cosAppID   = lazyre.New(`^1\d{9}$`)
 	// versionID matches the third cell of a quoted row if it is not a size, time, ETag or class.
-	versionID = regexp.MustCompile(`^[\w.+/=-]{32,}$`)
-	etag      = regexp.MustCompile(`^[0-9a-fA-F]{32}(-\d+)?$`)
+	versionID = lazyre.New(`^[\w.+/=-]{32,}$`)
+	etag      = lazyre.New(`^[0-9a-fA-F]{32}(-\d+)?$`)
 	// property matches a size, time or storage class, which may also precede two boolean columns.
-	property = regexp.MustCompile(`(?i)^(\d+|\d{4}-\d\d-\d\d[T ].*|IA|(MAZ_)?(STANDARD|INTELLIGENT|GLACIER|ONEZONE)\w*|\w*ARCHIVE)$`)
+	property = lazyre.New(`(?i)^(\d+|\d{4}-\d\d-\d\d[T ].*|IA|(MAZ_)?(STANDARD|INTELLIGENT|GLACIER|ONEZONE)\w*|\w*ARCHIVE)$`)
 
 	errNoTable = errors.New("not a table of buckets and keys")
 )
@@ -145,7 +142,7 @@ func (t *table) survey(rows *listformat.Rows, line string) error {
 	switch {
 	case err != nil:
 		return err
-	case r.bucket == "" || r.bucket != t.bucket && !bucketName().MatchString(r.bucket):
+	case r.bucket == "" || r.bucket != t.bucket && !bucketName.MatchString(r.bucket):
 		return invalid("%.70q is not the name of a bucket", r.bucket)
 	case t.header != "" && len(cells) > t.width:
 		return invalid("the row has more cells than the header; put a key that contains a comma in double quotes")
@@ -175,7 +172,7 @@ func (t *table) chooseLayout(line string, cells []string) error {
 	}
 	t.quoted = line[0] == '"' && strings.Contains(line, `","`) && line[len(line)-1] == '"'
 	names := []string{"Bucket", "Key"}
-	if t.quoted && len(cells) > 2 && cosAppID.MatchString(cells[0]) && bucketName().MatchString(cells[1]) && cells[0] != t.scope.Bucket {
+	if t.quoted && len(cells) > 2 && cosAppID.MatchString(cells[0]) && bucketName.MatchString(cells[1]) && cells[0] != t.scope.Bucket {
 		names = []string{"Appid", "Bucket", "Key"}
 	}
 	t.columns = layoutOf(append(names, t.versionColumns(cells[len(names):])...)...)

@@ -152,7 +152,7 @@ func renderPages(s *Statement, fingerprint string) (map[string][]byte, error) {
 		if s.Migration == nil {
 			err = passPage(lang).Execute(&out, newPageData(s, fingerprint, s.Lacks()))
 		} else {
-			err = migrationPage.Execute(&out, migrationView{&legacyView{s, s.Migration, lang, fingerprint}})
+			err = migrationPage().Execute(&out, migrationView{&legacyView{s, s.Migration, lang, fingerprint}})
 		}
 		if err != nil {
 			return nil, fmt.Errorf("render the HTML report: %w", err)

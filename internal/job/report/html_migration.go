@@ -5,6 +5,7 @@ import (
 	"html/template"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
@@ -15,8 +16,10 @@ import (
 //go:embed page_migration.html
 var migrationPageText string
 
-// migrationPage is the template of the HTML report of a copy job.
-var migrationPage = template.Must(template.New("page").Funcs(pageFuncs).Parse(migrationPageText))
+// migrationPage returns the template of the HTML report of a copy job.
+var migrationPage = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page").Funcs(pageFuncs).Parse(migrationPageText))
+})
 
 // migrationView is the input of migrationPage. To change a method of legacyView, shadow it here.
 type migrationView struct{ *legacyView }

@@ -2,7 +2,6 @@ package report
 
 import (
 	"maps"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/leaf/catalog"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // The languages of an HTML report.
@@ -30,7 +30,7 @@ type phrase struct{ en, zh string }
 // their signatures cover the wording.
 func phraseOf(english string) phrase { return phrase{english, catalog.Report.Text(Chinese, english)} }
 
-var placeholder = regexp.MustCompile(`\$[1-9]|\{([^{|}]*)\|([^{|}]*)\}`)
+var placeholder = lazyre.New(`\$[1-9]|\{([^{|}]*)\|([^{|}]*)\}`)
 
 // in returns the phrase in a language. Each argument is a string, an int64 or a time.
 func (p phrase) in(lang string, args ...any) string {

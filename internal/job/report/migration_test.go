@@ -285,7 +285,9 @@ func TestPagesOfMixedVersionsVerify(t *testing.T) {
 
 func TestSignatureCoversThePageAsWritten(t *testing.T) {
 	current := migrationPage
-	migrationPage = template.Must(template.New("page").Parse("<p>another wording of {{.Job}} in {{.Lang}}</p>"))
+	migrationPage = func() *template.Template {
+		return template.Must(template.New("page").Parse("<p>another wording of {{.Job}} in {{.Lang}}</p>"))
+	}
 	seal, err := Sign(newSample().statement(t), signer(t))
 	migrationPage = current
 	if err != nil {

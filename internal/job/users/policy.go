@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -67,7 +67,7 @@ func (p policy) statements() []statement {
 }
 
 var (
-	variable = regexp.MustCompile(`\$\{[^}]*\}`)
+	variable = lazyre.New(`\$\{[^}]*\}`)
 	// literal hides the characters that only path.Match treats specially.
 	literal = strings.NewReplacer("/", "\x00", "[", "\x01", `\`, "\x02")
 )

@@ -2,9 +2,10 @@
 package buildinfo
 
 import (
-	"regexp"
 	"runtime/debug"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Release is the version of this source tree. It is used for binaries built without a Stamp.
@@ -12,7 +13,7 @@ const Release = "0.10.0"
 
 // pseudo matches the end of a Go pseudo-version: the time of an untagged commit and 12 digits of
 // its hash.
-var pseudo = regexp.MustCompile(`[.-]\d{14}-([0-9a-f]{12})$`)
+var pseudo = lazyre.New(`[.-]\d{14}-([0-9a-f]{12})$`)
 
 // Stamp is the version set by the linker, or "". Package main assigns it before anything else runs.
 var Stamp string

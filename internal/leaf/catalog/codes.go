@@ -1,15 +1,15 @@
 package catalog
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/message"
 )
 
 // argument matches the place of an argument in a translation.
-var argument = regexp.MustCompile(`\{[1-9]\}`)
+var argument = lazyre.New(`\{[1-9]\}`)
 
 // Translate returns a sentence in the language "en" or "zh". It uses the message in coded that has this
 // text and, if there is none, the patterns for stored text. The parts that it does not know, such as the

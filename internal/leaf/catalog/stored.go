@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // This file translates text that has no code, because its format has no room for one: the reasons and
@@ -30,7 +32,7 @@ var slots = map[string]string{
 	"{l}": `(\w+(?: \w+)?)`,       // a label of the web UI, such as the state of a job
 }
 
-var slot = regexp.MustCompile(`\{[nqwivspmhl]\}`)
+var slot = lazyre.New(`\{[nqwivspmhl]\}`)
 
 // maxStored is the length in bytes above which a line is not translated. It bounds the recursion,
 // because errors quote text that others have chosen.
@@ -112,7 +114,7 @@ func translateSlot(name, value string) string {
 }
 
 // locationAtEndpoint matches a bucket with an endpoint, as store.Location.Plain formats it.
-var locationAtEndpoint = regexp.MustCompile(`^(\w+://[^/ ]+/.*) at ([^ ]+[.:][^ ]+)$`)
+var locationAtEndpoint = lazyre.New(`^(\w+://[^/ ]+/.*) at ([^ ]+[.:][^ ]+)$`)
 
 // Location returns a source or a destination in the language "en" or "zh". Any other text stays as it is.
 func Location(lang, text string) string {
@@ -145,7 +147,7 @@ func translateStored(text string) string {
 }
 
 // quoted matches a name in quotes, which is a user's text.
-var quoted = regexp.MustCompile(`\B` + slots["{q}"])
+var quoted = lazyre.New(`\B` + slots["{q}"])
 
 // cutOutsideQuotes is like strings.Cut, but ignores the separators in names.
 func cutOutsideQuotes(text, separator string) (before, after string, found bool) {

@@ -7,11 +7,12 @@ package cmdline
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Command is a command line of Brigade. It is immutable.
@@ -41,7 +42,7 @@ func (c Command) String() string {
 }
 
 // trailingJob matches the end of a command line whose job ID comes after "--".
-var trailingJob = regexp.MustCompile(` -- -[\w.-]+$`)
+var trailingJob = lazyre.New(` -- -[\w.-]+$`)
 
 // AddFlags is like With, for the text of a command whose only argument is a job ID.
 func AddFlags(line string, flags ...string) string {
@@ -60,7 +61,7 @@ func Join(words ...string) string {
 }
 
 // plainWord matches the words that no common shell interprets.
-var plainWord = regexp.MustCompile(`^[\w./:@,+-][\w./:@,+=%-]*$`)
+var plainWord = lazyre.New(`^[\w./:@,+-][\w./:@,+=%-]*$`)
 
 func quote(word string) string {
 	switch {

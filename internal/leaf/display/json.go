@@ -4,8 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // NewJSONEncoder returns a JSON encoder whose output is safe to print on a terminal. Package
@@ -19,7 +20,7 @@ func NewJSONEncoder(w io.Writer) *json.Encoder {
 
 // control matches the control characters that encoding/json leaves unescaped. They can only occur
 // inside strings.
-var control = regexp.MustCompile("[\x7f\u0080-\u009f]")
+var control = lazyre.New("[\x7f\u0080-\u009f]")
 
 // escaping is a writer that escapes control characters. It relies on the encoder writing each JSON
 // document in a single call.

@@ -4,9 +4,10 @@ package placement
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 const (
@@ -22,8 +23,8 @@ const (
 )
 
 var (
-	labelText = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
-	nodeText  = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
+	labelText = lazyre.New(`^[A-Za-z0-9._/-]+$`)
+	nodeText  = lazyre.New(`^[A-Za-z0-9._-]+$`)
 )
 
 // Labels maps label keys to values. Both are case-sensitive.

@@ -1,9 +1,9 @@
 package reasoncode
 
 import (
-	"regexp"
 	"strings"
-	"sync"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // This file reads the sentences that have no codes beside them:
@@ -22,11 +22,7 @@ type phrase struct {
 	matches func(text string) bool
 }
 
-// pattern compiles expr on first use, which keeps the start of a command fast.
-func pattern(expr string) func(string) bool {
-	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-	return func(text string) bool { return compiled().MatchString(text) }
-}
+func pattern(expr string) func(string) bool { return lazyre.New(expr).MatchString }
 
 // read returns the given codes or, if there are none, those of the phrases in text.
 func read(codes, text string, phrases []phrase) (s Set) {

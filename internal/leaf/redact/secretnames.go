@@ -1,9 +1,10 @@
 package redact
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // match specifies where in a name a word from secretWords must appear.
@@ -59,19 +60,19 @@ var (
 	requestName  = compileSecretWords(func(w secretWord) match { return w.request }, "$")
 	urlParameter = compileSecretWords(func(w secretWord) match { return w.url }, "=")
 	// A parameter called "key" names an object, but a header with that name holds a secret key.
-	secretHeader = regexp.MustCompile(`(?i)(^|-)key$|authorization$|^cookie$`)
+	secretHeader = lazyre.New(`(?i)(^|-)key$|authorization$|^cookie$`)
 )
 
 // compileSecretWords returns a regular expression for one column of secretWords. end is the pattern
 // that follows a name.
-func compileSecretWords(column func(secretWord) match, end string) *regexp.Regexp {
+func compileSecretWords(column func(secretWord) match, end string) *lazyre.Regexp {
 	var forms []string
 	for _, w := range secretWords {
 		if m := column(w); m != never {
 			forms = append(forms, [...]string{exact: "^" + w.word + end, suffix: w.word + end, anywhere: w.word}[m])
 		}
 	}
-	return regexp.MustCompile("(?i)" + strings.Join(forms, "|"))
+	return lazyre.New("(?i)" + strings.Join(forms, "|"))
 }
 
 // isSecretName reports whether a lower-case name in a server's response labels a secret.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -20,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -164,7 +164,7 @@ func (svc *Service) parentOf(side *job.Side) string {
 }
 
 // ordinaryPath matches the paths that cannot be mistaken for a typo or a pattern.
-var ordinaryPath = regexp.MustCompile(`^/[\pL\pN_./-]*$`)
+var ordinaryPath = lazyre.New(`^/[\pL\pN_./-]*$`)
 
 // locationText returns the text that selects a bucket and a path in the store of side, or "" if
 // there is none.

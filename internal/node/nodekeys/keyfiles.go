@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -114,7 +114,7 @@ func removeOwnKey(data string) error {
 const DefaultFile = "cluster.key"
 
 // stateFilePrefix matches the beginning of stateFile.
-var stateFilePrefix = regexp.MustCompile(`^{"index":[0-9]+,"keys":{"current":"[0-9a-f]{16}"`)
+var stateFilePrefix = lazyre.New(`^{"index":[0-9]+,"keys":{"current":"[0-9a-f]{16}"`)
 
 // Marks returns the patterns by which data directories, tokens and key files are recognized,
 // including those of other nodes on this machine.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -15,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -80,7 +80,7 @@ func (svc *Service) Put(old *fsm.Remote, d client.RemoteDefinition) (cmd fsm.Put
 	return cmd, changed, err
 }
 
-var vendorPattern = regexp.MustCompile(`^[a-z0-9]{0,32}$`)
+var vendorPattern = lazyre.New(`^[a-z0-9]{0,32}$`)
 
 // vendorAfter returns the vendor to store when old, which may be nil, is replaced by a definition with
 // the given store digest and vendor.

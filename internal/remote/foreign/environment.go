@@ -6,12 +6,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/leaf/fsutil"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -186,7 +186,7 @@ func (e Environment) override(name string, s *section) *section {
 }
 
 // mcURL matches SCHEME://[KEY:SECRET[:TOKEN]@]HOST. mc does not decode escapes in it.
-var mcURL = regexp.MustCompile(`^(https?://)(?:([^:]*):([^:]*)(?::(.*))?@)?([^@]*)$`)
+var mcURL = lazyre.New(`^(https?://)(?:([^:]*):([^:]*)(?::(.*))?@)?([^@]*)$`)
 
 // mcAlias converts the value of one of mc's variables to the settings of an alias.
 func mcAlias(variable, url string) (*section, error) {

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // This file parses the locations that define their own remote. They may contain secrets, so errors
@@ -19,12 +20,12 @@ var errTooLong = fmt.Errorf("the location is longer than %d bytes", MaxInline)
 
 var (
 	// connectionStart matches :TYPE or NAME, if a path or options follow.
-	connectionStart = regexp.MustCompile(`^(?::([a-z0-9 ]+)[,:]|([\pL\pN_][\pL\pN_.-]*),[^:]+:)`)
-	optionName      = regexp.MustCompile(`^,([\w.]+)`)
+	connectionStart = lazyre.New(`^(?::([a-z0-9 ]+)[,:]|([\pL\pN_][\pL\pN_.-]*),[^:]+:)`)
+	optionName      = lazyre.New(`^,([\w.]+)`)
 	// bareEndpoint matches an endpoint whose quotes a shell has removed, and the character after it.
-	bareEndpoint = regexp.MustCompile(`^((?:https?://)?[\w.-]+(?::\d{1,5})?/?)[,:]`)
+	bareEndpoint = lazyre.New(`^((?:https?://)?[\w.-]+(?::\d{1,5})?/?)[,:]`)
 	// optionsInPath matches a path that begins in the middle of a value, because that has a colon.
-	optionsInPath = regexp.MustCompile(`^//|^[^/]*[:,=]|,[\w.]+=.*:`)
+	optionsInPath = lazyre.New(`^//|^[^/]*[:,=]|,[\w.]+=.*:`)
 
 	errConnectionString = errors.New("invalid connection string: expected :TYPE,NAME=VALUE:BUCKET/PREFIX, " +
 		"with quotes around a value that has a colon or a comma")
@@ -99,7 +100,7 @@ func cutQuoted(text, quote string) (value, rest string) {
 	}
 }
 
-var signedURL = regexp.MustCompile(`^https?://[^?]*\?(?:.*&)?sig=`)
+var signedURL = lazyre.New(`^https?://[^?]*\?(?:.*&)?sig=`)
 
 // IsSASURL reports whether text is a web address with a shared access signature of Azure.
 func IsSASURL(text string) bool { return signedURL.MatchString(text) }

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -83,9 +83,9 @@ func (c *Config) addOssutilBuckets(text string) {
 }
 
 var (
-	ossBucket = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
+	ossBucket = lazyre.New(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
 	// regionalHost matches the endpoints from which Brigade derives the region.
-	regionalHost = regexp.MustCompile(`(?:oss-[a-z]{2}-[a-z0-9-]+|\.oss)\.aliyuncs\.com`)
+	regionalHost = lazyre.New(`(?:oss-[a-z]{2}-[a-z0-9-]+|\.oss)\.aliyuncs\.com`)
 )
 
 func translateOssutil(t *translation) {

@@ -2,19 +2,19 @@ package foreign
 
 import (
 	"cmp"
-	"regexp"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
 // Backblaze's application keys also work with its S3 API. rclone uses the native API, so its
 // configuration does not name the S3 endpoint.
 var (
-	b2Native = regexp.MustCompile(`^(?:https?://)?api\d*\.backblazeb2\.com`)
-	b2Region = regexp.MustCompile(`^(?:https?://)?s3\.([a-z0-9-]+)\.backblazeb2\.com`)
+	b2Native = lazyre.New(`^(?:https?://)?api\d*\.backblazeb2\.com`)
+	b2Region = lazyre.New(`^(?:https?://)?s3\.([a-z0-9-]+)\.backblazeb2\.com`)
 	// The master key goes by the account's ID, which is shorter than that of an application key. Only the
 	// native API accepts it (https://github.com/juicedata/juicefs/issues/3568).
-	b2MasterKey = regexp.MustCompile(`^[0-9a-f]{12}$`)
+	b2MasterKey = lazyre.New(`^[0-9a-f]{12}$`)
 )
 
 // UseB2Endpoint sets the S3 endpoint of the remotes of type b2.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/suggest"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -92,7 +93,7 @@ func (t *translation) flag(key string) bool {
 }
 
 // placeholder matches what manuals, new files and redacted files have in place of a secret.
-var placeholder = regexp.MustCompile(`^(?:XXX+|\*\*\*.*|<.*>|YOUR-(?:ACCESS|SECRET)-KEY-HERE|yourAccessKey\w+)$`)
+var placeholder = lazyre.New(`^(?:XXX+|\*\*\*.*|<.*>|YOUR-(?:ACCESS|SECRET)-KEY-HERE|yourAccessKey\w+)$`)
 
 // secret returns a credential.
 func (t *translation) secret(key string) remote.Secret {

@@ -5,10 +5,10 @@ package partlimit
 import (
 	"errors"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -37,15 +37,15 @@ var (
 	// Swift has copied Amazon's message, with its own limit: max_upload_part_num in
 	// swift/common/middleware/s3api of https://github.com/openstack/swift. So has Scaleway
 	// (https://github.com/rclone/rclone/issues/4159).
-	statedCount = regexp.MustCompile(`part ?number\D{0,40}between 1 and (\d{1,3}(?:,\d{3})+|\d{1,9})\b`)
+	statedCount = lazyre.New(`part ?number\D{0,40}between 1 and (\d{1,3}(?:,\d{3})+|\d{1,9})\b`)
 	// R2's message; see https://github.com/cloudflare/cloudflare-docs/pull/9549.
-	aboutEquality = regexp.MustCompile(`parts must have the same (?:length|size)`)
+	aboutEquality = lazyre.New(`parts must have the same (?:length|size)`)
 
 	// The remaining patterns are not those of a known server. UCloud documents the fixed part size of
 	// US3, but not its error.
-	aboutCount = regexp.MustCompile(`invalid ?part ?number|part ?number (?:must|exceeds|is too|is out)|too ?many ?parts`)
-	aboutSize  = regexp.MustCompile(`(?:part|chunk|block)[ _-]?size|size of (?:the|a|each) part`)
-	statedSize = regexp.MustCompile(`(?:must be|should be|at least|exactly|expected)[a-z :]{0,20}(\d{1,10}) ?(mi?b?\b)?`)
+	aboutCount = lazyre.New(`invalid ?part ?number|part ?number (?:must|exceeds|is too|is out)|too ?many ?parts`)
+	aboutSize  = lazyre.New(`(?:part|chunk|block)[ _-]?size|size of (?:the|a|each) part`)
+	statedSize = lazyre.New(`(?:must be|should be|at least|exactly|expected)[a-z :]{0,20}(\d{1,10}) ?(mi?b?\b)?`)
 )
 
 // Parse returns what an error from a destination says about parts. err may be nil.

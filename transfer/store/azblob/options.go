@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -63,11 +63,11 @@ func accountURL(l store.Location) string {
 var (
 	// accountName matches valid storage account names
 	// (https://learn.microsoft.com/azure/storage/common/storage-account-overview#storage-account-name).
-	accountName = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
+	accountName = lazyre.New(`^[a-z0-9]{3,24}$`)
 	// containerName matches valid container names, except for the special ones that start with "$"
 	// (https://learn.microsoft.com/rest/api/storageservices/naming-and-referencing-containers--blobs--and-metadata).
-	containerName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{1,61})[a-z0-9]$`)
-	versionText   = regexp.MustCompile(`^20[0-9]{2}-[01][0-9]-[0-3][0-9]$`)
+	containerName = lazyre.New(`^[a-z0-9]([a-z0-9-]{1,61})[a-z0-9]$`)
+	versionText   = lazyre.New(`^20[0-9]{2}-[01][0-9]-[0-3][0-9]$`)
 )
 
 func parseOptions(l store.Location) (options, error) {

@@ -3,10 +3,10 @@ package azblob
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -47,7 +47,7 @@ func (f sasFields) mayRead() bool { return !f.Has("sp") || strings.Contains(f.Ge
 
 // expiryInDetail extracts the expiry from an AuthenticationErrorDetail. Its two forms are in
 // https://github.com/microsoft/AzureStorageExplorer/issues/3219 and .../6198.
-var expiryInDetail = regexp.MustCompile(`(?:Expiry|expiry time) \[([^\]]+)\]`)
+var expiryInDetail = lazyre.New(`(?:Expiry|expiry time) \[([^\]]+)\]`)
 
 // hintOfDates returns a hint if the token is not valid at the service's time now, and otherwise "".
 // detail is from the error response. Only it shows the expiry of a stored access policy.

@@ -3,9 +3,9 @@ package bos
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -25,8 +25,8 @@ const vendorDomain = ".bcebos.com"
 
 // Patterns for valid names. Baidu's SDK applies the same rule to bucket names.
 var (
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
-	regionName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	bucketName = lazyre.New(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
+	regionName = lazyre.New(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 )
 
 // Options returns the query options that this provider's URLs support.

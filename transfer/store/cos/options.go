@@ -3,9 +3,9 @@ package cos
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -38,9 +38,9 @@ func Validate(l store.Location) error {
 // Patterns for bucket and region names (https://www.tencentcloud.com/document/product/436/13312,
 // https://www.tencentcloud.com/document/product/436/6224). An APPID has at least 8 digits.
 var (
-	bucketName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,48}[a-z0-9])?-[0-9]{8,12}$`)
-	nameAlone  = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
-	regionName = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
+	bucketName = lazyre.New(`^[a-z0-9]([a-z0-9-]{0,48}[a-z0-9])?-[0-9]{8,12}$`)
+	nameAlone  = lazyre.New(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
+	regionName = lazyre.New(`^[a-z]+(-[a-z0-9]+)+$`)
 )
 
 // accelerated replaces the region name in the global acceleration endpoint.

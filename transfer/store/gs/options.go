@@ -5,9 +5,9 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -46,9 +46,9 @@ func Validate(l store.Location) error {
 
 var (
 	// bucketName matches valid bucket names (https://cloud.google.com/storage/docs/buckets#naming).
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]$`)
-	kmsKeyName = regexp.MustCompile(`^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$`)
-	projectID  = regexp.MustCompile(`^([a-z0-9.-]+:)?[a-z0-9][a-z0-9-]*$`)
+	bucketName = lazyre.New(`^[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]$`)
+	kmsKeyName = lazyre.New(`^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$`)
+	projectID  = lazyre.New(`^([a-z0-9.-]+:)?[a-z0-9][a-z0-9-]*$`)
 )
 
 func parseOptions(l store.Location) (options, error) {

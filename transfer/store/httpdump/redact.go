@@ -5,11 +5,11 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -20,20 +20,20 @@ const maxValue = 2 << 10
 var (
 	// plainHeader matches the lower-case names of standard headers and of the vendors' own. Their
 	// values are shown unless the name also suggests a secret.
-	plainHeader = regexp.MustCompile(`^(accept(-.+)?|age|allow|cache-control|connection|content-.+|date|etag|expect|expires|host|if-.+|` +
+	plainHeader = lazyre.New(`^(accept(-.+)?|age|allow|cache-control|connection|content-.+|date|etag|expect|expires|host|if-.+|` +
 		`keep-alive|last-modified|range|retry-after|server|transfer-encoding|user-agent|vary|via|amz-sdk-.+|` +
 		`x-(cache|log|reqid|request-id|guploader-uploadid|list-.+|(amz|amzn|bce|cos|goog|jss|kss|minio|ms|obs|oss|qiniu|qn|upyun)-.+))$`)
 	// secretHeader matches secrets that redact.IsSecretHeader does not: key hashes, encryption
 	// contexts and upload IDs, which may contain an access key ID.
-	secretHeader = regexp.MustCompile(`customer-key|encryption-key|encryption-context|auth|uuid$`)
+	secretHeader = lazyre.New(`customer-key|encryption-key|encryption-context|auth|uuid$`)
 	// urlHeader matches the headers whose value is a URL or a path, which may be signed.
-	urlHeader = regexp.MustCompile(`(^|-)location$|-(copy|move|rename)-source$`)
+	urlHeader = lazyre.New(`(^|-)location$|-(copy|move|rename)-source$`)
 	// plainParameter matches the query parameters whose values are shown.
-	plainParameter = regexp.MustCompile(`(?i)^(action|alt|api-version|blockid|blocklisttype|bucket|comp|delimiter|encoding-type|fetch-owner|fields|` +
+	plainParameter = lazyre.New(`(?i)^(action|alt|api-version|blockid|blocklisttype|bucket|comp|delimiter|encoding-type|fetch-owner|fields|` +
 		`generation|include|key-marker|limit|list-type|marker|max-?(keys|parts|results|uploads)|part-?number(-?marker)?|prefix|restype|` +
 		`start-after|startoffset|versionid)$`)
 	// authScheme matches the name of the scheme at the start of an Authorization header.
-	authScheme = regexp.MustCompile(`^((AWS4|OSS4|GOOG4)-HMAC-SHA256|AWS|OSS|OBS|Basic|Bearer|SharedKey|Qiniu|QBox|UpToken|UPYUN) `)
+	authScheme = lazyre.New(`^((AWS4|OSS4|GOOG4)-HMAC-SHA256|AWS|OSS|OBS|Basic|Bearer|SharedKey|Qiniu|QBox|UpToken|UPYUN) `)
 )
 
 // url returns a request's URL without its secrets.

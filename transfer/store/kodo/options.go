@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -47,7 +47,7 @@ func Validate(l store.Location) error {
 
 // bucketName matches valid bucket names (https://developer.qiniu.com/kodo/1312/upload). It also
 // allows the capitals, underscores and dots that older buckets may have.
-var bucketName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{1,61}[A-Za-z0-9]$`)
+var bucketName = lazyre.New(`^[A-Za-z0-9][A-Za-z0-9._-]{1,61}[A-Za-z0-9]$`)
 
 func parseOptions(l store.Location) (options, error) {
 	order, err := wire.CheckOptions(l, Options())

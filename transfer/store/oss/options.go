@@ -3,9 +3,9 @@ package oss
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -44,7 +44,7 @@ func Validate(l store.Location) error {
 
 // bucketName matches valid bucket names
 // (https://www.alibabacloud.com/help/en/oss/user-guide/bucket-naming-conventions).
-var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
+var bucketName = lazyre.New(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
 
 func parseOptions(l store.Location) (options, error) {
 	if err := Options().Check(l); err != nil {
@@ -146,11 +146,11 @@ const vendorDomain = ".aliyuncs.com"
 // domain names the service, as in oss-REGION, REGION.oss and vpc100-oss-REGION
 // (https://www.alibabacloud.com/help/en/oss/user-guide/oss-domain-names). We believe that PrivateLink
 // endpoints have the form ID.oss.REGION.privatelink.
-var storageHost = regexp.MustCompile(`(^|\.)((vpc[0-9]+-)?oss(-[a-z0-9-]+)?|oss\.[a-z0-9-]+\.privatelink)\.aliyuncs\.com$`)
+var storageHost = lazyre.New(`(^|\.)((vpc[0-9]+-)?oss(-[a-z0-9-]+)?|oss\.[a-z0-9-]+\.privatelink)\.aliyuncs\.com$`)
 
 // privateLink matches a PrivateLink endpoint and its region. We believe that it has no subdomains for
 // buckets.
-var privateLink = regexp.MustCompile(`^[a-z0-9-]+\.oss\.([a-z0-9-]+)\.privatelink\.aliyuncs\.com$`)
+var privateLink = lazyre.New(`^[a-z0-9-]+\.oss\.([a-z0-9-]+)\.privatelink\.aliyuncs\.com$`)
 
 // checkDomain rejects an endpoint that includes a bucket name, which is common in the
 // configurations of older tools.

@@ -7,9 +7,9 @@ import (
 	"encoding/base64"
 	"errors"
 	"net/http"
-	"regexp"
 	"slices"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -76,7 +76,7 @@ func (s *Store) PublicByACL(ctx context.Context) (bool, error) {
 // headerMinSize carries store.LifecycleMinSize.
 const headerMinSize = "X-Amz-Transition-Default-Minimum-Object-Size"
 
-var minSizeElement = regexp.MustCompile(`<` + store.LifecycleMinSize + `>(\w+)</` + store.LifecycleMinSize + `>`)
+var minSizeElement = lazyre.New(`<` + store.LifecycleMinSize + `>(\w+)</` + store.LifecycleMinSize + `>`)
 
 // addMinSize adds the value of headerMinSize, which may be "", to the end of a lifecycle document.
 func addMinSize(document []byte, value string) []byte {

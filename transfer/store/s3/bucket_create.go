@@ -6,9 +6,9 @@ import (
 	"html"
 	"net/http"
 	"net/netip"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -19,8 +19,8 @@ var _ store.BucketCreator = (*Store)(nil)
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html). We believe, but
 // have not confirmed, that --table-s3 is reserved and that servers reject a hyphen next to a dot.
 var (
-	newBucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
-	reservedByAWS = regexp.MustCompile(`^(xn--|sthree-|amzn-s3-demo-)|(-s3alias|--ol-s3|\.mrap|--table-s3)$`)
+	newBucketName = lazyre.New(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+	reservedByAWS = lazyre.New(`^(xn--|sthree-|amzn-s3-demo-)|(-s3alias|--ol-s3|\.mrap|--table-s3)$`)
 )
 
 // CheckBucketName implements store.BucketNameChecker.

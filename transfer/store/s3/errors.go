@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"time"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/smithy-go"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -133,7 +133,7 @@ func parseResponseError(w *wire.ResponseError) *responseError {
 }
 
 // expectedRegion extracts the correct region from an AuthorizationHeaderMalformed message.
-var expectedRegion = regexp.MustCompile(`expecting '([A-Za-z0-9_-]{1,64})'`)
+var expectedRegion = lazyre.New(`expecting '([A-Za-z0-9_-]{1,64})'`)
 
 // classify converts an error response to a classified error.
 func (s *Store) classify(op, key string, r *responseError) *store.Error {

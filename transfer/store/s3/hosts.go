@@ -2,8 +2,9 @@ package s3
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // amazonRegion matches the name of an AWS region, such as eu-west-1 or us-gov-east-1.
@@ -12,7 +13,7 @@ const amazonRegion = `[a-z]{2,4}(?:-[a-z]+)+-[0-9]+`
 // amazonHost matches the hosts of Amazon S3's API, with or without a leading bucket, access point or
 // VPC endpoint name (https://docs.aws.amazon.com/general/latest/gr/s3.html). Other hosts under
 // amazonaws.com, such as EC2 instances and load balancers, can belong to any AWS customer.
-var amazonHost = regexp.MustCompile(`^(?:[a-z0-9._-]+\.)?(?:` + strings.Join([]string{
+var amazonHost = lazyre.New(`^(?:[a-z0-9._-]+\.)?(?:` + strings.Join([]string{
 	`s3(?:-accesspoint|-object-lambda|-outposts)?(?:-fips)?(?:\.dualstack)?\.` + amazonRegion,
 	`s3(?:-fips)?-` + amazonRegion, // the legacy form
 	`s3`, `s3-external-1`, `s3-accelerate(?:\.dualstack)?`, `accesspoint\.s3-global`,
@@ -39,7 +40,7 @@ func trustedHosts(base *url.URL, endpoint string) []string {
 }
 
 // regionAtEnd matches the region in one of Amazon's host names.
-var regionAtEnd = regexp.MustCompile(`(?:\.|s3-)(` + amazonRegion + `)\.amazonaws\.com(?:\.cn)?$`)
+var regionAtEnd = lazyre.New(`(?:\.|s3-)(` + amazonRegion + `)\.amazonaws\.com(?:\.cn)?$`)
 
 // amazonRegionInHost returns the region in one of Amazon's host names, or "" if it has none.
 func amazonRegionInHost(host string) string {

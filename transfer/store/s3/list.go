@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -130,7 +130,7 @@ const maxCheck = 64 << 10
 // validBucket matches the characters that new AWS bucket names may contain
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html). Legacy buckets
 // and other servers allow more, so it is used only for hints, never to reject a name.
-var validBucket = regexp.MustCompile(`^[a-z0-9.-]+$`)
+var validBucket = lazyre.New(`^[a-z0-9.-]+$`)
 
 // bucketNameHint adds a hint about naming rules to err if the bucket name contains unusual
 // characters.

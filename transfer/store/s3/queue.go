@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -31,7 +31,7 @@ const (
 )
 
 // amazonQueueHost matches the regional, VPC and legacy hosts of Amazon SQS, and captures the region.
-var amazonQueueHost = regexp.MustCompile(`^(?:` + strings.Join([]string{
+var amazonQueueHost = lazyre.New(`^(?:` + strings.Join([]string{
 	`sqs(?:-fips)?\.(` + amazonRegion + `)\.(?:amazonaws\.com(?:\.cn)?|api\.aws)`,
 	`vpce-[a-z0-9-]+\.sqs\.(` + amazonRegion + `)\.vpce\.amazonaws\.com(?:\.cn)?`,
 	`(?:(` + amazonRegion + `)\.)?queue\.amazonaws\.com(?:\.cn)?`,

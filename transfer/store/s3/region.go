@@ -1,14 +1,14 @@
 package s3
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // amazonRegionName matches exactly the name of an AWS region.
-var amazonRegionName = regexp.MustCompile(`^` + amazonRegion + `$`)
+var amazonRegionName = lazyre.New(`^` + amazonRegion + `$`)
 
 // locateRegion implements store.RegionLocator for Amazon and the dialects. It leaves other servers
 // alone, because the locations that they list need not be signing regions.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"regexp"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -21,7 +21,7 @@ type route struct {
 }
 
 // regionName matches a region that is safe in a host name and in a header. A server chooses the text.
-var regionName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
+var regionName = lazyre.New(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
 // currentRegion returns the region for which requests are signed.
 func (s *Store) currentRegion() string { return s.route.Load().signer.region }

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -37,7 +37,7 @@ func Validate(l store.Location) error {
 
 // bucketName matches valid service names. The console requires 5 to 20 characters, but older
 // services have other lengths.
-var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var bucketName = lazyre.New(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
 func parseOptions(l store.Location) (o options, err error) {
 	if err := Options().Check(l); err != nil {

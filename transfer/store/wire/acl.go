@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"context"
 	"net/http"
-	"regexp"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // publicGrant matches the ways in which the ACL of a bucket names everybody, or everybody who has an
 // account with the vendor.
-var publicGrant = regexp.MustCompile(
+var publicGrant = lazyre.New(
 	// S3 and COS: https://docs.aws.amazon.com/AmazonS3/latest/userguide/acl-overview.html
 	`/groups/global/(All|Authenticated)Users|:anyone:anyone` +
 		// OSS: https://www.alibabacloud.com/help/en/oss/developer-reference/getbucketacl

@@ -3,15 +3,15 @@ package wire
 import (
 	"fmt"
 	"net/http"
-	"regexp"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // publicAccessBlocked matches Amazon's messages for a public policy or ACL, such as "... because
 // public policies are blocked by the BlockPublicPolicy block public access setting". Long ARNs can
 // push the name of the setting beyond maxMessage.
-var publicAccessBlocked = regexp.MustCompile(`(?i)BlockPublic(Policy|Acls)|because public (polic|ACL|access control)`)
+var publicAccessBlocked = lazyre.New(`(?i)BlockPublic(Policy|Acls)|because public (polic|ACL|access control)`)
 
 // NameDenied returns e. If e is a 403 response that shows no cause other than a missing permission,
 // its message then names that permission; see store.Permissions.Deny. A 403 with an unknown code names

@@ -11,12 +11,12 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/internal/leaf/clip"
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -132,7 +132,7 @@ const maxMessage = 300
 
 // wrongSignature matches Amazon's long message for SignatureDoesNotMatch, which most vendors have
 // copied. It adds nothing to the code and the hint.
-var wrongSignature = regexp.MustCompile(`^The request signature we calculated does not match the signature you provided\. Check your [\w ]+ signing method\.?`)
+var wrongSignature = lazyre.New(`^The request signature we calculated does not match the signature you provided\. Check your [\w ]+ signing method\.?`)
 
 // Message returns a server's message as a single line of limited length, or the HTTP status if the
 // message is empty.

@@ -2,11 +2,11 @@ package wire
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -74,7 +74,7 @@ var addingVendors = [...]addingVendor{
 	}},
 }
 
-var kodoDisposition = regexp.MustCompile(`^inline; filename="[^"]*"(; filename\*=utf-8'.*)?$`)
+var kodoDisposition = lazyre.New(`^inline; filename="[^"]*"(; filename\*=utf-8'.*)?$`)
 
 func oneOf(values ...string) func(string, http.Header) bool {
 	return func(value string, _ http.Header) bool { return slices.Contains(values, value) }

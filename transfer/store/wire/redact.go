@@ -5,17 +5,17 @@ import (
 	"encoding/base64"
 	"io"
 	"net/http"
-	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 	"github.com/bucketbrigade/brigade/internal/leaf/redact"
 )
 
 // keyName extracts the access key ID from each vendor's Authorization header, and signaturePart
 // extracts the signature at its end.
 var (
-	keyName       = regexp.MustCompile(`(?:Credential=|^AWS |^OSS |^OBS |^Qiniu |^UpToken |^UPYUN |q-ak=|^bce-auth-v[0-9]+/)([^/:&, ]+)`)
-	signaturePart = regexp.MustCompile(`(?i)(?:signature=|^bce-auth-v[0-9]+/.*/|^[a-z]+ [^ :]+:)([^&, ]+)$`)
+	keyName       = lazyre.New(`(?:Credential=|^AWS |^OSS |^OBS |^Qiniu |^UpToken |^UPYUN |q-ak=|^bce-auth-v[0-9]+/)([^/:&, ]+)`)
+	signaturePart = lazyre.New(`(?i)(?:signature=|^bce-auth-v[0-9]+/.*/|^[a-z]+ [^ :]+:)([^&, ]+)$`)
 )
 
 // SecretsOf collects the credentials and signatures in a request, and adds them to the given values.
@@ -44,7 +44,7 @@ func SecretsOf(req *http.Request, values ...string) *redact.Secrets {
 func authorizationParts(value string) []string {
 	scheme, token, _ := strings.Cut(value, " ")
 	parts := []string{value, token}
-	for _, part := range []*regexp.Regexp{keyName, signaturePart} {
+	for _, part := range []*lazyre.Regexp{keyName, signaturePart} {
 		if found := part.FindStringSubmatch(value); found != nil {
 			parts = append(parts, found[1])
 		}

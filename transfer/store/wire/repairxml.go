@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"encoding/xml"
 	"io"
-	"regexp"
 	"unicode/utf8"
+
+	"github.com/bucketbrigade/brigade/internal/leaf/lazyre"
 )
 
 // Keys may contain characters that XML 1.0 forbids (https://www.w3.org/TR/xml/#charsets). Servers
@@ -27,7 +28,7 @@ func RepairXML(data []byte) []byte {
 	})
 }
 
-var numericReference = regexp.MustCompile(`&#(?:[0-9]+|x[0-9a-fA-F]+);`)
+var numericReference = lazyre.New(`&#(?:[0-9]+|x[0-9a-fA-F]+);`)
 
 // xmlRune returns r if XML 1.0 allows it, and U+FFFD otherwise.
 func xmlRune(r rune) rune {
