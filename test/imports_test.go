@@ -319,7 +319,8 @@ func TestCtlCannotStartAnEngine(t *testing.T) {
 func TestClientDependsOnlyOnLeafPackages(t *testing.T) {
 	allowed := []string{
 		"api/client", "api/internal/auth", "api/internal/wire", "fsm",
-		"internal/leaf/clip", "internal/leaf/message", "internal/leaf/placement", "internal/leaf/reasoncode", "internal/leaf/tally",
+		"internal/leaf/clip", "internal/leaf/lazyre", "internal/leaf/message", "internal/leaf/placement",
+		"internal/leaf/reasoncode", "internal/leaf/tally",
 	}
 	byName := map[string]*listed{}
 	for _, p := range packages(t) {

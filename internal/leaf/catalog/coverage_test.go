@@ -29,7 +29,7 @@ var coveredPackages = []string{
 
 // notForPages matches the functions whose string arguments no page shows: logs, programming errors, text
 // that is searched for or sent in a header, messages that have a code, and the OpenAPI document.
-var notForPages = regexp.MustCompile(`^(panic|message\.New|op|openapi\.\w+|.*\.Param|regexp\.\w+|slog\.\w+|` +
+var notForPages = regexp.MustCompile(`^(panic|message\.New|op|openapi\.\w+|.*\.Param|(regexp|lazyre)\.\w+|slog\.\w+|` +
 	`(strings|bytes)\.(Contains|Cut|Has|Trim|Index|Split|EqualFold)\w*|.*\.(Debug|Info|Warn|Error)(Context)?|.*\.Log|.*Header\.Set)$`)
 
 // sourceText is a string literal or a concatenation, in which %s replaces the other operands.

@@ -3,10 +3,14 @@
 package lazyre
 
 import (
+	"os"
 	"regexp"
+	"strings"
 	"sync"
-	"testing"
 )
+
+// inTest reports whether the program is a test. It avoids package testing, which api/client must not link.
+var inTest = len(os.Args) > 0 && strings.HasSuffix(strings.TrimSuffix(os.Args[0], ".exe"), ".test")
 
 // Regexp is a regular expression. It is safe for concurrent use.
 type Regexp struct {
@@ -19,7 +23,7 @@ type Regexp struct {
 // New compiles it at once, so that any test of a package finds its invalid expressions.
 func New(expr string) *Regexp {
 	r := &Regexp{expr: expr}
-	if testing.Testing() {
+	if inTest {
 		r.compiled()
 	}
 	return r
