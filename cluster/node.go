@@ -84,8 +84,9 @@ const (
 	defaultStuckAfter = 30 * time.Second
 	drainTimeout      = time.Second // time to wait for pending operations, before and after Raft stops
 	// Keys that Raft uses in its stable store.
-	termName  = "CurrentTerm"
-	votedName = "LastVoteTerm"
+	termName      = "CurrentTerm"
+	candidateName = "LastVoteCand"
+	votedName     = "LastVoteTerm"
 )
 
 // Node is this process's member of the Raft cluster.
@@ -265,29 +266,31 @@ func newLog(path string) (*raftboltdb.BoltStore, error) {
 	return store, nil
 }
 
-func startRaft(c Config, conf *raft.Config, store *raftboltdb.BoltStore, transport raft.Transport) (*raft.Raft, error) {
-	logs, err := raft.NewLogCache(logCacheEntries, store)
-	if err != nil {
-		return nil, fmt.Errorf("create log cache: %w", err)
-	}
+func startRaft(c Config, conf *raft.Config, store logStore, transport raft.Transport) (*raft.Raft, error) {
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(c.Dir, snapshotsKept, conf.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
-	if err := checkSnapshots(c.Dir, logs, store, snapshots); err != nil {
+	if err := checkSnapshots(c.Dir, store, store, snapshots); err != nil {
 		return nil, err
 	}
-	if err := resetPartialBootstrap(logs, store, snapshots); err != nil {
+	if err := resetPartialBootstrap(store, store, snapshots); err != nil {
 		return nil, err
-	}
-	if c.Network == nil {
-		if err := bootstrapStandalone(conf, logs, store, snapshots, transport); err != nil {
-			return nil, err
-		}
 	}
 	superseding, err := withSurvivorSnapshots(c, snapshots)
 	if err != nil {
 		return nil, err
+	}
+	if c.Network == nil {
+		startup := &startupLog{logStore: store}
+		store, superseding = startup, flushingSnapshots{superseding, startup}
+		if err := bootstrapStandalone(conf, store, store, snapshots, transport); err != nil {
+			return nil, err
+		}
+	}
+	logs, err := raft.NewLogCache(logCacheEntries, store)
+	if err != nil {
+		return nil, fmt.Errorf("create log cache: %w", err)
 	}
 	logger := &memberLogger{Logger: conf.Logger}
 	conf.Logger = logger

@@ -263,6 +263,7 @@ func TestStartRefuses(t *testing.T) {
 	taken := t.TempDir()
 	n := start(t, Config{Dir: taken, NodeID: "a", Machine: &recorder{}})
 	lead(t, n)
+	apply(t, n, "a")
 	stop(t, n)
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/crypto/chacha20poly1305"
@@ -30,7 +31,7 @@ type Sealer struct{ keys atomic.Pointer[[]sealKey] }
 type sealKey struct {
 	id      []byte
 	aead    cipher.AEAD
-	reports ed25519.PrivateKey // signs reports
+	reports func() ed25519.PrivateKey // signs reports; derived on first use, because that takes a millisecond
 }
 
 // NewSealer returns a Sealer that seals with the first key and can open values sealed with any of
@@ -54,7 +55,7 @@ func (s *Sealer) SetKeys(keys []Key) error {
 		if err != nil {
 			return fmt.Errorf("set encryption keys: %w", err)
 		}
-		all[i] = sealKey{id: k.rawID(), aead: aead, reports: k.reportKey()}
+		all[i] = sealKey{id: k.rawID(), aead: aead, reports: sync.OnceValue(k.reportKey)}
 	}
 	s.keys.Store(&all)
 	return nil
@@ -108,6 +109,6 @@ func (k Key) reportKey() ed25519.PrivateKey {
 // SignReport signs a report's statement with the current key. It returns the signature and the
 // public key that verifies it.
 func (s *Sealer) SignReport(statement []byte) (signature []byte, public ed25519.PublicKey) {
-	key := (*s.keys.Load())[0].reports
+	key := (*s.keys.Load())[0].reports()
 	return ed25519.Sign(key, statement), key.Public().(ed25519.PublicKey)
 }
