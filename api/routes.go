@@ -73,7 +73,9 @@ func (h *handlers) routes(metricsOpen bool) []route {
 		{"GET /v1/jobs", preferLeader, fsm.Viewer, h.jobs.list, op("listJobs", "List jobs, ordered by ID").
 			Param("locations", "query", "boolean", "Whether to include the source and destination of each job.").
 			PagedByKey("string").LongPoll().Returns(client.JobList{})},
-		{"GET /v1/jobs/{id}", preferLeader, fsm.Viewer, h.jobs.show, op("showJob", "Get a job's status").LongPoll().Returns(client.Job{}).Errors(missing)},
+		{"GET /v1/jobs/{id}", preferLeader, fsm.Viewer, h.jobs.show, op("showJob", "Get a job's status").LongPoll().
+			Param("phase", "query", "string", "Wait while the job is in this phase: STATE/PASS, or STATE/PASS/STAGE during a cutover.").
+			Returns(client.Job{}).Errors(missing)},
 		{"DELETE /v1/jobs/{id}", atLeader, fsm.Operator, h.jobs.remove, withInstance(op("removeJob", "Remove a job that is not running; no objects are deleted")).
 			OptionalBody(client.Reason{}).Returns(client.Removed{}).Errors(missing, conflict)},
 		{"GET /v1/jobs/{id}/errors", atCurrentNode, fsm.Viewer, h.reports.listErrors, op("listErrors", "List a job's failed keys").

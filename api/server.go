@@ -91,7 +91,7 @@ func New(cfg Config) *Server {
 			openAPI: sync.OnceValues(func() ([]byte, error) { return openAPI(s.router.routes, cfg.Version) }),
 		},
 		watcher: &watcher{
-			state: cfg.State, members: members, changes: &changeLog{}, waiting: s.waiting, auth: s.auth, out: out,
+			state: state, members: members, changes: &changeLog{}, waiting: s.waiting, auth: s.auth, out: out,
 			heartbeat: cfg.Heartbeat, writeTimeout: cfg.Patience, log: log,
 		},
 	}

@@ -12,7 +12,7 @@ import (
 
 // watcher serves the requests that wait for changes: long polls and event streams.
 type watcher struct {
-	state        State
+	state        *localState
 	members      Members
 	changes      *changeLog
 	waiting      *waiters
@@ -32,12 +32,14 @@ const (
 	responseTimeout    = 60 * time.Second // for writing the response
 )
 
-// longPoll blocks until the requested resource changes after the index given in the query, or the
-// wait time expires. Forwarded requests do not wait, because they already waited on the node that
-// received them.
+// longPoll blocks until the requested resource changes after the index given in the query, the job
+// leaves the given phase, or the wait time expires. Forwarded requests do not wait, because they
+// already waited on the node that received them.
 func (wa *watcher) longPoll(w http.ResponseWriter, in *request) error {
 	query := in.URL.Query()
-	if !query.Has("index") || fromPeer(in.Context()) {
+	phase := query.Get("phase")
+	asksToWait := query.Has("index") || phase != ""
+	if !asksToWait || fromPeer(in.Context()) {
 		return nil
 	}
 	index, err := queryInt(in, "index", 0, 0, 1<<53)
@@ -49,6 +51,9 @@ func (wa *watcher) longPoll(w http.ResponseWriter, in *request) error {
 		if timeout, err = time.ParseDuration(text); err != nil || timeout < 0 || timeout > maxWait {
 			return badRequest("invalid wait=%q: expected a duration from 0s to %.0fs", wire.Sanitize(text, wire.MaxEcho), maxWait.Seconds())
 		}
+	}
+	if phase != "" {
+		return wa.pollPhase(w, in, phase, timeout)
 	}
 	leave, err := wa.waiting.acquire(w, in.caller)
 	if err != nil {
@@ -111,9 +116,15 @@ func newWaiters() *waiters {
 // acquire admits a long-running request, or returns an error if there are too many. The caller must
 // call the returned function when the request ends.
 func (wt *waiters) acquire(w http.ResponseWriter, c Caller) (leave func(), err error) {
-	leave, held := wt.count.Acquire(c.Token + " " + c.Name)
+	leave, held := wt.tryAcquire(c)
 	if leave == nil {
 		return nil, tooManyRequests(w, "5", "too many long-running requests (%d with this token)", held)
 	}
 	return leave, nil
+}
+
+// tryAcquire is like acquire, but returns nil if there are too many requests. held is the number of
+// the caller's requests.
+func (wt *waiters) tryAcquire(c Caller) (leave func(), held int) {
+	return wt.count.Acquire(c.Token + " " + c.Name)
 }

@@ -34,8 +34,9 @@ func Example() {
 	}
 
 	// Wait until the job has ended.
+	poller := c.PollJob(id)
 	for {
-		job, err := c.Job(ctx, id)
+		job, err := poller.Next(ctx, 2*time.Second)
 		if err != nil {
 			panic(err)
 		}
@@ -43,7 +44,6 @@ func Example() {
 			fmt.Printf("%s %s: %d objects copied\n", job.ID, job.State, job.Objects.Copied)
 			return
 		}
-		time.Sleep(100 * time.Millisecond)
 	}
 	// Output: music succeeded: 7 objects copied
 }

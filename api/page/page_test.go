@@ -141,6 +141,32 @@ func TestUnchangedPagesAreNotSent(t *testing.T) {
 	}
 }
 
+func TestAnEventEndsTheCachingOfAJobsPage(t *testing.T) {
+	s := newStand(t)
+	s.addJob("j", map[string]any{"id": "j"})
+	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
+	const cached = "the cached page"
+	refresh := func(event string) string {
+		for _, m := range s.page.cache.byKey {
+			m.text, m.gzipped = []byte(cached), compress([]byte(cached))
+			m.at, m.renderTime = time.Now(), time.Minute // fresh even on a busy machine
+		}
+		return b.do(http.MethodGet, "/jobs/j", nil, func(h http.Header) {
+			h.Set(fragmentHeader, "live")
+			h.Set(eventHeader, event)
+		}).text
+	}
+	refresh("")
+	for _, step := range []struct {
+		event      string
+		wantCached bool
+	}{{"", true}, {"7", false}, {"7", true}, {"", true}, {"8", false}} {
+		if got := refresh(step.event) == cached; got != step.wantCached {
+			t.Errorf("a refresh for event %q is served from the cache: %t, want %t", step.event, got, step.wantCached)
+		}
+	}
+}
+
 func TestLimitsInPlace(t *testing.T) {
 	s := newStand(t)
 	s.addJob("j", map[string]any{"id": "j", "verify": "size", "limits": map[string]any{"bandwidth": "1M"}})

@@ -50,7 +50,15 @@ type fragment struct {
 	renderTime    time.Duration
 	text, gzipped []byte
 	etag          string
+	event         string // the eventHeader of the request for which the text was rendered
 }
+
+// eventHeader holds the index of the event for which the script refreshes a job's page. The page is
+// rendered once for all visitors who have received that event.
+const (
+	eventHeader   = "Brigade-Event"
+	maxEventIndex = 20 // in bytes
+)
 
 // Limits of the page cache. Visitors with the same role and language share cached pages.
 const (
@@ -117,7 +125,9 @@ func (p *Page) fragment(r *http.Request, who *visitor, v view) (*fragment, error
 	m := p.cache.entry(lang + " " + string(who.Role) + " " + r.URL.Path + "?" + query.Encode())
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.fresh(time.Now()) {
+	isOfJob, event := r.PathValue("id") != "", r.Header.Get(eventHeader)
+	mayPredateEvent := isOfJob && event != "" && event != m.event
+	if m.fresh(time.Now()) && !mayPredateEvent {
 		return &fragment{text: m.text, gzipped: m.gzipped, etag: m.etag}, nil
 	}
 	began := time.Now()
@@ -127,7 +137,8 @@ func (p *Page) fragment(r *http.Request, who *visitor, v view) (*fragment, error
 	}
 	m.text, m.gzipped, m.etag = now.text, now.gzipped, now.etag
 	m.at, m.renderTime = time.Now(), time.Since(began)
-	if r.PathValue("id") != "" { // A job's verdict, such as "safe to switch", must be recent.
+	m.event = event[:min(len(event), maxEventIndex)]
+	if isOfJob { // A job's verdict, such as "safe to switch", must be recent.
 		m.renderTime = 0
 	}
 	return now, nil

@@ -108,7 +108,7 @@
     }
   };
 
-  let tag = "", timer = 0, due = 0, lost = 0, asking = false, stream = null, said = "";
+  let tag = "", timer = 0, due = 0, lost = 0, asking = false, outdated = false, eventIndex = "", stream = null, said = "";
   const say = (text, bad) => {
     if (said === text) return;
     said = text;
@@ -154,12 +154,15 @@
   const look = async () => {
     clearTimeout(timer);
     timer = 0;
+    outdated = asking; // the response on its way may predate the reason for this refresh
     if (document.hidden || asking) return;
     asking = true;
     let unavailable = "";
+    const event = eventIndex && { "Brigade-Event": eventIndex }; // the node's cache may predate it
+    eventIndex = "";
     try {
       const answer = await fetch(location.pathname + location.search, {
-        headers: { "Brigade-Part": "live", Accept: "text/html", ...(tag && { "If-None-Match": tag }) }, cache: "no-store", signal: AbortSignal.timeout(20000),
+        headers: { "Brigade-Part": "live", Accept: "text/html", ...event, ...(tag && { "If-None-Match": tag }) }, cache: "no-store", signal: AbortSignal.timeout(20000),
       });
       if (answer.status === 401) return ended();
       if (answer.status === 404 || answer.status === 403) return location.reload(); // the full page shows the error
@@ -190,7 +193,7 @@
       asking = false;
     }
     const lively = live.querySelector("[data-lively=true]");
-    lookIn(lost ? 3000 : lively ? 5000 : 20000);
+    lookIn(lost ? 3000 : outdated ? 0 : lively ? 5000 : 20000);
   };
 
   // follow subscribes to events, each of which triggers a refresh. Browsers allow only a few
@@ -199,6 +202,21 @@
     stream = new EventSource("/page/events");
     const soon = () => lookIn(1100);
     for (const name of ["job", "node", "leader"]) stream.addEventListener(name, soon);
+    // A job's own pages show its changes at once, including those from before the stream began.
+    const [, section, shown] = location.pathname.split("/");
+    if (section === "jobs") {
+      const now = ({ index }) => {
+        eventIndex = String(index);
+        lookIn(0);
+      };
+      stream.addEventListener("job", ({ data }) => {
+        const change = JSON.parse(data);
+        if (change.id === shown) now(change);
+      });
+      stream.addEventListener("reset", ({ data }) => {
+        if (live.querySelector("[data-lively=true]")) now(JSON.parse(data));
+      });
+    }
     stream.onerror = () => {
       if (stream?.readyState === EventSource.CLOSED) stream = null;
       soon();

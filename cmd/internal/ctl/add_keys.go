@@ -28,8 +28,9 @@ func (a *app) wrongKey(d *preparedJob, message, codes, side string) error {
 func (a *app) warnOfWrongKey(ctx context.Context, c *client.Client, d *preparedJob, id string) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
+	poller := c.PollJob(id)
 	for a.Attended {
-		j, err := c.Job(ctx, id)
+		j, err := poller.Next(ctx, startPoll)
 		if err != nil {
 			return // The job has been submitted all the same.
 		}
@@ -39,6 +40,5 @@ func (a *app) warnOfWrongKey(ctx context.Context, c *client.Client, d *preparedJ
 			}
 			return
 		}
-		time.Sleep(startPoll)
 	}
 }

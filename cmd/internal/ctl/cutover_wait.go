@@ -16,7 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/cmdline"
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
-	"github.com/bucketbrigade/brigade/internal/leaf/tick"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -176,8 +175,10 @@ func (co *cutover) await(ctx context.Context, obstacle func() (string, error)) e
 	ctx, cancel := co.withTimeout(ctx)
 	defer cancel()
 	log := waitLog{app: co.app, current: "the node has not responded"}
+	poller := co.client.PollJob(co.id)
 	for began := time.Now(); ; {
-		text, err := co.poll(ctx, &log, obstacle)
+		interval := min(max(time.Since(began)/50, cutoverPoll), watchEvery)
+		text, err := co.poll(ctx, &log, func() (*client.Job, error) { return poller.Next(ctx, interval) }, obstacle)
 		if err == nil && text == "" || err != nil && ctx.Err() == nil {
 			return err
 		}
@@ -185,15 +186,17 @@ func (co *cutover) await(ctx context.Context, obstacle func() (string, error)) e
 			log.show(text)
 			co.advise()
 		}
-		if !tick.Sleep(ctx, min(max(time.Since(began)/50, cutoverPoll), watchEvery)) {
+		if ctx.Err() != nil {
 			return fmt.Errorf("timed out after %v: %s; run this command again to keep waiting", co.flags.timeout, log.current)
 		}
 	}
 }
 
-func (co *cutover) poll(ctx context.Context, log *waitLog, obstacle func() (string, error)) (string, error) {
+func (co *cutover) poll(ctx context.Context, log *waitLog, next func() (*client.Job, error),
+	obstacle func() (string, error),
+) (string, error) {
 	j, err := retryTransient(ctx, func() (*client.Job, error) {
-		j, err := co.client.Job(ctx, co.id)
+		j, err := next()
 		if isTransient(err) && ctx.Err() == nil {
 			log.show("the cluster is unavailable: " + display.OneLine(err.Error()))
 		}

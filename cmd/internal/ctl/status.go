@@ -137,7 +137,7 @@ func (s *statusFlags) choose(args []string, hasJobID bool) error {
 
 // status prints the requested status once.
 func (a *app) status(ctx context.Context, cmd *cobra.Command, c *client.Client, s *statusFlags) error {
-	views, err := a.fetchStatus(ctx, c, s)
+	views, err := a.fetchStatus(ctx, c, s, c.PollJob(s.id))
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func textOf(views []statusView) string {
 }
 
 // fetchStatus fetches the views that the flags select.
-func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags) (views []statusView, err error) {
+func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags, poller *client.JobPoller) (views []statusView, err error) {
 	show := func(v statusView, f client.Freshness) {
 		if f.Stale {
 			markHalted(&v, f, a.Terminals.Out)
@@ -180,7 +180,7 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 		views = append(views, v)
 	}
 	if s.id != "" {
-		job, err := c.Job(ctx, s.id)
+		job, err := poller.Next(ctx, watchEvery)
 		if err != nil {
 			return nil, err
 		}

@@ -40,6 +40,7 @@ type watcher struct {
 	app          *app
 	client       *client.Client
 	flags        *statusFlags
+	poller       *client.JobPoller // used only when watching a single job
 	json         bool
 	screen       bool      // redraw the screen instead of appending lines
 	printed      time.Time // time of the last output
@@ -53,6 +54,7 @@ type watcher struct {
 // job is over, with the job's exit code.
 func (a *app) watch(ctx context.Context, cmd *cobra.Command, c *client.Client, s *statusFlags) error {
 	w := &watcher{app: a, client: c, flags: s, json: term.WantsJSON(cmd), screen: a.Terminals.Out && !term.WantsJSON(cmd)}
+	w.poller = c.PollJob(s.id)
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	for {
@@ -66,6 +68,8 @@ func (a *app) watch(ctx context.Context, cmd *cobra.Command, c *client.Client, s
 			return err
 		case over:
 			return exitcode.Reported(code)
+		case s.id != "":
+			continue // The poller waits.
 		}
 		select {
 		case <-tick.C:
@@ -77,8 +81,8 @@ func (a *app) watch(ctx context.Context, cmd *cobra.Command, c *client.Client, s
 // poll fetches the status once, shows it if output is due, and reports whether the watched job is
 // over.
 func (w *watcher) poll(ctx context.Context) (code int, over bool, err error) {
+	views, err := w.app.fetchStatus(ctx, w.client, w.flags, w.poller)
 	now := time.Now()
-	views, err := w.app.fetchStatus(ctx, w.client, w.flags)
 	if err != nil {
 		if !isTransient(err) || w.lastResponse.IsZero() || now.Sub(w.lastResponse) > watchTimeout {
 			return 0, false, err
