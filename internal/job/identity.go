@@ -99,21 +99,30 @@ func ImportID(stores store.Registry, kind string, ends Sides) string {
 
 // MatchingImports returns the IDs of the saved jobs with the given type and places. There can be
 // several, because releases up to 0.5.0 derived the ID from the complete URLs. The job with exactly the
-// given URLs comes first, followed by the one that ImportID names.
-func MatchingImports(stores store.Registry, kind string, ends Sides, isSaved func(id string) bool) (found []string) {
-	tried := map[string]bool{}
+// given URLs comes first, followed by the one that ImportID names. saved holds the IDs of all saved jobs.
+func MatchingImports(stores store.Registry, kind string, ends Sides, saved []string) (found []string) {
+	untried := make(map[string]bool, len(saved))
+	for _, id := range saved {
+		untried[id] = true
+	}
 	try := func(id string) {
-		if !tried[id] && isSaved(id) {
+		if untried[id] {
 			found = append(found, id)
+			delete(untried, id)
 		}
-		tried[id] = true
 	}
 	destinations := []string{""}
 	if d := ends.Destination; d != nil {
-		destinations = spellings(stores, d.At)
+		destinations = []string{d.At.String()}
 	}
 	try(defaultID(kind, ends.Source.At.String(), destinations[0]))
 	try(ImportID(stores, kind, ends))
+	if len(untried) == 0 {
+		return found
+	}
+	if d := ends.Destination; d != nil {
+		destinations = spellings(stores, d.At)
+	}
 	for _, source := range spellings(stores, ends.Source.At) {
 		for _, destination := range destinations {
 			try(defaultID(kind, source, destination))

@@ -49,8 +49,7 @@ func TestJobsOfEarlierReleasesMatchOtherSpellings(t *testing.T) {
 	}
 	saved := []string{want[2], idOf("s3://a/p/", destination), want[1], idOf(source, "s3://b/q/?endpoint=http://h"), want[0]}
 	ends := Sides{Source: &Side{At: parse(t, source)}, Destination: &Side{At: parse(t, destination)}}
-	isSaved := func(id string) bool { return slices.Contains(saved, id) }
-	if got := MatchingImports(Providers(), "copy", ends, isSaved); !slices.Equal(got, want) {
+	if got := MatchingImports(Providers(), "copy", ends, saved); !slices.Equal(got, want) {
 		t.Errorf("MatchingImports = %q, want %q", got, want)
 	}
 }

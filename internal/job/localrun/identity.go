@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
@@ -26,8 +29,7 @@ func chooseID(env *job.Env, stateDir string, j *conf.Job, ends job.Sides) (strin
 	}
 	silent := *env
 	silent.Warnings = io.Discard
-	paths, err := pathsOf(&silent, stateDir, "any") // A run that needs the directory reports the error.
-	ids := job.MatchingImports(env.Stores, j.Type, ends, func(id string) bool { return err == nil && hasState(paths.of(id).dir) })
+	ids := matchingJobs(&silent, stateDir, j.Type, ends)
 	switch {
 	case len(ids) == 0:
 		return job.ImportID(env.Stores, j.Type, ends), nil
@@ -55,6 +57,24 @@ func chooseID(env *job.Env, stateDir string, j *conf.Job, ends job.Sides) (strin
 			"still pending; use --id to choose a job", chosen, ids[0])
 	}
 	return chosen, nil
+}
+
+// matchingJobs returns the result of job.MatchingImports for the jobs in a state directory. It ignores
+// errors, because a run that needs the directory reports them.
+func matchingJobs(env *job.Env, stateDir, kind string, ends job.Sides) []string {
+	paths, err := pathsOf(env, stateDir, "any")
+	if err != nil {
+		return nil
+	}
+	entries, _ := os.ReadDir(filepath.Dir(paths.dir))
+	var names []string
+	for _, e := range entries {
+		if !e.Type().IsRegular() { // Key files are regular, and a job's directory may be a link.
+			names = append(names, e.Name())
+		}
+	}
+	ids := job.MatchingImports(env.Stores, kind, ends, names)
+	return slices.DeleteFunc(ids, func(id string) bool { return !hasState(paths.of(id).dir) })
 }
 
 // keepDestination uses the stored job's destination URL if the wanted one differs only in the slash
