@@ -27,8 +27,13 @@ var (
 func isConnectionString(text string) bool {
 	top, _, _ := strings.Cut(text, "/")
 	beforeURL, _, _ := strings.Cut(text, "://")
-	return connectionString.MatchString(ordinaryColon.ReplaceAllString(text, "")) && !exists(top) ||
-		secretOption.MatchString(beforeURL) && top != "." && !exists(text)
+	// The tests for a character spare an ordinary location from compiling the expressions.
+	hasOptions := strings.Contains(text, ",") && connectionString.MatchString(ordinaryColon.ReplaceAllString(text, ""))
+	if hasOptions && !exists(top) {
+		return true
+	}
+	hasSecret := strings.Contains(beforeURL, "=") && secretOption.MatchString(beforeURL)
+	return hasSecret && top != "." && !exists(text)
 }
 
 // remoteLookalike explains why text, which was parsed as the location at, does not refer to a remote

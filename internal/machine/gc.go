@@ -32,15 +32,27 @@ const (
 // bufferPool is the pool of the process's engine, which has the memory budget. It may be nil.
 var bufferPool atomic.Pointer[limit.BufferPool]
 
-// paceGC adjusts the garbage collector after each of its cycles, unless GOGC is set. The memory limit
-// still takes precedence.
+// firstGCPercent lets the heap grow to 16 MiB before the first collection, so that a short command
+// needs none.
+const firstGCPercent = 400
+
+// PaceGC adjusts the garbage collector after each of its cycles, unless GOGC is set. The memory limit
+// still takes precedence. Only the first call has an effect.
+func PaceGC() { paceGC() }
+
 var paceGC = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
-		adjustGC([]metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}})
+		setGCPercent(firstGCPercent)
 	}
 })
 
-// adjustGC sets the percentage for the next cycle, and arranges to be called again after it.
+// setGCPercent sets the percentage for the next cycle, and has adjustGC called after it.
+func setGCPercent(percent int) {
+	debug.SetGCPercent(percent)
+	runtime.AddCleanup(new(*byte), adjustGC, []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}})
+}
+
+// adjustGC sets the percentage that suits the live data of the last cycle.
 func adjustGC(live []metrics.Sample) {
 	metrics.Read(live)
 	bytes := live[0].Value.Uint64() + live[1].Value.Uint64()
@@ -48,8 +60,7 @@ func adjustGC(live []metrics.Sample) {
 	if pool := bufferPool.Load(); pool != nil {
 		percent = min(percent, gcPercentWithin(pool.Total(), int64(bytes)))
 	}
-	debug.SetGCPercent(percent)
-	runtime.AddCleanup(new(*byte), adjustGC, live)
+	setGCPercent(percent)
 }
 
 // gcPercent returns the value of GOGC for the given number of live bytes.

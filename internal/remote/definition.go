@@ -116,12 +116,20 @@ func Providers(stores store.Registry) []string {
 	return slices.DeleteFunc(stores.Schemes(), func(scheme string) bool { return scheme == "file" || scheme == store.ListScheme })
 }
 
-var namePattern = lazyre.New(`^[\pL\pN_][\pL\pN_.-]*$`)
+// isWellFormedName reports whether a name has only the allowed characters. A regular expression for all
+// letters would take longer to compile than most commands take to parse.
+func isWellFormedName(name string) bool {
+	isForbidden := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsNumber(r) && !strings.ContainsRune("_.-", r)
+	}
+	startsWell := name != "" && name[0] != '.' && name[0] != '-'
+	return startsWell && !strings.ContainsFunc(name, isForbidden)
+}
 
 // CheckName returns an error unless name is valid for a remote. Names are case-sensitive.
 func CheckName(name string) error {
 	switch {
-	case !namePattern.MatchString(name) || utf8.RuneCountInString(name) > maxName:
+	case !isWellFormedName(name) || utf8.RuneCountInString(name) > maxName:
 		return store.Invalidf("name", `invalid remote name: use up to %d letters, digits, "_", "-" and ".", and do not start with "-" or "."`, maxName)
 	case len(name) == 1:
 		return store.Invalidf("name", "invalid remote name %q: it could be a Windows drive; use at least two characters", name)

@@ -63,7 +63,7 @@ var flagKeys = map[string]string{
 
 // CanPaste reports whether a command line is safe to print, and works if the user pastes it.
 func (e *Env) CanPaste(args []string) bool {
-	if e.secrets != nil {
+	if e.secrets() != nil {
 		return false
 	}
 	return !slices.ContainsFunc(args, mustNotPrint) && !slices.ContainsFunc(args, inheritedInput.MatchString)

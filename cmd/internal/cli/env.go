@@ -34,10 +34,10 @@ type Env struct {
 	// change what is printed, but never what a job does, or the exit code.
 	Attended bool
 
-	rcloneConfig string               // the value of --rclone-config
-	secrets      *redact.Secrets      // nil if the command line has none
-	inline       []*remote.Definition // the remotes that the command line defines
-	warned       *sync.Map            // the warnings printed so far; nil without WarnOnce
+	rcloneConfig string                 // the value of --rclone-config
+	findSecrets  func() *redact.Secrets // set by NoteSecrets
+	inline       []*remote.Definition   // the remotes that the command line defines
+	warned       *sync.Map              // the warnings printed so far; nil without WarnOnce
 
 	// The fields below are set by WithLog and WatchServers.
 	Overlay     *term.Overlay // prints lines above the progress bar

@@ -18,7 +18,8 @@ import (
 
 // RegisterRcloneConfig adds the hidden flag that rclone's --config is translated to.
 func (e *Env) RegisterRcloneConfig(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&e.rcloneConfig, "rclone-config", "", "read remotes from rclone's `FILE` first")
+	// A translation may have set the file before it builds this command.
+	cmd.Flags().StringVar(&e.rcloneConfig, "rclone-config", e.rcloneConfig, "read remotes from rclone's `FILE` first")
 	cmd.Flag("rclone-config").Hidden = true
 }
 

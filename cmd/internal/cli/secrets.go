@@ -29,8 +29,22 @@ var secretForms = sync.OnceValue(func() (all []*regexp.Regexp) {
 // NoteSecrets makes the environment hide the secrets in a command line from its messages. An error that
 // rejects an argument may quote it.
 func (e *Env) NoteSecrets(args []string) {
-	var values []string
 	line := "\x00" + strings.Join(args, "\x00")
+	// Most commands print no message, and need not compile secretForms.
+	e.findSecrets = sync.OnceValue(func() *redact.Secrets { return secretsIn(line) })
+}
+
+// secrets returns the secrets in the command line, or nil if it has none.
+func (e *Env) secrets() *redact.Secrets {
+	if e.findSecrets == nil {
+		return nil
+	}
+	return e.findSecrets()
+}
+
+// secretsIn returns the matches of secretForms in a line, or nil if there are none.
+func secretsIn(line string) *redact.Secrets {
+	var values []string
 	for _, form := range secretForms() {
 		for _, m := range form.FindAllStringSubmatch(line, -1) {
 			isScheme := m[1] == "http" || m[1] == "https" // Other matches cover the rest of a SAS URL.
@@ -39,17 +53,18 @@ func (e *Env) NoteSecrets(args []string) {
 			}
 		}
 	}
-	if len(values) > 0 {
-		e.secrets = redact.New(values...)
+	if len(values) == 0 {
+		return nil
 	}
+	return redact.New(values...)
 }
 
-// Hide returns a message without the secrets that NoteSecrets has found.
+// Hide returns a message without the secrets of the command line that NoteSecrets was given.
 func (e *Env) Hide(message string) string {
-	if e.secrets == nil {
+	if e.secrets() == nil {
 		return message
 	}
-	return e.secrets.HideText(message)
+	return e.secrets().HideText(message)
 }
 
 // hidingWriter applies Env.Hide to each write, which must be a whole message.

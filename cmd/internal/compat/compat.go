@@ -23,6 +23,8 @@ import (
 type Env struct {
 	Getenv   func(name string) string
 	IsRemote func(name string) bool
+	// Build, unless it is nil, adds the command with this name to the root if it is not there yet.
+	Build func(name string)
 	// Aliases returns the aliases that have credentials in mc's configuration.
 	Aliases func() []string
 	// Define adds a remote for the duration of the command, and returns its name.
@@ -278,6 +280,9 @@ func isFlag(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
 
 // lookup returns the top-level command with the given name, or nil.
 func (l *line) lookup(name string) *cobra.Command {
+	if l.Build != nil && name != "" {
+		l.Build(name)
+	}
 	for _, cmd := range l.root.Commands() {
 		if cmd.Name() == name || cmd.HasAlias(name) {
 			cmd.InitDefaultHelpFlag()
@@ -307,10 +312,10 @@ func IsCommand(word string) bool { return word == "s3" || configures(word) || re
 // findCommand sets l.verb and l.reference, unless the command is not one to translate. It returns the
 // other arguments. All three tools accept flags before the command.
 func (l *line) findCommand(args []string) (rest []string, err error) {
-	l.reference = l.lookup("sync")
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		switch word := args[i]; {
 		case isFlag(word):
+			l.reference = l.lookup("sync")
 			n := 1
 			// A flag such as --metadata has a value in one tool only.
 			mayStandAlone := l.ownFlag(word) == nil && slices.ContainsFunc(l.table[word], func(s spelling) bool { return !s.valued })

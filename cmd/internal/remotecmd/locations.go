@@ -9,8 +9,8 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 )
 
-// CompleteLocations makes the subcommands of root that take a location complete NAME: for remotes.
-func CompleteLocations(env *cli.Env, root *cobra.Command) {
+// CompleteLocations makes cmd complete NAME: for remotes, if it takes a location.
+func CompleteLocations(env *cli.Env, cmd *cobra.Command) {
 	complete := func(_ *cobra.Command, _ []string, word string) (offered []cobra.Completion, _ cobra.ShellCompDirective) {
 		names, _ := env.UserRemotes().Names() // completion has no way to report an error
 		for _, name := range names {
@@ -24,9 +24,8 @@ func CompleteLocations(env *cli.Env, root *cobra.Command) {
 		}
 		return offered, cobra.ShellCompDirectiveNoSpace
 	}
-	for _, cmd := range root.Commands() {
-		if cmd.ValidArgsFunction == nil && (strings.Contains(cmd.Use, "SRC") || strings.Contains(cmd.Use, "LOCATION")) {
-			cmd.ValidArgsFunction = complete
-		}
+	takesLocation := strings.Contains(cmd.Use, "SRC") || strings.Contains(cmd.Use, "LOCATION")
+	if cmd.ValidArgsFunction == nil && takesLocation {
+		cmd.ValidArgsFunction = complete
 	}
 }

@@ -25,14 +25,15 @@ var shorthands = lazyre.New(`^-[a-zA-Z]+$`)
 
 // translateArgs turns a command line of another tool into Brigade's own. Hints that repeat the command
 // show the result, to which they can safely add flags.
-func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, error) {
+func translateArgs(t *commandTree, args []string) ([]string, error) {
+	a, root := t.env, t.root
 	if cmd, rest, err := root.Find(args); err == nil && len(rest) > 0 && cmd.HasSubCommands() && cmd.Args != nil && (cmd != root || !compat.IsCommand(rest[0])) &&
 		!strings.HasPrefix(rest[0], "-") && !strings.HasPrefix(rest[0], "__") && rest[0] != "help" {
 		if err := cmd.Args(cmd, rest[:1]); err != nil {
 			return nil, err // An unknown command is reported before its flags.
 		}
 	}
-	env := compatEnv(a)
+	env := compatEnv(t)
 	args, warnings, err := compat.Translate(root, env, args)
 	if unknown, ok := errors.AsType[*compat.UnknownFlagError](err); ok {
 		if near := nearestFlag(unknown.Command, strings.TrimLeft(unknown.Name, "-")); near != "" {
@@ -53,7 +54,8 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 	return args, nil
 }
 
-func compatEnv(a *cli.Env) compat.Env {
+func compatEnv(t *commandTree) compat.Env {
+	a := t.env
 	isRemote := func(name string) bool {
 		names, _ := a.UserRemotes().Names() // The command reports the error.
 		return slices.Contains(names, name)
@@ -61,7 +63,7 @@ func compatEnv(a *cli.Env) compat.Env {
 	return compat.Env{
 		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
 		Define: a.DefineRemote, Aliases: a.AliasesOfMC, Exists: func(location string) (bool, error) { return localcmd.Exists(a, location) },
-		Expanded: func(location string) { a.Wildcard = location },
+		Expanded: func(location string) { a.Wildcard = location }, Build: t.build,
 	}
 }
 

@@ -12,13 +12,10 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
-	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
 	"github.com/bucketbrigade/brigade/cmd/internal/deploycmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/localcmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/nodecmd"
-	"github.com/bucketbrigade/brigade/cmd/internal/oldtoolscmd"
-	"github.com/bucketbrigade/brigade/cmd/internal/remotecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -27,8 +24,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 )
 
-// New returns the root command with all of its subcommands.
-func New(a *cli.Env) *cobra.Command {
+// newRoot returns the root command, without its subcommands.
+func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "brigade",
 		Short: "Copy and verify data between object stores and file systems",
@@ -64,38 +61,14 @@ Exit codes:
 	root.SetFlagErrorFunc(flagError)
 	root.SetVersionTemplate("brigade {{.Version}}\n")
 	root.CompletionOptions.DisableDefaultCmd = true
-	addGroup(root, "objects", "Copy, compare and list:",
-		localcmd.NewCopy(a), localcmd.NewCopyTo(a), localcmd.NewMove(a), localcmd.NewMoveTo(a),
-		localcmd.NewSync(a), localcmd.NewCheck(a), localcmd.NewMigrate(a),
-		localcmd.NewList(a), localcmd.NewSize(a), localcmd.NewCat(a), localcmd.NewRcat(a),
-		localcmd.NewRemove(a), localcmd.NewMakeDir(a), localcmd.NewForeignList(a), remotecmd.New(a))
-	addGroup(root, "jobs", "Jobs and reports:", localcmd.New(a), localcmd.NewPlan(a), oldtoolscmd.NewConvert(a), ctl.NewVerifyReport(a),
-		localcmd.NewState(a))
-	addGroup(root, "cluster", "Clusters:",
-		newNode(a), newControl(a), deploycmd.New(a, nodecmd.CheckConfig), nodecmd.NewRaft(a), nodecmd.NewKeygen(a))
-	addGroup(root, "other", "Other commands:", newVersion(a), newCompletion(a), newMan(a))
-	root.AddCommand(oldtoolscmd.New(a, nodecmd.Configure))
-	root.SetHelpCommandGroupID("other")
+	root.AddGroup(
+		&cobra.Group{ID: objectsGroup, Title: "Copy, compare and list:"},
+		&cobra.Group{ID: jobsGroup, Title: "Jobs and reports:"},
+		&cobra.Group{ID: clusterGroup, Title: "Clusters:"},
+		&cobra.Group{ID: otherGroup, Title: "Other commands:"})
+	root.SetHelpCommandGroupID(otherGroup)
 	root.SetHelpFunc(printHelp)
-	for _, cmd := range root.Commands() {
-		if compat.IsCommand(cmd.Name()) {
-			a.RegisterRcloneConfig(cmd)
-			cli.RegisterTrustBundle(cmd)
-			cmd.Flags().Bool("translated", false, "do not read the command line as that of another tool")
-			cmd.Flag("translated").Hidden = true
-		}
-	}
-	remotecmd.CompleteLocations(a, root)
 	return root
-}
-
-// addGroup adds commands to root, under a common heading in its help.
-func addGroup(root *cobra.Command, id, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: id, Title: title})
-	for _, cmd := range commands {
-		cmd.GroupID = id
-	}
-	root.AddCommand(commands...)
 }
 
 func newNode(a *cli.Env) *cobra.Command {
@@ -166,7 +139,7 @@ func newControl(a *cli.Env) *cobra.Command {
 	})
 	cmd.AddCommand(deploycmd.Verbs(a)...)
 	// ossimport's script has these two commands as well
-	for _, same := range []*cobra.Command{deploycmd.New(a, nodecmd.CheckConfig), newVersion(a)} {
+	for _, same := range []*cobra.Command{newDeploy(a), newVersion(a)} {
 		same.Example = strings.ReplaceAll(same.Example, "brigade "+same.Name(), "brigade ctl "+same.Name())
 		cmd.AddCommand(same)
 	}

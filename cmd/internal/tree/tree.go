@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/leaf/display"
 	"github.com/bucketbrigade/brigade/internal/leaf/exitcode"
 	"github.com/bucketbrigade/brigade/internal/leaf/process"
+	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -36,6 +37,7 @@ var timeScaleVariable string
 // Main runs the command in os.Args and exits the process. version is the version stamped into the
 // binary at link time, or "" if there is none.
 func Main(version string) {
+	machine.PaceGC()
 	buildinfo.Stamp = version
 	log.SetOutput(io.Discard) // net/http logs malformed responses, but also returns them as errors
 	job.TrimVendorVariables()
@@ -71,18 +73,21 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	a.Attended = a.Terminals.Out && a.Terminals.Err && !json
 	a.NoteSecrets(args)
 	defer term.BeginCompletion(args)()
-	root := New(a)
+	commands := newCommandTree(a)
+	commands.buildFor(args)
+	root := commands.root
 	watchServers(a, root, args)
 	defer a.IgnoreServers()
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	if lines := compat.Split(root, compatEnv(a), args); lines != nil {
+	if lines := compat.Split(root, compatEnv(commands), args); lines != nil {
 		return runEach(ctx, original, lines)
 	}
 	typed := args
-	args, err := translateArgs(a, root, typed)
+	args, err := translateArgs(commands, typed)
 	if err == nil {
+		commands.buildFor(args)
 		args, err = normalizeArgs(root, args)
 	}
 	if err == nil {
@@ -104,7 +109,7 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	}
 	message := display.EscapeControls(display.OneLine(exit.Err.Error()))
 	if job.IsWildcardError(exit.Err) {
-		if line := compat.WithoutWildcard(root, compatEnv(a), typed); line != nil && a.CanPaste(line) {
+		if line := compat.WithoutWildcard(root, compatEnv(commands), typed); line != nil && a.CanPaste(line) {
 			message += "; for the objects that match, run: " + cmdline.New("").With(line...).String()
 		}
 	}

@@ -34,6 +34,9 @@ var (
 // ConnectionBase reports whether text starts like a connection string. name is the remote that it
 // modifies, or "" for the form :TYPE.
 func ConnectionBase(text string) (name string, ok bool) {
+	if !strings.HasPrefix(text, ":") && !strings.Contains(text, ",") {
+		return "", false // An ordinary location need not compile the expression.
+	}
 	m := connectionStart.FindStringSubmatch(text)
 	if m == nil {
 		return "", false
