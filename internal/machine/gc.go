@@ -49,7 +49,8 @@ var paceGC = sync.OnceFunc(func() {
 // setGCPercent sets the percentage for the next cycle, and has adjustGC called after it.
 func setGCPercent(percent int) {
 	debug.SetGCPercent(percent)
-	runtime.AddCleanup(new(*byte), adjustGC, []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}})
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	runtime.AddCleanup(new(*byte), adjustGC, live)
 }
 
 // adjustGC sets the percentage that suits the live data of the last cycle.

@@ -171,7 +171,9 @@ func textOf(views []statusView) string {
 }
 
 // fetchStatus fetches the views that the flags select.
-func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags, poller *client.JobPoller) (views []statusView, err error) {
+func (a *app) fetchStatus(
+	ctx context.Context, c *client.Client, s *statusFlags, poller *client.JobPoller,
+) (views []statusView, err error) {
 	show := func(v statusView, f client.Freshness) {
 		if f.Stale {
 			markHalted(&v, f, a.Terminals.Out)
