@@ -1,11 +1,12 @@
 package checksum
 
 import (
-	"crypto/md5"
 	"hash"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/md5lanes"
 )
 
 // ETagMatcher checks content against a multipart ETag. The ETag gives the number of parts but not
@@ -14,6 +15,8 @@ import (
 type ETagMatcher struct {
 	etag       string
 	candidates []*etagCandidate
+	whole      hash.Hash   // the MD5 of all the content; nil without WithMD5
+	hashes     []hash.Hash // whole and the hashes of the candidates
 }
 
 // etagCandidate computes the multipart ETag for one candidate part size.
@@ -49,14 +52,42 @@ func (p *ETagMatcher) IsEmpty() bool { return len(p.candidates) == 0 }
 // WithPartSize makes p also try the given part size, unless that is 0 or does not give the ETag's
 // number of parts for an object of the given size. It must be called before Add, and returns p.
 func (p *ETagMatcher) WithPartSize(size, part int64) *ETagMatcher {
-	if part <= 0 || !strings.HasSuffix(p.etag, "-"+strconv.FormatInt(ceilDiv(size, part), 10)) {
+	if !givesPartCount(size, part, p.etag) {
 		return p
 	}
 	part = min(part, size) // All larger sizes give the same single part.
 	if !slices.ContainsFunc(p.candidates, func(c *etagCandidate) bool { return c.part == part }) {
-		p.candidates = append(p.candidates, &etagCandidate{part: part, left: part, sum: md5.New()})
+		c := &etagCandidate{part: part, left: part, sum: md5lanes.New()}
+		p.candidates, p.hashes = append(p.candidates, c), append(p.hashes, c.sum)
 	}
 	return p
+}
+
+// WithMD5 makes p compute the MD5 of the whole content too, which costs little beside the others. It must
+// be called before Add, and returns p.
+func (p *ETagMatcher) WithMD5() *ETagMatcher {
+	p.whole = md5lanes.New()
+	p.hashes = append(p.hashes, p.whole)
+	return p
+}
+
+// MD5 returns the raw MD5 of the content. WithMD5 must have been called.
+func (p *ETagMatcher) MD5() string { return string(p.whole.Sum(nil)) }
+
+// givesPartCount reports whether parts of the given size divide an object into as many as its ETag has.
+func givesPartCount(size, part int64, etag string) bool {
+	return part > 0 && strings.HasSuffix(etag, "-"+strconv.FormatInt(ceilDiv(size, part), 10))
+}
+
+// LikelyPartSizes returns the part sizes in bytes that could have produced etag for an object of the given
+// size, most likely first. It prefers the expected sizes to the common ones, and ignores those that are 0.
+func LikelyPartSizes(size int64, etag string, expected ...int64) (sizes []int64) {
+	for _, part := range slices.Concat(expected, partSizes(size, etag)) {
+		if givesPartCount(size, part, etag) && !slices.Contains(sizes, part) {
+			sizes = append(sizes, part)
+		}
+	}
+	return sizes
 }
 
 // partSizes returns the part sizes that could have produced etag for an object of the given size,
@@ -69,10 +100,11 @@ func partSizes(size int64, etag string) (sizes []int64) {
 	}
 	const mib, mb = 1 << 20, 1_000_000
 	even := ceilDiv(size, n)
-	all := []int64{ceilDiv(even, mib) * mib}
+	var all []int64
 	for _, units := range CommonPartSizes {
 		all = append(all, units*mib)
 	}
+	all = append(all, ceilDiv(even, mib)*mib)
 	for _, units := range []int64{10, 15, 20, 25, 30, 40, 48, 256, 512, 1024} {
 		all = append(all, units*mib)
 	}
@@ -91,8 +123,19 @@ func partSizes(size int64, etag string) (sizes []int64) {
 
 // Add hashes the next bytes.
 func (p *ETagMatcher) Add(content []byte) {
-	for _, t := range p.candidates {
-		t.add(content)
+	for len(content) > 0 {
+		n := int64(len(content)) // up to the next end of any candidate's part
+		for _, t := range p.candidates {
+			if t.left == 0 {
+				t.end()
+			}
+			n = min(n, t.left)
+		}
+		md5lanes.WriteAll(p.hashes, content[:n])
+		for _, t := range p.candidates {
+			t.left -= n
+		}
+		content = content[n:]
 	}
 }
 
@@ -100,18 +143,6 @@ func (p *ETagMatcher) Add(content []byte) {
 func (p *ETagMatcher) Write(content []byte) (int, error) {
 	p.Add(content)
 	return len(content), nil
-}
-
-func (t *etagCandidate) add(content []byte) {
-	for len(content) > 0 {
-		if t.left == 0 {
-			t.end()
-		}
-		n := min(t.left, int64(len(content)))
-		t.sum.Write(content[:n])
-		t.left -= n
-		content = content[n:]
-	}
 }
 
 // end finishes the current part.

@@ -9,6 +9,7 @@ import (
 
 // scheduler decides which group hashes a write, and how long the write may wait for others.
 type scheduler struct {
+	kernels *kernelTable
 	// wide uses the least CPU time. narrow is for streams that are limited by hashing. It fills only
 	// as many lanes as run at full speed, and is used while there are cores to spare.
 	wide, narrow group
@@ -36,11 +37,12 @@ var shared = sync.OnceValue(func() *scheduler {
 
 func newScheduler(kernels *kernelTable, cores int) *scheduler {
 	return &scheduler{
-		wide:   group{kernels: kernels, width: maxLanes, cores: cores, target: 1},
-		narrow: group{kernels: kernels, width: kernels.fullSpeed, cores: cores, target: 1},
-		chains: group{kernels: kernels, width: maxLanes, cores: cores, target: 1, lockstep: true},
-		small:  smallBatcher{kernels: kernels},
-		lanes:  sync.Pool{New: func() any { return newLane() }},
+		kernels: kernels,
+		wide:    group{kernels: kernels, width: maxLanes, cores: cores, target: 1},
+		narrow:  group{kernels: kernels, width: kernels.fullSpeed, cores: cores, target: 1},
+		chains:  group{kernels: kernels, width: maxLanes, cores: cores, target: 1, lockstep: true},
+		small:   smallBatcher{kernels: kernels},
+		lanes:   sync.Pool{New: func() any { return newLane() }},
 	}
 }
 

@@ -22,6 +22,12 @@ type Store struct {
 	readsBack bool // content that is read counts as Traffic.ReadBack
 }
 
+// With returns the same store for a client that was derived from its own, such as that of a part.
+func (s Store) With(c Client) Store {
+	s.client = c
+	return s
+}
+
 // Client returns the client that s belongs to.
 func (s Store) Client() Client { return s.client }
 

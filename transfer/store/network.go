@@ -17,3 +17,10 @@ type CallTimer interface {
 	// TimeCall makes one read-only call that no cache can serve, and returns its duration.
 	TimeCall(ctx context.Context) (time.Duration, error)
 }
+
+// LocalReader is a store that may be on a disk of this machine.
+type LocalReader interface {
+	// ReadsLocally reports whether reads cross no network, so that several ranges of an object cost
+	// no more than one sequential read.
+	ReadsLocally() bool
+}

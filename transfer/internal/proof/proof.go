@@ -3,6 +3,7 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,16 +71,18 @@ type Reader struct {
 	Lease    limit.Lease
 	Memory   *limit.BufferPool
 	Tuning   *limit.Tuning
-	PartSize int64    // the job's part size in bytes, which may explain a multipart ETag; 0 if it has none
-	Progress Progress // may be nil
-	WithMD5  bool     // ReadSums computes the MD5 even if the comparison does not need it
+	PartSize int64         // the job's part size in bytes, which may explain a multipart ETag; 0 if it has none
+	Hint     *PartSizeHint // may be nil
+	Progress Progress      // may be nil
+	WithMD5  bool          // ReadSums computes the MD5 even if the comparison does not need it
 }
 
 // Progress receives the progress of one comparison.
 type Progress interface {
 	// Verifying sets the number of stores that will be read.
 	Verifying(sides int64)
-	// Verified records that n bytes were read from one store.
+	// Verified records that n bytes were read from one store. A negative n takes bytes back that will be
+	// read again.
 	Verified(n int)
 }
 
@@ -118,19 +121,18 @@ func (c Reader) Prove(ctx context.Context, src, dst *store.Object) (equal bool, 
 }
 
 // ReadSums reads a whole object and computes the checksums that can be compared with the reported
-// checksums in told, or the MD5 if there are none. The result includes a multipart ETag only if it
-// matches the reported one; see checksum.ETagMatcher.
+// checksums in told. If none of those is conclusive, the result has the MD5. It includes a multipart ETag
+// only if that is all that told has, and the content matches it.
 func (c Reader) ReadSums(ctx context.Context, s request.Store, o *store.Object, told store.Checksums) (sums store.Checksums, err error) {
+	if told.PartsMD5 != "" && checksum.SetOf(told).IsEmpty() {
+		return c.readAgainstETag(ctx, s, o, told.PartsMD5)
+	}
 	want := checksum.StrongestOf(told)
 	want.MD5 = want.MD5 || c.WithMD5
 	err = c.Requests.RetryRead(ctx, func() error {
-		whole, parts := checksum.NewHasher(want), checksum.NewETagMatcher(o.Size, told.PartsMD5).WithPartSize(o.Size, c.PartSize)
-		err := c.readInto(ctx, s, o, wholeOf(s, o), o.Size, func(p []byte) {
-			whole.Add(p)
-			parts.Add(p)
-		})
+		whole := checksum.NewHasher(want)
+		err := c.readInto(ctx, s, o, wholeOf(s, o), o.Size, whole.Add)
 		sums = whole.Sums()
-		sums.PartsMD5 = parts.Match()
 		return err
 	})
 	return sums, err
@@ -146,9 +148,14 @@ func wholeOf(s request.Store, o *store.Object) store.OpenOptions {
 }
 
 // SumRange returns the MD5 of the range of an object that opts selects, with retries.
-func (c Reader) SumRange(ctx context.Context, s request.Store, o *store.Object, opts store.OpenOptions) (sums store.Checksums, err error) {
+func (c Reader) SumRange(ctx context.Context, s request.Store, o *store.Object, opts store.OpenOptions) (store.Checksums, error) {
+	return c.hashRange(ctx, s, o, opts, checksum.Set{MD5: true})
+}
+
+// hashRange is SumRange for any checksums.
+func (c Reader) hashRange(ctx context.Context, s request.Store, o *store.Object, opts store.OpenOptions, want checksum.Set) (sums store.Checksums, err error) {
 	err = s.Client().RetryRead(ctx, func() error {
-		h := checksum.NewHasher(checksum.Set{MD5: true})
+		h := checksum.NewHasher(want)
 		err := c.readInto(ctx, s, o, opts, opts.Length, h.Add)
 		sums = h.Sums()
 		return err
@@ -213,6 +220,9 @@ func (c Reader) CompareBytes(ctx context.Context, src, dst *store.Object) (equal
 		}
 		return c.sameAsRead(ctx, src, theirs)
 	}
+	if !hasComparableSum(dst.Sums) && src.Size > c.Tuning.BufferedMax {
+		return c.readTogether(ctx, src, dst)
+	}
 	mine, err := c.ReadSource(ctx, src, dst.Sums)
 	if err != nil {
 		return false, check, err
@@ -222,6 +232,29 @@ func (c Reader) CompareBytes(ctx context.Context, src, dst *store.Object) (equal
 	}
 	theirs, err := c.ReadBack(ctx, dst, store.Checksums{})
 	if err != nil {
+		return false, check, err
+	}
+	equal, _, by := mine.Match(theirs)
+	return equal, Check{By: record.CheckReadBoth.With(by), Sums: mine}, nil
+}
+
+// readTogether compares the MD5s of two objects, which it reads at the same time.
+func (c Reader) readTogether(ctx context.Context, src, dst *store.Object) (equal bool, check Check, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var mine, theirs store.Checksums
+	readBack := make(chan error, 1)
+	go func() {
+		readBack <- store.CatchPanic(func() (err error) {
+			theirs, err = c.ReadBack(ctx, dst, store.Checksums{})
+			return err
+		})
+	}()
+	mine, err = c.ReadSource(ctx, src, store.Checksums{})
+	if err != nil {
+		cancel()
+	}
+	if err := cmp.Or(err, <-readBack); err != nil {
 		return false, check, err
 	}
 	equal, _, by := mine.Match(theirs)

@@ -26,7 +26,7 @@ type side struct {
 	store.Object
 	able             store.Capabilities
 	content          string
-	declares         bool
+	declares, local  bool
 	statErr, openErr error
 	afterListing     func(*store.Object) // changes the result of Stat; may be nil
 	stats, reads     atomic.Int32
@@ -37,6 +37,7 @@ func newSide() *side {
 }
 
 func (s *side) Abilities() store.Capabilities { return s.able }
+func (s *side) ReadsLocally() bool            { return s.local }
 func (s *side) DeclaresMD5() bool             { return s.declares }
 
 func (s *side) Stat(context.Context, string) (store.Object, error) {
@@ -50,12 +51,16 @@ func (s *side) Stat(context.Context, string) (store.Object, error) {
 
 func (s *side) Open(_ context.Context, _ string, opts store.OpenOptions) (io.ReadCloser, store.Object, error) {
 	s.reads.Add(1)
-	return io.NopCloser(strings.NewReader(s.content[opts.Offset:])), s.Object, s.openErr
+	content := s.content[opts.Offset:]
+	if opts.Length >= 0 {
+		content = content[:min(int(opts.Length), len(content))]
+	}
+	return io.NopCloser(strings.NewReader(content)), s.Object, s.openErr
 }
 
 var errUnreadable = &store.Error{Class: store.Permanent, Err: errors.New("unreadable")}
 
-func newReader(src, dst *side) Reader {
+func newReader(src, dst store.Source) Reader {
 	tuning := limit.DefaultTuning()
 	tuning.StreamBuffer = 4096
 	cfg := request.Config{
