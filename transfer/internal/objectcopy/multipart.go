@@ -34,7 +34,7 @@ type multipart struct {
 	// read. The whole object is then verified at the end.
 	trustHeld bool
 	parts     []store.Part // the parts as the store acknowledged them, by index
-	// the checksums of each part, computed locally or, for a trusted part, taken from the listing
+	// the checksums of each part, computed locally or, for a trusted or unhashed part, from the destination
 	sums        []store.Checksums
 	copiedProof string            // the checksum that verified all server-side parts; "" for none
 	provenBy    []string          // the checksum that verified each part, by index; "" for none
@@ -44,6 +44,8 @@ type multipart struct {
 	inherited       *uploadstate.Checkpoint // the previous owner's checkpoint; may be nil
 	inheritedShares []uploadstate.Share     // ranges of parts that previous owners gave to other nodes
 	verified        verifiedParts
+	unhashed        unhashedParts
+	readTwice       []bool // by index, whether a second read of the part has equaled the first
 
 	partAssignment
 	remoteSums map[int]remoteSum // ranges that other nodes sent, keyed by first index
@@ -133,6 +135,7 @@ func (m *multipart) layOut(plan partPlan) {
 	m.sums = make([]store.Checksums, m.plan.n)
 	m.provenBy = make([]string, m.plan.n)
 	m.trustHeld, m.inherited, m.inheritedShares, m.verified = false, nil, nil, verifiedParts{}
+	m.unhashed, m.readTwice = unhashedParts{}, make([]bool, m.plan.n)
 	m.returned.Reset()
 	m.reset(m.plan.n, m.plan.part)
 	m.remoteSums = map[int]remoteSum{}
@@ -183,6 +186,9 @@ func (m *multipart) sendAll(ctx context.Context) error {
 		if err := m.sendParts(ctx); err != nil {
 			return err
 		}
+	}
+	if err := m.verifyUnhashed(ctx); err != nil {
+		return err
 	}
 	if err := m.sumRest(ctx); err != nil {
 		return err
@@ -298,10 +304,10 @@ func (m *multipart) checkCompleted(ctx context.Context, dst store.Object) error 
 func (m *multipart) readPieces() (pieces []readPiece) {
 	for i := 0; i < len(m.parts); {
 		off, length := m.plan.span(i)
-		p, next := readPiece{off, length, m.sums[i]}, i+1
+		p, next := readPiece{off: off, length: length, sums: m.sums[i], readTwice: m.readTwice[i]}, i+1
 		if by, ok := m.remoteSums[i]; ok {
 			last, size := m.plan.span(by.end - 1)
-			p, next = readPiece{off, last + size - off, by.sums}, by.end
+			p, next = readPiece{off: off, length: last + size - off, sums: by.sums}, by.end
 		}
 		pieces = append(pieces, p)
 		i = next

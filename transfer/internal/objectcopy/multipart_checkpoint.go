@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,6 +32,8 @@ type checkpoint struct {
 	Basis checkpointBasis  `json:"basis"`
 	Parts []checkpointPart `json:"parts"`
 	Whole wholeState       `json:"whole,omitzero"`
+	// Unhashed holds the parts that are yet to be verified; see multipart_unhashed.go.
+	Unhashed []checkpointPart `json:"unhashed,omitempty"`
 }
 
 // checkpointBasis holds the values that must be unchanged for a checkpoint to be valid. The source
@@ -49,6 +52,11 @@ type checkpointPart struct {
 	Sums    map[string]string `json:"sums"`
 	QBlocks []byte            `json:"qblocks,omitempty"`
 	By      string            `json:"by,omitempty"` // the checksum that verified the part
+}
+
+// checkpointPart describes part i, which has been uploaded.
+func (m *multipart) checkpointPart(i int) checkpointPart {
+	return checkpointPart{i, m.parts[i].ETag, m.sums[i].Hex(), []byte(m.sums[i].QBlocks), m.provenBy[i]}
 }
 
 // verifiedParts holds the indexes of the parts that a checkpoint may include. It is safe for
@@ -132,7 +140,10 @@ func (m *multipart) withCheckpoints(ctx context.Context, send func() error) (err
 	return send()
 }
 
-func (c *checkpointer) progress() int { return len(c.m.verified.all()) + c.m.whole.count() }
+// progress grows with each part that is uploaded, verified or added to the whole-object hash.
+func (c *checkpointer) progress() int {
+	return len(c.m.verified.all()) + c.m.unhashed.added() + c.m.whole.count()
+}
 
 func (c *checkpointer) saveUntil(ctx context.Context, done <-chan struct{}) {
 	tick := time.NewTicker(checkpointEvery)
@@ -172,8 +183,11 @@ func (c *checkpointer) save(ctx context.Context) {
 func (c *checkpointer) commit(ctx context.Context) (err error) {
 	m, cp, ref := c.m, checkpoint{Basis: c.basis}, &uploadstate.Checkpoint{}
 	for _, i := range m.verified.all() {
-		cp.Parts = append(cp.Parts, checkpointPart{i, m.parts[i].ETag, m.sums[i].Hex(), []byte(m.sums[i].QBlocks), m.provenBy[i]})
-		_, length := m.plan.span(i)
+		cp.Parts = append(cp.Parts, m.checkpointPart(i))
+	}
+	cp.Unhashed = m.unhashed.all() // A part leaves this set before it joins the other, so none is in both.
+	for _, p := range slices.Concat(cp.Parts, cp.Unhashed) {
+		_, length := m.plan.span(p.Index)
 		ref.Bytes += length
 	}
 	if cp.Whole, err = m.whole.state(); err != nil {
@@ -213,18 +227,30 @@ func (c *checkpointer) restore(ctx context.Context) error {
 		return err
 	}
 	for _, p := range cp.Parts {
-		if !m.mayRestorePart(p.Index) {
-			continue
-		}
-		sums := store.SumsOfHex(p.Sums)
-		sums.QBlocks = string(p.QBlocks)
-		if held := m.held[p.Index]; samePart(held, p.ETag, sums) {
+		if held, sums, ok := m.stillHeld(p); ok {
 			m.accept(p.Index, held, sums, p.By)
+			m.progress.Add(0, held.Size)
+		}
+	}
+	for _, p := range cp.Unhashed {
+		if held, sums, ok := m.stillHeld(p); ok {
+			m.acceptUnhashed(p.Index, held, sums)
 			m.progress.Add(0, held.Size)
 		}
 	}
 	c.saved = c.progress()
 	return nil
+}
+
+// stillHeld returns the listed part that a checkpoint describes, and its checksums. The result ok is false
+// if the part cannot be restored.
+func (m *multipart) stillHeld(p checkpointPart) (held store.Part, sums store.Checksums, ok bool) {
+	if !m.mayRestorePart(p.Index) {
+		return held, sums, false
+	}
+	held, sums = m.held[p.Index], store.SumsOfHex(p.Sums)
+	sums.QBlocks = string(p.QBlocks)
+	return held, sums, samePart(held, p.ETag, sums)
 }
 
 func readCheckpoint(ctx context.Context, spool record.Spool, s record.Segment) (cp checkpoint, err error) {

@@ -23,6 +23,8 @@ type partSender struct {
 	source   sourceReader
 	// needsMD5 makes a response without the part's MD5 an error; see multipart_sums.go.
 	needsMD5 bool
+	// takesMD5 takes the part's MD5 from the response instead of computing it; see multipart_unhashed.go.
+	takesMD5 bool
 	// needsProof makes a response without any checksum of the part the error errPartUnchecked.
 	needsProof bool
 }
@@ -123,7 +125,7 @@ func (s partSender) transferOnce(ctx context.Context) error {
 		return s.stream(ctx) // sending from memory would cause a burst under the bandwidth limit
 	}
 	if s.prefersStream() {
-		return s.streamForLanes(ctx)
+		return s.streamWithoutSum(ctx)
 	}
 	if s.streamsAsSafely() && s.Requests.Claim().IsSlow() {
 		return s.stream(ctx) // reading and sending in turns would leave each direction of the link half idle
@@ -131,7 +133,7 @@ func (s partSender) transferOnce(ctx context.Context) error {
 	if content := s.buffer(ctx, length); content != nil {
 		if s.prefersStream() { // another part's response arrived during the wait
 			s.Requests.Memory().PutPart(content)
-			return s.streamForLanes(ctx)
+			return s.streamWithoutSum(ctx)
 		}
 		defer s.Requests.Memory().PutPart(content)
 		if s.whole != nil && s.stopping() { // the task may have been stopped during the wait
@@ -271,6 +273,9 @@ func (s partSender) streamRange(ctx context.Context, off, length int64, known st
 		return err
 	}
 	want := s.wantInOrder(s.want)
+	if s.takesMD5 {
+		want.MD5, want.CRC64NVME = false, true // The CRC tells a corrupt read from a corrupt upload.
+	}
 	b, err := s.source.newBody(ctx, off, length, func(*store.Object) checksum.Set { return want }, func(_ context.Context, read store.Checksums) error {
 		return s.whole.add(s.index, sum, read.CRC64NVME)
 	})

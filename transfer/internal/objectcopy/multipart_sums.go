@@ -91,20 +91,23 @@ func sumMayHelp(err error) bool {
 	return !isTooLarge(err)
 }
 
-// prefersStream reports whether the part should be streamed even if there is memory for it. That
-// applies only to files, because a retry reads a streamed part again.
+// prefersStream reports whether the part should be streamed even if there is memory for it. A
+// retry reads a streamed part again, so that applies only to files, and to parts that need no MD5.
 func (s partSender) prefersStream() bool {
+	if s.mayLeaveUnhashed() {
+		return true
+	}
 	if !s.Options.Source.Abilities().HasCheapReads() || s.whole != nil {
 		return false
 	}
 	return s.Learned.partsReturned.MD5() && s.Options.sumKinds().PartsByMD5 && s.mayOmitSum()
 }
 
-// streamForLanes streams the part. If that fails or the response has no MD5, the part is sent from
+// streamWithoutSum streams the part. If that fails or the response has no MD5, the part is sent from
 // memory, which lets the request carry its checksum.
-func (s partSender) streamForLanes(ctx context.Context) error {
+func (s partSender) streamWithoutSum(ctx context.Context) error {
 	strict := s
-	strict.needsMD5 = true
+	strict.needsMD5, strict.takesMD5 = true, s.mayLeaveUnhashed()
 	err := s.tryWithoutSum(ctx, func() error { return strict.streamAttempt(ctx, store.Checksums{}) })
 	if !errors.Is(err, errNeedsSum) {
 		return err
@@ -119,7 +122,7 @@ func (s partSender) mayDeferMD5() bool {
 }
 
 // uploadThenHash sends the part without a checksum, and computes its MD5 together with those of the
-// other parts in flight. It falls back in the same cases as streamForLanes. The argument sums holds
+// other parts in flight. It falls back in the same cases as streamWithoutSum. The argument sums holds
 // the part's other checksums.
 func (s partSender) uploadThenHash(ctx context.Context, content []byte, sums store.Checksums) error {
 	md5 := s.Learned.partMD5s.Defer(content)

@@ -84,6 +84,11 @@ func (s partSender) checkResponse(part store.Part, sums store.Checksums) error {
 	if known && !equal && s.Options.Verify == "checksum" {
 		return proof.MismatchError(s.key, by, fmt.Sprintf("part %d", s.index+1), sums, "the destination", part.Sums)
 	}
+	if s.takesMD5 && part.Sums.MD5 != "" {
+		sums.MD5 = part.Sums.MD5
+		s.acceptUnhashed(s.index, part, sums)
+		return nil
+	}
 	if s.needsMD5 && by != "md5" {
 		s.progress.Add(-part.Size, 0)
 		return &store.Error{Op: "put", Key: s.key, Class: store.Permanent,

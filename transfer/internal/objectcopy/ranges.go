@@ -36,7 +36,7 @@ func (c *copier) putRanges(ctx context.Context) error {
 		err := c.inParallel(ctx, plan.n, func(ctx context.Context, requests request.Client, i int) error {
 			off, length := plan.span(i)
 			sums, err := c.with(requests).copyRange(ctx, out, off, length, want, nil)
-			parts[i], read[i] = store.Part{Number: i + 1, Size: length, Sums: sums}, readPiece{off, length, sums}
+			parts[i], read[i] = store.Part{Number: i + 1, Size: length, Sums: sums}, readPiece{off: off, length: length, sums: sums}
 			return err
 		})
 		return checksum.CombineParts(parts), read, err
@@ -63,7 +63,7 @@ func (c *copier) putInOrder(ctx context.Context) error {
 			_, err := c.with(requests).copyRange(ctx, out, off, int64(len(p)), checksum.Set{}, p)
 			return err
 		}, hash.Add)
-		return hash.Sums(), []readPiece{{0, c.src.Size, hash.Sums()}}, err
+		return hash.Sums(), []readPiece{{length: c.src.Size, sums: hash.Sums()}}, err
 	})
 }
 

@@ -358,7 +358,7 @@ func (s sourceReader) prehash(ctx context.Context) error {
 			return most, nil
 		})
 		if err == nil {
-			s.prehashed = &readPiece{0, s.src.Size, sums}
+			s.prehashed = &readPiece{length: s.src.Size, sums: sums}
 		}
 		return err
 	})

@@ -104,6 +104,7 @@ func sourceMismatch(key, by string, read, reported store.Checksums, etag string)
 type readPiece struct {
 	off, length int64
 	sums        store.Checksums
+	readTwice   bool // a second read has already returned the same data
 }
 
 // checkMultipartETag handles data that has as many parts as the source's multipart ETag, but does not
@@ -150,15 +151,23 @@ func (s sourceReader) acceptMismatch(reread bool) {
 
 // compareWithSecondRead reads a piece again, and returns an error of class Mismatch if it differs.
 func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiece) error {
-	var second store.Checksums
-	err := s.Requests.Retry(ctx, func() (err error) {
-		second, err = s.hashRange(ctx, first.off, first.length, checksum.SetOf(first.sums), func([]byte, int64) error { return nil })
-		return err
-	})
+	if first.readTwice {
+		return nil
+	}
+	second, err := s.readAgain(ctx, first.off, first.length, checksum.SetOf(first.sums))
 	if err != nil {
 		return err
 	}
 	return s.compareReads(first, second)
+}
+
+// readAgain returns the checksums of a range of the source, with retries.
+func (s sourceReader) readAgain(ctx context.Context, off, length int64, want checksum.Set) (sums store.Checksums, err error) {
+	err = s.Requests.Retry(ctx, func() (err error) {
+		sums, err = s.hashRange(ctx, off, length, want, func([]byte, int64) error { return nil })
+		return err
+	})
+	return sums, err
 }
 
 // compareReads returns an error of class Mismatch if the checksums of a second read of a piece differ.

@@ -74,7 +74,7 @@ func (s sourceReader) newETagMatcher() *checksum.ETagMatcher {
 // second read can be compared with. etag is the result of newETagMatcher, and has received the
 // content.
 func (s sourceReader) confirmWhole(ctx context.Context, sums, read store.Checksums, etag *checksum.ETagMatcher) error {
-	whole := readPiece{0, s.src.Size, read}
+	whole := readPiece{length: s.src.Size, sums: read}
 	if etag != nil {
 		matches, err := s.checkWholeETag(ctx, etag, &whole)
 		if err != nil {

@@ -89,9 +89,13 @@ func comparesMultipartETags(verify string, read, reported *store.Checksums) bool
 // multipartETagRaisesDoubt reports whether the data may be corrupt, given that it was compared with
 // the source's multipart ETag. checkSums must have been called first.
 func (s sourceReader) multipartETagRaisesDoubt() bool {
+	matched := s.res.SourceChecked != "" // the ETag or another checksum
+	return !matched && s.expectsMatchingETag()
+}
+
+// expectsMatchingETag reports whether intact data should match the source's multipart ETag.
+func (s sourceReader) expectsMatchingETag() bool {
 	switch {
-	case s.res.SourceChecked != "": // The ETag or another checksum has matched.
-		return false
 	case properties.HasOwnKey(&s.src): // With KMS or a customer key, the ETag is not made of MD5s.
 		return false
 	case s.Options.keepsETags() && isOddFirstPart(s.partSize, s.src.Size, s.Node.Tuning.PartUnit):

@@ -93,7 +93,9 @@ func TestMatchesBaseline(t *testing.T) {
 	}.check(t, nil, func(s *scene) any {
 		source, read := s.copier().source, []byte(s.sides[theSrc].data)
 		source.changes.baseline = memstore.Sums([]byte("data")).CRC64NVME
-		return source.matchesBaseline([]readPiece{{0, 2, memstore.Sums(read[:2])}, {2, 2, memstore.Sums(read[2:])}})
+		return source.matchesBaseline([]readPiece{
+			{length: 2, sums: memstore.Sums(read[:2])}, {off: 2, length: 2, sums: memstore.Sums(read[2:])},
+		})
 	})
 }
 
