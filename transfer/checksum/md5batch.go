@@ -19,9 +19,10 @@ type MD5Batcher struct {
 }
 
 // Defer adds content to the open batch, and returns a function that waits for its MD5. The caller must
-// call that function at least once before it modifies or releases content.
-func (b *MD5Batcher) Defer(content []byte) (wait func() store.Checksums) {
-	start, full := b.join()
+// call that function at least once before it modifies or releases content. maxBuffers is the number of
+// buffers that can exist at once. A batch of that size starts, because waiting could not add to it.
+func (b *MD5Batcher) Defer(content []byte, maxBuffers int) (wait func() store.Checksums) {
+	start, full := b.join(min(maxBuffers, maxDeferred))
 	var sums store.Checksums
 	var hashing sync.WaitGroup
 	hashing.Go(func() {
@@ -39,14 +40,14 @@ func (b *MD5Batcher) Defer(content []byte) (wait func() store.Checksums) {
 }
 
 // join counts one more buffer in the open batch.
-func (b *MD5Batcher) join() (start chan struct{}, full bool) {
+func (b *MD5Batcher) join(capacity int) (start chan struct{}, full bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.start == nil {
 		b.start, b.waiting = make(chan struct{}), 0
 	}
 	b.waiting++
-	return b.start, b.waiting >= maxDeferred
+	return b.start, b.waiting >= capacity
 }
 
 // begin starts a batch, unless it has started already.

@@ -21,7 +21,7 @@ func TestMD5BatcherReturnsTheSumOfEachBuffer(t *testing.T) {
 	for i := range 3 * maxDeferred {
 		wg.Go(func() {
 			content := bytes.Repeat([]byte{byte(i)}, i*5001)
-			wait, want := b.Defer(content), md5Of(content)
+			wait, want := b.Defer(content, i), md5Of(content)
 			for range 2 {
 				if got := wait().MD5; got != want {
 					t.Errorf("MD5 of buffer %d = %x, want %x", i, got, want)
@@ -36,16 +36,19 @@ func TestMD5BatcherReturnsTheSumOfEachBuffer(t *testing.T) {
 // The test changes the buffers to find out when they were hashed.
 func TestMD5BatcherStartsWhenASumIsNeededOrTheBatchIsFull(t *testing.T) {
 	for _, tc := range []struct {
-		buffers int
-		needed  bool
-		want    string
-	}{{maxDeferred - 1, false, "new"}, {3, true, "old"}, {maxDeferred, false, "old"}} {
+		buffers, room int
+		needed        bool
+		want          string
+	}{
+		{maxDeferred - 1, 100, false, "new"}, {3, 100, true, "old"}, {maxDeferred, 100, false, "old"},
+		{3, 4, false, "new"}, {4, 4, false, "old"},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			var b MD5Batcher
 			var waits []func() store.Checksums
 			content := []byte("old")
 			for range tc.buffers {
-				waits = append(waits, b.Defer(content))
+				waits = append(waits, b.Defer(content, tc.room))
 			}
 			if tc.needed {
 				waits[1]()

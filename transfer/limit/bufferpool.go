@@ -199,6 +199,12 @@ func (m *BufferPool) awaitPartTimeout(ctx context.Context, interval time.Duratio
 	}
 }
 
+// MaxParts returns how many parts of n bytes can currently have a buffer at the same time.
+func (m *BufferPool) MaxParts(n int) int {
+	_, size := classOf(n)
+	return int(m.parts.state().size / int64(size))
+}
+
 // PutPart releases a buffer that was returned by TryPart or WaitPart.
 func (m *BufferPool) PutPart(b []byte) {
 	_, size := classOf(cap(b))

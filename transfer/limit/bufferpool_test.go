@@ -229,3 +229,12 @@ func TestStalledJobsLendTheirBuffers(t *testing.T) {
 		}
 	})
 }
+
+func TestMaxPartsCountsWholeBuffers(t *testing.T) {
+	pool := NewBufferPool(96 << 20)
+	for part, want := range map[int]int{16 << 20: 4, 9 << 20: 4, 8 << 20: 9, 128 << 20: 0} {
+		if got := pool.MaxParts(part); got != want {
+			t.Errorf("MaxParts(%d) = %d, want %d", part, got, want)
+		}
+	}
+}

@@ -144,10 +144,15 @@
 // Package md5lanes needs more streams than there are whole parts in memory. The parts of a file are therefore
 // streamed if the destination checks no CRC and has returned a correct MD5. Buffered parts are read one after
 // another, so each would be hashed alone. Once an S3 upload has returned a correct MD5, its parts are sent
-// without a checksum, unless the source has a CRC64NVME, and the first response that needs an MD5 makes
-// checksum.MD5Batcher hash all parts in flight together. In both cases a part that differs is sent again
-// before the upload is completed. It gets only one attempt without a checksum; see multipart_sums.go. Neither
-// case applies to a replacement.
+// without a checksum, unless the source has a CRC64NVME. checksum.MD5Batcher hashes all parts in flight
+// together, as soon as they fill the memory or a response needs an MD5. In both cases a part that differs is
+// sent again before the upload is completed. It gets only one attempt without a checksum; see
+// multipart_sums.go. Neither case applies to a replacement.
+//
+// If the source has only a multipart ETag and the upload has the same parts, such parts are streamed and get
+// no MD5 at all. The MD5s in the responses must then combine to that ETag before the upload is completed.
+// Otherwise the parts are read again and compared with the responses (multipart_unhashed.go). A checkpoint
+// lists them apart from the verified parts. Parts for another node's upload are always hashed.
 //
 // The whole-object MD5s of several objects are computed in lockstep, with one lane for each. A hash waits
 // for the others only in proportion to the time that it spends waiting for its own data, so a slow object

@@ -140,7 +140,7 @@ func (e *Env) contents() proof.Reader {
 	return proof.Reader{
 		Stores:   proof.Stores{Source: e.Options.Source, Destination: e.Options.Destination},
 		Requests: e.Requests, Lease: e.Lease, Memory: e.Requests.Memory(), Tuning: e.Node.Tuning,
-		PartSize: e.Options.PartSize, WithMD5: e.Options.RecordMD5,
+		PartSize: e.Options.PartSize, Hint: &e.Learned.PartSize, WithMD5: e.Options.RecordMD5,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
@@ -18,6 +19,8 @@ type Learned struct {
 	Annotated atomic.Bool
 	// TagsDenied is set once a move has found that it may not read the source's tags.
 	TagsDenied atomic.Bool
+	// PartSize guides comparisons with multipart ETags.
+	PartSize proof.PartSizeHint
 
 	rejections       rejections
 	storedProperties storedProperties

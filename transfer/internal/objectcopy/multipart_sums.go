@@ -125,7 +125,7 @@ func (s partSender) mayDeferMD5() bool {
 // other parts in flight. It falls back in the same cases as streamWithoutSum. The argument sums holds
 // the part's other checksums.
 func (s partSender) uploadThenHash(ctx context.Context, content []byte, sums store.Checksums) error {
-	md5 := s.Learned.partMD5s.Defer(content)
+	md5 := s.Learned.partMD5s.Defer(content, s.Requests.Memory().MaxParts(len(content)))
 	defer md5() // the buffer is in use until then
 	strict := s
 	strict.needsMD5 = true

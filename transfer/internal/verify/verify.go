@@ -140,8 +140,7 @@ type Handler struct {
 	// NeedsMetadata is set if a listing entry is never enough, because attributes are compared too.
 	NeedsMetadata bool
 
-	misses   atomic.Int64 // the consecutive files that matchListedMD5 has read in vain
-	partSize proof.PartSizeHint
+	misses atomic.Int64 // the consecutive files that matchListedMD5 has read in vain
 }
 
 // Traits implements handler.Handler.
@@ -268,7 +267,6 @@ func (h *Handler) Compare(ctx context.Context, r proof.Reader, src, dst *store.O
 	if earlier, ok := h.earlier(src, dst); ok {
 		return Finding{By: earlier.By, Sums: store.SumsOfHex(earlier.Sums), At: earlier.At}, nil
 	}
-	r.Hint = &h.partSize
 	equal, check, err := r.Prove(ctx, src, dst)
 	if equal && r.WithMD5 {
 		return Finding{By: check.By, Sums: check.Sums}, err
