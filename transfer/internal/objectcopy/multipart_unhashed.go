@@ -119,7 +119,8 @@ func (s partSender) compareUnhashed(ctx context.Context) error {
 		s.accept(i, s.parts[i], s.sums[i], "md5")
 		return nil
 	}
-	s.Requests.CountRetry(proof.MismatchError(s.key, "md5", fmt.Sprintf("part %d", i+1), second, "the destination", s.sums[i]))
+	what := fmt.Sprintf("part %d", i+1)
+	s.Requests.CountRetry(proof.MismatchError(s.key, "md5", what, second, "the destination", s.sums[i]))
 	s.Learned.noteUnannouncedFailure(s.Node.Now()) // The part is now sent with its MD5.
 	s.parts[i] = store.Part{}
 	s.progress.Add(-length, 0)

@@ -36,7 +36,8 @@ func (c *copier) putRanges(ctx context.Context) error {
 		err := c.inParallel(ctx, plan.n, func(ctx context.Context, requests request.Client, i int) error {
 			off, length := plan.span(i)
 			sums, err := c.with(requests).copyRange(ctx, out, off, length, want, nil)
-			parts[i], read[i] = store.Part{Number: i + 1, Size: length, Sums: sums}, readPiece{off: off, length: length, sums: sums}
+			parts[i] = store.Part{Number: i + 1, Size: length, Sums: sums}
+			read[i] = readPiece{off: off, length: length, sums: sums}
 			return err
 		})
 		return checksum.CombineParts(parts), read, err

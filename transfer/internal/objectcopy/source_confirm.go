@@ -162,7 +162,8 @@ func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiec
 }
 
 // readAgain returns the checksums of a range of the source, with retries.
-func (s sourceReader) readAgain(ctx context.Context, off, length int64, want checksum.Set) (sums store.Checksums, err error) {
+func (s sourceReader) readAgain(ctx context.Context, off, length int64,
+	want checksum.Set) (sums store.Checksums, err error) {
 	err = s.Requests.Retry(ctx, func() (err error) {
 		sums, err = s.hashRange(ctx, off, length, want, func([]byte, int64) error { return nil })
 		return err

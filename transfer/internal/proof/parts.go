@@ -40,7 +40,8 @@ func (h *PartSizeHint) latest() (part int64, missed bool) {
 
 // readAgainstETag is ReadSums for an object that can be compared only with the given multipart ETag.
 // If the content does not match, the result has its MD5.
-func (c Reader) readAgainstETag(ctx context.Context, s request.Store, o *store.Object, etag string) (store.Checksums, error) {
+func (c Reader) readAgainstETag(ctx context.Context, s request.Store, o *store.Object,
+	etag string) (store.Checksums, error) {
 	latest, missed := c.Hint.latest()
 	sizes := checksum.LikelyPartSizes(o.Size, etag, latest, c.PartSize, c.Tuning.PartSize)
 	if !missed && c.triesPartsFirst(s, o, sizes) {

@@ -153,7 +153,8 @@ func (c Reader) SumRange(ctx context.Context, s request.Store, o *store.Object, 
 }
 
 // hashRange is SumRange for any checksums.
-func (c Reader) hashRange(ctx context.Context, s request.Store, o *store.Object, opts store.OpenOptions, want checksum.Set) (sums store.Checksums, err error) {
+func (c Reader) hashRange(ctx context.Context, s request.Store, o *store.Object, opts store.OpenOptions,
+	want checksum.Set) (sums store.Checksums, err error) {
 	err = s.Client().RetryRead(ctx, func() error {
 		h := checksum.NewHasher(want)
 		err := c.readInto(ctx, s, o, opts, opts.Length, h.Add)
