@@ -796,6 +796,6 @@ func (job *Job) verifyRules() verify.Rules {
 func (e *taskEnv) contents() proof.Reader {
 	return proof.Reader{
 		Stores: e.job.stores(), Requests: e.requests, Lease: e.lease, Memory: e.requests.Memory(), Tuning: &e.engine.Tuning,
-		PartSize: e.job.PartSize, WithMD5: e.job.RecordMD5,
+		PartSize: e.job.PartSize, Hint: &e.job.learned.PartSize, WithMD5: e.job.RecordMD5,
 	}
 }
