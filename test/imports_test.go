@@ -146,6 +146,7 @@ func mayImport() []importRule {
 		{"transfer/request", []string{
 			"transfer/breaker", "transfer/concurrency", "transfer/internal/blame", "transfer/internal/hosts", "transfer/limit", "transfer/store",
 		}},
+		{"transfer/batchdelete", []string{"transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer/listing", []string{"transfer/keyspace", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/versions", []string{"transfer/request", "transfer/store"}},
 		{"transfer/history", []string{

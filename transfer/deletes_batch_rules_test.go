@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/memstore"
+	"github.com/bucketbrigade/brigade/transfer/batchdelete"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -31,17 +32,6 @@ func TestWhichObjectsTryABatch(t *testing.T) {
 	}
 }
 
-func TestOnlyFailedBatchesAreBypassed(t *testing.T) {
-	throttled := &store.Error{Class: store.Throttled}
-	for k, want := range map[*batchedKey]int{{deleted: true}: 0, {err: throttled}: 0, {}: missPenalty} {
-		var d deleteBatcher
-		d.end(&deleteBatch{keys: []*batchedKey{k}, done: make(chan struct{})})
-		if d.bypass != want {
-			t.Errorf("after a batch of %+v, %d keys bypass the batches, want %d", k, d.bypass, want)
-		}
-	}
-}
-
 func TestBatchWaitsForKeysThatAreBeingChecked(t *testing.T) {
 	for want, keys := range map[time.Duration][]string{batchQuiet: {"c"}, maxBatchWait + batchQuiet: {"a", "b", "c", "d", "e"}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -50,7 +40,8 @@ func TestBatchWaitsForKeysThatAreBeingChecked(t *testing.T) {
 				d.track(key)
 			}
 			var page int
-			d.join(&batchedKey{listed: &store.Object{Key: "c"}}, func(batch []*batchedKey) { _, page = d.pageFor(batch) })
+			k := &batchedKey{Entry: batchdelete.Entry{Listed: &store.Object{Key: "c"}}}
+			d.join(k, func(batch []*batchedKey) { page = d.spanOf(batch) })
 			if took := time.Since(began); took != want || page != 2 {
 				t.Errorf("beside %q, the batch waited %v and lists %d keys, want %v and 2", keys, took, page, want)
 			}
@@ -76,7 +67,7 @@ func TestBatchDeletesOnlyFreshlyCheckedObjects(t *testing.T) {
 			s, run := newExtraScene(t, x.takesBatches, change)
 			run.deletes = run.newDeleteBatcher()
 			k := run.tryBatch(t.Context(), s.o, func() {})
-			if want := name == ""; k.deleted != want || k.prunes != want || (s.dst.Count("batch") == 1) != want {
+			if want := name == ""; k.Deleted != want || k.prunes != want || (s.dst.Count("batch") == 1) != want {
 				t.Errorf("%q: tryBatch() = %+v after %d batches, want it deleted: %t", name, k, s.dst.Count("batch"), want)
 			}
 		})

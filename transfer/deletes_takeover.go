@@ -25,7 +25,7 @@ func (t *taskRun) sweepForDeleted(keys []string) *listing.Sweep {
 // isDeletedAlready reports whether the result of sweepForDeleted shows that key no longer exists. It trusts
 // the listing only where a batch would.
 func (t *taskRun) isDeletedAlready(ctx context.Context, remaining *listing.Sweep, key string) (bool, error) {
-	if remaining == nil || !t.deletes.store.CanBatchDelete(key) {
+	if remaining == nil || !t.deletes.deleter.Supports(key) {
 		return false, nil
 	}
 	listed, known, err := remaining.Find(ctx, key)

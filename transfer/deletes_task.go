@@ -178,10 +178,9 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 		err = w.requests.Retry(ctx, func() error {
 			if batch {
 				k := w.tryBatch(ctx, listed, waits)
-				// Individual deletions would only add to the load of a server that throttles.
-				batch, asked, prunes = store.ClassOf(k.err) == store.Throttled, asked || k.sent, k.prunes || !k.deleted
-				if k.deleted || store.Retryable(k.err) {
-					return k.err
+				batch, asked, prunes = k.IsThrottled(), asked || k.Sent, k.prunes || !k.Deleted
+				if k.Deleted || store.Retryable(k.Err) {
+					return k.Err
 				}
 			}
 			now, reason, err := w.checkRemovable(ctx, listed)

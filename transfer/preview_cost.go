@@ -3,6 +3,7 @@ package transfer
 import (
 	"strings"
 
+	"github.com/bucketbrigade/brigade/transfer/batchdelete"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
@@ -80,7 +81,7 @@ func (p *previewer) deleteCost(o *store.Object) Cost {
 	e.Writes = 1
 	if p.batches.accepts(o) {
 		e.Looks, e.Writes = 0, 0
-		if p.batched.Add(1)%maxDeleteBatch == 1 {
+		if p.batched.Add(1)%batchdelete.MaxSize == 1 {
 			e.Looks, e.Writes = 1, 1
 		}
 	}

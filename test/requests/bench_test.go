@@ -102,7 +102,13 @@ func (b *bench) run(args ...string) []byte {
 
 // checkDeleted fails the test if a step should have deleted objects, and has not.
 func (b *bench) checkDeleted(s step) {
-	if s.before == "clear" && b.copies.Get("in/"+objectKey(1)) != nil {
+	emptied := b.copies
+	if s.command() == "rm" {
+		emptied = b.source
+	} else if s.before != "clear" {
+		return
+	}
+	if emptied.Get("in/"+objectKey(1)) != nil {
 		b.Errorf("%s deleted nothing", s.line)
 	}
 }

@@ -59,7 +59,7 @@ var budgets = map[string][]step{
 		{"", "copy", 2}, {"", "copy", 0}, {"forget", "copy", 0}, {"", "check", 0}, {"", syncLine, 0}, {"change", "copy", 2},
 		{"clear", syncLine, 1.1},
 	},
-	"s3":              {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes " + deletesAll, 3}},
+	"s3":              {{"", "ls", 0}, {"", "size", 0}, {"", "rm --recursive --yes " + deletesAll, 0.04}},
 	"opaque s3":       {{"", "copy", 2}, {"age", "copy", 0}, {"forget", "copy", 1}},
 	"oss same":        {{"", "copy", 2}, {"", "copy", 0}},
 	"oss oss":         {{"", migrateLine, 3.1}, {"", migrateLine, 0}, {"", migrateLine + " --final", 2}},

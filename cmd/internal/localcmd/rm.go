@@ -249,7 +249,7 @@ func (r *remover) remove(ctx context.Context, j *conf.Job, at *browse.Location, 
 			r.CommandWith("--max-delete", fmt.Sprint(migration.LastingDeleteMax(result.Selected))))
 		return cmp.Or[error](r.printResult(result, ""), &exitcode.Error{Code: exitcode.Failed, Err: fmt.Errorf("nothing was deleted: %s", limit)})
 	}
-	err := at.Remove(ctx, plan, func(o *store.Object, err error) {
+	err := at.Remove(ctx, plan, func(o *browse.Selected, err error) {
 		if err != nil {
 			result.Failed++
 			r.Warnf("cannot delete %s: %s", store.RedactKey(o.Key), store.RedactURLs(err.Error()))
@@ -294,7 +294,7 @@ func (r *remover) hasDefaultShare() bool {
 }
 
 // printKey prints a line about one object, on standard error if standard output is reserved for JSON.
-func (r *remover) printKey(verb string, o *store.Object) {
+func (r *remover) printKey(verb string, o *browse.Selected) {
 	out := r.out
 	if r.flags.json {
 		out = bufio.NewWriter(r.Err)

@@ -4,22 +4,42 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 const (
 	// MaxRemoval is the largest number of objects that one Removal holds.
 	MaxRemoval = 1_000_000
-	// removeConcurrency is the number of deletions in flight.
+	// removeConcurrency is the number of deletions or batches in flight.
 	removeConcurrency = 16
 )
 
+var errChangedSinceListing = &store.Error{
+	Op: "delete", Class: store.Permanent, Err: errors.New("the object has changed since it was listed"),
+}
+
+// Selected is an object of a Removal. It is a fraction of the size of a store.Object, because a
+// Removal may hold a million.
+type Selected struct {
+	Key  string
+	Size int64
+
+	etag     string
+	modTime  time.Time
+	position int64 // the number of entries up to this one in the listing, selected or not
+}
+
 // Removal is the complete set of objects that `brigade rm` is about to delete.
 type Removal struct {
-	Objects []store.Object
+	Objects []Selected
 	Bytes   int64 // the total size of Objects
 	// Held is the number of objects under the location, including those that the filters exclude.
 	Held int64
@@ -37,8 +57,9 @@ func (l *Location) PlanRemoval(ctx context.Context) (*Removal, error) {
 	case !isBucket && !isDisk || l.source.At.Scheme == store.ListScheme:
 		return nil, errors.New("objects cannot be deleted from a URL list or from an earlier state of a bucket")
 	}
-	r := &Removal{}
+	r, position := &Removal{}, int64(0)
 	err := l.everything(ctx, nil, func(o *store.Object) error {
+		position++
 		if o.Err == nil && !isRemovableKind(o.Kind, isDisk) {
 			return nil
 		}
@@ -53,7 +74,11 @@ func (l *Location) PlanRemoval(ctx context.Context) (*Removal, error) {
 		case len(r.Objects) == MaxRemoval:
 			return fmt.Errorf("more than %d objects are selected; delete one prefix at a time, or use a lifecycle rule", MaxRemoval)
 		default:
-			r.Objects, r.Bytes = append(r.Objects, *o), r.Bytes+max(o.Size, 0)
+			// The strings of an entry may keep its whole page in memory.
+			r.Objects = append(r.Objects, Selected{
+				Key: strings.Clone(o.Key), Size: o.Size, etag: strings.Clone(o.ETag), modTime: o.ModTime, position: position,
+			})
+			r.Bytes += max(o.Size, 0)
 		}
 		return nil
 	})
@@ -71,31 +96,34 @@ func isRemovableKind(kind store.Kind, onDisk bool) bool {
 
 // Remove deletes the objects of r, and calls done for each with the result. The calls do not overlap.
 // An object that has changed since it was listed stays, because nobody has seen its new content.
-func (l *Location) Remove(ctx context.Context, r *Removal, done func(o *store.Object, err error)) error {
-	var workers sync.WaitGroup
+func (l *Location) Remove(ctx context.Context, r *Removal, done func(o *Selected, err error)) error {
 	var mu sync.Mutex
-	queue := make(chan *store.Object)
-	for range removeConcurrency {
-		workers.Go(func() {
-			for o := range queue {
-				err := l.requests.Retry(ctx, func() error { return l.remove(ctx, o) })
-				mu.Lock()
-				done(o, err)
-				mu.Unlock()
-			}
+	settled := make([]bool, len(r.Objects))
+	settle := func(i int, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		settled[i] = true
+		done(&r.Objects[i], err)
+	}
+	l.removeInBatches(ctx, r.Objects, settle)
+	var workers errgroup.Group
+	workers.SetLimit(removeConcurrency)
+	for i := 0; i < len(r.Objects) && ctx.Err() == nil; i++ {
+		if settled[i] {
+			continue
+		}
+		workers.Go(func() error {
+			settle(i, l.requests.Retry(ctx, func() error { return l.remove(ctx, &r.Objects[i]) }))
+			return nil
 		})
 	}
-	for i := 0; i < len(r.Objects) && ctx.Err() == nil; i++ {
-		queue <- &r.Objects[i]
-	}
-	close(queue)
-	workers.Wait()
+	_ = workers.Wait() // settle has received the errors
 	return context.Cause(ctx)
 }
 
 // remove deletes one object. It looks the object up first, because many servers ignore the condition
 // of a deletion.
-func (l *Location) remove(ctx context.Context, listed *store.Object) error {
+func (l *Location) remove(ctx context.Context, listed *Selected) error {
 	source := l.requests.Source()
 	now, err := source.StatOnce(ctx, listed.Key)
 	disk, isDisk := l.work.Source.(store.FileRemover)
@@ -105,21 +133,26 @@ func (l *Location) remove(ctx context.Context, listed *store.Object) error {
 	case err != nil:
 		return err
 	case changedSinceListing(listed, &now, isDisk):
-		return &store.Error{Op: "delete", Class: store.Permanent, Err: errors.New("the object has changed since it was listed")}
+		return errChangedSinceListing
 	case isDisk:
 		return disk.RemoveFile(ctx, &now, func() error { return nil })
+	}
+	if checked, ok := source.Raw.(store.CheckedDeleter); ok && now.ETag != "" { // DeleteOnce would repeat the Stat.
+		return source.Call(ctx, request.OpDelete, func(ctx context.Context) error {
+			return checked.DeleteChecked(ctx, listed.Key, now.ETag)
+		})
 	}
 	return source.DeleteOnce(ctx, listed.Key, now.ETag)
 }
 
-// changedSinceListing compares a listing entry with the result of a Stat. It ignores a bucket's times,
-// which may differ between the two.
-func changedSinceListing(listed, now *store.Object, onDisk bool) bool {
+// changedSinceListing compares a listing entry with the object's current state. A bucket's times can
+// be compared only between two listings, because a Stat may report another.
+func changedSinceListing(listed *Selected, now *store.Object, compareTimes bool) bool {
 	switch {
 	case now.Size != listed.Size:
 		return true
-	case onDisk && !now.ModTime.Equal(listed.ModTime):
+	case compareTimes && !now.ModTime.Equal(listed.modTime):
 		return true
 	}
-	return now.ETag != "" && listed.ETag != "" && now.ETag != listed.ETag
+	return now.ETag != "" && listed.etag != "" && now.ETag != listed.etag
 }

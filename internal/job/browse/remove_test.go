@@ -119,7 +119,8 @@ func TestRemoveKeepsChangedObjects(t *testing.T) {
 	} {
 		b := &bucket{now: c.now, err: c.err}
 		var result error
-		err := locationOf(b, c.onDisk).Remove(t.Context(), &Removal{Objects: []object{c.listed}}, func(_ *object, err error) { result = err })
+		r := &Removal{Objects: []Selected{{etag: c.listed.ETag}}}
+		err := locationOf(b, c.onDisk).Remove(t.Context(), r, func(_ *Selected, err error) { result = err })
 		if err != nil || (result != nil) != c.fails || b.deleted != c.deleted {
 			t.Errorf("%s: Remove() = %v, reported %v and deleted %q; want a failure: %t, and %q", name, err, result, b.deleted, c.fails, c.deleted)
 		}
