@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/memstore"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -36,6 +37,14 @@ func (b batchBucket) DeleteBatch(ctx context.Context, objects []*store.Object) (
 		}
 	}
 	return errs, fault.Leave()
+}
+
+// DeleteChecked counts as the op "checked".
+func (b batchBucket) DeleteChecked(ctx context.Context, key, _ string) error {
+	if _, err := b.Enter(ctx, "checked", key); err != nil {
+		return err
+	}
+	return b.Delete(ctx, key)
 }
 
 func numberedKey(i int) string { return fmt.Sprintf("k%04d", i) }
@@ -104,6 +113,25 @@ func TestRemoveRequests(t *testing.T) {
 				t.Errorf("%s: Remove() had %v batches, stats and failures, want %v", name, got, want)
 			}
 		})
+	}
+}
+
+func TestObjectsWithoutPositionsAreDeletedIndividually(t *testing.T) {
+	for name, change := range map[string]func(*Location){
+		"a key list":           func(l *Location) { l.work.List = new(keylist.List) },
+		"an unordered listing": func(l *Location) { l.sorted = l.work.Source },
+	} {
+		b, r := batchBucket{memstore.New()}, new(Removal)
+		for i := range 2 {
+			o := b.Set(numberedKey(i), nil)
+			r.Objects = append(r.Objects, Selected{Key: o.Key, etag: o.ETag, modTime: o.ModTime, position: int64(i)})
+		}
+		l := &Location{work: &transfer.Job{Stores: transfer.Stores{Source: b}}, requests: request.Plain(b)}
+		change(l)
+		err := l.Remove(t.Context(), r, func(*Selected, error) {})
+		if lists, checked := b.Count("list"), b.Count("checked"); err != nil || lists != 0 || checked != 2 {
+			t.Errorf("%s: Remove() = %v after %d listings and %d checked deletions, want nil, 0 and 2", name, err, lists, checked)
+		}
 	}
 }
 
