@@ -196,6 +196,7 @@ func mayImport() []importRule {
 		{"transfer", []string{
 			"transfer/access", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
 			"transfer/internal/keyset", "transfer/internal/restrict", "transfer/internal/rights",
+			"transfer/batchdelete",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"transfer/store", "transfer/store/mount", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
