@@ -55,11 +55,15 @@ func newcomer() (env []string) {
 
 // TestFigureBench records the targets of the latest run of make bench.
 func TestFigureBench(t *testing.T) {
-	r, err := results.Load(filepath.Join("..", "..", results.Path))
-	if err != nil {
-		t.Fatal(err)
+	var workloads []*results.Workload
+	for _, path := range []string{results.Path, results.EverydayPath} {
+		r, err := results.Load(filepath.Join("..", "..", path))
+		if err != nil {
+			t.Fatal(err)
+		}
+		workloads = append(workloads, r.Workloads...)
 	}
-	for _, w := range r.Workloads {
+	for _, w := range workloads {
 		for _, target := range w.Targets {
 			c := w.Compare(target.Program)
 			if c.Rounds == 0 {

@@ -51,14 +51,17 @@ func (d *dataset) checkDir(dir string) error {
 	if err != nil {
 		return err
 	}
-	return d.checkEach(found, func(o bare.Object) error {
-		f, err := os.Open(filepath.Join(dir, o.Key))
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		return d.checkContent(o, f)
-	})
+	return d.checkEach(found, func(o bare.Object) error { return d.checkFile(dir, o) })
+}
+
+// checkFile compares the copy of an object in dir with the source.
+func (d *dataset) checkFile(dir string, o bare.Object) error {
+	f, err := os.Open(filepath.Join(dir, o.Key))
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return d.checkContent(o, f)
 }
 
 var errDiffers = errors.New("the content differs from the source")

@@ -28,6 +28,13 @@ type datasetID struct {
 	kind storeKind
 }
 
+func (w workload) datasetID() datasetID {
+	if w.Everyday { // everydayStores uploads the files where they are needed.
+		return datasetID{w.shape, disk}
+	}
+	return datasetID{w.shape, w.from}
+}
+
 // dataset holds the source objects of a workload. They are created once and never change.
 type dataset struct {
 	datasetID
@@ -38,7 +45,7 @@ type dataset struct {
 
 // dataset returns the source objects of a workload, and creates them on first use.
 func (b *bench) dataset(ctx context.Context, w workload) (*dataset, error) {
-	d := &dataset{datasetID: datasetID{w.shape, w.from}, dir: filepath.Join(b.dir, fmt.Sprintf("source-%d", len(b.datasets)+1))}
+	d := &dataset{datasetID: w.datasetID(), dir: filepath.Join(b.dir, fmt.Sprintf("source-%d", len(b.datasets)+1))}
 	if !w.transfers() {
 		return d, nil
 	}
@@ -46,7 +53,7 @@ func (b *bench) dataset(ctx context.Context, w workload) (*dataset, error) {
 		return known, nil
 	}
 	b.datasets[d.datasetID] = d
-	if err := d.create(ctx, b.scale); err != nil {
+	if err := d.create(ctx, b.scale, b.results.Seed); err != nil {
 		return nil, err
 	}
 	if d.kind.isMinIO() {
@@ -66,8 +73,10 @@ func (d *dataset) storeDir() string {
 	return d.dir
 }
 
-func (d *dataset) create(ctx context.Context, scale int) error {
+func (d *dataset) create(ctx context.Context, scale int, seed uint64) error {
 	switch {
+	case d.sizes != notSeeded:
+		return d.generateSeeded(seed)
 	case d.goTree != "":
 		return d.copyGoTree(ctx, scale)
 	case d.hasFiles():
@@ -130,7 +139,13 @@ func (d *dataset) addFile(key string, content io.Reader) error {
 // warm reads the dataset's files, if it has any. Otherwise the first program of a workload would pay
 // for those that have left the page cache since they were last used.
 func (d *dataset) warm() error {
-	if d.objects == nil || d.kind != disk && !d.kind.isMinIO() {
+	if d.objects == nil {
+		return nil
+	}
+	if d.kind == disk {
+		return d.checkEach(len(d.objects), func(o bare.Object) error { return readToEnd(filepath.Join(d.dir, o.Key)) })
+	}
+	if !d.kind.isMinIO() {
 		return nil
 	}
 	return filepath.WalkDir(d.storeDir(), func(path string, entry fs.DirEntry, err error) error {
@@ -152,6 +167,13 @@ func readToEnd(path string) error {
 	defer f.Close()
 	_, err = io.Copy(io.Discard, f)
 	return err
+}
+
+func (d *dataset) keys() (keys []string) {
+	for _, o := range d.objects {
+		keys = append(keys, o.Key)
+	}
+	return keys
 }
 
 // totals returns the number of objects and their total size.

@@ -35,7 +35,7 @@ func fileSystemOf(ctx context.Context, dir string) (string, error) {
 }
 
 // dataBytes is the most disk space that the data of a complete run takes.
-const dataBytes = 16e9
+const dataBytes = 22e9
 
 // checkFreeSpace returns an error unless dir has room for the given number of bytes.
 func checkFreeSpace(dir string, needed uint64) error {

@@ -2,8 +2,8 @@
 
 // Command bench compares Brigade with its previous release and with other programs, on every route
 // between disks and S3 servers, and checks the result of every run. A complete run regenerates
-// RESULTS.json and all figures that the documentation takes from it. README.md describes the
-// method. The benchmark runs only on Linux, from the root of the repository.
+// RESULTS.json, EVERYDAY.json and all figures that the documentation takes from them. README.md
+// describes the method. The benchmark runs only on Linux, from the root of the repository.
 package main
 
 import (
@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,6 +28,8 @@ type options struct {
 	dir      string        // parent of the directory for all data
 	out      string        // path of the file that receives the results as they come in
 	only     string        // regular expression that selects workloads by ID
+	group    string        // everydayGroup or bulkGroup; empty means both
+	seed     uint64        // of the everyday files; 0 means a random one
 	programs string        // comma-separated names; empty means all that are installed
 	omit     string        // comma-separated names of programs that do not run
 	rounds   int           // number of rounds that cover all workloads
@@ -60,6 +63,8 @@ func dispatch(ctx context.Context, args []string) error {
 	flags.StringVar(&o.dir, "dir", "/var/tmp", "directory on the disk to measure")
 	flags.StringVar(&o.out, "out", "bin/bench.json", "file that receives the results as they come in")
 	flags.StringVar(&o.only, "only", "", "run the workloads whose IDs match this regular expression (default: the published ones)")
+	flags.StringVar(&o.group, "group", "", "run and publish only the everyday or the bulk workloads")
+	flags.Uint64Var(&o.seed, "seed", 0, "seed of the everyday workloads' files (default: a random one)")
 	flags.StringVar(&o.programs, "programs", "", "run only these comma-separated programs")
 	flags.StringVar(&o.omit, "omit", "", "leave out these comma-separated programs")
 	flags.IntVar(&o.rounds, "rounds", 3, "number of rounds")
@@ -73,6 +78,8 @@ func dispatch(ctx context.Context, args []string) error {
 	switch {
 	case flags.NArg() > 0 || o.rounds < 1 || o.extra < 0 || o.scale < 1 || o.scale > maxScale:
 		return fmt.Errorf("expected no arguments, at least 1 round, no negative -extra, and a scale from 1 to %d", maxScale)
+	case !slices.Contains([]string{"", everydayGroup, bulkGroup}, o.group):
+		return fmt.Errorf("unknown -group %q: expected %s or %s", o.group, everydayGroup, bulkGroup)
 	case *list:
 		for _, w := range workloads(1) {
 			fmt.Printf("%-22s %s, %s\n", w.ID, w.Route.English, w.Data.English)
@@ -110,6 +117,6 @@ func run(ctx context.Context, o options) (err error) {
 	if err := b.results.Publish("."); err != nil {
 		return err
 	}
-	fmt.Printf("Updated %s, the performance pages and the three READMEs.\n", results.Path)
+	fmt.Println("Updated the results in tools/bench, and the pages that show them.")
 	return nil
 }

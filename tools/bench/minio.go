@@ -63,10 +63,11 @@ func minioClient(endpoint string, d *dataset) *s3.Client {
 	roots := x509.NewCertPool()
 	certificate, _ := os.ReadFile(certificatePath(d)) // without it, every request fails
 	roots.AppendCertsFromPEM(certificate)
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 64}
 	return s3.New(s3.Options{
 		BaseEndpoint: &endpoint, Region: region, UsePathStyle: true, RetryMaxAttempts: 1,
 		Credentials:                credentials.NewStaticCredentialsProvider(accessKey, accessKey, ""),
-		HTTPClient:                 &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}},
+		HTTPClient:                 &http.Client{Transport: transport},
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenRequired,
 	})
@@ -91,7 +92,7 @@ func startMinIO(ctx context.Context, kind storeKind, dir string, d *dataset) (*s
 	}
 	s := &store{Location: bare.Location{Endpoint: scheme + address, Bucket: bucket}}
 	client := minioClient(s.Endpoint, d)
-	s.check = func() error { return checkMinIO(ctx, client, d) }
+	s.check = func() error { return checkMinIO(ctx, client, bucket, d) }
 	s.close = func() error {
 		server.kill()
 		return nil
@@ -133,19 +134,22 @@ func seedMinIO(ctx context.Context, d *dataset) error {
 		return err
 	}
 	defer s.close()
-	client := minioClient(s.Endpoint, d)
+	return uploadAll(ctx, minioClient(s.Endpoint, d), bucket, d)
+}
+
+func uploadAll(ctx context.Context, client *s3.Client, bucket string, d *dataset) error {
 	var uploads errgroup.Group
 	uploads.SetLimit(8)
 	for _, o := range d.objects {
-		uploads.Go(func() error { return upload(ctx, client, d, o) })
+		uploads.Go(func() error { return upload(ctx, client, bucket, d, o) })
 	}
 	return uploads.Wait()
 }
 
 // upload uploads an object without any metadata or checksum that would favor one program.
-func upload(ctx context.Context, client *s3.Client, d *dataset, o bare.Object) error {
-	if d.partSize > 0 {
-		return uploadInParts(ctx, client, d, o)
+func upload(ctx context.Context, client *s3.Client, bucket string, d *dataset, o bare.Object) error {
+	if d.partSizeOf(o) > 0 {
+		return uploadInParts(ctx, client, bucket, d, o)
 	}
 	var content bytes.Buffer
 	d.write(&content, o.Key, 0, o.Size)
@@ -153,17 +157,25 @@ func upload(ctx context.Context, client *s3.Client, d *dataset, o bare.Object) e
 	return err
 }
 
-func uploadInParts(ctx context.Context, client *s3.Client, d *dataset, o bare.Object) error {
-	name := aws.String(bucket)
+// partSizeOf returns the size of the parts in which an object is uploaded, or 0 for a single request.
+func (d *dataset) partSizeOf(o bare.Object) int64 {
+	if d.sizes != notSeeded && o.Size >= minMultipart {
+		return cliPartSize
+	}
+	return d.partSize
+}
+
+func uploadInParts(ctx context.Context, client *s3.Client, bucket string, d *dataset, o bare.Object) error {
+	name, partSize := aws.String(bucket), d.partSizeOf(o)
 	upload, err := client.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: name, Key: &o.Key})
 	if err != nil {
 		return err
 	}
 	var content bytes.Buffer
 	var done types.CompletedMultipartUpload
-	for from := int64(0); from < o.Size; from += d.partSize {
+	for from := int64(0); from < o.Size; from += partSize {
 		content.Reset()
-		d.write(&content, o.Key, from, min(d.partSize, o.Size-from))
+		d.write(&content, o.Key, from, min(partSize, o.Size-from))
 		number := aws.Int32(int32(len(done.Parts) + 1))
 		part, err := client.UploadPart(ctx, &s3.UploadPartInput{
 			Bucket: name, Key: &o.Key, UploadId: upload.UploadId, PartNumber: number, Body: bytes.NewReader(content.Bytes()),
@@ -178,22 +190,35 @@ func uploadInParts(ctx context.Context, client *s3.Client, d *dataset, o bare.Ob
 }
 
 // checkMinIO reads a dataset back, and compares it with the source.
-func checkMinIO(ctx context.Context, client *s3.Client, d *dataset) error {
-	found := 0
-	pages := s3.NewListObjectsV2Paginator(client, &s3.ListObjectsV2Input{Bucket: aws.String(bucket)})
+func checkMinIO(ctx context.Context, client *s3.Client, bucket string, d *dataset) error {
+	listed, err := listMinIO(ctx, client, bucket)
+	if err != nil {
+		return err
+	}
+	return d.checkEach(len(listed), func(o bare.Object) error { return checkObject(ctx, client, bucket, d, o) })
+}
+
+func checkObject(ctx context.Context, client *s3.Client, bucket string, d *dataset, o bare.Object) error {
+	out, err := client.GetObject(ctx, &s3.GetObjectInput{Bucket: &bucket, Key: &o.Key})
+	if err != nil {
+		return err
+	}
+	defer out.Body.Close()
+	return d.checkContent(o, out.Body)
+}
+
+// listMinIO returns the time of each object in a bucket, by its key.
+func listMinIO(ctx context.Context, client *s3.Client, bucket string) (map[string]time.Time, error) {
+	times := map[string]time.Time{}
+	pages := s3.NewListObjectsV2Paginator(client, &s3.ListObjectsV2Input{Bucket: &bucket})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		found += len(page.Contents)
+		for _, o := range page.Contents {
+			times[aws.ToString(o.Key)] = aws.ToTime(o.LastModified)
+		}
 	}
-	return d.checkEach(found, func(o bare.Object) error {
-		out, err := client.GetObject(ctx, &s3.GetObjectInput{Bucket: aws.String(bucket), Key: &o.Key})
-		if err != nil {
-			return err
-		}
-		defer out.Body.Close()
-		return d.checkContent(o, out.Body)
-	})
+	return times, nil
 }

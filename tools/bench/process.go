@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"sync"
@@ -82,6 +83,10 @@ func timed(ctx context.Context, c command, flushDir string) (run results.Run, li
 	out := new(output)
 	cmd := exec.CommandContext(ctx, self, append([]string{launchCommand, flushDir}, c.args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = c.env, out, out, []*os.File{w}
+	if c.transcript != nil {
+		both := io.MultiWriter(out, c.transcript)
+		cmd.Stdout, cmd.Stderr = both, both
+	}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // the launcher kills the program
 	err = cmd.Run()
 	w.Close()

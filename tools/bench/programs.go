@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -27,11 +28,16 @@ type program struct {
 	version    string
 	durable    bool                // the program flushes the files that it writes
 	can        func(workload) bool // nil means that the program runs every workload
-	command    func(*trial) (command, error)
+	// command and everyday return the command for a bulk and for an everyday workload. They are nil
+	// if the program runs no workload of that group.
+	command, everyday func(*trial) (command, error)
 }
 
 // command is a command line, with the environment variables that it needs.
-type command struct{ args, env []string }
+type command struct {
+	args, env  []string
+	transcript *bytes.Buffer // receives all output; may be nil
+}
 
 func (t *trial) invoke(env []string, args ...string) (command, error) {
 	return command{args: append([]string{t.program.path}, args...), env: env}, nil
@@ -40,6 +46,12 @@ func (t *trial) invoke(env []string, args ...string) (command, error) {
 func (p program) isBrigade() bool { return p.name == results.Brigade || p.name == results.Previous }
 
 func (p program) supports(w workload) bool {
+	if w.Everyday {
+		return p.isBrigade() || slices.Contains(w.peers(), p.name)
+	}
+	if p.command == nil {
+		return false
+	}
 	if w.operation == finishing || w.operation == repeating {
 		return p.isBrigade() || p.name == results.EqualBuckets
 	}
@@ -67,24 +79,30 @@ func (p program) supports(w workload) bool {
 // knownPrograms returns all programs. self is the path of the benchmark itself.
 func knownPrograms(o options, self string) []program {
 	return []program{
-		{name: results.Brigade, path: o.brigade, versionArg: "version", durable: true, command: brigadeCommand},
-		{name: results.Previous, path: o.previous, versionArg: "version", durable: true, command: brigadeCommand},
-		{name: results.Rclone, path: "rclone", versionArg: "version", command: rcloneCommand},
+		{name: results.Brigade, path: o.brigade, versionArg: "version", durable: true, command: brigadeCommand, everyday: brigadeEveryday},
+		{name: results.Previous, path: o.previous, versionArg: "version", durable: true, command: brigadeCommand, everyday: brigadeEveryday},
+		{name: results.Rclone, path: "rclone", versionArg: "version", command: rcloneCommand, everyday: rcloneEveryday},
 		// juicefs has no command that prints a listing.
-		{name: results.JuiceFS, path: "juicefs", versionArg: "--version", command: juicefsCommand, can: func(w workload) bool { return w.operation != listing }},
+		{
+			name: results.JuiceFS, path: "juicefs", versionArg: "--version", command: juicefsCommand, everyday: juicefsCommand,
+			can: func(w workload) bool { return w.operation != listing },
+		},
 		// With latency, this run would take long and show only one more round trip per object.
 		{name: results.JuiceFSCheck, path: "juicefs", versionArg: "--version", command: juicefsCommand, can: func(w workload) bool {
 			return w.operation == copying && w.latency == 0
 		}},
 		// s5cmd supports only one endpoint, so it runs only uploads and downloads. Its listings are
 		// slower than rclone's, and are left out to save time.
-		{name: results.S5cmd, path: "s5cmd", versionArg: "version", command: s5cmdCommand, can: func(w workload) bool {
+		{name: results.S5cmd, path: "s5cmd", versionArg: "version", command: s5cmdCommand, everyday: s5cmdEveryday, can: func(w workload) bool {
 			return w.operation == copying && (w.from == disk) != (w.to == disk)
 		}},
-		{name: results.MC, path: "mc", versionArg: "--version", command: mcCommand},
+		{name: results.MC, path: "mc", versionArg: "--version", command: mcCommand, everyday: mcEveryday},
 		{name: results.Aria2, path: "aria2c", versionArg: "--version", command: aria2Command, can: func(w workload) bool {
 			return w.operation == downloading
 		}},
+		{name: results.Rsync, path: "rsync", versionArg: "--version", everyday: rsyncEveryday},
+		{name: results.Cp, path: "cp", versionArg: "--version", everyday: cpEveryday},
+		{name: results.Local, path: o.brigade, durable: true, everyday: brigadeEveryday},
 		{name: results.EqualBuckets, path: o.brigade, durable: true, command: brigadeCommand},
 		{name: results.Floor, path: self, command: floorCommand},
 	}
@@ -169,11 +187,22 @@ func brigadeURL(endpoint, name string) string {
 	return fmt.Sprintf("s3://%s/?endpoint=%s&region=%s", name, endpoint, region)
 }
 
+// brigadeEnv returns the credentials for the first and the second location of a command.
+func brigadeEnv(locations ...*store) (env []string) {
+	for i, s := range locations {
+		if s.Endpoint != "" {
+			prefix := []string{"BRIGADE_SRC_", "BRIGADE_DST_"}[i]
+			env = append(env, prefix+"ACCESS_KEY="+accessKey, prefix+"SECRET_KEY="+accessKey)
+		}
+	}
+	return env
+}
+
 func brigadeCommand(t *trial) (command, error) {
 	if t.operation == downloading {
 		return brigadeDownloadCommand(t)
 	}
-	var env []string
+	env := brigadeEnv(t.source, t.destination)
 	args := []string{"import", "--state-dir", t.stateDir(), "--yes"}
 	if t.operation == listing {
 		args = append(args, "--type", "list")
@@ -184,11 +213,7 @@ func brigadeCommand(t *trial) (command, error) {
 	if t.final {
 		args = append(args, "--final", "-o", filepath.Join(t.dir, "report.html"))
 	}
-	for i, s := range []*store{t.source, t.destination} {
-		if s.Endpoint != "" {
-			prefix := []string{"BRIGADE_SRC_", "BRIGADE_DST_"}[i]
-			env = append(env, prefix+"ACCESS_KEY="+accessKey, prefix+"SECRET_KEY="+accessKey)
-		}
+	for _, s := range []*store{t.source, t.destination} {
 		if s.Location != (bare.Location{}) {
 			args = append(args, s.address(brigadeURL(s.Endpoint, s.Bucket)))
 		}
@@ -199,11 +224,8 @@ func brigadeCommand(t *trial) (command, error) {
 	return t.invoke(env, args...)
 }
 
-// rcloneCommand returns a tuned rclone command. For small objects, and for many objects on distant
-// servers, rclone gets 64 transfers and uses one recursive listing instead of one per directory. It
-// also skips the HEAD requests that read modification times from metadata. For large objects, it keeps
-// its defaults.
-func rcloneCommand(t *trial) (command, error) {
+// rcloneEnv returns the environment that defines the remotes src and dst.
+func rcloneEnv(t *trial) []string {
 	env := []string{"RCLONE_CONFIG="}
 	for name, s := range map[string]*store{"SRC": t.source, "DST": t.destination} {
 		if s.Endpoint == "" {
@@ -216,6 +238,15 @@ func rcloneCommand(t *trial) (command, error) {
 		env = append(env, prefix+"TYPE=s3", prefix+"PROVIDER="+provider, prefix+"ENDPOINT="+s.Endpoint, prefix+"REGION="+region,
 			prefix+"ACCESS_KEY_ID="+accessKey, prefix+"SECRET_ACCESS_KEY="+accessKey, prefix+"NO_CHECK_BUCKET=true")
 	}
+	return env
+}
+
+// rcloneCommand returns a tuned rclone command. For small objects, and for many objects on distant
+// servers, rclone gets 64 transfers and uses one recursive listing instead of one per directory. It
+// also skips the HEAD requests that read modification times from metadata. For large objects, it keeps
+// its defaults.
+func rcloneCommand(t *trial) (command, error) {
+	env := rcloneEnv(t)
 	from, to := t.source.address("src:"+t.source.Bucket), t.destination.address("dst:"+t.destination.Bucket)
 	switch t.operation {
 	case listing:
@@ -256,15 +287,23 @@ func juicefsCommand(t *trial) (command, error) {
 }
 
 func s5cmdCommand(t *trial) (command, error) {
-	env := []string{"AWS_ACCESS_KEY_ID=" + accessKey, "AWS_SECRET_ACCESS_KEY=" + accessKey, "AWS_REGION=" + region}
 	from := t.source.address("s3://" + t.source.Bucket + "/*")
+	return t.invokeS5cmd("cp", from, t.destination.address("s3://"+t.destination.Bucket+"/"))
+}
+
+func (t *trial) invokeS5cmd(args ...string) (command, error) {
+	env := []string{"AWS_ACCESS_KEY_ID=" + accessKey, "AWS_SECRET_ACCESS_KEY=" + accessKey, "AWS_REGION=" + region}
 	endpoint := cmp.Or(t.source.Endpoint, t.destination.Endpoint)
-	return t.invoke(env, "--endpoint-url", endpoint, "--numworkers", "64", "cp", from, t.destination.address("s3://"+t.destination.Bucket+"/"))
+	return t.invoke(env, append([]string{"--endpoint-url", endpoint, "--numworkers", "64"}, args...)...)
+}
+
+func mcEnv(t *trial) []string {
+	return []string{"MC_HOST_src=" + t.source.withCredentials(), "MC_HOST_dst=" + t.destination.withCredentials()}
 }
 
 // mcCommand returns a command for mc, the MinIO client.
 func mcCommand(t *trial) (command, error) {
-	env := []string{"MC_HOST_src=" + t.source.withCredentials(), "MC_HOST_dst=" + t.destination.withCredentials()}
+	env := mcEnv(t)
 	from := t.source.address("src/" + t.source.Bucket)
 	if t.operation == listing {
 		return t.invoke(env, "--quiet", "ls", "--recursive", from)

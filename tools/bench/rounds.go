@@ -3,11 +3,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -34,11 +36,13 @@ type bench struct {
 	datasets   map[datasetID]*dataset
 	results    *results.Results
 	flush      func(dir string) error // flushes the file system before each run
+	settleTime time.Duration
+	stores     *everydayStores // nil unless the everyday workloads are running
 }
 
 // newBench selects the programs and workloads, and creates the directory for their data.
 func newBench(ctx context.Context, o options) (*bench, error) {
-	b := &bench{options: o, started: time.Now(), flush: syncFileSystem, datasets: map[datasetID]*dataset{}}
+	b := &bench{options: o, started: time.Now(), flush: syncFileSystem, settleTime: settleTime, datasets: map[datasetID]*dataset{}}
 	parent, err := filepath.Abs(o.dir)
 	if err != nil {
 		return nil, err
@@ -53,6 +57,7 @@ func newBench(ctx context.Context, o options) (*bench, error) {
 	}
 	b.results = &results.Results{Machine: describeMachine() + ", " + b.fileSystem, Scale: o.scale, Versions: map[string]string{}}
 	b.results.Flags = fmt.Sprintf("-rounds %d -extra %d -limit %gm", o.rounds, o.extra, o.limit.Minutes())
+	b.results.Seed = cmp.Or(o.seed, 1+rand.Uint64N(1e6))
 	if o.omit != "" {
 		b.results.Flags += " -omit " + o.omit
 	}
@@ -88,6 +93,7 @@ func (b *bench) selectWorkloads(ctx context.Context) error {
 	for _, w := range workloads(b.scale) {
 		switch {
 		case !only.MatchString(w.ID):
+		case b.group != "" && b.group != w.group():
 		case b.only == "" && !w.published():
 		case w.usesMinIO() && minioErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, minioErr)
@@ -118,6 +124,7 @@ func (b *bench) restore() error {
 	if old.Machine != b.results.Machine || old.Scale != b.scale || !maps.Equal(old.Versions, b.results.Versions) {
 		return fmt.Errorf("%s comes from another machine, scale or set of programs; run without -resume", b.out)
 	}
+	b.results.Seed = cmp.Or(old.Seed, b.results.Seed)
 	for _, w := range b.workloads {
 		i := slices.IndexFunc(old.Workloads, func(o *results.Workload) bool { return o.ID == w.ID })
 		if i >= 0 {
@@ -127,11 +134,36 @@ func (b *bench) restore() error {
 	return nil
 }
 
-// measure runs the rounds. Each round covers all workloads, so the first one already yields a
-// complete table. The results are saved after each workload.
+// measure runs the everyday workloads, and then the others, which their servers would disturb.
 func (b *bench) measure(ctx context.Context) error {
+	byGroup := map[string][]workload{}
+	for _, w := range b.workloads {
+		byGroup[w.group()] = append(byGroup[w.group()], w)
+	}
+	if err := b.measureEveryday(ctx, byGroup[everydayGroup]); err != nil {
+		return err
+	}
+	return b.measureRounds(ctx, byGroup[bulkGroup])
+}
+
+func (b *bench) measureEveryday(ctx context.Context, workloads []workload) (err error) {
+	if len(workloads) == 0 {
+		return nil
+	}
+	b.stores, err = b.prepareEveryday(ctx, workloads)
+	if err == nil {
+		err = b.measureRounds(ctx, workloads)
+	}
+	err = errors.Join(err, b.stores.close())
+	b.stores = nil
+	return err
+}
+
+// measureRounds runs the rounds. Each round covers all workloads, so the first one already yields a
+// complete table. The results are saved after each workload.
+func (b *bench) measureRounds(ctx context.Context, workloads []workload) error {
 	for round := range b.rounds + b.extra {
-		for _, w := range b.workloads {
+		for _, w := range workloads {
 			due := b.due(w, round)
 			if len(due) == 0 {
 				continue
@@ -177,7 +209,8 @@ func (b *bench) runsIn(round int, w workload, name string) bool {
 	// number of extra rounds, so the benchmark cannot stop at a favorable result.
 	return slices.ContainsFunc(w.Targets, func(t results.Target) bool {
 		isClose := math.Abs(w.CompareFirst(b.rounds, t.Program).Speed/t.Speed-1) < closeMargin
-		return isClose && (name == results.Brigade || name == t.Program)
+		isCompared := name == results.Brigade || name == t.Program || t.Program == results.Fastest
+		return isClose && isCompared
 	})
 }
 
@@ -204,7 +237,7 @@ func (b *bench) measureWorkload(ctx context.Context, w workload, due []program, 
 	defer func() { err = errors.Join(err, source.close()) }()
 	for _, p := range due {
 		dir := filepath.Join(b.dir, fmt.Sprintf("%s-%s-%d", w.ID, p.name, round+1))
-		t := &trial{workload: w, program: p, data: data, source: source, dir: dir, flush: b.flush}
+		t := &trial{workload: w, program: p, data: data, source: source, dir: dir, stores: b.stores, flush: b.flush}
 		measured, err := t.run(ctx)
 		if err != nil && (p.name == results.Brigade || ctx.Err() != nil) {
 			return fmt.Errorf("%s: %w", p.name, err)
@@ -221,7 +254,7 @@ func (b *bench) measureWorkload(ctx context.Context, w workload, due []program, 
 			continue
 		}
 		record.Runs = append(record.Runs, measured)
-		fmt.Printf("%6.2f s, %6.2f s of CPU, %4d MiB\n", measured.Seconds, measured.CPUSeconds, measured.MaxRSS>>20)
+		fmt.Printf("%7.3f s, %6.2f s of CPU, %4d MiB\n", measured.Seconds, measured.CPUSeconds, measured.MaxRSS>>20)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (s *store) stats(since *sink.Stats) *sink.Stats {
 }
 
 func openSource(ctx context.Context, w workload, d *dataset) (*store, error) {
-	switch w.from {
+	switch d.kind {
 	case disk, slowDisk, none:
 		return &store{Location: bare.Location{Dir: d.dir}, close: func() error { return nil }}, nil
 	case minio, plainMinIO:

@@ -26,9 +26,10 @@ type trial struct {
 	program             program
 	data                *dataset
 	source, destination *store
-	dir                 string // the program's home directory, which only this run uses
-	commandLine         string // set by run
-	final               bool   // the first run of a migration has ended
+	dir                 string          // the program's home directory, which only this run uses
+	commandLine         string          // set by run
+	final               bool            // the first run of a migration has ended
+	stores              *everydayStores // nil unless the workload is an everyday one
 	flush               func(dir string) error
 }
 
@@ -36,6 +37,9 @@ type trial struct {
 func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	if err := os.Mkdir(t.dir, 0o700); err != nil {
 		return run, err
+	}
+	if t.Everyday {
+		return t.runEveryday(ctx)
 	}
 	if t.NAS {
 		return t.runOnNAS(ctx)
@@ -95,13 +99,23 @@ func (t *trial) migrates() bool {
 }
 
 // stateDir returns the directory for Brigade's state.
-func (t *trial) stateDir() string { return filepath.Join(t.dir, "state") }
+func (t *trial) stateDir() string {
+	if t.Everyday { // A user's state outlasts a run too.
+		return filepath.Join(t.stores.dir, t.ID+"-"+t.program.name+"-state")
+	}
+	return filepath.Join(t.dir, "state")
+}
 
 func (t *trial) runProgram(ctx context.Context) (run results.Run, lines int, err error) {
 	c, err := t.program.command(t)
 	if err != nil {
 		return run, 0, err
 	}
+	return t.runCommand(ctx, c)
+}
+
+// runCommand measures a command of the program, in the trial's environment.
+func (t *trial) runCommand(ctx context.Context, c command) (run results.Run, lines int, err error) {
 	c.env = append(c.env, environment(t.dir)...)
 	if t.from == minio || t.to == minio {
 		c.env = append(c.env, "SSL_CERT_FILE="+certificatePath(t.data))

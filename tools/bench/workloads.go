@@ -33,6 +33,9 @@ const (
 	sizing                 // count the files of a tree
 	deleting               // sync a bucket whose objects have been deleted at the source
 	moving                 // move the objects of one bucket to another server
+	selecting              // copy the files that a list names; see everyday.go for this and the next two
+	copyingFile            // copy one file, which the command names
+	submitting             // copy through a running node
 	nasRerunning           // copy an unchanged tree from a NAS to a disk again; see nas.go for this and the rest
 	nasCopying             // copy a tree within a NAS
 	nasFinishing           // finish the migration of an unchanged tree within a NAS
@@ -48,12 +51,13 @@ const (
 	md5Only              // a server of package sink that knows no checksum other than MD5
 	minio                // MinIO over TLS
 	plainMinIO           // MinIO without TLS
+	farMinIO             // MinIO without TLS, behind a relay that delays its traffic
 	secure               // a server of package sink over TLS
 	slowDisk             // a directory behind a file system that delays every call
 	web                  // nginx with webHosts addresses; see web.go
 )
 
-func (k storeKind) isMinIO() bool { return k == minio || k == plainMinIO }
+func (k storeKind) isMinIO() bool { return k == minio || k == plainMinIO || k == farMinIO }
 
 // shape describes a set of objects.
 type shape struct {
@@ -62,8 +66,9 @@ type shape struct {
 	size     int64  // bytes per object
 	partSize int64  // part size with which the objects were uploaded; 0 means a single request
 	zipf     bool   // size is that of the largest object; see sink.ZipfSize
-	perDir   int    // on a NAS, the number of files in each directory
-	plus     bool   // the NAS returns attributes with the names of a directory
+	sizes    distribution
+	perDir   int  // on a NAS or in a seeded tree, the number of files in each directory
+	plus     bool // the NAS returns attributes with the names of a directory
 }
 
 // sizeOf returns the size of object i.
@@ -90,13 +95,13 @@ func (w workload) usesMinIO() bool { return w.from.isMinIO() || w.to.isMinIO() }
 
 // published reports whether the manual shows the workload. Three rounds of all workloads take hours.
 func (w workload) published() bool {
-	hasOwnTable := w.Sizing || w.NAS
+	hasOwnTable := w.Sizing || w.NAS || w.Everyday
 	return w.Headline || hasOwnTable || slices.Contains([]string{"cluster-small", "urls"}, w.ID)
 }
 
 // transfers reports whether the workload needs the content of its objects, and not just their keys.
 func (w workload) transfers() bool {
-	return slices.Contains([]operation{copying, repeating, streaming, downloading}, w.operation)
+	return w.Everyday || slices.Contains([]operation{copying, repeating, streaming, downloading}, w.operation)
 }
 
 // cliPartSize is the default part size of the AWS CLI
@@ -191,7 +196,7 @@ func workloads(scale int) []workload {
 		}
 		w.Route, w.Data = w.describeRoute(), w.describeData()
 	}
-	return slices.Concat(all, nightlyWorkloads(scale), nasWorkloads(scale))
+	return slices.Concat(everydayWorkloads(scale), all, nightlyWorkloads(scale), nasWorkloads(scale))
 }
 
 func text(english, chinese string) results.Text {

@@ -25,9 +25,15 @@ const (
 	S5cmd        = "s5cmd"
 	MC           = "mc"
 	Aria2        = "aria2c"
+	Rsync        = "rsync"
+	Cp           = "cp"
+	Local        = "local"      // Brigade's local command, beside a job on a node
 	EqualBuckets = "comparison" // Brigade's comparison of two equal buckets without saved state
 	Floor        = "floor"      // cp or a bare HTTP client
 )
+
+// Fastest stands for the fastest program other than a build of Brigade, in a Target or a comparison.
+const Fastest = "fastest"
 
 // MinIO is the key of the MinIO server in Results.Versions.
 const MinIO = "MinIO"
@@ -44,9 +50,10 @@ type Text struct {
 // Results holds all measurements of one run of the benchmark.
 type Results struct {
 	Machine   string            `json:"machine"`
-	Versions  map[string]string `json:"versions"` // by program name
-	Scale     int               `json:"scale"`    // divisor of the workloads' sizes; 1 is full size
-	Flags     string            `json:"flags"`    // the flags that determined the number of rounds
+	Versions  map[string]string `json:"versions"`       // by program name
+	Scale     int               `json:"scale"`          // divisor of the workloads' sizes; 1 is full size
+	Flags     string            `json:"flags"`          // the flags that determined the number of rounds
+	Seed      uint64            `json:"seed,omitempty"` // of the everyday workloads' files
 	Notes     []Text            `json:"notes,omitempty"`
 	Workloads []*Workload       `json:"workloads"`
 }
@@ -65,6 +72,7 @@ type Workload struct {
 	Workers  int        `json:"workers,omitempty"`   // number of the nodes that are temporary workers
 	Headline bool       `json:"headline,omitempty"`  // the README shows this workload
 	Sizing   bool       `json:"sizing,omitempty"`    // only Brigade runs this workload, to measure its CPU time
+	Everyday bool       `json:"everyday,omitempty"`  // the workload is published in EverydayPath
 	NAS      bool       `json:"nas,omitempty"`       // the files are on a simulated NAS, which counts the calls
 	MaxCalls float64    `json:"max_calls,omitempty"` // the target for Brigade's calls per file; 0 means none
 	Targets  []Target   `json:"targets,omitempty"`
@@ -179,9 +187,10 @@ func (p *Program) maxRSS() (peak int64) {
 
 // Comparison relates Brigade to another program. It divides the medians of the rounds in which both ran.
 type Comparison struct {
-	Rounds int     // 0 means that there is nothing to compare
-	Speed  float64 // the other program's elapsed time divided by Brigade's
-	CPU    float64 // Brigade's CPU time divided by the other program's
+	Program string  // the other program; never Fastest
+	Rounds  int     // 0 means that there is nothing to compare
+	Speed   float64 // the other program's elapsed time divided by Brigade's
+	CPU     float64 // Brigade's CPU time divided by the other program's
 }
 
 // Compare compares Brigade with the named program.
@@ -189,13 +198,31 @@ func (w *Workload) Compare(name string) Comparison { return w.CompareFirst(math.
 
 // CompareFirst is like Compare, but considers at most the given number of rounds.
 func (w *Workload) CompareFirst(rounds int, name string) Comparison {
+	if name == Fastest {
+		return w.compareFastest(rounds)
+	}
 	ours, theirs := w.Program(Brigade), w.Program(name)
 	if !ours.measured() || !theirs.measured() {
 		return Comparison{}
 	}
 	n := min(rounds, len(ours.Runs), len(theirs.Runs))
 	ours, theirs = &Program{Runs: ours.Runs[:n]}, &Program{Runs: theirs.Runs[:n]}
-	return Comparison{Rounds: n, Speed: theirs.Seconds() / ours.Seconds(), CPU: ours.cpuSeconds() / theirs.cpuSeconds()}
+	return Comparison{
+		Program: name, Rounds: n, Speed: theirs.Seconds() / ours.Seconds(), CPU: ours.cpuSeconds() / theirs.cpuSeconds(),
+	}
+}
+
+func (w *Workload) compareFastest(rounds int) (fastest Comparison) {
+	for _, p := range w.Programs {
+		if p.Name == Brigade || p.Name == Previous || !p.measured() {
+			continue
+		}
+		c := w.CompareFirst(rounds, p.Name)
+		if fastest.Rounds == 0 || c.Speed < fastest.Speed {
+			fastest = c
+		}
+	}
+	return fastest
 }
 
 // Meets reports whether the comparison meets a target.

@@ -23,13 +23,31 @@ func TestDocumentationMatchesResults(t *testing.T) {
 	if err != nil || len(files) != 7 {
 		t.Fatalf("render returned %d files and error %v, want the benchmark's README, and a README, a page and a chart in each language", len(files), err)
 	}
+	checkPublished(t, files, Path)
+}
+
+func TestDocumentationMatchesEverydayResults(t *testing.T) {
+	r, err := Load(filepath.Join(root, EverydayPath))
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := r.renderEveryday(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkPublished(t, files, EverydayPath)
+}
+
+// checkPublished checks that the repository has the files that were rendered from the results at source.
+func checkPublished(t *testing.T, files map[string]string, source string) {
+	t.Helper()
 	for path, want := range files {
 		got, err := os.ReadFile(filepath.Join(root, path))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(want, string(got)); diff != "" {
-			t.Errorf("%s does not match the results; run go run ./tools/bench -publish %s (-want +got):\n%s", path, Path, diff)
+			t.Errorf("%s does not match the results; run go run ./tools/bench -publish %s (-want +got):\n%s", path, source, diff)
 		}
 	}
 }
@@ -133,13 +151,13 @@ func TestChartBarsAreProportional(t *testing.T) {
 
 func TestScaledResultsAreNotPublished(t *testing.T) {
 	r := &Results{Scale: 10}
-	if _, err := r.render(root); err == nil {
-		t.Error("render accepted results at scale 10, want an error")
+	if err := r.Publish(t.TempDir()); err == nil {
+		t.Error("Publish accepted results at scale 10, want an error")
 	}
 }
 
 func TestFiguresOfTwoRoundsAreNotPublished(t *testing.T) {
-	if _, err := example().render(root); err == nil {
-		t.Error("render accepted figures of two rounds, want an error")
+	if err := example().Publish(t.TempDir()); err == nil || !strings.Contains(err.Error(), "needs 3 rounds") {
+		t.Errorf("Publish() = %v for figures of two rounds, want an error that it needs 3", err)
 	}
 }

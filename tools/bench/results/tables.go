@@ -8,7 +8,7 @@ import (
 )
 
 // order lists the programs in the order of the tables' columns.
-var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, Aria2, EqualBuckets, Floor}
+var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, Aria2, Rsync, Cp, Local, EqualBuckets, Floor}
 
 // absent fills a cell that has no measurement.
 const absent = "–"
@@ -43,6 +43,10 @@ func (v view) label(name string) string {
 		return v.pick("juicefs, checked", "juicefs（校验）")
 	case EqualBuckets:
 		return v.pick("One comparison", "一次比较")
+	case Local:
+		return v.pick("Local command", "本地命令")
+	case Fastest:
+		return v.pick("The fastest", "最快者")
 	case Floor:
 		return v.pick("Floor", "下限")
 	}
@@ -281,7 +285,12 @@ func (v view) versions(names ...string) string {
 
 // setup describes a run for developers, in English.
 func (v view) setup() string {
-	return v.versions(Brigade, Previous, Rclone, JuiceFS, S5cmd, MC, Aria2, MinIO) + "- Flags: `" + v.Flags + "`\n" + v.notes()
+	flags := v.Flags
+	if v.Seed != 0 {
+		flags += fmt.Sprint(" -seed ", v.Seed)
+	}
+	shown := append(v.present(Brigade, Previous, Rclone, JuiceFS, S5cmd, MC, Aria2, Rsync, Cp), MinIO)
+	return v.versions(shown...) + "- Flags: `" + flags + "`\n" + v.notes()
 }
 
 // conditions describes a run for users, including how many runs are behind each figure.
@@ -298,7 +307,7 @@ func (v view) conditions() string {
 	if fewest < most {
 		runs = fmt.Sprintf(v.pick("%d to %d", "%d 至 %d"), fewest, most)
 	}
-	return v.versions(Rclone, JuiceFS, S5cmd, MC, Aria2) + v.pick("- Runs per figure: ", "- 每个数字的运行次数：") + runs + "\n" + v.notes()
+	return v.versions(v.present(Rclone, JuiceFS, S5cmd, MC, Aria2)...) + v.pick("- Runs per figure: ", "- 每个数字的运行次数：") + runs + "\n" + v.notes()
 }
 
 func (v view) notes() (paragraphs string) {
@@ -316,9 +325,16 @@ func (v view) headline() string {
 
 // String formats all results as Markdown, in English.
 func (r *Results) String() string {
-	v := view{Results: r}
-	return strings.Join([]string{
-		v.setup(), "Elapsed time (Brigade's relative speed)\n", v.times(), "CPU seconds / peak memory in MiB\n", v.resources(),
-		v.sizing(), v.cluster(), v.nas(), v.targets(),
-	}, "\n")
+	bulk, everyday := r.split()
+	var sections []string
+	if len(bulk.Workloads) > 0 {
+		v := view{Results: bulk}
+		sections = append(sections,
+			v.setup(), "Elapsed time (Brigade's relative speed)\n", v.times(), "CPU seconds / peak memory in MiB\n", v.resources(),
+			v.sizing(), v.cluster(), v.nas(), v.targets())
+	}
+	if len(everyday.Workloads) > 0 {
+		sections = append(sections, view{Results: everyday}.everydayDetails())
+	}
+	return strings.Join(sections, "\n")
 }
