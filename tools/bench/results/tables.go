@@ -44,7 +44,7 @@ func (v view) label(name string) string {
 	case EqualBuckets:
 		return v.pick("One comparison", "一次比较")
 	case Local:
-		return v.pick("Local command", "本地命令")
+		return v.pick("Local command", "本机任务")
 	case Fastest:
 		return v.pick("The fastest", "最快者")
 	case Floor:
