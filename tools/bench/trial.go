@@ -128,6 +128,7 @@ func (t *trial) runCommand(ctx context.Context, c command) (run results.Run, lin
 		c.env = append(c.env, "SSL_CERT_FILE="+path)
 	}
 	t.commandLine = t.relative(filepath.Base(c.args[0]) + " " + strings.Join(c.args[1:], " "))
+	t.commandLine = strings.ReplaceAll(t.commandLine, t.program.path, filepath.Base(t.program.path)) // in a shell's arguments
 	flushDir := ""
 	if t.to == disk && !t.program.durable {
 		flushDir = t.destination.Dir
