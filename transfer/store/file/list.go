@@ -42,10 +42,11 @@ type lister struct {
 	pacer    atomic.Pointer[store.Pacer] // that of the latest call to Next; nil if there is none
 	ended    atomic.Bool                 // Close was called
 	ahead    *prefetcher                 // nil if only the walk reads directories
-	whole    bool                        // see store.ListOptions; false unless ahead is set
-	pages    *pageQueue                  // nil unless a whole listing has begun; used only by Next
-	stop     context.CancelFunc          // called by Close
-	ctx      context.Context             // canceled when the listing or its store is closed
+	// ownPages is the number of pages that Next reads itself before it starts pages. 0 means all.
+	ownPages int
+	pages    *pageQueue         // nil until pages are read in the background; used only by Next
+	stop     context.CancelFunc // called by Close
+	ctx      context.Context    // canceled when the listing or its store is closed
 	reads    atomic.Int64
 	shape    treeShape
 
@@ -115,7 +116,10 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 	// Other listings look for a few keys, or feed copies, which are slower than any walk. A recovery
 	// renames files, which must not happen ahead of the walk.
 	if (opts.Whole || opts.Page == 0) && opts.First == 0 && !d.recovers.Load() {
-		l.ahead, l.whole = newPrefetcher(l), opts.Whole
+		l.ahead, l.ownPages = newPrefetcher(l), 1
+		if !opts.Whole { // The caller may need only one page.
+			l.ownPages = 2
+		}
 	}
 	return l
 }
@@ -123,7 +127,7 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 // DirectoriesRead returns the number of directories that the listing has read so far.
 func (l *lister) DirectoriesRead() int { return int(l.reads.Load()) }
 
-// Next returns the next page. From then on, a whole listing reads its pages in the background.
+// Next returns the next page. A listing that reads ahead soon does so with whole pages, in the background.
 func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 	if pacer := store.PacerOf(ctx); pacer != nil {
 		l.pacer.Store(&pacer)
@@ -134,7 +138,10 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 		}
 	}
 	page, err := l.readPage(ctx)
-	if err == nil && l.whole {
+	switch {
+	case l.ownPages > 1:
+		l.ownPages--
+	case l.ownPages == 1 && err == nil:
 		l.pages = l.readPagesAhead()
 	}
 	return page, err

@@ -71,7 +71,7 @@ func TestReadingAheadListsTheSame(t *testing.T) {
 func startAhead(t *testing.T, dir string) *lister {
 	l := open(t, dir, store.RoleSource).List(store.ListOptions{Whole: true, Page: 1}).(*lister)
 	t.Cleanup(func() { l.Close() })
-	l.whole = false // The walk stays at the first key.
+	l.ownPages = 0 // The walk stays at the first key.
 	_, err := l.Next(t.Context())
 	must(t, err)
 	synctest.Wait()
@@ -139,7 +139,7 @@ func TestOnlyTheNearestLargeDirectoriesAreReadAhead(t *testing.T) {
 		src.calls.listings.Add(maxLargeAhead) // Others share the store.
 		l := src.List(store.ListOptions{Whole: true, Page: 1}).(*lister)
 		defer l.Close()
-		l.whole = false
+		l.ownPages = 0
 		_, err := l.Next(t.Context())
 		must(t, err)
 		synctest.Wait()

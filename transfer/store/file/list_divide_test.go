@@ -24,7 +24,7 @@ func listDivided(t *testing.T, s store.Source, opts store.ListOptions, rng *rand
 	l := s.List(opts)
 	defer l.Close()
 	if l, ok := l.(*lister); ok && rng.IntN(4) > 0 {
-		l.whole = false // Otherwise the walk of a small tree may end before it is divided.
+		l.ownPages = 0 // Otherwise the walk of a small tree may end before it is divided.
 	}
 	var later []string
 	for {
@@ -84,7 +84,7 @@ func TestPiecesListEveryKeyOnce(t *testing.T) {
 func startListing(t *testing.T, dir string, page int) *lister {
 	l := open(t, dir, store.RoleSource).List(store.ListOptions{Whole: true, Page: page}).(*lister)
 	t.Cleanup(func() { l.Close() })
-	l.whole = false
+	l.ownPages = 0
 	_, err := l.Next(t.Context())
 	must(t, err)
 	return l
