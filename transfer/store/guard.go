@@ -318,13 +318,14 @@ func (g *Guard) snapshot() *guardSnapshot {
 		}
 		return files
 	})}
+	aliasesOf := mount.AliasFinder()
 	for _, own := range g.paths {
 		now.ways = append(now.ways, traversedPaths(own.path)...)
 		resolved := ResolvePath(own.path)
 		if info, err := os.Stat(resolved); err == nil && info.IsDir() && resolved != "/proc" {
 			dirs = append(dirs, guarded{resolved, own.reason})
 		}
-		for _, name := range append(mount.Aliases(resolved), resolved) {
+		for _, name := range append(aliasesOf(resolved), resolved) {
 			now.paths = append(now.paths, guarded{name, own.reason})
 			if info, err := os.Stat(name); err == nil {
 				now.infos = append(now.infos, ownFile{guarded{name, own.reason}, info})

@@ -7,20 +7,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Aliases returns other paths that expose a file or directory, or part of its contents, through
-// bind mounts or additional mounts of its file system.
-func Aliases(path string) (names []string) {
+// AliasFinder returns a function that finds the other paths that expose a file or directory, or part of its
+// contents, through bind mounts or additional mounts of its file system. It reads the mounts only once.
+func AliasFinder() func(path string) []string {
+	mounts, _ := Read() // Without the table, no aliases are known.
+	return func(path string) []string { return aliasesIn(mounts, path) }
+}
+
+func aliasesIn(mounts []Mount, path string) (names []string) {
 	f, err := os.OpenFile(path, unix.O_PATH, 0)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	home, ok := Find(IDOf(f))
+	home, ok := findIn(mounts, IDOf(f))
 	if !ok || !isWithin(path, home.Point) {
-		return nil
-	}
-	mounts, err := Read()
-	if err != nil {
 		return nil
 	}
 	inside := filepath.Join(home.Root, path[len(home.Point):])

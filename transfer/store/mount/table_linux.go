@@ -72,11 +72,15 @@ func IDOf(f *os.File) uint64 {
 // outside the process's chroot.
 func Find(id uint64) (Mount, bool) {
 	all, err := Read()
-	if err != nil || id == 0 {
+	if err != nil {
 		return Mount{}, false
 	}
+	return findIn(all, id)
+}
+
+func findIn(all []Mount, id uint64) (Mount, bool) {
 	i := slices.IndexFunc(all, func(m Mount) bool { return m.ID == id })
-	if i < 0 {
+	if i < 0 || id == 0 {
 		return Mount{}, false
 	}
 	return all[i], true
