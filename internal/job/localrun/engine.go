@@ -148,6 +148,9 @@ func (rn *Runner) openEngine(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, e.close())
 	}
+	if err := e.node.Compact(ctx, e.dir); err != nil { // The log still has the whole state.
+		e.log.Debug("no snapshot taken", "error", err)
+	}
 	rn.engine = e
 	return nil
 }
