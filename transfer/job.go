@@ -57,6 +57,7 @@ type Job struct {
 	hostMemory       hosts.Memory
 	deleteChecks     deleteChecks
 	parked           parkedListings
+	runningScans     atomic.Int32                 // the job's scans on this node
 	snapshotsMet     sync.Map                     // the names that OnSnapshots has been called for
 	earlyObject      atomic.Pointer[store.Object] // see suggestEarlyRead
 }

@@ -58,6 +58,8 @@ func (t *taskRun) scan(ctx context.Context) error {
 	if t.job.List != nil {
 		return t.scanList(ctx)
 	}
+	t.job.runningScans.Add(1)
+	defer t.job.runningScans.Add(-1)
 	if err := t.restrictRoot(ctx); err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func openTree(t *testing.T, keys ...string) store.Source {
 type unhurriedTree struct{ store.Source }
 
 func (s unhurriedTree) List(opts store.ListOptions) store.Lister {
-	opts.Whole = false
+	opts.First = stretchKeys
 	return s.Source.List(opts)
 }
 
@@ -67,6 +67,49 @@ func TestSplitScanOfFilesCountsEveryKeyOnce(t *testing.T) {
 	b.run()
 	if c := b.totals; c.Listed != 2400 || c.Copied != 2400 || c.Extra != 240 || b.splits[Scan] < 6 {
 		t.Errorf("%d splits and the totals %+v, want about 8, with 2400 listed and copied, and 240 extra", b.splits[Scan], c)
+	}
+}
+
+// localTree is an unhurriedTree that says where its files are.
+type localTree struct {
+	unhurriedTree
+	isLocal bool
+}
+
+func (s localTree) ReadsLocally() bool { return s.isLocal }
+
+func TestScansOfLocalDisksAreLimited(t *testing.T) {
+	var keys []string
+	for i := range stretchKeys + 200 {
+		keys = append(keys, fmt.Sprintf("d%02d/f%d", i%40, i))
+	}
+	tree := unhurriedTree{openTree(t, keys...)}
+	for name, c := range map[string]struct {
+		isLocal, toBucket bool
+		limit             int
+		splits            bool
+	}{
+		"one scan is allowed": {isLocal: true, limit: 1},
+		"two are allowed":     {isLocal: true, limit: 2, splits: true},
+		"in a cluster":        {isLocal: true, splits: true},
+		"from a NAS":          {limit: 1, splits: true},
+		"to a bucket":         {isLocal: true, toBucket: true, limit: 1, splits: true},
+	} {
+		b := &splitBench{
+			bench: newBench(t, localTree{tree, c.isLocal}, memstore.New()), rnd: rand.New(rand.NewPCG(1, 7)),
+			requests: make(chan struct{}, 1), cutOf: map[uint64]*benchCut{}, splits: map[Kind]int{}, sure: true,
+		}
+		if !c.toBucket {
+			b.job.Type, b.job.Destination = TypeList, nil
+		}
+		b.n.Tuning.ScanPiece, b.n.Tuning.LocalScans = 0, c.limit
+		b.requests <- struct{}{}
+		b.todo = []Task{{ID: 1000, Kind: Scan, Takeover: true}}
+		b.run()
+		if got := b.splits[Scan] > 0; got != c.splits || b.job.runningScans.Load() != 0 {
+			t.Errorf("%s: %d splits, and %d scans left running; want splits = %v, and none",
+				name, b.splits[Scan], b.job.runningScans.Load(), c.splits)
+		}
 	}
 }
 

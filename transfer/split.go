@@ -237,7 +237,7 @@ func (s *splitter) reportPieces(l LeftLease, source *listing.Pager) {
 	if engine.Now().Sub(s.reported) < stretchTime {
 		return
 	}
-	pieces := 1 + len(source.Divide(maxCountedPieces, engine.Tuning.ScanPiece))
+	pieces := 1 + len(s.t.divideWalk(source, maxCountedPieces))
 	l.Left(int64(pieces * requestsPerPiece))
 	s.reported = engine.Now()
 }
@@ -285,7 +285,7 @@ func (t *taskRun) newScanSplitter(j *listing.Joiner) *splitter {
 	s := t.newSplitter(true)
 	s.ready = func() bool { return j.Passed != "" }
 	s.parts = func(ctx context.Context, h limit.HandOff) (limit.HandOff, error) {
-		for _, key := range slices.Backward(j.Src.Divide(h.Pieces, t.engine.Tuning.ScanPiece)) {
+		for _, key := range slices.Backward(t.divideWalk(j.Src, h.Pieces)) {
 			if key <= j.Passed { // The destination's keys have taken the scan further.
 				break
 			}

@@ -25,6 +25,9 @@ type Tuning struct {
 	// ScanPiece is the least time that a piece of a split scan of files is expected to take. Zero means no
 	// minimum.
 	ScanPiece time.Duration
+	// LocalScans is the number of running scans beyond which a scan that reads only local disks is not
+	// split. Zero means no limit, as in a cluster, where other nodes may take the pieces.
+	LocalScans int
 	// FirstCuts is the number of tasks, from 1 to 8, that the first page of a pass is divided into,
 	// so that all nodes can start copying immediately.
 	FirstCuts int

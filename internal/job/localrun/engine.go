@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"syscall"
 
@@ -99,6 +100,9 @@ func forgetState(paths jobPaths) error {
 	return nil
 }
 
+// coresPerScan is about the number of cores that a scan of two local disks keeps busy.
+const coresPerScan = 2
+
 // openEngine starts the replica, runs its leader until the engine is closed, and prepares the worker.
 func (rn *Runner) openEngine(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Dir(rn.paths.dir), 0o700); err != nil {
@@ -123,6 +127,7 @@ func (rn *Runner) openEngine(ctx context.Context) error {
 	e.copier.OnSettled = rn.warnOfSettled(e.withBuckets(rn.opts.OnSettled))
 	e.copier.Active = &transfer.ActiveObjects{}
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
+	e.copier.Tuning.LocalScans = max(runtime.GOMAXPROCS(0)/coresPerScan, 1)
 	e.stores = &job.Service{Env: rn.env, Host: rn, Spool: e.spool, Concurrency: rn.opts.Limits.Connections()}
 	e.record = &destinations.Member{Record: openRecord(rn.env, rn.paths), Machine: e.machine, Spool: e.spool, Propose: e.propose}
 	e.worker = worker.New(worker.Config{
