@@ -318,7 +318,7 @@ func (s *scanRun) cut(ctx context.Context, stretch []scanEntry, dense bool) erro
 				return err
 			}
 		}
-		s.seen, s.seenIsKey = l.src.Key, true
+		s.passKey(l.src.Key)
 		if s.full() {
 			if err := s.closeCut(ctx); err != nil {
 				return err
@@ -331,7 +331,7 @@ func (s *scanRun) cut(ctx context.Context, stretch []scanEntry, dense bool) erro
 // takeExtra counts a key that exists only at the destination, unless it is in a range that a copy
 // task will list again.
 func (s *scanRun) takeExtra(ctx context.Context, l *scanEntry) {
-	s.seen, s.seenIsKey = l.dst.Key, true
+	s.passKey(l.dst.Key)
 	if s.open != nil && s.open.isRange {
 		return
 	}
@@ -395,6 +395,17 @@ func (s *scanRun) openAt(isRange bool) *openCut {
 		s.open = &openCut{isRange: isRange, from: s.bound()}
 	}
 	return s.open
+}
+
+// maxBoundKey is the length in bytes of the longest key that the replicated state accepts as a bound.
+const maxBoundKey = 4096
+
+// passKey moves the scan's bound past a key. Only a path that cannot be copied is too long for that. The bound
+// then stays before it, so a resumed scan may report that path again.
+func (s *scanRun) passKey(key string) {
+	if len(key) <= maxBoundKey {
+		s.seen, s.seenIsKey = key, true
+	}
 }
 
 // bound returns the bound just after all keys processed so far.
