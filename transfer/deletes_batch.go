@@ -9,7 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// A deletion task checks each key at the source by itself. The keys that pass then join a batch of
+// A deletion task checks each key at the source separately. The keys that pass then join a batch of
 // package batchdelete. An object that its batch does not delete goes through all checks again, and
 // is deleted or kept individually unless the server throttles.
 //

@@ -7,9 +7,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -94,6 +99,28 @@ func TestWatchEndsWithTheJob(t *testing.T) {
 }
 
 // TestWatchExitCodes: the end of a job gives the code that import would have.
+// The job can end only once the command has asked the node to wait for that.
+func TestWatchLetsTheNodeWait(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	open := sync.OnceFunc(gated(n))
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos"))
+	n.Reaches("photos", fsm.Running)
+	addr, err := client.ReadAddr(n.Data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: strings.TrimPrefix(addr, "http://")})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("phase") == "running/1" {
+			open()
+		}
+		node.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	watch(t, n, false, "--jobID", "photos", "--addr", proxy.URL, "--token-file", client.LocalTokenFile(n.Data)).ends(exitcode.OK)
+}
+
 func TestWatchExitCodes(t *testing.T) {
 	t.Parallel() // it mostly waits
 	n := treetest.StartNode(t)

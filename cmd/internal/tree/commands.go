@@ -94,7 +94,7 @@ func (t *commandTree) buildFor(args []string) {
 		return
 	}
 	t.build(args[0])
-	// A group of commands looks for an unknown one in the whole tree.
+	// A group of commands searches the whole tree for an unknown one.
 	if cmd, _, err := t.root.Find(args); err != nil || cmd.HasSubCommands() {
 		t.buildAll()
 	}

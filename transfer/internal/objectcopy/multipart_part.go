@@ -274,7 +274,7 @@ func (s partSender) streamRange(ctx context.Context, off, length int64, known st
 	}
 	want := s.wantInOrder(s.want)
 	if s.takesMD5 {
-		want.MD5, want.CRC64NVME = false, true // The CRC tells a corrupt read from a corrupt upload.
+		want.MD5, want.CRC64NVME = false, true // The CRC distinguishes a corrupt read from a corrupt upload.
 	}
 	b, err := s.source.newBody(ctx, off, length, func(*store.Object) checksum.Set { return want }, func(_ context.Context, read store.Checksums) error {
 		return s.whole.add(s.index, sum, read.CRC64NVME)

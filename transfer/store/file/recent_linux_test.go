@@ -60,6 +60,9 @@ func TestKeptFoldersAreFewAndExpire(t *testing.T) {
 		if n := stillOpen(); n == 0 || n > maxRecent {
 			t.Errorf("%d folders are open, want 1 to %d", n, maxRecent)
 		}
+		if _, err := seen[len(seen)-2].Lstat("file"); err != nil {
+			t.Errorf("Lstat() error = %v in a recently used folder, want the older ones to be closed first", err)
+		}
 		<-time.After(2 * recentTTL)
 		if n := stillOpen(); n > 0 {
 			t.Errorf("%d folders of an idle store are open", n)

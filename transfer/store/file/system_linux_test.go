@@ -295,3 +295,15 @@ func TestUnreadableProtectedDirectoryIsLeftOut(t *testing.T) {
 		}
 	})
 }
+
+// A pipe is the only entry whose fsync fails on a healthy disk.
+func TestSyncFileReturnsTheErrorOfItsFlush(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "file")
+	must(t, syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o600))
+	d := open(t, dir, store.RoleDestination)
+	must(t, d.SyncFile(t.Context(), "file"))
+	if err := d.SyncFile(t.Context(), "pipe"); err == nil {
+		t.Error("SyncFile() = nil for a pipe, want the error of fsync")
+	}
+}
