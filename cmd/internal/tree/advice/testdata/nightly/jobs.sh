@@ -78,7 +78,7 @@ from site/reports.html; run 'brigade verify-report [^<]*'; prints signed
 servers old
 s3 -X PUT "$old/bkt?policy=" -d '{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::bkt/*"}]}'
 node; printf '%s\n' $old/bkt/{a.log,keep.db} >urls; ok copy urllist:urls dst; echo damaged >dst/bkt/a.log
-ok ctl add urllist:urls dst --id j --type verify $D; reaches failed; given 0 ctl report j $D; run 'of the keys in (.*)'; grep -F "$out" urls >bad
+ok ctl add urllist:urls dst --id j --type verify $D; reaches failed; given 0 ctl report j $D; run 'URL list from (.*)'; echo "$out" >bad
 take '--set compare=always'; JOB=k; ok ctl add urllist:bad dst --id k $took --yes $D; reaches succeeded; cmp src/a.log dst/bkt/a.log
 
 ## a missing mount
