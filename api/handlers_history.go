@@ -45,6 +45,10 @@ func (h *historyHandlers) list(_ context.Context, in *request) (*response, error
 	}
 	d := &client.History{Events: []client.Event{}}
 	h.state.Read(func(state *fsm.State) {
+		names := map[string]string{}
+		for _, n := range state.NodeNames() {
+			names[n.ID] = n.Name
+		}
 		for _, e := range state.History() {
 			switch {
 			case e.Number <= uint64(after):
@@ -55,7 +59,7 @@ func (h *historyHandlers) list(_ context.Context, in *request) (*response, error
 			}
 			d.Events = append(d.Events, client.Event{
 				Number: e.Number, At: time.Unix(0, e.At).UTC(), Actor: e.Actor, Token: e.Token, Role: e.Role, From: e.From, Node: e.Node,
-				Request: e.Request, Verb: e.Verb, Target: e.Target,
+				Request: e.Request, Verb: e.Verb, Target: e.Target, NodeName: names[e.Node], TargetName: names[e.Target],
 			})
 		}
 	})

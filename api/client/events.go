@@ -58,6 +58,9 @@ type Event struct {
 	// The action, such as add, pause, continue, redo, retry, rm, drain, undrain, set or token-add.
 	Verb   string `json:"verb"`
 	Target string `json:"target,omitempty"` // The affected job, node, token or setting names.
+
+	NodeName   string `json:"node_name,omitempty"`   // Name of the node that received the request.
+	TargetName string `json:"target_name,omitempty"` // Name of the target, if that is the ID of a node.
 }
 
 // History is the response to GET /v1/history, oldest event first.

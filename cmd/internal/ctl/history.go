@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -52,7 +53,7 @@ func (a *app) history(ctx context.Context, cmd *cobra.Command, c *client.Client,
 	}
 	nameOf := nodeNames(ctx, c)
 	for i := range h.Events {
-		h.Events[i].Target = nameOf(h.Events[i].Target)
+		h.Events[i].Target = cmp.Or(h.Events[i].TargetName, nameOf(h.Events[i].Target))
 	}
 	out := historyTable(h.Events)
 	if h.Stale {
