@@ -3,7 +3,6 @@ package page
 import (
 	"encoding/json"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -135,11 +134,11 @@ func TestRemedyOfAnObstacleIsTranslated(t *testing.T) {
 			Commands: []string{"brigade ctl edit j", "brigade ctl run j"},
 		},
 	}
-	wantVisible(t, jobPage(t, j), j.Remedy.Text+", run "+strings.Join(j.Remedy.Commands, ", then run "))
+	wantVisible(t, jobPage(t, j), j.Remedy.Text+", choose Edit the job, then choose Run a pass now")
 	page, err := newStand(t).page.render(chinese, "job.html", newDetail(jobHead{jobRow: newRow(j)}))
 	if err != nil {
 		t.Fatal(err)
 	}
 	zh.WantHTML(t, "job.html", string(page))
-	wantVisible(t, string(page), "授权之后，请运行 brigade ctl edit j，然后运行 brigade ctl run j")
+	wantVisible(t, string(page), "授权之后，请选择 "+translate(chinese, "Edit the job")+"，然后选择 "+translate(chinese, "Run a pass now"))
 }

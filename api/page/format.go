@@ -179,9 +179,10 @@ func templateFuncs(lang string) template.FuncMap {
 			return counted(reflect.ValueOf(n).Int(), one, many).in(lang)
 		},
 		"translated": func(text string, m *client.Message) string { return TranslateMessage(lang, text, m) },
-		"message": func(text string, coded ...*client.Message) string {
-			return truncateReason(TranslateMessage(lang, text, coded...))
+		"message": func(text string, coded ...*client.Message) template.HTML {
+			return prose(lang, truncateReason(TranslateMessage(lang, text, coded...)))
 		},
+		"prose":     func(text string) template.HTML { return prose(lang, text) },
 		"shown":     escapeUnprintable,
 		"short":     abbreviate,
 		"reason":    truncateReason,

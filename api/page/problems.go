@@ -34,6 +34,23 @@ type problem struct {
 // Tag returns what the problem concerns. side is Side in the page's language.
 func (p problem) Tag(side string) string { return commaList(side, p.Subject) }
 
+// ActionsFor returns the actions that help with a problem, as far as the visitor can take them now.
+func (h jobHead) ActionsFor(p problem) (links []*jobLink) {
+	var names []string
+	for _, name := range mentionedActions(p.Cause + "; " + p.Advice) {
+		if name == "continue-cutover" || h.Offered(name) {
+			names = append(names, name)
+		}
+	}
+	names = append(names, p.Link, p.Other)
+	for i, name := range names {
+		if l := h.Link(name); l != nil && slices.Index(names, name) == i {
+			links = append(links, l)
+		}
+	}
+	return links
+}
+
 // commaList joins the items that are not empty.
 func commaList(items ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(items), func(item string) bool { return item == "" }), ", ")

@@ -243,6 +243,11 @@ func (b *Browser) Run(script string, into any) error {
 	return json.Unmarshal(done.Result.Value, into)
 }
 
+// SetTimeZone emulates a time zone, such as "Asia/Shanghai".
+func (b *Browser) SetTimeZone(name string) error {
+	return b.call("Emulation.setTimezoneOverride", map[string]any{"timezoneId": name}, nil)
+}
+
 // Like emulates a device with the given size in pixels, color scheme ("light" or "dark") and
 // languages (such as "zh-CN").
 func (b *Browser) Like(width, height int, scheme, languages string) error {

@@ -26,11 +26,15 @@
   }
 
   const lang = document.documentElement.lang;
-  const clock = new Intl.DateTimeFormat(navigator.languages.find((l) => l.startsWith(lang)) || lang, {
-    year: "numeric", month: "2-digit", day: "2-digit", hour: "2-digit", minute: "2-digit", hourCycle: "h23",
+  const clockWith = (more) => new Intl.DateTimeFormat(navigator.languages.find((l) => l.startsWith(lang)) || lang, {
+    year: "numeric", month: "2-digit", day: "2-digit", hour: "2-digit", minute: "2-digit", hourCycle: "h23", ...more,
   });
+  const clock = clockWith({}), exactClock = clockWith({ second: "2-digit" });
   const localise = (root) => {
-    for (const t of root.querySelectorAll("time[datetime]")) t.textContent = clock.format(new Date(t.dateTime));
+    for (const t of root.querySelectorAll("time[datetime]")) {
+      const at = new Date(t.dateTime), fraction = t.dateTime.match(/\.\d+/)?.[0] ?? ""; // a Date has only milliseconds
+      t.textContent = "exact" in t.dataset ? exactClock.format(at) + fraction : clock.format(at);
+    }
   };
   localise(document);
   if (!live) return;
